@@ -46,7 +46,10 @@ interface SqlServerOptions {
 const AS_NOBODY =
   process.getuid?.() === 0 ? ["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"] : [];
 
-export async function startSqlServer(kind: SqlKind, { tls, zone = "UTC" }: SqlServerOptions = {}): Promise<SqlServer> {
+export async function startSqlServer(
+  kind: SqlKind,
+  { tls, zone = "UTC" }: SqlServerOptions = {},
+): Promise<SqlServer> {
   const type = kind === "postgres" ? kind : "mysql";
   const env = { ...process.env, TZ: zone };
   const directory = mkdtempSync(join(tmpdir(), `${kind}-`));
@@ -117,7 +120,12 @@ function commandsOf(kind: SqlKind, directory: string, port: number, hasTls: bool
       ...tls,
     ];
     return {
-      client: [join(dirname(program), "psql"), "-XAtF\t", `postgres://postgres@127.0.0.1:${port}/app`, "-c"],
+      client: [
+        programPath("psql") ?? "psql",
+        "-XAtF\t",
+        `postgres://postgres@127.0.0.1:${port}/app`,
+        "-c",
+      ],
       init: [program, "-D", data, "-U", "postgres", "-A", "trust", "--no-sync"],
       serve: [
         join(dirname(program), "postgres"),

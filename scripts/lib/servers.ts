@@ -82,12 +82,18 @@ export function installServers({
   const missing = [...new Set(missingPackages(TIERS[tier]).map(([, name]) => name))];
   return [
     ...(missing.length > 0 ? [`To run all tests: apt-get install ${missing.join(" ")}`] : []),
-    ...(tier === "slow" ? Object.entries(CONDA) : []).flatMap(([environment, packages]) => installFromConda(environment, packages, mayInstall)),
+    ...(tier === "slow" ? Object.entries(CONDA) : []).flatMap(([environment, packages]) =>
+      installFromConda(environment, packages, mayInstall),
+    ),
   ];
 }
 
 /** Returns advice if programs are still missing. */
-function installFromConda(environment: string, packages: Packages, mayInstall: boolean): readonly string[] {
+function installFromConda(
+  environment: string,
+  packages: Packages,
+  mayInstall: boolean,
+): readonly string[] {
   if (missingPackages(packages).length === 0) return [];
   const command = [
     "micromamba",

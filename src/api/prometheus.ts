@@ -44,6 +44,7 @@ export type RuleGroup = Static<typeof RuleGroup>;
 export const RuleSettings = named("RuleSettings", {
   "all-documents": optional(Type.Boolean()),
   "evaluation-interval": number("In seconds."),
+  "vlogs-eval-delay": optional(number("In seconds.")),
   "critical-severities": list(string()),
   "info-severities": list(string()),
 });

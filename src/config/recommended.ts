@@ -52,6 +52,13 @@ const SINCE_1_5: Sections = {
 `,
   task: `  # With .missingData('fire', DURATION), a host that stops while others report raises the alert.
   compare-hosts = true
+  # SQL queries run in the database's own time zone, as in psql and mysql.
+  sql-time-zone = "database"
+  # A team can query only the log stores that list it.
+  restrict-log-stores = true
+`,
+  "prometheus-rules": `  # VictoriaLogs rules wait for late lines, as in vmalert.
+  vlogs-eval-delay = "30s"
 `,
 };
 

@@ -62,6 +62,8 @@ export interface PromSpec {
   readonly text: string;
   /** The name of a `[[prometheus]]` entry, or "" for the default. */
   readonly cluster: string;
+  /** Restricts the query to the entries that this team may use. */
+  readonly team?: string | undefined;
   /** Additional query parameters. A name can occur more than once. */
   readonly params?: readonly (readonly [name: string, value: string])[];
   /** The time between queries, which is the time range of a LogsQL query without one of its own. */
@@ -194,6 +196,8 @@ export interface SqlColumns {
   readonly tags: readonly string[];
   /** "" if the rows have no time. */
   readonly time: string;
+  /** The names that the script uses. If it is absent, every column counts as used. */
+  readonly usedNames?: ReadonlySet<string> | undefined;
 }
 
 export interface SqlSpec extends SqlColumns {
@@ -210,7 +214,7 @@ export interface OpenSqlQuery extends SourceQuery {
     range: Pick<QueryRange, "start" | "stop">,
     take: TakeSeries,
     signal: AbortSignal,
-  ): Promise<void>;
+  ): Promise<QueryStatus | undefined>;
 }
 
 export interface BatchSource {
@@ -242,8 +246,8 @@ export interface BatchSource {
 export interface PromIdentity {
   readonly labels: Readonly<Record<string, string>>;
   readonly url: string;
-  /** The URL comes from a secret file, so alerts do not link to it. */
-  readonly isUrlSecret?: boolean;
+  /** Returns the address that shows a query. Absent if the URL comes from a secret file. */
+  linkTo?(query: string): string | undefined;
 }
 
 /** Takes all pending and firing alerts of one evaluation. It neither waits nor throws. */

@@ -1,7 +1,7 @@
 /** The limits and timeouts of queries. */
 
 /**
- * Timeout for validating a PromQL query when a task is saved, in ms. The user is waiting for it.
+ * Timeout for asking a source about a task that is saved, in ms. The user is waiting for it.
  */
 export const PROM_CHECK_MS = 1_000;
 

@@ -3,6 +3,7 @@
 import type { DaemonConfig } from "#config/daemon-config.ts";
 import {
   builtInPrometheus,
+  isLoki,
   isUnconfigured,
   type PrometheusConfig,
 } from "#config/sections/prometheus.ts";
@@ -85,8 +86,8 @@ export class PrometheusChoice {
   }
 }
 
-function isUntypedLoki({ type, url }: PrometheusConfig): boolean {
-  return type === "prometheus" && /\/loki\/*$/.test(url);
+function isUntypedLoki(entry: PrometheusConfig): boolean {
+  return entry.type === "prometheus" && isLoki(entry);
 }
 
 function defaultsOf(entries: Entries): Map<string, PrometheusConfig> {

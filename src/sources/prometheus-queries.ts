@@ -15,7 +15,7 @@ import { tlsOf } from "#clients/tls-of.ts";
 import { milliseconds } from "#config/cluster-settings.ts";
 import type { DaemonConfig } from "#config/daemon-config.ts";
 import { isFromFile } from "#config/secret-files.ts";
-import type { PrometheusConfig } from "#config/sections/prometheus.ts";
+import { isLoki, type PrometheusConfig } from "#config/sections/prometheus.ts";
 import type {
   OpenPromQuery,
   PromIdentity,
@@ -34,6 +34,7 @@ import { DAY_MS } from "#lib/time-units.ts";
 import { PROM_CHECK_MS, PROM_CHECK_PAUSE_MS } from "./limits.ts";
 import { PrometheusChoice } from "./prometheus-choice.ts";
 import { PrometheusConfigs } from "./prometheus-configs.ts";
+import { queryLink } from "./query-links.ts";
 import type { SourceAgesDeps } from "./source-ages.ts";
 import { type Source, SourceRunner } from "./source-runner.ts";
 
@@ -111,13 +112,34 @@ export class PrometheusQueries {
   }
 
   /** The choice depends on the query's text, so it is made again only when the entries change. */
-  #finder({ cluster, text }: PromSpec): () => PrometheusSource {
+  #finder({ cluster, team, text }: PromSpec): () => PrometheusSource {
     let known: { readonly entries: unknown; readonly element: PrometheusConfig } | undefined;
     return () => {
       const entries = this.choice.entries();
       if (known?.entries !== entries) known = { entries, element: this.choice.get(cluster, text) };
+      const denied = team === undefined ? undefined : this.#accessError(known.element, team);
+      if (denied !== undefined) throw new Error(denied);
       return this.#sourceOf(known.element);
     };
+  }
+
+  /** See `TeamGrants`. A missing entry is reported when the task starts. */
+  promError({ cluster, text }: PromTarget, team: string): string | undefined {
+    const element = this.choice.find(cluster, text);
+    return element && this.#accessError(element, team);
+  }
+
+  #accessError(element: PrometheusConfig, team: string): string | undefined {
+    const { name, teams, type } = element;
+    const hasLogs = isLogStore(type) || isLoki(element);
+    const isRestricted =
+      teams.length > 0 || (hasLogs && this.#options.config().task["restrict-log-stores"]);
+    if (!isRestricted || teams.includes(team)) return undefined;
+    return `[[prometheus]] ${JSON.stringify(name)} is not granted to the team ${team} by its key teams`;
+  }
+
+  isVictoriaLogs({ cluster, text }: PromTarget): boolean {
+    return this.choice.find(cluster, text)?.type === "victorialogs";
   }
 
   #sourceOf(element: PrometheusConfig): PrometheusSource {
@@ -296,9 +318,10 @@ function hasOwnLabels(element: PrometheusConfig): boolean {
 function identityOf(element: PrometheusConfig, ofServer: PromIdentity["labels"]): PromIdentity {
   const address = element["external-url"] || element.url;
   const { origin, pathname } = new URL(address);
+  const url = `${origin}${pathname}`.replace(/\/+$/, "");
   return {
-    url: `${origin}${pathname}`.replace(/\/+$/, ""),
-    isUrlSecret: isFromFile(address),
+    url,
+    ...(!isFromFile(address) && { linkTo: (query: string) => queryLink(element, url, query) }),
     labels: hasOwnLabels(element) ? element["external-labels"] : ofServer,
   };
 }

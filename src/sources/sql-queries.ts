@@ -11,6 +11,7 @@ import type { Clock } from "#lib/clock.ts";
 import { suggest } from "#lib/did-you-mean.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { TeamGrants } from "#tick/environment.ts";
+import { PROM_CHECK_MS, PROM_CHECK_PAUSE_MS } from "./limits.ts";
 import { SourceAges, type SourceAgesDeps } from "./source-ages.ts";
 import { type Ask, type Source, SourceRunner } from "./source-runner.ts";
 
@@ -24,13 +25,23 @@ interface SqlQueriesDeps extends SourceAgesDeps {
   readonly clock: Clock;
 }
 
-export class SqlQueries implements TeamGrants {
+interface ZoneDifference {
+  readonly problem: string;
+  readonly advice: string;
+}
+
+export class SqlQueries implements Pick<TeamGrants, "sqlError"> {
   readonly #deps: SqlQueriesDeps;
   readonly #runner: SourceRunner;
   readonly #ages: SourceAges;
   readonly #clients = new Map<
     string,
     { readonly entry: SqlConfig; readonly client: Promise<SqlClient> }
+  >();
+
+  readonly #zones = new WeakMap<
+    SqlConfig,
+    { readonly untilMs: number; readonly zone: Promise<string | undefined> }
   >();
 
   constructor(deps: SqlQueriesDeps, runner = new SourceRunner(deps)) {
@@ -61,8 +72,13 @@ export class SqlQueries implements TeamGrants {
         const ask =
           ({ entry }: SqlSource): Ask =>
           async (taken, signal) =>
-            (await this.#clientOf(entry)).query({ text, start, stop }, spec, taken, signal);
-        await sql.run(ask, take, stopped);
+            (await this.#clientOf(entry)).query(
+              { text, start, stop, timeColumn: spec.time },
+              spec,
+              taken,
+              signal,
+            );
+        return sql.run(ask, take, stopped);
       },
     };
   }
@@ -76,7 +92,7 @@ export class SqlQueries implements TeamGrants {
       connections: entry.connections,
       timeoutMs: milliseconds(entry.timeout),
       isTimeoutFinal: true,
-      probe: (signal) => probe(entry, this.#deps.clock, signal),
+      probe: (signal) => probe(this.#zoned(entry), this.#deps.clock, signal),
     };
   }
 
@@ -84,7 +100,7 @@ export class SqlQueries implements TeamGrants {
     return entryOf(this.#deps.config(), name, team, this.#ages);
   }
 
-  sqlError(database: string, team: string): string | undefined {
+  sqlError(database: string, team?: string): string | undefined {
     try {
       this.#entryOf(database, team);
       return undefined;
@@ -93,8 +109,51 @@ export class SqlQueries implements TeamGrants {
     }
   }
 
+  /**
+   * Finds the databases that are queried in UTC only by default, although they are in another zone.
+   * `databases` limits the search to those that scripts select with these names.
+   */
+  async zoneDifferences(databases?: readonly string[]): Promise<readonly ZoneDifference[]> {
+    const { sql, task } = this.#deps.config();
+    if (task["sql-time-zone"] !== "UTC") return [];
+    const isUsed = ({ name }: SqlConfig): boolean =>
+      databases?.some((one) => (one || this.#defaultName()) === name) ?? true;
+    const entries = sql.filter((entry) => entry.enabled && !entry["time-zone"] && isUsed(entry));
+    const zones = await Promise.all(entries.map((entry) => this.#localZone(entry)));
+    return entries.flatMap(({ name }, i) =>
+      zones[i] === undefined
+        ? []
+        : {
+            problem: `the SQL database ${name} has the time zone ${zones[i]}, but queries run in UTC, so they can miss rows in columns without a zone`,
+            advice:
+              'in its [[sql]], set time-zone = "database" if such columns have local time, or time-zone = "UTC"',
+          },
+    );
+  }
+
+  #defaultName(): string | undefined {
+    return this.sqlError("") === undefined ? this.#entryOf("", undefined).name : undefined;
+  }
+
+  /** Cached, because tasks are often defined in bulk. A database that is down has no known zone. */
+  #localZone(entry: SqlConfig): Promise<string | undefined> {
+    const { clock } = this.#deps;
+    const known = this.#zones.get(entry);
+    if (known !== undefined && clock.monoMs() < known.untilMs) return known.zone;
+    const zone = withNewClient(entry, clock, (client) =>
+      withTimeout(clock, PROM_CHECK_MS, undefined, (signal) => client.localZone(signal)),
+    ).catch(() => undefined);
+    this.#zones.set(entry, { zone, untilMs: clock.monoMs() + PROM_CHECK_PAUSE_MS });
+    return zone;
+  }
+
+  #zoned(entry: SqlConfig): SqlConfig {
+    return withZone(entry, this.#deps.config());
+  }
+
   /** A changed entry gets a new pool. */
-  #clientOf(entry: SqlConfig): Promise<SqlClient> {
+  #clientOf(configured: SqlConfig): Promise<SqlClient> {
+    const entry = this.#zoned(configured);
     const known = this.#clients.get(entry.name);
     if (known !== undefined && Bun.deepEquals(known.entry, entry)) return known.client;
     void known?.client.then((client) => client.close()).catch(() => {});
@@ -108,23 +167,37 @@ export class SqlQueries implements TeamGrants {
 
 /** Returns a check for each enabled entry, which runs a trivial query on a new connection. */
 export function sqlChecks(
-  { sql }: DaemonConfig,
+  config: DaemonConfig,
   clock: Clock,
   signal: AbortSignal,
 ): readonly (readonly [name: string, check: () => Promise<void>])[] {
-  return sql
+  return config.sql
     .filter(({ enabled }) => enabled)
-    .map((entry) => [entry.name, () => probe(entry, clock, signal)]);
+    .map((entry) => [entry.name, () => probe(withZone(entry, config), clock, signal)]);
+}
+
+function withZone(entry: SqlConfig, { task }: DaemonConfig): SqlConfig {
+  return { ...entry, "time-zone": entry["time-zone"] || task["sql-time-zone"] };
 }
 
 async function probe(entry: SqlConfig, clock: Clock, signal: AbortSignal): Promise<void> {
-  const client = await openClient(entry, clock);
   const request = { text: "SELECT 1 AS one", start: clock.now(), stop: clock.now() };
   const columns = { measurement: "", tags: [], time: "" };
-  try {
-    await withTimeout(clock, milliseconds(entry.timeout), signal, (limited) =>
+  await withNewClient(entry, clock, (client) =>
+    withTimeout(clock, milliseconds(entry.timeout), signal, (limited) =>
       client.query(request, columns, () => Promise.resolve(), limited),
-    );
+    ),
+  );
+}
+
+async function withNewClient<T>(
+  entry: SqlConfig,
+  clock: Clock,
+  work: (client: SqlClient) => Promise<T>,
+): Promise<T> {
+  const client = await openClient(entry, clock);
+  try {
+    return await work(client);
   } finally {
     void client.close().catch(() => {});
   }
@@ -170,6 +243,8 @@ async function openClient(entry: SqlConfig, clock: Clock): Promise<SqlClient> {
     password,
     token,
     connections,
+    allowsPublicKeyRetrieval: entry["allow-public-key-retrieval"],
+    timeZone: entry["time-zone"],
     tls: entry.tls || url.protocol === "https:" ? await tlsOf(entry) : undefined,
     timeoutMs: milliseconds(entry.timeout),
     rowsMax: entry["rows-max"],

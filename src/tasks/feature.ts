@@ -18,6 +18,8 @@ export interface TaskFeature extends Pick<TaskServices, "shared" | "sharesByDefa
   readonly language: Language;
   /** Advisories about the choice of a task's sources. */
   sourceAdvice?(task: StoredTask): readonly string[];
+  /** Advises of the time zones and delays with which the tasks' queries miss rows. */
+  sourceSettingAdvice?(tasks: readonly StoredTask[]): Promise<readonly string[]>;
   /** `[alert] task-topics`. */
   readonly hasTaskTopics?: boolean;
   /** `[task] compare-hosts`. */

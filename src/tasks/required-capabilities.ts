@@ -4,10 +4,13 @@
  */
 
 import { functionCapabilities, templateCapabilities } from "#alert/required-capabilities.ts";
+import { CRON_ZONE } from "#engine/batches/cron-times.ts";
 import type { PropertyCall, ScriptResult, TickValue } from "#tick/environment.ts";
 
 /** The escalation properties that every inline handler accepts, named as in handler files. */
 const ESCALATION_PROPERTIES: ReadonlySet<string> = new Set(["after", "repeat"]);
+
+const namesZone = (arg: TickValue): boolean => arg.kind === "string" && CRON_ZONE.test(arg.value);
 
 export function capabilitiesOfScript({ nodes }: Pick<ScriptResult, "nodes">): readonly string[] {
   const capabilities = new Set<string>();
@@ -23,6 +26,7 @@ export function capabilitiesOfScript({ nodes }: Pick<ScriptResult, "nodes">): re
   const addCalls = (of: string, calls: readonly PropertyCall[]): void => {
     for (const { name, written, args, calls: inner } of calls) {
       if (written !== undefined) capabilities.add("property url");
+      if (name === "cron" && args.some(namesZone)) capabilities.add("cron zone");
       if (of.includes(".") && ESCALATION_PROPERTIES.has(name))
         capabilities.add(`handler-key ${name}`);
       const capability = `${of}.${name}`;

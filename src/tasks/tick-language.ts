@@ -10,7 +10,10 @@ import { scriptVocabulary, vettedScript } from "./vetted-script.ts";
 /** `environment` names the methods that scripts may call; see the engine's node registry. */
 export function tickLanguage(
   environment: TickEnvironment,
-  grants: TeamGrants = { sqlError: () => "no database is granted to teams" },
+  grants: TeamGrants = {
+    sqlError: () => "no database is granted to teams",
+    promError: () => undefined,
+  },
 ): Language {
   return {
     grants,

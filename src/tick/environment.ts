@@ -228,4 +228,9 @@ export interface ScriptResult {
 export interface TeamGrants {
   /** Returns why the team cannot query the `[[sql]]` entry, or `undefined`. */
   sqlError(database: string, team: string): string | undefined;
+  /** Returns why the team cannot query the `[[prometheus]]` entry of this query, or `undefined`. */
+  promError(
+    query: { readonly cluster: string; readonly text: string },
+    team: string,
+  ): string | undefined;
 }

@@ -39,7 +39,9 @@ test.each(DIALECTS)(
     fc.assert(
       fc.property(fc.array(token), (tokens) => {
         const dialect = { hasBackslashEscapes, placeholder: (name) => `:${name}` };
-        expect(withPlaceholders(`${tokens.join(" ")} end; `, dialect)).toEqual({
+        expect(
+          withPlaceholders(`${tokens.join(" ")} end; -- it's; done\n/* ; */ `, dialect),
+        ).toEqual({
           text: `${tokens.map((text) => (isParameter(text) ? `:${text.slice(1)}` : text)).join(" ")} end`,
           used: tokens.filter(isParameter).map((text) => text.slice(1)),
         });

@@ -4,6 +4,7 @@ import { expect, test } from "bun:test";
 import { ColumnSeries } from "#clients/influx/column-series.ts";
 import { queryVictoriaLogs } from "#clients/prometheus/victoria-logs.ts";
 import type { PromRange, PromSpec, QueryStatus } from "#engine/io-ports.ts";
+import { hasTimeFilter } from "#lib/formats/log-queries.ts";
 import { allPoints } from "#test/support/fake-ports.ts";
 
 const WHOLE: QueryStatus = { isWhole: true, remarks: [] };
@@ -53,4 +54,19 @@ test("a step that fails delivers nothing of the earlier steps", async () => {
   };
   await expect(query(failLast, points)).rejects.toThrow("503");
   expect(points).toEqual([]);
+});
+
+test.each([
+  ["_time:5m error | stats count()", true],
+  ["(_time:[2025-01-01, 2025-01-02) error) | stats count()", true],
+  ["_time:day_range[08:00, 18:00) _time:1h | stats by (_time:1m) count()", true],
+  ["user:in(_time:(2025-01-01, 2025-01-02) | fields user) _time:5m | stats count()", true],
+  ["_time:day_range[08:00, 18:00) offset 2h error | stats count()", false],
+  ["_time: week_range(Sun, Sat) error | stats count()", false],
+  ["-_time:5m NOT _time:1m | stats count()", false],
+  ["error | stats by (host, _time:1m) count()", false],
+  ["user:in(_time:1d admin | fields user) | stats count()", false],
+  ['"_time:5m" response_time:>5 | stats count()', false],
+])("%s limits how far back it reads: %p", (text, expected) => {
+  expect(hasTimeFilter(text)).toBe(expected);
 });

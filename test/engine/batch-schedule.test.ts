@@ -158,6 +158,34 @@ describe("at a daylight saving time change", () => {
     expect(night(autumn)).toEqual(inAutumn);
   });
 
+  test.each([
+    ["CRON_TZ=Europe/Berlin 30 2 * * *", ["01:00", "00:30"], ["00:30", "01:30"]],
+    ["TZ=Europe/Berlin @daily", ["23:00", "22:00"], ["23:00", "23:00"]],
+    [
+      "CRON_TZ=Europe/Berlin */30 2-3 * * *",
+      ["01:00", "01:30"],
+      ["00:00", "00:30", "01:00", "01:30", "02:00"],
+    ],
+    ["CRON_TZ=Asia/Kolkata 0 * * * *", ["22:30", "23:30"], ["22:30", "23:30"]],
+  ])("%s follows its own zone", (cron, inSpring, inAutumn) => {
+    const next = cronTimes(cron, () => 0);
+    for (const [change, expected] of [
+      [spring, inSpring],
+      [autumn, inAutumn],
+    ] as const) {
+      let ms = change - 3 * 3_600_000;
+      const times = expected.map(() => {
+        ms = next({ ms, ns: 0 })?.ms ?? 0;
+        return new Date(ms).toISOString().slice(11, 16);
+      });
+      expect(times).toEqual([...expected]);
+    }
+  });
+
+  test("an unknown zone is rejected", () => {
+    expect(() => cronTimes("CRON_TZ=Berlin 0 9 * * *")).toThrow('unknown time zone "Berlin"');
+  });
+
   test("a job in a repeated hour does not run a second time", () => {
     const start = { ms: autumn + 600_000, ns: 0 };
     expect(cronTimes("30 2 * * *", ahead)(start)?.ms).toBe(Date.parse("2026-10-26T01:30Z"));

@@ -98,6 +98,22 @@ describe("InfluxDB 3", () => {
     });
   });
 
+  test("a tag can be NULL in every row, but a misspelt tag is an error", async () => {
+    respond = () => new Response('{"v":1}\n');
+    const text = "SELECT host, count(*) AS v FROM cpu GROUP BY host";
+    for (const more of [{}, { text }])
+      expect(await run("influx", more)).toEqual([[{}, { v: 1 }, 60_000]]);
+    await expect(run("influx", { text, tags: ["hots"] })).rejects.toThrow('no column "hots"');
+  });
+
+  test("the time column takes epoch seconds, but not milliseconds", async () => {
+    respond = () => new Response('{"t":1700000000.25}\n{"t":"1700000001"}\n');
+    const times = (await run("influx", { time: "t" })).map(([, , ms]) => ms);
+    expect(times).toEqual([1_700_000_000_250, 1_700_000_001_000]);
+    respond = () => new Response('{"t":1700000000250}\n');
+    await expect(run("influx", { time: "t" })).rejects.toThrow("or epoch seconds");
+  });
+
   test("delivers nothing from a response that breaks off after a complete row", async () => {
     const row = '{"host":"a","v":1}\n';
     const chunk = `${row.length.toString(16)}\r\n${row}\r\n`;
@@ -164,4 +180,10 @@ test("credentials in the URL are rejected without being quoted", () => {
   const load = () => configOf('[[sql]]\nurl = "postgres://me:hunter2@db/app"');
   expect(load).toThrow("move the credentials");
   expect(load).not.toThrow("hunter2");
+});
+
+test.each(["Berlin", "UTC'; SELECT 1", "+2"])("the time zone %s is rejected", (zone) => {
+  expect(() => configOf(`[[sql]]\nurl = "postgres://db/app"\ntime-zone = "${zone}"`)).toThrow(
+    "time-zone must be",
+  );
 });

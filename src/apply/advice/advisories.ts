@@ -77,6 +77,7 @@ const ADVISORS: readonly Advisor[] = [
   silentHostAdvisories,
   checkSources,
   checkQueries,
+  ({ tasks }, { sourceSettingAdvice }) => sourceSettingAdvice?.(tasks) ?? [],
 ];
 
 export async function advisoriesOf(

@@ -12,6 +12,10 @@ export interface SqlAccess {
   readonly token: string;
   /** `undefined` for a connection without TLS. */
   readonly tls: TlsContents | undefined;
+  /** MySQL may be asked for its public key over a connection without TLS. */
+  readonly allowsPublicKeyRetrieval: boolean;
+  /** The session's zone: `database`, `UTC`, an IANA name or an offset. It is safe inside quotes. */
+  readonly timeZone: string;
   readonly connections: number;
   readonly timeoutMs: number;
   readonly rowsMax: number;
@@ -23,19 +27,29 @@ export interface SqlRequest {
   readonly text: string;
   readonly start: Time;
   readonly stop: Time;
+  /** The column that has the time of each row, if there is one. */
+  readonly timeColumn?: string;
 }
 
-export type SqlRow = Readonly<Record<string, unknown>>;
+export interface SqlColumn {
+  readonly name: string;
+  /** True if its strings are big integers or decimals. */
+  readonly isNumber?: boolean;
+}
 
 export interface SqlPage {
-  readonly rows: readonly SqlRow[];
-  /** The columns whose strings are big integers or decimals. */
-  readonly numeric?: ReadonlySet<string>;
+  /** A name can occur more than once. A later page can have further columns. */
+  readonly columns: readonly SqlColumn[];
+  readonly rows: readonly (readonly unknown[])[];
+  /** True if a column is not listed while it is NULL in every row. */
+  readonly omitsNulls?: boolean;
 }
 
 export interface SqlDriver {
   /** Yields the result in pages, and throws if it is incomplete. `signal` enforces the time limit. */
   query(request: SqlRequest, signal: AbortSignal): AsyncIterable<SqlPage>;
+  /** Returns the name of the database's own time zone, unless that is UTC all year. */
+  localZone?(nowMs: number, signal: AbortSignal): Promise<string | undefined>;
   close(): Promise<void>;
 }
 

@@ -13,11 +13,12 @@ import {
   type SqlAccess,
   type SqlDriver,
   SqlError,
+  type SqlPage,
   type SqlRequest,
-  type SqlRow,
 } from "./driver.ts";
 import { withPlaceholders } from "./placeholders.ts";
 
+type SqlRow = Readonly<Record<string, unknown>>;
 type Request = Pick<HttpOptions, "method" | "headers" | "body"> & { readonly path: string };
 
 const textOf = ({ ms, ns }: Time): string => formatTime(ms, ns);
@@ -91,10 +92,10 @@ export function httpDriver(kind: keyof typeof REQUESTS, access: SqlAccess): SqlD
         let rows: SqlRow[] = [];
         for await (const text of jsonDocuments(response.body ?? [], bytesMax, tooLarge)) {
           if (rows.push(rowOf(text)) < SQL_PAGE_ROWS) continue;
-          yield { rows };
+          yield pageOf(rows, kind === "influxdb3");
           rows = [];
         }
-        yield { rows };
+        yield pageOf(rows, kind === "influxdb3");
       } catch (error) {
         // The runtime's message can quote the URL, which has the whole statement.
         throw error instanceof SqlError
@@ -104,6 +105,19 @@ export function httpDriver(kind: keyof typeof REQUESTS, access: SqlAccess): SqlD
     },
     close: () => Promise.resolve(),
   };
+}
+
+function pageOf(objects: readonly SqlRow[], omitsNulls: boolean): SqlPage {
+  const places = new Map<string, number>();
+  const rows = objects.map((object) => {
+    const cells: unknown[] = [];
+    for (const name in object) {
+      if (!places.has(name)) places.set(name, places.size);
+      cells[places.get(name) ?? 0] = object[name];
+    }
+    return cells;
+  });
+  return { columns: [...places.keys()].map((name) => ({ name })), rows, omitsNulls };
 }
 
 function rowOf(text: string): SqlRow {

@@ -1,6 +1,6 @@
 /** Runs the queries of one SQL database, within its limits of rows and bytes. */
 
-import type { SqlColumns, TakeSeries } from "#engine/io-ports.ts";
+import type { QueryStatus, SqlColumns, TakeSeries } from "#engine/io-ports.ts";
 import type { Clock } from "#lib/clock.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import type { SqlAccess, SqlDriver, SqlRequest } from "./driver.ts";
@@ -28,8 +28,8 @@ export class SqlClient {
     columns: SqlColumns,
     take: TakeSeries,
     signal: AbortSignal,
-  ): Promise<void> {
-    const result = new SqlResult(columns, this.#access, request.stop);
+  ): Promise<QueryStatus> {
+    const result = new SqlResult(columns, this.#access, request);
     const slice = new TimeSlice(this.#clock);
     try {
       for await (const page of this.#driver.query(request, signal)) await result.add(page, slice);
@@ -38,6 +38,12 @@ export class SqlClient {
       signal.throwIfAborted();
     }
     await result.deliver(take, slice);
+    return { isWhole: true, remarks: result.remarks };
+  }
+
+  /** See `SqlDriver`. */
+  async localZone(signal: AbortSignal): Promise<string | undefined> {
+    return this.#driver.localZone?.(this.#clock.now().ms, signal);
   }
 
   /** Waits for the running queries. */

@@ -99,6 +99,7 @@ export const CAPABILITIES: readonly (string | readonly string[])[] = [
   "silent recoveries",
   "route-key route.daily_summary",
   "node alert.optionalInput",
+  "cron zone",
 ];
 
 /**

@@ -259,6 +259,13 @@ export const task = defineSection({
       numbers: true,
       doc: "Soft limit for the memory of the process. From 80% of it, the longest-idle groups are evicted. Give bytes, or a number with the suffix k, m or g. With 0, only the free memory of the host or container counts.",
     }),
+    "sql-time-zone": text("UTC", {
+      oneOf: ["UTC", "database"],
+      doc: "Time zone of PostgreSQL and MySQL sessions, unless their `[[sql]]` has `time-zone`. With `database`, queries give the same results as in `psql` or `mysql`.",
+    }),
+    "restrict-log-stores": flag(false, {
+      doc: "A team can query only the log stores that list it in `teams`. Otherwise a log store without `teams` is open to all teams.",
+    }),
     "batch-query-jitter": duration(0, {
       doc: "Maximum random delay added to batch queries, so that they do not all run at once.",
     }),

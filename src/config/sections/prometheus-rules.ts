@@ -7,6 +7,7 @@ import { defineSection, inSection } from "../section.ts";
 export const RULE_DEFAULTS = {
   "all-documents": false,
   "evaluation-interval": MINUTE,
+  "vlogs-eval-delay": 0,
   "critical-severities": [
     "critical",
     "crit",
@@ -26,6 +27,9 @@ const fields = {
   }),
   "evaluation-interval": duration(RULE_DEFAULTS["evaluation-interval"], {
     doc: "How often the rules of a group without `interval` are evaluated.",
+  }),
+  "vlogs-eval-delay": duration(RULE_DEFAULTS["vlogs-eval-delay"], {
+    doc: "The `eval_delay` of VictoriaLogs rules whose group has none, so that late lines count. vmalert uses `30s`.",
   }),
   "critical-severities": texts(RULE_DEFAULTS["critical-severities"], {
     doc: "Values of the `severity` label that mean CRITICAL, in any case.",

@@ -2,7 +2,7 @@
 
 import { MINUTE, SECOND } from "#lib/duration.ts";
 import { isLogStore, LOG_STORES } from "#lib/formats/log-queries.ts";
-import { duration, flag, text, textMap, type ValuesOf, valuesOf } from "../field.ts";
+import { duration, flag, text, textMap, texts, type ValuesOf, valuesOf } from "../field.ts";
 import { defineListSection, inSection, type Problem } from "../section.ts";
 import { inEach, invalidUrl, isWebAddress, keyPairProblem, tlsClientFields } from "./shared.ts";
 
@@ -30,6 +30,10 @@ const fields = {
   headers: textMap({
     doc: 'HTTP headers for every query, such as { "X-Scope-OrgID" = "team-a" }.',
   }),
+  teams: texts([], {
+    later: true,
+    doc: "Teams whose tasks may query this server. If it is empty, all may, except for log stores with `restrict-log-stores` in `[task]`.",
+  }),
   timeout: duration(TIMEOUT, { doc: "Query timeout." }),
   "warm-up": duration(2 * MINUTE, {
     doc: "After an outage of this server, missing series resolve no alerts for this long.",
@@ -38,7 +42,7 @@ const fields = {
     doc: "Labels to add to the alerts of rules. If empty, they are read from the server's configuration.",
   }),
   "external-url": text("", {
-    doc: "`$externalURL` and the base of `generatorURL` in rules. If empty, `url` is used.",
+    doc: "`$externalURL` and the base of `generatorURL` in rules. If empty, `url` is used. For Loki, it is the address of Grafana.",
   }),
   "remote-write-url": text("", {
     doc: "Remote write endpoint that receives the series `ALERTS`, such as http://localhost:9090/api/v1/write.",
@@ -109,4 +113,9 @@ export function builtInPrometheus(
 
 export function isUnconfigured(elements: readonly PrometheusConfig[]): boolean {
   return Bun.deepEquals(elements, [BUILT_IN]);
+}
+
+/** Loki also responds through an entry without a type, if its URL ends with /loki. */
+export function isLoki({ type, url }: PrometheusConfig): boolean {
+  return type === "loki" || (type === "prometheus" && /\/loki\/*$/.test(url));
 }

@@ -1,6 +1,7 @@
 /** The `[[sql]]` section: databases that `querySQL` reads. */
 
 import { SECOND } from "#lib/duration.ts";
+import { isZone } from "#lib/zones/wall-time.ts";
 import { duration, flag, integer, text, texts, type ValuesOf } from "../field.ts";
 import { defineListSection, type Problem } from "../section.ts";
 import { inEach, keyPairProblem, tlsClientFields } from "./shared.ts";
@@ -12,6 +13,9 @@ const SCHEMES: Readonly<Record<string, readonly string[]>> = {
   influxdb3: ["http:", "https:"],
   clickhouse: ["http:", "https:"],
 };
+
+/** A name or an offset. The zone becomes part of a statement. */
+const ZONE = /^(?:[A-Za-z][\w/+-]*|[+-]\d\d:\d\d)$/;
 
 const TIMEOUT = 30 * SECOND;
 const CONNECTIONS = 4;
@@ -47,6 +51,14 @@ const fields = {
   }),
   tls: flag(false, {
     doc: "Require TLS for PostgreSQL and MySQL. The other types use https:// instead.",
+  }),
+  "allow-public-key-retrieval": flag(false, {
+    later: true,
+    doc: "Lets a login to MySQL 8 or later without TLS fetch the server's public key. An attacker on the network could then read the password.",
+  }),
+  "time-zone": text("", {
+    later: true,
+    doc: "Time zone of the sessions in PostgreSQL and MySQL: `database` for its own, `UTC`, a name such as `Europe/Berlin`, or an offset such as `+05:30`. If empty, `sql-time-zone` in `[task]` applies.",
   }),
   ...tlsClientFields,
 };
@@ -95,6 +107,14 @@ function* problemsOf(element: SqlConfig): Generator<Problem, void> {
     yield at("url", "the url cannot have parameters; for TLS, set tls = true");
   else if (url.protocol === "http:" && element.tls)
     yield at("tls", "for TLS, use https:// in the url");
+  const zone = element["time-zone"];
+  if (zone !== "" && schemes.includes("http:"))
+    yield at("time-zone", "time-zone applies only to the types postgres and mysql");
+  else if (zone !== "" && zone !== "database" && !(ZONE.test(zone) && isZone(zone)))
+    yield at(
+      "time-zone",
+      `time-zone must be "database", a name such as "Europe/Berlin", or an offset such as "+05:30"`,
+    );
   if (element.timeout <= 0) yield at("timeout", "timeout must be greater than zero");
   const problem = keyPairProblem(element);
   if (problem !== undefined) yield at("ssl-cert", problem);

@@ -22,6 +22,7 @@ import type { BacktestService } from "#replay/backtest/backtest-service.ts";
 import type { RecordingService } from "#replay/recordings/recording-service.ts";
 import type { ReplayService } from "#replay/replays/replay-service.ts";
 import { sourceAdvisories } from "#rules/lint/query-hints.ts";
+import { sourceSettingAdvisories } from "#rules/lint/source-settings.ts";
 import { taskHints } from "#rules/lint/task-hints.ts";
 import { ruleSettingsOf } from "#rules/prometheus/rule-settings.ts";
 import { SuggestionCache } from "#rules/suggestions/suggestion-cache.ts";
@@ -136,6 +137,12 @@ function apiServices(parts: ApiDeps): HttpServices {
     rejectedAlerts: parts.rejectedAlerts,
     handlers: tasks.handlers,
     delivery: alerts.reports,
+    sourceSettingAdvice: (saved) =>
+      sourceSettingAdvisories(
+        saved,
+        { clock: base.run.clock, environment: engine.options.environment },
+        engine.outside,
+      ),
     sourceAdvice: (task) =>
       sourceAdvisories(engine.options.environment, task, engine.outside.prometheus),
     queryAdvice: tasks.queryAdvice,

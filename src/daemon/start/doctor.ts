@@ -66,6 +66,14 @@ export function openDoctor(parts: DoctorParts): ClusterDoctor {
     },
   });
   registry.findings.push(() => sqlFindings(parts));
+  registry.findings.push(async () =>
+    (await parts.engine.outside.sql.zoneDifferences()).map((difference) => ({
+      from: "all",
+      to: "all",
+      check: "section",
+      ...difference,
+    })),
+  );
   doctor.open();
   return withAlertFindings(doctor, {
     ...parts.tasks,

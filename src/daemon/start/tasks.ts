@@ -95,7 +95,10 @@ export function openTasks(
   const { log } = features.engine.services;
   const { clock, random } = run;
   const ruleSettings = ruleSettingsOf(config);
-  const language = tickLanguage(options.environment, outside.sql);
+  const language = tickLanguage(options.environment, {
+    sqlError: (database, team) => outside.sql.sqlError(database, team),
+    promError: (query, team) => outside.prometheus.promError(query, team),
+  });
   const shared = new SharedTasks({ ...placement, language, log });
   const ending = new AbortController();
   closers.push(() => ending.abort());

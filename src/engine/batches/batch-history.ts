@@ -68,7 +68,7 @@ function planOf(
     case "queryFlux":
       return fluxRecordingPlan(node, queries, nodes);
     case "querySQL":
-      return sqlRecordingPlan(node, queries);
+      return sqlRecordingPlan(node, queries, nodes);
     case "queryProm":
       return promRecordingPlan(node, queries, last);
     default:

@@ -1,5 +1,5 @@
 /**
- * Computes when a cron expression is due, in local time.
+ * Computes when a cron expression is due, in local time or in the zone that it names.
  *
  * Daylight saving time is handled as in Debian's cron. A job at a fixed time runs once a day: in
  * the first of two repeated hours, or right after a skipped hour. Expressions with `*` as the
@@ -10,6 +10,8 @@ import type { Cron } from "croner";
 import { errorMessage } from "#lib/errors.ts";
 import type { Time } from "#lib/time.ts";
 import { HOUR_MS } from "#lib/time-units.ts";
+import { namedZone } from "#lib/zones/named-zone.ts";
+import type { TimeZone } from "#lib/zones/time-zone.ts";
 
 /** Returns the first due time after the given time, or `undefined` if there is none. */
 export type NextDue = (after: Time) => Time | undefined;
@@ -19,23 +21,34 @@ export type Ahead = (ms: number) => number;
 
 const localAhead: Ahead = (ms) => -new Date(ms).getTimezoneOffset() * 60_000;
 
+/** A prefix that names the zone, as in cronie and Kubernetes. */
+export const CRON_ZONE = /^\s*(?:CRON_)?TZ=(\S*)/;
+
 /**
  * Five fields are minute, hour, day of month, month and day of week. A sixth field is the year.
  * With seven fields, the first is the second. Throws if the expression is invalid.
  */
-export function cronTimes(text: string, ahead = localAhead): NextDue {
-  const fields = text.trim().split(/\s+/);
-  const isName = fields.length === 1 && text.trim().startsWith("@");
+export function cronTimes(text: string, local = localAhead): NextDue {
+  const [prefix = "", zoneName] = CRON_ZONE.exec(text) ?? [];
+  const zone = zoneName === undefined ? undefined : namedZone(zoneName);
+  if (zoneName !== undefined && zone === undefined) {
+    const problem = `unknown time zone ${JSON.stringify(zoneName)}; use a name such as Europe/Berlin`;
+    throw new Error(`invalid cron expression ${JSON.stringify(text)}: ${problem}`);
+  }
+  const times = text.slice(prefix.length).trim();
+  const fields = times.split(/\s+/);
+  const isName = fields.length === 1 && times.startsWith("@");
   if (!isName && (fields.length < 5 || fields.length > 7)) {
     throw new Error(`invalid cron expression ${JSON.stringify(text)}: expected 5 to 7 fields`);
   }
   const pattern =
     isName || fields.length === 7
-      ? text.trim()
+      ? times
       : ["0", ...fields, ...(fields.length === 5 ? ["*"] : [])].join(" ");
   const [minute = "", hour = ""] = fields.length === 7 ? fields.slice(1) : fields;
-  const isDaily = isName ? !/hourly/i.test(text) : !/[*?]/.test(minute + hour);
-  if (isDaily) return onceADay(parseCron(pattern, text, "UTC"), ahead);
+  const isDaily = isName ? !/hourly/i.test(times) : !/[*?]/.test(minute + hour);
+  if (isDaily) return onceADay(parseCron(pattern, text, "UTC"), zone?.offsetMs ?? local);
+  if (zone !== undefined) return followingClock(parseCron(pattern, text, "UTC"), zone);
   const cron = parseCron(pattern, text);
   return ({ ms }) => {
     const due = cron.nextRun(new Date(ms));
@@ -67,6 +80,23 @@ function onceADay(cron: Cron, ahead: Ahead): NextDue {
       // In the repeated hour at the end of daylight saving time, the job has already run.
       if (due > ms) return { ms: due, ns: 0 };
       shown = next;
+    }
+  };
+}
+
+/** `cron` runs in UTC. Times in a repeated hour are due twice, and those in a skipped hour never. */
+function followingClock(cron: Cron, { offsetMs, place }: TimeZone): NextDue {
+  return ({ ms }) => {
+    for (let from = ms + 1; ; ) {
+      const offset = offsetMs(from);
+      const next = cron.nextRun(new Date(from - 1 + offset));
+      if (next === null) return undefined;
+      const due = next.getTime() - offset;
+      const change = Temporal.Instant.fromEpochMilliseconds(from)
+        .toZonedDateTimeISO(place)
+        .getTimeZoneTransition("next");
+      if (change === null || due < change.epochMilliseconds) return { ms: due, ns: 0 };
+      from = change.epochMilliseconds;
     }
   };
 }

@@ -10,7 +10,7 @@ export const SCHEDULE_PROPERTIES: readonly PropertySpec[] = [
   value(
     "cron",
     "string",
-    "Cron schedule with five to seven fields, in local time. Cannot be combined with `every`.",
+    "Cron schedule with five to seven fields, in local time, or in a zone as in `CRON_TZ=Europe/Berlin 0 9 * * *`. Cannot be combined with `every`.",
   ),
   flag("align", "Runs queries at multiples of `every`."),
 ];

@@ -54,7 +54,14 @@ const STEP = 60_000_000_000;
 export const queryProm = defineNode<Options>({
   method: "queryProm",
   goType: "*pipeline.QueryPromNode",
-  forTeams: true,
+  forTeams: ({ args, calls }, team, grants) =>
+    grants.promError(
+      {
+        text: argument(args, 0, "string").value,
+        cluster: new Calls(calls).string("cluster") ?? "",
+      },
+      team,
+    ),
   wants: "batch",
   provides: "batch",
   params: ["string"],
@@ -91,7 +98,8 @@ export const queryProm = defineNode<Options>({
 
   options: readOptions,
 
-  start(options, context) {
+  start(given, context) {
+    const options = { ...given, team: context.task.team };
     const isSpread = context.services.queries.spreadsRuleGroups === true;
     const { runner, labelled } = runnerOf(isSpread ? withGroupShift(options) : options, context);
     const { name } = context.definition;

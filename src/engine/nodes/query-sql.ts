@@ -11,6 +11,7 @@ import type { NodeDefinition } from "#tick/environment.ts";
 import { type BatchPlan, BatchRunner } from "../batches/batch-runner.ts";
 import type { ScheduleSpec } from "../batches/batch-schedule.ts";
 import { readSchedule, SCHEDULE_PROPERTIES } from "../batches/schedule-properties.ts";
+import { usedNamesOf } from "../batches/used-names.ts";
 import { argument, Calls, strings } from "../calls.ts";
 import type { BatchSource, SqlSpec } from "../io-ports.ts";
 import { defineNode, QUIET } from "../node.ts";
@@ -41,7 +42,7 @@ export const querySql = defineNode<Options>({
     value(
       "time",
       "string",
-      "Column that has the time of each row. Without it, rows have the time `$stop`.",
+      "Column that has the time of each row, as a timestamp or in epoch seconds. Without it, rows have the time `$stop`.",
     ),
     value("measurement", "string", "Measurement of the points. Default: `sql`."),
     QUIET,
@@ -51,7 +52,8 @@ export const querySql = defineNode<Options>({
 
   start(options, context) {
     const { services, task } = context;
-    return new BatchRunner(planOf({ ...options, team: task.team }, services.queries), context);
+    const spec = { ...options, team: task.team, usedNames: usedNamesOf(context.script()) };
+    return new BatchRunner(planOf(spec, services.queries), context);
   },
 });
 
@@ -78,8 +80,9 @@ function readOptions({ args, calls: made }: NodeDefinition): Options {
 export function sqlRecordingPlan(
   definition: NodeDefinition,
   queries: BatchSource,
+  script?: readonly NodeDefinition[],
 ): BatchPlan & { readonly offset: DurationNs } {
-  const options = readOptions(definition);
+  const options = { ...readOptions(definition), usedNames: script && usedNamesOf(script) };
   return { ...planOf(options, queries), offset: options.offset };
 }
 
@@ -93,15 +96,18 @@ function planOf(options: Options, queries: BatchSource): BatchPlan {
     queryAt(tick) {
       const stop = addDuration(tick.ms, tick.ns, neg(options.offset));
       const start = addDuration(stop.ms, stop.ns, neg(options.period));
+      let remarks: readonly string[] = [];
       return {
         describe: () => ({
           query: options.text,
           start: formatTime(start.ms, start.ns),
           stop: formatTime(stop.ms, stop.ns),
         }),
-        run: (take, signal) => open.run({ start, stop }, take, signal),
+        async run(take, signal) {
+          remarks = (await open.run({ start, stop }, take, signal))?.remarks ?? [];
+        },
         tmax: () => stop,
-        end: () => ({ isWhole: true, remarks: [], ...stop }),
+        end: () => ({ isWhole: true, remarks, ...stop }),
       };
     },
   };

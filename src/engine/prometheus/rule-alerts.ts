@@ -71,12 +71,9 @@ export class RuleAlerts {
   }
 
   withGeneratorUrl(fields: AlertEvent["fields"]): AlertEvent["fields"] {
-    const { url, isUrlSecret } = this.#identity() ?? {};
-    if (!url || isUrlSecret || "generatorURL" in fields) return fields;
-    return {
-      ...fields,
-      generatorURL: `${url}/graph?${new URLSearchParams({ "g0.expr": this.#expr, "g0.tab": "1" })}`,
-    };
+    if ("generatorURL" in fields) return fields;
+    const generatorURL = this.#identity()?.linkTo?.(this.#expr);
+    return generatorURL === undefined ? fields : { ...fields, generatorURL };
   }
 
   /** The labels that the series of a stored alert may have had. The default ID lists them. */

@@ -39,7 +39,21 @@ export function languagesOf(query: string): readonly ("prometheus" | LogStore)[]
   return hasMetric || /\}(?![\s)]*\[)/.test(plain) ? ["prometheus"] : ["prometheus", "loki"];
 }
 
-/** True if a LogsQL query limits its own time range. */
+/** A time filter with its range, whose brackets need not match, or a parenthesis. */
+const TIME_OR_PARENTHESIS =
+  /(?<negation>(?:[!-]|\bnot\s)\s*)?(?<![\w.])_time\s*:\s*(?<kind>(?:day|week)_range\b)?\s*(?:[[(][^\])]*[\])])?|(?<other>(?<![\w.])(?:by|stats|in|contains_any|contains_all|union)\s*)?\(|\)/gi;
+
+/**
+ * True if a LogsQL query limits how far back it reads. Hours of the day, days of the week, excluded
+ * times, the buckets of `by (_time:1m)` and the filters of subqueries do not.
+ */
 export function hasTimeFilter(query: string): boolean {
-  return /(?<![\w.])_time\s*:/.test(query.replace(STRING_OR_COMMENT, '""'));
+  /** The number of open parentheses, from the first that holds buckets or a subquery. */
+  let depth = 0;
+  for (const { 0: token, groups = {} } of plainOf(query).matchAll(TIME_OR_PARENTHESIS)) {
+    if (token === ")") depth = Math.max(0, depth - 1);
+    else if (token.endsWith("(")) depth += depth > 0 || groups["other"] !== undefined ? 1 : 0;
+    else if (depth === 0 && !groups["kind"] && !groups["negation"]) return true;
+  }
+  return false;
 }

@@ -20,7 +20,8 @@ export interface AlertingRule {
   readonly expr: string;
   /** 0 if the group sets none. */
   readonly interval: DurationNs;
-  readonly offset: DurationNs;
+  /** `undefined` if the group sets none. */
+  readonly offset: DurationNs | undefined;
   /** vmalert's extra query parameters. A name can occur more than once. */
   readonly params: readonly (readonly [name: string, value: string])[];
   readonly limit: number;
@@ -60,6 +61,7 @@ const VMALERT_GROUP_KEYS = ["concurrency", "type", "params", "eval_delay"];
 const VMALERT_IGNORED_KEYS = ["debug", "update_entries_limit"];
 /** Mimir's former name of `query_offset`. */
 const MIMIR_OFFSET = "evaluation_delay";
+const OFFSET_KEYS = ["query_offset", MIMIR_OFFSET, "eval_delay"];
 /** The values of a group's `type`. The first two are vmalert's. */
 const GROUP_TYPES: ReadonlyMap<string, LogStore | undefined> = new Map([
   ["prometheus", undefined],
@@ -147,7 +149,9 @@ class RuleFileParser {
     const settings = {
       group: name,
       interval: this.#duration(group, "interval"),
-      offset: add(offset, this.#duration(group, "eval_delay")),
+      offset: OFFSET_KEYS.some((key) => group.has(key))
+        ? add(offset, this.#duration(group, "eval_delay"))
+        : undefined,
       limit: this.#count(group, "limit"),
       params: [...paramsOf(group.get("params")), ...thanosParams(group)],
       store: GROUP_TYPES.get(textIn(group, "type")),

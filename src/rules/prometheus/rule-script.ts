@@ -9,6 +9,7 @@ import { DESCRIPTIVE_ANNOTATIONS } from "#alert/alert-view.ts";
 import { RULES_TOPIC } from "#alert/topic-table.ts";
 import type { RuleSettings } from "#api/prometheus.ts";
 import { formatTickDuration, SECOND } from "#lib/duration.ts";
+import { logStoreOf } from "#lib/formats/log-queries.ts";
 import { tickString } from "#lib/formats/tick-text.ts";
 import type { DurationNs } from "#lib/int64.ts";
 import type { AlertingRule } from "./rule-file.ts";
@@ -16,8 +17,15 @@ import { levelOfSeverity, severityPattern } from "./severity.ts";
 
 const PROPERTIES = ["", "info", "warn", "crit"] as const;
 
+/** True for a VictoriaLogs rule whose group does not say how long to wait for late lines. */
+export function lacksLogDelay({ expr, offset, store }: AlertingRule): boolean {
+  return offset === undefined && (store ?? logStoreOf(expr)) === "victorialogs";
+}
+
 export function scriptOfRule(rule: AlertingRule, file: string, settings: RuleSettings): string {
-  const { name, group, labels, annotations, offset, limit, keepFiringFor } = rule;
+  const { name, group, labels, annotations, limit, keepFiringFor } = rule;
+  const delay = lacksLogDelay(rule) ? (settings["vlogs-eval-delay"] ?? 0) : 0;
+  const offset = rule.offset ?? Math.round(delay * SECOND);
   const interval = rule.interval || Math.round(settings["evaluation-interval"] * SECOND);
   const lines = [
     `dbrp "prometheus"."main"`,

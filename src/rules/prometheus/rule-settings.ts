@@ -5,8 +5,16 @@ import { RULE_DEFAULTS, type RulesConfig } from "#config/sections/prometheus-rul
 import { SECOND } from "#lib/duration.ts";
 
 export function ruleSettingsOf(config: { readonly "prometheus-rules": RulesConfig }): RuleSettings {
-  const { "evaluation-interval": interval, ...others } = config["prometheus-rules"];
-  return { ...others, "evaluation-interval": Number(interval) / SECOND };
+  const {
+    "evaluation-interval": interval,
+    "vlogs-eval-delay": delay,
+    ...others
+  } = config["prometheus-rules"];
+  return {
+    ...others,
+    "evaluation-interval": Number(interval) / SECOND,
+    ...(delay > 0 && { "vlogs-eval-delay": Number(delay) / SECOND }),
+  };
 }
 
 export const DEFAULT_RULE_SETTINGS = ruleSettingsOf({ "prometheus-rules": RULE_DEFAULTS });

@@ -10,7 +10,7 @@ import type { TextFile } from "#definitions/kind.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { ID_LENGTH_MAX } from "#tasks/limits.ts";
 import { type RuleFile, readRuleFile } from "./rule-file.ts";
-import { scriptOfRule } from "./rule-script.ts";
+import { lacksLogDelay, scriptOfRule } from "./rule-script.ts";
 import { DEFAULT_RULE_SETTINGS } from "./rule-settings.ts";
 
 export interface RuleTask {
@@ -42,7 +42,12 @@ export function ruleTasksOf(
     const id = freeName(parts.map(idPart).join("."), taken);
     return { id, script: scriptOfRule(rule, stem, settings) };
   });
-  return { tasks, recorded, notes };
+  const hasty = settings["vlogs-eval-delay"] ? [] : rules.filter(lacksLogDelay);
+  const delayNotes = [...new Set(hasty.map(({ group }) => group))].map(
+    (group) =>
+      `${path}: group ${group} has no eval_delay, so it misses log lines that arrive late; add eval_delay: 30s as in vmalert, or set vlogs-eval-delay in [prometheus-rules]`,
+  );
+  return { tasks, recorded, notes: [...notes, ...delayNotes] };
 }
 
 export function readRuleFolder(files: readonly TextFile[], settings?: RuleSettings): RuleFolder {

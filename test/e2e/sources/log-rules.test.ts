@@ -85,10 +85,27 @@ test("each file passes vet, queries its own store, fires and resolves", async ()
   expect(metrics.questions.filter(({ params }) => params.get("query")?.includes("env="))).toEqual(
     [],
   );
+  const links = (await (await fetch(`${daemon.url}/api/v2/alerts`)).json()).map(
+    (alert) => alert.generatorURL,
+  );
+  expect(links.filter(Boolean)).toEqual([
+    expect.stringContaining(`${vlogs.url}/select/vmui/#/?query=level`),
+  ]);
   const { params } = vlogs.questions.at(-1);
   expect(Date.parse(params.get("end")) - Date.parse(params.get("start"))).toBe(1000);
   isFiring = false;
   await until("the recoveries", async () => (await firing()).length === 0);
+});
+
+test("a script without an offset is advised of late lines", async () => {
+  const advice = async (id, more) => {
+    const script = `dbrp "a"."b"\nbatch|queryProm('error | stats count()').every(1m)${more}|log()`;
+    const body = JSON.stringify({ id, script });
+    const response = await fetch(`${daemon.url}/kapacitor/v1/tasks`, { method: "POST", body });
+    return JSON.stringify([...response.headers]);
+  };
+  expect(await advice("hasty", "")).toContain("arrive late");
+  expect(await advice("chosen", ".offset(0s)")).not.toContain("arrive late");
 });
 
 test("apply names the syntax error that Loki finds", async () => {

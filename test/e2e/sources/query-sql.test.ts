@@ -1,4 +1,4 @@
-/** SQL rules on the compiled binary, against Debian's PostgreSQL and MariaDB. */
+/** SQL rules on the compiled binary, against PostgreSQL, MariaDB and MySQL. */
 
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
@@ -28,7 +28,7 @@ const DIALECTS = {
     running: "SELECT 1 FROM pg_stat_activity WHERE state = 'active' AND query LIKE 'FETCH%'",
     writer: "CREATE FUNCTION wipe() RETURNS int LANGUAGE sql AS 'DELETE FROM jobs; SELECT 1'",
   },
-  mysql: {
+  mariadb: {
     admin: "root",
     grants: `CREATE USER kapacitor IDENTIFIED BY '${PASSWORD}'; GRANT SELECT ON app.jobs TO kapacitor`,
     timestamp: "datetime(3)",
@@ -49,14 +49,14 @@ async function call({ url }, path, body) {
   return (await fetch(`${url}/kapacitor/v1/${path}`, init)).json();
 }
 
-for (const [kind, dialect] of Object.entries(DIALECTS)) {
+for (const [kind, dialect] of Object.entries({ ...DIALECTS, mysql: DIALECTS.mariadb })) {
   const missing = missingProgram(SQL_PROGRAMS[kind]);
   describe.skipIf(missing !== undefined)(`${kind} ${missing ?? ""}`, () => {
     const directory = mkdtempSync(join(tmpdir(), "query-sql-"));
     let [authority, server, daemon] = [];
     const section = (name, keys = "", username = "kapacitor") =>
-      `[[sql]]\nname = "${name}"\ntype = "${kind}"\nurl = "${server.url}"\nusername = "${username}"
-${username === "kapacitor" ? `password = "${PASSWORD}"` : ""}\n${keys}\n`;
+      `[[sql]]\nname = "${name}"\ntype = "${server.type}"\nurl = "${server.url}"\nusername = "${username}"
+${username === "kapacitor" ? `password = "${PASSWORD}"` : ""}\nallow-public-key-retrieval = true\n${keys}\n`;
     const preview = async (...parts) =>
       (await call(daemon, "backtests/preview", { script: script(...parts) })).queries[0];
     const define = async (id, text, on = daemon, more = {}) =>
@@ -77,8 +77,7 @@ ${username === "kapacitor" ? `password = "${PASSWORD}"` : ""}\n${keys}\n`;
       authority = new Authority();
       authority.issue("db", ["IP:127.0.0.1"]);
       server = await startSqlServer(kind, {
-        cert: authority.path("db.pem"),
-        key: authority.path("db.key"),
+        tls: { cert: authority.path("db.pem"), key: authority.path("db.key") },
       });
       await server.admin(
         `CREATE TABLE jobs (name varchar(40), status varchar(40), finished_at ${dialect.timestamp}, bytes bigint, cost decimal(10, 2))`,
