@@ -68,7 +68,7 @@ real(
       await until(`${evaluations} evaluations`, () => sent.rules >= evaluations || sent);
     expect(probed.size).toBeGreaterThanOrEqual(1_000);
     expect(sent.probes).toBeLessThanOrEqual(sent.rules / 10);
-    expect(await statesOf(daemon.url, "g0.R0", "g0.R1")).toBe("never-had-data,working");
+    expect(await statesOf(daemon.url, "test.g0.R0", "test.g0.R1")).toBe("never-had-data,working");
   },
 );
 
@@ -90,7 +90,7 @@ real(
     const api = `${daemon.url}/kapacitor/v1`;
     const inputs = new Set<string>();
     await until("steady input", async () => {
-      const [rule] = (await (await fetch(`${api}/rule-status?task=g.Load`)).json()).rules;
+      const [rule] = (await (await fetch(`${api}/rule-status?task=test.g.Load`)).json()).rules;
       if (rule?.["last-input"]) inputs.add(rule["last-input"].slice(0, 19));
       return inputs.size > 4;
     });
@@ -103,9 +103,9 @@ real(
     };
     await until("the health alert", async () => (await lost()).length > 0);
     expect(await lost()).toEqual([
-      expect.stringMatching(/^WARNING The rules g.Cpu, g.Load have had no/),
+      expect.stringMatching(/^WARNING The rules test.g.Cpu, test.g.Load have had no/),
     ]);
-    expect(await statesOf(daemon.url, "g.Cpu", "g.Load", "g.Up")).toBe(
+    expect(await statesOf(daemon.url, "test.g.Cpu", "test.g.Load", "test.g.Up")).toBe(
       "lost-data,lost-data,working",
     );
   },
