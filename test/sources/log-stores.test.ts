@@ -2,11 +2,15 @@
 
 import { expect, test } from "bun:test";
 import { loadConfig } from "#config/load.ts";
+import { makeTickEnvironment } from "#engine/tick-environment.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { ruleSettingsOf } from "#rules/prometheus/rule-settings.ts";
 import { ruleTasksOf } from "#rules/prometheus/rule-tasks.ts";
 import { PrometheusQueries } from "#sources/prometheus-queries.ts";
+import { scriptLimitError } from "#teams/team-limits.ts";
+import { evaluateScript } from "#tick/evaluate.ts";
 
+const environment = makeTickEnvironment({ handlers: [] });
 const NEW = 'defaults = "1.5"';
 const clock = new VirtualClock({ ms: 0, ns: 0 });
 const configOf = (text) =>
@@ -56,7 +60,9 @@ test.each([
 ])("with %p, the source %p is open to the team web: %p", (top, keys, isOpen) => {
   const queries = queriesOf(top + entry(keys));
   const open = () => queries.open({ ...QUERY, team: "web" });
-  expect(queries.promError(QUERY, "web") === undefined).toBe(isOpen);
+  const { nodes } = evaluateScript("batch|queryProm('a b').cluster('store')", { environment });
+  const grants = { sqlError: () => "", promError: queries.promError.bind(queries) };
+  expect(scriptLimitError(nodes, "web", grants) === undefined).toBe(isOpen);
   if (isOpen) expect(open).not.toThrow();
   else expect(open).toThrow("not granted to the team web");
   expect(() => queries.open(QUERY)).not.toThrow();

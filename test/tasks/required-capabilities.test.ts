@@ -52,3 +52,10 @@ test("the spelling url needs a capability, because older releases only know uRL"
   expect(wordsOf("url")).toContain("property url");
   expect(wordsOf("uRL")).not.toContain("property url");
 });
+
+test("a time zone in a cron expression needs a capability", () => {
+  const wordsOf = (cron: string) =>
+    capabilitiesOfScript(evaluateScript(`batch|querySQL('x').cron('${cron}')`, { environment }));
+  expect(wordsOf("0 9 * * *")).not.toContain("cron zone");
+  expect(wordsOf("CRON_TZ=Asia/Tokyo 0 9 * * *")).toContain("cron zone");
+});

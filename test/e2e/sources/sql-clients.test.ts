@@ -1,10 +1,15 @@
 /** Compares the results of rules with those of `psql` and `mysql`, on servers east and west of UTC. */
 
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { loadConfig } from "#config/load.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { HOUR_MS, MINUTE_MS } from "#lib/time-units.ts";
 import { makeSeries } from "#model/series.ts";
+import { cli } from "#scripts/lab/lab.ts";
+import { startLone } from "#scripts/lab/lone-daemon.ts";
 import { missingProgram } from "#scripts/lab/real-server.ts";
 import { SQL_PROGRAMS, type SqlServer, startSqlServer } from "#scripts/lab/sql-servers.ts";
 import { SqlQueries } from "#sources/sql-queries.ts";
@@ -184,6 +189,26 @@ for (const [kind, dialect] of Object.entries(DIALECTS))
       });
 
       if (kind === "postgres") {
+        test("apply and doctor name the database's zone, and do not fail", async () => {
+          const directory = mkdtempSync(join(tmpdir(), "sql-zone-"));
+          const alerts = join(directory, "alerts");
+          mkdirSync(join(alerts, "tasks"), { recursive: true });
+          const script = `dbrp "sql"."main"\nbatch|querySQL('SELECT 1 AS n').cron('CRON_TZ=${zone} 0 9 * * *')|log()`;
+          writeFileSync(join(alerts, "tasks", "daily.tick"), script);
+          const sections = `[[sql]]\nurl = "${server.url}"\nusername = "postgres"\n`;
+          const daemon = await startLone({ directory, sections });
+          try {
+            for (const command of [["apply", "-strict", alerts], ["doctor"]]) {
+              const { code, stderr, stdout } = cli("kapacitor", "-url", daemon.url, ...command);
+              expect(stdout + stderr).toContain(`has the time zone ${zone}`);
+              expect(code, stdout + stderr).toBe(0);
+            }
+          } finally {
+            await daemon.close();
+            rmSync(directory, { recursive: true, force: true });
+          }
+        });
+
         test("sessions have an application name", async () => {
           expect(await cells("SHOW application_name")).toEqual([["kapacitor"]]);
         });
