@@ -54,7 +54,7 @@ const SINCE_1_5: Sections = {
   compare-hosts = true
   # SQL queries run in the database's own time zone, as in psql and mysql.
   sql-time-zone = "database"
-  # A team can query only the log stores that list it.
+  # Log queries go only to log stores, and a team can query only those that list it.
   restrict-log-stores = true
 `,
   "prometheus-rules": `  # VictoriaLogs rules wait for late lines, as in vmalert.

@@ -63,10 +63,15 @@ export class PrometheusChoice {
   find(name: string, query: string): PrometheusConfig | undefined {
     const named = this.entries().find((entry) => entry.name === name);
     if (named !== undefined || (name !== "" && !isLogStore(name))) return named;
-    const types = (name === "" ? languagesOf(query) : [name])
+    const languages = name === "" ? languagesOf(query) : [name];
+    const types = languages
       .flatMap((type) => (type === "loki" ? [type, UNTYPED_LOKI] : type))
       .filter((type) => this.#defaults.has(type));
-    return this.#defaults.get(this.#ages.oldest(types, (type) => type)[0] ?? "");
+    // An entry without a type may be a gateway to Loki, whatever its URL.
+    const mayBeLoki =
+      languages.includes("loki") && !this.#deps.config().task["restrict-log-stores"];
+    const [type = mayBeLoki ? "prometheus" : ""] = this.#ages.oldest(types, (one) => one);
+    return this.#defaults.get(type);
   }
 
   /** True if the query goes to a log store. */

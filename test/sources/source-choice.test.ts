@@ -67,10 +67,18 @@ test("a query stays with the built-in Prometheus once a rule has used it", () =>
 });
 
 test("a log query goes to no source of another language, unless it names one", () => {
-  const adapters = after(METRICS + entry("v", "victorialogs"));
+  const adapters = after(`defaults = "1.5"\n${METRICS}${entry("v", "victorialogs")}`);
   expect(() => sourceOf(adapters, LOGQL)).toThrow('no [[prometheus]] with type = "loki"');
   expect(() => sourceOf(adapters, BOTH, "loki")).toThrow('with type = "loki"');
   expect(sourceOf(adapters, LOGQL, "metrics")).toBe("metrics");
+});
+
+test("without the new defaults, LogQL reaches a gateway that has no type, as in 1.4.0", () => {
+  const adapters = after(entry("gateway", "prometheus", "/logs"));
+  expect([sourceOf(adapters, LOGQL), sourceOf(adapters, BOTH, "loki")]).toEqual([
+    "gateway",
+    "gateway",
+  ]);
 });
 
 test("only a query that two configured sources understand needs advice", () => {

@@ -264,7 +264,7 @@ export const task = defineSection({
       doc: "Time zone of PostgreSQL and MySQL sessions, unless their `[[sql]]` has `time-zone`. With `database`, queries give the same results as in `psql` or `mysql`.",
     }),
     "restrict-log-stores": flag(false, {
-      doc: "A team can query only the log stores that list it in `teams`. Otherwise a log store without `teams` is open to all teams.",
+      doc: "LogQL goes only to a Loki entry, and a team can query only the log stores that list it in `teams`. Otherwise LogQL goes to the default entry if there is no Loki entry, and a log store without `teams` is open to all teams.",
     }),
     "batch-query-jitter": duration(0, {
       doc: "Maximum random delay added to batch queries, so that they do not all run at once.",
