@@ -16,6 +16,7 @@ export const Member = named("Member", {
   "rpc-address": string(),
   roles: list(string()),
   zone: optional(string()),
+  partition: optional(string("The partition whose senders write to the member.")),
   status: oneOf(STATUSES),
 });
 export type Member = Static<typeof Member>;
@@ -118,11 +119,16 @@ export const TaskRun = named("TaskRun", {
   points: integer("Counted since the task started on this member."),
   alerts: integer(),
   errors: integer(),
-  partitioned: optional(boolean("The members share a Kafka topic.")),
+  partitioned: optional(boolean("The members share a Kafka topic, or declare partitions.")),
 });
 export type TaskRun = Static<typeof TaskRun>;
 
-export const MemberTasks = named("MemberTasks", { ...member, answered, tasks: list(TaskRun) });
+export const MemberTasks = named("MemberTasks", {
+  ...member,
+  partition: optional(string()),
+  answered,
+  tasks: list(TaskRun),
+});
 export type MemberTasks = Static<typeof MemberTasks>;
 
 export const endpoints = {

@@ -33,10 +33,12 @@ import {
   REPORT_DELAY_PER_TASK_MS,
   RESPONSE_WAIT_MS,
 } from "./limits.ts";
+import { MovedSenders } from "./moved-senders.ts";
 import { OverruledEvents } from "./overruled-events.ts";
 import { Peers, type PeersDeps } from "./peers.ts";
 import { GAP_REASONS, type GapReason, isBehind, type Replica } from "./replica.ts";
 import { Replicas } from "./replicas.ts";
+import { SplitWatch } from "./split-watch.ts";
 import { StateTransfer, type StateTransferDeps } from "./state-transfer.ts";
 import { storedProposal } from "./stored-proposal.ts";
 
@@ -53,11 +55,13 @@ export interface CatchUpDeps
 
 export class CatchUp implements TaskObserver {
   readonly overruled = new OverruledEvents();
+  readonly splits: SplitWatch;
   readonly #deps: CatchUpDeps;
   readonly #peers: Peers;
   readonly #replicas: Replicas;
   readonly #journal: HeldJournal;
   readonly #held: HeldEvents;
+  readonly #moved: MovedSenders;
   readonly #transfer: StateTransfer;
   readonly #repair: GapRepair;
   /** Tasks whose alerts have changed since the last tick. */
@@ -77,6 +81,7 @@ export class CatchUp implements TaskObserver {
     const peers = new Peers(deps);
     const replicas = new Replicas({
       ...deps,
+      peers,
       fork: deps.engine.inputs,
       statusOf: (from, alert, hash) => this.#held.statusOf(from, alert, hash),
       hasWrongClock: () => peers.clocks.isOwnWrong,
@@ -85,9 +90,12 @@ export class CatchUp implements TaskObserver {
     this.#deps = deps;
     this.#peers = peers;
     this.#replicas = replicas;
+    this.splits = new SplitWatch({ ...deps, replicas, fork: deps.engine.fork });
     this.#journal = new HeldJournal(deps);
+    this.#moved = new MovedSenders(peers);
     this.#held = new HeldEvents({
       ...deps,
+      moved: this.#moved,
       peers,
       replicas,
       journal: this.#journal,
@@ -107,7 +115,8 @@ export class CatchUp implements TaskObserver {
   /** Call it before tasks start. */
   open(): void {
     const { eventsSettled, membership, rpc } = this.#deps;
-    serve(rpc, sampleInputs, (_from, { periodMs }) => this.#replicas.sample(periodMs));
+    serve(rpc, sampleInputs, (from, { periodMs }) => this.#replicas.sample(from, periodMs));
+    this.splits.open();
     serve(rpc, fetchTaskState, (from, request) => this.#transfer.read(from, request));
     serve(rpc, checkTasks, async (from, checks) => {
       this.#detectPause();
@@ -285,6 +294,8 @@ export class CatchUp implements TaskObserver {
     // The result of a slow query can be older than the one behind the topic's level.
     if (input === undefined)
       return proposal.isInherited || (state?.time.ms ?? 0) > proposal.evaluatedMs;
+    // The data may be missing because its sender has moved.
+    if ((isDeadman || proposal.isMissing) && this.#peers.hasOtherPartitions) return true;
     if (!this.#peers.haveEvidence) return isDeadman || status !== "caught up";
     if (!isInOrder(event, state)) return true;
     if (hasMemory)
@@ -332,6 +343,8 @@ export class CatchUp implements TaskObserver {
     if (this.#peers.clocks.isOwnWrong) this.#missTime("clock", Number.POSITIVE_INFINITY);
     if (!this.#peers.areSlow) this.#saveChanged();
     this.#replicas.review();
+    this.splits.probes.review();
+    void this.#moved.check(this.#replicas.all(), this.#tickMs);
     this.#sample();
     this.#schedule(0);
   }

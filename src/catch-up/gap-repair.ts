@@ -89,7 +89,11 @@ export class GapRepair {
       const responses = await peers.check(page.map(checkOf));
       const nowMs = clock.monoMs();
       for (const [i, replica] of page.entries()) {
-        const equal = responses[i]?.filter(({ version }) => version === replica.task.version) ?? [];
+        const equal = (responses[i] ?? []).filter(
+          ({ member, version }) =>
+            version === replica.task.version &&
+            (replica.input === undefined || !peers.isInOtherPartition(member)),
+        );
         for (const { member, sharing } of equal) replica.input?.assume(member, sharing);
         replicas.refresh(replica);
         const ahead = equal.filter((peer) => replica.gainsFrom(peer, nowMs));

@@ -5,6 +5,7 @@ import type { Clock } from "#lib/clock.ts";
 import { checkOf, type HeldEvent, recordResponse } from "./held-event.ts";
 import type { HeldQueue } from "./held-queue.ts";
 import { CHECKS_PER_CALL_MAX, MARKS_PER_CALL_MAX, RECHECK_MIN_MS, RECHECK_MS } from "./limits.ts";
+import { isAboutAbsence } from "./moved-senders.ts";
 import type { Peers } from "./peers.ts";
 
 interface HeldChecksDeps {
@@ -49,7 +50,9 @@ export class HeldChecks {
     const nowMs = this.#deps.clock.monoMs();
     const [fresh, stale]: [HeldEvent[], HeldEvent[]] = [[], []];
     let nextMs = nowMs + RECHECK_MS;
+    const hasOtherSeries = this.#deps.peers.isInOtherPartition(member);
     for (const held of this.#deps.queue.all) {
+      if (hasOtherSeries && held.replica.input !== undefined && !isAboutAbsence(held)) continue;
       const { staleMs } = held.responses.get(member) ?? {};
       if (staleMs === undefined) fresh.push(held);
       else if (staleMs <= nowMs) stale.push(held);

@@ -15,6 +15,7 @@ import { claimOf, type HeldEvent, isInOrder, outcomeOf, witnessOf } from "./held
 import type { HeldJournal } from "./held-journal.ts";
 import { HeldQueue } from "./held-queue.ts";
 import { HELD_EVENTS_MAX, RECHECK_MS, RESPONSE_WAIT_MS } from "./limits.ts";
+import { isAboutAbsence, type MovedSenders } from "./moved-senders.ts";
 import type { Decided } from "./outcomes.ts";
 import type { OverruledEvents } from "./overruled-events.ts";
 import { OverruledReports } from "./overruled-reports.ts";
@@ -28,6 +29,7 @@ export interface HeldEventsDeps extends Pick<GapRepairDeps, "syncTopics"> {
   readonly clock: Clock;
   readonly delayMs: number;
   readonly peers: Peers;
+  readonly moved: MovedSenders;
   readonly replicas: Replicas;
   readonly journal: HeldJournal;
   readonly overruled: OverruledEvents;
@@ -35,6 +37,9 @@ export interface HeldEventsDeps extends Pick<GapRepairDeps, "syncTopics"> {
   /** Tells delivery that the alert's earlier events are outdated, even if no newer one follows. */
   superseded(topic: string, id: string): void;
 }
+
+/** The members that may run this member's tasks, and those of them in its own and other partitions. */
+type Witnesses = Readonly<Record<"all" | "own" | "other", readonly MemberId[]>>;
 
 export class HeldEvents {
   readonly #deps: HeldEventsDeps;
@@ -155,23 +160,31 @@ export class HeldEvents {
       for (const held of this.#queue.all) [held.sinceMs, held.runningSinceMs] = [nowMs, runningMs];
       return;
     }
+    const { own = [], other = [] } = Object.groupBy(members, (id) =>
+      peers.isInOtherPartition(id) ? "other" : "own",
+    );
+    const witnesses = { all: members, own, other };
     for (const queue of this.#queue.byAlert) {
-      while (queue[0] !== undefined && this.#decide(queue[0], members, nowMs, runningMs));
+      while (queue[0] !== undefined && this.#decide(queue[0], witnesses, nowMs, runningMs));
     }
+    this.#deps.moved.forget();
     journal.prune();
     this.#reports.flush();
     for (const member of members) void this.#checks.ask(member);
   }
 
   /** Returns false if the event has to wait. */
-  #decide(
-    held: HeldEvent,
-    members: readonly MemberId[],
-    nowMs: number,
-    runningMs: number,
-  ): boolean {
+  #decide(held: HeldEvent, witnesses: Witnesses, nowMs: number, runningMs: number): boolean {
     const { clock, delayMs, peers, syncTopics, topics } = this.#deps;
     const { proposal, replica, responses } = held;
+    const members = replica.input === undefined ? witnesses.all : witnesses.own;
+    const elsewhere = isAboutAbsence(held) ? witnesses.other : [];
+    const others = elsewhere.flatMap((id) => responses.get(id)?.peer ?? []);
+    if (this.#deps.moved.contradict(others, held)) {
+      this.#finish(held, "dropped");
+      proposal.overrule();
+      return true;
+    }
     // Each member's sequencer has the overwritten event, and gives this one the same position.
     if (held.isOverwrite && !held.isReordered) {
       this.#finish(held, "published");
@@ -196,6 +209,7 @@ export class HeldEvents {
     const patienceMs =
       replica.hasMemory && replica.status !== "caught up" ? delayMs : RESPONSE_WAIT_MS;
     if (ranMs < patienceMs && members.some((id) => !responses.has(id))) waits = true;
+    if (ranMs < RESPONSE_WAIT_MS && elsewhere.some((id) => !responses.has(id))) waits = true;
     // A task without its state is probably wrong, and a busy member may know better.
     if (held.lacksState && replica.hasMemory && peers.isAnyLate && waitedMs < delayMs) waits = true;
     for (const { peer } of responses.values()) {

@@ -11,6 +11,15 @@ export const SAMPLED_INPUTS_MAX = 1_000;
 /** After this many comparisons in a row without a common point, a peer has other data. */
 export const MISMATCHES_MAX = 3;
 
+/** Other partitions are asked at this interval about the alerts whose senders have stopped here. */
+export const MOVED_CHECK_MS = 10_000;
+
+/** An input that no task reads here is sampled from this many of its points. */
+export const PROBED_POINTS_MAX = 1_024;
+
+/** A series that only another member gets counts as a sign of a split for this many samples. */
+export const SPLIT_MEMORY_ROUNDS = 10;
+
 /** An input is silent if nothing has arrived since a point that a peer has had for this long. */
 export const SILENT_AFTER_MS = 1_500;
 

@@ -1,5 +1,6 @@
 /** The other members, as far as tasks depend on them: who is reachable, and what they respond. */
 
+import { hasOtherPartitions, isInOtherPartition, partitionTags } from "#cluster/partitions.ts";
 import { isAway } from "#cluster/placement/task-placement.ts";
 import type { MemberId, Membership, Rpc } from "#cluster/ports.ts";
 import { askMembers } from "#cluster/rpc/ask-members.ts";
@@ -68,6 +69,18 @@ export class Peers {
     return this.#deps.membership.view().localId;
   }
 
+  isInOtherPartition(member: MemberId): boolean {
+    return isInOtherPartition(this.#deps.membership.view(), member);
+  }
+
+  get hasOtherPartitions(): boolean {
+    return hasOtherPartitions(this.#deps.membership.view());
+  }
+
+  partitionTags(): readonly string[] {
+    return partitionTags(this.#deps.membership.view());
+  }
+
   /** The connected members that may run this member's tasks. */
   witnesses(): readonly MemberId[] {
     return this.#partners().filter((id) => this.#isConnected({ id }));
@@ -121,7 +134,12 @@ export class Peers {
     const members = this.#partners()
       .filter((id) => this.#isConnected({ id }) && !this.#inFlight.has(id))
       .sort((a, b) => sampledMs(a) - sampledMs(b));
-    for (const member of members.slice(0, COMPARED_PEERS_MAX)) void this.#sampleOne(member, take);
+    // A member of another partition has no points to compare, but it has a clock.
+    const { own = [], other = [] } = Object.groupBy(members, (id) =>
+      this.isInOtherPartition(id) ? "other" : "own",
+    );
+    for (const member of [...own.slice(0, COMPARED_PEERS_MAX), ...other.slice(0, 1)])
+      void this.#sampleOne(member, take);
     void this.#probe();
   }
 

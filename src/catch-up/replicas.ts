@@ -19,12 +19,15 @@ import {
   SAMPLED_INPUTS_MAX,
   SAMPLED_POINTS_MAX,
 } from "./limits.ts";
+import { senderActivity } from "./moved-senders.ts";
+import type { Peers } from "./peers.ts";
 import { Replica } from "./replica.ts";
 
 interface ReplicasDeps {
   readonly clock: Clock;
   readonly fork: Fork;
   readonly delayMs: number;
+  readonly peers: Pick<Peers, "isInOtherPartition" | "partitionTags">;
   statusOf(from: MemberId, alert: AlertKey, hash: number): EventStatus;
   hasWrongClock(): boolean;
   pointsArrived(atMs: number): void;
@@ -60,6 +63,10 @@ export class Replicas {
 
   inputs(): readonly ComparedInput[] {
     return Array.from(this.#inputs.values(), ({ input }) => input);
+  }
+
+  readersOf({ key }: ComparedInput): readonly string[] {
+    return Array.from(this.#inputs.get(key)?.readers ?? [], ({ task }) => task.id);
   }
 
   add(task: Task, gap: Gap): void {
@@ -123,8 +130,9 @@ export class Replicas {
   }
 
   /** Responds to `sample-inputs`. */
-  sample(periodMs: number): InputReport {
-    const { clock } = this.#deps;
+  sample(from: MemberId, periodMs: number): InputReport {
+    const { clock, peers } = this.#deps;
+    if (peers.isInOtherPartition(from)) return { wallMs: clock.now().ms, inputs: [] };
     const nowMs = clock.monoMs();
     const inputs = this.#inputs
       .values()
@@ -158,7 +166,9 @@ export class Replicas {
 
   /** Responds to `check-tasks`. */
   check(from: MemberId, checks: readonly Check[]): (CheckResult | null)[] {
-    const nowMs = this.#deps.clock.monoMs();
+    const { clock, peers } = this.#deps;
+    const nowMs = clock.monoMs();
+    const senderTags = peers.isInOtherPartition(from) ? peers.partitionTags() : undefined;
     const items = checks.map(({ task, alert, point, event }) => {
       const search: Search | undefined = point && !event ? { ...point } : undefined;
       return { replica: this.#replicas.get(task), alert, search, event };
@@ -177,8 +187,10 @@ export class Replicas {
           isOutdated: replica.isOutdated(nowMs),
           ...this.#deps.statusOf(from, alert, event.hash),
         };
+      const sender = alert && senderTags && senderActivity(replica, senderTags, alert.tags, nowMs);
       return {
         ...(evidence && { evidence }),
+        ...(sender && { sender }),
         version: task.version,
         gap: relativeTo(nowMs, replica.reportedGap(nowMs)),
         status,

@@ -5,7 +5,8 @@ import { withCapabilityRole } from "./capabilities/peer-capabilities.ts";
 import { withDataRole } from "./data-role.ts";
 import { SHARED_TICK_MS } from "./limits.ts";
 import { withNameRole } from "./name-role.ts";
-import type { Address } from "./ports.ts";
+import { withPartitionRole } from "./partition-role.ts";
+import type { Address, Partition } from "./ports.ts";
 import { withRunsRole } from "./runs-role.ts";
 import { LAN, normalizeOptions, type SwimOptions } from "./swim/options.ts";
 import { withZoneRole } from "./zone-role.ts";
@@ -33,6 +34,7 @@ export interface ClusterOptions {
   readonly apiAdvertise: string;
   readonly roles: readonly string[];
   readonly zone: string;
+  readonly partition?: Partition;
   /**
    * The `host:port` addresses to which InfluxDB sends this member's points. Defaults to the API
    * address.
@@ -55,13 +57,15 @@ export interface ClusterOptions {
 export function advertisedRoles({
   apiAdvertise,
   dataAddresses = [],
+  partition,
   peerName,
   roles,
   taskRedundancy,
   zone,
 }: ClusterOptions): readonly string[] {
   const known = withCapabilityRole(withZoneRole(withNameRole(roles, peerName), zone));
-  return withDataRole(withRunsRole(known, taskRedundancy), dataAddresses, apiAdvertise);
+  const placed = withPartitionRole(withRunsRole(known, taskRedundancy), partition);
+  return withDataRole(placed, dataAddresses, apiAdvertise);
 }
 
 /** Combines the defaults with the configured overrides. */

@@ -5,6 +5,7 @@ import { splitDataRole } from "./data-role.ts";
 import { withoutKeyRole } from "./keys/key-role.ts";
 import { ALIVE, DEAD, LEFT, type Rank, REMOVED } from "./messages/message.ts";
 import { splitNameRole } from "./name-role.ts";
+import { splitPartitionRole } from "./partition-role.ts";
 import type { ClusterView, MemberStatus, MemberView } from "./ports.ts";
 import { splitRunsRole } from "./runs-role.ts";
 import type { Swim } from "./swim/swim.ts";
@@ -46,7 +47,8 @@ export function memberView(entry: Entry): MemberView | undefined {
   const { roles, ...zone } = splitZoneRole(withoutKeyRole(profile.roles));
   const { roles: rest, ...data } = splitDataRole(roles, profile.api);
   const { roles: unnamed, ...name } = splitNameRole(rest);
-  const { roles: others, ...runs } = splitRunsRole(unnamed);
+  const { roles: unplaced, ...runs } = splitRunsRole(unnamed);
+  const { roles: others, ...partition } = splitPartitionRole(unplaced);
   return {
     id: entry.id,
     gossipAddress: profile.gossipText,
@@ -55,6 +57,7 @@ export function memberView(entry: Entry): MemberView | undefined {
     ...zone,
     ...data,
     ...runs,
+    ...partition,
     ...name,
     ...splitCapabilityRole(others, zone.zone !== undefined),
     status: rank === ALIVE && profile.leaving ? "leaving" : STATUS_BY_RANK[rank],

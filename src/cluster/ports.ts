@@ -30,6 +30,12 @@ export type MemberStatus = "alive" | "leaving" | "suspect" | "dead" | "left" | "
 /** Member statuses as shown by the API and the CLI. */
 export type ShownStatus = "alive" | "suspect" | "leaving" | "left" | "failed";
 
+/** A member's `[cluster] partition` and `partitioned-by`. */
+export interface Partition {
+  readonly name: string;
+  readonly tags: readonly string[];
+}
+
 /** The public view of a member. Addresses are the advertised `host:port` strings. */
 export interface MemberView {
   readonly id: MemberId;
@@ -39,6 +45,7 @@ export interface MemberView {
   readonly roles: readonly string[];
   /** The member's `[cluster] zone`, or empty if unset. Absent for releases without zones. */
   readonly zone?: string;
+  readonly partition?: Partition;
   /** How many entries of `CAPABILITIES` the member supports. Absent means none. */
   readonly capabilityCount?: number;
   /**

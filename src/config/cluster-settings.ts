@@ -36,6 +36,7 @@ export interface ClusterSettings {
   readonly apiAdvertise: string;
   readonly roles: readonly string[];
   readonly zone: string;
+  readonly partition?: { readonly name: string; readonly tags: readonly string[] };
   /** The membership protocol options that the configuration sets. */
   readonly protocol: {
     readonly gossipMembers?: number;
@@ -81,17 +82,30 @@ export function clusterSettings(config: DaemonConfig): ClusterSettings {
     apiAdvertise: joinAddress(api.host, api.port),
     roles: cluster.roles.length === 0 ? ["worker"] : cluster.roles,
     zone: cluster.zone,
+    ...(cluster.partition !== "" && {
+      partition: { name: cluster.partition, tags: cluster["partitioned-by"] },
+    }),
     ...liveClusterSettings(cluster),
     ...(tls === undefined ? {} : { rpcTls: tls }),
     ...(cluster["join-secret"] === "" ? {} : { autoJoin: autoJoinOf(cluster, rpcBind.port) }),
-    // Groups and inhibition span the routed topics, so a member that sends must own them all.
-    redundancy: alert["route-topics"].length > 0 ? 0 : alert.redundancy,
-    ...(alert["task-redundancy"] > 0 && { taskRedundancy: alert["task-redundancy"] }),
+    ...redundancies(config),
     routeTopics: alert["route-topics"],
     delayPerMemberMs: milliseconds(alert["delay-per-member"]) || DELAY_PER_MEMBER_MS,
     fullSyncIntervalMs: milliseconds(alert["full-sync-interval"]) || FULL_SYNC_INTERVAL_MS,
     deduplicateInline: alert["deduplicate-inline"],
   };
+}
+
+function redundancies({
+  alert,
+  cluster,
+}: DaemonConfig): Pick<ClusterSettings, "redundancy" | "taskRedundancy"> {
+  // Groups and inhibition span the routed topics, so a member that sends must own them all.
+  const owners = alert["route-topics"].length > 0 ? 0 : alert.redundancy;
+  // Only owners follow an alert's level, which a partition must know when a sender moves to it.
+  const ownsAll = cluster.partition !== "";
+  const taskRedundancy = alert["task-redundancy"] || (ownsAll ? owners : 0);
+  return { redundancy: ownsAll ? 0 : owners, ...(taskRedundancy > 0 && { taskRedundancy }) };
 }
 
 function autoJoinOf(

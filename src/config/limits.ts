@@ -15,6 +15,9 @@ export const LIST_ELEMENTS_MAX = 1000;
 /** A zone name is sent with every gossip record, in datagrams that may be as small as 508 bytes. */
 export const ZONE_BYTES_MAX = 64;
 
+/** The name of a partition and its tags together. Members advertise them in one role. */
+export const PARTITION_BYTES_MAX = 128;
+
 /** Configuration changes queued behind the one in progress. */
 export const UPDATES_WAITING_MAX = 64;
 

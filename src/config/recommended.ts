@@ -16,7 +16,7 @@ const SINCE_1_4: Sections = {
 `,
   alert: `  # A receiver with "global = true" gets every alert, except those that another handler already sends to it.
   global-once = true
-  # In a cluster, three members run each task, so further members add capacity.
+  # In a cluster, three members run each task. Further members divide the queries, but each still receives every point.
   task-redundancy = 3
   # Emails have subjects such as "Critical: DiskFull on 2 hosts in prod".
   subject-style = "summary"

@@ -397,7 +397,7 @@ export class InProcessEngine implements EngineHost, PartitionedEngine {
   }
 
   /** The running tasks, for `catch-up/`. */
-  get replicas(): Pick<TaskMaster, "inputs" | "isPartitioned" | "observer" | "tasks"> {
+  get replicas(): Pick<TaskMaster, "fork" | "inputs" | "isPartitioned" | "observer" | "tasks"> {
     return this.#master;
   }
 

@@ -327,6 +327,8 @@ export interface EngineServices extends IoPorts {
   readonly isOffline?: boolean;
   /** `[alert] task-topics`. */
   readonly hasTaskTopics?: boolean;
+  /** True if senders can move here from another `[cluster] partition`. */
+  hasOtherPartitions?(): boolean;
   /** `[task] compare-hosts`. */
   readonly comparesHosts?: boolean;
   /** `[alert] source-alerts`. */

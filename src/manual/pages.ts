@@ -67,6 +67,7 @@ import windowPage from "../../docs/nodes/window.md" with { type: "text" };
 import notificationsPage from "../../docs/notifications.md" with { type: "text" };
 import onCallPage from "../../docs/on-call.md" with { type: "text" };
 import operationsPage from "../../docs/operations.md" with { type: "text" };
+import partitionsPage from "../../docs/partitions.md" with { type: "text" };
 import performancePage from "../../docs/performance.md" with { type: "text" };
 import productionPage from "../../docs/production.md" with { type: "text" };
 import readmePage from "../../docs/README.md" with { type: "text" };
@@ -148,6 +149,7 @@ export const PAGES: ReadonlyMap<string, string> = new Map([
   ["notifications.md", notificationsPage],
   ["on-call.md", onCallPage],
   ["operations.md", operationsPage],
+  ["partitions.md", partitionsPage],
   ["performance.md", performancePage],
   ["production.md", productionPage],
   ["README.md", readmePage],

@@ -4,6 +4,7 @@
  * The order of the checks and their error messages match upstream.
  */
 
+import { partitionError } from "#engine/runtime/partition-lint.ts";
 import { MISSING_DBRP } from "#lib/api-error-texts.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { invalid } from "#lib/request-error.ts";
@@ -19,6 +20,12 @@ export function checkScript(
 ): ScriptResult {
   checkParses(language, script);
   return evaluated(() => language.evaluate(script, vars));
+}
+
+/** Throws an `invalid` `RequestError` if the script combines the data of several partitions. */
+export function checkPartitions(language: Language, script: ScriptResult): void {
+  const error = partitionError(script, language.partitionTags());
+  if (error !== undefined) throw invalid(error);
 }
 
 /** Like `checkScript`, for a template, whose required vars have no value yet. */

@@ -13,7 +13,12 @@ import { invalid } from "#lib/request-error.ts";
 import { uuid4 } from "#lib/uuid.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import type { SharedTasks } from "./cluster/shared-tasks.ts";
-import { checkScript, checkTemplateScript, dbrpsOfNew } from "./definition-check.ts";
+import {
+  checkPartitions,
+  checkScript,
+  checkTemplateScript,
+  dbrpsOfNew,
+} from "./definition-check.ts";
 import { checkId } from "./ids.ts";
 import type { TaskServices } from "./ports.ts";
 import { inGroups, type TaskRows } from "./task-batch.ts";
@@ -175,7 +180,9 @@ class RowBuilder {
     const { script, type } = template;
     try {
       const vars = language.parseVars(task.vars);
-      const { dbrps } = language.evaluate(script, vars);
+      const result = language.evaluate(script, vars);
+      checkPartitions(language, result);
+      const { dbrps } = result;
       if (dbrps.length === 0 && this.#namesDbrps(task))
         throw new Error("must specify dbrp: the template's script named it before");
       this.#tasks.push({
@@ -225,6 +232,7 @@ class RowBuilder {
     const result = checkScript(language, script, change.vars);
     const old = this.#deps.tasks.get(id);
     const status = change.status === "" ? "disabled" : change.status;
+    if (status === "enabled" || script !== old?.script) checkPartitions(language, result);
     const isEnabled = status === "enabled" && old?.status !== "enabled";
     const ruleFile = body.ruleFile ?? (old?.ruleFile && "");
     const task: StoredTask = {

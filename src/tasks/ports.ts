@@ -24,6 +24,8 @@ export type VarsJson = Readonly<Record<string, unknown>>;
 
 export interface Language {
   readonly grants: TeamGrants;
+  /** The tags by which stream tasks must group. Empty unless the cluster has partitions. */
+  partitionTags(): readonly string[];
   /**
    * Returns the script's type by its use of `stream` or `batch`, or `undefined` if it uses neither
    * or both. Throws the parser's error.
@@ -140,6 +142,7 @@ export interface TaskMember {
   readonly id: string;
   /** `host:port` of its API. */
   readonly address: string;
+  readonly partition?: string;
 }
 
 /** This member's tasks, as reported to other members. */

@@ -23,7 +23,7 @@ import { varValues } from "#tick/vars.ts";
 import { repeatsCreation } from "./cluster/repeated-creation.ts";
 import { SharedTaskRows, type TaskEdit } from "./cluster/shared-task-rows.ts";
 import { taskKey } from "./cluster/shared-tasks.ts";
-import { checkScript, dbrpsOfChanged, dbrpsOfNew } from "./definition-check.ts";
+import { checkPartitions, checkScript, dbrpsOfChanged, dbrpsOfNew } from "./definition-check.ts";
 import type { DefinitionError } from "./definition-set.ts";
 import { checkId } from "./ids.ts";
 import { deleteInlineTopics } from "./inline-topics.ts";
@@ -363,6 +363,7 @@ export class TaskService {
     const template = change.templateId === "" ? undefined : this.#template(change.templateId);
     const script = template?.script ?? change.script;
     const result = checkScript(language, script, change.vars);
+    checkPartitions(language, result);
     const now = stamp(clock.now());
     const task = this.succeed(undefined, {
       id,
@@ -497,6 +498,7 @@ export class TaskService {
     const script = template?.script ?? (change.script === "" ? old.script : change.script);
     const vars = Object.keys(change.vars).length === 0 ? this.#vars(old) : change.vars;
     const result = checkScript(language, script, vars);
+    if (status === "enabled" || script !== old.script) checkPartitions(language, result);
     const hadImplicit = script !== old.script && this.#hasImplicitDbrps(old);
     const task = {
       ...base,

@@ -14,7 +14,7 @@ import { TimeSlice } from "#lib/yield.ts";
 import { put, remove, type Write } from "#storage/store.ts";
 import type { TaskType } from "#tick/environment.ts";
 import { templateKey, templateRow } from "./cluster/shared-tasks.ts";
-import { checkTemplateScript } from "./definition-check.ts";
+import { checkPartitions, checkTemplateScript } from "./definition-check.ts";
 import { checkId } from "./ids.ts";
 import { KeyedLock } from "./keyed-lock.ts";
 import type { Replicate, TaskServices, VarsJson } from "./ports.ts";
@@ -302,7 +302,9 @@ export class TemplateService {
     const { language } = this.#services;
     const { id: templateId, script, type } = template;
     try {
-      const { dbrps: named } = language.evaluate(script, language.parseVars(task.vars));
+      const result = language.evaluate(script, language.parseVars(task.vars));
+      checkPartitions(language, result);
+      const named = result.dbrps;
       if (hadDbrps && named.length === 0)
         throw new Error("must specify dbrp: the template's script named it before");
       return {

@@ -14,9 +14,11 @@ export function tickLanguage(
     sqlError: () => "no database is granted to teams",
     promError: () => undefined,
   },
+  partitionTags: Language["partitionTags"] = () => [],
 ): Language {
   return {
     grants,
+    partitionTags,
     taskType: inferTaskType,
     evaluate: (script, vars) =>
       evaluateScript(script, { environment, vars: varValues(vars), isToRun: true }),

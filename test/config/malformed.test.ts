@@ -447,6 +447,26 @@ describe("values that contradict each other", () => {
       "cluster: zone must be at most 64 bytes without white space",
     ],
     [
+      "partition without tags",
+      `[cluster]\npartition = "a"`,
+      'cluster: partition needs partitioned-by, the tags that senders split by, such as ["host"]',
+    ],
+    [
+      "tags without a partition",
+      `[cluster]\npartitioned-by = ["host"]`,
+      "cluster: partitioned-by needs partition, the name of this member's partition",
+    ],
+    [
+      "two tags in one string",
+      `[cluster]\npartition = "a"\npartitioned-by = ["host,dc"]`,
+      "cluster: partition and partitioned-by must have names without commas and white space",
+    ],
+    [
+      "long partition",
+      `[cluster]\npartition = "${"a".repeat(125)}"\npartitioned-by = ["host"]`,
+      "cluster: partition and partitioned-by must be at most 128 bytes together",
+    ],
+    [
       "key length",
       `[cluster]\nencryption-keys = ["c2hvcnQ="]`,
       "cluster: encryption-keys: key 1 is not 32 bytes in base64; generate one with: head -c 32 /dev/urandom | base64",

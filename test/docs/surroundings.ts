@@ -9,14 +9,18 @@ import { join } from "node:path";
 import { PrometheusMock } from "#scripts/lab/prometheus-mock.ts";
 import { FakeTwilio } from "#test/handlers/fake-twilio.ts";
 import { SmtpSink } from "#test/support/smtp-sink.ts";
-import { BINARY, freePort, Member } from "../../scripts/lab/lab.ts";
+import { BINARY, freePort, Member, mustRun } from "../../scripts/lab/lab.ts";
 import { runPage } from "./session.ts";
 
 /** The servers that a page joins into a cluster. */
 const CLUSTERS: Readonly<Record<string, readonly string[]>> = {
   "README.md": ["a", "b", "c"],
   "docs/cluster.md": ["a", "b", "c", "a@1", "a@2"],
+  "docs/partitions.md": ["a", "b", "c", "d"],
 };
+
+/** That page begins with a cluster of the first two servers, which form the first partition. */
+const PARTITIONED = "docs/partitions.md";
 
 /** A stand-in for Telegraf that writes CPU points. */
 const TELEGRAF = `#!/bin/sh
@@ -95,8 +99,15 @@ export async function runs(
 [smtp]
   enabled = true
   from = "kapacitor@example.com"`;
-      members.push(await Member.create({ name, host: "127.0.0.1", directory: at, config }));
+      const partition = members.length < 2 ? "one" : "two";
+      const cluster =
+        path === PARTITIONED ? `partition = "${partition}"\npartitioned-by = ["host"]` : "";
+      members.push(
+        await Member.create({ name, host: "127.0.0.1", directory: at, config, cluster }),
+      );
     }
+    if (path === PARTITIONED)
+      mustRun("kapacitorctl", "member", "add", "-url", members[0].url, members[1].rpcAddress);
     const port = startsOwn ? await freePort("127.0.0.1") : members[0].apiPort;
     const [gossip, rpc] = [await freePort("127.0.0.1"), await freePort("127.0.0.1")];
     const commands = await runPage(text, {

@@ -66,6 +66,7 @@ test("numbers and names of calls are unique, and never change", () => {
     "37 fetch-task-state",
     "38 report-overruled",
     "39 share-periods",
+    "40 sample-series",
   ]);
 });
 

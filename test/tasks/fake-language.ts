@@ -19,6 +19,7 @@ import type {
 } from "#tick/environment.ts";
 
 export const fakeLanguage: Language = {
+  partitionTags: () => [],
   taskType,
   evaluate: (script, vars) => evaluate(script, vars, false),
   evaluateTemplate: (script) => evaluate(script, {}, true),

@@ -57,6 +57,10 @@ const Check = Type.Object({
 });
 export type Check = Static<typeof Check>;
 
+/** The time since a sender's last point arrived, and its newest timestamp. */
+const SenderActivity = Type.Object({ idleMs: Type.Number(), time: Type.Number() });
+export type SenderActivity = Static<typeof SenderActivity>;
+
 const CheckResult = Type.Object({
   version: Count,
   gap: GapAges,
@@ -75,6 +79,8 @@ const CheckResult = Type.Object({
   ),
   /** The response to `event`. Release 1.2.0 omits it. */
   evidence: Type.Optional(Evidence),
+  /** For a caller in another partition, if the sender of the alert's data is known here. */
+  sender: Type.Optional(SenderActivity),
 });
 export type CheckResult = Static<typeof CheckResult>;
 

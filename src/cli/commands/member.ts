@@ -203,12 +203,13 @@ function listLines(cluster: Cluster): readonly string[] {
     addressWidth("RPC Address", rows, 2),
     addressWidth("API Address", rows, 3),
     width("Roles", rows, 4),
-    // Omit the Zone column if it is empty, so that the table stays as in earlier releases.
-    ...(rows.some((row) => row[5] !== "") ? [width("Zone", rows, 5)] : []),
+    // Empty columns are omitted, so that the table stays as in earlier releases.
+    rows.some((row) => row[5] !== "") ? width("Zone", rows, 5) : 0,
+    rows.some((row) => row[6] !== "") ? width("Partition", rows, 6) : 0,
   ];
   const line = (row: Cells): string => {
-    const shown = widths.map((wide, i) => left(row[i], wide));
-    return shown.join("") + left(row[6], 0);
+    const shown = widths.map((wide, i) => (wide === 0 ? "" : left(row[i], wide)));
+    return shown.join("") + left(row[7], 0);
   };
   const isSuspended = cluster["sends-alerts"] === false;
   return [
@@ -216,12 +217,21 @@ function listLines(cluster: Cluster): readonly string[] {
     `State: ${cluster.state}`,
     `Cluster ID: ${cluster.id}`,
     `Local Member ID: ${cluster["local-member-id"]}`,
-    line(["Member ID", "Gossip Address", "RPC Address", "API Address", "Roles", "Zone", "Status"]),
+    line([
+      "Member ID",
+      "Gossip Address",
+      "RPC Address",
+      "API Address",
+      "Roles",
+      "Zone",
+      "Partition",
+      "Status",
+    ]),
     ...rows.map(line),
   ];
 }
 
-type Cells = readonly [string, string, string, string, string, string, string];
+type Cells = readonly [string, string, string, string, string, string, string, string];
 
 function cells(member: Member): Cells {
   return [
@@ -231,11 +241,12 @@ function cells(member: Member): Cells {
     member["api-address"],
     member.roles.join(","),
     member.zone ?? "",
+    member.partition ?? "",
     member.status,
   ];
 }
 
-function width(header: string, rows: readonly Cells[], column: 4 | 5): number {
+function width(header: string, rows: readonly Cells[], column: 4 | 5 | 6): number {
   return Math.max(header.length, ...rows.map((row) => row[column].length)) + 1;
 }
 

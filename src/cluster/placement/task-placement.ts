@@ -8,6 +8,7 @@
  * available. The caller supplies the time.
  */
 
+import { partitionTags } from "../partitions.ts";
 import type { ClusterView, MemberId, MemberStatus } from "../ports.ts";
 import { effectiveRedundancy, Rankings } from "./ranking.ts";
 
@@ -43,6 +44,8 @@ export class TaskPlacement {
       view.members.map((member) => member.taskRedundancy ?? member.redundancy),
     );
     let changed = known !== before || redundancy !== this.#redundancy;
+    // With partitions, stream tasks run on all members.
+    changed ||= partitionTags(view).length !== (this.#view && partitionTags(this.#view).length);
     this.#view = view;
     this.#redundancy = redundancy;
     const { places } = this.#rankings;

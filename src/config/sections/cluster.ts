@@ -2,7 +2,7 @@
 
 import { addressProblem, splitOptionalPort } from "#lib/host-port.ts";
 import { duration, flag, integer, text, texts, type ValuesOf } from "../field.ts";
-import { ZONE_BYTES_MAX } from "../limits.ts";
+import { PARTITION_BYTES_MAX, ZONE_BYTES_MAX } from "../limits.ts";
 import { defineSection, inSection } from "../section.ts";
 import { advertiseProblem } from "./shared.ts";
 
@@ -20,6 +20,12 @@ const clusterFields = {
   roles: texts(["worker"]),
   zone: text("", {
     doc: "Rack or data center of this member. The owners of a topic are spread across zones.",
+  }),
+  partition: text("", {
+    doc: "Name of the partition whose senders write to this member. Stream tasks run in every partition.",
+  }),
+  "partitioned-by": texts([], {
+    doc: "Tags by which senders choose their partition, such as `host`. Required with `partition`. Stream tasks must group by them.",
   }),
   "share-by-default": flag(false, {
     doc: "Make new tasks, new templates and configuration changes through the API cluster-wide. Set it on all members. `kapacitord init` sets it.",
@@ -95,11 +101,31 @@ export const cluster = defineSection({
         yield inSection(
           `encryption-keys: key ${i + 1} is not 32 bytes in base64; generate one with: head -c 32 /dev/urandom | base64`,
         );
+    for (const problem of partitionProblems(element)) yield inSection(problem);
     for (const problem of joinProblems(element)) yield inSection(problem);
     const packet = element["udp-packet-max"];
     if (packet !== 0 && packet < 508) yield inSection("udp-packet-max must be 0 or 508 to 9000");
   },
 });
+
+function* partitionProblems(element: {
+  readonly partition: string;
+  readonly "partitioned-by": readonly string[];
+}): Generator<string> {
+  const { partition, "partitioned-by": tags } = element;
+  if (partition === "") {
+    if (tags.length > 0)
+      yield "partitioned-by needs partition, the name of this member's partition";
+    return;
+  }
+  if (tags.length === 0)
+    yield 'partition needs partitioned-by, the tags that senders split by, such as ["host"]';
+  const names = [partition, ...tags];
+  if (names.some((name) => !/^[^\s,\p{Cc}]+$/u.test(name)))
+    yield "partition and partitioned-by must have names without commas and white space";
+  if (Buffer.byteLength(names.join("")) > PARTITION_BYTES_MAX)
+    yield `partition and partitioned-by must be at most ${PARTITION_BYTES_MAX} bytes together`;
+}
 
 function* addressProblems(element: {
   readonly "bind-address": string;

@@ -10,6 +10,7 @@ import { checkTasks } from "#catch-up/calls/check-tasks.ts";
 import { fetchTaskState } from "#catch-up/calls/fetch-task-state.ts";
 import { reportOverruled } from "#catch-up/calls/report-overruled.ts";
 import { sampleInputs } from "#catch-up/calls/sample-inputs.ts";
+import { sampleSeries } from "#catch-up/calls/sample-series.ts";
 import { autoJoin } from "#cluster/calls/auto-join.ts";
 import { changeSettings } from "#cluster/calls/change-settings.ts";
 import { handOver } from "#cluster/calls/hand-over.ts";
@@ -84,4 +85,5 @@ export const CALLS: readonly Call[] = [
   fetchTaskState, // 37
   reportOverruled, // 38
   sharePeriods, // 39
+  sampleSeries, // 40
 ];

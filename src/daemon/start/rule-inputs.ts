@@ -1,5 +1,6 @@
 /** Opens the watch over the inputs of rules. Self-monitoring starts it. */
 
+import { isInOtherPartition } from "#cluster/partitions.ts";
 import { milliseconds } from "#config/cluster-settings.ts";
 import type { PromSpec } from "#engine/io-ports.ts";
 import { InputWatch } from "#health/inputs/input-watch.ts";
@@ -10,6 +11,7 @@ import { loadSelectorNeeds } from "#rules/promql/selectors.ts";
 import { SelectorProbes } from "#sources/selector-probes.ts";
 import type { SharedTasks } from "#tasks/cluster/shared-tasks.ts";
 import type { TaskService } from "#tasks/task-service.ts";
+import type { Member } from "../member.ts";
 import type { Base } from "./base.ts";
 import type { Engine } from "./engine.ts";
 
@@ -17,7 +19,7 @@ export interface RuleInputs extends Pick<RuleFeature, "queryAdvice"> {
   readonly inputWatch: InputWatch;
 }
 
-interface RuleInputsDeps {
+interface RuleInputsDeps extends Pick<Member, "membership"> {
   readonly engine: Engine;
   readonly tasks: TaskService;
   readonly shared: SharedTasks;
@@ -25,7 +27,7 @@ interface RuleInputsDeps {
 
 export function openRuleInputs(
   { run: { clock }, store, config }: Base,
-  { engine: { engine, services, options, outside }, tasks, shared }: RuleInputsDeps,
+  { engine: { engine, services, options, outside }, membership, tasks, shared }: RuleInputsDeps,
   closers: Closers,
 ): RuleInputs {
   const { alert } = config;
@@ -50,7 +52,10 @@ export function openRuleInputs(
     ingress: () => engine.ingress(),
     task: (id) => tasks.get(id),
     askMembers: async (ids) =>
-      (await shared.runners.askAll({ what: "inputs", tasks: ids })).values(),
+      Array.from(await shared.runners.askAll({ what: "inputs", tasks: ids }), ([id, text]) => ({
+        text,
+        hasOtherSeries: isInOtherPartition(membership.view(), id),
+      })),
   });
   closers.push(() => probes.close());
   closers.push(() => inputWatch.close());

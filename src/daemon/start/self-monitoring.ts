@@ -16,6 +16,7 @@ import { InputCheck } from "#health/checks/inputs.ts";
 import { LimitCheck } from "#health/checks/limits.ts";
 import { MachineCheck } from "#health/checks/machine.ts";
 import { memberIssues, peerIssues } from "#health/checks/members.ts";
+import { combiningIssues, partitionIssues, splitIssues } from "#health/checks/partitions.ts";
 import { omissionIssues, receiverIssues } from "#health/checks/receivers.ts";
 import type { RejectedWrites } from "#health/checks/rejected-writes.ts";
 import type { RotaCheckDeps } from "#health/checks/rotas.ts";
@@ -35,6 +36,7 @@ import type { Closers } from "#lib/closers.ts";
 import { DAY_MS, HOUR_MS, MINUTE_MS } from "#lib/time-units.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
+import { CombiningTasks } from "#tasks/combining-tasks.ts";
 import type { OpenCluster } from "../cluster/open-cluster.ts";
 import type { Features } from "../features.ts";
 import { unsupported } from "../member.ts";
@@ -110,6 +112,8 @@ export function openSelfMonitoring(parts: MonitoredComponents, closers: Closers)
           (run.alertmanager && cluster.membership.autoJoin?.lastPoll.unjoined) ?? [],
           members.view(),
         ),
+      redetectsIn(lastingMs, () => partitionIssues(members.view())),
+      redetectsIn(lastingMs, combiningCheck(parts)),
       redetectsIn(0, () => fileIssues(parts.load, localMember(cluster).name)),
     ],
     immediate: [
@@ -131,7 +135,7 @@ export function openSelfMonitoring(parts: MonitoredComponents, closers: Closers)
       failingSeriesCheck(parts, tasks),
     ],
     unreached: [(nowMs) => parts.rejectedAlerts.check(nowMs), summaryCheck(parts)],
-    lostInput: [redetectsIn(2 * MINUTE_MS, () => ruleInputs().lost)],
+    lostInput: [redetectsIn(2 * MINUTE_MS, () => ruleInputs().lost), splitCheck(parts)],
   });
   parts.health.reporter.start(watch);
   closers.push(() => parts.health.reporter.close());
@@ -273,6 +277,23 @@ function startInputWatch(
   });
   return () =>
     cluster.suspension.isSuspended ? { silent: [], lost: [] } : tasks.inputWatch.issues;
+}
+
+function combiningCheck({ base, tasks }: MonitoredComponents) {
+  const combining = new CombiningTasks(tasks.tasks, tasks.services);
+  return inBackground(backgroundIntervalMs(base), async () =>
+    combiningIssues(await combining.find()),
+  );
+}
+
+function splitCheck({ base, cluster, tasks }: MonitoredComponents) {
+  const intervalMs = backgroundIntervalMs(base);
+  return inBackground(intervalMs, async () =>
+    splitIssues(
+      await tasks.catchUp.splits.check(intervalMs, base.config.stats.database),
+      localMember(cluster).name,
+    ),
+  );
 }
 
 function failingSeriesCheck({ base, engine }: MonitoredComponents, tasks: TaskCheck) {

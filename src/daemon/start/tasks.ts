@@ -7,6 +7,7 @@ import type { DefinitionServices } from "#apply/ports.ts";
 import { Transactions } from "#apply/transactions.ts";
 import type { CatchUp } from "#catch-up/catch-up.ts";
 import { onDeparture } from "#cluster/departures.ts";
+import { partitionTags } from "#cluster/partitions.ts";
 import { milliseconds } from "#config/cluster-settings.ts";
 import type { HandlerDefinitions } from "#delivery/ports.ts";
 import type { RouteService } from "#delivery/routes/route-service.ts";
@@ -95,10 +96,14 @@ export function openTasks(
   const { log } = features.engine.services;
   const { clock, random } = run;
   const ruleSettings = ruleSettingsOf(config);
-  const language = tickLanguage(options.environment, {
-    sqlError: (database, team) => outside.sql.sqlError(database, team),
-    promError: (query, team) => outside.prometheus.promError(query, team),
-  });
+  const language = tickLanguage(
+    options.environment,
+    {
+      sqlError: (database, team) => outside.sql.sqlError(database, team),
+      promError: (query, team) => outside.prometheus.promError(query, team),
+    },
+    () => partitionTags(membership.view()),
+  );
   const shared = new SharedTasks({ ...placement, language, log });
   const ending = new AbortController();
   closers.push(() => ending.abort());
@@ -159,7 +164,11 @@ export function openTasks(
     },
     closers,
   );
-  const ruleInputs = openRuleInputs(base, { engine: features.engine, tasks, shared }, closers);
+  const ruleInputs = openRuleInputs(
+    base,
+    { engine: features.engine, membership, tasks, shared },
+    closers,
+  );
   const clusterTasks = new ClusterTasks({
     inputs: ruleInputs.inputWatch,
     catchUp,
@@ -168,7 +177,8 @@ export function openTasks(
     tasks,
     templates,
     engine,
-    isDivided: (task) => engine.isDivided(task),
+    isDivided: (task) =>
+      engine.isDivided(task) || (task.type === "stream" && language.partitionTags().length > 0),
   });
   closers.push(() => clusterTasks.close());
   const openAlerts = new OpenAlerts({

@@ -372,7 +372,10 @@ export class AlertEvents {
       const placed =
         movedAt === undefined ? event : { ...event, time: movedAt, dataTime: event.time };
       const migration = { behind, isInlineNotified };
-      const propose = (): Proposal => this.#proposal(known, placed, migration, cause);
+      const propose = (): Proposal => ({
+        ...this.#proposal(known, placed, migration, cause),
+        isMissing: what.missing !== undefined,
+      });
       work.charge(EVENT_STEPS);
       work.unlimited(() => {
         if (this.#context.services.alerts.hold?.(propose) === true) known.heldEvents++;

@@ -354,6 +354,7 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
     const state = this.#events.stateOf(group, name, series);
     if (state !== undefined && state.level !== OK) {
       const known = this.#resume(group, state);
+      this.#warmUp?.beginIfMoved(known, state, at.ms);
       this.#events.adopt(state);
       return known;
     }

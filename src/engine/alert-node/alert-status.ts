@@ -44,6 +44,11 @@ export class AlertStatus {
     return this.#deps.groups.has(group);
   }
 
+  /** True if another member has changed the group's level since its last data here. */
+  isOutdated(group: Group): boolean {
+    return this.#deps.groups.get(group)?.outdatedId !== undefined;
+  }
+
   /** True if the script says what missing data means. */
   get expectsMissingData(): boolean {
     return this.#deps.options.missingData !== undefined;

@@ -21,6 +21,7 @@ import type { AlertGroup } from "./alert-history.ts";
 import type { AlertOptions } from "./alert-options.ts";
 import type { AlertTopics } from "./alert-topics.ts";
 import { isOfGroup } from "./group-finder.ts";
+import type { WarmUp } from "./warm-up.ts";
 
 interface ClusterLevelDeps {
   readonly options: AlertOptions;
@@ -28,6 +29,7 @@ interface ClusterLevelDeps {
   readonly events: AlertEvents;
   readonly groups: AlertGroups;
   readonly absent: AbsentSeries | undefined;
+  readonly warmUp: WarmUp | undefined;
   readonly context: Pick<NodeContext, "services" | "task">;
 }
 
@@ -108,6 +110,8 @@ export class ClusterLevel implements ReplicatedAlerts {
     if (!isOverruled && (state === undefined || !isNews(state, known))) return;
     known.id = id;
     known.idSeries = series;
+    if (state !== undefined && !isOverruled && known.level === OK)
+      this.#deps.warmUp?.beginIfMoved(known, state, at.ms);
     known.follow(state, isOverruled);
   }
 

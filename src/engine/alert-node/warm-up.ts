@@ -3,6 +3,7 @@
  * window or a duration that has just restarted says nothing about whether the alert is resolved.
  */
 
+import { dataTimeOf, type EventState } from "#alert/event.ts";
 import { type Level, OK } from "#alert/level.ts";
 import type { Point } from "#model/point.ts";
 import type { NodeContext } from "../node.ts";
@@ -28,22 +29,24 @@ export class WarmUp {
   readonly #ancestors: StatefulAncestors;
   readonly #bounds: DurationBounds;
   readonly #evaluator: LevelEvaluator;
+  readonly #services: NodeContext["services"];
   readonly #groups = new Map<AlertGroup, Progress>();
 
   private constructor(
     ancestors: StatefulAncestors,
-    bounds: DurationBounds,
+    context: NodeContext,
     evaluator: LevelEvaluator,
   ) {
     this.#ancestors = ancestors;
-    this.#bounds = bounds;
+    this.#bounds = new DurationBounds(context);
+    this.#services = context.services;
     this.#evaluator = evaluator;
   }
 
   /** Returns `undefined` if no node above has state to rebuild. */
   static of(context: NodeContext, evaluator: LevelEvaluator): WarmUp | undefined {
     const ancestors = StatefulAncestors.of(context.definition);
-    return ancestors && new WarmUp(ancestors, new DurationBounds(context), evaluator);
+    return ancestors && new WarmUp(ancestors, context, evaluator);
   }
 
   /** True if the alert node must call `skip` for the results that do not reach it. */
@@ -63,6 +66,15 @@ export class WarmUp {
       fields: [...new Set([...earlier.fields, ...refill.fields])],
       overruled: this.#groups.get(known)?.overruled,
     });
+  }
+
+  /**
+   * Call it when a group takes over a state at the data time `atMs`. If the state is older, its data
+   * may have gone to another partition.
+   */
+  beginIfMoved(known: AlertGroup, state: EventState, atMs: number): void {
+    if (state.level === OK || dataTimeOf(state).ms >= atMs) return;
+    if (this.#services.hasOtherPartitions?.() === true) this.begin(known);
   }
 
   /** Returns the level that counts instead of `evaluated`, which is the level of `point`. */

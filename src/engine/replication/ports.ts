@@ -36,6 +36,8 @@ export interface Publication {
   /** True if the node's own level is unchanged, but the cluster had another level. */
   readonly isRepair: boolean;
   readonly isDeadman: boolean;
+  /** True if `.missingData()` has decided the level. */
+  readonly isMissing?: boolean;
   /** Publishes the event, unless another member has published the same change meanwhile. */
   accept(place: Placement): void;
   /** Drops the event. The node's next evaluation compares with the cluster's level. */

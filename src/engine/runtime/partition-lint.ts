@@ -6,11 +6,11 @@
  * and give the same results wherever reading starts.
  */
 
-import type { NodeDefinition, TickValue } from "#tick/environment.ts";
+import type { NodeDefinition, ScriptResult, TickValue } from "#tick/environment.ts";
 import { statefulFunctions } from "#tick/functions/stateful.ts";
 import type { Expression } from "#tick/syntax/ast.ts";
 import { children } from "#tick/syntax/inspect.ts";
-import { Calls } from "../calls.ts";
+import { argument, Calls, strings } from "../calls.ts";
 import { readDimensions } from "../groups/grouping.ts";
 
 type Dimensions = readonly string[] | "*";
@@ -65,6 +65,76 @@ export function partitionWarnings(
     advice.push(`${node.name} does not group by ${by}: each member sees a part of its groups`);
   }
   return advice;
+}
+
+/**
+ * Returns why a stream task cannot run in each partition on its own, or `undefined` if it can. A
+ * declared partition is never taken over, so only the grouping matters.
+ */
+export function partitionError(
+  { nodes, type }: Pick<ScriptResult, "nodes" | "type">,
+  tags: readonly string[],
+): string | undefined {
+  if (type !== "stream") return undefined;
+  for (const tag of tags) {
+    const separations = new Map<NodeDefinition, Separation>();
+    for (const node of nodes) {
+      const above = node.parents.flatMap((parent) => separations.get(parent) ?? []);
+      const separation = separationOf(node, tag, above);
+      separations.set(node, separation);
+      const why = combinationOf(node, tag, separation);
+      if (why !== undefined)
+        return `${node.name} ${why}, so it would combine the cluster's partitions, and each member gets only one of them. To combine them, use a query in a batch task`;
+    }
+  }
+  return undefined;
+}
+
+/** Whether a node's groups keep the values of a tag apart, and its only value if a filter selects one. */
+interface Separation {
+  readonly isGrouped: boolean;
+  readonly only: string | undefined;
+}
+
+function separationOf(node: NodeDefinition, tag: string, above: readonly Separation[]): Separation {
+  const { method } = node.type;
+  const calls = new Calls(node.calls);
+  const lists = (name: string): boolean => calls.all(name).flatMap(strings).includes(tag);
+  const filters = method === "where" ? [node.args] : method === "from" ? calls.all("where") : [];
+  const [inherited, ...others] = new Set(above.map((one) => one.only));
+  const [only = others.length === 0 ? inherited : undefined] = filters.flatMap((filter) =>
+    requiredValues(argument(filter, 0, "lambda").value, tag),
+  );
+  if (method === "groupBy" || method === "from") {
+    const dimensions = dimensionsOf(node, []);
+    return { isGrouped: dimensions === "*" ? !lists("exclude") : dimensions.includes(tag), only };
+  }
+  const dropsTag =
+    (method === "delete" && lists("tag")) ||
+    (method === "flatten" && lists("on")) ||
+    (method === "join" && calls.last("on") !== undefined && !lists("on"));
+  return { isGrouped: !dropsTag && above.length > 0 && above.every((one) => one.isGrouped), only };
+}
+
+/** The values that a condition such as `"host" == 'db1' AND …` requires of a tag. */
+function requiredValues(node: Expression, tag: string): readonly string[] {
+  if (node.kind !== "binary") return [];
+  const sides = [node.left, node.right];
+  if (node.operator === "AND") return sides.flatMap((side) => requiredValues(side, tag));
+  const hasTag = sides.some((side) => side.kind === "reference" && side.name === tag);
+  if (node.operator !== "==" || !hasTag) return [];
+  return sides.flatMap((side) => (side.kind === "string" ? side.value : []));
+}
+
+function combinationOf(node: NodeDefinition, tag: string, own: Separation): string | undefined {
+  const { method } = node.type;
+  const values = [...node.args, ...node.calls.flatMap((call) => call.args)];
+  const combines = !STATELESS.has(method) || method === "flatten" || values.some(remembers);
+  if (combines && !own.isGrouped && own.only === undefined) return `does not group by ${tag}`;
+  const inhibits = method === "alert" ? new Calls(node.calls).all("inhibit") : [];
+  return inhibits.some((args) => !strings(args).slice(1).includes(tag))
+    ? `inhibits alerts with another ${tag}`
+    : undefined;
 }
 
 function dimensionsOf({ type, args, calls: made }: NodeDefinition, above: Dimensions): Dimensions {

@@ -28,6 +28,8 @@ export const SeriesStatus = Type.Object({
   sinceMs: Type.Optional(Type.Number()),
   /** When a pending alert fires, if its condition stays true. */
   dueMs: Type.Optional(Type.Number()),
+  /** See `series-census.ts`. */
+  key: Type.Optional(Type.Number()),
 });
 export type SeriesStatus = Static<typeof SeriesStatus>;
 
@@ -59,6 +61,9 @@ export const RuleStatus = Type.Object({
     failing: Count,
   }),
   examples: listOf(SeriesStatus),
+  /** The responses to `census`. Releases before 1.5.0 omit them. */
+  digest: Type.Optional(Type.Number()),
+  series: Type.Optional(listOf(Type.Number())),
   /** Added by `health/inputs/`. Releases before 1.5.0 omit it. */
   input: Type.Optional(InputStatus),
 });
@@ -73,6 +78,8 @@ export const StatusQuery = Type.Object({
   id: Type.Optional(Text),
   /** Selects the rules that have never had data on the member, instead of `tasks`. */
   neverHadData: Type.Optional(Type.Boolean()),
+  /** Also identifies the counted series. See `series-census.ts`. */
+  census: Type.Optional(oneOf(["digest", "series"])),
 });
 export type StatusQuery = Static<typeof StatusQuery>;
 

@@ -22,6 +22,7 @@ import {
   type SeriesUse,
   type StatusQuery,
 } from "./rule-status.ts";
+import { SeriesCensus, seriesKey } from "./series-census.ts";
 import { type SeriesFault, STOPPED } from "./series-faults.ts";
 import { type AgedTask, SilentGroups } from "./silent-groups.ts";
 
@@ -43,11 +44,11 @@ export class StatusReader implements RuleStatuses, InputSamples {
     this.#clock = clock;
   }
 
-  query({ tasks, examples, id }: StatusQuery): readonly RuleStatus[] {
-    if (tasks === undefined) return this.#pending(examples, id);
-    return tasks.flatMap((name) => {
+  query(query: StatusQuery): readonly RuleStatus[] {
+    if (query.tasks === undefined) return this.#pending(query);
+    return query.tasks.flatMap((name) => {
       const task = this.#tasks.get(name);
-      return task?.pipeline.nodes.some(({ status }) => status) ? this.#ofTask(task, examples) : [];
+      return task?.pipeline.nodes.some(({ status }) => status) ? this.#ofTask(task, query) : [];
     });
   }
 
@@ -125,8 +126,9 @@ export class StatusReader implements RuleStatuses, InputSamples {
     return silent;
   }
 
-  #ofTask(task: AgedTask, examplesMax: number): RuleStatus {
+  #ofTask(task: AgedTask, { examples: examplesMax, census: wanted }: StatusQuery): RuleStatus {
     const { nodes } = task.pipeline;
+    const census = wanted && new SeriesCensus(wanted === "series");
     const counts = noCounts();
     const examples: SeriesStatus[] = [];
     const silent = task.given > 0 ? this.#silentOf(task).find(this.#clock.monoMs()) : [];
@@ -142,26 +144,40 @@ export class StatusReader implements RuleStatuses, InputSamples {
       }
       for (const [, fault] of faultsUpTo(node, nodes)) faults.set(fault.group.id, fault);
       let ok = status.size;
+      const notOk = new Set<Group>();
       const add = (group: Group, state: SeriesState): void => {
+        const fault = faults.get(group.id);
+        const key = census && seriesKey(node.definition.name, group);
         if (status.has(group)) ok--;
         if (counts[state]++ < examplesMax)
-          examples.push(status.describe(group, state, faults.get(group.id)));
+          examples.push({ ...status.describe(group, state, fault), ...(key && { key }) });
+        if (key !== undefined) {
+          census?.add(key, state, fault?.reason === STOPPED.reason || status.isOutdated(group));
+          notOk.add(group);
+        }
         if (faults.size > 0) faults.delete(group.id);
       };
       for (const [group, state] of status.active()) add(group, state);
       for (const { group, state } of faults.values()) add(group, state);
       counts.ok += ok;
+      for (const table of census ? nodes.flatMap(({ tables }) => tables) : []) {
+        for (const group of table.groups()) {
+          if (status.has(group) && !notOk.has(group))
+            census?.add(seriesKey(node.definition.name, group), "ok", false);
+        }
+      }
     }
     examples.sort((a, b) => SERIES_STATES.indexOf(a.state) - SERIES_STATES.indexOf(b.state));
-    return { task: task.pipeline.task.id, counts, examples };
+    return { task: task.pipeline.task.id, counts, examples, ...census?.result() };
   }
 
-  #pending(examplesMax: number, id: string | undefined): readonly RuleStatus[] {
+  #pending({ examples: examplesMax, id, census: wanted }: StatusQuery): readonly RuleStatus[] {
     const found: RuleStatus[] = [];
     let left = examplesMax;
     for (const { pipeline } of this.#tasks.tasks()) {
       let rule: RuleStatus | undefined;
-      for (const { status } of pipeline.nodes) {
+      let census: SeriesCensus | undefined;
+      for (const { definition, status } of pipeline.nodes) {
         if (status?.hasDelay !== true) continue;
         for (const [group, state] of status.active()) {
           if (state !== "pending") continue;
@@ -169,10 +185,16 @@ export class StatusReader implements RuleStatuses, InputSamples {
           if (id !== undefined && example?.id !== id) continue;
           rule ??= { task: pipeline.task.id, counts: noCounts(), examples: [] };
           rule.counts.pending++;
-          if (example !== undefined && left-- > 0) (rule.examples as SeriesStatus[]).push(example);
+          const key = wanted && seriesKey(definition.name, group);
+          if (key !== undefined) {
+            census ??= new SeriesCensus(wanted === "series");
+            census.add(key, state, false);
+          }
+          if (example !== undefined && left-- > 0)
+            (rule.examples as SeriesStatus[]).push({ ...example, ...(key && { key }) });
         }
       }
-      if (rule !== undefined) found.push(rule);
+      if (rule !== undefined) found.push({ ...rule, ...census?.result() });
     }
     return found;
   }

@@ -44,6 +44,13 @@ const RULES_PER_STEP = 500;
 
 const readHistories = jsonReader(mapOf(RuleHistory));
 
+/** Another member's result of `historiesOf`. */
+interface MemberHistories {
+  readonly text: string | undefined;
+  /** True if the member is in another partition. */
+  readonly hasOtherSeries: boolean;
+}
+
 export interface InputWatchDeps {
   readonly clock: Clock;
   readonly log: Log;
@@ -56,8 +63,8 @@ export interface InputWatchDeps {
   ingress(): readonly IngressCount[];
   /** The stored task, whether or not it runs here. */
   task(id: string): { readonly renamedFrom?: string } | undefined;
-  /** Returns the result of `historiesOf` from each other member that responds. */
-  askMembers(ids: readonly string[]): Promise<Iterable<string | undefined>>;
+  /** Leaves out the members that do not respond. */
+  askMembers(ids: readonly string[]): Promise<readonly MemberHistories[]>;
 }
 
 /** The parts that exist only once the daemon has started. */
@@ -246,24 +253,30 @@ export class InputWatch implements Pick<RuleStatuses, "query"> {
     );
     for (let at = 0; at < doubtful.length; at += RULES_PER_STEP) {
       const some = doubtful.slice(at, at + RULES_PER_STEP);
-      for (const text of await askMembers(some.map(({ sample }) => sample.id))) {
+      for (const { text, hasOtherSeries } of await askMembers(
+        some.map(({ sample }) => sample.id),
+      )) {
         const histories = readHistories(text) ?? {};
         for (const rule of some) {
           const { id } = rule.sample;
-          if (Object.hasOwn(histories, id)) this.#merge(rule, histories[id] as RuleHistory);
+          if (Object.hasOwn(histories, id))
+            this.#merge(rule, histories[id] as RuleHistory, hasOtherSeries);
         }
       }
       for (const rule of some) rule.askedMs = monoMs;
     }
   }
 
-  #merge({ inputs, sample }: WatchedRule, other: RuleHistory): void {
+  #merge({ inputs, sample }: WatchedRule, other: RuleHistory, hasOtherSeries: boolean): void {
     if (other.stateId !== sample.stateId) return;
     const nowMs = this.#deps.clock.now().ms;
     inputs.forEach(({ history, spec }, i) => {
       const theirs = other.inputs[i];
       const waitMs = waitMsOf(history, spec.everyMs, this.#waits);
-      if (theirs?.key === history.key) mergeHistory(history, theirs, { nowMs, waitMs });
+      if (theirs?.key !== history.key) return;
+      // Data counts in whichever partition it arrives, but each has its own numbers of series.
+      const { usable, unusable } = hasOtherSeries ? history : theirs;
+      mergeHistory(history, { ...theirs, usable, unusable }, { nowMs, waitMs });
     });
   }
 

@@ -98,6 +98,7 @@ function memberJson(member: MemberView): Sent<Member> {
     "api-address": member.apiAddress,
     roles: member.roles,
     zone: member.zone || undefined,
+    partition: member.partition?.name,
     // Removed members are never listed.
     status: shownStatus(member.status) as Member["status"],
   };

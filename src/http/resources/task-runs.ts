@@ -33,6 +33,7 @@ function memberJson(
   return {
     id: member.id,
     "api-address": member.address,
+    partition: member.partition,
     answered: runs !== undefined,
     tasks: (runs ?? []).map((run) => runJson(run, call, clusterTasks.isDivided(run.id))),
   };

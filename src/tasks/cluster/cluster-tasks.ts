@@ -33,7 +33,7 @@ export interface ClusterTasksDeps {
   readonly templates: TemplateService;
   readonly engine: Pick<EngineHost, "endpoint" | "nodeErrors" | "sources" | "warnings" | "rules">;
   /** True if the task's input is partitioned among members. */
-  readonly isDivided: (task: Pick<StoredTask, "dbrps">) => boolean;
+  readonly isDivided: (task: Pick<StoredTask, "dbrps" | "type">) => boolean;
   readonly clock: Clock;
   readonly log: Log;
   readonly catchUp: {

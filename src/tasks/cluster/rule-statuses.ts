@@ -8,6 +8,7 @@ import {
   SERIES_STATES,
   type StatusQuery,
 } from "#engine/status/rule-status.ts";
+import { uniteSeries } from "#engine/status/series-census.ts";
 import { jsonReader, listOf } from "#lib/decoder.ts";
 import type { TaskRunners } from "../ports.ts";
 import type { StoredTask } from "../task-store.ts";
@@ -19,26 +20,49 @@ const ALERT_NODE = /\|\s*(?:alert|deadman)\s*\(/;
 export interface RuleStatusDeps {
   readonly rules: Pick<RuleStatuses, "query">;
   readonly tasks: { get(id: string): StoredTask | undefined };
-  readonly runners: Pick<TaskRunners, "askAll">;
+  readonly runners: Pick<TaskRunners, "askAll" | "present">;
   isDivided(task: string): boolean;
 }
 
 /** Members that do not respond, or run a release before 1.4.0, are left out. */
 export async function ruleStatusEverywhere(
   query: StatusQuery,
-  { rules, runners, tasks, isDivided }: RuleStatusDeps,
+  deps: RuleStatusDeps,
 ): Promise<readonly RuleStatus[]> {
-  const texts = await runners.askAll({ what: "status", query });
-  const all = [...rules.query(query), ...[...texts.values()].flatMap((t) => readStatuses(t) ?? [])];
-  const byTask = Map.groupBy(all, ({ task }) => task);
+  const { runners, tasks, isDivided } = deps;
+  const isAlone = runners.present().others.length === 0;
+  const byTask = await collect(isAlone ? query : { ...query, census: "digest" }, deps);
+  const split = [...byTask].flatMap(([task, runs]) => (haveDifferentSeries(runs) ? task : []));
+  const listed =
+    split.length === 0
+      ? undefined
+      : await collect({ ...query, ...(query.tasks && { tasks: split }), census: "series" }, deps);
   const running = [...byTask].map(([task, runs]) => {
-    // Members evaluate the same series, unless the task's input is partitioned.
-    const series = runs.reduce(isDivided(task) ? sum : (a, b) => (total(b) > total(a) ? b : a));
+    const lists = listed?.get(task);
+    // Without lists, the members have the same series, or one runs a release that cannot list them.
+    const isSummed = isDivided(task) && runs.some(({ digest }) => digest === undefined);
+    const { counts, examples } = lists?.every((run) => run.series)
+      ? uniteSeries(lists, query.examples)
+      : runs.reduce(isSummed ? sum : (a, b) => (total(b) > total(a) ? b : a));
+    const series = { task, counts, examples: examples.map(({ key: _, ...example }) => example) };
     const [input] = runs.flatMap((run) => run.input ?? []).sort(compareInputs);
     return input === undefined ? series : { ...series, input };
   });
   const others = (query.tasks ?? []).filter((id) => !byTask.has(id));
   return [...running, ...others.flatMap((id) => stoppedStatus(tasks.get(id)))];
+}
+
+async function collect(
+  query: StatusQuery,
+  { rules, runners }: RuleStatusDeps,
+): Promise<ReadonlyMap<string, readonly RuleStatus[]>> {
+  const texts = await runners.askAll({ what: "status", query });
+  const all = [...rules.query(query), ...[...texts.values()].flatMap((t) => readStatuses(t) ?? [])];
+  return Map.groupBy(all, ({ task }) => task);
+}
+
+function haveDifferentSeries(runs: readonly RuleStatus[]): boolean {
+  return new Set(runs.flatMap(({ digest }) => digest ?? [])).size > 1;
 }
 
 function compareInputs(a: InputStatus, b: InputStatus): number {

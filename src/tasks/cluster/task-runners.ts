@@ -94,6 +94,7 @@ export interface TaskMember {
   readonly id: MemberId;
   /** `host:port` of its API. */
   readonly address: string;
+  readonly partition?: string;
 }
 
 const NO_TASKS: LocalTasks = {
@@ -249,9 +250,9 @@ export class TaskRunners {
 
   /** Returns this member and the other members that are not down. */
   present(): { readonly self: TaskMember; readonly others: readonly TaskMember[] } {
-    const { members, localId } = this.#deps.membership.view();
-    const address = members.find(({ id }) => id === localId)?.apiAddress ?? "";
-    return { self: { id: localId, address }, others: this.#others().map(toTaskMember) };
+    const { localId } = this.#deps.membership.view();
+    const [self = { id: localId, address: "" }] = this.#toTaskMembers([localId]);
+    return { self, others: this.#others().map(toTaskMember) };
   }
 
   /** Sends the local report to all connected members if it has changed. */
@@ -559,6 +560,6 @@ export class TaskRunners {
   }
 }
 
-function toTaskMember({ id, apiAddress }: MemberView): TaskMember {
-  return { id, address: apiAddress };
+function toTaskMember({ id, apiAddress, partition }: MemberView): TaskMember {
+  return { id, address: apiAddress, ...(partition && { partition: partition.name }) };
 }

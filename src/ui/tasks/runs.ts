@@ -20,16 +20,17 @@ export interface ClusterSummary {
 }
 
 export function summarizeRuns(id: string, members: readonly MemberTasks[]): ClusterSummary {
-  const runs = members.flatMap(({ "api-address": member, tasks }) =>
-    tasks.filter((run) => run.id === id).map((run) => ({ ...run, member })),
+  const runs = members.flatMap(({ "api-address": member, partition = member, tasks }) =>
+    tasks.filter((run) => run.id === id).map((run) => ({ ...run, member, partition })),
   );
   const sum = (key: "points" | "alerts" | "errors"): number =>
     runs.reduce((all, run) => all + run[key], 0);
   const unresponsive = members.filter(({ answered }) => !answered).map((one) => one["api-address"]);
-  // Members normally evaluate the same points and raise the same alerts.
-  const alerts = runs.some(({ partitioned }) => partitioned)
-    ? sum("alerts")
-    : Math.max(0, ...runs.map((run) => run.alerts));
+  // The members of a partition evaluate the same points and raise the same alerts.
+  const isSplit = runs.some(({ partitioned }) => partitioned);
+  const alerts = [...Map.groupBy(runs, ({ partition }) => isSplit && partition).values()]
+    .map((same) => Math.max(...same.map((run) => run.alerts)))
+    .reduce((all, count) => all + count, 0);
   const [only] = runs;
   const isAlone = runs.length === 1 && only?.cluster === false;
   return {

@@ -1,7 +1,7 @@
 /** Warnings about nodes that do not work well with a partitioned source. */
 
 import { expect, test } from "bun:test";
-import { partitionWarnings } from "#engine/runtime/partition-lint.ts";
+import { partitionError, partitionWarnings } from "#engine/runtime/partition-lint.ts";
 import { makeTickEnvironment } from "#engine/tick-environment.ts";
 import { evaluateScript } from "#tick/evaluate.ts";
 
@@ -54,4 +54,35 @@ test.each([
 
 test("groupings are not checked if the partitioning tags are unknown", () => {
   expect(adviceFor('stream|from()|alert().crit(lambda: "v" > 1.0)', [])).toEqual([]);
+});
+
+const errorOf = (script: string): string | undefined =>
+  partitionError(evaluateScript(script, { environment }), ["host"]);
+const ALERT = '|alert().crit(lambda: "v" > 1.0)';
+const of = (host: string): string => `stream|from().where(lambda: "host" == '${host}')`;
+
+test.each([
+  `stream|from().groupBy('host')|window().period(1m).every(10s)|stateCount(lambda: TRUE)${ALERT}`,
+  "stream|from().groupBy(*)|deadman(0.0, 1m)",
+  `stream|from().where(lambda: "dc" == 'x' AND 'db1' == "host")|derivative('v')${ALERT}`,
+  `stream|from().groupBy('host')${ALERT}.inhibit('disk', 'host')`,
+  "stream|from()|influxDBOut().database('x')",
+  `batch|query('SELECT sum(v) AS v FROM a.b.c').period(1m).every(1m)${ALERT}`,
+])("a partition can run this on its own: %s", (script) => {
+  expect(errorOf(script)).toBeUndefined();
+});
+
+test.each([
+  ["stream|from().groupBy('dc')|window().period(1m).every(1m)|sum('v')", "window2"],
+  ["stream|from().groupBy('host')|window().period(1m).every(1m)|groupBy('dc')|sum('v')", "sum4"],
+  [`stream|from()|groupBy(*).exclude('host')${ALERT}`, "alert3"],
+  [`stream|from().groupBy('host')|delete().tag('host')${ALERT}`, "alert3"],
+  ["stream|from()|flatten().on('host')", "flatten2"],
+  [`stream|from()|eval(lambda: sigma("v")).as('v')|groupBy('host')${ALERT}`, "eval2"],
+  [`stream|from().where(lambda: "host" == 'a' OR "host" == 'b')${ALERT}`, "alert2"],
+  [`var a = ${of("a")}\n${of("b")}|join(a).as('a', 'b')`, "join"],
+  [`var all = stream|from()\nstream|from().groupBy('host')|union(all)${ALERT}`, "alert"],
+  [`stream|from().groupBy('dc', 'host')${ALERT}.inhibit('disk', 'dc')`, "alert2 inhibits"],
+])("this combines partitions: %s", (script, node) => {
+  expect(errorOf(script)).toStartWith(node);
 });

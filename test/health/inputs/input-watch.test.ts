@@ -213,3 +213,20 @@ describe("without report-lost-input", () => {
     expect(sent(site)).toEqual([expect.stringMatching(/reads: unreachable$/)]);
   });
 });
+
+test("hosts that move to another partition are no lost input, but their end there is", async () => {
+  const site = new Site({ r: streamRule("cpu"), only: streamRule("db") }, {}, 2);
+  const hosts = (...names: string[]) => names.map((name) => `cpu,host=${name} v=1`);
+  const lacking = ["cpu,host=x other=1", "cpu,host=y other=1"];
+  const moving = [...hosts("b", "c", "d"), "db,host=b v=1"];
+  site.linesOf = (member) => (member === 0 ? [...hosts("a"), ...lacking, ...moving] : hosts("e"));
+  await site.run(20 * MINUTE, {});
+  site.linesOf = (member) =>
+    member === 0 ? [...hosts("a"), ...lacking] : [...hosts("e"), ...moving];
+  await site.run(40 * MINUTE, {});
+  expect([...site.reported]).toEqual([]);
+  // The first partition is not judged by the number of series in the second.
+  site.linesOf = (member) => (member === 0 ? [...hosts("a"), ...lacking] : []);
+  await site.run(20 * MINUTE, {});
+  expect(Object.keys(site.issues)).toEqual(["input:lost:db:db"]);
+});

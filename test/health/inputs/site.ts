@@ -39,6 +39,8 @@ export class Site {
   readonly reported = new Map<string, string>();
   subscription;
   data: Data = {};
+  /** Puts each member in a partition of its own, which gets these lines. */
+  linesOf: ((member: number) => readonly string[]) | undefined;
   nowMs = START_MS;
 
   constructor(scripts: Readonly<Record<string, string>>, settings = {}, size = 1) {
@@ -52,7 +54,7 @@ export class Site {
     for (const endMs = this.nowMs + ms; this.nowMs < endMs; this.nowMs += MINUTE / 2) {
       this.data = typeof data === "function" ? data(new Date(this.nowMs)) : data;
       for (const member of this.members) {
-        const { lines = [] } = this.data;
+        const lines = this.linesOf?.(this.members.indexOf(member)) ?? this.data.lines ?? [];
         if (lines.length > 0 && fed.includes(member)) await member.t.write(lines.join("\n"));
         member.t.clock.advance(MINUTE / 2);
       }
@@ -113,7 +115,11 @@ class Member {
       loadNeeds: async () => needsOf,
       ingress: () => engine.ingress(),
       task: (id) => (site.scripts.has(id) ? {} : undefined),
-      askMembers: async (ids) => others().map(({ watch }) => watch.historiesOf(ids)),
+      askMembers: async (ids) =>
+        others().map(({ watch }) => ({
+          text: watch.historiesOf(ids),
+          hasOtherSeries: site.linesOf !== undefined,
+        })),
     });
     const isFed = (id: string) => others().some(({ t }) => t.engine.rules.sample(id)?.received);
     this.watch.start({

@@ -16,7 +16,7 @@ export interface Difference {
 }
 
 export function compare(plan: Plan, play = new Play(plan)): Difference[] {
-  const alone = { ...plan, members: 1, faults: [], gets: undefined };
+  const alone = { ...plan, members: 1, faults: [], gets: undefined, partitionOf: undefined };
   // Nothing is in flight at this point of a second.
   const historiesOf = (one: Play) => one.runUntil(plan.seconds + 0.4).histories();
   const expected = historiesOf(new Play(alone));

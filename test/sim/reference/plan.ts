@@ -48,6 +48,7 @@ export interface Plan {
   readonly seed: number;
   readonly members: number;
   readonly redundancy: number;
+  readonly taskRedundancy?: number;
   readonly seconds: number;
   readonly tasks: readonly TaskPlan[];
   readonly faults: readonly Fault[];
@@ -59,6 +60,8 @@ export interface Plan {
   readonly hasRepeats?: boolean;
   /** Whether a member gets a point. By default, all members get all points. */
   gets?(member: number, host: string, second: number): boolean;
+  /** The partition that a member declares. */
+  partitionOf?(member: number): string;
   /** How much later than usual a member gets its points, and the results of its queries. */
   lagMs?(member: number): number;
   /** True if the sender keeps what it cannot deliver to a member, as Telegraf does. */

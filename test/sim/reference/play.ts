@@ -57,7 +57,11 @@ export class Play {
         () => new Output(sim.clock, (text) => this.write(member.index, text)),
       ),
     );
-    for (const member of sim.members) member.redundancy = plan.redundancy;
+    for (const member of sim.members) {
+      member.redundancy = plan.redundancy;
+      member.taskRedundancy = plan.taskRedundancy;
+      member.partition = plan.partitionOf?.(member.index);
+    }
     const late = plan.faults.flatMap(({ kind, member }) => (kind === "join" ? member : []));
     sim.form(sim.members.filter(({ index }) => !late.includes(index)));
     if (plan.routed) sim.call((server) => defineRoutes(server, plan.groupTiming));

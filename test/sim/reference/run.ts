@@ -7,6 +7,7 @@
 import { parseArgs } from "node:util";
 import { compare } from "./compare.ts";
 import { ORDER_PLANS } from "./order-plans.ts";
+import { partitionPlan } from "./partition-plan.ts";
 import { backlogPlan, fleetPlan, randomPlan } from "./plan.ts";
 import { Play } from "./play.ts";
 
@@ -27,7 +28,13 @@ function logOf({ index }, nowMs) {
 }
 
 const [first = 1, last = first] = (positionals[0] ?? "1").split("-").map(Number);
-const plans = { random: randomPlan, fleet: fleetPlan, backlog: backlogPlan, ...ORDER_PLANS };
+const plans = {
+  random: randomPlan,
+  fleet: fleetPlan,
+  backlog: backlogPlan,
+  partitions: partitionPlan,
+  ...ORDER_PLANS,
+};
 const planOf = plans[values.plan];
 if (planOf === undefined) throw new Error(`the plans are ${Object.keys(plans).join(", ")}`);
 const failed = { any: 0, lost: 0, false: 0, stuck: 0 };

@@ -10,6 +10,7 @@ import { withCapabilityRole } from "#cluster/capabilities/peer-capabilities.ts";
 import { formatHostPort, splitHostPort } from "#cluster/messages/ip.ts";
 import type { IdTable } from "#cluster/messages/member-id.ts";
 import type { Profile } from "#cluster/messages/message.ts";
+import { withPartitionRole } from "#cluster/partition-role.ts";
 import type { Address, MemberId } from "#cluster/ports.ts";
 import { withRunsRole } from "#cluster/runs-role.ts";
 import { Core } from "#cluster/swim/core.ts";
@@ -110,6 +111,8 @@ export class SimMember implements Host {
   sleptMs = 0;
   /** Each step takes up to this long, milliseconds. */
   slowMs = 0;
+  /** `[cluster] partition`. Senders split by `host`. */
+  partition: string | undefined;
   /** `[cluster] zone`; absent: it is of a release without zones. */
   zone: string | undefined;
   /** Its next start is that of a release with zones, in this one. */
@@ -496,7 +499,10 @@ export class SimMember implements Host {
 
   #profile(boot: bigint, joined: number): Profile {
     const { host, port } = this.address;
-    const roles = withRunsRole(withCapabilityRole(["worker"]), this.taskRedundancy);
+    const roles = withPartitionRole(
+      withRunsRole(withCapabilityRole(["worker"]), this.taskRedundancy),
+      this.partition === undefined ? undefined : { name: this.partition, tags: ["host"] },
+    );
     return {
       id: this.id,
       boot,

@@ -1,0 +1,44 @@
+/** The health checks of partitions, and of senders that are split among members without any. */
+
+import { CRITICAL, WARNING } from "#alert/level.ts";
+import { isAway } from "#cluster/placement/task-placement.ts";
+import type { ClusterView, MemberView } from "#cluster/ports.ts";
+import { few } from "../doctor/few.ts";
+import { type HealthIssue, ISSUES_MAX } from "../health-issue.ts";
+
+/** Reports the partitions whose members are all down. */
+export function partitionIssues({ members, forgotten = [] }: ClusterView): readonly HealthIssue[] {
+  const byName = Map.groupBy([...members, ...forgotten], ({ partition }) => partition?.name);
+  return [...byName].flatMap(([name, own]) => {
+    if (name === undefined || !own.every(({ status }) => isAway(status))) return [];
+    const names = few(own.map(({ apiAddress }) => apiAddress));
+    const message = `The partition ${name} has no live member, so its senders are not monitored. Its members are ${names}`;
+    return { kind: "input", name: `partition:${name}`, level: CRITICAL, message };
+  });
+}
+
+/** Reports the rules that were defined before the partitions that they combine. */
+export function combiningIssues(errors: ReadonlyMap<string, string>): readonly HealthIssue[] {
+  return [...errors].slice(0, ISSUES_MAX).map(([task, error]) => ({
+    kind: "task",
+    name: `${task}:partitions`,
+    level: WARNING,
+    message: `The task ${task} can give wrong results: ${error}`,
+  }));
+}
+
+/** All members give the issue the same name, and their lists are merged. */
+export function splitIssues(
+  splits: readonly { readonly member: MemberView; readonly tasks: readonly string[] }[],
+  self: string,
+): readonly HealthIssue[] {
+  if (splits.length === 0) return [];
+  const message =
+    "Members get different series, so tasks can miss hosts. Send all points to each member of a " +
+    "partition, and declare the partitions with [cluster] partition";
+  const items = splits.map(
+    ({ member, tasks }) =>
+      `${self} runs ${few(tasks.toSorted())} without series that ${member.apiAddress} gets`,
+  );
+  return [{ kind: "input", name: "split", level: WARNING, message, items }];
+}
