@@ -43,6 +43,17 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} is not receiving any points."
+      - alert: KapacitorOverloaded
+        expr: kapacitor_overloaded_seconds > 60
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} cannot keep up with its writes, so alerts are late. Run kapacitorctl doctor to see the costliest rules."
+      - alert: KapacitorCostlyTask
+        expr: rate(kapacitor_task_busy_seconds_total[10m]) > 0.25
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Task {{ $labels.task }} takes more than a quarter of a core on {{ $labels.instance }}."
       - alert: KapacitorNoisyTask
         expr: sum by (task) (increase(kapacitor_alerts_triggered_total{level!="ok"}[1h])) > 100
         labels: {severity: info}

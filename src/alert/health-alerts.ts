@@ -19,6 +19,7 @@ export const HEALTH_KINDS: readonly string[] = [
   "rota",
   "person",
   "file",
+  "overload",
 ];
 
 /** The daily summary. Older members resolve only the kinds that they know, so it has none of its own. */

@@ -2,7 +2,7 @@
 
 import type { Static } from "@sinclair/typebox";
 import { type Endpoints, query } from "./endpoint.ts";
-import { integer, oneOf, string, time } from "./scalars.ts";
+import { integer, number, oneOf, string, time } from "./scalars.ts";
 import { Level, list, map, named, object, optional } from "./schema.ts";
 
 const series = {
@@ -28,6 +28,9 @@ export const RuleStatus = named("RuleStatus", {
   state: optional(oneOf(["working", "never-had-data", "lost-data", "failing", "disabled"])),
   reason: optional(string("Explains the state. An empty SQL or log result has `no rows`.")),
   "last-input": optional(time()),
+  "cpu-share": optional(
+    number("The share of a core that the rule has taken since its start, on its busiest member."),
+  ),
   series: object({
     ok: integer(),
     pending: integer(),

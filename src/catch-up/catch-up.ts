@@ -49,6 +49,8 @@ export interface CatchUpDeps
     Pick<StateTransferDeps, "log" | "relaunch">,
     Pick<GapRepairDeps, "syncTopics"> {
   readonly engine: InProcessEngine["replicas"];
+  /** See `GapRepairDeps`. */
+  awaitsResends(): boolean;
   /** Called when `awaitedTasks` may have changed. */
   progressed(): void;
 }

@@ -25,6 +25,8 @@ export interface GapRepairDeps {
   /** Fetches a member's newer alert states. Never rejects. */
   syncTopics(member: MemberId): Promise<void>;
   progressed(): void;
+  /** True while this member refuses writes, and expects their senders to send them again. */
+  awaitsResends?(): boolean;
 }
 
 /** A replica, with the peers that have the input that it has missed. */
@@ -64,8 +66,12 @@ export class GapRepair {
     const { areSlow } = peers;
     const isStarting = ({ reason, task }: Replica): boolean =>
       reason === "start" && clock.monoMs() - task.startedMs < CATCH_UP_WAIT_MS_MAX;
+    // Refused points come again. A peer's state may lag in other series, and would lose their points.
+    const awaitsResends = this.#deps.awaitsResends?.() === true;
+    const isDeferred = (replica: Replica): boolean =>
+      (areSlow && !isStarting(replica)) || (awaitsResends && replica.reason === "points");
     const due = [...replicas.pending].filter(
-      (replica) => (checksAll || replica.hasNewGap) && (!areSlow || isStarting(replica)),
+      (replica) => (checksAll || replica.hasNewGap) && !isDeferred(replica),
     );
     if (due.length === 0) return;
     const findings = await this.#ask(due);

@@ -16,6 +16,9 @@ import type { QueryProblem } from "./batches/query-report.ts";
 import type { Evictions } from "./groups/idle-groups.ts";
 import { PartitionSeries } from "./groups/partition-series.ts";
 import type { SourceError } from "./io-ports.ts";
+import { OVERLOAD_WAIT_MS } from "./limits.ts";
+import { Admission } from "./overload/admission.ts";
+import { OverloadRecord } from "./overload/overload-record.ts";
 import type {
   EngineHost,
   EngineServices,
@@ -24,6 +27,7 @@ import type {
   PartitionedEngine,
   SentChunk,
   StartOutcome,
+  TaskCost,
   TaskDefinition,
   TaskStats,
   TaskWork,
@@ -65,6 +69,8 @@ const CLOSED: StartOutcome = { kind: "refused", error: "the server is shutting d
 
 export class InProcessEngine implements EngineHost, PartitionedEngine {
   readonly rules: StatusReader;
+  readonly admission: Admission;
+  readonly overload: OverloadRecord;
   readonly #services: EngineServices;
   readonly #skips: SkippedWork;
   readonly #master: TaskMaster;
@@ -78,10 +84,14 @@ export class InProcessEngine implements EngineHost, PartitionedEngine {
     const engine = { master: () => this.#master, writes: () => this.#writes };
     const alerts = engineAlerts(services.alerts, engine, options.isReplay === true);
     this.#skips = new SkippedWork(services.clock, (id) => this.#master.get(id)?.definition);
+    const overload = new OverloadRecord(services.clock);
+    this.overload = overload;
+    this.admission = new Admission(services.clock, overload);
     this.#services = {
       isOffline: options.isReplay === true,
       ...services,
       alerts,
+      withheldMs: () => overload.withheldMs,
       skippedWork: (task) => this.#skips.record(task),
     };
     this.#master = new TaskMaster(
@@ -102,7 +112,7 @@ export class InProcessEngine implements EngineHost, PartitionedEngine {
     this.#table = table;
     const shared = { services: this.#services, table, parts: this.#parts };
     this.rules = new StatusReader(this.#master, services.clock);
-    this.#writes = new WriteQueue({ ...shared, master: this.#master }, options);
+    this.#writes = new WriteQueue({ ...shared, master: this.#master, overload }, options);
     this.#cleanup = new SeriesCleanup({ ...shared, tasks: () => this.#master.tasks() }, options);
   }
 
@@ -153,6 +163,22 @@ export class InProcessEngine implements EngineHost, PartitionedEngine {
 
   take(chunk: SentChunk): Promise<WriteOutcome> {
     return this.#writes.accept(chunk, chunk.size);
+  }
+
+  /** How long the oldest write has waited for its processing to begin, in ms. */
+  backlogAgeMs(): number {
+    return Math.max(this.#writes.ageMs, this.admission.ageMs);
+  }
+
+  /** How long writes have kept waiting or being refused, in ms, or `undefined` if they do not. */
+  overloadedMs(): number | undefined {
+    // A queue that is stuck begins no write, so it records no delay itself.
+    if (this.backlogAgeMs() >= OVERLOAD_WAIT_MS) this.overload.recordDelay();
+    return this.overload.lastedMs;
+  }
+
+  *costs(): Generator<TaskCost> {
+    for (const { id, pipeline } of this.#master.tasks()) yield { id, busyMs: pipeline.busyMs };
   }
 
   /** See `WriteQueue.skipSlice`. */

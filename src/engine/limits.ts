@@ -53,6 +53,22 @@ export const BACKLOG_BYTES_MAX = 256 * 1024 * 1024;
 /** Maximum number of queued writes. Further writes are rejected as `overloaded`. */
 export const BACKLOG_WRITES_MAX = 65_536;
 
+/** How long the write of a sender that retries may wait: for admission, and in total. Telegraf waits 5 s. */
+export const ADMISSION_WAIT_MS_MAX = 2_500;
+export const RETRIED_WAIT_MS_MAX = 3_500;
+/** The engine takes this much of such writes ahead, or what it processes in a second if that is more. */
+export const ADMITTED_BYTES_MIN = 256 * 1024;
+/** A sender that is still connected after this long waits for the response. */
+export const AWAITED_AFTER_MS = 500;
+
+/** A write that waits this long is a sign of overload, which ends after a gap without any sign. */
+export const OVERLOAD_WAIT_MS = 2_000;
+export const OVERLOAD_GAP_MS = 15_000;
+/** Refused senders are expected back within this time. Their silence means nothing until then. */
+export const RESEND_MS = 30_000;
+/** Once writes have been refused for this long, silence counts again. */
+export const SILENCE_HOLD_MS_MAX = 15 * 60_000;
+
 /**
  * Maximum characters kept to deduplicate retries of failed writes, as on a full disk. Beyond that,
  * the oldest lines are dropped, and a retry processes their points again.

@@ -16,6 +16,8 @@ import type { Series } from "#model/series.ts";
 import type { KnownMeasurement } from "#model/series-table.ts";
 import type { PropertyCall, TaskType, TickValue } from "#tick/environment.ts";
 import type { IoPorts, PeriodMarks } from "./io-ports.ts";
+import type { Admission, Ticket } from "./overload/admission.ts";
+import type { OverloadRecord } from "./overload/overload-record.ts";
 import type { Proposal } from "./replication/ports.ts";
 import type { ForkTarget } from "./runtime/fork.ts";
 import type { TaskSnapshot } from "./snapshots/snapshot.ts";
@@ -56,6 +58,8 @@ export interface WriteDestination {
   readonly isRepeated?: boolean;
   /** Lets the write wait up to `GATHER_MS`, so that it is processed together with later ones. */
   readonly mayWait?: boolean;
+  /** `begin` is called at the write's turn. If it returns false, the write is skipped as `overloaded`. */
+  readonly ticket?: Pick<Ticket, "begin"> | undefined;
 }
 
 /** A body of line protocol. The caller must not modify the bytes until the write completes. */
@@ -93,7 +97,7 @@ export type WriteOutcome =
     }
   /** Nothing was written; one message per bad line. */
   | { readonly kind: "malformed"; readonly errors: readonly string[] }
-  /** The write queue is full. Nothing was written, and the client should retry. */
+  /** The write queue is full or too slow. Nothing was written, and the client should retry. */
   | { readonly kind: "overloaded" };
 
 /** The points that were rejected in a partial write. */
@@ -137,6 +141,12 @@ export interface TaskWork {
   readonly runsMs: number;
 }
 
+/** The time that a running task has taken since its start, in ms. */
+export interface TaskCost {
+  readonly id: string;
+  readonly busyMs: number;
+}
+
 export type StartOutcome =
   | { readonly kind: "started" }
   | { readonly kind: "refused"; readonly error: string };
@@ -162,6 +172,9 @@ export interface EngineHost {
   write(chunk: WriteChunk): Promise<WriteOutcome>;
   /** Like `write`, for formats other than line protocol. */
   take(chunk: SentChunk): Promise<WriteOutcome>;
+  /** Decides which writes of clients reach `write` and `take` under overload. */
+  readonly admission: Pick<Admission, "enter" | "refusesAtOnce">;
+  readonly overload: Pick<OverloadRecord, "recordRefusal">;
   /** The result of an httpOut endpoint of a running task; `undefined` when there is none. */
   endpoint(task: string, endpoint: string): Result | undefined;
   stats(task: string): TaskStats | undefined;
@@ -347,6 +360,8 @@ export interface EngineServices extends IoPorts {
   skippedWork?(task: RunningTask): void;
   /** A task is about to be started. */
   taskStarting?(): void;
+  /** See `OverloadRecord.withheldMs`. */
+  withheldMs?(): number;
   /** Called with the size of each accepted write. */
   written?(bytes: number): void;
 }

@@ -45,6 +45,8 @@ export interface HeartbeatDeps {
   readonly lacksRoutes?: () => boolean;
   /** The number of firing health alerts that cannot reach anybody. */
   readonly unreachableAlerts?: () => number;
+  /** True if writes have kept waiting or being refused for `trouble-after`. */
+  readonly isOverloaded?: () => boolean;
 }
 
 export interface HeartbeatStatus {
@@ -56,6 +58,7 @@ export interface HeartbeatStatus {
   readonly "sources-down"?: number;
   readonly "unreachable-health-alerts"?: number;
   readonly "routes-missing"?: true;
+  readonly overloaded?: true;
 }
 
 export class Heartbeat {
@@ -102,9 +105,10 @@ export class Heartbeat {
     const down = this.#deps.sourcesDown();
     const lacksRoutes = this.#deps.lacksRoutes?.() === true;
     const unreachable = this.#deps.unreachableAlerts?.() ?? 0;
+    const isOverloaded = this.#deps.isOverloaded?.() === true;
     return {
       status:
-        !isQuiet && late + down + unreachable === 0 && isWritable && !lacksRoutes
+        !isQuiet && late + down + unreachable === 0 && isWritable && !lacksRoutes && !isOverloaded
           ? "ok"
           : "failing",
       "points-age-s": Math.floor(ageMs / 1000),
@@ -113,6 +117,7 @@ export class Heartbeat {
       ...(down === 0 ? {} : { "sources-down": down }),
       ...(unreachable === 0 ? {} : { "unreachable-health-alerts": unreachable }),
       ...(lacksRoutes ? { "routes-missing": true } : {}),
+      ...(isOverloaded ? { overloaded: true } : {}),
     };
   }
 

@@ -45,6 +45,8 @@ import {
   NO_COMPRESSION,
   noContent,
   PREVIEW_ROOT,
+  REFUSED,
+  REFUSED_TEXT,
   WRITTEN,
 } from "./response.ts";
 import { V2_WRITE } from "./route.ts";
@@ -74,6 +76,7 @@ export function createApp(services: HttpServices): App {
   const prefix = pathPrefixOf(alertmanager?.routePrefix || publicUrl);
   const hostCheck = new HostCheck(services, csrf, log);
   const writeResponse = writeResponseFactory(services);
+  const refusal = refusalFactory(services);
   const streamer = new ResponseStreamer(services.clock);
   const directs = new DirectRoutes({ ...LINE_WRITES, ...REMOTE_WRITES });
 
@@ -159,11 +162,12 @@ export function createApp(services: HttpServices): App {
         response = errorResponse(coded ? asCoded(error) : reworded(error, alertmanager?.reword));
       }
       counters.count(response.status);
-      const isWritten = response === WRITTEN;
-      if (isWritten) response = writeResponse(request, requestId);
+      const isPrepared = response === WRITTEN || response === REFUSED;
+      if (response === WRITTEN) response = writeResponse(request, requestId);
+      else if (response === REFUSED) response = refusal(requestId);
       // Acknowledgement pages may face the internet, so they do not reveal the version.
       const version = isAck ? undefined : services.version;
-      const finished = isWritten ? response : finish(request, response, requestId, version);
+      const finished = isPrepared ? response : finish(request, response, requestId, version);
       csrf.addCorsHeaders(visit, response);
       response = finished instanceof Promise ? await finished : finished;
       if (services.settings.logEnabled) {
@@ -290,6 +294,19 @@ function writeResponseFactory({
     const response = new Response(null, { status: 204, headers });
     if (acceptsGzip(request)) response.headers.set("Content-Encoding", "gzip");
     return response;
+  };
+}
+
+function refusalFactory({ version }: HttpServices): (id: string) => Response {
+  const headers = new Headers({
+    "Retry-After": "1",
+    "X-Kapacitor-Version": version.api,
+    "X-Kapacitor-Build": version.build,
+    "Content-Type": "text/plain; charset=utf-8",
+  });
+  return (id) => {
+    headers.set("Request-Id", id);
+    return new Response(`${REFUSED_TEXT}\n`, { status: 503, headers });
   };
 }
 

@@ -68,6 +68,9 @@ export function noContent(): Response {
  * real response.
  */
 export const WRITTEN = noContent();
+/** Likewise for a write that is refused early. An overloaded server has no time for an error. */
+export const REFUSED = new Response(null, { status: 503 });
+export const REFUSED_TEXT = "the server is overloaded, try again later";
 
 /**
  * An internal header that disables compression, for example for endless streams. `app.ts` removes

@@ -14,6 +14,7 @@ const UNITS: Readonly<Record<string, number>> = {
   KiB: 1024,
   Mi: 1024 * 1024,
   MiB: 1024 * 1024,
+  millisecond: 1,
   second: 1000,
   minute: 60_000,
   hour: 3_600_000,

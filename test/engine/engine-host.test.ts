@@ -45,7 +45,7 @@ function busy(options: TestEngineOptions = {}) {
   const t = new TestEngine({ ...options, otherClock: clock });
   t.start("a", "stream\n|from()\n|httpOut('out')");
   const turns = (): void => {
-    for (let turn = 0; turn < 50; turn++) clock.turn();
+    for (let turn = 0; turn < 500; turn++) clock.turn();
   };
   return { t, turns, turn: () => clock.turn() };
 }

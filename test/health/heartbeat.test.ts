@@ -59,6 +59,7 @@ test("a healthy member calls the service with its status, and leaves no file beh
 test.each([
   ["no points come", { pointsAgeMs: () => 600_001 }],
   ["an alert waits for too long", { lateAlerts: () => 1 }],
+  ["the server is overloaded", { isOverloaded: () => true }],
   ["the disk takes no writes", { directory: join(directory, "gone") }],
 ])("while %s, only the failure URL is called", async (_, trouble) => {
   await heartbeat(trouble).beat();

@@ -115,6 +115,21 @@ describe.skipIf(missing !== undefined)(
     const ours = (db: string, to = "http://127.0.0.1:9092", rp = "autogen", name = OURS): string =>
       `${db}.${rp} ${name} ANY ["${to}"]`;
 
+    test("writes that InfluxDB could not deliver are counted", async () => {
+      await influxd.query("CREATE DATABASE refused");
+      const refuse = () => new Response("overloaded", { status: 503 });
+      using server = Bun.serve({ port: 0, hostname: "127.0.0.1", fetch: refuse });
+      const { subscriptions } = build({ httpPort: server.port });
+      await subscriptions.start();
+      const count = async () =>
+        (await subscriptions.dropped(new AbortController().signal))[0]?.writes ?? 0;
+      const before = await count();
+      await found("a dropped write", async () => {
+        await fetch(`${influxd.url}/write?db=refused`, { method: "POST", body: "m v=1" });
+        return (await count()) > before || undefined;
+      });
+    });
+
     test("a database is subscribed, and its points arrive as InfluxDB sends them", async () => {
       const received: { path: string; query: string; agent: string | null; text: string }[] = [];
       using server = Bun.serve({

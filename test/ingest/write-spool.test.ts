@@ -1,6 +1,7 @@
 import { afterEach, expect, test } from "bun:test";
 import { cpSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
+import { OverloadRecord } from "#engine/overload/overload-record.ts";
 import { SPOOL_AFTER_MS, SPOOL_BYTES_MAX } from "#ingest/limits.ts";
 import { SPOOLED, spooledWrites, WriteSpool } from "#ingest/subscriptions/write-spool.ts";
 import { VirtualClock } from "#lib/clock.ts";
@@ -22,6 +23,7 @@ function start(killed?) {
     write: ({ body, keepsOrder }) =>
       new Promise((finish) => jobs.push({ text: String(body), keepsOrder, finish })),
     skipSlice() {},
+    overload: new OverloadRecord(clock),
   };
   const spool = new WriteSpool({ clock, store, engine });
   spool.recover();

@@ -100,6 +100,7 @@ export const CAPABILITIES: readonly (string | readonly string[])[] = [
   "route-key route.daily_summary",
   "node alert.optionalInput",
   "cron zone",
+  "overload alerts",
 ];
 
 /**

@@ -70,7 +70,7 @@ export const alert = defineSection({
       doc: "A database that is down or returns partial results raises one critical health alert for all its rules, and a `deadman` keeps its level while its query fails.",
     }),
     "notify-all-health-alerts": flag(false, {
-      doc: "Also send the health alerts about unusable data and incomplete notifications. Otherwise they are only listed.",
+      doc: "Also send the health alerts about overload, unusable data and incomplete notifications. Otherwise they are only listed. Also fail the heartbeat during overload.",
     }),
     "report-unreached": flag(false, {
       doc: "Send a daily summary of critical alerts that reach nobody, and a health alert about rejected posts of alerts. Otherwise both are only listed. Also fail the heartbeat while a health alert cannot reach anybody.",

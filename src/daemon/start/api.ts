@@ -3,6 +3,8 @@
 import type { UserService } from "#auth/user-service.ts";
 import { advertisedApiAddress, milliseconds } from "#config/cluster-settings.ts";
 import { splitAddress } from "#config/sections/shared.ts";
+import type { InProcessEngine } from "#engine/engine-host.ts";
+import type { TaskCost } from "#engine/ports.ts";
 import type { EdgeCount } from "#engine/runtime/stats.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
 import { apiWarnings, checksUsers, usersState } from "#health/doctor/api-exposure.ts";
@@ -250,7 +252,26 @@ function apiServices(parts: ApiDeps): HttpServices {
     statistics: (isWanted) => [
       ...cluster.registry.statistics.flatMap((read) => read(isWanted)),
       ...(isWanted("edges") ? engine.engine.edges().map(edgeStatistic) : []),
+      ...(isWanted("task_costs") ? [...engine.engine.costs()].map(costStatistic) : []),
+      backlogStatistic(engine.engine),
     ],
+  };
+}
+
+function backlogStatistic(engine: InProcessEngine): Statistic {
+  const values = {
+    age_ms: Math.round(engine.backlogAgeMs()),
+    overloaded_ms: Math.round(engine.overloadedMs() ?? 0),
+    writes_refused: engine.overload.refused,
+  };
+  return { name: "backlog", tags: {}, values };
+}
+
+function costStatistic({ id, busyMs }: TaskCost): Statistic {
+  return {
+    name: "task_costs",
+    tags: { task: id },
+    values: { busy_us: Math.round(1_000 * busyMs) },
   };
 }
 

@@ -31,6 +31,7 @@ export function openCatchUp(
     syncTopics: (member) => deps.topicSync.sync(member),
     canConnect: () => deps.canConnect(alerts.reports.receiverUrls()),
     engine: engine.replicas,
+    awaitsResends: () => engine.overload.withheldMs > 0,
     relaunch: (task, prepare) => tasks.relaunch(task, prepare),
     topics: alerts.nodes,
     superseded: (topic, id) => deps.ownership.superseded(topic, id),

@@ -77,6 +77,10 @@ export function openDoctor(parts: DoctorParts): ClusterDoctor {
   doctor.open();
   return withAlertFindings(doctor, {
     ...parts.tasks,
+    droppedWrites: () =>
+      withTimeout(parts.base.run.clock, SOURCE_CHECK_MS, undefined, (signal) =>
+        parts.subscribing.subscriptions.dropped(signal),
+      ),
     healthLosses: () =>
       healthAlertLosses(parts.alerting.alerts.reports.reach(), parts.base.run.clock.now()),
   });
@@ -116,13 +120,13 @@ function inventory(parts: DoctorParts): Inventory {
   };
 }
 
-const SQL_CHECK_MS = 3_000;
+const SOURCE_CHECK_MS = 3_000;
 
 /** Tests this member's connection to each SQL database. */
 async function sqlFindings({ base }: DoctorParts): Promise<readonly Problem[]> {
   const { clock } = base.run;
   const advice = "check its [[sql]] section, and test it with kapacitor service-tests sql";
-  const found = await withTimeout(clock, SQL_CHECK_MS, undefined, (signal) =>
+  const found = await withTimeout(clock, SOURCE_CHECK_MS, undefined, (signal) =>
     Promise.all(
       sqlChecks(base.overrides.current(), clock, signal).map(([name, check]) =>
         check().then(

@@ -16,6 +16,7 @@ import { InputCheck } from "#health/checks/inputs.ts";
 import { LimitCheck } from "#health/checks/limits.ts";
 import { MachineCheck } from "#health/checks/machine.ts";
 import { memberIssues, peerIssues } from "#health/checks/members.ts";
+import { OverloadCheck } from "#health/checks/overload.ts";
 import { combiningIssues, partitionIssues, splitIssues } from "#health/checks/partitions.ts";
 import { omissionIssues, receiverIssues } from "#health/checks/receivers.ts";
 import type { RejectedWrites } from "#health/checks/rejected-writes.ts";
@@ -133,6 +134,7 @@ export function openSelfMonitoring(parts: MonitoredComponents, closers: Closers)
       () => sources.optInIssues,
       () => chatButtonIssues(parts.clicks.problems(), localMember(cluster).name),
       failingSeriesCheck(parts, tasks),
+      redetectsIn(lastingMs, overloadCheck(parts)),
     ],
     unreached: [(nowMs) => parts.rejectedAlerts.check(nowMs), summaryCheck(parts)],
     lostInput: [redetectsIn(2 * MINUTE_MS, () => ruleInputs().lost), splitCheck(parts)],
@@ -204,6 +206,20 @@ function limitCheck({ alerting, cluster, delivery }: MonitoredComponents): Limit
     }),
     member: () => localMember(cluster),
   });
+}
+
+/** An older member would raise the alert, but never resolve it. */
+function overloadCheck({ cluster, engine: { engine } }: MonitoredComponents) {
+  const check = new OverloadCheck({
+    isOverloaded: () =>
+      engine.overloadedMs() !== undefined &&
+      unsupported(cluster, ["overload alerts"]) === undefined,
+    refused: () => engine.overload.refused,
+    backlogAgeMs: () => engine.backlogAgeMs(),
+    costs: () => engine.costs(),
+    member: () => localMember(cluster),
+  });
+  return (nowMs: number) => check.check(nowMs);
 }
 
 function inputCheck({ base, engine, subscribing, inputs }: MonitoredComponents): InputCheck {
@@ -347,6 +363,9 @@ function openHeartbeat(
             matchersOf: (id) => silencing.silences.get(id)?.matchers ?? [],
           })
         : 0,
+    isOverloaded: () =>
+      config.alert["notify-all-health-alerts"] &&
+      (engine.engine.overloadedMs() ?? -1) >= milliseconds(config.alert["trouble-after"]),
     sourcesDown: () => sources.downCount,
     lateAlerts: () =>
       [...alerting.alerts.reports.handlerIssues(lateMs)].filter(({ waitedMs }) => waitedMs > lateMs)

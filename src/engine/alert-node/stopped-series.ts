@@ -4,97 +4,160 @@
  *
  * Only the source's own timestamps count, so nothing is missing while the whole source is silent.
  *
- * With `[task] compare-hosts`, all groups that have only the `host` tag are one source. Hosts have
- * their own clocks and send their backlogs one after another, so no more time counts than has passed.
+ * With `[task] compare-hosts`, all groups that have only the `host` tag are one source.
+ *
+ * A source that is not one host can consist of many agents. They have their own clocks and send their
+ * backlogs one after another, so such a source must also have been arriving for the duration.
  */
 
 import type { NodeContext } from "../node.ts";
 import type { AlertGroup } from "./alert-history.ts";
 
 const SOURCE_TAG = "host";
+const NO_HOST = "";
 /** No tag value contains a line feed. */
 const ALL_HOSTS = "\n";
 /** A source's groups are checked this often within the duration, at most. */
 const CHECKS = 4;
 
+/** Measures how far a source goes on by one clock. */
+class Progress {
+  readonly #stepMsMin: number;
+  readonly #afterMs: number;
+  #lastMs: number | undefined;
+  #stepMs = 0;
+
+  constructor(stepMsMin: number, afterMs: number) {
+    this.#stepMsMin = stepMsMin;
+    this.#afterMs = afterMs;
+  }
+
+  get hasBegun(): boolean {
+    return this.#lastMs !== undefined;
+  }
+
+  /** Returns the time that counts since the last step, or `undefined` if it is too early for a step. */
+  step(ms: number): number | undefined {
+    const stepMs = ms - (this.#lastMs ?? ms);
+    if (this.#lastMs === undefined || stepMs < -this.#afterMs) this.#lastMs = ms;
+    if (stepMs < this.#stepMsMin) return undefined;
+    // A silence of the whole source, or one wrong timestamp, counts only as a usual step.
+    const countedMs = Math.min(stepMs, this.#stepMs, this.#afterMs);
+    this.#lastMs = ms;
+    this.#stepMs = stepMs;
+    return countedMs;
+  }
+}
+
+/** How long the source has gone on without a group: by its timestamps, and by their arrival. */
+interface Absence {
+  readonly dataMs: number;
+  readonly arrivalMs: number;
+}
+
 interface Source {
-  /** For each group, how long the source has gone on without it, or `SEEN`. */
-  readonly absentMs: Map<AlertGroup, number>;
-  /** The data time of the last check, and its distance from the one before. */
-  checkedMs: number | undefined;
-  stepMs: number;
-  /** The time of the last check by the `HostClock`. */
-  arrivedMs: number;
+  readonly absences: Map<AlertGroup, Absence>;
+  readonly data: Progress;
+  /** Unset for one host, whose points arrive in order. */
+  readonly arrival: Progress | undefined;
+  /** How far the timestamps have gone on since the last check. */
+  uncheckedMs: number;
 }
 
 /** The group has had data since the last check. */
-const SEEN = -1;
+const SEEN: Absence = { dataMs: 0, arrivalMs: 0 };
+/** The group had data before the last check, but none since. */
+const JUST_SEEN: Absence = { ...SEEN };
 const NONE: readonly AlertGroup[] = [];
 
-/** Returns how late it is, in ms, when a point with this timestamp arrives. */
-type HostClock = (dataMs: number) => number;
+interface ArrivalClock {
+  /** Returns how late it is, in ms, when a point with this timestamp arrives. */
+  nowMs(dataMs: number): number;
+  /** True while points may be waiting at agents whose writes were refused. */
+  isPaused(): boolean;
+}
 
 /** A replay runs faster than its data did. */
-export function hostClock({ services, taskMaster }: NodeContext): HostClock {
-  return taskMaster === "main" && !services.isOffline ? () => services.clock.monoMs() : (ms) => ms;
+export function arrivalClock({ services, taskMaster }: NodeContext): ArrivalClock {
+  return {
+    nowMs:
+      taskMaster === "main" && !services.isOffline ? () => services.clock.monoMs() : (ms) => ms,
+    isPaused: () => (services.withheldMs?.() ?? 0) > 0,
+  };
 }
 
 export class StoppedSeries {
-  readonly #hostClock: HostClock | false;
   readonly #afterMs: number;
+  readonly #clock: ArrivalClock;
+  readonly #comparesHosts: boolean;
   readonly #sources = new Map<string, Source>();
 
-  /** Without a clock, hosts are not compared. */
-  constructor(afterMs: number, hostClock: HostClock | false = false) {
-    this.#hostClock = hostClock;
+  constructor(afterMs: number, clock: ArrivalClock, comparesHosts: boolean) {
     this.#afterMs = afterMs;
+    this.#clock = clock;
+    this.#comparesHosts = comparesHosts;
   }
 
   track(known: AlertGroup): Source {
     const name = this.#sourceOf(known);
     let source = this.#sources.get(name);
     if (source === undefined) {
-      source = { absentMs: new Map(), checkedMs: undefined, stepMs: 0, arrivedMs: 0 };
+      const stepMs = this.#afterMs / CHECKS;
+      const isShared = name === NO_HOST || name === ALL_HOSTS;
+      source = {
+        absences: new Map(),
+        data: new Progress(stepMs, this.#afterMs),
+        // Arrival is read only at checks, and a check that comes a little early must count too.
+        arrival: isShared ? new Progress(stepMs / 2, this.#afterMs) : undefined,
+        uncheckedMs: 0,
+      };
       this.#sources.set(name, source);
     }
-    source.absentMs.set(known, SEEN);
+    source.absences.set(known, SEEN);
     return source;
   }
 
   forget(known: AlertGroup): void {
     const name = this.#sourceOf(known);
-    const groups = this.#sources.get(name)?.absentMs;
+    const groups = this.#sources.get(name)?.absences;
     if (groups?.delete(known) && groups.size === 0) this.#sources.delete(name);
   }
 
   /** Records data of a group, and returns the groups of its source that are missing by now. */
   recordData(known: AlertGroup, ms: number): readonly AlertGroup[] {
     const source = this.track(known);
-    const stepMs = ms - (source.checkedMs ?? ms);
-    if (source.checkedMs === undefined || stepMs < -this.#afterMs) source.checkedMs = ms;
-    if (stepMs < this.#afterMs / CHECKS) return NONE;
-    // A silence of the whole source, or one wrong timestamp, counts only as a usual step.
-    let countedMs = Math.min(stepMs, source.stepMs, this.#afterMs);
-    if (this.#hostClock && hasOnlyHost(known)) {
-      const arrivedMs = this.#hostClock(ms);
-      countedMs = Math.min(countedMs, Math.max(0, arrivedMs - source.arrivedMs));
-      source.arrivedMs = arrivedMs;
-    }
-    source.checkedMs = ms;
-    source.stepMs = stepMs;
+    const { absences, data, arrival } = source;
+    if (!data.hasBegun) arrival?.step(this.#clock.nowMs(ms));
+    const stepMs = data.step(ms);
+    if (stepMs === undefined) return NONE;
+    source.uncheckedMs += stepMs;
+    // Every agent's backlog makes steps, and a check at each of them would take quadratic time.
+    const arrivalMs = arrival === undefined ? stepMs : this.#arrivalStep(arrival, ms);
+    if (arrivalMs === undefined) return NONE;
+    const dataMs = source.uncheckedMs;
+    source.uncheckedMs = 0;
     const missing: AlertGroup[] = [];
-    for (const [other, before] of source.absentMs) {
-      const absentMs = before === SEEN ? 0 : before + countedMs;
-      source.absentMs.set(other, other === known ? SEEN : absentMs);
-      if (absentMs >= this.#afterMs) missing.push(other);
+    for (const [other, before] of absences) {
+      if (other === known) continue;
+      const absence =
+        before === SEEN
+          ? JUST_SEEN
+          : { dataMs: before.dataMs + dataMs, arrivalMs: before.arrivalMs + arrivalMs };
+      absences.set(other, absence);
+      if (Math.min(absence.dataMs, absence.arrivalMs) >= this.#afterMs) missing.push(other);
     }
     return missing;
   }
 
+  #arrivalStep(arrival: Progress, dataMs: number): number | undefined {
+    const stepMs = arrival.step(this.#clock.nowMs(dataMs));
+    return stepMs !== undefined && this.#clock.isPaused() ? 0 : stepMs;
+  }
+
   #sourceOf(known: AlertGroup): string {
-    if (this.#hostClock && hasOnlyHost(known)) return ALL_HOSTS;
+    if (this.#comparesHosts && hasOnlyHost(known)) return ALL_HOSTS;
     const { dimensions, tagValues } = known.group;
-    return tagValues[dimensions.tagNames.indexOf(SOURCE_TAG)] ?? "";
+    return tagValues[dimensions.tagNames.indexOf(SOURCE_TAG)] ?? NO_HOST;
   }
 }
 

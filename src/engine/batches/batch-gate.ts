@@ -38,6 +38,8 @@ interface Open {
 export interface BatchGateOptions {
   readonly clock: Clock;
   readonly timer: MessageTimer;
+  /** Runs the work, and adds its time to the cost of the task. */
+  timed(run: () => void): void;
   /** Called once if a node throws. The gate is then closed. */
   failed(error: unknown): void;
 }
@@ -111,11 +113,12 @@ export class BatchGate {
   /** Works until the queue is empty or the time slice is used up. The next slice continues. */
   #work(): void {
     try {
-      while (!this.#closed && this.#hasTime()) {
-        if (this.#open === undefined && !this.#begin()) return;
-        if (!this.#pushSome()) continue;
-        this.#end();
-      }
+      this.#options.timed(() => {
+        while (!this.#closed && this.#hasTime()) {
+          if (this.#open === undefined && !this.#begin()) return;
+          if (this.#pushSome()) this.#end();
+        }
+      });
     } catch (error) {
       this.close();
       this.#options.failed(error);

@@ -184,14 +184,17 @@ class Stats {
 
   /**
    * While the server is paused or overloaded, points also wait at their senders. A `deadman` then
-   * skips ticks until an interval begins and ends on time. Its next rate covers the skipped ones.
+   * skips ticks until refused senders are back, and an interval begins and ends on time. Its next rate
+   * covers the skipped ticks.
    */
   #shouldSkip(dueMs: number): boolean {
     const { interval, ungroupedThreshold } = this.#options;
     if (ungroupedThreshold === undefined) return false;
     const lateMs = this.#context.services.clock.monoMs() - dueMs;
     const wasLate = this.#wasLate;
-    this.#wasLate = lateMs > Math.max(DEADMAN_LATE_MS_MIN, timerMs(interval) / 3);
+    const toleratedMs = Math.max(DEADMAN_LATE_MS_MIN, timerMs(interval) / 3);
+    this.#wasLate = lateMs > toleratedMs;
+    if ((this.#context.services.withheldMs?.() ?? 0) > toleratedMs) return true;
     return (wasLate || this.#wasLate) && this.#skipped < DEADMAN_SKIPS_MAX;
   }
 

@@ -17,6 +17,7 @@ import { PointFilters } from "../filters/point-filters.ts";
 import { LOOPBACK_POINTS_MAX, REPLACEMENT_POINTS_MAX } from "../limits.ts";
 import type { AnyNodeSpec } from "../node.ts";
 import type { NodeError } from "../node-error.ts";
+import { CostMeter } from "../overload/cost-meter.ts";
 import type { EngineServices, RunningTask, StartOutcome, TaskDefinition } from "../ports.ts";
 import type { PeerState, Proposal, TaskObserver } from "../replication/ports.ts";
 import { SnapshotKeeper } from "../snapshots/snapshot-keeper.ts";
@@ -125,6 +126,7 @@ export class TaskMaster {
       filters: this.#filters,
       run: this.#run,
       timer: this.#timer,
+      costs: new CostMeter(services.clock),
       taskMaster: options.name,
       takesBatches: options.takesBatches === true,
       limits: options.limits ?? NO_LIMITS,

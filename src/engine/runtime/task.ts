@@ -205,11 +205,14 @@ export class Task implements AgingTask, ForkTarget, PipelineOwner {
     }
     this.#received++;
     if (this.seen?.includes(point)) return;
+    const { costs } = this.#deps;
+    const isTimed = costs.start(1);
     try {
       this.#entry.point(this.state.root, point);
     } catch (error) {
       this.failed(this.#nodeError(error));
     }
+    if (isTimed) costs.stop(this.pipeline);
   }
 
   /** Like `push`, for several points. The array may be overwritten unless `keepsRuns` is set. */
@@ -221,17 +224,19 @@ export class Task implements AgingTask, ForkTarget, PipelineOwner {
     }
     this.#received += count;
     const root = this.state.root;
+    const { costs } = this.#deps;
+    const isTimed = costs.start(count);
     try {
-      if (this.keepsRuns) {
-        sendRun(this.#entry, root, points, count);
-        return;
+      if (this.keepsRuns) sendRun(this.#entry, root, points, count);
+      else {
+        // Nodes overwrite this array with their own groups, so it is refilled for each run.
+        for (let i = 0; i < count; i++) roots[i] = root;
+        this.#entry.points(roots, points, count);
       }
-      // Nodes overwrite this array with their own groups, so it is refilled for each run.
-      for (let i = 0; i < count; i++) roots[i] = root;
-      this.#entry.points(roots, points, count);
     } catch (error) {
       this.failed(this.#nodeError(error));
     }
+    if (isTimed) costs.stop(this.pipeline);
   }
 
   /** Pushes one batch of a query result into the task. Never throws. */

@@ -28,11 +28,13 @@ import {
   JOINED_WRITE_BYTES_MAX,
   LONG_RUN_MS,
   LOOPBACK_ROUNDS_AWAITED,
+  OVERLOAD_WAIT_MS,
   RUN_POINTS_MAX,
   SLICE_CHECK_LINES,
   SLICE_MS,
   SLICE_STEPS_MAX,
 } from "../limits.ts";
+import type { OverloadRecord } from "../overload/overload-record.ts";
 import type { EngineServices, SentChunk, WriteChunk, WriteOutcome } from "../ports.ts";
 import { type FuturePoint, findFuturePoint } from "../time/future-points.ts";
 import { RunLength } from "./batch-size.ts";
@@ -51,6 +53,7 @@ export interface WriteQueueDeps {
   readonly master: TaskMaster;
   readonly table: SeriesTable;
   readonly parts: PartitionSeries;
+  readonly overload: OverloadRecord;
 }
 
 /** A queued write. */
@@ -60,6 +63,7 @@ interface Job {
   readonly sent: SentChunk | WriteChunk;
   /** The size in bytes. */
   readonly size: number;
+  readonly queuedMs: number;
   readonly resolve: (outcome: WriteOutcome) => void;
   readonly fail: (error: unknown) => void;
   /** Also used to parse deferred fields while the points are pushed. */
@@ -111,6 +115,7 @@ export class WriteQueue {
   #working = false;
   #closed = false;
   readonly #parts: PartitionSeries;
+  readonly #overload: OverloadRecord;
   readonly #retriedWrites = new RetriedWrites();
   /** The write whose points the tasks are processing right now. */
   pushed: Job["chunk"] | undefined;
@@ -123,11 +128,15 @@ export class WriteQueue {
   #finished = 0;
   readonly #followers: { readonly finished: number; readonly run: () => void }[] = [];
 
-  constructor({ services, master, table, parts }: WriteQueueDeps, limits: WriteQueueLimits) {
+  constructor(
+    { services, master, table, parts, overload }: WriteQueueDeps,
+    limits: WriteQueueLimits,
+  ) {
     this.#services = services;
     this.#master = master;
     this.#table = table;
     this.#parts = parts;
+    this.#overload = overload;
     this.#reader = new LineProtocolReader(table);
     this.#bytesMax = limits.backlogBytesMax ?? BACKLOG_BYTES_MAX;
     this.#writesMax = limits.backlogWritesMax ?? BACKLOG_WRITES_MAX;
@@ -135,6 +144,12 @@ export class WriteQueue {
 
   get isClosed(): boolean {
     return this.#closed;
+  }
+
+  /** How long the oldest write has waited for its processing to begin, in ms. */
+  get ageMs(): number {
+    const oldest = this.#queue.find((job) => job !== undefined && job.cursor === undefined);
+    return oldest === undefined ? 0 : this.#services.clock.monoMs() - oldest.queuedMs;
   }
 
   /** Schedules a time slice, for work that did not come with a write. */
@@ -177,6 +192,7 @@ export class WriteQueue {
   accept(chunk: SentChunk | WriteChunk, size: number): Promise<WriteOutcome> {
     const waiting = this.#accepted - this.#finished;
     const full = waiting >= this.#writesMax || (waiting > 0 && this.#bytes + size > this.#bytesMax);
+    if (full) this.#overload.recordRefusal();
     if (this.#closed || full) return Promise.resolve({ kind: "overloaded" });
     this.#services.written?.(size);
     return new Promise((resolve, fail) => {
@@ -186,6 +202,7 @@ export class WriteQueue {
         chunk: this.#retriedWrites.without(chunk),
         sent: chunk,
         size,
+        queuedMs: this.#services.clock.monoMs(),
         resolve,
         fail,
         cursor: undefined,
@@ -332,20 +349,23 @@ export class WriteQueue {
   #read(job: Job): boolean {
     const { chunk } = job;
     if (job.cursor === undefined) {
-      job.cursor = this.#open(chunk);
+      if (this.#services.clock.monoMs() - job.queuedMs >= OVERLOAD_WAIT_MS)
+        this.#overload.recordDelay();
       job.eventsBefore = this.events;
       job.heldBefore = this.held;
       this.#begun++;
+      if (chunk.ticket?.begin() === false) return this.#reject(job, { kind: "overloaded" });
+      job.cursor = this.#open(chunk);
     }
     const { cursor } = job;
     try {
       if (!cursor.next(SLICE_CHECK_LINES)) return true;
     } catch (error) {
-      return this.#reject(job, [errorMessage(error)]);
+      return this.#reject(job, { kind: "malformed", errors: [errorMessage(error)] });
     }
     const { errors, points, lines, recoded, bad, firstBad } = cursor;
     const keepsGood = "open" in chunk || chunk.keepsGood === true;
-    if (errors.length > 0 && !keepsGood) return this.#reject(job, errors);
+    if (errors.length > 0 && !keepsGood) return this.#reject(job, { kind: "malformed", errors });
     if (chunk.part !== undefined) this.#parts.note(points, chunk.part);
     this.futurePoint = findFuturePoint(points, this.#services.clock) ?? this.futurePoint;
     if (this.#canJoin(job)) {
@@ -366,8 +386,8 @@ export class WriteQueue {
     return true;
   }
 
-  #reject(job: Job, errors: readonly string[]): boolean {
-    job.outcome = { kind: "malformed", errors };
+  #reject(job: Job, outcome: WriteOutcome): boolean {
+    job.outcome = outcome;
     this.#leaveHead();
     this.#finish(job);
     return true;
@@ -411,12 +431,13 @@ export class WriteQueue {
   #finish(job: Job): void {
     const { outcome = { kind: "written", points: 0 } } = job;
     this.#bytes -= job.size;
-    const isRepeated = job.chunk !== job.sent;
+    // The lines of a skipped retry stay known, because they come again.
+    const isRepeated = job.chunk !== job.sent && outcome.kind !== "overloaded";
     const hasRaised = isRepeated || this.events !== job.eventsBefore;
     const stored = this.held === job.heldBefore ? undefined : this.#master.observer?.settled();
     const behind = this.#services.udfs.caughtUp();
     this.#finished++;
-    // An invalid write finishes before the joined writes that preceded it.
+    // A rejected write finishes before the joined writes that preceded it.
     if (this.#joined === undefined) this.#runFollowers();
     if (--this.#begun === 0 && this.#replacements.length > 0) this.#runReplacements();
     if (!hasRaised && stored === undefined && behind === undefined) {

@@ -64,6 +64,8 @@ export const RuleStatus = Type.Object({
   /** The responses to `census`. Releases before 1.5.0 omit them. */
   digest: Type.Optional(Type.Number()),
   series: Type.Optional(listOf(Type.Number())),
+  /** The share of a core that the task has taken since its start. Releases before 1.5.0 omit it. */
+  cpuShare: Type.Optional(Type.Number()),
   /** Added by `health/inputs/`. Releases before 1.5.0 omit it. */
   input: Type.Optional(InputStatus),
 });

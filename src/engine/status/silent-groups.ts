@@ -14,6 +14,7 @@ export interface AgedTask {
   /** As in `AgingTask`. */
   readonly given: number;
   readonly graceMs: number;
+  readonly startedMs: number;
 }
 
 export class SilentGroups {

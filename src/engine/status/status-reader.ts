@@ -28,6 +28,8 @@ import { type AgedTask, SilentGroups } from "./silent-groups.ts";
 
 /** A fault is over if it has not recurred for this long, beyond the script's own durations. */
 const FAULT_STALE_MS = 15 * 60_000;
+/** A shorter time would mostly show the cost of the start. */
+const COST_AFTER_MS = 10_000;
 
 export interface StatusTasks {
   get(task: string): Task | undefined;
@@ -168,7 +170,9 @@ export class StatusReader implements RuleStatuses, InputSamples {
       }
     }
     examples.sort((a, b) => SERIES_STATES.indexOf(a.state) - SERIES_STATES.indexOf(b.state));
-    return { task: task.pipeline.task.id, counts, examples, ...census?.result() };
+    const runsMs = this.#clock.monoMs() - task.startedMs;
+    const cost = runsMs < COST_AFTER_MS ? {} : { cpuShare: task.pipeline.busyMs / runsMs };
+    return { task: task.pipeline.task.id, counts, examples, ...cost, ...census?.result() };
   }
 
   #pending({ examples: examplesMax, id, census: wanted }: StatusQuery): readonly RuleStatus[] {

@@ -8,11 +8,18 @@ import { healthFindings } from "./health-findings.ts";
 import type { ClusterDoctor, Problem } from "./report.ts";
 import { type RuleStatusSource, unfedRuleFindings } from "./unfed-rules.ts";
 
+interface DroppedWrites {
+  readonly name: string;
+  readonly writes: number;
+}
+
 export interface AlertFindingsDeps {
   readonly openAlerts: Pick<OpenAlerts, "all">;
   readonly orphans: Pick<OrphanedAlerts, "learn" | "why">;
   /** See `healthAlertLosses`. */
   healthLosses?(): readonly string[];
+  /** The InfluxDBs that have dropped writes of subscriptions since their start. */
+  droppedWrites?(): Promise<readonly DroppedWrites[]>;
   readonly clusterTasks?: RuleStatusSource;
 }
 
@@ -20,11 +27,16 @@ export interface AlertFindingsDeps {
 export function withAlertFindings(doctor: ClusterDoctor, deps: AlertFindingsDeps): ClusterDoctor {
   return {
     async examine() {
-      const [report, open] = await Promise.all([doctor.examine(), deps.openAlerts.all()]);
+      const [report, open, dropped = []] = await Promise.all([
+        doctor.examine(),
+        deps.openAlerts.all(),
+        deps.droppedWrites?.(),
+      ]);
       const { notes: listed, problems } = healthFindings(open);
       const notes = [
         ...listed,
         ...(deps.healthLosses?.() ?? []).map(lossFinding),
+        ...dropped.map(droppedFinding),
         ...(await unfedRuleFindings(deps.clusterTasks)),
       ];
       const orphans = await orphanFindings(open, deps.orphans);
@@ -35,6 +47,14 @@ export function withAlertFindings(doctor: ClusterDoctor, deps: AlertFindingsDeps
       };
     },
   };
+}
+
+/** Only a note, because the count may be old, or be about another subscriber. */
+function droppedFinding({ name, writes }: DroppedWrites): Problem {
+  const problem = `the InfluxDB ${JSON.stringify(name)} has dropped the points of ${writes} writes to its subscribers since it started`;
+  const advice =
+    "if the number grows, a subscriber is overloaded or unreachable; see the InfluxDB log, and write-buffer-size in its [subscriber] section";
+  return { from: "all", to: "all", check: "source", problem, advice };
 }
 
 function lossFinding(problem: string): Problem {

@@ -23,6 +23,7 @@ const HINT: Readonly<Record<string, string>> = {
   input: "check the sender and the log",
   file: "check the load directory with kapacitor vet, correct the file, and send SIGHUP",
   disk: "free up disk space: alerts and acknowledgements cannot be stored on a full disk",
+  overload: "give it more CPU, or simplify the rules that it names; see kapacitor help performance",
   memory: "give it more memory, or set [task] groups-max",
 };
 

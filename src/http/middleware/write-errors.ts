@@ -47,9 +47,6 @@ export function partialPointsError({ count, errors }: RefusedPoints): ApiError {
   return new ApiError(400, message, "text");
 }
 
-export const isTelegraf = (request: Request): boolean =>
-  /telegraf/i.test(request.headers.get("user-agent") ?? "");
-
 /**
  * Formats an error of `/write`. Telegraf's `influxdb` output resends a batch until the error is
  * JSON, so errors that a retry cannot fix are JSON. All others stay text, so that it keeps the data.

@@ -3,6 +3,7 @@
  * responses.
  */
 
+import type { Ticket } from "#engine/overload/admission.ts";
 import type { SentChunk, WriteChunk, WriteOutcome } from "#engine/ports.ts";
 import { routeOf } from "#ingest/subscriptions/write-dedup.ts";
 import { SPOOLED } from "#ingest/subscriptions/write-spool.ts";
@@ -19,12 +20,12 @@ import {
   WRITES_IN_FLIGHT_BYTES_MAX,
 } from "../limits.ts";
 import { httpCounters } from "../metrics/http-counters.ts";
-import { noContent, WRITTEN } from "../response.ts";
+import { noContent, REFUSED, WRITTEN } from "../response.ts";
 import { type RouteRequest, V2_WRITE } from "../route.ts";
 import type { Services } from "../services.ts";
 import { authorizeWrite } from "./authenticate.ts";
 import { gunzipBody, readBody, releaseBody } from "./body.ts";
-import { PeriodicSenders } from "./periodic-senders.ts";
+import { PeriodicSenders, type WaitPermit } from "./periodic-senders.ts";
 import { likelyUnit, precisionHint, type TimestampUnit } from "./precision-hint.ts";
 import {
   invalidLinesError,
@@ -32,6 +33,7 @@ import {
   partialPointsError,
   recordRejection,
 } from "./write-errors.ts";
+import { expectedSize, WriteSender } from "./write-sender.ts";
 
 type Uses = Services<"subscriptions" | "tasks">;
 
@@ -78,7 +80,7 @@ function writeFailure(error: unknown, services: Uses): ApiError {
 
 /**
  * Handles a write request. It counts towards the concurrency limit only once its body has arrived,
- * so that stalled clients cannot block others. Throws `ApiError`.
+ * so that stalled clients cannot block others. Returns `REFUSED`, or throws `ApiError`.
  */
 export async function handleWrite(
   call: RouteRequest,
@@ -90,13 +92,22 @@ export async function handleWrite(
   let sent: Uint8Array | undefined;
   let bytes = 0;
   let outcome: WriteOutcome | undefined;
+  let ticket: Ticket | undefined;
+  let permit: WaitPermit | undefined;
+  const { engine } = services;
+  const sender = new WriteSender(call.request);
   try {
-    checkCapacity(active);
+    if (engine.admission.refusesAtOnce(sender)) return REFUSED;
+    checkCapacity(active, services);
     const arrived = await readBody(call.request, WRITE_BODY_BYTES_MAX);
-    checkCapacity(active);
+    checkCapacity(active, services);
     bytes = WRITE_OVERHEAD_BYTES + arrived.length;
     active.bytes += bytes;
     sent = arrived;
+    // InfluxDB never sends a write again, even after a timeout.
+    if (!sender.isInflux) ticket = engine.admission.enter(sender, expectedSize(call.request, sent));
+    const admitted = ticket?.admitted;
+    if (admitted !== undefined && !(await admitted)) return REFUSED;
     const made = read(call, sent);
     const written = made instanceof Promise ? await made : made;
     const isLines = written instanceof Uint8Array;
@@ -108,17 +119,20 @@ export async function handleWrite(
     }
     const { db, rp, precision } = target(call, services, body);
     authorizeWrite(call.user, db);
-    const mayWait = active.senders.record(call.sender(), services.clock.monoMs());
+    const flush = isLines && sender.isTelegraf ? body : undefined;
+    permit = active.senders.record(call.sender(), services.clock.monoMs(), flush);
+    const mayWait = permit !== undefined && admitted === undefined;
     const chunk = isLines
-      ? { db, rp, mayWait, precision, body, keepsGood }
-      : { db, rp, mayWait, ...written };
+      ? { db, rp, mayWait, ticket, precision, body, keepsGood }
+      : { db, rp, mayWait, ticket, ...written };
     if (services.settings.writeTracing) trace(chunk, services);
-    outcome = await ("open" in chunk
-      ? services.engine.take(chunk)
-      : writeLines(chunk, call, services));
+    const done = "open" in chunk ? engine.take(chunk) : writeLines(chunk, call, sender, services);
+    ticket?.queued();
+    outcome = await done;
     if (outcome === SPOOLED) return WRITTEN;
     const unit = isLines && precision === "ns" ? likelyUnit(body, services.clock) : undefined;
     if (body !== sent) releaseBody(body);
+    if (outcome.kind === "overloaded" && sender.retries) return REFUSED;
     if (outcome.kind !== "written") throw rejectionOf(outcome);
     if (outcome.recoded !== undefined) warnRecoded(outcome.recoded, call, services);
     const { points, refused } = outcome;
@@ -128,6 +142,8 @@ export async function handleWrite(
     recordRejection(error, call.sender(), services);
     throw formatError(writeFailure(error, services));
   } finally {
+    ticket?.close();
+    permit?.();
     if (sent !== undefined) {
       if (outcome !== SPOOLED) releaseBody(sent);
       active.bytes -= bytes;
@@ -138,10 +154,10 @@ export async function handleWrite(
 function writeLines(
   chunk: WriteChunk,
   call: RouteRequest,
+  { isInflux }: WriteSender,
   { engine, subscriptions }: Uses,
 ): Promise<WriteOutcome> {
   // Other senders retry, and need to hear of invalid lines, so they get backpressure.
-  const isInflux = call.request.headers.get("user-agent") === "InfluxDBClient";
   const writer = (isInflux && chunk.precision === "ns" && subscriptions.spoolFor(chunk)) || engine;
   const { doubled } = subscriptions;
   return doubled.isOpen
@@ -164,8 +180,9 @@ function activeWrites(services: Uses): ActiveWrites {
 }
 
 /** Throws 503 if the concurrency limit is reached. */
-function checkCapacity(active: { readonly bytes: number }): void {
+function checkCapacity(active: { readonly bytes: number }, { engine }: Uses): void {
   if (active.bytes < WRITES_IN_FLIGHT_BYTES_MAX) return;
+  engine.overload.recordRefusal();
   throw overloaded(`too many concurrent writes, the limit is ${WRITES_IN_FLIGHT_BYTES_MAX} bytes`);
 }
 

@@ -11,11 +11,11 @@ import { errorMessage } from "#lib/errors.ts";
 import { unpackedSize, unpackSteps } from "#lib/formats/snappy.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import type { WriteHandler } from "../direct-routes.ts";
-import { ApiError, asText, badRequest, errorResponse, tooLarge } from "../errors.ts";
+import { ApiError, asText, badRequest, errorResponse, overloaded, tooLarge } from "../errors.ts";
 import { WRITE_BODY_BYTES_MAX } from "../limits.ts";
-import { isTelegraf } from "../middleware/write-errors.ts";
 import { handleWrite } from "../middleware/write-handler.ts";
-import { noContent } from "../response.ts";
+import { isTelegraf } from "../middleware/write-sender.ts";
+import { noContent, REFUSED, REFUSED_TEXT } from "../response.ts";
 import { routesUsing } from "../route.ts";
 import type { Services } from "../services.ts";
 
@@ -36,7 +36,7 @@ const receive: WriteHandler = async (call, services) => {
   }
   let cursor: WriteRequestCursor | undefined;
   const write = async (): Promise<Response> => {
-    await handleWrite(call, services, {
+    const outcome = await handleWrite(call, services, {
       target: () => ({
         db: search.get("db") || REMOTE_WRITE_DB,
         rp: search.get("rp") || services.settings.defaultRetentionPolicy,
@@ -55,6 +55,7 @@ const receive: WriteHandler = async (call, services) => {
       },
       formatError: asText,
     });
+    if (outcome === REFUSED) throw overloaded(REFUSED_TEXT);
     if (services.remoteWrite) services.remoteWrite.isUsed = true;
     if (version === 2 && cursor !== undefined) checkStored(cursor);
     return noContent();

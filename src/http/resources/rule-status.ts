@@ -27,6 +27,7 @@ export const ruleStatus = [
         state: rule.input?.state,
         reason: rule.input?.reason || undefined,
         "last-input": rule.input?.lastMs ? formatTime(rule.input.lastMs, 0) : undefined,
+        "cpu-share": rule.cpuShare,
         series: rule.counts,
         examples: rule.examples.map((one) => ({
           state: one.state,

@@ -16,8 +16,9 @@ import { LineProtocolReader } from "#model/line-protocol/line-protocol.ts";
 import { SeriesTable } from "#model/series-table.ts";
 import type { WriteHandler } from "../direct-routes.ts";
 import { ApiError, asCoded, badRequest } from "../errors.ts";
-import { asInfluxV1, isTelegraf } from "../middleware/write-errors.ts";
+import { asInfluxV1 } from "../middleware/write-errors.ts";
 import { handleWrite, type WriteTarget } from "../middleware/write-handler.ts";
+import { isTelegraf } from "../middleware/write-sender.ts";
 import { routesUsing, V2_WRITE } from "../route.ts";
 import type { Services } from "../services.ts";
 

@@ -35,6 +35,7 @@ import {
   sameHost,
   tokenOwner,
 } from "./destination.ts";
+import { droppedWrites } from "./dropped-writes.ts";
 import type { SubscriptionMode, SubscriptionNames } from "./names.ts";
 import { keyOf, type Policy, type SubscriptionRow, subscriptionRows } from "./rows.ts";
 import { UdpListeners } from "./udp-listeners.ts";
@@ -140,6 +141,11 @@ export class SubscriptionLink {
     await this.#revokeTokens([...before, ...running.values()]);
     this.running = running.size;
     this.#destinations = running;
+  }
+
+  /** See `droppedWrites`. Returns 0 without a subscription. */
+  async droppedWrites(signal: AbortSignal): Promise<number> {
+    return this.running === 0 ? 0 : droppedWrites(this.#options.client, signal);
   }
 
   isSubscribed(policy: Policy): boolean {

@@ -245,6 +245,15 @@ export class Subscriptions {
     return { cause: causes.join("; "), isOwn: subscribed.some(({ mode }) => mode === "server") };
   }
 
+  /** The InfluxDBs that have dropped writes of subscriptions. Leaves out those that do not tell. */
+  async dropped(signal: AbortSignal): Promise<readonly { name: string; writes: number }[]> {
+    const counts = this.#links.map(async ({ link }) => ({
+      name: link.section.name,
+      writes: await link.droppedWrites(signal).catch(() => 0),
+    }));
+    return (await Promise.all(counts)).filter(({ writes }) => writes > 0);
+  }
+
   /** Returns the naming mode in effect for an InfluxDB. */
   modeOf(name: string): SubscriptionMode {
     const link = this.#links.find((managed) => managed.link.section.name === name)?.link;

@@ -37,6 +37,7 @@ export interface WriteSpoolDeps {
   readonly engine: {
     write(chunk: WriteChunk): Promise<WriteOutcome>;
     skipSlice(): void;
+    readonly overload: { recordDelay(): void };
   };
 }
 
@@ -146,6 +147,7 @@ export class WriteSpool {
     const fromMs = Math.max(this.#allowedMs, clock.monoMs() - SPOOL_BURST_MS);
     this.#allowedMs = fromMs + sizeOf(entry) / SPOOL_BYTES_PER_MS;
     this.#markStored(entry);
+    this.#deps.engine.overload.recordDelay();
     const flushed = store.commit([
       put(spooledWrites, entry.key, { db, rp, body: body.toBase64() }),
     ]);

@@ -46,7 +46,12 @@ export async function ruleStatusEverywhere(
       : runs.reduce(isSummed ? sum : (a, b) => (total(b) > total(a) ? b : a));
     const series = { task, counts, examples: examples.map(({ key: _, ...example }) => example) };
     const [input] = runs.flatMap((run) => run.input ?? []).sort(compareInputs);
-    return input === undefined ? series : { ...series, input };
+    const shares = runs.flatMap(({ cpuShare }) => cpuShare ?? []);
+    return {
+      ...series,
+      ...(input && { input }),
+      ...(shares.length > 0 && { cpuShare: Math.max(...shares) }),
+    };
   });
   const others = (query.tasks ?? []).filter((id) => !byTask.has(id));
   return [...running, ...others.flatMap((id) => stoppedStatus(tasks.get(id)))];

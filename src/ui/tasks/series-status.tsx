@@ -40,6 +40,16 @@ export function RuleReason({ rule }: { rule: RuleStatus | undefined }) {
   );
 }
 
+export function RuleCost({ rule }: { rule: RuleStatus | undefined }) {
+  const share = rule?.["cpu-share"];
+  if (share === undefined) return null;
+  return (
+    <small title="The average share of one core since the rule started, on its busiest member">
+      CPU {share < 0.001 ? "< 0.1" : (100 * share).toFixed(1)}%
+    </small>
+  );
+}
+
 export function useRuleStatus(id: string): RuleStatus | undefined {
   const load = (signal: AbortSignal) =>
     call("GET /rule-status", { query: { task: [id], examples: EXAMPLES }, signal });

@@ -6,7 +6,7 @@ import { StatusIcon } from "../components/level-icon.tsx";
 import { escapeHidden, Name } from "../components/name.tsx";
 import { linkTo } from "../components/route.ts";
 import type { ClusterSummary } from "./runs.ts";
-import { RuleReason, SeriesCounts } from "./series-status.tsx";
+import { RuleCost, RuleReason, SeriesCounts } from "./series-status.tsx";
 import { clusterStateOf, type Task } from "./task.ts";
 
 interface TaskLineProps {
@@ -48,6 +48,7 @@ export function TaskLine({ task, all, rule }: TaskLineProps) {
             <SeriesCounts rule={rule} />
           </small>
         )}
+        <RuleCost rule={rule} />
         {all.errors > 0 && <small class="failure">{pluralize(all.errors, "error")}</small>}
       </span>
     </li>

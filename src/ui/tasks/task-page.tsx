@@ -20,7 +20,7 @@ import { setStatusForTeam } from "../teams/apply.ts";
 import { PipelineGraph } from "./pipeline-graph.tsx";
 import { endpointsOf, Results } from "./results.tsx";
 import { type ClusterSummary, loadRuns, summarizeRuns } from "./runs.ts";
-import { RuleReason, SeriesSection, useRuleStatus } from "./series-status.tsx";
+import { RuleCost, RuleReason, SeriesSection, useRuleStatus } from "./series-status.tsx";
 import { clusterStateOf } from "./task.ts";
 import { Where } from "./task-line.tsx";
 
@@ -168,6 +168,9 @@ function Head({ task, all, rule, refresh }: HeadProps) {
       </div>
       <p class="aside">
         <Where all={all} />
+      </p>
+      <p class="aside">
+        <RuleCost rule={rule} />
       </p>
       <ErrorMessage text={errorText} />
     </>

@@ -27,13 +27,44 @@ test("a client that writes in a loop does not wait beside many agents", () => {
   const senders = new PeriodicSenders();
   flush(senders, 500, 0);
   flush(senders, 500, 10_000);
-  for (let i = 0; i < 100; i++) expect(senders.record("importer", 20_000 + i)).toBe(false);
-  expect(senders.record("agent 0", 20_100)).toBe(true);
+  for (let i = 0; i < 100; i++) expect(senders.record("importer", 20_000 + i)).toBeUndefined();
+  expect(senders.record("agent 0", 20_100)).toBeDefined();
 });
 
 test("a sender that remains after the others have left does not wait", () => {
   const senders = new PeriodicSenders();
   flush(senders, 500, 0);
   flush(senders, 500, 10_000);
-  expect(senders.record("agent 0", 30_000)).toBe(false);
+  expect(senders.record("agent 0", 30_000)).toBeUndefined();
+});
+
+/** The first measurement differs between flushes, because Telegraf's inputs run concurrently. */
+const flushOf = (host, round) => Buffer.from(`m${round},host=h${host},zone=a v=1\n`);
+
+test("agents behind one address wait", () => {
+  const senders = new PeriodicSenders();
+  const waited = [0, 1, 2].map((round) => {
+    let count = 0;
+    for (let first = 0; first < 1_000; first += 5) {
+      const gathered = [0, 1, 2, 3, 4].map((i) =>
+        senders.record("proxy", 10_000 * round + 10 * (first + i), flushOf(first + i, round)),
+      );
+      for (const permit of gathered) permit?.();
+      count += gathered.filter(Boolean).length;
+    }
+    return count;
+  });
+  expect(waited).toEqual([0, 980, 1_000]);
+});
+
+test("one client that writes for many hosts in turn waits only three times a minute", () => {
+  const senders = new PeriodicSenders();
+  let waits = 0;
+  for (let [i, nowMs] = [0, 0]; nowMs < 110_000; i++) {
+    const permit = senders.record("relay", nowMs, flushOf(i % 500, 0));
+    permit?.();
+    waits += permit ? 1 : 0;
+    nowMs += permit ? 50 : 10;
+  }
+  expect(waits).toBe(6);
 });

@@ -16,6 +16,8 @@ import { CAPABILITIES } from "#cluster/capabilities/capabilities.ts";
 import type { ClusterView, MemberId, Membership, MemberView } from "#cluster/ports.ts";
 import { formatJsonLine, formatLogfmt } from "#daemon/log/log-format.ts";
 import type { HandlerDefinitions, HandlerEdit } from "#delivery/ports.ts";
+import { Admission } from "#engine/overload/admission.ts";
+import { OverloadRecord } from "#engine/overload/overload-record.ts";
 import type {
   EngineHost,
   SentChunk,
@@ -51,6 +53,8 @@ const OTHER_ID = "c3a7e9b2-0d64-4c0f-b8f7-6f1e2d3c4b02";
 
 /** Refuses scripts with the word REFUSE; serves the endpoint `out` of every task; reads real line protocol. */
 export class FakeEngine implements EngineHost {
+  readonly overload = new OverloadRecord(new VirtualClock());
+  readonly admission = new Admission(new VirtualClock(), this.overload);
   readonly running = new Map<string, TaskDefinition>();
   readonly written: WriteChunk[] = [];
   /** Points from other protocols, as text prefixed with the database and retention policy. */

@@ -1,8 +1,9 @@
 /** One output of an agent that buffers, times out and resends whole batches, as Telegraf does. */
 
+import type { WriteOutcome } from "#engine/ports.ts";
 import type { Scheduler } from "../world/scheduler.ts";
 
-const TIMEOUT_MS = 5_000;
+export const TIMEOUT_MS = 5_000;
 const BATCH_COLLECTIONS = 5;
 
 export class Output {
@@ -14,7 +15,7 @@ export class Output {
   timeouts = 0;
   readonly #clock: Scheduler;
   /** Returns `undefined` if the member cannot be reached. */
-  readonly #write: (text: string) => Promise<unknown> | undefined;
+  readonly #write: (text: string) => Promise<WriteOutcome> | undefined;
   readonly #buffer: string[] = [];
   #isBusy = false;
   #requests = 0;
@@ -49,9 +50,10 @@ export class Output {
       this.#isBusy = false;
       if (!isLost) this.timeouts++;
     });
-    void response.then(() => {
+    void response.then(({ kind }) => {
       if (isLost || !isOpen()) return;
       this.#isBusy = false;
+      if (kind === "overloaded") return;
       this.#buffer.splice(0, batch.length);
       if (this.#buffer.length > 0 && !isSlow) this.#clock.after(20, () => this.#flush());
     });

@@ -2,8 +2,10 @@
 
 import { describe, expect, test } from "bun:test";
 import { levelName } from "#alert/level.ts";
+import { seeds } from "#test/support/seeds.ts";
 import { repeats } from "#test/support/tier.ts";
-import { STREAM, THRESHOLDS } from "./plan.ts";
+import { differences } from "./compare.ts";
+import { overloadPlan, STREAM, THRESHOLDS } from "./plan.ts";
 import { EPOCH_MS, Play } from "./play.ts";
 
 const fault = (kind, member, from, to) => ({
@@ -68,6 +70,15 @@ test.each(repeats([36, 42, 60]))(
     expect(received(play, "b")).toEqual(received(alone, "b"));
   },
 );
+
+test.each(seeds(1, 60))("refused writes lose and falsify no level with seed %i", (seed) => {
+  const plan = overloadPlan(seed, 1 + (seed % 3));
+  const play = new Play(plan);
+  expect(differences(plan, play)).toEqual([]);
+  for (const { member } of plan.faults)
+    expect(play.server(member).engine.overload.refused).toBeGreaterThan(0);
+  expect(play.outputs.flat().filter(({ timeouts }) => timeouts > 0)).toEqual([]);
+});
 
 const DEADMAN = `${STREAM}|deadman(0.0, 5s)`;
 

@@ -19,8 +19,11 @@ export const FAULT_KINDS = [
 /** `lost host` drops the points of host `a`. For the others, see `Output`. */
 const SENDER_FAULT_KINDS = ["resend", "overtake", "lost host"] as const;
 
-/** A member that `starves` runs for a tenth of each second. For `trickle`, see `Output`. */
-type Overload = "starve" | "trickle";
+/**
+ * A member that `starves` runs for a tenth of each second. For `trickle`, see `Output`.
+ * After an `overload`, a member has six times its `capacity`.
+ */
+type Overload = "starve" | "trickle" | "overload";
 
 export interface Fault {
   readonly kind: (typeof FAULT_KINDS | typeof SENDER_FAULT_KINDS)[number] | "join" | Overload;
@@ -28,6 +31,8 @@ export interface Fault {
   readonly atMs: number;
   readonly forMs: number;
   readonly skewMs?: number;
+  /** The lines per second that an overloaded member processes. */
+  readonly capacity?: number;
 }
 
 export interface TaskPlan {
@@ -201,5 +206,35 @@ export function backlogPlan(seed: number, members: number): Plan {
     }),
     isBuffered: () => true,
     valueAt: (host, second) => plan.valueAt(host, Math.min(second, seconds - 20)),
+  };
+}
+
+/**
+ * Agents offer some or all members three times their capacity, and afterwards half of it. No host
+ * stops, so the rules about silence must stay quiet.
+ */
+export function overloadPlan(seed: number, members: number): Plan {
+  const plan = backlogPlan(seed, members);
+  const random = new SeededRandom(seed ^ 0x1b873593);
+  const agents = [...HOSTS, "d", "e", "f", "g", "h", "i"].map((host) => [host]);
+  // Each agent writes two lines per second.
+  const capacity = (2 * agents.length) / 3;
+  const spared = random.below(2 * members);
+  const faults = Array.from({ length: members }, (_, member): Fault => {
+    const [atMs, forMs] = [10_000 + random.below(10_000), 30_000 + random.below(20_000)];
+    return { kind: "overload", member, atMs, forMs, capacity };
+  }).filter(({ member }) => members === 1 || member !== spared);
+  const silence = [
+    { id: "deadman", script: `${STREAM}|deadman(0.0, 10s)` },
+    { id: "missing", script: `${STREAM}|alert().crit(lambda: "v" < 0).missingData('fire', 10s)` },
+  ];
+  return {
+    ...plan,
+    seconds: 130,
+    faults,
+    agents,
+    tasks: [...plan.tasks.slice(1), { id: "threshold", script: STREAM + THRESHOLDS }, ...silence],
+    valueAt: (host, second) =>
+      HOSTS.includes(host) ? (plan.valueAt(host, Math.min(second, 100)) ?? 1) : 0,
   };
 }

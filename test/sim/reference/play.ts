@@ -1,5 +1,6 @@
 /** Plays a plan on a simulated cluster. A member loses the points that are sent while it is away. */
 
+import type { WriteOutcome } from "#engine/ports.ts";
 import { silentLog } from "#lib/log.ts";
 import { DBRP } from "../histories/definitions.ts";
 import { type Notification, Receivers } from "../histories/receivers.ts";
@@ -8,6 +9,7 @@ import type { SimMember } from "../world/sim-member.ts";
 import { Output } from "./agent.ts";
 import { databases } from "./databases.ts";
 import { type Fault, HOSTS, type Plan } from "./plan.ts";
+import { SlowInput } from "./slow-input.ts";
 
 /** The virtual time at which the tasks are defined, and second 0 of the data begins. */
 export const START_MS = 20_100;
@@ -23,6 +25,8 @@ export class Play {
   readonly #unplugged = new Set<number>();
   readonly #unfed = new Set<number>();
   readonly #withoutHost = new Set<number>();
+  /** Only members that the plan overloads have one. */
+  readonly #inputs = new Map<number, SlowInput>();
   /** By member and agent. */
   readonly outputs: Output[][];
   /** The longest time for which a restarted member was not ready, because it waited for state. */
@@ -83,13 +87,15 @@ export class Play {
   }
 
   /** Returns `undefined` if the member cannot be reached. */
-  write(index: number, text: string): Promise<unknown> | undefined {
+  write(index: number, text: string): Promise<WriteOutcome> | undefined {
     const [member, server] = [this.sim.members[index], this.server(index)];
     const isCut = this.#unfed.has(index) || this.#unplugged.has(index);
     if (!server?.isReady || member.paused || isCut || text === "") return undefined;
-    const body = Buffer.from(text);
+    const chunk = { ...DBRP, precision: "ms", body: Buffer.from(text) } as const;
+    const write = (ticket?) => server.engine.write({ ...chunk, ticket });
+    const input = this.#inputs.get(index);
     return new Promise((resolve) =>
-      member.run(() => resolve(server.engine.write({ ...DBRP, precision: "ms", body }))),
+      member.run(() => resolve(input?.write(text.split("\n").length - 1, write) ?? write())),
     );
   }
 
@@ -163,7 +169,7 @@ export class Play {
   }
 
   /** Returns the function that repairs the fault. */
-  #begin({ kind, member: index, skewMs = 0 }: Fault): () => void {
+  #begin({ kind, member: index, skewMs = 0, capacity = 0 }: Fault): () => void {
     const { clock, members, network } = this.sim;
     const member = members[index];
     switch (kind) {
@@ -212,6 +218,14 @@ export class Play {
         cycle();
         return () => {
           isStarved = false;
+        };
+      }
+      case "overload": {
+        const input = new SlowInput(clock, member);
+        input.capacity = capacity;
+        this.#inputs.set(index, input);
+        return () => {
+          input.capacity = 6 * capacity;
         };
       }
       case "clock":

@@ -8,7 +8,7 @@ import { parseArgs } from "node:util";
 import { compare } from "./compare.ts";
 import { ORDER_PLANS } from "./order-plans.ts";
 import { partitionPlan } from "./partition-plan.ts";
-import { backlogPlan, fleetPlan, randomPlan } from "./plan.ts";
+import { backlogPlan, fleetPlan, overloadPlan, randomPlan } from "./plan.ts";
 import { Play } from "./play.ts";
 
 const { values, positionals } = parseArgs({
@@ -33,6 +33,7 @@ const plans = {
   fleet: fleetPlan,
   backlog: backlogPlan,
   partitions: partitionPlan,
+  overload: overloadPlan,
   ...ORDER_PLANS,
 };
 const planOf = plans[values.plan];

@@ -21,6 +21,7 @@ import { GroupTable } from "../../groups/group-table.ts";
 import { IDLE_SWEEPS_SOON } from "../../limits.ts";
 import type { AnyNodeSpec, Expiring, GroupKeeper } from "../../node.ts";
 import { NodeError } from "../../node-error.ts";
+import type { CostMeter } from "../../overload/cost-meter.ts";
 import type { EngineServices, RunningTask } from "../../ports.ts";
 import type { NodeInput } from "../../receiver.ts";
 import { type NodeSignature, signaturesOf } from "../../snapshots/node-signatures.ts";
@@ -41,6 +42,7 @@ export interface PipelineDeps {
   /** The points that are being pushed into the tasks. */
   readonly run: PointRun;
   readonly timer: MessageTimer;
+  readonly costs: CostMeter;
   /** Prefix of anonymous topics: `main`, or the ID of a replay. */
   readonly taskMaster: string;
   /**
@@ -89,6 +91,8 @@ export class Pipeline implements NodeDeps {
   readonly deps: PipelineDeps;
   readonly expiry: GroupExpiry | undefined;
   readonly ticks: TaskTicks;
+  /** The time that the nodes have taken so far, in ms. */
+  busyMs = 0;
   readonly #signatures: readonly NodeSignature[];
   readonly #owner: PipelineOwner;
   /** Released when the pipeline starts. */
@@ -169,7 +173,8 @@ export class Pipeline implements NodeDeps {
     if (this.#gate === undefined) {
       const { timer, services } = this.deps;
       const failed = (error: unknown): void => this.#failed(error, this.nodes[0]);
-      this.#gate = new BatchGate({ clock: services.clock, timer, failed });
+      const timed = (run: () => void): void => this.#timed(run);
+      this.#gate = new BatchGate({ clock: services.clock, timer, timed, failed });
       if (this.#takesNoMore) this.#gate.close();
     }
     return this.#gate;
@@ -407,9 +412,18 @@ export class Pipeline implements NodeDeps {
     this.#isAwake = true;
     if (this.#stopped) return;
     try {
-      run();
+      this.#timed(run);
     } catch (error) {
       this.#failed(error, node);
+    }
+  }
+
+  #timed(run: () => void): void {
+    const isTimed = this.deps.costs.start();
+    try {
+      run();
+    } finally {
+      if (isTimed) this.deps.costs.stop(this);
     }
   }
 

@@ -1,0 +1,192 @@
+/**
+ * Keeps writes that nobody waits for out of the engine.
+ *
+ * An agent gives up after five seconds and sends its write again, so a longer queue would hold only
+ * abandoned writes. The writes of senders that retry therefore enter the engine about a second
+ * before their turn. Until then they wait here, still compressed, and are refused before their
+ * senders give up. Other writes enter at once, and are skipped only if their sender has timed out.
+ */
+
+import type { Cancel, Clock } from "#lib/clock.ts";
+import {
+  ADMISSION_WAIT_MS_MAX,
+  ADMITTED_BYTES_MIN,
+  AWAITED_AFTER_MS,
+  RETRIED_WAIT_MS_MAX,
+} from "../limits.ts";
+import type { OverloadRecord } from "./overload-record.ts";
+
+const SECOND_MS = 1_000;
+
+export interface Sender {
+  /** True if the sender is known to send a refused write again. */
+  readonly retries: boolean;
+  /** True once the connection has closed. It is called only for writes that have waited. */
+  hasLeft(): boolean;
+}
+
+/** One write's place in the queue. */
+export interface Ticket {
+  /** Set if the write must wait before it is decompressed. Resolves to false if it is refused. */
+  readonly admitted: Promise<boolean> | undefined;
+  /** Call once the engine has the write. */
+  queued(): void;
+  /** See `WriteDestination.ticket`. */
+  begin(): boolean;
+  /** Call when the write has ended in any way. */
+  close(): void;
+}
+
+interface Entry {
+  readonly size: number;
+  readonly arrivedMs: number;
+  readonly sender: Sender;
+  decide?: (isAdmitted: boolean) => void;
+}
+
+export class Admission {
+  readonly #clock: Clock;
+  readonly #overload: OverloadRecord;
+  /** Oldest first. */
+  readonly #waiting = new Set<Entry>();
+  #waitingBytes = 0;
+  /** The admitted writes that the engine has not begun. */
+  #admittedBytes = 0;
+  /** What the engine has begun in the current second, and in the one before. */
+  #begunBytes = 0;
+  #bytesPerSecond = 0;
+  #secondStartMs = 0;
+  /** A burst may wait in full. Once a write has waited in vain, only a few wait until there is room again. */
+  #isSaturated = false;
+
+  constructor(clock: Clock, overload: OverloadRecord) {
+    this.#clock = clock;
+    this.#overload = overload;
+  }
+
+  /** How long the oldest write has waited for admission, in ms. */
+  get ageMs(): number {
+    const [oldest] = this.#waiting;
+    return oldest === undefined ? 0 : this.#clock.monoMs() - oldest.arrivedMs;
+  }
+
+  /** Returns true if the write is refused before its body is read, which is much cheaper. */
+  refusesAtOnce({ retries }: Sender): boolean {
+    if (!retries || !this.#isSaturated) return false;
+    this.#advance();
+    if (this.#waitingBytes < ADMITTED_BYTES_MIN) return false;
+    this.#overload.recordRefusal();
+    return true;
+  }
+
+  /** `size` is the expected size of the write after decompression. */
+  enter(sender: Sender, size: number): Ticket {
+    if (!sender.retries) return new PatientTicket(sender, this.#clock, this.#overload);
+    const entry: Entry = { size, arrivedMs: this.#clock.monoMs(), sender };
+    let isOpen = true;
+    let admitted: Promise<boolean> | undefined;
+    if (this.#waiting.size === 0 && this.#hasRoom()) this.#admittedBytes += size;
+    else {
+      admitted = new Promise((resolve) => {
+        entry.decide = (isAdmitted) => {
+          isOpen = isAdmitted;
+          resolve(isAdmitted);
+        };
+      });
+      this.#waiting.add(entry);
+      this.#waitingBytes += size;
+      this.#advance();
+    }
+    const close = (): void => {
+      if (!isOpen) return;
+      isOpen = false;
+      this.#admittedBytes -= size;
+      if (this.#waiting.size > 0) this.#advance();
+    };
+    const begin = (): boolean => {
+      const isWanted = this.#begin(entry);
+      close();
+      return isWanted;
+    };
+    return { admitted, queued: doNothing, begin, close };
+  }
+
+  #hasRoom(): boolean {
+    return this.#admittedBytes < Math.max(ADMITTED_BYTES_MIN, this.#bytesPerSecond);
+  }
+
+  #begin(entry: Entry): boolean {
+    const nowMs = this.#clock.monoMs();
+    if (isAbandoned(entry, nowMs, RETRIED_WAIT_MS_MAX)) {
+      this.#overload.recordRefusal();
+      return false;
+    }
+    const seconds = (nowMs - this.#secondStartMs) / SECOND_MS;
+    if (seconds >= 1) {
+      this.#bytesPerSecond = this.#begunBytes / seconds;
+      this.#begunBytes = 0;
+      this.#secondStartMs = nowMs;
+    }
+    this.#begunBytes += entry.size;
+    return true;
+  }
+
+  /** Refuses or admits the oldest waiting writes. */
+  #advance(): void {
+    const nowMs = this.#clock.monoMs();
+    for (const entry of this.#waiting) {
+      if (nowMs - entry.arrivedMs > ADMISSION_WAIT_MS_MAX) this.#isSaturated = true;
+      const isSurplus = this.#isSaturated && this.#waitingBytes - entry.size > ADMITTED_BYTES_MIN;
+      const isRefused = isSurplus || isAbandoned(entry, nowMs, ADMISSION_WAIT_MS_MAX);
+      if (!isRefused && !this.#hasRoom()) return;
+      this.#waiting.delete(entry);
+      this.#waitingBytes -= entry.size;
+      if (isRefused) this.#overload.recordRefusal();
+      else this.#admittedBytes += entry.size;
+      entry.decide?.(!isRefused);
+    }
+    if (this.#hasRoom()) this.#isSaturated = false;
+  }
+}
+
+function doNothing(): void {}
+
+function isAbandoned({ arrivedMs, sender }: Entry, nowMs: number, waitMsMax: number): boolean {
+  const waitedMs = nowMs - arrivedMs;
+  return waitedMs > waitMsMax || (waitedMs > AWAITED_AFTER_MS && sender.hasLeft());
+}
+
+/** A sender that closes its connection right after the request has not given up, and never retries. */
+class PatientTicket implements Ticket {
+  readonly admitted = undefined;
+  readonly #sender: Sender;
+  readonly #clock: Clock;
+  readonly #overload: OverloadRecord;
+  #hasBegun = false;
+  #wasAwaited = false;
+  #cancel: Cancel | undefined;
+
+  constructor(sender: Sender, clock: Clock, overload: OverloadRecord) {
+    this.#sender = sender;
+    this.#clock = clock;
+    this.#overload = overload;
+  }
+
+  queued(): void {
+    if (this.#hasBegun) return;
+    this.#cancel = this.#clock.after(AWAITED_AFTER_MS, () => {
+      this.#wasAwaited = !this.#sender.hasLeft();
+    });
+  }
+
+  begin(): boolean {
+    this.#hasBegun = true;
+    if (!this.#wasAwaited || !this.#sender.hasLeft()) return true;
+    this.#overload.recordRefusal();
+    return false;
+  }
+
+  close(): void {
+    this.#cancel?.();
+  }
+}

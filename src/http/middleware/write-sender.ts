@@ -1,0 +1,37 @@
+/** What a write request reveals about its sender. */
+
+import type { Sender } from "#engine/overload/admission.ts";
+
+const TELEGRAF = /telegraf/i;
+/** These keep a write that gets 503 in their buffer or log, and send it again. */
+const REMOTE_WRITERS = /^(Prometheus\/|vmagent|Alloy\/|GrafanaAgent\/)/;
+/** A usual ratio for an agent's flush. */
+const COMPRESSION_RATIO = 4;
+
+const userAgentOf = (request: Request): string => request.headers.get("user-agent") ?? "";
+
+export const isTelegraf = (request: Request): boolean => TELEGRAF.test(userAgentOf(request));
+
+export class WriteSender implements Sender {
+  readonly isInflux: boolean;
+  readonly isTelegraf: boolean;
+  readonly retries: boolean;
+  readonly #request: Request;
+
+  constructor(request: Request) {
+    const name = userAgentOf(request);
+    this.#request = request;
+    this.isInflux = name === "InfluxDBClient";
+    this.isTelegraf = TELEGRAF.test(name);
+    this.retries = this.isTelegraf || REMOTE_WRITERS.test(name);
+  }
+
+  hasLeft(): boolean {
+    return this.#request.signal.aborted;
+  }
+}
+
+/** Estimates the size of a body after decompression. */
+export function expectedSize({ headers }: Request, sent: Uint8Array): number {
+  return sent.length * (headers.has("content-encoding") ? COMPRESSION_RATIO : 1);
+}

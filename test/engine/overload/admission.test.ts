@@ -1,0 +1,70 @@
+import { expect, test } from "bun:test";
+import { ADMISSION_WAIT_MS_MAX, ADMITTED_BYTES_MIN } from "#engine/limits.ts";
+import { Admission } from "#engine/overload/admission.ts";
+import { OverloadRecord } from "#engine/overload/overload-record.ts";
+import { VirtualClock } from "#lib/clock.ts";
+
+const AGENT = { retries: true, hasLeft: () => false };
+const SCRIPT = { retries: false, hasLeft: () => false };
+const SIZE = ADMITTED_BYTES_MIN / 4;
+
+function start() {
+  const clock = new VirtualClock();
+  const overload = new OverloadRecord(clock);
+  const admission = new Admission(clock, overload);
+  const enter = (count) => Array.from({ length: count }, () => admission.enter(AGENT, SIZE));
+  return { clock, overload, admission, enter };
+}
+
+test("a burst that is processed in time waits for decompression, but is not refused", async () => {
+  const { clock, overload, admission, enter } = start();
+  const tickets = enter(100);
+  expect(tickets.filter(({ admitted }) => admitted === undefined)).toHaveLength(4);
+  for (const ticket of tickets) {
+    expect(admission.refusesAtOnce(AGENT)).toBe(false);
+    expect(await ticket.admitted).not.toBe(false);
+    expect(ticket.begin()).toBe(true);
+    clock.advance(25);
+  }
+  expect(overload.refused).toBe(0);
+});
+
+test("once a write has waited in vain, agents are refused at once until the queue is empty", async () => {
+  const { clock, admission, enter } = start();
+  const [first, [late]] = [enter(4), enter(1)];
+  clock.advance(ADMISSION_WAIT_MS_MAX);
+  const waiting = enter(20);
+  clock.advance(1);
+  expect(admission.refusesAtOnce(AGENT)).toBe(false);
+  waiting.push(...enter(1));
+  expect(await late.admitted).toBe(false);
+  expect(admission.refusesAtOnce(AGENT)).toBe(true);
+  expect(admission.refusesAtOnce(SCRIPT)).toBe(false);
+  expect(admission.enter(SCRIPT, SIZE).admitted).toBeUndefined();
+  for (const ticket of [...first, ...waiting]) ticket.close();
+  const decisions = await Promise.all(waiting.map(({ admitted }) => admitted));
+  expect(decisions).toEqual([...Array(16).fill(false), ...Array(5).fill(true)]);
+  expect(admission.refusesAtOnce(AGENT)).toBe(false);
+  enter(100);
+  expect(admission.refusesAtOnce(AGENT)).toBe(false);
+});
+
+test("writes that fail before their turn free their place", () => {
+  const { enter } = start();
+  for (let i = 0; i < 10; i++) {
+    const [ticket] = enter(1);
+    expect(ticket.admitted).toBeUndefined();
+    ticket.close();
+    ticket.close();
+  }
+  expect(enter(5).filter(({ admitted }) => admitted === undefined)).toHaveLength(4);
+});
+
+test("a fast engine takes a second of writes ahead", () => {
+  const { clock, enter } = start();
+  for (let i = 0; i <= 100; i++) {
+    enter(1)[0].begin();
+    clock.advance(10);
+  }
+  expect(enter(200).filter(({ admitted }) => admitted === undefined)).toHaveLength(100);
+});
