@@ -69,6 +69,7 @@ scriptArguments({
     scale: "many alerts beside Alertmanager, and many silences, rules and series; takes --members",
     churn: "50 minutes of short alerts beside Alertmanager, and a restart; use --rounds 1",
     capacity: "CPU of the busiest of 1, 3, 6 and 12 members, for Prometheus rules and for Kafka",
+    overload: "ten minutes of agents that offer too much, time out and resend; use --rounds 1",
     placement: "the busiest simulated member's share of rules and partitions; takes --members",
     soak: "half of the maximum load for an hour: memory and latency of its halves",
     "--minutes": "how long soak lasts (60)",
@@ -106,6 +107,7 @@ const VERBS = [
   "failover",
   "gossip",
   "list",
+  "overload",
   "placement",
   "restart",
   "rules",
@@ -118,7 +120,7 @@ const VERBS = [
 ];
 if (!VERBS.includes(verb)) {
   console.error(
-    "say which: ./scripts/bench [run], scale, churn, capacity, placement, soak, effects, failover, gossip, restart, rules, startup, teams, traffic or list",
+    "say which: ./scripts/bench [run], scale, churn, capacity, overload, placement, soak, effects, failover, gossip, restart, rules, startup, teams, traffic or list",
   );
   process.exit(2);
 }
@@ -132,7 +134,13 @@ if (verb === "traffic" || verb === "placement") {
 }
 // A binary given by `KAPACITOR_BINARY` is measured without rebuilding.
 if (process.env["KAPACITOR_BINARY"] === undefined) await build();
-if (verb === "run" || verb === "scale" || verb === "capacity" || verb === "churn")
+if (
+  verb === "run" ||
+  verb === "scale" ||
+  verb === "capacity" ||
+  verb === "churn" ||
+  verb === "overload"
+)
   process.exit((await benchRun(verb, args)) === 0 ? 0 : 1);
 if (verb === "soak") process.exit((await benchSoak(args)) === 0 ? 0 : 1);
 if (verb === "gossip") process.exit((await benchGossip(gossipBench(args))) === 0 ? 0 : 1);

@@ -31,6 +31,7 @@ import { SQL_BENCHES } from "./bench-sql.ts";
 import { WRITER_BENCHES } from "./bench-writers.ts";
 import { CAPACITY_BENCHES } from "./capacity/bench-capacity.ts";
 import { FLEET_BENCH } from "./fleet/bench-fleet.ts";
+import { AGENT_OVERLOAD_BENCHES } from "./overload/bench-agents.ts";
 import { CHURN_BENCH } from "./scale/bench-churn.ts";
 import { SCALE_BENCHES } from "./scale/bench-scale.ts";
 
@@ -51,6 +52,7 @@ const SUITES = {
   run: USUAL_BENCHES,
   scale: SCALE_BENCHES,
   capacity: CAPACITY_BENCHES,
+  overload: AGENT_OVERLOAD_BENCHES,
   churn: [CHURN_BENCH],
 } as const;
 

@@ -25,6 +25,8 @@ const LONG: ReadonlySet<string> = new Set([
   "prometheus",
   "browsers",
   "kafka",
+  "starved",
+  "returning",
   "routes-churn",
   "routes-cluster",
   "cluster-rules",

@@ -104,12 +104,14 @@ export const ALL_LINES = [
 const random = new SeededRandom(1);
 
 /** One host in a hundred has high percentages for two minutes out of ten. */
+export function isHigh(host: number, second: number): boolean {
+  return host % 100 === 0 && (second + (host % DISTINCT_HOSTS)) % 600 < 120;
+}
+
 function fieldValue(kind: keyof Fields, host: number, second: number): string {
   switch (kind) {
-    case "percent": {
-      const isHigh = host % 100 === 0 && (second + host) % 600 < 120;
-      return String((isHigh ? 95 : 30) + 5 * random.float());
-    }
+    case "percent":
+      return String((isHigh(host, second) ? 95 : 30) + 5 * random.float());
     case "gauge":
       return `${random.below(1e9)}i`;
     case "counter":

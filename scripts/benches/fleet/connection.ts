@@ -9,7 +9,7 @@ export class AgentConnection {
   #last: Promise<unknown> = Promise.resolve();
   #respond: (status: number) => void = () => {};
 
-  /** Each agent has its own loopback address, because the server tells senders apart by address. */
+  /** Each agent has its own loopback address, as it would on its own host. */
   constructor(url: URL, agent: number) {
     this.#url = url;
     const localAddress = `127.1.${Math.floor(agent / 250)}.${1 + (agent % 250)}`;
@@ -28,7 +28,7 @@ export class AgentConnection {
   /** Returns the status of the response, or 0 if the connection has failed. */
   write(gzipped: Uint8Array): Promise<number> {
     const { host, pathname, search } = this.#url;
-    const head = `POST ${pathname}${search} HTTP/1.1\r\nHost: ${host}\r\nContent-Encoding: gzip\r\nContent-Length: ${gzipped.length}\r\n\r\n`;
+    const head = `POST ${pathname}${search} HTTP/1.1\r\nHost: ${host}\r\nUser-Agent: Telegraf\r\nAccept-Encoding: gzip\r\nContent-Encoding: gzip\r\nContent-Length: ${gzipped.length}\r\n\r\n`;
     const send = (respond: (status: number) => void): void => {
       this.#respond = respond;
       if (this.#socket.destroyed) respond(0);

@@ -1,0 +1,157 @@
+/**
+ * Agents that offer more than the server can process. The server gets a fixed share of a core, so the
+ * results depend little on the machine's speed and other load.
+ */
+
+import { BenchDaemon, DATABASE } from "../bench-daemon.ts";
+import type { Figures, Measurement } from "../bench-figures.ts";
+import { mainThreadMs } from "../bench-process.ts";
+import { Receiver } from "../bench-receiver.ts";
+import { FLUSH_SECONDS } from "../fleet/agents.ts";
+import { fleetRules } from "../fleet/rules.ts";
+import { BufferingFleet } from "./buffering-fleet.ts";
+import { CpuShare } from "./cpu-share.ts";
+import { LevelReceiver } from "./level-receiver.ts";
+
+const STARVED_HOSTS = 1_000;
+const RETURNING_HOSTS = 5_000;
+/** Some hosts begin and end to have high values within the first four minutes from here. */
+const FIRST_SECOND = 1_700_000_220;
+/** In flush intervals. The measured ones span a whole `every(1m)` of the windows. */
+const [WARM, MEASURED, STARVED, OUTAGE, RECOVERY_MAX] = [3, 6, 18, 24, 30];
+/**
+ * These make the capacity small. A tiny share of a core would do that too, but it would mostly be
+ * spent on timers, garbage collection and cold caches.
+ */
+const COSTLY_RULES = 8;
+const COSTLY_RULE = `stream|from().measurement('mem')|window().periodCount(2000).everyCount(1)
+  |median('used_percent').as('value')|alert().crit(lambda: "value" < 0).topic('unused')`;
+const CONCURRENCY = 64;
+const NOTIFICATION_MS_MAX = 10_000;
+
+interface Site {
+  readonly daemon: BenchDaemon;
+  readonly fleet: BufferingFleet;
+  readonly cpu: CpuShare;
+  /** The share of a core with which the server can just process the fleet's points. */
+  readonly needed: number;
+}
+
+/** Adds the number of wrong alerts to the figures of `play`. */
+async function withSite(
+  hosts: number,
+  moreRules: readonly string[],
+  play: (site: Site) => Promise<Figures>,
+): Promise<Figures> {
+  await using receiver = await Receiver.start();
+  using levels = new LevelReceiver();
+  await using daemon = await BenchDaemon.start({
+    environment: ["KAPACITOR_TASK_COMPARE_HOSTS=true"],
+  });
+  for (const [i, script] of [...fleetRules(receiver.url), ...moreRules].entries())
+    await daemon.define(`t${i}`, script);
+  for (const [id, script] of Object.entries(levels.rules)) await daemon.define(id, script);
+  const url = new URL(`${daemon.url}/write?db=${DATABASE}&rp=autogen`);
+  using fleet = new BufferingFleet(url, hosts, FIRST_SECOND);
+  await sendAtFullSpeed(fleet, WARM);
+  const beforeMs = mainThreadMs(daemon.pid);
+  await sendAtFullSpeed(fleet, MEASURED);
+  const needed = (mainThreadMs(daemon.pid) - beforeMs) / (MEASURED * FLUSH_SECONDS * 1_000);
+  using cpu = new CpuShare(daemon.pid);
+  const figures = await play({ daemon, fleet, cpu, needed });
+  cpu.share = 1;
+  const length = (fleet.second - FIRST_SECOND) / FLUSH_SECONDS;
+  const seconds = Array.from({ length }, (_, i) => FIRST_SECOND + i * FLUSH_SECONDS);
+  const endMs = performance.now() + NOTIFICATION_MS_MAX;
+  while (levels.wrongAlerts(hosts, seconds) > 0 && performance.now() < endMs) await Bun.sleep(100);
+  return {
+    hosts,
+    "% on the main thread": 100 * needed,
+    ...figures,
+    "bodies refused": fleet.refusals,
+    "writes timed out": fleet.timeouts,
+    "alerts with wrong levels": levels.wrongAlerts(hosts, seconds),
+  };
+}
+
+async function sendAtFullSpeed(fleet: BufferingFleet, intervals: number): Promise<void> {
+  for (let i = 0; i < intervals; i++) {
+    fleet.collect(1);
+    await fleet.drain(CONCURRENCY);
+  }
+}
+
+/** Plays until no agent is behind, and returns the seconds that this has taken. */
+async function recover(fleet: BufferingFleet): Promise<number> {
+  let intervals = 0;
+  for (; fleet.behind > 0 && intervals < RECOVERY_MAX; intervals++) await fleet.playInterval();
+  return intervals * FLUSH_SECONDS;
+}
+
+/** `scale` only shortens the overload. */
+function starved(scale: number): Promise<Figures> {
+  const hosts = STARVED_HOSTS;
+  const intervals = Math.ceil(STARVED * Math.min(1, scale));
+  const rules = Array(COSTLY_RULES).fill(COSTLY_RULE);
+  return withSite(hosts, rules, async ({ daemon, fleet, cpu, needed }) => {
+    daemon.resetPeak();
+    await fleet.playInterval();
+    const usualMiB = daemon.memoryMiB("peak");
+    const before = fleet.acknowledged;
+    cpu.share = needed / 3;
+    for (let i = 0; i < intervals; i++) await fleet.playInterval();
+    const acknowledged = fleet.acknowledged - before;
+    const peakMiB = daemon.memoryMiB("peak");
+    // With twice the capacity, each interval removes one flush per host from the backlog.
+    const idealSeconds = (FLUSH_SECONDS * fleet.buffered) / hosts;
+    cpu.share = 2 * needed;
+    const seconds = await recover(fleet);
+    return {
+      "% of the capacity acknowledged": (100 * acknowledged) / ((hosts * intervals) / 3),
+      "MiB peak": peakMiB,
+      "times the usual memory": peakMiB / usualMiB,
+      "s until all are in": seconds,
+      "times the ideal time to drain": seconds / (idealSeconds + FLUSH_SECONDS),
+      "agents still behind": fleet.behind,
+    };
+  });
+}
+
+function returning(scale: number): Promise<Figures> {
+  return withSite(Math.ceil(RETURNING_HOSTS * scale), [], async ({ daemon, fleet, cpu }) => {
+    fleet.collect(OUTAGE);
+    cpu.share = Math.min(1, Math.max(0.1, scale));
+    const startMs = performance.now();
+    const served = new Set<number>();
+    fleet.onAcknowledged = () => served.add(Math.floor((performance.now() - startMs) / 1_000));
+    const seconds = await recover(fleet);
+    return {
+      "s without an acknowledgement": seconds - [...served].filter((one) => one < seconds).length,
+      "MiB peak": daemon.memoryMiB("peak"),
+      "s until all are in": seconds,
+      "agents still behind": fleet.behind,
+    };
+  });
+}
+
+const RECOVERED: Figures = { "agents still behind": 0, "alerts with wrong levels": 0 };
+
+export const AGENT_OVERLOAD_BENCHES: readonly Measurement[] = [
+  {
+    name: "starved",
+    what: "1,000 agents offer three times the capacity for three minutes, and then half of it",
+    targets: {
+      "% of the capacity acknowledged": 80,
+      "times the usual memory": 2,
+      "times the ideal time to drain": 1.25,
+      ...RECOVERED,
+    },
+    run: starved,
+  },
+  {
+    name: "returning",
+    what: "5,000 agents return with the points of four minutes",
+    targets: { "s without an acknowledgement": 0, ...RECOVERED },
+    run: returning,
+  },
+];
