@@ -119,6 +119,8 @@ function starved(scale: number): Promise<Figures> {
 
 function returning(scale: number): Promise<Figures> {
   return withSite(Math.ceil(RETURNING_HOSTS * scale), [], async ({ daemon, fleet, cpu }) => {
+    // A deadman is right to fire during an outage, and generating its points takes real time.
+    await daemon.command("disable", "silent");
     fleet.collect(OUTAGE);
     cpu.share = Math.min(1, Math.max(0.1, scale));
     const startMs = performance.now();
