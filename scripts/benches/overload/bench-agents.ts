@@ -27,6 +27,7 @@ const COSTLY_RULES = 8;
 const COSTLY_RULE = `stream|from().measurement('mem')|window().periodCount(2000).everyCount(1)
   |median('used_percent').as('value')|alert().crit(lambda: "value" < 0).topic('unused')`;
 const CONCURRENCY = 64;
+const DRAINS_MAX = 20;
 const NOTIFICATION_MS_MAX = 10_000;
 
 interface Site {
@@ -77,7 +78,11 @@ async function withSite(
 async function sendAtFullSpeed(fleet: BufferingFleet, intervals: number): Promise<void> {
   for (let i = 0; i < intervals; i++) {
     fleet.collect(1);
-    await fleet.drain(CONCURRENCY);
+    // On a busy machine, some writes are refused even now.
+    for (let left = DRAINS_MAX; fleet.buffered > 0; left--) {
+      if (left === 0) throw new Error("the server does not accept the writes of the warm-up");
+      await fleet.drain(CONCURRENCY);
+    }
   }
 }
 
