@@ -15,11 +15,7 @@ import { SeenData } from "#rules/lint/seen-data.ts";
 import type { TaskFeature } from "#tasks/feature.ts";
 import type { StoredTask } from "#tasks/task-store.ts";
 import type { DefinitionServices } from "../ports.ts";
-import {
-  healthRouteAdvisories,
-  silenceAdvisories,
-  silentHostAdvisories,
-} from "./missed-page-advisories.ts";
+import { silenceAdvisories, silentHostAdvisories } from "./missed-page-advisories.ts";
 import { pagingAdvisories } from "./paging-advisories.ts";
 import { senderAdvisories } from "./sender-advisories.ts";
 
@@ -35,8 +31,6 @@ export interface Subjects {
   readonly handlers: readonly HandlerSpec[];
   /** The definitions of a plan or an apply, of every kind. Empty when one object is saved. */
   readonly definitions: readonly Definition[];
-  /** All definitions of an apply that has ended, including the unchanged ones. */
-  readonly inEffect?: readonly Definition[];
 }
 
 /** Each message starts with its subject, as in `task cpu, line 3: …` or `handler ops: …`. */
@@ -72,7 +66,6 @@ const ADVISORS: readonly Advisor[] = [
   checkAgainstData,
   senderAdvisories,
   pagingAdvisories,
-  healthRouteAdvisories,
   silenceAdvisories,
   silentHostAdvisories,
   checkSources,
@@ -81,10 +74,10 @@ const ADVISORS: readonly Advisor[] = [
 ];
 
 export async function advisoriesOf(
-  { tasks = [], handlers = [], definitions = [], inEffect = [] }: Partial<Subjects>,
+  { tasks = [], handlers = [], definitions = [] }: Partial<Subjects>,
   services: AdvisorServices,
 ): Promise<readonly string[]> {
-  const subjects = { tasks, handlers, definitions, inEffect };
+  const subjects = { tasks, handlers, definitions };
   const found = new Set<string>();
   for (const advise of ADVISORS) {
     try {

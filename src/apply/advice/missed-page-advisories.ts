@@ -1,9 +1,6 @@
-/** Advises of definitions that mute or discard health alerts, or that cannot notice a silent host. */
+/** Advises of definitions that mute health alerts, or that cannot notice a silent host. */
 
-import { HEALTH_TOPIC } from "#alert/topic-table.ts";
-import type { Definition } from "#definitions/definition.ts";
 import { matcherOf } from "#definitions/kinds/silence.ts";
-import { HEALTH_LOSS_ADVICE, healthAlertLosses } from "#delivery/reports/reach.ts";
 import { mutedHealthWarnings } from "#silences/health-warning.ts";
 import { alertTargets } from "#tasks/alert-targets.ts";
 import type { AdvisorServices, Subjects } from "./advisories.ts";
@@ -14,19 +11,6 @@ export function silenceAdvisories({ definitions }: Subjects): readonly string[] 
     const matchers = [body["matchers"]].flat().map(matcherOf);
     return mutedHealthWarnings({ matchers }).map((warning) => `${kind} ${name}: ${warning}`);
   });
-}
-
-/** Asks the running routes and handlers, which a plan has not changed yet. */
-export function healthRouteAdvisories(
-  { inEffect = [] }: Subjects,
-  { clock, delivery }: AdvisorServices,
-): readonly string[] {
-  const decides = ({ body, kind }: Definition): boolean =>
-    kind === "alertmanager" || (kind === "handler" && body["topic"] === HEALTH_TOPIC);
-  if (!inEffect.some(decides)) return [];
-  return healthAlertLosses(delivery.reach(), clock.now()).map(
-    (loss) => `${loss}; ${HEALTH_LOSS_ADVICE}`,
-  );
 }
 
 export function silentHostAdvisories(

@@ -23,6 +23,7 @@ import {
 } from "./comparison.ts";
 import { deadMatchers } from "./dead-matchers.ts";
 import { endedAcknowledgements, endedInhibitions, endedSilences } from "./ended-mutes.ts";
+import { lostHealthAlerts, routesHealthAlerts } from "./lost-health-alerts.ts";
 import { lostReceivers, unroutedRules } from "./lost-receivers.ts";
 import { notifiedChanges } from "./notified.ts";
 import { alertsOf, type SampleAlert } from "./paging.ts";
@@ -54,11 +55,16 @@ export async function reportEffects(
     const undone = (isEdit ? [] : changes)
       .flatMap((change) => services.owners.uiEdits.undoneBy(change) ?? [])
       .map(unstated);
-    if (!changes.some(affectsPaging) && !declared.some(({ kind }) => kind === "alertmanager"))
-      return { effects: undone, notified: [] };
+    const touched = [...declared, ...changes.flatMap(({ after, before }) => after ?? before ?? [])];
+    const routesHealth = touched.some(routesHealthAlerts);
+    if (!changes.some(affectsPaging) && !routesHealth) return { effects: undone, notified: [] };
     const comparison = await compare(changes, services);
     return {
-      effects: [...undone, ...(await pagingEffects(plan, comparison, services, observed))],
+      effects: [
+        ...undone,
+        ...(await pagingEffects(plan, comparison, services, observed)),
+        ...(routesHealth ? lostHealthAlerts(comparison.after, services.clock.now()) : []),
+      ],
       notified: await notifiedChanges(comparison),
     };
   } catch (error) {

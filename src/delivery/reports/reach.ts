@@ -106,13 +106,17 @@ function isSummarized({ clock, routing, silences }: DeliveryContext, event: Aler
 
 /** Returns one sentence for each reason why health alerts would reach nobody now. */
 export function healthAlertLosses(reach: Reach, now: Time): readonly string[] {
-  const byReason = Map.groupBy(sampleHealthEvents(now), (event) =>
-    reach
-      .obstacles(event)
-      // The doctor has a finding of its own for a health topic without handlers.
-      .flatMap(({ cause, text }) => (cause === "no-handler" ? [] : text))
-      .join(", and "),
+  return describeHealthLosses(now, (event) =>
+    // The doctor has a finding of its own for a health topic without handlers.
+    reach.obstacles(event).flatMap(({ cause, text }) => (cause === "no-handler" ? [] : text)),
   );
+}
+
+export function describeHealthLosses(
+  now: Time,
+  obstaclesOf: (event: AlertEvent) => readonly string[],
+): readonly string[] {
+  const byReason = Map.groupBy(sampleHealthEvents(now), (one) => obstaclesOf(one).join(", and "));
   byReason.delete("");
   return [...byReason].map(([why, events]) => `${describeSamples(events)} reach nobody: ${why}`);
 }

@@ -113,7 +113,7 @@ export const definitions = [
       }
       const saved = changes.flatMap(({ after }) => after ?? []);
       const subjects = await subjectsOf(saved, services);
-      const advisories = await advisoriesOf({ ...subjects, inEffect: declared }, services);
+      const advisories = await advisoriesOf(subjects, services);
       return {
         changes: changes.map(plannedChange),
         warnings: [...warnings, ...(await warningsOf(subjects, services))],

@@ -244,3 +244,23 @@ test("a team's pipeline is told that it undoes what the web UI has applied for t
     expect.stringContaining("this undoes edits of task disk in the web UI"),
   ]);
 });
+
+test("routes that discard health alerts are reported before they are applied", async () => {
+  const dropsRest = (children) => routes(children).replace("receiver: chat", "receiver: drop");
+  const HEALTH = "matchers: [kapacitor_topic = kapacitor], receiver: chat";
+  const LOSS = "WARNING health alerts reach nobody: the receiver drop notifies nobody";
+  await using world = await applied({ "main/alertmanager.yml": dropsRest([HEALTH, PAGE]) });
+  world.write({ "main/alertmanager.yml": dropsRest([PAGE]) });
+  for (const command of ["apply -dry-run", "diff"]) {
+    const { err, out } = await world.run(`${command} DIR/main`);
+    expect(err + out).toContain(LOSS);
+  }
+  expect((await world.run("apply -strict-all DIR/main")).code).toBe(3);
+  expect((await world.run("diff DIR/main")).out).toContain("kapacitor_topic");
+  for (const _ of ["changed", "unchanged"]) {
+    const done = await world.run("apply -strict DIR/main");
+    expect([done.code, advisoriesOf(done)]).toEqual([0, [expect.stringContaining(LOSS)]]);
+  }
+  world.write({ "main/alertmanager.yml": dropsRest([HEALTH, PAGE]) });
+  expect((await world.run("apply -strict-all DIR/main")).code).toBe(0);
+});
