@@ -30,6 +30,7 @@ import { HandlerQueue, type HandlerQueueDeps } from "./handler-queue.ts";
 import type { HandlerLog } from "./log/handler-log.ts";
 import type { LogRecord } from "./log/record.ts";
 import type { Notification } from "./notification.ts";
+import type { OmittedParts } from "./omitted-parts.ts";
 import type { Addresses } from "./outgoing-event.ts";
 import { OutgoingSender } from "./outgoing-sender.ts";
 import { TemplateStatus } from "./template-status.ts";
@@ -340,6 +341,14 @@ export class ActiveHandler {
   /** See `OmittedParts`. */
   omission(kind: PartKind): string {
     return this.#sending?.sender.omitted.problem(kind) ?? "";
+  }
+
+  get omitted(): Pick<OmittedParts, "leftMs" | "wasTested"> | undefined {
+    return this.#sending?.sender.omitted;
+  }
+
+  get isOwner(): boolean {
+    return this.#running?.deps.isOwner(this.identity.topic) !== false;
   }
 
   get needsSecrets(): boolean {

@@ -15,6 +15,8 @@ export interface Omission {
 }
 
 export class OmittedParts {
+  /** True once a test has been sent, which shows all omissions that the definition causes. */
+  wasTested = false;
   readonly #clock: Clock;
   #last: Partial<Record<PartKind, { readonly problem: string; readonly atMs: number }>> = {};
 
@@ -24,8 +26,13 @@ export class OmittedParts {
 
   /** Returns the last omission of this kind, or an empty string. */
   problem(kind: PartKind): string {
+    return this.leftMs(kind) > 0 ? (this.#last[kind]?.problem ?? "") : "";
+  }
+
+  /** For how much longer the last omission of this kind is reported. */
+  leftMs(kind: PartKind): number {
     const last = this.#last[kind];
-    return last && this.#clock.monoMs() - last.atMs < OMISSION_REPORTED_MS ? last.problem : "";
+    return last === undefined ? 0 : last.atMs + OMISSION_REPORTED_MS - this.#clock.monoMs();
   }
 
   /**
@@ -34,6 +41,7 @@ export class OmittedParts {
    */
   record(outcome: Outcome, parts: readonly Omission[], isTest: boolean): Outcome {
     if (outcome.kind !== "sent") return outcome;
+    this.wasTested ||= isTest;
     if (isTest) this.#last = {};
     if (parts.length === 0) return outcome;
     for (const [kind, ofKind] of Map.groupBy(parts, (part) => part.kind))

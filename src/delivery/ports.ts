@@ -77,6 +77,22 @@ export interface Reach {
 }
 
 /** This member's delivery outcomes and handler statistics, for the API. */
+export interface HandlerOmission extends Omit<HandlerIssue, "waitedMs"> {
+  /** For how much longer it is reported. */
+  readonly leftMs: number;
+}
+
+/** The evidence that a handler works. */
+export interface HandlerActivity {
+  /** Another object after each edit. */
+  readonly version: object;
+  /** False if this member sends none of the handler's notifications. */
+  readonly isOwner: boolean;
+  readonly wasTested: boolean;
+  /** When the receiver last accepted a notification from any member, in Unix ms, or 0. */
+  lastSentMs(): number;
+}
+
 export interface DeliveryReports {
   /** Sweeps the notification log now. */
   audit(): Promise<DeliveryAudit>;
@@ -108,7 +124,8 @@ export interface DeliveryReports {
   /** See `HandlerKinds.advisories`. */
   advisories(of: Pick<HandlerSpec, "kind" | "options"> | PropertyCall): readonly string[];
   /** The handlers that have recently left an invalid part out of a notification. */
-  omissions(kind: PartKind): Iterable<Omit<HandlerIssue, "waitedMs">>;
+  omissions(kind: PartKind): Iterable<HandlerOmission>;
+  activity(topic: string, id: string): HandlerActivity | undefined;
   /** The handlers whose service is disabled or lacks a secret, even if they have not sent yet. */
   unconfiguredHandlers(): Promise<readonly Omit<HandlerIssue, "waitedMs">[]>;
   /**

@@ -166,6 +166,8 @@ export interface OpenQuery extends SourceQuery {
    * complete.
    */
   run(range: QueryRange, take: TakeSeries, signal: AbortSignal): Promise<void>;
+  /** Counts the series that the query would return if it read every field. */
+  countSeries?(range: QueryRange, signal: AbortSignal): Promise<number>;
 }
 
 export interface QueryRange {

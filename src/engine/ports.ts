@@ -136,8 +136,12 @@ export interface TaskWork {
   readonly received: number;
   /** True once a query of the task has ended, even without a result. */
   readonly hasQueried?: boolean;
+  /** The names of the nodes whose last query or write has succeeded. */
+  readonly workingNodes?: readonly string[];
   /** The number of points that caused an error in a node. */
   readonly errors: number;
+  /** The last error of the node that has had the most. */
+  lastError?(): string;
   readonly runsMs: number;
 }
 

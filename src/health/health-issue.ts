@@ -4,7 +4,7 @@ import { type Static, Type } from "@sinclair/typebox";
 import type { EventState } from "#alert/event.ts";
 import { HEALTH_KINDS } from "#alert/health-alerts.ts";
 import type { Level } from "#alert/level.ts";
-import { Count, convert, listOf, Text } from "#lib/decoder.ts";
+import { Count, convert, listOf, oneOf, Text } from "#lib/decoder.ts";
 
 /** Maximum items of one issue, and how many of them its alert names. */
 export const ITEMS_MAX = 1_000;
@@ -25,7 +25,19 @@ export const HealthIssue = Type.Object({
 });
 export type HealthIssue = Static<typeof HealthIssue>;
 
+/** The observation that shows that an issue is over. See `recovered-subjects.ts`. */
+export const Recovery = Type.Object({
+  by: oneOf(["send", "complete-test", "start", "points", "node", "query"]),
+  /** A topic and a handler, a task and a node, or a source. */
+  owner: Text,
+  part: Type.Optional(Text),
+});
+export type Recovery = Static<typeof Recovery>;
+
 export interface FoundIssue extends HealthIssue {
+  readonly recovery?: Recovery;
+  /** For an issue of a handler: when a check last found it, in Unix ms. */
+  readonly seenMs?: number;
   /** How long its check may need to find it again after a restart, in ms. See `inherited-issues.ts`. */
   readonly redetectMs?: number;
 }

@@ -35,6 +35,8 @@ export interface HeartbeatDeps {
   readonly settings: HeartbeatSettings;
   /** The data directory, which must be writable. */
   readonly directory: string;
+  /** Replaces the test of the real disk. */
+  readonly isDiskWritable?: ((directory: string) => Promise<boolean>) | undefined;
   /** The time since points, PromQL results or posted alerts last arrived, or since startup, in ms. */
   readonly pointsAgeMs: () => number;
   /** The number of notifications that have been pending for too long. */
@@ -99,7 +101,7 @@ export class Heartbeat {
     const [ageMs, late, isWritable] = [
       pointsAgeMs(),
       lateAlerts(),
-      await isDiskWritable(directory),
+      await (this.#deps.isDiskWritable ?? isDiskWritable)(directory),
     ];
     const isQuiet = settings.pointsWithinMs > 0 && ageMs > settings.pointsWithinMs;
     const down = this.#deps.sourcesDown();

@@ -1,16 +1,22 @@
 /**
  * Carries this member's health issues over a restart, which makes the checks forget what they saw.
  *
- * An inherited issue is reported until a check finds it again, or has had the time and the data to.
+ * An inherited issue is reported until a check finds it again, until its subject is seen to work, or
+ * until the checks have had the time and the data to find it.
  */
 
 import { Type } from "@sinclair/typebox";
 import { jsonCodec, put, remove, type Store, type TableCodec } from "#storage/store.ts";
-import { type FoundIssue, HealthIssue, issueId } from "./health-issue.ts";
+import { type FoundIssue, HealthIssue, issueId, Recovery } from "./health-issue.ts";
 
 export const healthIssueKind: TableCodec<FoundIssue> = jsonCodec(
   "health_issues",
-  Type.Object({ ...HealthIssue.properties, redetectMs: Type.Optional(Type.Number()) }),
+  Type.Object({
+    ...HealthIssue.properties,
+    redetectMs: Type.Optional(Type.Number()),
+    recovery: Type.Optional(Recovery),
+    seenMs: Type.Optional(Type.Number()),
+  }),
 );
 
 export interface InheritedIssuesDeps {
@@ -21,6 +27,8 @@ export interface InheritedIssuesDeps {
   readonly awaitMs: number;
   /** Returns a test for the issues whose subject has had nothing to do since the start. */
   idleSubjects(issues: readonly HealthIssue[]): (issue: HealthIssue) => boolean;
+  /** Returns a test for the issues whose subject has worked since they were last found. */
+  recoveredSubjects(): (issue: FoundIssue) => boolean;
   /** True if the alert was resolved by hand, or while this member was down. */
   isResolved(id: string): boolean;
 }
@@ -53,24 +61,24 @@ export class InheritedIssues {
 
   #undecided(found: readonly FoundIssue[], nowMs: number): readonly FoundIssue[] {
     if (this.#inherited.size === 0) return [];
-    const { awaitMs, idleSubjects, isResolved, redetectMs } = this.#deps;
+    const { awaitMs, idleSubjects, isResolved, recoveredSubjects, redetectMs } = this.#deps;
     const issues = () => [...this.#inherited.values()].map(({ issue }) => issue);
     for (const issue of found) this.#inherited.delete(issueId(issue));
     const isIdle = nowMs - this.#startMs < awaitMs ? idleSubjects(issues()) : () => false;
+    const hasRecovered = recoveredSubjects();
     for (const [id, one] of this.#inherited) {
       if (one.issue.redetectMs === undefined && isIdle(one.issue)) one.sinceMs = nowMs;
       const isDecided = nowMs - one.sinceMs >= (one.issue.redetectMs ?? redetectMs);
-      if (isDecided || isResolved(id)) this.#inherited.delete(id);
+      if (isDecided || isResolved(id) || hasRecovered(one.issue)) this.#inherited.delete(id);
     }
     return issues();
   }
 
-  /** Messages contain counts and ages, so a new text alone is not worth a write. */
   #store(issues: ReadonlyMap<string, FoundIssue>): void {
     const before = this.#stored;
     const writes = [
       ...[...issues].flatMap(([id, issue]) =>
-        before.get(id)?.level === issue.level ? [] : put(healthIssueKind, id, issue),
+        isStored(issue, before.get(id)) ? [] : put(healthIssueKind, id, issue),
       ),
       ...[...before.keys()].flatMap((id) => (issues.has(id) ? [] : remove(healthIssueKind, id))),
     ];
@@ -81,4 +89,13 @@ export class InheritedIssues {
       this.#stored = before;
     });
   }
+}
+
+/** Messages contain counts and ages, so a new text alone is not worth a write. */
+function isStored(issue: FoundIssue, stored: FoundIssue | undefined): boolean {
+  return (
+    stored?.level === issue.level &&
+    stored.seenMs === issue.seenMs &&
+    Bun.deepEquals(stored.recovery, issue.recovery)
+  );
 }

@@ -154,15 +154,17 @@ export class SelfMonitoring implements HealthSource {
     return issues.map((one) => ({ ...one, level: INFO, isListedOnly: true }));
   }
 
-  *#handlers(): Generator<HealthIssue> {
-    const { alerts, settings } = this.#deps;
+  *#handlers(): Generator<FoundIssue> {
+    const { alerts, clock, settings } = this.#deps;
+    const seenMs = clock.now().ms;
     for (const { topic, id, reason, waitedMs } of alerts.reports.handlerIssues(settings.lateMs)) {
       const why =
         reason === ""
           ? `has had a notification pending for ${Math.floor(waitedMs / 60_000)} minutes`
           : `cannot send alerts: ${reason}`;
       const message = `The handler ${id} of the topic ${topic} ${why}`;
-      yield { kind: "handler", name: `${topic}:${id}`, level: WARNING, message };
+      const recovery = { by: "send", owner: topic, part: id } as const;
+      yield { kind: "handler", name: `${topic}:${id}`, level: WARNING, message, recovery, seenMs };
     }
   }
 }

@@ -64,7 +64,10 @@ export class Queries implements BatchSource, RawQueries {
     const influxdb = this.#open(cluster);
     const [first] = query.sources;
     const source = first === undefined ? {} : { source: first };
+    // Without the setting, an upgrade sends InfluxDB no further queries.
+    const all = this.#options.config().alert["report-lost-input"] ? query.ofAllFields() : undefined;
     return {
+      ...(all && { countSeries: this.#seriesCounter(all, cluster, source) }),
       source: influxdb.source,
       sources: query.sources,
       text: ({ start, stop, groupOffset }) => query.text(start, stop, groupOffset),
@@ -72,6 +75,21 @@ export class Queries implements BatchSource, RawQueries {
         const ask = this.#select(query.text(start, stop, groupOffset), source);
         await influxdb.run(ask, take, signal);
       },
+    };
+  }
+
+  /** It has its own client, so that its failures and its duration do not count as the rule's. */
+  #seriesCounter(
+    query: BatchQuery,
+    cluster: string,
+    source: { readonly source?: Dbrp },
+  ): NonNullable<OpenQuery["countSeries"]> {
+    const influxdb = this.#open(cluster);
+    return async ({ start, stop }, signal) => {
+      let count = 0;
+      const ask = this.#select(query.text(start, stop), source);
+      await influxdb.run(ask, async () => void count++, signal);
+      return count;
     };
   }
 

@@ -56,6 +56,8 @@ export interface SourceRunnerDeps {
 interface SourceState {
   readonly slots: ConnectionSlots;
   readonly availability: Availability;
+  /** True once a query has had a complete result. */
+  hasAnswered?: boolean;
 }
 
 /** What the runner has learned about a rule from its last query. */
@@ -133,6 +135,10 @@ export class SourceRunner {
     return this.#states.has(id);
   }
 
+  hasAnswered(id: string): boolean {
+    return this.#states.get(id)?.hasAnswered === true;
+  }
+
   /** See `Availability`. */
   isSuspect(id: string): boolean {
     return this.#states.get(id)?.availability.isSuspect === true;
@@ -196,7 +202,9 @@ export class SourceRunner {
   }
 
   #recordSuccess(source: Source, status: QueryStatus): QueryStatus {
-    const { availability } = this.#stateOf(source);
+    const state = this.#stateOf(source);
+    const { availability } = state;
+    state.hasAnswered ||= status.isWhole;
     availability.recordSuccess();
     return availability.upMs < (source.warmUpMs ?? 0) ? { ...status, isWarmingUp: true } : status;
   }

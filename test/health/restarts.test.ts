@@ -4,11 +4,13 @@ import { expect, test } from "bun:test";
 import { OK, WARNING } from "#alert/level.ts";
 import { issueId } from "#health/health-issue.ts";
 import { idleSubjects } from "#health/idle-subjects.ts";
+import { RecoveredSubjects } from "#health/recovered-subjects.ts";
 import { redetectsIn, SelfMonitoring } from "#health/self-monitoring.ts";
 import { VirtualClock } from "#lib/clock.ts";
 
 const MINUTE = 60_000;
 const issue = (kind, name) => ({ kind, name, level: WARNING, message: "broken" });
+const HANDLER = { version: {}, isOwner: true, wasTested: false, lastSentMs: () => 1_000 };
 
 class Member {
   clock = new VirtualClock();
@@ -18,6 +20,9 @@ class Member {
   works = [];
   ingress = [];
   handlers = [];
+  isEnabled = true;
+  hasAnswered = false;
+  handler = HANDLER;
 
   constructor(found, wrap = (check) => check) {
     this.wrap = wrap;
@@ -44,6 +49,12 @@ class Member {
       ingress: () => this.ingress,
       handlers: () => this.handlers,
     };
+    const recovered = new RecoveredSubjects({
+      ...subjects,
+      isEnabled: () => this.isEnabled,
+      hasAnswered: () => this.hasAnswered,
+      handler: () => this.handler,
+    });
     this.found = [];
     this.watch = new SelfMonitoring({
       clock: this.clock,
@@ -57,6 +68,7 @@ class Member {
         store,
         redetectMs: 5 * MINUTE,
         awaitMs: 600 * MINUTE,
+        recoveredSubjects: () => recovered.test(),
         idleSubjects: (issues) => idleSubjects(subjects, issues),
       },
     });
@@ -112,4 +124,38 @@ test("an alert that somebody has resolved does not return", () => {
   const member = new Member([issue("task", "a")]);
   member.states.set("task:a", { level: OK });
   expect(member.after(0)).toEqual([]);
+});
+
+const ofHandler = (by) => ({
+  ...issue("handler", "t:h"),
+  recovery: { by, owner: "t", part: "h" },
+  seenMs: 2_000,
+});
+const ofTask = (by, part) => ({ ...issue("task", "a"), recovery: { by, owner: "a", part } });
+const ofSource = { ...issue("input", "prom"), recovery: { by: "query", owner: "prom" } };
+const handler = (more) => ({ handler: { ...HANDLER, ...more } });
+const task = (more) => ({ works: [{ id: "a", dbrps: [], received: 5, errors: 0, ...more }] });
+const SENT = handler({ lastSentMs: () => 3_000 });
+
+test.each([
+  ["a later send of any member", ofHandler("send"), {}, SENT],
+  ["a change of the topic's owner", ofHandler("send"), {}, handler({ isOwner: false })],
+  ["a complete test", ofHandler("complete-test"), SENT, handler({ wasTested: true })],
+  ["an edit of the handler", ofHandler("complete-test"), {}, handler({ version: {} })],
+  ["the deletion of the handler", ofHandler("send"), {}, { handler: undefined }],
+  ["the start of the task", ofTask("start"), {}, task()],
+  ["the deletion of the task", ofTask("points"), {}, { isEnabled: false }],
+  ["points without errors", ofTask("points"), task({ errors: 5 }), task()],
+  [
+    "a success of the node",
+    ofTask("node", "out2"),
+    task({ workingNodes: ["query1"] }),
+    task({ workingNodes: ["query1", "out2"] }),
+  ],
+  ["an answer of the source", ofSource, {}, { hasAnswered: true }],
+  ["a write", issue("input", '"d"."r"'), {}, { ingress: [{ db: "d", rp: "r", points: 1 }] }],
+])("%s ends an inherited issue at once", (_, found, inconclusive, recovered) => {
+  const member = Object.assign(new Member([found]), inconclusive);
+  expect(member.after(1)).toEqual([issueId(found)]);
+  expect(Object.assign(member, recovered).after(0)).toEqual([]);
 });

@@ -24,6 +24,7 @@ export interface BatchQueryOptions {
 export class BatchQuery {
   /** Database and retention policy of every source, including subqueries. Either may be empty. */
   readonly sources: readonly Dbrp[];
+  readonly #select: Select;
   readonly #before: string;
   readonly #after: string;
   readonly #options: BatchQueryOptions;
@@ -33,6 +34,7 @@ export class BatchQuery {
   constructor(text: string, options: BatchQueryOptions) {
     const select = parseSingleSelect(text);
     this.sources = select.sources.flatMap(sourcesOf);
+    this.#select = select;
     this.#options = options;
     this.#fill = options.fill === undefined ? select.fill : parseFill(options.fill);
     if (options.dimensions.filter(({ kind }) => kind === "time").length > 1) {
@@ -45,6 +47,21 @@ export class BatchQuery {
   /** Interval of the time dimension, or `undefined`. */
   get interval(): DurationNs | undefined {
     return this.#options.dimensions.find((dimension) => dimension.kind === "time")?.interval;
+  }
+
+  /**
+   * A query with one row for each of this query's series that has any field. It is `undefined` if
+   * the result is not one series for each set of tags.
+   */
+  ofAllFields(): BatchQuery | undefined {
+    const select = this.#select;
+    const dimensions = this.#options.dimensions.filter(({ kind }) => kind !== "time");
+    const isPlain = select.sources.every(({ kind }) => kind === "measurement");
+    if (!isPlain || dimensions.length === 0 || select.seriesLimit > 0) return undefined;
+    const expr: Expr = { kind: "call", name: "count", args: [{ kind: "wildcard", type: "" }] };
+    const head = formatHead({ ...select, fields: [{ expr, alias: "" }], into: undefined });
+    const where = select.condition === undefined ? "" : ` WHERE ${formatExpr(select.condition)}`;
+    return new BatchQuery(head + where, { dimensions, fill: undefined });
   }
 
   /**

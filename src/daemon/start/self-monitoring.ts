@@ -1,6 +1,8 @@
 /** Opens self-monitoring: health alerts on the topic `kapacitor`, and the heartbeat. */
 
 import { dirname } from "node:path";
+import { OK } from "#alert/level.ts";
+import { HEALTH_TOPIC } from "#alert/topic-table.ts";
 import type { LoadStatus } from "#apply/load/load-directory.ts";
 import { milliseconds } from "#config/cluster-settings.ts";
 import { byteSize } from "#config/sections/shared.ts";
@@ -27,14 +29,15 @@ import { skippedWorkIssues } from "#health/checks/skipped-work.ts";
 import { SourceCheck } from "#health/checks/sources.ts";
 import { TaskCheck } from "#health/checks/tasks.ts";
 import { ISSUES_MAX } from "#health/health-issue.ts";
-import { Heartbeat } from "#health/heartbeat.ts";
+import { Heartbeat, type HeartbeatDeps } from "#health/heartbeat.ts";
 import { idleSubjects } from "#health/idle-subjects.ts";
 import type { InputWatch } from "#health/inputs/input-watch.ts";
+import { RecoveredSubjects } from "#health/recovered-subjects.ts";
 import { redetectsIn, SelfMonitoring, type SelfMonitoringDeps } from "#health/self-monitoring.ts";
 import { countUnreachable } from "#health/unreachable-alerts.ts";
 import type { PointInputs } from "#ingest/inputs/point-inputs.ts";
 import type { Closers } from "#lib/closers.ts";
-import { DAY_MS, HOUR_MS, MINUTE_MS } from "#lib/time-units.ts";
+import { HOUR_MS, MINUTE_MS } from "#lib/time-units.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
 import { CombiningTasks } from "#tasks/combining-tasks.ts";
@@ -48,9 +51,9 @@ import { unreachedCheck } from "./unreached-check.ts";
 
 export interface MonitoredComponents extends Features {
   readonly base: Base;
-
-  readonly cluster: OpenCluster;
-
+  readonly cluster: Pick<OpenCluster, "membership" | "suspension">;
+  /** Replaces the checks of the real disk and memory. */
+  readonly machine?: Pick<MachineCheck, "check"> & Pick<HeartbeatDeps, "isDiskWritable">;
   readonly load: LoadStatus | undefined;
   readonly subscribing: Subscribing;
   readonly inputs: PointInputs;
@@ -68,14 +71,16 @@ export function openSelfMonitoring(parts: MonitoredComponents, closers: Closers)
   const inputs = inputCheck(parts);
   const ruleInputs = startInputWatch(parts, tasks);
   const sources = sourceCheck(parts);
-  const machine = new MachineCheck(
-    dirname(config.storage.boltdb),
-    {
-      diskFreeMin: byteSize(alert["disk-free-min"]) ?? 0,
-      memoryFreeMin: byteSize(alert["memory-free-min"]) ?? 0,
-    },
-    () => localMember(cluster),
-  );
+  const machine =
+    parts.machine ??
+    new MachineCheck(
+      dirname(config.storage.boltdb),
+      {
+        diskFreeMin: byteSize(alert["disk-free-min"]) ?? 0,
+        memoryFreeMin: byteSize(alert["memory-free-min"]) ?? 0,
+      },
+      () => localMember(cluster),
+    );
   const rotas = new RotaCheck(rotaSources(parts), () => run.clock.now().ms);
   const limits = limitCheck(parts);
   const lateMs = milliseconds(alert["late-after"]);
@@ -103,7 +108,7 @@ export function openSelfMonitoring(parts: MonitoredComponents, closers: Closers)
         return cause.length > 0 ? cause : symptoms;
       },
       redetectsIn(lastingMs, receiverCheck(parts)),
-      redetectsIn(DAY_MS, () => omissionIssues(alerting.alerts.reports, "recipient")),
+      () => omissionIssues(alerting.alerts.reports, "recipient", run.clock.now().ms),
       (nowMs) => sources.check(nowMs),
       redetectsIn(lastingMs, () =>
         memberIssues(members, milliseconds(alert["clock-difference-max"])),
@@ -127,7 +132,7 @@ export function openSelfMonitoring(parts: MonitoredComponents, closers: Closers)
       redetectsIn(HOUR_MS, () => noisyTasks(alerting.rates, alert["alerts-per-hour-max"])),
     ],
     optIn: [
-      redetectsIn(DAY_MS, () => omissionIssues(alerting.alerts.reports, "detail")),
+      () => omissionIssues(alerting.alerts.reports, "detail", run.clock.now().ms),
       redetectsIn(HOUR_MS, (nowMs) => futurePointIssues(parts.engine.engine.futurePoint(), nowMs)),
       () => idleGroupIssues(parts.engine.engine.keptIdleGroups(), localMember(cluster)),
       rejectedWriteCheck(parts),
@@ -148,6 +153,7 @@ function restartSettings({
   alerting,
   base,
   engine,
+  tasks,
 }: MonitoredComponents): SelfMonitoringDeps["restarts"] {
   const { alert } = base.config;
   const subjects = {
@@ -159,7 +165,14 @@ function restartSettings({
       ),
     handlers: () => alerting.alerts.reports.handlerReports(),
   };
+  const recovered = new RecoveredSubjects({
+    ...subjects,
+    isEnabled: (task) => tasks.tasks.get(task)?.status === "enabled",
+    hasAnswered: (source) => engine.outside.runner.hasAnswered(source),
+    handler: (topic, id) => alerting.alerts.reports.activity(topic, id),
+  });
   return {
+    recoveredSubjects: () => recovered.test(),
     store: base.store,
     // Tasks are visited once a minute, and an error rate needs two visits.
     redetectMs: 2 * MINUTE_MS + 3 * milliseconds(alert["trouble-after"]),
@@ -189,7 +202,10 @@ function rotaSources({ alerting, oncall }: MonitoredComponents): RotaCheckDeps {
   };
 }
 
-function localMember({ membership }: OpenCluster): { readonly id: string; readonly name: string } {
+function localMember({ membership }: MonitoredComponents["cluster"]): {
+  readonly id: string;
+  readonly name: string;
+} {
   const { members, localId } = membership.view();
   const name = members.find(({ id }) => id === localId)?.apiAddress ?? localId;
   return { id: localId, name };
@@ -312,12 +328,13 @@ function splitCheck({ base, cluster, tasks }: MonitoredComponents) {
   );
 }
 
-function failingSeriesCheck({ base, engine }: MonitoredComponents, tasks: TaskCheck) {
+function failingSeriesCheck({ alerting, base, engine }: MonitoredComponents, tasks: TaskCheck) {
   return inBackground(backgroundIntervalMs(base), () =>
     failingSeriesIssues(
       engine.engine.rules.lastingFaults(),
       (task) => tasks.problemOf(task) !== "",
       new TimeSlice(base.run.clock),
+      (id) => (alerting.alerts.topics.event(HEALTH_TOPIC, id)?.level ?? OK) !== OK,
     ),
   );
 }
@@ -329,7 +346,7 @@ function receiverCheck({ base, alerting, cluster }: MonitoredComponents) {
 }
 
 function openHeartbeat(
-  { base, alerting, engine, tasks, load, silencing }: MonitoredComponents,
+  { base, alerting, engine, tasks, load, machine, silencing }: MonitoredComponents,
   { inputs, sources }: { readonly inputs: InputCheck; readonly sources: SourceCheck },
   lateMs: number,
   closers: Closers,
@@ -349,6 +366,7 @@ function openHeartbeat(
       pointsWithinMs: milliseconds(within),
     },
     directory: dirname(config.storage.boltdb),
+    isDiskWritable: machine?.isDiskWritable,
     pointsAgeMs: () => {
       const { lastResultMs } = engine.outside.prometheus;
       const times = [inputs.lastPointMs, lastResultMs, tasks.receivedAlerts.lastPostMs];

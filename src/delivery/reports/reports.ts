@@ -21,7 +21,14 @@ import type { ActiveHandler } from "../active-handler.ts";
 import type { DeliveryComponents } from "../components.ts";
 import type { DeliveryContext } from "../context.ts";
 import { IDLE_CONTACT_METRICS_MAX } from "../limits.ts";
-import type { DeliveryAudit, DeliveryReports, HandlerIssue, Reach } from "../ports.ts";
+import type {
+  DeliveryAudit,
+  DeliveryReports,
+  HandlerActivity,
+  HandlerIssue,
+  HandlerOmission,
+  Reach,
+} from "../ports.ts";
 import { handlerKey } from "../retry/receiver-backoff.ts";
 import { testHandler } from "./handler-tests.ts";
 import type { KindCounts } from "./kind-counts.ts";
@@ -144,11 +151,30 @@ export class Reports implements DeliveryReports {
     }
   }
 
-  *omissions(kind: PartKind): Generator<Omit<HandlerIssue, "waitedMs">> {
+  *omissions(kind: PartKind): Generator<HandlerOmission> {
     for (const handler of this.#context.registry.all()) {
       const reason = handler.omission(kind);
-      if (reason !== "") yield { topic: handler.identity.topic, id: handler.identity.id, reason };
+      const { topic, id } = handler.identity;
+      if (reason !== "") yield { topic, id, reason, leftMs: handler.omitted?.leftMs(kind) ?? 0 };
     }
+  }
+
+  activity(topic: string, id: string): HandlerActivity | undefined {
+    const { clock, registry, routing } = this.#context;
+    const handler = registry.find(topic, id);
+    if (handler === undefined) return undefined;
+    const lastSentMs = (): number => {
+      // The log forgets alerts that are over.
+      if (handler.report().sent > 0) return clock.now().ms;
+      const times = handler.sendsRouteGroups
+        ? (routing.turns?.routeGroups.records.all() ?? []).flatMap((one) =>
+            one.handler === id ? one.entry.sentMs : [],
+          )
+        : Array.from(handler.log.records.values(), ({ sent }) => sent?.atMs ?? 0);
+      return times.reduce((a, b) => Math.max(a, b), 0);
+    };
+    const { isOwner, omitted } = handler;
+    return { version: handler, isOwner, wasTested: omitted?.wasTested === true, lastSentMs };
   }
 
   async unconfiguredHandlers(): Promise<readonly Omit<HandlerIssue, "waitedMs">[]> {

@@ -58,6 +58,7 @@ export interface BatchPlan {
   /** Groups batches also by their name. */
   readonly byName: boolean;
   readonly open: SourceQuery;
+  readonly census?: QueryReport["census"];
   /** Set if each query reads only its own period, which ends `offset` before its tick. */
   readonly periods?: { readonly offset: DurationNs } | undefined;
   /** The query for a tick. */
@@ -356,6 +357,10 @@ export class BatchRunner extends ForwardingNode implements PeriodReader, QueryRe
 
   source(): SourceName | undefined {
     return this.#plan.open.source?.();
+  }
+
+  get census(): QueryReport["census"] {
+    return this.#plan.census;
   }
 
   get periodProblem(): string {

@@ -1,6 +1,7 @@
 /** What a query node tells the rest of the engine about itself. */
 
 import type { SourceError, SourceName } from "../io-ports.ts";
+import type { SeriesCensus } from "./series-census.ts";
 
 export interface QueryReport {
   /** Where the next query goes. */
@@ -15,6 +16,8 @@ export interface QueryReport {
   readonly ticks: { readonly answered: number; readonly missed: number };
   /** True while a result that is never read again has reached the task only in part. */
   readonly isDelivering: boolean;
+  /** Set if the source can count the series that lack the fields of the query. */
+  readonly census?: Pick<SeriesCensus, "read"> | undefined;
   /** Called before the task is stopped for any reason but a shutdown. */
   recordStop(): void;
 }

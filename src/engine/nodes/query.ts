@@ -16,6 +16,7 @@ import { goTypeOf } from "#tick/values.ts";
 import { type BatchPlan, BatchRunner } from "../batches/batch-runner.ts";
 import type { ScheduleSpec } from "../batches/batch-schedule.ts";
 import { readSchedule, SCHEDULE_PROPERTIES } from "../batches/schedule-properties.ts";
+import { SeriesCensus } from "../batches/series-census.ts";
 import { argument, Calls } from "../calls.ts";
 import type { BatchSource, OpenQuery, QueryDimension } from "../io-ports.ts";
 import { defineNode, QUIET } from "../node.ts";
@@ -70,7 +71,8 @@ export const query = defineNode<Options>({
   start(options, context) {
     const open = openQuery(options, context.services.queries);
     checkSources(open, context.task.dbrps);
-    return new BatchRunner(planOf(options, open), context);
+    const census = open.countSeries && new SeriesCensus(open, context.services.clock);
+    return new BatchRunner({ ...planOf(options, open, census), census }, context);
   },
 });
 
@@ -125,7 +127,11 @@ function checkSources(open: OpenQuery, dbrps: readonly Dbrp[]): void {
   }
 }
 
-function planOf(options: Options, open: OpenQuery): BatchPlan {
+function planOf(
+  options: Options,
+  open: OpenQuery,
+  reader: Pick<OpenQuery, "run"> = open,
+): BatchPlan {
   const time = options.dimensions.find((dimension) => dimension.kind === "time");
   const [minusOffset, minusPeriod] = [neg(options.offset), neg(options.period)];
   return {
@@ -139,7 +145,7 @@ function planOf(options: Options, open: OpenQuery): BatchPlan {
       const groupOffset = aligns ? remainder(start, time.interval) : undefined;
       return {
         describe: () => ({ query: open.text?.({ start, stop, groupOffset }) }),
-        run: (take, signal) => open.run({ start, stop, groupOffset }, take, signal),
+        run: (take, signal) => reader.run({ start, stop, groupOffset }, take, signal),
         tmax: ({ latest }) => (time === undefined ? stop : (latest ?? stop)),
       };
     },

@@ -1,5 +1,6 @@
 /** Tells whether a running task works. `EngineHost` describes each result. */
 
+import { errorMessage } from "#lib/errors.ts";
 import type { QueryProblem } from "../batches/query-report.ts";
 import type { SourceError } from "../io-ports.ts";
 import type { IngressCount, TaskWork } from "../ports.ts";
@@ -23,8 +24,14 @@ export function noDataReasonOf(task: Task, ingress: () => readonly IngressCount[
 export function workOf(task: Task, nowMs: number): TaskWork {
   const { id, dbrps, measurements, received, startedMs, pipeline } = task;
   const errors = pipeline.nodes.reduce((sum, node) => sum + node.errors, 0);
-  const hasQueried = pipeline.nodes.some(({ hasOutcome }) => hasOutcome);
-  return { id, dbrps, measurements, received, hasQueried, errors, runsMs: nowMs - startedMs };
+  const tried = pipeline.nodes.filter(({ hasOutcome }) => hasOutcome);
+  const workingNodes = tried.flatMap(({ currentFailure, name }) => (currentFailure ? [] : name));
+  const [hasQueried, runsMs] = [tried.length > 0, nowMs - startedMs];
+  const lastError = (): string => {
+    const worst = pipeline.nodes.reduce((a, b) => (b.errors > a.errors ? b : a));
+    return worst.lastError ? `${worst.name}: ${errorMessage(worst.lastError.error)}` : "";
+  };
+  return { id, dbrps, measurements, received, hasQueried, workingNodes, errors, lastError, runsMs };
 }
 
 export function failureOf({ pipeline }: Task): string {

@@ -96,7 +96,7 @@ export interface LastingFault {
   readonly example: string;
 }
 
-/** How many of the current series of an alert node have the fields that it reads. */
+/** How many of the current series of an alert node or a query have the fields that it reads. */
 export interface SeriesUse {
   readonly usable: number;
   readonly unusable: number;
@@ -106,7 +106,8 @@ export interface SeriesUse {
 }
 
 /** The counters of a running task's inputs at one moment. */
-export interface InputSample extends Omit<TaskWork, "errors" | "hasQueried"> {
+export interface InputSample
+  extends Omit<TaskWork, "errors" | "hasQueried" | "lastError" | "workingNodes"> {
   readonly stateId: string;
   readonly startedMs: number;
   /** True if the task has an alert node, and if all of those have `.optionalInput()`. */
@@ -119,7 +120,7 @@ export interface InputSample extends Omit<TaskWork, "errors" | "hasQueried"> {
   readonly ok: number;
   readonly active: number;
   readonly inputs: readonly RuleInput[];
-  /** Both are in the order of `inputs`. Only a condition has a use. */
+  /** Both are in the order of `inputs`. Only conditions and InfluxQL queries have a use. */
   readonly counts: readonly number[];
   readonly uses: readonly (SeriesUse | undefined)[];
 }

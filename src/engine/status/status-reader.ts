@@ -6,6 +6,7 @@
 import type { Clock } from "#lib/clock.ts";
 import type { Group, GroupId } from "#model/group.ts";
 import type { NodeDefinition } from "#tick/environment.ts";
+import type { Census } from "../batches/series-census.ts";
 import type { RunningNode } from "../runtime/pipeline/running-node.ts";
 import type { Task } from "../runtime/task.ts";
 import { failureOf } from "../runtime/task-status.ts";
@@ -78,6 +79,9 @@ export class StatusReader implements RuleStatuses, InputSamples {
       size += status.size;
       for (const _ of status.active()) active++;
     }
+    const censuses = inputs.map(({ isNeeded, isSelective, node }) =>
+      isNeeded && !isSelective ? nodes[node]?.query?.census?.read() : undefined,
+    );
     return {
       id,
       dbrps,
@@ -93,9 +97,11 @@ export class StatusReader implements RuleStatuses, InputSamples {
       ok: size - active,
       active,
       inputs,
-      counts: inputs.map((input) => countAt(input, nodes)),
-      uses: inputs.map(({ kind, node }) =>
-        kind === "condition" ? this.#useOf(task, nodes[node] as RunningNode) : undefined,
+      counts: inputs.map((input, i) => censuses[i]?.results ?? countAt(input, nodes)),
+      uses: inputs.map(({ kind, node }, i) =>
+        kind === "condition"
+          ? this.#useOf(task, nodes[node] as RunningNode)
+          : queryUse(censuses[i]),
       ),
     };
   }
@@ -202,6 +208,11 @@ export class StatusReader implements RuleStatuses, InputSamples {
     }
     return found;
   }
+}
+
+function queryUse(census: Census | undefined): SeriesUse | undefined {
+  const reason = "the queried field is missing";
+  return census && { usable: census.returned, unusable: census.missing, reason, isFailing: false };
 }
 
 const noCounts = (): Record<SeriesState, number> => ({

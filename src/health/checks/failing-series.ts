@@ -5,20 +5,23 @@ import type { LastingFault } from "#engine/status/rule-status.ts";
 import { hash52 } from "#lib/hash.ts";
 import type { TimeSlice } from "#lib/yield.ts";
 import { few } from "../doctor/few.ts";
-import { type HealthIssue, ISSUES_MAX } from "../health-issue.ts";
+import { type HealthIssue, ISSUES_MAX, issueId } from "../health-issue.ts";
 
 /**
  * Series and tasks with the same cause share one issue. `isReported` is true for a task that has a
- * health issue of its own.
+ * health issue of its own. That replaces no alert that `isFiring`, because it would seem to recover.
  */
 export async function failingSeriesIssues(
   ofTasks: Iterable<readonly LastingFault[]>,
   isReported: (task: string) => boolean,
   slice: TimeSlice,
+  isFiring: (id: string) => boolean = () => false,
 ): Promise<readonly HealthIssue[]> {
   const all: LastingFault[] = [];
   for (const faults of ofTasks) {
-    for (const fault of faults) if (!isReported(fault.task)) all.push(fault);
+    for (const fault of faults)
+      if (!isReported(fault.task) || isFiring(issueId({ kind: "rule", name: causeOf(fault) })))
+        all.push(fault);
     await slice.yieldIfDue();
   }
   return [...Map.groupBy(all, causeOf)].slice(0, ISSUES_MAX).map(([name, faults]) => {

@@ -3,7 +3,8 @@
 import { WARNING } from "#alert/level.ts";
 import type { PartKind } from "#alert/optional-parts.ts";
 import type { DeliveryReports, HandlerIssue } from "#delivery/ports.ts";
-import type { HealthIssue } from "../health-issue.ts";
+import { HOUR_MS } from "#lib/time-units.ts";
+import type { FoundIssue, HealthIssue } from "../health-issue.ts";
 
 /** Reports a handler before any alert needs it. */
 export async function receiverIssues(
@@ -22,22 +23,36 @@ const OMISSIONS = {
 export function omissionIssues(
   reports: Pick<DeliveryReports, "omissions">,
   kind: PartKind,
-): readonly HealthIssue[] {
+  nowMs: number,
+): readonly FoundIssue[] {
   const { predicate, suffix } = OMISSIONS[kind];
-  const issues = issuesByCause(reports.omissions(kind), predicate);
-  return issues.map((issue) => ({ ...issue, name: `${issue.name}:${suffix}` }));
+  return issuesByCause(reports.omissions(kind), predicate, ({ id, leftMs, topic }) => ({
+    name: `${topic}:${id}:${suffix}`,
+    recovery: { by: "complete-test", owner: topic, part: id },
+    redetectMs: leftMs,
+    // What is left of the day is stored once an hour.
+    seenMs: nowMs - (nowMs % HOUR_MS),
+  }));
 }
 
 /** Handlers with the same cause share one issue, because thousands of tasks may use one service. */
-function issuesByCause(
-  found: Iterable<Omit<HandlerIssue, "waitedMs">>,
+function issuesByCause<Found extends Omit<HandlerIssue, "waitedMs">>(
+  found: Iterable<Found>,
   predicate: string,
-): readonly HealthIssue[] {
+  detailsOf: (handler: Found) => Partial<FoundIssue> = () => ({}),
+): readonly FoundIssue[] {
   return [...Map.groupBy(found, ({ reason }) => reason)].map(([reason, handlers]) => {
     // All members must choose the same handler, whatever the order in which they opened them.
-    const { topic, id } = handlers.reduce((a, b) => (a.topic + a.id <= b.topic + b.id ? a : b));
+    const first = handlers.reduce((a, b) => (a.topic + a.id <= b.topic + b.id ? a : b));
+    const { topic, id } = first;
     const more = handlers.length > 1 ? `, and ${handlers.length - 1} more,` : "";
     const message = `The handler ${id} of the topic ${topic}${more} ${predicate}: ${reason}`;
-    return { kind: "handler", name: `${topic}:${id}`, level: WARNING, message };
+    return {
+      kind: "handler",
+      name: `${topic}:${id}`,
+      level: WARNING,
+      message,
+      ...detailsOf(first),
+    };
   });
 }

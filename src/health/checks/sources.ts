@@ -5,7 +5,7 @@ import type { QueryProblem } from "#engine/batches/query-report.ts";
 import type { SourceName } from "#engine/io-ports.ts";
 import { Debouncer } from "../debounce.ts";
 import { few } from "../doctor/few.ts";
-import type { HealthIssue } from "../health-issue.ts";
+import type { FoundIssue, HealthIssue } from "../health-issue.ts";
 
 export interface SourceCheckDeps {
   /** The `[[prometheus]]` entries. */
@@ -73,9 +73,10 @@ export class SourceCheck {
     return [this.#issueOf(error.source, message)];
   }
 
-  #issueOf({ id, title }: SourceName, problem: string): HealthIssue {
+  #issueOf({ id, title }: SourceName, problem: string): FoundIssue {
     const level = this.#settings.hasSourceAlerts ? CRITICAL : WARNING;
-    return { kind: "input", name: id, level, message: `The ${title} ${problem}` };
+    const recovery = { by: "query", owner: id } as const;
+    return { kind: "input", name: id, level, message: `The ${title} ${problem}`, recovery };
   }
 }
 

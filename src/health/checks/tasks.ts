@@ -6,14 +6,17 @@
 
 import { CRITICAL, WARNING } from "#alert/level.ts";
 import type { TaskWork } from "#engine/ports.ts";
-import type { HealthIssue } from "../health-issue.ts";
+import { truncate } from "#lib/formats/truncate.ts";
+import type { FoundIssue, HealthIssue, Recovery } from "../health-issue.ts";
 
+const ERROR_LENGTH_MAX = 300;
 const VISITS_MAX = 2_000;
 /** Minimum time between two visits of a task, in ms. Shorter samples are not meaningful. */
 const VISIT_MS = 60_000;
 
 export interface TaskCheckDeps {
   works(): Iterable<TaskWork>;
+  /** The name of a node that is failing, a colon and its error, or "". */
   failure(task: string): string;
   /** A sample of the enabled tasks that are not running, with their errors. */
   failing(): Iterable<{ readonly id: string; readonly error: string }>;
@@ -24,8 +27,8 @@ interface Visit {
   readonly received: number;
   readonly errors: number;
   readonly problem: string;
-  /** True if the problem is the current failure of a node. */
-  readonly isFailure: boolean;
+  /** The name of the node whose current failure is the problem. */
+  readonly failingNode: string | undefined;
 }
 
 export class TaskCheck {
@@ -43,13 +46,17 @@ export class TaskCheck {
     this.#visitMs = Math.min(VISIT_MS, silentMs || VISIT_MS);
   }
 
-  check(nowMs: number): readonly HealthIssue[] {
+  check(nowMs: number): readonly FoundIssue[] {
     this.#visit(nowMs);
-    const issues: HealthIssue[] = [];
+    const issues: FoundIssue[] = [];
     for (const { id, error } of this.#deps.failing())
-      issues.push(issueOf(id, `is not running: ${error}`, CRITICAL));
-    for (const [id, { problem }] of this.#visits)
-      if (problem !== "") issues.push(issueOf(id, problem, WARNING));
+      issues.push(issueOf({ by: "start", owner: id }, `is not running: ${error}`, CRITICAL));
+    for (const [id, { failingNode: part, problem }] of this.#visits) {
+      if (problem === "") continue;
+      const recovery: Recovery =
+        part === undefined ? { by: "points", owner: id } : { by: "node", owner: id, part };
+      issues.push(issueOf(recovery, problem, WARNING));
+    }
     return issues;
   }
 
@@ -60,7 +67,7 @@ export class TaskCheck {
 
   /** Says that the task failed on every point between the last two visits, or returns "". */
   pointErrorsOf(task: string): string {
-    return this.#visits.get(task)?.isFailure === false ? this.problemOf(task) : "";
+    return this.#visits.get(task)?.failingNode === undefined ? this.problemOf(task) : "";
   }
 
   /** Continues the current round, or starts a new one when it is due. */
@@ -87,18 +94,20 @@ export class TaskCheck {
     const before = this.#visits.get(id);
     const failure = this.#deps.failure(id);
     const problem = failure === "" ? failsOnAll(work, before) : `is failing: ${failure}`;
-    return { atMs, received, errors, problem, isFailure: failure !== "" };
+    return { atMs, received, errors, problem, failingNode: failure.split(":", 1)[0] || undefined };
   }
 }
 
-function failsOnAll({ received, errors }: TaskWork, before: Visit | undefined): string {
+function failsOnAll({ errors, lastError, received }: TaskWork, before: Visit | undefined): string {
   if (before === undefined) return "";
   const points = received - before.received;
   // The counters reset when a task restarts.
   if (points <= 0 || errors - before.errors < points) return "";
-  return `fails on every point: the last ${points} points caused ${errors - before.errors} errors`;
+  const example = lastError?.() ? `, such as ${truncate(lastError(), ERROR_LENGTH_MAX)}` : "";
+  return `fails on every point: the last ${points} points caused ${errors - before.errors} errors${example}`;
 }
 
-function issueOf(id: string, problem: string, level: HealthIssue["level"]): HealthIssue {
-  return { kind: "task", name: id, level, message: `The task ${id} ${problem}` };
+function issueOf(recovery: Recovery, problem: string, level: HealthIssue["level"]): FoundIssue {
+  const { owner: name } = recovery;
+  return { kind: "task", name, level, message: `The task ${name} ${problem}`, recovery };
 }

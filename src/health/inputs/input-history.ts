@@ -29,9 +29,11 @@ export const InputHistory = Type.Object({
   laterPauseMs: Ms,
   /** When data first came, if that was long after the rule had started. Otherwise 0. */
   lateStartMs: Ms,
-  /** For a condition, how many series had its fields and how many lacked them, when all was well. */
+  /** How many series had the fields that it reads and how many lacked them, when all was well. */
   usable: Ms,
   unusable: Ms,
+  /** Why the last data was unusable. It explains a loss after a restart, until data comes. */
+  reason: Type.Optional(Text),
   /** The name of the health alert that reports the loss, or "". */
   cause: Text,
 });
@@ -119,6 +121,7 @@ export function recordArrival(history: InputHistory, arrival: Arrival, waits: Wa
   history.lastMs = nowMs;
   history.quietMs = 0;
   history.cause = "";
+  history.reason = "";
 }
 
 /** A pause that does not recur was an outage, and is forgotten. */

@@ -38,7 +38,7 @@ import { type Moment, type NeedsOf, type SelectorCounts, WatchedRule } from "./w
 
 const ROUND_MIN_MS = 1_000;
 const ROUND_MAX_MS = 30_000;
-/** A kill loses at most this much of a history. */
+/** A kill loses at most this much of a history. See also `needsSave`. */
 const SAVE_MS = 10 * MINUTE_MS;
 const RULES_PER_STEP = 500;
 
@@ -294,7 +294,9 @@ export class InputWatch implements Pick<RuleStatuses, "query"> {
     const { clock, rules, store, task } = this.#deps;
     const monoMs = clock.monoMs();
     const intervalMs = Math.min(SAVE_MS, shortestWaitMs(this.#waits));
-    const due = current.filter((rule) => rule.mustSave || monoMs - rule.savedMs >= intervalMs);
+    const due = current.filter(
+      (rule) => monoMs - rule.savedMs >= intervalMs || rule.needsSave(this.#waits, monoMs),
+    );
     for (let at = 0; at < due.length; at += RULES_PER_STEP) {
       const some = due.slice(at, at + RULES_PER_STEP);
       for (const rule of some) Object.assign(rule, { savedMs: monoMs, mustSave: false });

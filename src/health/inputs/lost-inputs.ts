@@ -77,9 +77,13 @@ export function lostInputIssues(
   };
 }
 
-function isReportedOtherwise({ rule, input }: Loss, { reportsFaults }: InputSettings): boolean {
-  const { failure, hasLastingFault } = rule.sample;
-  return failure !== "" || (input.spec.kind === "condition" && hasLastingFault && reportsFaults);
+function isReportedOtherwise({ rule, input }: Loss, settings: InputSettings): boolean {
+  const { failure, hasLastingFault, runsMs } = rule.sample;
+  if (failure !== "") return true;
+  if (input.spec.kind !== "condition" || !settings.reportsFaults) return false;
+  // A loss that was overdue before the start had such a fault, which needs data to show again.
+  const waitMs = waitMsOf(input.history, input.spec.everyMs, settings);
+  return hasLastingFault || (runsMs < waitMs / 3 && input.history.quietMs - runsMs > waitMs);
 }
 
 function historyOf({ inputs }: WatchedRule): InputHistory {

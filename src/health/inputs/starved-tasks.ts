@@ -16,7 +16,7 @@ import {
 } from "#engine/runtime/no-data-diagnosis.ts";
 import { type Dbrp, formatDbrp } from "#model/dbrp.ts";
 import { few } from "../doctor/few.ts";
-import { type HealthIssue, ISSUES_MAX, issueId } from "../health-issue.ts";
+import { type FoundIssue, type HealthIssue, ISSUES_MAX, issueId } from "../health-issue.ts";
 import type { InputSettings } from "./lost-inputs.ts";
 import type { WatchedRule } from "./watched-rule.ts";
 
@@ -95,10 +95,11 @@ function inputIssues(
   });
 }
 
-function taskIssue(ids: readonly string[], cause: string): HealthIssue {
+function taskIssue(ids: readonly string[], cause: string): FoundIssue {
   const [name = ""] = ids;
   const who = ids.length === 1 ? `task ${name} receives` : `tasks ${few(ids)} receive`;
-  return { kind: "task", name, level: WARNING, message: `The ${who} no data: ${cause}` };
+  const message = `The ${who} no data: ${cause}`;
+  return { kind: "task", name, level: WARNING, message, recovery: { by: "points", owner: name } };
 }
 
 /** A restart does not start the wait again for a task that has never had a point. */

@@ -57,6 +57,7 @@ const WEAK = 1 / 144;
 /** A slower rule is probed only as often as it is evaluated. */
 const SLOW_RULE_MS = 5 * MINUTE_MS;
 const EVALUATION_MARGIN_MS = 500;
+const SAVES_PER_WAIT = 15;
 
 export class WatchedRule {
   readonly inputs: readonly WatchedInput[];
@@ -113,8 +114,13 @@ export class WatchedRule {
     const hasGrown = count > input.mark;
     input.mark = count;
     const use = uses[at];
-    const isSettled = runsMs > waitMsOf(history, spec.everyMs, moment.waits);
-    if (!hasGrown || (use !== undefined && !isUsable(history, use, isSettled))) return false;
+    const isSettled =
+      spec.kind === "query" || runsMs > waitMsOf(history, spec.everyMs, moment.waits);
+    if (!hasGrown) return false;
+    if (use !== undefined && !isUsable(history, use, isSettled)) {
+      history.reason = use.unusable > 0 ? describeUse(use) : "";
+      return false;
+    }
     const weight = spec.isSelective ? (active === 0 ? WEAK : 0) : active === 0 || ok > 0 ? 1 : 0;
     const spanMs = history.lastMs === 0 ? moment.roundMs : elapsedMs;
     recordArrival(history, { nowMs: moment.nowMs, spanMs, weight, neededMs: 0 }, moment.waits);
@@ -150,6 +156,17 @@ export class WatchedRule {
     return true;
   }
 
+  /** A silence is stored as it grows, so that a kill hardly postpones its health alert. */
+  needsSave(waits: Waits, monoMs: number): boolean {
+    const hasGrown = (input: WatchedInput): boolean => {
+      const { pauseMs, quietMs } = input.history;
+      const waitMs = waitMsOf(input.history, input.spec.everyMs, waits);
+      const isUnusual = quietMs > pauseMs && quietMs < 2 * waitMs && isJudged(input);
+      return isUnusual && Math.min(quietMs, monoMs - this.savedMs) >= waitMs / SAVES_PER_WAIT;
+    };
+    return this.mustSave || this.inputs.some(hasGrown);
+  }
+
   /** The first input that is reported as lost, or has been silent for `share` of its wait. */
   lostInput(waits: Waits, share = 1): WatchedInput | undefined {
     const judged = this.inputs.filter(isJudged);
@@ -162,7 +179,7 @@ export class WatchedRule {
   }
 
   /** Says why an input has no data, as a clause about the rule. */
-  explain({ spec, need, history }: WatchedInput): string {
+  explain({ spec, need, history, mark }: WatchedInput): string {
     const { inputs, uses, measurements } = this.sample;
     const isNew = history.lastMs === 0;
     if (need !== undefined) return `no series matches ${need.selectors.join(" or ")}`;
@@ -172,10 +189,12 @@ export class WatchedRule {
       .join(" of ");
     if (spec.kind === "stream") return `${points} ${isNew ? "have arrived" : "arrive"}`;
     if (spec.kind === "from") return `${points} pass from()`;
-    if (spec.kind !== "condition") return `${spec.name} returns no data`;
+    if (mark === 0 && history.reason) return history.reason;
     const use = uses[inputs.indexOf(spec)];
+    const lacksFields = use !== undefined && use.unusable > history.unusable;
+    if (spec.kind !== "condition" && !lacksFields) return `${spec.name} returns no data`;
     if (use === undefined || use.unusable === 0) return `no data reaches ${spec.name}`;
-    return `${use.reason} in ${use.unusable} of ${use.unusable + use.usable} series`;
+    return describeUse(use);
   }
 
   /** `problem` is what the check of tasks has found, or "". */
@@ -215,6 +234,10 @@ export class WatchedRule {
       (history.lastMs === 0 || history.quietMs > (2 * spec.everyMs || shortestWaitMs(waits)));
     return queries.length > 0 && queries.every(isEmpty);
   }
+}
+
+function describeUse({ reason, unusable, usable }: SeriesUse): string {
+  return `${reason} in ${unusable} of ${unusable + usable} series`;
 }
 
 function isJudged({ spec, history }: WatchedInput): boolean {
@@ -257,6 +280,8 @@ function inherit(inputs: readonly WatchedInput[], before: readonly InputHistory[
  */
 function isUsable(history: InputHistory, { usable, unusable }: SeriesUse, isSettled: boolean) {
   if (usable === 0) return false;
+  // Only as many series as are missing can have lost the fields. Further ones are new.
+  history.unusable = Math.max(history.unusable, unusable - Math.max(0, history.usable - usable));
   const added = unusable - history.unusable;
   if (usable >= history.usable || (added <= 0 && isSettled)) {
     Object.assign(history, { usable, unusable });

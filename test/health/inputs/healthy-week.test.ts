@@ -4,6 +4,7 @@ import { expect, test } from "bun:test";
 import { type Data, HOUR, MINUTE, promRule, queryRule, Site, streamRule } from "./site.ts";
 
 const HIGH = 'SELECT v AS value FROM "db"."rp"."cpu" WHERE v > 90';
+const PODS = 'SELECT max(v) AS value FROM "db"."rp"."pod"';
 const WAITING = 'kube_pod_container_status_waiting_reason{reason="CrashLoopBackOff"}';
 
 const SCRIPTS = {
@@ -15,6 +16,7 @@ const SCRIPTS = {
   trouble: streamRule("faults"),
   filtered: streamRule("pod", "", '.where(lambda: "v" > 50)'),
   high: queryRule("query", HIGH),
+  scaled: queryRule("query", PODS),
   rows: queryRule("querySQL", "SELECT 1"),
   waiting: promRule(`${WAITING} > 0`),
   meta: promRule("count(ALERTS) > 9"),
@@ -47,7 +49,12 @@ function healthy(now: Date): Data {
     'requests{code="500"}',
   ];
   const series = Object.fromEntries(troubles.map((text) => [text, isIncident ? 1 : 0]));
-  return { lines, series: { ...series, requests: 4, desks: isOffice ? 1 : 0 } };
+  const pods = isOffice ? 6 : 1;
+  return {
+    lines,
+    series: { ...series, requests: 4, desks: isOffice ? 1 : 0, [PODS]: pods },
+    totals: { [PODS]: pods + 2 },
+  };
 }
 
 test("a healthy week raises no health alert, and a nightly job that then stops does", async () => {

@@ -50,6 +50,13 @@ describe.each([
     {},
     "query1 returns no data",
   ],
+  [
+    "InfluxQL field, except on one host",
+    queryRule("query", INFLUXQL),
+    { series: { [INFLUXQL]: 3 } },
+    { series: { [INFLUXQL]: 1 }, totals: { [INFLUXQL]: 3 } },
+    "the queried field is missing in 2 of 3 series",
+  ],
   ["Flux result", queryRule("queryFlux", FLUX), { series: { [FLUX]: 2 } }, {}, "returns no data"],
   [
     "metric, while one series fires",
@@ -74,6 +81,7 @@ describe.each([
     site.restart();
     await site.run(MINUTE, after);
     expect(Object.keys(site.issues)).toEqual(Object.keys(issues));
+    expect(Object.values(site.issues)[0]).toContain(reason);
     await site.run(5 * MINUTE, before);
     expect([site.issues, site.status("r").state]).toEqual([{}, "working"]);
   });
@@ -127,6 +135,23 @@ test("input that is optional, that a deadman watches, or that only some series h
   await site.run(20 * MINUTE, { lines: [...CPU.lines, ...gpus], series: { x: 1 } });
   await site.run(25 * MINUTE, { lines: gpus });
   expect(site.reported.size).toBe(0);
+});
+
+test("an InfluxQL fleet may shrink, also beside old and new series that never had the field", async () => {
+  const site = new Site({ r: queryRule("query", INFLUXQL) });
+  for (const [size, others] of [
+    [40, 0],
+    [3, 0],
+    [10, 5],
+    [10, 30],
+    [9, 30],
+    [2, 30],
+  ])
+    await site.run(25 * MINUTE, {
+      series: { [INFLUXQL]: size },
+      totals: { [INFLUXQL]: size + others },
+    });
+  expect([...site.reported]).toEqual([]);
 });
 
 test("a failing source is no lost input, and does not end the alert of one", async () => {

@@ -28,6 +28,8 @@ export interface Data {
   readonly lines?: readonly string[];
   /** The number of series that each selector, PromQL rule, or query of another language finds. */
   readonly series?: Readonly<Record<string, number>>;
+  /** The number of series that have any field, for the InfluxQL queries of `series`. */
+  readonly totals?: Readonly<Record<string, number>>;
   readonly isDown?: boolean;
 }
 
@@ -100,6 +102,7 @@ class Member {
     const { clock, engine, outside } = this.t;
     const open = ({ text }) => ({
       sources: [],
+      countSeries: async () => site.data.totals?.[text] ?? site.data.series?.[text] ?? 0,
       run: (_range, take) => answer(text, site.data, clock.now().ms, take),
     });
     Object.assign(outside.queries, { query: open, flux: open, prom: open, sql: open });
