@@ -1,13 +1,15 @@
 /** A member that is wired by `openFeatures`, as in the daemon. A test supplies only its ports. */
 
 import type { HandlerKind } from "#alert/handler.ts";
-import { type ClusterSettings, clusterSettings } from "#config/cluster-settings.ts";
+import { type ClusterSettings, clusterSettings, milliseconds } from "#config/cluster-settings.ts";
 import type { DaemonConfig } from "#config/daemon-config.ts";
 import { loadConfig } from "#config/load.ts";
 import { ConfigService } from "#config/overrides/overrides.ts";
 import { type Features, type MemberPorts, openFeatures } from "#daemon/features.ts";
 import { type Member, Registry } from "#daemon/member.ts";
+import { openSelfMonitoring } from "#daemon/start/self-monitoring.ts";
 import { DELIVERY_LIMITS, type DeliveryLimits } from "#delivery/limits.ts";
+import { RejectedWrites } from "#health/checks/rejected-writes.ts";
 import { Closers } from "#lib/closers.ts";
 import { STARTUP_WAIT_MS } from "#ownership/limits.ts";
 import { Suspension } from "#ownership/suspension.ts";
@@ -21,6 +23,8 @@ export interface TestPorts
   /** Replaces settings of `config`. */
   readonly settings?: Partial<ClusterSettings>;
   readonly handlerKinds: readonly HandlerKind[];
+  /** Queries the sources of `config` with the real clients. */
+  readonly hasSources?: boolean;
   readonly limits?: Partial<DeliveryLimits>;
   /** Announces the member's departure, and calls `handOver` meanwhile. */
   leave?(handOver: () => Promise<void>): Promise<void>;
@@ -30,6 +34,8 @@ export interface WiredMember {
   readonly features: Features;
   readonly registry: Registry;
   readonly suspension: Suspension;
+  /** Starts the health checks and the heartbeat, after `startTasks`. The member has no listeners. */
+  monitor(): { readonly rejectedAlerts: RejectedWrites };
   /** Shuts down as on SIGTERM. */
   close(): Promise<void>;
 }
@@ -56,6 +62,7 @@ export function wireMember(ports: TestPorts): WiredMember {
     identity: { serverId },
     overrides: new ConfigService({ config, store, clock, log }),
   };
+  const { queries, ...offline } = new OfflinePorts(false);
   const memberPorts = {
     startupWaitMs: STARTUP_WAIT_MS,
     ...ports,
@@ -66,8 +73,28 @@ export function wireMember(ports: TestPorts): WiredMember {
     leave: () => leave(() => registry.handOver("leaving")),
     deliveryLimits: { ...DELIVERY_LIMITS, ...ports.limits },
     functions: { nodes: new Map(), infos: new Map() },
-    io: { ...new OfflinePorts(false), ...ports.io },
+    io: ports.hasSources ? offline : { queries, ...offline, ...ports.io },
   };
   const features = openFeatures(base, memberPorts, closers);
-  return { features, registry, suspension, close: () => closers.close() };
+  const monitor = () => {
+    const quietMs = 5 * milliseconds(config.alert["trouble-after"]);
+    const rejectedAlerts = new RejectedWrites(quietMs, "alerts");
+    const noListeners = { statistics: () => [] };
+    const parts = {
+      ...features,
+      base,
+      cluster: { membership, suspension },
+      machine: { check: () => [], isDiskWritable: async () => true },
+      load: undefined,
+      subscribing: { subscriptions: { silent: [], explainSilence: () => undefined } },
+      inputs: noListeners,
+      udp: noListeners,
+      rejectedWrites: new RejectedWrites(quietMs),
+      rejectedAlerts,
+      clicks: { problems: () => [] },
+    };
+    openSelfMonitoring(parts, closers);
+    return { rejectedAlerts };
+  };
+  return { features, registry, suspension, monitor, close: () => closers.close() };
 }

@@ -1,6 +1,7 @@
 /** The process of one member: the daemon's features over a virtual clock, disk and network. */
 
 import type { ClusterSettings } from "#config/cluster-settings.ts";
+import type { DaemonConfig } from "#config/daemon-config.ts";
 import { startTasks } from "#daemon/features.ts";
 import type { Tasks } from "#daemon/start/tasks.ts";
 import type { AlertService } from "#delivery/alert-service.ts";
@@ -26,6 +27,8 @@ const ATTEMPT_TIMEOUT_MS = 10_000;
 
 export interface ServerDeps {
   readonly receivers: Pick<Receivers, "kindFor">;
+  /** A whole configuration. The member then queries its sources, and monitors itself. */
+  readonly config?: DaemonConfig;
   readonly settings?: Partial<ClusterSettings>;
   /** The databases that Kafka feeds. */
   readonly partitioned?: readonly Dbrp[];
@@ -46,6 +49,7 @@ export class Server implements Program {
   readonly tasks: Tasks;
   /** The API would be listening. */
   isReady = false;
+  monitoring: ReturnType<WiredMember["monitor"]> | undefined;
   readonly #store: KillableStore;
   readonly #wired: WiredMember;
 
@@ -64,7 +68,8 @@ export class Server implements Program {
     this.#wired = wireMember({
       ...common,
       store,
-      config,
+      config: deps.config ?? config,
+      hasSources: deps.config !== undefined,
       hostname: `m${member.index}`,
       membership,
       rpc: membership.rpc,
@@ -84,6 +89,7 @@ export class Server implements Program {
     this.cluster = { ...features, ...features.delivery, rpc: membership.rpc };
     membership.open(registry);
     void startTasks(features).then(() => {
+      if (deps.config !== undefined) this.monitoring = this.#wired.monitor();
       this.isReady = true;
     });
   }

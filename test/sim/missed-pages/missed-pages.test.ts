@@ -1,0 +1,62 @@
+/** After any one fault, the alert arrives, a health alert names the cause, or the heartbeat fails. */
+
+import { expect, test } from "bun:test";
+import { repeats } from "#test/support/tier.ts";
+import { type Kind, RULES } from "./chain.ts";
+import { FAULTS } from "./faults.ts";
+import { planOf, play } from "./play.ts";
+
+const KINDS = Object.keys(RULES) as Kind[];
+const SEED = 1;
+
+const faultNamed = (name: string) => FAULTS.find((one) => one.name === name);
+const PAIRS = FAULTS.flatMap((fault) => fault.kinds.map((kind) => [kind, fault.name] as const));
+/** One pair of each kind of rule, which the default tier runs. */
+const SAMPLE = [
+  ["stream", "the field is renamed"],
+  ["influxql", "all hosts but one rename the field"],
+  ["flux", "the route has no integration"],
+  ["promql", "the data comes an hour late"],
+  ["sql", "an edit misspells the field"],
+  ["logs", "the source hangs"],
+  ["posted", "all receivers reject their keys"],
+] as const;
+const OTHERS = PAIRS.filter((pair) => !SAMPLE.some((one) => Bun.deepEquals(one, pair)));
+
+test.each(repeats([...SAMPLE, ...OTHERS], SAMPLE.length))(
+  "one member with a %s rule does not stay silent when %s",
+  (kind, name) => expect(play(planOf(kind, faultNamed(name), 1, SEED))).toEqual([]),
+);
+
+/** Three members cost much more, so each fault gets one kind of rule. */
+const ROTATED = FAULTS.map(({ kinds, name }, i) => [kinds[i % kinds.length], name] as const);
+
+test.each(repeats(ROTATED))(
+  "three members with a %s rule do not stay silent when %s",
+  (kind, name) => expect(play(planOf(kind, faultNamed(name), 3, SEED))).toEqual([]),
+);
+
+test("the sample and the three members cover every kind of rule", () => {
+  for (const cases of [SAMPLE, ROTATED])
+    expect(new Set(cases.map(([kind]) => kind))).toEqual(new Set(KINDS));
+});
+
+test.each(
+  repeats(
+    [
+      ["report-lost-input", "promql", "the measurement is renamed"],
+      ["report-unreached", "stream", "a silence is forgotten"],
+      ["report-lost-input", "influxql", "all hosts but one rename the field"],
+      ["report-unreached", "sql", "a silence matches everything"],
+      [
+        "notify-all-health-alerts = false\nreport-lost-input",
+        "stream",
+        "all hosts but one rename the field",
+      ],
+    ] as const,
+    2,
+  ),
+)("with %j off, a %s rule is caught staying silent when %s", (key, kind, name) => {
+  const plan = { ...planOf(kind, faultNamed(name), 1, SEED), settings: `${key} = false` };
+  expect(play(plan)).toEqual([expect.stringMatching(/^nobody has noticed in time/)]);
+});
