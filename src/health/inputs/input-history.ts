@@ -32,7 +32,7 @@ export const InputHistory = Type.Object({
   /** How many series had the fields that it reads and how many lacked them, when all was well. */
   usable: Ms,
   unusable: Ms,
-  /** Why the last data was unusable. It explains a loss after a restart, until data comes. */
+  /** Which fields series have lost since the last usable data. A restart forgets those series. */
   reason: Type.Optional(Text),
   /** The name of the health alert that reports the loss, or "". */
   cause: Text,

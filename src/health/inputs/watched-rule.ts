@@ -116,9 +116,8 @@ export class WatchedRule {
     const use = uses[at];
     const isSettled =
       spec.kind === "query" || runsMs > waitMsOf(history, spec.everyMs, moment.waits);
-    if (!hasGrown) return false;
-    if (use !== undefined && !isUsable(history, use, isSettled)) {
-      history.reason = use.unusable > 0 ? describeUse(use) : "";
+    if (!hasGrown || (use !== undefined && !isUsable(history, use, isSettled))) {
+      if (use !== undefined && use.unusable > history.unusable) history.reason = describeUse(use);
       return false;
     }
     const weight = spec.isSelective ? (active === 0 ? WEAK : 0) : active === 0 || ok > 0 ? 1 : 0;
@@ -276,7 +275,8 @@ function inherit(inputs: readonly WatchedInput[], before: readonly InputHistory[
 
 /**
  * False if at least as many series have lost the fields of a condition as still have them. Series
- * that never had them do not count. Until the task `isSettled`, some series may not have come yet.
+ * that never had them do not count. Until the task `isSettled`, some series may not have come yet,
+ * so a few usable ones do not end a loss.
  */
 function isUsable(history: InputHistory, { usable, unusable }: SeriesUse, isSettled: boolean) {
   if (usable === 0) return false;
@@ -287,5 +287,5 @@ function isUsable(history: InputHistory, { usable, unusable }: SeriesUse, isSett
     Object.assign(history, { usable, unusable });
     return true;
   }
-  return added < usable && (isSettled || history.quietMs === 0 || 2 * usable > history.usable);
+  return added < usable && (isSettled || !history.reason || 2 * usable > history.usable);
 }
