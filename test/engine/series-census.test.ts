@@ -25,7 +25,7 @@ test.each([
   ["SELECT v FROM (SELECT v FROM d.r.cpu)", [HOST]],
 ])("%s has no count", (text, dimensions) => expect(countOf(text, dimensions)).toBeUndefined());
 
-test("series are counted hourly, and every four minutes at most while the result shrinks", async () => {
+test("series are counted hourly, every four minutes while the result shrinks, and when it halves", async () => {
   const clock = new VirtualClock();
   let [size, counts, isFailing] = [50, 0, false];
   const open = {
@@ -48,4 +48,6 @@ test("series are counted hourly, and every four minutes at most while the result
   expect(await run(20, -1)).toEqual([7, 19]);
   isFailing = true;
   expect(await run(2, 0)).toEqual([8, 0]);
+  size = 15;
+  expect(await run(2, 0)).toEqual([9, 0]);
 });

@@ -58,7 +58,8 @@ export class SeriesCensus {
     this.#unread = undefined;
     const ageMs = this.#clock.monoMs() - this.#countedMs;
     const isDue = ageMs >= (result.size < this.#peak ? COUNT_INTERVAL_MIN_MS : HOUR_MS);
-    if (isDue) void this.#count(result);
+    // With an outdated count, a fleet that has halved would look like a loss.
+    if (isDue || 2 * result.size <= this.#peak) void this.#count(result);
     else this.#record(result);
     return this.#census;
   }
