@@ -97,7 +97,11 @@ export const endpoints = {
     id: "previewQueries",
     access: "team",
     summary: "Runs the SQL queries of a script once, and returns their first rows.",
-    body: object({ script: string(), vars: maybe(GivenVars) }),
+    body: object({
+      script: string(),
+      vars: maybe(GivenVars),
+      promql: maybe(boolean("Also runs its PromQL queries.")),
+    }),
     response: object({ queries: list(QueryPreview) }),
     errors: [400],
   },

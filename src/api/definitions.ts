@@ -152,6 +152,12 @@ export const endpoints = {
     response: object({ owners: list(DefinitionOwner) }),
     cacheable: true,
   },
+  "GET /definitions/edits": {
+    id: "listEditedDefinitions",
+    access: "read",
+    summary: "Lists the definitions that were saved in the web UI since they were last applied.",
+    response: object({ definitions: list(string(), "Each is `KIND KEY`.") }),
+  },
   "GET /teams": {
     id: "listTeams",
     access: "read",

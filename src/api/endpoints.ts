@@ -17,6 +17,7 @@ import { endpoints as oncallReport } from "./oncall-report.ts";
 import { endpoints as prometheus } from "./prometheus.ts";
 import { endpoints as recordings } from "./recordings.ts";
 import { endpoints as routeEditor } from "./route-editor.ts";
+import { endpoints as ruleFiles } from "./rule-files.ts";
 import { endpoints as ruleStatus } from "./rule-status.ts";
 import { endpoints as scripts } from "./scripts.ts";
 import { endpoints as server } from "./server.ts";
@@ -42,6 +43,7 @@ export const SECTIONS = {
   "On-call report": oncallReport,
   "Sets of definitions": definitions,
   Scripts: scripts,
+  "Rule files": ruleFiles,
   Backtests: backtests,
   "Recordings and replays": recordings,
   Prometheus: prometheus,

@@ -66,6 +66,11 @@ export class UiEdits {
     }
   }
 
+  /** The `idOf` each definition with edits. */
+  edited(): string[] {
+    return this.#table.list().map(({ definition }) => definition);
+  }
+
   /** Says whose edits the change undoes, if any. */
   undoneBy(change: Change): string | undefined {
     const { edits = [] } = this.#table.get(idOf(change)) ?? {};

@@ -13,6 +13,7 @@ import { readDefinition } from "#lib/formats/definition-file.ts";
 import { isShortened } from "#lib/formats/definition-names.ts";
 import type { ApiClient } from "../api-client/api.ts";
 import { fileCall } from "../environment.ts";
+import { planRuleFiles } from "./export-rules.ts";
 import { readValidFiles, sourceOf, teamOf } from "./from-files.ts";
 
 export interface FilePlan {
@@ -22,7 +23,7 @@ export interface FilePlan {
   readonly outdated: readonly string[];
   /** Paths, without extension, of local definitions that the server does not have. */
   readonly left: readonly string[];
-  /** Rules whose task on the server differs. A task cannot be converted back to a rule. */
+  /** Rules whose task on the server differs, and which are not rewritten. */
   readonly rules: readonly string[];
 }
 
@@ -33,8 +34,11 @@ export async function planFiles(
   {
     api,
     nowMs,
+    ruleFiles,
     team,
   }: {
+    /** The names of the rule files to write. The tasks of other rules are written as scripts. */
+    readonly ruleFiles: readonly string[];
     readonly team?: string | undefined;
     readonly api: ApiClient | undefined;
     readonly nowMs: number;
@@ -61,13 +65,14 @@ export async function planFiles(
     isShared: false,
     isPruned: () => true,
   });
-  const texts = new Map<string, string>();
+  const { texts, settled } = await planRuleFiles(differences, ruleFiles, source, api);
   if (team !== undefined && (await teamOf(directory)) === undefined)
     texts.set(TEAM_FILE, settingsText({ team }));
   const outdated: string[] = [];
   const rules: string[] = [];
-  for (const { before, after, path: known, isRule } of differences) {
-    if (before === undefined) continue;
+  for (const difference of differences) {
+    const { before, after, path: known, isRule } = difference;
+    if (before === undefined || settled.has(difference)) continue;
     if (isRule === true) {
       rules.push(known);
       continue;

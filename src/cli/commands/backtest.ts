@@ -1,10 +1,11 @@
 /** `backtest`: shows the alerts that a script would have raised on past data. Not in upstream. */
 
-import { basename } from "node:path";
+import { basename, parse } from "node:path";
 import type { BacktestReport } from "#api/backtests.ts";
 import type { Vars } from "#api/tasks.ts";
 import { parseJson } from "#lib/formats/json.ts";
-
+import { isRuleFileText } from "#lib/formats/rule-file-text.ts";
+import { ApiError } from "../api-client/api.ts";
 import { RANGE_ARGS, readRange } from "../api-client/poll-job.ts";
 import { parseDbrp } from "../arguments/dbrp-flag.ts";
 import type { Parsed } from "../arguments/definitions.ts";
@@ -26,6 +27,7 @@ const ARGS = {
     "file",
   ),
   vars: string("FILE", "Values of the script's vars, as for define -vars.", "file"),
+  rule: string("NAME", "Backtest only this rule of a rule file, by its name or task ID."),
   case: boolean("Print a test case built from the data around the first alert."),
 };
 
@@ -33,10 +35,13 @@ export const backtest: Command = command({
   name: "backtest",
   summary: "Show the alerts that a script would have raised on past data.",
   description: `Runs a script against past data and prints the alerts that it would have raised. It sends no notifications and writes
-no data. The data comes from a recording, from the database for a time range, or from files. Files need no server.`,
+no data. The data comes from a recording, from the database for a time range, or from files. Files need no server.
+
+SCRIPT can also be a Prometheus rule file. Each of its alerting rules is then backtested as apply would convert it.`,
   examples: [
     "kapacitor backtest cpu.tick -recording e24db07d",
     "kapacitor backtest cpu.tick -past 24h -dbrp telegraf.autogen",
+    "kapacitor backtest rules.yml -past 24h",
     "kapacitor backtest cpu.tick -recording e24db07d -case > cpu.case",
   ],
   json: 'the response of POST /kapacitor/v1/backtests; with -case, {"case"}',
@@ -53,26 +58,89 @@ async function runBacktestCommand(
   if (path === undefined) throw new UsageError("Must provide a script.");
   if (extra !== undefined) throw new UsageError(`unexpected argument ${JSON.stringify(extra)}`);
   const { environment } = context;
-  const common = {
-    script: path === "-" ? await environment.readInput() : environment.readFile(path),
-    vars: readVars(args.vars, environment),
-    dbrps: args.dbrp.map(parseDbrp),
-  };
-  const task = basename(path).replace(/\.tick$/, "");
+  const text = path === "-" ? await environment.readInput() : environment.readFile(path);
+  const common = { vars: readVars(args.vars, environment), dbrps: args.dbrp.map(parseDbrp) };
+  const isRuleFile = isRuleFileText(text);
+  if (args.rule !== undefined && !isRuleFile) throw new UsageError("-rule needs a rule file.");
+  const tasks = isRuleFile
+    ? await tasksOfRuleFile(path, text, args, context)
+    : [{ id: basename(path).replace(/\.tick$/, ""), script: text }];
   const offline = () => import("#daemon/offline/offline-backtest.ts");
-  const run = { ...common, files: args.data, task };
-  const body = () => ({ ...common, id: task, ...dataOf(args, context) });
   const isOffline = args.data.length > 0;
-  if (args.case) {
-    const found = isOffline
-      ? { case: await (await offline()).caseOffline(run) }
-      : await context.api.call("POST /backtests/case", { body: body() });
-    return context.output === "json" ? report(context, found, []) : environment.out(found.case);
+  const data = isOffline ? {} : dataOf(args, context);
+  const reports: BacktestReport[] = [];
+  for (const { id, script } of tasks) {
+    const run = { ...common, script, files: args.data, task: id };
+    const body = { ...common, script, id, ...data };
+    if (args.case) {
+      const found = isOffline
+        ? { case: await (await offline()).caseOffline(run) }
+        : await context.api.call("POST /backtests/case", { body });
+      return context.output === "json" ? report(context, found, []) : environment.out(found.case);
+    }
+    const pending = isOffline
+      ? (await offline()).backtestOffline(run)
+      : context.api.call("POST /backtests", { body });
+    reports.push(await (isRuleFile ? reportOfRule(id, pending, tasks.length) : pending));
   }
-  const found = isOffline
-    ? await (await offline()).backtestOffline(run)
-    : await context.api.call("POST /backtests", { body: body() });
+  const found = reports.reduce(joined);
   report(context, found, linesOf(found));
+  if (reports.some(({ alerts }) => alerts.length === 0))
+    throw new Error("some rules could not be backtested");
+}
+
+/** The scripts that `apply` makes of the selected rules. */
+async function tasksOfRuleFile(
+  path: string,
+  content: string,
+  args: Parsed<typeof ARGS>,
+  { api }: CommandContext,
+): Promise<readonly { readonly id: string; readonly script: string }[]> {
+  const { ruleTasksOf } = await import("#daemon/offline/offline-rules.ts");
+  const isOffline = args.data.length > 0;
+  const settings = isOffline ? undefined : await api.find("GET /prometheus/rule-settings", {});
+  const stem = path === "-" ? "rules" : parse(path).name;
+  const { rules, tasks: all } = ruleTasksOf({ path, stem, content }, settings);
+  if (all.length === 0) throw new Error(`${path} has no alerting rules`);
+  const tasks = all.filter(({ id }, i) => [undefined, id, rules[i]?.name].includes(args.rule));
+  const listed = (some: typeof all): string => some.map(({ id }) => id).join(", ");
+  if (tasks.length === 0)
+    throw new Error(`${path} has no rule ${args.rule}; its rules are ${listed(all)}`);
+  if (tasks.length > 1 && (args.case || isOffline || args.recording !== undefined))
+    throw new UsageError(
+      `-case, -data and -recording are for one rule. Use -rule with one of ${listed(tasks)}.`,
+    );
+  return tasks;
+}
+
+/** Names the report's nodes after the rule. A rule whose query fails does not hide the others. */
+async function reportOfRule(
+  node: string,
+  pending: Promise<BacktestReport>,
+  rules: number,
+): Promise<BacktestReport> {
+  try {
+    const { alerts, errors, ...rest } = await pending;
+    const named = <T>(one: T): T => ({ ...one, node });
+    return { ...rest, alerts: alerts.map(named), errors: errors.map(named) };
+  } catch (error) {
+    if (rules === 1 || !(error instanceof ApiError) || error.status !== 500) throw error;
+    const errors = [{ node, error: error.message }];
+    return { type: "batch", start: "", stop: "", alerts: [], measurements: [], errors };
+  }
+}
+
+function joined(a: BacktestReport, b: BacktestReport): BacktestReport {
+  const times = [a.start, a.stop, b.start, b.stop].filter((time) => time !== "");
+  times.sort((x, y) => Date.parse(x) - Date.parse(y));
+  return {
+    type: a.type,
+    start: times[0] ?? "",
+    stop: times.at(-1) ?? "",
+    alerts: [...a.alerts, ...b.alerts],
+    measurements: [...new Set([...a.measurements, ...b.measurements])],
+    errors: [...a.errors, ...b.errors],
+  };
 }
 
 function dataOf(args: Parsed<typeof ARGS>, context: CommandContext) {

@@ -6,7 +6,7 @@
 import type { ApiDefinitions } from "#definitions/actual.ts";
 import { compileGlob } from "#lib/glob.ts";
 import { TEAM_ARGS } from "../apply/team-args.ts";
-import { positional, string } from "../arguments/definitions.ts";
+import { boolean, positional, string } from "../arguments/definitions.ts";
 import type { Command } from "../command.ts";
 import { command } from "../command.ts";
 import { UsageError } from "../errors.ts";
@@ -21,6 +21,7 @@ const ARGS = {
     "file",
   ),
   team: TEAM_ARGS.team,
+  rules: boolean("Write the tasks of all Prometheus rules to rule files instead of scripts."),
   only: string(
     "FILES",
     "Write only these files: tasks/cpu, or a pattern such as 'handlers/disk.*'.",
@@ -34,6 +35,9 @@ export const exportCommand: Command = command({
 passwords and tokens. Expired silences are skipped.
 
 Files that are up to date are not rewritten. Files whose definition is not on the server are listed and kept.
+
+A Prometheus rule file in which a rule was saved in the web UI is written to the folder rules, and keeps its comments and order.
+-rules does that for all rule files.
 
 alertmanager.yml has references to its secrets, and does not replace the routes of another cluster. A local file with changes
 that were never applied is kept. -only alertmanager lifts both protections, except that references work only in this cluster.
@@ -81,9 +85,14 @@ To restore a deleted task:
     if (actual.length === 0 && all.length > 0 && routes === undefined) {
       throw new Error(`nothing in ${source} matches ${args.only}; omit -only to export everything`);
     }
+    const { editedRuleFiles } = await import("../apply/export-rules.ts");
+    const { ruleFileOf } = await import("#definitions/rule-origin.ts");
+    const ruleFiles = args.rules ? actual.map(ruleFileOf).filter((name) => name !== "") : [];
+    if (backup === undefined) ruleFiles.push(...(await editedRuleFiles(actual, api)));
     const planned = await planFiles(directory, actual, {
       nowMs,
       team,
+      ruleFiles,
       api: backup === undefined ? api : undefined,
     });
     const { copies = new Map<string, string>(), texts = [], unapplied = [] } = routes ?? {};

@@ -54,6 +54,9 @@ export const definitions = [
       return (team ?? file) === undefined ? [] : { kind, name: id ?? name, team, file };
     }),
   })),
+  route("GET /definitions/edits", (_, { transactions }) => ({
+    definitions: transactions.services.owners.uiEdits.edited(),
+  })),
   route("GET /teams", (_, { transactions }) => ({ teams: transactions.services.owners.teams() })),
   route("POST /definitions/check", async ({ body, query }, { transactions: { services } }) => ({
     problems: await definitionErrors(body, services, query.force),

@@ -41,6 +41,7 @@ import { resolutions } from "./resolutions.ts";
 import { rotas } from "./rotas.ts";
 import { routeEditor } from "./route-editor.ts";
 import { routesOf } from "./routes.ts";
+import { ruleFiles } from "./rule-files.ts";
 import { ruleStatus } from "./rule-status.ts";
 import { scripts } from "./scripts.ts";
 import { serviceTests } from "./service-tests.ts";
@@ -100,6 +101,7 @@ const listed = {
   rotas,
   ruleStatus,
   scripts,
+  ruleFiles,
   serviceTests,
   sessions,
   oidc,

@@ -7,6 +7,7 @@
  */
 
 import type { BacktestBody, QueryPreview } from "#api/backtests.ts";
+import type { RequestBody } from "#api/endpoints.ts";
 import type { RawQueries } from "#engine/io-ports.ts";
 import { type BatchSource, UnknownInfluxdb } from "#engine/io-ports.ts";
 import { measurementsOf } from "#engine/runtime/task-input.ts";
@@ -81,12 +82,18 @@ export class BacktestService {
     this.#past = new HistoryCache(clock, (path) => void recordings.files.remove(path));
   }
 
-  /** Runs the script's SQL queries one after the other. Throws `RequestError` for an invalid script. */
-  async preview(body: BacktestBody, gone: AbortSignal): Promise<QueryPreview[]> {
+  /** Runs the script's queries one after the other. Throws `RequestError` for an invalid script. */
+  async preview(
+    body: RequestBody<"POST /backtests/preview">,
+    gone: AbortSignal,
+  ): Promise<QueryPreview[]> {
     const { clock, queries } = this.#deps;
     const signal = AbortSignal.any([gone, this.#closing.signal]);
     const previews: QueryPreview[] = [];
-    for (const node of this.#evaluated(body).nodes.filter(({ type }) => type.method === "querySQL"))
+    const methods = ["querySQL", ...(body.promql ? ["queryProm"] : [])];
+    for (const node of this.#evaluated(body).nodes.filter(({ type }) =>
+      methods.includes(type.method),
+    ))
       previews.push(await previewQuery(node, queries, clock.now(), signal));
     return previews;
   }

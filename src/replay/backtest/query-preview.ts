@@ -1,7 +1,8 @@
-/** Runs a script's SQL queries once, so that the editor can show what their rows become. */
+/** Runs a script's queries once, so that the editor can show what their rows become. */
 
 import type { QueryPreview } from "#api/backtests.ts";
 import type { BatchSource, ResultSeries } from "#engine/io-ports.ts";
+import { promRecordingPlan } from "#engine/nodes/query-prom.ts";
 import { sqlRecordingPlan } from "#engine/nodes/query-sql.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { formatTime, type Time } from "#lib/time.ts";
@@ -45,7 +46,9 @@ export async function previewQuery(
     return Promise.resolve();
   };
   try {
-    await sqlRecordingPlan(node, queries).queryAt(now).run(take, signal);
+    const isProm = node.type.method === "queryProm";
+    const plan = isProm ? promRecordingPlan(node, queries, now) : sqlRecordingPlan(node, queries);
+    await plan.queryAt(now).run(take, signal);
   } catch (error) {
     preview.error = errorMessage(error);
   }

@@ -22,7 +22,13 @@ export function lacksLogDelay({ expr, offset, store }: AlertingRule): boolean {
   return offset === undefined && (store ?? logStoreOf(expr)) === "victorialogs";
 }
 
-export function scriptOfRule(rule: AlertingRule, file: string, settings: RuleSettings): string {
+/** `condition` is a lambda that a series must meet. By default, every series is an alert. */
+export function scriptOfRule(
+  rule: AlertingRule,
+  file: string,
+  settings: RuleSettings,
+  condition = "TRUE",
+): string {
   const { name, group, labels, annotations, limit, keepFiringFor } = rule;
   const delay = lacksLogDelay(rule) ? (settings["vlogs-eval-delay"] ?? 0) : 0;
   const offset = rule.offset ?? Math.round(delay * SECOND);
@@ -46,7 +52,7 @@ export function scriptOfRule(rule: AlertingRule, file: string, settings: RuleSet
     "    |alert()",
     `        .id('{{ .Group }}')`,
     property("message", messageOf(annotations)),
-    ...levelsOf(labels.get("severity") ?? "", settings),
+    ...levelsOf(labels.get("severity") ?? "", settings, condition),
     ...duration("for", rule.for),
     ...duration("keepFiringFor", keepFiringFor),
     ...(limit === 0 ? [] : [`        .limit(${limit})`]),
@@ -79,13 +85,14 @@ function messageOf(annotations: ReadonlyMap<string, string>): string {
   return `{{ .Level }}: ${parts.length === 0 ? "{{ .ID }}" : parts.join(" ")}`;
 }
 
-function levelsOf(severity: string, settings: RuleSettings): readonly string[] {
+function levelsOf(severity: string, settings: RuleSettings, condition: string): readonly string[] {
   if (!severity.includes("{{")) {
-    return [`        .${PROPERTIES[levelOfSeverity(severity, settings)]}(lambda: TRUE)`];
+    return [`        .${PROPERTIES[levelOfSeverity(severity, settings)]}(lambda: ${condition})`];
   }
+  const and = condition === "TRUE" ? "" : `${condition} AND `;
   return [
-    "        .info(lambda: TRUE)",
-    `        .warn(lambda: "severity" !~ /${severityPattern(settings["info-severities"])}/)`,
-    `        .crit(lambda: "severity" =~ /${severityPattern(settings["critical-severities"])}/)`,
+    `        .info(lambda: ${condition})`,
+    `        .warn(lambda: ${and}"severity" !~ /${severityPattern(settings["info-severities"])}/)`,
+    `        .crit(lambda: ${and}"severity" =~ /${severityPattern(settings["critical-severities"])}/)`,
   ];
 }

@@ -18,7 +18,8 @@ export interface RuleTask {
   readonly script: string;
 }
 
-export interface RuleTasks extends Pick<RuleFile, "recorded" | "notes"> {
+export interface RuleTasks extends Pick<RuleFile, "rules" | "recorded" | "notes"> {
+  /** One for each rule. */
   readonly tasks: readonly RuleTask[];
 }
 
@@ -47,7 +48,7 @@ export function ruleTasksOf(
     (group) =>
       `${path}: group ${group} has no eval_delay, so it misses log lines that arrive late; add eval_delay: 30s as in vmalert, or set vlogs-eval-delay in [prometheus-rules]`,
   );
-  return { tasks, recorded, notes: [...notes, ...delayNotes] };
+  return { tasks, rules, recorded, notes: [...notes, ...delayNotes] };
 }
 
 export function readRuleFolder(files: readonly TextFile[], settings?: RuleSettings): RuleFolder {

@@ -108,7 +108,7 @@ export function ruleOf(
 /** The script for incoming points. */
 export function streamScriptOf(
   values: FormValues,
-  seen: Measurement | undefined,
+  seen: Pick<Measurement, "fields"> | undefined,
   level: LevelThreshold["level"],
   notification: NotificationOptions,
 ): string {

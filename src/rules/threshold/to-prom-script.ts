@@ -68,14 +68,19 @@ export function writePromRule(
       : []),
     // An expression with its own comparison omits the healthy series.
     ...missingDataLines(isCondition ? "resolve" : options.missingData),
-    messageLine(options, `${who}${what} is ${roundedField("value", isCondition ? 0 : value)}`),
+    messageLine(
+      options,
+      "value",
+      `${who}${what} is ${roundedField("value", isCondition ? 0 : value)}`,
+    ),
     "        .stateChangesOnly()",
     ...receiverLines(options),
   ];
   return `${lines.join("\n")}\n`;
 }
 
-function queryOf(metric: string, label: string, isBelow: boolean): string {
+/** Takes the rate of a counter, and aggregates by `label` to the worst value. */
+export function queryOf(metric: string, label: string, isBelow: boolean): string {
   const series = isCounter(metric) ? `rate(${metric}[5m])` : metric;
   if (label === EACH_SERIES) return series;
   const worst = isBelow ? "min" : "max";

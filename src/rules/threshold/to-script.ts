@@ -13,7 +13,7 @@ export interface NotificationOptions {
   /** A topic, a webhook URL or an email address. If empty, the server chooses the topic. */
   readonly tell: string;
   readonly labels?: Readonly<Record<string, string>>;
-  /** Plain text that starts the message. */
+  /** Starts the message. It is a template that can use `$labels` and `$value`. */
   readonly summary?: string;
 }
 
@@ -85,9 +85,26 @@ export function labelLines({ labels = {} }: NotificationOptions): readonly strin
   return tags.length === 0 ? [] : ["    |default()", ...tags];
 }
 
-/** `facts` is the template that names the series and its value. */
-export function messageLine({ summary }: NotificationOptions, facts: string): string {
-  return `        .message(${tickString(summary ? `${plain(summary)} (${facts})` : facts)})`;
+/** Declares those variables of Prometheus' templates that a summary uses. */
+export function summaryTemplate(summary: string, field: string): string {
+  const actions =
+    summary
+      .replaceAll('{{"{{"}}', "")
+      .match(/\{\{.*?\}\}/gs)
+      ?.join() ?? "";
+  const labels = actions.includes("$labels") ? "{{ $labels := .Tags }}" : "";
+  const value = actions.includes("$value") ? `{{ $value := index .Fields ${named(field)} }}` : "";
+  return labels + value + summary;
+}
+
+/** `facts` is the template that names the series and its value, which is in `field`. */
+export function messageLine(
+  { summary }: NotificationOptions,
+  field: string,
+  facts: string,
+): string {
+  const message = summary ? `${summaryTemplate(summary, field)} (${facts})` : facts;
+  return `        .message(${tickString(message)})`;
 }
 
 export function missingDataLines(mode: MissingData | undefined): readonly string[] {
@@ -210,6 +227,7 @@ export function writeRule(given: Rule, options: RuleOptions): string {
     ...missingDataLines(options.missingData),
     messageLine(
       options,
+      field,
       `${who}: ${plain(field)} is ${shown}${options.isRate ? " per second" : ""}`,
     ),
     ...repeatsOf(rule),

@@ -2,6 +2,7 @@
 
 import type { BacktestAlert, BacktestReport } from "#api/backtests.ts";
 import type { CallOptions } from "#api/client.ts";
+import type { SavedRuleFile } from "#api/rule-files.ts";
 import type { Diagnostic } from "#api/scripts.ts";
 import type { Dbrp, Task, Vars } from "#api/tasks.ts";
 import { diffLines } from "#lib/diff-lines.ts";
@@ -9,7 +10,10 @@ import { diffLines } from "#lib/diff-lines.ts";
 export type SavedTask = Pick<
   Task,
   "id" | "script" | "vars" | "status" | "template-id" | "dbrps" | "modified" | "cluster" | "team"
->;
+> & {
+  /** Set if `script` is the rule file of the task. */
+  readonly ruleFile?: SavedRuleFile;
+};
 
 export interface Written {
   readonly text: string;
@@ -39,8 +43,10 @@ export function syncActionFor(
   now: SavedTask | undefined,
   written: Written,
 ): "none" | "follow" | "ask" {
-  if (opened === undefined || now === undefined || !isLater(now.modified, opened.modified))
-    return "none";
+  if (opened === undefined || now === undefined) return "none";
+  // A rule file also changes with the tasks of its other rules.
+  const isFileChanged = opened.ruleFile && now.ruleFile && now.script !== opened.script;
+  if (!isFileChanged && !isLater(now.modified, opened.modified)) return "none";
   const isSame = now.script === opened.script && areSame(now.vars, opened.vars);
   const areAgreed = !hasChanged(now, written);
   return isSame || areAgreed || !hasChanged(opened, written) ? "follow" : "ask";

@@ -15,7 +15,12 @@ interface Props {
   readonly isSaving: boolean;
   /** Opens the save form, or jumps to the first error. */
   readonly save: () => void;
-  readonly onFormat: () => void;
+  /** Undefined for a rule file. */
+  readonly onFormat: (() => void) | undefined;
+  /** Undefined for a script. */
+  readonly onDownload: (() => void) | undefined;
+  /** Undefined unless the form can express the rule. */
+  readonly onForm: (() => void) | undefined;
   /** Undefined until the current script has been backtested. */
   readonly onCase: (() => void) | undefined;
 }
@@ -35,7 +40,17 @@ export function EditorHead(props: Props) {
           </p>
         )}
         <p class="go">
-          {template === "" && !isEmpty && (
+          {template === "" && props.onForm !== undefined && (
+            <button type="button" class="act" onClick={props.onForm}>
+              Edit in form
+            </button>
+          )}
+          {props.onDownload !== undefined && (
+            <button type="button" class="act" onClick={props.onDownload}>
+              Download
+            </button>
+          )}
+          {template === "" && !isEmpty && onFormat !== undefined && (
             <button type="button" class="act" onClick={onFormat}>
               Format
             </button>

@@ -1,9 +1,10 @@
-/** The task editor: the script, with its backtest below. */
+/** The task editor: the script or rule file, with its backtest below. */
 
 import type { RefObject } from "preact";
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { Diagnostic } from "#api/scripts.ts";
 import type { Task, Vars } from "#api/tasks.ts";
+import { isRuleFileText } from "#lib/formats/rule-file-text.ts";
 import { type ApiError, call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { ErrorMessage } from "../components/action-runner.tsx";
@@ -16,10 +17,14 @@ import { useSavedCount } from "./backtest/context.ts";
 import { type BacktestRequest, fetchTestCase } from "./backtest/use-backtest.ts";
 import { Conflict } from "./conflict.tsx";
 import { useDiagnostics, useVocabulary, type VetResultWithText } from "./diagnostics.ts";
-import { sourceOf, statusOf } from "./editing.ts";
+import { dropDraft } from "./drafts.ts";
+import { type SavedTask, sourceOf, statusOf } from "./editing.ts";
 import { EditorHead } from "./editor-head.tsx";
+import { type OpenedForm, openedFormOf } from "./form/opened-form.ts";
 import { PipelineGutter } from "./pipeline-gutter.tsx";
 import { QueryPreview } from "./query-preview.tsx";
+import { RuleBar } from "./rule-bar.tsx";
+import { NEW_FILE, withRuleFile } from "./rule-file.ts";
 import { SaveForm } from "./save-form.tsx";
 import { ScriptEditor, type ScriptText } from "./script/script-editor.tsx";
 import { ScriptAdvisories } from "./script-advisories.tsx";
@@ -35,11 +40,15 @@ const EVERY_MS = 3000;
 export function EditorPage({ route }: { route: Route }) {
   usePageStyles();
   const id = route.query.get("id") ?? "";
-  const load = (signal: AbortSignal) =>
-    id === ""
-      ? Promise.resolve(null)
-      : call("GET /tasks/:id", { params: { id }, query: { "script-format": "raw" }, signal });
-  const { data: task, loadError, refresh } = usePolled(`editor ${id}`, load, EVERY_MS);
+  const asScript = route.query.get("as") === "script";
+  const load = async (signal: AbortSignal) => {
+    if (id === "") return null;
+    const query = { "script-format": "raw" } as const;
+    const task = await call("GET /tasks/:id", { params: { id }, query, signal });
+    return asScript ? task : withRuleFile(task, signal);
+  };
+  const key = `editor ${asScript} ${id}`;
+  const { data: task, loadError, refresh } = usePolled(key, load, EVERY_MS);
   useEffect(() => {
     setTitle(id === "" ? "New task" : escapeHidden(id));
   }, [id]);
@@ -55,7 +64,7 @@ export function EditorPage({ route }: { route: Route }) {
       </p>
     );
   }
-  return <Editor key={id} task={task ?? undefined} refresh={refresh} />;
+  return <Editor key={key} task={task ?? undefined} refresh={refresh} />;
 }
 
 const NO_VARS: Vars = {};
@@ -68,12 +77,21 @@ function Editor({ task, refresh }: { task: Task | undefined; refresh: () => void
   const [proposed, setProposed] = useState("");
   const [isSaving, setSaving] = useState(false);
   const [errorText, setErrorText] = useState("");
-  const vetResult = useDiagnostics(text);
+  const [ruleId, setRuleId] = useState(task?.id ?? "");
+  const [form, setForm] = useState<OpenedForm>();
+  const file = opened?.ruleFile?.name ?? NEW_FILE;
+  const vetResult = useDiagnostics(text, file, ruleId);
+  const { rule, rules } = vetResult ?? {};
+  const expressible = useMemo(
+    () => (vetResult?.text === text ? openedFormOf(vetResult, file) : undefined),
+    [vetResult?.text, text, rule],
+  );
   const diagnostics = vetResult?.faults ?? NO_DIAGNOSTICS;
   const now = useLiveBacktest(editing, vetResult, script, proposed);
   const { backtest, choice, exact, node } = now;
   const hasChanged = opened !== undefined && isChanged;
-  const before = useSavedCount({ saved: opened, choice, backtest, node, hasChanged });
+  const saved = useMemo(() => savedScriptOf(opened, rule?.id), [opened, rule?.id]);
+  const before = useSavedCount({ saved, choice, backtest, node, hasChanged });
 
   const runAction = (work: () => Promise<void>): void =>
     void work().then(
@@ -92,11 +110,17 @@ function Editor({ task, refresh }: { task: Task | undefined; refresh: () => void
         {...{ opened, diagnostics, isSaving, save }}
         hasChanged={hasChanged}
         isEmpty={text.trim() === ""}
-        onFormat={() => runAction(async () => replaceWith(script.current, await formatted(text)))}
+        onFormat={
+          rules
+            ? undefined
+            : () => runAction(async () => replaceWith(script.current, await formatted(text)))
+        }
+        onDownload={rules && (() => download(`${file}.yml`, text))}
+        onForm={expressible && form === undefined ? () => setForm(expressible) : undefined}
         onCase={
           exact === undefined || now.backtestRequest === undefined
             ? undefined
-            : () => runAction(() => saveCase(now.backtestRequest))
+            : () => runAction(() => saveCase(now.backtestRequest, vetResult?.script))
         }
       />
       <ErrorMessage text={errorText} />
@@ -116,6 +140,10 @@ function Editor({ task, refresh }: { task: Task | undefined; refresh: () => void
           }
           onClose={() => setSaving(false)}
           onConflict={refresh}
+          onRulesSaved={(id) => {
+            dropDraft(task?.id ?? "");
+            location.hash = linkTo("task", { id });
+          }}
           onSaved={(task) => {
             setSaving(false);
             editing.saved(task);
@@ -124,22 +152,41 @@ function Editor({ task, refresh }: { task: Task | undefined; refresh: () => void
           }}
         />
       )}
-      {opened === undefined && text.trim() === "" && (
+      {(form !== undefined || (opened === undefined && text.trim() === "")) && (
         <StarterWizard
           {...{ team, setTeam }}
+          opened={form}
+          onCancel={() => setForm(undefined)}
           onWrite={(made, name) => {
-            setProposed(name);
+            if (form === undefined) setProposed(name);
+            setForm(undefined);
             script.current?.replace(made);
+          }}
+        />
+      )}
+      {rules !== undefined && form === undefined && (
+        <RuleBar
+          rules={rules}
+          selected={rule}
+          task={opened?.ruleFile && !isChanged ? opened.id : undefined}
+          onSelect={({ id, line }) => {
+            setRuleId(id);
+            script.current?.reveal(line);
           }}
         />
       )}
       <VarsForm declared={vetResult?.vars ?? NO_VARS} given={vars} onChange={editing.setVars} />
       <Work
         {...{ editing, now, script, vetResult }}
+        isLocked={form !== undefined}
         stats={text === task?.script ? task.stats : null}
       />
       <ScriptAdvisories
-        request={vetResult && { script: vetResult.text, vars, dbrps: opened?.dbrps ?? [] }}
+        request={
+          vetResult && !rules
+            ? { script: vetResult.text, vars, dbrps: opened?.dbrps ?? [] }
+            : undefined
+        }
         onLine={(line) => script.current?.goTo({ line, char: 1, message: "", hint: "" })}
       />
       {vetResult?.text.includes("querySQL") && (
@@ -157,11 +204,11 @@ function Editor({ task, refresh }: { task: Task | undefined; refresh: () => void
           onWrite={now.write}
         />
       )}
-      {vetResult !== undefined && (
+      {vetResult !== undefined && form === undefined && (
         <ScriptRecipients
           {...{ team, vars }}
-          id={opened?.id ?? (proposed || "new")}
-          script={vetResult.text}
+          id={rule?.id ?? opened?.id ?? (proposed || "new")}
+          script={vetResult.script}
         />
       )}
     </section>
@@ -175,17 +222,20 @@ interface WorkProps {
   readonly vetResult: VetResultWithText | undefined;
   /** The statistics of the running task. Null if the script has been edited. */
   readonly stats: Task["stats"];
+  /** The form is open, and would overwrite other edits. */
+  readonly isLocked: boolean;
 }
 
 /** The script editor with the pipeline gutter beside it. */
-function Work({ editing, now, script, vetResult, stats }: WorkProps) {
+function Work({ editing, now, script, vetResult, stats, isLocked }: WorkProps) {
   const words = useVocabulary();
   const { text, opened } = editing;
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must be reached by keys
-    <section class="work" aria-label="Script and pipeline" tabIndex={0}>
+    <section class="work" aria-label="Script and pipeline" tabIndex={0} inert={isLocked}>
       <ScriptEditor
-        {...{ text, words }}
+        text={text}
+        words={isRuleFileText(text) ? undefined : words}
         diagnostics={vetResult?.faults ?? NO_DIAGNOSTICS}
         isFixed={(opened?.["template-id"] ?? "") !== ""}
         onReady={(ready) => {
@@ -214,9 +264,17 @@ function replaceWith(script: ScriptText | null, text: string): void {
   if (script !== null) script.replace(text);
 }
 
-async function saveCase(backtestRequest: BacktestRequest | undefined): Promise<void> {
-  if (backtestRequest !== undefined)
-    download(`${backtestRequest.id}.case`, await fetchTestCase(backtestRequest));
+/** The saved version of what is backtested: the task, or that of the selected rule. */
+function savedScriptOf(opened: SavedTask | undefined, ruleId?: string): SavedTask | undefined {
+  if (opened?.ruleFile === undefined) return opened;
+  const task = opened.ruleFile.tasks.find(({ id }) => id === ruleId);
+  return task && { ...opened, ...task };
+}
+
+/** The case has the script that would be saved, which for a rule differs from the charted one. */
+async function saveCase(request: BacktestRequest | undefined, script?: string): Promise<void> {
+  if (request !== undefined && script !== undefined)
+    download(`${request.id}.case`, await fetchTestCase({ ...request, script }));
 }
 
 function download(name: string, text: string): void {

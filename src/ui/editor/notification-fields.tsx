@@ -1,12 +1,12 @@
 /** The part of the rule form that decides who is notified, and with which text. */
 
-import type { LevelThreshold } from "#rules/threshold/rule.ts";
 import type { NotificationOptions } from "#rules/threshold/to-script.ts";
 import { useKept } from "../components/use-kept.ts";
 import { SelectField, TextField } from "../routes/fields.tsx";
-import { parseLabels } from "../routes/labels.ts";
 import { RULES_TOPIC, useRoutedTopics } from "../routes/use-routed-topics.ts";
 import { TeamField } from "../teams/team-field.tsx";
+import { labelPairsOf, labelsOf, type NotificationValues } from "./form/filled-form.ts";
+import type { OpenedForm } from "./form/opened-form.ts";
 
 export interface TeamChoice {
   readonly team: string;
@@ -14,21 +14,42 @@ export interface TeamChoice {
 }
 
 const SEVERITIES = ["critical", "warning", "info"];
-const INITIAL = { severity: "critical", labelText: "", summary: "", address: "" };
+const INITIAL: NotificationValues = {
+  severity: "critical",
+  labelText: "",
+  summary: "",
+  address: "",
+};
 
 /** `defaultTopic` is proposed on a server that has handlers instead of routes. */
-export function useNotificationFields({ team, setTeam }: TeamChoice, defaultTopic: string) {
+export function useNotificationFields(
+  { team, setTeam }: TeamChoice,
+  defaultTopic: string,
+  opened: OpenedForm | undefined,
+) {
   const { hasTaskTopics, isRouted, usesRoutes } = useRoutedTopics();
-  const [typed, setTyped, forget] = useKept("rule form notification", INITIAL);
+  const [typed, setTyped, forget] = useKept(
+    opened ? undefined : "rule form notification",
+    opened?.form.notification ?? INITIAL,
+  );
   const { address, labelText, severity, summary } = typed;
-  const setter = (name: keyof typeof INITIAL) => (value: string) =>
+  const setter = (name: keyof NotificationValues) => (value: string) =>
     setTyped((before) => ({ ...before, [name]: value }));
-  const isDirect = !usesRoutes && team === "";
-  const pairs = parseLabels(labelText).map((item) => item.split(/=(.*)/s));
-  const invalid = pairs.find(([name, value]) => !name || !value);
-  const labels = Object.fromEntries(pairs.filter(([, value]) => value));
+  // An opened script keeps its receiver, and a rule of a rule file has none.
+  const isDirect = opened ? opened.rule === undefined : !usesRoutes && team === "";
+  const invalid = labelPairsOf(typed).find(([name, value]) => !name || !value);
+  const labels = labelsOf(typed);
   const optionsFor = (task: string, topic: string): NotificationOptions => {
     const common = { labels, summary: summary.trim() };
+    if (opened !== undefined) {
+      // Routes match the label, so it follows the level.
+      const isSeverity = labels["severity"] === opened.form.notification.severity;
+      return {
+        ...common,
+        tell: address.trim(),
+        ...(isSeverity && { labels: { ...labels, severity } }),
+      };
+    }
     if (isDirect) return { ...common, tell: address.trim() || topic };
     if ((hasTaskTopics || team !== "") && isRouted(`task.${task}`)) return { ...common, tell: "" };
     if (team === "" && isRouted(task)) return { ...common, tell: task };
@@ -37,11 +58,13 @@ export function useNotificationFields({ team, setTeam }: TeamChoice, defaultTopi
   };
   const fields = (
     <div class="sentence">
-      <TeamField team={team} onChange={setTeam} />
+      {opened === undefined && <TeamField team={team} onChange={setTeam} />}
       <SelectField
         label="Severity"
         value={severity}
-        options={SEVERITIES}
+        options={[...new Set([...SEVERITIES, opened?.form.notification.severity ?? severity])].map(
+          (one) => [one, one || "not set"],
+        )}
         onChange={setter("severity")}
       />
       <TextField
@@ -55,7 +78,7 @@ export function useNotificationFields({ team, setTeam }: TeamChoice, defaultTopi
         label="Summary"
         isWide
         value={summary}
-        placeholder="The disk is almost full"
+        placeholder="Disk almost full on {{ $labels.host }}"
         onChange={setter("summary")}
       />
       {isDirect && (
@@ -63,7 +86,7 @@ export function useNotificationFields({ team, setTeam }: TeamChoice, defaultTopi
           label="Send alerts to (topic, URL or email)"
           isWide
           value={address}
-          placeholder={defaultTopic}
+          placeholder={opened ? undefined : defaultTopic}
           onChange={setter("address")}
         />
       )}
@@ -73,7 +96,7 @@ export function useNotificationFields({ team, setTeam }: TeamChoice, defaultTopi
     fields,
     forget,
     optionsFor,
-    level: severity.toUpperCase() as LevelThreshold["level"],
+    typed: isDirect ? typed : { ...typed, address: "" },
     errorText: invalid ? `Write the label "${invalid[0]}" as NAME=VALUE.` : "",
   };
 }

@@ -4,6 +4,7 @@
  */
 
 import { useRef, useState } from "preact/hooks";
+import { isRuleFileText } from "#lib/formats/rule-file-text.ts";
 import { type ApiError, call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { useCanEdit } from "../api/user.ts";
@@ -14,6 +15,7 @@ import { TeamField } from "../teams/team-field.tsx";
 import { Changes } from "./changes.tsx";
 import { differences, type SavedTask, saveRequest, type Written } from "./editing.ts";
 import type { TeamChoice } from "./notification-fields.tsx";
+import { NEW_FILE, saveRuleFile } from "./rule-file.ts";
 
 const MEMBERS_MS = 10_000;
 
@@ -29,6 +31,8 @@ interface Props extends TeamChoice {
   /** A one-sentence summary of the backtest. */
   readonly summary: string;
   readonly onSaved: (task: SavedTask) => void;
+  /** Called instead of `onSaved` for a rule file, with the ID of one of its tasks. */
+  readonly onRulesSaved: (id: string) => void;
   /** Called if the save is rejected because someone else changed the task. */
   readonly onConflict: () => void;
   readonly onClose: () => void;
@@ -45,9 +49,12 @@ export function SaveForm(props: Props) {
     onConflict,
     onClose,
   } = props;
-  const [id, setId] = useState(saved?.id ?? props.proposed);
+  const isRuleFile = isRuleFileText(written.text);
+  const [id, setId] = useState(
+    isRuleFile ? (saved?.ruleFile?.name ?? NEW_FILE) : (saved?.id ?? props.proposed),
+  );
   const [source, setSource] = useState(props.source);
-  const [runs, setRuns] = useState(saved === undefined || saved.status === "enabled");
+  const [runs, setRuns] = useState(saved === undefined || isRuleFile || saved.status === "enabled");
   const [isShared, setShared] = useState(saved === undefined || saved.cluster === true);
   const [errorText, setErrorText] = useState("");
   const form = useRef<HTMLFormElement>(null);
@@ -55,8 +62,8 @@ export function SaveForm(props: Props) {
   const cluster = usePolled("cluster", (signal) => call("GET /cluster", { signal }), MEMBERS_MS);
   const canEditAll = useCanEdit();
   const isDirect = team === "" || (canEditAll && saved !== undefined);
-  // The tasks of a team always run on the cluster.
-  const hasOthers = team === "" && (cluster.data?.members.length ?? 1) > 1;
+  // Rules and the tasks of a team always run on the cluster.
+  const hasOthers = team === "" && !isRuleFile && (cluster.data?.members.length ?? 1) > 1;
   // Focus the ID field or the submit button, so that Ctrl+S can be followed by Enter.
   useInitialFocus(() => form.current?.querySelector<HTMLElement>("input.field, .primary"));
   const save = async (event: Event): Promise<void> => {
@@ -69,6 +76,10 @@ export function SaveForm(props: Props) {
     };
     const request = saveRequest(saved, written, choices);
     try {
+      if (isRuleFile)
+        return props.onRulesSaved(
+          await saveRuleFile(written.text, saved, { name: id, team, runs }),
+        );
       const key = saved === undefined ? "POST /tasks" : "PATCH /tasks/:id";
       const { modified, status, dbrps, cluster } = await (isDirect
         ? call(key, request)
@@ -96,7 +107,7 @@ export function SaveForm(props: Props) {
     >
       {saved === undefined ? (
         <label>
-          <span>Task ID</span>
+          <span>{isRuleFile ? "Rule file" : "Task ID"}</span>
           <input
             class="field"
             required
@@ -109,7 +120,7 @@ export function SaveForm(props: Props) {
         <Changes lines={differences(saved, written)} />
       )}
       {saved === undefined && <TeamField team={team} onChange={props.setTeam} />}
-      {saved === undefined && !isPlaced && (
+      {saved === undefined && !isPlaced && !isRuleFile && (
         <label>
           <span>Database and retention policy</span>
           <input
@@ -127,10 +138,12 @@ export function SaveForm(props: Props) {
       <p class="aside">{verdict}</p>
       <ErrorMessage text={errorText} />
       <div class="go">
-        <label class="check">
-          <input type="checkbox" checked={runs} onChange={() => setRuns(!runs)} />
-          Enabled
-        </label>
+        {(saved === undefined || !isRuleFile) && (
+          <label class="check">
+            <input type="checkbox" checked={runs} onChange={() => setRuns(!runs)} />
+            Enabled
+          </label>
+        )}
         <button type="submit" class="primary">
           {saved === undefined ? "Create task" : "Save changes"}
         </button>

@@ -1,4 +1,4 @@
-/** A form that generates a threshold rule as the starting point for a new task. */
+/** The form for a threshold rule. It writes a Prometheus rule file where it can, and else a script. */
 
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { Measurement } from "#api/scripts.ts";
@@ -6,24 +6,28 @@ import {
   type FormValues,
   INITIAL_VALUES,
   numericFields,
-  ruleOf,
-  streamScriptOf,
   withField,
   withMeasurement,
 } from "#rules/threshold/form.ts";
 import { parseFilter } from "#rules/threshold/tag-filter.ts";
-import { writePromRule } from "#rules/threshold/to-prom-script.ts";
 import { EACH_SERIES, type MissingData } from "#rules/threshold/to-script.ts";
-import { call } from "../api/api.ts";
+import { type ApiError, call } from "../api/api.ts";
+import { useDebounced } from "../api/debounced.ts";
 import { ErrorMessage } from "../components/action-runner.tsx";
 import { escapeHidden } from "../components/name.tsx";
 import { useKept } from "../components/use-kept.ts";
+import { TextField } from "../routes/fields.tsx";
+import { RULES_TOPIC } from "../routes/use-routed-topics.ts";
 import { FieldPreview } from "./field-preview.tsx";
+import { type Draft, draftOf, idOf, isRule, written } from "./form/draft.ts";
+import { ANY_RESULT } from "./form/filled-form.ts";
+import type { OpenedForm } from "./form/opened-form.ts";
+import { useSummaryPreview } from "./form/summary-preview.tsx";
 import { type TeamChoice, useNotificationFields } from "./notification-fields.tsx";
 import { PromqlField } from "./script/promql-field.tsx";
 import { ScriptAdvisories } from "./script-advisories.tsx";
 import { ScriptRecipients } from "./script-recipients.tsx";
-import { lookUpMetrics, useMetrics } from "./use-metrics.ts";
+import { type Lookup, lookUpMetrics, useMetrics } from "./use-metrics.ts";
 
 async function sources(): Promise<readonly Measurement[]> {
   const { measurements } = await call("GET /measurements");
@@ -32,11 +36,6 @@ async function sources(): Promise<readonly Measurement[]> {
 
 /** A field name in a lambda cannot end with a backslash. */
 const NAMED = String.raw`.*[^\\]`;
-
-/** The condition for an expression that has its own comparison, such as `up == 0`. */
-const ANY_RESULT = "any result";
-
-const idOf = (name: string): string => name.replace(/[^-._\p{L}\p{N}]/gu, "_") || "rule";
 
 const MISSING_DATA: readonly (readonly [MissingData, string])[] = [
   ["keep", "Keep the level"],
@@ -52,12 +51,20 @@ const COMPARED = [
 type TextValue = "measurement" | "field" | "limit" | "minutes" | "tag" | "except" | "filter";
 
 interface Props extends TeamChoice {
-  readonly onWrite: (script: string, id: string) => void;
+  /** The rule in the editor, unless the form creates one. */
+  readonly opened: OpenedForm | undefined;
+  readonly onWrite: (text: string, id: string) => void;
+  readonly onCancel: () => void;
 }
 
-export function StarterWizard({ onWrite, ...choice }: Props) {
-  const [values, setValues, forgetValues] = useKept("rule form", INITIAL_VALUES);
-  const [isProm, setProm, forgetProm] = useKept("rule form source", false);
+export function StarterWizard({ opened, onWrite, onCancel, ...choice }: Props) {
+  const key = (part: string) => (opened ? undefined : `rule form ${part}`);
+  const [values, setValues, forgetValues] = useKept(
+    key("values"),
+    opened?.form.values ?? INITIAL_VALUES,
+  );
+  const [isProm, setProm, forgetProm] = useKept(key("source"), opened?.form.isProm ?? false);
+  const [name, setName, forgetName] = useKept(key("name"), opened?.form.name ?? "");
   const isTouched = useRef(values !== INITIAL_VALUES);
   const metric = useMetrics(isProm ? values.measurement : undefined);
   const change = (changes: Partial<FormValues>): void => {
@@ -92,54 +99,65 @@ export function StarterWizard({ onWrite, ...choice }: Props) {
   const from = known.find((one) => one.measurement === values.measurement);
   const notification = useNotificationFields(
     choice,
-    isProm ? idOf(metric.name) : values.measurement,
+    isProm ? RULES_TOPIC : values.measurement,
+    opened,
   );
-  const generate = ({ database = "", name }: { database?: string; name: string }) => {
-    const { measurement, missingData, tag } = values;
-    const id = idOf(isProm ? name : `${measurement}_${values.field}`);
-    const { level } = notification;
-    const options = notification.optionsFor(id, isProm ? id : measurement);
-    const isCondition = values.direction === ANY_RESULT;
-    const query = { database, metric: measurement, label: tag, isCondition, missingData };
-    const script = isProm
-      ? writePromRule(ruleOf(values, level), { ...options, ...query })
-      : streamScriptOf(values, from, level, options);
-    return { id, script };
+  const form = { isProm, values, name: name.trim(), notification: notification.typed };
+  const draftWith = (found: Lookup): Draft =>
+    draftOf(form, { opened, metric: found, seen: from, optionsFor: notification.optionsFor });
+  const [writeError, setWriteError] = useState("");
+  const finish = (): void => {
+    for (const forget of [forgetValues, forgetProm, forgetName, notification.forget]) forget();
   };
   const write = async (event: Event): Promise<void> => {
     event.preventDefault();
-    const { id, script } = generate(isProm ? await lookUpMetrics(values.measurement) : metric);
-    for (const forget of [forgetValues, forgetProm, notification.forget]) forget();
-    onWrite(script, id);
+    const draft = draftWith(isProm ? await lookUpMetrics(values.measurement) : metric);
+    try {
+      const { id, text } = await written(draft);
+      finish();
+      onWrite(text, id);
+    } catch (error) {
+      setWriteError((error as ApiError).message);
+    }
   };
-  const errorText = (isProm ? "" : parseFilter(values.filter).errorText) || notification.errorText;
-  const isComplete = values.measurement !== "" && !values.field.endsWith("\\") && errorText === "";
-  const draft = isComplete ? generate(metric) : undefined;
+  const formError = (isProm ? "" : parseFilter(values.filter).errorText) || notification.errorText;
+  const isComplete = values.measurement !== "" && !values.field.endsWith("\\") && formError === "";
+  const draft = isComplete ? draftWith(metric) : undefined;
+  const isScript = !isRule(form, opened, metric);
+  const database = opened?.source?.database ?? metric.database;
+  const summary = useSummaryPreview({ form, database, isScript });
+  const errorText = formError || summary.errorText;
+  const ofRule = useDebounced(draft && "rule" in draft ? draft : undefined, written).data;
+  const task = draft && "script" in draft ? draft : ofRule;
   const number = { type: "number", step: "any", required: true };
   return (
     <form class="starter-wizard" onSubmit={write}>
-      <h2>Create a threshold rule</h2>
-      <p class="aside">Fill in this form to generate a script, or write your own below.</p>
-      <fieldset class="choice">
-        <legend>Data source</legend>
-        {[false, true].map((one) => (
-          <label key={String(one)}>
-            <input
-              type="radio"
-              name="source"
-              checked={isProm === one}
-              onChange={() => {
-                setProm(one);
-                const missingData = one ? "resolve" : "keep";
-                change({ measurement: "", tag: EACH_SERIES, direction: "above", missingData });
-                const [first] = known;
-                if (!one && first !== undefined) choose(first.measurement, known);
-              }}
-            />
-            <span>{one ? "Prometheus metrics" : "Incoming points"}</span>
-          </label>
-        ))}
-      </fieldset>
+      <h2>{opened ? "Edit the rule" : "Create a threshold rule"}</h2>
+      {!opened && (
+        <p class="aside">Fill in this form, or write a script or a Prometheus rule file below.</p>
+      )}
+      {!opened && (
+        <fieldset class="choice">
+          <legend>Data source</legend>
+          {[false, true].map((one) => (
+            <label key={String(one)}>
+              <input
+                type="radio"
+                name="source"
+                checked={isProm === one}
+                onChange={() => {
+                  setProm(one);
+                  const missingData = one ? "resolve" : "keep";
+                  change({ measurement: "", tag: EACH_SERIES, direction: "above", missingData });
+                  const [first] = known;
+                  if (!one && first !== undefined) choose(first.measurement, known);
+                }}
+              />
+              <span>{one ? "Prometheus metrics" : "Incoming points"}</span>
+            </label>
+          ))}
+        </fieldset>
+      )}
       {isProm && (
         <PromqlField
           initial={values.measurement}
@@ -197,7 +215,17 @@ export function StarterWizard({ onWrite, ...choice }: Props) {
             placeholder: "none",
             title: "Tags that change when the series fails or recovers, separated by commas.",
           })}
-        {values.direction !== ANY_RESULT && (
+        {!isScript && (
+          <TextField
+            label="Alert name"
+            isWide
+            value={name}
+            placeholder={idOf(metric.name)}
+            required={opened !== undefined}
+            onChange={setName}
+          />
+        )}
+        {values.direction !== ANY_RESULT && !opened?.rule && (
           <Select
             label="If data is missing"
             options={MISSING_DATA}
@@ -208,18 +236,32 @@ export function StarterWizard({ onWrite, ...choice }: Props) {
       </div>
       {!isProm && from?.fields[values.field] && <FieldPreview values={values} />}
       {notification.fields}
-      <ErrorMessage text={errorText} />
-      <button
-        type="submit"
-        class="primary"
-        disabled={values.measurement === "" || errorText !== ""}
-      >
-        Generate script
-      </button>
+      {summary.preview}
+      {isProm && isScript && !opened && (
+        <p class="aside">
+          This rule becomes a script, because a rule file cannot name a receiver or another
+          Prometheus server, and resolves when data is missing.
+        </p>
+      )}
+      <ErrorMessage text={errorText || writeError} />
+      <p class="form-actions">
+        <button
+          type="submit"
+          class="primary"
+          disabled={values.measurement === "" || errorText !== ""}
+        >
+          {opened ? "Update rule" : isScript ? "Generate script" : "Generate rule"}
+        </button>
+        {opened && (
+          <button type="button" class="act" onClick={onCancel}>
+            Cancel
+          </button>
+        )}
+      </p>
       <ScriptAdvisories
-        request={draft && !isProm && values.field !== "" ? { script: draft.script } : undefined}
+        request={task && !isProm && values.field !== "" ? { script: task.script } : undefined}
       />
-      {draft && <ScriptRecipients {...draft} team={choice.team} />}
+      {task && <ScriptRecipients id={task.id} script={task.script} team={choice.team} />}
       <Suggestions id="measurements" names={known.map(({ measurement }) => measurement)} />
       <Suggestions id="fields" names={from === undefined ? [] : numericFields(from)} />
       <Suggestions

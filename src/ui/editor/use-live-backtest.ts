@@ -9,7 +9,7 @@ import {
   evaluateLocally,
   outcomeFromEvents,
 } from "./backtest/count.ts";
-import { numbersOf, varOf, withNumbers } from "./backtest/thresholds.ts";
+import { numbersOf, varOf, withNumbers, withPlace } from "./backtest/thresholds.ts";
 import {
   type BacktestControls,
   type BacktestRequest,
@@ -52,19 +52,28 @@ export function useLiveBacktest(
   const [node, setNode] = useState("");
   // Only valid scripts are backtested. Otherwise the last result stays visible.
   const isGood = vetResult?.text === text && vetResult.faults.length === 0 && text.trim() !== "";
-  const about = { vars, dbrps: opened?.dbrps ?? [], id: opened?.id ?? (proposed || "new") };
+  const { rule } = vetResult ?? {};
+  const id = rule?.id ?? opened?.id ?? (proposed || "new");
+  const about = { vars, dbrps: opened?.dbrps ?? [], id };
+  const tested = rule?.threshold?.script ?? vetResult?.script ?? "";
   const backtestRequest =
-    isGood && choice !== undefined ? { script: text, ...about, choice } : undefined;
+    isGood && choice !== undefined ? { script: tested, ...about, choice } : undefined;
   const backtest = useBacktest(backtestRequest);
   const { report } = backtest;
   const isNewest =
-    backtest.backtestRequest?.script === text && backtest.backtestRequest.vars === vars;
-  const original = report?.alerts.find((one) => one.node === node) ?? report?.alerts[0];
+    isGood && backtest.backtestRequest?.script === tested && backtest.backtestRequest.vars === vars;
+  const reported = report?.alerts.find((one) => one.node === node) ?? report?.alerts[0];
+  // Until the selected rule has its own report, the chart of another must not move its threshold.
+  const threshold = backtest.backtestRequest?.id === id ? rule?.threshold : undefined;
+  const original = useMemo(
+    () => (reported && rule ? withPlace(reported, threshold) : reported),
+    [reported, rule === undefined, threshold?.from, threshold?.to],
+  );
   useEffect(() => {
     if (report === undefined || !isNewest || original === undefined) return;
     script.current?.mark(numbersOf(original));
     setNumbers(NO_NUMBERS);
-  }, [report, original]);
+  }, [report, original, isNewest]);
   const alert = useMemo(
     () => (original === undefined ? undefined : withNumbers(original, numbers)),
     [original, numbers],

@@ -4,7 +4,7 @@ import { useEffect, useState } from "preact/hooks";
 import { metricNamesIn, unknownMetricHint } from "#lib/formats/promql.ts";
 import { loadLabels, loadMetrics } from "./prom-names.ts";
 
-interface Lookup {
+export interface Lookup {
   /** The first metric of the expression, and its data source and labels. */
   readonly name: string;
   readonly database: string;

@@ -57,7 +57,7 @@ describe.skipIf(missing !== undefined)(`a metric of Prometheus ${missing ?? ""}`
     await page.getByRole("option", { name: "disk_used" }).click();
     await until("its labels", async () => (await offered("tags")).join() === "*,host");
     await page.getByLabel("Threshold").fill("90");
-    await page.getByText("The topic disk_used is not routed, and has no handlers.").waitFor();
+    await page.getByText("The topic prometheus is not routed, and has no handlers.").waitFor();
     const body = JSON.stringify({
       id: "archive",
       kind: "log",
@@ -95,6 +95,7 @@ describe.skipIf(missing !== undefined)(`a metric of Prometheus ${missing ?? ""}`
     await page.keyboard.insertText("load > 1");
     await page.getByLabel("any result").check();
     await page.getByLabel("Labels").fill("service=shop");
+    await page.getByLabel("Send alerts to").fill("load");
     await page.getByRole("button", { name: "Generate script" }).click();
     const editor = page.getByRole("textbox", { name: "Script" });
     await editor.getByText("load > 1").waitFor();

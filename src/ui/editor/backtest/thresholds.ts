@@ -7,7 +7,7 @@ import {
   OPERATOR_WORDS,
   type Threshold,
 } from "#rules/threshold/rule.ts";
-import type { LiveNumbers } from "../script/live-numbers.ts";
+import type { LiveNumbers, Span } from "../script/live-numbers.ts";
 import { formatUnit } from "./format-unit.ts";
 
 /** A threshold that the chart shows. */
@@ -60,6 +60,13 @@ export function withNumbers(
   };
 }
 
+/** Moves the thresholds of a rule's script to the number in its rule file. */
+export function withPlace(alert: BacktestAlert, span: Span | undefined): BacktestAlert {
+  const place = span === undefined ? null : { from: span.from, to: span.to };
+  const moved = <T extends Threshold>(one: T): T => (one.place === null ? one : { ...one, place });
+  return { ...alert, held: alert.held && moved(alert.held), levels: alert.levels.map(moved) };
+}
+
 export const withNumber = (alert: BacktestAlert, { name }: Handle, value: number): BacktestAlert =>
   withNumbers(alert, new Map([[name, value]]));
 
@@ -67,8 +74,17 @@ export const withNumber = (alert: BacktestAlert, { name }: Handle, value: number
 export function handlesOf({ held, levels, field }: BacktestAlert): readonly Handle[] {
   const shown =
     held === null ? levels.filter((one) => one.place !== null || levels.length > 0) : [];
+  const isEquality = ({ level, value }: LevelThreshold): boolean =>
+    ["<=", ">="].every((operator) =>
+      levels.some((one) => one.level === level && one.value === value && one.operator === operator),
+    );
   const handles = shown.map((one) =>
-    handleOf(one, `${one.level.toLowerCase()} ${OPERATOR_WORDS[one.operator]}`),
+    handleOf(
+      one,
+      isEquality(one)
+        ? "compared with"
+        : `${one.level.toLowerCase()} ${OPERATOR_WORDS[one.operator]}`,
+    ),
   );
   const all =
     held === null ? handles : [handleOf(held, `${field} ${OPERATOR_WORDS[held.operator]}`)];

@@ -35,6 +35,8 @@ export interface ScriptText {
   mark(numbers: LiveNumbers): void;
   write(name: string, value: number): void;
   goTo(diagnostic: Diagnostic): void;
+  /** Scrolls to a line, and leaves the focus where it is. */
+  reveal(line: number): void;
 }
 
 export interface Written {
@@ -127,6 +129,10 @@ export function ScriptEditor(props: Props) {
         made.dispatch({ changes: { from: 0, to: made.state.doc.length, insert: text } }),
       mark: (numbers) => markNumbers(made, numbers),
       write: (name, value) => writeNumber(made, name, value),
+      reveal(line) {
+        const { from } = made.state.doc.line(Math.min(line, made.state.doc.lines));
+        made.dispatch({ effects: EditorView.scrollIntoView(from, { y: "center" }) });
+      },
       goTo(diagnostic) {
         const { from, to } = rangeOf(made.state, diagnostic);
         made.dispatch({ selection: { anchor: from, head: to }, scrollIntoView: true });

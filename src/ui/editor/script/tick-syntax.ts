@@ -22,7 +22,8 @@ const language = StreamLanguage.define<State>({
       return "string";
     }
     if (stream.eatSpace()) return null;
-    if (stream.match("//")) {
+    // Rule files share this highlighting, and their comments start with `#`.
+    if (stream.match(/^(?:\/\/|#)/)) {
       stream.skipToEnd();
       return "comment";
     }

@@ -1,0 +1,58 @@
+/** `/rule-files`: reads and writes Prometheus rule files for editors. An extension. */
+
+import { errorMessage } from "#lib/errors.ts";
+import type { RuleContext } from "#rules/prometheus/written-rule.ts";
+import { mayEdit } from "#teams/access.ts";
+import { badRequest } from "../errors.ts";
+import { routesUsing } from "../route.ts";
+import type { Services } from "../services.ts";
+
+type Uses = Services<"tasks">;
+const route = routesUsing<Uses>();
+
+export const ruleFiles = [
+  route("GET /rule-files", async ({ query, user }, services) => {
+    const task = services.tasks.get(query.task ?? "");
+    // Other users see only scripts, with their secrets redacted.
+    if (task === undefined || !mayEdit(user, task.team)) return {};
+    const { savedRuleFileOf } = await import("#rules/prometheus/saved-rule-file.ts");
+    const file = savedRuleFileOf(task, services.tasks, contextOf(services));
+    return file === undefined ? {} : { file };
+  }),
+  route("POST /rule-files/vet", async ({ body }, services) => {
+    const { vetRuleFile } = await import("#rules/prometheus/rule-vetting.ts");
+    return vetRuleFile(await fileOf(body), contextOf(services));
+  }),
+  route("POST /rule-files/edit", async ({ body }, services) => {
+    const { editRule } = await import("#rules/prometheus/rule-editing.ts");
+    const file = await fileOf(body);
+    return orBadRequest(() => editRule(file, body.index, body.rule, contextOf(services)));
+  }),
+  route("POST /rule-files/summary", async ({ body }) => {
+    const { renderSummary } = await import("#rules/threshold/summary-preview.ts");
+    return { text: orBadRequest(() => renderSummary(body)) };
+  }),
+];
+
+function contextOf({ language, ruleSettings }: Uses): RuleContext {
+  return {
+    settings: ruleSettings,
+    nodesOf: (script) => language.evaluate(script, language.parseVars({})).nodes,
+  };
+}
+
+async function fileOf({ name, text }: { readonly name: string; readonly text: string }) {
+  const { isRuleFileName, ruleFileNamed } = await import("#rules/prometheus/rule-editing.ts");
+  if (isRuleFileName(name)) return ruleFileNamed(name, text);
+  throw badRequest(
+    "the name of a rule file must not be empty, start with a dot or contain a slash",
+  );
+}
+
+function orBadRequest<T>(work: () => T): T {
+  try {
+    return work();
+  } catch (error) {
+    throw badRequest(errorMessage(error));
+  }
+}

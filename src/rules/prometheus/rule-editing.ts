@@ -1,0 +1,122 @@
+/**
+ * Writes rules into rule files. The server stores only tasks, so each result is converted again,
+ * and counts only if it gives the intended scripts.
+ */
+
+import type { RuleKeys } from "#api/rule-files.ts";
+import type { TextFile } from "#definitions/kind.ts";
+import { RuleDocument } from "./rule-document.ts";
+import { type RuleTask, ruleTasksOf } from "./rule-tasks.ts";
+import { type RuleContext, type WrittenRule, writtenRuleOf } from "./written-rule.ts";
+
+export const ruleFileNamed = (stem: string, content: string): TextFile => ({
+  path: `${stem}.yml`,
+  stem,
+  content,
+});
+
+/** The name comes from a script, and must not lead `export` out of its folder. */
+export const isRuleFileName = (name: string): boolean => /^[^./\\\p{Cc}][^/\\\p{Cc}]*$/u.test(name);
+
+const SHARED_PARTS = "the change would affect other rules, through a YAML anchor or their group";
+
+/** Changes the alerting rule at `index`, or adds one. Throws `Error`. */
+export function editRule(
+  file: TextFile,
+  index: number | undefined,
+  keys: RuleKeys,
+  context: RuleContext,
+): RuleTask & { readonly text: string } {
+  const { tasks } = ruleTasksOf(file, context.settings);
+  const document = new RuleDocument(file.content);
+  if (index === undefined) document.add({ group: { name: file.stem }, keys });
+  else {
+    const before = writtenRuleOf(tasks[index]?.script ?? "", context);
+    if (before === undefined) throw new Error(`the file has no alerting rule ${index}`);
+    document.change(index, before, { ...before, keys });
+  }
+  const text = document.toString();
+  const edited = ruleTasksOf({ ...file, content: text }, context.settings).tasks;
+  const differing = edited.findIndex(({ script }, i) => script !== tasks[i]?.script);
+  const at = index ?? differing;
+  const task = edited[at];
+  const others = tasks.filter((_, i) => i !== index);
+  const { labels = {} } = writtenRuleOf(task?.script ?? "", context)?.keys ?? {};
+  const hasLabels = index === undefined || Bun.deepEquals(labels, keys.labels ?? {});
+  if (task === undefined || !hasLabels || !haveSameScripts(edited.toSpliced(at, 1), others))
+    throw new Error(`${SHARED_PARTS}; edit the YAML instead`);
+  return { ...task, text };
+}
+
+function haveSameScripts(a: readonly RuleTask[], b: readonly RuleTask[]): boolean {
+  return a.length === b.length && a.every(({ script }, i) => script === b[i]?.script);
+}
+
+export interface RuleChange extends RuleTask {
+  /** The script that the file gives the task at present. Absent if the file lacks the rule. */
+  readonly before?: string | undefined;
+}
+
+/**
+ * Makes a file define these tasks, and returns those that it then defines. A task that a rule cannot
+ * express is left out.
+ */
+export function writeTasks<T extends RuleChange>(
+  file: TextFile,
+  tasks: readonly T[],
+  context: RuleContext,
+): { readonly text: string; readonly written: readonly T[] } {
+  const rules = new Map<T, WrittenRule>();
+  for (const task of tasks.toSorted((a, b) => BY_ID.compare(a.id, b.id))) {
+    const rule = writtenRuleOf(task.script, context);
+    if (rule?.file === file.stem && isRuleFileName(rule.file)) rules.set(task, rule);
+  }
+  const all = withRules(file, rules, context);
+  if (all !== undefined) return { text: all, written: [...rules.keys()] };
+  // Find the tasks that are at fault: first those that no file can express, then one by one.
+  const empty = { ...file, content: "" };
+  for (const entry of rules)
+    if (withRules(empty, new Map([entry]), context, true) === undefined) rules.delete(entry[0]);
+  const rest = withRules(file, rules, context);
+  if (rest !== undefined) return { text: rest, written: [...rules.keys()] };
+  let text = file.content;
+  const written = [...rules].flatMap((entry) => {
+    const next = withRules({ ...file, content: text }, new Map([entry]), context);
+    text = next ?? text;
+    return next === undefined ? [] : entry[0];
+  });
+  return { text, written };
+}
+
+/** Rules that share a name are numbered in the order of their file. */
+const BY_ID = new Intl.Collator("en", { numeric: true });
+
+const identityOf = ({ id, script }: RuleTask): string => `${id.replace(/(-\d+)+$/, "")} ${script}`;
+
+/** Returns `undefined` unless the result has these tasks, and the other rules are unchanged. */
+function withRules(
+  file: TextFile,
+  rules: ReadonlyMap<RuleChange, WrittenRule>,
+  context: RuleContext,
+  isNew = false,
+): string | undefined {
+  if (rules.size === 0) return file.content;
+  try {
+    const expected = ruleTasksOf(file, context.settings).tasks.map((task) => ({ ...task }));
+    const document = new RuleDocument(file.content);
+    for (const [{ id, script, before }, rule] of rules) {
+      const index = isNew ? -1 : expected.findIndex((task) => task.script === before);
+      const old = index < 0 ? undefined : writtenRuleOf(before ?? "", context);
+      if (old === undefined) document.add(rule);
+      else document.change(index, old, rule);
+      expected[old === undefined ? expected.length : index] = { id, script };
+    }
+    const text = document.toString();
+    const { tasks } = ruleTasksOf({ ...file, content: text }, context.settings);
+    const [got, wanted] = [tasks, expected].map((list) => list.map(identityOf).sort());
+    return Bun.deepEquals(got, wanted) ? text : undefined;
+  } catch {
+    // For example, a script has a duration that is too precise for a rule file.
+    return undefined;
+  }
+}

@@ -1,0 +1,23 @@
+/** Rebuilds a rule file from the tasks that it was converted to. */
+
+import type { SavedRuleFile } from "#api/rule-files.ts";
+import type { TaskService } from "#tasks/task-service.ts";
+import type { StoredTask } from "#tasks/task-store.ts";
+import { ruleFileNamed, writeTasks } from "./rule-editing.ts";
+import { type RuleContext, writtenRuleOf } from "./written-rule.ts";
+
+/** Returns `undefined` if the task is not a rule, or if its script was changed beyond a rule's keys. */
+export function savedRuleFileOf(
+  task: StoredTask,
+  tasks: Pick<TaskService, "list">,
+  context: RuleContext,
+): SavedRuleFile | undefined {
+  const name = task.ruleFile ?? writtenRuleOf(task.script, context)?.file ?? "";
+  if (name === "") return undefined;
+  const siblings = tasks
+    .list({ pattern: `${task.id.split(".")[0]}.*`, offset: 0, limit: -1 })
+    .filter(({ ruleFile = name, team }) => ruleFile === name && team === task.team);
+  const { text, written } = writeTasks(ruleFileNamed(name, ""), siblings, context);
+  if (!written.some(({ id }) => id === task.id)) return undefined;
+  return { name, text, tasks: written.map(({ id, script, status }) => ({ id, script, status })) };
+}

@@ -1,0 +1,76 @@
+/** Loads and saves the Prometheus rule file of a task. The server stores only its tasks. */
+
+import type { DesiredState } from "#api/definitions.ts";
+import type { SavedRuleFile } from "#api/rule-files.ts";
+import type { Task } from "#api/tasks.ts";
+import { ApiError, call, warn } from "../api/api.ts";
+import type { SavedTask } from "./editing.ts";
+
+/** The file and the group of the rules that the form creates. */
+export const NEW_FILE = "custom";
+
+/** Replaces the script of a rule's task with its rule file. Other tasks are returned as they are. */
+export async function withRuleFile(task: Task, signal?: AbortSignal): Promise<Task & SavedTask> {
+  const ruleFile = task.script.includes(".group(") ? await fileOf(task.id, signal) : undefined;
+  return ruleFile === undefined ? task : { ...task, script: ruleFile.text, ruleFile };
+}
+
+async function fileOf(task: string, signal?: AbortSignal): Promise<SavedRuleFile | undefined> {
+  try {
+    return (await call("GET /rule-files", { query: { task }, signal })).file;
+  } catch (error) {
+    // Read-only users, and members of an older release.
+    if ([403, 404].includes((error as ApiError).status)) return undefined;
+    throw error;
+  }
+}
+
+interface FileChoices {
+  readonly name: string;
+  readonly team: string;
+  /** The status of new rules. Other rules keep theirs. */
+  readonly runs: boolean;
+}
+
+/** Replaces what was opened with the rules of the file, and returns the ID of one of their tasks. */
+export async function saveRuleFile(
+  text: string,
+  saved: SavedTask | undefined,
+  { name, runs, team }: FileChoices,
+): Promise<string> {
+  const { faults, rules } = await call("POST /rule-files/vet", { body: { name, text } });
+  if (faults[0] !== undefined) throw new ApiError(400, faults[0].message);
+  const old = saved === undefined ? [] : await unchangedTasksOf(saved);
+  const body: DesiredState = {
+    ...(team !== "" && { team }),
+    definitions: rules.map(({ id, script }) => {
+      const before = old.find((one) => one.script === script) ?? old.find((one) => one.id === id);
+      const status = before?.status ?? (runs ? "enabled" : "disabled");
+      const path = `rules/${name}.yml: ${id}.tick`;
+      return { kind: "task", path, rule: true, body: { id, script, status, cluster: true } };
+    }),
+    // The tasks that the file still declares are not deleted.
+    delete: old.map(({ id }) => `task ${id}`),
+  };
+  const plan = await call("POST /definitions/plan", { body });
+  const other = plan.changes.find(
+    ({ change, name }) => change === "change" && !old.some(({ id }) => id === name),
+  );
+  if (other !== undefined)
+    throw new ApiError(400, `task ${other.name} already exists; rename the rule or the file`);
+  const { changes, warnings } = await call("POST /definitions/apply", { body });
+  const ofTeam = team !== "" && changes.some(({ change }) => change !== "create");
+  const undone = ofTeam ? [`the next apply of team ${team} undoes this change`] : [];
+  warn([...undone, ...warnings].join("; "));
+  const isDeleted = changes.some(({ change, name }) => change === "delete" && name === saved?.id);
+  const changed = changes.find(({ change }) => change !== "delete")?.name;
+  return changed ?? (saved === undefined || isDeleted ? (rules[0]?.id ?? "") : saved.id);
+}
+
+/** Rejects with status 409 if someone else has changed what was opened. */
+async function unchangedTasksOf({ id, ruleFile, script }: SavedTask) {
+  const task = await call("GET /tasks/:id", { params: { id }, query: { "script-format": "raw" } });
+  const now: SavedTask = ruleFile === undefined ? task : await withRuleFile(task);
+  if (now.script !== script) throw new ApiError(409, "someone else changed this task");
+  return now.ruleFile?.tasks ?? [task];
+}

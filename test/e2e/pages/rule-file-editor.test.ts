@@ -1,0 +1,180 @@
+/** Prometheus rules in the form and the editor, in a real Chromium, and their way to files and back. */
+
+import { afterAll, beforeAll, describe, expect, test } from "bun:test";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { Browser, Page } from "playwright-core";
+import {
+  accessibilityViolations,
+  browserMissing,
+  openBrowser,
+  openPage,
+} from "#scripts/lab/browser.ts";
+import { BINARY } from "#scripts/lab/lab.ts";
+import { type LoneDaemon, startLone } from "#scripts/lab/lone-daemon.ts";
+import { PrometheusMock } from "#scripts/lab/prometheus-mock.ts";
+import { prometheusMissing, promtool } from "#test/support/prometheus/real-prometheus.ts";
+import { until } from "#test/support/until.ts";
+
+const missing = browserMissing() ?? prometheusMissing();
+
+const FILE = `# Owned by the storage team.
+groups:
+  - name: disks
+    rules:
+      # Pages at night.
+      - alert: Full
+        expr: disk_used > 90 # percent
+        keep_firing_for: 5m
+        labels:
+          severity: critical
+
+      - record: disk:max
+        expr: max(disk_used)
+
+      - alert: Empty
+        expr: disk_used < 5
+`;
+
+describe.skipIf(missing !== undefined)(`a Prometheus rule ${missing ?? ""}`, () => {
+  const directory = mkdtempSync(join(tmpdir(), "kapacitor-rule-file-"));
+  const mock = new PrometheusMock();
+  let daemon: LoneDaemon;
+  let browser: Browser;
+
+  beforeAll(async () => {
+    mock.series = [
+      { metric: { __name__: "disk_used", host: "db1" }, value: "95" },
+      { metric: { __name__: "disk_used", host: "db2" }, value: "10" },
+    ];
+    const sections = `[[prometheus]]\n  url = "${mock.url}"\n`;
+    [daemon, browser] = await Promise.all([startLone({ directory, sections }), openBrowser()]);
+  });
+  afterAll(async () => {
+    await Promise.all([browser?.close(), daemon?.close(), mock.close()]);
+    rmSync(directory, { recursive: true, force: true });
+  });
+
+  async function run(...args: readonly string[]): Promise<string> {
+    const command = Bun.spawn([BINARY, "-url", daemon.url, ...args], { stderr: "pipe" });
+    const [out, err] = await Promise.all([command.stdout.text(), command.stderr.text()]);
+    expect(await command.exited, out + err).toBe(0);
+    return out;
+  }
+  const changesOf = async (folder: string): Promise<unknown> =>
+    JSON.parse(await run("apply", folder, "-o", "json")).changes;
+  const press = (page: Page, name: string) =>
+    page.getByRole("button", { name, exact: true }).click();
+  const textOf = (page: Page) => page.getByRole("textbox", { name: "Script" });
+  const countIs = (page: Page, count: string) =>
+    page.locator(".pages-count strong").getByText(count, { exact: true }).waitFor();
+
+  test("goes from the form to a file, is applied without a difference, and opens in the form again", async () => {
+    const { page, faults } = await openPage(browser, daemon.url);
+    await page.goto(`${daemon.url}/#editor`);
+    await page.getByLabel("Prometheus metrics").check();
+    await page.getByRole("textbox", { name: "Metric or PromQL expression" }).click();
+    await page.keyboard.insertText("disk_used");
+    const fields = {
+      Threshold: "80",
+      "For (minutes)": "5",
+      "Alert name": "DiskFull",
+      Labels: "service=shop",
+      Summary: "{{ $labels.host }} is {{ $value | humanize }}% full",
+    };
+    await page.getByLabel("Summary").fill("{{ $nothing }}");
+    await page.getByText("The summary is invalid").waitFor();
+    for (const [label, value] of Object.entries(fields)) await page.getByLabel(label).fill(value);
+    await page.getByText("db1 is 95% full").waitFor();
+    await page.screenshot({ path: "/tmp/o-1.png" });
+    await press(page, "Generate rule");
+    await textOf(page).getByText("disk_used >").waitFor();
+    await countIs(page, "1");
+    await press(page, "Save");
+    await press(page, "Create task");
+    await page.waitForURL(/#task\?id=custom.DiskFull/);
+
+    const folder = join(directory, "form");
+    await run("export", folder);
+    const path = join(folder, "rules/custom.yml");
+    expect(readFileSync(path, "utf8")).toBe(`groups:
+  - name: custom
+    interval: 1m
+    rules:
+      - alert: DiskFull
+        expr: disk_used > 80
+        for: 5m
+        labels:
+          severity: critical
+          service: shop
+        annotations:
+          summary: "${fields.Summary}"
+`);
+    promtool("check", "rules", path);
+    expect(await changesOf(folder)).toEqual([]);
+
+    await page.goto(`${daemon.url}/#editor?id=custom.DiskFull`);
+    await press(page, "Edit in form");
+    for (const [label, value] of Object.entries(fields))
+      expect(await page.getByLabel(label).first().inputValue()).toBe(value);
+    expect(await accessibilityViolations(page)).toEqual([]);
+    await page.screenshot({ path: "/tmp/o-2.png" });
+    await page.getByLabel("Alert name").fill("DiskAlmostFull");
+    await press(page, "Update rule");
+    await textOf(page).getByText("DiskAlmostFull").waitFor();
+    await press(page, "Save");
+    await press(page, "Save changes");
+    await page.waitForURL(/#task\?id=custom.DiskAlmostFull/);
+    expect(await run("list", "tasks")).not.toContain("custom.DiskFull");
+    expect(faults).toEqual([]);
+  });
+
+  test("gets a threshold from the chart, and export changes only that in its file", async () => {
+    const folder = join(directory, "files");
+    const path = join(folder, "rules/disks.yaml");
+    mkdirSync(join(folder, "rules"), { recursive: true });
+    writeFileSync(path, FILE);
+    await run("apply", folder);
+    await run("disable", "disks.Empty");
+    const { page, faults } = await openPage(browser, daemon.url);
+    await page.goto(`${daemon.url}/#editor?id=disks.Full`);
+    await countIs(page, "1");
+    const threshold = page.getByRole("slider");
+    await threshold.focus();
+    await until("the threshold is above every value", async () => {
+      await page.keyboard.press("Shift+ArrowUp");
+      return Number(await threshold.getAttribute("aria-valuenow")) > 95;
+    });
+    await countIs(page, "0");
+    const value = await threshold.getAttribute("aria-valuenow");
+    await page.screenshot({ path: "/tmp/o-3.png" });
+    expect(await accessibilityViolations(page)).toEqual([]);
+    await press(page, "Save");
+    await press(page, "Save changes");
+    await page.waitForURL(/#task\?id=disks.Full/);
+    expect(await run("list", "tasks", "disks.Empty")).toContain("disabled");
+    await run("export", folder);
+    expect(readFileSync(path, "utf8")).toBe(FILE.replace("> 90", `> ${value}`));
+    promtool("check", "rules", path);
+    expect(faults).toEqual([]);
+  });
+
+  test("does not replace another rule that has its name", async () => {
+    const { page } = await openPage(browser, daemon.url);
+    const save = async (limit: number): Promise<void> => {
+      await page.goto(`${daemon.url}/#editor`);
+      await textOf(page).click();
+      await page.keyboard.insertText(
+        `groups: [{name: twice, rules: [{alert: Same, expr: disk_used > ${limit}}]}]`,
+      );
+      await page.getByText("This is a Prometheus rule file.").waitFor();
+      await press(page, "Save");
+      await press(page, "Create task");
+    };
+    await save(1);
+    await page.waitForURL(/#task\?id=custom.twice.Same/);
+    await save(2);
+    await page.getByText("task custom.twice.Same already exists").waitFor();
+  });
+});
