@@ -96,7 +96,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   engine: above("template tick alert"),
   udf: above("engine"),
   tasks: above("tick alert engine storage cluster definitions api"),
-  rules: above("tick alert oncall engine config tasks definitions api"),
+  rules: above("template tick alert oncall engine config tasks definitions api"),
   "catch-up": above("alert engine storage cluster tasks ownership"),
   replay: above(
     "tick alert engine clients storage tasks rules ownership delivery definitions apply api",

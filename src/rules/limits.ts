@@ -13,3 +13,6 @@ export const FIELD_WATCHES_MAX = 20;
 
 /** Maximum series of one field that the rule form shows. */
 export const FIELD_SERIES_MAX = 1_000;
+
+/** Maximum alerting rules of a file in the editor, which converts all of them after each change. */
+export const EDITED_RULES_MAX = 500;

@@ -120,6 +120,34 @@ test.each([
   expect((await call("web", request, body)).status).toBe(403);
 });
 
+test("a rule file is shown only to those who may edit its task", async () => {
+  const text = "groups: [{name: own, rules: [{alert: Down, expr: up == 0}]}]";
+  const [{ id, script }] = (await call("web", "POST /rule-files/vet", { name: "own", text })).body
+    .rules;
+  const definitions = [
+    {
+      kind: "task",
+      path: `rules/own.yml: ${id}.tick`,
+      rule: true,
+      body: { id, script, status: "disabled" },
+    },
+  ];
+  expect((await call("admin", "POST /definitions/apply", { team: "db", definitions })).status).toBe(
+    200,
+  );
+  const [own, other] = [
+    await call("db", `GET /rule-files?task=${id}`),
+    await call("web", `GET /rule-files?task=${id}`),
+  ];
+  await call("admin", "POST /definitions/apply", {
+    team: "db",
+    definitions: [],
+    delete: [`task ${id}`],
+  });
+  expect(own.body.file.text).toContain("expr: up == 0");
+  expect(other.body).toEqual({});
+});
+
 test("the tasks of a team are filtered before they are paged", async () => {
   expect((await call("db", "GET /teams")).body.teams).toEqual(["db", "web"]);
   expect((await call("db", "GET /tasks?team=web&limit=1")).body.tasks).toMatchObject([

@@ -77,6 +77,7 @@ export function writeTasks<T extends RuleChange>(
   const empty = { ...file, content: "" };
   for (const entry of rules)
     if (withRules(empty, new Map([entry]), context, true) === undefined) rules.delete(entry[0]);
+  for (const task of outvoted(rules)) rules.delete(task);
   const rest = withRules(file, rules, context);
   if (rest !== undefined) return { text: rest, written: [...rules.keys()] };
   let text = file.content;
@@ -86,6 +87,16 @@ export function writeTasks<T extends RuleChange>(
     return next === undefined ? [] : entry[0];
   });
   return { text, written };
+}
+
+/** The tasks whose settings differ from those of most rules in their group. */
+function outvoted<T>(rules: ReadonlyMap<T, WrittenRule>): readonly T[] {
+  return [...Map.groupBy(rules, ([, { group }]) => group.name).values()].flatMap((members) =>
+    [...Map.groupBy(members, ([, { group }]) => JSON.stringify(group)).values()]
+      .sort((a, b) => b.length - a.length)
+      .slice(1)
+      .flatMap((minority) => minority.map(([task]) => task)),
+  );
 }
 
 /** Rules that share a name are numbered in the order of their file. */

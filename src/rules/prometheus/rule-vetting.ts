@@ -6,6 +6,7 @@ import type { Diagnostic } from "#api/scripts.ts";
 import type { TextFile } from "#definitions/kind.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { promqlSyntaxError, splitComparison } from "#lib/formats/promql.ts";
+import { EDITED_RULES_MAX } from "../limits.ts";
 import { numberText } from "../threshold/to-script.ts";
 import { RuleDocument } from "./rule-document.ts";
 import type { AlertingRule } from "./rule-file.ts";
@@ -22,6 +23,11 @@ export async function vetRuleFile(
     read = ruleTasksOf(file, context.settings);
   } catch (error) {
     return { faults: diagnosticsOf(errorMessage(error), file.path), rules: [] };
+  }
+  const excess = read.rules[EDITED_RULES_MAX];
+  if (excess !== undefined) {
+    const message = `the editor takes at most ${EDITED_RULES_MAX} alerting rules; use kapacitor apply`;
+    return { faults: [diagnostic(excess.line, message)], rules: [] };
   }
   const document = new RuleDocument(file.content);
   const faults = read.rules.length > 0 ? [] : [diagnostic(1, "the file has no alerting rules")];

@@ -3,6 +3,7 @@
 import type { SavedRuleFile } from "#api/rule-files.ts";
 import type { TaskService } from "#tasks/task-service.ts";
 import type { StoredTask } from "#tasks/task-store.ts";
+import { EDITED_RULES_MAX } from "../limits.ts";
 import { ruleFileNamed, writeTasks } from "./rule-editing.ts";
 import { type RuleContext, writtenRuleOf } from "./written-rule.ts";
 
@@ -17,6 +18,7 @@ export function savedRuleFileOf(
   const siblings = tasks
     .list({ pattern: `${task.id.split(".")[0]}.*`, offset: 0, limit: -1 })
     .filter(({ ruleFile = name, team }) => ruleFile === name && team === task.team);
+  if (siblings.length > EDITED_RULES_MAX) return undefined;
   const { text, written } = writeTasks(ruleFileNamed(name, ""), siblings, context);
   if (!written.some(({ id }) => id === task.id)) return undefined;
   return { name, text, tasks: written.map(({ id, script, status }) => ({ id, script, status })) };

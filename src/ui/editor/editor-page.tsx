@@ -2,6 +2,7 @@
 
 import type { RefObject } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
+import type { SavedRuleFile } from "#api/rule-files.ts";
 import type { Diagnostic } from "#api/scripts.ts";
 import type { Task, Vars } from "#api/tasks.ts";
 import { isRuleFileText } from "#lib/formats/rule-file-text.ts";
@@ -24,7 +25,7 @@ import { type OpenedForm, openedFormOf } from "./form/opened-form.ts";
 import { PipelineGutter } from "./pipeline-gutter.tsx";
 import { QueryPreview } from "./query-preview.tsx";
 import { RuleBar } from "./rule-bar.tsx";
-import { NEW_FILE, withRuleFile } from "./rule-file.ts";
+import { NEW_FILE, ruleFileOf, withRuleFile } from "./rule-file.ts";
 import { SaveForm } from "./save-form.tsx";
 import { ScriptEditor, type ScriptText } from "./script/script-editor.tsx";
 import { ScriptAdvisories } from "./script-advisories.tsx";
@@ -41,14 +42,24 @@ export function EditorPage({ route }: { route: Route }) {
   usePageStyles();
   const id = route.query.get("id") ?? "";
   const asScript = route.query.get("as") === "script";
+  const rebuilt = useRef<{ version: string; file: SavedRuleFile | undefined }>(undefined);
   const load = async (signal: AbortSignal) => {
     if (id === "") return null;
     const query = { "script-format": "raw" } as const;
     const task = await call("GET /tasks/:id", { params: { id }, query, signal });
-    return asScript ? task : withRuleFile(task, signal);
+    if (asScript) return task;
+    // Rebuilding a rule file is expensive. Saving detects the edits of its other rules.
+    const version = `${id} ${task.modified}`;
+    if (rebuilt.current?.version !== version)
+      rebuilt.current = { version, file: await ruleFileOf(task, signal) };
+    return withRuleFile(task, rebuilt.current.file);
   };
   const key = `editor ${asScript} ${id}`;
   const { data: task, loadError, refresh } = usePolled(key, load, EVERY_MS);
+  const reload = (): void => {
+    rebuilt.current = undefined;
+    refresh();
+  };
   useEffect(() => {
     setTitle(id === "" ? "New task" : escapeHidden(id));
   }, [id]);
@@ -64,7 +75,7 @@ export function EditorPage({ route }: { route: Route }) {
       </p>
     );
   }
-  return <Editor key={key} task={task ?? undefined} refresh={refresh} />;
+  return <Editor key={key} task={task ?? undefined} refresh={reload} />;
 }
 
 const NO_VARS: Vars = {};
@@ -82,6 +93,9 @@ function Editor({ task, refresh }: { task: Task | undefined; refresh: () => void
   const file = opened?.ruleFile?.name ?? NEW_FILE;
   const vetResult = useDiagnostics(text, file, ruleId);
   const { rule, rules } = vetResult ?? {};
+  useEffect(() => {
+    if (rule !== undefined) script.current?.reveal(rule.line);
+  }, [ruleId, rule === undefined]);
   const expressible = useMemo(
     () => (vetResult?.text === text ? openedFormOf(vetResult, file) : undefined),
     [vetResult?.text, text, rule],
@@ -107,7 +121,8 @@ function Editor({ task, refresh }: { task: Task | undefined; refresh: () => void
   return (
     <section class="editor">
       <EditorHead
-        {...{ opened, diagnostics, isSaving, save }}
+        {...{ opened, diagnostics, save }}
+        isSaving={isSaving || form !== undefined}
         hasChanged={hasChanged}
         isEmpty={text.trim() === ""}
         onFormat={
@@ -169,10 +184,7 @@ function Editor({ task, refresh }: { task: Task | undefined; refresh: () => void
           rules={rules}
           selected={rule}
           task={opened?.ruleFile && !isChanged ? opened.id : undefined}
-          onSelect={({ id, line }) => {
-            setRuleId(id);
-            script.current?.reveal(line);
-          }}
+          onSelect={({ id }) => setRuleId(id)}
         />
       )}
       <VarsForm declared={vetResult?.vars ?? NO_VARS} given={vars} onChange={editing.setVars} />
@@ -192,7 +204,7 @@ function Editor({ task, refresh }: { task: Task | undefined; refresh: () => void
       {vetResult?.text.includes("querySQL") && (
         <QueryPreview request={{ script: vetResult.text, vars }} />
       )}
-      {vetResult !== undefined && (
+      {vetResult !== undefined && form === undefined && (
         <BacktestPanel
           type={vetResult.type === "batch" ? "batch" : "stream"}
           {...{ backtest, exact, alert: now.alert, outcome: now.outcome }}

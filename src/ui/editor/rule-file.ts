@@ -9,15 +9,19 @@ import type { SavedTask } from "./editing.ts";
 /** The file and the group of the rules that the form creates. */
 export const NEW_FILE = "custom";
 
-/** Replaces the script of a rule's task with its rule file. Other tasks are returned as they are. */
-export async function withRuleFile(task: Task, signal?: AbortSignal): Promise<Task & SavedTask> {
-  const ruleFile = task.script.includes(".group(") ? await fileOf(task.id, signal) : undefined;
+/** Replaces the script of a rule's task with its rule file. */
+export function withRuleFile(task: Task, ruleFile: SavedRuleFile | undefined): Task & SavedTask {
   return ruleFile === undefined ? task : { ...task, script: ruleFile.text, ruleFile };
 }
 
-async function fileOf(task: string, signal?: AbortSignal): Promise<SavedRuleFile | undefined> {
+/** Returns `undefined` if the task has to be edited as a script. */
+export async function ruleFileOf(
+  { id, script }: Task,
+  signal?: AbortSignal,
+): Promise<SavedRuleFile | undefined> {
+  if (!script.includes(".group(")) return undefined;
   try {
-    return (await call("GET /rule-files", { query: { task }, signal })).file;
+    return (await call("GET /rule-files", { query: { task: id }, signal })).file;
   } catch (error) {
     // Read-only users, and members of an older release.
     if ([403, 404].includes((error as ApiError).status)) return undefined;
@@ -70,7 +74,7 @@ export async function saveRuleFile(
 /** Rejects with status 409 if someone else has changed what was opened. */
 async function unchangedTasksOf({ id, ruleFile, script }: SavedTask) {
   const task = await call("GET /tasks/:id", { params: { id }, query: { "script-format": "raw" } });
-  const now: SavedTask = ruleFile === undefined ? task : await withRuleFile(task);
+  const now = withRuleFile(task, ruleFile && (await ruleFileOf(task)));
   if (now.script !== script) throw new ApiError(409, "someone else changed this task");
   return now.ruleFile?.tasks ?? [task];
 }

@@ -113,3 +113,23 @@ test("-prune goes by a task's origin: it keeps a copy of a rule, and deletes an 
   world.remove("rules/node.yml");
   expect(await run(world, "apply DIR -prune -yes")).toBe("deleted task node.Down\n0");
 });
+
+test("export writes rules as scripts, and with -rules as a rule file that changes nothing", async () => {
+  await using world = await DefinitionWorld.clustered();
+  world.write({ "rules/node.yml": fileOf(rule("Down"), rule("Down", "    for: 5m\n")) });
+  await run(world, "apply DIR");
+  expect(await run(world, "export DIR/scripts")).toContain("wrote tasks/node.Down-2.tick");
+  expect(await run(world, "export DIR/files -rules")).toStartWith("wrote rules/node.yml\n2 def");
+  expect(await run(world, "diff DIR/files -prune")).toBe("no differences\n0");
+});
+
+test("export replaces a rule that differs from its task only with -rules", async () => {
+  await using world = await DefinitionWorld.clustered();
+  const applied = `# Hosts\n${fileOf(rule("Slow", "    for: 5m # patient\n"), rule("Down"))}`;
+  world.write({ "rules/node.yml": applied });
+  await run(world, "apply DIR");
+  world.write({ "rules/node.yml": applied.replace("5m", "9m") });
+  expect(await run(world, "export DIR")).toContain("task differs from the rule");
+  await run(world, "export DIR -rules");
+  expect(await Bun.file(`${world.directory}/rules/node.yml`).text()).toBe(applied);
+});

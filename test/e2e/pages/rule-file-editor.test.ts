@@ -83,11 +83,8 @@ describe.skipIf(missing !== undefined)(`a Prometheus rule ${missing ?? ""}`, () 
       Labels: "service=shop",
       Summary: "{{ $labels.host }} is {{ $value | humanize }}% full",
     };
-    await page.getByLabel("Summary").fill("{{ $nothing }}");
-    await page.getByText("The summary is invalid").waitFor();
     for (const [label, value] of Object.entries(fields)) await page.getByLabel(label).fill(value);
     await page.getByText("db1 is 95% full").waitFor();
-    await page.screenshot({ path: "/tmp/o-1.png" });
     await press(page, "Generate rule");
     await textOf(page).getByText("disk_used >").waitFor();
     await countIs(page, "1");
@@ -119,7 +116,6 @@ describe.skipIf(missing !== undefined)(`a Prometheus rule ${missing ?? ""}`, () 
     for (const [label, value] of Object.entries(fields))
       expect(await page.getByLabel(label).first().inputValue()).toBe(value);
     expect(await accessibilityViolations(page)).toEqual([]);
-    await page.screenshot({ path: "/tmp/o-2.png" });
     await page.getByLabel("Alert name").fill("DiskAlmostFull");
     await press(page, "Update rule");
     await textOf(page).getByText("DiskAlmostFull").waitFor();
@@ -148,7 +144,6 @@ describe.skipIf(missing !== undefined)(`a Prometheus rule ${missing ?? ""}`, () 
     });
     await countIs(page, "0");
     const value = await threshold.getAttribute("aria-valuenow");
-    await page.screenshot({ path: "/tmp/o-3.png" });
     expect(await accessibilityViolations(page)).toEqual([]);
     await press(page, "Save");
     await press(page, "Save changes");
@@ -158,6 +153,35 @@ describe.skipIf(missing !== undefined)(`a Prometheus rule ${missing ?? ""}`, () 
     expect(readFileSync(path, "utf8")).toBe(FILE.replace("> 90", `> ${value}`));
     promtool("check", "rules", path);
     expect(faults).toEqual([]);
+  });
+
+  test("is not saved over an edit that someone else made to another rule of its file", async () => {
+    const folder = join(directory, "shared");
+    const apply = (text: string): Promise<string> => {
+      mkdirSync(join(folder, "rules"), { recursive: true });
+      writeFileSync(join(folder, "rules/shared.yml"), text);
+      return run("apply", folder);
+    };
+    await apply(FILE);
+    const { page } = await openPage(browser, daemon.url);
+    await page.goto(`${daemon.url}/#editor?id=shared.disks.Full`);
+    await press(page, "Edit in form");
+    await page.getByLabel("Threshold").fill("70");
+    await press(page, "Update rule");
+    await textOf(page).getByText("70").waitFor();
+    await apply(FILE.replace("< 5", "< 3"));
+    await press(page, "Save");
+    await press(page, "Save changes");
+    await page.locator(".conflict").getByText("disk_used < 3").waitFor();
+    expect(await changesOf(folder)).toEqual([]);
+  });
+
+  test("cannot be generated with a summary that is not a valid template", async () => {
+    const { page } = await openPage(browser, daemon.url);
+    await page.goto(`${daemon.url}/#editor`);
+    await page.getByLabel("Summary").fill("{{ $nothing }}");
+    await page.getByText("The summary is invalid").waitFor();
+    expect(await page.getByRole("button", { name: "Generate" }).isDisabled()).toBe(true);
   });
 
   test("does not replace another rule that has its name", async () => {

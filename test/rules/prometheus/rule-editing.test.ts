@@ -84,6 +84,12 @@ test("a task that a rule cannot express is left out, and the others are written"
     expect(writeTasks(file(""), [changed, ...others], context).written).toEqual(others);
 });
 
+test("a task with another interval than its group is left out", () => {
+  const [first = { id: "", script: "" }, ...others] = tasksOf(`${FILE}  - {alert: C, expr: up}\n`);
+  const changed = { ...first, script: first.script.replace("30s", "5m") };
+  expect(writeTasks(file(""), [changed, ...others], context).written).toEqual(others);
+});
+
 test("a script cannot name a file outside the folder of rules", () => {
   const outside = ruleFileNamed("../node", FILE);
   const { tasks } = ruleTasksOf(outside);

@@ -80,7 +80,7 @@ export function useSummaryPreview({ form, database, isScript }: Props) {
           </>
         ) : (
           <>
-            Preview: <output>{escapeHidden(data.text)}</output>
+            Summary preview: <output>{escapeHidden(data.text)}</output>
           </>
         )}
       </p>

@@ -35,7 +35,7 @@ export interface ScriptText {
   mark(numbers: LiveNumbers): void;
   write(name: string, value: number): void;
   goTo(diagnostic: Diagnostic): void;
-  /** Scrolls to a line, and leaves the focus where it is. */
+  /** Scrolls the editor to a line, without moving the page or the focus. */
   reveal(line: number): void;
 }
 
@@ -131,7 +131,7 @@ export function ScriptEditor(props: Props) {
       write: (name, value) => writeNumber(made, name, value),
       reveal(line) {
         const { from } = made.state.doc.line(Math.min(line, made.state.doc.lines));
-        made.dispatch({ effects: EditorView.scrollIntoView(from, { y: "center" }) });
+        host.current?.parentElement?.scrollTo({ top: made.lineBlockAt(from).top });
       },
       goTo(diagnostic) {
         const { from, to } = rangeOf(made.state, diagnostic);
