@@ -11,6 +11,7 @@ import {
   openBrowser,
   openPage,
 } from "#scripts/lab/browser.ts";
+import { BINARY } from "#scripts/lab/lab.ts";
 import { type LoneDaemon, startLone } from "#scripts/lab/lone-daemon.ts";
 import { PrometheusMock } from "#scripts/lab/prometheus-mock.ts";
 import { until } from "#test/support/until.ts";
@@ -57,7 +58,7 @@ describe.skipIf(missing !== undefined)(`a metric of Prometheus ${missing ?? ""}`
     await page.getByRole("option", { name: "disk_used" }).click();
     await until("its labels", async () => (await offered("tags")).join() === "*,host");
     await page.getByLabel("Threshold").fill("90");
-    await page.getByText("The topic prometheus is not routed, and has no handlers.").waitFor();
+    await page.getByText("Nobody, because no route sends this alert.").waitFor();
     const body = JSON.stringify({
       id: "archive",
       kind: "log",
@@ -84,6 +85,24 @@ describe.skipIf(missing !== undefined)(`a metric of Prometheus ${missing ?? ""}`
     await page.getByRole("option", { name: "disk_used" }).click();
     await page.keyboard.type("{");
     await page.getByRole("option", { name: "host" }).waitFor();
+  });
+
+  test("a rule whose query fails does not hide the other rules of a backtested file", async () => {
+    const path = join(directory, "disks.yml");
+    const rules = "[{alert: Broken, expr: broken}, {alert: Full, expr: disk_used == 95, for: 5m}]";
+    await Bun.write(path, `groups: [{name: disks, rules: ${rules}}]`);
+    const { answer } = mock;
+    const refusal = { status: "error", errorType: "bad_data", error: "parse error" };
+    mock.answer = ({ params }) =>
+      params.get("query") === "broken" ? Response.json(refusal, { status: 400 }) : undefined;
+    const command = Bun.spawn([BINARY, "-url", daemon.url, "backtest", path, "-past", "1h"], {
+      stderr: "ignore",
+    });
+    const printed = await command.stdout.text();
+    mock.answer = answer;
+    expect(printed).toStartWith("disks.Full would have alerted once: 1 WARNING\n");
+    expect(printed).toMatch(/^disks.Broken: .*parse error/m);
+    expect(await command.exited).toBe(3);
   });
 
   test("an expression becomes a rule whose alerts have the labels and a rounded value", async () => {
