@@ -4,6 +4,9 @@
 export const COMPARE_INTERVAL_MS = 1_000;
 export const COMPARED_PEERS_MAX = 4;
 
+/** While its own partition responds, a member reads the clock of another one at this interval. */
+export const OTHER_PARTITION_INTERVAL_MS = 10_000;
+
 /** Maximum points per input, and inputs, in one comparison. */
 export const SAMPLED_POINTS_MAX = 32;
 export const SAMPLED_INPUTS_MAX = 1_000;

@@ -11,7 +11,13 @@ import { type Overruled, reportOverruled } from "./calls/report-overruled.ts";
 import { type InputReport, sampleInputs } from "./calls/sample-inputs.ts";
 import { Contact } from "./contact.ts";
 import { relativeTo } from "./gap.ts";
-import { COMPARED_PEERS_MAX, OVERLOAD_LAG_MS, OVERLOAD_MS, RESPONSE_WAIT_MS } from "./limits.ts";
+import {
+  COMPARED_PEERS_MAX,
+  OTHER_PARTITION_INTERVAL_MS,
+  OVERLOAD_LAG_MS,
+  OVERLOAD_MS,
+  RESPONSE_WAIT_MS,
+} from "./limits.ts";
 import { PeerClocks } from "./peer-clocks.ts";
 import type { PeerReplica } from "./replica.ts";
 
@@ -134,11 +140,17 @@ export class Peers {
     const members = this.#partners()
       .filter((id) => this.#isConnected({ id }) && !this.#inFlight.has(id))
       .sort((a, b) => sampledMs(a) - sampledMs(b));
-    // A member of another partition has no points to compare, but it has a clock.
+    // A member of another partition has no points to compare. It has a clock, and shows that the
+    // network works while this member's own partition is silent.
     const { own = [], other = [] } = Object.groupBy(members, (id) =>
       this.isInOtherPartition(id) ? "other" : "own",
     );
-    for (const member of [...own.slice(0, COMPARED_PEERS_MAX), ...other.slice(0, 1)])
+    const sinceMs = this.#deps.clock.monoMs() - OTHER_PARTITION_INTERVAL_MS;
+    const isOtherDue = own.length === 0 || other.every((id) => sampledMs(id) < sinceMs);
+    for (const member of [
+      ...own.slice(0, COMPARED_PEERS_MAX),
+      ...other.slice(0, isOtherDue ? 1 : 0),
+    ])
       void this.#sampleOne(member, take);
     void this.#probe();
   }

@@ -166,7 +166,7 @@ export class InputLog implements ForkTarget {
     let [first, high] = [this.end - this.#size, this.end];
     while (first < high) {
       const middle = Math.floor((first + high) / 2);
-      if (this.#at(middle).arrivedMs < sinceMs) first = middle + 1;
+      if (this.#arrivedMs(middle) < sinceMs) first = middle + 1;
       else high = middle;
     }
     const length = Math.min(count, this.end - first);
@@ -369,6 +369,10 @@ export class InputLog implements ForkTarget {
     return STRIDE * (position % this.#capacity);
   }
 
+  #arrivedMs(position: number): number {
+    return this.#entries[this.#offset(position) + ARRIVED] ?? 0;
+  }
+
   #at(position: number): LoggedPoint {
     const [entries, at] = [this.#entries, this.#offset(position)];
     const [series = 0, time = 0, kind = IN_ORDER] = [
@@ -386,7 +390,7 @@ export class InputLog implements ForkTarget {
   #mayGrow(nowMs: number): boolean {
     if (this.#capacity >= INPUT_LOG_POINTS_MAX) return false;
     if (this.#capacity < INPUT_LOG_POINTS_MIN || this.#size === 0) return true;
-    return nowMs - this.#at(this.end - this.#size).arrivedMs < INPUT_LOG_MS;
+    return nowMs - this.#arrivedMs(this.end - this.#size) < INPUT_LOG_MS;
   }
 
   /** With the old ring in both halves, every position keeps its entry. */

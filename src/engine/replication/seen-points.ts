@@ -22,6 +22,12 @@ export class SeenPoints {
     this.#lastTimes = new Map(lastTimes);
   }
 
+  /** True if one of the first `count` points is included. Other runs need no check per point. */
+  includesAny(points: readonly Point[], count: number): boolean {
+    for (let i = 0; i < count; i++) if (this.includes(points[i] as Point)) return true;
+    return false;
+  }
+
   includes(point: Point): boolean {
     const series = seriesIdOf(point.series);
     const last = this.#lastTimes.get(series);

@@ -218,7 +218,7 @@ export class Task implements AgingTask, ForkTarget, PipelineOwner {
   /** Like `push`, for several points. The array may be overwritten unless `keepsRuns` is set. */
   pushRun(points: Point[], count: number): void {
     if (!this.#running || this.#drained) return;
-    if (this.seen !== undefined) {
+    if (this.seen !== undefined && (this.state.isLoading || this.seen.includesAny(points, count))) {
       for (let i = 0; i < count; i++) this.push(points[i] as Point);
       return;
     }
