@@ -68,7 +68,7 @@ scriptArguments({
     list: "the names of these benches",
     scale: "many alerts beside Alertmanager, and many silences, rules and series; takes --members",
     churn: "50 minutes of short alerts beside Alertmanager, and a restart; use --rounds 1",
-    capacity: "CPU of the busiest of 1, 3, 6 and 12 members, for Prometheus rules and for Kafka",
+    capacity: "CPU of the busiest of 1, 3, 6 and 12 members, for rules, Kafka and partitions",
     overload: "ten minutes of agents that offer too much, time out and resend; use --rounds 1",
     placement: "the busiest simulated member's share of rules and partitions; takes --members",
     soak: "half of the maximum load for an hour: memory and latency of its halves",

@@ -31,6 +31,8 @@ const LONG: ReadonlySet<string> = new Set([
   "routes-cluster",
   "cluster-rules",
   "cluster-kafka",
+  "cluster-partitions",
+  "cluster-member",
 ]);
 
 /** In CI, one of those that differ only in a number. */

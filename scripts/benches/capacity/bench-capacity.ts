@@ -6,6 +6,7 @@ import { PrometheusMock } from "../../lab/prometheus-mock.ts";
 import { DATABASE } from "../bench-daemon.ts";
 import type { Figures, Measurement } from "../bench-figures.ts";
 import { Receiver } from "../bench-receiver.ts";
+import { FLEET_CLUSTER_BENCHES } from "../fleet/bench-fleet-clusters.ts";
 import { prometheusConfig, writeRules } from "../rule-files.ts";
 import { BenchCluster, REDUNDANCY, SETTLE_BOUND_MS, sum } from "./bench-cluster.ts";
 
@@ -147,4 +148,5 @@ export const CAPACITY_BENCHES: readonly Measurement[] = [
     missing: kafkaMissing,
     run: (scale: number) => measureKafka(size, scale),
   })),
+  ...FLEET_CLUSTER_BENCHES,
 ];

@@ -11,13 +11,14 @@ import { fleetRules } from "./rules.ts";
 
 const HOSTS = 5_000;
 /** A trial run with fewer hosts sends at the rate of this many, and so ends sooner. */
-const PACED_HOSTS_MIN = 1_000;
+export const PACED_HOSTS_MIN = 1_000;
 /** In flushes per host. The measured ones take two snapshot intervals. */
 const [HISTORY, WARM, MEASURED] = [360, 3, 12];
 const FIRST_SECOND = 1_700_000_000;
 
 const secondOf = (flush: number): number => FIRST_SECOND + flush * FLUSH_SECONDS;
-const writeUrl = ({ url }: BenchDaemon): URL => new URL(`${url}/write?db=${DATABASE}&rp=autogen`);
+export const writeUrl = ({ url }: BenchDaemon): URL =>
+  new URL(`${url}/write?db=${DATABASE}&rp=autogen`);
 
 async function fillWindows(daemon: BenchDaemon, hosts: number): Promise<void> {
   for (let flush = 0; flush < HISTORY; flush++) {
@@ -30,7 +31,7 @@ async function fillWindows(daemon: BenchDaemon, hosts: number): Promise<void> {
 }
 
 /** Compresses the flushes beforehand, so that the benchmark needs little CPU while it measures. */
-function bodiesOf(hosts: number, first: number, count: number): readonly Uint8Array[] {
+export function bodiesOf(hosts: number, first: number, count: number): readonly Uint8Array[] {
   return Array.from({ length: count }, (_, i) => {
     const flushOf = flushesAt(ALL_LINES, secondOf(first + i));
     const options = { level: 1, library: "libdeflate" } as const;
@@ -43,7 +44,7 @@ function bodiesOf(hosts: number, first: number, count: number): readonly Uint8Ar
  * Sends the bodies `gapMs` apart, whether or not the daemon keeps up. Returns the response times of
  * the accepted ones in ascending order.
  */
-async function play(
+export async function play(
   agents: readonly AgentConnection[],
   bodies: readonly Uint8Array[],
   gapMs: number,
