@@ -127,6 +127,7 @@ function probeChart(nowMs: number): Chart {
   const minutes = Array.from({ length: 121 }, (_, i) => i / 2 - 60);
   const series = Array.from({ length: 6 }, (_, host) => ({
     times: minutes.map((minute) => nowMs + minute * MINUTE_MS),
+    label: `web${host + 1}`,
     values: minutes.map((minute, i) => {
       const usual = 0.5 + 0.12 * host + 0.1 * Math.sin(i * i * (host + 1.3));
       return usual + (6 + 0.3 * host) / (1 + Math.exp(-(minute + 6) / 2.2));

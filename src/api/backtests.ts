@@ -15,6 +15,9 @@ export const BacktestBody = named("BacktestBody", {
   start: maybe(time()),
   stop: maybe(time()),
   quick: maybe(boolean("Fetches only minima and maxima, for an estimate. Stream tasks only.")),
+  series: maybe(
+    list(map(string()), "Tags of the series that are wanted, at most 400. Others may be left out."),
+  ),
   name: maybe(string("The name under which the progress is reported.")),
 });
 export type BacktestBody = Static<typeof BacktestBody>;

@@ -12,7 +12,7 @@ import type { StartOutcome, TaskDefinition } from "#engine/ports.ts";
 import type { Closers } from "#lib/closers.ts";
 import type { Log } from "#lib/log.ts";
 import { SeriesTable } from "#model/series-table.ts";
-import { AlertCharts } from "#replay/backtest/alert-charts.ts";
+import { AlertCharts, type AlertChartsDeps } from "#replay/backtest/alert-charts.ts";
 import { BacktestService } from "#replay/backtest/backtest-service.ts";
 import { RecordingService } from "#replay/recordings/recording-service.ts";
 import type { ReplayBacklog } from "#replay/replays/replay-drains.ts";
@@ -23,6 +23,7 @@ import type { Engine } from "./start/engine.ts";
 import type { Tasks } from "./start/tasks.ts";
 
 export interface ReplayServicesDeps {
+  readonly history: AlertChartsDeps["history"];
   /** The `[replay]` directory. */
   readonly dir: string;
   readonly log: Log;
@@ -121,6 +122,7 @@ export async function openReplays(deps: ReplayServicesDeps, closers: Closers) {
     log: deps.log.with({ service: "alert" }),
     language,
     backtests,
+    history: deps.history,
     task: (id) => tasks.get(id),
   });
   return { recordings, replays, backtests, charts };

@@ -123,6 +123,7 @@ export async function wire(
     {
       log,
       dir: config.replay.dir,
+      history: features.history.history,
       engine,
       tasks,
       alerts: features.alerting.alerts,

@@ -120,18 +120,18 @@ export class OutgoingIncident implements IncidentContext {
     return this.#deps.services.facts?.person(who)?.name ?? who;
   }
 
-  chart(): Promise<Chart | undefined> {
-    this.#chart ??= this.#loadChart();
+  chart(chat?: string): Promise<Chart | undefined> {
+    this.#chart ??= this.#loadChart(chat);
     return this.#chart;
   }
 
-  async #loadChart(): Promise<Chart | undefined> {
+  async #loadChart(chat: string | undefined): Promise<Chart | undefined> {
     const { isFailing, services } = this.#deps;
     if (services.charts === undefined || isFailing() || !needsAnswer(this.#delivery.event))
       return undefined;
     const worse = this.#alerts.filter((one) => one.event.level > one.previousLevel);
     const events = worse.map(({ event }) => event).sort((a, b) => b.level - a.level);
-    return services.charts.chartOf(events);
+    return services.charts.chartOf(events, chat);
   }
 
   get #alerts(): readonly Delivery[] {

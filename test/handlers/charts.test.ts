@@ -57,7 +57,7 @@ test("the event loop runs between the charts of a storm", async () => {
   let turns = 0;
   const seen = new Set();
   const all = Array.from({ length: 4 }, () =>
-    chartRequest(deliveryWith(chartOf([1, 3])), () => void seen.add(turns)),
+    chartRequest(deliveryWith(chartOf([1, 3])), "chat", () => void seen.add(turns)),
   );
   let isDone = false;
   const count = () => isDone || setImmediate(() => count(turns++));

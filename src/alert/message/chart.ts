@@ -8,6 +8,8 @@ export interface Chart {
   readonly name: string;
   /** One for each alert, with at least two values. Times are Unix ms, in ascending order. */
   readonly series: readonly {
+    /** What tells the series from the others, for the legend. */
+    readonly label: string;
     readonly times: readonly number[];
     readonly values: readonly number[];
   }[];
@@ -22,6 +24,9 @@ export interface ChartThreshold {
 }
 
 export interface ChartSource {
-  /** Charts the first alert, and the others of its task. Never rejects. */
-  chartOf(alerts: readonly AlertEvent[]): Promise<Chart | undefined>;
+  /**
+   * Charts the first alert, and the others of its task. Never rejects. `chat` is set if the chart
+   * takes a request of its own there, which counts towards the rate limit that alerts need.
+   */
+  chartOf(alerts: readonly AlertEvent[], chat?: string): Promise<Chart | undefined>;
 }

@@ -17,7 +17,7 @@ export interface IncidentContext {
   /** Returns `undefined` if nothing fires, or while a member cannot open short tokens. */
   responses(): Responses | undefined;
   /** Resolves to `undefined` if charts are off, nothing has got worse, or there is no data. */
-  chart(): Promise<Chart | undefined>;
+  chart(chat?: string): Promise<Chart | undefined>;
   /** The reader's time zone. */
   readonly zone: string;
 }

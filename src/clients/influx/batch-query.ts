@@ -76,6 +76,14 @@ export class BatchQuery {
   }
 }
 
+/** Adds a condition to the query of a batch task. Throws if the query is invalid. */
+export function withCondition(text: string, condition: string): string {
+  if (condition === "") return text;
+  const select = parseSingleSelect(text);
+  const where = ` WHERE ${formatCondition(select)}${condition}`;
+  return formatHead(select) + where + formatGroupBy([], select.fill) + formatTail(select);
+}
+
 function sourcesOf(source: Source): Dbrp[] {
   if (source.kind === "subquery") return source.select.sources.flatMap(sourcesOf);
   return [{ db: source.db, rp: source.rp }];

@@ -50,7 +50,7 @@ export function openAlerting(base: Base, ports: AlertPorts, closers: Closers): A
   const ackLinks = new AckLinks({ clock, random, log, publicUrl });
   const alertmanagerStats = new AlertmanagerStats();
   const charts: Alerting["charts"] = {};
-  const chartOf: ChartSource["chartOf"] = async (events) => charts.source?.chartOf(events);
+  const chartOf: ChartSource["chartOf"] = async (...args) => charts.source?.chartOf(...args);
   const services: AlertServices = {
     ...alertServicesOf(base),
     recordNotification: (type, outcome, ms) => alertmanagerStats.of(type).record(outcome, ms),

@@ -92,7 +92,7 @@ function planOf(options: Options, queries: BatchSource): BatchPlan {
     schedule: options.schedule,
     byName: false,
     open,
-    periods: /\$(?:start|stop)\b/.test(options.text) ? { offset: options.offset } : undefined,
+    periods: readsPeriod(options.text) ? { offset: options.offset } : undefined,
     queryAt(tick) {
       const stop = addDuration(tick.ms, tick.ns, neg(options.offset));
       const start = addDuration(stop.ms, stop.ns, neg(options.period));
@@ -111,4 +111,9 @@ function planOf(options: Options, queries: BatchSource): BatchPlan {
       };
     },
   };
+}
+
+/** False if the statement returns the present, whatever time it is run for. */
+export function readsPeriod(text: string): boolean {
+  return /\$(?:start|stop)\b/.test(text);
 }

@@ -21,13 +21,12 @@ export const PNG_TYPE = "image/png";
  */
 let lastTurn: Promise<unknown> = Promise.resolve();
 
-async function imageOf({
-  incident,
-  message,
-  onOmitted,
-}: Delivery): Promise<ChartImage | undefined> {
+async function imageOf(
+  { incident, message, onOmitted }: Delivery,
+  chat?: string,
+): Promise<ChartImage | undefined> {
   if (incident === undefined || message?.isMinimal) return undefined;
-  const chart = await incident.chart();
+  const chart = await incident.chart(chat);
   if (chart === undefined) return undefined;
   const { captionOf, drawChart } = await import("./draw.ts");
   lastTurn = lastTurn.then(() => new Promise((resolve) => setImmediate(resolve)));
@@ -40,12 +39,16 @@ async function imageOf({
   }
 }
 
-/** For a service that can add the chart to a notification that it has accepted. */
+/**
+ * For a service that can add the chart to a notification that it has accepted. `chat` identifies the
+ * channel or room whose rate limit that request uses.
+ */
 export async function chartRequest(
   delivery: Delivery,
+  chat: string,
   build: (chart: ChartImage) => ServiceRequest | Promise<ServiceRequest> | undefined,
 ): Promise<ServiceRequest | undefined> {
-  const chart = await imageOf(delivery);
+  const chart = await imageOf(delivery, chat);
   return chart && build(chart);
 }
 

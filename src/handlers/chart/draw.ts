@@ -7,7 +7,7 @@ import { MINUTE_MS } from "#lib/time-units.ts";
 import { formatLocalTime } from "#lib/zones/wall-time.ts";
 import { LEVEL_COLORS } from "../message/email.ts";
 import { Canvas, type Point } from "./canvas.ts";
-import { drawText, textWidth } from "./digits.ts";
+import { drawText, textWidth } from "./font.ts";
 
 const WIDTH = 900;
 const HEIGHT = 400;
@@ -20,6 +20,7 @@ const LABEL = { color: "#566169", width: 2.7 };
 /** None of them is the colour of a level. */
 const SERIES_COLORS = ["#00747e", "#6f4fb0", "#2f5d9e", "#7a6a55", "#b04f94", "#5c8a3a"];
 
+const LEGEND_ROW = 44;
 const NAME_MAX = 120;
 
 export function captionOf({ name, series, thresholds }: Chart): string {
@@ -47,8 +48,9 @@ export function drawChart({ series, thresholds }: Chart, zone: string): Uint8Arr
     Math.max(0, ...values.map((value) => textWidth(formatValue(value))));
   const left = 2 * MARGIN + widthOf(ticks);
   const right = WIDTH - 2 * MARGIN - widthOf(limits);
+  const legendRows = series.length > 1 ? Math.ceil(series.length / 2) : 0;
   const plot: Plot = {
-    canvas: new Canvas(WIDTH, HEIGHT),
+    canvas: new Canvas(WIDTH, HEIGHT + legendRows * LEGEND_ROW),
     left,
     right,
     x: (ms) => left + ((right - left) * (ms - fromMs)) / (toMs - fromMs || 1),
@@ -57,13 +59,24 @@ export function drawChart({ series, thresholds }: Chart, zone: string): Uint8Arr
   drawValueAxis(plot, ticks);
   drawTimeAxis(plot, fromMs, toMs, zone);
   drawThresholds(plot, thresholds);
-  for (const [i, { times, values }] of [...series.entries()].reverse()) {
+  for (const [i, { label, times, values }] of [...series.entries()].reverse()) {
     const color = SERIES_COLORS[i % SERIES_COLORS.length] ?? LABEL.color;
     const points = times.map((ms, at): Point => [plot.x(ms), plot.y(values[at] ?? 0)]);
     plot.canvas.stroke(points, { color, width: series.length > 1 ? 3 : 4 });
     plot.canvas.stroke(points.slice(-1), { color, width: 13 });
+    if (legendRows > 0) drawLegendEntry(plot.canvas, i, label, color);
   }
   return plot.canvas.png();
+}
+
+/** The legend has two columns. A long name loses its middle, because names often differ at the end. */
+function drawLegendEntry(canvas: Canvas, index: number, label: string, color: string): void {
+  const [x, y] = [2 * MARGIN + (index % 2) * (WIDTH / 2), HEIGHT + 12 + (index >> 1) * LEGEND_ROW];
+  let text = label;
+  for (let kept = 12; kept > 0 && textWidth(text) > WIDTH / 2 - 6 * MARGIN; kept--)
+    text = `${label.slice(0, kept)}…${label.slice(-kept)}`;
+  canvas.fill([x, y - 6], [x + 2 * MARGIN, y + 6], color, 1);
+  drawText(canvas, text, [x + 3 * MARGIN, y], LABEL);
 }
 
 function drawValueAxis({ canvas, left, right, y }: Plot, ticks: readonly number[]): void {

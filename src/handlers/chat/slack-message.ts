@@ -59,7 +59,8 @@ export function slackRequest(
   if (incident === undefined) return post;
   const hasThreads = app?.flag("threads") === true;
   const chartIn = (thread: Posted | undefined) =>
-    thread && chartRequest(delivery, (chart) => chartUpload(to, thread, chart));
+    thread &&
+    chartRequest(delivery, `slack ${thread.channel}`, (chart) => chartUpload(to, thread, chart));
   const refresh = (one: IncidentContext) => stateUpdate(to, app, one, render);
   const opening = afterSuccess(post, (response) => {
     const posted = postedIn(response);

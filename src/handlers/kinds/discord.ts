@@ -162,7 +162,7 @@ export function webhookRequest(
       ...(mentions.length > 0 && { allowed_mentions: { parse: ["users", "roles", "everyone"] } }),
     }),
     onSuccess: ({ value }) => [
-      chartRequest(delivery, (chart) => withChart(url, textAt(value, "id"), embeds, chart)),
+      chartRequest(delivery, url, (chart) => withChart(url, textAt(value, "id"), embeds, chart)),
     ],
   };
 }

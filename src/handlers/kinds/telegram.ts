@@ -160,7 +160,7 @@ export function telegramRequest(bot: Bot, fields: Message, content: Content): Se
         caption: photo.caption,
         photo,
       });
-    return [chartRequest(delivery, send)];
+    return [chartRequest(delivery, `telegram ${chatId}`, send)];
   });
 }
 

@@ -88,7 +88,7 @@ function chartReply(
 ): Promise<ServiceRequest | undefined> | undefined {
   const [roomId, parentId] = [textAt(value, "roomId"), textAt(value, "id")];
   if (parentId === "") return undefined;
-  return chartRequest(delivery, (files) =>
+  return chartRequest(delivery, `webex ${roomId}`, (files) =>
     uploadRequest(api, { roomId, parentId, text: files.caption, files }),
   );
 }

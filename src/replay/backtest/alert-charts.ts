@@ -4,18 +4,12 @@
  */
 
 import { type AlertEvent, dataTimeOf } from "#alert/event.ts";
-import { LEVEL_NAMES, type Level } from "#alert/level.ts";
-import type { Chart, ChartSource, ChartThreshold } from "#alert/message/chart.ts";
-import type {
-  BacktestAlert,
-  BacktestBody,
-  BacktestReport,
-  BacktestSeries,
-} from "#api/backtests.ts";
+import type { HistoryReads } from "#alert/history/ports.ts";
+import type { Chart, ChartSource } from "#alert/message/chart.ts";
+import type { BacktestBody, BacktestReport } from "#api/backtests.ts";
 import { withTimeout } from "#clients/http.ts";
 import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
-import type { Comparison } from "#lib/formats/promql.ts";
 import type { Log } from "#lib/log.ts";
 import { formatTime } from "#lib/time.ts";
 import { MINUTE_MS } from "#lib/time-units.ts";
@@ -23,78 +17,138 @@ import type { Language } from "#tasks/ports.ts";
 import type { StoredTask } from "#tasks/task-store.ts";
 import type { BacktestService } from "./backtest-service.ts";
 import { chartScriptOf } from "./chart-script.ts";
-import { downsample, type Values } from "./downsample.ts";
+import { chartFrom, type History, hasFields } from "./chart-values.ts";
 import {
+  BUSY_CHAT_ALERTS,
   CHART_BACKOFF_MS,
   CHART_BACKTESTS_MAX,
+  CHART_GATHER_MS,
   CHART_MS_MAX,
   CHART_SERIES_MAX,
-  CHART_SHARED_MS,
-  CHART_VALUES_MAX,
   CHARTS_MAX,
+  CHARTS_PER_CHAT_MAX,
 } from "./limits.ts";
+import { groupKeyOf, type Tags } from "./own-series.ts";
 
 export interface AlertChartsDeps {
   readonly clock: Clock;
   readonly log: Log;
   readonly language: Pick<Language, "evaluate" | "parseVars">;
   readonly backtests: Pick<BacktestService, "run">;
+  readonly history: Pick<HistoryReads, "read">;
   task(id: string): StoredTask | undefined;
 }
 
-interface History {
-  readonly alerts: readonly BacktestAlert[];
-  readonly condition?: Comparison | undefined;
-}
-
 interface Run {
-  /** The end of the time range, in Unix ms. */
-  readonly stopMs: number;
+  readonly task: string;
+  /** Unix ms. Until then, further alerts can join. */
+  startedMs?: number;
+  /** The tags of its alerts, by group. */
+  readonly series: Map<string, Tags>;
   /** Resolves to `undefined` if the backtest has failed. */
   readonly history: Promise<History | undefined>;
 }
 
 export class AlertCharts implements ChartSource {
   readonly #deps: AlertChartsDeps;
-  /** The last backtest of each task, for a minute. */
-  readonly #runs = new Map<string, Run>();
+  /** The backtests of the last minute. */
+  readonly #runs = new Set<Run>();
   /** The tasks whose last backtest has failed recently. */
   readonly #failing = new Set<string>();
-  readonly #used = { backtests: 0, charts: 0 };
+  /** Counts of the last minute. */
+  readonly #used = new Map<string, number>();
 
   constructor(deps: AlertChartsDeps) {
     this.#deps = deps;
   }
 
-  async chartOf(all: readonly AlertEvent[]): Promise<Chart | undefined> {
+  async chartOf(all: readonly AlertEvent[], chat?: string): Promise<Chart | undefined> {
+    const [inChat, chartsInChat] = [`alerts ${chat}`, `charts ${chat}`];
+    const hasRoom = (): boolean =>
+      chat === undefined ||
+      (this.#count(inChat) <= BUSY_CHAT_ALERTS && this.#count(chartsInChat) < CHARTS_PER_CHAT_MAX);
+    if (chat !== undefined) this.#take(inChat, Number.POSITIVE_INFINITY);
     const task = this.#deps.task(all[0]?.taskName ?? "");
-    if (task === undefined || this.#failing.has(task.id)) return undefined;
+    if (task === undefined || this.#failing.has(task.id) || !hasRoom()) return undefined;
     if (!this.#take("charts", CHARTS_MAX)) return undefined;
-    const alerts = all.filter(({ taskName }) => taskName === task.id);
-    const newestMs = alerts.reduce((ms, event) => Math.max(ms, dataTimeOf(event).ms), 0);
-    const history = await this.#runFor(task, newestMs)?.history;
-    return history && chartFrom(history, alerts);
+    const groups = this.#byGroup(task, all);
+    const history = groups.size > 0 ? await this.#runFor(task, groups)?.history : undefined;
+    if (history === undefined) return undefined;
+    const alerts = await Promise.all(groups.values().map((event) => this.#withFields(event)));
+    const chart = hasRoom() ? chartFrom(history, alerts) : undefined;
+    if (chart && chat !== undefined) this.#take(chartsInChat, CHARTS_PER_CHAT_MAX);
+    return chart;
   }
 
-  #runFor(task: StoredTask, alertMs: number): Run | undefined {
-    const { clock } = this.#deps;
-    const stopMs = Math.ceil(clock.now().ms) + 1;
-    const last = this.#runs.get(task.id);
-    if (last && (alertMs < last.stopMs || stopMs - last.stopMs < CHART_SHARED_MS)) return last;
-    if (!this.#take("backtests", CHART_BACKTESTS_MAX)) return undefined;
-    const history = this.#backtest(task, stopMs).catch((error) => this.#backOff(task.id, error));
-    const run = { stopMs, history };
-    this.#runs.set(task.id, run);
-    clock.after(MINUTE_MS, () => this.#runs.get(task.id) === run && this.#runs.delete(task.id));
+  /** Routes send an alert's state, which has no fields, and the database may lack the point yet. */
+  async #withFields(event: AlertEvent): Promise<AlertEvent> {
+    if (hasFields(event)) return event;
+    const { id, level, time, topic } = event;
+    const range = { sinceMs: Math.min(time.ms, dataTimeOf(event).ms), untilMs: time.ms + 1 };
+    const query = { topics: [topic], ids: [id], levels: [level], match: "", limit: 1, ...range };
+    const page = await this.#deps.history.read(query).catch(() => undefined);
+    return { ...event, fields: page?.events[0]?.fields ?? {} };
+  }
+
+  /** The first alert of each group, for as many groups as a chart has lines. */
+  #byGroup(task: StoredTask, all: readonly AlertEvent[]): ReadonlyMap<string, AlertEvent> {
+    const { language } = this.#deps;
+    const groups = new Map<string, AlertEvent>();
+    try {
+      const { nodes } = language.evaluate(task.script, language.parseVars(task.vars));
+      for (const event of all.filter(({ taskName }) => taskName === task.id)) {
+        const key = groupKeyOf(nodes, event.tags);
+        if (!groups.has(key)) groups.set(key, event);
+        if (groups.size === CHART_SERIES_MAX) break;
+      }
+    } catch (error) {
+      this.#backOff(task.id, error);
+    }
+    return groups;
+  }
+
+  /** Shares a backtest that has the alerts' data, or that has yet to start. */
+  #runFor(task: StoredTask, groups: ReadonlyMap<string, AlertEvent>): Run | undefined {
+    const serves = ({ series, startedMs }: Run, [key, event]: [string, AlertEvent]): boolean =>
+      startedMs === undefined
+        ? // Two series of one group would be drawn as one line.
+          Bun.deepEquals(series.get(key) ?? event.tags, event.tags)
+        : Bun.deepEquals(series.get(key), event.tags) && dataTimeOf(event).ms <= startedMs;
+    const run =
+      this.#runs
+        .values()
+        .find(
+          (one) => one.task === task.id && groups.entries().every((group) => serves(one, group)),
+        ) ?? this.#newRun(task);
+    for (const [key, { tags }] of groups) run?.series.set(key, tags);
     return run;
   }
 
-  async #backtest(task: StoredTask, stopMs: number): Promise<History> {
+  #newRun(task: StoredTask): Run | undefined {
+    if (this.#runs.size >= CHART_BACKTESTS_MAX) return undefined;
+    const { clock } = this.#deps;
+    const run: Run = {
+      task: task.id,
+      series: new Map(),
+      history: new Promise<void>((start) => clock.after(CHART_GATHER_MS, start))
+        .then(() => {
+          run.startedMs = clock.now().ms;
+          return this.#backtest(task, [...run.series.values()]);
+        })
+        .catch((error) => this.#backOff(task.id, error)),
+    };
+    this.#runs.add(run);
+    clock.after(MINUTE_MS, () => this.#runs.delete(run));
+    return run;
+  }
+
+  async #backtest(task: StoredTask, series: Tags[]): Promise<History> {
     const { backtests, clock, language } = this.#deps;
     const { condition, rangeMs, script } = await chartScriptOf(task, language);
+    const stopMs = Math.ceil(clock.now().ms) + 1;
     const range = { start: formatTime(stopMs - rangeMs, 0), stop: formatTime(stopMs, 0) };
     const vars = task.vars as NonNullable<BacktestBody["vars"]>;
-    const body = { id: task.id, script, vars, dbrps: task.dbrps, ...range };
+    const body = { id: task.id, script, vars, dbrps: task.dbrps, series, ...range };
     const gzipped = await withTimeout(clock, CHART_MS_MAX, undefined, (signal) =>
       backtests.run(body, "report", signal),
     );
@@ -109,74 +163,18 @@ export class AlertCharts implements ChartSource {
     clock.after(CHART_BACKOFF_MS, () => this.#failing.delete(task));
   }
 
+  #count(what: string): number {
+    return this.#used.get(what) ?? 0;
+  }
+
   /** Returns false if `max` were used in the last minute. */
-  #take(what: "backtests" | "charts", max: number): boolean {
-    if (this.#used[what] >= max) return false;
-    this.#used[what]++;
-    this.#deps.clock.after(MINUTE_MS, () => this.#used[what]--);
+  #take(what: string, max: number): boolean {
+    if (this.#count(what) >= max) return false;
+    this.#used.set(what, this.#count(what) + 1);
+    this.#deps.clock.after(MINUTE_MS, () => {
+      if (this.#count(what) > 1) this.#used.set(what, this.#count(what) - 1);
+      else this.#used.delete(what);
+    });
     return true;
   }
-}
-
-function chartFrom(
-  { alerts, condition }: History,
-  events: readonly AlertEvent[],
-): Chart | undefined {
-  const [first] = events;
-  const node = alerts.length === 1 ? alerts[0] : alerts.find((one) => groupOf(one, first));
-  if (node === undefined || first === undefined) return undefined;
-  const lines = new Map<BacktestSeries, Values>();
-  for (const event of events) {
-    const series = seriesOf(node, event);
-    const values = series && withOwnValue(series, event, node.field);
-    if (series && values && values.times.length > 1) lines.set(series, values);
-    if (lines.size === CHART_SERIES_MAX) break;
-  }
-  const [shown] = lines.keys();
-  if (shown === undefined) return undefined;
-  return {
-    name: condition?.query ?? ((node.field === "value" && shown.name) || node.field),
-    series: [...lines.values()].map((one) =>
-      downsample(one, CHART_VALUES_MAX / Math.sqrt(lines.size)),
-    ),
-    thresholds: thresholdsOf(node, condition, first.level),
-  };
-}
-
-function groupOf({ events }: BacktestAlert, event: AlertEvent | undefined): string | undefined {
-  return events.find(({ id }) => id === event?.id)?.group;
-}
-
-/** The backtest lacks the alert if the database has yet to store the point that raised it. */
-function seriesOf(node: BacktestAlert, event: AlertEvent): BacktestSeries | undefined {
-  const group = groupOf(node, event);
-  return node.series.find(({ group: own, tags }) =>
-    group === undefined
-      ? Object.entries(tags).every(([name, value]) => event.tags[name] === value)
-      : own === group,
-  );
-}
-
-function withOwnValue({ times, values }: Values, event: AlertEvent, field: string): Values {
-  const [ms, value] = [dataTimeOf(event).ms, event.fields[field]];
-  const lastMs = times.at(-1) ?? ms;
-  // A wrong timestamp would squeeze the other values into a corner.
-  const isNext = ms > lastMs && ms - lastMs < 30 * MINUTE_MS;
-  if (!isNext || typeof value !== "number" || !Number.isFinite(value)) return { times, values };
-  return { times: [...times, ms], values: [...values, value] };
-}
-
-function thresholdsOf(
-  { held, levels }: BacktestAlert,
-  condition: Comparison | undefined,
-  level: Level,
-): readonly ChartThreshold[] {
-  // With `held`, the levels are durations.
-  const only = condition ?? held;
-  const all = only
-    ? [{ ...only, level }]
-    : levels.map((one) => ({ ...one, level: LEVEL_NAMES.indexOf(one.level) as Level }));
-  return all
-    .filter(({ operator }) => /^[<>]/.test(operator))
-    .map((one) => ({ level: one.level, value: one.value, isLowerBound: one.operator[0] === "<" }));
 }

@@ -33,7 +33,9 @@ import {
   BACKTESTS_RUNNING_MAX,
   BACKTESTS_WAITING_MAX,
   PROGRESS_KEPT_MS,
+  WANTED_SERIES_MAX,
 } from "./limits.ts";
+import { hasPast, seriesCondition, type Tags, withNarrowQueries } from "./own-series.ts";
 import { previewQuery } from "./query-preview.ts";
 
 /** A report, or `{"case"}`: the text of a test case. */
@@ -229,10 +231,20 @@ export class BacktestService {
       throw invalid('must provide dbrps, or a dbrp in the script: dbrp "telegraf"."autogen"');
     }
     const { quick = false, name } = body;
+    const series = body.series ?? [];
+    if (series.length > WANTED_SERIES_MAX)
+      throw invalid(`a backtest can ask for at most ${WANTED_SERIES_MAX} series`);
+    if (series.length > 0 && !hasPast(script.nodes))
+      throw new RequestError(
+        "invalid",
+        "an SQL query without $start or $stop has no past",
+        NO_DATA,
+      );
     const isQuick = quick === true && script.type === "stream";
     // A quick backtest fetches only the fields that the script names, so its cache key includes the
     // script.
-    const wants = isQuick ? body.script : sourcesReadBy(script);
+    const wants =
+      isQuick || series.length > 0 ? [body.script, body.vars, series] : sourcesReadBy(script);
     const key = encodeJson([script.type, isQuick, dbrps, start, stop, wants]);
     const known = this.#past.find(key);
     if (known !== undefined) return known;
@@ -241,7 +253,7 @@ export class BacktestService {
       const progress = (share: number): void => {
         if (name != null && this.#progress.has(name)) this.#progress.set(name, share);
       };
-      await this.#fetch(script, isQuick, { dbrps, start, stop, path, signal, progress });
+      await this.#fetch(script, isQuick, series, { dbrps, start, stop, path, signal, progress });
     } catch (error) {
       recordings.files.remove(path);
       // A stream recording can replace data that InfluxDB does not provide.
@@ -256,15 +268,18 @@ export class BacktestService {
   async #fetch(
     { type, nodes }: ScriptResult,
     isQuick: boolean,
+    series: readonly Tags[],
     past: Omit<HistoryRequest, "queries">,
   ): Promise<void> {
     const { queries, rawQueries, clock } = this.#deps;
     if (type === "batch") {
-      await recordBatches(nodes, { ...past, queries, now: clock.now() });
+      const narrow = series.length === 0 ? nodes : await withNarrowQueries(nodes, series);
+      await recordBatches(narrow, { ...past, queries, now: clock.now() });
       return;
     }
     const record = isQuick ? recordExtremes : recordHistory;
-    const points = await record(nodes, { ...past, queries: rawQueries });
+    const condition = seriesCondition(nodes, series);
+    const points = await record(nodes, { ...past, condition, queries: rawQueries });
     if (points === 0) throw failed("InfluxDB has no points of these measurements in this time");
   }
 }

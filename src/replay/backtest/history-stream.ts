@@ -24,6 +24,8 @@ export interface HistoryRequest {
   readonly start: Time;
   /** Exclusive. */
   readonly stop: Time;
+  /** An InfluxQL condition on tags. May be empty. */
+  readonly condition?: string;
   readonly path: string;
   readonly signal: AbortSignal;
   /** Called after each part with the share that is done, from 0 to 1. */
@@ -33,7 +35,7 @@ export interface HistoryRequest {
 /** Resolves to the number of points. Rejects with the reason of a failure. */
 export async function recordHistory(
   nodes: readonly NodeDefinition[],
-  { queries, dbrps, start, stop, path, signal, progress }: HistoryRequest,
+  { queries, dbrps, start, stop, condition, path, signal, progress }: HistoryRequest,
 ): Promise<number> {
   const sources = sourcesOf(nodes, dbrps);
   const writer = new StreamRecordingWriter(path);
@@ -43,7 +45,8 @@ export async function recordHistory(
     for (const [from, to] of piecesOf(start, stop)) {
       const points: Point[] = [];
       for (const { db, rp, source } of sources) {
-        const text = `SELECT * FROM ${source} WHERE ${rangeOf(from, to)} GROUP BY *`;
+        const where = rangeOf(from, to) + (condition ? ` AND ${condition}` : "");
+        const text = `SELECT * FROM ${source} WHERE ${where} GROUP BY *`;
         const query = { text, cluster: "" };
         await queries.run(
           query,

@@ -80,8 +80,8 @@ export const CHART_RANGE_MS = 3_600_000;
 /** A chart of a batch task covers at most this many runs, because each is a query. */
 export const CHART_RUNS_MAX = 60;
 
-/** Backtests for charts, per minute. All alerts of a task share one. */
-export const CHART_BACKTESTS_MAX = 10;
+/** Backtests for charts, per minute. Alerts of a task that fire together share one. */
+export const CHART_BACKTESTS_MAX = 20;
 
 /** Charts per minute. Drawing one takes the event loop for some tens of milliseconds. */
 export const CHARTS_MAX = 60;
@@ -98,5 +98,17 @@ export const CHART_MS_MAX = 10_000;
 /** How long a task gets no charts after its backtest has failed, in ms. */
 export const CHART_BACKOFF_MS = 600_000;
 
-/** Within this time of a task's last backtest, even newer alerts share it, in ms. */
-export const CHART_SHARED_MS = 5_000;
+/** A chart's backtest waits this long for other alerts of its task, in ms. */
+export const CHART_GATHER_MS = 100;
+
+/** The series that one backtest can ask for. That is enough for the charts of a minute. */
+export const WANTED_SERIES_MAX = 400;
+
+/**
+ * Charts per minute in one chat, where each takes a request of its own. Telegram allows a group the
+ * fewest requests, 20 per minute.
+ */
+export const CHARTS_PER_CHAT_MAX = 4;
+
+/** A chat that has had more new alerts in the last minute gets no charts. */
+export const BUSY_CHAT_ALERTS = 10;

@@ -17,6 +17,8 @@ export interface Selector {
   /** As written, such as `5m`. Empty if there is none. */
   readonly range: string;
   readonly offset: string;
+  /** The index in the query at which its name and matchers end. */
+  readonly end: number;
 }
 
 export interface LabelList {
@@ -107,7 +109,7 @@ function read(node: Node, query: string): PromExpression {
     case "VectorSelector": {
       const metric = first.name === "Identifier" ? text(first) : "";
       const matchers = childrenOf(part("LabelMatchers")).map((one) => matcherOf(one, query));
-      return { kind: "selector", metric, matchers, range: "", offset: "" };
+      return { kind: "selector", metric, matchers, range: "", offset: "", end: node.to };
     }
     case "MatrixSelector":
     case "OffsetExpr": {

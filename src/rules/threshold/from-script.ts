@@ -56,13 +56,17 @@ export function readRule(alert: NodeDefinition, places: ThresholdPositions): Rea
   const held = waiting && only && { ...only.threshold, ...waiting.how };
   const names = options.levels.flatMap((one) => (one === undefined ? [] : referencesOf(one)));
   const { stateChangesOnly: repeats } = options;
+  // Later comparisons of a level usually guard the first, as in `"rate" > 5 AND "requests" > 100`.
+  const main = compared.find(({ level }) => level === compared.at(-1)?.level)?.field;
   return {
     rule: {
-      field: state?.field ?? compared.at(-1)?.field ?? names[0] ?? givenBy(alert),
-      levels: compared.map(({ level, threshold }) => ({
-        level,
-        ...(waiting?.threshold ?? threshold),
-      })),
+      field: state?.field ?? main ?? names[0] ?? givenBy(alert),
+      levels: compared
+        .filter(({ field }) => field === main)
+        .map(({ level, threshold }) => ({
+          level,
+          ...(waiting?.threshold ?? threshold),
+        })),
       held: state?.held ?? held ?? null,
       "repeats-ms": repeats === undefined || repeats === 0 ? null : Number(repeats) / 1e6,
       "changes-only": repeats !== undefined,

@@ -73,6 +73,18 @@ function testOf({ operator, value }: Threshold): Test {
   }
 }
 
+export function crosses(value: number, threshold: Threshold): boolean {
+  return testOf(threshold)(value);
+}
+
+/** The thresholds of the rule's field. With `held`, its levels are durations and `level` is used. */
+export function valueThresholds(
+  { held, levels }: Pick<Rule, "held" | "levels">,
+  level: LevelName,
+): readonly (Threshold & { readonly level: LevelName })[] {
+  return held === null ? levels : [{ ...held, level }];
+}
+
 /** Evaluates the points of one group, one at a time. */
 export class RuleEvaluator {
   /** The level that the last point reached. */

@@ -100,7 +100,7 @@ export function ShowChartButton({ ask, onFound }: ShowChartProps) {
     setLoading(true);
     try {
       const found = await ask();
-      if (found === undefined) setErrorText("InfluxDB has no data for this period.");
+      if (found === undefined) setErrorText("No value in this period explains the alert.");
       else onFound(found);
     } catch (error) {
       setErrorText(`Could not load the data: ${(error as ApiError).message}.`);

@@ -2,20 +2,20 @@
 
 import type { BacktestAlert, BacktestSeries } from "#api/backtests.ts";
 import { DAY_MS } from "#lib/time-units.ts";
-import type { LevelThreshold } from "#rules/threshold/rule.ts";
+import { crosses, valueThresholds } from "#rules/threshold/rule.ts";
 import type { Alert } from "../alerts/alert.ts";
 import { call } from "../api/api.ts";
 
 export interface Values {
   readonly field: string;
-  readonly levels: readonly LevelThreshold[];
+  readonly levels: ReturnType<typeof valueThresholds>;
   readonly series: Pick<BacktestSeries, "times" | "values">;
 }
 
 /** Longer ranges would take too long to query interactively. */
 const LENGTH_MAX_MS = DAY_MS;
 
-/** Returns undefined if there is no data. Rejects with an `ApiError`. */
+/** Returns undefined if there is no data, or if it did not raise the alert. Rejects with an `ApiError`. */
 export async function loadValues(
   task: string,
   alert: Pick<Alert, "topic" | "id" | "tags">,
@@ -28,6 +28,7 @@ export async function loadValues(
       script,
       vars,
       dbrps,
+      series: [alert.tags ?? {}],
       start: new Date(Math.max(from, to - LENGTH_MAX_MS)).toISOString(),
       stop: new Date(to).toISOString(),
     },
@@ -37,7 +38,13 @@ export async function loadValues(
   const backtest = report.alerts.find(isOf) ?? report.alerts[0];
   const series = backtest && seriesOf(backtest, alert);
   if (backtest === undefined || series === undefined || series.times.length === 0) return undefined;
-  return { field: backtest.field, levels: backtest.levels, series };
+  const levels = valueThresholds(backtest, backtest.levels.at(-1)?.level ?? "CRITICAL");
+  // A PromQL query has its own condition, and returns values only while that is true.
+  const isCause =
+    levels.length === 0
+      ? report.type === "batch" && backtest.field === "value"
+      : levels.some((threshold) => series.values.some((value) => crosses(value, threshold)));
+  return isCause ? { field: backtest.field, levels, series } : undefined;
 }
 
 /** Finds the series that raised the alert, falling back to one with matching tags. */

@@ -173,6 +173,36 @@ stream|from().measurement('${name}').groupBy('host')
     );
   }
 
+  test("InfluxDB reads one series for a host's chart, among 50 hosts or 5,000", async () => {
+    const nowMs = Date.now();
+    const script = (name) =>
+      `stream|from().measurement('${name}').groupBy('host')|alert().crit(lambda: "v" > 1)`;
+    await using daemon = await daemonWith(sections(ntfy));
+    for (const hosts of [50, 5_000]) {
+      const name = `fleet${hosts}`;
+      const lines = Array.from(
+        { length: hosts * 2 },
+        (_, i) => `${name},host=h${i >> 1} v=2 ${nowMs - 1_000 - (i % 2)}`,
+      );
+      await fetch(`${influx.url}/write?db=telegraf&precision=ms`, {
+        method: "POST",
+        body: lines.join("\n"),
+      });
+      const response = await fetch(`${daemon.url}/kapacitor/v1/backtests`, {
+        method: "POST",
+        body: JSON.stringify({
+          script: script(name),
+          dbrps: [{ db: "telegraf", rp: "autogen" }],
+          series: [{ host: "h7", team: "added" }],
+          start: new Date(nowMs - 3_600_000).toISOString(),
+        }),
+      });
+      expect((await response.json()).alerts).toMatchObject([
+        { series: [{ tags: { host: "h7" }, values: [2, 2] }], "series-left-out": 0 },
+      ]);
+    }
+  });
+
   test("a group's chart reaches ntfy, email, Slack and Telegram", async () => {
     using slack = new SlackMock();
     using telegram = new TelegramMock();

@@ -4,7 +4,14 @@ import { VirtualClock } from "#lib/clock.ts";
 import { splitComparison } from "#lib/formats/promql.ts";
 import { silentLog } from "#lib/log.ts";
 import { AlertCharts } from "#replay/backtest/alert-charts.ts";
-import { CHART_BACKOFF_MS, CHART_BACKTESTS_MAX, CHARTS_MAX } from "#replay/backtest/limits.ts";
+import {
+  BUSY_CHAT_ALERTS,
+  CHART_BACKOFF_MS,
+  CHART_BACKTESTS_MAX,
+  CHART_GATHER_MS,
+  CHARTS_MAX,
+  CHARTS_PER_CHAT_MAX,
+} from "#replay/backtest/limits.ts";
 import { event } from "#test/alert/support.ts";
 
 const NOW = 1_800_000_000_000;
@@ -24,34 +31,44 @@ function chartsWith(node = {}, error = undefined) {
   const charts = new AlertCharts({
     clock,
     log: silentLog,
+    history: {
+      read: async ({ topics }) => ({
+        events: topics[0] === "stored" ? [{ fields: { usage: 97 } }] : [],
+      }),
+    },
     language: { evaluate: () => ({ nodes: [] }), parseVars: () => ({}) },
     task: (id) => (id === "" ? undefined : { id, script: "", vars: {}, dbrps: [] }),
     backtests: {
-      async run({ id }) {
-        runs.push(id);
+      async run({ series }) {
+        runs.push(series);
         if (error) throw error;
         return Bun.gzipSync(JSON.stringify({ alerts }));
       },
     },
   });
-  const chartOf = (taskName = "t", host = "b") =>
-    charts.chartOf([
-      event({
-        taskName,
-        level: CRITICAL,
-        tags: { host },
-        fields: { usage: 95 },
-        time: clock.now(),
-      }),
-    ]);
-  return { chartOf, clock, runs };
+  const alertOf = (taskName = "t", host = "b", fields = { usage: 95 }) =>
+    event({
+      taskName,
+      level: CRITICAL,
+      tags: { host },
+      fields,
+      time: clock.now(),
+    });
+  /** Asks for one chart for each list of alerts, at the same moment. */
+  const chartsOf = async (all, chat = undefined) => {
+    const requested = all.map((alerts) => charts.chartOf(alerts, chat));
+    await clock.advance(CHART_GATHER_MS);
+    return Promise.all(requested);
+  };
+  const chartOf = async (...args) => (await chartsOf([[alertOf(...args)]]))[0];
+  return { alertOf, chartOf, chartsOf, clock, runs };
 }
 
 test("a chart has the alert's own series, which ends with the value that raised it", async () => {
   const { chartOf } = chartsWith();
   expect(await chartOf()).toEqual({
     name: "usage",
-    series: [{ times: [NOW - 2_000, NOW - 1_000, NOW], values: [1, 1, 95] }],
+    series: [{ label: "", times: [NOW - 2_000, NOW - 1_000, NOW], values: [1, 1, 95] }],
     thresholds: [{ level: CRITICAL, value: 90, isLowerBound: false }],
   });
   expect([await chartOf("t", "unknown"), await chartOf("")]).toEqual([undefined, undefined]);
@@ -59,18 +76,70 @@ test("a chart has the alert's own series, which ends with the value that raised 
 
 test("a rule with a duration shows the threshold of the value, and not the duration", async () => {
   const { chartOf } = chartsWith({ held: { operator: "<", value: 5 } });
-  expect((await chartOf()).thresholds).toEqual([{ level: CRITICAL, value: 5, isLowerBound: true }]);
+  expect((await chartOf("t", "b", { usage: 4 })).thresholds).toEqual([
+    { level: CRITICAL, value: 5, isLowerBound: true },
+  ]);
+});
+
+test("a group's chart reads only its own series, and labels them", async () => {
+  const { alertOf, chartsOf, runs } = chartsWith();
+  const [chart] = await chartsOf([[alertOf("t", "a"), alertOf("t", "b")]]);
+  expect(chart.series.map(({ label }) => label)).toEqual(["a", "b"]);
+  expect(runs).toEqual([[{ host: "a" }, { host: "b" }]]);
+});
+
+test.each([{ usage: 50, other: 1 }, { other: 1 }])(
+  "an alert that the charted field did not raise has no chart: %j",
+  async (fields) => expect(await chartsWith().chartOf("t", "b", fields)).toBeUndefined(),
+);
+
+test.each([
+  [BUSY_CHAT_ALERTS, CHARTS_PER_CHAT_MAX],
+  [BUSY_CHAT_ALERTS + 1, 0],
+])("a chat with %i alerts gets %i charts, and others are unaffected", async (count, expected) => {
+  const { alertOf, chartsOf, clock } = chartsWith();
+  const drawn = async (length, chat) =>
+    (
+      await chartsOf(
+        Array.from({ length }, () => [alertOf()]),
+        chat,
+      )
+    ).filter(Boolean).length;
+  expect([await drawn(count, "ops"), await drawn(1, "ops"), await drawn(1, "dev")]).toEqual([
+    expected,
+    0,
+    1,
+  ]);
+  await clock.advance(60_000);
+  expect(await drawn(1, "ops")).toBe(1);
+});
+
+test("an alert without fields is charted with the value in the history, or else not at all", async () => {
+  const { alertOf, chartsOf } = chartsWith();
+  const alert = alertOf("t", "b", {});
+  const [stored, unknown] = await chartsOf([[{ ...alert, topic: "stored" }], [alert]]);
+  expect([stored.series[0].values, unknown]).toEqual([[1, 1, 97], undefined]);
+});
+
+test("a later receiver of an alert shares its backtest, but a later alert does not", async () => {
+  const { alertOf, chartsOf, clock, runs } = chartsWith();
+  const alert = alertOf();
+  await chartsOf([[alert]]);
+  await clock.advance(1_000);
+  expect([(await chartsOf([[alert]]))[0].name, runs.length]).toEqual(["usage", 1]);
+  await chartsOf([[alertOf()]]);
+  expect(runs.length).toBe(2);
 });
 
 test("a storm of one task causes one backtest, and a limited number of charts", async () => {
-  const { chartOf, runs } = chartsWith();
-  const all = await Promise.all(Array.from({ length: 1_000 }, () => chartOf()));
+  const { alertOf, chartsOf, runs } = chartsWith();
+  const all = await chartsOf(Array.from({ length: 1_000 }, () => [alertOf()]));
   expect([runs.length, all.filter(Boolean).length]).toEqual([1, CHARTS_MAX]);
 });
 
 test("a storm of many tasks causes a limited number of backtests per minute", async () => {
-  const { chartOf, clock, runs } = chartsWith();
-  await Promise.all(Array.from({ length: 1_000 }, (_, i) => chartOf(`t${i}`)));
+  const { alertOf, chartOf, chartsOf, clock, runs } = chartsWith();
+  await chartsOf(Array.from({ length: 1_000 }, (_, i) => [alertOf(`t${i}`)]));
   expect(runs.length).toBe(CHART_BACKTESTS_MAX);
   await clock.advance(60_000);
   expect(await chartOf("later")).toBeDefined();
@@ -82,7 +151,6 @@ test("a task whose backtest fails is not tried again for a while", async () => {
   await clock.advance(CHART_BACKOFF_MS - 1);
   await chartOf();
   expect(runs.length).toBe(1);
-  await clock.advance(1);
   await chartOf();
   expect(runs.length).toBe(2);
 });

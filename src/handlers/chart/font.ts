@@ -1,4 +1,4 @@
-/** A stroke font for the numbers and times on a chart's axes. Any other text belongs in the message. */
+/** A stroke font for a chart's axes and legend. It has the characters of typical host names and paths. */
 
 import type { Canvas, Pen, Point } from "./canvas.ts";
 
@@ -20,6 +20,9 @@ type Glyph = readonly [width: number, ...strokes: (readonly Point[])[]];
 
 const SIX = [arc([2.9, 6.9], [2.9, 3.1], 0, 360), arc([3.5, 6], [3.5, 6], 172, 292)];
 
+const BOWL = arc([2.7, 6.5], [2.7, 3.5], 0, 360);
+const ARCH = [...arc([2.6, 5.6], [2.6, 2.6], 180, 360), ...line(5.2, 10)];
+
 const GLYPHS: Readonly<Record<string, Glyph>> = {
   0: [5.8, arc([2.9, 5], [2.9, 5], 0, 360)],
   1: [5.8, line(1, 1.8, 3.6, 0, 3.6, 10)],
@@ -35,18 +38,53 @@ const GLYPHS: Readonly<Record<string, Glyph>> = {
   ":": [0.8, ...[3.6, 9.2].map((y) => arc([0.4, y], [0.3, 0.3], 0, 360))],
   "-": [3.6, line(0, 5.6, 3.6, 5.6)],
   e: [5.4, [...line(0, 6.5), ...arc([2.7, 6.5], [2.7, 3.5], 360, 40)]],
+  a: [5.4, BOWL, line(5.4, 3, 5.4, 10)],
+  b: [5.4, BOWL, line(0, 0, 0, 10)],
+  c: [5, arc([2.8, 6.5], [2.8, 3.5], 45, 315)],
+  d: [5.4, BOWL, line(5.4, 0, 5.4, 10)],
+  f: [3.8, [...line(1.3, 10), ...arc([3.1, 1.8], [1.8, 1.8], 180, 295)], line(0, 3.4, 3.5, 3.4)],
+  g: [5.4, BOWL, [...line(5.4, 3), ...arc([2.8, 10.6], [2.6, 2.4], 0, 150)]],
+  h: [5.2, line(0, 0, 0, 10), ARCH],
+  i: [0.6, line(0.3, 3.4, 0.3, 10), line(0.3, 0.4, 0.3, 0.6)],
+  j: [2, [...line(1.7, 3.4), ...arc([0, 11.3], [1.7, 1.7], 0, 90)], line(1.7, 0.4, 1.7, 0.6)],
+  l: [0.6, line(0.3, 0, 0.3, 10)],
+  m: [
+    8,
+    line(0, 3, 0, 10),
+    ...[2, 6].map((x) => [...arc([x, 5.2], [2, 2.2], 180, 360), ...line(x + 2, 10)]),
+  ],
+  n: [5.2, line(0, 3, 0, 10), ARCH],
+  o: [5.4, BOWL],
+  p: [5.4, BOWL, line(0, 3, 0, 13)],
+  q: [5.4, BOWL, line(5.4, 3, 5.4, 13)],
+  r: [3.2, line(0, 3, 0, 10), arc([2.8, 6], [2.8, 3], 180, 280)],
+  s: [4.6, [...arc([2.3, 4.75], [2.1, 1.75], 330, 90), ...arc([2.3, 8.25], [2.3, 1.75], 270, 510)]],
+  t: [3.6, [...line(1.2, 1), ...arc([2.9, 8.3], [1.7, 1.7], 180, 70)], line(0, 3.4, 3.4, 3.4)],
+  u: [5.2, [...line(0, 3), ...arc([2.6, 7.4], [2.6, 2.6], 180, 0)], line(5.2, 3, 5.2, 10)],
+  v: [5.2, line(0, 3, 2.6, 10, 5.2, 3)],
+  w: [8, line(0, 3, 2, 10, 4, 3.6, 6, 10, 8, 3)],
+  x: [5, line(0, 3, 5, 10), line(5, 3, 0, 10)],
+  y: [5.2, line(0, 3, 2.7, 10), line(5.2, 3, 1.6, 13, 0.4, 13)],
+  z: [5, line(0.2, 3, 4.8, 3, 0, 10, 5, 10)],
+  " ": [2],
+  "/": [3.6, line(3.6, 0, 0, 11)],
+  _: [5, line(0, 11.5, 5, 11.5)],
+  "…": [6, ...[0.4, 3, 5.6].map((x) => arc([x, 9.7], [0.3, 0.3], 0, 360))],
   k: [5, line(0.3, 0, 0.3, 10), line(4.6, 3.2, 0.3, 7.3), line(2, 5.9, 5, 10)],
   M: [8.4, line(0, 10, 0, 0, 4.2, 9, 8.4, 0, 8.4, 10)],
   G: [8, [...arc([4.3, 5], [4.3, 5], 315, 35), ...line(7.8, 5.4, 4.6, 5.4)]],
   T: [7, line(0, 0, 7, 0), line(3.5, 0, 3.5, 10)],
 };
 
+const UNKNOWN: Glyph = [4, line(0, 3, 4, 3, 4, 10, 0, 10, 0, 3)];
 const SPACING = 2.5;
 /** Pixels per unit. A phone shows the chart at less than half its size. */
 const SCALE = 2.3;
 
 const glyphsOf = (text: string): readonly Glyph[] =>
-  [...text].map((character) => GLYPHS[character] ?? [0]);
+  [...text.normalize("NFD").replace(/\p{M}/gu, "")].map(
+    (character) => GLYPHS[character] ?? GLYPHS[character.toLowerCase()] ?? UNKNOWN,
+  );
 
 export function textWidth(text: string): number {
   return SCALE * glyphsOf(text).reduce((sum, [width]) => sum + width + SPACING, -SPACING);
