@@ -9,6 +9,7 @@ import type { DeclaredDefinition } from "#api/definitions.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { type DefinitionFile, readDefinition } from "#lib/formats/definition-file.ts";
 import { isShortened } from "#lib/formats/definition-names.ts";
+import { foreignFormatOf } from "#lib/formats/foreign-formats.ts";
 import { type DesiredDefinition, Duplicates, desiredOf } from "./desired.ts";
 import {
   type DirectorySource,
@@ -85,7 +86,21 @@ class DirectoryReader implements DirectoryContents {
     const templates = await this.#readRoutes();
     for (const finding of skippedFiles(this.#source))
       if (!templates.includes(finding.path)) this.findings.push(finding);
+    for (const [i, finding] of this.findings.entries()) this.findings[i] = this.#explained(finding);
     return this;
+  }
+
+  /** What is wrong with another tool's file matters less than what the file is. */
+  #explained(finding: Finding): Finding {
+    const { path, severity } = finding;
+    if (!SETTINGS.test(path)) return finding;
+    try {
+      const foreign =
+        severity === "note" ? undefined : foreignFormatOf(this.#source.read(path).content);
+      return foreign === undefined ? finding : { ...finding, message: `${path}: ${foreign}` };
+    } catch {
+      return finding;
+    }
   }
 
   /** Yields a folder's readable files, sorted by name. */

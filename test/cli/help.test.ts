@@ -156,6 +156,7 @@ test("every command that changes something accepts -dry-run", () => {
     "__complete",
     "backtest",
     "completion",
+    "convert",
     "diff",
     "doctor",
     "fmt",

@@ -1,9 +1,9 @@
 /** Reads the directory, or the single `alertmanager.yml`, that a command is given. */
 
-import { existsSync, statSync } from "node:fs";
+import { existsSync, readFileSync, statSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { type DirectoryContents, readDirectory } from "#definitions/directory.ts";
-import { type DirectorySource, isError } from "#definitions/directory-source.ts";
+import { type DirectorySource, isError, SETTINGS } from "#definitions/directory-source.ts";
 import { misnamedFileErrors } from "#definitions/misnamed-files.ts";
 import { RULES_FOLDER } from "#definitions/rule-origin.ts";
 import { FOLDER_NAMES } from "#definitions/skipped-files.ts";
@@ -18,11 +18,20 @@ export async function sourceOf(path: string, api?: ApiClient): Promise<Directory
   if (isAlertmanagerFile(path))
     return { ...diskSource(dirname(path), { alertmanagerFile: path }), list: () => undefined };
   if (!fileCall(path, () => statSync(path)).isDirectory())
-    throw new Error(`${path} is not a directory; ${directoryHint(path)}`);
+    throw new Error(
+      (await foreignFileError(path)) ?? `${path} is not a directory; ${directoryHint(path)}`,
+    );
   const hasRules = existsSync(join(path, RULES_FOLDER));
   // Older servers lack the route, and have the default settings.
   const ruleSettings = hasRules ? await api?.find("GET /prometheus/rule-settings", {}) : undefined;
   return diskSource(path, { ruleSettings });
+}
+
+async function foreignFileError(path: string): Promise<string | undefined> {
+  if (!SETTINGS.test(path)) return undefined;
+  const { foreignFormatOf } = await import("#lib/formats/foreign-formats.ts");
+  const foreign = foreignFormatOf(fileCall(path, () => readFileSync(path, "utf8")));
+  return foreign && `${path}: ${foreign}`;
 }
 
 function directoryHint(file: string): string {

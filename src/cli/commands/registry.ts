@@ -13,6 +13,7 @@ import { backup } from "./backup.ts";
 import { completeId } from "./complete-id.ts";
 import { completion } from "./completion.ts";
 import { config } from "./config.ts";
+import { convert } from "./convert.ts";
 import { define } from "./define.ts";
 import { defineTemplate } from "./define-template.ts";
 import { defineTopicHandler } from "./define-topic-handler.ts";
@@ -62,7 +63,7 @@ export const COMMAND_GROUPS: readonly (readonly [title: string, commands: readon
     [alert, silence, oncall, route, defineTopicHandler, showTopicHandler, showTopic, serviceTests],
   ],
   ["Testing scripts", [backtest, test, recordCommand, replay, replayLive]],
-  ["Definitions in files", [apply, diff, exportCommand]],
+  ["Definitions in files", [apply, diff, exportCommand, convert]],
   ["Server", [ping, config, user, token, logs, level, stats, vars, backup, restore]],
   ["Cluster", [member, doctor]],
   ["Other", [version, completion, installLinks]],

@@ -71,7 +71,7 @@ async function runAll(
   updates: boolean,
   { environment, output }: CommandContext,
 ): Promise<void> {
-  const { runCases } = await import("#daemon/offline/offline-cases.ts");
+  const { foreignTestNotes, runCases } = await import("#daemon/offline/offline-cases.ts");
   const outcomes: CaseOutcome[] = [];
   let updated = 0;
   for await (const outcome of runCases(paths)) {
@@ -85,6 +85,7 @@ async function runAll(
       environment.out(failureText(outcome));
     }
   }
+  for (const note of foreignTestNotes(paths)) environment.err(`${note}\n`);
   const failed = outcomes.filter(isFailure).length - updated;
   const passed = outcomes.length - failed - updated;
   if (output === "json") {

@@ -3,6 +3,7 @@
 import { statSync } from "node:fs";
 import type { Udf } from "#api/scripts.ts";
 import type { KnownUdf, NamedUdf } from "#daemon/offline/offline.ts";
+import { foreignFormatOf } from "#lib/formats/foreign-formats.ts";
 import type { TickEnvironment } from "#tick/environment.ts";
 import { hasOpenVars, validateScript } from "#tick/evaluate.ts";
 import { lintScript } from "#tick/lint/errors.ts";
@@ -85,6 +86,12 @@ function isDirectory(path: string): boolean {
 
 async function vetFile(file: ScriptFile, language: TickEnvironment): Promise<Findings> {
   const diagnostics = vetOne(file, language);
+  const foreign = diagnostics.length > 0 && file.kind === "script" && foreignFormatOf(file.text);
+  if (foreign)
+    return {
+      diagnostics: [{ file: file.name, message: `${file.name}: ${foreign}` }],
+      warnings: [],
+    };
   const isValid = diagnostics.length === 0 && file.kind === "script";
   return { diagnostics, warnings: isValid ? await warningsIn(file, language) : [] };
 }

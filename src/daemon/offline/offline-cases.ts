@@ -14,6 +14,7 @@ import { VirtualClock } from "#lib/clock.ts";
 import { diffLines } from "#lib/diff-lines.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { readDefinition } from "#lib/formats/definition-file.ts";
+import { foreignFormatOf, PROMTOOL_TESTS } from "#lib/formats/foreign-formats.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import { readUserText } from "#lib/formats/user-text.ts";
 import {
@@ -63,7 +64,8 @@ export async function* runCases(paths: readonly string[]): AsyncGenerator<CaseOu
   for (const file of paths.flatMap(caseFiles)) yield await outcomeOf(file, deps);
 }
 
-const CASE_END = ".case";
+const CASE_END = /\.case$/i;
+const YAML_END = /\.ya?ml$/i;
 
 /** Runs `call`, and rewrites a file error in Go's format, which Kapacitor users know. */
 function named<T>(path: string, call: () => T): T {
@@ -79,8 +81,30 @@ function named<T>(path: string, call: () => T): T {
 /** Returns the path itself if it is a file, or else all `*.case` files below it. */
 function caseFiles(path: string): readonly string[] {
   if (!named(path, () => statSync(path)).isDirectory()) return [path];
+  return filesBelow(path, CASE_END);
+}
+
+/** Names the tests of promtool in these directories, which would be left out in silence. */
+export function foreignTestNotes(paths: readonly string[]): readonly string[] {
+  return paths
+    .flatMap((path) => (statSync(path).isDirectory() ? filesBelow(path, YAML_END) : []))
+    .filter(hasPromtoolTests)
+    .map((file) => `${file}: ${PROMTOOL_TESTS}`);
+}
+
+function hasPromtoolTests(file: string): boolean {
+  try {
+    const text = readFileSync(file, "utf8");
+    return text.includes("tests") && foreignFormatOf(text) === PROMTOOL_TESTS;
+  } catch {
+    // A file that is not a case must not fail the run.
+    return false;
+  }
+}
+
+function filesBelow(path: string, ending: RegExp): readonly string[] {
   return readdirSync(path, { recursive: true, withFileTypes: true })
-    .filter((entry) => entry.isFile() && entry.name.toLowerCase().endsWith(CASE_END))
+    .filter((entry) => entry.isFile() && ending.test(entry.name))
     .map((entry) => join(entry.parentPath, entry.name))
     .sort();
 }
@@ -98,7 +122,12 @@ async function outcomeOf(file: string, deps: OfflineDeps): Promise<CaseOutcome> 
       await runCase(withScript(testCase, pathOf), { ...deps, pathOf }),
     );
   } catch (error) {
-    return { file, problem: errorMessage(error), differences: [], updated: text };
+    return {
+      file,
+      problem: foreignFormatOf(text) ?? errorMessage(error),
+      differences: [],
+      updated: text,
+    };
   }
 }
 

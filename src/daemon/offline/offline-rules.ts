@@ -6,6 +6,7 @@ import type { RuleContext } from "#rules/prometheus/written-rule.ts";
 import { evaluateScript } from "#tick/evaluate.ts";
 import { offlineEnvironment } from "./offline.ts";
 
+export { convertGrafanaFiles } from "#rules/grafana/grafana-file.ts";
 export { writeTasks } from "#rules/prometheus/rule-editing.ts";
 export { ruleTasksOf } from "#rules/prometheus/rule-tasks.ts";
 
