@@ -43,6 +43,7 @@ export type RuleGroup = Static<typeof RuleGroup>;
 
 export const RuleSettings = named("RuleSettings", {
   "all-documents": optional(Type.Boolean()),
+  "alertgroup-label": optional(string("`vmrule` or `all`.")),
   "evaluation-interval": number("In seconds."),
   "vlogs-eval-delay": optional(number("In seconds.")),
   "critical-severities": list(string()),

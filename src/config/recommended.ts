@@ -59,6 +59,8 @@ const SINCE_1_5: Sections = {
 `,
   "prometheus-rules": `  # VictoriaLogs rules wait for late lines, as in vmalert.
   vlogs-eval-delay = "30s"
+  # The alerts of VMRule objects have vmalert's label alertgroup. Use "all" if your plain rule files come from vmalert too.
+  alertgroup-label = "vmrule"
 `,
 };
 

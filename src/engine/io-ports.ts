@@ -66,12 +66,16 @@ export interface PromSpec {
   readonly team?: string | undefined;
   /** Additional query parameters. A name can occur more than once. */
   readonly params?: readonly (readonly [name: string, value: string])[];
+  /** Secret HTTP headers, which replace those of the entry. */
+  readonly headers?: readonly (readonly [name: string, value: string])[];
+  /** A tenant of VictoriaMetrics or VictoriaLogs, which replaces that of the entry. */
+  readonly tenant?: string | undefined;
   /** The time between queries, which is the time range of a LogsQL query without one of its own. */
   readonly schedule?: { readonly every: DurationNs };
 }
 
 /** What decides where a PromQL query goes. */
-export type PromTarget = Pick<PromSpec, "cluster" | "text">;
+export type PromTarget = Pick<PromSpec, "cluster" | "text" | "tenant">;
 
 /** A configured database. */
 export interface SourceName {

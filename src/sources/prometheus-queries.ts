@@ -26,6 +26,7 @@ import type {
   TakeSeries,
   WriteAlerts,
 } from "#engine/io-ports.ts";
+import { tenantErrorForTeam } from "#engine/prometheus/query-source.ts";
 import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { isLogStore, languagesOf } from "#lib/formats/log-queries.ts";
@@ -34,6 +35,7 @@ import { DAY_MS } from "#lib/time-units.ts";
 import { PROM_CHECK_MS, PROM_CHECK_PAUSE_MS } from "./limits.ts";
 import { PrometheusChoice } from "./prometheus-choice.ts";
 import { PrometheusConfigs } from "./prometheus-configs.ts";
+import { queryHeaders, tenantUrl } from "./prometheus-tenants.ts";
 import { queryLink } from "./query-links.ts";
 import type { SourceAgesDeps } from "./source-ages.ts";
 import { type Source, SourceRunner } from "./source-runner.ts";
@@ -112,12 +114,16 @@ export class PrometheusQueries {
   }
 
   /** The choice depends on the query's text, so it is made again only when the entries change. */
-  #finder({ cluster, team, text }: PromSpec): () => PrometheusSource {
+  #finder(spec: PromSpec): () => PrometheusSource {
+    const { cluster, team, text } = spec;
     let known: { readonly entries: unknown; readonly element: PrometheusConfig } | undefined;
     return () => {
       const entries = this.choice.entries();
       if (known?.entries !== entries) known = { entries, element: this.choice.get(cluster, text) };
-      const denied = team === undefined ? undefined : this.#accessError(known.element, team);
+      const denied =
+        team === undefined
+          ? undefined
+          : (tenantErrorForTeam(spec) ?? this.#accessError(known.element, team));
       if (denied !== undefined) throw new Error(denied);
       return this.#sourceOf(known.element);
     };
@@ -157,11 +163,14 @@ export class PrometheusQueries {
   }
 
   /** See `BatchSource`. */
-  async identity({ cluster, text }: PromTarget, signal: AbortSignal): Promise<PromIdentity> {
+  async identity(
+    { cluster, tenant, text }: PromTarget,
+    signal: AbortSignal,
+  ): Promise<PromIdentity> {
     const element = this.choice.get(cluster, text);
-    if (hasOwnLabels(element)) return identityOf(element, {});
+    if (hasOwnLabels(element)) return identityOf(element, {}, tenant);
     try {
-      return identityOf(element, (await this.#configs.load(element)).labels);
+      return identityOf(element, (await this.#configs.load(element)).labels, tenant);
     } catch (error) {
       throw signal.aborted ? error : this.#runner.recordFailure(this.#sourceOf(element), error);
     }
@@ -174,9 +183,9 @@ export class PrometheusQueries {
   }
 
   /** See `BatchSource`. */
-  knownIdentity({ cluster, text }: PromTarget): PromIdentity | undefined {
+  knownIdentity({ cluster, tenant, text }: PromTarget): PromIdentity | undefined {
     const element = this.choice.find(cluster, text);
-    const identity = element && identityOf(element, this.#configs.known(element).labels);
+    const identity = element && identityOf(element, this.#configs.known(element).labels, tenant);
     return identity && this.#options.withholdsLabels?.() ? { ...identity, labels: {} } : identity;
   }
 
@@ -315,10 +324,15 @@ function hasOwnLabels(element: PrometheusConfig): boolean {
   return Object.keys(element["external-labels"]).length > 0 || isLogStore(element.type);
 }
 
-function identityOf(element: PrometheusConfig, ofServer: PromIdentity["labels"]): PromIdentity {
+function identityOf(
+  element: PrometheusConfig,
+  ofServer: PromIdentity["labels"],
+  tenant: string | undefined,
+): PromIdentity {
   const address = element["external-url"] || element.url;
   const { origin, pathname } = new URL(address);
-  const url = `${origin}${pathname}`.replace(/\/+$/, "");
+  const base = `${origin}${pathname}`.replace(/\/+$/, "");
+  const url = element["external-url"] ? base : tenantUrl(element, base, tenant);
   return {
     url,
     ...(!isFromFile(address) && { linkTo: (query: string) => queryLink(element, url, query) }),
@@ -327,14 +341,24 @@ function identityOf(element: PrometheusConfig, ofServer: PromIdentity["labels"])
 }
 
 /** Rejects when a TLS file cannot be read. */
-async function accessOf(element: PrometheusConfig): Promise<PrometheusAccess> {
+async function accessOf(
+  element: PrometheusConfig,
+  query: Pick<PromSpec, "headers" | "tenant"> = {},
+): Promise<PrometheusAccess> {
   const { url, token, username, password, headers, timeout } = element;
   const basic = Buffer.from(`${username}:${password}`).toString("base64");
   const login = token !== "" ? `Bearer ${token}` : username !== "" ? `Basic ${basic}` : "";
   return {
-    url: element.type === "loki" ? url.replace(/(\/loki)?\/*$/, "/loki") : url,
+    url:
+      element.type === "loki"
+        ? url.replace(/(\/loki)?\/*$/, "/loki")
+        : tenantUrl(element, url, query.tenant),
     isUrlSecret: isFromFile(url),
-    headers: { ...(login === "" ? {} : { Authorization: login }), ...headers },
+    headers: queryHeaders(
+      element,
+      { ...(login === "" ? {} : { Authorization: login }), ...headers },
+      query,
+    ),
     timeoutMs: milliseconds(timeout),
     tls: await tlsOf(element),
   };
@@ -346,7 +370,7 @@ async function runQuery(
   take: TakeSeries,
   context: { readonly clock: Clock; readonly signal: AbortSignal },
 ): Promise<QueryStatus> {
-  const access = await accessOf(element);
+  const access = await accessOf(element, spec);
   const send = (request: PrometheusRequest, to: TakeSeries): Promise<QueryStatus> =>
     queryPrometheus(access, request, to, context);
   return element.type === "victorialogs"

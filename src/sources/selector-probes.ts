@@ -131,7 +131,7 @@ export class SelectorProbes {
 
   /** Returns false if the query failed. */
   async #send(batch: readonly Probe[], signal: AbortSignal): Promise<boolean> {
-    const { cluster, params = [], offsetMs } = (batch[0] as Probe).source;
+    const { cluster, params = [], headers = [], tenant, offsetMs } = (batch[0] as Probe).source;
     const atMs = this.#clock.monoMs();
     const text = batch
       .map(
@@ -147,7 +147,7 @@ export class SelectorProbes {
     try {
       const time = { ms: this.#clock.now().ms - Math.round(offsetMs), ns: 0 };
       const status = await this.#queries
-        .prom({ text, cluster, params })
+        .prom({ text, cluster, params, headers, tenant })
         .run({ time }, take, signal);
       // A partial result, or one that is not the answer to this query, proves no absence.
       const isWhole =
@@ -168,8 +168,8 @@ export class SelectorProbes {
   }
 }
 
-function keyOf({ cluster, params = [], offsetMs }: ProbeSource): string {
-  return JSON.stringify([cluster, params, offsetMs]);
+function keyOf({ cluster, params = [], headers = [], tenant, offsetMs }: ProbeSource): string {
+  return JSON.stringify([cluster, params, headers, tenant, offsetMs]);
 }
 
 function batchesOf(probes: readonly Probe[]): readonly (readonly Probe[])[] {

@@ -34,7 +34,10 @@ test.each([
   const file = { path: "a.yml", stem: "a", content };
   const { notes, tasks } = ruleTasksOf(file, ruleSettingsOf(configOf(top)));
   expect(/\.offset\(.*\)/.exec(tasks[0].script)?.[0]).toBe(offset);
-  expect(notes).toEqual(Array(count).fill(expect.stringContaining("group g has no eval_delay")));
+  expect(notes).toEqual([
+    ...Array(count).fill(expect.stringContaining("group g has no eval_delay")),
+    ...(keys.includes("vlogs") ? [expect.stringContaining("the label alertgroup")] : []),
+  ]);
 });
 
 test.each([

@@ -101,6 +101,7 @@ export const CAPABILITIES: readonly (string | readonly string[])[] = [
   "node alert.optionalInput",
   "cron zone",
   "overload alerts",
+  ["node queryProm.alignAt", "node queryProm.header", "node queryProm.tenant"],
 ];
 
 /**

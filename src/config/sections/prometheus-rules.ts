@@ -1,11 +1,12 @@
 /** The `[prometheus-rules]` section: defaults for rule files, and the levels of severities. */
 
 import { MINUTE, SECOND } from "#lib/duration.ts";
-import { duration, flag, texts, type ValuesOf } from "../field.ts";
+import { duration, flag, text, texts, type ValuesOf } from "../field.ts";
 import { defineSection, inSection } from "../section.ts";
 
 export const RULE_DEFAULTS = {
   "all-documents": false,
+  "alertgroup-label": "none",
   "evaluation-interval": MINUTE,
   "vlogs-eval-delay": 0,
   "critical-severities": [
@@ -24,6 +25,11 @@ export const RULE_DEFAULTS = {
 const fields = {
   "all-documents": flag(RULE_DEFAULTS["all-documents"], {
     doc: "Reads all YAML documents of a plain rule file. Prometheus reads only the first.",
+  }),
+  "alertgroup-label": text(RULE_DEFAULTS["alertgroup-label"], {
+    zero: RULE_DEFAULTS["alertgroup-label"],
+    oneOf: ["none", "vmrule", "all"],
+    doc: "Which rules get the name of their group as the label `alertgroup`, as in vmalert: none, those of `VMRule` objects, or all.",
   }),
   "evaluation-interval": duration(RULE_DEFAULTS["evaluation-interval"], {
     doc: "How often the rules of a group without `interval` are evaluated.",

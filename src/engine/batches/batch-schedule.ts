@@ -156,8 +156,9 @@ export function* dueBetween(spec: ScheduleSpec, start: Time, stop: Time): Genera
   }
 }
 
-function nextOf({ every, cron, align }: ScheduleSpec): NextDue {
+function nextOf({ every, cron, align, shiftMs }: ScheduleSpec): NextDue {
   if (cron !== "") return cronTimes(cron);
+  if (align && shiftMs !== undefined) return alignedTimes(every, shiftMs);
   return ({ ms, ns }) => {
     const due = addDuration(ms, ns, every);
     return align ? roundTime(due.ms, due.ns, every) : due;

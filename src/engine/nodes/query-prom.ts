@@ -32,6 +32,12 @@ import {
   labelTemplateError,
 } from "../prometheus/label-templates.ts";
 import { LabelledBatches, sampleOf } from "../prometheus/labelled-batches.ts";
+import {
+  headerError,
+  querySourceOf,
+  tenantError,
+  tenantErrorForTeam,
+} from "../prometheus/query-source.ts";
 import { RangeResults } from "../prometheus/range-results.ts";
 import { evaluationRow } from "../prometheus/rule-report.ts";
 import { ruleGroupOf } from "../prometheus/script-rules.ts";
@@ -54,14 +60,10 @@ const STEP = 60_000_000_000;
 export const queryProm = defineNode<Options>({
   method: "queryProm",
   goType: "*pipeline.QueryPromNode",
-  forTeams: ({ args, calls }, team, grants) =>
-    grants.promError(
-      {
-        text: argument(args, 0, "string").value,
-        cluster: new Calls(calls).string("cluster") ?? "",
-      },
-      team,
-    ),
+  forTeams: ({ args, calls }, team, grants) => {
+    const query = { ...querySourceOf(new Calls(calls)), text: argument(args, 0, "string").value };
+    return tenantErrorForTeam(query) ?? grants.promError(query, team);
+  },
   wants: "batch",
   provides: "batch",
   params: ["string"],
@@ -75,6 +77,11 @@ export const queryProm = defineNode<Options>({
     ),
     value("step", "duration", "Resolution of a range query. Default: 1m."),
     ...SCHEDULE_PROPERTIES,
+    value(
+      "alignAt",
+      "duration",
+      "With `align`, evaluates the query this long after each multiple of `every`, like `eval_offset` in a vmalert group.",
+    ),
     value("offset", "duration", "Shifts the evaluation time into the past by this duration."),
     flag("groupByMeasurement", "Also groups batches by metric name."),
     value("cluster", "string", "Name of the [[prometheus]] entry to use."),
@@ -82,6 +89,16 @@ export const queryProm = defineNode<Options>({
       "param",
       ["string", "string"],
       "Adds a parameter to each query, like `params` in a vmalert group.",
+    ),
+    method(
+      "header",
+      ["string", "string"],
+      "Sets an HTTP header of each query, like `headers` in a vmalert group. Teams cannot use it.",
+    ),
+    value(
+      "tenant",
+      "string",
+      "Tenant of a VictoriaMetrics cluster or of VictoriaLogs, as ACCOUNT or ACCOUNT:PROJECT. Teams cannot use it.",
     ),
     templated("label", "Sets a tag on every series, like `labels` in a Prometheus rule."),
     templated(
@@ -121,7 +138,7 @@ export const queryProm = defineNode<Options>({
 function withGroupShift(options: Options): Options {
   const { group, schedule } = options;
   const seconds = Math.floor(toFloat(schedule.every) / (1000 * MS));
-  if (group === undefined || seconds < 1) return options;
+  if (group === undefined || seconds < 1 || schedule.shiftMs !== undefined) return options;
   return {
     ...options,
     schedule: { ...schedule, shiftMs: 1000 * (hash52(JSON.stringify(group)) % seconds) },
@@ -168,17 +185,36 @@ function readOptions({ args, calls: made }: NodeDefinition): Options {
   const calls = new Calls(made);
   const text = argument(args, 0, "string").value;
   if (text.trim() === "") throw new Error("queryProm needs a question in PromQL");
+  const source = querySourceOf(calls);
+  const error = [
+    ...(source.headers ?? []).map(([name, content]) => headerError(name, content)),
+    source.tenant === undefined ? undefined : tenantError(source.tenant),
+  ].find(Boolean);
+  if (error !== undefined) throw new Error(error);
+  const offset = calls.duration("offset") ?? 0;
   return {
+    ...source,
     text,
-    schedule: readSchedule(calls),
-    offset: calls.duration("offset") ?? 0,
+    schedule: alignedAt(readSchedule(calls), calls.duration("alignAt"), offset),
+    offset,
     steps: readSteps(calls.duration("period"), calls.duration("step")),
     byName: calls.flag("groupByMeasurement"),
     group: ruleGroupOf(calls),
-    cluster: calls.string("cluster") ?? "",
-    params: calls.pairs("param"),
     texts: { labels: calls.pairs("label"), annotations: calls.pairs("annotation") },
   };
+}
+
+/** A tick comes `offset` after the time for which it evaluates the query. */
+function alignedAt(
+  schedule: ScheduleSpec,
+  at: DurationNs | undefined,
+  offset: DurationNs,
+): ScheduleSpec {
+  if (at === undefined) return schedule;
+  const everyMs = toFloat(schedule.every) / MS;
+  if (!schedule.align || everyMs <= 0) throw new Error("'alignAt' needs 'every' and 'align'");
+  const shiftMs = Math.round((toFloat(at) + toFloat(offset)) / MS) % everyMs;
+  return { ...schedule, shiftMs: (shiftMs + everyMs) % everyMs };
 }
 
 function readSteps(

@@ -8,6 +8,7 @@ import type { PromIdentity } from "../io-ports.ts";
 import type { NodeContext } from "../node.ts";
 import type { EngineServices } from "../ports.ts";
 import type { NamedText } from "./label-templates.ts";
+import { querySourceOf } from "./query-source.ts";
 import { queryAbove, ruleGroupOf } from "./script-rules.ts";
 
 type Tags = AlertEvent["tags"];
@@ -26,7 +27,7 @@ export class RuleAlerts {
 
   private constructor(expr: string, calls: Calls, context: NodeContext) {
     const { queries } = context.services;
-    const cluster = calls.string("cluster") ?? "";
+    const target = { ...querySourceOf(calls), text: expr };
     this.intervalMs = Math.round(Number(calls.duration("every") ?? 0) / 1e6);
     this.#expr = expr;
     const labels = new Map(calls.pairs("label"));
@@ -38,7 +39,7 @@ export class RuleAlerts {
       labels.get("alertname"),
     ];
     this.#namesakes = register(this, JSON.stringify(name), context);
-    this.#identity = () => queries.knownIdentity?.({ cluster, text: expr });
+    this.#identity = () => queries.knownIdentity?.(target);
   }
 
   /** Returns `undefined` unless the alert node belongs to a rule. See `ruleGroupOf`. */

@@ -9,6 +9,7 @@ import { children } from "#tick/syntax/inspect.ts";
 import { argument, Calls } from "../calls.ts";
 import type { PromSpec } from "../io-ports.ts";
 import { SHARED_VALUES_MAX } from "../limits.ts";
+import { querySourceOf } from "../prometheus/query-source.ts";
 import type { RunningNode } from "../runtime/pipeline/running-node.ts";
 import { msOf } from "../runtime/task-memory.ts";
 import { SharedValues } from "../shared-values.ts";
@@ -147,8 +148,7 @@ function neededNodes(nodes: readonly RunningNode[]): ReadonlySet<NodeDefinition>
 function promOf(node: NodeDefinition, calls: Calls): NonNullable<RuleInput["prom"]> {
   return {
     text: argument(node.args, 0, "string").value,
-    cluster: calls.string("cluster") ?? "",
-    params: calls.pairs("param"),
+    ...querySourceOf(calls),
     offsetMs: msOf(node.calls, "offset"),
   };
 }

@@ -42,6 +42,9 @@ const SCRIPT_TOKEN = new RegExp(`//.*|${CODE_TOKEN.source}`, "g");
 /** Finds `.token('k')` even after a stray quote has put the tokens out of step. */
 const NAMED_LITERAL = /\b((\w{1,64})\s*[(=]\s*)'(?:\\[\s\S]|[^'\\])+'/g;
 
+/** Any header of a query can be a credential, whatever its name. */
+const QUERY_SECRETS: ReadonlyMap<string, Secrecy> = new Map([["header", "secret"]]);
+
 interface RedactedScript {
   readonly text: string;
   /** The vars that the script uses in the place of a secret. */
@@ -80,7 +83,7 @@ function redactLiterals(script: string, secretVars: Set<string>): string {
       else if (isSecret) secretVars.add(word);
       return token;
     }
-    const opened = optionSecrecy(word.toLowerCase());
+    const opened = word === "queryProm" ? QUERY_SECRETS : optionSecrecy(word.toLowerCase());
     if (opened.size > 0 || word === "alert") options = opened;
     const option = word.replace(/(?<=[a-z]{2})[A-Z]/g, "-$&").toLowerCase();
     inSecret = isSecretName(word) || options.get(option) === "secret" || secretVars.has(word);

@@ -5,6 +5,7 @@
 
 import { argument, Calls } from "#engine/calls.ts";
 import type { PromSpec } from "#engine/io-ports.ts";
+import { mayChangeTenant, querySourceOf } from "#engine/prometheus/query-source.ts";
 import { msOf } from "#engine/runtime/task-memory.ts";
 import { hasOptionalInput } from "#engine/status/rule-inputs.ts";
 import { isLogStore, logStoreOf } from "#lib/formats/log-queries.ts";
@@ -54,10 +55,9 @@ export function promQueriesOf(
       .nodes.filter(({ type }) => type.method === "queryProm")
       .map(({ args, calls, position }) => ({
         text: argument(args, 0, "string").value,
-        cluster: new Calls(calls).string("cluster") ?? "",
+        ...querySourceOf(new Calls(calls)),
         line: position?.line ?? 1,
         isRule: calls.some(({ name }) => name === "group"),
-        params: new Calls(calls).pairs("param"),
         offsetMs: msOf(calls, "offset"),
         labels: new Calls(calls).pairs("label"),
         isOptional: hasOptionalInput(new Calls(calls)) || script.includes(".optionalInput()"),
@@ -85,12 +85,15 @@ export async function queryHints(
   task: Script & Pick<StoredTask, "id">,
   database: QueryChecks,
 ): Promise<readonly string[]> {
-  const hints = promQueriesOf(environment, task).map(async ({ text, cluster, line, isRule }) => {
-    const error = await database.validate({ text, cluster });
+  const hints = promQueriesOf(environment, task).map(async (query) => {
+    const { text, cluster, line, isRule } = query;
+    const error = await database.validate(query);
+    // The list of known metrics is that of the entry's own tenant.
+    const metrics = query.isOptional || mayChangeTenant(query) ? [] : await metricNamesIn(text);
     const problem =
       error === undefined
         ? (missingSeries(text, cluster, database) ??
-          unknownMetricHint(await metricNamesIn(text), await database.knownMetrics(cluster)))
+          unknownMetricHint(metrics, await database.knownMetrics(cluster)))
         : `invalid query: ${error}`;
     return [
       ...(problem === undefined ? [] : [`task ${task.id}, line ${line}: ${problem}`]),

@@ -154,9 +154,10 @@ export class RuleDocument {
     visit(node, {
       Scalar(_, scalar, path) {
         const parent = path.at(-1);
-        // Prometheus rejects a group's limit in quotes.
-        const isLimit = (isPair(parent) ? String(parent.key) : key) === "limit";
-        if (!isLimit && NOT_A_STRING.test(String(scalar.value))) scalar.type = "QUOTE_DOUBLE";
+        // Prometheus rejects a group's limit in quotes, and vmalert its alignment.
+        const name = isPair(parent) ? String(parent.key) : key;
+        const isTyped = name === "limit" || name === "eval_alignment";
+        if (!isTyped && NOT_A_STRING.test(String(scalar.value))) scalar.type = "QUOTE_DOUBLE";
       },
     });
     return node;

@@ -8,12 +8,20 @@
 import { labelTemplateError } from "#engine/prometheus/label-templates.ts";
 import { nearestName } from "#lib/did-you-mean.ts";
 import { parsePrometheusDuration } from "#lib/duration.ts";
+import { foreignFormatOf } from "#lib/formats/foreign-formats.ts";
 import { type LogStore, logStoreOf } from "#lib/formats/log-queries.ts";
 import { LineError, parseYamlTree, parseYamlTrees, type YamlTree } from "#lib/formats/yaml-tree.ts";
 import { add, type DurationNs } from "#lib/int64.ts";
+import { isNothing, itemsOf, type Properties, propertiesOf, textIn } from "./rule-yaml.ts";
+import {
+  hasVmalertKeys,
+  VMALERT_GROUP_KEYS,
+  type VmalertSettings,
+  vmalertSettingsOf,
+} from "./vmalert-group.ts";
 
 /** An alerting rule, including the settings of its group. */
-export interface AlertingRule {
+export interface AlertingRule extends VmalertSettings {
   readonly name: string;
   readonly group: string;
   readonly line: number;
@@ -27,6 +35,8 @@ export interface AlertingRule {
   readonly limit: number;
   /** Set if the query is about logs. */
   readonly store?: LogStore | undefined;
+  /** What shows that the rule was written for vmalert. */
+  readonly vmalert?: "VMRule" | "keys" | undefined;
   readonly for: DurationNs;
   readonly keepFiringFor: DurationNs;
   readonly labels: ReadonlyMap<string, string>;
@@ -47,21 +57,25 @@ export function readRuleFile(path: string, text: string, readsAll = false): Rule
   const file = parser.run(text, readsAll);
   const { errors } = parser;
   if (errors.length === 0) return file;
+  const foreign = foreignFormatOf(text);
+  if (foreign !== undefined) throw new Error(`${path}:1: ${foreign}`);
   const lines = errors
     .toSorted((a, b) => a.line - b.line)
     .map(({ line, message }) => `${path}:${line}: ${message}`);
   throw new Error(lines.join("\n"));
 }
 
-type Properties = ReadonlyMap<string, YamlTree>;
+type GroupSettings = Omit<
+  AlertingRule,
+  "name" | "line" | "expr" | "for" | "keepFiringFor" | "labels" | "annotations"
+>;
 
 const GROUP_KEYS = ["name", "interval", "limit", "query_offset", "labels", "rules"];
-const VMALERT_GROUP_KEYS = ["concurrency", "type", "params", "eval_delay"];
 /** These only control vmalert's own logs and pages. */
 const VMALERT_IGNORED_KEYS = ["debug", "update_entries_limit"];
 /** Mimir's former name of `query_offset`. */
 const MIMIR_OFFSET = "evaluation_delay";
-const OFFSET_KEYS = ["query_offset", MIMIR_OFFSET, "eval_delay"];
+const OFFSET_KEYS = ["query_offset", MIMIR_OFFSET, "eval_delay", "eval_offset"];
 /** The values of a group's `type`. The first two are vmalert's. */
 const GROUP_TYPES: ReadonlyMap<string, LogStore | undefined> = new Map([
   ["prometheus", undefined],
@@ -71,9 +85,8 @@ const GROUP_TYPES: ReadonlyMap<string, LogStore | undefined> = new Map([
 const THANOS_STRATEGY = "partial_response_strategy";
 const RULE_KINDS = ["PrometheusRule", "VMRule"];
 const ALERT_KEYS = ["alert", "expr", "for", "keep_firing_for", "labels", "annotations"];
-const RECORD_KEYS = ["record", "expr", "labels"];
-
-const NO_PROPERTIES: Properties = new Map();
+/** vmalert accepts annotations on a recording rule, and Prometheus does not. */
+const RECORD_KEYS = ["record", "expr", "labels", "annotations"];
 
 class RuleFileParser {
   readonly errors: LineError[] = [];
@@ -124,11 +137,11 @@ class RuleFileParser {
       const top =
         RULE_KINDS.includes(kind) && spec !== undefined ? propertiesOf(spec, "spec") : properties;
       this.#checkKeys(top, ["groups", "namespace"], "a rule file");
-      this.#groups(top);
+      this.#groups(top, kind);
     }
   }
 
-  #groups(top: Properties): void {
+  #groups(top: Properties, kind: string): void {
     const names = new Set<string>();
     for (const tree of itemsOf(top.get("groups"), "groups")) {
       this.#try(() => {
@@ -139,16 +152,20 @@ class RuleFileParser {
         if (name === "") throw new LineError(tree.line, "a group needs a name");
         if (names.has(name)) throw new LineError(tree.line, `group ${name} appears twice`);
         names.add(name);
-        this.#group(name, group);
+        this.#group(name, group, kind);
       });
     }
   }
 
-  #group(name: string, group: Properties): void {
+  #group(name: string, group: Properties, kind: string): void {
+    const interval = this.#duration(group, "interval");
+    const byKeys = hasVmalertKeys(group) ? "keys" : undefined;
     const offset = this.#duration(group, group.has("query_offset") ? "query_offset" : MIMIR_OFFSET);
-    const settings = {
+    const settings: GroupSettings = {
+      ...vmalertSettingsOf(group, interval),
+      vmalert: kind === "VMRule" ? kind : byKeys,
       group: name,
-      interval: this.#duration(group, "interval"),
+      interval,
       offset: OFFSET_KEYS.some((key) => group.has(key))
         ? add(offset, this.#duration(group, "eval_delay"))
         : undefined,
@@ -172,11 +189,7 @@ class RuleFileParser {
     }
   }
 
-  #rule(
-    tree: YamlTree,
-    settings: Pick<AlertingRule, "group" | "interval" | "offset" | "limit" | "params" | "store">,
-    shared: ReadonlyMap<string, string>,
-  ): void {
+  #rule(tree: YamlTree, settings: GroupSettings, shared: ReadonlyMap<string, string>): void {
     const { line } = tree;
     const rule = propertiesOf(tree, "a rule");
     const [alert, record] = [textIn(rule, "alert"), textIn(rule, "record")];
@@ -260,20 +273,6 @@ class RuleFileParser {
   }
 }
 
-const isNothing = (tree: YamlTree): boolean => tree.kind === "text" && tree.text === "";
-
-function propertiesOf(tree: YamlTree, what: string): Properties {
-  if (tree.kind === "map") return tree.members;
-  if (isNothing(tree)) return NO_PROPERTIES;
-  throw new LineError(tree.line, `${what} must have keys and values`);
-}
-
-function itemsOf(tree: YamlTree | undefined, what: string): readonly YamlTree[] {
-  if (tree === undefined || isNothing(tree)) return [];
-  if (tree.kind === "list") return tree.items;
-  throw new LineError(tree.line, `${what} must be a list`);
-}
-
 function paramsOf(tree: YamlTree | undefined): AlertingRule["params"] {
   if (tree === undefined) return [];
   return [...propertiesOf(tree, "params")].flatMap(([name, values]) =>
@@ -282,13 +281,6 @@ function paramsOf(tree: YamlTree | undefined): AlertingRule["params"] {
       throw new LineError(value.line, `the values of the parameter ${name} must be strings`);
     }),
   );
-}
-
-function textIn(properties: Properties, key: string): string {
-  const tree = properties.get(key);
-  if (tree === undefined) return "";
-  if (tree.kind === "text") return tree.text;
-  throw new LineError(tree.line, `${key} must be a string`);
 }
 
 const hasGroups = (spec: YamlTree | undefined): boolean =>

@@ -22,6 +22,14 @@ export function lacksLogDelay({ expr, offset, store }: AlertingRule): boolean {
   return offset === undefined && (store ?? logStoreOf(expr)) === "victorialogs";
 }
 
+/** Adds vmalert's label `alertgroup` if the settings say so. The rule's own labels override it. */
+export function labelsOf(rule: AlertingRule, settings: RuleSettings): AlertingRule["labels"] {
+  const which = settings["alertgroup-label"];
+  return which === "all" || (which === "vmrule" && rule.vmalert === "VMRule")
+    ? new Map([["alertgroup", plainTemplate(rule.group)], ...rule.labels])
+    : rule.labels;
+}
+
 /** `condition` is a lambda that a series must meet. By default, every series is an alert. */
 export function scriptOfRule(
   rule: AlertingRule,
@@ -29,7 +37,8 @@ export function scriptOfRule(
   settings: RuleSettings,
   condition = "TRUE",
 ): string {
-  const { name, group, labels, annotations, limit, keepFiringFor } = rule;
+  const { name, group, annotations, limit, keepFiringFor, alignAt, headers = [], tenant } = rule;
+  const labels = labelsOf(rule, settings);
   const delay = lacksLogDelay(rule) ? (settings["vlogs-eval-delay"] ?? 0) : 0;
   const offset = rule.offset ?? Math.round(delay * SECOND);
   const interval = rule.interval || Math.round(settings["evaluation-interval"] * SECOND);
@@ -42,7 +51,10 @@ export function scriptOfRule(
     property("group", group, file),
     `        .every(${formatTickDuration(interval)})`,
     "        .align()",
+    ...(alignAt === undefined ? [] : [`        .alignAt(${formatTickDuration(alignAt)})`]),
     ...duration("offset", offset),
+    ...(tenant === undefined ? [] : [property("tenant", tenant)]),
+    ...headers.map(([key, value]) => property("header", key, value)),
     ...rule.params.map(([key, value]) => property("param", key, value)),
     ...[...labels]
       .filter(([label]) => label !== "alertname")

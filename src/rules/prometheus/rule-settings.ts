@@ -6,6 +6,7 @@ import { SECOND } from "#lib/duration.ts";
 
 export function ruleSettingsOf(config: { readonly "prometheus-rules": RulesConfig }): RuleSettings {
   const {
+    "alertgroup-label": groupLabel,
     "evaluation-interval": interval,
     "vlogs-eval-delay": delay,
     ...others
@@ -13,6 +14,7 @@ export function ruleSettingsOf(config: { readonly "prometheus-rules": RulesConfi
   return {
     ...others,
     "evaluation-interval": Number(interval) / SECOND,
+    ...(groupLabel !== "none" && { "alertgroup-label": groupLabel }),
     ...(delay > 0 && { "vlogs-eval-delay": Number(delay) / SECOND }),
   };
 }

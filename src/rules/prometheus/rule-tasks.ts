@@ -10,7 +10,7 @@ import type { TextFile } from "#definitions/kind.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { ID_LENGTH_MAX } from "#tasks/limits.ts";
 import { type RuleFile, readRuleFile } from "./rule-file.ts";
-import { lacksLogDelay, scriptOfRule } from "./rule-script.ts";
+import { labelsOf, lacksLogDelay, scriptOfRule } from "./rule-script.ts";
 import { DEFAULT_RULE_SETTINGS } from "./rule-settings.ts";
 
 export interface RuleTask {
@@ -48,7 +48,14 @@ export function ruleTasksOf(
     (group) =>
       `${path}: group ${group} has no eval_delay, so it misses log lines that arrive late; add eval_delay: 30s as in vmalert, or set vlogs-eval-delay in [prometheus-rules]`,
   );
-  return { tasks, rules, recorded, notes: [...notes, ...delayNotes] };
+  const groupNotes = rules.some(
+    (rule) => rule.vmalert && !labelsOf(rule, settings).has("alertgroup"),
+  )
+    ? [
+        `${path}: vmalert adds the label alertgroup, which these rules lack; to keep the routes, silences and firing alerts that have it, set alertgroup-label = "all" in [prometheus-rules]`,
+      ]
+    : [];
+  return { tasks, rules, recorded, notes: [...notes, ...delayNotes, ...groupNotes] };
 }
 
 export function readRuleFolder(files: readonly TextFile[], settings?: RuleSettings): RuleFolder {

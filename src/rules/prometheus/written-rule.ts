@@ -37,7 +37,8 @@ export function writtenRuleOf(script: string, context: RuleContext): WrittenRule
   const alert = nodes.find(({ name }) => name === rule?.alert);
   if (rule === undefined || alert === undefined || rule.group === "") return undefined;
   const query = new Calls(queryAbove(alert)?.calls ?? []);
-  const offset = query.duration("offset") ?? 0;
+  const tenant = query.string("tenant");
+  const headers = query.pairs("header").map(([name, value]) => `${name}: ${value}`);
   const type = GROUP_TYPES[query.string("cluster") ?? ""];
   const params = [...Map.groupBy(query.pairs("param"), ([name]) => name)].map(
     ([name, pairs]) => [name, pairs.map(([, value]) => value)] as const,
@@ -48,7 +49,9 @@ export function writtenRuleOf(script: string, context: RuleContext): WrittenRule
       name: rule.group,
       ...(type !== undefined && { type }),
       interval: formatTickDuration(rule.every),
-      ...(offset !== 0 && { query_offset: formatTickDuration(offset) }),
+      ...timingOf(query),
+      ...(tenant !== undefined && { tenant }),
+      ...(headers.length > 0 && { headers }),
       ...(rule.limit !== 0 && { limit: String(rule.limit) }),
       ...(params.length > 0 && { params: Object.fromEntries(params) }),
     },
@@ -61,4 +64,12 @@ export function writtenRuleOf(script: string, context: RuleContext): WrittenRule
       ...(rule.annotations.length > 0 && { annotations: Object.fromEntries(rule.annotations) }),
     },
   };
+}
+
+/** vmalert does not allow `eval_offset` together with a delay. */
+function timingOf(query: Calls): Readonly<Record<string, string>> {
+  const [offset = 0, at] = [query.duration("offset"), query.duration("alignAt")];
+  if (at === undefined) return offset === 0 ? {} : { query_offset: formatTickDuration(offset) };
+  if (offset === 0) return { eval_offset: formatTickDuration(at) };
+  return { eval_alignment: "true", eval_delay: formatTickDuration(offset) };
 }

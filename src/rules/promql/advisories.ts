@@ -72,7 +72,8 @@ export async function promqlAdvisories(
     ...parsed.flatMap((query) => about(query, labelMismatch(query.expression))),
   ];
   const blind: (readonly [task: string, cause: string])[] = [];
-  const sourceOf = (one: Parsed): string => JSON.stringify([one.cluster, one.params, one.offsetMs]);
+  const sourceOf = (one: Parsed): string =>
+    JSON.stringify([one.cluster, one.params, one.headers, one.tenant, one.offsetMs]);
   for (const some of Map.groupBy(parsed, sourceOf).values()) {
     const count: Count = (expressions) => probes.countNow(some[0] as Parsed, expressions);
     const [empty, short] = await Promise.all([

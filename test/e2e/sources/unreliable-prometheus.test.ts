@@ -1,7 +1,7 @@
 /** Debian's Prometheus and vmalert go through an outage, a restart under a new name, and death. */
 
 import { afterAll, describe, expect, test } from "bun:test";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { freePort, mustRun, Webhook } from "#scripts/lab/lab.ts";
@@ -33,6 +33,8 @@ interface SenderOptions {
   /** The address that gets the alerts. */
   readonly to?: string;
   readonly port?: number;
+  /** Further flags of vmalert. */
+  readonly flags?: readonly string[];
 }
 
 async function start(program: string, port: number, prepare: (directory: string) => string[]) {
@@ -69,7 +71,7 @@ async function startPrometheus({ name = HOST, rules = [], to, port }: SenderOpti
   });
 }
 
-async function startVmalert({ name, rules = [], to }: SenderOptions) {
+async function startVmalert({ name, rules = [], to, flags = [] }: SenderOptions) {
   const database = await freePort(HOST);
   await startPrometheus({ port: database });
   const port = await freePort(HOST);
@@ -81,6 +83,7 @@ async function startVmalert({ name, rules = [], to }: SenderOptions) {
       `-notifier.url=http://${to}`,
       `-httpListenAddr=${HOST}:${port}`,
       `-external.url=http://${name}:9090`,
+      ...flags,
     ];
   });
 }
@@ -182,6 +185,31 @@ describe.concurrent.skipIf(missing !== undefined)(`real senders ${missing ?? ""}
 
   test("vmalert causes no false recovery, and its death is reported once", () =>
     goThroughFailures(startVmalert));
+
+  test("with the label alertgroup, a rule takes over the alert that vmalert has posted", async () => {
+    const port = await freePort(HOST);
+    await startPrometheus({ port });
+    const { daemon, directory, messages } = await openSite(
+      `[[prometheus]]\nurl = "http://${HOST}:${port}"\n[prometheus-rules]\nalertgroup-label = "all"`,
+    );
+    const to = `${HOST}:${daemon.port}`;
+    await startVmalert({
+      name: "old.test",
+      rules: ["Disk"],
+      to,
+      flags: ["-external.label=cluster=eu1"],
+    });
+    await until("vmalert's alert", () => messages().length > 0);
+    mkdirSync(join(directory, "alerts/rules"), { recursive: true });
+    writeFileSync(join(directory, "alerts/rules/a.yml"), rulesOf(["Disk"]));
+    mustRun("-url", daemon.url, "apply", join(directory, "alerts"));
+    const get = async (path: string) => (await fetch(daemon.url + path)).json();
+    await until("the rule fires", async () => (await get("/api/v1/alerts")).data.alerts.length > 0);
+    expect((await get("/api/v2/alerts")).map(({ labels }) => labels)).toEqual([
+      { alertgroup: "Disk", alertname: "Disk", cluster: "eu1" },
+    ]);
+    expect(messages()).toEqual(["WARNING: Disk"]);
+  });
 
   test("rules read ALERTS and external labels, and survive a Prometheus that returns empty", async () => {
     const port = await freePort(HOST);
