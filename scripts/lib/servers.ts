@@ -40,6 +40,7 @@ const SLOW: Packages = {
   mosquitto: "mosquitto",
   nginx: "nginx",
   podman: "podman",
+  "prometheus-blackbox-exporter": "prometheus-blackbox-exporter",
   rpmbuild: "rpm",
   "systemd-nspawn": "systemd-container",
   vmalert: "victoria-metrics",

@@ -50,6 +50,7 @@ export const INIT_ARGS = {
     "URL",
     "An InfluxDB 1.x to subscribe to. Without it, clients write to Kapacitor directly.",
   ),
+  prometheus: string("URL", "A Prometheus, or a server with its API, that rules query."),
   alertmanager: string(
     "FILE",
     "An alertmanager.yml that routes the alerts of all topics. It is read in place.",
@@ -57,7 +58,7 @@ export const INIT_ARGS = {
   ),
   starter: string(
     "DIRECTORY",
-    "Also write rules and tests for Telegraf's CPU, memory, disk and system metrics, for kapacitor apply.",
+    "Also write rules and tests for Telegraf's CPU, memory, disk and system metrics, for kapacitor apply. With -prometheus, write a rule file for the node and blackbox exporters instead.",
     "file",
   ),
   network: boolean("Accept connections from other hosts."),
@@ -91,6 +92,7 @@ terminal it prompts for values that the flags do not give.`,
     args: INIT_ARGS,
     examples: [
       "kapacitord init",
+      "kapacitord init -prometheus http://localhost:9090 -starter alerts",
       "kapacitord init -alertmanager /etc/prometheus/alertmanager.yml",
       "kapacitord init -notify https://hooks.slack.com/services/T0000/B0000/XXXX",
       "kapacitord init -notify you@example.com -mail-server smtp://you@example.com:PASSWORD@smtp.example.com:587",

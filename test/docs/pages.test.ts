@@ -71,5 +71,5 @@ $ kapacitor vet -strict-all alerts
 $ kapacitor test alerts
 \`\`\``,
   );
-  expect(commands.map(({ printed }) => printed)).toEqual(["", "", "22 passed, 0 failed"]);
+  expect(commands.map(({ printed }) => printed)).toEqual(["", "", "28 passed, 0 failed"]);
 });

@@ -18,6 +18,7 @@ import { printMessage } from "../output/messages.ts";
 import type { Environment } from "../process/runtime-environment.ts";
 import { type ConfigTarget, findConfigTarget, writeConfig } from "./config-target.ts";
 import { type InitialSettings, initialConfig } from "./initial-config.ts";
+import { prometheusOf, surveyPrometheus } from "./prometheus.ts";
 import {
   type Answers,
   answersOf,
@@ -70,8 +71,12 @@ async function run(args: Parsed<typeof INIT_ARGS>, shell: InitShell): Promise<nu
     );
   }
   const { text, config } = await resolveConfig(args, target, shell);
+  const isSurveyed = args.prometheus && (args.starter || !args["no-test"]);
+  const survey = isSurveyed ? await surveyPrometheus(config) : undefined;
+  if (survey !== undefined) await printStatus(shell, "success", survey.summary);
   if (args.starter) {
-    await writeStarter(args.starter);
+    const hasTelegraf = survey === undefined || Boolean(args.influxdb);
+    await writeStarter(args.starter, { hasTelegraf, ruleFile: survey?.starterRules });
     const hint = `load them with \`kapacitor apply ${args.starter}\``;
     await printStatus(shell, "success", `wrote the starter rules; ${hint}`);
   }
@@ -118,6 +123,7 @@ async function resolveConfig(
   shell: InitShell,
 ): Promise<ResolvedConfig> {
   const { ask } = shell;
+  const prometheus = args.prometheus && prometheusOf(args.prometheus);
   const alertmanager = args.alertmanager && (await readAlertmanager(args.alertmanager, shell));
   // The file has the receivers, so there is no need to ask for one.
   let given = answersFromFlags(alertmanager ? { ...args, notify: args.notify ?? "" } : args);
@@ -129,6 +135,7 @@ async function resolveConfig(
       ...target.dataPaths,
       ...answers,
       ...(alertmanager && { alertmanager }),
+      ...(prometheus && { prometheus }),
     });
     const config = configOf(target.path, text, shell.environment);
     const failure = args["no-test"] ? undefined : await testReceiver(answers, config, shell);
@@ -161,7 +168,7 @@ function answersFromFlags(args: Parsed<typeof INIT_ARGS>): PartialAnswers {
   return {
     notify: args.notify,
     mailServer: args["mail-server"],
-    influxdb: args.influxdb,
+    influxdb: args.influxdb ?? (args.prometheus ? "" : undefined),
     // In a container, the published ports control access.
     isShared: args.network || isPid1() || undefined,
   };

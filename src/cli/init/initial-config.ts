@@ -16,6 +16,11 @@ export interface InitialSettings {
    * host.
    */
   readonly influxdb?: { readonly url: string; readonly ownName?: string };
+  readonly prometheus?: {
+    readonly url: string;
+    readonly username?: string;
+    readonly password?: string;
+  };
   /**
    * The database and recording paths of a previous configuration, if they are outside `dataDir`.
    */
@@ -54,7 +59,7 @@ ${dataPaths(answers)}${http(answers)}${recommendedHttp(answers)}
 [logging]
   level = "INFO"
 
-${influxdb(answers)}${load(dataDir, answers)}${recommended(answers)}${receiver(answers)}`;
+${influxdb(answers)}${prometheus(answers)}${load(dataDir, answers)}${recommended(answers)}${receiver(answers)}`;
 }
 
 type Answers = Omit<InitialSettings, "dataDir">;
@@ -95,6 +100,12 @@ function influxdb({ influxdb }: Answers): string {
   password = ""
 `
     : `# Kapacitor subscribes to all writes to this InfluxDB, and batch tasks query it.\n[[influxdb]]\n  urls = [${quoted(influxdb.url)}]\n  username = ""\n  password = ""\n${influxdb.ownName === undefined ? "" : `  # The hostname that InfluxDB uses to reach this host.\n  kapacitor-hostname = ${quoted(influxdb.ownName)}\n`}`;
+}
+
+function prometheus({ prometheus }: Answers): string {
+  if (prometheus === undefined) return "";
+  const lines = Object.entries(prometheus).map(([key, value]) => `  ${key} = ${quoted(value)}\n`);
+  return `\n# Rules in PromQL query this server.\n[[prometheus]]\n${lines.join("")}`;
 }
 
 function load(dataDir: string, { alertmanager }: Answers): string {

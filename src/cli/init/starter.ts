@@ -5,13 +5,24 @@ import { dirname, join } from "node:path";
 import { systemErrorText } from "#config/find-file.ts";
 import { InitError } from "./receiver.ts";
 
+interface StarterChoice {
+  readonly hasTelegraf: boolean;
+  /** The text of the rule file for Prometheus. */
+  readonly ruleFile: string | undefined;
+}
+
 /** Throws `InitError`. Writes nothing if that would replace a file with other content. */
-export async function writeStarter(directory: string): Promise<void> {
+export async function writeStarter(
+  directory: string,
+  { hasTelegraf, ruleFile }: StarterChoice,
+): Promise<void> {
   const { STARTER_FILES } = await import("#manual/starter.ts");
-  const files = [...STARTER_FILES].map(([name, text]) => ({
+  const files = [...(hasTelegraf ? STARTER_FILES : [])].map(([name, text]) => ({
     path: join(directory, "tasks", name),
     text,
   }));
+  if (ruleFile !== undefined)
+    files.push({ path: join(directory, "rules", "starter.yml"), text: ruleFile });
   try {
     const own = files.find(
       ({ path, text }) => existsSync(path) && readFileSync(path, "utf8") !== text,

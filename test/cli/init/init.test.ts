@@ -15,6 +15,7 @@ import { readReceiver } from "#cli/init/receiver.ts";
 import { INIT_ARGS } from "#cli/kapacitord-commands.ts";
 import { loadConfig } from "#config/load.ts";
 import { preflightErrors } from "#daemon/preflight.ts";
+import { PrometheusMock } from "#scripts/lab/prometheus-mock.ts";
 import { runCli } from "#test/cli/support.ts";
 
 const KEY = "0123456789abcdef".repeat(2);
@@ -192,6 +193,35 @@ describe("the file", () => {
     expect((await init(["-starter", directory])).code).toBe(0);
     expect((await runCli(["kapacitor", "test", directory])).out).toBe("4 passed, 0 failed\n");
     expect((await init(["-starter", directory, "-force"])).code).toBe(0);
+  });
+
+  test("names a Prometheus, whose jobs go into a starter rule file", async () => {
+    const mock = new PrometheusMock();
+    const { url } = mock;
+    const jobs = { up: ["api", "node"], node_cpu_seconds_total: ["node"] };
+    mock.answer = ({ params }) => {
+      const [, metric] = /\) \((\w+)/.exec(params.get("query"));
+      const result = (jobs[metric] ?? []).map((job) => ({ metric: { job }, value: [1, "1"] }));
+      return Response.json({ status: "success", data: { resultType: "vector", result } });
+    };
+    const directory = join(home, "alerts");
+    const words = [
+      "-prometheus",
+      `${mock.url.replace("//", "//me:p%40ss@")}/graph`,
+      "-starter",
+      directory,
+    ];
+    const { code, said } = await init(words).finally(() => mock.close());
+    expect([code, said]).toEqual([0, expect.stringContaining("hosts (job node) and no probes")]);
+    expect(read().prometheus).toMatchObject([{ url, username: "me", password: "p@ss" }]);
+    expect(readdirSync(directory)).toEqual(["rules"]);
+    const text = readFileSync(join(directory, "rules/starter.yml"), "utf8");
+    expect(text).toMatch(/job=~"node".*job!~"node".*ProbeFailed.*?optional\n\n {2}- name: hosts/s);
+    expect((await runCli(["kapacitor", "vet", "-strict-all", directory])).code).toBe(0);
+    expect(await init([...words, "-force"])).toMatchObject({
+      code: 1,
+      said: expect.stringContaining("Prometheus cannot be queried"),
+    });
   });
 
   test("is not written if a starter rule would replace the user's own", async () => {
