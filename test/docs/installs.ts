@@ -32,6 +32,8 @@ export const NOT_HERE: Readonly<Record<string, string>> = {
   "./scripts/bench --only fleet --scale 2": "takes minutes",
   "./scripts/bench --only sql-rules": "takes minutes, and needs PostgreSQL",
   "./scripts/bench effects": "is a benchmark that needs a checkout",
+  "./scripts/bench overload --rounds 1": "takes ten minutes",
+  "./scripts/bench capacity --only cluster-partitions,cluster-member": "takes minutes",
   "./scripts/bench rules": "takes minutes and two gigabytes",
   "./scripts/bench teams": "takes minutes",
   "./scripts/bench traffic": "is a benchmark that needs a checkout",

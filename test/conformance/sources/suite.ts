@@ -36,8 +36,9 @@ export function sourceSuite(open: () => Database): void {
         await site.run(14_000);
         await site.until(() => site.healthIssues().length > 0);
         const message = expect.stringMatching(/ db cannot be queried, so its rules \(rule\) /);
+        const recovery = { by: "query", owner: expect.stringMatching(/db$/) };
         expect(site.healthIssues()).toEqual([
-          { kind: "input", name: open().id, level: CRITICAL, message },
+          { kind: "input", name: open().id, level: CRITICAL, message, recovery },
         ]);
         expect(site.failedSource()).toBe(open().id);
       });
