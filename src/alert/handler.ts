@@ -79,6 +79,8 @@ export interface Delivery {
     readonly labels: Labels | undefined;
     /** Returns the tags by which an acknowledgement token names the group. */
     linkTags?(): Labels;
+    /** Returns the alerts of this incident whose recovery an earlier message has reported. */
+    recovered?(): Iterable<Pick<AlertEvent, "topic" | "id">>;
   };
   /** From the record of a route's group. Senders use `incident`. */
   readonly messageId?: string | undefined;
@@ -88,12 +90,22 @@ export interface Delivery {
   readonly message?: Message;
   /** The receiver has got an acknowledgement that has since ended, and must page again. */
   readonly reopens?: boolean;
-  /** Only edit the incident's message, in the background. See `Handler.updatesMessages`. */
-  readonly isUpdate?: true;
+  /** Set if nobody is notified, and a message is edited instead. See `Handler.editsPerMinute`. */
+  readonly edit?: MessageEdit;
   /** Reports that a template failed for this event, and that a fallback text is sent instead. */
   onTemplateError?(problem: string): void;
   /** Reports that an invalid part is left out. See `optional-parts.ts`. The default is `detail`. */
   onOmitted?(problem: string, kind?: PartKind): void;
+}
+
+export interface MessageEdit {
+  /** What the sender has passed to `IncidentContext.keepThread` or `keepButtons`. */
+  readonly messageId: string;
+  readonly isThread: boolean;
+  /** A newer message shows the incident, so this one only has to lose its buttons. */
+  readonly isSuperseded: boolean;
+  /** Reports that somebody has deleted the message. */
+  onGone(): void;
 }
 
 /** A running handler. It lives until its definition is changed or removed. */
@@ -134,8 +146,8 @@ export interface Handler {
   readonly forwardsAcks?: boolean;
   /** The handler gets `Delivery.message` if it is a contact method or a receiver of a route. */
   readonly rendersMessage?: boolean;
-  /** The handler gets deliveries with `isUpdate` when an acknowledgement begins or ends. */
-  readonly updatesMessages?: boolean;
+  /** If set, the handler gets deliveries with `edit`, up to this rate for each `receiver`. */
+  readonly editsPerMinute?: number | undefined;
   /** Says which secret a send would lack, for the health check. Never rejects. */
   missingSecret?(): string | undefined | Promise<string | undefined>;
   close?(): void | Promise<void>;
@@ -190,7 +202,15 @@ export interface MessageFacts {
   stateOf(topic: string, id: string): EventState | undefined;
   /** Returns the silence that covers the alert now. */
   silenceOf(event: AlertEvent): { readonly author: string; readonly ends: Time } | undefined;
+  /** Returns the people whom the escalation has passed on its way to this handler. */
+  passedOver(topic: string, id: string, handler: string): readonly PassedPerson[];
   person(id: string): { readonly name: string; readonly zone?: string } | undefined;
+}
+
+export interface PassedPerson {
+  readonly person: string;
+  /** False if none of their contact methods has accepted a notification. */
+  readonly wasReached: boolean;
 }
 
 /** The persistent buffer of events that a handler has not aggregated yet. */

@@ -11,6 +11,11 @@ const BunWebSocket = WebSocket as unknown as new (
   options: Bun.WebSocketOptions,
 ) => Bun.WebSocket;
 
+export interface SocketTarget {
+  readonly url: string;
+  readonly tls?: Bun.TLSOptions | undefined;
+}
+
 export interface SocketListener {
   connected(): void;
   /** The envelope has been confirmed already, because Slack allows only three seconds for that. */
@@ -22,7 +27,7 @@ export interface SocketListener {
  * aborts. Rejects if the connection fails. The URL is a secret, so errors do not contain it.
  */
 export async function listenToSlack(
-  url: string,
+  { url, tls }: SocketTarget,
   listener: SocketListener,
   clock: Clock,
   signal: AbortSignal,
@@ -30,10 +35,11 @@ export async function listenToSlack(
   if (signal.aborted) return;
   const { HTTPS_PROXY, https_proxy } = process.env;
   const proxy = url.startsWith("wss:") && (HTTPS_PROXY || https_proxy);
-  const socket = new BunWebSocket(url, proxy ? { proxy } : {});
+  const socket = new BunWebSocket(url, { ...(proxy && { proxy }), ...(tls && { tls }) });
   const { promise, resolve, reject } = Promise.withResolvers<void>();
   const stop = (): void => resolve();
   let hasHeard = true;
+  let isConnected = false;
   // A connection that a firewall has dropped never closes by itself.
   const cancelPings = every(clock, SLACK_PING_MS, () => {
     if (!hasHeard) reject(new Error("Slack does not respond on the WebSocket"));
@@ -49,10 +55,14 @@ export async function listenToSlack(
     if (!parsed.ok || !isRecord(parsed.value)) return;
     const { envelope_id, payload, reason, type } = parsed.value;
     if (typeof envelope_id === "string") socket.send(JSON.stringify({ envelope_id }));
-    if (type === "hello") listener.connected();
-    else if (type === "interactive") listener.interaction(payload);
+    if (type === "hello") {
+      isConnected = true;
+      listener.connected();
+    } else if (type === "interactive") listener.interaction(payload);
     else if (type === "disconnect" && reason === "link_disabled")
       reject(new Error("Socket Mode is turned off in the settings of the Slack app"));
+    else if (type === "disconnect" && (!isConnected || reason === "too_many_websockets"))
+      reject(new Error(`Slack has refused the connection: ${String(reason).slice(0, 80)}`));
     else if (type === "disconnect") resolve();
   };
   signal.addEventListener("abort", stop);

@@ -19,12 +19,15 @@ import type {
 import { unlessListedOnly } from "#alert/listed-only.ts";
 import { type EventMatch, MATCHES_ALL } from "#alert/match.ts";
 import type { PartKind } from "#alert/optional-parts.ts";
+import type { Outcome } from "#alert/outcome.ts";
 import { HEALTH_TOPIC } from "#alert/topic-table.ts";
 import type { WaitReason } from "#alert/waits.ts";
 import { digestOf } from "#cluster/placement/ranking.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import type { ReceiverRate } from "#ownership/contract.ts";
+import { Attempt } from "./attempt.ts";
+import type { ChatMessages } from "./chat/message-updates.ts";
 import { Grouper } from "./grouping/grouper.ts";
 import { HandlerQueue, type HandlerQueueDeps } from "./handler-queue.ts";
 import type { HandlerLog } from "./log/handler-log.ts";
@@ -50,6 +53,7 @@ export interface ActiveHandlerDeps extends Pick<HandlerQueueDeps, "limits" | "re
   /** See `NotificationLog.committed`. */
   committed(): Promise<void> | undefined;
   wake(record: LogRecord): void;
+  messages(): ChatMessages;
   /** True if this member owns the topic. */
   isOwner(topic: string): boolean;
   /** Returns warnings about options that can never work. */
@@ -126,6 +130,7 @@ export class ActiveHandler {
       return ActiveHandler.broken(identity, records, HANDLER_DISABLED, checked);
     try {
       const opened = checked.kind.open(checked.options, services);
+      if (opened.editsPerMinute) deps.messages().checkSoon();
       const fit = new TemplateStatus(checked, deps.staticErrors);
       return new ActiveHandler(identity, records, checked, {
         checked,
@@ -174,7 +179,7 @@ export class ActiveHandler {
     const { clock, log } = services;
     const { kind } = checked;
     const own = { identity, checked, opened, services, records, fit, committed };
-    const sender = new OutgoingSender(own);
+    const sender = new OutgoingSender({ ...own, messages: deps.messages() });
     const limits = kind.oneByOne ? { ...deps.limits, inFlightMax: 1 } : deps.limits;
     // Events for other topics stay unchanged.
     const handler = kind.external ? sender : opened;
@@ -218,16 +223,27 @@ export class ActiveHandler {
     return checked?.kind.forwardsAcks ? this.groups === undefined : opened?.forwardsAcks === true;
   }
 
-  /** See `Handler`. */
-  get updatesMessages(): boolean {
-    return this.#running?.opened.updatesMessages === true;
+  /** See `Handler`. It is 0 for a handler that edits nothing. */
+  get editsPerMinute(): number {
+    return this.#running?.opened.editsPerMinute ?? 0;
   }
 
-  /** Edits the incident's message in the background. Requires `updatesMessages`. */
-  updateMessage(delivery: Delivery): void {
-    const update = { ...delivery, isUpdate: true } as const;
-    this.#started?.sender.send(update, new AbortController().signal).catch((error: unknown) => {
-      this.#running?.services.log.warn("failed to update a message", { err: errorMessage(error) });
+  /** True if a notification of any handler waits for the chat of this delivery. */
+  hasQueuedFor(preview: () => Delivery | undefined): boolean {
+    return this.#started?.queue.isBusy(preview) === true;
+  }
+
+  /** Sends a delivery with `edit`, outside the queue of notifications. Never rejects. */
+  editMessage(delivery: Delivery): Promise<Outcome> {
+    const running = this.#running;
+    if (running === undefined) return Promise.resolve({ kind: "retry", error: this.#broken });
+    return new Promise((resolve) => {
+      const attempt = new Attempt(
+        running.services.clock,
+        running.deps.limits.attemptTimeoutMs,
+        resolve,
+      );
+      attempt.begin(this.#startSending(running).sender, delivery);
     });
   }
 

@@ -31,11 +31,13 @@ import type { Ownership } from "#ownership/contract.ts";
 import { Silences } from "#silences/silence.ts";
 import type { Store } from "#storage/store.ts";
 import { WriteBuffer } from "#storage/write-buffer.ts";
+import { MessageUpdates } from "./chat/message-updates.ts";
 import type { DeliveryComponents } from "./components.ts";
 import { createComponents } from "./components.ts";
 import type { Confirmation, DeliveryContext, Inhibition, OtherOwners } from "./context.ts";
 import { ALL_CONFIRMED, NO_INHIBITION, NO_OTHERS, NO_ROUTING } from "./context.ts";
 import { DeletedTaskAlerts } from "./deleted-task-alerts.ts";
+import { passedOver } from "./escalation/plan.ts";
 import { Responses } from "./escalation/responses.ts";
 import { EventProcessor } from "./event-processor.ts";
 import { HandlerManager } from "./handler-manager.ts";
@@ -44,7 +46,6 @@ import type { DeliveryLimits } from "./limits.ts";
 import { DELIVERY_LIMITS, EARLY_EVENTS_MAX } from "./limits.ts";
 import { LogMaintenance } from "./log/log-maintenance.ts";
 import { NotificationLog } from "./log/notification-log.ts";
-import { MessageUpdates } from "./message-updates.ts";
 import { PeopleHandlers } from "./oncall/people-handlers.ts";
 import { OwnedEvents } from "./owned-events.ts";
 import { PreviousLevels } from "./previous-levels.ts";
@@ -150,6 +151,13 @@ export class AlertService {
         },
         stateOf: (topic, id) => this.#topics.event(topic, id),
         silenceOf: (event) => this.#silences.get(this.#silences.covering(event, clock.now()) ?? ""),
+        passedOver: (topic, id, handler) => {
+          const { escalation, log } = this.#registry.find(topic, handler) ?? {};
+          const record = log?.records.get(id);
+          return record && escalation?.onCall
+            ? passedOver(this.#context, record, escalation.onCall)
+            : [];
+        },
         person: (id) => this.#directory?.people().find((one) => one.id === id),
       },
       orphanReason: ({ topic, id }) => {
@@ -205,6 +213,7 @@ export class AlertService {
       records: this.#records,
       aggregated: (topic, handler) => this.#aggregated.of(topic, handler),
       wake: (record) => this.#components.reconciler.wake(record),
+      messages: () => this.#messageUpdates,
       isOwner: (topic) => this.#ownership.isOwner(topic),
       kinds: this.#kinds,
       pending: (topic) => this.#ownership.pending(topic),
@@ -228,6 +237,7 @@ export class AlertService {
       confirmation: ALL_CONFIRMED,
       routing: NO_ROUTING,
     };
+    this.#messageUpdates = new MessageUpdates(this.#context);
     this.#components = createComponents(this.#context);
     this.deleted = new DeletedAlerts(this.#context, this.#components.reconciler);
     this.#context.deleted = this.deleted;
@@ -235,7 +245,6 @@ export class AlertService {
     this.#maintenance.afterLoad();
     this.#components.formers.load();
     this.#responses = new Responses(this.#context, this.#components);
-    this.#messageUpdates = new MessageUpdates(this.#context);
     this.handlers = new HandlerManager(this.#context, {
       ...this.#components,
       kinds: this.#kinds,

@@ -10,6 +10,7 @@ import { type AlertEvent, needsAnswer, originalOf } from "#alert/event.ts";
 import type { Delivery } from "#alert/handler.ts";
 import { isLater } from "#alert/incident.ts";
 import { type Level, OK } from "#alert/level.ts";
+import { mergeMessageIds } from "#alert/message/message-ids.ts";
 import { type Outcome, SENT } from "#alert/outcome.ts";
 import type { EventPosition } from "#alert/ports.ts";
 import { ANOTHER_OWNER, SENT_ELSEWHERE } from "#alert/trace-reasons.ts";
@@ -408,7 +409,7 @@ export class Dispatcher {
           ? { key: lastKey, time, level, worst, atMs, receiver }
           : { key: lastKey, time, level, worst, atMs, receiver, groupLevel };
       const ordered = follows === undefined ? accepted : { ...accepted, follows };
-      const messageId = level === OK ? undefined : (keptId ?? sent?.messageId);
+      const messageId = level === OK ? undefined : mergeMessageIds(sent?.messageId, keptId);
       record.accept(messageId === undefined ? ordered : { ...ordered, messageId });
     }
     if (event.isReminder !== true) {

@@ -8,7 +8,7 @@
  */
 
 import type { AlertEvent } from "#alert/event.ts";
-import type { Handler } from "#alert/handler.ts";
+import type { Delivery, Handler } from "#alert/handler.ts";
 import type { DeliveryCounters } from "#alert/handler-report.ts";
 import type { Level } from "#alert/level.ts";
 import { type Outcome, SENT } from "#alert/outcome.ts";
@@ -132,6 +132,11 @@ export class HandlerQueue {
   receiverQueueOf(notification: Notification | undefined): ReceiverQueue {
     const job = notification && this.#jobs.get(notification);
     return job === undefined ? this.receiverQueue : this.#queueOf(job.lane);
+  }
+
+  /** See `ReceiverQueue.isBusy`. */
+  isBusy(preview: () => Delivery | undefined): boolean {
+    return this.#queueOf(this.#deps.handler.lane?.(preview) ?? "").isBusy;
   }
 
   /** Returns the receiver queue for the current configuration. */

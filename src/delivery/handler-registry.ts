@@ -33,6 +33,7 @@ export interface HandlerRegistryDeps {
   aggregated(topic: string, handlerId: string): AggregateStore;
   readonly records: NotificationLog;
   wake(record: LogRecord): void;
+  messages: ActiveHandlerDeps["messages"];
   /** True if this member owns the topic. */
   isOwner(topic: string): boolean;
   readonly kinds: HandlerKinds;
@@ -55,6 +56,7 @@ export class HandlerRegistry {
       receiverQueues: new ReceiverQueues(clock, limits.inFlightMax),
       committed: () => deps.records.committed(),
       wake: deps.wake,
+      messages: deps.messages,
       isOwner: deps.isOwner,
       staticErrors: (checked) => deps.kinds.staticErrors(checked),
     };

@@ -125,13 +125,25 @@ export const MIGRATION_WAIT_MAX_MS = 2_000;
 /** If a former receiver accepts no recovery for this long, the new receiver is notified anyway. */
 export const FORMER_RECEIVER_WAIT_MS = 3_000;
 
-/** Acknowledgements are collected for this long before their chat messages are edited. */
-export const MESSAGE_GATHER_MS = 500;
+/** Acknowledgements count as one action until none has arrived for this long. */
+export const ACK_GATHER_MS = 1_000;
 
-/** How often chat messages are compared with their acknowledgements, which may have expired. */
+/** Changes are collected for this long before chat messages are edited, and at most for the second. */
+export const MESSAGE_GATHER_MS = 500;
+export const MESSAGE_GATHER_MAX_MS = 30_000;
+
+/** How often chat messages are compared with their incidents. */
 export const MESSAGE_CHECK_MS = 5_000;
 
-/** After a restart or failover, chat messages are edited again for changes up to this age. */
+/** The backoff after a failed edit of a chat message, and for how long the edit is retried. */
+export const EDIT_BACKOFF_MS = 1_000;
+export const EDIT_BACKOFF_MAX_MS = 300_000;
+export const EDIT_RETRIED_MS = 86_400_000;
+
+/** The resolved alerts that an incident remembers for its last message. */
+export const INCIDENT_ALERTS_MAX = 10_000;
+
+/** After a failover, chat messages are edited again for changes up to this age. */
 export const MESSAGE_UPDATE_KEPT_MS = 3_600_000;
 
 /** Records that the reconciler or the sweep evaluates before it yields to the event loop. */

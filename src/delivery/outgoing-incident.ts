@@ -8,8 +8,10 @@ import { OK } from "#alert/level.ts";
 import type { Chart } from "#alert/message/chart.ts";
 import type { IncidentContext, Responses } from "#alert/message/incident-context.ts";
 import type { Message } from "#alert/message/message.ts";
+import { decodeMessageIds } from "#alert/message/message-ids.ts";
 import { isTestEvent, PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
 import type { Silence } from "#silences/silence.ts";
+import type { ChatMessages, PostedMessages } from "./chat/message-updates.ts";
 import type { HandlerLog } from "./log/handler-log.ts";
 import { messageOf, targetOf } from "./outgoing-message.ts";
 
@@ -20,11 +22,11 @@ export interface OutgoingIncidentDeps {
   readonly policy: GroupPolicy | undefined;
   /** True if the handler's last attempt failed, possibly because of its chart. */
   isFailing(): boolean;
+  readonly messages: ChatMessages;
 }
 
 export class OutgoingIncident implements IncidentContext {
-  /** What the sender has passed to `keepMessageId`. */
-  keptMessageId: string | undefined;
+  readonly #kept = { thread: "", buttons: "", isThreadOutdated: false };
   readonly #deps: OutgoingIncidentDeps;
   readonly #delivery: Delivery;
   #group: ReturnType<NonNullable<Delivery["group"]>> | undefined;
@@ -41,25 +43,43 @@ export class OutgoingIncident implements IncidentContext {
     return facts?.person(person)?.zone ?? "UTC";
   }
 
-  messageId(): string | undefined {
-    if (this.#delivery.event.groupNotification !== undefined) return this.#delivery.messageId;
-    if (this.#isBundle) return undefined;
-    for (const { event, previousLevel } of this.#alerts) {
-      const { isUnsure, sent } = this.#deps.records.records.get(event.id) ?? {};
-      // If `match` has left out the recovery, the record still has the earlier firing.
-      const isKnown = sent?.level !== OK && (previousLevel !== OK || isUnsure);
-      if (isKnown && sent?.messageId !== undefined) return sent.messageId;
+  /** What the sender has kept. */
+  get posted(): PostedMessages {
+    const { buttons, thread } = this.#kept;
+    const events = thread || buttons ? this.#alerts.map(({ event }) => event) : [];
+    return { ...this.#kept, buttons: buttons === thread ? "" : buttons, events };
+  }
+
+  threadId(): string | undefined {
+    for (const ids of this.#messageIds()) {
+      const { thread } = decodeMessageIds(ids);
+      if (thread !== "" && !this.#deps.messages.isGone(thread)) return thread;
     }
     return undefined;
   }
 
-  keepMessageId(id: string): void {
-    if (!this.#isBundle) this.keptMessageId = id;
+  *#messageIds(): Iterable<string | undefined> {
+    if (this.#delivery.event.groupNotification !== undefined) yield this.#delivery.messageId;
+    else if (!this.#isBundle) {
+      for (const { event, previousLevel } of this.#alerts) {
+        const { isUnsure, sent } = this.#deps.records.records.get(event.id) ?? {};
+        // If `match` has left out the recovery, the record still has the earlier firing.
+        if (sent?.level !== OK && (previousLevel !== OK || isUnsure)) yield sent?.messageId;
+      }
+    }
   }
 
-  bundled(): readonly IncidentContext[] {
-    if (!this.#isBundle) return [];
-    return this.#alerts.map((alert) => new OutgoingIncident(this.#deps, alert));
+  keepThread(thread: string, isThreadOutdated = false): void {
+    if (!this.#isBundle) Object.assign(this.#kept, { thread, isThreadOutdated });
+  }
+
+  keepButtons(id: string): void {
+    this.#kept.buttons = id;
+  }
+
+  isReminder(): boolean {
+    const { event, reopens } = this.#delivery;
+    return reopens === true || (event.parts ?? this.#alerts).every(isRepeat);
   }
 
   needsAttention(): boolean {

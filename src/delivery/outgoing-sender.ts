@@ -7,12 +7,14 @@ import type { Delivery, Handler, HandlerServices } from "#alert/handler.ts";
 import type { CheckedHandler } from "#alert/handler-kinds.ts";
 import { OK } from "#alert/level.ts";
 import type { Message } from "#alert/message/message.ts";
+import { encodeMessageIds } from "#alert/message/message-ids.ts";
 import type { PartKind } from "#alert/optional-parts.ts";
 import type { Outcome } from "#alert/outcome.ts";
 import { isOfRoute } from "#alert/receiver-name.ts";
 import { withoutAckTokens } from "#lib/http/ack-path.ts";
 import { isTestEvent, PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
 import type { HandlerIdentity } from "./active-handler.ts";
+import type { ChatMessages } from "./chat/message-updates.ts";
 import type { HandlerLog } from "./log/handler-log.ts";
 import { type Omission, OmittedParts } from "./omitted-parts.ts";
 import {
@@ -35,6 +37,7 @@ export interface OutgoingSenderDeps {
   readonly fit: TemplateStatus;
   /** See `NotificationLog.committed`. */
   committed(): Promise<void> | undefined;
+  readonly messages: ChatMessages;
 }
 
 export class OutgoingSender implements Handler {
@@ -47,13 +50,13 @@ export class OutgoingSender implements Handler {
   #isFailing = false;
 
   constructor(deps: OutgoingSenderDeps) {
-    const { checked, identity, opened, records, services } = deps;
+    const { checked, identity, messages, opened, records, services } = deps;
     const { group: policy, person, routed } = checked;
     this.#deps = deps;
     this.addresses = addressesOf(deps);
     this.omitted = new OmittedParts(services.clock);
     const isFailing = (): boolean => this.#isFailing;
-    this.#incidents = { services, handlerId: identity.id, records, policy, isFailing };
+    this.#incidents = { services, handlerId: identity.id, records, policy, isFailing, messages };
     // An integration that is opened only for a test has the ID of a route, but no route.
     const isForPeople =
       Boolean(person || routed) || isOfRoute(identity.id) || identity.topic === PEOPLE_TOPIC;
@@ -61,7 +64,7 @@ export class OutgoingSender implements Handler {
   }
 
   async send(delivery: Delivery, signal: AbortSignal): Promise<Outcome> {
-    const { checked, committed, fit, identity, opened, services } = this.#deps;
+    const { checked, committed, fit, identity, messages, opened, records, services } = this.#deps;
     // Commit first, so that after a crash the next process knows that this request may be out.
     const commit = committed();
     if (commit !== undefined) await commit;
@@ -85,18 +88,23 @@ export class OutgoingSender implements Handler {
         { ...delivery, event, incident, onTemplateError, onOmitted, ...(message && { message }) },
         signal,
       );
-    const message = this.#describes
-      ? messageOf(delivery, event.ackUrl ?? "", services, identity.id)
-      : undefined;
+    const describe = (): Message =>
+      delivery.edit
+        ? incident.state()
+        : messageOf(delivery, event.ackUrl ?? "", services, identity.id);
+    const message = this.#describes ? describe() : undefined;
     const first = await send(sendsOwnTexts ? undefined : message);
     // An edit says nothing about the health of the handler.
-    if (delivery.isUpdate) return first;
+    if (delivery.edit) return withoutTokens(first);
     const outcome = message ? await orMinimal(first, message, send, onOmitted) : first;
     const isTest = event.level !== OK && isTestEvent(event.id);
     this.#isFailing = outcome.kind === "retry";
     const result = withoutTokens(this.omitted.record(fit.record(outcome, errors), parts, isTest));
-    const { keptMessageId: messageId } = incident;
-    return result.kind === "sent" && messageId !== undefined ? { ...result, messageId } : result;
+    if (result.kind !== "sent" || !opened.editsPerMinute) return result;
+    const { posted } = incident;
+    messages.posted(records, posted);
+    const messageId = encodeMessageIds(posted);
+    return messageId === undefined ? result : { ...result, messageId };
   }
 
   receiver(): string {

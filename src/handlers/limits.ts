@@ -97,6 +97,13 @@ export const SECRET_FILE_MAX = 1_048_576;
 /** How long a notification waits for its chart, if the chart cannot be added later. */
 export const CHART_WAIT_MS = 2_000;
 
+/** Slack allows about 50 edits a minute. A Telegram group shares its 20 requests with the alerts. */
+export const SLACK_EDITS_PER_MINUTE = 50;
+export const TELEGRAM_EDITS_PER_MINUTE = 8;
+
+/** Slack echoes a reply, and only the whole response says whether it is in the thread. */
+export const SLACK_REPLY_BYTES_MAX = 262_144;
+
 /** The backoff after a failed connection that receives clicks. It doubles up to the maximum. */
 export const CLICKS_BACKOFF_MS = 1_000;
 export const CLICKS_BACKOFF_MAX_MS = 30_000;

@@ -8,11 +8,11 @@
 import type { TProperties } from "@sinclair/typebox";
 import type { Delivery, Handler, HandlerServices } from "#alert/handler.ts";
 import { type Given, inherited } from "#alert/option-schema.ts";
-import { type Outcome, SENT } from "#alert/outcome.ts";
+import type { Outcome } from "#alert/outcome.ts";
 import { encodeJson, sorted } from "#lib/formats/json.ts";
 import { truncate } from "#lib/formats/truncate.ts";
 import { type ChartImage, sendWithChart } from "./chart/attach.ts";
-import { type FollowUps, mapFollowUps, sendFollowUp } from "./http/follow-ups.ts";
+import { type FollowUps, mapFollowUps } from "./http/follow-ups.ts";
 import type { ResponseRules } from "./http/http-outcome.ts";
 import { type HttpRequest, JSON_HEADERS, sendHttp, sendInOrder } from "./http/http-sender.ts";
 import type { ReceiverResponse } from "./http/response.ts";
@@ -47,7 +47,7 @@ export interface Contract extends ResponseRules {
   /** See `Handler`. */
   readonly rendersMessage?: true;
   /** See `Handler`. */
-  readonly updatesMessages?: true;
+  readonly editsPerMinute?: number;
   /** A chart cannot be added later, so the notification waits for it. See `chart/attach.ts`. */
   readonly embedsChart?: true;
   /** Several requests go to replicas of the service at once, and only one has to succeed. */
@@ -78,7 +78,6 @@ export interface ServiceRequest
     | "optionalStep"
     | "optionalFields"
     | "method"
-    | "subject"
     | "responseBytesMax"
   > {
   /** See `HttpRequest`. */
@@ -146,11 +145,6 @@ export function serviceHandler<P extends TProperties>(
         : sendInOrder(built, sendOne, delivery);
     }
     if ("kind" in built) return built;
-    if (delivery.isUpdate) {
-      const update = requestOf(kind.contract, section, built);
-      sendFollowUp(services, (own) => sendHttp(services, update, own), built.subject);
-      return SENT;
-    }
     const fallback = (response: ReceiverResponse): ServiceRequest | undefined =>
       built.fallback?.(response) ??
       (response.status === TOO_LARGE && !delivery.message && !chart ? shorter() : undefined);
@@ -163,7 +157,7 @@ export function serviceHandler<P extends TProperties>(
   return {
     receiver: accountOf(services, kind),
     rendersMessage: kind.contract.rendersMessage === true,
-    updatesMessages: kind.contract.updatesMessages === true,
+    editsPerMinute: kind.contract.editsPerMinute,
     url() {
       const section = elementOf(services, kind);
       return "kind" in section ? "" : section.text("url");

@@ -197,6 +197,7 @@ export class Silences {
   #validToMs = Number.POSITIVE_INFINITY;
   #rebuilds = 0;
   #isSuspended = false;
+  readonly #listeners: (() => void)[] = [];
 
   /**
    * A member that was removed from its cluster mutes all notifications, as if they were silenced.
@@ -259,6 +260,12 @@ export class Silences {
     const keys = tests === undefined ? [] : indexKeysOf(silence.matchers);
     this.#byId.set(silence.id, { silence, version, tests, keys });
     this.#validToMs = Number.NEGATIVE_INFINITY;
+    for (const listen of this.#listeners) listen();
+  }
+
+  /** The listener is called for each edit, but not when a silence starts or ends on time. */
+  onChange(listener: () => void): void {
+    this.#listeners.push(listener);
   }
 
   /**

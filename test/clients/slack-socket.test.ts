@@ -9,7 +9,7 @@ async function connect(slack) {
   const hello = Promise.withResolvers();
   const url = slack.url().replace(/^http(.*)api.*/, "ws$1link");
   const listener = { connected: hello.resolve, interaction() {} };
-  const ended = listenToSlack(url, listener, clock, new AbortController().signal).then(
+  const ended = listenToSlack({ url }, listener, clock, new AbortController().signal).then(
     () => "renew",
     ({ message }) => message,
   );
@@ -36,6 +36,13 @@ test("a connection whose pings are answered lasts until Slack asks for a new one
   }
   slack.disconnect("warning");
   expect(await ended).toBe("renew");
+});
+
+test("a connection that Slack closes because the app has too many is an error", async () => {
+  using slack = new SlackMock();
+  const { ended } = await connect(slack);
+  slack.disconnect("too_many_websockets");
+  expect(await ended).toBe("Slack has refused the connection: too_many_websockets");
 });
 
 test("turning Socket Mode off is an error that says so", async () => {

@@ -405,8 +405,8 @@ describe("services", () => {
     });
     let kept: string | undefined;
     const incident = {
-      messageId: () => kept,
-      keepMessageId(id) {
+      threadId: () => kept,
+      keepThread(id) {
         kept = id;
       },
       chart: async () => undefined,

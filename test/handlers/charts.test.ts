@@ -5,10 +5,8 @@ import { CRITICAL, OK } from "#alert/level.ts";
 import { SENT } from "#alert/outcome.ts";
 import { chartRequest, sendWithChart } from "#handlers/chart/attach.ts";
 import { drawChart } from "#handlers/chart/draw.ts";
-import { sendFollowUp } from "#handlers/http/follow-ups.ts";
 import { CHART_WAIT_MS } from "#handlers/limits.ts";
 import { VirtualClock } from "#lib/clock.ts";
-import { silentLog } from "#lib/log.ts";
 import { event } from "../alert/support.ts";
 import fc from "../support/fc.ts";
 import { found, until } from "../support/until.ts";
@@ -65,20 +63,6 @@ test("the event loop runs between the charts of a storm", async () => {
   await Promise.all(all);
   isDone = true;
   expect(seen.size).toBe(4);
-});
-
-test("a newer update of a message replaces one that waits for a retry", async () => {
-  const clock = new VirtualClock({ ms: 0, ns: 0 });
-  const sent = [];
-  const update = (state, outcome) => {
-    const send = async () => sent.push(state) && outcome;
-    sendFollowUp({ clock, log: silentLog }, send, "message");
-  };
-  update("firing", { kind: "retry", error: "down" });
-  await Bun.sleep(0);
-  update("resolved", SENT);
-  await clock.advance(60_000);
-  expect(sent).toEqual(["firing", "resolved"]);
 });
 
 let receiver: HttpReceiver;

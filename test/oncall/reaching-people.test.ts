@@ -423,3 +423,16 @@ test.each([
   expect(handlers).toContain("night:anna");
   expect(handlers.filter((id) => id.endsWith(":ben"))).toHaveLength(listed);
 });
+
+test("a partial recovery has public links for the alerts that still fire", async () => {
+  using t = await team({ anna: [push("anna")] });
+  t.handler("night", {}, { group: { wait: "1s", interval: "1s" } });
+  await t.raise("db1");
+  await t.raise("db2");
+  await t.pass(5);
+  await t.raise("db1", OK);
+  await t.pass(5);
+  const { actions } = t.sent().at(-1).body;
+  expect(actions.map(({ label }) => label)).toContain("Silence");
+  expect(actions.filter(({ url }) => !url.includes("/ack/"))).toEqual([]);
+});

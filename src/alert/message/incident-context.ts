@@ -4,12 +4,17 @@ import type { Chart } from "./chart.ts";
 import type { Message } from "./message.ts";
 
 export interface IncidentContext {
-  /** Returns what `keepMessageId` has got for this incident, on any member. */
-  messageId(): string | undefined;
-  /** Stores the ID of the incident's message in the notification log, once the send has succeeded. */
-  keepMessageId(id: string): void;
-  /** Returns the incidents of a bundle of unrelated alerts. Such a bundle keeps no message ID. */
-  bundled(): readonly IncidentContext[];
+  /** Returns what `keepThread` has got for this incident, on any member. */
+  threadId(): string | undefined;
+  /**
+   * Stores the ID of the incident's first message, once the send has succeeded. `isOutdated` means
+   * that the message needs an edit. A bundle of unrelated alerts keeps no thread.
+   */
+  keepThread(id: string, isOutdated?: boolean): void;
+  /** Stores the ID of any other message with buttons, so that it is kept up to date too. */
+  keepButtons(id: string): void;
+  /** True if the notification only repeats what the receiver knows. */
+  isReminder(): boolean;
   /** True for a new alert, a higher level, a reminder and an escalation. */
   needsAttention(): boolean;
   /** Describes the whole incident as it is now, instead of what has changed. */

@@ -16,6 +16,7 @@ import type { DaemonConfig } from "#config/daemon-config.ts";
 import { ConfigService } from "#config/overrides/overrides.ts";
 import { configOverrides } from "#config/overrides/stored-override.ts";
 import { splitAddress } from "#config/sections/shared.ts";
+import { chatMessages } from "#delivery/chat/chat-message.ts";
 import { LOG_KINDS } from "#delivery/log/log-rows.ts";
 import { GROUP_KINDS } from "#delivery/routes/group-tables.ts";
 import { ARCHIVE_KINDS } from "#delivery/topics/resolved-archive.ts";
@@ -97,6 +98,7 @@ export const STORED_KINDS: readonly AnyTableCodec[] = [
   ...LOG_KINDS,
   ...ARCHIVE_KINDS,
   ...GROUP_KINDS,
+  chatMessages,
   ...REPLICATION_KINDS,
   suspensionTable,
   healthIssueKind,

@@ -9,6 +9,7 @@
  */
 
 import type { EscalationStep, OnCallPosition, StepMethod } from "#alert/escalation-policy.ts";
+import type { PassedPerson } from "#alert/handler.ts";
 import { OK } from "#alert/level.ts";
 import { CLOCK_JUMP_MS } from "#alert/limits.ts";
 import type { ActiveHandler } from "../active-handler.ts";
@@ -104,6 +105,30 @@ export function roundStartMs(
   // An owner with a slower clock may record its page with a time before the end.
   const endedMs = ack.ended === undefined ? atMs : Math.max(ack.at.ms, atMs - CLOCK_SKEW_MS);
   return Math.max(sinceMs, unlessFuture(endedMs, nowMs));
+}
+
+/** Returns the people who are ahead of the record's contact method in this round. */
+export function passedOver(
+  context: PlanContext,
+  record: LogRecord,
+  position: OnCallPosition,
+): readonly PassedPerson[] {
+  const { id, latest, log, topic } = record;
+  const { steps } = position.chain.orderAt(context.clock.now().ms);
+  const round = new Round(context, record, roundStartMs(context, record, position));
+  const own = steps.findIndex(({ methods }) => methods.some(({ handler }) => handler === log.id));
+  const ahead = steps.slice(0, Math.max(0, own)).flatMap(({ isStandby, methods, person }) => {
+    const records = methods.map(({ handler }) =>
+      context.records.logOf(topic, handler)?.records.get(id),
+    );
+    const wasReached = records.some((one) => one !== undefined && round.counts(one));
+    const wasDue = !isStandby && methods.some((method) => isForLevel(method, latest.level));
+    return person !== undefined && (wasReached || wasDue) ? { person, wasReached } : [];
+  });
+  // Whoever has acknowledged gets an alert first when it returns, whatever their place.
+  return record.escalation?.sinceMs === AT_ONCE && isAssigneeOnDuty(context, record, position)
+    ? ahead.filter(({ wasReached }) => wasReached)
+    : ahead;
 }
 
 /** True if the person is in the escalation, and has acknowledged the alert since the last handoff. */

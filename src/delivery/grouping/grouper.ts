@@ -15,8 +15,9 @@ import { type Outcome, SENT } from "#alert/outcome.ts";
 import { topicPageUrl } from "#alert/page-url.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { Time } from "#lib/time.ts";
+import type { MessageGroup } from "../chat/chat-message.ts";
 import type { HandlerQueue } from "../handler-queue.ts";
-import { GROUP_GATHER_MS, TIMER_TOLERANCE_MS } from "../limits.ts";
+import { ACK_GATHER_MS, GROUP_GATHER_MS, TIMER_TOLERANCE_MS } from "../limits.ts";
 import type { LogRecord } from "../log/record.ts";
 import type { EndReason, Notification } from "../notification.ts";
 import { type Addresses, outgoingEvent } from "../outgoing-event.ts";
@@ -182,6 +183,28 @@ export class Grouper {
     this.#collecting.add(group);
     notification.place = group;
     this.#arm(group);
+    if (isAckNotice(notification)) this.#gatherAcks(group);
+  }
+
+  /**
+   * The acknowledgements of one action arrive one by one, and make one message. It does not wait for
+   * the group's interval, because its reader may be about to respond too. The rate of a contact
+   * method still applies.
+   */
+  #gatherAcks(group: NotificationGroup): void {
+    group.cancelAckTimer?.();
+    group.cancelAckTimer = this.#clock.after(ACK_GATHER_MS, () => {
+      group.cancelAckTimer = undefined;
+      // The message starts a new interval, so whatever else waits leaves with it.
+      if (this.#isUnrelated && this.#dueMs(group) > 0) this.#arm(group);
+      else this.#flush(group);
+    });
+  }
+
+  /** A person's default bundle combines unrelated alerts. */
+  get #isUnrelated(): boolean {
+    const { burst, lastSent } = this.#deps.policy;
+    return burst !== undefined || lastSent !== undefined;
   }
 
   /** Cancels a notification, and also its group message if that becomes empty. */
@@ -256,7 +279,8 @@ export class Grouper {
 
   /** Sends all groups now. */
   hurry(): void {
-    for (const group of [...this.#groups.values()]) if (group.cancelTimer) this.#flush(group);
+    for (const group of [...this.#groups.values()])
+      if (group.cancelTimer || group.cancelAckTimer) this.#flush(group);
   }
 
   #dueMs({ dueAt }: NotificationGroup): number {
@@ -267,19 +291,22 @@ export class Grouper {
     const clock = this.#clock;
     group.cancelTimer ??= clock.after(Math.max(GROUP_GATHER_MS, this.#dueMs(group)), () => {
       group.cancelTimer = undefined;
-      if (group.waiting.size === 0 || group.isComplete(clock.monoMs())) this.#flush(group);
-      else this.#arm(group);
+      if (group.waiting.size > 0 && !group.isComplete(clock.monoMs())) this.#arm(group);
+      else this.#flush(group, (one) => !group.cancelAckTimer || !isAckNotice(one));
     });
   }
 
-  #flush(group: NotificationGroup): void {
+  #flush(group: NotificationGroup, isIncluded = (_: Notification) => true): void {
     group.cancelTimer?.();
     group.cancelTimer = undefined;
     group.gatherUntil = undefined;
-    for (const { record } of group.waiting) if (record) group.expected.delete(record);
-    const parts = this.#stillDue(group.waiting);
-    group.waiting.clear();
-    this.#collecting.delete(group);
+    const included = new Set([...group.waiting].filter(isIncluded));
+    for (const notification of included) {
+      group.waiting.delete(notification);
+      if (notification.record) group.expected.delete(notification.record);
+    }
+    if (group.waiting.size === 0) this.#collecting.delete(group);
+    const parts = this.#stillDue(included);
     parts.sort(([, a], [, b]) => b.event.level - a.event.level);
     const sentBefore = group.sentAt;
     if (parts.length > 0) group.sentAt = this.#clock.monoMs();
@@ -364,24 +391,31 @@ export class Grouper {
     return { event, previousLevel: group.last?.level ?? OK, group: whole };
   }
 
-  /** Adds the other alerts of the record's group to a delivery that only edits its message. */
-  withGroup(record: LogRecord, delivery: Delivery): Delivery {
+  messageGroupOf(record: LogRecord): MessageGroup | undefined {
     const group = this.#groupOf(record);
-    const { tags } = delivery.event;
-    return group ? { ...delivery, group: () => this.#whole(group, tags, [delivery]) } : delivery;
+    if (group === undefined) return undefined;
+    const { topic } = this.#deps;
+    const firing = () =>
+      (this.#isUnrelated ? [] : [...group.firing(), ...group.expected.keys()])
+        .filter(({ latest }) => latest.level !== OK)
+        .map(({ id }) => ({ topic, id }));
+    return { ...this.#namesOf(group, record.tags), firing };
   }
 
   /** See `Delivery.group`. */
   #whole(group: NotificationGroup, tags: Labels, sent: readonly Delivery[]) {
-    const { policy } = this.#deps;
-    const { route } = group;
+    const names = this.#namesOf(group, tags);
+    if (this.#isUnrelated) return { ...names, alerts: sent };
+    const { topic } = this.#deps;
+    const recovered = () => [...(group.recovered ?? [])].map((id) => ({ topic, id }));
+    return { ...names, alerts: this.#withOthers(group, sent), recovered };
+  }
+
+  #namesOf({ route }: NotificationGroup, tags: Labels) {
     const byTags = this.#byTags(tags);
-    // A person's default bundle combines unrelated alerts, so the earlier ones are left out.
-    const isUnrelated = policy.burst !== undefined || policy.lastSent !== undefined;
     return {
-      labels: route?.labels ?? (policy.by.length > 0 ? byTags : undefined),
+      labels: route?.labels ?? (this.#deps.policy.by.length > 0 ? byTags : undefined),
       linkTags: () => route?.linkTags() ?? byTags,
-      alerts: isUnrelated ? sent : this.#withOthers(group, sent),
     };
   }
 
@@ -419,6 +453,9 @@ export class Grouper {
     }
   }
 }
+
+const isAckNotice = (notification: Notification): boolean =>
+  notification.preview()?.event.takenBy !== undefined;
 
 /**
  * True if no escalation has reached the record. It then counts for nothing in its group. Each alert has

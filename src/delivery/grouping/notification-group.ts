@@ -8,7 +8,7 @@ import type { GroupPolicy, RouteGroup } from "#alert/group-policy.ts";
 import { CRITICAL, INFO, type Level, OK, WARNING } from "#alert/level.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
 import type { Sent } from "#ownership/contract.ts";
-import { CROSSED_REQUEST_WINDOW_MS } from "../limits.ts";
+import { CROSSED_REQUEST_WINDOW_MS, INCIDENT_ALERTS_MAX } from "../limits.ts";
 import type { LogRecord } from "../log/record.ts";
 import type { Notification } from "../notification.ts";
 
@@ -57,6 +57,10 @@ export class NotificationGroup {
   readonly #lastSent: { at: number };
   gatherUntil: number | undefined;
   cancelTimer: Cancel | undefined;
+  /** Set while acknowledgements are being collected. */
+  cancelAckTimer: Cancel | undefined;
+  /** The IDs of the alerts whose recovery was sent while others remained. It is not stored. */
+  recovered: Set<string> | undefined;
 
   /** The last message that the receiver accepted, and one of its records. */
   last: GroupMessage | undefined;
@@ -140,11 +144,17 @@ export class NotificationGroup {
     const level = isKnown && !isBeingResolved ? record.latest.level : OK;
     const owesRecovery = record.pending !== "no" || record.log.handler?.escalation !== undefined;
     const isOpen = level !== OK || (isKnown && owesRecovery);
+    const hasRecovered = entry.isOpen && !isOpen;
     entry.level = level;
     entry.isOpen = isOpen;
     entry.sent = sent;
     this.#counts[level]++;
     if (isOpen) this.#open++;
+    if (this.#open === 0) this.recovered = undefined;
+    else if (hasRecovered && (this.recovered?.size ?? 0) < INCIDENT_ALERTS_MAX) {
+      this.recovered ??= new Set();
+      this.recovered.add(record.id);
+    }
     if (this.firingAtMs + this.reminderAtMs > 0) {
       // Another member's clock may be ahead, or this one's was set back.
       const nowMs = clock.now().ms;

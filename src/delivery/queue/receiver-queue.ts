@@ -75,6 +75,11 @@ export class ReceiverQueue {
     return this.#order.isEmpty && this.#limiter.isForgotten(this.#clock.monoMs());
   }
 
+  /** True if a notification waits, or the next one would have to. */
+  get isBusy(): boolean {
+    return !this.#order.isEmpty || this.pausedMs() > 0;
+  }
+
   /** True if the receiver has throttled recently. */
   get isThrottled(): boolean {
     return this.#limiter.isThrottled;

@@ -17,8 +17,8 @@ import { digestOf } from "#cluster/placement/ranking.ts";
 import { type HeapTimer, TimerHeap } from "#lib/timer-heap.ts";
 import { put, remove } from "#storage/store.ts";
 import type { DeliveryContext } from "../context.ts";
-import { GROUP_GATHER_MS } from "../limits.ts";
-import { type AlertInstance, isFiringAt } from "./alert-instances.ts";
+import { GROUP_GATHER_MS, INCIDENT_ALERTS_MAX } from "../limits.ts";
+import { type AlertInstance, instanceOf, isFiringAt } from "./alert-instances.ts";
 import { hashOf } from "./group-entry.ts";
 import { groupFlushes, lastFirings } from "./group-tables.ts";
 
@@ -49,6 +49,8 @@ export class AlertGroup {
   readonly id: string;
   readonly labels: Labels;
   readonly alerts = new Set<GroupedAlert>();
+  /** The alerts that have recovered and left while others remained, by key. It is not stored. */
+  recovered: Map<string, AlertInstance> | undefined;
   /** The `groups` of an alert that is in no other group. Most alerts share this list. */
   readonly only: readonly AlertGroup[] = [this];
   timer: HeapTimer | undefined;
@@ -216,7 +218,13 @@ export class AlertGroups {
 
   leave(group: AlertGroup, alert: GroupedAlert): void {
     group.alerts.delete(alert);
-    if (group.alerts.size === 0) group.emptiedAt = this.#deps.clock.monoMs();
+    if (group.alerts.size === 0) {
+      group.emptiedAt = this.#deps.clock.monoMs();
+      group.recovered = undefined;
+    } else if (!alert.isFiring && (group.recovered?.size ?? 0) < INCIDENT_ALERTS_MAX) {
+      group.recovered ??= new Map();
+      group.recovered.set(alert.key, instanceOf(alert.topic, alert.id, alert.level));
+    }
     alert.groups = alert.groups.filter((other) => other !== group);
     if (alert.groups.length > 0) return;
     this.#alerts.delete(alert.key);

@@ -19,6 +19,10 @@ import type { Addresses } from "../outgoing-event.ts";
 import type { AlertGroup } from "./alert-groups.ts";
 import type { PlannedAlert } from "./group-plan.ts";
 
+export interface MessageAlert extends Pick<PlannedAlert, "state" | "isNews"> {
+  readonly alert: Pick<PlannedAlert["alert"], "topic" | "level" | "isFiring" | "formerLabels">;
+}
+
 export interface MessageDeps {
   readonly addresses: Addresses;
 
@@ -29,20 +33,21 @@ export interface MessageDeps {
 /** `alerts` must not be empty. */
 export function groupDelivery(
   source: AlertGroup,
-  alerts: readonly PlannedAlert[],
+  alerts: readonly MessageAlert[],
   reason: string,
   deps: MessageDeps,
 ): Delivery {
   const { labels, route } = source;
   const linkTags = () => linkTagsOf(route, labels);
-  const group = () => ({ labels, alerts: groupAlerts(alerts), linkTags });
+  const recovered = () => source.recovered?.values() ?? [];
+  const group = () => ({ labels, alerts: groupAlerts(alerts), linkTags, recovered });
   return { event: groupMessage(source, alerts, reason, deps), previousLevel: OK, group };
 }
 
 /** The event's own texts serve the trace and the log. */
 function groupMessage(
   source: AlertGroup,
-  alerts: readonly PlannedAlert[],
+  alerts: readonly MessageAlert[],
   reason: string,
   { addresses: { ackUrl, externalUrl = "", publicUrl }, routeLabels }: MessageDeps,
 ): AlertEvent {
@@ -74,7 +79,7 @@ function groupMessage(
 }
 
 /** Returns each alert once, although a script's alert can be in a group with several levels. */
-function groupAlerts(alerts: readonly PlannedAlert[]): readonly Delivery[] {
+function groupAlerts(alerts: readonly MessageAlert[]): readonly Delivery[] {
   return [...Map.groupBy(alerts, ({ state }) => state)].map(([state, instances]) => {
     const known = instances.filter(({ isNews }) => !isNews).map(({ alert }) => alert.level);
     const isNews = known.length < instances.length;
@@ -85,18 +90,18 @@ function groupAlerts(alerts: readonly PlannedAlert[]): readonly Delivery[] {
   });
 }
 
-function levelOf({ alert, state }: PlannedAlert): Level {
+function levelOf({ alert, state }: MessageAlert): Level {
   return alert.isFiring ? state.level : OK;
 }
 
 /** An alert whose labels lack its level gets it as an annotation. */
-function annotationsOf({ alert, state }: PlannedAlert): Labels {
+function annotationsOf({ alert, state }: MessageAlert): Labels {
   if (isFromPrometheus(alert.topic, state)) return textsOf(state.fields ?? {});
   const { annotations, severity } = alertView(alert.topic, state);
   return alert.level === undefined && severity !== "" ? { severity, ...annotations } : annotations;
 }
 
-function notifiedAlert(planned: PlannedAlert, group: AlertGroup, publicUrl: string): NotifiedAlert {
+function notifiedAlert(planned: MessageAlert, group: AlertGroup, publicUrl: string): NotifiedAlert {
   const { alert, state } = planned;
   const labels = labelsOf(
     alert.level === undefined

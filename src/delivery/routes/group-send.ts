@@ -3,6 +3,7 @@
 import { type AlertEvent, RULES_TOPIC } from "#alert/event.ts";
 import type { Delivery } from "#alert/handler.ts";
 import { type Level, OK } from "#alert/level.ts";
+import { mergeMessageIds } from "#alert/message/message-ids.ts";
 import { type Outcome, SENT } from "#alert/outcome.ts";
 import { UNKNOWN_ALERT_WAIT_MS } from "#alertmanager/limits.ts";
 import type { ReceiverRate, SendResult } from "#ownership/contract.ts";
@@ -152,7 +153,8 @@ export class GroupSend implements Notification {
       const before = result ? { ...result, sentMs: this.#plannedMs } : record.entry;
       result = this.#alerts && this.#changed(before, this.#alerts);
       if (result && reopens) result = { ...result, ackMs: undefined };
-      if (result && messageId !== undefined) result = { ...result, messageId };
+      if (result && messageId !== undefined)
+        result = { ...result, messageId: mergeMessageIds(result.messageId, messageId) };
       record.coveredMs = this.#plannedMs;
     }
     if (result !== undefined) {

@@ -1,22 +1,30 @@
 /** Delivers the groups of routes. It is their side of `EventSink`, which documents the methods. */
 
 import { type AlertEvent, RULES_TOPIC } from "#alert/event.ts";
-import type { Delivery } from "#alert/handler.ts";
 import type { HistoryRecorder } from "#alert/history/recorder.ts";
 import { OK } from "#alert/level.ts";
 import { SENT_ELSEWHERE } from "#alert/trace-reasons.ts";
+import { linkTagsOf } from "#alertmanager/group-link.ts";
 import { aheadMs } from "#cluster/clock-difference.ts";
 import { type Cancel, every } from "#lib/clock.ts";
 import type { Completion, EventSink, SendEnd, SendResult } from "#ownership/contract.ts";
+import type { AlertState, MessageGroup } from "../chat/chat-message.ts";
+import type { Listing } from "../chat/message-updates.ts";
 import type { DeliveryContext } from "../context.ts";
 import { stopped } from "../explain.ts";
 import { GROUP_GATHER_MS, SWEEP_INTERVAL_MS } from "../limits.ts";
-import type { ShownAlert } from "../message-updates.ts";
 import type { AlertGroup } from "./alert-groups.ts";
-import { authorOf, FIRING, type GroupEntry, mergeEntries, RESOLVED } from "./group-entry.ts";
+import {
+  authorOf,
+  FIRING,
+  type GroupEntry,
+  isOpen,
+  mergeEntries,
+  RESOLVED,
+} from "./group-entry.ts";
 import { GroupFlusher } from "./group-flusher.ts";
-import { groupDelivery } from "./group-message.ts";
-import { alertsOf, type GroupTarget, mutingOf, planOf } from "./group-plan.ts";
+import { groupDelivery, type MessageAlert } from "./group-message.ts";
+import { type GroupTarget, mutingOf, planOf } from "./group-plan.ts";
 import type { GroupRecord } from "./group-records.ts";
 import { GroupReports } from "./group-reports.ts";
 import { GroupSend, type GroupSendDeps } from "./group-send.ts";
@@ -125,29 +133,35 @@ export class GroupTurns {
     }
   }
 
-  /** Yields the firing alerts in the chat messages of the integrations. See `MessageUpdates`. */
-  *shownAlerts(): Iterable<ShownAlert> {
+  /** Yields the chat messages of the integrations. See `MessageUpdates`. */
+  *listings(): Iterable<Listing> {
     for (const record of this.routeGroups.records.all()) {
-      const { alerts, messageId } = record.entry;
+      const { alerts: flags, messageId } = record.entry;
       const target = messageId === undefined ? undefined : this.routeGroups.targetOf(record);
       if (messageId === undefined || target === undefined) continue;
-      const delivery = () => this.#shownDelivery(target);
-      for (const { hash, id, topic } of target.group.alerts) {
-        if (alerts.get(hash) === FIRING)
-          yield { handler: target.handler, messageId, topic, id, delivery };
-      }
+      const alerts = [...target.group.alerts].filter(({ hash }) => isOpen(flags.get(hash)));
+      const group = () => this.#messageGroupOf(target);
+      if (alerts.length > 0) yield { log: target.handler.log, messageId, alerts, group };
     }
   }
 
-  #shownDelivery(target: GroupTarget): Delivery | undefined {
-    const { addresses } = target.handler;
-    const shown = alertsOf(this.#context, target).filter(
-      ({ alert, isNews }) => alert.isFiring && !isNews,
-    );
-    if (addresses === undefined || shown.length === 0) return undefined;
-    const deps = { ...this.#deps, addresses };
-    const { messageId } = target.record.entry;
-    return { ...groupDelivery(target.group, shown, "acknowledged", deps), messageId };
+  #messageGroupOf({ group, handler: { addresses } }: GroupTarget): MessageGroup {
+    const { labels, route } = group;
+    const [sample] = group.alerts;
+    const plannedOf = ({ topic, state }: AlertState): MessageAlert => {
+      const hasLevel = this.#deps.routedTopics.hasLevelLabels(topic, state);
+      const level = hasLevel ? state.level || sample?.level : undefined;
+      const alert = { topic, level, isFiring: state.level !== OK, formerLabels: undefined };
+      return { alert, state, isNews: false };
+    };
+    return {
+      labels,
+      linkTags: () => linkTagsOf(route, labels),
+      firing: () => [...group.alerts].filter(({ isFiring }) => isFiring),
+      eventOf: (alerts) =>
+        addresses &&
+        groupDelivery(group, alerts.map(plannedOf), "", { ...this.#deps, addresses }).event,
+    };
   }
 
   accept(turn: AlertEvent): readonly string[] {

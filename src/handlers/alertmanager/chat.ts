@@ -86,14 +86,8 @@ export function telegram(config: ConfigOf<"telegram">): Sender {
       const section = enabledSection(services, "telegram");
       const hasButtons = section?.flag("buttons") === true && section.text("token") === bot.token;
       const { delivery } = attempt;
-      return [
-        telegramRequest(bot, message, {
-          delivery,
-          hasButtons,
-          described,
-          plain: { message: plain },
-        }),
-      ];
+      const content = { delivery, hasButtons, described, plain: { message: plain } };
+      return telegramRequest(bot, message, content);
     },
   });
 }

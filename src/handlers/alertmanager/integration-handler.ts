@@ -165,7 +165,7 @@ export function open(options: Options, services: HandlerServices): Handler {
   return {
     lane,
     rendersMessage: sender.rendersMessage === true && style !== "alertmanager",
-    updatesMessages: sender.updatesMessages === true,
+    editsPerMinute: sender.editsPerMinute,
     missingSecret: () => readFiles().then(() => undefined, errorMessage),
     receiver: () => account,
     url: () => /https?:\/\/[^"/]+/.exec(JSON.stringify(sender.account))?.[0] ?? "",

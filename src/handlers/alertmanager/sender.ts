@@ -1,14 +1,14 @@
 /** What each type of integration implements, and the part that all HTTP integrations share. */
 
 import type { HandlerServices } from "#alert/handler.ts";
-import { type Outcome, SENT } from "#alert/outcome.ts";
+import type { Outcome } from "#alert/outcome.ts";
 import type { TemplateText } from "#alertmanager/receivers/fields.ts";
 import type { HttpConfig } from "#alertmanager/receivers/http-config.ts";
 import { withTimeout } from "#clients/http.ts";
 import { permanentError } from "#clients/send-error.ts";
 import { mergeHeaders } from "#lib/http/http-headers.ts";
 import { type ChartImage, sendWithChart } from "../chart/attach.ts";
-import { mapFollowUps, sendFollowUp } from "../http/follow-ups.ts";
+import { mapFollowUps } from "../http/follow-ups.ts";
 import type { ResponseRules } from "../http/http-outcome.ts";
 import { type HttpRequest, JSON_HEADERS, sendHttp, sendInOrder } from "../http/http-sender.ts";
 import { secretsOfHeaders } from "../options/secrets.ts";
@@ -29,7 +29,7 @@ export interface Sender {
   /** See `Handler`. */
   readonly rendersMessage?: boolean;
   /** See `Handler`. */
-  readonly updatesMessages?: boolean;
+  readonly editsPerMinute?: number | undefined;
   /** See `HandlerKind`. */
   advisories?(): readonly string[];
   open(services: HandlerServices): OpenSender;
@@ -43,7 +43,7 @@ export interface OpenSender {
 
 export interface HttpIntegration extends Omit<Sender, "open"> {
   readonly rules: ResponseRules &
-    Pick<Contract, "rendersMessage" | "updatesMessages" | "embedsChart">;
+    Pick<Contract, "rendersMessage" | "editsPerMinute" | "embedsChart">;
   build(attempt: Attempt, services: HandlerServices, chart?: ChartImage): Built;
 }
 
@@ -94,11 +94,6 @@ export function httpSender(
     ): Promise<Outcome> => {
       const built = build(attempt, services, chart);
       if ("kind" in built) return built;
-      if (attempt.delivery.isUpdate) {
-        for (const one of [built].flat())
-          sendFollowUp(services, (own) => sendOne(one, attempt, own), one.subject);
-        return SENT;
-      }
       return sendInOrder([built].flat(), (one) => sendOne(one, attempt, signal), attempt.delivery);
     };
 
@@ -116,8 +111,8 @@ export function httpSender(
           : sendInTime(attempt, signal),
     };
   };
-  const { rendersMessage = false, updatesMessages = false } = rules;
-  return { ...identity, rendersMessage, updatesMessages, open };
+  const { rendersMessage = false, editsPerMinute } = rules;
+  return { ...identity, rendersMessage, editsPerMinute, open };
 }
 
 function secretsOf({ secrets = [] }: Pick<ServiceRequest, "secrets">): readonly string[] {

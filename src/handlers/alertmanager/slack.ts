@@ -45,19 +45,24 @@ export function slack(config: Config): Sender {
         fields: messageOf(config, attempt.withMessage(message)),
         isTemplated: attempt.messageFor(config.title, config.text) === undefined,
       });
-      if (delivery.isUpdate) return stateUpdate(to, app, incident, render) ?? SENT;
+      if (delivery.edit) return stateUpdate(to, app, delivery, render) ?? SENT;
       const post = slackRequest(to, app, delivery, render);
       if (!config.update_message || app?.flag("threads")) return [post];
       const remembered = afterSuccess(post, (response) => {
         const posted = postedIn(response);
-        if (posted !== undefined) incident?.keepMessageId(encodeMessageId(to, posted));
+        if (posted !== undefined) incident?.keepThread(encodeMessageId(to, posted));
         return [];
       });
-      const earlier = decodeMessageId(to, incident?.messageId());
+      const earlier = decodeMessageId(to, incident?.threadId());
       if (earlier === undefined) return [remembered];
       const { fields } = withButtons(app, incident, delivery.message, render);
+      const update = afterSuccess(updateRequest(to, earlier, fields), () => {
+        // The notification has overwritten the notes about acknowledgements and silences.
+        incident?.keepThread(encodeMessageId(to, earlier), true);
+        return [];
+      });
       // Somebody may have deleted the message.
-      return [{ ...updateRequest(to, earlier, fields), fallback: () => remembered }];
+      return [{ ...update, fallback: () => remembered }];
     },
   });
 }

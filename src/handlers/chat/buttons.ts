@@ -35,6 +35,15 @@ export function chatButtonsOf(
   return buttons;
 }
 
+/** Returns what an edit adds to the state's text. A template does not say who has acknowledged. */
+export function responseNotes(incident: IncidentContext, isTemplated: boolean): readonly string[] {
+  const { acknowledgedBy = [], silence } = incident.responses() ?? {};
+  return [
+    ...(isTemplated && acknowledgedBy.length > 0 ? [acknowledgedText(acknowledgedBy)] : []),
+    ...(silence ? [silencedText(silence.by, silence.untilMs, incident.zone)] : []),
+  ];
+}
+
 export function acknowledgedText(names: readonly string[]): string {
   return `Acknowledged by ${names.join(" and ")}.`;
 }

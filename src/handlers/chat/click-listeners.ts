@@ -79,7 +79,10 @@ export class ClickListeners {
       // A click arrives on any connection of an app, so entries that share one use the first's settings.
       for (const [token, [section]] of Map.groupBy(entries, source.tokenOf)) {
         if (section === undefined) continue;
-        const settings = [section.text("url"), section.text("token"), section.flag("allow-anyone")];
+        const settings = [
+          ...["url", "token", "ssl-ca", "ssl-cert", "ssl-key"].map((key) => section.text(key)),
+          ...["allow-anyone", "insecure-skip-verify"].map((key) => section.flag(key)),
+        ];
         yield [JSON.stringify([source.kind, token, ...settings]), [source, section]];
       }
     }
@@ -92,20 +95,22 @@ export class ClickListeners {
     let failures = 0;
     const connected = (): void => {
       listener.problem = "";
-      failures = 0;
     };
     const click = (one: Click) => this.#deps.click(one, origin);
     while (!signal.aborted) {
       const startMs = services.clock.monoMs();
       try {
         await source.listen({ services, section, signal, connected, click });
+        failures = 0;
       } catch (error) {
         if (signal.aborted) return;
         const err = errorMessage(error);
         if (err !== listener.problem)
           services.log.warn("cannot receive clicks on buttons", { chat: listener.name, err });
         listener.problem = err;
-        failures++;
+        // Slack may greet a connection, and then close it because the app has too many.
+        const hasLasted = services.clock.monoMs() - startMs >= CLICKS_BACKOFF_MAX_MS;
+        failures = hasLasted ? 1 : failures + 1;
       }
       // The backoff includes the attempt, so a connection that has lasted is renewed at once.
       const backoffMs = Math.min(

@@ -20,8 +20,11 @@ export interface Click {
 export interface ClickResult {
   /** A sentence for the person who has clicked. */
   readonly text: string;
-  /** The action has taken effect, so the message shows `text` in place of the button. */
-  readonly isDone: boolean;
+  /**
+   * After `done`, delivery edits the message, as after any change of its incident. A test has no
+   * incident, so its message shows `text` in place of the button.
+   */
+  readonly kind: "done" | "test" | "refused";
 }
 
 export interface Listening {
@@ -75,5 +78,5 @@ export function sendLater(
   request: ServiceRequest,
 ): void {
   const whole = requestOf(contract, section, request);
-  sendFollowUp(services, (signal) => sendHttp(services, whole, signal), request.subject);
+  sendFollowUp(services, (signal) => sendHttp(services, whole, signal));
 }

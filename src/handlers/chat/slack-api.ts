@@ -3,6 +3,7 @@
 import { CHART_FILE, type ChartImage, PNG_TYPE } from "../chart/attach.ts";
 import { FORM_HEADERS } from "../http/http-sender.ts";
 import { type ReceiverResponse, textAt } from "../http/response.ts";
+import { SLACK_REPLY_BYTES_MAX } from "../limits.ts";
 import { jsonBody, type ServiceRequest, tokenAuth } from "../service-handler.ts";
 
 /** The default URL when a token is configured. */
@@ -32,6 +33,11 @@ export function postedIn({ body }: ReceiverResponse): Posted | undefined {
   return ts === undefined ? undefined : { channel, ts };
 }
 
+export function isOutsideThread({ value }: ReceiverResponse): boolean {
+  return textAt(value, "message", "ts") !== "" && textAt(value, "message", "thread_ts") === "";
+}
+
+export const BLOCKS_ERROR = /invalid_blocks|blocks_too_long|invalid_attachments/;
 export const THREAD_ERROR = /thread|message_not_found|cannot_reply/;
 
 export function requestTo({ url, token }: Target, message: Fields): ServiceRequest {
@@ -44,10 +50,7 @@ export function updateRequest(
   message: Fields,
 ): ServiceRequest {
   const url = methodUrl(to.url, "chat.update");
-  return {
-    ...requestTo({ ...to, url }, { ...message, channel, ts }),
-    subject: `${url} ${channel} ${ts}`,
-  };
+  return requestTo({ ...to, url }, { ...message, channel, ts });
 }
 
 /**
@@ -61,7 +64,7 @@ export function postRequest(
 ): ServiceRequest {
   const fallback = ({ value, body }: ReceiverResponse): ServiceRequest | undefined => {
     const error = textAt(value, "error") || body;
-    if (plain !== undefined && /invalid_blocks|blocks_too_long|invalid_attachments/.test(error))
+    if (plain !== undefined && BLOCKS_ERROR.test(error))
       return postRequest(to, undefined, { ...message, attachments: [plain] });
     // Not every token has the scope to set a username.
     if (message["username"] !== undefined && /missing_scope|invalid_arg/.test(error)) {
@@ -77,7 +80,12 @@ export function postRequest(
       return postRequest(to, plain, { ...message, thread_ts: undefined });
     return undefined;
   };
-  return { ...requestTo(to, message), fallback };
+  const isReply = message["thread_ts"] !== undefined;
+  return {
+    ...requestTo(to, message),
+    fallback,
+    ...(isReply && { responseBytesMax: SLACK_REPLY_BYTES_MAX }),
+  };
 }
 
 export function isWebApi(url: string): boolean {

@@ -6,6 +6,7 @@ import { textAt, valueAt } from "../http/response.ts";
 import { CONTRACT } from "../kinds/slack.ts";
 import { SLACK_CONNECTIONS_MAX } from "../limits.ts";
 import { SLACK_MARKUP } from "../message/text.ts";
+import { tlsSettings } from "../options/tls-settings.ts";
 import { type ButtonAction, readButton } from "./buttons.ts";
 import { type ClickSource, callApi, type Listening, sendLater } from "./click-source.ts";
 import { methodUrl, requestTo, updateRequest, WEB_API } from "./slack-api.ts";
@@ -27,7 +28,8 @@ export const slackClicks: ClickSource = {
     if (url === null) throw new Error("Slack has returned no WebSocket URL");
     if (isRestricted(services)) await allowedAddress(services, url.hostname);
     const interaction = (payload: unknown): void => void handle(listening, payload);
-    await listenToSlack(url.href, { connected, interaction }, services.clock, signal);
+    const target = { url: url.href, tls: tlsSettings(section) };
+    await listenToSlack(target, { connected, interaction }, services.clock, signal);
   },
 };
 
@@ -36,12 +38,13 @@ async function handle(listening: Listening, payload: unknown): Promise<void> {
   if (button === undefined) return;
   const userId = textAt(payload, "user", "id");
   const userName = textAt(payload, "user", "username") || userId;
-  const { isDone, text } = await listening.click({ ...button, userId, userName });
+  const { kind, text } = await listening.click({ ...button, userId, userName });
+  if (kind === "done") return;
   const { section } = listening;
   const to = { url: section.text("url") || WEB_API, token: section.text("token") };
   const channel = textAt(payload, "channel", "id");
   const attachments = valueAt(payload, "message", "attachments");
-  if (isDone && Array.isArray(attachments)) {
+  if (kind === "test" && Array.isArray(attachments)) {
     const posted = { channel, ts: textAt(payload, "message", "ts") };
     const changed = attachments.map((one) => withResult(one, button.action, text));
     sendLater(listening, CONTRACT, updateRequest(to, posted, { attachments: changed }));

@@ -1,22 +1,26 @@
 /**
  * Sends a notification to Slack, with the thread, buttons and chart that the configuration turns on.
  *
- * With threads, the first message of an incident shows its current state, and is the only one with
- * buttons. Edits notify nobody, so each later notification is also a reply.
+ * With threads, the first message of an incident shows its current state. Edits notify nobody, so
+ * each later notification is also a reply. Among the replies, only a reminder has buttons.
  */
 
 import type { Delivery } from "#alert/handler.ts";
 import type { IncidentContext } from "#alert/message/incident-context.ts";
 import type { Message } from "#alert/message/message.ts";
+import { truncate } from "#lib/formats/truncate.ts";
 import { chartRequest } from "../chart/attach.ts";
 import { textAt } from "../http/response.ts";
+import { SLACK_MARKUP } from "../message/text.ts";
 import type { SectionReader } from "../options/section-reader.ts";
-import { afterSuccess, type ServiceRequest } from "../service-handler.ts";
+import { afterSuccess, firstText, type ServiceRequest } from "../service-handler.ts";
 import { sha256 } from "../text/short-key.ts";
-import { acknowledgedText, chatButtonsOf, silencedText, withoutResponses } from "./buttons.ts";
+import { chatButtonsOf, responseNotes, withoutResponses } from "./buttons.ts";
 import {
+  BLOCKS_ERROR,
   chartUpload,
   type Fields,
+  isOutsideThread,
   isWebApi,
   type Posted,
   postedIn,
@@ -37,10 +41,14 @@ export interface Rendered {
   readonly plain?: object | undefined;
   /** The text comes from the user's template, which does not say who has acknowledged. */
   readonly isTemplated?: boolean;
+  readonly hasButtons?: true;
 }
 
 /** Without a message, it renders the event's own texts. */
 export type Render = (message: Message | undefined, hasButtons: boolean) => Rendered;
+
+/** The limit of `chat.update`. */
+const EDITED_TEXT_MAX = 4_000;
 
 /** The ID of the block that has the buttons. */
 export const BUTTONS_BLOCK = "kapacitor-buttons";
@@ -54,54 +62,90 @@ export function slackRequest(
 ): ServiceRequest {
   const { message } = delivery;
   const incident = isWebApi(to.url) ? delivery.incident : undefined;
-  const { fields, plain } = withButtons(app, incident, message, render);
-  const post = postRequest(to, plain, fields);
+  const full = withButtons(app, incident, message, render);
+  const post = postRequest(to, full.plain, full.fields);
   if (incident === undefined) return post;
   const hasThreads = app?.flag("threads") === true;
   const chartIn = (thread: Posted | undefined) =>
     thread &&
     chartRequest(delivery, `slack ${thread.channel}`, (chart) => chartUpload(to, thread, chart));
-  const refresh = (one: IncidentContext) => stateUpdate(to, app, one, render);
   const opening = afterSuccess(post, (response) => {
     const posted = postedIn(response);
-    if (!hasThreads) return [chartIn(posted)];
-    if (posted !== undefined) incident.keepMessageId(encodeMessageId(to, posted));
-    return [chartIn(posted), ...incident.bundled().map(refresh)];
+    if (posted !== undefined && hasThreads) incident.keepThread(encodeMessageId(to, posted));
+    if (posted !== undefined && full.hasButtons) incident.keepButtons(encodeMessageId(to, posted));
+    return [chartIn(posted)];
   });
-  const root = hasThreads ? decodeMessageId(to, incident.messageId()) : undefined;
+  const root = hasThreads ? decodeMessageId(to, incident.threadId()) : undefined;
   if (root === undefined) return opening;
 
-  const own = render(message, false);
-  const thread = { thread_ts: root.ts, reply_broadcast: incident.needsAttention() };
-  const reply = afterSuccess(postRequest(to, own.plain, { ...own.fields, ...thread }), () => {
-    incident.keepMessageId(encodeMessageId(to, root));
-    return [refresh(incident), chartIn(root)];
+  const own = incident.isReminder() ? full : render(message, false);
+  const isBroadcast = incident.needsAttention();
+  const fields = {
+    ...own.fields,
+    ...(isBroadcast && { text: broadcastText(own, message) }),
+    thread_ts: root.ts,
+    reply_broadcast: isBroadcast,
+  };
+  const reply = afterSuccess(postRequest(to, own.plain, fields), (response) => {
+    const posted = postedIn(response);
+    // If the first message was deleted, Slack may post the reply outside any thread.
+    const thread = posted !== undefined && isOutsideThread(response) ? posted : root;
+    incident.keepThread(encodeMessageId(to, thread), true);
+    if (posted !== undefined && own.hasButtons) incident.keepButtons(encodeMessageId(to, posted));
+    return [chartIn(thread)];
   });
   return {
     ...reply,
-    // Somebody has deleted the first message.
+    // Or it rejects the reply.
     fallback: (response) =>
       THREAD_ERROR.test(textAt(response.value, "error")) ? opening : reply.fallback?.(response),
   };
 }
 
-/** Returns the edit that makes the first message of a thread show the incident as it is now. */
+/** In the channel, a reply shows only its `text`, without attachments. */
+function broadcastText({ fields, isTemplated }: Rendered, message: Message | undefined): string {
+  const [attachment] = attachmentsOf(fields);
+  const texts = [
+    textAt(fields, "text"),
+    message && !isTemplated ? SLACK_MARKUP.escape(message.title) : "",
+    ...["title", "fallback", "text"].map((key) => textAt(attachment, key)),
+  ];
+  return truncate(firstText(...texts), EDITED_TEXT_MAX);
+}
+
+/** Returns the request for `delivery.edit`, which makes a message show the incident as it is now. */
 export function stateUpdate(
   to: Destination,
   app: SectionReader | undefined,
-  incident: IncidentContext | undefined,
+  { edit, incident }: Delivery,
   render: Render,
 ): ServiceRequest | undefined {
-  const root = app?.flag("threads") ? decodeMessageId(to, incident?.messageId()) : undefined;
-  if (root === undefined || incident === undefined) return undefined;
-  const { fields, isTemplated } = withButtons(app, incident, incident.state(), render);
-  const { acknowledgedBy = [], silence } = incident.responses() ?? {};
-  const lines = [
-    ...(isTemplated && acknowledgedBy.length > 0 ? [acknowledgedText(acknowledgedBy)] : []),
-    ...(silence ? [silencedText(silence.by, silence.untilMs, incident.zone)] : []),
-  ];
+  const hasThreads = app?.flag("threads") === true;
+  const isEditable = hasThreads || Boolean(app?.text("socket-token"));
+  if (edit === undefined || incident === undefined || !isEditable) return undefined;
+  const state = incident.state();
+  const rendered = edit.isSuperseded
+    ? render(withoutResponses(state), true)
+    : withButtons(app, incident, state, render);
+  const { fields, isTemplated = false, plain } = rendered;
+  const lines = responseNotes(incident, isTemplated);
   const notes = lines.map((text) => ({ fallback: text, blocks: [textBlock(text)] }));
-  return updateRequest(to, root, { attachments: attachmentsOf(fields).toSpliced(1, 0, ...notes) });
+  const text =
+    hasThreads && !edit.isThread
+      ? broadcastText(rendered, state)
+      : truncate(textAt(fields, "text"), EDITED_TEXT_MAX);
+  // The channel may have changed in the configuration since the message was posted.
+  const [, channel = "", ts = ""] = edit.messageId.split(" ");
+  const update = (attachments: readonly object[]): ServiceRequest =>
+    updateRequest(to, { channel, ts }, { text, attachments });
+  return {
+    ...update(attachmentsOf(fields).toSpliced(1, 0, ...notes)),
+    fallback({ value }) {
+      const error = textAt(value, "error");
+      if (error === "message_not_found") edit.onGone();
+      return plain !== undefined && BLOCKS_ERROR.test(error) ? update([plain]) : undefined;
+    },
+  };
 }
 
 export function textBlock(text: string): object {
@@ -129,6 +173,7 @@ export function withButtons(
   const { fields } = render(message && withoutResponses(message), true);
   return {
     ...withLinks,
+    hasButtons: true,
     fields: { ...fields, attachments: [...attachmentsOf(fields), { fallback: "Buttons", blocks }] },
     plain: withLinks.plain ?? attachmentsOf(withLinks.fields)[0],
   };

@@ -61,17 +61,17 @@ async function handle(listening: Listening, query: unknown): Promise<void> {
   const userId = String(valueAt(query, "from", "id"));
   const userName =
     textAt(query, "from", "username") || textAt(query, "from", "first_name") || userId;
-  const { isDone, text } = await listening.click({ ...button, userId, userName });
+  const { kind, text } = await listening.click({ ...button, userId, userName });
   const send = (method: string, fields: object): void =>
     sendLater(listening, CONTRACT, requestOf(listening, method, fields));
   send("answerCallbackQuery", {
     callback_query_id: textAt(query, "id"),
     text: truncate(text, ANSWER_MAX),
-    show_alert: !isDone,
+    show_alert: kind === "refused",
   });
   const message = valueAt(query, "message");
   // Telegram leaves out the text of a message that is too old or was deleted.
-  if (isDone && textAt(message, "text") !== "")
+  if (kind === "test" && textAt(message, "text") !== "")
     send("editMessageText", edited(message, data, text));
 }
 

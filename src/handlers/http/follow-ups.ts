@@ -28,29 +28,11 @@ export function mapFollowUps<A, B>(all: FollowUps<A>, map: (request: A) => B): F
   return all.map((item) => (item instanceof Promise ? item.then(one) : one(item)));
 }
 
-interface Pending {
-  send: Send;
-  readonly subject: string | undefined;
-}
-
 /** The follow-ups in flight or waiting, across all handlers. */
 let pendingCount = 0;
-const bySubject = new Map<string, Pending>();
 
-/**
- * Returns immediately. Failures are logged. A follow-up replaces a pending one with the same `subject`,
- * so that an older state never arrives last.
- */
-export function sendFollowUp(
-  services: Pick<HandlerServices, "clock" | "log">,
-  send: Send,
-  subject?: string,
-): void {
-  const earlier = subject === undefined ? undefined : bySubject.get(subject);
-  if (earlier !== undefined) {
-    earlier.send = send;
-    return;
-  }
+/** Returns immediately. Failures are logged. */
+export function sendFollowUp(services: Pick<HandlerServices, "clock" | "log">, send: Send): void {
   if (pendingCount >= FOLLOW_UPS_MAX) {
     services.log.warn("dropped a follow-up request for a sent notification", {
       err: "too many follow-ups are pending",
@@ -58,31 +40,26 @@ export function sendFollowUp(
     return;
   }
   pendingCount++;
-  const pending = { send, subject };
-  if (subject !== undefined) bySubject.set(subject, pending);
-  void attempt(services, pending, 1);
+  void attempt(services, send, 1);
 }
 
 async function attempt(
   services: Pick<HandlerServices, "clock" | "log">,
-  pending: Pending,
+  send: Send,
   tries: number,
 ): Promise<void> {
   const { clock, log } = services;
-  const { send, subject } = pending;
   const outcome = await sendWithTimeout(services, send);
-  if (pending.send !== send) return attempt(services, pending, 1);
   const isFinal =
     outcome.kind === "sent" || outcome.kind === "rejected" || outcome.kind === "failed";
   if (!isFinal && tries < FOLLOW_UP_ATTEMPTS_MAX) {
     const pauseMs = outcome.afterMs ?? FOLLOW_UP_BACKOFF_MS * 2 ** (tries - 1);
     clock.after(Math.min(pauseMs, FOLLOW_UP_BACKOFF_MAX_MS), () => {
-      void attempt(services, pending, pending.send === send ? tries + 1 : 1);
+      void attempt(services, send, tries + 1);
     });
     return;
   }
   pendingCount--;
-  if (subject !== undefined) bySubject.delete(subject);
   if (outcome.kind !== "sent")
     log.warn("a follow-up request for a sent notification failed", { err: outcome.error });
 }

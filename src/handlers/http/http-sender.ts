@@ -57,8 +57,6 @@ export interface HttpRequest extends ResponseRules {
   readonly optionalStep?: string;
   /** Called after a success. The results of the follow-up requests do not affect the outcome. */
   onSuccess?(received: ReceiverResponse): FollowUps<HttpRequest>;
-  /** Set on a follow-up: what it overwrites. See `sendFollowUp`. */
-  readonly subject?: string;
 }
 
 export interface ProxySettings {
@@ -153,7 +151,7 @@ export async function sendHttp(
     if (outcome.kind === "rejected") next = fallbackOf(request, received);
     if (outcome.kind === "sent" && request.onSuccess !== undefined) {
       mapFollowUps(request.onSuccess(received), (one) =>
-        sendFollowUp(services, (limited) => sendHttp(services, one, limited), one.subject),
+        sendFollowUp(services, (limited) => sendHttp(services, one, limited)),
       );
     }
   } catch (error) {

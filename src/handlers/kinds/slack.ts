@@ -16,7 +16,7 @@ import { ALLOW_ANYONE } from "../chat/buttons.ts";
 import { isWebApi, type Posted, postedIn, updateRequest, WEB_API } from "../chat/slack-api.ts";
 import { type Render, slackRequest, stateUpdate } from "../chat/slack-message.ts";
 import { type ReceiverResponse, textAt, valueAt } from "../http/response.ts";
-import { FIRST_MESSAGES_MAX } from "../limits.ts";
+import { FIRST_MESSAGES_MAX, SLACK_EDITS_PER_MINUTE } from "../limits.ts";
 import { LEVEL_COLORS } from "../message/email.ts";
 import { renderText, SLACK, SLACK_MARKUP } from "../message/text.ts";
 import { defineService } from "../service.ts";
@@ -33,7 +33,7 @@ const RATE_LIMIT_ERROR = /^(ratelimited|rate_limited|message_limit_exceeded)$/;
 export const CONTRACT = {
   service: "Slack",
   rendersMessage: true,
-  updatesMessages: true,
+  editsPerMinute: SLACK_EDITS_PER_MINUTE,
   account: ["url", "token"],
   // A webhook always posts to its own channel.
   destination: (section) => (section.text("token") === "" ? [] : ["channel"]),
@@ -141,7 +141,7 @@ export const slack = defineService({
         };
         return { fields, plain };
       };
-      if (delivery.isUpdate) return stateUpdate(to, section, delivery.incident, render) ?? SENT;
+      if (delivery.edit) return stateUpdate(to, section, delivery, render) ?? SENT;
       const request = slackRequest(to, section, delivery, render);
       if (!remembers) return request;
       return afterSuccess(request, (response) => {

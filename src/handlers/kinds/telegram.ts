@@ -2,17 +2,20 @@
 
 import { type AlertEvent, needsAnswer } from "#alert/event.ts";
 import type { Delivery } from "#alert/handler.ts";
-import { type Message as Described, mainAction } from "#alert/message/message.ts";
+import { type Action, type Message as Described, mainAction } from "#alert/message/message.ts";
 import { inherited, setting } from "#alert/option-schema.ts";
 import { formatOf } from "#alert/optional-parts.ts";
+import { SENT } from "#alert/outcome.ts";
 import { truncate } from "#lib/formats/truncate.ts";
 import { type ChartImage, chartRequest, uploadRequest } from "../chart/attach.ts";
-import { ALLOW_ANYONE, chatButtonsOf, withoutResponses } from "../chat/buttons.ts";
+import { ALLOW_ANYONE, chatButtonsOf, responseNotes, withoutResponses } from "../chat/buttons.ts";
 import { secondsAt, textAt, valueAt } from "../http/response.ts";
+import { TELEGRAM_EDITS_PER_MINUTE } from "../limits.ts";
 import { buttonLabel, buttonsOf, hasDomain, renderText, TITLED } from "../message/text.ts";
 import { defineService } from "../service.ts";
 import {
   afterSuccess,
+  type Built,
   type Contract,
   type ServiceRequest,
   sortedJsonBody,
@@ -25,11 +28,13 @@ import {
   TELEGRAM_MARKDOWN,
   TELEGRAM_MARKDOWN_2,
 } from "../text/markup.ts";
+import { sha256 } from "../text/short-key.ts";
 
 /** Telegram's length limit excludes markup. The retry delay is in the response body. */
 export const CONTRACT = {
   service: "Telegram",
   rendersMessage: true,
+  editsPerMinute: TELEGRAM_EDITS_PER_MINUTE,
   credential: "token",
   account: ["url", "token", "chat-id"],
   destination: ["message-thread-id"],
@@ -88,7 +93,8 @@ export const telegram = defineService({
       : `parseMode ${mode} is not valid, please use 'Markdown' or 'HTML' (or 'MarkdownV2')`,
   open({ http }) {
     const moved = new Map<string, string>();
-    return http(CONTRACT, ({ values, section, delivery, event, message: described }) => {
+    return http(CONTRACT, ({ values, section, delivery, event }) => {
+      const described = delivery.edit ? delivery.incident?.state() : delivery.message;
       const { url, token, "parse-mode": mode, "message-thread-id": topic } = values;
       // A handler cannot turn off what the section turns on.
       const either = (key: "disable-web-page-preview" | "disable-notification") =>
@@ -135,20 +141,20 @@ interface Content {
 }
 
 /** Builds the request for a notification. Its chart follows as a silent reply. */
-export function telegramRequest(bot: Bot, fields: Message, content: Content): ServiceRequest {
-  const { delivery, described, hasButtons, plain: event } = content;
-  const isAnswerable = hasButtons && needsAnswer(delivery.event);
-  const keys = (isAnswerable ? chatButtonsOf(delivery.incident, described) : []).map(
+export function telegramRequest(bot: Bot, fields: Message, content: Content): Built {
+  const { delivery, hasButtons } = content;
+  const { edit, incident } = delivery;
+  const isAnswerable = hasButtons && needsAnswer(delivery.event) && !edit?.isSuperseded;
+  const keys = (isAnswerable ? chatButtonsOf(incident, content.described) : []).map(
     ({ label, data }) => ({ text: label, callback_data: data }),
   );
-  const keyboard = keys.length > 0 && { reply_markup: { inline_keyboard: [keys] } };
-  const request = described
-    ? describedRequest(bot, fields, keyboard ? withoutResponses(described) : described, keys)
-    : messageRequest(bot, { ...fields, ...keyboard }, event);
+  if (edit !== undefined) return editRequest(bot, fields, content, keys) ?? SENT;
+  const request = contentRequest(bot, fields, content, keys);
   return afterSuccess(request, ({ value }) => {
     const chatId = valueAt(value, "result", "chat", "id");
     const messageId = valueAt(value, "result", "message_id");
     if (typeof messageId !== "number") return [];
+    if (keys.length > 0) incident?.keepButtons(`${botIdOf(bot)} ${chatId} ${messageId}`);
     const topic = valueAt(value, "result", "message_thread_id");
     const api = { url: `${bot.url}${bot.token}/sendPhoto`, secrets: [bot.token] };
     const send = (photo: ChartImage): Promise<ServiceRequest> =>
@@ -163,6 +169,59 @@ export function telegramRequest(bot: Bot, fields: Message, content: Content): Se
     return [chartRequest(delivery, `telegram ${chatId}`, send)];
   });
 }
+
+function contentRequest(
+  bot: Bot,
+  fields: Message,
+  { described, plain: event }: Pick<Content, "described" | "plain">,
+  keys: readonly object[],
+): ServiceRequest {
+  const keyboard = keys.length > 0 && { reply_markup: { inline_keyboard: [keys] } };
+  return described
+    ? describedRequest(bot, fields, keyboard ? withoutResponses(described) : described, keys)
+    : messageRequest(bot, { ...fields, ...keyboard }, event);
+}
+
+/** Makes a message show its incident as it is now. A superseded message keeps its text. */
+function editRequest(
+  bot: Bot,
+  fields: Message,
+  { delivery: { edit, incident }, described, plain: event }: Content,
+  keys: readonly object[],
+): ServiceRequest | undefined {
+  const [botId, chat_id, id] = edit?.messageId.split(" ") ?? [];
+  // Each bot numbers the messages of a private chat by itself.
+  if (incident === undefined || botId !== botIdOf(bot)) return undefined;
+  const target = { chat_id, message_id: Number(id) };
+  if (edit?.isSuperseded) {
+    const links = described ? linkButtons(withoutResponses(described)) : [];
+    const request = (rows: readonly object[]): ServiceRequest => ({
+      url: `${bot.url}${bot.token}/editMessageReplyMarkup`,
+      body: sortedJsonBody({ ...target, reply_markup: { inline_keyboard: rows } }),
+      secrets: [bot.token],
+    });
+    return { ...request(keyRows([], links)), fallback: () => request([]) };
+  }
+  const { disable_notification: _, message_thread_id: __, ...kept } = fields;
+  const notes = responseNotes(incident, described === undefined).join(" ");
+  if (described !== undefined) {
+    const shown = keys.length > 0 || notes !== "" ? withoutResponses(described) : described;
+    const status = `${described.status} ${notes}`.trim();
+    return describedRequest(bot, { ...kept, ...target }, { ...shown, status }, keys);
+  }
+  const [, markup] = MODES[String(fields["parse_mode"]).toLowerCase()] ?? [];
+  const suffix = notes && `\n\n${notes}`;
+  const message = truncate(event.message, CONTRACT.maxLengths.text - suffix.length) + suffix;
+  const text =
+    markup !== undefined && message === event.message + suffix
+      ? { text: `${fields["text"]}${notes && `\n\n${markup.escape(notes)}`}` }
+      : { text: message, parse_mode: undefined };
+  const content = { described, plain: { ...event, message } };
+  return contentRequest(bot, { ...kept, ...target, ...text }, content, keys);
+}
+
+/** A token begins with the bot's public ID. The hash keeps any other token out of the log. */
+const botIdOf = ({ token }: Bot): string => sha256(token.replace(/:.*/, "")).slice(0, 8);
 
 /**
  * Builds the request. Each fallback removes one feature, so their chain is short. `event` is what is
@@ -180,7 +239,7 @@ function messageRequest(
   const changed = (changes: Message): ServiceRequest =>
     messageRequest(bot, { ...message, ...changes }, event, withFewerButtons);
   return {
-    url: `${url}${token}/sendMessage`,
+    url: `${url}${token}/${"message_id" in message ? "editMessageText" : "sendMessage"}`,
     body: sortedJsonBody({ ...message, chat_id }),
     secrets: [token],
     fallback({ value }) {
@@ -216,10 +275,9 @@ function describedRequest(
   fields: Message,
   described: Described,
   callbacks: readonly object[],
-  buttons = buttonsOf(described).filter(({ url }) => hasDomain(url)),
+  buttons = linkButtons(described),
 ): ServiceRequest {
-  const keys = buttons.map((one) => ({ text: buttonLabel(one), url: one.url }));
-  const rows = [callbacks, keys.slice(0, 2), keys.slice(2)].filter(({ length }) => length > 0);
+  const rows = keyRows(callbacks, buttons);
   const text = renderText(described, TITLED, { max: CONTRACT.maxLengths.text }, buttons);
   const reply_markup = rows.length === 0 ? undefined : { inline_keyboard: rows };
   const fewer = buttons.filter((one) => buttons.length > 1 && one === mainAction(described));
@@ -229,6 +287,14 @@ function describedRequest(
     { message: text },
     () => describedRequest(bot, fields, described, buttons.length > 0 ? callbacks : [], fewer),
   );
+}
+
+const linkButtons = (described: Described): readonly Action[] =>
+  buttonsOf(described).filter(({ url }) => hasDomain(url));
+
+function keyRows(callbacks: readonly object[], links: readonly Action[]): readonly object[] {
+  const keys = links.map((one) => ({ text: buttonLabel(one), url: one.url }));
+  return [callbacks, keys.slice(0, 2), keys.slice(2)].filter(({ length }) => length > 0);
 }
 
 function buttonOf({ ackUrl }: AlertEvent): object | undefined {

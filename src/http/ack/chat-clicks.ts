@@ -22,7 +22,7 @@ export async function actOnClick(
   );
   if (person === undefined && !allowsAnyone) {
     const advice = `Add a ${kind} contact method with the ${accountOption} ${userId} to your person.`;
-    return { isDone: false, text: `Kapacitor does not know your account. ${advice}` };
+    return { kind: "refused", text: `Kapacitor does not know your account. ${advice}` };
   }
   // The suffix keeps a chat name from being taken for a person's ID.
   const who = person?.id ?? `${userName} (${kind})`;
@@ -32,7 +32,7 @@ export async function actOnClick(
     return resultOf(result, who, people, person?.zone ?? "UTC");
   } catch (error) {
     services.log.error("failed to act on a click", { chat: kind, err: errorMessage(error) });
-    return { isDone: false, text: "Kapacitor could not save this. Try again." };
+    return { kind: "refused", text: "Kapacitor could not save this. Try again." };
   }
 }
 
@@ -45,18 +45,18 @@ function resultOf(
   const nameOf = (id: string): string => people.find((one) => one.id === id)?.name ?? id;
   switch (result.kind) {
     case "acknowledged":
-      return { isDone: true, text: acknowledgedText(result.by.map(nameOf)) };
+      return { kind: "done", text: acknowledgedText(result.by.map(nameOf)) };
     case "silenced": {
       const by = result.count === 0 ? "" : nameOf(who);
-      return { isDone: true, text: silencedText(by, result.until.ms, zone) };
+      return { kind: "done", text: silencedText(by, result.until.ms, zone) };
     }
     case "test":
-      return { isDone: true, text: `Test confirmed by ${nameOf(who)}.` };
+      return { kind: "test", text: `Test confirmed by ${nameOf(who)}.` };
     case "resolved":
-      return { isDone: false, text: "This incident has been resolved." };
+      return { kind: "refused", text: "This incident has been resolved." };
     case "invalid":
-      return { isDone: false, text: "This button has expired. Use the web UI." };
+      return { kind: "refused", text: "This button has expired. Use the web UI." };
     case "refused":
-      return { isDone: false, text: `Nothing was changed: ${result.error}.` };
+      return { kind: "refused", text: `Nothing was changed: ${result.error}.` };
   }
 }

@@ -224,7 +224,7 @@ describe.each(repeats([1, 3]))("with %d members", (members) => {
     expect(page.id).toBe("21 alerts of 2 rules");
     expect(others.map(({ to }) => to)).toEqual(Array(21).fill("hook"));
     for (const { id } of others.slice(0, 5)) site.acknowledge("prometheus", id, "hook");
-    expect(pagesOf(site.at(60)).slice(22)).toEqual(["20 phone INFO 5"]);
+    expect(pagesOf(site.at(60)).slice(22)).toEqual(["21 phone INFO 5"]);
   });
 
   test("a contact method without the default message gets the runbook in the details", () => {

@@ -87,7 +87,8 @@ test.each([
       "Telegram shows it",
       () => page.text.includes("Silenced by Anna until") || telegram.answers,
     );
-    expect([keysOf(page), telegram.conflicts]).toEqual([["Acknowledge"], conflicts]);
+    expect(page.text).toMatch(/Acknowledged by .*Anna\./);
+    expect([keysOf(page), telegram.conflicts]).toEqual([[], conflicts]);
     const { url } = left[0].process;
     for (const { id } of await api(url, "/api/v2/silences"))
       await api(url, `/api/v2/silence/${id}`, undefined, "DELETE");

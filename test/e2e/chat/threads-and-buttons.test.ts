@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { Authority } from "#test/cluster/rpc/certificates.ts";
 import {
   BOT_TOKEN,
   labelsOf,
@@ -268,6 +269,19 @@ test("with allow-anyone, a click counts under the chat name, also on a renewed c
   await until("it is renewed", () => !t.slack.sockets.has(before));
   await t.slack.click(root, "Acknowledge", "U0STRANGER1");
   await shows(root, /Acknowledged by name-of-U0STRANGER1 \(slack\)/);
+});
+
+test("ssl-ca also applies to the connection that receives clicks", async () => {
+  const authority = new Authority();
+  using _ = { [Symbol.dispose]: () => authority.remove() };
+  const { cert, key } = authority.issue("slack", ["IP:127.0.0.1"]);
+  using slack = new SlackMock({ cert, key });
+  using telegram = new TelegramMock();
+  const ca = `threads = true\nssl-ca = "${authority.path("ca.pem")}"`;
+  await using daemon = await daemonWith(
+    chatSections(slack, telegram).replace("threads = true", ca),
+  );
+  await until("the connection", () => slack.sockets.size === 1 || daemon.log());
 });
 
 test("a lost connection raises a health alert without secrets, and pages are still sent", async () => {

@@ -1,5 +1,6 @@
 /** The process of one member: the daemon's features over a virtual clock, disk and network. */
 
+import type { HandlerKind } from "#alert/handler.ts";
 import type { ClusterSettings } from "#config/cluster-settings.ts";
 import type { DaemonConfig } from "#config/daemon-config.ts";
 import { startTasks } from "#daemon/features.ts";
@@ -27,6 +28,7 @@ const ATTEMPT_TIMEOUT_MS = 10_000;
 
 export interface ServerDeps {
   readonly receivers: Pick<Receivers, "kindFor">;
+  readonly moreKinds?: readonly HandlerKind[];
   /** A whole configuration. The member then queries its sources, and monitors itself. */
   readonly config?: DaemonConfig;
   readonly settings?: Partial<ClusterSettings>;
@@ -76,7 +78,7 @@ export class Server implements Program {
       settings: deps.settings,
       leave: (handOver) => membership.leave(handOver),
       canConnect: deps.canConnect,
-      handlerKinds: [receivers.kindFor(member, clock), oncall, publish],
+      handlerKinds: [receivers.kindFor(member, clock), oncall, publish, ...(deps.moreKinds ?? [])],
       limits: { attemptTimeoutMs: ATTEMPT_TIMEOUT_MS },
       io: deps.queries && { queries: deps.queries(clock) },
       partitioned,

@@ -18,23 +18,30 @@ export class SlackMock {
   readonly files = [];
   /** Makes a method fail with this error. */
   readonly errors = new Map();
+  /** Posts a reply to a deleted message in the channel, instead of rejecting it. */
+  acceptsOrphans = false;
   readonly sockets = new Set();
   readonly #uploads = new Map();
   readonly #confirmed = new Set();
   #count = 0;
-  readonly #server = Bun.serve({
-    hostname: "127.0.0.1",
-    port: 0,
-    fetch: (request, server) => this.#respond(request, server),
-    websocket: {
-      open: (socket) => {
-        this.sockets.add(socket);
-        socket.send(JSON.stringify({ type: "hello", num_connections: this.sockets.size }));
+  readonly #server;
+
+  constructor(tls?: Bun.TLSOptions) {
+    this.#server = Bun.serve({
+      ...(tls && { tls }),
+      hostname: "127.0.0.1",
+      port: 0,
+      fetch: (request, server) => this.respond(request, server),
+      websocket: {
+        open: (socket) => {
+          this.sockets.add(socket);
+          socket.send(JSON.stringify({ type: "hello", num_connections: this.sockets.size }));
+        },
+        message: (_, text) => void this.#confirmed.add(JSON.parse(text).envelope_id),
+        close: (socket) => void this.sockets.delete(socket),
       },
-      message: (_, text) => void this.#confirmed.add(JSON.parse(text).envelope_id),
-      close: (socket) => void this.sockets.delete(socket),
-    },
-  });
+    });
+  }
 
   url(caller = "any") {
     return `${this.#server.url}${caller}/api/chat.postMessage`;
@@ -75,7 +82,7 @@ export class SlackMock {
     this.#server.stop(true);
   }
 
-  async #respond(request, server) {
+  async respond(request, server) {
     const [, caller, kind, method] = new URL(request.url).pathname.split("/");
     if (kind === "link") return void server.upgrade(request);
     if (kind === "upload") {
@@ -103,12 +110,16 @@ export class SlackMock {
       this.messages.find((one) => one.channel === channel && one.ts === ts);
     switch (method) {
       case "apps.connections.open":
-        return { url: `ws://${this.#server.url.host}/${caller}/link?ticket=secret` };
+        return {
+          url: `${this.#server.url.origin.replace("http", "ws")}/${caller}/link?ticket=secret`,
+        };
       case "chat.postMessage": {
         const [channel, ts] = [idOf(fields.channel), `1700000000.${100_000 + ++this.#count}`];
-        if (fields.thread_ts && !find(channel, fields.thread_ts)) return "thread_not_found";
-        this.messages.push({ ...fields, channel, ts, caller });
-        return { channel, ts, message: fields };
+        const isOrphan = fields.thread_ts && !find(channel, fields.thread_ts);
+        if (isOrphan && !this.acceptsOrphans) return "thread_not_found";
+        const message = { ...fields, ts, ...(isOrphan && { thread_ts: undefined }) };
+        this.messages.push({ ...message, channel, caller });
+        return { channel, ts, message };
       }
       case "chat.update": {
         // This method takes only the ID of a channel.

@@ -18,7 +18,7 @@ export class TelegramMock {
     hostname: "127.0.0.1",
     port: 0,
     idleTimeout: 0,
-    fetch: (request) => this.#respond(request),
+    fetch: (request) => this.respond(request),
   });
 
   /** The value of `[telegram] url`. */
@@ -39,7 +39,7 @@ export class TelegramMock {
     this.#server.stop(true);
   }
 
-  async #respond(request) {
+  async respond(request) {
     const [, caller, bot, method] = new URL(request.url).pathname.split("/");
     if (bot !== `bot${TELEGRAM_TOKEN}`) return error(401, "Unauthorized");
     if (method === "sendPhoto") {
@@ -60,9 +60,9 @@ export class TelegramMock {
       return ok(this.messages.at(-1));
     }
     const message = this.messages.find((one) => one.message_id === message_id);
-    if (method !== "editMessageText" || message?.chat.id !== chat.id)
+    if (!method.startsWith("editMessage") || message?.chat.id !== chat.id)
       return error(400, "Bad Request: message to edit not found");
-    return ok(Object.assign(message, { text, reply_markup }));
+    return ok(Object.assign(message, { text: text ?? message.text, reply_markup }));
   }
 
   async #getUpdates({ offset = 0, timeout = 0 }, signal) {
