@@ -98,8 +98,10 @@ test.each([
       "the first message is resolved",
       () => /Resolved: /.test(textOf(root)) || slack.messages,
     );
+    // The edit does not wait for the group's interval.
+    const recovery = await found("the recovery", () => slack.messages[1]);
     expect(slack.roots("#ops")).toEqual([root]);
-    expect(slack.replies(root).at(-1)).toMatchObject({ reply_broadcast: false });
+    expect(recovery).toMatchObject({ thread_ts: root.ts, reply_broadcast: false });
     expect([/Acknowledged by .*Anna/.test(textOf(root)), labelsOf(root)]).toEqual([true, []]);
   },
 );
