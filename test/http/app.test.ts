@@ -370,7 +370,7 @@ test.each([
 
 test("large gzip bodies that wait for their turn keep their content, also behind a failure", async () => {
   const bodies = Array.from({ length: 12 }, (_, i) =>
-    crypto.getRandomValues(Buffer.alloc((i + 1) * 65_536)),
+    Buffer.alloc((i + 17) * 65_536, crypto.getRandomValues(Buffer.alloc(4_096))),
   );
   const results = await Promise.allSettled(
     bodies.map((body, i) => gunzipBody(Bun.gzipSync(body), i < 4 ? 1 : body.length)),

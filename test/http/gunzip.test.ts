@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { randomBytes } from "node:crypto";
 import { gunzipSync, gzipSync } from "node:zlib";
 import { gunzipBody } from "#http/middleware/body.ts";
 
@@ -20,4 +21,20 @@ test("a body that is truncated, damaged or too large is rejected", () => {
     expect(() => unpack(damaged)).toThrow();
   }
   expect(() => unpack(PACKED, 5)).toThrow("larger than 5 bytes");
+});
+
+test("an agent's full batch is decompressed without a turn of the event loop", () => {
+  const batch = randomBytes(200_000).toString("hex");
+  expect(unpack(gzipSync(batch), 1e6)).toBe(batch);
+});
+
+test("a large body is decompressed off the event loop, also if its trailer shows a small size", async () => {
+  const large = LINE.repeat(100_000);
+  for (const end of ["", LINE]) {
+    const packed = Buffer.concat([gzipSync(large), ...(end === "" ? [] : [PACKED])]);
+    const unpacked = gunzipBody(packed, 2e6);
+    expect(unpacked).toBeInstanceOf(Promise);
+    expect(Buffer.from(await unpacked).toString()).toBe(large + end);
+    await expect(gunzipBody(packed, 1.2e6)).rejects.toThrow("larger than 1200000 bytes");
+  }
 });

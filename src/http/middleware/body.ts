@@ -115,6 +115,8 @@ async function readChunks(
     throw error;
   } finally {
     reservation.close();
+    // Telegraf sends every compressed batch in chunks.
+    for (const part of parts) releaseBody(part);
   }
 }
 
@@ -140,10 +142,14 @@ function bodyTooLarge(bytesMax: number): ApiError {
   return tooLarge(`request body is too large, at most ${bytesMax} bytes are accepted`);
 }
 
-/** Larger bodies are decompressed off the event loop, because they can expand a thousandfold. */
-const SYNC_GUNZIP_BYTES_MAX = 16 * 1024;
+/**
+ * A larger result is decompressed off the event loop. That takes several of its turns, which are long
+ * under load, so an agent's batch of 1,000 lines must fit.
+ */
+const SYNC_GUNZIP_BYTES_MAX = 1024 * 1024;
 /** Each chunk of output takes one turn of the event loop. */
 const GUNZIP_CHUNK_BYTES = 128 * 1024;
+const GUNZIP_CHUNK_BYTES_MIN = 16 * 1024;
 
 /** The ends of the latest decompressions. A new one waits for the oldest, which bounds their memory. */
 const gunzipTurns: Promise<void>[] = Array(DECOMPRESSIONS_MAX).fill(Promise.resolve());
@@ -154,32 +160,42 @@ export function gunzipBody(bytes: Uint8Array, bytesMax: number): Uint8Array | Pr
   if (bytes[0] !== 0x1f || bytes[1] !== 0x8b || bytes[2] !== 8) {
     throw badRequest("gzip: invalid header");
   }
-  if (bytes.length > SYNC_GUNZIP_BYTES_MAX) {
-    const unpacked = Promise.resolve(gunzipTurns.shift()).then(() => gunzipLarge(bytes, bytesMax));
-    gunzipTurns.push(Promise.allSettled([unpacked]).then(() => {}));
-    return unpacked;
-  }
+  const small = gunzipSmall(bytes, bytesMax);
+  if (small !== undefined) return small;
+  const unpacked = Promise.resolve(gunzipTurns.shift()).then(() => gunzipLarge(bytes, bytesMax));
+  gunzipTurns.push(Promise.allSettled([unpacked]).then(() => {}));
+  return unpacked;
+}
+
+/** Returns `undefined` if the result is too large to decompress on the event loop. */
+function gunzipSmall(bytes: Uint8Array, bytesMax: number): Uint8Array | undefined {
+  const packed = Buffer.from(bytes.buffer as ArrayBuffer, bytes.byteOffset, bytes.length);
+  // The trailer has the size of the last gzip member, and may be false.
+  const size = packed.length < 4 ? 0 : packed.readUInt32LE(packed.length - 4);
+  if (Math.max(size, packed.length) > SYNC_GUNZIP_BYTES_MAX) return undefined;
+  const maxOutputLength = Math.min(bytesMax, SYNC_GUNZIP_BYTES_MAX);
+  const chunkSize = Math.max(size, GUNZIP_CHUNK_BYTES_MIN);
   try {
-    return gunzipSingle(bytes, bytesMax) ?? zlib().gunzipSync(bytes, { maxOutputLength: bytesMax });
+    const single = size <= bytesMax ? gunzipSingle(packed, size) : undefined;
+    return single ?? zlib().gunzipSync(packed, { maxOutputLength, chunkSize });
   } catch (error) {
-    throw gzipError(errorCode(error), bytesMax);
+    const code = errorCode(error);
+    if (code === "ERR_BUFFER_TOO_LARGE" && maxOutputLength < bytesMax) return undefined;
+    throw gzipError(code, bytesMax);
   }
 }
 
 const GZIP_MAGIC = Buffer.of(0x1f, 0x8b, 8);
-/** libdeflate allocates the size that the trailer claims. */
-const SINGLE_GUNZIP_BYTES_MAX = 1024 * 1024;
+/** libdeflate has no limit on its output, and a body can expand a thousandfold. */
+const SINGLE_PACKED_BYTES_MAX = 16 * 1024;
 
 /**
  * Uses libdeflate, which is twice as fast on an agent's flush, but reads only one gzip member.
  * Returns `undefined` for anything else, so that zlib reads it or names the error.
  */
-function gunzipSingle(bytes: Uint8Array, bytesMax: number): Uint8Array | undefined {
+function gunzipSingle(packed: Buffer<ArrayBuffer>, size: number): Uint8Array | undefined {
+  if (packed.length > SINGLE_PACKED_BYTES_MAX || packed.includes(GZIP_MAGIC, 1)) return undefined;
   try {
-    const packed = Buffer.from(bytes.buffer as ArrayBuffer, bytes.byteOffset, bytes.length);
-    const size = packed.readUInt32LE(packed.length - 4);
-    if (size > Math.min(bytesMax, SINGLE_GUNZIP_BYTES_MAX) || packed.includes(GZIP_MAGIC, 1))
-      return undefined;
     const unpacked = Bun.gunzipSync(packed, { library: "libdeflate" });
     return unpacked.length === size ? unpacked : undefined;
   } catch {
