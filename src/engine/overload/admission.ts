@@ -56,8 +56,12 @@ export class Admission {
   #begunBytes = 0;
   #bytesPerSecond = 0;
   #secondStartMs = 0;
-  /** A burst may wait in full. Once a write has waited in vain, only a few wait until there is room again. */
+  /**
+   * A burst may wait in full. Once a write has waited in vain, only a few wait, until there is room
+   * and a second has passed without a refusal. Room alone comes and goes during an overload.
+   */
   #isSaturated = false;
+  #refusedMs = 0;
 
   constructor(clock: Clock, overload: OverloadRecord) {
     this.#clock = clock;
@@ -75,7 +79,7 @@ export class Admission {
     if (!retries || !this.#isSaturated) return false;
     this.#advance();
     if (this.#waitingBytes < ADMITTED_BYTES_MIN) return false;
-    this.#overload.recordRefusal();
+    this.#refuse();
     return true;
   }
 
@@ -117,15 +121,16 @@ export class Admission {
 
   #begin(entry: Entry): boolean {
     const nowMs = this.#clock.monoMs();
-    if (isAbandoned(entry, nowMs, RETRIED_WAIT_MS_MAX)) {
-      this.#overload.recordRefusal();
-      return false;
-    }
+    // Skipped writes update the rate too, or an engine that has slowed down would keep taking too many.
     const seconds = (nowMs - this.#secondStartMs) / SECOND_MS;
     if (seconds >= 1) {
       this.#bytesPerSecond = this.#begunBytes / seconds;
       this.#begunBytes = 0;
       this.#secondStartMs = nowMs;
+    }
+    if (isAbandoned(entry, nowMs, RETRIED_WAIT_MS_MAX)) {
+      this.#refuse();
+      return false;
     }
     this.#begunBytes += entry.size;
     return true;
@@ -141,11 +146,16 @@ export class Admission {
       if (!isRefused && !this.#hasRoom()) return;
       this.#waiting.delete(entry);
       this.#waitingBytes -= entry.size;
-      if (isRefused) this.#overload.recordRefusal();
+      if (isRefused) this.#refuse();
       else this.#admittedBytes += entry.size;
       entry.decide?.(!isRefused);
     }
-    if (this.#hasRoom()) this.#isSaturated = false;
+    if (this.#hasRoom() && nowMs - this.#refusedMs >= SECOND_MS) this.#isSaturated = false;
+  }
+
+  #refuse(): void {
+    this.#refusedMs = this.#clock.monoMs();
+    this.#overload.recordRefusal();
   }
 }
 

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { ADMISSION_WAIT_MS_MAX, ADMITTED_BYTES_MIN } from "#engine/limits.ts";
+import { ADMISSION_WAIT_MS_MAX, ADMITTED_BYTES_MIN, RETRIED_WAIT_MS_MAX } from "#engine/limits.ts";
 import { Admission } from "#engine/overload/admission.ts";
 import { OverloadRecord } from "#engine/overload/overload-record.ts";
 import { VirtualClock } from "#lib/clock.ts";
@@ -29,7 +29,7 @@ test("a burst that is processed in time waits for decompression, but is not refu
   expect(overload.refused).toBe(0);
 });
 
-test("once a write has waited in vain, agents are refused at once until the queue is empty", async () => {
+test("once a write has waited in vain, agents are refused at once until there has been room for a second", async () => {
   const { clock, admission, enter } = start();
   const [first, [late]] = [enter(4), enter(1)];
   clock.advance(ADMISSION_WAIT_MS_MAX);
@@ -44,6 +44,11 @@ test("once a write has waited in vain, agents are refused at once until the queu
   for (const ticket of [...first, ...waiting]) ticket.close();
   const decisions = await Promise.all(waiting.map(({ admitted }) => admitted));
   expect(decisions).toEqual([...Array(16).fill(false), ...Array(5).fill(true)]);
+  expect(admission.refusesAtOnce(AGENT)).toBe(false);
+  const more = enter(8);
+  expect(admission.refusesAtOnce(AGENT)).toBe(true);
+  for (const ticket of more) ticket.close();
+  clock.advance(1_000);
   expect(admission.refusesAtOnce(AGENT)).toBe(false);
   enter(100);
   expect(admission.refusesAtOnce(AGENT)).toBe(false);
@@ -67,4 +72,16 @@ test("a fast engine takes a second of writes ahead", () => {
     clock.advance(10);
   }
   expect(enter(200).filter(({ admitted }) => admitted === undefined)).toHaveLength(100);
+});
+
+test("a fast engine that has stalled takes few writes ahead, although it has only skipped some since", () => {
+  const { clock, enter } = start();
+  for (let i = 0; i <= 100; i++) {
+    enter(1)[0].begin();
+    clock.advance(10);
+  }
+  const stalled = enter(100);
+  clock.advance(RETRIED_WAIT_MS_MAX + 1);
+  expect(stalled.filter((ticket) => ticket.begin())).toEqual([]);
+  expect(enter(100).filter(({ admitted }) => admitted === undefined)).toHaveLength(4);
 });
