@@ -196,6 +196,8 @@ export const ROLLBACK_POINTS_MAX = 100_000;
 
 /** During periodic snapshots, other work gets this many times the time that a snapshot took. */
 export const SNAPSHOT_PAUSE_FACTOR = 4;
+/** The factor while writes are refused. */
+export const OVERLOADED_SNAPSHOT_PAUSE_FACTOR = 19;
 
 /** Maximum fraction of time spent on a task's snapshots. Slow snapshots are taken less often. */
 export const SNAPSHOT_TIME_SHARE = 0.01;

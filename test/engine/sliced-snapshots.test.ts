@@ -92,6 +92,33 @@ test("tasks are saved one after another", async () => {
   expect(unfinished).toEqual([0, 0, 0]);
 });
 
+test.each([
+  [20, "no", false],
+  [5, "some", true],
+])("snapshots take %i %% of the time while %s writes are refused", async (percent, _, refuses) => {
+  const t = new TestEngine({
+    snapshots: new StoredSnapshots(new MemoryStore()),
+    snapshotIntervalMs: INTERVAL_MS,
+  });
+  for (const id of ["a", "b"]) t.start(id, SCRIPT);
+  await t.write("m,h=1 v=1 1");
+  const SAVE_MS = 10;
+  const begunMs = [];
+  const monoMs = t.clock.monoMs.bind(t.clock);
+  t.clock.monoMs = () => monoMs() + SAVE_MS * begunMs.length;
+  for (const { state } of t.engine.replicas.tasks()) {
+    const begin = state.beginSnapshot.bind(state);
+    state.beginSnapshot = (...args) => {
+      begunMs.push(t.clock.monoMs());
+      return begin(...args);
+    };
+  }
+  t.clock.advance(INTERVAL_MS - 1_000);
+  if (refuses) t.engine.overload.recordRefusal();
+  t.clock.advance(2_000);
+  expect((100 * SAVE_MS) / (begunMs[1] - begunMs[0])).toBe(percent);
+});
+
 test("the pieces of a value add up to its JSON", () => {
   const long = fc
     .tuple(fc.jsonValue({ maxDepth: 1 }), fc.nat(2_500))

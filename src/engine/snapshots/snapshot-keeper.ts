@@ -9,7 +9,12 @@
 
 import type { Cancel } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
-import { SLICE_MS, SNAPSHOT_PAUSE_FACTOR, SNAPSHOT_TIME_SHARE } from "../limits.ts";
+import {
+  OVERLOADED_SNAPSHOT_PAUSE_FACTOR,
+  SLICE_MS,
+  SNAPSHOT_PAUSE_FACTOR,
+  SNAPSHOT_TIME_SHARE,
+} from "../limits.ts";
 import type { EngineServices, SnapshotStore } from "../ports.ts";
 import type { Task } from "../runtime/task.ts";
 import { QueueLog } from "./queue-log.ts";
@@ -231,7 +236,9 @@ export class SnapshotKeeper {
 
   /** The pause after a step that began at `startMs`. */
   #pauseMs(startMs: number): number {
-    return SNAPSHOT_PAUSE_FACTOR * Math.floor(this.#services.clock.monoMs() - startMs);
+    const isOverloaded = (this.#services.withheldMs?.() ?? 0) > 0;
+    const factor = isOverloaded ? OVERLOADED_SNAPSHOT_PAUSE_FACTOR : SNAPSHOT_PAUSE_FACTOR;
+    return factor * Math.floor(this.#services.clock.monoMs() - startMs);
   }
 
   async #throttle(step: () => Promise<void>): Promise<void> {
