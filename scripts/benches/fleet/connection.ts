@@ -26,17 +26,25 @@ export class AgentConnection {
   }
 
   /** Returns the status of the response, or 0 if the connection has failed. */
-  write(gzipped: Uint8Array): Promise<number> {
+  write(gzipped: Uint8Array, framing: "length" | "chunked" = "length"): Promise<number> {
     const { host, pathname, search } = this.#url;
-    const head = `POST ${pathname}${search} HTTP/1.1\r\nHost: ${host}\r\nUser-Agent: Telegraf\r\nAccept-Encoding: gzip\r\nContent-Encoding: gzip\r\nContent-Length: ${gzipped.length}\r\n\r\n`;
+    const [start, end] =
+      framing === "chunked"
+        ? [`Transfer-Encoding: chunked\r\n\r\n${gzipped.length.toString(16)}\r\n`, "\r\n0\r\n\r\n"]
+        : [`Content-Length: ${gzipped.length}\r\n\r\n`, ""];
+    const head = `POST ${pathname}${search} HTTP/1.1\r\nHost: ${host}\r\nUser-Agent: Telegraf\r\nAccept-Encoding: gzip\r\nContent-Encoding: gzip\r\n${start}`;
     const send = (respond: (status: number) => void): void => {
       this.#respond = respond;
       if (this.#socket.destroyed) respond(0);
-      else this.#socket.write(Buffer.concat([Buffer.from(head), gzipped]));
+      else this.#socket.write(Buffer.concat([Buffer.from(head), gzipped, Buffer.from(end)]));
     };
     const response = this.#last.then(() => new Promise<number>(send));
     this.#last = response;
     return response;
+  }
+
+  get isClosed(): boolean {
+    return this.#socket.destroyed;
   }
 
   close(): void {

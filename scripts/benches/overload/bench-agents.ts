@@ -18,72 +18,75 @@ const RETURNING_HOSTS = 5_000;
 /** Some hosts begin and end to have high values within the first four minutes from here. */
 const FIRST_SECOND = 1_700_000_220;
 /** In flush intervals. The measured ones span a whole `every(1m)` of the windows. */
-const [WARM, MEASURED, STARVED, OUTAGE, RECOVERY_MAX] = [3, 6, 18, 24, 30];
-/**
- * These make the capacity small. A tiny share of a core would do that too, but it would mostly be
- * spent on timers, garbage collection and cold caches.
- */
-const COSTLY_RULES = 8;
-const COSTLY_RULE = `stream|from().measurement('mem')|window().periodCount(2000).everyCount(1)
-  |median('used_percent').as('value')|alert().crit(lambda: "value" < 0).topic('unused')`;
+const [WARM, MEASURED, STARVED, OUTAGE, RECOVERY_MAX, SETTLING_MAX] = [3, 6, 18, 24, 30, 9];
 const CONCURRENCY = 64;
 const DRAINS_MAX = 20;
-const NOTIFICATION_MS_MAX = 10_000;
+const NOTIFICATION_MS = 1_000;
 
 interface Site {
   readonly daemon: BenchDaemon;
   readonly fleet: BufferingFleet;
   readonly cpu: CpuShare;
-  /** The share of a core with which the server can just process the fleet's points. */
-  readonly needed: number;
+  readonly levels: LevelReceiver;
 }
 
 /** Adds the number of wrong alerts to the figures of `play`. */
-async function withSite(
-  hosts: number,
-  moreRules: readonly string[],
-  play: (site: Site) => Promise<Figures>,
-): Promise<Figures> {
+async function withSite(hosts: number, play: (site: Site) => Promise<Figures>): Promise<Figures> {
   await using receiver = await Receiver.start();
   using levels = new LevelReceiver();
   await using daemon = await BenchDaemon.start({
     environment: ["KAPACITOR_TASK_COMPARE_HOSTS=true"],
   });
-  for (const [i, script] of [...fleetRules(receiver.url), ...moreRules].entries())
+  for (const [i, script] of fleetRules(receiver.url).entries())
     await daemon.define(`t${i}`, script);
   for (const [id, script] of Object.entries(levels.rules)) await daemon.define(id, script);
   const url = new URL(`${daemon.url}/write?db=${DATABASE}&rp=autogen`);
   using fleet = new BufferingFleet(url, hosts, FIRST_SECOND);
   await sendAtFullSpeed(fleet, WARM);
-  const beforeMs = mainThreadMs(daemon.pid);
-  await sendAtFullSpeed(fleet, MEASURED);
-  const needed = (mainThreadMs(daemon.pid) - beforeMs) / (MEASURED * FLUSH_SECONDS * 1_000);
   using cpu = new CpuShare(daemon.pid);
-  const figures = await play({ daemon, fleet, cpu, needed });
+  const figures = await play({ daemon, fleet, cpu, levels });
   cpu.share = 1;
-  const length = (fleet.second - FIRST_SECOND) / FLUSH_SECONDS;
-  const seconds = Array.from({ length }, (_, i) => FIRST_SECOND + i * FLUSH_SECONDS);
-  const endMs = performance.now() + NOTIFICATION_MS_MAX;
-  while (levels.wrongAlerts(hosts, seconds) > 0 && performance.now() < endMs) await Bun.sleep(100);
+  const wrongAlerts = async (): Promise<number> => {
+    await fleet.drain(CONCURRENCY);
+    await Bun.sleep(NOTIFICATION_MS);
+    const length = (fleet.second - FIRST_SECOND) / FLUSH_SECONDS;
+    const seconds = Array.from({ length }, (_, i) => FIRST_SECOND + i * FLUSH_SECONDS);
+    return levels.wrongAlerts(hosts, seconds);
+  };
+  // The agents go on meanwhile, because a deadman resolves only at a check after the refusals.
+  let wrong = await wrongAlerts();
+  for (let i = 0; wrong > 0 && i < SETTLING_MAX; i++) {
+    await fleet.playInterval();
+    wrong = await wrongAlerts();
+  }
   return {
     hosts,
-    "% on the main thread": 100 * needed,
     ...figures,
     "bodies refused": fleet.refusals,
     "writes timed out": fleet.timeouts,
-    "alerts with wrong levels": levels.wrongAlerts(hosts, seconds),
+    "alerts with wrong levels": wrong,
   };
 }
 
 async function sendAtFullSpeed(fleet: BufferingFleet, intervals: number): Promise<void> {
   for (let i = 0; i < intervals; i++) {
-    fleet.collect(1);
+    await fleet.collect(1);
     // On a busy machine, some writes are refused even now.
     for (let left = DRAINS_MAX; fleet.buffered > 0; left--) {
       if (left === 0) throw new Error("the server does not accept the writes of the warm-up");
       await fleet.drain(CONCURRENCY);
     }
   }
+}
+
+/**
+ * Returns the share of a core that the fleet needs. It is measured in real time, because at full speed
+ * the caches are warm and no snapshot is due, which makes a flush several times cheaper.
+ */
+async function neededShare({ daemon, fleet }: Site): Promise<number> {
+  const beforeMs = mainThreadMs(daemon.pid);
+  for (let i = 0; i < MEASURED; i++) await fleet.playInterval();
+  return (mainThreadMs(daemon.pid) - beforeMs) / (MEASURED * FLUSH_SECONDS * 1_000);
 }
 
 /** Plays until no agent is behind, and returns the seconds that this has taken. */
@@ -97,10 +100,10 @@ async function recover(fleet: BufferingFleet): Promise<number> {
 function starved(scale: number): Promise<Figures> {
   const hosts = STARVED_HOSTS;
   const intervals = Math.ceil(STARVED * Math.min(1, scale));
-  const rules = Array(COSTLY_RULES).fill(COSTLY_RULE);
-  return withSite(hosts, rules, async ({ daemon, fleet, cpu, needed }) => {
+  return withSite(hosts, async (site) => {
+    const { daemon, fleet, cpu } = site;
     daemon.resetPeak();
-    await fleet.playInterval();
+    const needed = await neededShare(site);
     const usualMiB = daemon.memoryMiB("peak");
     const before = fleet.acknowledged;
     cpu.share = needed / 3;
@@ -112,6 +115,7 @@ function starved(scale: number): Promise<Figures> {
     cpu.share = 2 * needed;
     const seconds = await recover(fleet);
     return {
+      "% on the main thread": 100 * needed,
       "% of the capacity acknowledged": (100 * acknowledged) / ((hosts * intervals) / 3),
       "MiB peak": peakMiB,
       "times the usual memory": peakMiB / usualMiB,
@@ -123,10 +127,11 @@ function starved(scale: number): Promise<Figures> {
 }
 
 function returning(scale: number): Promise<Figures> {
-  return withSite(Math.ceil(RETURNING_HOSTS * scale), [], async ({ daemon, fleet, cpu }) => {
-    // A deadman is right to fire during an outage, and generating its points takes real time.
-    await daemon.command("disable", "silent");
-    fleet.collect(OUTAGE);
+  const hosts = Math.ceil(RETURNING_HOSTS * scale);
+  return withSite(hosts, async ({ daemon, fleet, cpu, levels }) => {
+    fleet.disconnect();
+    await fleet.collect(OUTAGE);
+    await levels.awaitOutage(hosts);
     cpu.share = Math.min(1, Math.max(0.1, scale));
     const startMs = performance.now();
     const served = new Set<number>();

@@ -2,15 +2,14 @@
 
 import { ALL_LINES, FLUSH_SECONDS, flushesAt } from "../fleet/agents.ts";
 import { AgentConnection } from "../fleet/connection.ts";
+import { type GzipPiece, gzipPiece, joinPieces } from "./gzip-pieces.ts";
 
 const TIMEOUT_MS = 5_000;
 /** A batch has at most 1,000 lines. */
 const BATCH_FLUSHES = 25;
-const GZIP = { level: 1, library: "libdeflate" } as const;
 
-/** Buffered flushes. They are compressed only once, because a gzip body may have several members. */
-interface Piece {
-  readonly gzipped: Uint8Array;
+/** Buffered flushes. */
+interface Piece extends GzipPiece {
   readonly flushes: number;
 }
 
@@ -43,10 +42,13 @@ export class BufferingFleet implements Disposable {
   }
 
   /** Buffers so many flushes at once, as during a network outage. */
-  collect(flushes: number): void {
+  async collect(flushes: number): Promise<void> {
     const rounds = Array.from({ length: flushes }, () => this.#nextRound());
-    for (const [host, agent] of this.#agents.entries())
+    for (const [host, agent] of this.#agents.entries()) {
       this.#add(agent, rounds.map((flushOf) => flushOf(host)).join(""), flushes);
+      // This takes seconds, and the receivers run in the same process.
+      if (host % 100 === 0) await Bun.sleep(0);
+    }
   }
 
   /** Sends all buffers as fast as the server takes them, from so many agents at a time. */
@@ -84,8 +86,7 @@ export class BufferingFleet implements Disposable {
   }
 
   #add({ buffer }: Agent, lines: string, flushes: number): void {
-    // The result is a view of a much larger buffer.
-    buffer.push({ gzipped: Bun.gzipSync(lines, GZIP).slice(), flushes });
+    buffer.push({ ...gzipPiece(lines), flushes });
     this.buffered += flushes;
   }
 
@@ -98,22 +99,21 @@ export class BufferingFleet implements Disposable {
   }
 
   async #sendBatch(agent: Agent, host: number): Promise<boolean> {
-    const batch: Uint8Array[] = [];
+    const batch: Piece[] = [];
     let flushes = 0;
     for (const piece of agent.buffer) {
       if (flushes + piece.flushes > BATCH_FLUSHES) break;
-      batch.push(piece.gzipped);
+      batch.push(piece);
       flushes += piece.flushes;
     }
-    agent.connection ??= new AgentConnection(this.#url, host);
+    if (agent.connection?.isClosed !== false)
+      agent.connection = new AgentConnection(this.#url, host);
     const { connection } = agent;
     const timer = setTimeout(() => connection.close(), TIMEOUT_MS);
-    const status = await connection.write(Buffer.concat(batch));
+    const status = await connection.write(joinPieces(batch), "chunked");
     clearTimeout(timer);
-    if (status === 0) {
-      agent.connection = undefined;
-      this.timeouts++;
-    } else if (status !== 204) this.refusals++;
+    if (status === 0) this.timeouts++;
+    else if (status !== 204) this.refusals++;
     else {
       agent.buffer.splice(0, batch.length);
       this.buffered -= flushes;
@@ -122,7 +122,11 @@ export class BufferingFleet implements Disposable {
     return status === 204;
   }
 
-  [Symbol.dispose](): void {
+  disconnect(): void {
     for (const { connection } of this.#agents) connection?.close();
+  }
+
+  [Symbol.dispose](): void {
+    this.disconnect();
   }
 }

@@ -3,8 +3,8 @@
 import { mainThreadMs } from "../bench-process.ts";
 
 const CHECK_MS = 4;
-/** Unused time is kept for this long, like the period of a container's CPU quota. */
-const PERIOD_MS = 100;
+/** Unused time is kept for this long, so that waiting for a core of a busy machine loses none. */
+const PERIOD_MS = 1_000;
 
 export class CpuShare implements Disposable {
   /** The share of a core that the main thread gets. */

@@ -1,12 +1,15 @@
 /** Three rules whose right notifications are known, and a receiver that compares what it gets with them. */
 
+import { until } from "../../lab/until.ts";
 import { isHigh } from "../fleet/agents.ts";
 
+const OUTAGE_MS_MAX = 240_000;
 const SOURCE = "stream|from().measurement('mem').groupBy('host')";
 const LEVELS = `.id('{{ .TaskName }} {{ index .Tags "host" }}').details('').stateChangesOnly()`;
 
 export class LevelReceiver implements Disposable {
   readonly #levels = new Map<string, string[]>();
+  #hadOutage = false;
   readonly #server = Bun.serve({
     hostname: "127.0.0.1",
     port: 0,
@@ -17,7 +20,7 @@ export class LevelReceiver implements Disposable {
     },
   });
 
-  /** By task ID. No host stops, so only `high` should ever fire. */
+  /** By task ID. No host stops alone, so `missing` must never fire, and `silent` only in an outage. */
   get rules(): Readonly<Record<string, string>> {
     const post = `${LEVELS}.post('${this.#server.url}')`;
     return {
@@ -27,6 +30,14 @@ export class LevelReceiver implements Disposable {
     };
   }
 
+  /** Waits until `silent` has fired for all hosts. From then on, it must resolve once for each. */
+  async awaitOutage(hosts: number): Promise<void> {
+    this.#hadOutage = true;
+    const fired = (): number =>
+      [...this.#levels.keys()].filter((id) => id.startsWith("silent ")).length;
+    await until("the deadman alerts of all hosts", () => fired() >= hosts, OUTAGE_MS_MAX);
+  }
+
   /** Counts the alerts whose level changes differ from those of the flushes with these timestamps. */
   wrongAlerts(hosts: number, seconds: readonly number[]): number {
     const expected = new Map<string, string>();
@@ -34,6 +45,7 @@ export class LevelReceiver implements Disposable {
       const levels = seconds.map((second) => (isHigh(host, second) ? "CRITICAL" : "OK"));
       const changes = levels.filter((level, i) => level !== (levels[i - 1] ?? "OK"));
       if (changes.length > 0) expected.set(`high node${host}.example.com`, changes.join());
+      if (this.#hadOutage) expected.set(`silent node${host}.example.com`, "CRITICAL,OK");
     }
     const ids = new Set([...expected.keys(), ...this.#levels.keys()]);
     return [...ids].filter((id) => expected.get(id) !== this.#levels.get(id)?.join()).length;
