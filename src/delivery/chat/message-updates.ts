@@ -89,6 +89,7 @@ export class MessageUpdates {
 
   open(): void {
     this.#isOpen = true;
+    this.#adoptStoredMessages();
     if (this.#messages.size > 0 || this.#handlers().length > 0) this.#checkIn(MESSAGE_CHECK_MS);
   }
 
@@ -129,6 +130,17 @@ export class MessageUpdates {
       this.#messages.set(id, message);
       return message;
     });
+  }
+
+  /** Release 1.4.0 stored only the IDs of its messages. They need no edit until their state changes. */
+  #adoptStoredMessages(): void {
+    const known = new Set(this.#messages.values());
+    this.#readListings(this.#handlers());
+    for (const message of this.#messages.values()) {
+      if (known.has(message)) continue;
+      message.refresh();
+      message.shown = message.wanted;
+    }
   }
 
   #checkIn(ms: number): void {
