@@ -1,6 +1,7 @@
 /** Windows that are large enough for segments, between this build and release 1.2.0. */
 
 import { expect, test } from "bun:test";
+import { GAP_MARGIN_MS } from "#catch-up/limits.ts";
 import { BASE_SECONDS, TestCluster } from "#scripts/lab/cluster-lab.ts";
 import { until } from "#test/support/until.ts";
 import { launcherOf } from "./releases.ts";
@@ -68,6 +69,8 @@ test.each([
   await site.write(10);
   await returning.process.kill("SIGKILL");
   await site.write(190, [donor]);
+  // Gaps that differ by less than this count as equal, so neither member would copy state.
+  await Bun.sleep(2 * GAP_MARGIN_MS);
   await returning.process.start();
   await until("the state has arrived", async () => (await site.counts(1))[0] === 199);
   await site.write(1);

@@ -157,7 +157,10 @@ describe.skipIf(browserMissing() !== undefined)("the route editor", () => {
     await check("chat (slack)", "routes");
 
     await follow("Handlers");
+    // The previous page has the same names.
+    await page.getByRole("heading", { name: "Handlers", exact: true }).waitFor();
     await see("chat (slack)");
+    await see("pager (rota)");
     expect(await page.getByText("Topics without handlers").count()).toBe(0);
     expect(await page.getByText("pager (rota)").count()).toBe(1);
     await go("alerts?q=severty=warning");

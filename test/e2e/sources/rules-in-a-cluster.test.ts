@@ -50,6 +50,11 @@ test("a member that does not run a rule shows its alerts, too", async () => {
     const answers = await shown("alerts");
     return answers.every((answer) => JSON.stringify(answer).includes("node is down")) || answers;
   });
+  // A member can learn of the alert before its own first evaluation.
+  await until("every member knows an evaluation", async () => {
+    const answers = await shown("rules");
+    return !JSON.stringify(answers).includes('"health":"unknown"') || answers;
+  });
   for (const rules of await shown("rules"))
     expect(rules).toMatchObject({
       data: { groups: [{ name: "targets", rules: [{ state: "firing", health: "ok" }] }] },
