@@ -5,10 +5,17 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "n
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseLevel } from "#alert/level.ts";
+import { offlineEnvironment } from "#daemon/offline/offline.ts";
 import { backtestOffline } from "#daemon/offline/offline-backtest.ts";
 import { parseTime } from "#lib/time.ts";
+import { chartScriptOf } from "#replay/backtest/chart-script.ts";
 import { chartFrom } from "#replay/backtest/chart-values.ts";
 import { parseCase } from "#replay/test-runner/case-file.ts";
+import { readRuleFile } from "#rules/prometheus/rule-file.ts";
+import { scriptOfRule } from "#rules/prometheus/rule-script.ts";
+import { DEFAULT_RULE_SETTINGS } from "#rules/prometheus/rule-settings.ts";
+import { starterRuleFile } from "#rules/prometheus/starter-rules.ts";
+import { tickLanguage } from "#tasks/tick-language.ts";
 import { event } from "#test/alert/support.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "recipe-charts-"));
@@ -26,7 +33,11 @@ const CHARTED = {
   "log-errors": "value",
   memory: "available_percent",
   "network-errors": "errors",
+  "node-cpu": "busy",
+  "node-disk": "used",
+  "node-memory": "percent",
   "one-per-rack": "celsius",
+  "probe-certificate": "days",
   "prometheus-counter": "per_second",
   "silent-host": "emitted",
 };
@@ -72,4 +83,28 @@ test.each(RECIPES)("the chart of %s crosses its threshold, or there is none", as
     }
   }
   expect([...charted].join()).toBe(CHARTED[name] ?? "");
+});
+
+const JOBS = {
+  cpu: ["node"],
+  disks: ["node"],
+  memory: ["node"],
+  probes: ["probe"],
+  targets: ["node", "probe"],
+};
+const STARTER_RULES = readRuleFile("starter.yml", starterRuleFile(JOBS)).rules;
+
+// Without a condition, an alert node has no threshold, and so no chart.
+test("a Prometheus starter rule is charted only if it fires exactly when one value crosses a number", async () => {
+  const language = tickLanguage(offlineEnvironment());
+  const charted: string[] = [];
+  for (const rule of STARTER_RULES) {
+    const script = scriptOfRule(rule, "starter", DEFAULT_RULE_SETTINGS);
+    const { condition } = await chartScriptOf({ script, vars: {} }, language);
+    if (condition === undefined) continue;
+    expect(rule.expr).toBe(`${condition.query} ${condition.operator} ${condition.value}`);
+    charted.push(`${condition.operator} ${condition.value}`);
+  }
+  expect(charted).toEqual(expect.arrayContaining(["> 90", "< 10"]));
+  expect(charted.length).toBeLessThan(STARTER_RULES.length);
 });
