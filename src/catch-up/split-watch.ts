@@ -102,8 +102,9 @@ export class SplitWatch {
     known.lacking = [...known.lacking, { round, series: known.sample }].filter(
       (one) => round - one.round < SPLIT_MEMORY_ROUNDS && one.series.some(isUnknown),
     );
-    // The first samples can have points from before this member read the input.
-    known.sample = round > 2 ? sample : [];
-    return known.lacking.length > 1;
+    // The first sample can have points from before this member read the input.
+    known.sample = round > 1 ? sample : [];
+    // The newest sample only confirms an older one, because its points may still arrive.
+    return known.lacking.length + (known.sample.some(isUnknown) ? 1 : 0) > 1;
   }
 }
