@@ -25,7 +25,7 @@ export const HealthIssue = Type.Object({
 });
 export type HealthIssue = Static<typeof HealthIssue>;
 
-/** The observation that shows that an issue is over. See `recovered-subjects.ts`. */
+/** The observation that shows that an issue has resolved. See `recovered-subjects.ts`. */
 export const Recovery = Type.Object({
   by: oneOf(["send", "complete-test", "start", "points", "node", "query"]),
   /** A topic and a handler, a task and a node, or a source. */

@@ -29,6 +29,7 @@ import { skippedWorkIssues } from "#health/checks/skipped-work.ts";
 import { SourceCheck } from "#health/checks/sources.ts";
 import { TaskCheck } from "#health/checks/tasks.ts";
 import { ISSUES_MAX } from "#health/health-issue.ts";
+import { CHECK_INTERVAL_MS } from "#health/health-reporter.ts";
 import { Heartbeat, type HeartbeatDeps } from "#health/heartbeat.ts";
 import { idleSubjects } from "#health/idle-subjects.ts";
 import type { InputWatch } from "#health/inputs/input-watch.ts";
@@ -320,9 +321,11 @@ function combiningCheck({ base, tasks }: MonitoredComponents) {
 
 function splitCheck({ base, cluster, tasks }: MonitoredComponents) {
   const intervalMs = backgroundIntervalMs(base);
+  // Rounds are at least one health check apart, and a sample should cover most of that time.
+  const periodMs = Math.max(intervalMs, 0.8 * CHECK_INTERVAL_MS);
   return inBackground(intervalMs, async () =>
     splitIssues(
-      await tasks.catchUp.splits.check(intervalMs, base.config.stats.database),
+      await tasks.catchUp.splits.check(periodMs, base.config.stats.database),
       localMember(cluster).name,
     ),
   );

@@ -180,7 +180,7 @@ export class ChatMessage {
     ].join("");
   }
 
-  /** Describes the firing alerts, or all of them once the incident is over. */
+  /** Describes the firing alerts, or all of them once the incident has resolved. */
   delivery(): Delivery | undefined {
     const firing = this.#firing;
     const states = (firing.length > 0 ? firing : [...this.#alerts.values()])

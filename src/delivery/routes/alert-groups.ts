@@ -125,7 +125,7 @@ export class AlertGroups {
     return this.#alerts.get(key);
   }
 
-  /** True if the previous process may not have sent an incident of the alert that is over. */
+  /** True if the previous process may not have sent an incident of the alert that has resolved. */
   hasStoredFiring(key: string): boolean {
     return this.#storedFirings.has(key);
   }
