@@ -43,7 +43,7 @@ const SINCE_1_4: Sections = {
 };
 
 const SINCE_1_5: Sections = {
-  alert: `  # Critical alerts that reach nobody are summarized daily, and health alerts that do fail the heartbeat.
+  alert: `  # Critical alerts that reach nobody are summarized daily. The heartbeat fails while a health alert cannot reach anybody.
   report-unreached = true
   # A database that is down raises one critical health alert, and the deadman alerts of its rules keep their levels.
   source-alerts = true
