@@ -43,7 +43,6 @@ const SERVER = [
  */
 const SHARED_WITH_PAGES = [
   "alert/level.ts",
-  "alert/alert-filter.ts",
   "alert/alert-title.ts",
   "rules/threshold/form.ts",
   "rules/threshold/known-inputs.ts",
@@ -53,8 +52,6 @@ const SHARED_WITH_PAGES = [
   "rules/threshold/to-prom-script.ts",
   "alert/receiver-name.ts",
   "alert/trace-reasons.ts",
-  "oncall/fallback-delay.ts",
-  "oncall/handoff-rule.ts",
 ];
 
 /** Clients import only the types of the schemas, so that they do not load TypeBox. */

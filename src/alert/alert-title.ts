@@ -18,6 +18,12 @@ export function alertTitle({
   return title.replace(id, () => rule || id.slice(0, -UNGROUPED.length));
 }
 
+/** For API responses, which omit a title that equals the message. */
+export function distinctTitle(alert: Parameters<typeof alertTitle>[0]): string | undefined {
+  const title = alertTitle(alert);
+  return title === alert.message ? undefined : title;
+}
+
 const UNGROUPED = ":nil";
 
 export const isUngroupedId = (id: string): boolean => id.endsWith(UNGROUPED);

@@ -6,6 +6,10 @@ import { boolean, duration, integer, number, string, time } from "./scalars.ts";
 import { Level, list, map, maybe, named, object, optional } from "./schema.ts";
 import { AlertLinks, HandlerOutcome } from "./topics.ts";
 
+const title = optional(
+  string("The line that stands for the alert. Absent if it equals the message."),
+);
+
 export const HistoryEvent = named("HistoryEvent", {
   topic: string(),
   id: string(),
@@ -14,6 +18,7 @@ export const HistoryEvent = named("HistoryEvent", {
   level: Level,
   previousLevel: Level,
   message: string(),
+  title,
   tags: map(string()),
   task: string(),
   fields: map(Type.Union([string(), number(), boolean()])),
@@ -47,7 +52,7 @@ export const HistorySummary = named("HistorySummary", {
   meanTimeToRecovery: duration("Empty if no alerts were resolved."),
   counts: list(object({ time: time(), INFO: integer(), WARNING: integer(), CRITICAL: integer() })),
   events: list(
-    object({ topic: string(), id: string(), message: string(), ...NoiseStats.properties }),
+    object({ topic: string(), id: string(), message: string(), title, ...NoiseStats.properties }),
   ),
   tasks: list(NoiseStats),
   incidents: optional(integer("Alerts of one route group or rule that fired together count once.")),

@@ -124,6 +124,14 @@ export const CoverageProblem = named("CoverageProblem", {
 });
 export type CoverageProblem = Static<typeof CoverageProblem>;
 
+export const Handoff = named("Handoff", {
+  count: integer("The shift length, in units."),
+  unit: oneOf(["hours", "days", "weeks", "months"]),
+  day: integer("For weeks, the weekday, where 0 is Monday. For months, the day of the month."),
+  time: string("Such as 09:00."),
+});
+export type Handoff = Static<typeof Handoff>;
+
 export const RotaSchedule = named("RotaSchedule", {
   ...Rota.properties,
   now: Shift,
@@ -131,6 +139,8 @@ export const RotaSchedule = named("RotaSchedule", {
   turns: list(Shift),
   swaps: list(Swap),
   escalation: optional(list(string(), "The people whom an alert would escalate to now, in order.")),
+  "fallback-after": optional(duration("When a receiver without `next` notifies its fallback.")),
+  handoff: optional(Handoff),
 });
 export type RotaSchedule = Static<typeof RotaSchedule>;
 

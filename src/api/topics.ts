@@ -87,6 +87,7 @@ export const ListedEvent = named("ListedEvent", {
   id: string(),
   level: Level,
   message: string(),
+  title: optional(string("The line that stands for the alert. Absent if it equals the message.")),
   time: time(),
   duration: duration(),
   tags: nullable(map(string())),

@@ -5,7 +5,7 @@ import { quoteValue, ValidationError } from "#lib/input/validation.ts";
 import { DAY_MS } from "#lib/time-units.ts";
 import { DAY_MINUTES, type LocalTime, localTime, momentOf, weekday } from "#lib/zones/wall-time.ts";
 
-export type ShiftUnit = "hours" | "days" | "weeks" | "months";
+type ShiftUnit = "hours" | "days" | "weeks" | "months";
 
 export interface HandoffRule {
   /** The shift length is `count` times `unit`, by the clocks of the rota's time zone. */
@@ -31,14 +31,14 @@ const HOURS_MAX = 168;
 const DAYS_MAX = 84;
 const WEEKS_MAX = 12;
 const MONTHS_MAX = 12;
-export const SHIFT_LENGTHS: Readonly<Record<ShiftUnit, number>> = {
+const SHIFT_LENGTHS: Readonly<Record<ShiftUnit, number>> = {
   hours: HOURS_MAX,
   days: DAYS_MAX,
   weeks: WEEKS_MAX,
   months: MONTHS_MAX,
 };
 /** Every month has this day. */
-export const LAST_MONTH_DAY = 28;
+const LAST_MONTH_DAY = 28;
 
 const ONCE = { hourly: "hours", daily: "days", weekly: "weeks", monthly: "months" } as const;
 const FORM =

@@ -1,11 +1,11 @@
 /** One table of matchers selects the same alerts at every place where users write them. */
 
 import { expect, test } from "bun:test";
-import { AlertFilter, hasRegex } from "#alert/alert-filter.ts";
 import { readMatchers } from "#alertmanager/config/matchers.ts";
 import { configFromJson } from "#alertmanager/config/reader.ts";
 import { matchesAll } from "#alertmanager/matchers.ts";
 import { parseFilter } from "#http/alertmanager/filter.ts";
+import { AlertFilter, hasRegex } from "#matchers/alert-filter.ts";
 import { parseMatcher } from "#matchers/syntax.ts";
 import { coverageOf } from "#silences/silence.ts";
 import { compileRegex } from "#tick/lambda/regex.ts";

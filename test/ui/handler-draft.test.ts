@@ -87,7 +87,7 @@ test.each([
       { name: "Ben", ways: [{ kind: "smtp" }] },
     ];
     expect(
-      notificationSteps({ kind: "oncall", ...more }, order).map(
+      notificationSteps({ kind: "oncall", ...more }, { order, fallbackMs: 15 * 60_000 }).map(
         ({ at, word }) => `${at / 60_000} ${word}`,
       ),
     ).toEqual(expected);

@@ -1,9 +1,9 @@
 /** Tests the filtering, grouping, folding and freezing of rows in the alert list. */
 
 import { describe, expect, test } from "bun:test";
-import { AlertFilter, hasRegex } from "#alert/alert-filter.ts";
 import type { LevelName } from "#alert/level.ts";
 import type { ListedEvent } from "#api/topics.ts";
+import { AlertFilter, hasRegex } from "#matchers/alert-filter.ts";
 import { compileRegex } from "#tick/lambda/regex.ts";
 import {
   type Alert,

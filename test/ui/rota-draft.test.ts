@@ -3,6 +3,7 @@
 import { describe, expect, test } from "bun:test";
 import type { Rota } from "#api/oncall.ts";
 import { WEEKDAYS } from "#lib/input/day-and-clock.ts";
+import { formatMinute, readHandoffRule } from "#oncall/handoff-rule.ts";
 import type { Shift } from "../../src/ui/oncall/schedule.ts";
 import {
   delayMs,
@@ -11,11 +12,11 @@ import {
   draftOf as personDraft,
   definitionOf as personOf,
 } from "../../src/ui/person/draft.ts";
-import { definitionOf, differenceOf, draftOf } from "../../src/ui/rota/draft.ts";
+import { definitionOf, differenceOf, draftOf, edited } from "../../src/ui/rota/draft.ts";
 import fc from "../support/fc.ts";
 
 describe("a rota", () => {
-  test("is saved unchanged if it was not edited", () => {
+  test("is written as the server reads it, after an edit of its handoff and the reverse edit", () => {
     const time = fc
       .tuple(fc.nat(23), fc.nat(59))
       .map((parts) => parts.map((one) => String(one).padStart(2, "0")).join(":"));
@@ -30,7 +31,10 @@ describe("a rota", () => {
     fc.assert(
       fc.property(rota, (given) => {
         const known = { id: "storage", ...given };
-        expect(definitionOf(draftOf(known))).toEqual(known);
+        const { minute, ...rule } = readHandoffRule(known.turn);
+        const draft = draftOf(known, { ...rule, time: formatMinute(minute) });
+        const back = edited(edited(draft, { count: 9 }), { count: rule.count });
+        expect(definitionOf(back)).toEqual(known);
       }),
       { numRuns: 100 },
     );
@@ -43,9 +47,11 @@ describe("a rota", () => {
       people: ["b"],
       turn: "weekly on mon at 9:00",
     };
-    const draft = draftOf(known);
-    expect(definitionOf({ ...draft, people: ["c"] }, known).turn).toBe("weekly on mon at 9:00");
-    expect(definitionOf({ ...draft, weekday: 4 }, known).turn).toBe("weekly, friday 09:00");
+    const draft = draftOf(known, { unit: "weeks", count: 1, day: 0, time: "09:00" });
+    expect(definitionOf(edited(draft, { people: ["c"] }), known).turn).toBe(
+      "weekly on mon at 9:00",
+    );
+    expect(definitionOf(edited(draft, { weekday: 4 }), known).turn).toBe("weekly, friday 09:00");
   });
 
   test("drops its off-hours rota when it has no active hours", () => {

@@ -5,6 +5,7 @@
  * none of them responds. Details are omitted; the route for a single event has them.
  */
 
+import { distinctTitle } from "#alert/alert-title.ts";
 import { alertView } from "#alert/alert-view.ts";
 import { dataTimeOf, type EventState } from "#alert/event.ts";
 import type { AlertTimeline, HandlerEnd } from "#alert/history/timeline.ts";
@@ -117,6 +118,7 @@ function presenter(
       id,
       level: levelName(level),
       message,
+      title: distinctTitle({ id, message, rule }),
       time: formatTime(time.ms, time.ns),
       duration: formatGoDuration(duration),
       tags: tags ?? null,

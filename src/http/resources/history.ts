@@ -3,6 +3,7 @@
  * handler. An extension.
  */
 
+import { distinctTitle } from "#alert/alert-title.ts";
 import { alertView, ruleOf } from "#alert/alert-view.ts";
 import {
   type HistoryEvent,
@@ -49,6 +50,7 @@ const FIELDS: Fields<HistoryEvent, EventJson> = {
   level: ({ level }) => levelName(level),
   previousLevel: ({ previousLevel }) => levelName(previousLevel),
   message: ({ message }) => message,
+  title: (event) => distinctTitle({ ...event, rule: ruleOf(event.topic, event) }),
   tags: ({ tags }) => tags,
   task: ({ taskName }) => taskName,
   fields: ({ fields }) => fields,
@@ -236,12 +238,11 @@ function summaryJson(
       .map(([, INFO = 0, WARNING = 0, CRITICAL = 0], i) => ({ i, INFO, WARNING, CRITICAL }))
       .filter(({ INFO, WARNING, CRITICAL }) => INFO + WARNING + CRITICAL > 0)
       .map(({ i, ...counts }) => ({ time: formatTime(fromMs + i * stepMs, 0), ...counts })),
-    events: events.map((one) => ({
-      topic: one.topic,
-      id: one.id,
-      message: one.message,
-      ...noise(one),
-    })),
+    events: events.map((one) => {
+      const { id, message, taskName: rule, topic } = one;
+      const title = distinctTitle({ id, message, rule });
+      return { topic, id, message, ...(title !== undefined && { title }), ...noise(one) };
+    }),
     tasks: tasks.map(noise),
     incidents: summary.incidents,
     rules: summary.rules.map((one) => ({

@@ -10,10 +10,12 @@ import type {
 } from "#api/oncall.ts";
 import { authorOf } from "#auth/author.ts";
 import type { Principal } from "#auth/permissions.ts";
-import { parseInfluxDuration } from "#lib/duration.ts";
+import { formatTickDuration, MILLISECOND, parseInfluxDuration } from "#lib/duration.ts";
 import { formatTime, parseTime } from "#lib/time.ts";
 import { DAY_MS } from "#lib/time-units.ts";
 import type { CoverageGap } from "#oncall/coverage-gaps.ts";
+import { FALLBACK_AFTER_MS } from "#oncall/fallback-delay.ts";
+import { formatMinute, readHandoffRule } from "#oncall/handoff-rule.ts";
 import { pagePerson } from "#oncall/manual-pages.ts";
 import type { OncallService } from "#oncall/oncall-service.ts";
 import type { Span } from "#oncall/person.ts";
@@ -136,6 +138,7 @@ function rotaJson(
   nowMs: number,
 ): Sent<RotaSchedule> {
   const { now, next } = nowAndNext(directory, rota.id, nowMs);
+  const { count, day, minute, unit } = readHandoffRule(rota.turn);
   return {
     ...rota,
     now: shiftJson(now),
@@ -143,6 +146,8 @@ function rotaJson(
     turns: turns.map(shiftJson),
     swaps: swaps.of(rota.id).map(swapJson),
     escalation: directory.duty(rota.id, nowMs).line,
+    "fallback-after": formatTickDuration(FALLBACK_AFTER_MS * MILLISECOND),
+    handoff: { count, unit, day, time: formatMinute(minute) },
   };
 }
 

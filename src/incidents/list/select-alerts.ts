@@ -1,6 +1,5 @@
 /** Filters, counts and pages the alert list, without blocking the event loop. */
 
-import { AlertFilter, type Filterable } from "#alert/alert-filter.ts";
 import { ruleOf, severityOf } from "#alert/alert-view.ts";
 import { CRITICAL, levelName, OK } from "#alert/level.ts";
 import { HEALTH_TOPIC } from "#alert/topic-table.ts";
@@ -11,6 +10,7 @@ import { invalid } from "#lib/request-error.ts";
 import type { Runtime } from "#lib/runtime.ts";
 import { sortInSlices } from "#lib/sort-in-slices.ts";
 import { TimeSlice } from "#lib/yield.ts";
+import { AlertFilter, type Filterable } from "#matchers/alert-filter.ts";
 import { parseMatcher, splitTerms } from "#matchers/syntax.ts";
 import type { SilenceFeature } from "#silences/feature.ts";
 import { SILENCE_MATCHERS_MAX } from "#silences/limits.ts";

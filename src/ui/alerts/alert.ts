@@ -1,8 +1,7 @@
 /** The UI's model of an alert: its start and end, its level over time, and its notifications. */
 
-import { alertTitle } from "#alert/alert-title.ts";
-import type { LevelName } from "#alert/level.ts";
 import type { HandlerHealth } from "#api/handlers.ts";
+import type { Level as LevelName } from "#api/schema.ts";
 import type { HandlerOutcome, LevelChange, ListedEvent, ListedIncident } from "#api/topics.ts";
 import { durationMs } from "../components/format.ts";
 import type { LevelInterval } from "../components/level-timeline.tsx";
@@ -37,7 +36,7 @@ export function alertOf(event: ListedEvent): Alert {
   const lastMs = Date.parse(time);
   const beganMs = lastMs - durationMs(duration);
   const endedMs = level === "OK" ? lastMs : Number.POSITIVE_INFINITY;
-  const title = alertTitle(event);
+  const title = event.title ?? (event.message || id);
   const key = JSON.stringify([topic, id]);
   // A member of an older release sends neither.
   const { rule = shortTopic(topic), incident = { key: topic, labels: {} } } = event;

@@ -3,8 +3,8 @@
  * interacts with it.
  */
 
-import { propertyOf } from "#alert/alert-filter.ts";
-import type { LevelName } from "#alert/level.ts";
+import type { Level as LevelName } from "#api/schema.ts";
+import { propertyOf } from "#matchers/alert-filter.ts";
 import { pluralize } from "../components/format.ts";
 import { escapeHidden } from "../components/name.tsx";
 import {

@@ -1,12 +1,11 @@
 /** Loads the data of the Alerts page. */
 
 import { useMemo, useRef } from "preact/hooks";
-import { hasRegex, UNACKNOWLEDGED } from "#alert/alert-filter.ts";
-
 import type { Member } from "#api/cluster.ts";
 import type { HandlerHealth } from "#api/handlers.ts";
 import type { Silence } from "#api/silences.ts";
 import type { EventList, EventQuery, EventStates } from "#api/topics.ts";
+import { hasRegex, UNACKNOWLEDGED } from "#matchers/alert-filter.ts";
 import { isUnacknowledged } from "../acks/ack-format.ts";
 import { call } from "../api/api.ts";
 import { type Polled, usePolled } from "../api/polled.ts";

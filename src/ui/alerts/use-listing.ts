@@ -2,7 +2,7 @@
 
 import type { RefObject } from "preact";
 import { useMemo, useRef, useState } from "preact/hooks";
-import type { LevelName } from "#alert/level.ts";
+import type { Level as LevelName } from "#api/schema.ts";
 import {
   type FrozenListing,
   freezeRows,

@@ -1,7 +1,7 @@
 /** Small shared components: level and status icons, timestamps, and copyable commands. */
 
 import { useState } from "preact/hooks";
-import type { LevelName } from "#alert/level.ts";
+import type { Level as LevelName } from "#api/schema.ts";
 import { formatTime, zoneAbbreviation } from "./format.ts";
 
 /** Set `isNamed` if adjacent text names the level, to hide the icon from screen readers. */

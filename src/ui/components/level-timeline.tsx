@@ -1,6 +1,6 @@
 /** Draws an alert's level over time. Higher levels are taller and darker. */
 
-import type { LevelName } from "#alert/level.ts";
+import type { Level as LevelName } from "#api/schema.ts";
 
 export const LEVELS: readonly LevelName[] = ["OK", "INFO", "WARNING", "CRITICAL"];
 

@@ -1,13 +1,13 @@
 /** Charts a field's recent values with the rule form's threshold, and counts the series that would fire. */
 
 import type { ResponseBody } from "#api/endpoints.ts";
+import { formatLabels } from "#matchers/label-text.ts";
 import type { FormValues } from "#rules/threshold/form.ts";
 import { matchesFilter, parseFilter } from "#rules/threshold/tag-filter.ts";
 import { call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { pluralize } from "../components/format.ts";
 import { escapeHidden } from "../components/name.tsx";
-import { formatLabels } from "../routes/labels.ts";
 
 type Series = ResponseBody<"GET /measurements/values">["series"][number];
 

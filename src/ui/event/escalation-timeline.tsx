@@ -2,8 +2,8 @@
 
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
-import type { LevelName } from "#alert/level.ts";
 import { receiverName } from "#alert/receiver-name.ts";
+import type { Level as LevelName } from "#api/schema.ts";
 import type { Alert } from "../alerts/alert.ts";
 import type { ApiError } from "../api/api.ts";
 import { formatTime } from "../components/format.ts";

@@ -1,11 +1,11 @@
 /** Shows where `alertmanager.yml` routes an alert, what inhibits it, and which handlers reject it. */
 
+import { formatLabels } from "#matchers/label-text.ts";
 import { formatList } from "../acks/ack-format.ts";
 import type { Alert } from "../alerts/alert.ts";
 import { escapeHidden } from "../components/name.tsx";
 import { linkTo } from "../components/route.ts";
 import { InhibitedBy } from "../routes/inhibited-by.tsx";
-import { formatLabels } from "../routes/labels.ts";
 import { RecipientList, useRouting } from "../routes/recipients.tsx";
 
 export function RoutingPanel({ alert: { id, level, topic } }: { alert: Alert }) {

@@ -1,9 +1,9 @@
 /** Builds the timeline of an alert from its trace. */
 
-import type { LevelName } from "#alert/level.ts";
 import { decodeReason, reasonCode } from "#alert/trace-reasons.ts";
 import type { Ack } from "#api/acks.ts";
 import type { Handler, HandlerHealth } from "#api/handlers.ts";
+import type { Level as LevelName } from "#api/schema.ts";
 import type { Silence } from "#api/silences.ts";
 import type { Evaluation, PendingEscalation, TraceStep } from "#api/topics.ts";
 import { DAY_MS } from "#lib/time-units.ts";

@@ -2,17 +2,21 @@
 
 import { kindName } from "#alert/receiver-name.ts";
 import type { Person } from "#api/oncall.ts";
-import { FALLBACK_AFTER_MS } from "#oncall/fallback-delay.ts";
 import type { Definition } from "../components/commands.ts";
 import { durationMs } from "../components/format.ts";
 import { methodLabel } from "../oncall/method-labels.ts";
 import { delayMs } from "../person/draft.ts";
 import type { Step } from "../person/notification-timeline.tsx";
 
-/** `order` is the escalation order of an on-call handler's rota. */
+/** How the rota of an on-call handler escalates. */
+export interface Escalation {
+  readonly order: readonly Person[];
+  readonly fallbackMs: number;
+}
+
 export function notificationSteps(
   { kind, after, options }: Definition,
-  order: readonly Person[],
+  { order, fallbackMs }: Escalation,
 ): readonly Step[] {
   const firstMs = durationMs(after ?? "");
   const steps: Step[] = firstMs > 0 ? [{ at: 0, word: "Nobody is notified", icon: "muted" }] : [];
@@ -22,7 +26,7 @@ export function notificationSteps(
   const people = next === undefined ? reachable.slice(0, 1) : reachable;
   const nextMs =
     next === undefined
-      ? FALLBACK_AFTER_MS
+      ? fallbackMs
       : typeof next === "number"
         ? next / 1e6
         : durationMs(String(next));

@@ -1,7 +1,6 @@
 /** The paginated list of level changes and marks, newest first. */
 
 import { useEffect, useState } from "preact/hooks";
-import { alertTitle } from "#alert/alert-title.ts";
 import { receiverNames } from "#alert/receiver-name.ts";
 import type { HistoryEvent, Mark } from "#api/history.ts";
 import { shortTopic } from "../alerts/alert.ts";
@@ -110,7 +109,7 @@ function Line({ event }: { event: HistoryEvent }) {
       <div class="what-changed">
         <LevelIcon level={level} />
         <a class="plain" href={linkTo("event", { topic, id })} dir="auto">
-          {escapeHidden(alertTitle(event))}
+          {escapeHidden(event.title ?? event.message)}
         </a>
         <small>
           <a

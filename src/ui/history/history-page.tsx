@@ -1,7 +1,6 @@
 /** The History page: alerts over time, the noisiest alerts and rules, and marks. */
 
 import { useEffect } from "preact/hooks";
-import { alertTitle } from "#alert/alert-title.ts";
 import type { HistorySummary, Mark, NoiseStats } from "#api/history.ts";
 import { shortTopic } from "../alerts/alert.ts";
 import { call } from "../api/api.ts";
@@ -106,7 +105,7 @@ export function HistoryPage({ route }: { route: Route }) {
             {(one) => (
               <>
                 <a class="plain" href={linkTo("event", { topic: one.topic, id: one.id })}>
-                  {escapeHidden(alertTitle({ ...one, rule: one.task }))}
+                  {escapeHidden(one.title ?? one.message)}
                 </a>
                 <small>
                   <Name>{shortTopic(one.topic)}</Name>

@@ -1,15 +1,18 @@
 /** Converts between the rota form and a rota definition. */
 
-import type { Rota } from "#api/oncall.ts";
+import type { Handoff, Rota } from "#api/oncall.ts";
 import { WEEKDAYS } from "#lib/input/day-and-clock.ts";
-import { formatMinute, readHandoffRule, type ShiftUnit } from "#oncall/handoff-rule.ts";
 import type { Shift } from "../oncall/schedule.ts";
 import { browserZone } from "../oncall/zone.ts";
+
+export type ShiftUnit = Handoff["unit"];
 
 export interface Draft {
   readonly id: string;
   readonly zone: string;
   readonly people: readonly string[];
+  /** The next four fields and `time` as text. The saved spelling stays until one of them changes. */
+  readonly turn: string;
   /** The shift length is `count` times `unit`. */
   readonly unit: ShiftUnit;
   readonly count: number;
@@ -27,38 +30,45 @@ export interface Draft {
 
 export const WORK_HOURS = "mon-fri 08:00-18:00";
 
-export function draftOf(known: Rota | undefined): Draft {
-  if (known === undefined) {
-    const shifts = { unit: "weeks", count: 1, weekday: 0, monthDay: 1, time: "09:00" } as const;
-    return { id: "", zone: browserZone(), people: [], ...shifts, start: "", hours: "", rest: "" };
-  }
-  const { id, zone, people, turn, start = "", hours = "", rest = "" } = known;
-  const { count, day, minute, unit } = readHandoffRule(turn);
+const WEEKLY: Handoff = { unit: "weeks", count: 1, day: 0, time: "09:00" };
+
+/** `handoff` is the server's reading of the rota's `turn`. */
+export function draftOf(known: Rota | undefined, handoff = WEEKLY): Draft {
+  const { count, day, time, unit } = handoff;
   const days = { weekday: unit === "weeks" ? day : 0, monthDay: unit === "months" ? day : 1 };
-  return { id, zone, people, unit, count, ...days, time: formatMinute(minute), start, hours, rest };
+  const shifts = { unit, count, ...days, time };
+  const { id = "", zone = browserZone(), people = [], turn = formatHandoff(shifts) } = known ?? {};
+  const { start = "", hours = "", rest = "" } = known ?? {};
+  return { id, zone, people, turn, ...shifts, start, hours, rest };
+}
+
+export function edited(draft: Draft, changes: Partial<Draft>): Draft {
+  const next = { ...draft, ...changes };
+  const turn = formatHandoff(next);
+  return turn === formatHandoff(draft) ? next : { ...next, turn };
 }
 
 const ONCE = { hours: "hourly", days: "daily", weeks: "weekly", months: "monthly" } as const;
 
-export function formatHandoff({ count, monthDay, time, unit, weekday }: Draft): string {
+export const SHIFT_UNITS: readonly string[] = Object.keys(ONCE);
+
+type Shifts = Pick<Draft, "count" | "monthDay" | "time" | "unit" | "weekday">;
+
+function formatHandoff({ count, monthDay, time, unit, weekday }: Shifts): string {
   const length = count === 1 ? ONCE[unit] : `every ${count} ${unit}`;
   if (unit === "weeks") return `${length}, ${WEEKDAYS[weekday]} ${time}`;
   if (unit === "months") return `${length}, day ${monthDay} ${time}`;
   return count === 1 ? `${length} ${time}` : `${length}, ${time}`;
 }
 
-/**
- * Builds the definition to save. It keeps the channel of `known`, and the spelling of an unchanged
- * handoff rule.
- */
+/** Builds the definition to save. It keeps the channel of `known`. */
 export function definitionOf(draft: Draft, known?: Rota): Rota {
-  const { id, zone, people, start, hours, rest } = draft;
-  const isUnchanged = known !== undefined && formatHandoff(draftOf(known)) === formatHandoff(draft);
+  const { id, zone, people, turn, start, hours, rest } = draft;
   return {
     id,
     zone,
     people,
-    turn: isUnchanged ? known.turn : formatHandoff(draft),
+    turn,
     ...(start === "" ? {} : { start }),
     ...(hours === "" ? {} : { hours }),
     ...(hours === "" || rest === "" ? {} : { rest }),

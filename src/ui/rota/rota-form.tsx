@@ -4,12 +4,11 @@ import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import type { Person, Rota } from "#api/oncall.ts";
 import { WEEKDAYS } from "#lib/input/day-and-clock.ts";
-import { LAST_MONTH_DAY, SHIFT_LENGTHS, type ShiftUnit } from "#oncall/handoff-rule.ts";
 import { escapeHidden } from "../components/name.tsx";
 import { FieldError, type ValidationError } from "../oncall/forms/field-error.tsx";
 import { nameOf } from "../oncall/schedule.ts";
 import { browserZone } from "../oncall/zone.ts";
-import { type Draft, WORK_HOURS } from "./draft.ts";
+import { type Draft, SHIFT_UNITS, type ShiftUnit, WORK_HOURS } from "./draft.ts";
 
 interface Props {
   readonly draft: Draft;
@@ -182,11 +181,7 @@ function ShiftFields({ draft, change, rotas, validationError }: Props) {
       </Choice>
       {isCustom && (
         <span>
-          <NumberField
-            value={draft.count}
-            max={SHIFT_LENGTHS[draft.unit]}
-            choose={(count) => change({ count })}
-          >
+          <NumberField value={draft.count} choose={(count) => change({ count })}>
             Length
           </NumberField>{" "}
           <select
@@ -195,18 +190,14 @@ function ShiftFields({ draft, change, rotas, validationError }: Props) {
             value={draft.unit}
             onChange={({ currentTarget }) => change({ unit: currentTarget.value as ShiftUnit })}
           >
-            {Object.keys(SHIFT_LENGTHS).map((unit) => (
+            {SHIFT_UNITS.map((unit) => (
               <option key={unit}>{unit}</option>
             ))}
           </select>
         </span>
       )}
       {draft.unit === "months" && (
-        <NumberField
-          value={draft.monthDay}
-          max={LAST_MONTH_DAY}
-          choose={(monthDay) => change({ monthDay })}
-        >
+        <NumberField value={draft.monthDay} choose={(monthDay) => change({ monthDay })}>
           Day of the month
         </NumberField>
       )}
@@ -260,12 +251,11 @@ function ShiftFields({ draft, change, rotas, validationError }: Props) {
 
 interface NumberProps {
   readonly value: number;
-  readonly max: number;
   readonly choose: (value: number) => void;
   readonly children: ComponentChildren;
 }
 
-function NumberField({ value, max, choose, children }: NumberProps) {
+function NumberField({ value, choose, children }: NumberProps) {
   return (
     <label>
       {children}{" "}
@@ -273,7 +263,6 @@ function NumberField({ value, max, choose, children }: NumberProps) {
         class="field"
         type="number"
         min={1}
-        max={max}
         value={value}
         required
         onInput={({ currentTarget }) =>

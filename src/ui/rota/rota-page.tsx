@@ -2,6 +2,7 @@
 
 import { useEffect, useMemo, useState } from "preact/hooks";
 import type { Rota } from "#api/oncall.ts";
+import { call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { useCanEdit } from "../api/user.ts";
 import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
@@ -19,10 +20,10 @@ import { useOwner } from "../oncall/forms/use-owner.ts";
 import { ROTAS, useSaving } from "../oncall/forms/use-saving.ts";
 import { yamlText } from "../oncall/forms/yaml-text.ts";
 import type { OnCall, Schedule } from "../oncall/schedule.ts";
-import { loadOnCall } from "../oncall/schedule.ts";
+import { loadOnCall, readRotas } from "../oncall/schedule.ts";
 import { browserZone } from "../oncall/zone.ts";
 import { TeamField } from "../teams/team-field.tsx";
-import { type Draft, definitionOf, draftOf } from "./draft.ts";
+import { type Draft, definitionOf, draftOf, edited } from "./draft.ts";
 import { RotaPreview } from "./preview.tsx";
 import { ReferringHandlers } from "./referring-handlers.tsx";
 import { RotaFields } from "./rota-form.tsx";
@@ -43,18 +44,17 @@ export function RotaPage({ route }: { route: Route }) {
   );
   const { data, at, refresh } = polled;
   /** Holds a newly created rota until the next poll includes it. */
-  const [made, setMade] = useState<Rota>();
+  const [made, setMade] = useState<Schedule>();
   useEffect(() => {
     setTitle(id === "" ? "New rota" : id);
   }, [id]);
   if (data === undefined) return <Loading what="rota" loadError={polled.loadError} />;
-  const saved = data.rotas.find((one) => one.id === id);
-  const known = plain(saved) ?? (made?.id === id ? made : undefined);
+  const saved = data.rotas.find((one) => one.id === id) ?? (made?.id === id ? made : undefined);
   return (
     <section class="now">
       <StaleWarning polled={polled} />
       <BackLink page="oncall">On call</BackLink>
-      {id !== "" && known === undefined ? (
+      {id !== "" && saved === undefined ? (
         <p class="none">
           Rota not found: <Name>{id}</Name>.{" "}
           <a class="link" href="#rota">
@@ -62,7 +62,7 @@ export function RotaPage({ route }: { route: Route }) {
           </a>
         </p>
       ) : (
-        <RotaForm key={id} {...{ saved, known, data, at, refresh }} onCreated={setMade} />
+        <RotaForm key={id} {...{ saved, data, at, refresh }} onCreated={setMade} />
       )}
     </section>
   );
@@ -73,28 +73,28 @@ function spanNow(): { readonly from: number; readonly until: number } {
   return { from: beginOf(calendar), until: endOf(calendar) };
 }
 
-function plain(rota: Schedule | undefined): Rota | undefined {
-  if (rota === undefined) return undefined;
-  const { now: _now, next: _next, turns: _turns, swaps: _swaps, ...definition } = rota;
-  return definition;
+/** The definition of a rota, without what the server derives from it. */
+const plain = (rota: Schedule): Rota => definitionOf(draftOf(rota), rota);
+
+async function loadRota(rota: string): Promise<Schedule | undefined> {
+  return readRotas(await call("GET /oncall", { query: { rota } }))[0];
 }
 
 interface Props {
+  /** Undefined for a new rota. */
   readonly saved: Schedule | undefined;
-  /** The saved definition. Undefined for a new rota. */
-  readonly known: Rota | undefined;
-  readonly onCreated: (made: Rota) => void;
+  readonly onCreated: (made: Schedule | undefined) => void;
   readonly data: OnCall;
   readonly at: number;
   readonly refresh: () => void;
 }
 
-function RotaForm({ saved, known, onCreated, data: { people, rotas }, at, refresh }: Props) {
-  const { canEdit, setTeam, store, team } = useOwner(ROTAS, known?.id);
+function RotaForm({ saved, onCreated, data: { people, rotas }, at, refresh }: Props) {
+  const { canEdit, setTeam, store, team } = useOwner(ROTAS, saved?.id);
   const canEditAll = useCanEdit();
   /** The version that the edit started from, for detecting conflicts. */
-  const [base, setBase] = useState(known);
-  const [draft, setDraft] = useState(() => draftOf(base));
+  const [base, setBase] = useState(() => saved && plain(saved));
+  const [draft, setDraft] = useState(() => draftOf(saved, saved?.handoff));
   const [isSaved, setDone] = useState(false);
   const [isTesting, setTesting] = useState(false);
   const calendar = useMemo(() => calendarOf(browserZone(), at), [at]);
@@ -102,22 +102,25 @@ function RotaForm({ saved, known, onCreated, data: { people, rotas }, at, refres
   const preview = usePreview(definition, calendar, canEdit);
   const turns = canEdit ? preview.turns : saved?.turns;
   const { errorText, runAction } = useActionRunner(refresh);
-  const begin = (from: Rota): void => {
-    setBase(from);
-    setDraft(draftOf(from));
+  const begin = (from: Schedule | undefined): void => {
+    setBase(from && plain(from));
+    setDraft(draftOf(from, from?.handoff));
   };
-  const saving = useSaving(store, (made) => {
-    onCreated(made);
-    refresh();
-    // A new rota gets a new URL, which remounts the form.
-    if (base === undefined) location.hash = linkTo("rota", { id: made.id });
-    else begin(made);
-    setDone(true);
-  });
+  const withSaved = (id: string, use: (rota: Schedule | undefined) => void): void =>
+    void runAction(`Could not load ${id}`, async () => use(await loadRota(id)));
+  const saving = useSaving(store, ({ id }) =>
+    withSaved(id, (made) => {
+      onCreated(made);
+      // A new rota gets a new URL, which remounts the form.
+      if (base === undefined) location.hash = linkTo("rota", { id });
+      else begin(made);
+      setDone(true);
+    }),
+  );
   const validationError = saving.validationError ?? preview.validationError;
   const change = (more: Partial<Draft>): void => {
     setDone(false);
-    setDraft({ ...draft, ...more });
+    setDraft(edited(draft, more));
   };
   const isChanged = JSON.stringify(definition) !== JSON.stringify(base);
   const isIncomplete = definition.id === "" || definition.people.length === 0;
@@ -204,7 +207,7 @@ function RotaForm({ saved, known, onCreated, data: { people, rotas }, at, refres
           conflicting={saving.conflicting}
           isNew={base === undefined}
           take={() => {
-            if (saving.conflicting !== undefined) begin(saving.conflicting);
+            if (saving.conflicting !== undefined) withSaved(saving.conflicting.id, begin);
             saving.dismissConflict();
           }}
           keep={() => saving.save(definition, base, true)}

@@ -3,9 +3,9 @@
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import type { RouteEdit, RouteFile, RouteSettings } from "#api/route-editor.ts";
+import { splitMatchers } from "#matchers/label-text.ts";
 import { changesOf, EditForm, type EditSession } from "./edit-form.tsx";
 import { FlagField, SelectField, TextField } from "./fields.tsx";
-import { splitMatchers } from "./labels.ts";
 
 type FileRoute = RouteFile["routes"][number];
 

@@ -3,10 +3,10 @@
 import type { AlertRoute, AlertRoutes } from "#api/alert-routes.ts";
 import type { RouteFile } from "#api/route-editor.ts";
 import { spellDuration } from "#lib/formats/readable.ts";
+import { formatLabels } from "#matchers/label-text.ts";
 import { StatusIcon, type StatusIconName } from "../components/level-icon.tsx";
 import { escapeHidden, Name } from "../components/name.tsx";
 import { linkTo } from "../components/route.ts";
-import { formatLabels } from "./labels.ts";
 import { routeIds } from "./rebase.ts";
 import { RouteAction, RouteForm } from "./route-form.tsx";
 import { type Editor, OpenButton } from "./use-editor.tsx";

@@ -2,6 +2,7 @@
 
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { AlertRoutes } from "#api/alert-routes.ts";
+import { parseLabels } from "#matchers/label-text.ts";
 import { call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { useOwnTeams } from "../api/user.ts";
@@ -16,7 +17,6 @@ import { updateRoute } from "../components/use-route.ts";
 import { TeamFilter, teamIn } from "../teams/team-filter.tsx";
 import { TextField } from "./fields.tsx";
 import { InhibitedBy } from "./inhibited-by.tsx";
-import { parseLabels } from "./labels.ts";
 import { ReceiverForm } from "./receiver-form.tsx";
 import { ReceiverLine } from "./receiver-line.tsx";
 import { RecipientList } from "./recipients.tsx";

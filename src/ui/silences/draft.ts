@@ -1,9 +1,9 @@
 /** Builds the matchers, duration and CLI command of a new silence. */
 
-import { matcherValue } from "#alert/alert-filter.ts";
 import type { Matcher } from "#api/silences.ts";
 import { shellWord } from "#lib/formats/shell-word.ts";
 import { HOUR_MS } from "#lib/time-units.ts";
+import { matcherValue } from "#matchers/alert-filter.ts";
 import { formatMatcher } from "#matchers/syntax.ts";
 import { type Alert, type Fold, shortTopic } from "../alerts/alert.ts";
 

@@ -1,6 +1,6 @@
 /** Applies, edits and completes the filter of the alert list. */
 
-import { AlertFilter, propertyOf, UNACKNOWLEDGED } from "#alert/alert-filter.ts";
+import { AlertFilter, propertyOf, UNACKNOWLEDGED } from "#matchers/alert-filter.ts";
 import { formatMatcher, splitTerms } from "#matchers/syntax.ts";
 import { isUnacknowledged } from "../../acks/ack-format.ts";
 import type { Alert } from "../alert.ts";

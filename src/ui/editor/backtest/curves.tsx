@@ -2,8 +2,8 @@
 
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import UPlot from "uplot";
-import type { LevelName } from "#alert/level.ts";
 import type { BacktestSeries } from "#api/backtests.ts";
+import type { Level as LevelName } from "#api/schema.ts";
 import { HOUR_MS } from "#lib/time-units.ts";
 import { escapeHidden } from "../../components/name.tsx";
 import type { Span } from "./count.ts";

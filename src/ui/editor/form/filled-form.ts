@@ -1,7 +1,7 @@
 /** Everything that a user enters in the rule form. */
 
+import { parseLabels } from "#matchers/label-text.ts";
 import type { FormValues } from "#rules/threshold/form.ts";
-import { parseLabels } from "../../routes/labels.ts";
 
 /** The condition for an expression that has its own comparison, such as `up == 0`. */
 export const ANY_RESULT = "any result";

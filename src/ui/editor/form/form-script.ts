@@ -1,6 +1,7 @@
 /** Converts between the rule form and TICKscript. */
 
 import { parsePrometheusDuration, SECOND } from "#lib/duration.ts";
+import { formatLabels } from "#matchers/label-text.ts";
 import { INITIAL_VALUES, ruleOf, streamScriptOf } from "#rules/threshold/form.ts";
 import type { LevelThreshold } from "#rules/threshold/rule.ts";
 import { writePromRule } from "#rules/threshold/to-prom-script.ts";
@@ -10,7 +11,6 @@ import {
   type NotificationOptions,
   summaryTemplate,
 } from "#rules/threshold/to-script.ts";
-import { formatLabels } from "../../routes/labels.ts";
 import { ANY_RESULT, type FilledForm, labelsOf } from "./filled-form.ts";
 import { queriesOf } from "./rule-keys.ts";
 

@@ -2,10 +2,10 @@
 
 import type { RuleKeys } from "#api/rule-files.ts";
 import { formatTickDuration, parsePrometheusDuration, SECOND } from "#lib/duration.ts";
+import { formatLabels } from "#matchers/label-text.ts";
 import { type FormValues, INITIAL_VALUES } from "#rules/threshold/form.ts";
 import { queryOf } from "#rules/threshold/to-prom-script.ts";
 import { EACH_SERIES, numberText } from "#rules/threshold/to-script.ts";
-import { formatLabels } from "../../routes/labels.ts";
 import { ANY_RESULT, type FilledForm, labelsOf, type NotificationValues } from "./filled-form.ts";
 
 /** The query without the form's threshold. */

@@ -4,9 +4,8 @@
  * Only the server evaluates regular expressions.
  */
 
-import { compileMatcher, literalOf, type Matcher, type RegexCompiler } from "#matchers/matcher.ts";
-import { parseFilterTerm, splitTerms, stripQuotes } from "#matchers/syntax.ts";
-import type { LevelName } from "./level.ts";
+import { compileMatcher, literalOf, type Matcher, type RegexCompiler } from "./matcher.ts";
+import { parseFilterTerm, splitTerms, stripQuotes } from "./syntax.ts";
 
 export const UNACKNOWLEDGED = "unacknowledged";
 /** `nobody` is the keyword of earlier releases, and may be in bookmarked URLs. */
@@ -18,7 +17,7 @@ const DERIVED = ["who", "alertname", "severity"];
 export interface Filterable {
   readonly topic: string;
   readonly id: string;
-  readonly level: LevelName;
+  readonly level: string;
   readonly message: string;
   /** See `AlertView`. */
   readonly rule?: string;

@@ -1,4 +1,4 @@
-/** Converts between labels and the text of the Routes page's input. */
+/** Converts between labels and their text in a form, such as `job=db team="a b"`. */
 
 /** Quotes the values that contain a separator. */
 export function formatLabels(labels: Readonly<Record<string, string>>): string {
