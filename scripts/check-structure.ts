@@ -42,14 +42,7 @@ const SERVER = [
  * browsers.
  */
 const SHARED_WITH_PAGES = [
-  "alert/level.ts",
   "alert/alert-title.ts",
-  "rules/threshold/form.ts",
-  "rules/threshold/known-inputs.ts",
-  "rules/threshold/rule.ts",
-  "rules/threshold/tag-filter.ts",
-  "rules/threshold/to-script.ts",
-  "rules/threshold/to-prom-script.ts",
   "alert/receiver-name.ts",
   "alert/trace-reasons.ts",
 ];
@@ -61,6 +54,7 @@ const API_CLIENT = [
   "api/level-counts.ts",
   "api/outcome-text.ts",
   "api/rule-status-text.ts",
+  "api/rule-terms.ts",
   "api/recipient-text.ts",
 ];
 

@@ -2,9 +2,10 @@
 
 import type { Static } from "@sinclair/typebox";
 import { type Endpoints, query } from "./endpoint.ts";
-import { integer, number, string } from "./scalars.ts";
-import { list, map, named, object, optional } from "./schema.ts";
-import { Diagnostic } from "./scripts.ts";
+import { FormValues, RuleForm } from "./rule-form.ts";
+import { integer, number, oneOf, string } from "./scalars.ts";
+import { list, map, named, object, optional, optionals } from "./schema.ts";
+import { Diagnostic, Measurement, WITH_FORM } from "./scripts.ts";
 import { TaskStatus } from "./tasks.ts";
 
 export const RuleKeys = named("RuleKeys", {
@@ -22,6 +23,7 @@ export const VettedRule = named("VettedRule", {
   line: integer(),
   keys: RuleKeys,
   script: string("The script of the rule's task."),
+  form: optional(RuleForm),
   threshold: optional(
     object({
       from: integer("The UTF-16 index in the file of the number that ends the expression."),
@@ -41,7 +43,45 @@ export type SavedRuleFile = Static<typeof SavedRuleFile>;
 
 const file = { name: string("The name of the file, without its extension."), text: string() };
 
+const { isProm, name, notification } = RuleForm.properties;
+
+export const RuleFormBody = object({
+  isProm,
+  name,
+  values: object(optionals(FormValues.properties)),
+  notification,
+  team: optional(string()),
+  seen: optional(Measurement),
+  metric: optional(object({ name: string(), database: string(), labels: list(string()) })),
+  file: object({
+    ...file,
+    index: optional(integer("The alerting rule to change, from 0. Default: add a rule.")),
+  }),
+  opened: optional(RuleForm),
+  keys: optional(RuleKeys),
+});
+export type RuleFormBody = Static<typeof RuleFormBody>;
+
+export const RuleFormAnswer = object({
+  values: FormValues,
+  format: oneOf(["script", "rule"]),
+  "default-name": string(),
+  "default-address": optional(string("Absent if the routes choose the receiver.")),
+  query: optional(string("The PromQL expression without the threshold.")),
+  error: optional(string()),
+  draft: optional(object({ text: string(), id: string(), script: string() })),
+});
+export type RuleFormAnswer = Static<typeof RuleFormAnswer>;
+
 export const endpoints = {
+  "POST /rule-form": {
+    id: "previewRuleForm",
+    access: "team",
+    summary: "Fills in the defaults of the rule form, and writes its script or Prometheus rule.",
+    body: RuleFormBody,
+    response: RuleFormAnswer,
+    errors: [400],
+  },
   "GET /rule-files": {
     id: "findRuleFile",
     access: "team",
@@ -53,20 +93,9 @@ export const endpoints = {
     id: "vetRuleFile",
     access: "team",
     summary: "Checks a Prometheus rule file, and converts its alerting rules to scripts.",
+    query: query(WITH_FORM),
     body: object(file),
     response: object({ faults: list(Diagnostic), rules: list(VettedRule) }),
-    errors: [400],
-  },
-  "POST /rule-files/edit": {
-    id: "editRuleFile",
-    access: "team",
-    summary: "Changes or adds a rule in the text of a rule file, and keeps its comments and order.",
-    body: object({
-      ...file,
-      index: optional(integer("The alerting rule to change, from 0. Default: add a rule.")),
-      rule: RuleKeys,
-    }),
-    response: object({ text: string(), id: string(), script: string() }),
     errors: [400],
   },
   "POST /rule-files/summary": {

@@ -3,6 +3,7 @@
 import type { Static } from "@sinclair/typebox";
 import { AlertRecipient } from "./alert-routes.ts";
 import { type Endpoints, flag, query } from "./endpoint.ts";
+import { RuleForm } from "./rule-form.ts";
 import { boolean, integer, number, oneOf, string } from "./scalars.ts";
 import { list, map, named, object, optional } from "./schema.ts";
 import { Dbrp, GivenVars, TaskType, Vars } from "./tasks.ts";
@@ -31,8 +32,11 @@ export const VetResult = named("VetResult", {
   vars: Vars,
   dbrps: list(Dbrp),
   nodes: list(ScriptNode),
+  form: optional(RuleForm),
 });
 export type VetResult = Static<typeof VetResult>;
+
+export const WITH_FORM = { form: flag("Adds `form` if the rule form can express the rule.") };
 
 const word = { name: string(), takes: string("The parameter types."), doc: string() };
 
@@ -77,6 +81,10 @@ export const ScriptAlert = named("ScriptAlert", {
   muted: boolean("A silence or a time interval applies now."),
   handlers: list(string(), "The handlers in the script."),
   recipients: list(AlertRecipient),
+  nobody: optional(
+    oneOf(["no-receiver", "no-route", "no-topic", "no-handler"], "Why there are no recipients."),
+  ),
+  "depends-on-data": optional(boolean("Routes can also match the labels of the data.")),
 });
 export type ScriptAlert = Static<typeof ScriptAlert>;
 
@@ -114,7 +122,10 @@ export const endpoints = {
     id: "vetScript",
     access: "team",
     summary: "Checks a script for errors, like `kapacitor vet`.",
-    query: query({ fixes: flag("Adds `summary` and `replacement` to errors that have them.") }),
+    query: query({
+      fixes: flag("Adds `summary` and `replacement` to errors that have them."),
+      ...WITH_FORM,
+    }),
     body: Script,
     response: VetResult,
     errors: [400],
@@ -143,7 +154,13 @@ export const endpoints = {
     id: "listFieldValues",
     access: "team",
     summary: "Returns the recent values of a field, and collects further ones for two minutes.",
-    query: query({ db: string(), rp: string(), measurement: string(), field: string() }),
+    query: query({
+      db: string(),
+      rp: string(),
+      measurement: string(),
+      field: string(),
+      filter: string("Matchers on tags, as in the rule form."),
+    }),
     response: object({
       series: list(
         object({
@@ -153,6 +170,7 @@ export const endpoints = {
         }),
       ),
       truncated: boolean("There are more series."),
+      "filtered-out": optional(integer("The number of series that the filter excludes.")),
     }),
   },
   "GET /udfs": {

@@ -287,6 +287,7 @@ export class AlertService {
       counts: this.#counts,
       disabledServices: this.#disabledServices,
       missingRota: (spec) => this.handlers.onCall.missingRota(spec),
+      inspectInline: (script) => this.handlers.inspectInline(script),
       earlyDropped: () => this.#earlyDropped,
     });
   }

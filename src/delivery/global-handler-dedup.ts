@@ -11,10 +11,14 @@ import { LEFT_TO_ROUTES } from "#alert/trace-reasons.ts";
 import type { ActiveHandler } from "./active-handler.ts";
 import type { DeliveryContext } from "./context.ts";
 
-export class GlobalHandlerDedup {
-  readonly #context: DeliveryContext;
+interface DedupContext extends Pick<DeliveryContext, "clock" | "routing"> {
+  readonly registry: Pick<DeliveryContext["registry"], "findToSend" | "of">;
+}
 
-  constructor(context: DeliveryContext) {
+export class GlobalHandlerDedup {
+  readonly #context: DedupContext;
+
+  constructor(context: DedupContext) {
     this.#context = context;
   }
 

@@ -10,7 +10,7 @@ import type { AlertEvent } from "#alert/event.ts";
 import { globalHandlers, globalOptionsOf } from "#alert/global-handlers.ts";
 import type { HandlerServices } from "#alert/handler.ts";
 import type { HandlerKinds } from "#alert/handler-kinds.ts";
-import type { EventMatch, MatchVerdict } from "#alert/match.ts";
+import type { EventMatch } from "#alert/match.ts";
 import { HEALTH_TOPIC, RULES_TOPIC } from "#alert/topic-table.ts";
 import type { GlobalHandlerDedup } from "./global-handler-dedup.ts";
 import type { Attaching } from "./handler-manager.ts";
@@ -24,7 +24,7 @@ export interface GlobalTopicHandlersDeps extends Attaching {
 /** The task name that marks an event without a task, by topic. */
 const SOURCES = { [RULES_TOPIC]: "", [HEALTH_TOPIC]: HEALTH_TOPIC };
 
-const OTHER_SOURCE: MatchVerdict = { kind: "differs", why: "its task notifies global receivers" };
+export const OTHER_SOURCE = "its task notifies global receivers";
 
 export class GlobalTopicHandlers {
   readonly #deps: GlobalTopicHandlersDeps;
@@ -65,6 +65,6 @@ export class GlobalTopicHandlers {
     const isOwn = ({ taskName, name, hops }: AlertEvent): boolean =>
       taskName === task && name !== "" && hops === 0;
     return (event, previousLevel) =>
-      isOwn(event) ? unlessDuplicate(event, previousLevel) : OTHER_SOURCE;
+      isOwn(event) ? unlessDuplicate(event, previousLevel) : { kind: "differs", why: OTHER_SOURCE };
   }
 }

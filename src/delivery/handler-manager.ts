@@ -36,6 +36,13 @@ export interface HandlerManagerDeps
   readonly disabledServices: DisabledServices;
 }
 
+/** The handler properties of an alert node, with its inline topic and its named topic. */
+interface InlineCalls {
+  readonly topic: string;
+  readonly calls: readonly PropertyCall[];
+  readonly named: string;
+}
+
 export class HandlerManager implements HandlerTable {
   readonly attaching: Attaching;
   readonly onCall: OnCallHandlers;
@@ -162,15 +169,8 @@ export class HandlerManager implements HandlerTable {
    */
   openInline(topic: string, calls: readonly PropertyCall[], named: string): void {
     const { registry } = this.#context;
-    const { kinds, services, lifecycle, disabledServices } = this.#deps;
-    const checked = calls.map((call) => kinds.inline(call));
-    const globals = globalHandlers(kinds, services, calls);
-    for (const kind of globals.kinds) {
-      const handler = kinds.inlineOf(kind, globalOptionsOf(services, kind) ?? {});
-      const id = inlineId(kind.kind, checked.length);
-      const match = globals.isOnce ? this.#globalDedup.unless(topic, named, id) : handler.match;
-      checked.push({ ...handler, match });
-    }
+    const { lifecycle, disabledServices } = this.#deps;
+    const checked = this.#inlineHandlers({ topic, calls, named }, this.#globalDedup);
     this.#checkHere(topic, checked);
     disabledServices.opened(
       topic,
@@ -182,6 +182,46 @@ export class HandlerManager implements HandlerTable {
     if (checked.length > 0 || hadHandlers) {
       this.#context.ownership.openInline(topic, describe(checked));
     }
+  }
+
+  /**
+   * Returns closed copies of the handlers that `openInline` would attach, which only tell whom they
+   * notify. A script with invalid options cannot start, and has none.
+   */
+  inspectInline(script: InlineCalls): readonly ActiveHandler[] {
+    const { clock, registry, routing } = this.#context;
+    let handlers: readonly ActiveHandler[] = [];
+    const of = (topic: string) => (topic === script.topic ? handlers : registry.of(topic));
+    const findToSend = (topic: string, id: string) =>
+      of(topic).find((one) => one.identity.id === id);
+    const dedup = new GlobalHandlerDedup({ clock, routing, registry: { of, findToSend } });
+    try {
+      const checked = this.#inlineHandlers(script, dedup).map((one): CheckedHandler => {
+        const why = one.kind.checkHere?.(one.options, this.#deps.services);
+        return why === undefined ? one : { ...one, match: () => ({ kind: "differs", why }) };
+      });
+      handlers = registry.inspectInline(script.topic, checked, script.named || script.topic);
+      return handlers;
+    } catch {
+      return [];
+    }
+  }
+
+  /** The script's own handlers, followed by the global ones. */
+  #inlineHandlers(
+    { calls, named, topic }: InlineCalls,
+    dedup: GlobalHandlerDedup,
+  ): readonly CheckedHandler[] {
+    const { kinds, services } = this.#deps;
+    const checked = calls.map((call) => kinds.inline(call));
+    const globals = globalHandlers(kinds, services, calls);
+    for (const kind of globals.kinds) {
+      const handler = kinds.inlineOf(kind, globalOptionsOf(services, kind) ?? {});
+      const id = inlineId(kind.kind, checked.length);
+      const match = globals.isOnce ? dedup.unless(topic, named, id) : handler.match;
+      checked.push({ ...handler, match });
+    }
+    return checked;
   }
 
   #checkHere(topic: string, handlers: readonly CheckedHandler[]): void {

@@ -125,6 +125,25 @@ export class HandlerRegistry {
     return handler;
   }
 
+  /** Like `inspect`, for the handlers of a script. They keep their `match`. */
+  inspectInline(
+    topic: string,
+    checked: readonly CheckedHandler[],
+    shownIn: string,
+  ): readonly ActiveHandler[] {
+    return checked.map((one, place) => {
+      const { kind } = one.kind;
+      const id = inlineId(kind, place);
+      const handler = this.#open(
+        { topic, shownIn, id, kind, spec: undefined },
+        one,
+        new HandlerLog(topic, id),
+      );
+      this.#retire(handler);
+      return handler;
+    });
+  }
+
   /** Returns the `match` that a definition applies to recoveries. One that escalates applies none. */
   recoveryMatchOf(spec: HandlerSpec): CheckedHandler["match"] | undefined {
     const checked = this.#deps.kinds.check(spec);

@@ -96,8 +96,8 @@ export interface HandlerActivity {
 export interface DeliveryReports {
   /** Sweeps the notification log now. */
   audit(): Promise<DeliveryAudit>;
-  /** Returns what each handler and route would do with the event. */
-  recipients(event: AlertEvent): readonly Recipient[];
+  /** Returns what each handler and route would do with the event. `draft` is the handlers of an unsaved script. */
+  recipients(event: AlertEvent, draft?: readonly PropertyCall[]): readonly Recipient[];
   reach(): Reach;
   /** The last evaluations of an event ID, oldest first; empty when nothing is remembered. */
   trace(topic: string, id: string): readonly TraceEvaluation[];

@@ -5,7 +5,7 @@ import type { Labels } from "#alert/group-notification.ts";
 import { levelBefore } from "#alert/incident.ts";
 import { CRITICAL, levelName, parseLevel } from "#alert/level.ts";
 import type { Recipient } from "#alert/recipient.ts";
-import { isInlineTopicId, RULES_TOPIC } from "#alert/topic-table.ts";
+import { RULES_TOPIC } from "#alert/topic-table.ts";
 import type { AlertmanagerConfig } from "#alertmanager/config/config.ts";
 import type { Inhibitor } from "#alertmanager/inhibition.ts";
 import { labelsOf } from "#alertmanager/labels.ts";
@@ -69,27 +69,38 @@ export function explainScript(
 ): readonly ScriptAlert[] {
   const { clock, delivery, routes, silences } = services;
   const state = { id: "", task: task.id, message: "", details: "", duration: 0, time: clock.now() };
-  return alertTargets(task, services).flatMap(({ handlers, levels, tags, topic }) =>
+  return alertTargets(task, services).flatMap(({ handlerCalls, handlers, levels, tags, topic }) =>
     levels.toReversed().map((level) => {
       const event = eventOf(topic, { ...state, level, tags });
-      const all = topic === "" ? [] : delivery.recipients(event);
       const labels = routes.routedLabels(topic, event);
       const reached = labels && routes.config ? matchRoutes(routes.config.route, labels) : [];
       const muted =
         silences.matching(event).length > 0 ||
         reached.some((route) => mutingIntervals(route, state.time.ms).length > 0);
-      // The inline handlers that run are those of the saved script.
-      const recipients = all.filter((one) => !isInlineTopicId(one.topic)).map(recipientJson);
+      const recipients = delivery.recipients(event, handlerCalls).map(recipientJson);
+      const routed = topic !== "" && routes.topics.has(topic);
+      const hasChoices = routed && (routes.config?.route.routes.length ?? 0) > 0;
       return {
         level: levelName(level),
         topic,
-        routed: topic !== "" && routes.topics.has(topic),
+        routed,
         muted,
         handlers,
         recipients,
+        ...(recipients.length === 0 && { nobody: whyNobody(topic, routes) }),
+        ...(hasChoices && { "depends-on-data": true }),
       };
     }),
   );
+}
+
+function whyNobody(
+  topic: string,
+  routes: RouteFeature["routes"],
+): NonNullable<ScriptAlert["nobody"]> {
+  if (topic === "") return "no-topic";
+  if (!routes.topics.has(topic)) return "no-handler";
+  return routes.config === undefined ? "no-receiver" : "no-route";
 }
 
 /** Without a topic, the query is about the first topic of its task. Throws `invalid` if there is none. */

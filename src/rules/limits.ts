@@ -16,3 +16,6 @@ export const FIELD_SERIES_MAX = 1_000;
 
 /** Maximum alerting rules of a file in the editor, which converts all of them after each change. */
 export const EDITED_RULES_MAX = 500;
+
+/** Maximum characters of a script or an expression that opens in the rule form. */
+export const FORM_TEXT_MAX = 10_000;

@@ -6,7 +6,7 @@ import { taskTopics } from "#engine/alert-node/task-topics.ts";
 import { teamOptions } from "#engine/alert-node/team-alerts.ts";
 import { Calls } from "#engine/calls.ts";
 import { TEAM_LABEL } from "#lib/teams.ts";
-import type { NodeDefinition } from "#tick/environment.ts";
+import type { NodeDefinition, PropertyCall } from "#tick/environment.ts";
 import type { Language } from "./ports.ts";
 import type { StoredTask } from "./task-store.ts";
 
@@ -15,6 +15,7 @@ export interface AlertTarget {
   readonly topic: string;
   /** The names of its inline handlers, such as `slack`. */
   readonly handlers: readonly string[];
+  readonly handlerCalls: readonly PropertyCall[];
   readonly levels: readonly Level[];
   /** The tags that the script itself sets. */
   readonly tags: Readonly<Record<string, string>>;
@@ -60,6 +61,7 @@ export function alertTargets(
           topic: implicit?.get(node.name) ?? topic,
           tags: { ...constantTags(node), ...(team && { [TEAM_LABEL]: team }) },
           handlers: handlers.map(({ name }) => name),
+          handlerCalls: handlers,
           levels: FIRING_LEVELS.filter((level) => levels[level] !== undefined),
           team,
           idTemplate: templates.id,

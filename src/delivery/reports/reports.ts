@@ -17,9 +17,11 @@ import { SENT_ELSEWHERE } from "#alert/trace-reasons.ts";
 import { countWaits, type Wait } from "#alert/waits.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
+import type { PropertyCall } from "#tick/environment.ts";
 import type { ActiveHandler } from "../active-handler.ts";
 import type { DeliveryComponents } from "../components.ts";
 import type { DeliveryContext } from "../context.ts";
+import type { HandlerManager } from "../handler-manager.ts";
 import { IDLE_CONTACT_METRICS_MAX } from "../limits.ts";
 import type {
   DeliveryAudit,
@@ -30,6 +32,7 @@ import type {
   Reach,
 } from "../ports.ts";
 import { handlerKey } from "../retry/receiver-backoff.ts";
+import { draftRecipients } from "./draft-recipients.ts";
 import { testHandler } from "./handler-tests.ts";
 import type { KindCounts } from "./kind-counts.ts";
 import { reachOf } from "./reach.ts";
@@ -50,6 +53,7 @@ export interface ReportsDeps
   readonly disabledServices: DisabledServices;
   /** See `OnCallHandlers`. */
   missingRota(spec: HandlerSpec): readonly string[];
+  readonly inspectInline: HandlerManager["inspectInline"];
   /** Returns the number of events dropped because the startup buffer was full. */
   earlyDropped(): number;
 }
@@ -119,7 +123,8 @@ export class Reports implements DeliveryReports {
     });
   }
 
-  recipients(event: AlertEvent): readonly Recipient[] {
+  recipients(event: AlertEvent, draft?: readonly PropertyCall[]): readonly Recipient[] {
+    if (draft) return draftRecipients(this.#context, event, draft, this.#deps.inspectInline);
     return recipientsOf(this.#context, event);
   }
 

@@ -16,7 +16,7 @@ import { belowRoot } from "./request-path.ts";
 const READ_ONLY: ReadonlySet<string> = new Set([
   ...["vetScript", "formatScript", "adviseOnScript", "checkDefinitions", "planDefinitions"],
   ...["previewRota", "runBacktest", "createTestCase", "previewRouteEdit", "listScriptRecipients"],
-  ...["previewSilence", "vetRuleFile", "editRuleFile", "previewSummary"],
+  ...["previewSilence", "vetRuleFile", "previewSummary", "previewRuleForm"],
 ]);
 
 /** The properties of a request body that identify an object or an action, and hold no secrets. */

@@ -14,7 +14,7 @@ export const measurements = [
   route("GET /measurements/values", async ({ query }, services) => {
     const { db = "", rp = "", measurement = "", field = "" } = query;
     const { fieldValues } = await import("#rules/threshold/field-values.ts");
-    return fieldValues({ db, rp, measurement, field }, services);
+    return fieldValues({ db, rp, measurement, field }, services, query.filter);
   }),
   route("GET /measurements", (_call, { engine }) => {
     const rows = engine.measurements().map(({ suspectedStatusTags, ...seen }) => {

@@ -7,7 +7,7 @@ import { badRequest } from "../errors.ts";
 import { routesUsing } from "../route.ts";
 import type { Services } from "../services.ts";
 
-type Uses = Services<"tasks">;
+type Uses = Services<"routes" | "tasks">;
 const route = routesUsing<Uses>();
 
 export const ruleFiles = [
@@ -19,14 +19,28 @@ export const ruleFiles = [
     const file = savedRuleFileOf(task, services.tasks, contextOf(services));
     return file === undefined ? {} : { file };
   }),
-  route("POST /rule-files/vet", async ({ body }, services) => {
+  route("POST /rule-files/vet", async ({ body, query }, services) => {
     const { vetRuleFile } = await import("#rules/prometheus/rule-vetting.ts");
-    return vetRuleFile(await fileOf(body), contextOf(services));
+    const vetted = await vetRuleFile(await fileOf(body), contextOf(services));
+    if (!query.form) return vetted;
+    const { formOfKeys } = await import("#rules/threshold/rule-keys.ts");
+    const rules = vetted.rules.map((rule) => {
+      const form = formOfKeys(rule.keys);
+      return form ? { ...rule, form } : rule;
+    });
+    return { ...vetted, rules };
   }),
-  route("POST /rule-files/edit", async ({ body }, services) => {
+  route("POST /rule-form", async ({ body }, services) => {
     const { editRule } = await import("#rules/prometheus/rule-editing.ts");
-    const file = await fileOf(body);
-    return orBadRequest(() => editRule(file, body.index, body.rule, contextOf(services)));
+    const { answerForm } = await import("#rules/threshold/form-answer.ts");
+    const { hasTaskTopics = false, routes } = services;
+    const file = await fileOf(body.file);
+    return answerForm(body, {
+      hasTaskTopics,
+      usesRoutes: routes.config !== undefined || routes.topics.isConfigured,
+      isRouted: (topic) => routes.topics.has(topic),
+      writeRule: (keys) => editRule(file, body.file.index, keys, contextOf(services)),
+    });
   }),
   route("POST /rule-files/summary", async ({ body }) => {
     const { renderSummary } = await import("#rules/threshold/summary-preview.ts");

@@ -13,12 +13,15 @@ const route =
   routesUsing<Services<"alerts" | "definitions" | "history" | "routes" | "silences" | "tasks">>();
 
 export const scripts = [
-  route("POST /scripts/vet", ({ body, query }, { language }) => {
+  route("POST /scripts/vet", async ({ body, query }, { language }) => {
     const vetted = language.vet(body.script);
     const faults = query.fixes
       ? vetted.faults
       : vetted.faults.map(({ line, char, message, hint }) => ({ line, char, message, hint }));
-    return compactJsonResponse({ ...vetted, faults });
+    const form = query.form
+      ? (await import("#rules/threshold/form-script.ts")).formOfScript(body.script)
+      : undefined;
+    return compactJsonResponse({ ...vetted, faults, ...(form && { form }) });
   }),
   route("POST /scripts/format", (call, { language }) => {
     try {

@@ -2,8 +2,7 @@
 
 import { Calls } from "#engine/calls.ts";
 import { type Comparison, splitComparison } from "#lib/formats/promql.ts";
-import { tickString } from "#lib/formats/tick-text.ts";
-import { numberText } from "#rules/threshold/to-script.ts";
+import { numberText, tickString } from "#lib/formats/tick-text.ts";
 import type { Language } from "#tasks/ports.ts";
 import type { StoredTask } from "#tasks/task-store.ts";
 import { CHART_RANGE_MS, CHART_RUNS_MAX } from "./limits.ts";

@@ -4,9 +4,9 @@ import { type AlertEvent, dataTimeOf } from "#alert/event.ts";
 import { LEVEL_NAMES, type Level, levelName } from "#alert/level.ts";
 import type { Chart } from "#alert/message/chart.ts";
 import type { BacktestAlert, BacktestSeries } from "#api/backtests.ts";
+import { crosses, valueThresholds } from "#api/rule-terms.ts";
 import type { Comparison } from "#lib/formats/promql.ts";
 import { MINUTE_MS } from "#lib/time-units.ts";
-import { crosses, valueThresholds } from "#rules/threshold/rule.ts";
 import { downsample, type Values } from "./downsample.ts";
 import { CHART_VALUES_MAX } from "./limits.ts";
 

@@ -7,9 +7,9 @@
 
 import type { LevelName } from "#alert/level.ts";
 import type { BacktestAlert } from "#api/backtests.ts";
+import { type LevelThreshold, OPERATOR_WORDS } from "#api/rule-terms.ts";
+import { numberText } from "#lib/formats/tick-text.ts";
 import type { ScriptEdit } from "../threshold/add-for-clause.ts";
-import { type LevelThreshold, OPERATOR_WORDS } from "../threshold/rule.ts";
-import { numberText } from "../threshold/to-script.ts";
 
 /** An alert that fired in the past. */
 export interface PastAlert {

@@ -13,6 +13,7 @@ import { MINUTE_MS } from "#lib/time-units.ts";
 import type { TaskFeature } from "#tasks/feature.ts";
 import type { BacktestPort } from "../feature.ts";
 import { FIELD_SERIES_MAX, FIELD_WATCHES_MAX } from "../limits.ts";
+import { compileFilter } from "./tag-filter.ts";
 
 type Uses = Runtime & BacktestPort & TaskFeature;
 type Field = Readonly<Record<"db" | "rp" | "measurement" | "field", string>>;
@@ -29,7 +30,7 @@ interface Values {
 
 const watchesOf = new WeakMap<Uses["engine"], Map<string, Watch>>();
 
-export function fieldValues(field: Field, services: Uses) {
+export function fieldValues(field: Field, services: Uses, filter = "") {
   const watches = watchesOf.get(services.engine) ?? new Map<string, Watch>();
   watchesOf.set(services.engine, watches);
   const key = JSON.stringify(field);
@@ -37,7 +38,11 @@ export function fieldValues(field: Field, services: Uses) {
     watches.values().next().value?.close();
   const watch = watches.get(key) ?? new Watch(field, services, () => watches.delete(key));
   watches.set(key, watch);
-  return watch.read();
+  const { series: all, truncated } = watch.read();
+  const matches = compileFilter(filter);
+  const series = all.filter(({ tags }) => matches(tags));
+  const excluded = all.length - series.length;
+  return { series, truncated, ...(excluded > 0 && { "filtered-out": excluded }) };
 }
 
 class Watch {

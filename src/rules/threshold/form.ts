@@ -1,27 +1,11 @@
 /** The values of the rule form: their defaults for a measurement, and the rule that they describe. */
 
+import type { FormValues } from "#api/rule-form.ts";
+import { EACH_SERIES, type LevelThreshold, numericFields, type Rule } from "#api/rule-terms.ts";
 import type { Measurement } from "#api/scripts.ts";
 import { knownInput } from "./known-inputs.ts";
-import type { LevelThreshold, Rule } from "./rule.ts";
 import { parseFilter } from "./tag-filter.ts";
-import { EACH_SERIES, type MissingData, type NotificationOptions, writeRule } from "./to-script.ts";
-
-export interface FormValues {
-  readonly db: string;
-  readonly rp: string;
-  readonly measurement: string;
-  readonly field: string;
-  readonly isRate: boolean;
-  readonly direction: string;
-  readonly limit: string;
-  readonly minutes: string;
-  readonly tag: string;
-  /** Tags that do not count when grouping by all tags, separated by commas. */
-  readonly except: string;
-  readonly missingData: MissingData;
-  /** Matchers on tags, such as `host=~db.* cpu=cpu-total`. */
-  readonly filter: string;
-}
+import { type NotificationOptions, writeRule } from "./to-script.ts";
 
 export const INITIAL_VALUES: FormValues = {
   db: "telegraf",
@@ -37,9 +21,6 @@ export const INITIAL_VALUES: FormValues = {
   missingData: "keep",
   filter: "",
 };
-
-export const numericFields = ({ fields }: Measurement): readonly string[] =>
-  Object.keys(fields).filter((name) => ["float", "int", "uint"].includes(fields[name] ?? ""));
 
 /** Fields whose low values are the problem. */
 const HEADROOM = /(^|_)(idle|free|available)(_|$)/;
@@ -83,6 +64,21 @@ export function withMeasurement(
     },
     suggested?.[0] ?? (fields === undefined ? values.field : (fields[0] ?? "")),
   );
+}
+
+/** Fills the fields that the user has not set with the defaults for the measurement and its field. */
+export function withDefaults(
+  chosen: Partial<FormValues>,
+  isProm: boolean,
+  seen: Measurement | undefined,
+): FormValues {
+  if (isProm) return { ...INITIAL_VALUES, measurement: "", missingData: "resolve", ...chosen };
+  const usual = withMeasurement(
+    INITIAL_VALUES,
+    chosen.measurement ?? INITIAL_VALUES.measurement,
+    seen,
+  );
+  return { ...withField(usual, chosen.field ?? usual.field), ...chosen };
 }
 
 export function ruleOf(

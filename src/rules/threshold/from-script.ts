@@ -6,6 +6,7 @@
  */
 
 import { LEVEL_NAMES } from "#alert/level.ts";
+import type { Held, Operator, Rule, Threshold } from "#api/rule-terms.ts";
 import { type AlertOptions, readAlertOptions } from "#engine/alert-node/alert-options.ts";
 import { argument, Calls } from "#engine/calls.ts";
 import { queryAbove } from "#engine/prometheus/script-rules.ts";
@@ -14,7 +15,6 @@ import { toFloat } from "#lib/int64.ts";
 import type { NodeDefinition } from "#tick/environment.ts";
 import type { Binary, Expression } from "#tick/syntax/ast.ts";
 import { children, referencesOf } from "#tick/syntax/inspect.ts";
-import type { Held, Operator, Rule, Threshold } from "./rule.ts";
 import type { ThresholdPositions } from "./threshold-positions.ts";
 
 export interface ReadRule {

@@ -3,6 +3,7 @@
 import { tickReference, tickString } from "#lib/formats/tick-text.ts";
 import type { Matcher } from "#matchers/matcher.ts";
 import { parseTerm, splitTerms } from "#matchers/syntax.ts";
+import { Regex } from "#tick/lambda/regex.ts";
 
 /** Its name is that of a tag. */
 export type TagMatcher = Matcher;
@@ -24,23 +25,22 @@ function problemOf({ isRegex, name, value }: Matcher): string {
   if (!isRegex && /[*,]/.test(value))
     return `= compares the exact text. For a pattern, write ${name.slice("tag:".length)}=~db.* or ${name.slice("tag:".length)}=~a|b, and separate filters with spaces.`;
   try {
-    if (isRegex) new RegExp(value);
+    if (isRegex) new Regex(value);
     return "";
   } catch {
     return `${value} is not a valid regular expression.`;
   }
 }
 
-export function matchesFilter(
-  matchers: readonly TagMatcher[],
-  tags: Readonly<Record<string, string>>,
-): boolean {
-  return matchers.every(({ isEqual, isRegex, name, value }) => {
-    const own = tags[name];
-    // In a script, a condition on a missing tag is never true.
-    if (own === undefined) return false;
-    return (isRegex ? new RegExp(`^(?:${value})$`).test(own) : own === value) === isEqual;
+/** An invalid filter matches all series. */
+export function compileFilter(text: string): (tags: Readonly<Record<string, string>>) => boolean {
+  const tests = parseFilter(text).matchers.map(({ isEqual, isRegex, name, value }) => {
+    const regex = isRegex ? new Regex(`^(?:${value})$`) : undefined;
+    return { name, passes: (own: string) => (regex?.test(own) ?? own === value) === isEqual };
   });
+  // In a script, a condition on a missing tag is never true.
+  return (tags) =>
+    tests.every(({ name, passes }) => Object.hasOwn(tags, name) && passes(tags[name] ?? ""));
 }
 
 export function whereLines(matchers: readonly TagMatcher[]): readonly string[] {

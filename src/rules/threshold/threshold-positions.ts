@@ -3,10 +3,10 @@
  * task's vars.
  */
 
+import type { NumberPosition } from "#api/rule-terms.ts";
 import type { Position } from "#tick/environment.ts";
 import type { Statement } from "#tick/syntax/ast.ts";
 import { parseScript } from "#tick/syntax/parser.ts";
-import type { NumberPosition } from "./rule.ts";
 
 const NUMBER = /-?[\d.]+/y;
 const NAME = /[\p{L}_][\p{L}\p{N}_]*/uy;

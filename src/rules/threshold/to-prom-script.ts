@@ -1,10 +1,9 @@
 /** Generates the script for a threshold rule on a Prometheus metric. */
 
+import { EACH_SERIES, type Rule } from "#api/rule-terms.ts";
 import { formatTickDuration, SECOND } from "#lib/duration.ts";
-import { tickString } from "#lib/formats/tick-text.ts";
-import type { Rule } from "./rule.ts";
+import { numberText, tickString } from "#lib/formats/tick-text.ts";
 import {
-  EACH_SERIES,
   groupTemplate,
   ID_LINE,
   labelLines,
@@ -12,7 +11,6 @@ import {
   messageLine,
   missingDataLines,
   type NotificationOptions,
-  numberText,
   PROPERTIES,
   receiverLines,
   roundedField,

@@ -3,10 +3,17 @@
  * and to edit from a chart.
  */
 
+import type { FormValues } from "#api/rule-form.ts";
+import {
+  EACH_SERIES,
+  type Held,
+  type LevelThreshold,
+  OPERATOR_WORDS,
+  type Rule,
+} from "#api/rule-terms.ts";
 import { formatTickDuration, MILLISECOND } from "#lib/duration.ts";
-import { tickReference, tickString } from "#lib/formats/tick-text.ts";
+import { numberText, tickReference, tickString } from "#lib/formats/tick-text.ts";
 import { HOUR_MS } from "#lib/time-units.ts";
-import { type Held, type LevelThreshold, OPERATOR_WORDS, type Rule } from "./rule.ts";
 import { type TagMatcher, whereLines } from "./tag-filter.ts";
 
 export interface NotificationOptions {
@@ -17,7 +24,7 @@ export interface NotificationOptions {
   readonly summary?: string;
 }
 
-export type MissingData = "keep" | "fire" | "resolve";
+export type MissingData = FormValues["missingData"];
 
 /**
  * The parts of a script that are not in the rule: its data source and the receiver of its alerts.
@@ -39,9 +46,6 @@ export interface RuleOptions extends NotificationOptions {
   readonly isFloat?: boolean;
 }
 
-/** Groups by all tags or labels, so that a healthy series cannot resolve another one's alert. */
-export const EACH_SERIES = "*";
-
 /** The default ID lacks the task, so two rules on one measurement would share their alerts. */
 export const ID_LINE = "        .id('{{ .TaskName }}:{{ .Group }}')";
 
@@ -58,15 +62,6 @@ export function roundedField(field: string, threshold: number): string {
 /** The alert property for each level, which is also the name of its var. */
 export const PROPERTIES = { INFO: "info", WARNING: "warn", CRITICAL: "crit" } as const;
 const LEVEL_LABELS = { INFO: "Information", WARNING: "Warning", CRITICAL: "Critical" } as const;
-
-/** Formats floats with full precision and without digit grouping. */
-const DIGITS = { useGrouping: false, maximumFractionDigits: 20 } as const;
-
-/** A number as TICKscript reads it: without exponents, and floats with a dot. */
-export function numberText(value: number, isFloat: boolean): string {
-  const text = value.toLocaleString("en", DIGITS);
-  return isFloat && !text.includes(".") ? `${text}.0` : text;
-}
 
 /** Escapes literal text for use in a message template. */
 const plain = (text: string): string => text.replaceAll("{{", '{{"{{"}}');

@@ -16,6 +16,7 @@ interface Debounced<T> {
 export function useDebounced<Input, T>(
   input: Input | undefined,
   load: (input: Input, signal: AbortSignal) => Promise<T>,
+  delayMs = DEBOUNCE_MS,
 ): Debounced<T> {
   const key = JSON.stringify(input);
   const [result, setResult] = useState<{ key?: string; data?: T; error?: ApiError }>({});
@@ -28,7 +29,7 @@ export function useDebounced<Input, T>(
         (error: ApiError) => ({ error }),
       );
       if (!controller.signal.aborted) setResult({ key, ...found });
-    }, DEBOUNCE_MS);
+    }, delayMs);
     return () => {
       clearTimeout(timer);
       controller.abort();

@@ -22,10 +22,14 @@ type Vetted = Omit<VetResultWithText, "rule" | "script">;
 
 async function vet(text: string, name: string, signal: AbortSignal): Promise<Vetted> {
   if (!isRuleFileText(text)) {
-    const request = { query: { fixes: true }, body: { script: text }, signal };
+    const request = { query: { fixes: true, form: true }, body: { script: text }, signal };
     return { ...(await call("POST /scripts/vet", request)), text };
   }
-  const found = await call("POST /rule-files/vet", { body: { name, text }, signal });
+  const found = await call("POST /rule-files/vet", {
+    query: { form: true },
+    body: { name, text },
+    signal,
+  });
   return { ...found, text, type: "batch", template: false, vars: {}, dbrps: [], nodes: [] };
 }
 

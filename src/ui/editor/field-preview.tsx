@@ -1,9 +1,9 @@
 /** Charts a field's recent values with the rule form's threshold, and counts the series that would fire. */
 
+import { useRef } from "preact/hooks";
 import type { ResponseBody } from "#api/endpoints.ts";
+import type { FormValues } from "#api/rule-form.ts";
 import { formatLabels } from "#matchers/label-text.ts";
-import type { FormValues } from "#rules/threshold/form.ts";
-import { matchesFilter, parseFilter } from "#rules/threshold/tag-filter.ts";
 import { call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { pluralize } from "../components/format.ts";
@@ -16,22 +16,25 @@ const LINES_MAX = 40;
 const NAMES_MAX = 3;
 
 export function FieldPreview({ values }: { values: FormValues }) {
-  const { db, rp, measurement, field, direction, isRate, minutes } = values;
-  const query = { db, rp, measurement, field };
-  const { data } = usePolled(
+  const { db, rp, measurement, field, filter, direction, isRate, minutes } = values;
+  const query = { db, rp, measurement, field, filter };
+  const polled = usePolled(
     `values ${JSON.stringify(query)}`,
     (signal) => call("GET /measurements/values", { query, signal }),
     EVERY_MS,
   );
+  // The chart stays on the screen while the filter is typed.
+  const last = useRef(polled.data);
+  last.current = polled.data ?? last.current;
+  const data = last.current;
   if (data === undefined) return null;
-  const { matchers } = parseFilter(values.filter);
-  const matching = data.series.filter(({ tags }) => matchesFilter(matchers, tags));
+  const { series: matching, "filtered-out": excluded = 0 } = data;
   const all = (isRate ? matching.map(rateOf) : matching).filter((one) => one.values.length > 0);
   if (all.length === 0)
     return (
       <p class="aside" role="status">
-        {data.series.length > 0 && matching.length === 0
-          ? `None of the ${pluralize(data.series.length, "series", "series")} matches the filter.`
+        {excluded > 0 && matching.length === 0
+          ? `None of the ${pluralize(excluded, "series", "series")} matches the filter.`
           : "Waiting for the next values of this field…"}
       </p>
     );

@@ -20,20 +20,17 @@ export function ScriptRecipients({ team = "", ...task }: RequestBody<"POST /scri
       {alerts.map((alert, i) => (
         <div key={i}>
           <b>Who would be notified{alerts.length > 1 && ` at ${alert.level}`}</b>
-          {alert.handlers.length > 0 && (
-            <p>The script’s own handlers: {alert.handlers.join(", ")}</p>
-          )}
           {alert.muted && (
             <p>At the moment, a silence or a time interval would delay notifications.</p>
           )}
           {alert.recipients.length > 0 && <RecipientList recipients={alert.recipients} />}
-          {alert.handlers.length + alert.recipients.length === 0 && <Nobody {...{ alert, team }} />}
+          <Nobody {...{ alert, team }} />
         </div>
       ))}
       <EffectList effects={data?.effects} warnings={data?.advisories ?? []} />
-      {alerts.some(({ recipients, routed }) => routed && recipients.length > 0) && (
+      {alerts.some((alert) => alert["depends-on-data"]) && (
         <p class="aside">
-          Routes that match the tags of the data can change this.{" "}
+          Routes that match the labels of the data can change this.{" "}
           <a class="link" href={linkTo("routes", { team })}>
             Show routes
           </a>
@@ -43,17 +40,22 @@ export function ScriptRecipients({ team = "", ...task }: RequestBody<"POST /scri
   );
 }
 
-function Nobody({ alert: { routed, topic }, team }: { alert: ScriptAlert; team: string }) {
-  if (routed)
+function Nobody({ alert: { nobody, topic }, team }: { alert: ScriptAlert; team: string }) {
+  if (nobody === undefined) return null;
+  if (nobody === "no-receiver" || nobody === "no-route")
     return (
       <p>
-        Nobody, because no route sends this alert.{" "}
+        Nobody, because{" "}
+        {nobody === "no-route"
+          ? "no route sends this alert to a receiver"
+          : "there is no receiver yet"}
+        .{" "}
         <a class="link" href={linkTo("routes", { team })}>
           Add a receiver
         </a>
       </p>
     );
-  if (topic === "")
+  if (nobody === "no-topic")
     return (
       <p>
         This alert has no topic. Add <code>.topic('…')</code> to send it to routes or handlers.

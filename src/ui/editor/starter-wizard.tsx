@@ -1,29 +1,31 @@
 /** The form for a threshold rule. It writes a Prometheus rule file where it can, and else a script. */
 
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
+import type { RuleFormBody } from "#api/rule-files.ts";
+import type { FormValues } from "#api/rule-form.ts";
+import { ANY_RESULT, EACH_SERIES, numericFields } from "#api/rule-terms.ts";
 import type { Measurement } from "#api/scripts.ts";
-import {
-  type FormValues,
-  INITIAL_VALUES,
-  numericFields,
-  withField,
-  withMeasurement,
-} from "#rules/threshold/form.ts";
-import { parseFilter } from "#rules/threshold/tag-filter.ts";
-import { EACH_SERIES, type MissingData } from "#rules/threshold/to-script.ts";
 import { type ApiError, call } from "../api/api.ts";
-import { useDebounced } from "../api/debounced.ts";
 import { ErrorMessage } from "../components/action-runner.tsx";
 import { escapeHidden } from "../components/name.tsx";
 import { useKept } from "../components/use-kept.ts";
 import { TextField } from "../routes/fields.tsx";
-import { RULES_TOPIC } from "../routes/use-routed-topics.ts";
 import { FieldPreview } from "./field-preview.tsx";
-import { type Draft, draftOf, idOf, isRule, written } from "./form/draft.ts";
-import { ANY_RESULT } from "./form/filled-form.ts";
 import type { OpenedForm } from "./form/opened-form.ts";
 import { useSummaryPreview } from "./form/summary-preview.tsx";
-import { type TeamChoice, useNotificationFields } from "./notification-fields.tsx";
+import {
+  type Chosen,
+  useFormValues,
+  withField,
+  withMeasurement,
+  withoutSource,
+} from "./form/use-form-values.ts";
+import {
+  INITIAL_NOTIFICATION,
+  NotificationFields,
+  type TeamChoice,
+} from "./notification-fields.tsx";
+import { NEW_FILE } from "./rule-file.ts";
 import { PromqlField } from "./script/promql-field.tsx";
 import { ScriptAdvisories } from "./script-advisories.tsx";
 import { ScriptRecipients } from "./script-recipients.tsx";
@@ -37,7 +39,7 @@ async function sources(): Promise<readonly Measurement[]> {
 /** A field name in a lambda cannot end with a backslash. */
 const NAMED = String.raw`.*[^\\]`;
 
-const MISSING_DATA: readonly (readonly [MissingData, string])[] = [
+const MISSING_DATA: readonly (readonly [FormValues["missingData"], string])[] = [
   ["keep", "Keep the level"],
   ["fire", "Fire"],
   ["resolve", "Resolve"],
@@ -59,26 +61,30 @@ interface Props extends TeamChoice {
 
 export function StarterWizard({ opened, onWrite, onCancel, ...choice }: Props) {
   const key = (part: string) => (opened ? undefined : `rule form ${part}`);
-  const [values, setValues, forgetValues] = useKept(
+  const [chosen, setChosen, forgetValues] = useKept<Chosen>(
     key("values"),
-    opened?.form.values ?? INITIAL_VALUES,
+    opened?.form.values ?? {},
   );
   const [isProm, setProm, forgetProm] = useKept(key("source"), opened?.form.isProm ?? false);
   const [name, setName, forgetName] = useKept(key("name"), opened?.form.name ?? "");
-  const isTouched = useRef(values !== INITIAL_VALUES);
-  const metric = useMetrics(isProm ? values.measurement : undefined);
-  const change = (changes: Partial<FormValues>): void => {
-    isTouched.current = true;
-    setValues((before) => ({ ...before, ...changes }));
-  };
-  const choose = (measurement: string, all: readonly Measurement[]): void => {
-    const seen = all.find((one) => one.measurement === measurement);
-    setValues((before) => withMeasurement(before, measurement, seen));
-  };
-  const known = useKnown((found) => {
-    const first = found.find((one) => numericFields(one).length > 0);
-    if (first !== undefined && !isTouched.current) choose(first.measurement, found);
+  const [notification, setNotification, forgetNotification] = useKept(
+    key("notification"),
+    opened?.form.notification ?? INITIAL_NOTIFICATION,
+  );
+  const known = useKnown();
+  const first = isProm ? "" : known.find((one) => numericFields(one).length > 0)?.measurement;
+  const measurement = chosen.measurement ?? first;
+  const from = isProm ? undefined : known.find((one) => one.measurement === measurement);
+  const metric = useMetrics(isProm ? measurement : undefined);
+  const bodyWith = ({ problem: _, ...found }: Lookup): RuleFormBody => ({
+    ...{ isProm, name, notification, team: choice.team, metric: found },
+    values: { ...chosen, ...(measurement !== undefined && { measurement }) },
+    ...(from && { seen: from }),
+    ...(opened && { opened: opened.form }),
+    ...(opened?.rule ?? { file: { name: NEW_FILE, text: "" } }),
   });
+  const { answer, values, ...check } = useFormValues(bodyWith(metric));
+  const change = (changes: Chosen): void => setChosen((before) => ({ ...before, ...changes }));
   const field = (name: TextValue, label: string, more: object = {}) => (
     <label class={name === "except" || name === "filter" ? "wide" : undefined}>
       <span>{label}</span>
@@ -87,48 +93,37 @@ export function StarterWizard({ opened, onWrite, onCancel, ...choice }: Props) {
         value={values[name]}
         spellcheck={false}
         onInput={({ currentTarget: { value } }) => {
-          isTouched.current = true;
-          if (name === "measurement") choose(value, known);
-          else if (name === "field") setValues((before) => withField(before, value));
+          const isKnown = known.some((one) => one.measurement === value);
+          if (name === "measurement")
+            setChosen((before) => withMeasurement(before, value, isKnown));
+          else if (name === "field") setChosen((before) => withField(before, value));
           else change({ [name]: value });
         }}
         {...more}
       />
     </label>
   );
-  const from = known.find((one) => one.measurement === values.measurement);
-  const notification = useNotificationFields(
-    choice,
-    isProm ? RULES_TOPIC : values.measurement,
-    opened,
-  );
-  const form = { isProm, values, name: name.trim(), notification: notification.typed };
-  const draftWith = (found: Lookup): Draft =>
-    draftOf(form, { opened, metric: found, seen: from, optionsFor: notification.optionsFor });
   const [writeError, setWriteError] = useState("");
-  const finish = (): void => {
-    for (const forget of [forgetValues, forgetProm, forgetName, notification.forget]) forget();
-  };
   const write = async (event: Event): Promise<void> => {
     event.preventDefault();
-    const draft = draftWith(isProm ? await lookUpMetrics(values.measurement) : metric);
+    // The latest response may not have the last key press yet.
+    const body = bodyWith(isProm ? await lookUpMetrics(values.measurement) : metric);
     try {
-      const { id, text } = await written(draft);
-      finish();
-      onWrite(text, id);
+      const { draft } = await call("POST /rule-form", { body });
+      if (draft === undefined) return setWriteError("");
+      for (const forget of [forgetValues, forgetProm, forgetName, forgetNotification]) forget();
+      onWrite(draft.text, draft.id);
     } catch (error) {
       setWriteError((error as ApiError).message);
     }
   };
-  const formError = (isProm ? "" : parseFilter(values.filter).errorText) || notification.errorText;
-  const isComplete = values.measurement !== "" && !values.field.endsWith("\\") && formError === "";
-  const draft = isComplete ? draftWith(metric) : undefined;
-  const isScript = !isRule(form, opened, metric);
-  const database = opened?.source?.database ?? metric.database;
-  const summary = useSummaryPreview({ form, database, isScript });
-  const errorText = formError || summary.errorText;
-  const ofRule = useDebounced(draft && "rule" in draft ? draft : undefined, written).data;
-  const task = draft && "script" in draft ? draft : ofRule;
+  const isScript = answer?.format !== "rule";
+  const summary = useSummaryPreview({
+    ...{ isScript, summary: notification.summary, query: answer?.query },
+    values: answer?.values ?? values,
+    database: opened?.form.database ?? metric.database,
+  });
+  const task = answer?.draft;
   const number = { type: "number", step: "any", required: true };
   return (
     <form class="starter-wizard" onSubmit={write}>
@@ -147,10 +142,7 @@ export function StarterWizard({ opened, onWrite, onCancel, ...choice }: Props) {
                 checked={isProm === one}
                 onChange={() => {
                   setProm(one);
-                  const missingData = one ? "resolve" : "keep";
-                  change({ measurement: "", tag: EACH_SERIES, direction: "above", missingData });
-                  const [first] = known;
-                  if (!one && first !== undefined) choose(first.measurement, known);
+                  setChosen(({ direction: _, ...before }) => withoutSource(before));
                 }}
               />
               <span>{one ? "Prometheus metrics" : "Incoming points"}</span>
@@ -160,8 +152,8 @@ export function StarterWizard({ opened, onWrite, onCancel, ...choice }: Props) {
       )}
       {isProm && (
         <PromqlField
-          initial={values.measurement}
-          onChange={(measurement) => setValues((before) => ({ ...before, measurement }))}
+          initial={chosen.measurement ?? ""}
+          onChange={(text) => change({ measurement: text })}
         />
       )}
       <p class="failure name-warning" role="status">
@@ -220,7 +212,7 @@ export function StarterWizard({ opened, onWrite, onCancel, ...choice }: Props) {
             label="Alert name"
             isWide
             value={name}
-            placeholder={idOf(metric.name)}
+            placeholder={answer?.["default-name"]}
             required={opened !== undefined}
             onChange={setName}
           />
@@ -234,21 +226,32 @@ export function StarterWizard({ opened, onWrite, onCancel, ...choice }: Props) {
           />
         )}
       </div>
-      {!isProm && from?.fields[values.field] && <FieldPreview values={values} />}
-      {notification.fields}
+      {answer && from?.fields[answer.values.field] && (
+        <FieldPreview
+          key={`${answer.values.measurement} ${answer.values.field}`}
+          values={answer.values}
+        />
+      )}
+      <NotificationFields
+        {...choice}
+        typed={notification}
+        opened={opened?.form}
+        defaultAddress={answer?.["default-address"]}
+        onChange={(changes) => setNotification((before) => ({ ...before, ...changes }))}
+      />
       {summary.preview}
-      {isProm && isScript && !opened && (
+      {answer?.query !== undefined && isScript && !opened && (
         <p class="aside">
           This rule becomes a script, because a rule file cannot name a receiver or another
           Prometheus server, and resolves when data is missing.
         </p>
       )}
-      <ErrorMessage text={errorText || writeError} />
+      <ErrorMessage text={check.errorText || summary.errorText || writeError} />
       <p class="form-actions">
         <button
           type="submit"
           class="primary"
-          disabled={values.measurement === "" || errorText !== ""}
+          disabled={values.measurement === "" || check.isInvalid || summary.errorText !== ""}
         >
           {opened ? "Update rule" : isScript ? "Generate script" : "Generate rule"}
         </button>
@@ -299,16 +302,10 @@ function Select<T extends string>({ label, options, value, onChange }: SelectPro
 }
 
 /** Loads the measurements once. */
-function useKnown(onFound: (found: readonly Measurement[]) => void) {
+function useKnown(): readonly Measurement[] {
   const [known, setKnown] = useState<readonly Measurement[]>([]);
   useEffect(() => {
-    sources().then(
-      (found) => {
-        setKnown(found);
-        onFound(found);
-      },
-      () => {},
-    );
+    sources().then(setKnown, () => {});
   }, []);
   return known;
 }

@@ -1,8 +1,8 @@
 /** Charts the values that an alert's task evaluated, with its thresholds. Loaded on demand. */
 
 import type { BacktestAlert, BacktestSeries } from "#api/backtests.ts";
+import { crosses, valueThresholds } from "#api/rule-terms.ts";
 import { DAY_MS } from "#lib/time-units.ts";
-import { crosses, valueThresholds } from "#rules/threshold/rule.ts";
 import type { Alert } from "../alerts/alert.ts";
 import { call } from "../api/api.ts";
 

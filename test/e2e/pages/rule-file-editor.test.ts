@@ -198,6 +198,7 @@ describe.skipIf(missing !== undefined)(`a Prometheus rule ${missing ?? ""}`, () 
     };
     await save(1);
     await page.waitForURL(/#task\?id=custom.twice.Same/);
+    await page.locator("section.editor").waitFor({ state: "detached" });
     await save(2);
     await page.getByText("task custom.twice.Same already exists").waitFor();
   });

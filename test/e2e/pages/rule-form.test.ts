@@ -13,6 +13,7 @@ import {
 } from "#scripts/lab/browser.ts";
 import { type LoneDaemon, startLone } from "#scripts/lab/lone-daemon.ts";
 import { TelegrafAgent } from "#test/support/telegraf/inputs.ts";
+import { until } from "#test/support/until.ts";
 
 const missing = browserMissing();
 
@@ -41,10 +42,12 @@ describe.skipIf(missing !== undefined)(`the rule form ${missing ?? ""}`, () => {
     await page.goto(`${daemon.url}/#editor`);
     await page.locator('option[value="net"]').waitFor({ state: "attached" });
     await page.getByLabel("Measurement").fill("net");
-    expect(await page.getByLabel("Compare").inputValue()).toBe("rate");
+    const compares = (value: string) =>
+      until(value, async () => (await page.getByLabel("Compare").inputValue()) === value);
+    await compares("rate");
 
     await page.getByLabel("Measurement").fill("http_response");
-    expect(await page.getByLabel("Compare").inputValue()).toBe("value");
+    await compares("value");
     expect(await page.getByLabel("Except these tags").inputValue()).toBe("result, status_code");
     expect(await page.getByLabel("If data is missing").inputValue()).toBe("fire");
 

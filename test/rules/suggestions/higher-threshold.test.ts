@@ -2,8 +2,8 @@
 
 import { expect, test } from "bun:test";
 import type { BacktestAlert } from "#api/backtests.ts";
+import type { Operator } from "#api/rule-terms.ts";
 import { higherThreshold } from "#rules/suggestions/higher-threshold.ts";
-import type { Operator } from "#rules/threshold/rule.ts";
 
 const SCRIPT = 'stream|from()|alert().crit(lambda: "used" > 95.0)';
 const place = { from: SCRIPT.indexOf("95.0"), to: SCRIPT.indexOf("95.0") + 4 };

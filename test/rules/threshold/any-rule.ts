@@ -3,7 +3,7 @@
  * each level.
  */
 
-import type { Rule } from "#rules/threshold/rule.ts";
+import type { Rule } from "#api/rule-terms.ts";
 import fc from "#test/support/fc.ts";
 
 const number = fc.integer({ min: 0, max: 9 });

@@ -4,9 +4,9 @@
  */
 
 import { expect, test } from "bun:test";
+import type { NumberPosition, Rule } from "#api/rule-terms.ts";
 import { offlineEnvironment } from "#daemon/offline/offline.ts";
 import { readRule } from "#rules/threshold/from-script.ts";
-import type { NumberPosition, Rule } from "#rules/threshold/rule.ts";
 import { ThresholdPositions } from "#rules/threshold/threshold-positions.ts";
 import { type RuleOptions, writeRule } from "#rules/threshold/to-script.ts";
 import { parseTextTemplate } from "#template/template.ts";

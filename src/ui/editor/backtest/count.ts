@@ -3,14 +3,14 @@
  * rules, the events from the server's backtest are used.
  */
 
-import { type LevelName, levelName, OK } from "#alert/level.ts";
 import type { BacktestAlert, BacktestReport, BacktestSeries } from "#api/backtests.ts";
-import { RuleEvaluator } from "#rules/threshold/rule.ts";
+import type { Level } from "#api/schema.ts";
+import { RuleEvaluator } from "./rule-evaluator.ts";
 
 /** An interval in which a group was firing. */
 export interface Span {
   readonly group: string;
-  readonly level: LevelName;
+  readonly level: Level;
   readonly from: number;
   readonly to: number;
 }
@@ -42,10 +42,10 @@ function judge(
 ): void {
   const { group, times, values } = series;
   const judge = new RuleEvaluator(alert);
-  let level = OK;
+  let level: Level = "OK";
   let since = 0;
   const end = (to: number): void => {
-    if (level !== OK) spans.push({ group, level: levelName(level), from: since, to });
+    if (level !== "OK") spans.push({ group, level, from: since, to });
   };
   for (let i = 0; i < times.length; i++) {
     const at = times[i] as number;
@@ -55,7 +55,7 @@ function judge(
       since = at;
       level = judge.level;
     }
-    if (isSent && level !== OK) firings.push({ group, at });
+    if (isSent && level !== "OK") firings.push({ group, at });
   }
   end(times.at(-1) ?? since);
 }
@@ -67,7 +67,7 @@ export function outcomeFromEvents(
 ): BacktestOutcome {
   const firings: Firing[] = [];
   const spans: Span[] = [];
-  const open = new Map<string, { readonly level: LevelName; readonly from: number }>();
+  const open = new Map<string, { readonly level: Level; readonly from: number }>();
   const end = (group: string, to: number): void => {
     const begun = open.get(group);
     if (begun !== undefined) spans.push({ group, ...begun, to });

@@ -6,7 +6,7 @@ import {
   type NumberPosition,
   OPERATOR_WORDS,
   type Threshold,
-} from "#rules/threshold/rule.ts";
+} from "#api/rule-terms.ts";
 import type { LiveNumbers, Span } from "../script/live-numbers.ts";
 import { formatUnit } from "./format-unit.ts";
 

@@ -1,13 +1,10 @@
 /** Renders the form's summary for a series of the rule's data. */
 
+import type { FormValues } from "#api/rule-form.ts";
 import { tickString } from "#lib/formats/tick-text.ts";
-import type { FormValues } from "#rules/threshold/form.ts";
-import { matchesFilter, parseFilter } from "#rules/threshold/tag-filter.ts";
 import { call } from "../../api/api.ts";
 import { useDebounced } from "../../api/debounced.ts";
 import { escapeHidden } from "../../components/name.tsx";
-import type { FilledForm } from "./filled-form.ts";
-import { valueQueryOf } from "./rule-keys.ts";
 
 interface Sample {
   readonly labels: Readonly<Record<string, string>>;
@@ -25,9 +22,9 @@ async function promSample(query: string, database: string, signal: AbortSignal) 
 
 async function pointSample(values: FormValues, signal: AbortSignal) {
   const { db, rp, measurement, field, filter, isRate, limit } = values;
-  const query = { db, rp, measurement, field };
+  const query = { db, rp, measurement, field, filter };
   const { series } = await call("GET /measurements/values", { query, signal });
-  const found = series.find(({ tags }) => matchesFilter(parseFilter(filter).matchers, tags));
+  const [found] = series;
   const value = (isRate ? undefined : found?.values.at(-1)) ?? Number(limit);
   return found && { labels: found.tags, value };
 }
@@ -42,19 +39,22 @@ function placeholders(template: string, { limit }: FormValues): Sample {
 }
 
 interface Props {
-  readonly form: FilledForm;
+  readonly summary: string;
+  readonly values: FormValues;
+  /** The expression of a rule on Prometheus metrics. */
+  readonly query: string | undefined;
   readonly database: string;
   /** The summary becomes the message of a script, which lacks Prometheus' functions. */
   readonly isScript: boolean;
 }
 
 /** `errorText` is set if the template is invalid. */
-export function useSummaryPreview({ form, database, isScript }: Props) {
-  const { isProm, values } = form;
-  const template = form.notification.summary.trim();
+export function useSummaryPreview({ summary, values, query, database, isScript }: Props) {
+  const isProm = query !== undefined;
+  const template = summary.trim();
   const isTemplate = template.includes("{{");
   // A query can be expensive, so it does not run again when only the summary changes.
-  const source = isProm ? valueQueryOf(values) : values;
+  const source = query ?? values;
   const sample = useDebounced(
     isTemplate && values.measurement !== "" ? { source, database } : undefined,
     (_, signal): Promise<Sample | undefined> =>

@@ -1,29 +1,18 @@
 /** Converts between the rule form and TICKscript. */
 
+import type { RuleForm } from "#api/rule-form.ts";
+import { ANY_RESULT, EACH_SERIES, type LevelThreshold } from "#api/rule-terms.ts";
 import { parsePrometheusDuration, SECOND } from "#lib/duration.ts";
 import { formatLabels } from "#matchers/label-text.ts";
-import { INITIAL_VALUES, ruleOf, streamScriptOf } from "#rules/threshold/form.ts";
-import type { LevelThreshold } from "#rules/threshold/rule.ts";
-import { writePromRule } from "#rules/threshold/to-prom-script.ts";
-import {
-  EACH_SERIES,
-  type MissingData,
-  type NotificationOptions,
-  summaryTemplate,
-} from "#rules/threshold/to-script.ts";
-import { ANY_RESULT, type FilledForm, labelsOf } from "./filled-form.ts";
+import { FORM_TEXT_MAX } from "../limits.ts";
+import { INITIAL_VALUES, ruleOf, streamScriptOf } from "./form.ts";
+import { labelsOf } from "./form-labels.ts";
 import { queriesOf } from "./rule-keys.ts";
-
-/** What a script needs besides the form's fields. */
-export interface ScriptSource {
-  /** The name of a `[[prometheus]]` entry. Empty for the default. */
-  readonly database: string;
-  readonly isFloat: boolean;
-}
+import { writePromRule } from "./to-prom-script.ts";
+import { type MissingData, type NotificationOptions, summaryTemplate } from "./to-script.ts";
 
 export function scriptOfForm(
-  { isProm, notification, values }: FilledForm,
-  { database, isFloat }: ScriptSource,
+  { database = "", isFloat, isProm, notification, values }: RuleForm,
   options: NotificationOptions,
 ): string {
   const level = notification.severity.toUpperCase() as LevelThreshold["level"];
@@ -53,7 +42,8 @@ function matches(text: string, pattern: string): readonly string[][] {
  * Guesses the fields from the lines that the form writes. Returns `undefined` unless the form would
  * write this script back unchanged.
  */
-export function formOfScript(script: string): (FilledForm & ScriptSource) | undefined {
+export function formOfScript(script: string): RuleForm | undefined {
+  if (script.length > FORM_TEXT_MAX) return undefined;
   const first = (pattern: string): readonly string[] => matches(script, pattern)[0] ?? [];
   const argument = (name: string) => first(String.raw`[.|]${name}\(${STRING}\)$`)[0];
   const [property = "", field = "", operator] = first(
@@ -99,13 +89,18 @@ export function formOfScript(script: string): (FilledForm & ScriptSource) | unde
   return forms.find((form) => {
     const { summary } = form.notification;
     const options = { tell: address, summary, labels: labelsOf(form.notification) };
-    return scriptOfForm(form, source, options).trimEnd() === script.trimEnd();
+    return scriptOfForm(form, options).trimEnd() === script.trimEnd();
   });
 }
 
+/** The facts have further parentheses only in the name of a field or a tag. */
+const FACT_BRACKETS_MAX = 4;
+
 /** A message is its facts alone, or a summary with the facts in parentheses. */
 function summariesOf(message: string, field: string): readonly string[] {
-  const summaries = [...message.matchAll(/ \(/g)].map(({ index }) => message.slice(0, index));
+  const summaries = [...message.matchAll(/ \(/g)]
+    .slice(-FACT_BRACKETS_MAX)
+    .map(({ index }) => message.slice(0, index));
   const undeclared = (text: string): string => text.replace(/^(?:\{\{ \$\w+ := .*? \}\})+/, "");
   const written = (text: string): string =>
     summaryTemplate(undeclared(text), field) === text ? undeclared(text) : text;

@@ -1,10 +1,11 @@
 /** What the rule form wrote opens in the form again, and nothing else does. */
 
 import { expect, test } from "bun:test";
+import type { RuleForm } from "#api/rule-form.ts";
 import { INITIAL_VALUES } from "#rules/threshold/form.ts";
-import { type FilledForm, labelsOf } from "../../../src/ui/editor/form/filled-form.ts";
-import { formOfScript, scriptOfForm } from "../../../src/ui/editor/form/form-script.ts";
-import { formOfKeys, keysOf } from "../../../src/ui/editor/form/rule-keys.ts";
+import { labelsOf } from "#rules/threshold/form-labels.ts";
+import { formOfScript, scriptOfForm } from "#rules/threshold/form-script.ts";
+import { formOfKeys, keysOf } from "#rules/threshold/rule-keys.ts";
 
 const notification = {
   severity: "warning",
@@ -12,7 +13,7 @@ const notification = {
   summary: "{{ $labels.host }} (disk) has {{ $value }}",
   address: "",
 };
-const formWith = (isProm: boolean, values: Partial<FilledForm["values"]>): FilledForm => ({
+const formWith = (isProm: boolean, values: Partial<RuleForm["values"]>): RuleForm => ({
   isProm,
   name: "",
   notification,
@@ -58,7 +59,7 @@ test.each([
   ...QUERIES.map(([values]) => formWith(true, { ...values, missingData: "resolve" })),
 ])("script %# opens with the values that it was generated from", (form) => {
   const options = { tell: "", summary: notification.summary, labels: labelsOf(notification) };
-  const script = scriptOfForm(form, { database: "", isFloat: true }, options);
+  const script = scriptOfForm({ ...form, isFloat: true }, options);
   const { db, rp, field, ...values } = form.values;
   expect(formOfScript(script)).toMatchObject({
     ...form,

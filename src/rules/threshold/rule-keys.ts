@@ -1,12 +1,15 @@
 /** Converts between the rule form and the keys of a Prometheus rule. */
 
 import type { RuleKeys } from "#api/rule-files.ts";
+import type { FormValues, NotificationValues, RuleForm } from "#api/rule-form.ts";
+import { ANY_RESULT, EACH_SERIES } from "#api/rule-terms.ts";
 import { formatTickDuration, parsePrometheusDuration, SECOND } from "#lib/duration.ts";
+import { numberText } from "#lib/formats/tick-text.ts";
 import { formatLabels } from "#matchers/label-text.ts";
-import { type FormValues, INITIAL_VALUES } from "#rules/threshold/form.ts";
-import { queryOf } from "#rules/threshold/to-prom-script.ts";
-import { EACH_SERIES, numberText } from "#rules/threshold/to-script.ts";
-import { ANY_RESULT, type FilledForm, labelsOf, type NotificationValues } from "./filled-form.ts";
+import { FORM_TEXT_MAX } from "../limits.ts";
+import { INITIAL_VALUES } from "./form.ts";
+import { labelsOf } from "./form-labels.ts";
+import { queryOf } from "./to-prom-script.ts";
 
 /** The query without the form's threshold. */
 export const valueQueryOf = ({ direction, measurement, tag }: FormValues): string =>
@@ -24,7 +27,7 @@ function exprOf(values: FormValues): string {
 }
 
 /** `before` is the rule that was opened. It keeps the keys that the form lacks, and their order. */
-export function keysOf(form: FilledForm, before?: RuleKeys): RuleKeys {
+export function keysOf(form: RuleForm, before?: RuleKeys): RuleKeys {
   const { name, notification, values } = form;
   const { severity, summary } = notification;
   const seconds = Math.round(Number(values.minutes) * 60);
@@ -52,7 +55,8 @@ function inOrderOf(before: Texts | undefined, texts: Texts): Texts {
 }
 
 /** Returns `undefined` unless the form would write this rule back unchanged. */
-export function formOfKeys(keys: RuleKeys): FilledForm | undefined {
+export function formOfKeys(keys: RuleKeys): RuleForm | undefined {
+  if (keys.expr.length > FORM_TEXT_MAX) return undefined;
   const { severity = "", ...labels } = keys.labels ?? {};
   const summary = keys.annotations?.["summary"] ?? "";
   const notification: NotificationValues = {

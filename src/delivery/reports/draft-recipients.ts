@@ -1,0 +1,28 @@
+/** Lists who would be notified of an alert of a script that need not be saved. */
+
+import type { AlertEvent } from "#alert/event.ts";
+import type { Recipient } from "#alert/recipient.ts";
+import { LEFT_TO_ROUTES } from "#alert/trace-reasons.ts";
+import type { PropertyCall } from "#tick/environment.ts";
+import type { DeliveryContext } from "../context.ts";
+import { OTHER_SOURCE } from "../global-topic-handlers.ts";
+import type { HandlerManager } from "../handler-manager.ts";
+import { pathsOf } from "./recipients.ts";
+
+/** `calls` are the handler properties of the alert node. They replace those of the saved script. */
+export function draftRecipients(
+  context: DeliveryContext,
+  event: AlertEvent,
+  calls: readonly PropertyCall[],
+  inspectInline: HandlerManager["inspectInline"],
+): readonly Recipient[] {
+  const { taskName, topic: named } = event;
+  const topic = `main:${taskName}:alert`;
+  const inline = inspectInline({ topic, calls, named });
+  return (
+    pathsOf(context, { ...event, topic: named || topic }, new Map([[taskName, inline]]))
+      .map(({ recipient }) => recipient)
+      // Another entry of the list takes the place of these global receivers.
+      .filter(({ reason }) => reason !== LEFT_TO_ROUTES && reason !== OTHER_SOURCE)
+  );
+}
