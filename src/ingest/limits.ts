@@ -103,3 +103,13 @@ export const SPOOL_OVERHEAD_BYTES = 1024;
 /** The spool's rate is limited, so that it takes little time from an engine that is saturated. */
 export const SPOOL_BYTES_PER_MS = 2 * 1024;
 export const SPOOL_BURST_MS = 1_000;
+
+/** After a response or a timer this late, agents may time out. See resent-writes.ts. */
+export const SLOW_RESPONSE_MS = 500;
+/** For this long after such a delay, requests that have waited unseen are still arriving. */
+export const SLOWNESS_LASTS_MS = 5_000;
+export const RESENT_CHECK_MS = 500;
+
+/** The batches that are remembered in case their agents have timed out, and for how long. */
+export const RESENT_WRITES_MAX = 100_000;
+export const RESENT_WRITES_MS = 15 * 60_000;

@@ -22,6 +22,7 @@ const [WARM, MEASURED, STARVED, OUTAGE, RECOVERY_MAX, SETTLING_MAX] = [3, 6, 18,
 const CONCURRENCY = 64;
 const DRAINS_MAX = 20;
 const NOTIFICATION_MS = 1_000;
+const REPORTED_MAX = 10;
 
 interface Site {
   readonly daemon: BenchDaemon;
@@ -46,7 +47,7 @@ async function withSite(hosts: number, play: (site: Site) => Promise<Figures>): 
   using cpu = new CpuShare(daemon.pid);
   const figures = await play({ daemon, fleet, cpu, levels });
   cpu.share = 1;
-  const wrongAlerts = async (): Promise<number> => {
+  const wrongAlerts = async (): Promise<readonly string[]> => {
     await fleet.drain(CONCURRENCY);
     await Bun.sleep(NOTIFICATION_MS);
     const length = (fleet.second - FIRST_SECOND) / FLUSH_SECONDS;
@@ -55,16 +56,17 @@ async function withSite(hosts: number, play: (site: Site) => Promise<Figures>): 
   };
   // The agents go on meanwhile, because a deadman resolves only at a check after the refusals.
   let wrong = await wrongAlerts();
-  for (let i = 0; wrong > 0 && i < SETTLING_MAX; i++) {
+  for (let i = 0; wrong.length > 0 && i < SETTLING_MAX; i++) {
     await fleet.playInterval();
     wrong = await wrongAlerts();
   }
+  for (const one of wrong.slice(0, REPORTED_MAX)) console.error(one);
   return {
     hosts,
     ...figures,
     "bodies refused": fleet.refusals,
     "writes timed out": fleet.timeouts,
-    "alerts with wrong levels": wrong,
+    "alerts with wrong levels": wrong.length,
   };
 }
 

@@ -38,8 +38,8 @@ export class LevelReceiver implements Disposable {
     await until("the deadman alerts of all hosts", () => fired() >= hosts, OUTAGE_MS_MAX);
   }
 
-  /** Counts the alerts whose level changes differ from those of the flushes with these timestamps. */
-  wrongAlerts(hosts: number, seconds: readonly number[]): number {
+  /** Describes the alerts whose level changes differ from those of the flushes with these timestamps. */
+  wrongAlerts(hosts: number, seconds: readonly number[]): readonly string[] {
     const expected = new Map<string, string>();
     for (let host = 0; host < hosts; host++) {
       const levels = seconds.map((second) => (isHigh(host, second) ? "CRITICAL" : "OK"));
@@ -48,7 +48,13 @@ export class LevelReceiver implements Disposable {
       if (this.#hadOutage) expected.set(`silent node${host}.example.com`, "CRITICAL,OK");
     }
     const ids = new Set([...expected.keys(), ...this.#levels.keys()]);
-    return [...ids].filter((id) => expected.get(id) !== this.#levels.get(id)?.join()).length;
+    return [...ids].flatMap((id) => {
+      const [wanted, got] = [
+        expected.get(id) ?? "nothing",
+        this.#levels.get(id)?.join() ?? "nothing",
+      ];
+      return wanted === got ? [] : [`${id}: expected ${wanted}, got ${got}`];
+    });
   }
 
   [Symbol.dispose](): void {

@@ -18,7 +18,7 @@ export class RetriedWrites {
   /** Removes the lines that were already processed. Returns the same object if there are none. */
   without<T extends SentChunk | WriteChunk>(chunk: T): SentChunk | WriteChunk {
     if (this.#lines.size === 0 || isRead(chunk)) return chunk;
-    if ("open" in chunk) return this.#lines.has(messageKeyOf(chunk)) ? unwanted(chunk) : chunk;
+    if ("open" in chunk) return this.#lines.has(messageKeyOf(chunk)) ? withoutPoints(chunk) : chunk;
     const lines = linesOf(chunk);
     const fresh = lines.filter((line) => !this.#lines.has(keyOf(chunk, line)));
     if (fresh.length === lines.length) return chunk;
@@ -59,7 +59,7 @@ function isRead(chunk: SentChunk | WriteChunk): boolean {
 }
 
 /** Returns a chunk whose points are counted but not sent to any task. */
-function unwanted(chunk: SentChunk): SentChunk {
+export function withoutPoints(chunk: SentChunk): SentChunk {
   return { ...chunk, open: (reading) => chunk.open({ ...reading, wants: () => false }) };
 }
 

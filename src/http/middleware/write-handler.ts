@@ -5,6 +5,7 @@
 
 import type { Ticket } from "#engine/overload/admission.ts";
 import type { SentChunk, WriteChunk, WriteOutcome } from "#engine/ports.ts";
+import { ResentWrites } from "#ingest/resent-writes.ts";
 import { routeOf } from "#ingest/subscriptions/write-dedup.ts";
 import { SPOOLED } from "#ingest/subscriptions/write-spool.ts";
 import { errorMessage } from "#lib/errors.ts";
@@ -66,6 +67,7 @@ export type Written = Pick<SentChunk, "mark" | "open" | "size"> | Uint8Array;
 interface ActiveWrites {
   bytes: number;
   readonly senders: PeriodicSenders;
+  readonly resent: ResentWrites;
 }
 
 /** Counted per server, so that two servers in one process do not share the limit. */
@@ -96,6 +98,7 @@ export async function handleWrite(
   let permit: WaitPermit | undefined;
   const { engine } = services;
   const sender = new WriteSender(call.request);
+  const arrivedMs = sender.retries ? services.clock.monoMs() : 0;
   try {
     if (engine.admission.refusesAtOnce(sender)) return REFUSED;
     checkCapacity(active, services);
@@ -126,7 +129,11 @@ export async function handleWrite(
       ? { db, rp, mayWait, ticket, precision, body, keepsGood }
       : { db, rp, mayWait, ticket, ...written };
     if (services.settings.writeTracing) trace(chunk, services);
-    const done = "open" in chunk ? engine.take(chunk) : writeLines(chunk, call, sender, services);
+    const done = sender.retries
+      ? active.resent.write({ chunk, body, arrivedMs }, (rest) =>
+          write(rest, call, sender, services),
+        )
+      : write(chunk, call, sender, services);
     ticket?.queued();
     outcome = await done;
     if (outcome === SPOOLED) return WRITTEN;
@@ -151,12 +158,13 @@ export async function handleWrite(
   }
 }
 
-function writeLines(
-  chunk: WriteChunk,
+function write(
+  chunk: SentChunk | WriteChunk,
   call: RouteRequest,
   { isInflux }: WriteSender,
   { engine, subscriptions }: Uses,
 ): Promise<WriteOutcome> {
+  if ("open" in chunk) return engine.take(chunk);
   // Other senders retry, and need to hear of invalid lines, so they get backpressure.
   const writer = (isInflux && chunk.precision === "ns" && subscriptions.spoolFor(chunk)) || engine;
   const { doubled } = subscriptions;
@@ -174,7 +182,11 @@ function rejectionOf(outcome: Exclude<WriteOutcome, { readonly kind: "written" }
 function activeWrites(services: Uses): ActiveWrites {
   const known = inFlight.get(services);
   if (known !== undefined) return known;
-  const fresh = { bytes: 0, senders: new PeriodicSenders() };
+  const fresh = {
+    bytes: 0,
+    senders: new PeriodicSenders(),
+    resent: new ResentWrites(services.clock),
+  };
   inFlight.set(services, fresh);
   return fresh;
 }
