@@ -50,6 +50,7 @@ const SHARED_WITH_PAGES = [
 /** Clients import only the types of the schemas, so that they do not load TypeBox. */
 const API_CLIENT = [
   "type:api",
+  "api/check-in-text.ts",
   "api/client.ts",
   "api/level-counts.ts",
   "api/outcome-text.ts",

@@ -35,6 +35,8 @@ export interface CheckedHandler {
   readonly keepsAll: boolean;
   /** True if `-disable-handlers` names the kind. The handler is attached but never sends. */
   readonly isDisabled?: true;
+  /** Set if `global = true` adds the handler. With `once`, routes can replace it. */
+  readonly global?: "always" | "once";
   readonly routed?: Routed;
 }
 

@@ -2,6 +2,7 @@
 
 import type { Static } from "@sinclair/typebox";
 import { type Endpoints, query } from "./endpoint.ts";
+import { ReceiverList } from "./receivers.ts";
 import { boolean, duration, integer, oneOf, string } from "./scalars.ts";
 import { list, map, named, nullable, object, optional } from "./schema.ts";
 
@@ -94,6 +95,20 @@ export const endpoints = {
       patterns: list(string(), "`[alert] route-topics`. The topic prometheus is always routed."),
       "task-topics": boolean("`[alert] task-topics`."),
     }),
+  },
+  "GET /alerts/topic-usage": {
+    id: "getTopicUsage",
+    access: "read",
+    summary: "Shows whether the server uses topics and handlers besides its routes.",
+    response: object({
+      used: boolean("A topic handler exists, or a script names a topic that is not routed."),
+    }),
+  },
+  "GET /alerts/receivers": {
+    id: "listReceivers",
+    access: "read",
+    summary: "Lists each receiver once, with its health and last notification in the cluster.",
+    response: ReceiverList,
   },
   "DELETE /alerts/routes": {
     id: "deleteAlertRoutes",

@@ -74,6 +74,21 @@ export const CheckInQuery = query({
 });
 export type CheckInQuery = Static<typeof CheckInQuery>;
 
+export const CheckInJob = named("CheckInJob", {
+  job: string(),
+  instance: optional(instance),
+  warning: optional(string("What was probably wrong with the check-in.")),
+  labels: map(string()),
+  exit: integer(),
+  last: time(),
+  due: time("When the next run counts as missed."),
+  state: optional(oneOf(["ok", "failed", "missed"])),
+  every: optional(string("The time between runs, if the job has no cron schedule.")),
+  schedule: optional(string("The cron schedule.")),
+  zone: optional(string("The time zone of the cron schedule.")),
+});
+export type CheckInJob = Static<typeof CheckInJob>;
+
 export const endpoints = {
   "POST /alerts/webhook": {
     id: "postWebhook",
@@ -101,19 +116,9 @@ export const endpoints = {
   "GET /check-ins": {
     id: "listCheckIns",
     access: "read",
-    summary: "Lists the last check-in of each job.",
+    summary: "Lists the periodic jobs with their schedule, last run and state.",
     response: object({
-      jobs: list(
-        object({
-          job: string(),
-          instance: optional(instance),
-          warning: optional(string("What was probably wrong with the check-in.")),
-          labels: map(string()),
-          exit: integer(),
-          last: time(),
-          due: time(),
-        }),
-      ),
+      jobs: list(CheckInJob),
     }),
   },
   "DELETE /check-ins/:job": {

@@ -41,6 +41,20 @@ export const NoisyRule = named("NoisyRule", {
 });
 export type NoisyRule = Static<typeof NoisyRule>;
 
+export const RulePages = named("RulePages", {
+  rule: string(),
+  task: string("Empty for posted alerts."),
+  pages: integer("The number of incidents with this rule that paged someone."),
+  unacknowledged: integer("How many of them nobody acknowledged."),
+});
+export type RulePages = Static<typeof RulePages>;
+
+export const Night = named("Night", {
+  from: integer("The local hour at which the night starts."),
+  until: integer("The hour of the next day at which it ends."),
+});
+export type Night = Static<typeof Night>;
+
 export const NightReport = named("NightReport", {
   from: time(),
   until: time(),
@@ -56,6 +70,9 @@ export const NightReport = named("NightReport", {
     ),
   ),
   rules: list(NoisyRule),
+  pages: optional(
+    list(RulePages, "The rules that paged in this period, most unacknowledged first."),
+  ),
 });
 export type NightReport = Static<typeof NightReport>;
 
@@ -72,5 +89,11 @@ export const endpoints = {
     }),
     response: NightReport,
     errors: [400, 404],
+  },
+  "GET /oncall/night": {
+    id: "getNight",
+    access: "read",
+    summary: "Shows the hours that count as night.",
+    response: Night,
   },
 } satisfies Endpoints;

@@ -393,6 +393,11 @@ export class ActiveHandler {
     return queue.health.reason;
   }
 
+  /** See `HandlerQueue.sentMs`. */
+  get sentMs(): number {
+    return this.#queue?.sentMs ?? 0;
+  }
+
   /** See `HandlerQueue.waitedMs`. */
   get waitedMs(): number {
     return this.#queue?.waitedMs ?? 0;

@@ -51,7 +51,8 @@ export class GlobalTopicHandlers {
         const spec = { topic, id, kind: kind.kind, match: "", options };
         const checked = kinds.check(spec);
         const match = this.#matchOf(topic, id, task);
-        attach(spec, checked.ok ? { ok: true, handler: { ...checked.handler, match } } : checked);
+        const own = { match, global: "once" } as const;
+        attach(spec, checked.ok ? { ok: true, handler: { ...checked.handler, ...own } } : checked);
       }
     }
     this.#attached = [...wanted.keys()];

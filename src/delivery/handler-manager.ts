@@ -219,7 +219,7 @@ export class HandlerManager implements HandlerTable {
       const handler = kinds.inlineOf(kind, globalOptionsOf(services, kind) ?? {});
       const id = inlineId(kind.kind, checked.length);
       const match = globals.isOnce ? dedup.unless(topic, named, id) : handler.match;
-      checked.push({ ...handler, match });
+      checked.push({ ...handler, match, global: globals.isOnce ? "once" : "always" });
     }
     return checked;
   }

@@ -54,6 +54,8 @@ export class HandlerQueue {
   readonly #ids = new Map<string, Job[]>();
   /** The number of consecutive failed attempts, across all alerts. */
   #failures = 0;
+  /** When the receiver last accepted a notification, in wall-clock ms, or 0. */
+  sentMs = 0;
   #isClosing = false;
   #idle: (() => void) | undefined;
   readonly #counters: Omit<DeliveryCounters, "waiting" | "inFlight"> = {
@@ -253,6 +255,7 @@ export class HandlerQueue {
     if (outcome.kind === "sent") {
       this.#failures = 0;
       this.#counters.sent++;
+      this.sentMs = this.#deps.clock.now().ms;
       this.health.worked();
       this.#end(job, outcome, "sent");
       return;

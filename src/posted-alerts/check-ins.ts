@@ -25,6 +25,10 @@ const CheckIn = Type.Object({
   /** The hashes of the other label sets of recent runs, newest first. */
   earlierLabels: Type.Optional(listOf(Text)),
   warning: Type.Optional(Text),
+  /** The interval or the cron schedule, as the job sent it. Releases before 1.5 omit them. */
+  every: Type.Optional(Text),
+  schedule: Type.Optional(Text),
+  zone: Type.Optional(Text),
   exitCode: Type.Number(),
   /** When the job checked in, and when its next run counts as missed, in Unix ms. */
   atMs: Type.Number(),
@@ -49,6 +53,15 @@ export const checkInRecords = sharedRecord<CheckIn>({
   schema: CheckIn,
   countMax: CHECK_INS_MAX,
 });
+
+/** A job that failed and then missed a run counts as missed. */
+export function stateOfJob(
+  { dueMs, exitCode }: CheckIn,
+  nowMs: number,
+): "ok" | "failed" | "missed" {
+  if (dueMs <= nowMs) return "missed";
+  return exitCode === 0 ? "ok" : "failed";
+}
 
 export interface CheckInsDeps {
   readonly clock: Clock;

@@ -102,6 +102,11 @@ export class TaskService {
     return readPage(this.#services.store, taskKind, page);
   }
 
+  /** Increases with every change of a stored task. */
+  get changes(): number {
+    return this.#index.changes;
+  }
+
   /** Like `list`, in slices; see `readSlices`. */
   slices(page: Page): Generator<readonly StoredTask[]> {
     return readSlices(this.#services.store, taskKind, page);

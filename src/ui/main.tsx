@@ -9,6 +9,7 @@ import { clearResponseCache, useConnectionState, usePolled } from "./api/polled.
 import { CurrentUser } from "./api/user.ts";
 import { ClusterPage } from "./cluster/cluster-page.tsx";
 import { LazyPage } from "./components/lazy-page.tsx";
+import { WithNight } from "./components/night.tsx";
 import type { Route } from "./components/route.ts";
 import { initScrollRestore } from "./components/scroll-restore.tsx";
 import { useRoute } from "./components/use-route.ts";
@@ -32,6 +33,8 @@ const loadEditor = async () => (await import("./editor/editor-page.tsx")).Editor
 const loadIncident = async () => (await import("./incident/incident-page.tsx")).IncidentPage;
 /** Loaded lazily, because they are not needed to respond to an alert. */
 const loadHandlers = async () => (await import("./handlers/handlers-page.tsx")).HandlersPage;
+const loadReceivers = async () => (await import("./receivers/receivers-page.tsx")).ReceiversPage;
+const loadCheckIns = async () => (await import("./check-ins/check-ins-page.tsx")).CheckInsPage;
 const loadLog = async () => (await import("./log/log-page.tsx")).LogPage;
 const loadHistory = async () => (await import("./history/history-page.tsx")).HistoryPage;
 const loadConfig = async () => (await import("./config/config-page.tsx")).ConfigPage;
@@ -105,9 +108,17 @@ function pageOf(route: Route) {
     case "event":
       return <EventPage route={route} />;
     case "oncall":
-      return <OnCallPage route={route} />;
+      return (
+        <WithNight what="the schedule">
+          <OnCallPage route={route} />
+        </WithNight>
+      );
     case "morning":
-      return <LazyPage key="report" load={loadReport} route={route} />;
+      return (
+        <WithNight what="the on-call report">
+          <LazyPage key="report" load={loadReport} route={route} />
+        </WithNight>
+      );
     case "rota":
       return <LazyPage key="rota" load={loadRota} route={route} />;
     case "person":
@@ -117,11 +128,23 @@ function pageOf(route: Route) {
     case "tasks":
       return <TasksPage route={route} />;
     case "handlers":
-      return <LazyPage key="handlers" load={loadHandlers} route={route} />;
+      return (
+        <WithNight what="handlers">
+          <LazyPage key="handlers" load={loadHandlers} route={route} />
+        </WithNight>
+      );
+    case "receivers":
+      return <LazyPage key="receivers" load={loadReceivers} route={route} />;
+    case "check-ins":
+      return <LazyPage key="check-ins" load={loadCheckIns} route={route} />;
     case "routes":
       return <LazyPage key="routes" load={loadRoutes} route={route} />;
     case "history":
-      return <LazyPage key="history" load={loadHistory} route={route} />;
+      return (
+        <WithNight what="the history">
+          <LazyPage key="history" load={loadHistory} route={route} />
+        </WithNight>
+      );
     case "cluster":
       return <ClusterPage />;
     case "log":
@@ -137,7 +160,11 @@ function pageOf(route: Route) {
     case "tokens":
       return <LazyPage key="tokens" load={loadTokens} route={route} />;
     case "editor":
-      return <LazyPage key="editor" load={loadEditor} route={route} />;
+      return (
+        <WithNight what="the editor">
+          <LazyPage key="editor" load={loadEditor} route={route} />
+        </WithNight>
+      );
     case "task":
       return <TaskPage route={route} />;
     default:

@@ -5,6 +5,7 @@ import type { HistoryEnd, HistoryEvent } from "#alert/history/entry.ts";
 import { CRITICAL, type Level, OK, WARNING } from "#alert/level.ts";
 import { type Report, reportText, summaryOf } from "#oncall/report/format.ts";
 import { type Interruption, InterruptionReader } from "#oncall/report/interruptions.ts";
+import { pagesByRule } from "#oncall/report/rule-pages.ts";
 import { suggestDelay } from "#oncall/report/suggested-delay.ts";
 import fc from "#test/support/fc.ts";
 
@@ -142,6 +143,29 @@ test("firing and unacknowledged alerts are marked", () => {
   expect(text).toContain("notified Anna; not acknowledged; still firing");
   expect(text).toContain("notified Ben; not acknowledged; resolved after 2 min, by itself");
   expect(text).toEndWith("disk_full woke people 4 times in 30 days: for 5 min …");
+});
+
+test("pages are counted by rule, and an incident is acknowledged with any of its alerts", () => {
+  const paged = (minute: number, id: string, taskName: string, more: Partial<HistoryEvent> = {}) =>
+    at(minute, [OK, CRITICAL], { id, taskName, ends: [told("night:anna", minute)], ...more });
+  const assignees = [{ who: "anna", comment: "", atMs: NIGHT + 5 * MINUTE }];
+  const { wakes } = wakesOf(
+    paged(0, "web1", "ping", { tags: { dc: "eu" } }),
+    paged(1, "web2", "ping", { tags: { dc: "eu" } }),
+    paged(2, "sw1", "switch", { tags: { dc: "eu" }, assignees }),
+    paged(3, "web3", "ping"),
+    paged(4, "db1", "disk"),
+    paged(5, "db2", "disk"),
+    at(6, [OK, CRITICAL], { id: "db3", taskName: "disk", ends: [told("chat", 6)] }),
+  );
+  expect(pagesByRule(wakes)).toEqual([
+    { rule: "disk", task: "disk", pages: 2, unacknowledged: 2 },
+    { rule: "ping", task: "ping", pages: 2, unacknowledged: 1 },
+    { rule: "switch", task: "switch", pages: 1, unacknowledged: 0 },
+  ]);
+  expect(reportText(report(wakes), [])).toEndWith(
+    "Pages that nobody acknowledged:\ndisk: 2 of 2\nping: 1 of 2",
+  );
 });
 
 const lasting = (...minutes: readonly number[]) =>

@@ -3,37 +3,46 @@
 import { describe, expect, test } from "bun:test";
 import { compileEventMatch } from "#alert/match.ts";
 import { VirtualClock } from "#lib/clock.ts";
+import { NIGHT } from "#oncall/report/night-hours.ts";
 import { topOf } from "../../src/ui/history/chart.tsx";
-import { buildQuery, SPANS, spanOf, stepOf } from "../../src/ui/history/query.ts";
+import { buildQuery, spanOf, spansOf, stepOf } from "../../src/ui/history/query.ts";
 import { event } from "../alert/support.ts";
 
 const at = (day: number, hour: number): number => new Date(2026, 11, day, hour).getTime();
-const night = spanOf(new URLSearchParams("days=night"));
+const night = spanOf(new URLSearchParams("days=night"), NIGHT);
 
 describe("the time range", () => {
   test.each([
-    [at(22, 7), at(21, 18), at(22, 7)],
-    [at(22, 14), at(21, 18), at(22, 9)],
-    [at(22, 23), at(22, 18), at(22, 23)],
+    [at(22, 7), at(21, 22), at(22, 7)],
+    [at(22, 14), at(21, 22), at(22, 8)],
+    [at(22, 23), at(22, 22), at(22, 23)],
   ])("of the last night at %d", (now, from, to) => {
     expect([night.from(now), night.to?.(now)]).toEqual([from, to]);
   });
 
   test("defaults to a week, and accepts custom bounds", () => {
-    expect(spanOf(new URLSearchParams()).name).toBe("7");
-    expect(spanOf(new URLSearchParams("days=30")).name).toBe("30");
-    const other = spanOf(new URLSearchParams("from=2026-12-01T00:00:00Z&to=2026-12-02T00:00:00Z"));
+    expect(spanOf(new URLSearchParams(), NIGHT).name).toBe("7");
+    expect(spanOf(new URLSearchParams("days=30"), NIGHT).name).toBe("30");
+    const other = spanOf(
+      new URLSearchParams("from=2026-12-01T00:00:00Z&to=2026-12-02T00:00:00Z"),
+      NIGHT,
+    );
     expect(buildQuery(other, "", 0)).toMatchObject({
       since: "2026-12-01T00:00:00.000Z",
       until: "2026-12-02T00:00:00.000Z",
     });
-    expect(SPANS.map((span) => stepOf(span, at(22, 14)))).toEqual(["5m", "10m", "1h", "4h"]);
+    expect(spansOf(NIGHT).map((span) => stepOf(span, at(22, 14)))).toEqual([
+      "5m",
+      "10m",
+      "1h",
+      "4h",
+    ]);
   });
 });
 
 test("filter terms become the topic, level, match and text parameters", () => {
   const query = buildQuery(
-    spanOf(new URLSearchParams()),
+    spanOf(new URLSearchParams(), NIGHT),
     `topic:disk dc!=eu critical "it's full" x=`,
     0,
   );

@@ -2,6 +2,7 @@
 
 import { expect, test } from "bun:test";
 import type { NightAlert } from "#api/oncall-report.ts";
+import { NIGHT } from "#oncall/report/night-hours.ts";
 import { lanesOf } from "../../src/ui/oncall-report/night-lanes.tsx";
 import { spanOf } from "../../src/ui/oncall-report/ranges.ts";
 
@@ -64,9 +65,12 @@ test("overlapping alerts form one block", () => {
 });
 
 test("last night is 22:00 to 08:00 at any time of day", () => {
-  for (const hour of [0, 7, 12, 23]) {
+  for (const hour of [0, 7, 12, 21]) {
     const now = new Date(2027, 2, 16, hour).getTime();
     const [evening, morning] = [new Date(2027, 2, 15, 22), new Date(2027, 2, 16, 8)];
-    expect(spanOf("night", now)).toEqual({ from: evening.getTime(), until: morning.getTime() });
+    expect(spanOf("night", NIGHT, now)).toEqual({
+      from: evening.getTime(),
+      until: morning.getTime(),
+    });
   }
 });

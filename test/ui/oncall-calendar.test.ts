@@ -2,6 +2,7 @@
 
 import { describe, expect, test } from "bun:test";
 import { SeededRandom } from "#lib/random.ts";
+import { NIGHT } from "#oncall/report/night-hours.ts";
 import {
   beginOf,
   calendarOf,
@@ -80,9 +81,9 @@ describe("hours", () => {
       { id: "grace", zone: "America/New_York" },
       { id: "ben", zone: "UTC" },
     ];
-    const loads = loadsOf([{ turns }, { turns }], people, calendar);
-    // The shift is 19:00 to 19:00 in New York, of which 22:00 to 07:00 counts as night.
-    expect(loads.get("grace")).toEqual({ all: 24, offHours: 9 });
+    const loads = loadsOf([{ turns }, { turns }], people, calendar, NIGHT);
+    // The shift is 19:00 to 19:00 in New York, of which 22:00 to 08:00 counts as night.
+    expect(loads.get("grace")).toEqual({ all: 24, offHours: 10 });
     expect(loads.get("ben")).toEqual({ all: 0, offHours: 0 });
   });
 });

@@ -27,6 +27,7 @@ import {
   mergeAssignees,
 } from "./entry.ts";
 import { HistoryLog, type ReadablePart } from "./history-log.ts";
+import { LastAttempts } from "./last-attempts.ts";
 import type { HistoryPage, HistoryQuery, HistoryReads, HistoryStore } from "./ports.ts";
 import { HistoryRecorder } from "./recorder.ts";
 
@@ -51,6 +52,7 @@ export class AlertHistory implements HistoryReads {
    */
   readonly #without = new Map<string, Set<number>>();
   readonly recorder: HistoryRecorder;
+  readonly lastAttempts: LastAttempts;
 
   /** Throws `StorageError`. */
   constructor(deps: AlertHistoryDeps) {
@@ -61,6 +63,11 @@ export class AlertHistory implements HistoryReads {
       clock: deps.clock,
       self: () => deps.self(),
       add: (entry) => this.#log.add(entry),
+    });
+    this.lastAttempts = new LastAttempts({
+      parts: () => this.#log.parts(() => this.#pause()),
+      pause: () => this.#pause(),
+      self: () => deps.self(),
     });
   }
 

@@ -130,6 +130,18 @@ function encodeAssignee(assignee: AssigneeOf): string {
   return JSON.stringify([...headOf(ASSIGNEE, assignee), assignee.who, cut(assignee.comment)]);
 }
 
+const END_START = `["${END}"`;
+
+/** Returns the outcome in a line. Other kinds are not parsed, and a corrupt line has none. */
+export function endIn(line: string): EndOf | undefined {
+  try {
+    const entry = line.startsWith(END_START) ? decodeEntry(line) : undefined;
+    return entry?.kind === "end" ? entry.end : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
 /** Returns the common leading elements of outcome and acknowledgement lines. */
 function headOf(kind: string, of: EndOf | AssigneeOf): unknown[] {
   return [kind, of.topic, of.id, nanosOf(of.time), nanosOf(of.dataTime), of.atMs, of.level];

@@ -1,11 +1,13 @@
 /** `list`: tables of the objects on the server. */
 
 import { isOfRoute, receiverName } from "#alert/receiver-name.ts";
+import { sortJobs } from "#api/check-in-text.ts";
 import type { HandlerHealth, ListedHandler } from "#api/handlers.ts";
 import type { RuleStatus } from "#api/rule-status.ts";
 import type { ListedTask } from "#api/tasks.ts";
 import { compareBytes } from "#lib/formats/json.ts";
 import { compileGlob } from "#lib/glob.ts";
+import { TEAM_LABEL } from "#lib/teams.ts";
 import { type ApiClient, ApiError } from "../api-client/api.ts";
 import {
   handlersMatching,
@@ -19,6 +21,7 @@ import { positional } from "../arguments/definitions.ts";
 import type { Command, CommandContext, Verb } from "../command.ts";
 import { command, verb } from "../command.ts";
 import { UsageError } from "../errors.ts";
+import { checkInLines } from "../output/check-ins.ts";
 import { type Colour, printMessage } from "../output/messages.ts";
 import {
   columnWidth,
@@ -84,6 +87,12 @@ tasks and templates without script and graph, topic handlers with their "topic"`
       },
       listHandlers,
     ),
+    "check-ins": listVerb(
+      "Periodic jobs with their schedule, last run and state: ok, failed or missed.",
+      "jobs",
+      { ...patternsOf("text"), ...TEAM_FILTER },
+      listCheckIns,
+    ),
     "service-tests": listVerb(
       "Services that service-tests can test.",
       "services",
@@ -143,6 +152,8 @@ const OTHER_LIST_COMMANDS: Readonly<Record<string, string>> = {
   users: "user list",
   members: "member list",
   handlers: "list topic-handlers",
+  checkins: "list check-ins",
+  jobs: "list check-ins",
   config: "config",
   task: "list tasks",
   topic: "list topics",
@@ -436,6 +447,17 @@ function healthText(handler: HandlerHealth): string {
     default:
       return handler.health;
   }
+}
+
+async function listCheckIns(patterns: readonly string[], context: CommandContext, team?: string) {
+  const globs = patterns.map((pattern) => compileGlob(pattern));
+  const rows = sortJobs((await context.api.call("GET /check-ins")).jobs)
+    .filter(({ job }) => globs.length === 0 || globs.some((matches) => matches(job)))
+    .filter(({ labels }) => team === undefined || labels[TEAM_LABEL] === team);
+  const late = rows.flatMap(({ state }, i): [number, Colour][] =>
+    state === "failed" || state === "missed" ? [[i + 1, "red"]] : [],
+  );
+  return { rows, lines: checkInLines(rows, context.environment.timeZone), colours: new Map(late) };
 }
 
 async function listServiceTests(patterns: readonly string[], { api }: CommandContext) {

@@ -28,6 +28,7 @@ import type { Call } from "#cluster/rpc/define-call.ts";
 import { digestTopics } from "#delivery/replication/calls/digest-topics.ts";
 import { probeOwner } from "#delivery/replication/calls/probe-owner.ts";
 import { pushHandlers } from "#delivery/replication/calls/push-handlers.ts";
+import { readHandlerStates } from "#delivery/replication/calls/read-handler-states.ts";
 import { readTopics } from "#delivery/replication/calls/read-topics.ts";
 import { syncHandlers } from "#delivery/replication/calls/sync-handlers.ts";
 import { syncTopic } from "#delivery/replication/calls/sync-topic.ts";
@@ -86,4 +87,5 @@ export const CALLS: readonly Call[] = [
   reportOverruled, // 38
   sharePeriods, // 39
   sampleSeries, // 40
+  readHandlerStates, // 41
 ];

@@ -134,6 +134,7 @@ function apiServices(parts: ApiDeps): HttpServices {
     language: tasks.services.language,
     topics: delivery.topics,
     topicReads: delivery.topicReads,
+    handlerStates: delivery.handlerStates,
     remoteWrite: parts.remoteWrite,
     rejectedWrites: parts.rejectedWrites,
     rejectedAlerts: parts.rejectedAlerts,

@@ -4,6 +4,7 @@ import { deliveryFailures } from "#alert/acks/delivery-failures.ts";
 import type { Topics } from "#alert/ports.ts";
 import { missingCapabilityError } from "#cluster/capabilities/peer-capabilities.ts";
 import type { AlertService } from "#delivery/alert-service.ts";
+import { ClusterHandlerStates } from "#delivery/replication/cluster-handler-states.ts";
 import { ClusterTopics } from "#delivery/replication/cluster-topics.ts";
 import { HandlerReplication } from "#delivery/replication/handler-replication.ts";
 import { replicatedTopics } from "#delivery/replication/replicated-topics.ts";
@@ -25,6 +26,7 @@ export interface Delivery {
   readonly topics: Topics;
   /** Reads topics from their owners, if this member is not one. */
   readonly topicReads: ClusterTopics;
+  readonly handlerStates: ClusterHandlerStates;
 }
 
 type Deps = Member & { readonly alerts: AlertService; readonly stamps: EventStamps };
@@ -36,7 +38,7 @@ const isShared = (topic: string): boolean => !isInline(topic);
 
 export function openDelivery(
   member: Member,
-  { alerts }: Alerting,
+  { alerts, history }: Alerting,
   startupWaitMs: number,
 ): Delivery {
   const { registry, settings } = member;
@@ -99,6 +101,13 @@ export function openDelivery(
     topicSync,
     topics: replicatedTopics(alerts.topics, handlers),
     topicReads,
+    handlerStates: registry.add(
+      new ClusterHandlerStates({
+        ...member,
+        lastAttempts: history.lastAttempts,
+        reports: alerts.reports,
+      }),
+    ),
     stamps: parts.stamps,
   };
 }

@@ -31,6 +31,7 @@ import type {
   HandlerOmission,
   Reach,
 } from "../ports.ts";
+import { handlerStatesOf, type PastAttempts } from "../receivers/handler-states.ts";
 import { handlerKey } from "../retry/receiver-backoff.ts";
 import { draftRecipients } from "./draft-recipients.ts";
 import { testHandler } from "./handler-tests.ts";
@@ -121,6 +122,10 @@ export class Reports implements DeliveryReports {
       const twin = identity?.shownIn === undefined ? {} : { shownIn: identity.shownIn };
       return { topic, id, health, waiting, reason, ...twin };
     });
+  }
+
+  handlerStates(past: PastAttempts): ReturnType<typeof handlerStatesOf> {
+    return handlerStatesOf(this.#context, this.handlerReports(), past);
   }
 
   recipients(event: AlertEvent, draft?: readonly PropertyCall[]): readonly Recipient[] {

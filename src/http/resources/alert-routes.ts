@@ -1,10 +1,12 @@
 /** `/alerts/routes`: the route tree of `alertmanager.yml`. An extension. */
 
+import { usesTopics } from "#routes/topic-usage.ts";
 import { badRequest } from "../errors.ts";
 import { routesUsing } from "../route.ts";
 import type { Services } from "../services.ts";
 
-const route = routesUsing<Services<"alerts" | "prometheus" | "routes" | "silences" | "tasks">>();
+const route =
+  routesUsing<Services<"alerts" | "oncall" | "prometheus" | "routes" | "silences" | "tasks">>();
 
 export const alertRoutes = [
   route("GET /alerts/routes", async ({ query }, services) => {
@@ -17,6 +19,11 @@ export const alertRoutes = [
     patterns: routes.topics.patterns,
     "task-topics": hasTaskTopics,
   })),
+  route("GET /alerts/topic-usage", async (_, services) => ({ used: await usesTopics(services) })),
+  route("GET /alerts/receivers", async (_, services) => {
+    const { listReceivers } = await import("#routes/receivers.ts");
+    return listReceivers(services);
+  }),
   route("DELETE /alerts/routes", (_, { routes }) => routes.delete()),
 ];
 

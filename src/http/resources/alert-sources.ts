@@ -2,6 +2,7 @@
 
 import { SharedRecordError } from "#lib/shared-records.ts";
 import { formatTime } from "#lib/time.ts";
+import { stateOfJob } from "#posted-alerts/check-ins.ts";
 import { labelsOf, readCheckIn, timeAllowedMs } from "../alertmanager/check-in-request.ts";
 import { admitSender, submitAlerts } from "../alertmanager/submit.ts";
 import { webhookAlerts } from "../alertmanager/webhook-alerts.ts";
@@ -32,11 +33,12 @@ export const alertSources = [
       // A line break separates the job from the instance in the key of a check-in.
       if (call.params.job.includes("\n")) throw badRequest("a job's name cannot have a line break");
       const given = await readCheckIn(call, clock.now().ms);
-      const { exit: exitCode = 0, instance, label, warning } = given;
+      const { exit: exitCode = 0, every, instance, label, schedule = "", warning, zone } = given;
       const run = {
         job: call.params.job,
         ...(instance && { instance }),
         labels: labelsOf(label),
+        ...(every ? { every } : { schedule, zone: zone || "UTC" }),
         exitCode,
         warning,
       };
@@ -56,15 +58,19 @@ export const alertSources = [
     return response;
   }),
 
-  route("GET /check-ins", (_, { checkIns }) => ({
-    jobs: checkIns.list().map(({ job, labels, exitCode, atMs, dueMs, instance, warning }) => ({
-      job,
-      instance,
-      warning: warning || undefined,
-      labels,
-      exit: exitCode,
-      last: formatTime(atMs, 0),
-      due: formatTime(dueMs, 0),
+  route("GET /check-ins", (_, { checkIns, clock }) => ({
+    jobs: checkIns.list().map((one) => ({
+      job: one.job,
+      instance: one.instance,
+      warning: one.warning || undefined,
+      labels: one.labels,
+      exit: one.exitCode,
+      last: formatTime(one.atMs, 0),
+      due: formatTime(one.dueMs, 0),
+      state: stateOfJob(one, clock.now().ms),
+      every: one.every,
+      schedule: one.schedule,
+      zone: one.zone,
     })),
   })),
   route("DELETE /check-ins/:job", async ({ params: { job }, query }, { checkIns }) => {

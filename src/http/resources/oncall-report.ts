@@ -23,8 +23,9 @@ import {
   type Interruption,
   type PersonNotification,
 } from "#oncall/report/interruptions.ts";
-import { type People, wokenBy } from "#oncall/report/night-hours.ts";
+import { NIGHT, type People, wokenBy } from "#oncall/report/night-hours.ts";
 import { readInterruptions } from "#oncall/report/read-interruptions.ts";
+import { pagesByRule } from "#oncall/report/rule-pages.ts";
 import { type NoisyRule, noisyRules } from "#rules/suggestions/noisy-rules.ts";
 import { badRequest, unknown } from "../errors.ts";
 import { REPORT_ALERTS_MAX } from "../limits.ts";
@@ -80,8 +81,10 @@ export const oncallReport = [
         .slice(0, REPORT_ALERTS_MAX)
         .map((incident) => incidentJson(incident, report, services.oncall.people())),
       rules: rules.map(ruleJson),
+      pages: pagesByRule(report.wakes).slice(0, REPORT_ALERTS_MAX),
     };
   }),
+  route("GET /oncall/night", () => NIGHT),
 ];
 
 const MONTH_MS = 30 * DAY_MS;

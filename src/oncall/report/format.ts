@@ -6,6 +6,7 @@ import { formatLocalTime } from "#lib/zones/wall-time.ts";
 import { incidentsOf, incidentTitle } from "./incidents.ts";
 import { firstOf, type Interruption } from "./interruptions.ts";
 import { type People, wokenBy } from "./night-hours.ts";
+import { pagesByRule } from "./rule-pages.ts";
 
 export interface Report {
   readonly fromMs: number;
@@ -138,10 +139,14 @@ export function reportText(report: Report, rules: readonly NoisyRule[]): string 
     ({ rule, woke, alerts, says }) =>
       `${rule} woke people ${many(woke, "time")} in 30 days${alerts === woke ? "" : `, with ${alerts} alerts`}: ${says}`,
   );
+  const unanswered = pagesByRule(wakes)
+    .filter(({ unacknowledged }) => unacknowledged > 0)
+    .map(({ rule, pages, unacknowledged }) => `${oneLine(rule)}: ${unacknowledged} of ${pages}`);
   return [
     title,
     ...(lead === "" ? [] : [lead]),
     ...(happened.length === 0 ? [] : ["", ...happened]),
+    ...(unanswered.length === 0 ? [] : ["", "Pages that nobody acknowledged:", ...unanswered]),
     ...(noisy.length === 0 ? [] : ["", "Changes that would let people sleep:", ...noisy]),
   ].join("\n");
 }

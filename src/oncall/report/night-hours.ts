@@ -4,8 +4,8 @@ import { localTime } from "#lib/zones/wall-time.ts";
 import type { PersonDefinition } from "../person.ts";
 import type { Interruption, PersonNotification } from "./interruptions.ts";
 
-/** The start and end of the night, in minutes after midnight. */
-const [FROM, UNTIL] = [22 * 60, 8 * 60];
+/** The local hours at which the night starts and ends, for the report and for the web UI. */
+export const NIGHT = { from: 22, until: 8 } as const;
 
 export type People = ReadonlyMap<string, Pick<PersonDefinition, "name" | "zone">>;
 
@@ -16,7 +16,7 @@ export function isAtNight(
   zone: string,
 ): boolean {
   const { minute } = localTime(people.get(who)?.zone ?? zone, atMs);
-  return minute >= FROM || minute < UNTIL;
+  return minute >= NIGHT.from * 60 || minute < NIGHT.until * 60;
 }
 
 /** Each person once, in the order in which they were woken. */

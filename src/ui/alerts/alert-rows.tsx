@@ -110,7 +110,7 @@ function AckButton({
         ({ beganMs }) => beganMs <= newestMs,
       );
     return (
-      <button type="button" class="act" onClick={() => ackActions.acknowledgeAll(load)}>
+      <button type="button" class="act acknowledge" onClick={() => ackActions.acknowledgeAll(load)}>
         Acknowledge all
       </button>
     );
@@ -118,7 +118,11 @@ function AckButton({
   const unacknowledged = alerts.filter(isUnacknowledged);
   if (unacknowledged.length > 0) {
     return (
-      <button type="button" class="act" onClick={() => ackActions.acknowledge(unacknowledged)}>
+      <button
+        type="button"
+        class="act acknowledge"
+        onClick={() => ackActions.acknowledge(unacknowledged)}
+      >
         {unacknowledged.length === 1 ? "Acknowledge" : `Acknowledge all ${unacknowledged.length}`}
       </button>
     );

@@ -3,9 +3,11 @@
 import type { ComponentChildren } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { DAY_MS } from "#lib/time-units.ts";
+import { splitTerms } from "#matchers/syntax.ts";
 import { type AckActions, useAckActions } from "../acks/use-ack-actions.tsx";
 import { call } from "../api/api.ts";
 import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
+import { FilterTerms } from "../components/label-chip.tsx";
 import { FiringCountChart, LevelTimeline } from "../components/level-timeline.tsx";
 import { Loading, StaleWarning } from "../components/loading.tsx";
 import { Name } from "../components/name.tsx";
@@ -40,9 +42,11 @@ import { UnackedBanner } from "./unacked-banner.tsx";
 import { useListing } from "./use-listing.ts";
 
 export function AlertsPage({ route }: { route: Route }) {
-  const polled = useAlerts(route.query.get("q") ?? "", pageOf(route));
+  const filter = route.query.get("q") ?? "";
+  const terms = useMemo(() => splitTerms(filter), [filter]);
+  const polled = useAlerts(filter, pageOf(route));
   const { data, at, refresh } = polled;
-  const pending = usePendingAlerts(route.query.get("q") ?? "");
+  const pending = usePendingAlerts(filter);
   useEffect(() => {
     setTitle(data?.counts.all.firing === 0 ? "No firing alerts" : "Alerts");
   }, [data]);
@@ -56,7 +60,9 @@ export function AlertsPage({ route }: { route: Route }) {
       <HealthAlerts alerts={data} />
       {isNew && <FirstUse />}
       {isQuiet && !isNew && <AllClear alerts={data} now={at} pending={pending.total} />}
-      {!isNew && <AlertList alerts={data} now={at} {...{ refresh, route, pending }} />}
+      <FilterTerms.Provider value={terms}>
+        {!isNew && <AlertList alerts={data} now={at} {...{ refresh, route, pending }} />}
+      </FilterTerms.Provider>
       {data.hasOneReceiver && <SingleReceiverTip />}
     </>
   );
@@ -193,7 +199,7 @@ function AlertList({ alerts, now, refresh, route, pending }: ListProps) {
             </div>
           )}
         </WindowedGroups>
-        <PendingAlerts pending={pending} />
+        <PendingAlerts pending={pending} refine={parts.refine} />
         <DimmedSection name="Silenced" items={silenced} count={matching.silenced}>
           {(alert) => (
             <SilencedRow

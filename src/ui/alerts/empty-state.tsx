@@ -1,10 +1,14 @@
-/** The empty states of the Alerts page: no tasks yet, or no firing alerts. */
+/** The empty states of the Alerts page: no rules yet, or no firing alerts. */
 
-import { receiverName } from "#alert/receiver-name.ts";
+import type { ReceiverStatus } from "#api/receivers.ts";
+import { call } from "../api/api.ts";
+import { usePolled } from "../api/polled.ts";
 import { formatDuration, pluralize } from "../components/format.ts";
 import { LevelIcon, StatusIcon } from "../components/level-icon.tsx";
 import { truncateMessage } from "../components/name.tsx";
 import type { Alerts, TaskSummary } from "./load-alerts.ts";
+
+const EVERY_MS = 5000;
 
 const FIRST_STEPS = [
   ["#oncall", "Add people and a rota", "if somebody should be paged"],
@@ -15,7 +19,7 @@ const FIRST_STEPS = [
 export function FirstUse() {
   return (
     <section class="now well">
-      <h1>No tasks yet</h1>
+      <h1>No rules yet</h1>
       <ol class="lead setup-steps">
         {FIRST_STEPS.map(([link, step, why]) => (
           <li key={link}>
@@ -38,8 +42,8 @@ export function FirstUse() {
 }
 
 /**
- * An empty list could also mean that alerting is broken, so show the state of data, tasks and
- * handlers.
+ * An empty list could also mean that alerting is broken, so show the state of data, rules and
+ * receivers.
  */
 export function AllClear({
   alerts,
@@ -50,31 +54,33 @@ export function AllClear({
   now: number;
   pending: number;
 }) {
-  const { healthAlerts, resolved, health, isHealthKnown, tasks, silenced, members } = alerts;
+  const { healthAlerts, resolved, tasks, silenced, members } = alerts;
+  const load = (signal: AbortSignal) => call("GET /alerts/receivers", { signal });
+  const { data } = usePolled("receivers", load, EVERY_MS);
+  const receivers = data?.receivers.filter(({ integrations }) => integrations.length > 0);
   const [latest] = resolved;
   const last =
     latest === undefined
       ? "No alerts in the last 24 hours."
       : `The last alert was resolved ${formatDuration(now - latest.endedMs)} ago.`;
   const quiet = silenced.length > 0 ? ` ${pluralize(silenced.length, "alert")} silenced.` : "";
-  if (tasks === undefined || !isHealthKnown) {
+  if (tasks === undefined || receivers === undefined) {
     return (
       <section class="now well">
         <h1 class="level-counts">No firing alerts</h1>
         <p class="lead">{last + quiet}</p>
-        <p class="none">Checking data, tasks and handlers…</p>
+        <p class="none">Checking data, rules and receivers…</p>
       </section>
     );
   }
   const { enabled, stopped, points } = tasks;
-  const bad = health.filter((one) => one.health === "failing" || one.health === "broken");
   const gone = members.filter(({ status }) => status !== "alive");
   const isWell =
     pending === 0 &&
     healthAlerts.length === 0 &&
     gone.length === 0 &&
     stopped.length === 0 &&
-    bad.length === 0 &&
+    !receivers.some(isDoubtful) &&
     points > 0;
   return (
     <section class="now well">
@@ -86,33 +92,19 @@ export function AllClear({
       <dl class="status-summary">
         <StatusCheck isGood={points > 0} name={points > 0 ? "Receiving data" : "No data received"}>
           {points > 0
-            ? `${tasks.hasMore ? "More than " : ""}${pluralize(points, "point")} since the tasks started`
-            : "No task has received a point since it started. Check that your data sources write to this server."}
+            ? `${tasks.hasMore ? "More than " : ""}${pluralize(points, "point")} since the rules started`
+            : "No rule has received a point since it started. Check that your data sources write to this server."}
         </StatusCheck>
         <StatusCheck isGood={stopped.length === 0 && enabled > 0} name={tasksLabel(tasks)}>
           {enabled === 0
-            ? "All tasks are disabled, so no alerts can fire. To start a task, run: kapacitor enable TASK"
+            ? "All rules are disabled, so no alerts can fire. To start one, run: kapacitor enable ID"
             : stopped.length === 0
-              ? `${enabled.toLocaleString("en")} of ${pluralize(tasks.tasks, "task")}`
+              ? `${enabled.toLocaleString("en")} of ${pluralize(tasks.tasks, "rule")}`
               : stopped
                   .map(({ id, error }) => `${id}: ${truncateMessage(error || "not running")}`)
                   .join("; ")}
         </StatusCheck>
-        <StatusCheck
-          isGood={bad.length === 0 && health.length > 0}
-          name={handlersLabel(health.length, bad.length)}
-        >
-          {health.length === 0
-            ? "Alerts appear only in the web UI. To send notifications, add a receiver on the Routes page."
-            : bad.length === 0
-              ? `${pluralize(health.length, "handler")}, none failing`
-              : bad
-                  .map(
-                    ({ handler, reason }) =>
-                      `${receiverName(handler)}:  ${truncateMessage(reason)}`,
-                  )
-                  .join("; ")}
-        </StatusCheck>
+        <ReceiverCheck receivers={receivers} />
         {gone.length > 0 && (
           <StatusCheck isGood={false} name={`${pluralize(gone.length, "member")} down`}>
             {`${gone.map((member) => member["api-address"]).join(", ")}. See the Cluster page for details.`}
@@ -124,16 +116,44 @@ export function AllClear({
 }
 
 function tasksLabel({ enabled, failed, stopped }: TaskSummary): string {
-  if (enabled === 0) return "No tasks running";
+  if (enabled === 0) return "No rules running";
   const not = Math.max(failed, stopped.length);
   const state = stopped.some(({ executing }) => executing) ? "failing" : "not running";
-  return not === 0 ? "Tasks running" : `${pluralize(not, "task")} ${state}`;
+  return not === 0 ? "Rules running" : `${pluralize(not, "rule")} ${state}`;
 }
 
-function handlersLabel(all: number, bad: number): string {
-  if (all === 0) return "No handlers";
-  return bad === 0 ? "Handlers healthy" : `${pluralize(bad, "handler")} failing`;
+function ReceiverCheck({ receivers }: { receivers: readonly ReceiverStatus[] }) {
+  if (receivers.length === 0) {
+    return (
+      <StatusCheck isGood={false} name="No receivers">
+        Alerts appear only in the web UI. To send notifications, add a receiver on the Routes page.
+      </StatusCheck>
+    );
+  }
+  const doubtful = receivers.filter(isDoubtful);
+  if (doubtful.length === 0) {
+    return (
+      <StatusCheck isGood name="No receiver failing">
+        {`${receivers.filter(({ health }) => health !== "unused").length} of ${pluralize(receivers.length, "receiver")} used so far`}
+      </StatusCheck>
+    );
+  }
+  const failing = doubtful.filter(({ health }) => health !== "unknown");
+  const name =
+    failing.length === 0
+      ? "Health of receivers unknown"
+      : `${pluralize(failing.length, "receiver")} failing`;
+  return (
+    <StatusCheck isGood={false} name={name}>
+      {(failing.length === 0 ? doubtful : failing)
+        .map((one) => [one.name, truncateMessage(one.reason)].filter(Boolean).join(": "))
+        .join("; ")}
+    </StatusCheck>
+  );
 }
+
+const isDoubtful = ({ health }: ReceiverStatus): boolean =>
+  health === "failing" || health === "broken" || health === "unknown";
 
 function StatusCheck({
   isGood,

@@ -5,6 +5,7 @@ import { LevelIcon, Time } from "../components/level-icon.tsx";
 import { escapeHidden } from "../components/name.tsx";
 import { linkTo } from "../components/route.ts";
 import { editLink } from "../handlers/edit-link.ts";
+import { useShowsTopics } from "../layout/topic-usage.ts";
 import { HEALTH_TOPIC, withoutHandlerFailures } from "./alert.ts";
 import type { Alerts } from "./load-alerts.ts";
 
@@ -35,11 +36,12 @@ export function HealthAlerts({ alerts }: { alerts: Alerts }) {
 
 /** Advice about the configuration, which the page shows below the alerts. */
 export function SingleReceiverTip() {
+  const showsTopics = useShowsTopics();
   return (
     <p class="aside page tip">
       Tip: all health alerts go to the same receiver, so nobody is notified if that receiver fails.{" "}
-      <a class="link" href={editLink(HEALTH_TOPIC)}>
-        Add a second handler
+      <a class="link" href={showsTopics ? editLink(HEALTH_TOPIC) : linkTo("routes")}>
+        Add a second {showsTopics ? "handler" : "receiver"}
       </a>
     </p>
   );

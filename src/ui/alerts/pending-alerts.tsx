@@ -4,6 +4,7 @@ import type { PendingAlert } from "#api/rule-status.ts";
 import { formatValues } from "#api/rule-status-text.ts";
 import { call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
+import { LabelChip } from "../components/label-chip.tsx";
 import { Name } from "../components/name.tsx";
 import { linkTo } from "../components/route.ts";
 import { Age, dueText } from "../tasks/series-status.tsx";
@@ -25,7 +26,13 @@ export function usePendingAlerts(filter: string): Pending {
   return { total, matching, alerts: pending.slice(0, ROWS_MAX) };
 }
 
-export function PendingAlerts({ pending: { matching, alerts } }: { pending: Pending }) {
+export function PendingAlerts({
+  pending: { matching, alerts },
+  refine,
+}: {
+  pending: Pending;
+  refine: (term: string) => void;
+}) {
   if (alerts.length === 0) return null;
   return (
     <section class="pending-alerts" aria-label="Pending alerts">
@@ -43,7 +50,10 @@ export function PendingAlerts({ pending: { matching, alerts } }: { pending: Pend
               <a class="link" href={linkTo("task", { id: alert.task })}>
                 <Name>{alert.tags["alertname"] ?? alert.task}</Name>
               </a>{" "}
-              <Name>{labelsOf(alert)}</Name>
+              {Object.entries(alert.tags).map(
+                ([name, value]) =>
+                  name !== "alertname" && <LabelChip key={name} {...{ name, value, refine }} />,
+              )}
               <small>
                 <Name>{formatValues(alert)}</Name> for <Age since={alert.since} />, {dueText(alert)}
               </small>
@@ -56,10 +66,4 @@ export function PendingAlerts({ pending: { matching, alerts } }: { pending: Pend
       )}
     </section>
   );
-}
-
-function labelsOf({ tags }: PendingAlert): string {
-  return Object.entries(tags)
-    .flatMap(([name, value]) => (name === "alertname" ? [] : `${name}=${value}`))
-    .join(" ");
 }

@@ -1,10 +1,11 @@
 /** The first column of the alert list: the rules, messages, labels and links of a row. */
 
 import { pluralize } from "../components/format.ts";
+import { LabelChip } from "../components/label-chip.tsx";
 import { escapeHidden, Name } from "../components/name.tsx";
 import { linkTo } from "../components/route.ts";
+import { useShowsTopics } from "../layout/topic-usage.ts";
 import { type Alert, compareLabels, type Fold, shortTopic } from "./alert.ts";
-import { termFor } from "./filter/filter.ts";
 
 interface Props {
   readonly fold: Fold;
@@ -20,16 +21,12 @@ export function RowSummary({ fold, refine, unfold }: Props) {
   const { first, all, size } = fold;
   const isComplete = size === all.length;
   const { shared, differing } = compareLabels(all);
-  const filterBy = (name: string, value: string, text = termFor(name, value)) => {
-    const word = termFor(name, value);
-    return (
-      <button key={word} type="button" title={`Filter by ${word}`} onClick={() => refine(word)}>
-        <Name>{text}</Name>
-      </button>
-    );
-  };
+  const showsTopics = useShowsTopics();
+  const filterBy = (name: string, value: string, text?: string) => (
+    <LabelChip key={name} {...{ name, value, refine }} {...(text !== undefined && { text })} />
+  );
   const topic = shortTopic(first.topic);
-  const isOneTopic = all.every((one) => one.topic === first.topic);
+  const hasTopic = showsTopics && all.every((one) => one.topic === first.topic);
   // Alerts on other pages are only known to share the group's labels.
   const labels = isComplete ? shared : Object.entries(first.incident.labels);
   return (
@@ -46,8 +43,10 @@ export function RowSummary({ fold, refine, unfold }: Props) {
             {fold.isExpanded ? "Hide" : "Show"} {pluralize(size, "alert")}
           </button>
         )}
-        {size === 1 && first.rule !== topic && filterBy("alertname", first.rule, first.rule)}
-        {isOneTopic && filterBy("topic", first.topic, topic)}
+        {size === 1 &&
+          !(hasTopic && first.rule === topic) &&
+          filterBy("alertname", first.rule, first.rule)}
+        {hasTopic && filterBy("topic", first.topic, topic)}
         {labels.map(([name, value]) => name !== "alertname" && filterBy(name, value))}
         {differing.slice(0, LABELS_SHOWN).map(([name, values]) => (
           <Name key={name}>

@@ -56,7 +56,7 @@ export function UnackedBanner({
             <Recipient handler={next.handler} /> will be notified {formatDue(next, now)}.{" "}
           </>
         )}
-        <button type="button" class="link" onClick={take}>
+        <button type="button" class="act acknowledge" onClick={take}>
           {isOne ? "Acknowledge" : `Acknowledge all ${count.toLocaleString("en")}`}
         </button>
       </span>

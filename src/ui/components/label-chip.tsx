@@ -1,8 +1,13 @@
 /** A label as a chip that filters the Alerts page. */
 
+import { createContext } from "preact";
+import { useContext } from "preact/hooks";
 import { formatMatcher } from "#matchers/syntax.ts";
 import { escapeHidden } from "./name.tsx";
 import { linkTo } from "./route.ts";
+
+/** The terms of the current filter, whose chips are shown as pressed. */
+export const FilterTerms = createContext<readonly string[]>([]);
 
 interface Props {
   readonly name: string;
@@ -15,6 +20,7 @@ interface Props {
 
 export function LabelChip({ name, value, text, refine }: Props) {
   const term = formatMatcher({ name, value, isRegex: false, isEqual: true });
+  const isPressed = useContext(FilterTerms).includes(term);
   const title = `Filter by ${term}`;
   const content = (
     <bdi>
@@ -27,7 +33,13 @@ export function LabelChip({ name, value, text, refine }: Props) {
       {content}
     </a>
   ) : (
-    <button type="button" class="chip" title={title} onClick={() => refine(term)}>
+    <button
+      type="button"
+      class="chip"
+      title={title}
+      aria-pressed={isPressed}
+      onClick={() => refine(term)}
+    >
       {content}
     </button>
   );

@@ -2,10 +2,12 @@
 
 import { useEffect, useRef, useState } from "preact/hooks";
 import { kindName } from "#alert/receiver-name.ts";
+import type { Night } from "#api/oncall-report.ts";
 import { type ApiError, call } from "../api/api.ts";
 import { type Definition, handlerCommand } from "../components/commands.ts";
 import { useInitialFocus, useRestoreFocus } from "../components/focus.ts";
 import { escapeHidden } from "../components/name.tsx";
+import { useNight } from "../components/night.tsx";
 import { useRoutedTopics } from "../routes/use-routed-topics.ts";
 import { definitionOf, inputsOf, type OptionInputs } from "./draft.ts";
 import { editHandler } from "./edit-handler.ts";
@@ -117,13 +119,14 @@ export function HandlerForm({ from, topics, onDone, onCancel }: Props) {
 }
 
 /** Suggestions for the match expression. */
-const MATCHES = [
-  ["level() == CRITICAL OR level() == OK", "Critical alerts and recoveries"],
-  ["hour(now()) >= 22 OR hour(now()) < 7", "At night"],
-  ["weekday(now()) == 0 OR weekday(now()) == 6", "On weekends"],
-  ["\"host\" == 'web1'", "One host"],
-  ["level() != OK", "No recoveries"],
-] as const;
+const matchesFor = ({ from, until }: Night) =>
+  [
+    ["level() == CRITICAL OR level() == OK", "Critical alerts and recoveries"],
+    [`hour(now()) >= ${from} OR hour(now()) < ${until}`, "At night"],
+    ["weekday(now()) == 0 OR weekday(now()) == 6", "On weekends"],
+    ["\"host\" == 'web1'", "One host"],
+    ["level() != OK", "No recoveries"],
+  ] as const;
 
 interface CommonFieldsProps {
   readonly draft: Definition;
@@ -196,7 +199,7 @@ function CommonFields({ draft, kinds, topics, isNew, change }: CommonFieldsProps
         />
       </label>
       <datalist id="usual-matches">
-        {MATCHES.map(([match, says]) => (
+        {matchesFor(useNight()).map(([match, says]) => (
           <option key={match} value={match} label={says} />
         ))}
       </datalist>

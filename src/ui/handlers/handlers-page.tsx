@@ -1,47 +1,35 @@
-/** The Handlers page: the health and queue of each handler, and test notifications. */
+/** The Handlers page: the health and queue of each topic handler, and test notifications. */
 
 import { useEffect, useState } from "preact/hooks";
-import { isOfRoute, receiverName } from "#alert/receiver-name.ts";
-import type { HandlerHealth } from "#api/handlers.ts";
+import type { HandlerStatus, ReceiverList } from "#api/receivers.ts";
 import { CREDENTIALS_MASKED, redact } from "#lib/secrets/redact.ts";
 import { shortTopic } from "../alerts/alert.ts";
-import { type ApiError, call, listHistory } from "../api/api.ts";
+import { call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
 import type { Definition } from "../components/commands.ts";
 import { ConfirmButton } from "../components/confirm-button.tsx";
 import { pluralize } from "../components/format.ts";
-import { StatusIcon, type StatusIconName } from "../components/level-icon.tsx";
 import { Loading, StaleWarning } from "../components/loading.tsx";
 import { escapeHidden, Name } from "../components/name.tsx";
 import { linkTo, type Route } from "../components/route.ts";
 import { setTitle } from "../components/title.ts";
+import { ReceiverRows } from "../receivers/receivers-page.tsx";
+import { Health, LastSent, Reason, Unreachable } from "../receivers/status.tsx";
+import { useTest } from "../receivers/use-test.tsx";
 import { useRoutedTopics } from "../routes/use-routed-topics.ts";
 import { TeamFilter, teamIn, useTeamOf } from "../teams/team-filter.tsx";
 import { formatEscalation, formatReceiver } from "./draft.ts";
 import { editHandler } from "./edit-handler.ts";
 import { editLink } from "./edit-link.ts";
 import { HandlerForm } from "./handler-form.tsx";
-import { findPastSenders, handlerKey, withPastSends } from "./past-sends.ts";
-import { mergeRotaHandlers } from "./rota-handlers.ts";
 import { ServiceForm } from "./service-form.tsx";
 
 const EVERY_MS = 5000;
 
-const SHOWN: Readonly<
-  Record<HandlerHealth["health"], readonly [icon: StatusIconName, word: string]>
-> = {
-  failing: ["failure", "failing"],
-  broken: ["failure", "misconfigured"],
-  slow: ["waiting", "rate limited"],
-  ok: ["success", "healthy"],
-  unused: ["muted", "idle"],
-};
+const handlerKey = (topic: string, handler: string): string => JSON.stringify([topic, handler]);
 
-const ORDER = Object.keys(SHOWN);
-
-interface Loaded {
-  readonly handlers: readonly HandlerHealth[];
+interface Loaded extends ReceiverList {
   /** The definitions of topic handlers. Inline handlers are not included. */
   readonly defined: ReadonlyMap<string, Definition>;
   readonly topics: readonly string[];
@@ -50,7 +38,8 @@ interface Loaded {
 }
 
 async function load(signal: AbortSignal): Promise<Loaded> {
-  const [{ handlers }, { topics }, known] = await Promise.all([
+  const [list, { handlers }, { topics }, known] = await Promise.all([
+    call("GET /alerts/receivers", { signal }),
     call("GET /alerts/health", { signal }),
     call("GET /alerts/topics", { signal }),
     call("GET /alerts/handlers", { signal }),
@@ -58,27 +47,11 @@ async function load(signal: AbortSignal): Promise<Loaded> {
   const handled = new Set(handlers.flatMap(({ topic, shownIn = topic }) => [topic, shownIn]));
 
   return {
-    handlers,
+    ...list,
     defined: new Map(known.handlers.map((one) => [handlerKey(one.topic, one.id), one])),
     topics: topics.map(({ id }) => id).filter((id) => shortTopic(id) === id),
     unhandled: topics.map(({ id }) => id).filter((id) => !handled.has(id)),
   };
-}
-
-/** The history before a restart does not change, so it is rarely reloaded. */
-const PAST_SENDS_MS = 600_000;
-
-/** Returns the rows of the list, with the worst health first. */
-function useRows(handlers: readonly HandlerHealth[] = []): readonly HandlerHealth[] {
-  const unused = handlers.filter(({ health }) => health === "unused");
-  const { data: senders = new Set<string>() } = usePolled(
-    `past sends ${unused.length > 0}`,
-    (signal) =>
-      findPastSenders(unused, (query) => listHistory(["topic", "handlers"], query, signal)),
-    PAST_SENDS_MS,
-  );
-  const rank = ({ health }: HandlerHealth): number => ORDER.indexOf(health);
-  return mergeRotaHandlers(withPastSends(handlers, senders).toSorted((a, b) => rank(a) - rank(b)));
 }
 
 /**
@@ -91,11 +64,8 @@ export function HandlersPage({ route }: { route: Route }) {
   const { isLoaded, isRouted, usesRoutes } = useRoutedTopics();
   const polled = usePolled("handlers", load, EVERY_MS);
   const { data, refresh } = polled;
-  const handlers = useRows(data?.handlers).filter(
-    (one) =>
-      team === "" ||
-      one.handler.startsWith(`${team}/`) ||
-      teamOf(`${one.topic}/${one.handler}`) === team,
+  const handlers = (data?.handlers ?? []).filter(
+    (one) => team === "" || teamOf(`${one.topic}/${one.handler}`) === team,
   );
   const { errorText, runAction } = useActionRunner(refresh);
   /** The key of the handler that was just saved with "Save and test". */
@@ -108,6 +78,10 @@ export function HandlersPage({ route }: { route: Route }) {
   if (data === undefined) return <Loading what="handlers" loadError={polled.loadError} />;
   const { defined } = data;
   const unhandled = isLoaded && team === "" ? data.unhandled.filter((one) => !isRouted(one)) : [];
+  // Bookmarks of this page expect the health of everything that notifies.
+  const others = data.receivers.filter(
+    (one) => one.source !== "handler" && (team === "" || one.team === team),
+  );
   const opened =
     topic === null
       ? undefined
@@ -148,6 +122,7 @@ export function HandlersPage({ route }: { route: Route }) {
           }}
         />
       )}
+      <Unreachable unreachable={data.unreachable} />
       {handlers.length === 0 && opened === undefined && (
         <p class="lead">
           No handlers yet. A handler sends the alerts of a topic to a receiver, such as Slack or
@@ -158,7 +133,7 @@ export function HandlersPage({ route }: { route: Route }) {
           instead.
         </p>
       )}
-      <ol class="lines handlers">
+      <ol class="lines receiver-list handlers">
         {handlers.map((one) => (
           <HandlerLine
             key={handlerKey(one.topic, one.handler)}
@@ -178,6 +153,14 @@ export function HandlersPage({ route }: { route: Route }) {
           />
         ))}
       </ol>
+      {others.length > 0 && opened === undefined && (
+        <>
+          <h2 class="part">
+            Other receivers <span class="faint">{others.length}</span>
+          </h2>
+          <ReceiverRows receivers={others} />
+        </>
+      )}
       {unhandled.length > 0 && (
         <>
           <h2 class="part">
@@ -207,7 +190,7 @@ function proposed(rota: string | null): Pick<Definition, "kind" | "options"> {
 }
 
 interface LineProps {
-  readonly one: HandlerHealth;
+  readonly one: HandlerStatus;
   readonly defined: Definition | undefined;
   /** Send a test as soon as the row is shown. */
   readonly isTested: boolean;
@@ -215,52 +198,22 @@ interface LineProps {
 }
 
 function HandlerLine({ one, defined, isTested, onDelete }: LineProps) {
-  const { topic, handler, health, waiting, reason } = one;
-  const [icon, word] = SHOWN[health];
+  const { topic, handler, health, reason } = one;
   const steps = defined === undefined ? "" : formatEscalation(defined);
   const [isOpen, setOpen] = useState(false);
-  const [testResult, setTestResult] = useState<{
-    readonly icon: StatusIconName;
-    readonly text: string;
-  }>();
-  const test = async (): Promise<void> => {
-    setTestResult({ icon: "waiting", text: "Sending test…" });
-    try {
-      const body = { topic, handler };
-      const { success, message } = await call("POST /alerts/tests", { body });
-      setTestResult(
-        success
-          ? { icon: "success", text: "Test notification sent." }
-          : { icon: "failure", text: `Test failed: ${message}` },
-      );
-    } catch (error) {
-      setTestResult({
-        icon: "failure",
-        text: `Could not send the test: ${(error as ApiError).message}`,
-      });
-    }
-  };
+  const [result, test] = useTest({ topic, handler });
   useEffect(() => {
     if (isTested) void test();
   }, [isTested]);
   return (
     <li>
-      <span class={`status-label ${icon}`}>
-        <StatusIcon name={icon} />
-        {word}
-      </span>
+      <Health health={health} />
       <div>
         <b>
-          <Name>{defined === undefined ? receiverName(handler) : handler}</Name>
+          <Name>{handler}</Name>
         </b>{" "}
         <span class="aside">
-          {isOfRoute(handler) ? (
-            "Receiver of a route"
-          ) : (
-            <>
-              Topic <Name>{shortTopic(topic)}</Name>
-            </>
-          )}
+          Topic <Name>{topic}</Name>
           {defined !== undefined && (
             <>
               {" "}
@@ -269,12 +222,8 @@ function HandlerLine({ one, defined, isTested, onDelete }: LineProps) {
           )}
           {steps !== "" && `, ${steps}`}
         </span>
-        {reason !== "" && <small class="failure">{escapeHidden(reason)}</small>}
-        {testResult !== undefined && (
-          <small class={testResult.icon} role="status">
-            {escapeHidden(testResult.text)}
-          </small>
-        )}
+        <Reason reason={reason} />
+        {result}
         {isOpen && (
           <>
             <Queue topic={topic} handler={handler} defined={defined} />
@@ -284,7 +233,7 @@ function HandlerLine({ one, defined, isTested, onDelete }: LineProps) {
           </>
         )}
       </div>
-      <span class="counts">{waiting > 0 && `${pluralize(waiting, "notification")} queued`}</span>
+      <LastSent status={one} />
       <span class="go">
         <button
           type="button"
@@ -298,9 +247,9 @@ function HandlerLine({ one, defined, isTested, onDelete }: LineProps) {
         <a
           class="link"
           href={editLink(topic, handler)}
-          aria-label={`${isOfRoute(handler) ? "Routes to" : "Edit"} ${escapeHidden(handler)}`}
+          aria-label={`Edit ${escapeHidden(handler)}`}
         >
-          {isOfRoute(handler) ? "Routes" : "Edit"}
+          Edit
         </a>
         <button type="button" class="act" onClick={test}>
           Send test
@@ -328,7 +277,6 @@ function Queue({ topic, handler, defined }: QueueProps) {
   );
   if (queue === undefined)
     return <small>{loadError === undefined ? "Loading…" : escapeHidden(loadError.message)}</small>;
-  const source = isOfRoute(handler) ? "alertmanager.yml" : "the task’s script";
   const facts: readonly (readonly [name: string, value: string])[] = [
     ["Kind", queue.kind],
     ["Sent", String(queue.sent)],
@@ -337,12 +285,7 @@ function Queue({ topic, handler, defined }: QueueProps) {
     ["Not matched", String(queue.stopped.matchFalse)],
     ["Rate limit", queue.perSecond === null ? "" : `${queue.perSecond} per second`],
     ["Match", defined?.match ?? ""],
-    [
-      "Options",
-      defined
-        ? JSON.stringify(redact(defined.options, "text", CREDENTIALS_MASKED))
-        : `Defined in ${source}`,
-    ],
+    ["Options", defined ? JSON.stringify(redact(defined.options, "text", CREDENTIALS_MASKED)) : ""],
   ];
   return (
     <dl class="facts">

@@ -3,10 +3,11 @@
 import { useState } from "preact/hooks";
 import { FilterHint } from "../components/filter-hint.tsx";
 import { formatTimeField } from "../components/format.ts";
+import { useNight } from "../components/night.tsx";
 import type { Route } from "../components/route.ts";
 import { checkTimeField, parseTimeField } from "../components/time-field.ts";
 import { updateRoute } from "../components/use-route.ts";
-import { SPANS, type Span } from "./query.ts";
+import { type Span, spansOf } from "./query.ts";
 
 interface Props {
   readonly route: Route;
@@ -55,12 +56,12 @@ export function HistoryFilterBar({ route, span, now }: Props) {
       </form>
       <fieldset class="choice">
         <legend>Time range</legend>
-        {[...SPANS, undefined].map((one) => (
+        {[...spansOf(useNight()), undefined].map((one) => (
           <label key={one?.name}>
             <input
               type="radio"
               name="length"
-              checked={one === undefined ? isOther : one === span}
+              checked={one === undefined ? isOther : one.name === span.name}
               onChange={() =>
                 change(
                   one === undefined

@@ -9,8 +9,10 @@ import { durationMs, formatDuration, pluralize } from "../components/format.ts";
 import { Command, LevelIcon } from "../components/level-icon.tsx";
 import { Loading, StaleWarning } from "../components/loading.tsx";
 import { escapeHidden, Name } from "../components/name.tsx";
+import { useNight } from "../components/night.tsx";
 import { linkTo, type Route } from "../components/route.ts";
 import { setTitle } from "../components/title.ts";
+import { useShowsTopics } from "../layout/topic-usage.ts";
 import { Chart } from "./chart.tsx";
 import { HistoryEvents } from "./event-list.tsx";
 import { HistoryFilterBar } from "./filter-bar.tsx";
@@ -43,7 +45,8 @@ async function load(span: Span, filter: string, signal: AbortSignal): Promise<Lo
 }
 
 export function HistoryPage({ route }: { route: Route }) {
-  const span = spanOf(route.query);
+  const showsTopics = useShowsTopics();
+  const span = spanOf(route.query, useNight());
   const filter = route.query.get("q") ?? "";
   const key = ["days", "from", "to", "q"].map((name) => route.query.get(name) ?? "");
   const polled = usePolled(
@@ -108,7 +111,7 @@ export function HistoryPage({ route }: { route: Route }) {
                   {escapeHidden(one.title ?? one.message)}
                 </a>
                 <small>
-                  <Name>{shortTopic(one.topic)}</Name>
+                  <Name>{showsTopics ? shortTopic(one.topic) : one.task}</Name>
                 </small>
               </>
             )}

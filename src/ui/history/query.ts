@@ -1,6 +1,7 @@
 /** Converts the time range and filter of the History page to an API query. */
 
 import type { RequestQuery } from "#api/endpoints.ts";
+import type { Night } from "#api/oncall-report.ts";
 import type { Matcher } from "#api/silences.ts";
 import { tickReference, tickString } from "#lib/formats/tick-text.ts";
 import { DAY_MS, HOUR_MS } from "#lib/time-units.ts";
@@ -8,6 +9,7 @@ import { literalOf } from "#matchers/matcher.ts";
 import { labelOf } from "#matchers/names.ts";
 import { parseFilterTerm, splitTerms, stripQuotes } from "#matchers/syntax.ts";
 import { ApiError } from "../api/api.ts";
+import { lastNight } from "../components/last-night.ts";
 
 export interface Span {
   /** The value of the `days` parameter. */
@@ -18,35 +20,20 @@ export interface Span {
   readonly to?: (now: number) => number;
 }
 
-/** The local hours at which "last night" ends and starts. */
-const [MORNING, EVENING] = [9, 18];
-
 const daysBack = (name: string, title: string): Span => ({
   name,
   title,
   from: (now: number) => now - Number(name) * DAY_MS,
 });
 
-/** Returns the end of the current night, or in the daytime of the previous one. */
-function morning(now: number): Date {
-  const at = new Date(now);
-  if (at.getHours() >= EVENING) at.setDate(at.getDate() + 1);
-  at.setHours(MORNING, 0, 0, 0);
-  return at;
-}
-
 const WEEK = daysBack("7", "week");
 
-export const SPANS: readonly Span[] = [
+export const spansOf = (night: Night): readonly Span[] => [
   {
     name: "night",
     title: "last night",
-    from(now) {
-      const at = morning(now);
-      at.setDate(at.getDate() - 1);
-      return at.setHours(EVENING);
-    },
-    to: (now) => Math.min(now, morning(now).getTime()),
+    from: (now) => lastNight(night, now).from,
+    to: (now) => Math.min(now, lastNight(night, now).until),
   },
   daysBack("1", "day"),
   WEEK,
@@ -54,13 +41,13 @@ export const SPANS: readonly Span[] = [
 ];
 
 /** Returns the preset or custom time range in the URL. */
-export function spanOf(query: URLSearchParams): Span {
+export function spanOf(query: URLSearchParams, night: Night): Span {
   const [from, to] = ["from", "to"].map((name) => Date.parse(query.get(name) ?? ""));
   if (from !== undefined && !Number.isNaN(from)) {
     const end = to === undefined || Number.isNaN(to) || to <= from ? {} : { to: () => to };
     return { name: "other", title: "other", from: () => from, ...end };
   }
-  return SPANS.find(({ name }) => name === query.get("days")) ?? WEEK;
+  return spansOf(night).find(({ name }) => name === query.get("days")) ?? WEEK;
 }
 
 const STEPS = [

@@ -11,6 +11,7 @@ import { formatZone, pluralize } from "../components/format.ts";
 import { linkTo } from "../components/route.ts";
 import { useShortcuts } from "../components/shortcuts.ts";
 import { Navigation, PARENT_PAGES } from "./navigation.tsx";
+import { TopicUsage, useTopicUsage, wereTopicsUsed } from "./topic-usage.ts";
 import { NotifySwitch, StaleBanner, useCriticalAlerts, WarningBanner } from "./watch.tsx";
 
 const EVERY_MS = 10_000;
@@ -23,6 +24,10 @@ const SERVER_TABS = [
   ["users", "Users"],
   ["tokens", "API tokens"],
 ] as const;
+const RULE_TABS = [
+  ["tasks", "Queries and scripts"],
+  ["check-ins", "Check-ins"],
+] as const;
 const ADMIN_TABS: readonly string[] = ["users", "tokens"];
 
 /** The equivalent CLI command, for pages that do not show one themselves. */
@@ -31,7 +36,8 @@ const CLI_COMMANDS: Readonly<Record<string, string>> = {
   oncall: "kapacitor oncall",
   morning: "kapacitor oncall report -past 1d",
   silences: "kapacitor silence list",
-  tasks: "kapacitor list tasks",
+  tasks: "kapacitor list rules",
+  "check-ins": "kapacitor list check-ins",
   handlers: "kapacitor list topic-handlers",
   routes: "kapacitor route test NAME=VALUE",
   cluster: "kapacitorctl doctor",
@@ -50,6 +56,8 @@ const MANUAL_PAGES: Readonly<Record<string, readonly [page: string, title: strin
   tasks: ["getting-started.md", "Getting started"],
   task: ["tickscript.md", "TICKscript"],
   editor: ["recipes.md", "Recipes"],
+  "check-ins": ["alert-sources.md#cron-jobs", "Cron jobs"],
+  receivers: ["alertmanager.md", "Routes and receivers"],
   handlers: ["notifications.md", "Notifications"],
   routes: ["alertmanager.md", "Routes and receivers"],
   cluster: ["cluster.md", "Clustering"],
@@ -108,7 +116,7 @@ export function LoadingLayout({ page }: { page: string }) {
     <>
       <header class="frame">
         <Brand />
-        <Navigation page={page} />
+        <Navigation page={page} showsTopics={wereTopicsUsed()} />
       </header>
       <main id="main">
         <p class="none page">Connecting to Kapacitor…</p>
@@ -121,6 +129,7 @@ export function Layout({ page, user, onSignOut, children }: Props) {
   const main = useRef<HTMLElement>(null);
   const help = useRef<HTMLDialogElement>(null);
   const connectionState = useConnectionState();
+  const showsTopics = useTopicUsage();
   const news = useCriticalAlerts();
   const cluster = usePolled("cluster", (signal) => call("GET /cluster", { signal }), EVERY_MS);
   useShortcuts({ "?": () => help.current?.showModal() });
@@ -133,7 +142,7 @@ export function Layout({ page, user, onSignOut, children }: Props) {
       </button>
       <header class="frame">
         <Brand />
-        <Navigation page={page} />
+        <Navigation page={page} showsTopics={showsTopics} />
         {cluster.data !== undefined && <Members cluster={cluster.data} />}
         {user?.authentication === true && <UserMenu user={user} onSignOut={onSignOut} />}
         <button
@@ -162,26 +171,21 @@ export function Layout({ page, user, onSignOut, children }: Props) {
       )}
       <WarningBanner />
       {(page === "log" || PARENT_PAGES[page] === "log") && (
-        <nav class="inner" aria-label="Server">
-          {SERVER_TABS.filter(([name]) => !ADMIN_TABS.includes(name) || isAdmin(user)).map(
-            ([name, title]) => (
-              <a
-                key={name}
-                href={`#${name}`}
-                {...(name === page ? { "aria-current": "page" } : {})}
-              >
-                {title}
-              </a>
-            ),
-          )}
-        </nav>
+        <Tabs
+          label="Server"
+          page={page}
+          tabs={SERVER_TABS.filter(([name]) => !ADMIN_TABS.includes(name) || isAdmin(user))}
+        />
+      )}
+      {RULE_TABS.some(([name]) => name === page) && (
+        <Tabs label="Sources of alerts" page={page} tabs={RULE_TABS} />
       )}
       {/* The Alerts page has its own announcements. */}
       <p class="unseen" role="status">
         {page === "alerts" ? "" : news}
       </p>
       <main id="main" ref={main} tabIndex={-1}>
-        {children}
+        <TopicUsage.Provider value={showsTopics}>{children}</TopicUsage.Provider>
         <p class="aside in-shell page">
           {CLI_COMMANDS[page] !== undefined && (
             <>
@@ -234,6 +238,24 @@ export function Layout({ page, user, onSignOut, children }: Props) {
         </form>
       </dialog>
     </>
+  );
+}
+
+interface TabsProps {
+  readonly label: string;
+  readonly page: string;
+  readonly tabs: readonly (readonly [page: string, title: string])[];
+}
+
+function Tabs({ label, page, tabs }: TabsProps) {
+  return (
+    <nav class="inner" aria-label={label}>
+      {tabs.map(([name, title]) => (
+        <a key={name} href={`#${name}`} {...(name === page ? { "aria-current": "page" } : {})}>
+          {title}
+        </a>
+      ))}
+    </nav>
   );
 }
 

@@ -7,8 +7,9 @@ const PAGES = [
   ["oncall", "On call"],
   ["silences", "Silences"],
   ["history", "History"],
-  ["tasks", "Tasks"],
+  ["tasks", "Rules"],
   ["routes", "Routes"],
+  ["receivers", "Receivers"],
   ["handlers", "Handlers"],
   ["cluster", "Cluster"],
   ["log", "Server"],
@@ -23,6 +24,7 @@ export const PARENT_PAGES: Readonly<Record<string, string>> = {
   incident: "alerts",
   task: "tasks",
   editor: "tasks",
+  "check-ins": "tasks",
   rota: "oncall",
   person: "oncall",
   morning: "oncall",
@@ -32,10 +34,11 @@ export const PARENT_PAGES: Readonly<Record<string, string>> = {
   tokens: "log",
 };
 
-export function Navigation({ page }: { page: string }) {
+export function Navigation({ page, showsTopics }: { page: string; showsTopics: boolean }) {
+  const pages = PAGES.filter(([name]) => name !== "handlers" || showsTopics || page === name);
   return (
     <nav aria-label="Pages">
-      {PAGES.map(([name, title], at) => (
+      {pages.map(([name, title], at) => (
         <a
           key={name}
           href={`#${name}`}
@@ -45,12 +48,12 @@ export function Navigation({ page }: { page: string }) {
           {title}
         </a>
       ))}
-      <More page={page} />
+      <More page={page} rarer={pages.slice(FIRST)} />
     </nav>
   );
 }
 
-function More({ page }: { page: string }) {
+function More({ page, rarer }: { page: string; rarer: readonly (typeof PAGES)[number][] }) {
   const menu = useRef<HTMLDetailsElement>(null);
   const close = (): void => {
     if (menu.current !== null) menu.current.open = false;
@@ -62,7 +65,6 @@ function More({ page }: { page: string }) {
     document.addEventListener("pointerdown", leave);
     return () => document.removeEventListener("pointerdown", leave);
   }, []);
-  const rarer = PAGES.slice(FIRST);
   const isHere = rarer.some(([name]) => name === page || name === PARENT_PAGES[page]);
   return (
     <details

@@ -3,8 +3,8 @@
 import type { NightAlert } from "#api/oncall-report.ts";
 import { HOUR_MS } from "#lib/time-units.ts";
 import { formatDuration, formatTime } from "../components/format.ts";
+import type { Span } from "../components/last-night.ts";
 import { escapeHidden } from "../components/name.tsx";
-import type { Span } from "./ranges.ts";
 
 const MARK_MS = 2 * HOUR_MS;
 

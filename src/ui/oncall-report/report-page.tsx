@@ -1,28 +1,34 @@
 /** The on-call report: who was paged, how quickly they acknowledged, and which rules are noisy. */
 
 import { useEffect, useState } from "preact/hooks";
+import { kindName } from "#alert/receiver-name.ts";
 import type { NightAlert, NightReport, NoisyRule } from "#api/oncall-report.ts";
 import { call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { CopyButton } from "../components/copy-button.tsx";
 import { formatTime } from "../components/format.ts";
+import type { Span } from "../components/last-night.ts";
 import { LevelIcon } from "../components/level-icon.tsx";
 import { Loading, StaleWarning } from "../components/loading.tsx";
 import { escapeHidden } from "../components/name.tsx";
+import { NightText, useNight } from "../components/night.tsx";
 import { linkTo, type Route } from "../components/route.ts";
 import { BackLink } from "../components/scroll-restore.tsx";
 import { setTitle } from "../components/title.ts";
 import { updateRoute } from "../components/use-route.ts";
 import { NightLanes } from "./night-lanes.tsx";
 import { NoisyRules } from "./noisy-rules.tsx";
-import { parseRange, REPORT_RANGES, type Span, spanOf } from "./ranges.ts";
+import { PagesByRule } from "./pages-by-rule.tsx";
+import { parseRange, REPORT_RANGES, spanOf } from "./ranges.ts";
 
 const EVERY_MS = 60_000;
 
 export function OnCallReportPage({ route }: { route: Route }) {
   const past = parseRange(route.query.get("past"));
   const rota = route.query.get("rota") ?? "";
-  const load = (signal: AbortSignal) => loadReport(spanOf(past, Date.now()), { rota }, signal);
+  const night = useNight();
+  const load = (signal: AbortSignal) =>
+    loadReport(spanOf(past, night, Date.now()), { rota }, signal);
   const polled = usePolled(`report ${past} ${rota}`, load, EVERY_MS);
   const { data, at } = polled;
   useEffect(() => {
@@ -68,11 +74,12 @@ export function OnCallReportPage({ route }: { route: Route }) {
         </div>
         {lead !== "" && <p class="lead">{escapeHidden(lead)}</p>}
         <p class="faint">
-          A page between 22:00 and 08:00 in the person's time zone counts as waking them.
+          A page from <NightText /> in the person's time zone counts as waking them.
         </p>
         {past === "night" && !isQuiet && (
-          <NightLanes alerts={alerts} night={spanOf(past, at)} now={at} />
+          <NightLanes alerts={alerts} night={spanOf(past, night, at)} now={at} />
         )}
+        <PagesByRule rules={data.pages ?? []} />
         <NoisyRules rules={rules} refresh={polled.refresh} />
         {alerts.length > 0 && <NightAlertList alerts={alerts} />}
       </section>
@@ -140,7 +147,7 @@ function NightAlertList({ alerts }: { alerts: readonly NightAlert[] }) {
               >
                 {escapeHidden(alert.message || alert.id)}
               </a>
-              <small>{escapeHidden(alert.topic)}</small>
+              {alert.task !== "" && <small>{escapeHidden(alert.task)}</small>}
             </span>
             <span>
               {escapeHidden(sentence(alert.had))}
@@ -161,12 +168,13 @@ function NightAlertList({ alerts }: { alerts: readonly NightAlert[] }) {
 
 const sentence = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
 
-/** Formats the notifications, such as "Anna via ntfy, then twilio". */
+/** Formats the notifications, such as "Anna via ntfy, then Twilio". */
 function formatNotifications({ notified }: NightAlert): string {
   const people = Map.groupBy(notified, ({ name }) => name);
   return [...people]
     .map(
-      ([name, ways]) => `${name} via ${[...new Set(ways.map(({ kind }) => kind))].join(", then ")}`,
+      ([name, ways]) =>
+        `${name} via ${[...new Set(ways.map(({ kind }) => kindName(kind)))].join(", then ")}`,
     )
     .join("; ");
 }

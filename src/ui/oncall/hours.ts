@@ -1,6 +1,7 @@
 /** Computes each person's on-call hours, in total and at nights and weekends. */
 
 import type { Person } from "#api/oncall.ts";
+import type { Night } from "#api/oncall-report.ts";
 import { DAY_MS, HOUR_MS } from "#lib/time-units.ts";
 import { utcOffsetMs } from "#lib/zones/utc-offset.ts";
 import type { Calendar } from "./calendar.ts";
@@ -10,18 +11,16 @@ import { weekday } from "./zone.ts";
 
 export interface Load {
   readonly all: number;
-  /** Hours between 22:00 and 07:00 or on a weekend, in the person's time zone. */
+  /** Hours at night or on a weekend, in the person's time zone. */
   readonly offHours: number;
 }
-
-const MORNING = 7;
-const NIGHT = 22;
 
 /** Returns the hours by person ID. Overlapping shifts are counted once. */
 export function loadsOf(
   rotas: readonly Pick<Schedule, "turns">[],
   people: readonly Pick<Person, "id" | "zone">[],
   calendar: Calendar,
+  night: Night,
 ): ReadonlyMap<string, Load> {
   const turns = Map.groupBy(
     rotas.flatMap((rota) => rota.turns),
@@ -29,7 +28,7 @@ export function loadsOf(
   );
   const hardHours = new Map<string, readonly boolean[]>();
   const hardIn = (zone: string): readonly boolean[] => {
-    const known = hardHours.get(zone) ?? hardHoursOf(zone, calendar);
+    const known = hardHours.get(zone) ?? hardHoursOf(zone, calendar, night);
     hardHours.set(zone, known);
     return known;
   };
@@ -52,7 +51,7 @@ export function loadsOf(
   );
 }
 
-function hardHoursOf(zone: string, calendar: Calendar): readonly boolean[] {
+function hardHoursOf(zone: string, calendar: Calendar, night: Night): readonly boolean[] {
   const begin = beginOf(calendar);
   const count = Math.ceil((endOf(calendar) - begin) / HOUR_MS);
   // Look up the UTC offset only once per day, because it is slow and rarely changes.
@@ -62,6 +61,6 @@ function hardHoursOf(zone: string, calendar: Calendar): readonly boolean[] {
     if (i % 24 === 0) ahead = utcOffsetMs(zone, at);
     const wall = at + ahead;
     const hour = Math.floor((((wall % DAY_MS) + DAY_MS) % DAY_MS) / HOUR_MS);
-    return weekday(wall) >= 5 || hour < MORNING || hour >= NIGHT;
+    return weekday(wall) >= 5 || hour < night.until || hour >= night.from;
   });
 }

@@ -4,6 +4,7 @@ import { useMemo } from "preact/hooks";
 import type { Person } from "#api/oncall.ts";
 import { StatusIcon } from "../components/level-icon.tsx";
 import { escapeHidden, Name } from "../components/name.tsx";
+import { NightText, useNight } from "../components/night.tsx";
 import { linkTo } from "../components/route.ts";
 import type { Calendar } from "./calendar.ts";
 import { loadsOf } from "./hours.ts";
@@ -17,7 +18,11 @@ interface Props {
 }
 
 export function People({ data: { rotas, people, problems }, calendar, canEdit }: Props) {
-  const loads = useMemo(() => loadsOf(rotas, people, calendar), [rotas, people, calendar]);
+  const night = useNight();
+  const loads = useMemo(
+    () => loadsOf(rotas, people, calendar, night),
+    [rotas, people, calendar, night],
+  );
   const most = Math.max(1, ...[...loads.values()].map(({ all }) => all));
   const share = (hours: number) => ({ width: `${(100 * hours) / most}%` });
   const sorted = people.toSorted((a, b) => a.name.localeCompare(b.name));
@@ -26,7 +31,7 @@ export function People({ data: { rotas, people, problems }, calendar, canEdit }:
       <h2 class="part">
         People{" "}
         <span class="pale">
-          On-call hours in these four weeks. Nights (22:00 to 07:00) and weekends are dark and in
+          On-call hours in these four weeks. Nights (<NightText />) and weekends are dark and in
           parentheses.
         </span>
       </h2>

@@ -1,10 +1,9 @@
 /** A receiver with its integrations, and the result of its test. */
 
-import { useState } from "preact/hooks";
 import type { FileIntegration, RouteEdit, RouteFile } from "#api/route-editor.ts";
-import { type ApiError, call } from "../api/api.ts";
 import { useCanEdit } from "../api/user.ts";
 import { escapeHidden, Name } from "../components/name.tsx";
+import { useTest } from "../receivers/use-test.tsx";
 import { EditForm } from "./edit-form.tsx";
 import { ReceiverForm } from "./receiver-form.tsx";
 import { RouteForm } from "./route-form.tsx";
@@ -20,7 +19,7 @@ export function ReceiverLine({ receiver: { name, used, integrations }, editor, r
   const { session } = editor;
   const { team, file } = session;
   const canTest = useCanEdit(team) && integrations.length > 0;
-  const [results, test] = useTest(team, name);
+  const [result, test] = useTest({ team, name });
   const own = { editor, at: `receiver ${name}`, target: name };
   const removal = (title: string, edit: RouteEdit) => (
     <EditForm
@@ -73,13 +72,7 @@ export function ReceiverLine({ receiver: { name, used, integrations }, editor, r
         ) : (
           integrations.map(line)
         )}
-        <div role="status">
-          {results.map(([style, text], i) => (
-            <small key={i} class={style}>
-              {escapeHidden(text)}
-            </small>
-          ))}
-        </div>
+        {result}
       </div>
       <span class="go">
         {!used && (
@@ -104,26 +97,4 @@ export function ReceiverLine({ receiver: { name, used, integrations }, editor, r
       {editor.formAt(own.at)}
     </li>
   );
-}
-
-function useTest(team: string, name: string) {
-  const [lines, setLines] = useState<readonly (readonly [style: string, text: string])[]>([]);
-  const test = async (): Promise<void> => {
-    setLines([["", "Sending test…"]]);
-    try {
-      const { results } = await call("POST /alerts/routes/tests", {
-        body: { name, ...(team && { team }) },
-      });
-      setLines(
-        results.map(({ error, target }) =>
-          error
-            ? ["failure", `Test of ${target} failed: ${error}`]
-            : ["success", `Test sent to ${target}.`],
-        ),
-      );
-    } catch (error) {
-      setLines([["failure", `Could not send the test: ${(error as ApiError).message}`]]);
-    }
-  };
-  return [lines, test] as const;
 }

@@ -9,6 +9,7 @@ import { type Alert, shortTopic } from "../alerts/alert.ts";
 import { pluralize } from "../components/format.ts";
 import { StatusIcon } from "../components/level-icon.tsx";
 import { Name } from "../components/name.tsx";
+import { useShowsTopics } from "../layout/topic-usage.ts";
 import { matcherNames, matchersOf } from "./draft.ts";
 import { SilenceForm } from "./silence-form.tsx";
 import { useMatchCount } from "./use-match-count.ts";
@@ -25,6 +26,7 @@ interface Props {
 export function AlertSilence({ alert, chosen, choose, ...rest }: Props) {
   const { scope, isLoading } = useScope(alert, chosen);
   const [dropped, setDropped] = useState<ReadonlySet<string>>(new Set());
+  const showsTopics = useShowsTopics();
   const own = matchersOf(alert, new Set(matcherNames(alert)));
   const options = [...own, ...scope.filter((one) => !own.some((b) => isSameMatcher(one, b)))];
   const isInScope = (matcher: Matcher): boolean => scope.some((one) => isSameMatcher(one, matcher));
@@ -52,8 +54,6 @@ export function AlertSilence({ alert, chosen, choose, ...rest }: Props) {
       <fieldset class="choice">
         <legend>Matchers</legend>
         {options.map((matcher) => {
-          const { name, value } = matcher;
-          const shown = name === "topic" ? shortTopic(value) : value || '""';
           return (
             <label key={formatMatcher(matcher)}>
               <input
@@ -63,7 +63,7 @@ export function AlertSilence({ alert, chosen, choose, ...rest }: Props) {
               />
               <span>
                 <StatusIcon name="success" />
-                <Name class="cut">{`${name.replace(/^tag:/, "")}${operatorOf(matcher)}${shown}`}</Name>
+                <Name class="cut">{matcherText(matcher, showsTopics)}</Name>
               </span>
             </label>
           );
@@ -71,6 +71,16 @@ export function AlertSilence({ alert, chosen, choose, ...rest }: Props) {
       </fieldset>
     </SilenceForm>
   );
+}
+
+/** Without topics, the matcher of a topic is named after where its alerts come from. */
+function matcherText(matcher: Matcher, showsTopics: boolean): string {
+  const { name, value } = matcher;
+  const operator = operatorOf(matcher);
+  if (name !== "topic") return `${name.replace(/^tag:/, "")}${operator}${value || '""'}`;
+  if (showsTopics || operator !== "=") return `topic${operator}${shortTopic(value)}`;
+  const rule = shortTopic(value).replace(/^task\d*\./, "");
+  return rule === value ? `from ${value}` : `rule ${rule}`;
 }
 
 function toggled(set: ReadonlySet<string>, item: string): ReadonlySet<string> {

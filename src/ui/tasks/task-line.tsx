@@ -17,7 +17,6 @@ interface TaskLineProps {
 
 export function TaskLine({ task, all, rule }: TaskLineProps) {
   const { icon, statusText } = clusterStateOf(task, all, rule);
-  const sources = (task.dbrps ?? []).map(({ db, rp }) => `${db}.${rp}`).join(", ");
   const errorText = task.error || all.failed[0]?.error || "";
   return (
     <li>
@@ -31,7 +30,7 @@ export function TaskLine({ task, all, rule }: TaskLineProps) {
         </a>
         {errorText === "" ? (
           <small>
-            {task.type} task on <Name>{sources}</Name>
+            <Source task={task} />
             {task.team && `, team ${task.team}`}
           </small>
         ) : (
@@ -53,6 +52,12 @@ export function TaskLine({ task, all, rule }: TaskLineProps) {
       </span>
     </li>
   );
+}
+
+export function Source({ task: { dbrps, type } }: { task: Pick<Task, "dbrps" | "type"> }) {
+  const sources = (dbrps ?? []).map(({ db, rp }) => `${db}.${rp}`).join(", ");
+  const verb = type === "stream" ? "Streams from" : "Queries";
+  return <Name>{sources === "" ? "Runs a query" : `${verb} ${sources}`}</Name>;
 }
 
 /**

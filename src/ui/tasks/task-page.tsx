@@ -22,7 +22,7 @@ import { endpointsOf, Results } from "./results.tsx";
 import { type ClusterSummary, loadRuns, summarizeRuns } from "./runs.ts";
 import { RuleCost, RuleReason, SeriesSection, useRuleStatus } from "./series-status.tsx";
 import { clusterStateOf } from "./task.ts";
-import { Where } from "./task-line.tsx";
+import { Source, Where } from "./task-line.tsx";
 
 const EVERY_MS = 2000;
 
@@ -55,7 +55,7 @@ export function TaskPage({ route }: { route: Route }) {
   const all = summarizeRuns(id, members);
   return (
     <section class="now">
-      <BackLink page="tasks">Tasks</BackLink>
+      <BackLink page="tasks">Rules</BackLink>
       <Head {...{ task, all, rule, refresh }} />
       {task.error === "" && <RuleReason rule={rule} />}
       {[task.error, ...all.failed.map(({ member, error }) => `${member}: ${error}`)]
@@ -90,12 +90,12 @@ function Missing({ loadError }: { loadError: ApiError | undefined }) {
   return (
     <p class="none page">
       {loadError === undefined
-        ? "Loading task…"
+        ? "Loading the rule…"
         : loadError.status === 404
-          ? "Task not found on this member. It may exist only on another member. "
-          : `Could not load the task: ${loadError.message}. `}
+          ? "Rule not found on this member. It may exist only on another member. "
+          : `Could not load the rule: ${loadError.message}. `}
       <a class="link" href="#tasks">
-        All tasks
+        All rules
       </a>
     </p>
   );
@@ -136,8 +136,7 @@ function Head({ task, all, rule, refresh }: HeadProps) {
           {statusText}
         </p>
         <p class="aside">
-          {task.type} task on{" "}
-          <Name>{(task.dbrps ?? []).map(({ db, rp }) => `${db}.${rp}`).join(", ")}</Name>
+          <Source task={task} />
           {task.team && `, team ${task.team}`}, modified <Time at={Date.parse(task.modified)} />
         </p>
         <p class="go">
@@ -156,7 +155,7 @@ function Head({ task, all, rule, refresh }: HeadProps) {
             <ConfirmButton
               action="Disable"
               target={task.id}
-              warning="A disabled task raises no alerts."
+              warning="A disabled rule raises no alerts."
               onConfirm={toggle}
             />
           ) : (
@@ -251,7 +250,7 @@ function Notes({ id, isEmpty }: { id: string; isEmpty: boolean }) {
   const ask = (signal: AbortSignal) => call("GET /task-errors/:id", { params: { id }, signal });
   const { data } = usePolled(`task errors ${id}`, ask, EVERY_MS);
   const texts = [
-    ...(isEmpty && data?.empty !== undefined ? [`This task receives no data: ${data.empty}`] : []),
+    ...(isEmpty && data?.empty !== undefined ? [`This rule receives no data: ${data.empty}`] : []),
     ...(data?.["catching-up"] ?? []).map(
       (reason) => `Catching up: ${reason}. Members with complete data take precedence meanwhile.`,
     ),

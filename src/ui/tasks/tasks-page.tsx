@@ -1,4 +1,4 @@
-/** The Tasks page. Failed tasks are listed first. */
+/** The Rules page. Failed rules are listed first. */
 
 import { useEffect } from "preact/hooks";
 import { shellWord } from "#lib/formats/shell-word.ts";
@@ -39,10 +39,10 @@ export function TasksPage({ route }: { route: Route }) {
   const { data: counts } = polled;
   const filter = route.query.get("q") ?? "";
   useEffect(() => {
-    setTitle("Tasks");
+    setTitle("Rules");
   }, []);
   if (counts === undefined && polled.loadError !== undefined) {
-    return <Loading what="tasks" loadError={polled.loadError} />;
+    return <Loading what="rules" loadError={polled.loadError} />;
   }
   const running = counts === undefined ? 0 : counts.enabled - counts.failed;
   const pattern = patternOf(filter);
@@ -52,24 +52,24 @@ export function TasksPage({ route }: { route: Route }) {
     <section class="now">
       <StaleWarning polled={polled} />
       <div class="heading">
-        <h1>Tasks</h1>
+        <h1>Rules</h1>
         <TeamFilter route={route} />
         {team === "" && counts !== undefined && counts.tasks > 0 && (
           <p class="aside">
-            {running.toLocaleString("en")} of {pluralize(counts.tasks, "task")} running
+            {running.toLocaleString("en")} of {pluralize(counts.tasks, "rule")} running
           </p>
         )}
         <p class="go">
           <a class={counts?.tasks === 0 ? "primary" : "act"} href="#editor">
-            New task
+            New rule
           </a>
         </p>
       </div>
       {counts?.tasks === 0 ? (
         <>
           <p class="lead">
-            No tasks yet. A task runs a TICKscript that evaluates data and raises alerts. Create one
-            here, or define one from a file:
+            No rules yet. A rule evaluates your data and raises alerts. Create one here, or define
+            one from a file:
           </p>
           <Command
             text={
@@ -80,11 +80,11 @@ export function TasksPage({ route }: { route: Route }) {
       ) : (
         <>
           <label class="search">
-            <span class="unseen">Search tasks</span>
+            <span class="unseen">Search rules</span>
             <input
               class="field"
               value={filter}
-              placeholder="Search tasks"
+              placeholder="Search rules"
               spellcheck={false}
               onInput={({ currentTarget }) => updateRoute(route, { q: currentTarget.value })}
             />
@@ -97,7 +97,7 @@ export function TasksPage({ route }: { route: Route }) {
           <TaskPages
             key={`all ${team} ${pattern}`}
             query={query}
-            nothing={counts && <p class="none">No tasks match your search.</p>}
+            nothing={counts && <p class="none">No rules match your search.</p>}
           >
             {(task, all, rule) =>
               !isFailing(task) && <TaskLine key={task.id} {...{ task, all, rule }} />
@@ -121,7 +121,7 @@ function OtherMembersTasks({ filter }: { filter: string }) {
   return (
     <>
       <h2 class="part">
-        Tasks on other members <span class="faint">{found.length}</span>
+        Rules on other members <span class="faint">{found.length}</span>
       </h2>
       <ol class="lines tasks">
         {found.map(({ id, members, run }) => (

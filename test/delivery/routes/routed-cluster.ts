@@ -9,7 +9,7 @@ import { SENT } from "#alert/outcome.ts";
 import { alertmanagerReceiver } from "#handlers/kinds/alertmanager-receiver.ts";
 import { logTo } from "#lib/log.ts";
 import type { Time } from "#lib/time.ts";
-import type { Server } from "#test/sim/histories/server.ts";
+import type { Server, ServerDeps } from "#test/sim/histories/server.ts";
 import { SimCluster, serverOf } from "#test/sim/histories/sim-cluster.ts";
 
 type Labels = Record<string, string>;
@@ -50,6 +50,7 @@ export class RoutedCluster {
     seed = 1,
     redundancy = 0,
     routeTopics: string[] = [],
+    more: Partial<ServerDeps> = {},
   ) {
     const log = logTo(({ level, message, fields }) => {
       if (level === "error") this.errors.push(`${message} ${JSON.stringify(fields)}`);
@@ -59,6 +60,7 @@ export class RoutedCluster {
       onStorageOperation() {},
       settings: { routeTopics },
       receivers: { kindFor: (member, clock) => this.#kindFor(member, clock) },
+      ...more,
     }));
     const setting = routeTopics.length > 0 ? "taskRedundancy" : "redundancy";
     if (redundancy > 0) for (const member of this.sim.members) member[setting] = redundancy;

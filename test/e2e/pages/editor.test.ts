@@ -86,9 +86,9 @@ describe.skipIf(missing !== undefined)(`the editor ${missing ?? ""}`, () => {
   test("a new user writes, backtests and saves a rule, then inspects and silences its alert", async () => {
     const { page, faults } = await openPage(browser, daemon.url);
     await page.goto(`${daemon.url}/`);
-    await page.getByRole("heading", { name: "No tasks yet" }).waitFor();
-    await page.getByRole("link", { name: "Tasks" }).click();
-    await page.getByRole("link", { name: "New task" }).click();
+    await page.getByRole("heading", { name: "No rules yet" }).waitFor();
+    await page.getByRole("link", { name: "Rules" }).click();
+    await page.getByRole("link", { name: "New rule" }).click();
     await page.getByRole("heading", { name: "Create a threshold rule" }).waitFor();
     expect(await accessibilityViolations(page)).toEqual([]);
 

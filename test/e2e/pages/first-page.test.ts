@@ -83,8 +83,8 @@ describe.skipIf(browserMissing() !== undefined)("a new user", () => {
 
       // The rule is begun before there is a receiver, and survives the detour.
       await write(60);
-      await follow("Tasks");
-      await follow("New task");
+      await follow("Rules");
+      await follow("New rule");
       await see("Waiting for the next values");
       for (const idle of [50, 30, 4]) await write(idle);
       await see("2 of 3 series would fire now");
@@ -113,15 +113,15 @@ describe.skipIf(browserMissing() !== undefined)("a new user", () => {
       await press("Save");
       await check("as configured on the server #ops", "routes");
 
-      await follow("Tasks");
-      await follow("New task");
+      await follow("Rules");
+      await follow("New rule");
       expect(await field("Summary").inputValue()).toBe("The CPU is busy");
       await check(/anna (immediately|after 1 s)/, "rule-again");
       await press("Generate script");
       await see(/anna (immediately|after 1 s)/);
       await page.keyboard.press("Control+s");
       await press("Create task");
-      await see("stream task on");
+      await see("Streams from");
 
       await follow("Silences");
       await press("New silence");

@@ -56,7 +56,7 @@ describe.skipIf(missing !== undefined)(`pages ${missing ?? ""}`, () => {
   test("the empty state explains how to start; an alert appears, shows its notifications, and is silenced", async () => {
     const { page, faults } = await openPage(browser, daemon.url);
     await page.goto(`${daemon.url}/`);
-    await page.getByRole("heading", { name: "No tasks yet" }).waitFor();
+    await page.getByRole("heading", { name: "No rules yet" }).waitFor();
     await page.getByRole("link", { name: "Create a rule" }).waitFor();
 
     await defineTask("disk");
@@ -183,7 +183,7 @@ describe.skipIf(missing !== undefined)(`pages ${missing ?? ""}`, () => {
     await page.getByRole("button", { name: /^Expire / }).click();
     await page.getByRole("heading", { name: "Active 1" }).waitFor({ state: "detached" });
 
-    await page.getByRole("link", { name: "Tasks" }).click();
+    await page.getByRole("link", { name: "Rules" }).click();
     await page.getByRole("link", { name: "last" }).click();
     await page.getByRole("cell", { name: "db1", exact: true }).waitFor();
     expect(await page.locator(".flow .name").allTextContents()).toEqual([
@@ -226,12 +226,12 @@ describe.skipIf(missing !== undefined)(`pages ${missing ?? ""}`, () => {
     await page.goto(`${daemon.url}/#tasks`);
     await page.getByRole("link", { name: "many_000" }).waitFor();
     expect(asked.filter((url) => /limit=-1|offset=200/.test(url))).toEqual([]);
-    const search = page.getByLabel("Search tasks");
+    const search = page.getByLabel("Search rules");
     await search.fill("Y_229");
     await page.getByRole("link", { name: "many_229" }).waitFor();
     expect(await page.getByRole("link", { name: /^many_/ }).count()).toBe(1);
     await search.fill("[no such");
-    await page.getByText("No tasks match your search.").waitFor();
+    await page.getByText("No rules match your search.").waitFor();
     await search.fill("");
     await until("the last task is there", async () => {
       await page.evaluate("scrollTo(0, document.body.scrollHeight)");
@@ -358,7 +358,7 @@ describe.skipIf(missing !== undefined)(`pages ${missing ?? ""}`, () => {
     await signIn("wrong");
     await page.getByText("Incorrect username or password.").waitFor();
     await signIn("secret");
-    await page.getByRole("heading", { name: "Tasks" }).waitFor();
+    await page.getByRole("heading", { name: "Rules" }).waitFor();
     expect(await page.evaluate("document.cookie")).toBe("");
     const [cookie] = await page.context().cookies();
     expect(cookie).toMatchObject({ httpOnly: true, sameSite: "Strict" });

@@ -73,7 +73,7 @@ async function open({ sections = "", http = "", files = {} }) {
 }
 
 async function reachPagedRota({ api, check, choose, fill, follow, got, hook, page, press, see }) {
-  await check("No tasks yet", "empty");
+  await check("No rules yet", "empty");
   await follow("Add people and a rota");
   await follow("New person");
   await fill("Name", "Anna");
@@ -100,8 +100,8 @@ async function reachPagedRota({ api, check, choose, fill, follow, got, hook, pag
   await press("Save");
   await see("Wait 0 s");
 
-  await follow("Tasks");
-  await follow("New task");
+  await follow("Rules");
+  await follow("New rule");
   await fill("Measurement", "disk");
   await fill("Field", "used");
   await choose("Severity", "warning");
@@ -114,7 +114,7 @@ async function reachPagedRota({ api, check, choose, fill, follow, got, hook, pag
   expect(await page.getByText("Add handler").count()).toBe(0);
   await page.keyboard.press("Control+s");
   await press("Create task");
-  await see("stream task on");
+  await see("Streams from");
   await api("POST /write?db=telegraf&rp=autogen", "disk,host=db1 used=97");
   await got("anna", "The disk is almost full");
 }
@@ -156,13 +156,12 @@ describe.skipIf(browserMissing() !== undefined)("the route editor", () => {
     await got(`chat/${PLANTED_SECRET}`, "#shop");
     await check("chat (slack)", "routes");
 
-    await follow("Handlers");
+    expect(await page.getByRole("link", { name: "Handlers" }).count()).toBe(0);
+    await follow("Receivers");
     // The previous page has the same names.
-    await page.getByRole("heading", { name: "Handlers", exact: true }).waitFor();
-    await see("chat (slack)");
-    await see("pager (rota)");
-    expect(await page.getByText("Topics without handlers").count()).toBe(0);
-    expect(await page.getByText("pager (rota)").count()).toBe(1);
+    await page.getByRole("heading", { name: "Receivers", exact: true }).waitFor();
+    await see("Slack #shop");
+    expect(await page.locator(".receiver-list b").allTextContents()).toEqual(["chat", "pager"]);
     await go("alerts?q=severty=warning");
     await see('did you mean "severity"');
     expect(unexpected(ui.faults)).toEqual([]);
@@ -208,7 +207,7 @@ describe.skipIf(browserMissing() !== undefined)("the route editor", () => {
 
     await api("POST /tasks", { id: "other", script: 'dbrp "a"."b"\nstream|from()' });
     await api("POST /api/v2/alerts", [{ labels: { alertname: "other", team: "storage2" } }]);
-    for (const name of ["Alerts", "Tasks"]) {
+    for (const name of ["Alerts", "Rules"]) {
       await follow(name);
       const other = page.getByRole("link", { name: /other/ }).first();
       await other.waitFor();

@@ -50,10 +50,8 @@ receivers: [{name: nobody}, {name: ops, webhook_configs: [{url: "${receiver.url}
     expect(await accessibilityViolations(page)).toEqual([]);
 
     await page.goto(`${daemon.url}/#handlers`);
-    await page.getByRole("button", { name: "Details of ops/webhook-0" }).click();
-    await page.getByText("Defined in alertmanager.yml").waitFor();
-    await page.getByRole("button", { name: "Send test" }).click();
-    await page.getByText("Test notification sent.").waitFor();
+    await page.getByRole("button", { name: "Send test to ops" }).click();
+    await page.getByText("Test sent to webhook.").waitFor();
     expect(faults).toEqual([]);
   },
 );

@@ -97,7 +97,7 @@ describe.skipIf(missing !== undefined)(`pages of the server ${missing ?? ""}`, (
     await page.getByRole("radio", { name: "errors" }).check();
     await page.getByText(/^None of the last/).waitFor();
 
-    await page.getByRole("link", { name: "Tasks" }).click();
+    await page.getByRole("link", { name: "Rules" }).click();
     const count = (text: string): number => daemon.log().split(text).length;
     await until(
       "no session is open",

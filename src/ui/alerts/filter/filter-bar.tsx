@@ -4,6 +4,7 @@ import type { RefObject } from "preact";
 import { TEAM_LABEL, teamNameError, teamTerm } from "#lib/teams.ts";
 import { splitTerms } from "#matchers/syntax.ts";
 import { FilterHint } from "../../components/filter-hint.tsx";
+import { useShowsTopics } from "../../layout/topic-usage.ts";
 import { TeamSelect } from "../../teams/team-filter.tsx";
 import type { Alert } from "../alert.ts";
 import { groupKeys } from "../alert.ts";
@@ -34,7 +35,8 @@ interface Props {
 
 export function FilterBar({ filter, by, firing, all, found, hasCounts, field, change }: Props) {
   const labels = groupKeys(firing);
-  const names = ["", "topic", ...labels.slice(0, GROUPS), "who", NO_GROUPING];
+  const topic = useShowsTopics() ? ["topic"] : [];
+  const names = ["", ...topic, ...labels.slice(0, GROUPS), "who", NO_GROUPING];
   return (
     <search class="finder">
       <div class="filters">

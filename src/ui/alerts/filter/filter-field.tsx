@@ -2,6 +2,7 @@
 
 import type { Ref } from "preact";
 import { useId, useState } from "preact/hooks";
+import { useShowsTopics } from "../../layout/topic-usage.ts";
 import type { Alert } from "../alert.ts";
 import { suggestionsFor } from "./filter.ts";
 
@@ -18,10 +19,13 @@ interface Props {
 
 export function FilterField({ value, alerts, found, hasCounts, field, onChange }: Props) {
   const id = useId();
+  const showsTopics = useShowsTopics();
   const [before, setBefore] = useState<string>();
   const [at, setAt] = useState(-1);
   const { from, suggestions } =
-    before === undefined ? { from: 0, suggestions: [] } : suggestionsFor(before, alerts);
+    before === undefined
+      ? { from: 0, suggestions: [] }
+      : suggestionsFor(before, alerts, showsTopics);
   const isOpen = suggestions.length > 0;
 
   const take = (index: number): void => {

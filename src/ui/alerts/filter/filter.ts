@@ -35,15 +35,17 @@ const SUGGESTIONS_MAX = 8;
 export function suggestionsFor(
   before: string,
   alerts: readonly Alert[],
+  showsTopics = true,
 ): { readonly from: number; readonly suggestions: readonly Suggestion[] } {
   const typed = /\S*$/.exec(before)?.[0] ?? "";
   const from = before.length - typed.length;
   const wanted = typed.replace(":", "=").toLowerCase();
   const counts = new Map<string, number>();
+  const topic = showsTopics ? ["topic"] : [];
   const isLeft = compileFilter(before.slice(0, from), alerts);
   for (const alert of alerts.filter(isLeft)) {
     const who = alert.acknowledged === null ? [] : ["who"];
-    const names = new Set(["topic", "alertname", ...who, ...Object.keys(alert.tags ?? {})]);
+    const names = new Set([...topic, "alertname", ...who, ...Object.keys(alert.tags ?? {})]);
     const words = [...names].map((name) => termFor(name, propertyOf(alert, name)));
     const states = [
       alert.level.toLowerCase(),

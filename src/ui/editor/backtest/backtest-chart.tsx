@@ -3,6 +3,7 @@
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { BacktestAlert, BacktestReport } from "#api/backtests.ts";
 import { escapeHidden } from "../../components/name.tsx";
+import { useNight } from "../../components/night.tsx";
 import { type BacktestOutcome, evaluateLocally } from "./count.ts";
 import { Curves, nameOf } from "./curves.tsx";
 import { type Geometry, geometryOf, isAtNight, nightsIn } from "./geometry.ts";
@@ -91,7 +92,7 @@ function Background({ geometry, marks }: { geometry: Geometry; marks: readonly M
   const { width, height, bottom, from, to, x } = geometry;
   return (
     <svg class="ground" width={width} height={height} aria-hidden="true">
-      {nightsIn(from, to).map(([start, end]) => (
+      {nightsIn(from, to, useNight()).map(([start, end]) => (
         <rect
           key={start}
           class="night"
@@ -130,6 +131,7 @@ function Counts({ alert, handle, geometry, now }: CountsProps) {
     key === "place" ? undefined : value,
   );
   const own = handle === undefined ? "" : others.replaceAll(`"value":${handle.value}`, "");
+  const hours = useNight();
   const bars = useMemo(() => {
     const size = alert.series.reduce((sum, { times }) => sum + times.length, 0);
     if (handle === undefined || handle.isFixed || size * STEPS > WORK_MAX) return [];
@@ -139,7 +141,7 @@ function Counts({ alert, handle, geometry, now }: CountsProps) {
       return {
         value,
         all: firings.length,
-        night: firings.filter(({ at }) => isAtNight(at)).length,
+        night: firings.filter(({ at }) => isAtNight(at, hours)).length,
       };
     });
   }, [alert.series, low, high, own]);

@@ -1,6 +1,7 @@
 /** Maps times and values to chart coordinates. All layers of the chart share this mapping. */
 
 import type { BacktestAlert, BacktestReport, BacktestSeries } from "#api/backtests.ts";
+import type { Night } from "#api/oncall-report.ts";
 
 /** The padding above the plot, in pixels. */
 export const TOP = 10;
@@ -110,25 +111,26 @@ export function downsample(
   return [times, ...curves];
 }
 
-const NIGHT_ENDS = 7;
-const NIGHT_BEGINS = 22;
-
 /** Uses the browser's time zone. */
-export function isAtNight(at: number): boolean {
+export function isAtNight(at: number, night: Night): boolean {
   const hour = new Date(at).getHours();
-  return hour < NIGHT_ENDS || hour >= NIGHT_BEGINS;
+  return hour < night.until || hour >= night.from;
 }
 
 /** Nights are not shaded if the range has more than this many. */
 const NIGHTS_MAX = 10;
 
-export function nightsIn(from: number, to: number): readonly (readonly [number, number])[] {
+export function nightsIn(
+  from: number,
+  to: number,
+  night: Night,
+): readonly (readonly [number, number])[] {
   const nights: [number, number][] = [];
   const evening = new Date(from);
-  evening.setHours(NIGHT_BEGINS - 24, 0, 0, 0);
+  evening.setHours(night.from - 24, 0, 0, 0);
   while (evening.getTime() < to && nights.length <= NIGHTS_MAX) {
     const morning = new Date(evening);
-    morning.setHours(24 + NIGHT_ENDS, 0, 0, 0);
+    morning.setHours(24 + night.until, 0, 0, 0);
     if (morning.getTime() > from) {
       nights.push([Math.max(from, evening.getTime()), Math.min(to, morning.getTime())]);
     }

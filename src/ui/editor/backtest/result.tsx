@@ -6,6 +6,7 @@ import type { BacktestAlert } from "#api/backtests.ts";
 import { formatDuration, pluralize } from "../../components/format.ts";
 import { StatusIcon, Time } from "../../components/level-icon.tsx";
 import { Name } from "../../components/name.tsx";
+import { NightText, useNight } from "../../components/night.tsx";
 import type { BacktestOutcome } from "./count.ts";
 import { isAtNight } from "./geometry.ts";
 import { detectionDelay, type Mark } from "./mark-coverage.ts";
@@ -29,7 +30,8 @@ interface Props {
 export function Result(props: Props) {
   const { when, alert, outcome, exact, before, marks, status } = props;
   const count = exact ?? outcome.firings.length;
-  const night = outcome.firings.filter(({ at }) => isAtNight(at)).length;
+  const hours = useNight();
+  const night = outcome.firings.filter(({ at }) => isAtNight(at, hours)).length;
   const pendingPeriod = pendingPeriodOf(alert);
   return (
     <div class="result">
@@ -38,7 +40,11 @@ export function Result(props: Props) {
         <strong>{count.toLocaleString("en")}</strong> {count === 1 ? "time" : "times"}
         {count > 0 && `, ${formatNightShare(night, outcome.firings.length)} at night`}
       </p>
-      {count > 0 && <p class="faint">Night is 22:00 to 07:00 in your time zone.</p>}
+      {count > 0 && (
+        <p class="faint">
+          Night is <NightText /> in your time zone.
+        </p>
+      )}
       {marks.map((mark) => (
         <MarkDetection key={mark.id} mark={mark} after={detectionDelay(mark, outcome)} />
       ))}

@@ -1,0 +1,71 @@
+/** Finds each handler's last attempts in the history, which outlives restarts and edits. */
+
+import { HISTORY_STEP_PARTS } from "../limits.ts";
+import { isOfRoute } from "../receiver-name.ts";
+import { type EndOf, endIn, outcomeOf } from "./entry.ts";
+import type { ReadablePart } from "./history-log.ts";
+
+/** In wall-clock ms, or 0 for never. */
+export interface Attempts {
+  /** The last success and the last failure of this member. */
+  sentMs: number;
+  failedMs: number;
+  /** The last notification that another member has reported. */
+  elsewhere?: { readonly by: string; readonly ms: number };
+}
+
+/** A handler of the routes sends the alerts of all routed topics. */
+export const attemptsKey = (topic: string, handler: string): string =>
+  isOfRoute(handler) ? handler : JSON.stringify([topic, handler]);
+
+export interface LastAttemptsDeps {
+  parts(): Promise<readonly ReadablePart[]>;
+  pause(): Promise<void>;
+  self(): string;
+}
+
+export class LastAttempts {
+  readonly #deps: LastAttemptsDeps;
+  readonly #known = new Map<string, Attempts>();
+  /** Full parts never change, so each is read once. */
+  #lastPartId = 0;
+  #scan: Promise<void> | undefined;
+
+  constructor(deps: LastAttemptsDeps) {
+    this.#deps = deps;
+  }
+
+  /** By `attemptsKey`. */
+  async read(): Promise<ReadonlyMap<string, Readonly<Attempts>>> {
+    this.#scan ??= this.#scanNewParts().finally(() => {
+      this.#scan = undefined;
+    });
+    await this.#scan;
+    return this.#known;
+  }
+
+  async #scanNewParts(): Promise<void> {
+    const all = await this.#deps.parts();
+    const parts = all.filter(({ id }) => id === undefined || id > this.#lastPartId);
+    for (const [i, part] of parts.entries()) {
+      if (i > 0 && i % HISTORY_STEP_PARTS === 0) await this.#deps.pause();
+      for (const line of part.lines()) {
+        const end = endIn(line);
+        if (end !== undefined) this.#record(end);
+      }
+    }
+    this.#lastPartId = parts.reduce((last, { id = 0 }) => Math.max(last, id), this.#lastPartId);
+  }
+
+  #record(end: EndOf): void {
+    const outcome = outcomeOf(end);
+    if (outcome !== "told" && outcome !== "failed") return;
+    const { atMs, by, handler, inlineTopic = end.topic } = end;
+    const key = attemptsKey(inlineTopic, handler);
+    const known = this.#known.get(key) ?? { sentMs: 0, failedMs: 0 };
+    this.#known.set(key, known);
+    if (outcome === "failed") known.failedMs = Math.max(known.failedMs, atMs);
+    else if (by === this.#deps.self()) known.sentMs = Math.max(known.sentMs, atMs);
+    else if (atMs > (known.elsewhere?.ms ?? 0)) known.elsewhere = { by, ms: atMs };
+  }
+}

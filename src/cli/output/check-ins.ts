@@ -1,0 +1,19 @@
+/** Prints the periodic jobs. */
+
+import type { CheckInJob } from "#api/alert-sources.ts";
+import { scheduleText } from "#api/check-in-text.ts";
+import { formatLocalTime } from "./output.ts";
+import { tableLines } from "./table.ts";
+
+export function checkInLines(jobs: readonly CheckInJob[], timeZone?: string): readonly string[] {
+  const rows = jobs.map((one) => [
+    one.job,
+    one.instance ?? "",
+    one.state ?? "unknown",
+    scheduleText(one),
+    formatLocalTime(one.last, timeZone),
+    formatLocalTime(one.due, timeZone),
+    [one.exit !== 0 && `exit code ${one.exit}`, one.warning].filter(Boolean).join("; "),
+  ]);
+  return tableLines(["Job", "Instance", "State", "Schedule", "Last run", "Due by", "Note"], rows);
+}

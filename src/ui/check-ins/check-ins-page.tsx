@@ -1,0 +1,135 @@
+/** The Check-ins page: each periodic job with its schedule, last run and state. */
+
+import { useEffect } from "preact/hooks";
+import type { CheckInJob } from "#api/alert-sources.ts";
+import { scheduleText, sortJobs } from "#api/check-in-text.ts";
+import { TEAM_LABEL } from "#lib/teams.ts";
+import { call } from "../api/api.ts";
+import { usePolled } from "../api/polled.ts";
+import { useCanRespond } from "../api/user.ts";
+import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
+import { ConfirmButton } from "../components/confirm-button.tsx";
+import { formatFutureTime, formatRoughDuration, pluralize } from "../components/format.ts";
+import { LabelChip } from "../components/label-chip.tsx";
+import { Command, StatusIcon, Time } from "../components/level-icon.tsx";
+import { Loading, StaleWarning } from "../components/loading.tsx";
+import { Name } from "../components/name.tsx";
+import type { Route } from "../components/route.ts";
+import { setTitle } from "../components/title.ts";
+import { updateRoute } from "../components/use-route.ts";
+import { Windowed } from "../components/windowed.tsx";
+import { TeamSelect, teamIn } from "../teams/team-filter.tsx";
+
+const EVERY_MS = 5000;
+
+const load = async (signal: AbortSignal) =>
+  sortJobs((await call("GET /check-ins", { signal })).jobs);
+
+const nameOf = ({ job, instance }: CheckInJob): string =>
+  instance === undefined ? job : `${job} on ${instance}`;
+
+export function CheckInsPage({ route }: { route: Route }) {
+  const polled = usePolled("check-ins", load, EVERY_MS);
+  const { data, at, refresh } = polled;
+  const { errorText, runAction } = useActionRunner(refresh);
+  useEffect(() => {
+    setTitle("Check-ins");
+  }, []);
+  if (data === undefined) return <Loading what="check-ins" loadError={polled.loadError} />;
+  const team = teamIn(route);
+  const jobs = data.filter(({ labels }) => team === "" || labels[TEAM_LABEL] === team);
+  const remove = (one: CheckInJob) =>
+    runAction(`Could not delete ${nameOf(one)}`, () =>
+      call("DELETE /check-ins/:job", {
+        params: { job: one.job },
+        query: { instance: one.instance },
+      }),
+    );
+  return (
+    <section class="now">
+      <StaleWarning polled={polled} />
+      <div class="heading">
+        <h1>Check-ins</h1>
+        <TeamSelect
+          team={team}
+          more={data.flatMap(({ labels }) => labels[TEAM_LABEL] ?? [])}
+          onChange={(chosen) => updateRoute(route, { team: chosen })}
+        />
+        {jobs.length > 0 && <p class="aside">{pluralize(jobs.length, "job")}</p>}
+      </div>
+      <ErrorMessage text={errorText} />
+      {jobs.length === 0 && <EmptyState />}
+      <Windowed items={jobs} class="lines check-ins">
+        {(one) => <JobRow key={`${one.job}\n${one.instance}`} one={one} now={at} remove={remove} />}
+      </Windowed>
+    </section>
+  );
+}
+
+function EmptyState() {
+  const url = new URL("kapacitor/v1/check-ins/backup", document.baseURI);
+  return (
+    <>
+      <p class="lead">
+        No check-ins yet. End a cron job with this request, and an alert fires when the job fails or
+        misses a run:
+      </p>
+      <Command text={`curl --retry 5 -X POST "${url.origin}${url.pathname}?every=1d&exit=$?"`} />
+    </>
+  );
+}
+
+interface RowProps {
+  readonly one: CheckInJob;
+  readonly now: number;
+  readonly remove: (one: CheckInJob) => void;
+}
+
+function JobRow({ one, now, remove }: RowProps) {
+  const { state = "unknown", exit, labels, warning } = one;
+  const icon = state === "ok" ? "success" : state === "unknown" ? "waiting" : "failure";
+  const [last, due] = [Date.parse(one.last), Date.parse(one.due)];
+  const canRespond = useCanRespond();
+  return (
+    <li>
+      <span class={`status-label ${icon}`}>
+        <StatusIcon name={icon} />
+        {state === "ok" ? "on time" : state}
+      </span>
+      <div>
+        <span class="chips">
+          <b>
+            <Name>{nameOf(one)}</Name>
+          </b>
+          {Object.entries(labels).map(([name, value]) => (
+            <LabelChip key={name} {...{ name, value }} />
+          ))}
+        </span>
+        {warning !== undefined && (
+          <small class="suspicious">
+            <Name>{warning}</Name>
+          </small>
+        )}
+      </div>
+      <span class="pale">
+        <Name>{scheduleText(one)}</Name>
+        <small>
+          {state === "missed" ? "Overdue since" : "Due by"}{" "}
+          <Time at={due} text={formatFutureTime(due)} />
+        </small>
+      </span>
+      <span class="pale">
+        Last run <Time at={last} text={`${formatRoughDuration(Math.max(0, now - last))} ago`} />
+        {exit !== 0 && <small class="failure">Exit code {exit}</small>}
+      </span>
+      {canRespond && (
+        <ConfirmButton
+          action="Delete"
+          target={nameOf(one)}
+          warning="Its alerts resolve."
+          onConfirm={() => remove(one)}
+        />
+      )}
+    </li>
+  );
+}

@@ -1,0 +1,17 @@
+/** The time range of "last night", in the browser's time zone. */
+
+import type { Night } from "#api/oncall-report.ts";
+
+export interface Span {
+  readonly from: number;
+  readonly until: number;
+}
+
+/** Returns the night that has started most recently. Its end can be in the future. */
+export function lastNight(night: Night, now: number): Span {
+  const day = new Date(now).getHours() >= night.from ? 24 : 0;
+  return {
+    from: new Date(now).setHours(day - 24 + night.from, 0, 0, 0),
+    until: new Date(now).setHours(day + night.until, 0, 0, 0),
+  };
+}
