@@ -61,6 +61,9 @@ export const INIT_ARGS = {
     "Also write rules and tests for Telegraf's CPU, memory, disk and system metrics, for kapacitor apply. With -prometheus, write a rule file for the node and blackbox exporters instead.",
     "file",
   ),
+  routes: boolean(
+    "With -starter, also write DIRECTORY/alertmanager.yml, which routes all alerts to the receiver of -notify. Alerts are sent once you apply the directory.",
+  ),
   network: boolean("Accept connections from other hosts."),
   config: string(
     "PATH",
@@ -92,6 +95,7 @@ terminal it prompts for values that the flags do not give.`,
     args: INIT_ARGS,
     examples: [
       "kapacitord init",
+      "kapacitord init -starter alerts -routes -notify https://hooks.slack.com/services/T0000/B0000/XXXX",
       "kapacitord init -prometheus http://localhost:9090 -starter alerts",
       "kapacitord init -alertmanager /etc/prometheus/alertmanager.yml",
       "kapacitord init -notify https://hooks.slack.com/services/T0000/B0000/XXXX",

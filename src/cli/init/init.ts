@@ -31,7 +31,8 @@ import {
 } from "./questions.ts";
 import { InitError } from "./receiver.ts";
 import { execDaemon, isPid1, type StartOptions, startDaemon } from "./start-daemon.ts";
-import { writeStarter } from "./starter.ts";
+import { type StarterFile, writeStarter } from "./starter.ts";
+import { starterRoutes } from "./starter-routes.ts";
 
 export interface InitShell {
   readonly environment: Environment;
@@ -70,15 +71,18 @@ async function run(args: Parsed<typeof INIT_ARGS>, shell: InitShell): Promise<nu
       `${target.path} already exists; use -force to replace it and keep the current file as ${target.path}.old`,
     );
   }
-  const { text, config } = await resolveConfig(args, target, shell);
+  if (args.routes && (!args.starter || args.alertmanager))
+    throw new InitError("-routes needs -starter DIRECTORY, and cannot be used with -alertmanager");
+  const { text, config, routesFile } = await resolveConfig(args, target, shell);
   const isSurveyed = args.prometheus && (args.starter || !args["no-test"]);
   const survey = isSurveyed ? await surveyPrometheus(config) : undefined;
   if (survey !== undefined) await printStatus(shell, "success", survey.summary);
   if (args.starter) {
     const hasTelegraf = survey === undefined || Boolean(args.influxdb);
-    await writeStarter(args.starter, { hasTelegraf, ruleFile: survey?.starterRules });
+    await writeStarter(args.starter, { hasTelegraf, ruleFile: survey?.starterRules, routesFile });
+    const written = args.routes ? "rules and routes" : "rules";
     const hint = `load them with \`kapacitor apply ${args.starter}\``;
-    await printStatus(shell, "success", `wrote the starter rules; ${hint}`);
+    await printStatus(shell, "success", `wrote the starter ${written}; ${hint}`);
   }
   writeConfig(target, text, config.data_dir);
   await printStatus(shell, "success", `wrote ${target.path}`);
@@ -111,6 +115,7 @@ function printStatus(
 interface ResolvedConfig {
   readonly text: string;
   readonly config: DaemonConfig;
+  readonly routesFile: StarterFile | undefined;
 }
 
 /**
@@ -131,15 +136,17 @@ async function resolveConfig(
   for (;;) {
     if (ask !== undefined) given = await promptForMissing(given, ask, shell.err);
     const answers = answersOf(given);
+    const routesFile = args.routes ? starterRoutes(answers.receiver) : undefined;
     const text = initialConfig({
       ...target.dataPaths,
       ...answers,
+      isRouted: args.routes,
       ...(alertmanager && { alertmanager }),
       ...(prometheus && { prometheus }),
     });
     const config = configOf(target.path, text, shell.environment);
     const failure = args["no-test"] ? undefined : await testReceiver(answers, config, shell);
-    if (failure === undefined) return { text, config };
+    if (failure === undefined) return { text, config, routesFile };
     if (!isPrompted)
       throw new InitError(`${failure}; nothing was written. Use -no-test to skip the test`);
     await printStatus(shell, "error", failure);

@@ -27,6 +27,8 @@ export interface InitialSettings {
   readonly database?: string;
   readonly recordings?: string;
   readonly receiver?: Receiver;
+  /** Routes send alerts to the receiver, so it is not global. */
+  readonly isRouted?: boolean;
   /** The path of `alertmanager.yml`, and the directories of the files that its receivers read. */
   readonly alertmanager?: { readonly file: string; readonly secretDirs: readonly string[] };
   /** Writes the recommended settings. Packages omit them, because an upgrade can replace their file. */
@@ -132,14 +134,14 @@ function recommended(answers: Answers): string {
   return sectionsText({ ...others, alert: others["alert"] + secretDirs(answers) });
 }
 
-function receiver({ receiver }: Answers): string {
+function receiver({ receiver, isRouted }: Answers): string {
   if (receiver === undefined) return "";
   const { kind, isList, settings } = receiver;
   const lines = Object.entries(settings).map(([key, value]) => `  ${key} = ${quoted(value)}\n`);
   const { fields = {} } = declaredSections().find(({ name }) => name === kind) ?? {};
   const enable = (key: string): string => (key in fields ? `  ${key} = true\n` : "");
-  return `
-[${isList ? `[${kind}]` : kind}]
-${enable("enabled")}${lines.join("")}  # Send every alert here. Remove "global" to use the receiver only through handlers.
+  const section = `\n[${isList ? `[${kind}]` : kind}]\n${enable("enabled")}${lines.join("")}`;
+  if (isRouted) return section;
+  return `${section}  # Send every alert here. Remove "global" to use the receiver only through handlers.
 ${enable("global")}${enable("state-changes-only")}`;
 }

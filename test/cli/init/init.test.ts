@@ -4,7 +4,15 @@
  */
 
 import { afterEach, beforeEach, describe, expect, test } from "bun:test";
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import {
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse } from "#cli/arguments/flags.ts";
@@ -193,6 +201,57 @@ describe("the file", () => {
     expect((await init(["-starter", directory])).code).toBe(0);
     expect((await runCli(["kapacitor", "test", directory])).out).toBe("4 passed, 0 failed\n");
     expect((await init(["-starter", directory, "-force"])).code).toBe(0);
+  });
+
+  test.each([
+    ["https://hooks.slack.com/services/T/B/SECRET", "slack"],
+    ["https://discord.com/api/webhooks/1/SECRET", "discord"],
+    ["https://chat.googleapis.com/v1/s?key=SECRET", "googlechat"],
+    ["https://x.webhook.office.com/w/SECRET", "teams"],
+    ["mattermost=https://chat.example/hooks/SECRET", "mattermost"],
+    ["https://ntfy.sh/SECRET", "ntfy"],
+    [`pagerduty=SECRET${KEY.slice(6)}`, "pagerduty2"],
+    ["SECRET@example.com", "smtp"],
+  ])("with -routes, %s is reached through a route and is not global", async (notify, kind) => {
+    const directory = join(home, "alerts");
+    expect((await init(["-starter", directory, "-routes", "-notify", notify])).code).toBe(0);
+    expect([read()[kind]].flat()).toMatchObject([{ enabled: true, global: false }]);
+    const routes = readFileSync(join(directory, "alertmanager.yml"), "utf8");
+    expect(routes).toContain(`- kind: ${kind}\n`);
+    expect(routes).not.toContain("SECRET");
+    expect((await runCli(["kapacitor", "vet", "-strict-all", directory])).code).toBe(0);
+  });
+
+  test("with -routes, a plain webhook's URL goes into a file that only its owner can read", async () => {
+    const url = "https://example.com/hook?a=b: #c";
+    expect((await init(["-starter", home, "-routes", "-notify", url])).code).toBe(0);
+    const path = join(home, "alertmanager.yml");
+    expect(Bun.YAML.parse(readFileSync(path, "utf8")).receivers).toEqual([
+      { name: "ops", webhook_configs: [{ url: new URL(url).href }] },
+    ]);
+    expect(statSync(path).mode & 0o777).toBe(0o600);
+    expect((await runCli(["kapacitor", "vet", "-strict-all", path])).code).toBe(0);
+  });
+
+  test("without -routes, the receiver is global and no routes are written", async () => {
+    const directory = join(home, "alerts");
+    expect((await init(["-starter", directory, "-notify", "you@example.com"])).code).toBe(0);
+    expect([read().smtp.global, readdirSync(directory)]).toEqual([true, ["tasks"]]);
+  });
+
+  test("is not written if -routes lacks a directory or a receiver, or would replace routes", async () => {
+    writeFileSync(join(home, "alertmanager.yml"), "mine");
+    const notify = ["-notify", "you@example.com"];
+    for (const [words, reason] of [
+      [notify, "needs -starter"],
+      [["-starter", home], "needs a receiver"],
+      [["-starter", home, "-alertmanager", "a.yml"], "cannot be used with -alertmanager"],
+      [["-starter", home, ...notify], "alertmanager.yml already exists"],
+    ]) {
+      const refused = await init(["-routes", ...words]);
+      expect(refused).toMatchObject({ code: 1, said: expect.stringContaining(reason) });
+    }
+    expect(readdirSync(home)).toEqual(["alertmanager.yml"]);
   });
 
   test("names a Prometheus, whose jobs go into a starter rule file", async () => {
