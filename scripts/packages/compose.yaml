@@ -5,7 +5,8 @@ x-environment: &environment
   KAPACITOR_CLUSTER_JOIN_1: kapacitor-2
   KAPACITOR_CLUSTER_JOIN_2: kapacitor-3
   KAPACITOR_CLUSTER_JOIN_SECRET: ${JOIN_SECRET:?write JOIN_SECRET=... with a random secret to .env}
-  KAPACITOR_DEFAULTS: "1.4"
+  # The settings of a new installation. When you upgrade, keep the value of your earlier file.
+  KAPACITOR_DEFAULTS: "1.5"
   KAPACITOR_LOAD_ENABLED: "true"
   KAPACITOR_LOAD_DIR: /etc/kapacitor/load
 

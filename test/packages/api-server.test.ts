@@ -180,7 +180,7 @@ test.skipIf(PROGRAMS.some((program) => missingProgram(program)))(
   "a new installation gets the recommended defaults, and an existing one keeps its own",
   async () => {
     await using stack = new AsyncDisposableStack();
-    const { get, helm } = await startKubernetes(stack);
+    const { get, apply, helm } = await startKubernetes(stack);
     const defaultsOf = async (name) => {
       const { spec } = await get(`/apis/apps/v1/namespaces/alerts/statefulsets/${name}`);
       const [{ envFrom = [] }] = spec.template.spec.containers;
@@ -210,9 +210,19 @@ test.skipIf(PROGRAMS.some((program) => missingProgram(program)))(
     helm("install", "kapacitor-old", "--create-namespace", "--set-string", "config.defaults=1.0");
     await keeps("kapacitor-old", "1.0");
 
+    // The chart of release 1.4.0 differs only in the value that it stored.
+    helm("install", "kapacitor-v14");
+    await apply(`${NAMESPACE}/configmaps/kapacitor-v14-defaults`, {
+      apiVersion: "v1",
+      kind: "ConfigMap",
+      metadata: { name: "kapacitor-v14-defaults" },
+      data: { KAPACITOR_DEFAULTS: "1.4" },
+    });
+    await keeps("kapacitor-v14", "1.4");
+
     helm("install", "kapacitor");
-    expect(await defaultsOf("kapacitor")).toBe("1.4");
-    await keeps("kapacitor", "1.4");
+    expect(await defaultsOf("kapacitor")).toBe("1.5");
+    await keeps("kapacitor", "1.5");
     helm("upgrade", "kapacitor", "--set-string", "config.defaults=1.0");
     expect(await defaultsOf("kapacitor")).toBe("1.0");
   },
