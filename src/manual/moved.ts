@@ -25,6 +25,10 @@ export const MOVED_PAGES: ReadonlyMap<string, string> = new Map([
 
 /** Former heading → the page or section that replaces it. */
 export const MOVED_SECTIONS: ReadonlyMap<string, string> = new Map([
+  ["Tasks", "concepts.md#rules"],
+  ["Cluster tasks", "migrate-from-kapacitor.md#local-and-cluster-tasks"],
+  ["Share tasks and settings", "migrate-from-kapacitor.md#local-and-cluster-tasks"],
+  ["Inhibition rules", "alertmanager.md#differences-from-alertmanager"],
   ["Acknowledgements and escalation", "on-call.md#acknowledge-an-alert"],
   ["Set up an escalation", "on-call.md#send-alerts-to-the-rota"],
   ["How the timers work", "on-call.md#who-is-notified"],
@@ -82,7 +86,7 @@ export const MOVED_SECTIONS: ReadonlyMap<string, string> = new Map([
   ["Bringing a lost member back", "cluster.md#replace-a-member"],
   ["Removing a member", "cluster.md#remove-a-member"],
   ["Keys", "cluster-encryption.md"],
-  ["In the script, or in a handler?", "concepts.md#topics-and-handlers"],
+  ["In the script, or in a handler?", "concepts.md#glossary"],
   ["Environment", "configuration.md#environment-variables"],
   ["Change it without a restart", "configuration.md#reload-the-configuration"],
   ["Keys of many sections", "configuration.md#tls-client-keys"],
@@ -188,6 +192,11 @@ export const MOVED_ANCHORS: ReadonlyMap<string, string> = new Map([
   ["performance.md#membership", "performance.md#traffic-between-members"],
   ["on-call.md#start-the-server", "on-call.md#prepare-the-server"],
   ["cluster-encryption.md#members-of-older-versions", "upgrading.md#version-100-and-earlier"],
+  ["cluster.md#cluster-tasks", "migrate-from-kapacitor.md#local-and-cluster-tasks"],
+  ["cluster.md#share-tasks-and-settings", "migrate-from-kapacitor.md#local-and-cluster-tasks"],
+  ["concepts.md#tasks", "concepts.md#rules"],
+  ["concepts.md#topics-and-handlers", "notifications.md"],
+  ["migrate-from-prometheus.md#inhibition-rules", "alertmanager.md#differences-from-alertmanager"],
   ["cluster.md#encryption", "cluster-encryption.md"],
   ["operations.md#rollback", "upgrading.md#rollback"],
   ["operations.md#upgrade", "upgrading.md#upgrade"],

@@ -20,7 +20,7 @@ export const SYNONYMS: ReadonlyMap<string, readonly string[]> = new Map([
   ],
   ["cluster.md#load-balancing", ["load balancer"]],
   ["cluster.md#remove-a-member", ["delete member"]],
-  ["concepts.md#topics-and-handlers", ["topic", "handler", "receiver", "contact point"]],
+  ["concepts.md#glossary", ["topic", "handler", "receiver", "contact point"]],
   ["configuration.md#http", ["listen address", "port"]],
   ["configuration.md#reload-the-configuration", ["sighup", "hot reload"]],
   ["data-sources.md#http-writes", ["telegraf", "line protocol"]],

@@ -166,8 +166,7 @@ test("each command in the text does something", async () => {
   const [start] = readFileSync("README.md", "utf8").split("## Form a cluster");
   const block = ["```console", ...here.map((one) => `$ ${typed(one)}`), "```"].join("\n");
   const { commands } = await runs("quick start", `${start}${FILES}${block}\n`, {
-    KAPACITOR_AUTH_ENABLED: "true",
-    KAPACITOR_USER_PASSWORD: "secret",
+    environment: { KAPACITOR_AUTH_ENABLED: "true", KAPACITOR_USER_PASSWORD: "secret" },
   });
   const failed = commands.filter(
     ({ text, code }) => code !== (text.startsWith("timeout") ? INTERRUPTED : 0),

@@ -100,7 +100,7 @@ describe("/docs", () => {
     ["Who has acknowledged this alert?", "on-call.md#acknowledge-an-alert"],
     [
       "how do I email one person for disk alerts at night only",
-      "notifications.md#route-by-time-of-day",
+      "alertmanager.md#route-at-certain-hours",
     ],
     ["what happens to alerts while the receiver is down", "notifications.md#retries"],
     ["how do I upgrade a cluster without losing alerts", "cluster.md#rolling-upgrades"],

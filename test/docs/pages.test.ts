@@ -1,13 +1,18 @@
 /** Every command of README and the manual, run as it is printed, on servers of this test's own. */
 
-import { describe, expect, test } from "bun:test";
-import { readFileSync } from "node:fs";
+import { afterAll, beforeAll, describe, expect, test } from "bun:test";
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { readReceiver } from "#cli/init/receiver.ts";
+import { starterRoutes } from "#cli/init/starter-routes.ts";
+import { freePort } from "#scripts/lab/lab.ts";
+import { missingProgram, type RealServer, startServer } from "#scripts/lab/real-server.ts";
 import { manualPages } from "../../scripts/lib/manual/generate.ts";
 import { matchesPage, stepsOf } from "./session.ts";
 import { runs } from "./surroundings.ts";
 
-/** This page needs real servers, and has a test of its own. */
-const APART = "docs/migrate-from-alertmanager.md";
+/** These pages need real servers or several hosts, and have tests of their own. */
+const APART = ["docs/migrate-from-alertmanager.md", "docs/production.md"];
 
 /** Pages that continue with the server and the files of earlier pages. */
 const EARLIER: Readonly<Record<string, readonly string[]>> = {
@@ -16,49 +21,114 @@ const EARLIER: Readonly<Record<string, readonly string[]>> = {
   "docs/teams.md": ["docs/getting-started.md", "docs/on-call.md"],
 };
 
-function withEarlier(path: string): string {
+/** Marks the text for one data source, up to the next marker or heading. */
+const FOR_SOURCE = /^<!-- from: (\w+) -->\n[\s\S]*?(?=^<!-- from: |^## )/gm;
+
+/** The text that a reader with this data source follows, from the first page of the tutorial. */
+function textOf(path: string, source: string): string {
   const steps = (EARLIER[path] ?? []).map(
     (earlier) => readFileSync(earlier, "utf8").split("The tutorial continues")[0],
   );
-  return [...steps, readFileSync(path, "utf8")].join("\n");
+  return [...steps, readFileSync(path, "utf8")]
+    .join("\n")
+    .replace(FOR_SOURCE, (part, only) => (only === source ? part : ""));
 }
 
-const PAGES = ["README.md", ...manualPages()]
-  // It needs several hosts: see `production.test.ts`.
-  .filter((path) => path !== "docs/production.md")
-  .filter((path) => path !== APART)
-  .map((path) => ({ path, text: withEarlier(path) }))
-  .filter(({ text }) => stepsOf(text).some((step) => "commands" in step));
+const ON_CALL = [
+  /\/OPS .*The shop is down.*@U01ANNA0001/,
+  ...[1, 2, 3].map((n) => new RegExp(`\\+1202555010${n} .*<Say>The test was successful`)),
+];
 
-/** What the receivers must have got, because the page promises it. */
-const NOTIFICATIONS: Readonly<Record<string, readonly (string | RegExp)[]>> = {
-  "README.md": ["db1:/data is 97% full"],
+/** What the receivers must get, because the page promises it. */
+const FROM_TELEGRAF: Readonly<Record<string, readonly RegExp[]>> = {
+  "README.md": [/\/OPS .*db1:\/data is 97% full/, /\/OPS .*resolved/i],
   "docs/getting-started.md": [/\/WEB .*shop responds in 3.5 s/, /\/WEB .*resolved/i],
-  "docs/migrate-from-prometheus.md": [/\/OPS .*web1:9100 of node is down/],
-  "docs/teams.md": [/db3:\/data is 99% full.*@U01ANNA0001/, /\/WEB .*wiki responds in 4.5 s/],
-  "docs/on-call.md": [
-    /db2:\/data is 98% full.*@U01ANNA0001/,
-    ...[1, 2, 3].map(
-      (n) =>
-        `+1202555010${n} <?xml version="1.0" encoding="UTF-8"?><Response><Say>The test was successful`,
-    ),
-  ],
+  "docs/on-call.md": ON_CALL,
+  "docs/teams.md": [/\/TEAM .*wiki responds in 4.5 s/],
 };
 
-describe("commands print what the page says", () => {
-  test.concurrent.each(PAGES)("$path", async ({ path, text }) => {
-    const { commands, told } = await runs(path, text);
-    expect(commands.length).toBeGreaterThan(0);
-    for (const command of commands) {
-      if (path in NOTIFICATIONS) {
-        expect(command.printed, command.text).not.toMatch(/^(warning|note|hint):/m);
-        expect(command.code, command.printed).toBe(0);
-      }
-      if (!matchesPage(command))
-        expect(`$ ${command.text}\n${command.printed}`).toBe(command.expected);
-    }
-    for (const expected of NOTIFICATIONS[path] ?? []) expect(told.join("\n")).toMatch(expected);
+const FROM_PROMETHEUS: Readonly<Record<string, readonly RegExp[]>> = {
+  "docs/getting-started.md": [/\/WEB .*responds slowly/, /\/WEB .*resolved/i],
+  "docs/on-call.md": ON_CALL,
+  "docs/teams.md": [/\/TEAM .*responds slowly/],
+  "docs/migrate-from-prometheus.md": [/\/OPS .*web1:9100 is down/],
+};
+
+async function follow(
+  path: string,
+  source: string,
+  notifications: readonly RegExp[] = [],
+  prometheusUrl?: string,
+): Promise<void> {
+  const { commands, told } = await runs(path, textOf(path, source), {
+    notifications,
+    prometheusUrl,
   });
+  expect(commands.length).toBeGreaterThan(0);
+  for (const command of commands) {
+    if (notifications.length > 0) {
+      expect(command.printed, command.text).not.toMatch(/^(warning|note|hint):|routes replace/m);
+      expect(command.code, command.printed).toBe(0);
+    }
+    if (!matchesPage(command))
+      expect(`$ ${command.text}\n${command.printed}`).toBe(command.expected);
+  }
+  for (const expected of notifications) expect(told.join("\n")).toMatch(expected);
+}
+
+describe("commands print what the page says", () => {
+  const pages = ["README.md", ...manualPages()]
+    .filter((path) => !APART.includes(path) && path !== "docs/migrate-from-prometheus.md")
+    .filter((path) => stepsOf(textOf(path, "telegraf")).some((step) => "commands" in step));
+  test.concurrent.each(pages)("%s", (path) => follow(path, "telegraf", FROM_TELEGRAF[path]));
+});
+
+describe.skipIf(missingProgram("prometheus") !== undefined)("from a real Prometheus", () => {
+  let server: RealServer;
+  let url = "";
+  beforeAll(async () => {
+    const [own, closed] = [await freePort("127.0.0.1"), await freePort("127.0.0.1")];
+    url = `http://127.0.0.1:${own}`;
+    const config = `global: {scrape_interval: 1s}
+scrape_configs:
+  - {job_name: prometheus, static_configs: [{targets: ["127.0.0.1:${own}"]}]}
+  - {job_name: node, static_configs: [{targets: ["127.0.0.1:${closed}"], labels: {instance: "web1:9100"}}]}
+`;
+    const hasScraped = async () => {
+      const response = await fetch(`${url}/api/v1/query?query=up`).catch(() => undefined);
+      return response?.ok && (await response.json()).data.result.length === 2;
+    };
+    server = await startServer(
+      "prometheus",
+      (data) => {
+        writeFileSync(join(data, "prometheus.yml"), config);
+        return [
+          `--config.file=${join(data, "prometheus.yml")}`,
+          `--storage.tsdb.path=${data}`,
+          `--web.listen-address=127.0.0.1:${own}`,
+        ];
+      },
+      hasScraped,
+    );
+  }, 60_000);
+  afterAll(() => server.close());
+
+  test.concurrent.each(Object.keys(FROM_PROMETHEUS))("%s", (path) =>
+    follow(path, "prometheus", FROM_PROMETHEUS[path], url),
+  );
+});
+
+test("the tutorials only add to the routes that init writes", () => {
+  const written = starterRoutes(readReceiver("https://hooks.slack.com/services/T/B/X"));
+  const versions = stepsOf(textOf("docs/on-call.md", "telegraf"))
+    .filter(({ file }) => file === "alerts/alertmanager.yml")
+    .map(({ text }) => Bun.YAML.parse(text));
+  expect(versions).toHaveLength(2);
+  const { route, receivers } = Bun.YAML.parse(written.text);
+  for (const version of versions) {
+    expect(version.route).toMatchObject(route);
+    expect(version.receivers[0]).toEqual(receivers[0]);
+  }
 });
 
 test("every recipe passes its test, and has no warnings", async () => {

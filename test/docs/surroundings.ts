@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { PrometheusMock } from "#scripts/lab/prometheus-mock.ts";
 import { FakeTwilio } from "#test/handlers/fake-twilio.ts";
 import { SmtpSink } from "#test/support/smtp-sink.ts";
-import { BINARY, freePort, Member, mustRun } from "../../scripts/lab/lab.ts";
+import { BINARY, freePort, Member, mustRun, until } from "../../scripts/lab/lab.ts";
 import { runPage } from "./session.ts";
 
 /** The servers that a page joins into a cluster. */
@@ -33,13 +33,20 @@ cpu,cpu=cpu-total,host=web1 usage_idle=90.4,usage_user=8.1'
  * Starts recording chat and mail servers, a Twilio whose calls are answered with a key press, and a
  * Prometheus with a target that is down.
  */
-async function receivers() {
+async function receivers(expected: readonly RegExp[]) {
   const told: string[] = [];
   const mail = await SmtpSink.open();
   const chat = Bun.serve({
     hostname: "127.0.0.1",
     port: 0,
+    idleTimeout: 0,
     async fetch(request) {
+      if (request.url.endsWith("/await")) {
+        const hasAll = () => expected.every((one) => one.test(told.join("\n")));
+        // The test reports which notification is missing.
+        await until("the notifications have arrived", hasAll).catch(() => {});
+        return new Response("");
+      }
       told.push(`${new URL(request.url).pathname} ${await request.text()}`);
       return new Response("ok");
     },
@@ -65,14 +72,22 @@ async function receivers() {
   return { told, mail, chat, twilio, prometheus, close };
 }
 
-/**
- * Runs a page's commands. Returns their output and what the receivers got. `more` adds environment
- * variables.
- */
+interface RunOptions {
+  readonly environment?: Readonly<Record<string, string>>;
+  /** A real server to use instead of the mock. */
+  readonly prometheusUrl?: string;
+  /** The page's server keeps running until the receivers have got these. */
+  readonly notifications?: readonly RegExp[];
+}
+
+/** The chat server responds once the expected notifications have arrived. */
+const AWAIT_NOTIFICATIONS = "\n```console\n$ curl https://hooks.slack.com/await\n```\n";
+
+/** Runs a page's commands. Returns their output and what the receivers got. */
 export async function runs(
   path: string,
   text: string,
-  more: Readonly<Record<string, string>> = {},
+  { environment, prometheusUrl, notifications = [] }: RunOptions = {},
 ) {
   const directory = mkdtempSync(join(tmpdir(), "kapacitor-page-"));
   const bin = join(directory, "bin");
@@ -83,7 +98,7 @@ export async function runs(
   // As in a terminal, where curl shows no progress.
   await Bun.write(join(directory, ".curlrc"), "silent\nshow-error\n");
   chmodSync(join(bin, "telegraf"), 0o755);
-  const { told, mail, chat, twilio, prometheus, close } = await receivers();
+  const { told, mail, chat, twilio, prometheus, close } = await receivers(notifications);
   const startsOwn = /^ *\$ kapacitord (?:-config|init|2>)/m.test(text);
   const needsPublicUrl = text.includes('public-url = "https://kapacitor.example.com"');
   const names = CLUSTERS[path] ?? (startsOwn ? [] : ["localhost"]);
@@ -110,7 +125,7 @@ export async function runs(
       mustRun("kapacitorctl", "member", "add", "-url", members[0].url, members[1].rpcAddress);
     const port = startsOwn ? await freePort("127.0.0.1") : members[0].apiPort;
     const [gossip, rpc] = [await freePort("127.0.0.1"), await freePort("127.0.0.1")];
-    const commands = await runPage(text, {
+    const commands = await runPage(notifications.length > 0 ? text + AWAIT_NOTIFICATIONS : text, {
       directory: join(directory, "page"),
       environment: {
         PATH: `${bin}:${process.env["PATH"]}`,
@@ -126,7 +141,7 @@ export async function runs(
         // Otherwise a page without an InfluxDB section would contact one on this machine.
         KAPACITOR_INFLUXDB_0_ENABLED: "false",
         ...(needsPublicUrl && { KAPACITOR_HTTP_PUBLIC_URL: `http://127.0.0.1:${port}` }),
-        ...more,
+        ...environment,
       },
       addresses: [
         ...(needsPublicUrl
@@ -144,7 +159,7 @@ export async function runs(
         }),
         ["localhost:9092", `127.0.0.1:${port}`],
         ["localhost:9092", `localhost:${port}`],
-        ["http://localhost:9090", prometheus.url],
+        ["http://localhost:9090", prometheusUrl ?? prometheus.url],
         ["https://hooks.slack.com", `http://127.0.0.1:${chat.port}`],
         ["smtp.example.com", "127.0.0.1"],
       ],
