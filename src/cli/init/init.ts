@@ -140,7 +140,7 @@ async function resolveConfig(
     const text = initialConfig({
       ...target.dataPaths,
       ...answers,
-      isRouted: args.routes,
+      isRouted: routesFile !== undefined,
       ...(alertmanager && { alertmanager }),
       ...(prometheus && { prometheus }),
     });
