@@ -17,7 +17,7 @@ export function draftRecipients(
   inspectInline: HandlerManager["inspectInline"],
 ): readonly Recipient[] {
   const { taskName, topic: named } = event;
-  const topic = `main:${taskName}:alert`;
+  const topic = `main:${taskName}:alert0`;
   const inline = inspectInline({ topic, calls, named });
   return (
     pathsOf(context, { ...event, topic: named || topic }, new Map([[taskName, inline]]))

@@ -27,7 +27,7 @@ import { QueryPreview } from "./query-preview.tsx";
 import { RuleBar } from "./rule-bar.tsx";
 import { NEW_FILE, ruleFileOf, withRuleFile } from "./rule-file.ts";
 import { SaveForm } from "./save-form.tsx";
-import { ScriptEditor, type ScriptText } from "./script/script-editor.tsx";
+import { type LineLayout, ScriptEditor, type ScriptText } from "./script/script-editor.tsx";
 import { ScriptAdvisories } from "./script-advisories.tsx";
 import { ScriptRecipients } from "./script-recipients.tsx";
 import { StarterWizard } from "./starter-wizard.tsx";
@@ -241,6 +241,7 @@ interface WorkProps {
 /** The script editor with the pipeline gutter beside it. */
 function Work({ editing, now, script, vetResult, stats, isLocked }: WorkProps) {
   const words = useVocabulary();
+  const [layout, setLayout] = useState<LineLayout>();
   const { text, opened } = editing;
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must be reached by keys
@@ -250,6 +251,7 @@ function Work({ editing, now, script, vetResult, stats, isLocked }: WorkProps) {
         words={isRuleFileText(text) ? undefined : words}
         diagnostics={vetResult?.faults ?? NO_DIAGNOSTICS}
         isFixed={(opened?.["template-id"] ?? "") !== ""}
+        onLayout={setLayout}
         onReady={(ready) => {
           script.current = ready;
         }}
@@ -258,12 +260,14 @@ function Work({ editing, now, script, vetResult, stats, isLocked }: WorkProps) {
           now.setNumbers(written.numbers);
         }}
       />
-      <PipelineGutter
-        nodes={vetResult?.nodes ?? []}
-        lines={text.split("\n").length}
-        stats={stats?.["node-stats"]}
-        failedNodes={new Set(now.backtest.report?.errors.map((one) => one.node))}
-      />
+      {layout && (
+        <PipelineGutter
+          nodes={vetResult?.nodes ?? []}
+          layout={layout}
+          stats={stats?.["node-stats"]}
+          failedNodes={new Set(now.backtest.report?.errors.map((one) => one.node))}
+        />
+      )}
     </section>
   );
 }

@@ -7,10 +7,11 @@ import { useRef } from "preact/hooks";
 import type { ScriptNode } from "#api/scripts.ts";
 import { pluralize } from "../components/format.ts";
 import type { NodeStats } from "../tasks/task.ts";
+import type { LineLayout } from "./script/script-editor.tsx";
 
 interface Props {
   readonly nodes: readonly ScriptNode[];
-  readonly lines: number;
+  readonly layout: LineLayout;
   /** The statistics of the running task, if any. */
   readonly stats: Readonly<Record<string, NodeStats>> | undefined;
   readonly failedNodes: ReadonlySet<string>;
@@ -28,9 +29,9 @@ interface Placed extends ScriptNode {
   readonly y: number;
 }
 
-export function PipelineGutter({ nodes, lines, stats, failedNodes }: Props) {
+export function PipelineGutter({ nodes, layout, stats, failedNodes }: Props) {
   const rates = useRates(stats);
-  const placed = placeNodes(nodes);
+  const placed = placeNodes(nodes, layout);
   if (placed.length === 0) return null;
   const byName = new Map(placed.map((node) => [node.name, node]));
   const x = ({ lane }: Placed): number => LEFT + lane * LANE;
@@ -41,7 +42,7 @@ export function PipelineGutter({ nodes, lines, stats, failedNodes }: Props) {
       class="flow pipeline-gutter"
       aria-label={`Pipeline: ${placed.map(({ name }) => name).join(", ")}`}
     >
-      <svg width="100%" height={lines * ROW} aria-hidden="true">
+      <svg width="100%" height={layout.height} aria-hidden="true">
         {placed.flatMap((node) =>
           node.parents.flatMap((name) => {
             const parent = byName.get(name);
@@ -124,7 +125,7 @@ function useRates(stats: Props["stats"]): ReadonlyMap<string, number> {
 }
 
 /** The last child of a node continues in its parent's lane, and other children branch off. */
-function placeNodes(nodes: readonly ScriptNode[]): readonly Placed[] {
+function placeNodes(nodes: readonly ScriptNode[], { topOf }: LineLayout): readonly Placed[] {
   const first = nodes.find(({ line }) => line > 0);
   if (first === undefined) return [];
   const lanes = new Map<string, number>();
@@ -138,7 +139,7 @@ function placeNodes(nodes: readonly ScriptNode[]): readonly Placed[] {
     const aside = isSource ? 0 : siblings.length - 1 - siblings.indexOf(node);
     const lane = Math.min(LANES_MAX, (lanes.get(parent) ?? 0) + Math.max(0, aside));
     lanes.set(node.name, lane);
-    return [{ ...node, lane, y: (line - 0.5) * ROW }];
+    return [{ ...node, lane, y: topOf(line) + ROW / 2 }];
   });
 }
 

@@ -1,8 +1,10 @@
 /** The four-week calendar of the On call page, and the layout of shifts in it. */
 
+import type { Person } from "#api/oncall.ts";
 import { DAY_MS, HOUR_MS } from "#lib/time-units.ts";
 import { utcOffsetMs } from "#lib/zones/utc-offset.ts";
 import type { Schedule, Shift } from "./schedule.ts";
+import { timeOffOf } from "./time-off.ts";
 import { fromWallTime, toWallTime, weekday } from "./zone.ts";
 
 export const WEEKS = 4;
@@ -55,6 +57,36 @@ export interface Bar extends Shift {
  * Shifts that are closer than this are merged, so a night does not split a bar but a weekend does.
  */
 const APART_MS = DAY_MS;
+
+/** Why somebody other than the scheduled person has a shift. */
+export function changeOf({ instead, swap, who }: Shift): "swapped" | "stand-in" | undefined {
+  if (who === "" || (swap === "" && instead === "")) return undefined;
+  return swap === "" ? "stand-in" : "swapped";
+}
+
+export interface TimeOff {
+  readonly who: string;
+  readonly from: number;
+  readonly until: number;
+}
+
+/** Puts the time off within the calendar into as few lanes as possible, without overlaps. */
+export function timeOffLanes(
+  people: readonly Pick<Person, "id" | "zone" | "away">[],
+  calendar: Calendar,
+): readonly (readonly TimeOff[])[] {
+  const periods = people
+    .flatMap((person) => timeOffOf(person).map((period) => ({ ...period, who: person.id })))
+    .filter(({ from, until }) => until > beginOf(calendar) && from < endOf(calendar))
+    .sort((a, b) => a.from - b.from);
+  const lanes: TimeOff[][] = [];
+  for (const period of periods) {
+    const free = lanes.find((lane) => (lane.at(-1)?.until ?? 0) <= period.from);
+    if (free === undefined) lanes.push([period]);
+    else free.push(period);
+  }
+  return lanes;
+}
 
 /** Whether a shift is intentionally empty: outside the rota's hours, or before the rota existed. */
 export function isLeftOut(id: string, { who, rota, instead }: Shift): boolean {

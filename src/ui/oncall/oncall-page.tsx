@@ -22,6 +22,7 @@ import {
   lanesOf,
   WEEKS,
 } from "./calendar.ts";
+import { Legend } from "./legend.tsx";
 import { People } from "./people.tsx";
 import { Problems } from "./problems.tsx";
 import { type Opened, RotaRow } from "./rota-row.tsx";
@@ -165,7 +166,11 @@ function Rotas({ data, calendar, route, refresh }: Props) {
         </div>
         <ErrorMessage text={errorText} />
         <SwapRequests {...{ rotas, people, self, calendar, refresh, runAction }} />
-        <Problems {...{ problems }} zone={calendar.zone} fill={canSwap ? fill : undefined} />
+        <Problems
+          {...{ problems, people }}
+          zone={calendar.zone}
+          fill={canSwap ? fill : undefined}
+        />
         <CalendarPager {...{ route, calendar }} />
       </section>
       <section class="rotas" aria-label="On-call schedules">
@@ -194,9 +199,10 @@ function Rotas({ data, calendar, route, refresh }: Props) {
             />
           ))}
         </ul>
+        <Legend bars={listed.flatMap((rota) => lanesOf(rota).flat())} people={people} />
         <ClockChangeNote calendar={calendar} />
       </section>
-      <People {...{ calendar, canEdit }} data={{ ...data, people: members }} />
+      <People {...{ calendar, canEdit }} data={data} listed={members} />
     </>
   );
 }
@@ -324,7 +330,7 @@ function EmptyState({ data, calendar }: { data: OnCall; calendar: Calendar }) {
           </p>
         )}
       </section>
-      {data.people.length > 0 && <People {...{ data, calendar, canEdit }} />}
+      {data.people.length > 0 && <People {...{ data, calendar, canEdit }} listed={data.people} />}
     </>
   );
 }

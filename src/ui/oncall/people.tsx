@@ -8,31 +8,35 @@ import { NightText, useNight } from "../components/night.tsx";
 import { linkTo } from "../components/route.ts";
 import type { Calendar } from "./calendar.ts";
 import { loadsOf } from "./hours.ts";
+import { Avatar } from "./legend.tsx";
 import { methodLabels } from "./method-labels.ts";
+import { tintOf } from "./person-colors.ts";
 import type { OnCall } from "./schedule.ts";
 
 interface Props {
   readonly data: OnCall;
+  /** The people who pass the team filter. */
+  readonly listed: readonly Person[];
   readonly calendar: Calendar;
   readonly canEdit: boolean;
 }
 
-export function People({ data: { rotas, people, problems }, calendar, canEdit }: Props) {
+export function People({ data: { rotas, people, problems }, listed, calendar, canEdit }: Props) {
   const night = useNight();
   const loads = useMemo(
     () => loadsOf(rotas, people, calendar, night),
     [rotas, people, calendar, night],
   );
-  const most = Math.max(1, ...[...loads.values()].map(({ all }) => all));
+  const most = Math.max(1, ...listed.map(({ id }) => loads.get(id)?.all ?? 0));
   const share = (hours: number) => ({ width: `${(100 * hours) / most}%` });
-  const sorted = people.toSorted((a, b) => a.name.localeCompare(b.name));
+  const sorted = listed.toSorted((a, b) => a.name.localeCompare(b.name));
   return (
     <section class="below">
       <h2 class="part">
         People{" "}
         <span class="pale">
-          On-call hours in these four weeks. Nights (<NightText />) and weekends are dark and in
-          parentheses.
+          On-call hours in these four weeks. Nights (<NightText />) and weekends are the stronger
+          part of the bar, and in parentheses.
         </span>
       </h2>
       <ul class="lines load">
@@ -42,9 +46,10 @@ export function People({ data: { rotas, people, problems }, calendar, canEdit }:
           return (
             <li key={person.id}>
               <a class="plain" href={linkTo("person", { id: person.id })}>
+                <Avatar people={people} id={person.id} />
                 <Name>{person.name}</Name>
               </a>
-              <span class="bar" aria-hidden="true">
+              <span class="bar tinted" style={tintOf(people, person.id)} aria-hidden="true">
                 <i style={share(all - offHours)} />
                 <i style={share(offHours)} />
               </span>

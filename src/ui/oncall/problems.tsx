@@ -1,10 +1,11 @@
 /** Lists coverage problems in the coming weeks, each with an action that fixes it. */
 
-import type { CoverageProblem } from "#api/oncall.ts";
+import type { CoverageProblem, Person } from "#api/oncall.ts";
 import { pluralize } from "../components/format.ts";
 import { StatusIcon } from "../components/level-icon.tsx";
 import { escapeHidden } from "../components/name.tsx";
 import { linkTo } from "../components/route.ts";
+import { withNames } from "./schedule.ts";
 import { longTime } from "./zone.ts";
 
 /** Further problems are collapsed, so that the rotas stay visible. */
@@ -12,12 +13,13 @@ const SHOWN_MAX = 3;
 
 interface Props {
   readonly problems: readonly CoverageProblem[];
+  readonly people: readonly Person[];
   readonly zone: string;
   /** Opens the swap form for the shift. If undefined, no actions are shown. */
   readonly fill?: ((problem: CoverageProblem) => void) | undefined;
 }
 
-export function Problems({ problems: all, zone, fill }: Props) {
+export function Problems({ problems: all, people, zone, fill }: Props) {
   // A person without contact methods is reported once per rota, so remove the duplicates.
   const problems = all.filter(
     ({ kind, who }, i) =>
@@ -29,7 +31,7 @@ export function Problems({ problems: all, zone, fill }: Props) {
       <StatusIcon name={problem.kind === "gap" ? "failure" : "waiting"} />
       <span>
         <strong class={problem.kind === "absence" ? "mild" : ""}>
-          {escapeHidden(problem.says)}
+          {escapeHidden(withNames(problem.says, people))}
         </strong>
         {problem.kind !== "no-way" && `, ${timesOf(problem, zone)}`}.{" "}
         {fill !== undefined && problem.kind === "no-way" && (

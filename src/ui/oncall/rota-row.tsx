@@ -68,6 +68,7 @@ export function RotaRow(props: Props) {
       <Weeks
         {...{ lanes, calendar, people }}
         name={id}
+        members={rota.people}
         self={self.person?.id}
         pressing={canSwap ? { press, isOpen } : undefined}
       />

@@ -17,18 +17,21 @@ export function daysOf(text: string): Days {
 export const daysText = ({ first, last }: Days): string =>
   last === "" || last === first ? first : `${first}/${last}`;
 
+type Away = Pick<Person, "zone" | "away">;
+
+/** The periods of time off in ms. Days start and end in the person's own time zone. */
+export function timeOffOf({
+  zone,
+  away,
+}: Away): readonly { readonly from: number; readonly until: number }[] {
+  const startOf = (day: string): number => Date.parse(`${day}T00:00:00Z`);
+  return away.map(daysOf).map(({ first, last }) => ({
+    from: fromWallTime(zone, startOf(first)),
+    until: fromWallTime(zone, startOf(last) + DAY_MS),
+  }));
+}
+
 /** Whether the person's time off overlaps the interval. */
-export function isAwayIn(
-  { zone, away }: Pick<Person, "zone" | "away">,
-  from: number,
-  until: number,
-): boolean {
-  return away.map(daysOf).some(({ first, last }) => {
-    const [begin, end] = [first, last].map((day) => Date.parse(`${day}T00:00:00Z`));
-    if (begin === undefined || end === undefined) return false;
-    return (
-      fromWallTime(zone, begin) < Math.max(until, from + 1) &&
-      fromWallTime(zone, end + DAY_MS) > from
-    );
-  });
+export function isAwayIn(person: Away, from: number, until: number): boolean {
+  return timeOffOf(person).some((off) => off.from < Math.max(until, from + 1) && off.until > from);
 }

@@ -7,17 +7,24 @@ import {
   type Bar,
   beginOf,
   type Calendar,
+  changeOf,
   clockChanges,
   dayOffset,
   endOf,
+  type TimeOff,
+  timeOffLanes,
   WEEKS,
 } from "./calendar.ts";
+import { initialsOf, tintOf } from "./person-colors.ts";
 import { nameOf } from "./schedule.ts";
 import { dayName, dayNumber, longTime, monthName, shortDate } from "./zone.ts";
 
-/** Bars below these lengths get an abbreviated label or none. */
-const SHORT_MS = 25 * HOUR_MS;
+/** Bars below these lengths show initials, one letter, or no label. */
+const SHORT_MS = 40 * HOUR_MS;
 const TINY_MS = 18 * HOUR_MS;
+const BLANK_MS = 8 * HOUR_MS;
+/** Shorter time off shows initials. */
+const NAMED_DAYS = 2.5;
 /** A shift that extends into another week by less than this many days is not drawn there. */
 const LEAST = 5 / 24;
 /** The label of the current shift moves right of the "now" line if this much time is left. */
@@ -34,6 +41,8 @@ interface Props {
   readonly lanes: readonly (readonly Bar[])[];
   readonly calendar: Calendar;
   readonly people: readonly Person[];
+  /** The IDs of the rota's people, whose time off is shown. */
+  readonly members: readonly string[];
   /** The rota's name, for screen readers. */
   readonly name: string;
   /** The ID of the person whose shifts are highlighted. */
@@ -43,7 +52,11 @@ interface Props {
 }
 
 export function Weeks(props: Props) {
-  const { lanes, calendar } = props;
+  const { lanes, calendar, members, people } = props;
+  const away = timeOffLanes(
+    people.filter(({ id }) => members.includes(id)),
+    calendar,
+  );
   const begins = Array.from({ length: WEEKS }, (_, week) => week * 7);
   const now = dayOffset(calendar, calendar.now);
   return (
@@ -61,11 +74,44 @@ export function Weeks(props: Props) {
               ))}
             </div>
           ))}
+          {away.map((periods, lane) => (
+            <div key={lane} class="absences">
+              {periods.map((period) => (
+                <Absence key={period.from} {...{ period, begin, calendar, people }} />
+              ))}
+            </div>
+          ))}
           {calendar.now >= beginOf(calendar) && now >= begin && now < begin + 7 && (
             <i class="now-line" style={{ left: percent(now - begin) }} />
           )}
         </div>
       ))}
+    </div>
+  );
+}
+
+interface AbsenceProps extends Pick<Props, "calendar" | "people"> {
+  readonly period: TimeOff;
+  readonly begin: number;
+}
+
+/** The part of a person's time off that falls within one week. */
+function Absence({ period: { from, until, who }, begin, calendar, people }: AbsenceProps) {
+  const left = Math.max(dayOffset(calendar, from), begin);
+  const right = Math.min(dayOffset(calendar, until), begin + 7);
+  if (right - left < LEAST) return null;
+  const name = escapeHidden(nameOf(people, who));
+  const { zone } = calendar;
+  const description = `${name} has time off, ${longTime(zone, from)} to ${longTime(zone, until)}`;
+  return (
+    <div
+      class="absence tinted off"
+      role="img"
+      aria-label={description}
+      title={description}
+      style={{ ...tintOf(people, who), left: percent(left - begin), width: percent(right - left) }}
+    >
+      <span>{right - left < NAMED_DAYS ? initialsOf(name) : `${name} off`}</span>
     </div>
   );
 }
@@ -86,7 +132,8 @@ function Part({ bar, begin, ...props }: Props & { readonly bar: Bar; readonly be
   const now = dayOffset(calendar, calendar.now);
   const kind = [
     "shift",
-    isGap && "gap",
+    isGap ? "gap" : "tinted",
+    changeOf(bar),
     !isGap && bar.who === self && "mine",
     isPast && "over",
     first < begin - LEAST && "goes-on",
@@ -96,13 +143,18 @@ function Part({ bar, begin, ...props }: Props & { readonly bar: Bar; readonly be
     length < SHORT_MS && "short",
     length < TINY_MS && "tiny",
   ].filter(Boolean);
-  const isBehind = left < now && (right - now) * 24 * HOUR_MS > ROOM_MS;
+  const isBehind = length >= SHORT_MS && left < now && (right - now) * 24 * HOUR_MS > ROOM_MS;
   const shown = isGap ? "nobody" : escapeHidden(nameOf(people, bar.who));
-  const description = `${shown}${formatSuffix(bar)}, ${name}, ${formatSpan(bar, calendar)}`;
+  const description = `${shown}${formatSuffix(bar, people)}, ${name}, ${formatSpan(bar, calendar)}`;
   const appearance = {
     class: kind.join(" "),
     title: description,
+    "data-initials":
+      isGap || length < BLANK_MS
+        ? ""
+        : [...initialsOf(shown)].slice(0, length < TINY_MS ? 1 : 2).join(""),
     style: {
+      ...tintOf(people, bar.who),
       left: percent(left - begin),
       width: percent(right - left),
       ...(isBehind ? { paddingLeft: `calc(${percent(now - left)} + var(--d2))` } : {}),
@@ -141,8 +193,9 @@ function Part({ bar, begin, ...props }: Props & { readonly bar: Bar; readonly be
   );
 }
 
-function formatSuffix({ word, instead }: Bar): string {
-  return `${word === "" ? "" : ` ${escapeHidden(word)}`}${instead === "" ? "" : ` covering for ${escapeHidden(instead)}`}`;
+function formatSuffix({ word, instead, swap }: Bar, people: readonly Person[]): string {
+  const covering = instead === "" ? "" : ` covering for ${nameOf(people, instead)}`;
+  return escapeHidden(`${word && ` ${word}`}${covering}${swap && " (swap)"}`);
 }
 
 export function formatSpan({ from, until }: Bar, calendar: Calendar): string {

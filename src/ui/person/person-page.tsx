@@ -18,6 +18,7 @@ import { EditConflict } from "../oncall/forms/edit-conflict.tsx";
 import { FieldError } from "../oncall/forms/field-error.tsx";
 import { useOwner } from "../oncall/forms/use-owner.ts";
 import { PEOPLE, useSaving } from "../oncall/forms/use-saving.ts";
+import { Avatar } from "../oncall/legend.tsx";
 import { Problems } from "../oncall/problems.tsx";
 import type { OnCall } from "../oncall/schedule.ts";
 import { loadOnCall } from "../oncall/schedule.ts";
@@ -143,7 +144,16 @@ function PersonForm({ id: wanted, saved, onCreated, data, at, refresh }: Props) 
       }}
     >
       <div class="heading">
-        <h1>{base === undefined ? "New person" : <Name>{base.name}</Name>}</h1>
+        <h1>
+          {base === undefined ? (
+            "New person"
+          ) : (
+            <>
+              <Avatar people={data.people} id={id} />
+              <Name>{base.name}</Name>
+            </>
+          )}
+        </h1>
         <p class="aside" role="status">
           {isSaved && !isChanged ? "Saved. " : ""}
           {base !== undefined && team !== "" && `Team ${team}. `}
@@ -187,7 +197,7 @@ function PersonForm({ id: wanted, saved, onCreated, data, at, refresh }: Props) 
           keep={() => saving.save(definition, base, true)}
         />
       )}
-      <Problems problems={problems} zone={browserZone()} />
+      <Problems people={data.people} problems={problems} zone={browserZone()} />
       <NotificationTimeline ways={draft.ways} tests={tests.of} nextMs={useNextMs(data, id)} />
       <fieldset class="whole narrow" disabled={!canEdit}>
         <p class="person-summary">

@@ -23,7 +23,8 @@ export function PhoneNumbers({ ways, phones, change }: Props) {
         (method, i) =>
           method.kind === "twilio" && (
             <label key={i}>
-              New phone number for {methodLabel(method)} (contact method {i + 1})
+              New phone number for {methodLabel(method)}
+              {method.after && ` after ${method.after}`}
               <input
                 class="field"
                 type="tel"

@@ -3,6 +3,8 @@
 import type { Person } from "#api/oncall.ts";
 import { escapeHidden, Name } from "../components/name.tsx";
 import { linkTo } from "../components/route.ts";
+import { changeOf } from "../oncall/calendar.ts";
+import { tintOf } from "../oncall/person-colors.ts";
 import { nameOf } from "../oncall/schedule.ts";
 import { browserZone, formatEnd, longTime } from "../oncall/zone.ts";
 import type { PersonShift } from "./draft.ts";
@@ -25,14 +27,21 @@ export function UpcomingShifts({ turns, people, now, canEdit }: Props) {
       <ul class="lines upcoming-shifts">
         {turns.slice(0, SHOWN_MAX).map((shift) => (
           <li key={`${shift.in} ${shift.from}`}>
-            <Name>{shift.in}</Name>
+            <span class="cut">
+              <i
+                class={`sample tinted ${changeOf(shift) ?? ""}`}
+                style={tintOf(people, shift.who)}
+                aria-hidden="true"
+              />
+              <Name>{shift.in}</Name>
+            </span>
             <span class="when">
               {shift.from <= now ? "now" : longTime(zone, shift.from)},{" "}
               {formatEnd(zone, shift.until)}
             </span>
             <span class="pale">
               {shift.instead !== "" &&
-                `covering for ${escapeHidden(nameOf(people, shift.instead))}`}
+                `${shift.swap === "" ? "standing in" : "swap, covering"} for ${escapeHidden(nameOf(people, shift.instead))}`}
               {shift.instead !== "" && shift.follower !== "" && ", "}
               {shift.follower !== "" && `then ${escapeHidden(nameOf(people, shift.follower))}`}
             </span>

@@ -6,8 +6,9 @@ import { pluralize } from "../components/format.ts";
 import { StatusIcon } from "../components/level-icon.tsx";
 import { escapeHidden } from "../components/name.tsx";
 import { type Calendar, isLeftOut, lanesOf } from "../oncall/calendar.ts";
+import { Legend } from "../oncall/legend.tsx";
 import type { Schedule, Shift } from "../oncall/schedule.ts";
-import { nameOf } from "../oncall/schedule.ts";
+import { nameOf, withNames } from "../oncall/schedule.ts";
 import { DayHeads, Weeks } from "../oncall/weeks.tsx";
 import { longTime, shortTime } from "../oncall/zone.ts";
 import { differenceOf } from "./draft.ts";
@@ -34,6 +35,7 @@ export function RotaPreview({ definition, turns, saved, people, calendar, canEdi
   // A new rota starts at the time of the response, so skip the empty shift before that.
   const current = turns.find((one) => one.until > now && (saved !== undefined || one.who !== ""));
   const next = turns.find(({ from, who }) => from > now && who !== current?.who);
+  const lanes = lanesOf({ ...definition, id, turns });
   const name = (who: string): string => (who === "" ? "nobody" : nameOf(people, who));
   return (
     <section class={isOld ? "rota-preview stale" : "rota-preview"} aria-label="Schedule preview">
@@ -55,15 +57,16 @@ export function RotaPreview({ definition, turns, saved, people, calendar, canEdi
             </p>
           )}
           <Weeks
-            lanes={lanesOf({ ...definition, id, turns })}
-            {...{ calendar, people }}
+            {...{ lanes, calendar, people }}
+            members={definition.people}
             name={definition.id}
           />
         </div>
       </div>
+      <Legend bars={lanes.flat()} people={people} />
       {!isOld && (
         <>
-          <Gaps {...{ id, turns, definition, calendar }} />
+          <Gaps {...{ id, turns, definition, calendar, people }} />
           {canEdit && <Difference {...{ turns, saved, people, calendar }} />}
         </>
       )}
@@ -75,10 +78,11 @@ interface GapsProps {
   readonly id: string;
   readonly turns: readonly Shift[];
   readonly definition: Rota;
+  readonly people: readonly Person[];
   readonly calendar: Calendar;
 }
 
-function Gaps({ id, turns, definition, calendar: { zone, now } }: GapsProps) {
+function Gaps({ id, turns, definition, people, calendar: { zone, now } }: GapsProps) {
   const coming = turns.filter(({ who, until }) => who === "" && until > now);
   const gaps = coming.filter((shift) => !isLeftOut(id, shift));
   const [first] = gaps;
@@ -89,7 +93,7 @@ function Gaps({ id, turns, definition, calendar: { zone, now } }: GapsProps) {
           <StatusIcon name="muted" />
           <span>
             <strong>Nobody is on call outside these hours.</strong> Choose an off-hours rota, or
-            give the handler a fallback such as <code>otherwise: ops</code>.
+            give the receiver a fallback such as <code>otherwise: ops</code>.
           </span>
         </p>
       )}
@@ -102,7 +106,7 @@ function Gaps({ id, turns, definition, calendar: { zone, now } }: GapsProps) {
               {longTime(zone, first.until)}
               {gaps.length > 1 && `, and ${pluralize(gaps.length - 1, "more gap")}`}:
             </strong>{" "}
-            {escapeHidden(first.gap)}.
+            {escapeHidden(withNames(first.gap, people))}.
           </span>
         </p>
       )}

@@ -235,7 +235,7 @@ describe.skipIf(missing !== undefined)(`on call ${missing ?? ""}`, () => {
       });
       await page.goto(`${url}/#oncall`);
       await page.getByText("Loading on-call schedules").waitFor();
-      await page.getByText(`${long.id} cannot be notified`).first().waitFor();
+      await page.getByText(`${long.name} cannot be notified`).first().waitFor();
       expect(await isWide(page)).toBe(true);
       for (const name of ["rota", "person"]) {
         await page.goto(`${url}/#${name}?id=${long.id}`);

@@ -5,9 +5,10 @@ import type { BacktestAlert, BacktestReport } from "#api/backtests.ts";
 import { escapeHidden } from "../../components/name.tsx";
 import { useNight } from "../../components/night.tsx";
 import { type BacktestOutcome, evaluateLocally } from "./count.ts";
-import { Curves, nameOf } from "./curves.tsx";
+import { Curves } from "./curves.tsx";
 import { type Geometry, geometryOf, isAtNight, nightsIn } from "./geometry.ts";
 import type { Mark } from "./mark-coverage.ts";
+import { seriesNames } from "./series-names.ts";
 import { shortNames } from "./short-names.ts";
 import { ThresholdHandle } from "./threshold-handle.tsx";
 import { type Handle, withNumber } from "./thresholds.ts";
@@ -23,6 +24,8 @@ interface Props {
 }
 
 const LANE = 17;
+/** The average width of a character of a name, in pixels. */
+const CHAR = 7;
 const LANES_MAX = 12;
 
 export function BacktestChart({ report, alert, outcome, handles, marks, onMove }: Props) {
@@ -41,16 +44,13 @@ export function BacktestChart({ report, alert, outcome, handles, marks, onMove }
     () => geometryOf(width, report.alerts.find(({ node }) => node === alert.node) ?? alert, report),
     [width, report, alert.node],
   );
-  const names = useMemo(
-    () => new Map(alert.series.map((one) => [one.group, nameOf(one)])),
-    [alert.series],
-  );
+  const names = useMemo(() => seriesNames(alert.series), [alert.series]);
   return (
     <figure class="plot day" ref={box} aria-label="Values evaluated by the rule">
       {width > 0 && (
         <>
           <Background geometry={geometry} marks={marks} />
-          <Curves series={alert.series} spans={outcome.spans} geometry={geometry} />
+          <Curves names={names} series={alert.series} spans={outcome.spans} geometry={geometry} />
           {/* biome-ignore lint/a11y/useSemanticElements: SVG has no other groups */}
           <svg
             class="thresholds"
@@ -187,29 +187,35 @@ interface LanesProps {
 
 /** Shows when each series would have fired, noisiest first. */
 function Lanes({ names, outcome, geometry }: LanesProps) {
-  const { width, left, right, x, isSmall } = geometry;
+  const { width, left, right, x } = geometry;
   const counts = new Map([...names.keys()].map((group) => [group, 0]));
   for (const { group } of outcome.firings) counts.set(group, (counts.get(group) ?? 0) + 1);
   const groups = [...counts].sort(([, a], [, b]) => b - a);
   const shown = groups.slice(0, LANES_MAX);
   const omitted = groups.length - shown.length;
-  const labels = shortNames(
-    shown.map(([group]) => escapeHidden(names.get(group) ?? group)),
-    isSmall ? 8 : 14,
-  );
+  const whole = shown.map(([group]) => escapeHidden(names.get(group) ?? group));
+  // Names that do not fit beside the lanes get a line of their own.
+  const isStacked = whole.some(({ length }) => length * CHAR > left - 8);
+  const labels = shortNames(whole, Math.floor((width - left) / CHAR));
+  const row = isStacked ? 2 * LANE : LANE;
   return (
     <svg
       class="lanes-by-group"
       role="img"
       aria-label="Alert periods by series"
       width={width}
-      height={(shown.length + Number(omitted > 0)) * LANE + 4}
+      height={shown.length * row + (omitted > 0 ? LANE : 0) + 4}
     >
       {shown.map(([group, count], i) => {
-        const foot = (i + 1) * LANE;
+        const foot = (i + 1) * row;
         return (
           <g key={group}>
-            <text class="lane" x={left - 8} y={foot - 3} text-anchor="end">
+            <text
+              class="lane"
+              x={isStacked ? left : left - 8}
+              y={foot - (isStacked ? LANE - 1 : 3)}
+              text-anchor={isStacked ? "start" : "end"}
+            >
               <title>{escapeHidden(group)}</title>
               {labels[i]}
             </text>
@@ -233,7 +239,7 @@ function Lanes({ names, outcome, geometry }: LanesProps) {
         );
       })}
       {omitted > 0 && (
-        <text x={left} y={(shown.length + 1) * LANE - 2}>
+        <text x={left} y={shown.length * row + LANE - 2}>
           and {omitted.toLocaleString("en")} more
         </text>
       )}

@@ -16,11 +16,13 @@ const CURVES_FULL = 12;
 
 interface Props {
   readonly series: readonly BacktestSeries[];
+  /** By group. */
+  readonly names: ReadonlyMap<string, string>;
   readonly spans: readonly Span[];
   readonly geometry: Geometry;
 }
 
-export function Curves({ series, spans, geometry }: Props) {
+export function Curves({ series, names, spans, geometry }: Props) {
   const box = useRef<HTMLDivElement>(null);
   const overlay = useRef<HTMLCanvasElement>(null);
   const [pointed, setPointed] = useState("");
@@ -66,7 +68,7 @@ export function Curves({ series, spans, geometry }: Props) {
           setSeries: [
             (_, index) => {
               const one = index === null ? undefined : series[index - 1];
-              setPointed(one === undefined ? "" : nameOf(one));
+              setPointed(one === undefined ? "" : (names.get(one.group) ?? ""));
             },
           ],
         },
@@ -91,12 +93,6 @@ export function Curves({ series, spans, geometry }: Props) {
       {pointed !== "" && <p class="pointed">{escapeHidden(pointed)}</p>}
     </>
   );
-}
-
-/** Labels a series with its tag values, or with its name if it has no tags. */
-export function nameOf({ name, tags }: BacktestSeries): string {
-  const values = Object.values(tags);
-  return values.length === 0 ? name : values.join(" ");
 }
 
 const axis = ({ text, line }: Colors): UPlot.Axis => ({

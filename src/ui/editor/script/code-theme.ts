@@ -9,7 +9,9 @@ export const codeTheme = EditorView.theme({
   "&.cm-focused": { outline: "none", boxShadow: "inset 2px 0 var(--accent)" },
   ".cm-scroller": { fontFamily: "var(--mono)", lineHeight: "var(--row)" },
   ".cm-content": { padding: "0", caretColor: "var(--accent)" },
-  ".cm-line": { padding: "0 var(--d2) 0 0" },
+  // The rest of a wrapped line is indented further than a property, and has no line number.
+  ".cm-line": { padding: "0 var(--d2) 0 10ch", textIndent: "-10ch" },
+  ".cm-line *": { textIndent: "0" },
   ".cm-cursor": { borderLeftColor: "var(--accent)", borderLeftWidth: "2px" },
   ".cm-gutters": { border: "0", background: "none", color: "var(--ink-3)" },
   ".cm-lineNumbers .cm-gutterElement": {
@@ -33,7 +35,6 @@ export const codeTheme = EditorView.theme({
     marginLeft: "2ch",
     color: "var(--critical-text)",
     fontFamily: "var(--sans)",
-    whiteSpace: "nowrap",
   },
   ".hint button": {
     padding: "0",

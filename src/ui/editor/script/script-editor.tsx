@@ -45,6 +45,12 @@ export interface Written {
   readonly numbers: ReadonlyMap<string, number>;
 }
 
+/** The positions of the wrapped lines, in pixels. */
+export interface LineLayout {
+  readonly height: number;
+  topOf(line: number): number;
+}
+
 interface Props {
   /** The initial text. */
   readonly text: string;
@@ -52,6 +58,8 @@ interface Props {
   readonly words: ScriptWords | undefined;
   readonly diagnostics: readonly Diagnostic[];
   readonly onChange: (written: Written) => void;
+  /** Called when lines wrap differently. */
+  readonly onLayout: (layout: LineLayout) => void;
   readonly onReady: (text: ScriptText) => void;
 }
 
@@ -73,6 +81,16 @@ export function replaceSelected({ inputType, data }: InputEvent, view: EditorVie
 export const takeOffer = (view: EditorView): boolean =>
   acceptCompletion(view) || completionStatus(view.state) === "active";
 
+function layoutOf(view: EditorView): LineLayout {
+  return {
+    height: view.contentHeight,
+    topOf(line) {
+      const { doc } = view.state;
+      return view.lineBlockAt(doc.line(Math.max(1, Math.min(line, doc.lines))).from).top;
+    },
+  };
+}
+
 export function ScriptEditor(props: Props) {
   const host = useRef<HTMLDivElement>(null);
   const view = useRef<EditorView>(null);
@@ -89,6 +107,7 @@ export function ScriptEditor(props: Props) {
         doc: latest.current.text,
         extensions: [
           lineNumbers(),
+          EditorView.lineWrapping,
           history(),
           drawSelection(),
           closeBrackets(),
@@ -116,7 +135,8 @@ export function ScriptEditor(props: Props) {
             ...historyKeymap,
             ...defaultKeymap,
           ]),
-          EditorView.updateListener.of(({ docChanged, state }) => {
+          EditorView.updateListener.of(({ docChanged, geometryChanged, state }) => {
+            if (geometryChanged) latest.current.onLayout(layoutOf(made));
             if (!docChanged) return;
             latest.current.onChange({ text: state.doc.toString(), numbers: numbersIn(state) });
           }),
@@ -124,15 +144,13 @@ export function ScriptEditor(props: Props) {
       }),
     });
     view.current = made;
+    latest.current.onLayout(layoutOf(made));
     latest.current.onReady({
       replace: (text) =>
         made.dispatch({ changes: { from: 0, to: made.state.doc.length, insert: text } }),
       mark: (numbers) => markNumbers(made, numbers),
       write: (name, value) => writeNumber(made, name, value),
-      reveal(line) {
-        const { from } = made.state.doc.line(Math.min(line, made.state.doc.lines));
-        host.current?.parentElement?.scrollTo({ top: made.lineBlockAt(from).top });
-      },
+      reveal: (line) => host.current?.parentElement?.scrollTo({ top: layoutOf(made).topOf(line) }),
       goTo(diagnostic) {
         const { from, to } = rangeOf(made.state, diagnostic);
         made.dispatch({ selection: { anchor: from, head: to }, scrollIntoView: true });

@@ -1,0 +1,55 @@
+/** The colors, initials and time off of the on-call calendar. */
+
+import { expect, test } from "bun:test";
+import { calendarOf, timeOffLanes } from "../../src/ui/oncall/calendar.ts";
+import { initialsOf, tintOf } from "../../src/ui/oncall/person-colors.ts";
+import { withNames } from "../../src/ui/oncall/schedule.ts";
+import fc from "../support/fc.ts";
+
+test("up to eight people have different colors, in whichever order they are listed", () => {
+  fc.assert(
+    fc.property(fc.uniqueArray(fc.string(), { maxLength: 8 }), (ids) => {
+      const huesIn = (order: readonly string[]) => {
+        const people = order.map((id) => ({ id }));
+        return ids.map((id) => tintOf(people, id)["--hue"]);
+      };
+      expect(new Set(huesIn(ids)).size).toBe(ids.length);
+      expect(huesIn(ids.toReversed())).toEqual(huesIn(ids));
+    }),
+    { numRuns: 50 },
+  );
+});
+
+test("a name has two initials", () => {
+  expect(["Anna Berg", "anna", "Jean-Luc de Vries", "李明", "…"].map(initialsOf)).toEqual([
+    "AB",
+    "An",
+    "JV",
+    "李明",
+    "?",
+  ]);
+});
+
+test("time off follows the person's time zone, and gets a second lane only where it overlaps", () => {
+  const people = [
+    { id: "anna", zone: "Asia/Tokyo", away: ["2027-03-02/2027-03-04", "2027-06-01"] },
+    { id: "ben", zone: "UTC", away: ["2027-03-04"] },
+    { id: "chris", zone: "UTC", away: ["2027-03-10"] },
+  ];
+  const lanes = timeOffLanes(people, calendarOf("UTC", Date.parse("2027-03-01T12:00Z")));
+  expect(lanes.map((lane) => lane.map(({ who }) => who))).toEqual([["anna", "chris"], ["ben"]]);
+  expect(lanes[0]?.[0]?.until).toBe(Date.parse("2027-03-04T15:00Z"));
+});
+
+test("a gap names people, but not a rota that has a person's ID", () => {
+  const people = ["anna", "ben"].map((id) => ({
+    id,
+    name: id.toUpperCase(),
+    zone: "UTC",
+    ways: [],
+    away: [],
+  }));
+  expect(withNames("Nobody is on call for ben: anna is away, ben is away", people)).toBe(
+    "Nobody is on call for ben: ANNA is away, BEN is away",
+  );
+});
