@@ -9,7 +9,7 @@ export function Conflict({ conflicting, editing }: { conflicting: SavedTask; edi
   return (
     <section class="conflict" role="status" aria-label="Edit conflict">
       <p>
-        <strong>Someone else saved this task</strong> at{" "}
+        <strong>Someone else saved this rule</strong> at{" "}
         <Time at={Date.parse(conflicting.modified)} seconds /> while you were editing. Your version
         differs from theirs as follows:
       </p>

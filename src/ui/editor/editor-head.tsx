@@ -31,7 +31,7 @@ export function EditorHead(props: Props) {
   return (
     <>
       <div class="heading">
-        <h1>{opened === undefined ? "New task" : <Name>{opened.id}</Name>}</h1>
+        <h1>{opened === undefined ? "New rule" : <Name>{opened.id}</Name>}</h1>
         {opened !== undefined && (
           <p class="aside">
             {opened.status === "enabled" ? "Enabled" : "Disabled"}, saved{" "}
@@ -72,7 +72,7 @@ export function EditorHead(props: Props) {
       </div>
       {template !== "" && (
         <p class="aside">
-          This task uses the template <Name>{template}</Name>. You can edit only its variables.
+          This rule uses the template <Name>{template}</Name>. You can edit only its variables.
         </p>
       )}
     </>

@@ -61,16 +61,16 @@ export function EditorPage({ route }: { route: Route }) {
     refresh();
   };
   useEffect(() => {
-    setTitle(id === "" ? "New task" : escapeHidden(id));
+    setTitle(id === "" ? "New rule" : escapeHidden(id));
   }, [id]);
   if (task === undefined) {
     return (
       <p class="none page">
         {loadError === undefined
-          ? "Loading task…"
-          : `Could not load the task: ${loadError.message}. `}
+          ? "Loading rule…"
+          : `Could not load the rule: ${loadError.message}. `}
         <a class="link" href="#tasks">
-          All tasks
+          All rules
         </a>
       </p>
     );

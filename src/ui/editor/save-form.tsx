@@ -93,7 +93,7 @@ export function SaveForm(props: Props) {
       const isConflict = status === 409 && saved !== undefined;
       if (isConflict) onConflict();
       setErrorText(
-        isConflict ? "Not saved: someone else changed this task. See the conflict above." : message,
+        isConflict ? "Not saved: someone else changed this rule. See the conflict above." : message,
       );
     }
   };
@@ -145,7 +145,7 @@ export function SaveForm(props: Props) {
           </label>
         )}
         <button type="submit" class="primary">
-          {saved === undefined ? "Create task" : "Save changes"}
+          {saved === undefined ? "Create rule" : "Save changes"}
         </button>
         <button type="button" class="act" onClick={onClose}>
           Cancel
@@ -157,7 +157,7 @@ export function SaveForm(props: Props) {
 
 const MEMBERS = [
   [true, "Cluster", "Other members take over if one goes down."],
-  [false, "This member only", "The task stops if this member goes down."],
+  [false, "This member only", "The rule stops if this member goes down."],
 ] as const;
 
 /** Chooses between a cluster task and a task that runs only on this member. */

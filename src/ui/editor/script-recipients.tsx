@@ -19,7 +19,9 @@ export function ScriptRecipients({ team = "", ...task }: RequestBody<"POST /scri
     <div class="notified">
       {alerts.map((alert, i) => (
         <div key={i}>
-          <b>Who would be notified{alerts.length > 1 && ` at ${alert.level}`}</b>
+          <b>
+            Who would be notified{alerts.length > 1 && ` at ${alert.level.toLowerCase()} level`}
+          </b>
           {alert.muted && (
             <p>At the moment, a silence or a time interval would delay notifications.</p>
           )}

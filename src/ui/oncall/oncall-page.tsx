@@ -199,7 +199,11 @@ function Rotas({ data, calendar, route, refresh }: Props) {
             />
           ))}
         </ul>
-        <Legend bars={listed.flatMap((rota) => lanesOf(rota).flat())} people={people} />
+        <Legend
+          bars={listed.flatMap((rota) => lanesOf(rota).flat())}
+          self={self.person?.id}
+          people={people}
+        />
         <ClockChangeNote calendar={calendar} />
       </section>
       <People {...{ calendar, canEdit }} data={data} listed={members} />

@@ -2,8 +2,8 @@
 
 import type { Person } from "#api/oncall.ts";
 
-/** OKLCH hues. They avoid the red of a gap. */
-const HUES = [50, 240, 145, 350, 195, 90, 280, 315] as const;
+/** OKLCH hues, evenly spaced around the red of a gap. */
+const HUES = [50, 230, 140, 320, 185, 95, 275, 5] as const;
 
 const huesByList = new WeakMap<readonly Pick<Person, "id">[], ReadonlyMap<string, number>>();
 

@@ -129,7 +129,7 @@ describe.skipIf(missing !== undefined)(`the UI under faults ${missing ?? ""}`, (
     await api(0, "PATCH", "/tasks/both", { script: `// theirs\n${script}` });
     await page.getByRole("button", { name: "Save", exact: true }).click();
     await page.getByRole("button", { name: "Save changes" }).click();
-    await page.getByText("Not saved: someone else changed this task").waitFor();
+    await page.getByText("Not saved: someone else changed this rule").waitFor();
     [proxy.fault, proxy.where] = [undefined, ""];
     const other = page.getByRole("status", { name: "Edit conflict" });
     await other.getByText("- // theirs").waitFor();

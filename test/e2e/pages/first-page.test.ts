@@ -120,7 +120,7 @@ describe.skipIf(browserMissing() !== undefined)("a new user", () => {
       await press("Generate script");
       await see(/anna (immediately|after 1 s)/);
       await page.keyboard.press("Control+s");
-      await press("Create task");
+      await press("Create rule");
       await see("Streams from");
 
       await follow("Silences");

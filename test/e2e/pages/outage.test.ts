@@ -77,7 +77,7 @@ const PAGES: readonly Opened[] = [
       await page.getByLabel("Task ID").fill("written_meanwhile");
       await page.getByLabel("Database and retention policy").fill("t.a");
     },
-    act: (page) => button(page, "Create task"),
+    act: (page) => button(page, "Create rule"),
     done: 'h1:has-text("written_meanwhile")',
   },
   {

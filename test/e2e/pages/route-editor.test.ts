@@ -113,7 +113,7 @@ async function reachPagedRota({ api, check, choose, fill, follow, got, hook, pag
   await see("No data to backtest:");
   expect(await page.getByText("Add handler").count()).toBe(0);
   await page.keyboard.press("Control+s");
-  await press("Create task");
+  await press("Create rule");
   await see("Streams from");
   await api("POST /write?db=telegraf&rp=autogen", "disk,host=db1 used=97");
   await got("anna", "The disk is almost full");

@@ -89,7 +89,7 @@ describe.skipIf(missing !== undefined)(`a Prometheus rule ${missing ?? ""}`, () 
     await textOf(page).getByText("disk_used >").waitFor();
     await countIs(page, "1");
     await press(page, "Save");
-    await press(page, "Create task");
+    await press(page, "Create rule");
     await page.waitForURL(/#task\?id=custom.DiskFull/);
 
     const folder = join(directory, "form");
@@ -194,7 +194,7 @@ describe.skipIf(missing !== undefined)(`a Prometheus rule ${missing ?? ""}`, () 
       );
       await page.getByText("This is a Prometheus rule file.").waitFor();
       await press(page, "Save");
-      await press(page, "Create task");
+      await press(page, "Create rule");
     };
     await save(1);
     await page.waitForURL(/#task\?id=custom.twice.Same/);

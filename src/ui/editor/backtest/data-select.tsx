@@ -110,7 +110,7 @@ export function BacktestError({ error, id }: { error: ApiError; id: string }) {
       {lacksData && (
         <>
           <p class="aside">
-            Save the task, <a href="#recordings">record</a> its input for a while, and backtest
+            Save the rule, <a href="#recordings">record</a> its input for a while, and backtest
             against the recording:
           </p>
           <Command
