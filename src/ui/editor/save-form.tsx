@@ -107,7 +107,7 @@ export function SaveForm(props: Props) {
     >
       {saved === undefined ? (
         <label>
-          <span>{isRuleFile ? "Rule file" : "Task ID"}</span>
+          <span>{isRuleFile ? "Rule file" : "Rule ID"}</span>
           <input
             class="field"
             required

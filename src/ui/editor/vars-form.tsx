@@ -28,7 +28,7 @@ export function VarsForm({ declared, given, onChange }: Props) {
   const open = openVars(declared, given);
   if (open.length === 0) return null;
   return (
-    <section class="vars" aria-label="Task variables">
+    <section class="vars" aria-label="Rule variables">
       {open.map(([name, { type, description }]) => (
         <label key={name}>
           <span>

@@ -112,7 +112,7 @@ describe.skipIf(missing !== undefined)(`the editor ${missing ?? ""}`, () => {
 
     await page.getByRole("button", { name: "Save", exact: true }).click();
     await page.getByText("yesterday this rule would have fired 5 times.").waitFor();
-    await page.getByLabel("Task ID").fill("cpu_busy");
+    await page.getByLabel("Rule ID").fill("cpu_busy");
     expect(await accessibilityViolations(page)).toEqual([]);
     await page.getByRole("button", { name: "Create rule" }).click();
     await page.getByRole("heading", { name: "cpu_busy" }).waitFor();

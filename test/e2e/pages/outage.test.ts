@@ -74,7 +74,7 @@ const PAGES: readonly Opened[] = [
       await page.getByRole("textbox", { name: "Script" }).click();
       await page.keyboard.insertText(RULE);
       await button(page, "Save");
-      await page.getByLabel("Task ID").fill("written_meanwhile");
+      await page.getByLabel("Rule ID").fill("written_meanwhile");
       await page.getByLabel("Database and retention policy").fill("t.a");
     },
     act: (page) => button(page, "Create rule"),
