@@ -129,7 +129,7 @@ describe.skipIf(browserMissing() !== undefined)("a new user", () => {
         ["host=db-*", "write host=~db-.*"],
         ["host=db1,db2", "write host=~db1|db2"],
         ["host=wbe1", "Did you mean web1?"],
-        ["host=~db.*", "Matches the tags of 2 series"],
+        ["host=~db.*", "Matches the labels of 2 series"],
       ]) {
         await field("Matchers").fill(matchers);
         await see(text);
