@@ -53,6 +53,7 @@ const API_CLIENT = [
   "api/check-in-text.ts",
   "api/client.ts",
   "api/level-counts.ts",
+  "api/notification-text.ts",
   "api/outcome-text.ts",
   "api/rule-status-text.ts",
   "api/rule-terms.ts",

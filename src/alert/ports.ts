@@ -3,6 +3,7 @@
 import type { Time } from "#lib/time.ts";
 import type { EventState } from "./event.ts";
 import type { HandlerCondition } from "./handler-report.ts";
+import type { AlertStatus } from "./handler-status.ts";
 import type { AlertTimeline } from "./history/timeline.ts";
 import type { Level } from "./level.ts";
 import type { StateSummary } from "./topic-store.ts";
@@ -104,6 +105,11 @@ export interface TopicReads {
     topic: string,
     ids?: readonly string[],
   ): Promise<ReadonlyMap<string, AlertTimeline> | undefined>;
+  /** Fetches what each handler has sent and sends next from every other owner, in rank order. */
+  statuses(
+    topic: string,
+    ids: readonly string[],
+  ): Promise<readonly ReadonlyMap<string, AlertStatus>[]>;
   /** Returns every member that may own the topic, in rank order. */
   owners(topic: string): Promise<readonly OwnerReport[]>;
   /**

@@ -53,6 +53,25 @@ const KIND_NAMES = new Map(
 
 export const kindName = (kind: string): string => KIND_NAMES.get(kind) ?? kind;
 
+/** The integrations of `alertmanager.yml` whose type is not the kind of the same service. */
+const INTEGRATION_KINDS: Readonly<Record<string, string>> = {
+  email: "smtp",
+  msteams: "teams",
+  msteamsv2: "teams",
+  opsgenie: "opsgenie2",
+  pagerduty: "pagerduty2",
+  webhook: "post",
+};
+
+/** Names a service or a contact method, such as `Slack` or `SMS`. */
+export function methodName(
+  { kind, options = {} }: { readonly kind: string; readonly options?: object | undefined },
+  isIntegration = false,
+): string {
+  if (kind === "twilio") return Object(options).call ? "phone call" : "SMS";
+  return kindName(isIntegration ? (INTEGRATION_KINDS[kind] ?? kind) : kind);
+}
+
 /** The ID of a handler in a script is its kind and position. */
 const INLINE = new RegExp(`^(${[...KIND_NAMES.keys()].join("|")})(\\d+)$`);
 
@@ -74,6 +93,17 @@ export function receiverName(handler: string): string {
   const [, , who, method] = OF_PERSON.exec(handler) ?? [];
   if (who === undefined) return handlerName(handler);
   return method === undefined ? who : `${who} (contact method ${method})`;
+}
+
+/** The names of people, by ID. */
+export type PersonNames = ReadonlyMap<string, string>;
+
+/** Returns the name of the person or the receiver, without the integration or contact method. */
+export function recipientName(handler: string, people: PersonNames): string {
+  const id = contactOf(handler)?.who ?? handler;
+  const name = id === handler ? undefined : people.get(id);
+  if (name !== undefined || !isOfRoute(id)) return name ?? handlerName(id);
+  return id.slice(0, id.lastIndexOf("/")).replace(/%(25|3A)/g, decodeURIComponent);
 }
 
 /** Like `receiverName`, but keeps the IDs that commands take and that users have chosen. */

@@ -3,6 +3,7 @@
 import type { Static } from "@sinclair/typebox";
 import { Ack } from "./acks.ts";
 import { type Endpoints, pattern, query } from "./endpoint.ts";
+import { AlertNotifications } from "./notifications.ts";
 import { PendingAlert } from "./rule-status.ts";
 import { boolean, duration, integer, oneOf, string, time } from "./scalars.ts";
 import {
@@ -104,6 +105,7 @@ export const ListedEvent = named("ListedEvent", {
   handlers: nullable(list(HandlerOutcome)),
   acknowledged: nullable(Ack),
   next: list(PendingEscalation, "Pending escalations, earliest first."),
+  notifications: optional(AlertNotifications),
   spared: optional(
     list(string(), "The handlers whose escalation the acknowledgement has stopped."),
   ),
@@ -169,6 +171,9 @@ const EventQuery = query({
   matcher: list(string(), "Silence matchers such as tag:host=~web.*. All must match."),
   limit: integer("Maximum number of events. Default and maximum: 20000."),
   offset: integer("Number of events to skip."),
+  notifications: boolean(
+    "Says in `notifications` who is notified and why not, and leaves `handlers` and `next` empty.",
+  ),
   "by-state": boolean(
     "Adds `states`, where only `matching` depends on filter and matcher. Pages firing, silenced and resolved alerts separately, taking each rule, incident and level in turn. Firing health alerts are on every page.",
   ),

@@ -3,6 +3,7 @@
 import type { AlertEvent } from "#alert/event.ts";
 import type { HandlerSpec } from "#alert/handler.ts";
 import type { HandlerReport } from "#alert/handler-report.ts";
+import type { AlertStatus } from "#alert/handler-status.ts";
 import type { AlertTimeline } from "#alert/history/timeline.ts";
 import type { PartKind } from "#alert/optional-parts.ts";
 import type { HandlerHealth } from "#alert/ports.ts";
@@ -106,6 +107,8 @@ export interface DeliveryReports {
    * trace.
    */
   timeline(topic: string, id: string): AlertTimeline | undefined;
+  /** Returns what each handler has sent and sends next, or `undefined` if that is unknown here. */
+  status(topic: string, id: string): AlertStatus | undefined;
   /**
    * Returns the reports of all attached handlers, including inline ones, or of one topic's
    * handlers.

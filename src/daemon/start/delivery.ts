@@ -166,6 +166,7 @@ function makeTopicReads(parts: Deps, ownership: OwnershipService): ClusterTopics
     }),
     health: () => alerts.reports.handlerHealth(),
     timelines: (topic, ids) => alerts.reports.timelines(topic, ids),
+    status: (topic, id) => alerts.reports.status(topic, id),
     isShared,
   });
 }

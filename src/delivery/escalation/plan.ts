@@ -20,7 +20,8 @@ import { AT_ONCE, type LogRecord } from "../log/record.ts";
 const NEVER = Number.POSITIVE_INFINITY;
 
 /** The part of `DeliveryContext` that a plan reads. A forecast has its own clock and records. */
-export interface PlanContext extends Pick<DeliveryContext, "acks" | "failures"> {
+export interface PlanContext extends Pick<DeliveryContext, "failures"> {
+  readonly acks: Pick<DeliveryContext["acks"], "of" | "last" | "lapsed">;
   readonly clock: Pick<DeliveryContext["clock"], "now">;
   readonly records: {
     logOf(

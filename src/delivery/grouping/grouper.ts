@@ -248,7 +248,9 @@ export class Grouper {
     const clock = this.#clock;
     const group = this.#groupOf(record) ?? this.#groupFor(record, undefined);
     const nowMs = clock.now().ms;
-    if (group.expected.has(record)) return nowMs + this.#dueMs(group);
+    const queuedMs = group.expected.has(record) ? nowMs + this.#dueMs(group) : 0;
+    // A record that is muted by then leaves the message, and waits anew.
+    if (queuedMs >= dueMs) return queuedMs;
     const offsetMs = nowMs - clock.monoMs();
     return group.dueIfOpenedAt(dueMs - offsetMs) + offsetMs;
   }

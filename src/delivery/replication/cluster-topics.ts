@@ -8,6 +8,7 @@
 
 import type { EventState } from "#alert/event.ts";
 import { HANDLER_CONDITIONS } from "#alert/handler-report.ts";
+import type { AlertStatus } from "#alert/handler-status.ts";
 import type { AlertTimeline } from "#alert/history/timeline.ts";
 import { type Level, OK } from "#alert/level.ts";
 import type {
@@ -60,6 +61,7 @@ export interface ClusterTopicsDeps {
     topic: string,
     ids?: readonly string[],
   ) => ReadonlyMap<string, AlertTimeline>;
+  readonly status?: (topic: string, id: string) => AlertStatus | undefined;
 }
 
 export class ClusterTopics implements TopicReads {
@@ -150,6 +152,22 @@ export class ClusterTopics implements TopicReads {
     const only = id === undefined ? {} : more.length === 0 ? { id } : { ids: [id, ...more] };
     const request = { what: "stories", topic, ...only } as const;
     return (await this.#fromOwner(topic, request))?.stories;
+  }
+
+  async statuses(
+    topic: string,
+    ids: readonly string[],
+  ): Promise<readonly ReadonlyMap<string, AlertStatus>[]> {
+    const { acting, isShared, membership } = this.#deps;
+    const request = { what: "statuses", topic, ids } as const;
+    const calls = isShared(topic)
+      ? acting(topic)
+          .filter((owner) => owner !== membership.view().localId)
+          .map((owner) => this.#call(owner, request))
+      : [this.#fromOwner(topic, request)];
+    return (await Promise.all(calls)).map(
+      (response) => new Map(response?.statuses?.map(({ id, ...status }) => [id, status])),
+    );
   }
 
   async owners(topic: string): Promise<readonly OwnerReport[]> {
@@ -249,6 +267,13 @@ export class ClusterTopics implements TopicReads {
         request.id === undefined ? request.ids : [request.id],
       );
       return timelines === undefined ? nothing : { ...nothing, known: true, stories: timelines };
+    }
+    if (request.what === "statuses") {
+      const statuses = request.ids.flatMap((id) => {
+        const status = this.#deps.status?.(topic, id);
+        return status === undefined ? [] : { id, ...status };
+      });
+      return { ...nothing, known: statuses.length > 0, statuses };
     }
     if (request.what === "topic") {
       const known = local.get(topic);

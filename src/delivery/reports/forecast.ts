@@ -7,6 +7,7 @@
  */
 
 import type { AlertEvent } from "#alert/event.ts";
+import { OK } from "#alert/level.ts";
 import type { Route } from "#alertmanager/routes.ts";
 import { mutingIntervals, nextMutingChangeMs } from "#alertmanager/time-intervals.ts";
 import { HOUR_MS } from "#lib/time-units.ts";
@@ -14,7 +15,7 @@ import { silenceStatus } from "#silences/silence.ts";
 import type { ActiveHandler } from "../active-handler.ts";
 import type { DeliveryContext } from "../context.ts";
 import { due } from "../due.ts";
-import { type Plan, type PlanContext, planOf } from "../escalation/plan.ts";
+import { type Plan, type PlanContext, planOf, roundStartMs } from "../escalation/plan.ts";
 import { lineOf, suspendWhileSilenced } from "../escalation/timers.ts";
 import { LogRecord } from "../log/record.ts";
 import { RecordSituation } from "../situation.ts";
@@ -29,6 +30,20 @@ export interface Subject {
   readonly record: LogRecord;
   /** Returns when a page that becomes due at this time leaves its group. */
   leavesAtMs(dueMs: number): number;
+}
+
+/** Returns the records of a firing alert at the handlers that escalate. */
+export function subjectsOf(
+  context: DeliveryContext,
+  topic: string,
+  id: string,
+): readonly Subject[] {
+  return context.registry.of(topic).flatMap((handler) => {
+    const record = handler.log.records.get(id);
+    if (record?.escalation === undefined || record.latest.level === OK) return [];
+    const leavesAtMs = (dueMs: number): number => handler.groups?.sendsAtMs(record, dueMs) ?? dueMs;
+    return { handler, record, leavesAtMs };
+  });
 }
 
 /** Returns the time of the next page by handler. The subjects are the records of one alert. */
@@ -48,6 +63,7 @@ export function forecast(
       const { handler } = one.subject;
       if (atMs === undefined) continue;
       if (atMs < endMs) one.assumeSent(atMs);
+      else one.putOff(atMs, endMs);
       if (pages.has(handler)) continue;
       if (atMs < endMs) pages.set(handler, atMs);
       else isPutOff = true;
@@ -56,6 +72,55 @@ export function forecast(
     future.startMs = endMs;
   }
   return pages;
+}
+
+/**
+ * Returns the first time from `fromMs` on at which no silence or time interval mutes the alert, or
+ * `undefined` if there is none in sight. `align` moves a time to the next chance to send.
+ */
+export function firstUnmutedMs(
+  { clock, silences }: DeliveryContext,
+  event: AlertEvent,
+  route: Route | undefined,
+  fromMs: number,
+  align = (ms: number) => ms,
+): number | undefined {
+  if (silences.suspends(event)) return undefined;
+  const all = silences.unexpired(event, clock.now());
+  for (let i = 0, ms = fromMs; i < PERIODS_MAX && ms !== NEVER; i++) {
+    const at = { ms: align(ms), ns: 999_999 };
+    const ends = all.flatMap((one) => (silenceStatus(one, at) === "active" ? one.ends.ms : []));
+    if (route && mutingIntervals(route, at.ms).length > 0)
+      ends.push(nextMutingChangeMs(route, at.ms));
+    if (ends.length === 0) return at.ms;
+    ms = Math.max(...ends);
+  }
+  return undefined;
+}
+
+/** A record's situation once its silences and time intervals have ended. */
+export class UnmutedSituation extends RecordSituation {
+  override get isSilenced(): boolean {
+    return false;
+  }
+
+  override get mutingIntervals(): readonly string[] {
+    return [];
+  }
+}
+
+/** The acknowledgements at a later time, by which some have expired. */
+function acksAt(acks: DeliveryContext["acks"], atMs: () => number): PlanContext["acks"] {
+  const expired = (topic: string, id: string) => {
+    const ack = acks.of(topic, id);
+    const endMs = ack === undefined ? NEVER : acks.expiresAtMs(ack);
+    return ack !== undefined && endMs <= atMs() ? { ack, atMs: endMs } : undefined;
+  };
+  return {
+    of: (topic, id) => (expired(topic, id) ? undefined : acks.of(topic, id)),
+    last: (topic, id) => acks.last(topic, id),
+    lapsed: (topic, id) => expired(topic, id) ?? acks.lapsed(topic, id),
+  };
 }
 
 /** The state of one alert in the period that begins at `startMs`. */
@@ -81,7 +146,7 @@ class Future {
     this.situations = subjects.map((subject) => new FutureSituation(context, subject, this));
     this.#copies = new Map(this.situations.map(({ copy }) => [copy.log.id, copy]));
     this.planContext = {
-      acks: context.acks,
+      acks: acksAt(context.acks, () => this.startMs),
       failures: context.failures,
       clock: { now: () => ({ ms: this.startMs, ns: 0 }) },
       records: { logOf: (_, handler) => ({ records: { get: () => this.#copies.get(handler) } }) },
@@ -121,11 +186,14 @@ class FutureSituation extends RecordSituation {
   readonly #route: Route | undefined;
   #atMs = 0;
   #plan: Plan | undefined;
+  /** When a page leaves that has become due in an earlier period, and waits for its group. */
+  #queuedMs: number;
 
   constructor(context: DeliveryContext, subject: Subject, future: Future) {
     super(context, copyOf(subject.record), subject.handler);
     this.subject = subject;
     this.#future = future;
+    this.#queuedMs = subject.leavesAtMs(0);
     const routed = future.isHypothetical ? undefined : subject.handler.routed;
     this.#route = routed && context.routing.routeOf(routed, this.record.topic, this.event);
   }
@@ -146,6 +214,10 @@ class FutureSituation extends RecordSituation {
 
   /** Asks `due` at each time at which it can decide to page. A muted page gets `Infinity`. */
   nextPageMs(): number | undefined {
+    // A handoff does not take back a first page, as long as the escalation has the person.
+    const isQueued = this.#queuedMs >= this.#atMs && !this.record.isNotified && !this.isInhibited;
+    if (isQueued && this.escalateAtMs !== NEVER && !this.isSilenced && !this.isOffHours)
+      return this.#queuedMs;
     const times = [this.#atMs, this.escalateAtMs, this.repeatAtMs].filter(Number.isFinite);
     for (const atMs of times.sort((a, b) => a - b)) {
       this.#atMs = Math.max(this.#atMs, atMs);
@@ -157,10 +229,24 @@ class FutureSituation extends RecordSituation {
     return undefined;
   }
 
+  /** Call for a page that does not leave before the period ends. */
+  putOff(leavesAtMs: number, endMs: number): void {
+    this.#queuedMs = this.#atMs < endMs && leavesAtMs !== NEVER ? leavesAtMs : 0;
+  }
+
   assumeSent(atMs: number): void {
     const { level, record } = this;
-    if (record.escalation && (this.isRestarted || !record.isNotified))
-      record.escalation.begunMs = this.#atMs;
+    const { escalation } = record;
+    const position = this.handler.escalation?.onCall;
+    const roundMs = position ? roundStartMs(this.#future.planContext, record, position) : 0;
+    // As in `noteAttempt`, the first attempt of a round counts.
+    if (
+      escalation &&
+      (escalation.begunMs ?? -1) < roundMs &&
+      (this.isRestarted || !record.isNotified)
+    )
+      escalation.begunMs = this.#atMs;
+    this.#queuedMs = 0;
     record.accept({
       key: record.latest.time,
       receiver: "",

@@ -2,7 +2,6 @@
 
 import { RULES_TOPIC } from "#alert/event.ts";
 import type { PlannedStep } from "#alert/history/timeline.ts";
-import { OK } from "#alert/level.ts";
 import type { Waiting } from "#alert/waits.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
 import type { DeliveryComponents } from "../components.ts";
@@ -13,7 +12,7 @@ import type { Reconciler } from "../reconciler.ts";
 import { handlerKey } from "../retry/receiver-backoff.ts";
 import type { GroupWait } from "../routes/group-reports.ts";
 import { RecordSituation } from "../situation.ts";
-import { forecast } from "./forecast.ts";
+import { forecast, subjectsOf } from "./forecast.ts";
 
 export interface DeferredCounts {
   /** Notifications that wait for anything but an unreachable receiver. */
@@ -111,12 +110,7 @@ export function* waitsOf(
 
 /** Returns the notifications that will be sent unless the alert is acknowledged, earliest first. */
 export function plannedOf(context: DeliveryContext, topic: string, id: string): PlannedStep[] {
-  const subjects = context.registry.of(topic).flatMap((handler) => {
-    const record = handler.log.records.get(id);
-    if (record?.escalation === undefined || record.latest.level === OK) return [];
-    const leavesAtMs = (dueMs: number): number => handler.groups?.sendsAtMs(record, dueMs) ?? dueMs;
-    return { handler, record, leavesAtMs };
-  });
+  const subjects = subjectsOf(context, topic, id);
   if (subjects.length === 0) return [];
   return [...forecast(context, subjects, context.clock.now().ms)]
     .map(([{ identity }, ms]) => ({ handler: identity.id, at: { ms: Math.round(ms), ns: 0 } }))

@@ -5,6 +5,7 @@ import { type AlertEvent, RULES_TOPIC } from "#alert/event.ts";
 import type { HandlerKind, HandlerSpec } from "#alert/handler.ts";
 import type { HandlerKinds } from "#alert/handler-kinds.ts";
 import type { HandlerReport } from "#alert/handler-report.ts";
+import type { AlertStatus } from "#alert/handler-status.ts";
 import { type AlertTimeline, type HandlerEnd, timelineOf } from "#alert/history/timeline.ts";
 import { isLater } from "#alert/incident.ts";
 import { OK } from "#alert/level.ts";
@@ -39,6 +40,7 @@ import type { KindCounts } from "./kind-counts.ts";
 import { reachOf } from "./reach.ts";
 import { recipientsOf } from "./recipients.ts";
 import { deferredCounts, failureAges, plannedOf, waitsOf } from "./record-reports.ts";
+import { statusOf } from "./statuses.ts";
 
 /** Counters in the shape of `debug/vars`. */
 export interface AlertStatistic {
@@ -232,6 +234,10 @@ export class Reports implements DeliveryReports {
     const { clock, registry } = this.#context;
     const error = await registry.withDetached(spec, (handler) => testHandler(handler, clock));
     return error ?? "this member cannot run the handler";
+  }
+
+  status(topic: string, id: string): AlertStatus | undefined {
+    return statusOf(this.#context, topic, id);
   }
 
   /** Returns the timelines of the topic's traced alerts by event ID, or those of `only`. */

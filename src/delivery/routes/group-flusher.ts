@@ -24,7 +24,7 @@ import { TURN_PREFIX, turnEvent } from "./turn-events.ts";
 const NOT_WANTED = stopped("match", "the receiver has send_resolved: false");
 
 /** Covers rounding, so that a repeat is not due exactly `repeat_interval` after the last flush. */
-const ROUNDING_MS = 10;
+export const ROUNDING_MS = 10;
 
 export class GroupFlusher {
   readonly #context: DeliveryContext;

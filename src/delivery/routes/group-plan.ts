@@ -48,15 +48,14 @@ export interface GroupPlan {
 /** Mutes the recovery of an alert for good. */
 export const NO_RECOVERIES = stopped("match", "the script has .noRecoveries()");
 
+type MutedState = Routable & Pick<EventState, "category">;
+
 /** Returns the function that tells why an alert of the group is muted now. */
 export function mutingOf(
-  { clock, inhibition, routing, silences }: DeliveryContext,
+  context: DeliveryContext,
   { route }: AlertGroup,
-): (
-  instance: GroupedAlert,
-  state: Routable & Pick<EventState, "category">,
-) => Explanation | undefined {
-  const now = clock.now();
+): (instance: GroupedAlert, state: MutedState) => Explanation | undefined {
+  const now = context.clock.now();
   const intervals = mutingIntervals(route, now.ms);
   const offHours =
     intervals.length === 0
@@ -65,15 +64,23 @@ export function mutingOf(
   return (instance, state) => {
     const { category = "", id, level, tags = {}, taskName = "", task = taskName } = state;
     const alert = { topic: instance.topic, category, id, level, tags, task };
-    const silence = silences.covering(alert, now);
+    const silence = context.silences.covering(alert, now);
     if (silence !== undefined) return silencedBy(silence);
-    if (offHours !== undefined) return offHours;
-    // The instance of another level pages nobody, and its receiver needs its recovery.
-    if ((instance.level ?? level) !== level) return undefined;
-    const inhibitor = routing.inhibitorOf(instance.topic, state);
-    if (inhibitor !== undefined) return stopped("inhibit", INHIBITOR_PREFIX + inhibitor);
-    return inhibition.inhibits(alert) ? inhibited(alert) : undefined;
+    return offHours ?? inhibitionOf(context, instance, state);
   };
+}
+
+export function inhibitionOf(
+  { inhibition, routing }: DeliveryContext,
+  instance: GroupedAlert,
+  state: MutedState,
+): Explanation | undefined {
+  const { category = "", level, tags = {} } = state;
+  // The instance of another level pages nobody, and its receiver needs its recovery.
+  if ((instance.level ?? level) !== level) return undefined;
+  const inhibitor = routing.inhibitorOf(instance.topic, state);
+  if (inhibitor !== undefined) return stopped("inhibit", INHIBITOR_PREFIX + inhibitor);
+  return inhibition.inhibits({ category, tags }) ? inhibited({ category }) : undefined;
 }
 
 /** `nowMs` decides whether a repeat is due. */
@@ -82,7 +89,7 @@ export function planOf(
   target: GroupTarget,
   nowMs = context.clock.now().ms,
 ): GroupPlan {
-  const { acks, confirmation } = context;
+  const { acks } = context;
   const isIncomplete = context.importedLog?.adopt(context, target);
   const { entry } = target.record;
   const all = alertsOf(context, target);
@@ -99,12 +106,8 @@ export function planOf(
   if (isIncomplete && !firing.some(({ isNews }) => isNews))
     return { reason: undefined, sent: [], others: [], isDue: false };
   const sendsResolved = target.handler.routed?.groups?.sendsResolved === true;
-  const needsRepeat = ({ alert, state }: PlannedAlert): boolean =>
-    !isSuperseded(alert, state.level) &&
-    // The summary is raised again once a day, and only that is worth a repeat.
-    (!isDailySummary(alert.topic, state.id) || state.time.ms > entry.sentMs) &&
-    acks.of(alert.topic, state.id) === undefined &&
-    !confirmation.isUnconfirmed(alert.topic, state);
+  const needsRepeat = (one: PlannedAlert): boolean =>
+    isRepeated(context, one, entry) && acks.of(one.alert.topic, one.state.id) === undefined;
   const { ackMs } = entry;
   const reopens =
     ackMs !== undefined &&
@@ -130,6 +133,20 @@ export function planOf(
   return { reason, sent: sendsResolved ? unmuted : firing, others, isDue: true, reopens };
 }
 
+/** True if a firing alert gets reminders while it is unacknowledged. */
+export function isRepeated(
+  { confirmation }: DeliveryContext,
+  { alert, state }: PlannedAlert,
+  entry: GroupEntry,
+): boolean {
+  return (
+    !isSuperseded(alert, state.level) &&
+    // The summary is raised again once a day, and only that is worth a repeat.
+    (!isDailySummary(alert.topic, state.id) || state.time.ms > entry.sentMs) &&
+    !confirmation.isUnconfirmed(alert.topic, state)
+  );
+}
+
 /** Returns the newest acknowledgement, if every alert has one. The group is one incident. */
 function ackOfAll(
   { acks }: DeliveryContext,
@@ -145,12 +162,16 @@ function ackOfAll(
 }
 
 /** Returns the firing alerts, and the resolved ones that the integration has yet to finish. */
-export function alertsOf(context: DeliveryContext, { group, record }: GroupTarget): PlannedAlert[] {
+export function alertsOf(
+  context: DeliveryContext,
+  { group, record }: GroupTarget,
+  among: Iterable<GroupedAlert> = group.alerts,
+): PlannedAlert[] {
   const { coveredMs, entry } = record;
   const whyMuted = mutingOf(context, group);
   const isAlone = context.ownership.isAlone();
   const planned: PlannedAlert[] = [];
-  for (const current of group.alerts) {
+  for (const current of among) {
     const latest = context.topics.event(current.topic, current.id);
     if (latest === undefined) continue;
     const flags = entry.alerts.get(current.hash) ?? 0;

@@ -1,13 +1,25 @@
 /** Reports the alerts that wait in the groups of routes. */
 
-import { RULES_TOPIC } from "#alert/event.ts";
-import type { Level } from "#alert/level.ts";
+import { type EventState, eventOf, RULES_TOPIC } from "#alert/event.ts";
+import { type Level, OK } from "#alert/level.ts";
 import type { Waiting } from "#alert/waits.ts";
+import type { ActiveHandler } from "../active-handler.ts";
 import type { DeliveryContext } from "../context.ts";
+import type { Explanation } from "../explain.ts";
+import { firstUnmutedMs } from "../reports/forecast.ts";
 import type { FailedNotification } from "../retry/receiver-backoff.ts";
-import { FIRING, type GroupEntry } from "./group-entry.ts";
-import type { GroupFlusher } from "./group-flusher.ts";
-import { type GroupTarget, planOf } from "./group-plan.ts";
+import { FIRING, type GroupEntry, isOpen } from "./group-entry.ts";
+import { type GroupFlusher, ROUNDING_MS } from "./group-flusher.ts";
+import {
+  alertsOf,
+  type GroupTarget,
+  inhibitionOf,
+  isRepeated,
+  NO_RECOVERIES,
+  type PlannedAlert,
+  planOf,
+} from "./group-plan.ts";
+import type { GroupRecord } from "./group-records.ts";
 import type { RouteGroups } from "./route-groups.ts";
 
 /** The alerts of one group that wait at one integration for the same reason. */
@@ -15,6 +27,18 @@ export interface GroupWait extends Waiting {
   readonly handler: string;
   readonly group: string;
   readonly count: number;
+}
+
+/** What one integration has of one alert. Times are Unix ms. */
+export interface GroupOutlook {
+  readonly handler: ActiveHandler;
+  /** True if the receiver has yet to get the alert, or its recovery. */
+  readonly isNews: boolean;
+  readonly mutedBy: Explanation | undefined;
+  readonly failure: GroupRecord["failure"];
+  /** The last message, if it had the alert as firing. */
+  readonly sentMs: number | undefined;
+  readonly nextMs: number | undefined;
 }
 
 type Counts = Readonly<Record<"version" | "due" | "news" | "silenced" | "inhibited", number>>;
@@ -57,6 +81,68 @@ export class GroupReports {
       if (sent !== undefined) return sent.sentMs;
     }
     return undefined;
+  }
+
+  *outlooks(topic: string, state: EventState): Iterable<GroupOutlook> {
+    for (const alert of this.#routeGroups.grouped(topic, state.id, state)) {
+      if (state.level !== OK && !alert.isFiring) continue;
+      for (const target of alert.groups.flatMap((group) => this.#routeGroups.targetsOf(group))) {
+        const [planned] = alertsOf(this.#context, target, [alert]);
+        if (planned !== undefined) yield this.#outlookOf(target, planned);
+      }
+    }
+  }
+
+  #outlookOf(target: GroupTarget, planned: PlannedAlert): GroupOutlook {
+    const { group, handler, record } = target;
+    const { alert, mutedBy, state } = planned;
+    const { clock } = this.#context;
+    const flags = record.entry.alerts.get(alert.hash);
+    const nowMs = clock.now().ms;
+    const flushMs = nowMs + group.flushAt - clock.monoMs();
+    const { groupIntervalMs } = group.route;
+    const flushFrom = (ms: number): number =>
+      flushMs + Math.max(0, Math.ceil((ms - flushMs) / groupIntervalMs)) * groupIntervalMs;
+    const unmutedFlushFrom = (ms: number): number | undefined =>
+      mutedBy !== undefined && inhibitionOf(this.#context, alert, state)
+        ? undefined
+        : firstUnmutedMs(this.#context, eventOf(alert.topic, state), group.route, ms, flushFrom);
+    const isSending = mutedBy === undefined && this.#flusher.isSending(record);
+    const isInFlight =
+      isSending &&
+      (record.inFlight
+        ? record.inFlight.alerts.has(alert.hash)
+        : alert.changedMs <= flushMs - groupIntervalMs);
+    const sentMs = flags === FIRING ? record.entry.sentMs : undefined;
+    const known = { handler, mutedBy, sentMs, failure: record.failure };
+    if (alert.isFiring && !planned.isNews)
+      return {
+        ...known,
+        isNews: false,
+        nextMs: this.#reminderMs(target, planned, unmutedFlushFrom),
+      };
+    const nextMs = isInFlight ? nowMs : unmutedFlushFrom(nowMs);
+    if (alert.isFiring) return { ...known, isNews: true, nextMs };
+    // A recovery that is muted at the next flush is dropped.
+    const isWanted = handler.routed?.groups?.sendsResolved === true && mutedBy !== NO_RECOVERIES;
+    const isNews = isWanted && isOpen(flags) && nextMs !== undefined && nextMs <= flushMs;
+    return { ...known, isNews, nextMs: isNews ? nextMs : undefined };
+  }
+
+  /** Every message of a group has all of its firing alerts that are not muted. */
+  #reminderMs(
+    target: GroupTarget,
+    planned: PlannedAlert,
+    unmutedFlushFrom: (ms: number) => number | undefined,
+  ): number | undefined {
+    const { acks } = this.#context;
+    const { entry } = target.record;
+    if (!isRepeated(this.#context, planned, entry)) return undefined;
+    const ack = acks.of(planned.alert.topic, planned.alert.id);
+    const isReopened = entry.ackMs !== undefined;
+    const repeatMs = entry.sentMs + target.group.route.repeatIntervalMs + ROUNDING_MS;
+    if (ack === undefined) return unmutedFlushFrom(repeatMs);
+    return unmutedFlushFrom(Math.max(acks.expiresAtMs(ack), isReopened ? 0 : repeatMs));
   }
 
   /** True if the last message of any integration had the alert as firing at this level. */

@@ -8,13 +8,15 @@
 import { distinctTitle } from "#alert/alert-title.ts";
 import { alertView } from "#alert/alert-view.ts";
 import { dataTimeOf, type EventState } from "#alert/event.ts";
-import type { AlertTimeline, HandlerEnd } from "#alert/history/timeline.ts";
+import { type AlertTimeline, type HandlerEnd, timelineOf } from "#alert/history/timeline.ts";
 import { levelName, OK } from "#alert/level.ts";
 import type { HandlerHealth } from "#alert/ports.ts";
 import { incidentGroupOf } from "#alertmanager/incident-group.ts";
+import type { AlertNotifications } from "#api/notifications.ts";
 import type { EventList, HandlerOutcome, ListedEvent } from "#api/topics.ts";
 import { findAlerts, type ListedAlert } from "#incidents/list/find-alerts.ts";
 import { matchableOf, type Sizes, selectAlerts } from "#incidents/list/select-alerts.ts";
+import { readNotifications } from "#incidents/notifications.ts";
 import { formatGoDuration, parseInfluxDuration } from "#lib/duration.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import { formatTime } from "#lib/time.ts";
@@ -27,7 +29,7 @@ import type { Services } from "../services.ts";
 import { ackJson } from "./acks.ts";
 import { levelOf } from "./topics.ts";
 
-type Uses = Services<"alerts" | "routes" | "silences">;
+type Uses = Services<"alerts" | "oncall" | "routes" | "silences">;
 const route = routesUsing<Uses>();
 
 export const events = [
@@ -46,7 +48,11 @@ export const events = [
     );
     const { counts, page, sizes } = await selectAlerts(found, call.query, services);
     const slice = new TimeSlice(services.clock);
-    const show = presenter(services, await timelinesOf(page, services, slice));
+    const [timelines, notifications] = await Promise.all([
+      timelinesOf(page, services, slice),
+      call.query.notifications === true ? readNotifications(page, services) : undefined,
+    ]);
+    const show = presenter(services, timelines, notifications);
     await services.orphans.learn(page.filter(({ state }) => state.level !== OK));
     const text = new LongText();
     text.add(`${encodeJson(counts).slice(0, -1)},"events":[`);
@@ -93,26 +99,35 @@ function recoveredMs(text: string): number {
 function presenter(
   { acks, delivery, silences, orphans, routes }: Uses,
   timelines: ReadonlyMap<string, ReadonlyMap<string, AlertTimeline>>,
+  answers: ReadonlyMap<ListedAlert, AlertNotifications> | undefined,
 ): (found: ListedAlert, sizes: Sizes | undefined) => Sent<ListedEvent> {
   const health = new Map(
     delivery.handlerHealth().map((one) => [JSON.stringify([one.topic, one.id]), one]),
   );
-  return (alert, sizes) => {
-    const { topic, nodes, state } = alert;
-    const { id, level, message, duration, tags } = state;
-    const time = dataTimeOf(state);
-    const { rule, severity, summary, description, links } = alertView(topic, state);
-    const timeline = timelines.get(topic)?.get(id) ?? delivery.timeline(topic, id);
-    const ack = acks.of({ topic, id }, state);
+  const timelineIn = (topic: string, id: string): AlertTimeline | undefined =>
+    timelines.get(topic)?.get(id) ??
+    (answers ? timelineOf(delivery.trace(topic, id)) : delivery.timeline(topic, id));
+  const outcomesOf = ({ nodes, state: { id }, topic }: ListedAlert, timeline?: AlertTimeline) => {
     const healthIn = (of: string) => (handler: string) => health.get(JSON.stringify([of, handler]));
     const outcomes = timeline?.handlers.map((end) => handlerEnd(end, healthIn(topic)));
     const known = new Set(timeline?.handlers.map(({ handler }) => handler));
     const others = nodes.flatMap(
       (node) =>
-        (timelines.get(node)?.get(id) ?? delivery.timeline(node, id))?.handlers
-          .filter(({ handler }) => !known.has(handler))
+        timelineIn(node, id)
+          ?.handlers.filter(({ handler }) => !known.has(handler))
           .map((end) => handlerEnd(end, healthIn(node))) ?? [],
     );
+    return others.length === 0 ? (outcomes ?? null) : [...(outcomes ?? []), ...others];
+  };
+  return (alert, sizes) => {
+    const { topic, state } = alert;
+    const { id, level, message, duration, tags } = state;
+    const time = dataTimeOf(state);
+    const { rule, severity, summary, description, links } = alertView(topic, state);
+    const timeline = timelineIn(topic, id);
+    const ack = acks.of({ topic, id }, state);
+    const notifications = answers?.get(alert);
+    const { next = [], spared } = (notifications ? undefined : timeline) ?? {};
     return {
       topic,
       id,
@@ -139,10 +154,11 @@ function presenter(
         time: formatTime(change.time.ms, change.time.ns),
         level: levelName(change.level),
       })),
-      handlers: others.length === 0 ? (outcomes ?? null) : [...(outcomes ?? []), ...others],
+      handlers: notifications ? [] : outcomesOf(alert, timeline),
+      notifications,
       acknowledged: ack === undefined ? null : ackJson(ack),
-      spared: timeline?.spared?.map(({ handler }) => handler),
-      next: (timeline?.next ?? []).map(({ handler, at }) => ({
+      spared: spared?.map(({ handler }) => handler),
+      next: next.map(({ handler, at }) => ({
         handler,
         at: formatTime(at.ms, at.ns),
       })),

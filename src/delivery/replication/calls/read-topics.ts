@@ -5,6 +5,7 @@
 import { type Static, Type } from "@sinclair/typebox";
 import type { EventState } from "#alert/event.ts";
 import { HANDLER_CONDITIONS } from "#alert/handler-report.ts";
+import type { AlertStatus, HandlerStatus } from "#alert/handler-status.ts";
 import type { AlertTimeline } from "#alert/history/timeline.ts";
 import type { HandlerHealth, OwnerDuties, TopicInfo } from "#alert/ports.ts";
 import { LevelSchema } from "#alert/schemas.ts";
@@ -34,6 +35,12 @@ const ReadRequest = tagged("what", {
     topic: Text,
     id: Type.Optional(Text),
     ids: Type.Optional(listOf(Text, ITEMS_MAX)),
+  }),
+  /** Older releases reject this request. */
+  statuses: Type.Object({
+    what: Type.Literal("statuses"),
+    topic: Text,
+    ids: listOf(Text, ITEMS_MAX),
   }),
   duties: Type.Object({ what: Type.Literal("duties"), topic: Text }),
   /** `from` asks for one page. Older releases ignore it, and send no `following`. */
@@ -67,6 +74,8 @@ export interface ReadResponse {
   readonly duties?: OwnerDuties;
   /** Set only for `stories` requests. */
   readonly stories?: ReadonlyMap<string, AlertTimeline>;
+  /** Set only for `statuses` requests. */
+  readonly statuses?: readonly (AlertStatus & { readonly id: string })[];
   /** Set only for `health` requests. */
   readonly health?: readonly HandlerHealth[];
   /** Set only for `inline` requests. */
@@ -80,6 +89,23 @@ const Health = Type.Object({
   waiting: Count,
   reason: Text,
   shownIn: Type.Optional(Text),
+});
+
+const Status = Type.Object({
+  handler: Text,
+  method: Type.Optional(Text),
+  // A state of a newer release is passed through unchanged.
+  state: Type.Unsafe<HandlerStatus["state"]>(Text),
+  cause: Type.Optional(Text),
+  sentMs: Type.Optional(Type.Number()),
+  recoveredMs: Type.Optional(Type.Number()),
+  nextMs: Type.Optional(Type.Number()),
+});
+
+const Statuses = Type.Object({
+  id: Text,
+  handlers: listOf(Status, ITEMS_MAX),
+  publishedTo: listOf(Text, ITEMS_MAX),
 });
 
 const Inline = convert(
@@ -96,6 +122,7 @@ const WireResponse = Type.Object({
   stories: Type.Optional(listOf(TimelineSchema, ITEMS_MAX)),
   next: Planned,
   spared: Planned,
+  statuses: Type.Optional(listOf(Statuses, ITEMS_MAX)),
   health: Type.Optional(listOf(Health, ITEMS_MAX)),
   inline: Type.Optional(listOf(Inline, ITEMS_MAX)),
 });
@@ -111,13 +138,14 @@ export const readTopics = defineCall({
     ...(raw.following !== undefined && { following: raw.following }),
     ...(raw.duties && { duties: raw.duties }),
     ...(raw.stories && { stories: withPlanned(raw.stories, raw) }),
+    ...(raw.statuses && { statuses: raw.statuses }),
     ...(raw.health && { health: raw.health }),
     ...(raw.inline && { inline: raw.inline }),
   })),
 });
 
 export function encodeReadResponse(response: ReadResponse) {
-  const { known, topics, states, following, duties, stories, health, inline } = response;
+  const { known, topics, states, following, duties, stories, statuses, health, inline } = response;
   return {
     known,
     topics: topics.map(encodeTopic),
@@ -127,6 +155,7 @@ export function encodeReadResponse(response: ReadResponse) {
     ...(duties === undefined ? {} : { duties }),
     ...(stories === undefined ? {} : { stories: [...stories].map(encodeTimeline) }),
     ...encodePlanned(stories),
+    ...(statuses === undefined ? {} : { statuses }),
     ...(health === undefined ? {} : { health }),
     ...(inline === undefined ? {} : { inline: inline.map(encodeInline) }),
   };

@@ -1,0 +1,37 @@
+/** What one handler has sent about one alert, and what it sends next. */
+
+/** The API explains these states. */
+export type HandlerState =
+  | "failed"
+  | "retrying"
+  | "acknowledged"
+  | "silenced"
+  | "inhibited"
+  | "muted"
+  | "grouping"
+  | "sending"
+  | "sent"
+  | "scheduled"
+  | "nobody-on-call"
+  | "resolved-unsent"
+  | "discarded"
+  | "not-sent"
+  | "not-matched";
+
+export interface HandlerStatus {
+  readonly handler: string;
+  /** The service or contact method. Absent if only the trace knows the handler. */
+  readonly method?: string | undefined;
+  readonly state: HandlerState;
+  readonly cause?: string | undefined;
+  /** Wall-clock ms. See `RecipientStatus`. */
+  readonly sentMs?: number | undefined;
+  readonly recoveredMs?: number | undefined;
+  readonly nextMs?: number | undefined;
+}
+
+export interface AlertStatus {
+  readonly handlers: readonly HandlerStatus[];
+  /** The topics that the alert has been published to. */
+  readonly publishedTo: readonly string[];
+}

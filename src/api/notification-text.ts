@@ -1,0 +1,233 @@
+/** Turns `AlertNotifications` into sentences, for the web UI, the phone page and the CLI. */
+
+import type { AlertNotifications, NotificationState, RecipientStatus } from "./notifications.ts";
+
+/** Formats the times of an answer with their preposition, such as "9 min ago" and "in 6 min". */
+export interface TimeWords {
+  past(time: string): string;
+  future(time: string): string;
+  /** Without a preposition, such as "02:55". */
+  clock(time: string): string;
+}
+
+export type Tone = "success" | "failure" | "waiting" | "muted" | "acked";
+
+export interface Statement {
+  readonly tone: Tone;
+  readonly text: string;
+  /** Such as the receiver's error. */
+  readonly detail: string;
+}
+
+type Answers = readonly AlertNotifications[];
+
+/** Why an alert is not sent: a phrase for lists, and a sentence. */
+const OBSTACLES: Partial<Record<NotificationState, readonly [Tone, string, string]>> = {
+  silenced: ["muted", "silenced", "The alert is silenced."],
+  inhibited: ["muted", "inhibited", "The alert is inhibited."],
+  muted: ["muted", "muted by a time interval", "The alert is muted."],
+  "nobody-on-call": ["failure", "nobody is on call", "Nobody is on call."],
+  "resolved-unsent": [
+    "muted",
+    "resolved before it was sent",
+    "The alert resolved before it was sent.",
+  ],
+  discarded: [
+    "muted",
+    "discarded by a route",
+    "A route discards the alert, because its receiver has no integrations.",
+  ],
+  "not-sent": [
+    "failure",
+    "fired before its handler was added",
+    "The alert fired before its handler was added, which will send the next level change.",
+  ],
+  "not-matched": ["failure", "no matching handler", "No handler matches the alert."],
+  "no-route": ["failure", "no route or handler", "No route or handler takes the alert."],
+  unknown: ["muted", "unknown", "No member that responds has a record of the notifications."],
+};
+
+const MUTED: readonly NotificationState[] = ["silenced", "inhibited", "muted"];
+const NAMES_MAX = 2;
+
+const statement = (tone: Tone, text: string, detail = ""): Statement => ({ tone, text, detail });
+const distinct = (all: readonly string[]): readonly string[] => [...new Set(all)];
+const namesOf = (all: readonly { name: string }[]) => distinct(all.map(({ name }) => name));
+const recipientsOf = (answers: Answers) => answers.flatMap(({ recipients }) => recipients);
+
+/** "Anna", "Anna and Ben", "Anna, Ben and Chris". */
+export function formatList(names: readonly string[]): string {
+  const last = names.at(-1) ?? "";
+  return names.length < 2 ? last : `${names.slice(0, -1).join(", ")} and ${last}`;
+}
+
+function shortList(names: readonly string[]): string {
+  return formatList(
+    names.length > NAMES_MAX ? [...names.slice(0, 1), `${names.length - 1} more`] : names,
+  );
+}
+
+/** Such as "Anna via ntfy and SMS". All entries are of one person or receiver. */
+function withMethods(entries: readonly RecipientStatus[]): string {
+  const methods = distinct(entries.flatMap(({ method }) => method || []));
+  return methods.length === 0 ? "" : ` via ${formatList(methods)}`;
+}
+
+export function hasFailed({ state }: RecipientStatus): boolean {
+  return state === "failed" || state === "retrying";
+}
+
+export function wasSent({ recovered, sent }: RecipientStatus): boolean {
+  return sent !== undefined || recovered !== undefined;
+}
+
+/** One line for an alert or an incident, such as "Anna paged 40 s ago, Ben in 4 min". */
+export function summaryLine(answers: Answers, words: TimeWords): Statement {
+  const open = answers.filter(({ assignee }) => assignee === undefined);
+  const parts = [...deliveryParts(open, words), ...assigneeParts(answers, words)];
+  const [first = statement("muted", "unknown")] = parts;
+  return { ...first, text: parts.map(({ text }) => text).join(", ") || first.text };
+}
+
+function deliveryParts(answers: Answers, words: TimeWords): readonly Statement[] {
+  const all = recipientsOf(answers);
+  const parts = (["failed", "retrying"] as const).flatMap((state) => {
+    const some = all.filter((one) => one.state === state);
+    const text = `${shortList(namesOf(some))} ${state === "failed" ? "failed" : "failed, retrying"}`;
+    return some.length === 0 ? [] : statement("failure", text, some[0]?.cause);
+  });
+  const isFiring = answers.some(({ resolved }) => !resolved);
+  const sent = all.filter((one) => (isFiring ? one.state === "sent" : wasSent(one)));
+  const paged = sent.filter(({ person }) => isFiring && person !== undefined);
+  const shown = paged.length > 0 ? paged : sent;
+  if (shown.length > 0) {
+    const last = shown.reduce((time, { sent = "" }) => (sent > time ? sent : time), "");
+    const verb = paged.length > 0 ? "paged" : "notified";
+    const when = isFiring && last !== "" ? ` ${words.past(last)}` : "";
+    parts.push(statement("success", `${shortList(namesOf(shown))} ${verb}${when}`));
+  }
+  if (parts.length === 0) {
+    const [tone, text] = answers.map(({ state }) => OBSTACLES[state]).find(Boolean) ?? [];
+    if (tone && text) parts.push(statement(tone, text, all.find(({ cause }) => cause)?.cause));
+  }
+  return isFiring ? [...parts, ...nextPart(answers, sent, words)] : parts;
+}
+
+/** An alert that nobody has got matters more than somebody new, and that more than a reminder. */
+function nextPart(
+  answers: Answers,
+  sent: readonly RecipientStatus[],
+  words: TimeWords,
+): readonly Statement[] {
+  const unsent = answers.filter(
+    ({ recipients, state }) =>
+      state === "grouping" && !recipients.some((one) => one.state === "sent"),
+  );
+  const [waiting] = upcoming(unsent);
+  if (waiting !== undefined) {
+    const subject = sent.length === 0 ? "waiting for its group" : `${unsent.length} not sent yet`;
+    return [statement("waiting", `${subject}, ${waiting.name} ${words.future(waiting.next)}`)];
+  }
+  const reached = new Set(namesOf(sent));
+  const planned = upcoming(answers);
+  const other = planned.find(({ name }) => !reached.has(name));
+  const next = other ?? planned.find(({ person }) => person !== undefined);
+  return next ? [statement("waiting", `${other?.name ?? "again"} ${words.future(next.next)}`)] : [];
+}
+
+function assigneeParts(answers: Answers, words: TimeWords): readonly Statement[] {
+  const assignees = answers.flatMap(({ assignee }) => assignee ?? []);
+  const [first] = assignees;
+  if (first === undefined) return [];
+  const who = shortList(namesOf(assignees));
+  if (assignees.length < answers.length)
+    return [statement("acked", `${who} acknowledged ${assignees.length} of ${answers.length}`)];
+  const asked = distinct(assignees.flatMap((one) => one["reassigned-to"] ?? []));
+  if (asked.length > 0) return [statement("acked", `${who} reassigned to ${shortList(asked)}`)];
+  const time = first.until
+    ? `until ${words.clock(first.until)}`
+    : `since ${words.clock(first.since)}`;
+  return [statement("acked", `${who} ${time}`)];
+}
+
+export type Upcoming = RecipientStatus & { readonly next: string };
+
+/** Returns the recipients that have a next notification, earliest first. */
+export function upcoming(answers: Answers): readonly Upcoming[] {
+  return recipientsOf(answers)
+    .filter((one): one is Upcoming => one.next !== undefined)
+    .sort((a, b) => (a.next < b.next ? -1 : Number(a.next > b.next)));
+}
+
+/** Says who has been notified, and each failure. */
+export function pastStatements(answers: Answers): readonly Statement[] {
+  const all = recipientsOf(answers);
+  const names = namesOf(all.filter(wasSent));
+  const verb = names.length === 1 ? "was" : "were";
+  const failures = Map.groupBy(all.filter(hasFailed), ({ name, method }) => `${name} ${method}`);
+  return [
+    ...(names.length === 0 ? [] : [statement("success", `${formatList(names)} ${verb} notified.`)]),
+    ...[...failures.values()].flatMap(([one]) => {
+      if (one === undefined) return [];
+      const retry = one.state === "retrying" ? " Retrying." : "";
+      const text = `${one.name} could not be reached${withMethods([one])}.${retry}`;
+      return statement("failure", text, one.cause);
+    }),
+  ];
+}
+
+/** Says why notifications are not sent. Each reason appears once, however many it applies to. */
+export function obstacleStatements(
+  answers: Answers,
+): readonly (Statement & { readonly state: NotificationState })[] {
+  const found = answers.flatMap(
+    ({ recipients, state }): readonly Pick<RecipientStatus, "cause" | "state">[] => {
+      const held = recipients.filter(
+        (one) => MUTED.includes(one.state) || one.state === "nobody-on-call" || one.state === state,
+      );
+      return held.length > 0 ? held : [{ state }];
+    },
+  );
+  return [...Map.groupBy(found, ({ state }) => state)].flatMap(([state, same]) => {
+    const [tone, , sentence] = OBSTACLES[state] ?? [];
+    if (tone === undefined || sentence === undefined) return [];
+    const [cause = ""] = same.flatMap((one) => one.cause ?? []);
+    // The cause of an inhibition or a time interval is a whole sentence.
+    if (cause !== "" && (state === "inhibited" || state === "muted"))
+      return { state, ...statement(tone, `${cause.charAt(0).toUpperCase()}${cause.slice(1)}.`) };
+    const detail = state === "resolved-unsent" && cause !== "" ? `It was ${cause}.` : cause;
+    return { state, ...statement(tone, sentence, detail) };
+  });
+}
+
+export interface NextStep {
+  readonly name: string;
+  readonly time: string;
+  /** Follows the name, such as "will be notified via SMS". */
+  readonly text: string;
+}
+
+/** Returns the next notification of each person and receiver, earliest first. */
+export function nextSteps(answers: Answers): readonly NextStep[] {
+  const isResolved = answers.every(({ resolved }) => resolved);
+  const reached = new Set(namesOf(recipientsOf(answers).filter(wasSent)));
+  return [...Map.groupBy(upcoming(answers), ({ name }) => name)].flatMap(([name, entries]) => {
+    const [first] = entries;
+    if (first === undefined) return [];
+    const via = withMethods(entries.filter(({ next }) => next === first.next));
+    const verb = isResolved && wasSent(first) ? "get the recovery" : "be notified";
+    const again = !isResolved && first.state !== "grouping" && reached.has(name) ? " again" : "";
+    const why = first.state === "grouping" ? " with the next message of the group" : "";
+    return { name, time: first.next, text: `will ${verb}${again}${via}${why}` };
+  });
+}
+
+/** Returns the names of those whom an acknowledgement has spared so far. */
+export function sparedNames(answers: Answers): readonly string[] {
+  const all = recipientsOf(answers);
+  const involved = new Set(
+    namesOf([...all.filter(wasSent), ...answers.flatMap(({ assignee }) => assignee ?? [])]),
+  );
+  const spared = all.filter(({ state }) => state === "acknowledged");
+  return namesOf(spared).filter((name) => !involved.has(name));
+}

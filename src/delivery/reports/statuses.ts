@@ -1,0 +1,257 @@
+/**
+ * Tells what each handler has sent about an alert, what it sends next, and what is in its way. It has
+ * no rules of its own: it asks `due`, the forecast and the groups of routes, and changes nothing.
+ */
+
+import { type AlertEvent, type EventState, eventOf, RULES_TOPIC } from "#alert/event.ts";
+import type { AlertStatus, HandlerStatus } from "#alert/handler-status.ts";
+import { OK } from "#alert/level.ts";
+import { methodName } from "#alert/receiver-name.ts";
+import type { TraceStep } from "#alert/trace.ts";
+import { decodeReason, LEFT_TO_ROUTES } from "#alert/trace-reasons.ts";
+import { serviceEntryOf } from "#alertmanager/integration.ts";
+import type { ActiveHandler } from "../active-handler.ts";
+import type { DeliveryContext } from "../context.ts";
+import { type Decision, due, isPostponed, unlessMuted } from "../due.ts";
+import { isUndelivered } from "../escalation/plan.ts";
+import { type Explanation, explain } from "../explain.ts";
+import type { LogRecord } from "../log/record.ts";
+import type { GroupOutlook } from "../routes/group-reports.ts";
+import { RecordSituation } from "../situation.ts";
+import { firstUnmutedMs, forecast, subjectsOf, UnmutedSituation } from "./forecast.ts";
+import { type TracedOutcome, tracedOutcomes } from "./traced-outcomes.ts";
+
+type Status = Omit<HandlerStatus, "handler" | "method">;
+
+/** Returns `undefined` if this member does not know the alert, or how it has ended. */
+export function statusOf(
+  context: DeliveryContext,
+  topic: string,
+  id: string,
+): AlertStatus | undefined {
+  const state = context.topics.event(topic, id);
+  const evaluations = context.trace.of(topic, id);
+  if (state === undefined || (state.level === OK && evaluations.length === 0)) return undefined;
+  return new StatusReader(context, topic, state, tracedOutcomes(evaluations)).read();
+}
+
+class StatusReader {
+  readonly #context: DeliveryContext;
+  readonly #event: AlertEvent;
+  readonly #state: EventState;
+  readonly #traced: ReadonlyMap<string, TracedOutcome>;
+  readonly #nowMs: number;
+  /** The next pages, and those that there would be without the acknowledgement. */
+  readonly #pages: ReadonlyMap<ActiveHandler, number>;
+  readonly #unacknowledgedPages: ReadonlyMap<ActiveHandler, number>;
+
+  constructor(
+    context: DeliveryContext,
+    topic: string,
+    state: EventState,
+    traced: ReadonlyMap<string, TracedOutcome>,
+  ) {
+    this.#context = context;
+    this.#event = eventOf(topic, state);
+    this.#state = state;
+    this.#traced = traced;
+    this.#nowMs = context.clock.now().ms;
+    const subjects = subjectsOf(context, topic, state.id);
+    const pagesFrom = (ms: number) =>
+      subjects.length === 0 || !Number.isFinite(ms) ? new Map() : forecast(context, subjects, ms);
+    const ack = context.acks.of(topic, state.id);
+    this.#unacknowledgedPages = pagesFrom(this.#nowMs);
+    this.#pages = ack ? pagesFrom(context.acks.expiresAtMs(ack)) : this.#unacknowledgedPages;
+  }
+
+  read(): AlertStatus {
+    const { registry, routing } = this.#context;
+    const { topic } = this.#event;
+    const found = new Map<string, HandlerStatus | undefined>();
+    const add = (handler: string, status: Status | undefined, active?: ActiveHandler): void => {
+      found.set(handler, status && { handler, method: active && methodOf(active), ...status });
+    };
+    for (const outlook of routing.turns?.reports.outlooks(topic, this.#state) ?? [])
+      add(outlook.handler.log.id, this.#ofGroup(outlook), outlook.handler);
+    const publishedTo: string[] = [];
+    const rotas: ActiveHandler[] = [];
+    const activeRotas = new Set<string | undefined>();
+    for (const handler of registry.of(topic)) {
+      const { checked, escalation, log, passesTo, sendsRouteGroups } = handler;
+      if (sendsRouteGroups) continue;
+      if (checked?.kind.onCall !== undefined) {
+        rotas.push(handler);
+        continue;
+      }
+      const status = this.#ofHandler(handler);
+      const isPublished = passesTo.length > 0 && status?.state === "sent";
+      if (isPublished || status?.sentMs !== undefined) publishedTo.push(...passesTo);
+      if (status !== undefined) activeRotas.add(escalation?.onCall?.id);
+      add(log.id, isPublished ? undefined : status, handler);
+    }
+    for (const rota of rotas)
+      add(rota.log.id, activeRotas.has(rota.log.id) ? undefined : this.#ofIdleRota(rota));
+    for (const id of this.#traced.keys()) {
+      if (id === "" || found.has(id)) continue;
+      const integration = registry.find(RULES_TOPIC, id);
+      add(id, this.#ofTrace(id), integration?.sendsRouteGroups ? integration : undefined);
+    }
+    for (const name of routing.isRouted(topic) ? routing.emptyReceiversOf(this.#event) : [])
+      add(name, { state: "discarded" });
+    return { handlers: [...found.values()].filter((one) => one !== undefined), publishedTo };
+  }
+
+  #ofGroup({
+    failure,
+    handler,
+    isNews,
+    mutedBy,
+    nextMs,
+    sentMs,
+  }: GroupOutlook): Status | undefined {
+    const { id } = handler.log;
+    const past = this.#ofTrace(id, sentMs);
+    if (!isNews) return past && { ...past, nextMs };
+    const sent = { sentMs: past?.sentMs };
+    if (mutedBy !== undefined) return { ...sent, ...mutedStatus(mutedBy), nextMs };
+    if (failure !== undefined) return { ...sent, state: "retrying", cause: this.#errorOf(handler) };
+    return { ...sent, state: this.#queuedState(nextMs), nextMs };
+  }
+
+  #ofHandler(handler: ActiveHandler): Status | undefined {
+    const { escalation, log, routed } = handler;
+    const record = log.records.get(this.#event.id);
+    const sent = record?.sent ?? this.#context.ownership.lastSent(this.#event, log.id)?.entry?.sent;
+    const past = this.#ofTrace(log.id, sent && sent.level !== OK ? sent.atMs : undefined);
+    const status = record && this.#ofRecord(handler, record, past);
+    if (status !== undefined) return status;
+    // Most people of a rota have nothing to do with an alert.
+    if (escalation?.onCall !== undefined) return past?.sentMs === undefined ? undefined : past;
+    if (past !== undefined || routed || this.#event.level === OK) return past;
+    const verdict = handler.match(this.#event, OK);
+    if (verdict.kind !== "differs") return { state: "not-sent" };
+    return verdict.why === LEFT_TO_ROUTES ? undefined : mismatch(handler, verdict.why);
+  }
+
+  /** Returns `undefined` if the record has nothing to send, now or later. */
+  #ofRecord(handler: ActiveHandler, record: LogRecord, past?: Status): Status | undefined {
+    const context = this.#context;
+    const situation = new RecordSituation(context, record, handler);
+    const decision = due(situation);
+    const unmuted = isPostponed(decision)
+      ? due(new UnmutedSituation(context, record, handler))
+      : decision;
+    const nextMs = this.#pages.get(handler) ?? this.#leavesAtMs(handler, record, unmuted);
+    const sentMs = past?.sentMs;
+    if (isUndelivered(context, record) && !notifies(decision))
+      return { state: "failed", cause: "the message or call was not delivered", nextMs };
+    if (notifies(decision)) {
+      const isFailing = record.knownProgress?.retry || handler.report().health === "failing";
+      if (isFailing) return { sentMs, state: "retrying", cause: this.#errorOf(handler) };
+      if (decision.reason !== "repeat") return { sentMs, state: this.#queuedState(nextMs), nextMs };
+    }
+    const isFirstPage = record.escalation !== undefined && record.sentLevel === OK;
+    const isInLine = this.#unacknowledgedPages.has(handler);
+    if (isFirstPage && situation.isAcknowledged && !isPostponed(decision))
+      return isInLine ? { sentMs, state: "acknowledged", nextMs } : undefined;
+    const isOwed = isFirstPage
+      ? isInLine || Number.isFinite(situation.escalateAtMs)
+      : isPostponed(decision) && unmuted.reason !== "known" && !this.#isUpToDate(record);
+    if (!isOwed || decision.reason === "match")
+      return past && nextMs !== undefined ? { ...past, nextMs } : undefined;
+    const muting = unlessMuted(situation, "event");
+    if (muting.action === "send") return { sentMs, state: "scheduled", nextMs };
+    return { sentMs, ...mutedStatus(explain(muting, situation)), nextMs };
+  }
+
+  #isUpToDate({ escalation, latest, sent, sentLevel }: LogRecord): boolean {
+    return escalation ? latest.level <= (sent?.worst ?? OK) : latest.level === sentLevel;
+  }
+
+  #leavesAtMs(handler: ActiveHandler, record: LogRecord, unmuted: Decision): number | undefined {
+    if (!notifies(unmuted)) return undefined;
+    const { groups, routed } = handler;
+    const route = routed && this.#context.routing.routeOf(routed, record.topic, this.#event);
+    const isNeverMuted = unmuted.reason === "reassigned";
+    const dueMs = isNeverMuted
+      ? this.#nowMs
+      : firstUnmutedMs(this.#context, this.#event, route, this.#nowMs);
+    return dueMs && Math.max(dueMs, groups?.sendsAtMs(record, dueMs) ?? 0);
+  }
+
+  #queuedState(nextMs = 0): Status["state"] {
+    return nextMs > this.#nowMs ? "grouping" : "sending";
+  }
+
+  /** For a rota none of whose people has been paged, or will be. */
+  #ofIdleRota({ log, routed }: ActiveHandler): Status | undefined {
+    const { acks, registry, routing } = this.#context;
+    const event = this.#event;
+    if (routed && !routing.routeOf(routed, event.topic, event)) return undefined;
+    const people = registry.of(event.topic).filter((one) => one.escalation?.onCall?.id === log.id);
+    const [first] = people;
+    const hasMatched =
+      first === undefined ||
+      people.some((one) => one.log.records.get(event.id)?.escalation !== undefined);
+    if (event.level === OK) {
+      const wasDue = people.some(({ log: { id } }) => this.#traced.get(id)?.firing !== undefined);
+      return wasDue || routed ? { state: "resolved-unsent" } : undefined;
+    }
+    if (!hasMatched) return mismatch(registry.find(event.topic, log.id));
+    return { state: acks.of(event.topic, event.id) ? "acknowledged" : "nobody-on-call" };
+  }
+
+  /** What has happened so far. The log's `loggedMs` also covers reminders and restarts. */
+  #ofTrace(handler: string, loggedMs?: number): Status | undefined {
+    const traced = this.#traced.get(handler);
+    const { firing, recoveredMs, recovery, sentMs: tracedMs } = traced ?? {};
+    const sentMs = loggedMs ?? tracedMs;
+    const last = sentMs === undefined ? firing : (recovery ?? firing);
+    if (last?.verdict === "failed" && last.at.ms >= (sentMs ?? 0))
+      return { sentMs, state: "failed", cause: errorIn(last) };
+    if (sentMs !== undefined) return { state: "sent", sentMs, recoveredMs };
+    if (traced === undefined || firing?.reason === LEFT_TO_ROUTES) return undefined;
+    if (firing?.stage === "match") {
+      if (decodeReason(firing.reason).code === "no-integrations") return { state: "discarded" };
+      if (recoveredMs !== undefined) return { state: "sent", recoveredMs };
+      return mismatch(this.#context.registry.find(this.#event.topic, handler), firing.reason);
+    }
+    if (this.#event.level !== OK) return undefined;
+    const wasMuted = firing?.stage === "silence" || firing?.stage === "inhibit";
+    return { state: "resolved-unsent", cause: wasMuted ? mutedStatus(firing).state : undefined };
+  }
+
+  #errorOf({ log, reason }: ActiveHandler): string {
+    const { firing, recovery } = this.#traced.get(log.id) ?? {};
+    const last = recovery ?? firing;
+    return reason || (last?.verdict === "failed" ? errorIn(last) : "");
+  }
+}
+
+/** Forwarded acknowledgements and refreshes page nobody. */
+function notifies({ action, reason }: Decision): boolean {
+  return action === "send" && reason !== "acknowledgement" && reason !== "refresh";
+}
+
+function errorIn({ reason }: TraceStep): string {
+  return decodeReason(reason).detail || reason;
+}
+
+function mutedStatus({ reason, stage }: Explanation): Pick<Status, "state" | "cause"> {
+  const { code } = decodeReason(reason);
+  if (stage === "inhibit") return { state: "inhibited", cause: reason };
+  if (code === "off-hours") return { state: "muted", cause: reason };
+  return { state: "silenced", cause: code === "silenced" ? undefined : reason };
+}
+
+function mismatch(handler: ActiveHandler | undefined, why?: string): Status {
+  const condition = handler?.identity.spec?.match;
+  const isFalse = why === undefined || decodeReason(why).code === "match-false";
+  return { state: "not-matched", cause: isFalse && condition ? `${condition} is false` : why };
+}
+
+function methodOf({ checked, identity: { kind }, sendsRouteGroups }: ActiveHandler): string {
+  const options: Readonly<Record<string, unknown>> = Object(checked?.options);
+  const service = sendsRouteGroups ? serviceEntryOf(options) : { kind, options };
+  return service ? methodName(service) : methodName({ kind: String(options["type"]) }, true);
+}

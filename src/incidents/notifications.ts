@@ -1,0 +1,165 @@
+/** The one answer to "who is notified of this alert, and why not?", on any member of a cluster. */
+
+import { type Acknowledgement, ANONYMOUS_USER } from "#alert/acks/acknowledgement.ts";
+import type { EventState } from "#alert/event.ts";
+import type { AlertStatus, HandlerStatus } from "#alert/handler-status.ts";
+import { OK } from "#alert/level.ts";
+import { contactOf, type PersonNames, recipientName } from "#alert/receiver-name.ts";
+import {
+  type AlertNotifications,
+  NOTIFICATION_STATES,
+  type NotificationState,
+  type RecipientStatus,
+} from "#api/notifications.ts";
+import type { Runtime } from "#lib/runtime.ts";
+import { TimeSlice } from "#lib/yield.ts";
+import type { OncallFeature } from "#oncall/feature.ts";
+import type { AlertFeature } from "./feature.ts";
+
+type Uses = Pick<Runtime, "clock"> &
+  Pick<AlertFeature, "acks" | "delivery" | "topicReads"> &
+  Pick<OncallFeature, "oncall">;
+
+interface Alert {
+  readonly topic: string;
+  /** See `ListedAlert`. */
+  readonly nodes: readonly string[];
+  readonly state: EventState;
+}
+
+/** The statuses of one alert's handlers by topic. A topic without a response has `undefined`. */
+type ByTopic = Map<string, readonly HandlerStatus[] | undefined>;
+
+export async function readNotifications<T extends Alert>(
+  alerts: readonly T[],
+  services: Uses,
+): Promise<ReadonlyMap<T, AlertNotifications>> {
+  const slice = new TimeSlice(services.clock);
+  const names = new Map(services.oncall.people().map(({ id, name = id }) => [id, name]));
+  const answers = new Map<T, AlertNotifications>();
+  await slice.each(await readStatuses(alerts, services, slice), ({ alert, byTopic }) => {
+    const ack = services.acks.of({ topic: alert.topic, id: alert.state.id }, alert.state);
+    const recipients = recipientsOf(byTopic, names);
+    const states = new Set<NotificationState>(recipients.map(({ state }) => state));
+    if (ack !== undefined) states.add("acknowledged");
+    if (byTopic.get(alert.topic) !== undefined) states.add("no-route");
+    const state = NOTIFICATION_STATES.find((one) => states.has(one)) ?? "unknown";
+    answers.set(alert, {
+      state,
+      ...(alert.state.level === OK && { resolved: true }),
+      ...(ack && { assignee: assigneeOf(ack, names) }),
+      recipients,
+    });
+  });
+  return answers;
+}
+
+/** Asks an owner of each topic, and follows the alerts into the topics that they are published to. */
+async function readStatuses<T extends Alert>(
+  alerts: readonly T[],
+  services: Uses,
+  slice: TimeSlice,
+): Promise<readonly { readonly alert: T; readonly byTopic: ByTopic }[]> {
+  const all = alerts.map((alert) => ({ alert, byTopic: new Map() as ByTopic }));
+  let wanted = all.flatMap(({ alert, byTopic }) =>
+    [alert.topic, ...alert.nodes].map((topic) => ({ topic, id: alert.state.id, byTopic })),
+  );
+  while (wanted.length > 0) {
+    const reads = [...Map.groupBy(wanted, ({ topic }) => topic)].map(async ([topic, some]) => {
+      const ids = some.map(({ id }) => id);
+      return { some, statuses: await readTopic(topic, ids, services, slice) };
+    });
+    wanted = [];
+    for (const { some, statuses } of await Promise.all(reads)) {
+      for (const { topic, id, byTopic } of some) {
+        if (byTopic.has(topic)) continue;
+        const { handlers, publishedTo = [] } = statuses.get(id) ?? {};
+        byTopic.set(topic, handlers);
+        for (const next of publishedTo) wanted.push({ topic: next, id, byTopic });
+      }
+    }
+  }
+  return all;
+}
+
+/** Each owner has its own timer for a group that has yet to be sent, and the earliest one sends it. */
+async function readTopic(
+  topic: string,
+  ids: readonly string[],
+  { delivery, topicReads }: Uses,
+  slice: TimeSlice,
+): Promise<ReadonlyMap<string, AlertStatus | undefined>> {
+  const statuses = new Map<string, AlertStatus | undefined>();
+  if (topicReads.isLocal?.(topic))
+    await slice.each(ids, (id) => statuses.set(id, delivery.status(topic, id)));
+  const isGrouping = ({ state }: HandlerStatus): boolean => state === "grouping";
+  const open = ids.filter((id) => statuses.get(id)?.handlers.some(isGrouping) !== false);
+  const responses = open.length === 0 ? [] : await topicReads.statuses(topic, open);
+  await slice.each(open, (id) => {
+    const others = responses.flatMap((response) => response.get(id) ?? []);
+    const status = statuses.get(id) ?? others[0] ?? delivery.status(topic, id);
+    if (status === undefined) return;
+    const waiting = [status, ...others].flatMap(({ handlers }) => handlers.filter(isGrouping));
+    const handlers = status.handlers.map((own) => {
+      const times = waiting.flatMap(
+        ({ handler, nextMs }) => (handler === own.handler && nextMs) || [],
+      );
+      return isGrouping(own) ? { ...own, nextMs: Math.min(...times) } : own;
+    });
+    statuses.set(id, { ...status, handlers });
+  });
+  return statuses;
+}
+
+function recipientsOf(byTopic: ByTopic, names: PersonNames): readonly RecipientStatus[] {
+  const all = [...byTopic].flatMap(([topic, statuses = []]) =>
+    statuses.map((status) => ({ topic, status })),
+  );
+  // A named topic's trace also has the steps of a script's handlers, whose own topic knows more.
+  const isCopy = ({ status, topic }: (typeof all)[number]): boolean =>
+    status.method === undefined &&
+    all.some(
+      (other) =>
+        other.topic !== topic &&
+        other.status.handler === status.handler &&
+        other.status.method !== undefined,
+    );
+  return all
+    .filter((one) => !isCopy(one))
+    .map(({ status, topic }) => recipientOf(topic, status, names));
+}
+
+function recipientOf(topic: string, status: HandlerStatus, names: PersonNames): RecipientStatus {
+  const { cause, handler, method = "", nextMs, recoveredMs, sentMs, state } = status;
+  const name = recipientName(handler, names);
+  const person = contactOf(handler)?.who;
+  return {
+    name,
+    ...(person !== undefined && names.has(person) && { person }),
+    method: method === name ? "" : method,
+    state,
+    ...(cause && { cause }),
+    ...(sentMs !== undefined && { sent: timeText(sentMs) }),
+    ...(recoveredMs !== undefined && { recovered: timeText(recoveredMs) }),
+    ...(nextMs !== undefined && { next: timeText(nextMs) }),
+    topic,
+    handler,
+  };
+}
+
+function assigneeOf(
+  { asked, at, until, who }: Acknowledgement,
+  names: PersonNames,
+): NonNullable<AlertNotifications["assignee"]> {
+  return {
+    name: who === ANONYMOUS_USER ? "someone" : (names.get(who) ?? who),
+    since: timeText(at.ms),
+    ...(until && { until: timeText(until.ms) }),
+    ...(asked && { "reassigned-to": recipientName(asked.handler, names) }),
+  };
+}
+
+/** Timers are monotonic, so finer times would change the response and its ETag with each request. */
+function timeText(ms: number): string {
+  return new Date(Math.round(ms / 1000) * 1000).toISOString().replace(".000", "");
+}
