@@ -11,12 +11,12 @@ const SEVERITIES = [...RULE_DEFAULTS["critical-severities"], "P1", "sev1", "urge
 type Sections = Readonly<Record<string, string>>;
 
 const SINCE_1_4: Sections = {
-  http: `  # A write with an invalid line loses only that line.
+  http: `  # If a write has an invalid line, its other lines are still accepted.
   partial-writes = true
 `,
   alert: `  # A receiver with "global = true" gets every alert, except those that another handler already sends to it.
   global-once = true
-  # In a cluster, three members run each task. Further members divide the queries, but each still receives every point.
+  # In a cluster, each rule runs on three members. More members spread the rules, but each still receives every point.
   task-redundancy = 3
   # Emails have subjects such as "Critical: DiskFull on 2 hosts in prod".
   subject-style = "summary"
@@ -26,10 +26,10 @@ const SINCE_1_4: Sections = {
   route-topics = ["*"]
   # That includes the alerts of scripts that name no topic and no handler.
   task-topics = true
-  # Health alerts about data that rules cannot use are sent, and not only listed.
+  # Send health alerts about overload and unusable data. Otherwise they only appear in the web UI and in doctor.
   notify-all-health-alerts = true
 `,
-  task: `  # The state of hosts and containers that are gone is freed, unless their alert is firing.
+  task: `  # Free the memory that rules use for hosts and containers that are gone, unless their alert is firing.
   forget-silent = true
 `,
   cluster: `  # Tasks, templates and settings that are defined through the API apply to all members of a cluster.
@@ -45,7 +45,7 @@ const SINCE_1_4: Sections = {
 const SINCE_1_5: Sections = {
   alert: `  # Critical alerts that reach nobody are summarized daily. The heartbeat fails while a health alert cannot reach anybody.
   report-unreached = true
-  # A database that is down raises one critical health alert, and the deadman alerts of its rules keep their levels.
+  # A database that is down raises one critical health alert, and does not trigger the deadman alerts of its rules.
   source-alerts = true
   # A rule whose data has stopped or was renamed sends a health alert.
   report-lost-input = true
@@ -54,10 +54,10 @@ const SINCE_1_5: Sections = {
   compare-hosts = true
   # SQL queries run in the database's own time zone, as in psql and mysql.
   sql-time-zone = "database"
-  # Log queries go only to log stores, and a team can query only those that list it.
+  # Log queries never go to Prometheus, and a team can query a log store only if the store's "teams" key lists it.
   restrict-log-stores = true
 `,
-  "prometheus-rules": `  # VictoriaLogs rules wait for late lines, as in vmalert.
+  "prometheus-rules": `  # VictoriaLogs rules run this far behind, as in vmalert, so that log lines that arrive late are counted.
   vlogs-eval-delay = "30s"
   # The alerts of VMRule objects have vmalert's label alertgroup. Use "all" if your plain rule files come from vmalert too.
   alertgroup-label = "vmrule"

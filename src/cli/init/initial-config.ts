@@ -44,9 +44,13 @@ const quoted = (value: unknown): string =>
   Array.isArray(value) ? `[${value.map(quoted).join(", ")}]` : JSON.stringify(value);
 
 export function initialConfig({ dataDir, ...answers }: InitialSettings): string {
+  // The packaged text must not change, because `init` recognizes an unedited file by it.
+  const afterChange = answers.isNewInstallation
+    ? "restart the server. SIGHUP is enough for receivers, databases and the log level"
+    : "restart the daemon or send it SIGHUP";
   return `# Kapacitor configuration. Omitted keys use their defaults: \`kapacitord config\` prints all keys, and \`kapacitor help configuration\`
 # explains them. Environment variables override this file, for example KAPACITOR_HTTP_BIND_ADDRESS=:9092.
-# After a change, restart the daemon or send it SIGHUP.
+# After a change, ${afterChange}.
 
 # The hostname that InfluxDB and other members use to reach this host.
 # hostname = "alerts-1.example.com"
