@@ -36,7 +36,7 @@ const DOCS: Readonly<Record<string, string>> = {
   "influxdb.udp-bind": "Address that UDP subscription listeners bind to.",
   "influxdb.urls": "Server URLs. After a connection error, the next URL is tried.",
   "kafka.id": "Name that handlers use to refer to this entry.",
-  "load.dir": "Absolute path of the directory that contains `tasks`, `templates` and `handlers`.",
+  "load.dir": "Absolute path of the directory that contains folders such as `tasks` and `rules`.",
   "mqtt.default": "Use this entry when a handler does not name a broker.",
   "mqtt.name": "Name that handlers use to refer to this entry.",
   "reporting.enabled": "Has no effect.",

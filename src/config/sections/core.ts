@@ -285,7 +285,7 @@ export const task = defineSection({
 
 export const load = defineSection({
   name: "load",
-  doc: "Loads tasks, templates and handlers from a directory at startup and on SIGHUP.",
+  doc: "Loads rules, routes, people, rotas and handlers from a directory at startup and on SIGHUP.",
   fields: {
     enabled: flag(false),
     dir: text("./load"),
