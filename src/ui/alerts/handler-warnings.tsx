@@ -1,6 +1,6 @@
 /** Warnings above the alert list about failing or missing handlers. */
 
-import { receiverName } from "#alert/receiver-name.ts";
+import { isOfRoute, receiverName } from "#alert/receiver-name.ts";
 import type { HandlerHealth } from "#api/handlers.ts";
 import { SERVICE_DISABLED } from "#lib/api-error-texts.ts";
 import { formatList } from "../acks/ack-format.ts";
@@ -47,7 +47,7 @@ export function HandlerWarnings({
               <strong>
                 <Name>{truncateName(receiverName(one.handler))}</Name>
                 {one.health === "broken" ? " is misconfigured" : " is failing"}
-                {` for ${topicsIn(one)}.`}
+                {isOfRoute(one.handler) ? "." : ` for ${topicsIn(one)}.`}
               </strong>{" "}
               {one.reason === SERVICE_DISABLED ? (
                 "Its service is disabled. "

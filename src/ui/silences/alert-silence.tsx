@@ -4,13 +4,14 @@ import { useState } from "preact/hooks";
 import { formatLevelCounts } from "#api/level-counts.ts";
 import type { Matcher } from "#api/silences.ts";
 import { isSameMatcher } from "#matchers/matcher.ts";
-import { formatMatcher, operatorOf } from "#matchers/syntax.ts";
-import { type Alert, shortTopic } from "../alerts/alert.ts";
+import { formatMatcher } from "#matchers/syntax.ts";
+import type { Alert } from "../alerts/alert.ts";
 import { pluralize } from "../components/format.ts";
 import { StatusIcon } from "../components/level-icon.tsx";
 import { Name } from "../components/name.tsx";
 import { useShowsTopics } from "../layout/topic-usage.ts";
 import { matcherNames, matchersOf } from "./draft.ts";
+import { matcherText } from "./matcher-list.tsx";
 import { SilenceForm } from "./silence-form.tsx";
 import { useMatchCount } from "./use-match-count.ts";
 import { useScope } from "./use-scope.ts";
@@ -71,16 +72,6 @@ export function AlertSilence({ alert, chosen, choose, ...rest }: Props) {
       </fieldset>
     </SilenceForm>
   );
-}
-
-/** Without topics, the matcher of a topic is named after where its alerts come from. */
-function matcherText(matcher: Matcher, showsTopics: boolean): string {
-  const { name, value } = matcher;
-  const operator = operatorOf(matcher);
-  if (name !== "topic") return `${name.replace(/^tag:/, "")}${operator}${value || '""'}`;
-  if (showsTopics || operator !== "=") return `topic${operator}${shortTopic(value)}`;
-  const rule = shortTopic(value).replace(/^task\d*\./, "");
-  return rule === value ? `from ${value}` : `rule ${rule}`;
 }
 
 function toggled(set: ReadonlySet<string>, item: string): ReadonlySet<string> {

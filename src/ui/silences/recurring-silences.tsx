@@ -51,9 +51,7 @@ function RecurringSilenceRow({ plan, refresh, onDelete }: LineProps) {
   return (
     <li>
       <div>
-        <b>
-          <MatcherList matchers={matchers} />
-        </b>
+        <MatcherList matchers={matchers} />
         <p class="aside">
           <Name>{[id, comment, author].filter((text) => text !== "").join(", ")}</Name>
         </p>

@@ -3,7 +3,6 @@
 import { useEffect, useState } from "preact/hooks";
 import type { RecurringSilence, Silence } from "#api/silences.ts";
 import { isForTeam } from "#lib/teams.ts";
-import { formatMatcher } from "#matchers/syntax.ts";
 import { type ApiError, call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { ConfirmButton } from "../components/confirm-button.tsx";
@@ -13,10 +12,11 @@ import { Loading, StaleWarning } from "../components/loading.tsx";
 import { escapeHidden, Name } from "../components/name.tsx";
 import type { Route } from "../components/route.ts";
 import { setTitle } from "../components/title.ts";
+import { useShowsTopics } from "../layout/topic-usage.ts";
 import { TeamFilter, teamIn } from "../teams/team-filter.tsx";
 import { Extend } from "./extend.tsx";
 import { ManualSilenceForm } from "./manual-silence-form.tsx";
-import { MatcherList } from "./matcher-list.tsx";
+import { MatcherList, matcherText } from "./matcher-list.tsx";
 import { RecurringSilences } from "./recurring-silences.tsx";
 
 const EVERY_MS = 5000;
@@ -150,13 +150,12 @@ function SilenceLine({ silence, covered, now, refresh, end }: LineProps) {
       : status === "pending"
         ? `in ${formatDuration(starts - now)}`
         : `${formatDuration(now - ends)} ago`;
-  const name = matchers.map(formatMatcher).join(" ");
+  const showsTopics = useShowsTopics();
+  const name = matchers.map((one) => matcherText(one, showsTopics)).join(" ");
   return (
     <li>
       <div>
-        <b>
-          <MatcherList matchers={matchers} />
-        </b>
+        <MatcherList matchers={matchers} />
         <p class="aside">
           <Name>{comment === "" ? author : `${comment}, ${author}`}</Name>
           {covered > 0 && ` · ${pluralize(covered, "firing alert")}`}

@@ -169,9 +169,19 @@ describe.skipIf(missing !== undefined)(`one model ${missing ?? ""}`, () => {
   test("topics and handlers are named only after a handler is defined", async () => {
     await using ui = await open("alerts");
     const { page } = ui;
+    const matchers = [
+      { name: "topic", value: "task.cpu" },
+      { name: "tag:host", value: "web3" },
+    ];
+    await api("/alerts/silences", {
+      matchers,
+      duration: "2h",
+      author: "anna",
+      comment: "load test",
+    });
     const pages = {
       alerts: "web3",
-      silences: "No silences",
+      silences: "rule cpu",
       history: "Noisiest alerts",
       tasks: "Streams from",
       routes: "Default route",
@@ -184,6 +194,9 @@ describe.skipIf(missing !== undefined)(`one model ${missing ?? ""}`, () => {
       await screenshots(page, `model-page-${place.replace(/\W.*/, "")}`);
       expect(await page.locator("body").innerText()).not.toMatch(/topic|handler|\btask/i);
     }
+    await page.goto(`${daemon.url}/#silences`);
+    await page.getByRole("link", { name: "host=web3" }).click();
+    expect(await page.getByLabel("Filter").inputValue()).toBe("tag:host=web3");
     await api("/alerts/topics/task.cpu/handlers", {
       id: "audit",
       kind: "post",
