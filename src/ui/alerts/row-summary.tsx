@@ -85,7 +85,7 @@ function Rules({ alerts, hasCounts }: { alerts: readonly Alert[]; hasCounts: boo
       first && (
         <a key={rule} class="rule" href={linkTo("incident", { topic: first.topic, id: first.id })}>
           <Name>{rule}</Name> {hasCounts && <span class="count">{length}</span>}{" "}
-          <span class="sample" dir="auto">
+          <span class="first-message" dir="auto">
             {escapeHidden(first.summary ?? first.title)}
           </span>
         </a>

@@ -26,9 +26,12 @@ export function formatTime(at: number, withSeconds = false): string {
   return `${day}, ${shown}`;
 }
 
+/** Creating a formatter is slow, and every row of a list has a time. */
+const ZONE_FORMAT = new Intl.DateTimeFormat("en-GB", { timeZoneName: "short" });
+
 /** Returns "CET", or "UTC+05:30" for a time zone without an abbreviation. */
 export function zoneAbbreviation(at: number): string {
-  const parts = new Intl.DateTimeFormat("en-GB", { timeZoneName: "short" }).formatToParts(at);
+  const parts = ZONE_FORMAT.formatToParts(at);
   const name = parts.find(({ type }) => type === "timeZoneName")?.value ?? "";
   return name.replace("GMT", "UTC");
 }
