@@ -24,14 +24,15 @@ import {
 } from "#config/find-file.ts";
 import { loadConfig } from "#config/load.ts";
 import type { Environment } from "../process/runtime-environment.ts";
-import { type InitialSettings, initialConfig, PACKAGED } from "./initial-config.ts";
+import { type InitialSettings, PACKAGED } from "./initial-config.ts";
+import { isPackagedFile } from "./packaged-files.ts";
 import { InitError } from "./receiver.ts";
 
 export interface ConfigTarget {
   readonly path: string;
   /** The present content of the file; undefined when there is no file. */
   readonly text: string | undefined;
-  /** The file is the unmodified default from the package. */
+  /** The file is the unmodified default from the package of this or an earlier release. */
   readonly isPackageDefault: boolean;
   readonly dataPaths: Pick<InitialSettings, "dataDir" | "database" | "recordings">;
 }
@@ -42,8 +43,7 @@ export function findConfigTarget(flag: string | undefined, environment: Environm
   const own = join(userRoot(environment), "kapacitor.conf");
   const path = found ?? own;
   const text = textOf(path);
-  // `after-install.sh` adds this line.
-  const isPackageDefault = text?.replace(/^defaults = ".*"\n\n/, "") === initialConfig(PACKAGED);
+  const isPackageDefault = text !== undefined && isPackagedFile(text);
   const dataPaths = existingDataPaths(path, text, environment);
   // A container's user cannot modify the file in the image.
   if (isPackageDefault && !isWritable(path)) {

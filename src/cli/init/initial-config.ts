@@ -35,7 +35,7 @@ export interface InitialSettings {
   readonly isNewInstallation?: true;
 }
 
-/** The settings of the configuration that packages ship. */
+/** The settings of the configuration that packages ship. `packaged-files.ts` has its checksum. */
 export const PACKAGED: InitialSettings = { dataDir: "/var/lib/kapacitor", isShared: true };
 
 export const API_PORT = 9092;
@@ -44,13 +44,9 @@ const quoted = (value: unknown): string =>
   Array.isArray(value) ? `[${value.map(quoted).join(", ")}]` : JSON.stringify(value);
 
 export function initialConfig({ dataDir, ...answers }: InitialSettings): string {
-  // The packaged text must not change, because `init` recognizes an unedited file by it.
-  const afterChange = answers.isNewInstallation
-    ? "restart the server. SIGHUP is enough for receivers, databases and the log level"
-    : "restart the daemon or send it SIGHUP";
   return `# Kapacitor configuration. Omitted keys use their defaults: \`kapacitord config\` prints all keys, and \`kapacitor help configuration\`
 # explains them. Environment variables override this file, for example KAPACITOR_HTTP_BIND_ADDRESS=:9092.
-# After a change, ${afterChange}.
+# After a change, restart the server. SIGHUP is enough for receivers, databases and the log level.
 
 # The hostname that InfluxDB and other members use to reach this host.
 # hostname = "alerts-1.example.com"

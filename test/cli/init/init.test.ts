@@ -322,13 +322,32 @@ describe("the file", () => {
     expect(readFileSync(`${own()}.old`, "utf8")).toBe(former);
   });
 
-  test("from a package is filled in once without force", async () => {
+  const shippedBy = (release) => readFileSync(`test/cli/init/packaged/${release}.conf`, "utf8");
+
+  test.each([
+    ["this build's package", initialConfig(PACKAGED)],
+    ["the Dockerfile", `${initialConfig(PACKAGED)}\n`],
+    ["the package of 0.1.0", shippedBy("d366eeb")],
+    ["the package of 1.0.0", shippedBy("f2cf52c")],
+    ["the packages of 1.1.0 to 1.4.0", shippedBy("cec9cc8")],
+    ["a new installation of 1.4.0", `defaults = "1.4"\n\n${shippedBy("cec9cc8")}`],
+  ])("from %s is filled in once without force", async (_, text) => {
     const path = join(home, "packaged.conf");
-    writeFileSync(path, initialConfig(PACKAGED));
+    writeFileSync(path, text);
     const words = ["-config", path, "-notify", "https://ntfy.sh/a"];
     expect((await init(words)).code).toBe(0);
     expect(read(path)).toMatchObject({ data_dir: PACKAGED.dataDir, ntfy: { topic: "a" } });
     expect((await init(words)).code).toBe(1);
+  });
+
+  test.each([
+    ["value", shippedBy("cec9cc8").replace('"INFO"', '"DEBUG"')],
+    ["comment", `${initialConfig(PACKAGED)}# password = "kept for later"\n`],
+  ])("from a package is kept if a %s was edited", async (_, text) => {
+    const path = join(home, "packaged.conf");
+    writeFileSync(path, text);
+    expect((await init(["-config", path])).said).toContain("already exists");
+    expect(readFileSync(path, "utf8")).toBe(text);
   });
 
   test("prompts for what flags leave unset, and prompts again after invalid input", async () => {
