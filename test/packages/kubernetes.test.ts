@@ -106,6 +106,8 @@ describe.skipIf(missingProgram("helm") !== undefined)("the chart", () => {
       slack: [{ url: "https://hooks.example/a" }],
       storage: { boltdb: "/var/lib/kapacitor/kapacitor.db" },
     });
+    // With route-topics, all members own every topic, whatever the chart's redundancy is.
+    expect(clusterSettings(config)).toMatchObject({ redundancy: 0, taskRedundancy: 3 });
     expect(named(manifests, "ConfigMap", "kapacitor-rules").data["node.yml"]).toContain(
       "InstanceDown",
     );
