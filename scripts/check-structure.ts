@@ -37,16 +37,6 @@ const SERVER = [
   ...above("posted-alerts orphans handlers incidents apply teams routes auth health"),
 ];
 
-/**
- * Server files that the web UI also uses. They follow the UI's import rules, so they run in
- * browsers.
- */
-const SHARED_WITH_PAGES = [
-  "alert/alert-title.ts",
-  "alert/receiver-name.ts",
-  "alert/trace-reasons.ts",
-];
-
 /** Clients import only the types of the schemas, so that they do not load TypeBox. */
 const API_CLIENT = [
   "type:api",
@@ -54,7 +44,6 @@ const API_CLIENT = [
   "api/client.ts",
   "api/level-counts.ts",
   "api/notification-text.ts",
-  "api/outcome-text.ts",
   "api/rule-status-text.ts",
   "api/rule-terms.ts",
   "api/recipient-text.ts",
@@ -122,7 +111,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   // The manual uses the styles of the web UI.
   manual: ["ui"],
   http: [...SERVER, "definitions", "api", "lazy:manual", ...UI_ASSETS],
-  ui: ["lib", "matchers", ...API_CLIENT, ...SHARED_WITH_PAGES],
+  ui: ["lib", "matchers", ...API_CLIENT],
   daemon: [...SERVER, "migration", "http", "type:api", "type:definitions"],
   cli: [
     ...LOWER,
@@ -265,11 +254,10 @@ const targetOf = (file: string, path: string): string =>
 
 function checkImports(file: string, imports: readonly Import[]): Set<string> {
   const from = moduleOf(file);
-  const isShared = SHARED_WITH_PAGES.includes(file.slice("src/".length));
   const extra = Object.entries(MAY_ALSO_IMPORT).flatMap(([prefix, modules]) =>
     file.startsWith(`src/${prefix}`) ? modules : [],
   );
-  const allowed = MAY_IMPORT[isShared ? "ui" : from]?.concat(extra);
+  const allowed = MAY_IMPORT[from]?.concat(extra);
   if (allowed === undefined) {
     findings.push(
       `${file}: module "${from}" is missing from MAY_IMPORT in scripts/check-structure.ts`,
@@ -278,7 +266,7 @@ function checkImports(file: string, imports: readonly Import[]): Set<string> {
   }
   const used = new Set<string>();
   for (const { module, typeOnly, lazy, path } of imports) {
-    if ((module === from && !isShared) || module === "test") continue;
+    if (module === from || module === "test") continue;
     if (module !== from) used.add(module);
     const fine =
       allowed.includes(module) ||

@@ -3,55 +3,14 @@
  * as `storage:anna` and `storage:anna:2`.
  */
 
+import { isOfRoute, KIND_NAMES, kindName } from "#lib/service-names.ts";
+
 /** The handler ID of a former receiver is this prefix and its receiver key. */
 export const FORMER_PREFIX = "former:";
 
+const GLOBAL_PREFIX = "global:";
+
 const OF_PERSON = new RegExp(`^(?!${FORMER_PREFIX})([^:]+):([^:]+)(?::(\\d+))?$`);
-
-/** `pagerduty2` precedes `pagerduty`, so that `INLINE` does not read its digit as a position. */
-const KIND_NAMES = new Map(
-  Object.entries({
-    alerta: "Alerta",
-    alertmanager: "Alertmanager",
-    bigpanda: "BigPanda",
-    discord: "Discord",
-    exec: "Program",
-    googlechat: "Google Chat",
-    hipchat: "HipChat",
-    jsm: "Jira Service Management",
-    kafka: "Kafka",
-    log: "Log file",
-    mattermost: "Mattermost",
-    mqtt: "MQTT",
-    ntfy: "ntfy",
-    oncall: "On-call rota",
-    opsgenie2: "Opsgenie",
-    opsgenie: "Opsgenie (API v1)",
-    pagerduty2: "PagerDuty",
-    pagerduty: "PagerDuty (API v1)",
-    post: "Webhook",
-    pushover: "Pushover",
-    sensu: "Sensu",
-    sensugo: "Sensu Go",
-    servicenow: "ServiceNow",
-    slack: "Slack",
-    smtp: "Email",
-    snmptrap: "SNMP trap",
-    sns: "Amazon SNS",
-    talk: "Talk",
-    tcp: "TCP",
-    teams: "Microsoft Teams",
-    telegram: "Telegram",
-    twilio: "Twilio",
-    victorops: "VictorOps",
-    webex: "Webex",
-    zenoss: "Zenoss",
-    aggregate: "Aggregate",
-    publish: "Publish to topics",
-  }),
-);
-
-export const kindName = (kind: string): string => KIND_NAMES.get(kind) ?? kind;
 
 /** The integrations of `alertmanager.yml` whose type is not the kind of the same service. */
 const INTEGRATION_KINDS: Readonly<Record<string, string>> = {
@@ -100,10 +59,17 @@ export type PersonNames = ReadonlyMap<string, string>;
 
 /** Returns the name of the person or the receiver, without the integration or contact method. */
 export function recipientName(handler: string, people: PersonNames): string {
+  if (handler.startsWith(GLOBAL_PREFIX)) return kindName(handler.split(":")[1] ?? "");
   const id = contactOf(handler)?.who ?? handler;
   const name = id === handler ? undefined : people.get(id);
   if (name !== undefined || !isOfRoute(id)) return name ?? handlerName(id);
   return id.slice(0, id.lastIndexOf("/")).replace(/%(25|3A)/g, decodeURIComponent);
+}
+
+/** Returns the service of a route's integration, as far as its ID tells. */
+export function integrationName(handler: string): string {
+  const [, kind = "service"] = /\/(\w+)-[\d.]+$/.exec(handler) ?? [];
+  return kind === "service" || kind === "rota" ? "" : methodName({ kind }, true);
 }
 
 /** Like `receiverName`, but keeps the IDs that commands take and that users have chosen. */
@@ -129,11 +95,6 @@ export function receiverNames(handlers: readonly string[]): readonly string[] {
  */
 export function isOfRota(handler: string, all: readonly string[]): boolean {
   return all.some((one) => OF_PERSON.exec(one)?.[1] === handler);
-}
-
-/** True for a handler of `alertmanager.yml`, such as `team/slack-0`. No other ID has a slash. */
-export function isOfRoute(handler: string): boolean {
-  return handler.includes("/");
 }
 
 /** False for the integrations of `alertmanager.yml`, which send only whole groups. */

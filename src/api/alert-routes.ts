@@ -34,6 +34,7 @@ export const AlertRecipient = named("AlertRecipient", {
   topic: string(),
   handler: string(),
   kind: string(),
+  name: optional(string("For people to read.")),
   notified: nullable(
     boolean("Null if the condition cannot be evaluated, such as without a field."),
   ),

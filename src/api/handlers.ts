@@ -87,6 +87,10 @@ export const HandlerHealth = named("HandlerHealth", {
   health,
   waiting: integer(),
   reason: string(),
+  name: optional(string("The name of the person or the receiver.")),
+  person: optional(string("The person's ID.")),
+  method: optional(string("The contact method or the integration. May be empty.")),
+  reassignable: optional(boolean("Alerts can be reassigned to the handler.")),
   shownIn: optional(string("For an inline handler, the topic that its script names.")),
 });
 export type HandlerHealth = Static<typeof HandlerHealth>;

@@ -22,7 +22,13 @@ export const HistoryEvent = named("HistoryEvent", {
   tags: map(string()),
   task: string(),
   fields: map(Type.Union([string(), number(), boolean()])),
-  handlers: list(object({ ...HandlerOutcome.properties, member: string() })),
+  handlers: list(
+    object({
+      ...HandlerOutcome.properties,
+      member: string(),
+      name: optional(string("The name of the person or the receiver.")),
+    }),
+  ),
   rule: optional(string()),
   links: optional(AlertLinks),
   acknowledged: optional(list(object({ user: string(), comment: string(), at: time() }))),

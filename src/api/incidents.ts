@@ -4,8 +4,8 @@ import { type Static, Type } from "@sinclair/typebox";
 import { type Endpoints, query } from "./endpoint.ts";
 import { Mark } from "./history.ts";
 import { integer, string, time } from "./scalars.ts";
-import { Level, list, map, maybe, named, nullable, object } from "./schema.ts";
-import { AlertLinks } from "./topics.ts";
+import { Level, list, map, maybe, named, nullable, object, optional } from "./schema.ts";
+import { AlertLinks, LevelChange } from "./topics.ts";
 
 const KINDS = ["level", "notified", "failed", "muted", "acknowledged", "handover", "note"] as const;
 
@@ -16,6 +16,12 @@ export const IncidentEntry = named("IncidentEntry", {
   text: string(),
 });
 export type IncidentEntry = Static<typeof IncidentEntry>;
+
+export const AlertTimeline = named("AlertTimeline", {
+  entries: list(IncidentEntry, "Oldest first."),
+  response: string("Who acknowledged the latest firing, as in the on-call report."),
+});
+export type AlertTimeline = Static<typeof AlertTimeline>;
 
 export const Incident = named("Incident", {
   key: string("The `incident` parameter that lists the group's current alerts."),
@@ -37,6 +43,7 @@ export const Incident = named("Incident", {
       summary: string(),
       response: string(),
       level: Level,
+      changes: optional(list(LevelChange, "Oldest first.")),
       began: time(),
       ended: nullable(time()),
     }),
@@ -75,6 +82,14 @@ export const endpoints = {
     }),
     response: Incident,
     errors: [400, 404],
+  },
+  "GET /alerts/timeline": {
+    id: "getAlertTimeline",
+    access: "read",
+    summary: "Returns the timeline of one alert's last 100 level changes.",
+    query: query({ topic: string("The alert's topic."), id: string("The alert's ID.") }),
+    response: AlertTimeline,
+    errors: [400],
   },
   "POST /alerts/incident/notes": {
     id: "addIncidentNote",

@@ -93,7 +93,11 @@ function deliveryParts(answers: Answers, words: TimeWords): readonly Statement[]
   const all = recipientsOf(answers);
   const parts = (["failed", "retrying"] as const).flatMap((state) => {
     const some = all.filter((one) => one.state === state);
-    const text = `${shortList(namesOf(some))} ${state === "failed" ? "failed" : "failed, retrying"}`;
+    // Another contact method of the same person may have worked.
+    const names = some.map(({ method, name, person }) =>
+      person && method ? `${method} to ${name}` : name,
+    );
+    const text = `${shortList(distinct(names))} ${state === "failed" ? "failed" : "failed, retrying"}`;
     return some.length === 0 ? [] : statement("failure", text, some[0]?.cause);
   });
   const isFiring = answers.some(({ resolved }) => !resolved);
@@ -150,6 +154,24 @@ function assigneeParts(answers: Answers, words: TimeWords): readonly Statement[]
   return [statement("acked", `${who} ${time}`)];
 }
 
+const PENDING: Partial<Record<NotificationState, string>> = {
+  failed: "failed",
+  retrying: "failed, retrying",
+  grouping: "waiting for its group",
+  sending: "sending",
+};
+
+/** Lists who has the alert or is about to get it, such as "Anna, chat (waiting for its group)". */
+export function notifiedList({ recipients, state }: AlertNotifications): string {
+  const names = recipients.flatMap((one) => {
+    const pending = PENDING[one.state];
+    return pending ? `${one.name} (${pending})` : wasSent(one) ? one.name : [];
+  });
+  const [, why] = OBSTACLES[state] ?? [];
+  const isPlain = why === undefined || state === "no-route" || state === "silenced";
+  return distinct(names).join(", ") || (isPlain ? "nobody" : `nobody (${why})`);
+}
+
 export type Upcoming = RecipientStatus & { readonly next: string };
 
 /** Returns the recipients that have a next notification, earliest first. */
@@ -157,6 +179,27 @@ export function upcoming(answers: Answers): readonly Upcoming[] {
   return recipientsOf(answers)
     .filter((one): one is Upcoming => one.next !== undefined)
     .sort((a, b) => (a.next < b.next ? -1 : Number(a.next > b.next)));
+}
+
+/** Says who has a firing alert. `isOwn` is true if that is the reader. */
+export function assigneeStatement(
+  answer: AlertNotifications,
+  words: TimeWords,
+  isOwn = false,
+): Statement {
+  const { assignee } = answer;
+  if (assignee === undefined) return statement("waiting", "Unacknowledged.");
+  const { since, until, "reassigned-to": asked } = assignee;
+  const who = isOwn ? "you" : assignee.name;
+  if (asked !== undefined) {
+    const detail = `The alert stays assigned to ${who} until someone else acknowledges it.`;
+    return statement("waiting", `Reassigned to ${asked}.`, detail);
+  }
+  const time = until ? `until ${words.clock(until)}` : `at ${words.clock(since)}`;
+  // Once the acknowledgement expires, the next steps say who is notified.
+  const spared = until ? [] : sparedNames([answer]);
+  const detail = `${formatList(spared)} will not be notified unless the level increases.`;
+  return statement("acked", `Acknowledged by ${who} ${time}.`, spared.length > 0 ? detail : "");
 }
 
 /** Says who has been notified, and each failure. */
@@ -189,8 +232,18 @@ export function obstacleStatements(
     },
   );
   return [...Map.groupBy(found, ({ state }) => state)].flatMap(([state, same]) => {
-    const [tone, , sentence] = OBSTACLES[state] ?? [];
+    const [tone, phrase, sentence] = OBSTACLES[state] ?? [];
     if (tone === undefined || sentence === undefined) return [];
+    if (answers.length > 1) {
+      const { length } = answers.filter((one) =>
+        [one, ...one.recipients].some((it) => it.state === state),
+      );
+      const verb = MUTED.includes(state) ? ` ${length === 1 ? "is" : "are"}` : ":";
+      return {
+        state,
+        ...statement(tone, `${length} of ${answers.length} alerts${verb} ${phrase}.`),
+      };
+    }
     const [cause = ""] = same.flatMap((one) => one.cause ?? []);
     // The cause of an inhibition or a time interval is a whole sentence.
     if (cause !== "" && (state === "inhibited" || state === "muted"))
@@ -216,8 +269,9 @@ export function nextSteps(answers: Answers): readonly NextStep[] {
     if (first === undefined) return [];
     const via = withMethods(entries.filter(({ next }) => next === first.next));
     const verb = isResolved && wasSent(first) ? "get the recovery" : "be notified";
-    const again = !isResolved && first.state !== "grouping" && reached.has(name) ? " again" : "";
-    const why = first.state === "grouping" ? " with the next message of the group" : "";
+    const isGrouping = first.state === "grouping";
+    const again = !isResolved && !isGrouping && reached.has(name) ? " again" : "";
+    const why = isGrouping ? ", with the next message of the group," : "";
     return { name, time: first.next, text: `will ${verb}${again}${via}${why}` };
   });
 }

@@ -37,7 +37,11 @@ export const RecipientStatus = named("RecipientStatus", {
   method: string("The service or contact method, such as Slack or SMS. May be empty."),
   state,
   cause: optional(string("Such as the receiver's error, or the inhibiting alert.")),
-  sent: optional(time("When the receiver last accepted the alert as firing.")),
+  sent: optional(
+    time(
+      "When the receiver last accepted the alert as firing. After the recovery, it may be the first time.",
+    ),
+  ),
   recovered: optional(time("When the receiver accepted the recovery.")),
   next: optional(
     time(

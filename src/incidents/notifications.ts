@@ -4,7 +4,7 @@ import { type Acknowledgement, ANONYMOUS_USER } from "#alert/acks/acknowledgemen
 import type { EventState } from "#alert/event.ts";
 import type { AlertStatus, HandlerStatus } from "#alert/handler-status.ts";
 import { OK } from "#alert/level.ts";
-import { contactOf, type PersonNames, recipientName } from "#alert/receiver-name.ts";
+import { takesReassignments } from "#alert/receiver-name.ts";
 import {
   type AlertNotifications,
   NOTIFICATION_STATES,
@@ -14,7 +14,9 @@ import {
 import type { Runtime } from "#lib/runtime.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import type { OncallFeature } from "#oncall/feature.ts";
+import type { PersonDefinition } from "#oncall/person.ts";
 import type { AlertFeature } from "./feature.ts";
+import { handlerNamer, type Named } from "./names.ts";
 
 type Uses = Pick<Runtime, "clock"> &
   Pick<AlertFeature, "acks" | "delivery" | "topicReads"> &
@@ -35,11 +37,11 @@ export async function readNotifications<T extends Alert>(
   services: Uses,
 ): Promise<ReadonlyMap<T, AlertNotifications>> {
   const slice = new TimeSlice(services.clock);
-  const names = new Map(services.oncall.people().map(({ id, name = id }) => [id, name]));
+  const words = new Words(services.oncall.people());
   const answers = new Map<T, AlertNotifications>();
   await slice.each(await readStatuses(alerts, services, slice), ({ alert, byTopic }) => {
     const ack = services.acks.of({ topic: alert.topic, id: alert.state.id }, alert.state);
-    const recipients = recipientsOf(byTopic, names);
+    const recipients = recipientsOf(byTopic, words);
     const states = new Set<NotificationState>(recipients.map(({ state }) => state));
     if (ack !== undefined) states.add("acknowledged");
     if (byTopic.get(alert.topic) !== undefined) states.add("no-route");
@@ -47,7 +49,7 @@ export async function readNotifications<T extends Alert>(
     answers.set(alert, {
       state,
       ...(alert.state.level === OK && { resolved: true }),
-      ...(ack && { assignee: assigneeOf(ack, names) }),
+      ...(ack && { assignee: assigneeOf(ack, words) }),
       recipients,
     });
   });
@@ -82,7 +84,10 @@ async function readStatuses<T extends Alert>(
   return all;
 }
 
-/** Each owner has its own timer for a group that has yet to be sent, and the earliest one sends it. */
+/**
+ * Each owner has its own timer for a group. The earliest one flushes the group of a route. A handler's
+ * group waits for its sender, which alone knows of every message that has put it off.
+ */
 async function readTopic(
   topic: string,
   ids: readonly string[],
@@ -104,14 +109,15 @@ async function readTopic(
       const times = waiting.flatMap(
         ({ handler, nextMs }) => (handler === own.handler && nextMs) || [],
       );
-      return isGrouping(own) ? { ...own, nextMs: Math.min(...times) } : own;
+      const choose = takesReassignments(own.handler) ? Math.max : Math.min;
+      return isGrouping(own) ? { ...own, nextMs: choose(...times) } : own;
     });
     statuses.set(id, { ...status, handlers });
   });
   return statuses;
 }
 
-function recipientsOf(byTopic: ByTopic, names: PersonNames): readonly RecipientStatus[] {
+function recipientsOf(byTopic: ByTopic, words: Words): readonly RecipientStatus[] {
   const all = [...byTopic].flatMap(([topic, statuses = []]) =>
     statuses.map((status) => ({ topic, status })),
   );
@@ -126,22 +132,21 @@ function recipientsOf(byTopic: ByTopic, names: PersonNames): readonly RecipientS
     );
   return all
     .filter((one) => !isCopy(one))
-    .map(({ status, topic }) => recipientOf(topic, status, names));
+    .map(({ status, topic }) => recipientOf(topic, status, words));
 }
 
-function recipientOf(topic: string, status: HandlerStatus, names: PersonNames): RecipientStatus {
+function recipientOf(topic: string, status: HandlerStatus, words: Words): RecipientStatus {
   const { cause, handler, method = "", nextMs, recoveredMs, sentMs, state } = status;
-  const name = recipientName(handler, names);
-  const person = contactOf(handler)?.who;
+  const { name, person } = words.named(handler);
   return {
     name,
-    ...(person !== undefined && names.has(person) && { person }),
+    ...(person !== undefined && { person }),
     method: method === name ? "" : method,
     state,
     ...(cause && { cause }),
-    ...(sentMs !== undefined && { sent: timeText(sentMs) }),
-    ...(recoveredMs !== undefined && { recovered: timeText(recoveredMs) }),
-    ...(nextMs !== undefined && { next: timeText(nextMs) }),
+    ...(sentMs !== undefined && { sent: words.time(sentMs) }),
+    ...(recoveredMs !== undefined && { recovered: words.time(recoveredMs) }),
+    ...(nextMs !== undefined && { next: words.time(nextMs) }),
     topic,
     handler,
   };
@@ -149,17 +154,41 @@ function recipientOf(topic: string, status: HandlerStatus, names: PersonNames): 
 
 function assigneeOf(
   { asked, at, until, who }: Acknowledgement,
-  names: PersonNames,
+  words: Words,
 ): NonNullable<AlertNotifications["assignee"]> {
   return {
-    name: who === ANONYMOUS_USER ? "someone" : (names.get(who) ?? who),
-    since: timeText(at.ms),
-    ...(until && { until: timeText(until.ms) }),
-    ...(asked && { "reassigned-to": recipientName(asked.handler, names) }),
+    name: who === ANONYMOUS_USER ? "someone" : (words.people.get(who) ?? who),
+    since: words.time(at.ms),
+    ...(until && { until: words.time(until.ms) }),
+    ...(asked && { "reassigned-to": words.named(asked.handler).name }),
   };
 }
 
-/** Timers are monotonic, so finer times would change the response and its ETag with each request. */
-function timeText(ms: number): string {
-  return new Date(Math.round(ms / 1000) * 1000).toISOString().replace(".000", "");
+/** Names and times, which most alerts of a list share. */
+class Words {
+  /** By ID. */
+  readonly people: ReadonlyMap<string, string | undefined>;
+  readonly #namer: (handler: string) => Named;
+  readonly #names = new Map<string, Named>();
+  readonly #times = new Map<number, string>();
+
+  constructor(people: readonly PersonDefinition[]) {
+    this.people = new Map(people.map(({ id, name }) => [id, name]));
+    this.#namer = handlerNamer(people);
+  }
+
+  named(handler: string): Named {
+    const named = this.#names.get(handler) ?? this.#namer(handler);
+    this.#names.set(handler, named);
+    return named;
+  }
+
+  /** Timers are monotonic, so finer times would change the response and its ETag with each request. */
+  time(ms: number): string {
+    const second = Math.round(ms / 1000);
+    const text =
+      this.#times.get(second) ?? new Date(second * 1000).toISOString().replace(".000", "");
+    this.#times.set(second, text);
+    return text;
+  }
 }

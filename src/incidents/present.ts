@@ -8,7 +8,7 @@ import type { HistoryFeature } from "#alert/history/ports.ts";
 import { levelName, OK } from "#alert/level.ts";
 import { headlineOf, sharedLabels } from "#alert/message/headline.ts";
 import { contactOf } from "#alert/receiver-name.ts";
-import type { Incident } from "#api/incidents.ts";
+import type { AlertTimeline, Incident } from "#api/incidents.ts";
 import { MARKDOWN } from "#handlers/text/markup.ts";
 import { formatDuration, pluralize } from "#lib/formats/readable.ts";
 import type { Runtime } from "#lib/runtime.ts";
@@ -56,6 +56,10 @@ export async function presentIncident(
       response: responseOf([one], people),
       summary: alertTitle({ id: one.id, rule: one.rule, message: one.summary }),
       level: levelName(one.worst.level),
+      changes: one.events.map(({ dataTime, level }) => ({
+        time: timeText(dataTime.ms),
+        level: levelName(level),
+      })),
       began: timeText(one.beganMs),
       ended: one.overMs === undefined ? null : timeText(one.overMs),
     })),
@@ -63,6 +67,20 @@ export async function presentIncident(
     timeline: timelineOf(firings, noteFinder(marks.list()), people),
   };
   return { ...incident, markdown: markdownOf(incident) };
+}
+
+/** `firings` are those of one alert, oldest first. */
+export function presentTimeline(
+  firings: readonly AlertFiring[],
+  { marks, oncall }: HistoryFeature & OncallFeature,
+): AlertTimeline {
+  const people = new Map(oncall.people().map((one) => [one.id, one]));
+  const notesOf = noteFinder(marks.list());
+  const last = firings.at(-1);
+  return {
+    entries: firings.flatMap((one) => timelineOf([one], notesOf, people, true)),
+    response: last === undefined ? "" : responseOf([last], people),
+  };
 }
 
 function responseOf(firings: readonly [AlertFiring, ...AlertFiring[]], people: People): string {

@@ -28,6 +28,19 @@ const REACH_MS = DAY_MS;
 /** A filter with more IDs is slower than reading their topics. */
 const FILTER_IDS_MAX = 20;
 
+/** Earlier level changes are in the history. */
+const TIMELINE_EVENTS_MAX = 100;
+
+const WHOLE_HISTORY: HistoryQuery = {
+  topics: [],
+  ids: [],
+  levels: [],
+  match: "",
+  limit: HISTORY_READ_MAX,
+  sinceMs: Number.NEGATIVE_INFINITY,
+  untilMs: Number.POSITIVE_INFINITY,
+};
+
 const grouping =
   (services: Uses): IncidentGroupOf =>
   (topic, alert) =>
@@ -48,6 +61,18 @@ export async function readFiring({ topic, id, at }: AlertAt, services: Uses): Pr
   throw notFound(
     `the history has no incident of the alert ${JSON.stringify(id)} in topic ${JSON.stringify(topic)}`,
   );
+}
+
+/** Returns an alert's latest firings, oldest first. Throws `invalid`. */
+export async function readRecentFirings(
+  { topic, id }: AlertAt,
+  services: Uses,
+): Promise<readonly AlertFiring[]> {
+  if (!topic || id === undefined) throw invalid("the topic and id of an alert are required");
+  const query = { ...WHOLE_HISTORY, topics: [topic], ids: [id], limit: TIMELINE_EVENTS_MAX };
+  const { events } = await services.history.read(query);
+  const state = events.length === 0 ? await services.topicReads.event(topic, id) : undefined;
+  return firingsOf(state ? [startEvent(topic, state)] : events, grouping(services));
 }
 
 /** An alert can fire for longer than the history is kept. */
@@ -100,16 +125,7 @@ async function readAll(
   { history }: Uses,
   isWanted: (event: HistoryEvent) => boolean = () => true,
 ): Promise<readonly HistoryEvent[]> {
-  const ever = { sinceMs: Number.NEGATIVE_INFINITY, untilMs: Number.POSITIVE_INFINITY };
-  let query: HistoryQuery = {
-    topics: [],
-    ids: [],
-    levels: [],
-    match: "",
-    limit: HISTORY_READ_MAX,
-    ...ever,
-    ...filter,
-  };
+  let query: HistoryQuery = { ...WHOLE_HISTORY, ...filter };
   const events: HistoryEvent[] = [];
   for (;;) {
     const page = await history.read(query);

@@ -6,13 +6,14 @@ import type { AlertFiring } from "#alert/history/firings.ts";
 import type { Mark } from "#alert/history/mark.ts";
 import { levelName, OK } from "#alert/level.ts";
 import { headlineOf } from "#alert/message/headline.ts";
-import { contactOf, kindName, receiverName } from "#alert/receiver-name.ts";
+import { decodeReason } from "#alert/trace-reasons.ts";
 import type { IncidentEntry } from "#api/incidents.ts";
-import { outcomeText } from "#api/outcome-text.ts";
 import { pluralize } from "#lib/formats/readable.ts";
+import { outcomeText } from "#lib/outcome-text.ts";
 import { MINUTE_MS } from "#lib/time-units.ts";
 import type { PersonDefinition } from "#oncall/person.ts";
 import { nameOf } from "#oncall/report/format.ts";
+import { handlerNamer, type Named } from "./names.ts";
 
 type People = ReadonlyMap<string, PersonDefinition>;
 
@@ -26,9 +27,11 @@ export function timelineOf(
   firings: readonly AlertFiring[],
   notesOf: (firing: AlertFiring) => readonly Mark[],
   people: People,
+  isOfOneAlert = false,
 ): readonly IncidentEntry[] {
+  const named = handlerNamer(people.values());
   const steps = firings.flatMap((firing) => [
-    ...firing.events.flatMap((event) => [...deliverySteps(event, people)]),
+    ...firing.events.flatMap((event) => [...deliverySteps(event, named)]),
     ...responseSteps(firing, people),
     ...notesOf(firing).map(({ text, time, user }): Step => {
       const author = user && `${nameOf(user, people)}: `;
@@ -60,29 +63,30 @@ export function timelineOf(
       time: new Date(atMs).toISOString(),
       kind,
       level: levelName(event.level),
-      text: text + suffix,
+      text: isOfOneAlert ? text : text + suffix,
     };
   });
 }
 
 const LEVEL_TEXTS = ["Resolved", "Info", "Warning", "Critical"] as const;
 
-function* deliverySteps(event: HistoryEvent, people: People): Generator<Step> {
+function* deliverySteps(event: HistoryEvent, named: (handler: string) => Named): Generator<Step> {
   const { dataTime, ends, level, previousLevel } = event;
   if (level !== previousLevel)
     yield { kind: "level", text: LEVEL_TEXTS[level], atMs: dataTime.ms, event };
   for (const end of ends) {
-    const { who = "", way = 0 } = contactOf(end.handler) ?? {};
-    const person = people.get(who);
-    const method = person?.ways[way]?.kind;
-    const name = person?.name ?? receiverName(end.handler);
-    const via = method === undefined ? "" : ` via ${kindName(method)}`;
+    const { method, name, person } = named(end.handler);
+    const via = method && ` via ${method}`;
     const step = { atMs: end.atMs, event };
     const outcome = outcomeOf(end);
     const verb = level === OK ? "got the recovery" : person ? "was paged" : "was notified";
     if (outcome === "told") yield { ...step, kind: "notified", text: `${name} ${verb}${via}` };
     if (outcome === "failed")
-      yield { ...step, kind: "failed", text: `${name} was not reached${via}: ${end.reason}` };
+      yield {
+        ...step,
+        kind: "failed",
+        text: `${name} was not reached${via}: ${decodeReason(end.reason).detail || end.reason}`,
+      };
     if (outcome === "silenced" || outcome === "inhibited")
       yield {
         ...step,

@@ -6,7 +6,6 @@
 import type { HandlerSpec } from "#alert/handler.ts";
 import { FIRST_CLEANUP_MS } from "#alert/limits.ts";
 import type { HandlerHealth } from "#alert/ports.ts";
-import { isOfRoute } from "#alert/receiver-name.ts";
 import { handlerCapabilities } from "#alert/required-capabilities.ts";
 import { type Cancel, type Clock, everyFrom } from "#lib/clock.ts";
 import { type EditResult, Edits, type Refused, refused, saving } from "#lib/edits.ts";
@@ -16,6 +15,7 @@ import type { Read } from "#lib/input/validation.ts";
 import { ambiguousHoursWarning } from "#lib/input/weekly-hours.ts";
 import type { Log } from "#lib/log.ts";
 import type { Random } from "#lib/random.ts";
+import { isOfRoute } from "#lib/service-names.ts";
 import type { SharedTable } from "#lib/shared-records.ts";
 import { DAY_MS } from "#lib/time-units.ts";
 import { type CoverageGap, CoverageGapFinder } from "./coverage-gaps.ts";

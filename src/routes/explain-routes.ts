@@ -4,6 +4,7 @@ import { type AlertEvent, eventOf } from "#alert/event.ts";
 import type { Labels } from "#alert/group-notification.ts";
 import { levelBefore } from "#alert/incident.ts";
 import { CRITICAL, levelName, parseLevel } from "#alert/level.ts";
+import { receiverName } from "#alert/receiver-name.ts";
 import type { Recipient } from "#alert/recipient.ts";
 import { RULES_TOPIC } from "#alert/topic-table.ts";
 import type { AlertmanagerConfig } from "#alertmanager/config/config.ts";
@@ -159,7 +160,10 @@ function inhibitorJson({ id, labels, rule }: Inhibitor): AlertRoutes["inhibited-
 
 function recipientJson({ afterMs, isNotified, people, ...rest }: Recipient): AlertRecipient {
   const steps = people.map((one) => ({ person: one.person, after: duration(one.afterMs) }));
-  return { ...rest, notified: isNotified ?? null, after: duration(afterMs), people: steps };
+  // The generated IDs of scripts and global receivers mean nothing to users.
+  const isGenerated = rest.topic.startsWith("main:") || rest.handler.startsWith("global:");
+  const name = isGenerated ? rest.kind : receiverName(rest.handler);
+  return { ...rest, name, notified: isNotified ?? null, after: duration(afterMs), people: steps };
 }
 
 function resultsOf(root: Route, labels: Labels) {

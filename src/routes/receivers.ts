@@ -1,7 +1,7 @@
 /** Lists each receiver once, however many handlers, people and members send for it. */
 
 import { attemptsKey } from "#alert/history/last-attempts.ts";
-import { contactOf, kindName } from "#alert/receiver-name.ts";
+import { contactOf } from "#alert/receiver-name.ts";
 import type { AlertmanagerConfig } from "#alertmanager/config/config.ts";
 import type { Integration } from "#alertmanager/config/receivers.ts";
 import { serviceEntryOf } from "#alertmanager/integration.ts";
@@ -9,6 +9,7 @@ import type { ReceiverList, ReceiverStatus } from "#api/receivers.ts";
 import { destinationOf } from "#delivery/receivers/handler-states.ts";
 import type { HandlerState } from "#delivery/replication/calls/read-handler-states.ts";
 import { compareBytes } from "#lib/formats/json.ts";
+import { kindName } from "#lib/service-names.ts";
 import { formatTime } from "#lib/time.ts";
 import type { OncallFeature } from "#oncall/feature.ts";
 import { FORMS } from "./editor/forms.ts";

@@ -2,7 +2,6 @@
 
 import { render } from "preact";
 import { useEffect, useRef } from "preact/hooks";
-import { WithPeople } from "./acks/notification-status.tsx";
 import { AlertsPage } from "./alerts/alerts-page.tsx";
 import { call } from "./api/api.ts";
 import { clearResponseCache, useConnectionState, usePolled } from "./api/polled.ts";
@@ -94,17 +93,9 @@ function Pages() {
 function pageOf(route: Route) {
   switch (route.page) {
     case "alerts":
-      return (
-        <WithPeople>
-          <AlertsPage route={route} />
-        </WithPeople>
-      );
+      return <AlertsPage route={route} />;
     case "incident":
-      return (
-        <WithPeople>
-          <LazyPage key="incident" load={loadIncident} route={route} />
-        </WithPeople>
-      );
+      return <LazyPage key="incident" load={loadIncident} route={route} />;
     case "event":
       return <EventPage route={route} />;
     case "oncall":

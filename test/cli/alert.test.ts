@@ -81,12 +81,12 @@ describe("alert", () => {
     alerts.service.publish(event(), "cluster");
     await quiet();
     expect(await alert("list")).toEqual([
-      "Level    Time                Topic Event       Notified           Message",
-      "CRITICAL 01 Jan 70 00:16 UTC t     cpu:host=h1 bad (failed), good cpu:host=h1 is CRITICAL",
+      "Level    Time                Topic Event       Notified                     Message",
+      "CRITICAL 01 Jan 70 00:16 UTC t     cpu:host=h1 bad (failed, retrying), good cpu:host=h1 is CRITICAL",
       `warning: 1 alert is still firing, because task cpu_alert is gone. To resolve it, run: kapacitor -url http://127.0.0.1:${api.port} alert end -task cpu_alert`,
     ]);
     const [silence = ""] = await command("silence", "add", "-for", "1h", "tag:host=h1");
-    expect((await alert("list"))[1]).toContain(" silenced, bad (failed), good ");
+    expect((await alert("list"))[1]).toContain(" silenced, good ");
     await command("silence", "expire", silence);
     expect(await alert("test", "t", "good")).toEqual([
       "The receiver accepted the test notification.",

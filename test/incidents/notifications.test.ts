@@ -4,7 +4,7 @@
  */
 
 import { expect, test } from "bun:test";
-import { CRITICAL, OK, WARNING } from "#alert/level.ts";
+import { CRITICAL, levelName, OK, WARNING } from "#alert/level.ts";
 import {
   nextSteps,
   obstacleStatements,
@@ -87,6 +87,7 @@ function read(site, member = 0) {
       topic,
       id: state.id,
       key: state.tags.alertname,
+      severity: levelName(state.level).toLowerCase(),
     }));
   }, member);
 }
@@ -111,11 +112,22 @@ function messagesOf(site) {
   return site.received.flatMap(({ event, group, ms, to }) => {
     if (event.takenBy !== undefined) return [];
     const alerts =
-      group?.alerts.map(({ labels, status }) => [labels.alertname, status === "firing"]) ??
+      group?.alerts.map(({ labels, status }) => [
+        labels.alertname,
+        status === "firing",
+        labels.severity,
+      ]) ??
       (event.parts?.map((part) => part.event) ?? [event])
         .filter(({ takenBy }) => takenBy === undefined)
         .map(({ level, tags }) => [tags.alertname, level !== OK]);
-    return alerts.map(([key, isFiring]) => ({ key, isFiring, ms, to, size: alerts.length }));
+    return alerts.map(([key, isFiring, severity]) => ({
+      key,
+      isFiring,
+      severity,
+      ms,
+      to,
+      size: alerts.length,
+    }));
   });
 }
 
@@ -128,7 +140,7 @@ function entryOf({ recipients }, to) {
 const isNear = (a, b) => Math.abs(a - b) <= SLACK_MS;
 
 /** Compares one receiver's entry, given at `fromMs`, with its messages about the alert. */
-function* faultsOf(answer, entry, messages, { beganMs, fromMs, untilMs, isShared }) {
+function* faultsOf(answer, entry, messages, { beganMs, endedMs, fromMs, untilMs, isShared }) {
   const { next, recovered, sent, state } = entry ?? {};
   const past = messages.filter(({ ms }) => ms <= fromMs);
   const pages = past.filter(({ isFiring, ms }) => isFiring && ms >= beganMs);
@@ -152,13 +164,22 @@ function* faultsOf(answer, entry, messages, { beganMs, fromMs, untilMs, isShared
     !past.some(({ isFiring, ms }) => !isFiring && isNear(ms, recovered))
   )
     yield "got no recovery at that time";
-  if (!answer.isFiring && pages.length > 0 && !last.isFiring && recovered === undefined)
+  if (
+    !answer.isFiring &&
+    pages.length > 0 &&
+    !last.isFiring &&
+    last.ms > endedMs &&
+    recovered === undefined
+  )
     yield "got the recovery";
 
   // The messages of other alerts move the window of a handler's group, unless it is already open.
   if (isShared && state !== "grouping") return;
   const coming = messages.find(
-    ({ isFiring, ms }) => ms > fromMs && ms < untilMs && (isFiring || !answer.isFiring),
+    ({ isFiring, ms, severity = answer.severity }) =>
+      ms > fromMs &&
+      ms < untilMs &&
+      (!answer.isFiring || (isFiring && severity === answer.severity)),
   );
   const isEarly = coming !== undefined && !(next <= coming.ms + SLACK_MS);
   // A group's message also has the alerts that are no news.
@@ -176,15 +197,19 @@ function play(seed, members) {
   const group = random.below(2) === 0;
   const { site, topics } = start(seed, members, group);
   const wallMs = () => site.call(async ({ clock }) => clock.now().ms);
-  const [levels, began] = [new Map(), new Map()];
+  const [levels, began, changed] = [new Map(), new Map(), new Map()];
   const story = [`group: ${group}`];
 
   const change = () => {
     const [topic, host] = [pick(topics), pick(HOSTS)];
     const labels = { alertname: `${topic}-${host}`, host, team: "ops" };
     const before = levels.get(labels.alertname) ?? OK;
-    const level = before === OK ? pick([WARNING, CRITICAL]) : OK;
+    const level =
+      before === OK
+        ? pick([WARNING, CRITICAL])
+        : pick([OK, OK, topic === "prometheus" ? OK : WARNING + CRITICAL - before]);
     levels.set(labels.alertname, level);
+    changed.set(labels.alertname, site.nowMs);
     if (before === OK) began.set(labels.alertname, site.nowMs);
     if (topic !== "prometheus") site.raise(topic, labels.alertname, level, labels);
     else if (level === OK) site.resolve(labels);
@@ -235,10 +260,17 @@ function play(seed, members) {
     for (const { answers, fromMs } of asked) {
       for (const answer of answers.filter(({ topic }) => topic !== "archive")) {
         const messages = all.filter(({ key }) => key === answer.key);
-        const period = { beganMs: began.get(answer.key), fromMs, untilMs: site.nowMs };
+        const period = {
+          beganMs: began.get(answer.key),
+          endedMs: changed.get(answer.key),
+          fromMs,
+          untilMs: site.nowMs,
+        };
         const hasCompany = answers.some(
           (one) =>
-            one !== answer && one.topic === answer.topic && one.recipients.some(({ next }) => next),
+            one !== answer &&
+            one.topic === answer.topic &&
+            (one.isFiring || one.recipients.some(({ next }) => next)),
         );
         for (const { state } of [answer, ...answer.recipients]) states.add(state);
         for (const to of new Set(

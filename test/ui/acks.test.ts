@@ -2,10 +2,11 @@
 
 import { describe, expect, test } from "bun:test";
 import type { Ack } from "#api/acks.ts";
-import type { HandlerOutcome, ListedEvent } from "#api/topics.ts";
+import { assigneeStatement, summaryLine } from "#api/notification-text.ts";
+import type { ListedEvent } from "#api/topics.ts";
 import { silencesOf } from "#matchers/by-id.ts";
+import { timeWords } from "../../src/ui/acks/ack-format.ts";
 import { reassignTargets } from "../../src/ui/acks/reassign-targets.ts";
-import { statusLine } from "../../src/ui/acks/status-line.ts";
 import { type Alert, alertOf } from "../../src/ui/alerts/alert.ts";
 import { compileFilter } from "../../src/ui/alerts/filter/filter.ts";
 import { listingOf } from "../../src/ui/alerts/listing.ts";
@@ -41,54 +42,75 @@ const ackOf = (user: string, more: Partial<Ack> = {}): Ack => ({
   asked: null,
   ...more,
 });
-const told = (handler: string, outcome: HandlerOutcome["outcome"] = "told"): HandlerOutcome => ({
-  handler,
-  outcome,
-  reason: "",
-  at: at(-9),
+const entry = (name: string, state: string, more = {}) => ({
+  name,
+  method: "",
+  state,
+  topic: "disk",
+  handler: name,
+  ...more,
 });
-const lineOf = (...alerts: Alert[]) => statusLine(alerts, NOW, [{ id: "anna", name: "Anna" }]).text;
+const told = (name: string, more = {}) => entry(name, "sent", { sent: at(-9), ...more });
+const lineOf = (...answers) => summaryLine(answers, timeWords(NOW)).text;
 
 describe("the Notifications column shows", () => {
-  const handlers = [told("ops"), told("anna"), told("phone", "failed")];
+  const sent = [told("ops"), told("chat"), entry("phone", "failed")];
   const next = [
-    { handler: "ben", at: at(6) },
-    { handler: "chris", at: at(21) },
+    entry("chris", "scheduled", { next: at(21) }),
+    entry("ben", "scheduled", { next: at(6) }),
   ];
+  const assignee = { name: "Emil", since: at(-1) };
 
   test("failures, the next escalation and the recipients of an unacknowledged alert", () => {
-    expect(lineOf(alert("a", { handlers, next }))).toBe(
-      "phone failed, ops and Anna notified 9 min ago, ben in 6 min",
+    expect(lineOf({ state: "failed", recipients: [...sent, ...next] })).toBe(
+      "phone failed, ops and chat notified 9 min ago, ben in 6 min",
     );
-    expect(lineOf(alert("a"))).toBe("no handler");
+    expect(lineOf({ state: "no-route", recipients: [] })).toBe("no route or handler");
   });
 
   test("each person once, whatever their contact methods", () => {
-    const handlers = ["db/pager/slack-0", "db/pager/rota-0:anna", "db/pager/rota-0:anna:2"].map(
-      (id) => told(id),
-    );
-    const third = { handler: "db/pager/rota-0:anna:3", at: at(1) };
-    expect(lineOf(alert("a", { handlers, next: [third, ...next] }))).toBe(
+    const person = { person: "anna" };
+    const third = entry("Anna", "scheduled", { ...person, next: at(1) });
+    const recipients = [told("chat"), told("Anna", person), told("Anna", person), third];
+    expect(lineOf({ state: "sent", recipients: [...recipients, ...next] })).toBe(
       "Anna paged 9 min ago, ben in 6 min",
     );
-    expect(lineOf(alert("a", { handlers, next: [third] }))).toBe(
-      "Anna paged 9 min ago, again in 1 min",
-    );
+    expect(lineOf({ state: "sent", recipients })).toBe("Anna paged 9 min ago, again in 1 min");
   });
 
   test("only the assignee and any reassignment of an acknowledged alert", () => {
-    const asked = { handler: "ben", since: at(0) };
-    expect(lineOf(alert("a", { handlers, acknowledged: ackOf("Emil") }))).toMatch(
-      /^Emil since \d\d:\d\d$/,
-    );
-    expect(lineOf(alert("a", { handlers, acknowledged: ackOf("Emil", { asked }) }))).toBe(
+    const answer = { state: "acknowledged", recipients: sent, assignee };
+    expect(lineOf(answer)).toMatch(/^Emil since \d\d:\d\d$/);
+    expect(lineOf({ ...answer, assignee: { ...assignee, "reassigned-to": "ben" } })).toBe(
       "Emil reassigned to ben",
     );
   });
 
   test("how many alerts of a folded row are acknowledged", () => {
-    const both = [alert("a", { acknowledged: ackOf("Emil") }), alert("b", { next })];
+    const both = [
+      { state: "acknowledged", recipients: [], assignee },
+      { state: "scheduled", recipients: next },
+    ];
     expect(lineOf(...both)).toBe("ben in 6 min, Emil acknowledged 1 of 2");
+  });
+
+  test("what mutes an alert, and when it is sent afterwards", () => {
+    const muted = (state: string) =>
+      lineOf({ state, recipients: [entry("ops", state, { next: at(6) })] });
+    expect(muted("muted")).toBe("muted by a time interval, ops in 6 min");
+    expect(muted("silenced")).toBe("silenced, ops in 6 min");
+  });
+});
+
+test("an acknowledgement names those whom it spares, but not the assignee or anyone who was paged", () => {
+  const recipients = [
+    told("Ben"),
+    ...["Anna", "Ben", "Chris", "Dora"].map((name) => entry(name, "acknowledged")),
+  ];
+  const answer = { state: "acknowledged", recipients, assignee: { name: "Anna", since: at(0) } };
+  expect(assigneeStatement(answer, timeWords(NOW), true)).toMatchObject({
+    text: "Acknowledged by you at 03:12.",
+    detail: "Chris and Dora will not be notified unless the level increases.",
   });
 });
 
@@ -121,7 +143,12 @@ test("reassignment offers the handlers that all topics share, with the next firs
     reason: "",
   });
   const health = [one("disk", "phone", "failing"), one("disk", "ops"), one("disk", "ben")];
-  const disk = alert("a", { next: [{ handler: "ben", at: at(6) }], handlers: [told("ops")] });
+  const disk = alert("a", {
+    notifications: {
+      state: "sent",
+      recipients: [entry("ben", "scheduled", { next: at(6) }), told("ops")],
+    },
+  });
   expect(reassignTargets([disk], health, NOW).map(({ handler }) => handler)).toEqual([
     "ben",
     "ops",
@@ -130,7 +157,7 @@ test("reassignment offers the handlers that all topics share, with the next firs
   expect(reassignTargets([disk], health, NOW)[0]?.hint).toBe("next, in 6 min");
   const both = [disk, alert("b", { topic: "cpu" })];
   expect(reassignTargets(both, [...health, one("cpu", "ops")], NOW)).toEqual([
-    { handler: "ops", hint: "" },
+    { handler: "ops", name: "ops", hint: "" },
   ]);
 });
 
@@ -148,12 +175,4 @@ test("a silence for selected alerts matches exactly those alerts", () => {
   expect(all.length).toBeGreaterThan(1);
   expect(all.flat().every(({ value }) => value.length <= 1000)).toBe(true);
   expect(many.every((one) => all.some((matchers) => matchesAll(one, matchers)))).toBe(true);
-});
-
-test("a row tells a time interval from a silence", () => {
-  const handlers = [
-    { ...told("ops", "silenced"), reason: "the route is muted by the time interval night" },
-  ];
-  expect(lineOf(alert("a", { handlers }))).toBe("ops muted by a time interval");
-  expect(lineOf(alert("a", { handlers: [told("ops", "silenced")] }))).toBe("ops silenced");
 });

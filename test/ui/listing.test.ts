@@ -5,13 +5,7 @@ import type { LevelName } from "#alert/level.ts";
 import type { ListedEvent } from "#api/topics.ts";
 import { AlertFilter, hasRegex } from "#matchers/alert-filter.ts";
 import { compileRegex } from "#tick/lambda/regex.ts";
-import {
-  type Alert,
-  alertOf,
-  compareLabels,
-  failingHandlers,
-  findUnnotified,
-} from "../../src/ui/alerts/alert.ts";
+import { type Alert, alertOf, compareLabels, failingHandlers } from "../../src/ui/alerts/alert.ts";
 import { compileFilter, termFor, toggleTerm } from "../../src/ui/alerts/filter/filter.ts";
 import {
   countByLevel,
@@ -165,17 +159,6 @@ test("alerts are counted by level, and changes are highlighted except on the fir
   expect([...fresh]).toEqual([alert("a").key, alert("d").key]);
   expect(formatAnnouncement(next, fresh)).toBe("warning: a is full. critical: d is full.");
   expect(formatAnnouncement(next, new Set())).toBe("");
-});
-
-test("an alert that fired without a handler is still reported after one is added", () => {
-  const firing = [
-    alert("a", "CRITICAL", { handlers: [] }),
-    alert("b", "CRITICAL", { topic: "cpu", handlers: [] }),
-    alert("c", "WARNING", { handlers: [] }),
-    alert("unknown"),
-  ];
-  const { alone, early } = findUnnotified(firing, [{ topic: "disk" }]);
-  expect([alone.map(({ id }) => id), early.map(({ id }) => id)]).toEqual([["b"], ["a"]]);
 });
 
 test("a failing handler is listed once, with all its topics", () => {

@@ -38,13 +38,14 @@ export function timelineOf(evaluations: readonly TraceEvaluation[]): AlertTimeli
   const began = evaluations.findLastIndex(({ level }) => level === OK) + 1;
   const current =
     last.level === OK ? evaluations.filter((one) => isSame(one, last)) : evaluations.slice(began);
-  return {
-    changes: evaluations
-      .filter(({ level, previousLevel }) => level !== previousLevel)
-      .filter((one, i, all) => !isSame(one, all[i - 1]))
-      .map(({ time, level }) => ({ time, level })),
-    handlers: endsOf(current),
-  };
+  return { changes: changesOf(evaluations), handlers: endsOf(current) };
+}
+
+export function changesOf(evaluations: readonly TraceEvaluation[]): AlertTimeline["changes"] {
+  return evaluations
+    .filter(({ level, previousLevel }) => level !== previousLevel)
+    .filter((one, i, all) => !isSame(one, all[i - 1]))
+    .map(({ time, level }) => ({ time, level }));
 }
 
 /**

@@ -3,8 +3,8 @@
 import { shownName } from "#alert/receiver-name.ts";
 import type { CallOptions } from "#api/client.ts";
 import type { HistoryEvent, Mark } from "#api/history.ts";
-import { outcomeText } from "#api/outcome-text.ts";
 import type { HandlerOutcome } from "#api/topics.ts";
+import { outcomeText } from "#lib/outcome-text.ts";
 import type { Parsed } from "../arguments/definitions.ts";
 import { positional, string } from "../arguments/definitions.ts";
 import { PERIOD_ARGS, readPastTime } from "../arguments/time-flag.ts";

@@ -1,8 +1,9 @@
 /** `alert`: lists, explains, acknowledges and resolves alerts. Not in upstream. */
 
 import { shownName } from "#alert/receiver-name.ts";
-import { outcomeText } from "#api/outcome-text.ts";
+import { notifiedList, upcoming, wasSent } from "#api/notification-text.ts";
 import type { HandlerOutcome, ListedEvent } from "#api/topics.ts";
+import { outcomeText } from "#lib/outcome-text.ts";
 import { teamTerm } from "#lib/teams.ts";
 import {
   ACK_ARGS,
@@ -150,6 +151,8 @@ async function listAlerts(args: Parsed<typeof LIST_ARGS>, context: CommandContex
     "min-level": "INFO",
     recovered: args.all ? "1d" : undefined,
     filter: args.team && teamTerm(args.team),
+    // JSON keeps the released `handlers` and `next`.
+    notifications: context.output === "json" ? undefined : true,
   };
   const response = await context.api.call("GET /alerts/events", { query });
   const { timeZone } = context.environment;
@@ -186,11 +189,13 @@ async function listAlerts(args: Parsed<typeof LIST_ARGS>, context: CommandContex
   await warnOfOrphans(context, response.events);
 }
 
-/**
- * Empty if the server has not evaluated the event since it started, because earlier notifications
- * are unknown.
- */
 function formatNotified(event: ListedEvent): string {
+  if (event.notifications === undefined) return formatOutcomes(event);
+  return `${event.silence ? "silenced, " : ""}${notifiedList(event.notifications)}`;
+}
+
+/** For a server of an older release. Empty if it has not evaluated the event since it started. */
+function formatOutcomes(event: ListedEvent): string {
   const isSeen = Array.isArray(event.handlers);
   // Handlers that did not match the event appear only in its trace.
   const matched = (event.handlers ?? []).filter((one) => one.outcome !== "unwanted");
@@ -205,10 +210,15 @@ function formatAssignee(
   event: ListedEvent,
   timeZone: CommandContext["environment"]["timeZone"],
 ): string {
-  const { acknowledged = null, next: [next] = [] } = event;
+  const { acknowledged = null, notifications } = event;
   if (acknowledged !== null) return acknowledged.user;
+  const [next] = notifications
+    ? upcoming([notifications]).filter(
+        (one) => one.state === "scheduled" || (one.person && wasSent(one)),
+      )
+    : (event.next ?? []).map(({ at, handler }) => ({ name: shownName(handler), next: at }));
   if (next === undefined) return "";
-  return `nobody; escalates to ${shownName(next.handler)} at ${formatLocalTime(next.at, timeZone)}`;
+  return `nobody; escalates to ${next.name} at ${formatLocalTime(next.next, timeZone)}`;
 }
 
 /** The handler's name, followed by the outcome if it sent no notification. */

@@ -1,12 +1,13 @@
 /** `list`: tables of the objects on the server. */
 
-import { isOfRoute, receiverName } from "#alert/receiver-name.ts";
+import { receiverName } from "#alert/receiver-name.ts";
 import { sortJobs } from "#api/check-in-text.ts";
 import type { HandlerHealth, ListedHandler } from "#api/handlers.ts";
 import type { RuleStatus } from "#api/rule-status.ts";
 import type { ListedTask } from "#api/tasks.ts";
 import { compareBytes } from "#lib/formats/json.ts";
 import { compileGlob } from "#lib/glob.ts";
+import { isOfRoute } from "#lib/service-names.ts";
 import { TEAM_LABEL } from "#lib/teams.ts";
 import { type ApiClient, ApiError } from "../api-client/api.ts";
 import {

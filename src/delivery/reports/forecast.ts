@@ -193,7 +193,8 @@ class FutureSituation extends RecordSituation {
     super(context, copyOf(subject.record), subject.handler);
     this.subject = subject;
     this.#future = future;
-    this.#queuedMs = subject.leavesAtMs(0);
+    const isAttempted = !this.record.isNotified && this.record.escalation?.begunMs !== undefined;
+    this.#queuedMs = isAttempted ? subject.leavesAtMs(0) : 0;
     const routed = future.isHypothetical ? undefined : subject.handler.routed;
     this.#route = routed && context.routing.routeOf(routed, this.record.topic, this.event);
   }

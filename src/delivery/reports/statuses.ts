@@ -71,7 +71,9 @@ class StatusReader {
     const add = (handler: string, status: Status | undefined, active?: ActiveHandler): void => {
       found.set(handler, status && { handler, method: active && methodOf(active), ...status });
     };
-    for (const outlook of routing.turns?.reports.outlooks(topic, this.#state) ?? [])
+    // A resolved alert can have an instance for each level, and the one with news counts.
+    const outlooks = [...(routing.turns?.reports.outlooks(topic, this.#state) ?? [])];
+    for (const outlook of outlooks.sort((a, b) => Number(a.isNews) - Number(b.isNews)))
       add(outlook.handler.log.id, this.#ofGroup(outlook), outlook.handler);
     const publishedTo: string[] = [];
     const rotas: ActiveHandler[] = [];
@@ -122,7 +124,10 @@ class StatusReader {
     const { escalation, log, routed } = handler;
     const record = log.records.get(this.#event.id);
     const sent = record?.sent ?? this.#context.ownership.lastSent(this.#event, log.id)?.entry?.sent;
-    const past = this.#ofTrace(log.id, sent && sent.level !== OK ? sent.atMs : undefined);
+    const traced = this.#ofTrace(log.id, sent && sent.level !== OK ? sent.atMs : undefined);
+    const isRecovered =
+      this.#event.level === OK && sent?.level === OK && sent.atMs > (traced?.sentMs ?? sent.atMs);
+    const past = traced && isRecovered ? { ...traced, recoveredMs: sent.atMs } : traced;
     const status = record && this.#ofRecord(handler, record, past);
     if (status !== undefined) return status;
     // Most people of a rota have nothing to do with an alert.
@@ -172,11 +177,12 @@ class StatusReader {
     if (!notifies(unmuted)) return undefined;
     const { groups, routed } = handler;
     const route = routed && this.#context.routing.routeOf(routed, record.topic, this.#event);
-    const isNeverMuted = unmuted.reason === "reassigned";
-    const dueMs = isNeverMuted
-      ? this.#nowMs
-      : firstUnmutedMs(this.#context, this.#event, route, this.#nowMs);
-    return dueMs && Math.max(dueMs, groups?.sendsAtMs(record, dueMs) ?? 0);
+    const leavesAtMs = (dueMs: number): number =>
+      Math.max(dueMs, groups?.sendsAtMs(record, dueMs) ?? 0);
+    // A reassignment is never muted.
+    if (unmuted.reason === "reassigned") return leavesAtMs(this.#nowMs);
+    const dueMs = firstUnmutedMs(this.#context, this.#event, route, this.#nowMs);
+    return dueMs && firstUnmutedMs(this.#context, this.#event, route, dueMs, leavesAtMs);
   }
 
   #queuedState(nextMs = 0): Status["state"] {

@@ -6,11 +6,11 @@ import type { TraceEvaluation, TraceStep } from "#alert/trace.ts";
 import { reasonCode } from "#alert/trace-reasons.ts";
 
 export interface TracedOutcome {
-  sentMs?: number;
-  recoveredMs?: number;
+  readonly sentMs: number | undefined;
+  readonly recoveredMs: number | undefined;
   /** The last step that sent, stopped or failed the alert while it was firing, and afterwards. */
-  firing?: TraceStep;
-  recovery?: TraceStep;
+  readonly firing: TraceStep | undefined;
+  readonly recovery: TraceStep | undefined;
 }
 
 /** Returns the outcomes of the alert's last firing and its recovery, by handler. */
@@ -19,18 +19,50 @@ export function tracedOutcomes(
 ): ReadonlyMap<string, TracedOutcome> {
   const lastFiring = evaluations.findLastIndex(({ level }) => level !== OK);
   const first = evaluations.findLastIndex(({ level }, i) => level === OK && i < lastFiring) + 1;
+  const stepsOf = (some: readonly TraceEvaluation[]) =>
+    Map.groupBy(
+      some.flatMap(({ steps }) => steps),
+      ({ handler }) => handler,
+    );
+  const firing = stepsOf(evaluations.slice(first, lastFiring + 1));
+  const recovery = stepsOf(evaluations.slice(lastFiring + 1));
+  const isResolved = lastFiring < evaluations.length - 1;
   const outcomes = new Map<string, TracedOutcome>();
-  for (const { level, steps } of evaluations.slice(first)) {
-    for (const step of steps) {
-      const outcome = outcomes.get(step.handler) ?? {};
-      outcomes.set(step.handler, outcome);
-      const isSent = step.verdict === "sent" || reasonCode(step.reason) === "sent-elsewhere";
-      const key = level === OK ? "recoveredMs" : "sentMs";
-      if (isSent) outcome[key] = Math.max(step.at.ms, outcome[key] ?? 0);
-      const isOutcome = step.stage !== "own" && step.verdict !== "passed";
-      if (isSent || (isOutcome && outcomeOf(step) !== "overtaken"))
-        outcome[level === OK ? "recovery" : "firing"] = step;
-    }
-  }
+  for (const handler of new Set([...firing.keys(), ...recovery.keys()]))
+    outcomes.set(
+      handler,
+      outcomeIn(firing.get(handler) ?? [], recovery.get(handler) ?? [], isResolved),
+    );
   return outcomes;
+}
+
+/**
+ * A grouped reminder is traced as such, even if its message has become an acknowledgement or the
+ * recovery while it waited. Only the first message of a resolved alert is certain to be a page.
+ */
+function outcomeIn(
+  firing: readonly TraceStep[],
+  recovery: readonly TraceStep[],
+  isResolved: boolean,
+): TracedOutcome {
+  const [page, ...later] = firing.filter(isSent);
+  const ended = recovery.findLast(isOutcome);
+  const isReplaced = ended?.stage === "answer" && ended.at.ms <= (later.at(-1)?.at.ms ?? 0) + 1;
+  return {
+    sentMs: (isResolved ? page : (later.at(-1) ?? page))?.at.ms,
+    recoveredMs: (recovery.findLast(isSent) ?? (isReplaced ? later.at(-1) : undefined))?.at.ms,
+    firing: firing.findLast(isOutcome),
+    recovery: ended,
+  };
+}
+
+function isSent({ reason, stage, verdict }: TraceStep): boolean {
+  return verdict === "sent" || (stage === "own" && reasonCode(reason) === "sent-elsewhere");
+}
+
+function isOutcome(step: TraceStep): boolean {
+  return (
+    isSent(step) ||
+    (step.stage !== "own" && step.verdict !== "passed" && outcomeOf(step) !== "overtaken")
+  );
 }

@@ -8,7 +8,7 @@ import type { DeliveryContext } from "../context.ts";
 import type { Explanation } from "../explain.ts";
 import { firstUnmutedMs } from "../reports/forecast.ts";
 import type { FailedNotification } from "../retry/receiver-backoff.ts";
-import { FIRING, type GroupEntry, isOpen } from "./group-entry.ts";
+import { DROPPED, FIRING, type GroupEntry, isOpen } from "./group-entry.ts";
 import { type GroupFlusher, ROUNDING_MS } from "./group-flusher.ts";
 import {
   alertsOf,
@@ -85,7 +85,8 @@ export class GroupReports {
 
   *outlooks(topic: string, state: EventState): Iterable<GroupOutlook> {
     for (const alert of this.#routeGroups.grouped(topic, state.id, state)) {
-      if (state.level !== OK && !alert.isFiring) continue;
+      // The instances of a firing alert's other levels page nobody.
+      if (state.level !== OK && (alert.level ?? state.level) !== state.level) continue;
       for (const target of alert.groups.flatMap((group) => this.#routeGroups.targetsOf(group))) {
         const [planned] = alertsOf(this.#context, target, [alert]);
         if (planned !== undefined) yield this.#outlookOf(target, planned);
@@ -113,7 +114,8 @@ export class GroupReports {
       (record.inFlight
         ? record.inFlight.alerts.has(alert.hash)
         : alert.changedMs <= flushMs - groupIntervalMs);
-    const sentMs = flags === FIRING ? record.entry.sentMs : undefined;
+    const sentMs =
+      flags === FIRING || flags === (FIRING | DROPPED) ? record.entry.sentMs : undefined;
     const known = { handler, mutedBy, sentMs, failure: record.failure };
     if (alert.isFiring && !planned.isNews)
       return {

@@ -2,8 +2,9 @@
 
 import type { AckClaim } from "#alert/acks/ack-url.ts";
 import { ANONYMOUS_USER } from "#alert/acks/acknowledgement.ts";
-import type { PlannedStep } from "#alert/history/timeline.ts";
 import { receiverNames } from "#alert/receiver-name.ts";
+import { type Upcoming, upcoming, wasSent } from "#api/notification-text.ts";
+import type { AlertNotifications } from "#api/notifications.ts";
 import { ACK_SILENCE_MS } from "#incidents/limits.ts";
 import {
   type FiringAlert,
@@ -20,6 +21,7 @@ import { ACK_NAME_LENGTH_MAX } from "../limits.ts";
 import {
   at,
   button,
+  dueText,
   footer,
   formatDuration,
   type Names,
@@ -34,6 +36,8 @@ export interface ControlsContext {
   readonly claim: AckClaim;
   readonly now: Time;
   readonly names: Names;
+  /** For the firing alerts of the view. */
+  readonly answers: readonly AlertNotifications[];
   /** See `Visitor`. */
   readonly browser: string;
   /** The result of the button that was pressed; absent when none was. */
@@ -62,9 +66,7 @@ export function renderControls(view: OpenView, context: ControlsContext): string
   const form = `<form method="post">${hidden}${mainControl(view, yours, context)}${secondaryActions(view, context)}<p class="foot">${foot}</p></form>`;
   // The notes go above the form, so that an accidental second tap lands on the status text and not
   // on another control.
-  return (
-    footer(notes.join("") + (isNameless ? nameForm(hidden) : "") + form) + waiting(all, context)
-  );
+  return footer(notes.join("") + (isNameless ? nameForm(hidden) : "") + form) + waiting(context);
 }
 
 /** The Acknowledge button, or else who has acknowledged. */
@@ -117,28 +119,30 @@ function mainControl(
 function outlook(
   all: readonly FiringAlert[],
   yours: readonly FiringAlert[],
-  { claim, names, now }: ControlsContext,
+  { answers, claim, names, now }: ControlsContext,
 ): string {
   const handed = all.find(({ ack }) => ack?.asked && isOpenToAnswer(ack, claim))?.ack;
-  const step = nextStep(all, claim);
+  const step = nextStep({ answers, claim });
   const sentences = [
     yours.length > 0 && `You acknowledged ${yours.length} of ${all.length} alerts.`,
     handed?.asked &&
       `${nameOf(handed, names)} has reassigned this to ${nameFor(handed.asked.handler, names)}.`,
     step &&
-      `${nameFor(step.handler, names)} will ${yours.length > 0 ? "still " : ""}be notified in ${formatDuration(step.at.ms - now.ms)}.`,
+      `${text(step.name)} will ${yours.length > 0 ? "still " : ""}be notified ${dueText(step.next, now)}.`,
   ].filter(Boolean);
   return sentences.length === 0
     ? ""
     : `<p class="next" tabindex="-1" data-answer>${sentences.join(" ")}</p>`;
 }
 
-/** The next notification of somebody other than the link's own person. */
-function nextStep(alerts: readonly FiringAlert[], { person }: AckClaim): PlannedStep | undefined {
-  const steps = alerts.flatMap(({ ack, next }) => (ack === undefined ? next : []));
-  return steps
-    .sort((a, b) => a.at.ms - b.at.ms)
-    .find(({ handler }) => receiverNames([handler])[0] !== person);
+/** The next notification of somebody other than the link's own person, except reminders to receivers. */
+function nextStep({
+  answers,
+  claim,
+}: Pick<ControlsContext, "answers" | "claim">): Upcoming | undefined {
+  return upcoming(answers.filter(({ assignee }) => assignee === undefined)).find((one) =>
+    one.person === undefined ? !wasSent(one) : one.person !== claim.person,
+  );
 }
 
 /** The people whom the escalation would reach next, each once, without the link's own person. */
@@ -214,12 +218,12 @@ function menu(id: string, label: string, choices: readonly string[]): Control {
 }
 
 /** The page's script shows this template instead of the buttons while the server is unreachable. */
-function waiting(alerts: readonly FiringAlert[], { claim, names }: ControlsContext): string {
-  const step = nextStep(alerts, claim);
+function waiting(context: ControlsContext): string {
+  const step = nextStep(context);
   const still =
     step === undefined
       ? ""
-      : `, and ${nameFor(step.handler, names)} will still be notified ${at(step.at, "at")}`;
+      : `, and ${text(step.name)} will still be notified ${at({ ms: Date.parse(step.next), ns: 0 }, "at")}`;
   return `<template id="waiting"><button type="button" class="primary huge" data-again>Retry now</button>
 <p class="wait" role="alert"><b>No response yet.</b> The connection is poor${still}. <span data-next></span></p></template>`;
 }

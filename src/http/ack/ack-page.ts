@@ -15,7 +15,7 @@ import {
 import { ACK_PATH } from "#lib/http/ack-path.ts";
 import type { Services } from "../services.ts";
 import { type ControlsContext, renderControls } from "./ack-controls.ts";
-import { firingTimeline, resolvedTimeline } from "./ack-timeline.ts";
+import { comingSteps, firingTimeline, resolvedTimeline } from "./ack-timeline.ts";
 import {
   at,
   descriptionOf,
@@ -116,7 +116,8 @@ function renderFiring(view: OpenView, context: ControlsContext, services: Uses):
       : "",
     clearedAck(main, context),
     isOwnResolved || all.length > 1 ? alertList(heading, listed, context, services) : "",
-    firingTimeline(all, names, now),
+    comingSteps(context.answers, now),
+    firingTimeline(all, context.answers, names),
     webUiLink(main, services),
     renderControls(view, context),
   ];

@@ -7,7 +7,7 @@
  */
 
 import type { AckClaim } from "#alert/acks/ack-url.ts";
-import { loadAckView, type Visitor } from "#incidents/links/ack-view.ts";
+import { loadAckView, notificationsOf, type Visitor } from "#incidents/links/ack-view.ts";
 import { type ActionResult, applyAction } from "#incidents/links/changes.ts";
 import { openToken } from "#incidents/links/open-token.ts";
 import { silenceOptions } from "#incidents/links/silencing.ts";
@@ -121,6 +121,7 @@ async function respondToClaim(
     now: services.clock.now(),
     browser: visitor.browser,
     silenceOf: silenceOptions(services),
+    answers: view.kind === "open" ? await notificationsOf(view.all, services) : [],
     ...(changed && { changed }),
   };
   const html = await renderAckPage(view, context, services);

@@ -5,9 +5,9 @@
 
 import { ANONYMOUS_USER } from "#alert/acks/acknowledgement.ts";
 import { outcomeOf } from "#alert/history/entry.ts";
-import type { HandlerEnd } from "#alert/history/timeline.ts";
 import { type Level, levelName, OK } from "#alert/level.ts";
-import { outcomeText } from "#api/outcome-text.ts";
+import { nextSteps, obstacleStatements, pastStatements } from "#api/notification-text.ts";
+import type { AlertNotifications } from "#api/notifications.ts";
 import {
   beganAt,
   type FiringAlert,
@@ -18,7 +18,7 @@ import type { Time } from "#lib/time.ts";
 import type { Services } from "../services.ts";
 import {
   at,
-  formatDuration,
+  dueText,
   levelIcon,
   type Names,
   nameFor,
@@ -38,13 +38,34 @@ interface Item {
 const HISTORY_ALERTS_MAX = 50;
 const HISTORY_EVENTS_MAX = 500;
 
-export function firingTimeline(alerts: readonly FiringAlert[], names: Names, now: Time): string {
+/** Says what holds the notifications back, and who is notified next. */
+export function comingSteps(answers: readonly AlertNotifications[], now: Time): string {
+  const row = (sign: SignName, html: string): string => `<li>${signOf(sign)}<p>${html}</p></li>`;
+  const rows = [
+    // The cause of an inhibition names an alert that the link gives no access to.
+    ...obstacleStatements(answers.map(withoutCauses)).map((one) => row(one.tone, text(one.text))),
+    ...nextSteps(answers).map(({ name, text: what, time }) =>
+      row("waiting", `<b>${text(name)}</b> ${text(what)} ${dueText(time, now)}.`),
+    ),
+  ];
+  if (rows.length === 0) return "";
+  return `<section aria-labelledby="next"><h2 id="next">What happens next</h2><ol class="rungs several">${rows.join("")}</ol></section>`;
+}
+
+function withoutCauses(answer: AlertNotifications): AlertNotifications {
+  return { ...answer, recipients: answer.recipients.map(({ cause: _, ...one }) => one) };
+}
+
+export function firingTimeline(
+  alerts: readonly FiringAlert[],
+  answers: readonly AlertNotifications[],
+  names: Names,
+): string {
   const past = alerts.flatMap((alert): readonly Item[] => {
     const { ack, timeline, worse } = alert;
     const changes = timeline.changes.filter(({ time }) => time.ms > beganAt(alert).ms);
     return [
       ...(alerts.length === 1 ? changes.map(({ level, time }) => changeItem(level, time)) : []),
-      ...timeline.handlers.flatMap((end) => endItem(end, names)),
       ...[worse, ack].flatMap((one) => (one ? ackItem(nameOf(one, names), one.at) : [])),
       ...(ack?.asked
         ? [
@@ -58,24 +79,17 @@ export function firingTimeline(alerts: readonly FiringAlert[], names: Names, now
         : []),
     ];
   });
-  const told = new Set(
-    alerts
-      .flatMap(({ timeline }) => timeline.handlers)
-      .flatMap(({ handler, outcome }) => (outcome === "told" ? nameFor(handler, names) : [])),
+  const recipients = answers.flatMap((answer) => answer.recipients);
+  const notified = recipients.flatMap(({ name, sent }) =>
+    sent === undefined
+      ? []
+      : item({ ms: Date.parse(sent), ns: 0 }, "success", text(name), "was notified"),
   );
-  const steps = alerts.flatMap(({ ack, next }) => (ack === undefined ? next : []));
-  const coming = earliest(
-    steps.map((step) => item(step.at, "waiting", nameFor(step.handler, names), "")),
+  const failures = pastStatements(answers).filter(({ tone }) => tone === "failure");
+  const rows = failures.map(
+    (one) => `<li><span></span>${signOf("failure")}<p>${text(one.text)}</p></li>`,
   );
-  const isTold = ({ html }: Item): boolean => [...told].some((name) => html === `<b>${name}</b> `);
-  return section([
-    startItem(alerts),
-    ...earliest(past),
-    ...coming.map((one) => ({
-      ...one,
-      html: `${one.html}${isTold(one) ? "again " : ""}in ${formatDuration(one.time.ms - now.ms)}`,
-    })),
-  ]);
+  return section([startItem(alerts), ...earliest([...past, ...notified])], rows);
 }
 
 export async function resolvedTimeline(
@@ -99,7 +113,9 @@ export async function resolvedTimeline(
     .flatMap(({ assignees = [], ends }) => [
       ...ends
         .filter((end) => outcomeOf(end) === "told")
-        .flatMap((end) => endItem({ ...end, outcome: "told", at: { ms: end.atMs, ns: 0 } }, names)),
+        .map(({ atMs, handler }) =>
+          item({ ms: atMs, ns: 0 }, "success", nameFor(handler, names), "was notified"),
+        ),
       ...assignees.map(({ atMs, who }) =>
         ackItem(who === ANONYMOUS_USER ? "Someone" : text(names(who)), { ms: atMs, ns: 0 }),
       ),
@@ -121,22 +137,6 @@ function changeItem(level: Level, time: Time): Item {
   return { time, icon: levelIcon(name), html: level === OK ? "Resolved" : `Became ${name}` };
 }
 
-const OUTCOME_LABELS: Partial<
-  Record<HandlerEnd["outcome"], readonly [sign: SignName, more?: string]>
-> = {
-  told: ["success", "was notified"],
-  waiting: ["waiting", "is being notified"],
-  elsewhere: ["waiting", "is being notified"],
-  failed: ["failure", "could not be reached"],
-  silenced: ["muted"],
-};
-
-function endItem(end: HandlerEnd, names: Names): readonly Item[] {
-  const [sign, more = outcomeText(end)] = OUTCOME_LABELS[end.outcome] ?? [];
-  if (sign === undefined || end.handler === "") return [];
-  return [item(end.at, sign, nameFor(end.handler, names), more)];
-}
-
 const ackItem = (who: string, time: Time): Item => item(time, "acked", who, "acknowledged");
 
 function item(time: Time, sign: SignName, who: string, more: string): Item {
@@ -149,7 +149,7 @@ function earliest(items: readonly Item[]): readonly Item[] {
   return [...Map.groupBy(sorted, ({ html }) => html).values()].flatMap((same) => same.slice(0, 1));
 }
 
-function section(items: readonly Item[]): string {
+function section(items: readonly Item[], more: readonly string[] = []): string {
   const rows = items.map(({ html, icon, time }) => `<li>${at(time)}${icon}<p>${html}</p></li>`);
-  return `<section aria-labelledby="timeline"><h2 id="timeline">Timeline</h2><ol class="rungs timed">${rows.join("")}</ol></section>`;
+  return `<section aria-labelledby="timeline"><h2 id="timeline">Timeline</h2><ol class="rungs timed">${[...rows, ...more].join("")}</ol></section>`;
 }

@@ -5,7 +5,7 @@ import { type Acknowledgement, ANONYMOUS_USER } from "#alert/acks/acknowledgemen
 import type { AlertLink } from "#alert/alert-view.ts";
 import { type Level, levelName } from "#alert/level.ts";
 import { incidentPageUrl } from "#alert/page-url.ts";
-import { receiverNames } from "#alert/receiver-name.ts";
+import { recipientName } from "#alert/receiver-name.ts";
 import { truncate } from "#lib/formats/truncate.ts";
 import { formatTime, type Time } from "#lib/time.ts";
 import { MINUTE_MS } from "#lib/time-units.ts";
@@ -38,13 +38,9 @@ export const nameOf = ({ who, isVerified }: Acknowledgement, names: Names): stri
   return isVerified ? text(names(who)) : `${text(who)} <small>(not verified)</small>`;
 };
 
-/** Shows the person's name instead of the handler ID. A receiver's services share its name. */
+/** Shows the name of the person or the receiver instead of the handler ID. */
 export const nameFor = (handler: string, names: Names): string =>
-  text(
-    receiverNames([handler.replace(/\/service-[\d.]+$/, "/service-0")])
-      .map(names)
-      .join(),
-  );
+  text(names(recipientName(handler, new Map())));
 
 /** Such as "Critical for 5 min, since 03:12". */
 export function stateLine(level: Level, since: Time, nowMs: number): string {
@@ -56,7 +52,7 @@ export const levelLabel = (level: Level): string =>
   levelName(level).replace(/\B.+/, (rest) => rest.toLowerCase());
 
 export const labelList = (labels: Iterable<readonly [string, string]>): string =>
-  [...labels].map((pair) => `<span>${text(pair.join("="))}</span>`).join(" ");
+  [...labels].map((pair) => `<span class="chip">${text(pair.join("="))}</span>`).join(" ");
 
 export const button = (action: string, label: string, classes = "act large"): string =>
   `<button class="${classes}" name="do" value="${action}"><span>${label}</span></button>`;
@@ -109,6 +105,13 @@ export function formatDuration(ms: number): string {
   if (minutes < 120) return `${minutes} min`;
   const hours = Math.round(minutes / 60);
   return hours < 48 ? `${hours} h` : `${Math.round(hours / 24)} days`;
+}
+
+/** Such as "in 4 min". */
+export function dueText(time: string, now: Time): string {
+  const leftMs = Date.parse(time) - now.ms;
+  if (leftMs < 1000) return "now";
+  return `in ${leftMs < MINUTE_MS ? `${Math.round(leftMs / 1000)} s` : formatDuration(leftMs)}`;
 }
 
 /** Removes the acknowledgement URL from a message, and collapses white space. */

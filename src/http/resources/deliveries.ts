@@ -9,12 +9,14 @@ import type { HandlerReport } from "#alert/handler-report.ts";
 import type { HistoryEvent } from "#alert/history/entry.ts";
 import { joinEvaluations } from "#alert/history/trace-merge.ts";
 import { levelName } from "#alert/level.ts";
+import { takesReassignments } from "#alert/receiver-name.ts";
 import { HEALTH_TOPIC } from "#alert/topic-table.ts";
 import type { TraceEvaluation, TraceStep } from "#alert/trace.ts";
 import { WAIT_REASONS } from "#alert/waits.ts";
 import type { HandlerQueue } from "#api/handlers.ts";
 import type { Evaluation, TraceStep as StepJson } from "#api/topics.ts";
 import { pendingAlerts } from "#incidents/list/pending-alerts.ts";
+import { handlerNamer } from "#incidents/names.ts";
 import { formatTime } from "#lib/time.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
 import { authorizeOwner } from "#teams/access.ts";
@@ -23,7 +25,7 @@ import type { Sent } from "../response.ts";
 import { routesUsing } from "../route.ts";
 import type { Services } from "../services.ts";
 
-type Uses = Services<"alerts" | "definitions" | "history" | "tasks">;
+type Uses = Services<"alerts" | "definitions" | "history" | "oncall" | "tasks">;
 const route = routesUsing<Uses>();
 
 /** Older evaluations are available from `/alerts/history`. */
@@ -102,7 +104,13 @@ export const deliveries = [
     // Hide the internal handlers for shift reminders, so that a server with only people defined shows
     // no handlers.
     const ofAlerts = all.filter(({ topic }) => topic !== PEOPLE_TOPIC);
-    const handlers = ofAlerts.map(({ id, ...one }) => ({ ...one, handler: id }));
+    const named = handlerNamer(services.oncall.people());
+    const handlers = ofAlerts.map(({ id, ...one }) => ({
+      ...one,
+      handler: id,
+      ...named(id),
+      reassignable: takesReassignments(id),
+    }));
     const healthReceivers = services.delivery.receivers(HEALTH_TOPIC);
     return { handlers, "own-receivers": healthReceivers };
   }),

@@ -8,7 +8,7 @@
 import { distinctTitle } from "#alert/alert-title.ts";
 import { alertView } from "#alert/alert-view.ts";
 import { dataTimeOf, type EventState } from "#alert/event.ts";
-import { type AlertTimeline, type HandlerEnd, timelineOf } from "#alert/history/timeline.ts";
+import { type AlertTimeline, changesOf, type HandlerEnd } from "#alert/history/timeline.ts";
 import { levelName, OK } from "#alert/level.ts";
 import type { HandlerHealth } from "#alert/ports.ts";
 import { incidentGroupOf } from "#alertmanager/incident-group.ts";
@@ -54,11 +54,13 @@ export const events = [
     ]);
     const show = presenter(services, timelines, notifications);
     await services.orphans.learn(page.filter(({ state }) => state.level !== OK));
+    // Only the released form has to match Go's JSON byte for byte, which is slower.
+    const encode = notifications ? JSON.stringify : encodeJson;
     const text = new LongText();
     text.add(`${encodeJson(counts).slice(0, -1)},"events":[`);
     await slice.each(page, (alert) => {
       const event = show(alert, sizes.get(alert));
-      text.add(`${alert === page[0] ? "" : ","}${encodeJson(event)}`);
+      text.add(`${alert === page[0] ? "" : ","}${encode(event)}`);
     });
     text.add("]}");
     return asJson<Sent<EventList>>(text.toResponse());
@@ -106,7 +108,9 @@ function presenter(
   );
   const timelineIn = (topic: string, id: string): AlertTimeline | undefined =>
     timelines.get(topic)?.get(id) ??
-    (answers ? timelineOf(delivery.trace(topic, id)) : delivery.timeline(topic, id));
+    (answers
+      ? { changes: changesOf(delivery.trace(topic, id)), handlers: [] }
+      : delivery.timeline(topic, id));
   const outcomesOf = ({ nodes, state: { id }, topic }: ListedAlert, timeline?: AlertTimeline) => {
     const healthIn = (of: string) => (handler: string) => health.get(JSON.stringify([of, handler]));
     const outcomes = timeline?.handlers.map((end) => handlerEnd(end, healthIn(topic)));

@@ -25,6 +25,7 @@ import { matchProblem } from "#alert/match.ts";
 import { LevelSchema } from "#alert/schemas.ts";
 import { incidentGroupOf } from "#alertmanager/incident-group.ts";
 import type { HistoryEvent as EventJson, HistorySummary as SummaryJson } from "#api/history.ts";
+import { handlerNamer, type Named } from "#incidents/names.ts";
 import { jsonReader, nanoTime, Text, tuple } from "#lib/decoder.ts";
 import { formatGoDuration, parseInfluxDuration } from "#lib/duration.ts";
 import { errorMessage } from "#lib/errors.ts";
@@ -39,10 +40,10 @@ import { type Call, routesUsing } from "../route.ts";
 import type { Services } from "../services.ts";
 import { levelOf } from "./topics.ts";
 
-type Uses = Services<"history" | "routes">;
+type Uses = Services<"history" | "oncall" | "routes">;
 const route = routesUsing<Uses>();
 
-const FIELDS: Fields<HistoryEvent, EventJson> = {
+const fieldsWith = (named: (handler: string) => Named): Fields<HistoryEvent, EventJson> => ({
   topic: ({ topic }) => topic,
   id: ({ id }) => id,
   time: ({ dataTime }) => formatTime(dataTime.ms, dataTime.ns),
@@ -54,7 +55,7 @@ const FIELDS: Fields<HistoryEvent, EventJson> = {
   tags: ({ tags }) => tags,
   task: ({ taskName }) => taskName,
   fields: ({ fields }) => fields,
-  handlers: ({ ends }) => ends.map(endJson),
+  handlers: ({ ends }) => ends.map((end) => ({ ...endJson(end), name: named(end.handler).name })),
   rule: (event) => ruleOf(event.topic, event),
   links(event) {
     const { links } = alertView(event.topic, event);
@@ -62,7 +63,7 @@ const FIELDS: Fields<HistoryEvent, EventJson> = {
   },
   acknowledged: ({ assignees }) =>
     assignees?.map(({ who, comment, atMs }) => ({ user: who, comment, at: formatTime(atMs, 0) })),
-};
+});
 
 export const history = [
   route("GET /alerts/history", async (call, services) => {
@@ -72,7 +73,8 @@ export const history = [
         `invalid limit parameter "${limit}": must be between 1 and ${HISTORY_PAGE_MAX}`,
       );
     }
-    const unknown = fields.find((field) => !Object.hasOwn(FIELDS, field));
+    const known = fieldsWith(handlerNamer(services.oncall.people()));
+    const unknown = fields.find((field) => !Object.hasOwn(known, field));
     if (unknown !== undefined) throw badRequest(`unsupported field "${unknown}"`);
     const after = call.query.after ?? "";
     const page = await readFilteredPage(services, readTextFilter(call, services), {
@@ -80,7 +82,7 @@ export const history = [
       ...(after === "" ? {} : { after: decodeCursor(after) }),
       limit,
     });
-    const shown = Object.entries(FIELDS).filter(
+    const shown = Object.entries(known).filter(
       ([name]) => fields.length === 0 || fields.includes(name),
     );
     const last = page.isWhole ? undefined : page.events.at(-1);

@@ -2,8 +2,8 @@
 
 import { alertDigest } from "#alert/history/firings.ts";
 import { authorOf } from "#auth/author.ts";
-import { presentIncident } from "#incidents/present.ts";
-import { readFiring, readIncident } from "#incidents/read-incident.ts";
+import { presentIncident, presentTimeline } from "#incidents/present.ts";
+import { readFiring, readIncident, readRecentFirings } from "#incidents/read-incident.ts";
 import { openIncidents } from "#oncall/open-incidents.ts";
 import { badRequest, unknown } from "../errors.ts";
 import { bodyOf } from "../middleware/validate.ts";
@@ -18,6 +18,9 @@ export const incidents = [
     const firings = await readIncident(await readFiring(query, services), services);
     return presentIncident(firings, services);
   }),
+  route("GET /alerts/timeline", async ({ query }, services) =>
+    presentTimeline(await readRecentFirings(query, services), services),
+  ),
   route(
     "POST /alerts/incident/notes",
     async ({ body, user }, services) => {

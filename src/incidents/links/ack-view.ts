@@ -12,16 +12,21 @@ import type { AlertTimeline, PlannedStep } from "#alert/history/timeline.ts";
 import { hadBegun } from "#alert/incident.ts";
 import { INFO, OK } from "#alert/level.ts";
 import { INCIDENT_RETURNS_MS } from "#alert/limits.ts";
-import { isOfRoute, receiverNames } from "#alert/receiver-name.ts";
+import { receiverNames } from "#alert/receiver-name.ts";
 import { otherGroupTest } from "#alertmanager/group-link.ts";
 import type { RouteReads } from "#alertmanager/incident-group.ts";
 import { incidentGroupOf } from "#alertmanager/incident-group.ts";
+import type { AlertNotifications } from "#api/notifications.ts";
 import type { Runtime } from "#lib/runtime.ts";
+import { isOfRoute } from "#lib/service-names.ts";
 import type { Time } from "#lib/time.ts";
 import { MINUTE_MS } from "#lib/time-units.ts";
 import { TimeSlice } from "#lib/yield.ts";
+import type { OncallFeature } from "#oncall/feature.ts";
 import type { AlertFeature } from "../feature.ts";
 import { ACK_RESOLVED_MS } from "../limits.ts";
+import { findAlerts } from "../list/find-alerts.ts";
+import { readNotifications } from "../notifications.ts";
 
 type Uses = Runtime & AlertFeature & HistoryFeature & RouteReads;
 
@@ -306,3 +311,22 @@ async function findResolvedTime(
 }
 
 const CHANGES_READ_MAX = 200;
+
+/** Says who is notified of the alerts, including through the handlers in their scripts. */
+export async function notificationsOf(
+  alerts: readonly Located[],
+  services: Uses & OncallFeature,
+): Promise<readonly AlertNotifications[]> {
+  const tasks = new Set(alerts.flatMap(({ state }) => state.task || []));
+  const ofTasks = [...tasks].map((task) =>
+    findAlerts({ minLevel: INFO, pattern: `*:${task}:*` }, () => true, services),
+  );
+  const twins = Map.groupBy((await Promise.all(ofTasks)).flat(), ({ state }) =>
+    JSON.stringify([state.shownIn, state.id]),
+  );
+  const listed = alerts.map(({ state, topic }) => {
+    const nodes = twins.get(JSON.stringify([topic, state.id]))?.map((one) => one.topic) ?? [];
+    return { topic, state, nodes };
+  });
+  return [...(await readNotifications(listed, services)).values()];
+}

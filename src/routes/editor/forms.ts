@@ -1,10 +1,10 @@
 /** The keys of integrations that the editor can set. All other keys are neither shown nor changed. */
 
 import type { HandlerKind } from "#alert/handler.ts";
-import { kindName } from "#alert/receiver-name.ts";
 import type { IntegrationForm } from "#api/route-editor.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
 import { optionDocs } from "#handlers/options/option-docs.ts";
+import { kindName } from "#lib/service-names.ts";
 
 type Field = IntegrationForm["fields"][number];
 

@@ -1,8 +1,8 @@
 /** The Reassign button. The current assignee keeps the alert until someone else acknowledges it. */
 
 import { useEffect, useId, useRef, useState } from "preact/hooks";
-import { receiverName, receiverNames } from "#alert/receiver-name.ts";
 import type { HandlerHealth } from "#api/handlers.ts";
+import type { Person } from "#api/oncall.ts";
 import type { Alert } from "../alerts/alert.ts";
 import { call } from "../api/api.ts";
 import { Name } from "../components/name.tsx";
@@ -18,7 +18,7 @@ interface Props {
 /** Renders the button and its collapsible list of handlers inside a row of buttons. */
 export function ReassignButton({ alerts, health, now, hand }: Props) {
   const [isOpen, setOpen] = useState(false);
-  const [people, setPeople] = useState<readonly string[]>([]);
+  const [people, setPeople] = useState<readonly Person[]>([]);
   const id = useId();
   const button = useRef<HTMLButtonElement>(null);
   const list = useRef<HTMLFieldSetElement>(null);
@@ -27,7 +27,7 @@ export function ReassignButton({ alerts, health, now, hand }: Props) {
     list.current?.querySelector("button")?.focus();
     // If this fails, the topic's handlers can still be chosen.
     call("GET /people").then(
-      (found) => setPeople(found.people.flatMap((one) => (one.ways.length > 0 ? one.id : []))),
+      (found) => setPeople(found.people.filter(({ ways }) => ways.length > 0)),
       () => setPeople([]),
     );
   }, [isOpen]);
@@ -36,8 +36,8 @@ export function ReassignButton({ alerts, health, now, hand }: Props) {
     button.current?.focus();
   };
   const receivers = isOpen ? reassignTargets(alerts, health, now) : [];
-  const listed = receiverNames(receivers.map(({ handler }) => handler));
-  const others = isOpen ? people.filter((person) => !listed.includes(person)) : [];
+  const listed = receivers.map(({ handler, person }) => person ?? handler);
+  const others = isOpen ? people.filter((person) => !listed.includes(person.id)) : [];
   return (
     <>
       <button
@@ -58,7 +58,7 @@ export function ReassignButton({ alerts, health, now, hand }: Props) {
         aria-label="Reassign to"
         onKeyDown={({ key }) => key === "Escape" && close()}
       >
-        {receivers.map(({ handler, hint }: ReassignTarget) => (
+        {receivers.map(({ handler, hint, name }: ReassignTarget) => (
           <button
             key={handler}
             type="button"
@@ -68,7 +68,7 @@ export function ReassignButton({ alerts, health, now, hand }: Props) {
               hand(handler);
             }}
           >
-            <Name>{receiverName(handler)}</Name> {hint !== "" && <small>{hint}</small>}
+            <Name>{name}</Name> {hint !== "" && <small>{hint}</small>}
           </button>
         ))}
         {others.length > 0 && (
@@ -83,7 +83,9 @@ export function ReassignButton({ alerts, health, now, hand }: Props) {
           >
             <option value="">Someone else…</option>
             {others.map((person) => (
-              <option key={person}>{person}</option>
+              <option key={person.id} value={person.id}>
+                {person.name ?? person.id}
+              </option>
             ))}
           </select>
         )}

@@ -1,13 +1,15 @@
 /** Finds the handlers that alerts can be reassigned to: those that all their topics share. */
 
-import { takesReassignments } from "#alert/receiver-name.ts";
 import type { HandlerHealth } from "#api/handlers.ts";
+import { upcoming } from "#api/notification-text.ts";
 import type { Alert } from "../alerts/alert.ts";
 import { formatTime } from "../components/format.ts";
 import { formatDue } from "./ack-format.ts";
 
 export interface ReassignTarget {
   readonly handler: string;
+  readonly name: string;
+  readonly person: string | undefined;
   /** Shown next to the handler, such as "next, in 6 min" or "notified at 03:03". */
   readonly hint: string;
 }
@@ -20,14 +22,31 @@ export function reassignTargets(
 ): readonly ReassignTarget[] {
   const topics = new Set(alerts.map(({ topic }) => topic));
   const known = Map.groupBy(
-    health.filter(({ handler, topic }) => topics.has(topic) && takesReassignments(handler)),
+    health.filter(({ reassignable = true, topic }) => reassignable && topics.has(topic)),
     ({ handler }) => handler,
   );
   const shared = [...known].filter(([, all]) => all.length === topics.size);
-  return shared
-    .map(([handler, all]) => ({ handler, ...hintOf(handler, all, alerts, now) }))
-    .sort((a, b) => a.rank - b.rank)
-    .map(({ handler, hint }) => ({ handler, hint }));
+  const targets = shared
+    .map(([handler, all]) => ({
+      handler,
+      name: all[0]?.name ?? handler,
+      person: all[0]?.person,
+      ...hintOf(handler, all, alerts, now),
+    }))
+    .sort((a, b) => a.rank - b.rank);
+  // A reassignment goes through a person's contact methods from the given one on.
+  const byRecipient = Map.groupBy(targets, ({ handler, person }) =>
+    person === undefined ? `handler ${handler}` : person,
+  );
+  return [...byRecipient.values()].flatMap(([first, ...others]) => {
+    if (first === undefined) return [];
+    const { hint, name, person } = first;
+    const handler = others.reduce(
+      (id, one) => (one.handler < id ? one.handler : id),
+      first.handler,
+    );
+    return { handler, name, person, hint };
+  });
 }
 
 function hintOf(
@@ -41,14 +60,14 @@ function hintOf(
   }
   const [alert] = alerts;
   if (alert === undefined || alerts.length > 1) return { rank: 0, hint: "" };
-  const index = alert.next.findIndex((one) => one.handler === handler);
-  const next = alert.next[index];
+  const planned = upcoming([alert.notifications]);
+  const index = planned.findIndex((one) => one.handler === handler);
+  const next = planned[index]?.next;
   if (next !== undefined) {
     const word = index === 0 ? "next, " : "";
-    return { rank: index - alert.next.length, hint: `${word}${formatDue(next, now)}` };
+    return { rank: index - planned.length, hint: `${word}${formatDue(next, now)}` };
   }
-  const sent = alert.handlers.find((one) => one.handler === handler && one.outcome === "told");
-  if (sent !== undefined)
-    return { rank: 1, hint: `notified at ${formatTime(Date.parse(sent.at))}` };
+  const { sent } = alert.notifications.recipients.find((one) => one.handler === handler) ?? {};
+  if (sent !== undefined) return { rank: 1, hint: `notified at ${formatTime(Date.parse(sent))}` };
   return { rank: 0, hint: "" };
 }

@@ -4,14 +4,13 @@
 
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
-import { receiverName } from "#alert/receiver-name.ts";
 import type { AckBody } from "#api/acks.ts";
+import { formatList } from "#api/notification-text.ts";
 import type { Alert } from "../alerts/alert.ts";
 import { call } from "../api/api.ts";
 import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
 import { pluralize } from "../components/format.ts";
 import { StatusIcon } from "../components/level-icon.tsx";
-import { formatList } from "./ack-format.ts";
 import { useNamePrompt } from "./name-prompt.tsx";
 
 export interface AckActions {
@@ -74,7 +73,7 @@ export function useAckActions(refresh: () => void): AckActions {
       change(`Could not unacknowledge ${all(alerts)}`, alerts, { action: "give back" }),
     reassign: (alerts, handler) =>
       run((user) =>
-        change(`Could not reassign to ${receiverName(handler)}`, alerts, {
+        change(`Could not reassign ${all(alerts)}`, alerts, {
           action: "hand",
           user,
           handler,

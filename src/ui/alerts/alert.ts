@@ -1,8 +1,9 @@
 /** The UI's model of an alert: its start and end, its level over time, and its notifications. */
 
 import type { HandlerHealth } from "#api/handlers.ts";
+import type { AlertNotifications } from "#api/notifications.ts";
 import type { Level as LevelName } from "#api/schema.ts";
-import type { HandlerOutcome, LevelChange, ListedEvent, ListedIncident } from "#api/topics.ts";
+import type { LevelChange, ListedEvent, ListedIncident } from "#api/topics.ts";
 import { durationMs } from "../components/format.ts";
 import type { LevelInterval } from "../components/level-timeline.tsx";
 
@@ -11,7 +12,7 @@ export interface Change extends LevelChange {
   readonly isOld?: boolean;
 }
 
-export interface Alert extends Omit<ListedEvent, "handlers"> {
+export interface Alert extends Omit<ListedEvent, "handlers" | "next" | "spared"> {
   readonly changes: readonly Change[];
   readonly key: string;
   readonly rule: string;
@@ -22,10 +23,11 @@ export interface Alert extends Omit<ListedEvent, "handlers"> {
   /** When the alert was resolved. Infinity while it is firing. */
   readonly endedMs: number;
   readonly runs: readonly LevelInterval[];
-  readonly handlers: readonly HandlerOutcome[];
-  /** The topic had no handlers when the server processed the event. */
-  readonly hadNoHandler: boolean;
+  readonly notifications: AlertNotifications;
 }
+
+/** For a member of an older release, and a list that was loaded without notifications. */
+const UNKNOWN: AlertNotifications = { state: "unknown", recipients: [] };
 
 const RANKS: Readonly<Record<LevelName, number>> = { OK: 0, INFO: 1, WARNING: 2, CRITICAL: 3 };
 
@@ -49,8 +51,7 @@ export function alertOf(event: ListedEvent): Alert {
     beganMs,
     endedMs,
     runs: intervalsOf(event, beganMs, endedMs),
-    handlers: event.handlers ?? [],
-    hadNoHandler: event.handlers?.length === 0,
+    notifications: event.notifications ?? UNKNOWN,
   };
 }
 
@@ -89,27 +90,6 @@ export const HEALTH_TOPIC = "kapacitor";
 /** Returns the task ID for an inline topic such as `main:cpu:alert2`, or else the topic. */
 export function shortTopic(topic: string): string {
   return /^main:(.+):[a-z]+\d+$/i.exec(topic)?.[1] ?? topic;
-}
-
-/** Whether a notification was sent, or another member is responsible for sending it. */
-export function wasNotified({ handlers }: Alert): boolean {
-  return handlers.some(({ outcome }) => outcome === "told" || outcome === "elsewhere");
-}
-
-/**
- * Finds critical alerts that fired without a handler. The topics of `alone` still have none, and
- * the topics of `early` got one later.
- */
-export function findUnnotified(
-  firing: readonly Alert[],
-  handlers: readonly { readonly topic: string }[],
-): { readonly alone: readonly Alert[]; readonly early: readonly Alert[] } {
-  const heard = new Set(handlers.map(({ topic }) => topic));
-  const all = firing.filter(({ level, hadNoHandler }) => level === "CRITICAL" && hadNoHandler);
-  return {
-    alone: all.filter(({ topic }) => !heard.has(topic)),
-    early: all.filter(({ topic }) => heard.has(topic)),
-  };
 }
 
 /** A failing handler, merged across all topics that have a handler with its name. */

@@ -1,9 +1,9 @@
 /** Warnings above the alert list about failing or missing handlers. */
 
-import { isOfRoute, receiverName } from "#alert/receiver-name.ts";
 import type { HandlerHealth } from "#api/handlers.ts";
+import { formatList, hasFailed, wasSent } from "#api/notification-text.ts";
 import { SERVICE_DISABLED } from "#lib/api-error-texts.ts";
-import { formatList } from "../acks/ack-format.ts";
+import { isOfRoute } from "#lib/service-names.ts";
 import { pluralize } from "../components/format.ts";
 import { StatusIcon } from "../components/level-icon.tsx";
 import { escapeHidden, Name, truncateMessage, truncateName } from "../components/name.tsx";
@@ -15,9 +15,7 @@ import {
   FAILURES_SHOWN,
   type FailingHandler,
   failingHandlers,
-  findUnnotified,
   shortTopic,
-  wasNotified,
 } from "./alert.ts";
 
 export function HandlerWarnings({
@@ -29,11 +27,13 @@ export function HandlerWarnings({
 }) {
   const bad = failingHandlers(health);
   const { isLoaded, isRouted } = useRoutedTopics();
-  const { routed = [], others = [] } = Object.groupBy(isLoaded ? firing : [], ({ topic }) =>
-    isRouted(topic) ? "routed" : "others",
+  const critical = isLoaded ? firing.filter(({ level }) => level === "CRITICAL") : [];
+  const { "no-route": lost = [], "not-sent": early = [] } = Object.groupBy(
+    critical,
+    ({ notifications }) => notifications.state,
   );
-  const { alone, early } = findUnnotified(others, health);
-  const unrouted = findUnnotified(routed, []).alone.filter(({ next }) => next.length === 0);
+  const unrouted = lost.filter(({ topic }) => isRouted(topic));
+  const alone = lost.filter(({ topic }) => !isRouted(topic));
   return (
     <>
       {bad.slice(0, FAILURES_SHOWN).map((one) => {
@@ -45,7 +45,8 @@ export function HandlerWarnings({
             <StatusIcon name="failure" />
             <span>
               <strong>
-                <Name>{truncateName(receiverName(one.handler))}</Name>
+                <Name>{truncateName(one.name ?? one.handler)}</Name>
+                {one.method && ` (${one.method})`}
                 {one.health === "broken" ? " is misconfigured" : " is failing"}
                 {isOfRoute(one.handler) ? "." : ` for ${topicsIn(one)}.`}
               </strong>{" "}
@@ -79,7 +80,7 @@ export function HandlerWarnings({
         <p class="error-message">
           <StatusIcon name="failure" />
           <span>
-            <strong>No route has sent {pluralize(unrouted.length, "critical alert")}.</strong>{" "}
+            <strong>No route takes {pluralize(unrouted.length, "critical alert")}.</strong>{" "}
             <a class="link" href="#routes">
               Show routes
             </a>
@@ -129,18 +130,16 @@ function topicsIn({ topics }: FailingHandler): string {
   return formatList(more > 0 ? [...names, pluralize(more, "other topic")] : names);
 }
 
-function hasFailedAt(alert: Alert, { topics, handler }: FailingHandler): boolean {
-  const isBad = (outcome: string): boolean => outcome === "failed" || outcome === "failing";
-  return (
-    topics.includes(alert.topic) &&
-    alert.handlers.some((one) => one.handler === handler && isBad(one.outcome))
+function hasFailedAt({ notifications }: Alert, { topics, handler }: FailingHandler): boolean {
+  // The integrations of routes serve all routed topics.
+  return notifications.recipients.some(
+    (one) =>
+      one.handler === handler &&
+      hasFailed(one) &&
+      (isOfRoute(handler) || topics.includes(one.topic)),
   );
 }
 
-function isMissed(alert: Alert, { topics, handler }: FailingHandler): boolean {
-  return (
-    topics.includes(alert.topic) &&
-    !wasNotified(alert) &&
-    alert.handlers.some((one) => one.handler === handler && one.outcome !== "unwanted")
-  );
+function isMissed(alert: Alert, handler: FailingHandler): boolean {
+  return hasFailedAt(alert, handler) && !alert.notifications.recipients.some(wasSent);
 }

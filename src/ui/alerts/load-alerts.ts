@@ -93,7 +93,13 @@ const isTooLong = ({ states }: EventList): boolean =>
 /** The page filters a short list itself with each key press, except by regular expressions. */
 function useList(filter: string, page: number): Polled<EventList> & { readonly view: string } {
   const last = useRef<Polled<EventList> & { readonly view: string }>(undefined);
-  const all = { "min-level": "INFO", recovered: "1d", "by-state": true, limit: PAGE_SIZE };
+  const all = {
+    "min-level": "INFO",
+    recovered: "1d",
+    "by-state": true,
+    limit: PAGE_SIZE,
+    notifications: true,
+  };
   const some = { ...all, filter, offset: (page - 1) * PAGE_SIZE };
   const needsServer = hasRegex(filter);
   const short = needsServer ? { ...all, filter } : all;

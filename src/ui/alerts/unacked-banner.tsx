@@ -1,11 +1,11 @@
 /** The banner about unacknowledged critical alerts and their next escalation. */
 
-import { formatDue, isUnacknowledged, nextEscalation } from "../acks/ack-format.ts";
-import { Recipient } from "../acks/notification-status.tsx";
+import { upcoming, wasSent } from "#api/notification-text.ts";
+import { formatDue, isUnacknowledged } from "../acks/ack-format.ts";
 import type { AckActions } from "../acks/use-ack-actions.tsx";
 import { pluralize } from "../components/format.ts";
 import { StatusIcon } from "../components/level-icon.tsx";
-import { truncateMessage } from "../components/name.tsx";
+import { Name, truncateMessage } from "../components/name.tsx";
 import type { Alert } from "./alert.ts";
 import { type Alerts, loadUnacknowledged } from "./load-alerts.ts";
 
@@ -37,7 +37,8 @@ export function UnackedBanner({
     count === unacknowledged.length
       ? ackActions.acknowledge(unacknowledged)
       : ackActions.acknowledgeAll(() => loadUnacknowledged({ "min-level": "CRITICAL", filter }));
-  const next = nextEscalation(unacknowledged);
+  const planned = upcoming(unacknowledged.map(({ notifications }) => notifications));
+  const next = planned.find((one) => one.person !== undefined || !wasSent(one));
   const isOne = count === 1;
   return (
     <p class="error-message unacked-banner">
@@ -53,7 +54,7 @@ export function UnackedBanner({
         </b>{" "}
         {next !== undefined && (
           <>
-            <Recipient handler={next.handler} /> will be notified {formatDue(next, now)}.{" "}
+            <Name>{next.name}</Name> will be notified {formatDue(next.next, now)}.{" "}
           </>
         )}
         <button type="button" class="act acknowledge" onClick={take}>

@@ -1,15 +1,16 @@
-/** The Acknowledgement section of the alert details, with its actions. */
+/** The section of an alert's page that says who has it, with the actions. */
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef } from "preact/hooks";
+import { assigneeStatement } from "#api/notification-text.ts";
+import { timeWords } from "../acks/ack-format.ts";
 import { ReassignButton } from "../acks/reassign-button.tsx";
 import type { AckActions } from "../acks/use-ack-actions.tsx";
 import { escapeHidden } from "../components/name.tsx";
-import type { AckState } from "./ack-state.ts";
 import type { EventData } from "./load-event.ts";
+import { Notified } from "./next-steps.tsx";
 
 interface Props {
-  readonly ackState: AckState;
   readonly data: EventData;
   readonly now: number;
   readonly ackActions: AckActions;
@@ -17,31 +18,35 @@ interface Props {
   readonly children: ComponentChildren;
 }
 
-export function AckPanel({ ackState, data, now, ackActions, children }: Props) {
-  const { state, title, headline, detail } = ackState;
-  const { alert, health } = data;
+export function AckPanel({ data, now, ackActions, children }: Props) {
+  const { alert, health, timeline } = data;
+  const { acknowledged: ack, notifications } = alert;
+  const isMine = ack?.user === ackActions.name;
+  const isOver = alert.level === "OK";
+  const { text, detail } = assigneeStatement(notifications, timeWords(now), isMine);
+  const headline = isOver ? timeline.response && `${timeline.response}.` : text;
   const statusRef = useRef<HTMLParagraphElement>(null);
   // The pressed button has unmounted, so move the focus to the new status.
   useEffect(() => {
     if (document.activeElement === document.body) statusRef.current?.focus({ preventScroll: true });
-  }, [state]);
+  }, [headline]);
   const acknowledge = (): void => ackActions.acknowledge([alert]);
-  const isMine = alert.acknowledged?.user === ackActions.name;
   return (
     <section class="explanation" aria-labelledby="who-title">
-      <h2 id="who-title">{title}</h2>
+      <h2 id="who-title">{isOver ? "Who had it" : "Who has it"}</h2>
       <p ref={statusRef} tabIndex={-1}>
         <strong>{escapeHidden(headline)}</strong>
         {escapeHidden(detail)}
       </p>
-      {state !== "over" && (
+      <Notified answers={[notifications]} />
+      {!isOver && (
         <div class="go">
-          {state === "waiting" && (
+          {ack === null && (
             <button type="button" class="primary" onClick={acknowledge}>
               Acknowledge
             </button>
           )}
-          {(state === "others" || state === "asked") && (
+          {ack !== null && (!isMine || ack.asked !== null) && (
             <button type="button" class="act" onClick={acknowledge}>
               {isMine ? "Keep assigned to me" : "Assign to me"}
             </button>
@@ -52,7 +57,7 @@ export function AckPanel({ ackState, data, now, ackActions, children }: Props) {
           />
           {children}
           {isMine && (
-            <button type="button" class="link" onClick={() => ackActions.unacknowledge([alert])}>
+            <button type="button" class="act" onClick={() => ackActions.unacknowledge([alert])}>
               Unacknowledge
             </button>
           )}

@@ -1,31 +1,33 @@
-/** The alert details page: acknowledgement, notifications, timeline and metadata. */
+/** An alert's page: what is wrong, its chart, who has it, what happens next, and its timeline. */
 
 import { useEffect, useState } from "preact/hooks";
-import { shellWord } from "#lib/formats/shell-word.ts";
+import type { AlertRoutes } from "#api/alert-routes.ts";
+import type { IncidentEntry } from "#api/incidents.ts";
+import type { NotificationState } from "#api/notifications.ts";
+import { DAY_MS } from "#lib/time-units.ts";
+import { formatLabels } from "#matchers/label-text.ts";
 import { useAckActions } from "../acks/use-ack-actions.tsx";
-import { shortTopic } from "../alerts/alert.ts";
-import { type ApiError, call } from "../api/api.ts";
+import type { Alert } from "../alerts/alert.ts";
+import type { ApiError } from "../api/api.ts";
 import { type Polled, usePolled } from "../api/polled.ts";
 import { StaleWarning } from "../components/loading.tsx";
-import { escapeHidden, Name } from "../components/name.tsx";
+import { escapeHidden } from "../components/name.tsx";
 import { linkTo, type Route } from "../components/route.ts";
 import { BackLink } from "../components/scroll-restore.tsx";
 import { setTitle } from "../components/title.ts";
-import { useRoutedTopics } from "../routes/use-routed-topics.ts";
-
+import { editLink } from "../handlers/edit-link.ts";
+import { InhibitedBy } from "../routes/inhibited-by.tsx";
+import { useRouting } from "../routes/recipients.tsx";
 import { AckPanel } from "./ack-panel.tsx";
-import { ackStateOf } from "./ack-state.ts";
-import { explainDelivery, receiversOf } from "./delivery-explanation.ts";
-import { EscalationTimeline } from "./escalation-timeline.tsx";
+import { AlertChart } from "./chart.tsx";
 import { type EventData, loadEvent } from "./load-event.ts";
+import { NextSteps } from "./next-steps.tsx";
 import { Note } from "./note.tsx";
 import { OrphanedPanel } from "./orphaned-panel.tsx";
-import { formatEscalations } from "./pending-escalations.ts";
 import { loadRecentHistory, type RecentHistory } from "./recent-history.ts";
-import { RoutingPanel } from "./routing-panel.tsx";
-import { Silencing } from "./silencing.tsx";
-import { DeliveryExplanation, Facts, Receivers, State, Title } from "./summary.tsx";
-import { buildTimeline } from "./timeline.ts";
+import { ActiveSilence, SilenceButton } from "./silencing.tsx";
+import { Description, Facts, Labels, State, Title } from "./summary.tsx";
+import { Timeline } from "./timeline.tsx";
 
 const EVERY_MS = 2000;
 /** The 30-day history changes slowly, so it is polled less often. */
@@ -76,70 +78,112 @@ interface AlertDetailsProps {
   readonly polled: Polled<EventData>;
 }
 
-const NOTHING: ReadonlyMap<string, string> = new Map();
-
-function AlertDetails({ data, past, polled }: AlertDetailsProps) {
-  const { alert, details } = data;
-  const [isWhole, setWhole] = useState(false);
-  const known = { ...data, members: past?.members ?? NOTHING, values: past?.values ?? NOTHING };
-  const now = polled.at;
-  const timeline = buildTimeline(alert, known, { now, isWhole });
-  const ackActions = useAckActions(polled.refresh);
-  const query = { topic: alert.topic, id: alert.id };
-  const isOver = alert.level === "OK" && data.ack !== undefined;
-  const incident = usePolled(
-    `response ${isOver} ${alert.key}`,
-    async (signal) => {
-      if (!isOver) return "";
-      const { alerts, response } = await call("GET /alerts/incident", { query, signal });
-      return (
-        alerts.findLast(({ id, topic }) => id === alert.id && topic === alert.topic)?.response ??
-        response
-      );
-    },
-    PAST_MS,
-  );
-  const ackState = ackStateOf(alert, known, {
-    name: ackActions.name,
-    now,
-    response: incident.data,
-  });
-  const { isRouted } = useRoutedTopics();
-  const explanation = explainDelivery(alert.topic, known, shellWord, isRouted(alert.topic));
+function AlertDetails({ data, past, polled: { at: now, refresh } }: AlertDetailsProps) {
+  const { alert, details, silence } = data;
+  const { topic, id, notifications } = alert;
+  const ackActions = useAckActions(refresh);
+  const found = useRouting({ topic, id });
+  const isInhibited = notifications.recipients.some(({ state }) => state === "inhibited");
+  const causes = {
+    silenced: silence && <ActiveSilence {...{ silence, refresh }} />,
+    inhibited: isInhibited && found?.["inhibited-by"] && <InhibitedBy found={found} />,
+  };
+  const task = alert.task || (past?.task ?? "");
   return (
     <div class="event-body">
-      <div>
+      <div class="wide">
         <BackLink page="alerts">Alerts</BackLink>
         <State {...{ alert, now }} />
         <Title text={escapeHidden(alert.title)} />
-        <p class="tags">
-          <Name>{shortTopic(alert.topic)}</Name>
-          {Object.entries(alert.tags ?? {}).map(([key, value]) => (
-            <Name key={key}>{`${key}=${value}`}</Name>
-          ))}
-          <a class="link" href={linkTo("incident", query)}>
+        <Description text={alert.description} />
+        <Labels
+          labels={{ alertname: alert.rule, ...alert.tags }}
+          links={alert.links ?? past?.links ?? []}
+        >
+          <a class="link" href={linkTo("incident", { topic, id })}>
             Incident
           </a>
-        </p>
-        {ackState !== undefined && (
-          <AckPanel {...{ ackState, data, now, ackActions }}>
-            <Silencing data={data} refresh={polled.refresh} />
-          </AckPanel>
-        )}
-        <OrphanedPanel user={ackActions.name} {...{ alert, refresh: polled.refresh }} />
-        {(ackState === undefined || explanation.isProblem) && (
-          <DeliveryExplanation explanation={explanation} isSecond={ackState !== undefined} />
-        )}
-        <RoutingPanel alert={alert} />
-        <Receivers receivers={receiversOf(known)} {...{ next: alert.next, now }} />
-        <Facts {...{ alert, details, past }} />
+          {task !== "" && (
+            <a class="link" href={linkTo("editor", { id: task })}>
+              Edit rule
+            </a>
+          )}
+        </Labels>
       </div>
-      <EscalationTimeline
-        {...{ alert, timeline, now, task: past?.task ?? "", showAll: () => setWhole(true) }}
-        next={formatEscalations(alert.next, data.defined, now)}
-      >
+      <AlertChart {...{ alert, task, now }} />
+      <div>
+        <AckPanel {...{ data, now, ackActions }}>
+          {silence === undefined && <SilenceButton {...{ alert, refresh }} />}
+        </AckPanel>
+        <OrphanedPanel user={ackActions.name} {...{ alert, refresh }} />
+        <NextSteps answers={[notifications]} now={now} causes={alert.level === "OK" ? {} : causes}>
+          {found && <RoutingLink {...{ alert, found }} />}
+        </NextSteps>
+      </div>
+      <div>
+        <AlertTimeline {...{ data, past, now }} />
         {alert.acknowledged !== null && <Note add={(text) => ackActions.addNote(alert, text)} />}
-      </EscalationTimeline>
+      </div>
+      <Facts {...{ alert, details, past }} />
     </div>
+  );
+}
+
+/** Leads to the routes that the alert takes, or to the form for a topic that has no handler. */
+function RoutingLink({
+  alert: { notifications, topic },
+  found,
+}: {
+  alert: Alert;
+  found: AlertRoutes;
+}) {
+  if (found.labels !== undefined && found.file !== "")
+    return (
+      <a class="link" href={linkTo("routes", { labels: formatLabels(found.labels) })}>
+        Show routes
+      </a>
+    );
+  if (notifications.state !== "no-route") return null;
+  return found.labels === undefined ? (
+    <a class="primary" href={editLink(topic)}>
+      Add handler
+    </a>
+  ) : (
+    <a class="primary" href="#routes">
+      Open Routes
+    </a>
+  );
+}
+
+const STATED_ABOVE: Partial<Record<NotificationState, IncidentEntry["kind"]>> = {
+  failed: "failed",
+  retrying: "failed",
+  silenced: "muted",
+  inhibited: "muted",
+  muted: "muted",
+};
+
+/** Shows the last 24 hours and the whole latest firing, until it is expanded. */
+function AlertTimeline({
+  data: { alert, timeline },
+  past,
+  now,
+}: Omit<AlertDetailsProps, "polled"> & { now: number }) {
+  const [isWhole, setWhole] = useState(false);
+  const sinceMs = Math.floor(Math.min(alert.beganMs, now - DAY_MS));
+  const recent = timeline.entries.filter(({ time }) => isWhole || Date.parse(time) >= sinceMs);
+  // The other sections say what is in the way now.
+  const stated = STATED_ABOVE[alert.notifications.state];
+  const entries = recent.filter(
+    ({ kind, time }) => kind !== stated || Date.parse(time) < alert.beganMs,
+  );
+  return (
+    <Timeline entries={entries} valuesOf={({ time }) => past?.values.get(Date.parse(time))}>
+      {recent.length < timeline.entries.length && (
+        <button type="button" class="link" onClick={() => setWhole(true)}>
+          Show earlier events
+        </button>
+      )}
+    </Timeline>
   );
 }

@@ -2,9 +2,8 @@
 
 import type { HistoryEvent } from "#api/history.ts";
 import { DAY_MS } from "#lib/time-units.ts";
-import { call, listHistory } from "../api/api.ts";
+import { listHistory } from "../api/api.ts";
 import type { LevelInterval } from "../components/level-timeline.tsx";
-import { evaluationKey } from "./timeline.ts";
 
 export const DAYS = 30;
 
@@ -23,9 +22,8 @@ export interface RecentHistory {
   readonly task: string;
   /** Fields whose value is a URL, such as a runbook. */
   readonly links: readonly Link[];
-  /** Formatted field values, by `evaluationKey`. */
-  readonly values: ReadonlyMap<string, string>;
-  readonly members: ReadonlyMap<string, string>;
+  /** Formatted field values, by the time of the data in Unix ms. */
+  readonly values: ReadonlyMap<number, string>;
 }
 
 export async function loadRecentHistory(
@@ -33,14 +31,11 @@ export async function loadRecentHistory(
   id: string,
   signal: AbortSignal,
 ): Promise<RecentHistory> {
-  const [{ events }, cluster] = await Promise.all([
-    listHistory<keyof HistoryEvent>(
-      [],
-      { topic: [topic], id: [id], since: `${DAYS}d`, limit: 1000 },
-      signal,
-    ),
-    call("GET /cluster", { signal }),
-  ]);
+  const { events } = await listHistory<keyof HistoryEvent>(
+    [],
+    { topic: [topic], id: [id], since: `${DAYS}d`, limit: 1000 },
+    signal,
+  );
   const to = Date.now();
   const from = to - DAYS * DAY_MS;
   return {
@@ -50,8 +45,7 @@ export async function loadRecentHistory(
     to,
     task: events.find(({ task }) => task !== "")?.task ?? "",
     links: events.find(({ links }) => links !== undefined)?.links ?? [],
-    values: new Map(events.map((event) => [evaluationKey(event), valuesOf(event)])),
-    members: new Map(cluster.members.map((member) => [member.id, member["api-address"]])),
+    values: new Map(events.map((event) => [Date.parse(event.time), valuesOf(event)])),
   };
 }
 
@@ -91,7 +85,7 @@ function valuesOf({ fields }: Entry): string {
     .filter(([, value]) => !isAddress(value))
     .slice(0, VALUES_MAX)
     .map(([name, value]) => `${name} ${shownValue(value)}`);
-  return shown.length === 0 ? "" : `${shown.join(", ")}.`;
+  return shown.join(", ");
 }
 
 function shownValue(value: string | number | boolean): string {

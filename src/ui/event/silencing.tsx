@@ -10,10 +10,12 @@ import { AlertSilence } from "../silences/alert-silence.tsx";
 import { defaultMatchers } from "../silences/draft.ts";
 import type { EventData } from "./load-event.ts";
 
-export function Silencing({ data, refresh }: { data: EventData; refresh: () => void }) {
-  const { alert, muted, silences } = data;
-  const [chosen, setChosen] = useState<ReadonlySet<string>>();
-  const silence = silences.find(({ id }) => id === alert.silence);
+interface Props {
+  readonly silence: NonNullable<EventData["silence"]>;
+  readonly refresh: () => void;
+}
+
+export function ActiveSilence({ silence, refresh }: Props) {
   const [errorText, setErrorText] = useState("");
   const end = async (id: string): Promise<void> => {
     await call("DELETE /alerts/silences/:id", { params: { id } }).catch((error: ApiError) =>
@@ -21,27 +23,37 @@ export function Silencing({ data, refresh }: { data: EventData; refresh: () => v
     );
     refresh();
   };
-  if (silence !== undefined) {
-    const covered = muted[silence.id] ?? 0;
-    return (
-      <p class="go aside silenced">
-        <StatusIcon name="muted" />
-        <span>
-          Silenced by <Name>{silence.author}</Name> until <Time at={Date.parse(silence.ends)} />
-        </span>
-        <ConfirmButton
-          action="Expire"
-          target="silence"
-          warning={`This silence matches ${pluralize(covered, "alert")}.`}
-          skipsConfirmation={covered < 2}
-          onConfirm={() => end(silence.id)}
-        />
-        {errorText !== "" && (
-          <span class="failure">Could not expire the silence: {escapeHidden(errorText)}</span>
+  const { covered } = silence;
+  return (
+    <p class="go aside silenced">
+      <StatusIcon name="muted" />
+      <span>
+        Silenced by <Name>{silence.author}</Name> until <Time at={Date.parse(silence.ends)} />
+        {silence.comment !== "" && (
+          <>
+            : <q>{escapeHidden(silence.comment)}</q>
+          </>
         )}
-      </p>
-    );
-  }
+      </span>
+      <ConfirmButton
+        action="Expire"
+        target="silence"
+        warning={`This silence matches ${pluralize(covered, "alert")}.`}
+        skipsConfirmation={covered < 2}
+        onConfirm={() => end(silence.id)}
+      />
+      {errorText !== "" && (
+        <span class="failure">Could not expire the silence: {escapeHidden(errorText)}</span>
+      )}
+    </p>
+  );
+}
+
+export function SilenceButton({
+  alert,
+  refresh,
+}: Pick<EventData, "alert"> & Pick<Props, "refresh">) {
+  const [chosen, setChosen] = useState<ReadonlySet<string>>();
   if (chosen === undefined) {
     return (
       <button type="button" class="act" onClick={() => setChosen(defaultMatchers(alert))}>

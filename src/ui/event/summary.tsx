@@ -1,18 +1,15 @@
 /** The summary sections of the alert details page. */
 
-import { Fragment } from "preact";
+import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
-import { isUngroupedId } from "#alert/alert-title.ts";
-import { receiverName } from "#alert/receiver-name.ts";
-import type { PendingEscalation } from "#api/topics.ts";
 import { shellWord } from "#lib/formats/shell-word.ts";
-import { formatDue } from "../acks/ack-format.ts";
 import { formatDuration, pluralize } from "../components/format.ts";
-import { Command, LevelIcon, StatusIcon, Time } from "../components/level-icon.tsx";
+import { LabelChip } from "../components/label-chip.tsx";
+import { LevelIcon, Time } from "../components/level-icon.tsx";
 import { LevelTimeline } from "../components/level-timeline.tsx";
 import { escapeHidden, Name } from "../components/name.tsx";
 import { linkTo } from "../components/route.ts";
-import type { Explanation, Receiver } from "./delivery-explanation.ts";
+import { editLink } from "../handlers/edit-link.ts";
 import type { EventData } from "./load-event.ts";
 import { DAYS, type RecentHistory } from "./recent-history.ts";
 
@@ -63,67 +60,33 @@ export function Title({ text }: { text: string }) {
   );
 }
 
-/**
- * Explains the outcome of the notifications. `isSecond` is set below the Acknowledgement section.
- */
-export function DeliveryExplanation({
-  explanation,
-  isSecond,
-}: {
-  explanation: Explanation;
-  isSecond: boolean;
-}) {
+interface LabelsProps {
+  readonly labels: Readonly<Record<string, string>>;
+  readonly links: readonly { readonly name: string; readonly url: string }[];
+  readonly children?: ComponentChildren;
+}
+
+export function Labels({ labels, links, children }: LabelsProps) {
   return (
-    <section class={`explanation ${isSecond ? "second" : ""}`} aria-labelledby="why-title">
-      <h2 id="why-title">{explanation.title}</h2>
-      <p>
-        <strong>
-          {escapeHidden(explanation.headline)}{" "}
-          {explanation.quote !== "" && <q>{escapeHidden(explanation.quote)}</q>}
-        </strong>
-        {escapeHidden(explanation.detail)}
-      </p>
-      {explanation.command !== "" && <Command text={explanation.command} />}
-      {explanation.fix !== undefined && (
-        <a class="primary" href={explanation.fix.link}>
-          {escapeHidden(explanation.fix.label)}
+    <p class="chips">
+      {Object.entries(labels).map(([name, value]) => (
+        <LabelChip key={name} {...{ name, value }} />
+      ))}
+      {links.map(({ name, url }) => (
+        <a key={name} class="link" href={url} target="_blank" rel="noreferrer">
+          {escapeHidden(name)}
         </a>
-      )}
-    </section>
+      ))}
+      {children}
+    </p>
   );
 }
 
-interface ReceiversProps {
-  readonly receivers: readonly Receiver[];
-  readonly next: readonly PendingEscalation[];
-  readonly now: number;
-}
-
-/** Lists the outcome for each handler, followed by the pending escalations. */
-export function Receivers({ receivers, next, now }: ReceiversProps) {
-  if (receivers.length + next.length === 0) return null;
-  return (
-    <ul class="receivers" aria-label="Recipients">
-      {receivers.map(({ handler, icon, statusText, more }) => (
-        <li key={handler}>
-          <StatusIcon name={icon} />
-          <b>
-            <Name>{receiverName(handler)}</Name>
-          </b>
-          <span class={icon}>{statusText}</span>
-          {more !== "" && <p>{escapeHidden(more)}</p>}
-        </li>
-      ))}
-      {next.map((one) => (
-        <li key={`next ${one.handler}`} class="next">
-          <StatusIcon name="waiting" />
-          <b>
-            <Name>{receiverName(one.handler)}</Name>
-          </b>
-          <span>{formatDue(one, now)}</span>
-        </li>
-      ))}
-    </ul>
+export function Description({ text = "" }: { text: string | undefined }) {
+  return text === "" ? null : (
+    <p class="description" dir="auto">
+      {text}
+    </p>
   );
 }
 
@@ -134,81 +97,74 @@ interface FactsProps {
 }
 
 export function Facts({ alert, details, past }: FactsProps) {
-  const { id, topic, message, level } = alert;
+  const { id, topic, message, level, notifications } = alert;
+  const task = alert.task || past?.task;
   return (
-    <dl class="facts">
-      {alert.description !== undefined && (
-        <>
-          <dt>Description</dt>
-          <dd dir="auto">{escapeHidden(alert.description)}</dd>
-        </>
-      )}
-      <dt>Rule</dt>
-      <dd>
-        <Name>{alert.rule}</Name>
-      </dd>
-      {!isUngroupedId(id) && (
-        <>
-          <dt>Alert ID</dt>
-          <dd>
-            <Name>{id}</Name>
-          </dd>
-        </>
-      )}
-      {details !== "" && details !== message && (
-        <>
-          <dt>Details</dt>
-          <dd>
-            <details>
-              <summary>Payload</summary>
-              <pre class="details">{escapeHidden(details)}</pre>
-            </details>
-          </dd>
-        </>
-      )}
-      {(alert.links ?? past?.links)?.map(({ name, url }) => (
-        <Fragment key={name}>
-          <dt>
-            <Name>{name}</Name>
-          </dt>
-          <dd>
-            <a class="link" href={url} rel="noreferrer">
-              {escapeHidden(url)}
-            </a>
-          </dd>
-        </Fragment>
-      ))}
-      {past !== undefined && past.task !== "" && (
-        <>
-          <dt>Task</dt>
-          <dd>
-            <a class="link" href={linkTo("task", { id: past.task })}>
-              <Name>{past.task}</Name>
-            </a>
-            {" · "}
-            <a class="link" href={linkTo("editor", { id: past.task })}>
-              Edit rule
-            </a>
-          </dd>
-        </>
-      )}
+    <div class="wide">
       {past !== undefined && past.runs.length > 0 && (
-        <>
+        <dl class="facts">
           <dt>Last {DAYS} days</dt>
           <dd>
             {past.count === 0 ? "Fired before this period" : pluralize(past.count, "time")}
             <LevelTimeline {...past} />
           </dd>
-        </>
+        </dl>
       )}
-      <dt>CLI</dt>
-      <dd>
-        {(level === "OK" ? ["trace"] : ["ack", "trace"]).map((verb) => (
-          <code key={verb}>
-            kapacitor alert {verb} {shellWord(topic)} {shellWord(id)}
-          </code>
-        ))}
-      </dd>
-    </dl>
+      <details class="machinery">
+        <summary>Details</summary>
+        <dl class="facts">
+          <dt>Topic</dt>
+          <dd>
+            <Name>{topic}</Name>
+          </dd>
+          <dt>Alert ID</dt>
+          <dd>
+            <Name>{id}</Name>
+          </dd>
+          {task && (
+            <>
+              <dt>Task</dt>
+              <dd>
+                <a class="link" href={linkTo("task", { id: task })}>
+                  <Name>{task}</Name>
+                </a>
+              </dd>
+            </>
+          )}
+          {notifications.recipients.length > 0 && <dt>Handlers</dt>}
+          {notifications.recipients.length > 0 && (
+            <dd>
+              {notifications.recipients.map((one) => (
+                <p key={`${one.topic} ${one.handler}`}>
+                  <a
+                    class="link"
+                    href={editLink(one.topic, one.handler.replace(/(?<!^global):.*/, ""))}
+                  >
+                    <Name>{one.handler}</Name>
+                  </a>{" "}
+                  {escapeHidden(one.cause ? `${one.state}: ${one.cause}` : one.state)}
+                </p>
+              ))}
+            </dd>
+          )}
+          {details !== "" && details !== message && (
+            <>
+              <dt>Payload</dt>
+              <dd>
+                <pre class="details">{escapeHidden(details)}</pre>
+              </dd>
+            </>
+          )}
+          <dt>CLI</dt>
+          <dd>
+            {(level === "OK" ? ["trace"] : ["ack", "trace"]).map((verb) => (
+              <code key={verb}>
+                kapacitor alert {verb} {shellWord(topic)} {shellWord(id)}
+              </code>
+            ))}
+          </dd>
+        </dl>
+      </details>
+    </div>
   );
 }

@@ -1,8 +1,8 @@
 /** The form that creates or edits a handler. */
 
 import { useEffect, useRef, useState } from "preact/hooks";
-import { kindName } from "#alert/receiver-name.ts";
 import type { Night } from "#api/oncall-report.ts";
+import { kindName } from "#lib/service-names.ts";
 import { type ApiError, call } from "../api/api.ts";
 import { type Definition, handlerCommand } from "../components/commands.ts";
 import { useInitialFocus, useRestoreFocus } from "../components/focus.ts";

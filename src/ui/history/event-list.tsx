@@ -1,7 +1,6 @@
 /** The paginated list of level changes and marks, newest first. */
 
 import { useEffect, useState } from "preact/hooks";
-import { receiverNames } from "#alert/receiver-name.ts";
 import type { HistoryEvent, Mark } from "#api/history.ts";
 import { shortTopic } from "../alerts/alert.ts";
 import { type ApiError, listHistory } from "../api/api.ts";
@@ -100,7 +99,7 @@ function Line({ event }: { event: HistoryEvent }) {
   // Use each handler's last outcome, because it may have sent the event after a silence expired.
   const last = [...new Map(handlers.map((one) => [one.handler, one])).values()];
   const names = (outcome: string): string =>
-    receiverNames(last.filter((one) => one.outcome === outcome).map((one) => one.handler))
+    [...new Set(last.flatMap((one) => (one.outcome === outcome ? (one.name ?? one.handler) : [])))]
       .map(truncateName)
       .join(", ");
   const [notified, failed] = [names("told"), names("failed")];

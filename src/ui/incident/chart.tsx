@@ -2,8 +2,7 @@
 
 import { useState } from "preact/hooks";
 import type { Incident } from "#api/incidents.ts";
-import { MINUTE_MS } from "#lib/time-units.ts";
-import { ShowChartButton } from "../event/escalation-timeline.tsx";
+import { chartRange, ShowChartButton } from "../event/chart.tsx";
 import { Lanes } from "../event/lanes.tsx";
 import { loadValues, type Values } from "../event/values.tsx";
 
@@ -16,22 +15,27 @@ interface Props {
 export function IncidentChart({ incident, alert, now }: Props) {
   const [values, setValues] = useState<Values>();
   const endOf = (ended: string | null): number => (ended === null ? now : Date.parse(ended));
-  const [beganMs, endedMs] = [Date.parse(incident.began), endOf(incident.ended)];
-  const marginMs = Math.max(MINUTE_MS, (endedMs - beganMs) / 5);
-  const [from, to] = [beganMs - marginMs, Math.max(endedMs, Math.min(now, endedMs + marginMs))];
-  const runs = incident.alerts.map(({ began, ended, level }) => ({
-    level,
-    from: Date.parse(began),
-    to: endOf(ended),
-  }));
+  const { from, to } = chartRange(Date.parse(incident.began), endOf(incident.ended), now);
+  const runs = incident.alerts.flatMap(
+    ({ began, ended, level, changes = [{ level, time: began }] }) =>
+      changes.flatMap((one, i) =>
+        one.level === "OK"
+          ? []
+          : {
+              level: one.level,
+              from: Date.parse(one.time),
+              to: endOf(changes[i + 1]?.time ?? ended),
+            },
+      ),
+  );
   const peak = incident.counts.reduce((max, { firing }) => Math.max(max, firing), 1);
   const steps = incident.counts.map(
     ({ firing, time }) =>
       `H${(100 * (Date.parse(time) - from)) / (to - from)}V${100 - (100 * firing) / peak}`,
   );
   return (
-    <>
-      <Lanes {...{ runs, values, from, to, now }} lines={[]} next={[]}>
+    <div class="wide">
+      <Lanes {...{ runs, values, from, to, now }}>
         {peak > 1 && (
           <>
             <span>
@@ -53,6 +57,6 @@ export function IncidentChart({ incident, alert, now }: Props) {
           onFound={setValues}
         />
       )}
-    </>
+    </div>
   );
 }

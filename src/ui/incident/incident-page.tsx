@@ -1,7 +1,7 @@
 /** The page that every message links to: one incident, during and after it. */
 
 import { useEffect, useState } from "preact/hooks";
-import type { Incident, IncidentEntry } from "#api/incidents.ts";
+import type { Incident } from "#api/incidents.ts";
 import { shellWord } from "#lib/formats/shell-word.ts";
 import { useNamePrompt } from "../acks/name-prompt.tsx";
 import { call } from "../api/api.ts";
@@ -10,14 +10,15 @@ import { useCanRespond } from "../api/user.ts";
 import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
 import { CopyButton } from "../components/copy-button.tsx";
 import { formatDuration, pluralize } from "../components/format.ts";
-import { Command, LevelIcon, StatusIcon, Time } from "../components/level-icon.tsx";
+import { Command, LevelIcon } from "../components/level-icon.tsx";
 import { StaleWarning } from "../components/loading.tsx";
-import { escapeHidden, Name } from "../components/name.tsx";
+import { escapeHidden } from "../components/name.tsx";
 import { linkTo, type Route } from "../components/route.ts";
 import { BackLink } from "../components/scroll-restore.tsx";
 import { setTitle } from "../components/title.ts";
 import { Note } from "../event/note.tsx";
-import { State, Title } from "../event/summary.tsx";
+import { Description, Labels, State, Title } from "../event/summary.tsx";
+import { Timeline } from "../event/timeline.tsx";
 import { IncidentChart } from "./chart.tsx";
 import { IncidentResponse } from "./response.tsx";
 
@@ -68,79 +69,34 @@ export function IncidentPage({ route }: { route: Route }) {
     <>
       <StaleWarning polled={polled} />
       <div key={key} class="event-body incident">
-        <div>
+        <div class="wide">
           <BackLink page="alerts">Alerts</BackLink>
           <State alert={{ ...span, level: ended === null ? level : "OK" }} now={now} />
           <Title text={escapeHidden(incident.title)} />
-          <p class="tags">
-            {Object.entries(labels).map((pair) => (
-              <Name key={pair[0]}>{pair.join("=")}</Name>
-            ))}
-            {links.map(({ name, url }) => (
-              <a key={name} class="link" href={url} target="_blank" rel="noreferrer">
-                {escapeHidden(name)}
-              </a>
-            ))}
-          </p>
-          <section class="explanation second">
-            <strong>{escapeHidden(incident.response)}.</strong>
-            {ended === null && (
-              <IncidentResponse
-                {...{ incident, refresh }}
-                startsSilence={route.query.has("silence")}
-              />
-            )}
-          </section>
-          {description !== "" && (
-            <p class="description" dir="auto">
-              {description}
-            </p>
-          )}
+          <Description text={description} />
+          <Labels {...{ labels, links }} />
+        </div>
+        <IncidentChart {...{ incident, now }} alert={own} />
+        <div>
+          <IncidentResponse {...{ incident, refresh }} startsSilence={route.query.has("silence")} />
+          <Alerts {...{ incident, now }} />
         </div>
         <div class="story">
-          <IncidentChart {...{ incident, now }} alert={own} />
-          <h2 class="caption">Timeline</h2>
-          <ol class="steps" aria-label="Timeline">
-            {incident.timeline.map((entry) => (
-              <Entry key={entry.time + entry.text} entry={entry} />
-            ))}
-          </ol>
+          <Timeline entries={incident.timeline} />
           {canRespond && <Note add={addNote} />}
           <ErrorMessage text={errorText} />
           {prompt}
           <h2 class="caption">Post-mortem</h2>
           <CopyButton label="Copy as Markdown" text={incident.markdown} />
-          <Command
-            text={`kapacitor alert incident ${shellWord(topic)} ${shellWord(id)} -at ${own?.began ?? ended ?? new Date(now).toISOString()}`}
-          />
+          <details class="machinery">
+            <summary>Details</summary>
+            <Command
+              text={`kapacitor alert incident ${shellWord(topic)} ${shellWord(id)} -at ${own?.began ?? ended ?? new Date(now).toISOString()}`}
+            />
+          </details>
         </div>
-        <Alerts {...{ incident, now }} />
       </div>
     </>
-  );
-}
-
-const ICONS = {
-  notified: "success",
-  failed: "failure",
-  muted: "muted",
-  acknowledged: "acked",
-  handover: "moved",
-  note: "note",
-} as const;
-
-function Entry({ entry: { kind, level, text, time } }: { entry: IncidentEntry }) {
-  const isRoutine = kind === "notified" || kind === "muted";
-  return (
-    <li>
-      <span>
-        <Time at={Date.parse(time)} seconds />
-      </span>
-      {kind === "level" ? <LevelIcon level={level} isNamed /> : <StatusIcon name={ICONS[kind]} />}
-      <p class={kind === "failed" ? "failure" : ""}>
-        {isRoutine ? <span>{escapeHidden(text)}</span> : <b>{escapeHidden(text)}</b>}
-      </p>
-    </li>
   );
 }
 
@@ -149,7 +105,7 @@ const ALERTS_SHOWN = 8;
 function Alerts({ incident: { alerts, size }, now }: { incident: Incident; now: number }) {
   const [isWhole, setWhole] = useState(false);
   return (
-    <section>
+    <section class="explanation">
       <h2 class="caption">{pluralize(size, "alert")}</h2>
       <ul class="receivers">
         {alerts

@@ -1,4 +1,4 @@
-/** Who is notified next about a firing incident, and the buttons to acknowledge and silence it. */
+/** Who has an incident and who is notified next, with the buttons to acknowledge and silence it. */
 
 import { useState } from "preact/hooks";
 import type { Incident } from "#api/incidents.ts";
@@ -6,12 +6,13 @@ import type { EventQuery } from "#api/topics.ts";
 import { silencesOf } from "#matchers/by-id.ts";
 import { formatMatcher } from "#matchers/syntax.ts";
 import { isUnacknowledged } from "../acks/ack-format.ts";
-import { NotificationStatus } from "../acks/notification-status.tsx";
 import { useAckActions } from "../acks/use-ack-actions.tsx";
 import { type Alert, alertOf } from "../alerts/alert.ts";
 import { call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { pluralize } from "../components/format.ts";
+import { escapeHidden } from "../components/name.tsx";
+import { NextSteps, Notified } from "../event/next-steps.tsx";
 import { AlertSilence } from "../silences/alert-silence.tsx";
 import { defaultMatchers, groupMatchers, matchersOf } from "../silences/draft.ts";
 import { SilenceForm } from "../silences/silence-form.tsx";
@@ -36,7 +37,7 @@ async function loadGroup({ alerts, key, size }: Incident, signal: AbortSignal): 
     call("GET /alerts/events", { query: { "min-level": "INFO", ...query }, signal });
   // The group can also have alerts of an earlier or later incident.
   const shown = new Set(alerts.map(({ topic, id }) => JSON.stringify([topic, id])));
-  const { events } = await list({ incident: key });
+  const { events } = await list({ incident: key, notifications: true });
   const all = events.map(alertOf).filter((one) => size > alerts.length || shown.has(one.key));
   const [first] = all;
   if (first === undefined) return { all };
@@ -53,19 +54,46 @@ async function loadGroup({ alerts, key, size }: Incident, signal: AbortSignal): 
 }
 
 export function IncidentResponse({ incident, startsSilence, refresh }: Props) {
+  const isFiring = incident.ended === null;
   const polled = usePolled(
-    `group ${incident.key} ${incident.began}`,
-    (signal) => loadGroup(incident, signal),
+    `group ${incident.key} ${incident.began} ${isFiring}`,
+    async (signal): Promise<Group> => (isFiring ? await loadGroup(incident, signal) : { all: [] }),
     EVERY_MS,
   );
   const changed = (): void => {
     polled.refresh();
     refresh();
   };
+  const { data: group = { all: [] }, at: now } = polled;
+  const open = group.all.filter(isUnacknowledged).length;
+  const answers = group.all.map(({ notifications }) => notifications);
+  return (
+    <>
+      <section class="explanation" aria-labelledby="who-title">
+        <h2 id="who-title">{isFiring ? "Who has it" : "Who had it"}</h2>
+        <strong>{escapeHidden(incident.response)}.</strong>
+        {open > 0 && open < answers.length && (
+          <p>
+            {open} of {answers.length} alerts {open === 1 ? "is" : "are"} unacknowledged.
+          </p>
+        )}
+        <Notified answers={answers} />
+        <Actions {...{ group, startsSilence, changed }} />
+      </section>
+      <NextSteps {...{ answers, now }} />
+    </>
+  );
+}
+
+interface ActionsProps extends Pick<Props, "startsSilence"> {
+  readonly group: Group;
+  readonly changed: () => void;
+}
+
+function Actions({ group: { all, proposed }, startsSilence, changed }: ActionsProps) {
   const actions = useAckActions(changed);
   const [isSilencing, setSilencing] = useState(startsSilence);
   const [edited, choose] = useState<ReadonlySet<string>>();
-  const { all = [], proposed } = polled.data ?? {};
   const [first] = all;
   if (first === undefined) return null;
   const open = all.filter(isUnacknowledged);
@@ -77,7 +105,6 @@ export function IncidentResponse({ incident, startsSilence, refresh }: Props) {
   };
   return (
     <>
-      <NotificationStatus alerts={all} now={polled.at} />
       <div class="go">
         {open.length > 0 && (
           <button type="button" class="primary" onClick={() => actions.acknowledge(open)}>

@@ -1,8 +1,8 @@
 /** The on-call report: who was paged, how quickly they acknowledged, and which rules are noisy. */
 
 import { useEffect, useState } from "preact/hooks";
-import { kindName } from "#alert/receiver-name.ts";
 import type { NightAlert, NightReport, NoisyRule } from "#api/oncall-report.ts";
+import { kindName } from "#lib/service-names.ts";
 import { call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { CopyButton } from "../components/copy-button.tsx";

@@ -1,9 +1,9 @@
 /** Edits and tests a person's contact methods. */
 
 import { useEffect, useState } from "preact/hooks";
-import { kindName } from "#alert/receiver-name.ts";
 import type { ContactMethod } from "#api/oncall.ts";
 import { CREDENTIALS_MASKED, redact } from "#lib/secrets/redact.ts";
+import { kindName } from "#lib/service-names.ts";
 import { StatusIcon } from "../components/level-icon.tsx";
 import { escapeHidden } from "../components/name.tsx";
 import { type Kind, loadKinds, optionText } from "../handlers/kinds.ts";

@@ -1,7 +1,7 @@
 /** Previews four weeks of a rota, with its gaps and the changes from the saved version. */
 
+import { formatList } from "#api/notification-text.ts";
 import type { Person, Rota } from "#api/oncall.ts";
-import { formatList } from "../acks/ack-format.ts";
 import { pluralize } from "../components/format.ts";
 import { StatusIcon } from "../components/level-icon.tsx";
 import { escapeHidden } from "../components/name.tsx";

@@ -1,6 +1,5 @@
 /** Lists who would be notified of an alert, and why each other handler would not. */
 
-import { receiverName } from "#alert/receiver-name.ts";
 import type { AlertRecipient, RoutesQuery } from "#api/alert-routes.ts";
 import { recipientOutcome, recipientReason } from "#api/recipient-text.ts";
 import { spellDuration } from "#lib/formats/readable.ts";
@@ -27,7 +26,7 @@ export function RecipientList({ recipients }: { recipients: readonly AlertRecipi
         <li key={`${one.topic} ${one.handler}`}>
           <StatusIcon name={one.notified === false ? "muted" : "moved"} />
           <b>
-            <Name>{nameOf(one)}</Name>
+            <Name>{one.name ?? one.handler}</Name>
           </b>
           <p>
             {escapeHidden(
@@ -40,10 +39,4 @@ export function RecipientList({ recipients }: { recipients: readonly AlertRecipi
       ))}
     </ul>
   );
-}
-
-/** The generated IDs of scripts, global receivers and routes mean nothing to users. */
-function nameOf({ handler, kind, topic }: AlertRecipient): string {
-  if (topic.startsWith("main:") || handler.startsWith("global:")) return kind;
-  return receiverName(handler);
 }

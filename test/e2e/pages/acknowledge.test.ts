@@ -143,7 +143,7 @@ describe.skipIf(missing !== undefined)(`acknowledgements ${missing ?? ""}`, () =
     await page.getByRole("button", { name: "Reassign…" }).click();
     expect(await accessibilityViolations(page)).toEqual([]);
     await page.getByRole("button", { name: "pager" }).click();
-    await page.getByText(/^Reassigned to pager at/).waitFor();
+    await page.getByText(/^Reassigned to pager\./).waitFor();
     await page.getByRole("button", { name: "Keep assigned to me" }).click();
     await page.getByText(/^Acknowledged by you at/).waitFor();
     await page.getByRole("button", { name: "Unacknowledge" }).click();
@@ -151,7 +151,7 @@ describe.skipIf(missing !== undefined)(`acknowledgements ${missing ?? ""}`, () =
     expect(await page.evaluate("document.documentElement.scrollWidth <= innerWidth")).toBe(true);
     await write("db3", 10);
     await page.goto(`${url}/#event?topic=disk&id=db3`);
-    await page.getByRole("heading", { name: "Acknowledgement" }).waitFor();
+    await page.getByRole("heading", { name: "Who had it" }).waitFor();
     expect(await page.locator(".explanation").first().textContent()).toContain(
       "Acknowledged by Ben after",
     );

@@ -177,8 +177,8 @@ describe.skipIf(browserMissing() !== undefined)("a new user", () => {
         .getByRole("link", { name: /Staging/ })
         .first()
         .click();
-      await check("it discards its alerts", "discarded");
-      expect(await page.getByText("Notification problem").count()).toBe(0);
+      await check("A route discards the alert", "discarded");
+      expect(await page.locator(".statements .failure").count()).toBe(0);
       expect(faults.filter((fault) => !fault.includes("/backtests"))).toEqual([]);
     } finally {
       await Promise.all([browser.close(), daemon.close()]);

@@ -38,7 +38,7 @@ describe.skipIf(missing !== undefined)(`handlers ${missing ?? ""}`, () => {
     await page.goto(`${daemon.url}/`);
     await page.getByText("A critical alert has no handler.").waitFor();
     await page.getByRole("link", { name: "db1 is full" }).click();
-    await page.getByText("This topic has no handler").waitFor();
+    await page.getByText("No route or handler takes the alert.").waitFor();
     await page.getByRole("link", { name: "Add handler" }).click();
 
     await page.getByRole("combobox", { name: "Kind" }).selectOption("post");

@@ -107,12 +107,12 @@ describe.skipIf(missing !== undefined)(`history in the pages ${missing ?? ""}`, 
 
     await row.getByRole("link", { name: "db1 is full" }).click();
     await page.getByText("3 times").waitFor();
-    await page.getByRole("link", { name: "disk" }).waitFor();
+    await page.getByRole("link", { name: "Edit rule" }).waitFor();
     const steps = page.getByRole("list", { name: "Timeline" });
-    await steps.getByText("used 99.").waitFor();
-    expect(await steps.getByText("Firing.").count()).toBe(3);
-    expect(await steps.getByText("Resolved.").count()).toBe(2);
-    await page.getByRole("button", { name: "Show chart" }).click();
+    await steps.getByText("used 99").waitFor();
+    expect(await steps.getByText("Critical", { exact: true }).count()).toBe(3);
+    expect(await steps.getByText("Resolved", { exact: true }).count()).toBe(2);
+    await page.getByRole("button", { name: "Show values" }).click();
     const lane = page.locator(".lane.values");
     await lane.getByText("critical > 90").waitFor();
     // The chart covers the time since the alert fired.

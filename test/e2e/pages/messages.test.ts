@@ -199,7 +199,8 @@ from = "k@example.com"`;
     const link = await page.getByRole("link", { name: "Open in the web UI" }).getAttribute("href");
     const incident = new URL(link, group.click).href;
     await visit(incident);
-    await see(/Anna paged \d+ \w+ ago, Ben in 1\d min/, "firing");
+    await see(/Anna.* (was|were) notified\./, "firing");
+    await see(/Ben will be notified via .* in 1\d min/, "firing");
     await visit(group.actions[0].url);
     await see("Check the switch <sw1>", "group");
     await see(/Critical for \d+ min/);
@@ -272,7 +273,10 @@ from = "k@example.com"`;
       id.includes("db05"),
     );
     await page.getByRole("link", { name: "db05 does not answer" }).click();
-    await page.getByRole("region", { name: "Acknowledgement" }).getByText(had).waitFor();
+    await page
+      .getByRole("region", { name: /^Who ha[sd] it$/ })
+      .getByText(had)
+      .waitFor();
     expect((await api("GET", "/alerts/history?text=uplink")).events).toHaveLength(1);
 
     await visit(unlabelled.actions[1].url);

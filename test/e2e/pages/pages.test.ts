@@ -72,9 +72,8 @@ describe.skipIf(missing !== undefined)(`pages ${missing ?? ""}`, () => {
     expect(await accessibilityViolations(page)).toEqual([]);
 
     await row.getByRole("link", { name: "db1: /var is full" }).click();
-    await page.getByRole("heading", { name: "Notification problem" }).waitFor();
-    const answer = await page.locator(".explanation.second").first().textContent();
-    expect(answer).toContain("Notification to oncall-phone failed");
+    const answer = await page.getByRole("list", { name: "Notifications" }).textContent();
+    expect(answer).toContain("oncall-phone could not be reached");
     expect(answer).toContain("status 400");
     expect(answer).toContain("ops-channel was notified");
     expect(await accessibilityViolations(page)).toEqual([]);
@@ -94,8 +93,8 @@ describe.skipIf(missing !== undefined)(`pages ${missing ?? ""}`, () => {
     await page.getByRole("heading", { name: "1 critical" }).waitFor();
     // The deferred notifications are sent now, but the timeline still shows a single event.
     await page.getByRole("link", { name: "db1: /var is full" }).click();
-    await page.getByText("Notification to oncall-phone failed").first().waitFor();
-    expect(await page.getByText("Firing.").count()).toBe(1);
+    await page.getByText("oncall-phone could not be reached").waitFor();
+    expect(await page.locator(".steps").getByText("Critical", { exact: true }).count()).toBe(1);
     expect(faults).toEqual([]);
     await page.close();
   });
@@ -132,7 +131,7 @@ describe.skipIf(missing !== undefined)(`pages ${missing ?? ""}`, () => {
     await api("POST", "/api/v2/alerts", [{ labels: { alertname: "Slow" }, annotations }]);
     await page.goto(`${daemon.url}/#event?topic=prometheus&id=alertname%3DSlow`);
     await page.getByRole("heading", { name: "WARNING: web1 answers slowly" }).waitFor();
-    const link = page.getByRole("link", { name: runbook });
+    const link = page.getByRole("link", { name: /^runbook$/i });
     expect(await link.getAttribute("href")).toBe(runbook);
     await api("POST", "/alerts/ends", {
       alerts: [{ topic: "prometheus", event: "alertname=Slow" }],

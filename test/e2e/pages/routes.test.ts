@@ -37,7 +37,7 @@ receivers: [{name: nobody}, {name: ops, webhook_configs: [{url: "${receiver.url}
     expect(await page.getByText("handler was added").count()).toBe(0);
     await page.getByRole("link", { name: "db is Slow", exact: true }).click();
     await page.getByRole("link", { name: "alertname=Down,severity=critical" }).click();
-    await page.getByText("The receiver has no integrations").first().waitFor();
+    await page.getByText("its receiver has no integrations").first().waitFor();
 
     await page.getByRole("link", { name: "Show routes" }).click();
     const selected = page.getByRole("listitem").filter({ hasText: "selected" });

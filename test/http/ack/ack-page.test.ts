@@ -58,7 +58,7 @@ test("opening the page shows the alert and changes nothing", async () => {
   const page = await textOf(answer);
   expect(page).toContain("db-eu-1: &lt;b&gt;/var&lt;/b&gt; is full");
   expect(page).toContain("Acknowledge");
-  expect(page).toContain("<b>second</b> in 15 min");
+  expect(page).toContain("<b>second</b> will be notified via fake in 15 min.");
   expect(page).not.toContain(url.slice(-20));
   expect(ack()).toBeUndefined();
 });
