@@ -42,7 +42,14 @@ export const AlertRecipient = named("AlertRecipient", {
   condition: string("The handler's match expression."),
   values: map(string()),
   after: duration("The delay before the first notification."),
-  people: list(object({ person: string(), after: duration() }), "The escalation of a rota."),
+  people: list(
+    object({
+      person: string(),
+      name: optional(string("Absent if it equals the ID.")),
+      after: duration(),
+    }),
+    "The escalation of a rota.",
+  ),
 });
 export type AlertRecipient = Static<typeof AlertRecipient>;
 

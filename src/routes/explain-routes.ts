@@ -19,8 +19,10 @@ import type { AlertFeature } from "#incidents/feature.ts";
 import { formatTickDuration, MILLISECOND } from "#lib/duration.ts";
 import { invalid } from "#lib/request-error.ts";
 import type { Runtime } from "#lib/runtime.ts";
+import { kindName } from "#lib/service-names.ts";
 import { TEAM_LABEL } from "#lib/teams.ts";
 import { RESERVED_LABELS } from "#matchers/names.ts";
+import type { OncallFeature } from "#oncall/feature.ts";
 import type { PostedAlertFeature } from "#posted-alerts/feature.ts";
 import { idOf } from "#posted-alerts/posted-alert.ts";
 import type { SilenceFeature } from "#silences/feature.ts";
@@ -31,6 +33,7 @@ import { inhibitionOf } from "./inhibition.ts";
 
 type Uses = Runtime &
   AlertFeature &
+  Pick<OncallFeature, "oncall"> &
   PostedAlertFeature &
   RouteFeature &
   SilenceFeature &
@@ -52,7 +55,10 @@ export async function explainRoutes(
   );
   const labels = event && routes.routedLabels(event.topic, event);
   const found = labels && (await inhibitionOf(services)).inhibitorOf(labels);
-  const recipients = event === undefined ? [] : delivery.recipients(event).map(recipientJson);
+  const recipients =
+    event === undefined
+      ? []
+      : delivery.recipients(event).map((one) => recipientJson(one, services));
   return {
     file: config?.source.file ?? "",
     routes: config === undefined ? [] : treeJson(config, labels, clock.now().ms),
@@ -66,7 +72,12 @@ export async function explainRoutes(
 /** The script need not be saved. The tags of its data are unknown. */
 export function explainScript(
   task: Parameters<typeof alertTargets>[0],
-  services: Runtime & AlertFeature & RouteFeature & SilenceFeature & TaskFeature,
+  services: Runtime &
+    AlertFeature &
+    Pick<OncallFeature, "oncall"> &
+    RouteFeature &
+    SilenceFeature &
+    TaskFeature,
 ): readonly ScriptAlert[] {
   const { clock, delivery, routes, silences } = services;
   const state = { id: "", task: task.id, message: "", details: "", duration: 0, time: clock.now() };
@@ -78,7 +89,9 @@ export function explainScript(
       const muted =
         silences.matching(event).length > 0 ||
         reached.some((route) => mutingIntervals(route, state.time.ms).length > 0);
-      const recipients = delivery.recipients(event, handlerCalls).map(recipientJson);
+      const recipients = delivery
+        .recipients(event, handlerCalls)
+        .map((one) => recipientJson(one, services));
       const routed = topic !== "" && routes.topics.has(topic);
       const hasChoices = routed && (routes.config?.route.routes.length ?? 0) > 0;
       return {
@@ -158,11 +171,17 @@ function inhibitorJson({ id, labels, rule }: Inhibitor): AlertRoutes["inhibited-
   };
 }
 
-function recipientJson({ afterMs, isNotified, people, ...rest }: Recipient): AlertRecipient {
-  const steps = people.map((one) => ({ person: one.person, after: duration(one.afterMs) }));
+function recipientJson(
+  { afterMs, isNotified, people, ...rest }: Recipient,
+  { oncall }: Pick<OncallFeature, "oncall">,
+): AlertRecipient {
+  const steps = people.map(({ person, afterMs }) => {
+    const name = oncall.people().find(({ id }) => id === person)?.name ?? person;
+    return { person, ...(name !== person && { name }), after: duration(afterMs) };
+  });
   // The generated IDs of scripts and global receivers mean nothing to users.
   const isGenerated = rest.topic.startsWith("main:") || rest.handler.startsWith("global:");
-  const name = isGenerated ? rest.kind : receiverName(rest.handler);
+  const name = isGenerated ? kindName(rest.kind) : receiverName(rest.handler);
   return { ...rest, name, notified: isNotified ?? null, after: duration(afterMs), people: steps };
 }
 

@@ -10,7 +10,9 @@ import { routesUsing } from "../route.ts";
 import type { Services } from "../services.ts";
 
 const route =
-  routesUsing<Services<"alerts" | "definitions" | "history" | "routes" | "silences" | "tasks">>();
+  routesUsing<
+    Services<"alerts" | "definitions" | "history" | "oncall" | "routes" | "silences" | "tasks">
+  >();
 
 export const scripts = [
   route("POST /scripts/vet", async ({ body, query }, { language }) => {

@@ -30,7 +30,7 @@ export function RecipientList({ recipients }: { recipients: readonly AlertRecipi
           </b>
           <p>
             {escapeHidden(
-              [recipientOutcome(one, spellDuration), recipientReason(one)]
+              [recipientOutcome(withNames(one), spellDuration), recipientReason(one)]
                 .filter(Boolean)
                 .join(": "),
             )}
@@ -39,4 +39,9 @@ export function RecipientList({ recipients }: { recipients: readonly AlertRecipi
       ))}
     </ul>
   );
+}
+
+function withNames(recipient: AlertRecipient): AlertRecipient {
+  const people = recipient.people.map((one) => ({ ...one, person: one.name ?? one.person }));
+  return { ...recipient, people };
 }

@@ -116,9 +116,9 @@ describe.skipIf(browserMissing() !== undefined)("a new user", () => {
       await follow("Rules");
       await follow("New rule");
       expect(await field("Summary").inputValue()).toBe("The CPU is busy");
-      await check(/anna (immediately|after 1 s)/, "rule-again");
+      await check(/Anna (immediately|after 1 s)/, "rule-again");
       await press("Generate script");
-      await see(/anna (immediately|after 1 s)/);
+      await see(/Anna (immediately|after 1 s)/);
       await page.keyboard.press("Control+s");
       await press("Create rule");
       await see("Streams from");

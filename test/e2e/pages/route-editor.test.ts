@@ -107,9 +107,9 @@ async function reachPagedRota({ api, check, choose, fill, follow, got, hook, pag
   await choose("Severity", "warning");
   await fill("Labels", "service=shop");
   await fill("Summary", "The disk is almost full");
-  await check("anna immediately", "rule");
+  await check("Anna immediately", "rule");
   await press("Generate script");
-  await see("anna immediately");
+  await see("Anna immediately");
   await see("No data to backtest:");
   expect(await page.getByText("Add handler").count()).toBe(0);
   await page.keyboard.press("Control+s");
