@@ -95,9 +95,10 @@ class Watch {
       this.#series.set(key, own);
     }
     const at = own.times.findLastIndex((one) => one <= time) + 1;
-    if (own.times[at - 1] === time) return;
-    own.times.splice(at, 0, time);
-    own.values.splice(at, 0, value);
+    // The last value of a millisecond replaces the earlier ones.
+    const replaced = own.times[at - 1] === time ? 1 : 0;
+    own.times.splice(at - replaced, replaced, time);
+    own.values.splice(at - replaced, replaced, value);
     if (own.times.length > VALUES_KEPT) for (const list of [own.times, own.values]) list.shift();
   }
 
