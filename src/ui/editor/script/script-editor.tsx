@@ -157,7 +157,13 @@ export function ScriptEditor(props: Props) {
         made.focus();
       },
     });
-    return () => made.destroy();
+    // CodeMirror ignores a resize right after an update, as when the pipeline appears beside it.
+    const observer = new ResizeObserver(() => made.requestMeasure());
+    observer.observe(host.current);
+    return () => {
+      observer.disconnect();
+      made.destroy();
+    };
   }, []);
 
   useEffect(() => {
