@@ -3,7 +3,7 @@
 import type { HandlerHealth } from "#api/handlers.ts";
 import type { AlertTimeline } from "#api/incidents.ts";
 import type { Silence } from "#api/silences.ts";
-import { type Alert, alertOf } from "../alerts/alert.ts";
+import { type Alert, alertOf, shortTopic } from "../alerts/alert.ts";
 import { call } from "../api/api.ts";
 
 export interface EventData {
@@ -30,7 +30,9 @@ export async function loadEvent(
     call("GET /alerts/health", { signal }),
   ]);
   // The list shows an alert of a script's own topic only in the topic that the script names.
-  const listed = list.events.find((event) => event.topic === topic && event.id === id);
+  const listed =
+    list.events.find((event) => event.topic === topic) ??
+    list.events.find(({ task }) => task !== topic && task === shortTopic(topic));
   const bare = { topic, id, ...state, tags: null, task: "", stuck: "", silence: "", changes: [] };
   const alert = alertOf(listed ?? { ...bare, handlers: [], acknowledged: null, next: [] });
   const silence = alert.silence ? await loadSilence(alert.silence, signal) : undefined;
