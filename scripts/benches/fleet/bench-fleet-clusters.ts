@@ -15,8 +15,10 @@ import { fleetRules } from "./rules.ts";
 
 /** For each partition. */
 const HOSTS = 1_000;
-/** In flushes per host. The first ones are sent without pauses. */
+/** In flushes per host. */
 const [RUSHED, WARM, MEASURED] = [12, 1, 6];
+/** How much faster the first flushes are sent. Without any pauses, members would refuse some. */
+const RUSH = 3;
 
 /** The number of members of each partition. A single partition is not declared. */
 type Layout = readonly number[];
@@ -81,7 +83,7 @@ async function compare(layouts: readonly Layout[], scale: number): Promise<reado
       throw new Error("a member has refused writes");
   };
   const gapMs = (1000 * FLUSH_SECONDS) / Math.max(hosts, PACED_HOSTS_MIN);
-  for (let flush = 0; flush < RUSHED; flush++) await send(flush, 1, 0);
+  for (let flush = 0; flush < RUSHED; flush++) await send(flush, 1, gapMs / RUSH);
   await send(RUSHED, WARM, gapMs);
   const before = new Map(clusters.flat().map(({ daemon }) => [daemon, daemon.cpuSeconds()]));
   await send(RUSHED + WARM, MEASURED, gapMs);
