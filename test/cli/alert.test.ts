@@ -109,6 +109,22 @@ describe("alert", () => {
     await api.close(0, () => Promise.resolve());
   });
 
+  test("list does not show a reassigned alert as only acknowledged", async () => {
+    const { app, alerts } = alertWorld();
+    const api = listen(app, { host: "127.0.0.1", port: 0 });
+    const alert = async (...args: string[]) => {
+      const url = `http://127.0.0.1:${api.port}`;
+      const { out, err } = await runCli(["kapacitor", "-url", url, "alert", ...args], {});
+      return `${out}${err}`;
+    };
+    alerts.service.handlers.set(spec({ id: "ben" }));
+    alerts.service.publish(event(), "cluster");
+    await quiet();
+    await alert("hand", "t", "cpu:host=h1", "ben", "-user", "anna");
+    expect(await alert("list")).toContain(" anna, reassigned to ben ");
+    await api.close(0, () => Promise.resolve());
+  });
+
   test("trace and queue show what happened to an event", async () => {
     const { service } = world.alerts;
     service.handlers.set(spec({ id: "ok_only", match: "level() == OK" }));

@@ -211,7 +211,9 @@ function formatAssignee(
   timeZone: CommandContext["environment"]["timeZone"],
 ): string {
   const { acknowledged = null, notifications } = event;
-  if (acknowledged !== null) return acknowledged.user;
+  const asked = notifications?.assignee?.["reassigned-to"];
+  if (acknowledged !== null)
+    return asked === undefined ? acknowledged.user : `${acknowledged.user}, reassigned to ${asked}`;
   const [next] = notifications
     ? upcoming([notifications]).filter(
         (one) => one.state === "scheduled" || (one.person && wasSent(one)),
