@@ -42,15 +42,18 @@ export async function takeScreenshots(): Promise<readonly string[]> {
       colorScheme: "light",
     });
     await page.goto(`${daemon.url}/`);
-    await page.getByText("Anna paged").first().waitFor();
+    await page
+      .getByText(/Anna Berg paged [1-9]/)
+      .first()
+      .waitFor();
     await page.getByText("1 member").waitFor();
     const first = await save(page, "alerts");
-    await page.setViewportSize({ width: WIDTH, height: 765 });
+    await page.setViewportSize({ width: WIDTH, height: 760 });
     await page.goto(`${daemon.url}/#editor?id=cpu`);
     await page.getByText("this rule would have fired").first().waitFor();
     await page.locator(".result [role=status]:empty").waitFor({ state: "attached" });
     const second = await save(page, "editor");
-    await page.setViewportSize({ width: WIDTH, height: 604 });
+    await page.setViewportSize({ width: WIDTH, height: 676 });
     await page.goto(`${daemon.url}/#routes`);
     await page.getByRole("button", { name: "New route" }).click();
     await page.getByLabel("Matchers").fill("alertname=disk, host=~db.*");
@@ -127,7 +130,7 @@ function probeChart(nowMs: number): Chart {
   const minutes = Array.from({ length: 121 }, (_, i) => i / 2 - 60);
   const series = Array.from({ length: 6 }, (_, host) => ({
     times: minutes.map((minute) => nowMs + minute * MINUTE_MS),
-    label: `web${host + 1}`,
+    label: `db0${host + 1}`,
     values: minutes.map((minute, i) => {
       const usual = 0.5 + 0.12 * host + 0.1 * Math.sin(i * i * (host + 1.3));
       return usual + (6 + 0.3 * host) / (1 + Math.exp(-(minute + 6) / 2.2));
@@ -206,8 +209,8 @@ async function alerts(daemon: LoneDaemon, url: string): Promise<void> {
   const declare = (kind: string, body: object) => ({ kind, path: kind, body });
   const ways = [{ kind: "post", options: { url } }];
   const definitions = [
-    ...["Anna", "Ben"].map((name) =>
-      declare("person", { id: name.toLowerCase(), name, zone: "UTC", ways }),
+    ...Object.entries({ anna: "Anna Berg", ben: "Ben Okafor" }).map(([id, name]) =>
+      declare("person", { id, name, zone: "UTC", ways }),
     ),
     declare("rota", {
       id: "ops",

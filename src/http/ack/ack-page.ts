@@ -142,8 +142,6 @@ function header(alerts: readonly FiringAlert[], title: string, { now }: Controls
   const [[worst], [first]] = [alerts, views];
   if (worst === undefined || first === undefined) return "";
   const { level } = worst.state;
-  const change = alerts.length === 1 ? worst.timeline.changes.at(-1) : undefined;
-  const since = change?.level === level ? change.time : startOf(alerts);
   const tags =
     alerts.length === 1
       ? `${text(first.rule)} ${labelList(Object.entries(worst.state.tags ?? {}).filter(([name]) => name !== "alertname"))}`
@@ -160,7 +158,7 @@ function header(alerts: readonly FiringAlert[], title: string, { now }: Controls
     byRule.length === 1
       ? descriptionOf(first.description) + linkList(first.links)
       : ruleLines.join("");
-  return `<header>${stateLine(level, since, now.ms)}
+  return `<header>${stateLine(level, startOf(alerts), now.ms)}
 <h1>${text(title)}</h1><p class="tags">${tags}</p>${about}</header>`;
 }
 

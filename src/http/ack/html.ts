@@ -45,7 +45,7 @@ export const nameFor = (handler: string, names: Names): string =>
 /** Such as "Critical for 5 min, since 03:12". */
 export function stateLine(level: Level, since: Time, nowMs: number): string {
   const lasted = formatDuration(nowMs - since.ms);
-  return `<p class="state">${levelIcon(levelName(level).toLowerCase())}<span>${levelLabel(level)} for ${lasted}, since ${at(since)}</span></p>`;
+  return `<p class="state">${levelIcon(levelName(level).toLowerCase())}<span>${levelLabel(level)}, firing for ${lasted}, since ${at(since)}</span></p>`;
 }
 
 export const levelLabel = (level: Level): string =>

@@ -82,7 +82,7 @@ async function requestPage(
 async function incidentList(rota: string, services: Uses): Promise<string> {
   const rows = (await openIncidents(rota, services)).map(({ level, status, title }) => {
     const name = level.toLowerCase();
-    return `<li>${levelIcon(name)}<span class="unseen">${name}</span><p><b>${text(title)}</b> ${text(status)}</p></li>`;
+    return `<li>${levelIcon(name)}<span class="unseen">${name}</span><p><b>${text(title)}</b> <small>${text(status)}</small></p></li>`;
   });
   if (rows.length === 0) return "<p>There are no open incidents.</p>";
   return `<section><h2>Open incidents</h2><ol class="rungs several">${rows.join("")}</ol></section>`;

@@ -68,7 +68,7 @@ function formatAcks(wakes: readonly Interruption[]): string {
     return wakes.length === 1 ? "It was not acknowledged." : "None was acknowledged.";
   if (wakes.length === 1) return `It was acknowledged ${within}.`;
   if (held.length === wakes.length) return `All were acknowledged ${within}.`;
-  return `Acknowledged ${within}: ${held.length} of ${wakes.length}.`;
+  return `${held.length} of ${wakes.length} ${held.length === 1 ? "was" : "were"} acknowledged, ${within}.`;
 }
 
 /** The time from the first notification to the acknowledgement, in ms. */

@@ -92,8 +92,8 @@ export function ReassignButton({ alerts, health, now, hand }: Props) {
         {isOpen && receivers.length + others.length === 0 && (
           <p class="aside">
             {alerts.length === 1
-              ? "This topic has no handler to reassign the alert to."
-              : "The topics of these alerts have no handler in common."}
+              ? "There is no person or receiver to reassign the alert to."
+              : "These alerts have no receiver in common."}
           </p>
         )}
       </fieldset>

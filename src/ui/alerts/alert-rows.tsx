@@ -157,7 +157,7 @@ export function SilencedRow({ alert, silence, covered, end, ...parts }: Silenced
         <ul class="outcomes">
           <li class="muted" title={silence?.comment}>
             <StatusIcon name="muted" />
-            <Name>{silence === undefined ? until : `${until}, ${silence.author}`}</Name>
+            <Name>{silence === undefined ? until : `${until}, by ${silence.author}`}</Name>
           </li>
         </ul>
       }

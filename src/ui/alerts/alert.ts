@@ -17,7 +17,7 @@ export interface Alert extends Omit<ListedEvent, "handlers" | "next" | "spared">
   readonly key: string;
   readonly rule: string;
   readonly incident: ListedIncident;
-  /** The message, or the ID if the message is empty. */
+  /** The summary annotation, or else the message, or else the ID. */
   readonly title: string;
   readonly beganMs: number;
   /** When the alert was resolved. Infinity while it is firing. */
@@ -38,7 +38,9 @@ export function alertOf(event: ListedEvent): Alert {
   const lastMs = Date.parse(time);
   const beganMs = lastMs - durationMs(duration);
   const endedMs = level === "OK" ? lastMs : Number.POSITIVE_INFINITY;
-  const title = event.title ?? (event.message || id);
+  // The message of a Prometheus alert repeats its level and its description.
+  const { summary = id } = event;
+  const title = summary === id ? (event.title ?? (event.message || id)) : summary;
   const key = JSON.stringify([topic, id]);
   // A member of an older release sends neither.
   const { rule = shortTopic(topic), incident = { key: topic, labels: {} } } = event;
@@ -82,6 +84,12 @@ function intervalsOf(
   return steps
     .map((step, i) => ({ level: step.level, from: step.at, to: steps[i + 1]?.at ?? endedMs }))
     .filter((run) => run.level !== "OK");
+}
+
+/** Removes the prefix of a message such as "CRITICAL: db1 is down", for a row with a level icon. */
+export function withoutLevel(message: string, level: LevelName): string {
+  const prefix = `${level}: `;
+  return message.startsWith(prefix) ? message.slice(prefix.length) : message;
 }
 
 /** The topic of health alerts. */

@@ -72,7 +72,7 @@ export function HandlerWarnings({
         <p class="error-message">
           <StatusIcon name="failure" />
           <strong>
-            {pluralize(bad.length - FAILURES_SHOWN, "more handler")} cannot send notifications.
+            {pluralize(bad.length - FAILURES_SHOWN, "more receiver")} cannot send notifications.
           </strong>
         </p>
       )}

@@ -29,6 +29,8 @@ export function RowSummary({ fold, refine, unfold }: Props) {
   const hasTopic = showsTopics && all.every((one) => one.topic === first.topic);
   // Alerts on other pages are only known to share the group's labels.
   const labels = isComplete ? shared : Object.entries(first.incident.labels);
+  const isShownElsewhere = (name: string, value: string): boolean =>
+    name === "alertname" || (name === "severity" && value === first.level.toLowerCase());
   return (
     <div class="what">
       {size === 1 ? <Title alert={first} /> : <Rules alerts={all} hasCounts={isComplete} />}
@@ -47,7 +49,7 @@ export function RowSummary({ fold, refine, unfold }: Props) {
           !(hasTopic && first.rule === topic) &&
           filterBy("alertname", first.rule, first.rule)}
         {hasTopic && filterBy("topic", first.topic, topic)}
-        {labels.map(([name, value]) => name !== "alertname" && filterBy(name, value))}
+        {labels.map(([name, value]) => !isShownElsewhere(name, value) && filterBy(name, value))}
         {differing.slice(0, LABELS_SHOWN).map(([name, values]) => (
           <Name key={name}>
             {`${name}: ${values.slice(0, VALUES_SHOWN).join(", ")}${values.length > VALUES_SHOWN ? ", …" : ""}`}
@@ -68,12 +70,9 @@ export function RowSummary({ fold, refine, unfold }: Props) {
 const pageOf = ({ topic, id }: Alert): string => linkTo("event", { topic, id });
 
 function Title({ alert }: { alert: Alert }) {
-  const { level, summary, title } = alert;
-  // The message of a Prometheus alert is its level and its summary, and the icon shows the level.
-  const text = summary === undefined ? title : title.replace(new RegExp(`^${level}: `), "");
   return (
     <a href={pageOf(alert)} dir="auto">
-      {escapeHidden(text)}
+      {escapeHidden(alert.title)}
     </a>
   );
 }
@@ -86,7 +85,7 @@ function Rules({ alerts, hasCounts }: { alerts: readonly Alert[]; hasCounts: boo
         <a key={rule} class="rule" href={linkTo("incident", { topic: first.topic, id: first.id })}>
           <Name>{rule}</Name> {hasCounts && <span class="count">{length}</span>}{" "}
           <span class="first-message" dir="auto">
-            {escapeHidden(first.summary ?? first.title)}
+            {escapeHidden(first.title)}
           </span>
         </a>
       ),

@@ -39,6 +39,11 @@ export function UnackedBanner({
       : ackActions.acknowledgeAll(() => loadUnacknowledged({ "min-level": "CRITICAL", filter }));
   const planned = upcoming(unacknowledged.map(({ notifications }) => notifications));
   const next = planned.find((one) => one.person !== undefined || !wasSent(one));
+  const isRepeated = unacknowledged.some(({ notifications }) =>
+    notifications.recipients.some(
+      (one) => one.name === next?.name && wasSent(one) && notifications.recipients.includes(next),
+    ),
+  );
   const isOne = count === 1;
   return (
     <p class="error-message unacked-banner">
@@ -54,7 +59,8 @@ export function UnackedBanner({
         </b>{" "}
         {next !== undefined && (
           <>
-            <Name>{next.name}</Name> will be notified {formatDue(next.next, now)}.{" "}
+            <Name>{next.name}</Name> will be notified {isRepeated && "again "}
+            {formatDue(next.next, now)}.{" "}
           </>
         )}
         <button type="button" class="act acknowledge" onClick={take}>

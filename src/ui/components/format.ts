@@ -83,3 +83,7 @@ export function durationMs(text: string): number {
   }
   return sum;
 }
+
+/** Says how often something happened: "once", "2 times". */
+export const formatCount = (count: number): string =>
+  count === 1 ? "once" : pluralize(count, "time");

@@ -75,6 +75,6 @@ export async function saveRuleFile(
 async function unchangedTasksOf({ id, ruleFile, script }: SavedTask) {
   const task = await call("GET /tasks/:id", { params: { id }, query: { "script-format": "raw" } });
   const now = withRuleFile(task, ruleFile && (await ruleFileOf(task)));
-  if (now.script !== script) throw new ApiError(409, "someone else changed this task");
+  if (now.script !== script) throw new ApiError(409, "someone else changed this rule");
   return now.ruleFile?.tasks ?? [task];
 }

@@ -198,14 +198,14 @@ export function StarterWizard({ opened, onWrite, onCancel, ...choice }: Props) {
         {field("tag", "Group by", {
           placeholder: "no grouping",
           title:
-            "* raises one alert per series. A tag name raises one alert per value of that tag.",
+            "* raises one alert per series. A label name raises one alert per value of that label.",
           list: "tags",
         })}
         {!isProm &&
           values.tag === EACH_SERIES &&
-          field("except", "Except these tags", {
+          field("except", "Except these labels", {
             placeholder: "none",
-            title: "Tags that change when the series fails or recovers, separated by commas.",
+            title: "Labels that change when the series fails or recovers, separated by commas.",
           })}
         {!isScript && (
           <TextField

@@ -62,7 +62,7 @@ function LoadError({ loadError }: { loadError: ApiError }) {
   return (
     <>
       {loadError.status === 404
-        ? "Alert not found. Its topic was deleted, or the member that raised it is down. "
+        ? "Alert not found. It was deleted, or the member that raised it is down. "
         : `Could not load the alert: ${loadError.message}. `}
       <a class="link" href="#alerts">
         All alerts

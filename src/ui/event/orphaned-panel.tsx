@@ -26,8 +26,8 @@ export function OrphanedPanel({ alert, user, refresh }: Props) {
     <section class="explanation second" aria-labelledby="stuck-title">
       <h2 id="stuck-title">Orphaned alert</h2>
       <p>
-        <strong>No task will resolve this alert: {escapeHidden(stuck)}.</strong> If you resolve it,
-        the handlers that sent the alert will send a recovery.
+        <strong>No rule will resolve this alert: {escapeHidden(stuck)}.</strong> If you resolve it,
+        everyone who was notified will get a recovery.
       </p>
       <div class="go">
         <button type="button" class="act" onClick={end}>

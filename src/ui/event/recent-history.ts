@@ -79,10 +79,12 @@ const isAddress = (value: unknown): value is string =>
 
 /** Further fields are omitted. */
 const VALUES_MAX = 4;
+/** The annotations that are the page's title and description. */
+const SHOWN_ABOVE: readonly string[] = ["summary", "description"];
 
 function valuesOf({ fields }: Entry): string {
   const shown = Object.entries(fields)
-    .filter(([, value]) => !isAddress(value))
+    .filter(([name, value]) => !isAddress(value) && !SHOWN_ABOVE.includes(name))
     .slice(0, VALUES_MAX)
     .map(([name, value]) => `${name} ${shownValue(value)}`);
   return shown.join(", ");

@@ -25,7 +25,7 @@ export function ActiveSilence({ silence, refresh }: Props) {
   };
   const { covered } = silence;
   return (
-    <p class="go aside silenced">
+    <p class="silenced">
       <StatusIcon name="muted" />
       <span>
         Silenced by <Name>{silence.author}</Name> until <Time at={Date.parse(silence.ends)} />

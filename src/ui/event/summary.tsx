@@ -3,7 +3,7 @@
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { shellWord } from "#lib/formats/shell-word.ts";
-import { formatDuration, pluralize } from "../components/format.ts";
+import { formatCount, formatDuration } from "../components/format.ts";
 import { LabelChip } from "../components/label-chip.tsx";
 import { LevelIcon, Time } from "../components/level-icon.tsx";
 import { LevelTimeline } from "../components/level-timeline.tsx";
@@ -35,8 +35,8 @@ export function State({
         </span>
       ) : (
         <span>
-          {level.charAt(0) + level.slice(1).toLowerCase()} for {formatDuration(now - beganMs)},
-          since <Time at={beganMs} />
+          {level.charAt(0) + level.slice(1).toLowerCase()}, firing for{" "}
+          {formatDuration(now - beganMs)}, since <Time at={beganMs} />
         </span>
       )}
     </p>
@@ -105,7 +105,7 @@ export function Facts({ alert, details, past }: FactsProps) {
         <dl class="facts">
           <dt>Last {DAYS} days</dt>
           <dd>
-            {past.count === 0 ? "Fired before this period" : pluralize(past.count, "time")}
+            {past.count === 0 ? "Fired before this period" : `Fired ${formatCount(past.count)}`}
             <LevelTimeline {...past} />
           </dd>
         </dl>

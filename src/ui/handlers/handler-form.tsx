@@ -72,6 +72,11 @@ export function HandlerForm({ from, topics, onDone, onCancel }: Props) {
       onSubmit={submit}
       onKeyDown={({ key }) => key === "Escape" && onCancel()}
     >
+      {!isNew && (
+        <p class="covers">
+          Edit <b>{escapeHidden(draft.id)}</b> of the topic {escapeHidden(draft.topic)}
+        </p>
+      )}
       <CommonFields
         {...{ draft, kinds, topics, isNew }}
         change={(more) => setDraft({ ...draft, ...more })}

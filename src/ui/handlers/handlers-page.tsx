@@ -168,14 +168,15 @@ export function HandlersPage({ route }: { route: Route }) {
           </h2>
           <p class="aside lonely">
             Alerts in these topics appear only in the web UI:{" "}
-            {unhandled.slice(0, 50).map((one) => (
+            {unhandled.slice(0, 50).map((one, i) => (
               <span key={one}>
+                {i > 0 && ", "}
                 <a class="link word" href={editLink(one)}>
                   <Name>{shortTopic(one)}</Name>
-                </a>{" "}
+                </a>
               </span>
             ))}
-            {unhandled.length > 50 && `and ${unhandled.length - 50} more`}
+            {unhandled.length > 50 && ` and ${unhandled.length - 50} more`}
           </p>
         </>
       )}

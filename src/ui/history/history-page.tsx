@@ -5,7 +5,7 @@ import type { HistorySummary, Mark, NoiseStats } from "#api/history.ts";
 import { shortTopic } from "../alerts/alert.ts";
 import { call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
-import { durationMs, formatDuration, pluralize } from "../components/format.ts";
+import { durationMs, formatCount, formatDuration, pluralize } from "../components/format.ts";
 import { Command, LevelIcon } from "../components/level-icon.tsx";
 import { Loading, StaleWarning } from "../components/loading.tsx";
 import { escapeHidden, Name } from "../components/name.tsx";
@@ -165,7 +165,7 @@ function Noisiest<T extends NoiseStats>({ title, all, children }: NoisiestProps<
             <LevelIcon level={one.level} />
             <div>{children(one)}</div>
             <span class="counts">
-              {one.alerts === 0 ? "fired earlier" : pluralize(one.alerts, "time")}
+              {one.alerts === 0 ? "fired earlier" : formatCount(one.alerts)}
               <small>{formatDuration(durationMs(one.trouble))} in total</small>
             </span>
           </li>

@@ -3,7 +3,7 @@
 import type { NoisyRule, RuleChange } from "#api/oncall-report.ts";
 import { call } from "../api/api.ts";
 import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
-import { formatTime, pluralize } from "../components/format.ts";
+import { formatCount, formatTime } from "../components/format.ts";
 import { escapeHidden } from "../components/name.tsx";
 import { linkTo } from "../components/route.ts";
 import { keepDraft } from "../editor/drafts.ts";
@@ -36,13 +36,13 @@ export function NoisyRules({
                 </a>
               )}
               <small>
-                paged at night {pluralize(incidents, "time")} in 30 days
+                paged at night {formatCount(incidents)} in 30 days
                 {incidents !== woke && ` with ${woke} alerts`}, last at{" "}
                 {formatTime(Date.parse(last))}
               </small>
             </span>
             {change === null ? (
-              <span class="pale">{escapeHidden(why)}</span>
+              <span class="pale">{why !== "" && `No suggestion: ${escapeHidden(why)}`}</span>
             ) : (
               <Spared {...{ change, why }} />
             )}

@@ -3,6 +3,7 @@
 import { useEffect, useState } from "preact/hooks";
 import type { NightAlert, NightReport, NoisyRule } from "#api/oncall-report.ts";
 import { kindName } from "#lib/service-names.ts";
+import { withoutLevel } from "../alerts/alert.ts";
 import { call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { CopyButton } from "../components/copy-button.tsx";
@@ -145,7 +146,7 @@ function NightAlertList({ alerts }: { alerts: readonly NightAlert[] }) {
                   at: alert.ended ?? "",
                 })}
               >
-                {escapeHidden(alert.message || alert.id)}
+                {escapeHidden(withoutLevel(alert.message, alert.level) || alert.id)}
               </a>
               {alert.task !== "" && <small>{escapeHidden(alert.task)}</small>}
             </span>

@@ -25,12 +25,16 @@ const TINY_MS = 18 * HOUR_MS;
 const BLANK_MS = 8 * HOUR_MS;
 /** Shorter time off shows initials. */
 const NAMED_DAYS = 2.5;
+/** Shorter bars have room only for a first name. */
+const FULL_NAME_DAYS = 5;
 /** A shift that extends into another week by less than this many days is not drawn there. */
 const LEAST = 5 / 24;
 /** The label of the current shift moves right of the "now" line if this much time is left. */
 const ROOM_MS = 20 * HOUR_MS;
 
 const percent = (days: number): string => `${Math.round((1e4 * days) / 7) / 100}%`;
+const nameFor = (name: string, days: number): string =>
+  days < FULL_NAME_DAYS ? name.replace(/ .*/, "") : name;
 
 export interface Pressing {
   readonly press: (bar: Bar) => void;
@@ -111,7 +115,9 @@ function Absence({ period: { from, until, who }, begin, calendar, people }: Abse
       title={description}
       style={{ ...tintOf(people, who), left: percent(left - begin), width: percent(right - left) }}
     >
-      <span>{right - left < NAMED_DAYS ? initialsOf(name) : `${name} off`}</span>
+      <span>
+        {right - left < NAMED_DAYS ? initialsOf(name) : `${nameFor(name, right - left)} off`}
+      </span>
     </div>
   );
 }
@@ -162,7 +168,7 @@ function Part({ bar, begin, ...props }: Props & { readonly bar: Bar; readonly be
   };
   const text = (
     <>
-      <span>{shown}</span>
+      <span>{nameFor(shown, right - left)}</span>
       {bar.word !== "" && <small> {escapeHidden(bar.word)}</small>}
     </>
   );

@@ -25,12 +25,13 @@ export function PageForm({ person }: { person: Person }) {
   };
   return (
     <form
+      class="narrow"
       onSubmit={(event) => {
         event.preventDefault();
         void send();
       }}
     >
-      <h2 class="part">Page</h2>
+      <h2 class="part">Page now</h2>
       <ErrorMessage text={errorText} />
       <p class="go lonely">
         <label>

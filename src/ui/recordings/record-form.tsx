@@ -112,7 +112,7 @@ export function RecordForm({ tasks, onDone, onCancel }: Props) {
             />
           </label>
           <RadioGroup
-            legend="Task type"
+            legend="Rule type"
             all={[["stream", "stream"] as const, ["batch", "batch"] as const]}
             value={type}
             onChoose={setType}

@@ -73,7 +73,7 @@ export function RecordingsPage() {
       {recordings.length === 0 && !isCreating && (
         <>
           <p class="lead">
-            No recordings yet. A recording saves the input of a task, so that you can backtest a
+            No recordings yet. A recording saves the input of a rule, so that you can backtest a
             rule against it or replay it:
           </p>
           <Command text="kapacitor record stream -task cpu -duration 10m" />

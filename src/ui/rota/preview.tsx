@@ -121,7 +121,7 @@ function Difference(props: Pick<Props, "turns" | "saved" | "people" | "calendar"
   if (difference === undefined) {
     return (
       <p class="rota-changes" role="status">
-        No shifts change.
+        The shifts are the same as in the saved rota.
       </p>
     );
   }

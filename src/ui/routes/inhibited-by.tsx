@@ -15,7 +15,7 @@ export function InhibitedBy({ found }: { found: AlertRoutes }) {
           class="link"
           href={linkTo("event", { topic: source.topic ?? "prometheus", id: source.id })}
         >
-          <Name>{source.id}</Name>
+          <Name>{source.labels["alertname"] ?? source.id}</Name>
         </a>
         .
       </strong>{" "}

@@ -19,7 +19,7 @@ export function useRouting(query: RoutesQuery) {
 }
 
 export function RecipientList({ recipients }: { recipients: readonly AlertRecipient[] }) {
-  if (recipients.length === 0) return <p>No handler or route would notify anybody.</p>;
+  if (recipients.length === 0) return <p>Nobody would be notified.</p>;
   return (
     <ul class="receivers" aria-label="Who would be notified">
       {recipients.map((one) => (

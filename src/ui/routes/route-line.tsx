@@ -59,7 +59,10 @@ interface Props {
 function RouteLine({ one, at, depth, editor, route }: Props) {
   const { matchers, result, team = "" } = one;
   const { session } = editor;
-  const integrations = one.integrations.map((name) => name.replace(/-\d+$/, ""));
+  // "service" says nothing about where notifications go. The list of receivers names the service.
+  const kinds = one.integrations
+    .map((name) => name.replace(/-\d+$/, ""))
+    .filter((kind) => kind !== "service");
   const receiver = session.team === "" ? one.receiver : one.receiver.slice(team.length + 1);
   const [icon, word] = result === undefined ? [] : RESULTS[result];
   const target = route?.path.length === 0 ? "Default route" : matchers.join(", ") || "All alerts";
@@ -77,7 +80,9 @@ function RouteLine({ one, at, depth, editor, route }: Props) {
           <Name>{target}</Name>
         </b>{" "}
         <span class="aside">
-          → <Name>{receiver}</Name> ({integrations.join(", ") || "sends nothing"})
+          → <Name>{receiver}</Name>
+          {kinds.length > 0 && ` (${kinds.join(", ")})`}
+          {one.integrations.length === 0 && " (sends nothing)"}
           {one.continue && ", continue"}
           {route?.settings.teams === "also" && ", also for teams"}
           {route?.settings.teams === "instead" && ", instead of the routes of teams"}

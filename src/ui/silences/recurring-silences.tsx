@@ -53,7 +53,9 @@ function RecurringSilenceRow({ plan, refresh, onDelete }: LineProps) {
       <div>
         <MatcherList matchers={matchers} />
         <p class="aside">
-          <Name>{[id, comment, author].filter((text) => text !== "").join(", ")}</Name>
+          <Name>
+            {[id, comment, author && `by ${author}`].filter((text) => text !== "").join(", ")}
+          </Name>
         </p>
       </div>
       <span>

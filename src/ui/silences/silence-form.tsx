@@ -113,9 +113,12 @@ export function SilenceForm(props: Props) {
           Cancel
         </button>
         {!isEmpty && (
-          <code>
-            {silences.map((matchers) => silenceCommand(matchers, words, begin)).join("\n")}
-          </code>
+          <details class="aside">
+            <summary>CLI</summary>
+            <code>
+              {silences.map((matchers) => silenceCommand(matchers, words, begin)).join("\n")}
+            </code>
+          </details>
         )}
       </div>
     </form>

@@ -97,7 +97,7 @@ export function SilencesPage({ route }: { route: Route }) {
             No silences. A silence mutes the notifications of matching alerts for a period of time.
             Create one here, from an alert, or with the CLI:
           </p>
-          <Command text={'kapacitor silence add -for 2h -comment "new disk" tag:host=db1'} />
+          <Command text={'kapacitor silence add -for 2h -comment "new disk" host=db1'} />
         </>
       )}
       <RecurringSilences {...{ plans, refresh }} />
@@ -157,7 +157,7 @@ function SilenceLine({ silence, covered, now, refresh, end }: LineProps) {
       <div>
         <MatcherList matchers={matchers} />
         <p class="aside">
-          <Name>{comment === "" ? author : `${comment}, ${author}`}</Name>
+          <Name>{comment === "" ? `By ${author}` : `${comment}, by ${author}`}</Name>
           {covered > 0 && ` · ${pluralize(covered, "firing alert")}`}
         </p>
       </div>

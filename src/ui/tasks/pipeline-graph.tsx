@@ -54,7 +54,7 @@ export function PipelineGraph({ dot }: { dot: string }) {
               </text>
               <text x={x(node) + 14} y={y(node) + 17}>
                 {(node.row === 0 ? sent : came).toLocaleString("en")}
-                {alerts > 0 && `, ${pluralize(alerts, "alert")}`}
+                {alerts > 0 && `, ${pluralize(alerts, "event")}`}
                 {errors > 0 && `, ${pluralize(errors, "error")}`}
               </text>
             </g>

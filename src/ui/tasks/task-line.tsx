@@ -41,7 +41,7 @@ export function TaskLine({ task, all, rule }: TaskLineProps) {
       </div>
       <span class="counts">
         {all.on.length > 0 && pluralize(all.points, "point")}
-        {all.alerts > 0 && `, ${pluralize(all.alerts, "alert")}`}
+        {all.alerts > 0 && `, ${pluralize(all.alerts, "event")}`}
         {rule !== undefined && (
           <small>
             <SeriesCounts rule={rule} />

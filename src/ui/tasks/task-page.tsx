@@ -70,8 +70,7 @@ export function TaskPage({ route }: { route: Route }) {
       {members.length > 1 && <OnMembers id={id} members={members} />}
       {task.status === "enabled" && <SeriesSection rule={rule} />}
       <div class="task">
-        {/* biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must be reached by keys */}
-        <section class="script" tabIndex={0} aria-label="Script">
+        <section class="script" aria-label="Script">
           <pre>{escapeHidden(task.script)}</pre>
         </section>
         <PipelineGraph dot={task.dot} />

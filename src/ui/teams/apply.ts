@@ -35,7 +35,7 @@ export async function saveTaskForTeam(
   const current = tasks.find((one) => one.id === id);
   if (current !== undefined && modified === undefined)
     throw new ApiError(400, `task ${id} already exists`);
-  if (current?.modified !== modified) throw new ApiError(409, "someone else changed this task");
+  if (current?.modified !== modified) throw new ApiError(409, "someone else changed this rule");
   // The API lists the databases of the old script, which must not be stated beside a new one.
   const dbrps = /^\s*dbrp\s/m.test(change.script ?? "") ? [] : current?.dbrps;
   await saveForTeam(team, "task", { ...current, dbrps, ...change, cluster: true });

@@ -50,7 +50,7 @@ export function TokenForm({ onDone, onCancel }: Props) {
           onInput={({ currentTarget }) => setName(currentTarget.value)}
         />
       </label>
-      <label class="why by">
+      <label class="why">
         Expires in
         <input
           class="field"

@@ -81,7 +81,7 @@ function TokenLine({ token, onRevoke }: { token: ApiToken; onRevoke: () => void 
     formatPermissions({ type: "normal", permissions }),
     expires === undefined
       ? "Never expires"
-      : `${expired ? "Expired" : "Expires"} ${new Date(expires).toLocaleString()}`,
+      : `${expired ? "Expired" : "Expires"} ${new Date(expires).toLocaleString([], { dateStyle: "medium", timeStyle: "short" })}`,
     ...(creator === "" ? [] : [`Created by ${creator}`]),
     ...(scope === "local" ? ["Valid only on this member"] : []),
   ];

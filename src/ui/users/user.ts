@@ -4,9 +4,9 @@ import type { User } from "#api/users.ts";
 
 /** The general permissions and their labels. */
 export const PARTS = [
-  ["read", "view tasks and alerts"],
+  ["read", "view rules and alerts"],
   ["respond", "acknowledge and silence alerts, and swap shifts"],
-  ["api", "edit tasks and alerts (can run programs)"],
+  ["api", "edit rules and alerts (can run programs)"],
   ["config_api", "edit the configuration"],
   ["write_points", "write points"],
   ["post_alerts", "submit alerts"],

@@ -186,7 +186,7 @@ describe.skipIf(missing !== undefined)(`acknowledgements ${missing ?? ""}`, () =
     await page.getByText("Timeline").waitFor();
     expect(await page.getByText("Orphaned alert").count()).toBe(0);
     await fetch(`${url}/kapacitor/v1/tasks/tape`, { method: "DELETE" });
-    await page.getByText("No task will resolve this alert: task tape is gone.").waitFor();
+    await page.getByText("No rule will resolve this alert: task tape is gone.").waitFor();
     expect(await accessibilityViolations(page)).toEqual([]);
     await page.getByRole("button", { name: "Resolve" }).click();
     await page.getByText("Resolved at").waitFor();

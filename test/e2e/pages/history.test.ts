@@ -145,7 +145,7 @@ describe.skipIf(missing !== undefined)(`history in the pages ${missing ?? ""}`, 
     const noisiest = page.locator(".noise").last().getByRole("listitem");
     expect(await noisiest.allTextContents()).toEqual([
       expect.stringMatching(/^db1 is fulldisk3 times/),
-      expect.stringMatching(/^db2 is fulldisk1 time/),
+      expect.stringMatching(/^db2 is fulldiskonce/),
     ]);
 
     await page.getByRole("button", { name: "New mark" }).click();

@@ -203,7 +203,7 @@ from = "k@example.com"`;
     await see(/Ben will be notified via .* in 1\d min/, "firing");
     await visit(group.actions[0].url);
     await see("Check the switch <sw1>", "group");
-    await see(/Critical for \d+ min/);
+    await see(/Critical, firing for \d+ min/);
     await see(/Ben will be notified in 1\d min/);
     await press("Acknowledge all 75");
     await see("You acknowledged all 75");

@@ -113,7 +113,7 @@ describe.skipIf(missing !== undefined)(`rotas ${missing ?? ""}`, () => {
       people: ["ben", "anna", "chris"],
       turn: "weekly, monday 09:00",
     });
-    await page.getByText("No shifts change.").waitFor();
+    await page.getByText("The shifts are the same as in the saved rota.").waitFor();
     await page.getByLabel("Monday to Friday, 08:00 to 18:00").check();
     await page.getByText("Nobody is on call outside these hours.").waitFor();
     await page.getByText(/^Shifts change/).waitFor();

@@ -36,7 +36,7 @@ receivers: [{name: nobody}, {name: ops, webhook_configs: [{url: "${receiver.url}
     await page.getByText("discarded by a route").waitFor();
     expect(await page.getByText("handler was added").count()).toBe(0);
     await page.getByRole("link", { name: "db is Slow", exact: true }).click();
-    await page.getByRole("link", { name: "alertname=Down,severity=critical" }).click();
+    await page.getByRole("link", { name: "Down", exact: true }).click();
     await page.getByText("its receiver has no integrations").first().waitFor();
 
     await page.getByRole("link", { name: "Show routes" }).click();

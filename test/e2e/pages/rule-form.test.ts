@@ -48,11 +48,11 @@ describe.skipIf(missing !== undefined)(`the rule form ${missing ?? ""}`, () => {
 
     await page.getByLabel("Measurement").fill("http_response");
     await compares("value");
-    expect(await page.getByLabel("Except these tags").inputValue()).toBe("result, status_code");
+    expect(await page.getByLabel("Except these labels").inputValue()).toBe("result, status_code");
     expect(await page.getByLabel("If data is missing").inputValue()).toBe("fire");
 
     await page.getByLabel("Field").fill("response_tiem");
-    await page.getByLabel("Except these tags").fill("result");
+    await page.getByLabel("Except these labels").fill("result");
     await page.getByText('did you mean "response_time"?').waitFor();
     await page.getByText('the tag "status_code" changes with the status').waitFor();
     expect(await accessibilityViolations(page)).toEqual([]);

@@ -174,7 +174,7 @@ describe.skipIf(missing !== undefined)(`pages of the server ${missing ?? ""}`, (
     expect(await accessibilityViolations(page)).toEqual([]);
     await page.getByRole("button", { name: "Create user" }).click();
     const line = page.locator(".users li", { hasText: "bob" });
-    await line.getByText("Can view tasks and alerts", { exact: true }).waitFor();
+    await line.getByText("Can view rules and alerts", { exact: true }).waitFor();
 
     const other = await openPage(browser, daemon.url);
     await other.page.goto(`${daemon.url}/#log`);
@@ -186,7 +186,7 @@ describe.skipIf(missing !== undefined)(`pages of the server ${missing ?? ""}`, (
     await other.page.close();
 
     await line.getByRole("button", { name: "Edit" }).click();
-    await line.getByRole("checkbox", { name: "view tasks" }).uncheck();
+    await line.getByRole("checkbox", { name: "view rules" }).uncheck();
     await line.getByLabel("Writable databases").fill(`telegraf, ${HOSTILE}`);
     await line.getByRole("button", { name: "Save" }).click();
     await line.getByText(`write to ${SHOWN}`).waitFor();
@@ -217,7 +217,7 @@ describe.skipIf(missing !== undefined)(`pages of the server ${missing ?? ""}`, (
     expect(await status()).toBe(200);
     await page.reload();
     const line = page.locator(".users li", { hasText: "grafana" });
-    await line.getByText("Can view tasks and alerts · Expires").waitFor();
+    await line.getByText("Can view rules and alerts · Expires").waitFor();
     expect(await page.content()).not.toContain(token);
     expect(await accessibilityViolations(page)).toEqual([]);
     await line.getByRole("button", { name: "Revoke" }).click();

@@ -1,6 +1,11 @@
 /** Syntax highlighting for TICKscript. Errors are detected by the server. */
 
-import { HighlightStyle, StreamLanguage, syntaxHighlighting } from "@codemirror/language";
+import {
+  HighlightStyle,
+  StreamLanguage,
+  type StringStream,
+  syntaxHighlighting,
+} from "@codemirror/language";
 import { tags } from "@lezer/highlight";
 
 interface State {
@@ -11,6 +16,10 @@ interface State {
 }
 
 const WORDS = /^(?:var|lambda|dbrp|stream|batch|TRUE|FALSE|AND|OR)\b/;
+const REGEX = /^\/(?:[^/\\]|\\.)*\/?/;
+
+const followsMatchOperator = ({ pos, string }: StringStream): boolean =>
+  string.slice(0, pos).trimEnd().endsWith("~");
 
 const language = StreamLanguage.define<State>({
   name: "tickscript",
@@ -32,6 +41,9 @@ const language = StreamLanguage.define<State>({
       return "string";
     }
     if (stream.match(/^'(?:[^'\\]|\\.)*'?/) || stream.match(/^"(?:[^"\\]|\\.)*"?/)) return "string";
+    // Without this, the alternatives of a regular expression would look like nodes.
+    if (stream.peek() === "/" && followsMatchOperator(stream) && stream.match(REGEX))
+      return "string";
     if (stream.match(/^[|@]/)) {
       state.isNode = true;
       return "typeName";
