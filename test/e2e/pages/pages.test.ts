@@ -117,20 +117,27 @@ describe.skipIf(missing !== undefined)(`pages ${missing ?? ""}`, () => {
     const matchers = [{ name: "tag:x", value: HOSTILE }];
     const made = await api("POST", "/alerts/silences", { ...words, matchers });
     await page.getByRole("link", { name: "Silences" }).click();
-    await page.getByText(`${shown}, ${shown}`).waitFor();
+    await page.getByText(`${shown}, by ${shown}`).waitFor();
     expect(await page.locator("img").count()).toBe(0);
     await api("DELETE", `/alerts/silences/${(JSON.parse(made) as { id: string }).id}`);
     expect(faults).toEqual([]);
     await page.close();
   });
 
-  test("an alert from Prometheus links to its runbook", async () => {
+  test("an alert from Prometheus shows its summary and description once, and links to its runbook", async () => {
     const { page, faults } = await openPage(browser, daemon.url);
     const runbook = "https://wiki.example/slow?team=web#first";
-    const annotations = { summary: "web1 answers slowly", runbook_url: runbook };
+    const annotations = {
+      summary: "web1 answers slowly",
+      description: "Check the cache.",
+      runbook_url: runbook,
+    };
     await api("POST", "/api/v2/alerts", [{ labels: { alertname: "Slow" }, annotations }]);
     await page.goto(`${daemon.url}/#event?topic=prometheus&id=alertname%3DSlow`);
-    await page.getByRole("heading", { name: "WARNING: web1 answers slowly" }).waitFor();
+    await page.getByRole("heading", { name: "web1 answers slowly", exact: true }).waitFor();
+    await page.getByText("Fired once").waitFor();
+    const shown = await page.locator("main").innerText();
+    expect(shown.match(/web1 answers slowly|Check the cache/g)).toHaveLength(2);
     const link = page.getByRole("link", { name: /^runbook$/i });
     expect(await link.getAttribute("href")).toBe(runbook);
     await api("POST", "/alerts/ends", {
