@@ -2,6 +2,8 @@
 
 import { connect, type Socket } from "node:net";
 
+const LAST_CHUNK = Buffer.from("\r\n0\r\n\r\n");
+
 export class AgentConnection {
   readonly #socket: Socket;
   readonly #url: URL;
@@ -25,18 +27,18 @@ export class AgentConnection {
     this.#socket.on("error", () => {}).on("close", () => this.#respond(0));
   }
 
-  /** Returns the status of the response, or 0 if the connection has failed. */
-  write(gzipped: Uint8Array, framing: "length" | "chunked" = "length"): Promise<number> {
+  /**
+   * Sends the body in a chunk, as Telegraf sends compressed ones. Returns the status of the response,
+   * or 0 if the connection has failed.
+   */
+  write(gzipped: Uint8Array): Promise<number> {
     const { host, pathname, search } = this.#url;
-    const [start, end] =
-      framing === "chunked"
-        ? [`Transfer-Encoding: chunked\r\n\r\n${gzipped.length.toString(16)}\r\n`, "\r\n0\r\n\r\n"]
-        : [`Content-Length: ${gzipped.length}\r\n\r\n`, ""];
+    const start = `Transfer-Encoding: chunked\r\n\r\n${gzipped.length.toString(16)}\r\n`;
     const head = `POST ${pathname}${search} HTTP/1.1\r\nHost: ${host}\r\nUser-Agent: Telegraf\r\nAccept-Encoding: gzip\r\nContent-Encoding: gzip\r\n${start}`;
     const send = (respond: (status: number) => void): void => {
       this.#respond = respond;
       if (this.#socket.destroyed) respond(0);
-      else this.#socket.write(Buffer.concat([Buffer.from(head), gzipped, Buffer.from(end)]));
+      else this.#socket.write(Buffer.concat([Buffer.from(head), gzipped, LAST_CHUNK]));
     };
     const response = this.#last.then(() => new Promise<number>(send));
     this.#last = response;

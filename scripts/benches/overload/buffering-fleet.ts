@@ -110,7 +110,7 @@ export class BufferingFleet implements Disposable {
       agent.connection = new AgentConnection(this.#url, host);
     const { connection } = agent;
     const timer = setTimeout(() => connection.close(), TIMEOUT_MS);
-    const status = await connection.write(joinPieces(batch), "chunked");
+    const status = await connection.write(joinPieces(batch));
     clearTimeout(timer);
     if (status === 0) this.timeouts++;
     else if (status !== 204) this.refusals++;

@@ -35,7 +35,7 @@ const HEADLINES: readonly (readonly [
   label: string,
   unit: string,
 ])[] = [
-  ["fleet", "% of a core", "CPU for 5,000 Telegraf hosts and 36 tasks", "% of a core"],
+  ["fleet", "% of a core", "CPU for 5,000 Telegraf hosts and 36 rules", "% of a core"],
   ["fleet", "MiB peak", "Memory for that fleet", "MiB"],
   ["fleet", "MB written per minute", "Disk writes for that fleet", "MB per minute"],
   [
