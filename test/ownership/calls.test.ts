@@ -67,6 +67,7 @@ test("numbers and names of calls are unique, and never change", () => {
     "38 report-overruled",
     "39 share-periods",
     "40 sample-series",
+    "41 read-handler-states",
   ]);
 });
 
