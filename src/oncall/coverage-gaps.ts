@@ -6,6 +6,7 @@
  * a permanent warning that hides real gaps.
  */
 
+import { DAY_MS } from "#lib/time-units.ts";
 import { formatLocalTime } from "#lib/zones/wall-time.ts";
 import type { PersonDefinition, Span } from "./person.ts";
 import type { Rota } from "./rota.ts";
@@ -18,6 +19,8 @@ export interface CoverageGap extends Span {
   readonly who?: string;
   /** Set for kind `gap` if the rota does not exist, although a handler names it. */
   readonly isMissing?: true;
+  /** Set if the gap may last beyond `until`, where the search ended. */
+  readonly isOpenEnded?: true;
   /** A description without the times. */
   readonly says: string;
 }
@@ -26,7 +29,30 @@ export interface CoverageGap extends Span {
 export function formatGap(gap: CoverageGap, zone: string): string {
   const { kind, from, until, says } = gap;
   if (kind === "no-way" || gap.isMissing === true) return says;
-  return `${says} (from ${formatLocalTime(zone, from)}, until ${formatLocalTime(zone, until)}; ${zone})`;
+  const end = `${gap.isOpenEnded ? "at least " : ""}${formatLocalTime(zone, until)}`;
+  return `${says} (from ${formatLocalTime(zone, from)}, until ${end}; ${zone})`;
+}
+
+/** How far beyond the horizon the end of a gap is looked for. */
+const END_SEARCH_MS = 28 * DAY_MS;
+/** A gap pauses during the hours that its rota excludes, which repeat every week. */
+const PAUSE_MAX_MS = 7 * DAY_MS;
+
+/** Returns the gaps that begin before the horizon, without cutting them there. */
+export function withRealEnds(
+  gapsUntil: (until: number) => readonly CoverageGap[],
+  horizon: number,
+): readonly CoverageGap[] {
+  const near = gapsUntil(horizon);
+  const isTimed = ({ kind }: CoverageGap): boolean => kind !== "no-way";
+  if (!near.some(isTimed)) return near;
+  const end = horizon + END_SEARCH_MS;
+  const whole = gapsUntil(end)
+    .filter((gap) => isTimed(gap) && gap.from < horizon)
+    .map(
+      (gap): CoverageGap => (gap.until > end - PAUSE_MAX_MS ? { ...gap, isOpenEnded: true } : gap),
+    );
+  return [...whole, ...near.filter((gap) => !isTimed(gap))];
 }
 
 export class CoverageGapFinder {

@@ -11,6 +11,7 @@ import { type Cancel, type Clock, everyFrom } from "#lib/clock.ts";
 import { type EditResult, Edits, type Refused, refused, saving } from "#lib/edits.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { encodeJson } from "#lib/formats/json.ts";
+import { withNames } from "#lib/gap-text.ts";
 import type { Read } from "#lib/input/validation.ts";
 import { ambiguousHoursWarning } from "#lib/input/weekly-hours.ts";
 import type { Log } from "#lib/log.ts";
@@ -18,7 +19,7 @@ import type { Random } from "#lib/random.ts";
 import { isOfRoute } from "#lib/service-names.ts";
 import type { SharedTable } from "#lib/shared-records.ts";
 import { DAY_MS } from "#lib/time-units.ts";
-import { type CoverageGap, CoverageGapFinder } from "./coverage-gaps.ts";
+import { type CoverageGap, CoverageGapFinder, withRealEnds } from "./coverage-gaps.ts";
 import type { RotaUse } from "./directory.ts";
 import { DirectoryService, type OncallTables } from "./directory-service.ts";
 import { isDailyOrWeekly } from "./handoff-rule.ts";
@@ -257,7 +258,7 @@ export class OncallService {
     return new CoverageGapFinder(this.people(), (person) => this.#whyUnreached(person, failing));
   }
 
-  /** Returns the coverage gaps of all rotas in the coming days. */
+  /** Returns the coverage gaps of all rotas that begin in the coming days, with people's names. */
   async upcomingGaps(health?: readonly HandlerHealth[]): Promise<readonly CoverageGap[]> {
     const { clock } = this.#deps;
     const nowMs = clock.now().ms;
@@ -265,9 +266,13 @@ export class OncallService {
     const finder = this.gapFinder(health);
     const problems: CoverageGap[] = [];
     for await (const rota of withYields(this.rotas(), clock)) {
-      problems.push(...finder.find(rota, shiftsBetween(this.directory, rota.id, span), nowMs));
+      const gapsUntil = (until: number): readonly CoverageGap[] =>
+        finder.find(rota, shiftsBetween(this.directory, rota.id, { ...span, until }), nowMs);
+      problems.push(...withRealEnds(gapsUntil, span.until));
     }
-    return [...problems, ...this.missingRotas(span)];
+    const people = this.people();
+    const named = problems.map((one) => ({ ...one, says: withNames(one.says, people) }));
+    return [...named, ...this.missingRotas(span)];
   }
 
   /** Returns one gap for each rota that handlers name but that does not exist. */

@@ -1,6 +1,7 @@
 /** Problems of rotas that people can solve before they occur. */
 
 import { describe, expect, test } from "bun:test";
+import { formatGap } from "#oncall/coverage-gaps.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
 import { shiftsBetween } from "#oncall/shifts.ts";
 import { oncallSite } from "./oncall-site.ts";
@@ -135,5 +136,17 @@ test("people whose contact methods all failed are reported with the errors", asy
   expect(await says(second, { ...failing("anna", "gone"), topic: "disk" })).toEqual([]);
   expect(await says(second, failing("anna", "gone"))).toEqual([
     "anna cannot be notified: gone; no such channel",
+  ]);
+});
+
+test.each([
+  ["2027-03-20/2027-03-24", "Thu 25 March, 00:00"],
+  ["2027-03-20/2027-08-01", "at least Mon 19 April, 11:00"],
+])("time off %s is not cut at the horizon, and has the person's name", async (days, end) => {
+  const { service } = await siteOf({ rotas: [{ ...WEEKLY, id: "a", people: ["anna"] }] });
+  const away = [days, "2027-03-30"];
+  await service.savePerson({ id: "anna", name: "Anna Lindqvist", zone, ways, away });
+  expect((await service.upcomingGaps()).map((gap) => formatGap(gap, zone))).toEqual([
+    `Nobody is on call for a: Anna Lindqvist is away (from Sat 20 March, 00:00, until ${end}; ${zone})`,
   ]);
 });

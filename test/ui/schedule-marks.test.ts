@@ -1,9 +1,9 @@
 /** The colors, initials and time off of the on-call calendar. */
 
 import { expect, test } from "bun:test";
+import { withNames } from "#lib/gap-text.ts";
 import { calendarOf, timeOffLanes } from "../../src/ui/oncall/calendar.ts";
 import { initialsOf, tintOf } from "../../src/ui/oncall/person-colors.ts";
-import { withNames } from "../../src/ui/oncall/schedule.ts";
 import fc from "../support/fc.ts";
 
 test("up to eight people have different colors, in whichever order they are listed", () => {

@@ -1,11 +1,11 @@
 /** Lists coverage problems in the coming weeks, each with an action that fixes it. */
 
 import type { CoverageProblem, Person } from "#api/oncall.ts";
+import { withNames } from "#lib/gap-text.ts";
 import { pluralize } from "../components/format.ts";
 import { StatusIcon } from "../components/level-icon.tsx";
 import { escapeHidden } from "../components/name.tsx";
 import { linkTo } from "../components/route.ts";
-import { withNames } from "./schedule.ts";
 import { longTime } from "./zone.ts";
 
 /** Further problems are collapsed, so that the rotas stay visible. */

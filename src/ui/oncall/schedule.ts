@@ -76,12 +76,6 @@ export function nameOf(people: readonly Person[], id: string): string {
   return people.find((one) => one.id === id)?.name ?? id;
 }
 
-/** The server describes gaps with the IDs that commands take. Each starts a clause. */
-export function withNames(text: string, people: readonly Person[]): string {
-  const subject = /(?<=^|[:,;] )\S+(?= (?:is|cannot) )/g;
-  return text.replace(subject, (id) => nameOf(people, id));
-}
-
 /** Finds the person whose ID or name matches a username, ignoring case. */
 export function findPerson(people: readonly Person[], name: string): Person | undefined {
   const wanted = name.trim().toLowerCase();

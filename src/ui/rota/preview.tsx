@@ -2,13 +2,14 @@
 
 import { formatList } from "#api/notification-text.ts";
 import type { Person, Rota } from "#api/oncall.ts";
+import { withNames } from "#lib/gap-text.ts";
 import { pluralize } from "../components/format.ts";
 import { StatusIcon } from "../components/level-icon.tsx";
 import { escapeHidden } from "../components/name.tsx";
 import { type Calendar, isLeftOut, lanesOf } from "../oncall/calendar.ts";
 import { Legend } from "../oncall/legend.tsx";
 import type { Schedule, Shift } from "../oncall/schedule.ts";
-import { nameOf, withNames } from "../oncall/schedule.ts";
+import { nameOf } from "../oncall/schedule.ts";
 import { DayHeads, Weeks } from "../oncall/weeks.tsx";
 import { longTime, shortTime } from "../oncall/zone.ts";
 import { differenceOf } from "./draft.ts";
