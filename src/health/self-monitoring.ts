@@ -15,6 +15,7 @@ import type { DeliveryReports } from "#delivery/ports.ts";
 import type { Clock } from "#lib/clock.ts";
 import { timeToNanos } from "#lib/time.ts";
 import { Debouncer } from "./debounce.ts";
+import { type HandlerSubject, topicHandlerSubject } from "./handler-subject.ts";
 import type { FiringIssue, HealthChange } from "./health-aggregator.ts";
 import type { FoundIssue, HealthIssue } from "./health-issue.ts";
 import { ISSUES_MAX, issueId, issueKindOf, issueText } from "./health-issue.ts";
@@ -46,6 +47,7 @@ export interface SelfMonitoringDeps {
   readonly clock: Clock;
   readonly alerts: WatchedAlerts;
   readonly settings: SelfMonitoringSettings;
+  readonly subjectOf?: HandlerSubject;
   /** Checks whose issues are reported only after they have persisted for `lastingMs`. */
   readonly lasting: readonly HealthCheck[];
   /** Checks whose issues are reported immediately. */
@@ -155,14 +157,14 @@ export class SelfMonitoring implements HealthSource {
   }
 
   *#handlers(): Generator<FoundIssue> {
-    const { alerts, clock, settings } = this.#deps;
+    const { alerts, clock, settings, subjectOf = topicHandlerSubject } = this.#deps;
     const seenMs = clock.now().ms;
     for (const { topic, id, reason, waitedMs } of alerts.reports.handlerIssues(settings.lateMs)) {
       const why =
         reason === ""
           ? `has had a notification pending for ${Math.floor(waitedMs / 60_000)} minutes`
           : `cannot send alerts: ${reason}`;
-      const message = `The handler ${id} of the topic ${topic} ${why}`;
+      const message = `${subjectOf({ topic, id })} ${why}`;
       const recovery = { by: "send", owner: topic, part: id } as const;
       yield { kind: "handler", name: `${topic}:${id}`, level: WARNING, message, recovery, seenMs };
     }

@@ -5,6 +5,7 @@ import { OMISSION_REPORTED_MS } from "#delivery/limits.ts";
 import { OmittedParts } from "#delivery/omitted-parts.ts";
 import { orMinimal } from "#delivery/outgoing-message.ts";
 import { omissionIssues } from "#health/checks/receivers.ts";
+import { topicHandlerSubject } from "#health/handler-subject.ts";
 import { VirtualClock } from "#lib/clock.ts";
 
 const details = (...problems) => problems.map((problem) => ({ kind: "detail", problem }));
@@ -40,7 +41,7 @@ test("an omitted detail does not hide an omitted recipient", () => {
 
 test("handlers with the same omission share one health alert", () => {
   const omissions = () => ["b", "a"].map((id) => ({ topic: "t", id, reason: "x left out" }));
-  expect(omissionIssues({ omissions }, "detail")).toMatchObject([
+  expect(omissionIssues({ omissions }, "detail", 0, topicHandlerSubject)).toMatchObject([
     { name: "t:a:incomplete", message: expect.stringContaining("and 1 more") },
   ]);
 });

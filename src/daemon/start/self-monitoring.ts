@@ -3,6 +3,7 @@
 import { dirname } from "node:path";
 import { OK } from "#alert/level.ts";
 import { HEALTH_TOPIC } from "#alert/topic-table.ts";
+import { serviceEntryOf } from "#alertmanager/integration.ts";
 import type { LoadStatus } from "#apply/load/load-directory.ts";
 import { milliseconds } from "#config/cluster-settings.ts";
 import { byteSize } from "#config/sections/shared.ts";
@@ -28,6 +29,7 @@ import { silentMemberIssues } from "#health/checks/silent-member.ts";
 import { skippedWorkIssues } from "#health/checks/skipped-work.ts";
 import { SourceCheck } from "#health/checks/sources.ts";
 import { TaskCheck } from "#health/checks/tasks.ts";
+import { type HandlerSubject, handlerSubject } from "#health/handler-subject.ts";
 import { ISSUES_MAX } from "#health/health-issue.ts";
 import { CHECK_INTERVAL_MS } from "#health/health-reporter.ts";
 import { Heartbeat, type HeartbeatDeps } from "#health/heartbeat.ts";
@@ -87,7 +89,15 @@ export function openSelfMonitoring(parts: MonitoredComponents, closers: Closers)
   const lateMs = milliseconds(alert["late-after"]);
   const members = { watch: parts.health.watch, view: () => cluster.membership.view() };
   const lastingMs = milliseconds(alert["trouble-after"]);
+  const subjectOf = handlerSubject({
+    people: () => parts.oncall.people(),
+    serviceEntry: (id) =>
+      serviceEntryOf(
+        parts.routes.config?.handlers.find(({ spec }) => spec.id === id)?.spec.options ?? {},
+      ),
+  });
   const watch = new SelfMonitoring({
+    subjectOf,
     clock: run.clock,
     alerts: sourcePortOf(alerting.alerts),
     settings: {
@@ -108,8 +118,8 @@ export function openSelfMonitoring(parts: MonitoredComponents, closers: Closers)
         const cause = silentMemberIssues(parts.tasks.catchUp.silentInputs(), localMember(cluster));
         return cause.length > 0 ? cause : symptoms;
       },
-      redetectsIn(lastingMs, receiverCheck(parts)),
-      () => omissionIssues(alerting.alerts.reports, "recipient", run.clock.now().ms),
+      redetectsIn(lastingMs, receiverCheck(parts, subjectOf)),
+      () => omissionIssues(alerting.alerts.reports, "recipient", run.clock.now().ms, subjectOf),
       (nowMs) => sources.check(nowMs),
       redetectsIn(lastingMs, () =>
         memberIssues(members, milliseconds(alert["clock-difference-max"])),
@@ -133,7 +143,7 @@ export function openSelfMonitoring(parts: MonitoredComponents, closers: Closers)
       redetectsIn(HOUR_MS, () => noisyTasks(alerting.rates, alert["alerts-per-hour-max"])),
     ],
     optIn: [
-      () => omissionIssues(alerting.alerts.reports, "detail", run.clock.now().ms),
+      () => omissionIssues(alerting.alerts.reports, "detail", run.clock.now().ms, subjectOf),
       redetectsIn(HOUR_MS, (nowMs) => futurePointIssues(parts.engine.engine.futurePoint(), nowMs)),
       () => idleGroupIssues(parts.engine.engine.keptIdleGroups(), localMember(cluster)),
       rejectedWriteCheck(parts),
@@ -342,9 +352,12 @@ function failingSeriesCheck({ alerting, base, engine }: MonitoredComponents, tas
   );
 }
 
-function receiverCheck({ base, alerting, cluster }: MonitoredComponents) {
+function receiverCheck(
+  { base, alerting, cluster }: MonitoredComponents,
+  subjectOf: HandlerSubject,
+) {
   return inBackground(backgroundIntervalMs(base), () =>
-    receiverIssues(alerting.alerts.reports, localMember(cluster).name),
+    receiverIssues(alerting.alerts.reports, localMember(cluster).name, subjectOf),
   );
 }
 

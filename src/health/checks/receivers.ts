@@ -4,14 +4,20 @@ import { WARNING } from "#alert/level.ts";
 import type { PartKind } from "#alert/optional-parts.ts";
 import type { DeliveryReports, HandlerIssue } from "#delivery/ports.ts";
 import { HOUR_MS } from "#lib/time-units.ts";
+import type { HandlerSubject } from "../handler-subject.ts";
 import type { FoundIssue, HealthIssue } from "../health-issue.ts";
 
 /** Reports a handler before any alert needs it. */
 export async function receiverIssues(
   reports: Pick<DeliveryReports, "unconfiguredHandlers">,
   member: string,
+  subjectOf: HandlerSubject,
 ): Promise<readonly HealthIssue[]> {
-  return issuesByCause(await reports.unconfiguredHandlers(), `cannot send alerts from ${member}`);
+  return issuesByCause(
+    await reports.unconfiguredHandlers(),
+    subjectOf,
+    `cannot send alerts from ${member}`,
+  );
 }
 
 const OMISSIONS = {
@@ -24,9 +30,10 @@ export function omissionIssues(
   reports: Pick<DeliveryReports, "omissions">,
   kind: PartKind,
   nowMs: number,
+  subjectOf: HandlerSubject,
 ): readonly FoundIssue[] {
   const { predicate, suffix } = OMISSIONS[kind];
-  return issuesByCause(reports.omissions(kind), predicate, ({ id, leftMs, topic }) => ({
+  return issuesByCause(reports.omissions(kind), subjectOf, predicate, ({ id, leftMs, topic }) => ({
     name: `${topic}:${id}:${suffix}`,
     recovery: { by: "complete-test", owner: topic, part: id },
     redetectMs: leftMs,
@@ -38,6 +45,7 @@ export function omissionIssues(
 /** Handlers with the same cause share one issue, because thousands of tasks may use one service. */
 function issuesByCause<Found extends Omit<HandlerIssue, "waitedMs">>(
   found: Iterable<Found>,
+  subjectOf: HandlerSubject,
   predicate: string,
   detailsOf: (handler: Found) => Partial<FoundIssue> = () => ({}),
 ): readonly FoundIssue[] {
@@ -46,7 +54,7 @@ function issuesByCause<Found extends Omit<HandlerIssue, "waitedMs">>(
     const first = handlers.reduce((a, b) => (a.topic + a.id <= b.topic + b.id ? a : b));
     const { topic, id } = first;
     const more = handlers.length > 1 ? `, and ${handlers.length - 1} more,` : "";
-    const message = `The handler ${id} of the topic ${topic}${more} ${predicate}: ${reason}`;
+    const message = `${subjectOf(first)}${more} ${predicate}: ${reason}`;
     return {
       kind: "handler",
       name: `${topic}:${id}`,
