@@ -40,6 +40,12 @@ export function incidentGroupOf(
 
 const ROOT_KEY = "{}";
 
+/** True if the alert's group is that of a route, whose notifications list all its firing alerts. */
+export function isGroupedByRoute(topic: string, alert: AlertSource, services: RouteReads): boolean {
+  const { route } = routeOf(topic, alert, services) ?? {};
+  return route !== undefined && route.groupBy !== "all";
+}
+
 /** Returns the matchers that keep a silence within the group of these alerts of one incident. */
 export function incidentScope(
   alerts: readonly { readonly topic: string; readonly state: AlertSource }[],

@@ -8,7 +8,7 @@ import { type IncidentGroupOf, splitIntoIncidents } from "#alert/incident-groups
 import { OK } from "#alert/level.ts";
 import { HISTORY_READ_MAX } from "#alert/limits.ts";
 import type { RouteReads } from "#alertmanager/incident-group.ts";
-import { incidentGroupOf } from "#alertmanager/incident-group.ts";
+import { incidentGroupOf, isGroupedByRoute } from "#alertmanager/incident-group.ts";
 import { invalid, notFound } from "#lib/request-error.ts";
 import type { Runtime } from "#lib/runtime.ts";
 import { timeParam } from "#lib/time-parameter.ts";
@@ -98,10 +98,15 @@ export async function readIncident(
   const groupOf = grouping(services);
   const isOwn = ({ topic, id, beganMs }: AlertFiring): boolean =>
     topic === own.topic && id === own.id && beganMs === own.beganMs;
+  // However late an alert joins a route's group, it is sent together with those that still fire.
+  const joinWithinMs = isGroupedByRoute(own.topic, own.worst, services)
+    ? Number.POSITIVE_INFINITY
+    : undefined;
   const incidentIn = (events: readonly HistoryEvent[]) =>
-    splitIntoIncidents([own, ...firingsOf(events, groupOf).filter((one) => !isOwn(one))]).find(
-      (firings) => firings.includes(own),
-    ) ?? ([own] as const);
+    splitIntoIncidents(
+      [own, ...firingsOf(events, groupOf).filter((one) => !isOwn(one))],
+      joinWithinMs,
+    ).find((firings) => firings.includes(own)) ?? ([own] as const);
   const isRouted = services.routes.routedLabels(own.topic, own.worst) !== undefined;
   const untilMs = own.beganMs + REACH_MS;
   const near = await readAll(

@@ -8,7 +8,7 @@ import { event } from "../../alert/support.ts";
 const HOUR = 3_600_000;
 
 /** Each alert has its start and end in hours. The history returns two events per page. */
-async function incidentOf(alerts, id, hour) {
+async function incidentOf(alerts, id, hour, routes = { routedLabels() {} }) {
   const change = (id, hours, level) => {
     const time = { ms: hours * HOUR, ns: 0 };
     return { ...event({ id, level, time }), dataTime: time, ends: [] };
@@ -27,7 +27,7 @@ async function incidentOf(alerts, id, hour) {
   };
   const services = {
     history: { read },
-    routes: { routedLabels() {} },
+    routes,
     clock: { now: () => ({ ms: 500 * HOUR }) },
   };
   const own = await readFiring({ topic: "t", id, at: hour && String(hour * HOUR) }, services);
@@ -56,4 +56,18 @@ test("an incident that lasts for days has the recoveries of all its alerts", asy
     ["b", 200, 201],
   ];
   expect(await incidentOf(alerts, "a", 1)).toEqual(alerts.slice(0, 2));
+});
+
+test("an alert that joins a firing group hours later is in its incident only if a route sends them together", async () => {
+  const alerts = [
+    ["a", 1, 6],
+    ["b", 4, 7],
+    ["c", 8, 9],
+  ];
+  const route = { key: "{}", receiver: "ops", groupBy: ["alertname"], matchers: [], routes: [] };
+  const config = { route, rotas: new Map([["ops", ["primary"]]]), receivers: new Map() };
+  const routes = { config, routedLabels: () => ({ alertname: "disk" }) };
+  expect(await incidentOf(alerts, "a", 1, routes)).toEqual(alerts.slice(0, 2));
+  expect(await incidentOf(alerts, "b", 4, routes)).toEqual(alerts.slice(0, 2));
+  expect(await incidentOf(alerts, "a", 1)).toEqual(alerts.slice(0, 1));
 });
