@@ -11,6 +11,7 @@ export const NightAlert = named("NightAlert", {
   task: string(),
   level: Level,
   message: string(),
+  title: optional(string("The line to show, if it differs from the message.")),
   time: time("The first notification."),
   woke: list(string(), "The people who were notified between 22:00 and 08:00 in their time zone."),
   notified: list(object({ who: string(), name: string(), kind: string(), time: time() })),

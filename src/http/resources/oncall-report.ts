@@ -94,7 +94,7 @@ function alertJson(
   { people, zone }: Report,
   definitions: readonly PersonDefinition[],
 ): NightAlert {
-  const { assignee, id, level, message, notices, overMs, taskName, topic } = wake;
+  const { assignee, id, level, message, notices, overMs, taskName, title, topic } = wake;
   const kindOf = ({ who, way }: PersonNotification): string =>
     definitions.find((one) => one.id === who)?.ways[way]?.kind ?? "";
   const [had, over] = formatOutcome(wake, people);
@@ -104,6 +104,7 @@ function alertJson(
     task: taskName,
     level: levelName(level),
     message,
+    ...(title !== undefined && title !== message && { title }),
     time: timeText(firstOf(wake)),
     woke: wokenBy(wake, people, zone),
     notified: notices.map((notice) => ({

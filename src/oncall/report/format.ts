@@ -130,7 +130,7 @@ export function reportText(report: Report, rules: readonly NoisyRule[]): string 
       const who = [...new Set(notices.map((notice) => nameOf(notice.who, people)))];
       const comment = commentOf(interruption);
       return [
-        `${formatLocalTime(zone, firstOf(interruption))}  ${levelName(level)}  ${oneLine(incidentTitle(interruption))}`,
+        `${formatLocalTime(zone, firstOf(interruption))}  ${levelName(level)}  ${oneLine(interruption.title ?? incidentTitle(interruption))}`,
         `  notified ${listed(who)}; ${formatOutcome(interruption, people).join("; ")}`,
         ...(comment === "" ? [] : comment.split("\n").map((line) => `  “${oneLine(line)}”`)),
       ];

@@ -17,7 +17,7 @@ export function incidentsOf(alerts: readonly Interruption[]): readonly ReportedI
 }
 
 function merge(alerts: readonly [Interruption, ...Interruption[]]): ReportedIncident {
-  const { overMs: _, ...worst } = alerts.reduce((a, b) => (b.level > a.level ? b : a));
+  const { overMs: _, title, ...worst } = alerts.reduce((a, b) => (b.level > a.level ? b : a));
   const overMs = alerts.reduce(
     (last, one) => Math.max(last, one.overMs ?? Number.POSITIVE_INFINITY),
     0,
@@ -25,6 +25,7 @@ function merge(alerts: readonly [Interruption, ...Interruption[]]): ReportedInci
   const [assignee] = alerts.flatMap((one) => one.assignee ?? []).sort(byTime);
   return {
     ...worst,
+    ...(alerts.length === 1 && title !== undefined && { title }),
     alerts,
     successors: alerts.flatMap(({ successors = [] }) => successors),
     notes: alerts.flatMap(({ notes = [] }) => notes),

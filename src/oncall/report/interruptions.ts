@@ -6,6 +6,7 @@
  * before its start.
  */
 
+import { distinctTitle } from "#alert/alert-title.ts";
 import { ruleOf } from "#alert/alert-view.ts";
 import {
   assigneesOf,
@@ -36,6 +37,8 @@ export interface Interruption {
   readonly level: Level;
   /** The message of the first event that notified someone. */
   readonly message: string;
+  /** Absent if the message reads well as it is. */
+  readonly title?: string;
   /** The start, in ms of data time. */
   readonly beganMs: number;
   /**
@@ -154,9 +157,12 @@ export class InterruptionReader {
     const [assignee, ...successors] = assigneesOf(assignees).filter(
       ({ atMs }) => atMs >= first.atMs,
     );
+    const rule = ruleOf(notified.topic, notified);
+    const title = distinctTitle({ ...notified, rule });
     this.#interruptions.push({
       ...known,
-      rule: ruleOf(notified.topic, notified),
+      rule,
+      ...(title !== undefined && { title }),
       group: this.#groupOf(notified.topic, notified),
       notices: sorted,
       ...(assignee === undefined ? {} : { assignee }),

@@ -146,7 +146,7 @@ function NightAlertList({ alerts }: { alerts: readonly NightAlert[] }) {
                   at: alert.ended ?? "",
                 })}
               >
-                {escapeHidden(withoutLevel(alert.message, alert.level) || alert.id)}
+                {escapeHidden(withoutLevel(alert.title ?? alert.message, alert.level) || alert.id)}
               </a>
               {alert.task !== "" && <small>{escapeHidden(alert.task)}</small>}
             </span>
