@@ -33,7 +33,7 @@ export function AckPanel({ data, now, ackActions, children }: Props) {
   const acknowledge = (): void => ackActions.acknowledge([alert]);
   return (
     <section class="explanation" aria-labelledby="who-title">
-      <h2 id="who-title">{isOver ? "Who had it" : "Who has it"}</h2>
+      <h2 id="who-title">Assignee</h2>
       <p ref={statusRef} tabIndex={-1}>
         <strong>{escapeHidden(headline)}</strong>
         {escapeHidden(detail)}

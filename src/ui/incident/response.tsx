@@ -70,7 +70,7 @@ export function IncidentResponse({ incident, startsSilence, refresh }: Props) {
   return (
     <>
       <section class="explanation" aria-labelledby="who-title">
-        <h2 id="who-title">{isFiring ? "Who has it" : "Who had it"}</h2>
+        <h2 id="who-title">Assignee</h2>
         <strong>{escapeHidden(incident.response)}.</strong>
         {open > 0 && open < answers.length && (
           <p>

@@ -52,7 +52,7 @@ async function held(page: Page): Promise<(part: string) => void> {
 const event = `event?topic=${long("topic")}&id=${long("host")}`;
 const PLACES: Readonly<Record<string, string>> = {
   alerts: "is wrong",
-  [event]: "Who has it",
+  [event]: "Assignee",
   history: "Noisiest alerts",
   silences: "No silences",
   tasks: "task-task",

@@ -151,10 +151,10 @@ describe.skipIf(missing !== undefined)(`acknowledgements ${missing ?? ""}`, () =
     expect(await page.evaluate("document.documentElement.scrollWidth <= innerWidth")).toBe(true);
     await write("db3", 10);
     await page.goto(`${url}/#event?topic=disk&id=db3`);
-    await page.getByRole("heading", { name: "Who had it" }).waitFor();
-    expect(await page.locator(".explanation").first().textContent()).toContain(
-      "Acknowledged by Ben after",
-    );
+    await page
+      .getByRole("region", { name: "Assignee" })
+      .getByText("Acknowledged by Ben after")
+      .waitFor();
     expect(faults).toEqual([]);
     await page.close();
   });

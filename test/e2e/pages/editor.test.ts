@@ -123,7 +123,7 @@ describe.skipIf(missing !== undefined)(`the editor ${missing ?? ""}`, () => {
     await api("POST", "/write?db=telegraf&rp=autogen", "cpu,host=web1 usage=97");
     await page.getByRole("link", { name: "Alerts" }).click();
     await page.getByRole("link", { name: "web1: usage is 97" }).click();
-    await page.getByRole("heading", { name: "Who has it" }).waitFor();
+    await page.getByRole("heading", { name: "Assignee" }).waitFor();
     await page.getByText("ops was notified.").waitFor();
     await page.getByRole("button", { name: "Silence" }).click();
     await page.getByRole("button", { name: /^Silence 1 alert until/ }).click();
