@@ -181,7 +181,8 @@ function writeFigures(): void {
   const results = kept().filter(({ bench }) => USUAL_BENCHES.some(({ name }) => name === bench));
   const machines = new Set(results.map(({ machine }) => machine));
   const rounds = Math.min(...results.map((result) => result.rounds.length));
-  const text = `${markdownTable(rowsOf(MEASUREMENTS, results))}\n\nMedians of ${rounds} rounds on ${[...machines].join("; ")}.`;
+  const method = rounds === 1 ? "One round" : `Medians of ${rounds} rounds`;
+  const text = `${markdownTable(rowsOf(MEASUREMENTS, results))}\n\n${method} on ${[...machines].join("; ")}.`;
   writeFileSync(PAGE, withTable(readFileSync(PAGE, "utf8"), text));
 }
 
