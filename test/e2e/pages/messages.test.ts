@@ -273,10 +273,7 @@ from = "k@example.com"`;
       id.includes("db05"),
     );
     await page.getByRole("link", { name: "db05 does not answer" }).click();
-    await page
-      .getByRole("region", { name: /^Who ha[sd] it$/ })
-      .getByText(had)
-      .waitFor();
+    await page.getByRole("region", { name: "Assignee" }).getByText(had).waitFor();
     expect((await api("GET", "/alerts/history?text=uplink")).events).toHaveLength(1);
 
     await visit(unlabelled.actions[1].url);

@@ -58,7 +58,7 @@ describe.skipIf(missing !== undefined)(`a metric of Prometheus ${missing ?? ""}`
     await page.getByRole("option", { name: "disk_used" }).click();
     await until("its labels", async () => (await offered("tags")).join() === "*,host");
     await page.getByLabel("Threshold").fill("90");
-    await page.getByText("Nobody, because no route sends this alert.").waitFor();
+    await page.getByText("Nobody, because there is no receiver yet.").waitFor();
     const body = JSON.stringify({
       id: "archive",
       kind: "log",
