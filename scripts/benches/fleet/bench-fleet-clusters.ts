@@ -17,8 +17,8 @@ import { fleetRules } from "./rules.ts";
 const HOSTS = 1_000;
 /** In flushes per host. */
 const [RUSHED, WARM, MEASURED] = [12, 1, 6];
-/** How much faster the first flushes are sent. Without any pauses, members would refuse some. */
-const RUSH = 3;
+/** The first flushes are sent without pauses, so many at a time. Members refuse a larger burst. */
+const RUSHED_WRITES = 25;
 
 /** The number of members of each partition. A single partition is not declared. */
 type Layout = readonly number[];
@@ -77,16 +77,19 @@ async function compare(layouts: readonly Layout[], scale: number): Promise<reado
   stack.defer(() => senders.forEach(({ agents }) => agents.forEach((agent) => agent.close())));
   const send = async (first: number, count: number, gapMs: number): Promise<void> => {
     const sent = senders.map(({ agents, bodies }) =>
-      play(agents, bodies.slice(first * hosts, (first + count) * hosts), gapMs),
+      play(agents.slice(first % hosts), bodies.slice(first, first + count), gapMs),
     );
-    if ((await Promise.all(sent)).some(({ length }) => length < count * hosts))
+    if ((await Promise.all(sent)).some(({ length }) => length < count))
       throw new Error("a member has refused writes");
   };
   const gapMs = (1000 * FLUSH_SECONDS) / Math.max(hosts, PACED_HOSTS_MIN);
-  for (let flush = 0; flush < RUSHED; flush++) await send(flush, 1, gapMs / RUSH);
-  await send(RUSHED, WARM, gapMs);
+  for (let flush = 0; flush < RUSHED; flush++) {
+    for (let host = 0; host < hosts; host += RUSHED_WRITES)
+      await send(flush * hosts + host, Math.min(RUSHED_WRITES, hosts - host), 0);
+  }
+  await send(RUSHED * hosts, WARM * hosts, gapMs);
   const before = new Map(clusters.flat().map(({ daemon }) => [daemon, daemon.cpuSeconds()]));
-  await send(RUSHED + WARM, MEASURED, gapMs);
+  await send((RUSHED + WARM) * hosts, MEASURED * hosts, gapMs);
   return clusters.map((members) => {
     const used = members.map(({ daemon }) => daemon.cpuSecondsSince(before.get(daemon) ?? 0));
     return (100_000 * sum(used)) / members.length / (MEASURED * hosts * gapMs);
