@@ -1,5 +1,7 @@
 /** Benchmark definitions and result tables: names, the figures of each round, and targets. */
 
+import { HEADLINES } from "../lib/manual/overview.ts";
+
 const GROWTH_MAX = 1.5;
 
 /** Whether a higher or a lower value is better, by unit. */
@@ -201,15 +203,17 @@ export function textTable(rows: readonly Row[]): string {
     .join("\n");
 }
 
-/** Formats the figures that have a target as a Markdown table, without their ranges and targets. */
+/** Formats the figures that have a target or appear in the README as a Markdown table. */
 export function markdownTable(rows: readonly Row[]): string {
+  const isHeadline = (row: Row): boolean =>
+    HEADLINES.some(([bench, figure]) => bench === row.bench && figure === row.figure);
   const benches = Map.groupBy(
-    rows.filter(({ target }) => target !== undefined),
+    rows.filter((row) => row.target !== undefined || isHeadline(row)),
     ({ bench }) => bench,
   );
   const lines = [...benches].map(([bench, own]) => {
     const figures = own.map(({ figure, values }) => `${figure}: ${shortNumber(median(values))}`);
     return `| ${bench} | ${figures.join(", ")} |`;
   });
-  return ["| Benchmark | Median results |", "| --- | --- |", ...lines].join("\n");
+  return ["| Benchmark | Results |", "| --- | --- |", ...lines].join("\n");
 }

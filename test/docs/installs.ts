@@ -22,7 +22,7 @@ export const ON_HOSTS = {
 
 /** Commands that no test runs verbatim, with the reason. */
 export const NOT_HERE: Readonly<Record<string, string>> = {
-  "./scripts/bench --only fleet,filter,windows,tasks-100,series-100000,latency-20000,start":
+  "./scripts/bench --rounds 1 --only fleet,filter,windows,tasks-100,series-100000,latency-20000,start,routes-integrations,routes-cluster,cluster-partitions,cluster-member":
     "takes minutes; test/e2e/bench.test.ts runs each bench at a hundredth",
   "./scripts/bench failover": "takes half an hour on a machine that does nothing else",
   "./scripts/bench capacity":
@@ -33,7 +33,6 @@ export const NOT_HERE: Readonly<Record<string, string>> = {
   "./scripts/bench --only sql-rules": "takes minutes, and needs PostgreSQL",
   "./scripts/bench effects": "is a benchmark that needs a checkout",
   "./scripts/bench overload --rounds 1": "takes ten minutes",
-  "./scripts/bench capacity --only cluster-partitions,cluster-member": "takes minutes",
   "./scripts/bench rules": "takes minutes and two gigabytes",
   "./scripts/bench teams": "takes minutes",
   "./scripts/bench traffic": "is a benchmark that needs a checkout",

@@ -29,7 +29,7 @@ export function pageTable(): string {
 }
 
 /** The first two values select a figure in the benchmark table. */
-const HEADLINES: readonly (readonly [
+export const HEADLINES: readonly (readonly [
   bench: string,
   figure: string,
   label: string,
