@@ -161,7 +161,7 @@ const PENDING: Partial<Record<NotificationState, string>> = {
   sending: "sending",
 };
 
-/** Lists who has the alert or is about to get it, such as "Anna, chat (waiting for its group)". */
+/** Lists who was or is about to be notified, such as "Anna, chat (waiting for its group)". */
 export function notifiedList({ recipients, state }: AlertNotifications): string {
   const names = recipients.flatMap((one) => {
     const pending = PENDING[one.state];
@@ -181,7 +181,7 @@ export function upcoming(answers: Answers): readonly Upcoming[] {
     .sort((a, b) => (a.next < b.next ? -1 : Number(a.next > b.next)));
 }
 
-/** Says who has a firing alert. `isOwn` is true if that is the reader. */
+/** Names the assignee of a firing alert. `isOwn` is true if that is the reader. */
 export function assigneeStatement(
   answer: AlertNotifications,
   words: TimeWords,

@@ -1,4 +1,4 @@
-/** The section of an alert's page that says who has it, with the actions. */
+/** The section of an alert's page with its assignee and the actions. */
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef } from "preact/hooks";
