@@ -64,10 +64,13 @@ const SINCE_1_5: Sections = {
 `,
 };
 
+const SINCE_1_6: Sections = {};
+
 /** The settings that each value of `defaults` adds to those before it. Released entries never change. */
 const ADDED: readonly (readonly [defaults: string, sections: Sections])[] = [
   ["1.4", SINCE_1_4],
   ["1.5", SINCE_1_5],
+  ["1.6", SINCE_1_6],
 ];
 
 /** Returns the settings that a value of `defaults` implies. */

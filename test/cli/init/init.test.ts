@@ -368,7 +368,7 @@ describe("the file", () => {
   });
 });
 
-test("defaults = 1.5 gives a packaged file the settings of init, and explicit keys still win", () => {
+test("defaults = 1.6 gives a packaged file the settings of init, and explicit keys still win", () => {
   const load = (text, environment = {}) => {
     const { defaults: _, ...config } = loadConfig({
       file: { path: "k.conf", text },
@@ -379,9 +379,9 @@ test("defaults = 1.5 gives a packaged file the settings of init, and explicit ke
   const packaged = initialConfig(PACKAGED);
   const written = load(initialConfig({ ...PACKAGED, isNewInstallation: true }));
   expect(load(packaged)).not.toEqual(written);
-  expect(load(`defaults = "1.5"\n\n${packaged}`)).toEqual(written);
-  expect(load(packaged, { KAPACITOR_DEFAULTS: "1.5" })).toEqual(written);
-  const { alert } = load(`defaults = "1.5"\n${packaged}\n[alert]\ntask-topics = false`);
+  expect(load(`defaults = "1.6"\n\n${packaged}`)).toEqual(written);
+  expect(load(packaged, { KAPACITOR_DEFAULTS: "1.6" })).toEqual(written);
+  const { alert } = load(`defaults = "1.6"\n${packaged}\n[alert]\ntask-topics = false`);
   expect([alert["task-topics"], alert["global-once"]]).toEqual([false, true]);
 });
 
