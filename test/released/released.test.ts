@@ -38,7 +38,7 @@ test("what definitions may say that members of the released version do not know 
   expect(released.filter(isListedCapability)).toEqual([]);
 });
 
-const VERSIONS = { cd546f5: "1.2.0", d4dcae1: "1.3.0", da2b886: "1.4.0" };
+const VERSIONS = { cd546f5: "1.2.0", d4dcae1: "1.3.0", da2b886: "1.4.0", a6af5d8: "1.5.0" };
 
 /** The names that a member of the release does not know, but would be sent all the same. */
 function unguarded(release: string, names: readonly string[]): readonly string[] {

@@ -13,6 +13,7 @@ export const RELEASED = [
   "cd546f5",
   "d4dcae1",
   "da2b886",
+  "a6af5d8",
 ];
 
 /** Builds a release from the repository's history, once per checkout. */
