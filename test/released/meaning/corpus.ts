@@ -6,6 +6,7 @@ import { RELEASED } from "../releases.ts";
 import { HEAVY_USE } from "./heavy-use.ts";
 import { PIPELINES } from "./pipelines.ts";
 import type { Scenario, Session } from "./session.ts";
+import { UNDER_LOAD } from "./under-load.ts";
 
 const START = 1_700_000_040;
 const DISKS = `dbrp "telegraf"."autogen"\nvar disks = stream|from().measurement('disk').groupBy('host')\n`;
@@ -246,6 +247,7 @@ export const CORPUS: Readonly<Record<string, Scenario>> = {
   paging: { since: "f2cf52c", play: paging },
   routes: { since: "cec9cc8", play: routes },
   ...PIPELINES,
+  ...UNDER_LOAD,
 };
 
 export const releasesOf = ({ since }: Scenario) => RELEASED.slice(RELEASED.indexOf(since));

@@ -48,4 +48,10 @@ export const CORRECTIONS: readonly Correction[] = [
     "export to Git: receivers after an edit in the web UI",
     "export to other servers: receivers of fresh",
   ].map((key) => ({ key, releases: ["d4dcae1"], like: "da2b886" })),
+  // Queries timed out while they waited for a connection, and a busy server lost writes.
+  ...[
+    "saturated source: more queries than the source can answer",
+    "mixed senders: equal batches of three agents after a pause",
+    "mixed senders: an agent and an impatient script beside a backfill",
+  ].map((key) => ({ key, releases: ["a6af5d8"], like: "da2b886" })),
 ];

@@ -13,7 +13,7 @@ for (const release of process.argv.length > 2 ? process.argv.slice(2) : RELEASED
       result: (key, value) =>
         lines.push(`${JSON.stringify(`${name}: ${key}`)}: ${JSON.stringify(value)}`),
       // There is no expected result to wait for yet.
-      wait: () => quietPeriod(3_000),
+      wait: (_key, _read, usualMs) => quietPeriod(usualMs),
     });
     await scenario.play(session);
   }

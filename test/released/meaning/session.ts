@@ -13,8 +13,8 @@ export interface Scenario {
 
 export interface Observer {
   result(key: string, value: unknown): void;
-  /** Resolves when the result of asynchronous work is complete. */
-  wait(key: string, read: () => unknown): Promise<void>;
+  /** Resolves when the result of asynchronous work is complete, which usually takes `usualMs`. */
+  wait(key: string, read: () => unknown, usualMs: number): Promise<void>;
 }
 
 export class Session {
@@ -39,7 +39,7 @@ export class Session {
   }
 
   /** Commands and requests go to the first member. */
-  async start(config = "", http = ""): Promise<Member> {
+  async start(config = "", http = "", environment: readonly string[] = []): Promise<Member> {
     const name = `member${this.#members.length}`;
     const directory = join(this.#directory, name);
     const member = await Member.create({
@@ -48,10 +48,19 @@ export class Session {
       directory,
       config,
       http,
-      launch: this.#launch,
+      launch: ["env", ...environment, ...this.#launch],
     });
     this.#members.push(member);
     return member;
+  }
+
+  /** Writes the routes of a new installation. Only the current binary's `init` has them for all. */
+  async initRoutes(directory: string): Promise<void> {
+    const options = ["-no-start", "-no-test", "-config", "init.conf", "-notify", this.receiver];
+    await Bun.$`${BINARY} kapacitord init -starter starter -routes ${options} < /dev/null`
+      .cwd(this.#directory)
+      .quiet();
+    await this.file(`${directory}/alertmanager.yml`, await this.read("starter/alertmanager.yml"));
   }
 
   async file(path: string, text: string): Promise<void> {
@@ -94,7 +103,17 @@ export class Session {
         .sort()
         .map((path) => [path, ...paths[path]]);
     };
-    await this.observer.wait(key, read);
+    await this.#observe(key, read, 3_000);
+  }
+
+  /** Observes the notifications of routes since the last call. Their groups have no order. */
+  async notified(key: string): Promise<void> {
+    const view = ({ body }) => `${body.status} ${body.groupLabels.alertname}`;
+    await this.#observe(key, () => this.#requests.map(view).sort(), 45_000);
+  }
+
+  async #observe(key: string, read: () => unknown, usualMs: number): Promise<void> {
+    await this.observer.wait(key, read, usualMs);
     this.observer.result(key, JSON.parse(JSON.stringify(read())));
     this.#requests.length = 0;
   }
