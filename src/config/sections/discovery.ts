@@ -65,6 +65,11 @@ const IN_ZOOKEEPER: ReadonlySet<string> = new Set(["nerve", "serverset"]);
 const SEPARATOR = "Separator used to join a target's tags into the `tags` tag. Default: a comma.";
 const SERVER_NAME = "Server name to verify in the TLS certificate.";
 
+/** The address of a provider's service, which every entry has by default. */
+function endpoint(url: string, doc: string) {
+  return text(url, { zero: url, doc });
+}
+
 /** A discovery source; all have `enabled` and `id`. */
 function source<N extends string, F extends Fields>(name: N, fields: F) {
   return defineListSection({
@@ -98,10 +103,8 @@ export const azure = source("azure", {
     doc: "Client ID of the application. It needs read access to network interfaces and scale sets.",
   }),
   "client-secret": secret("Client secret of the application."),
-  endpoint: text("https://management.azure.com", { doc: "URL of the API." }),
-  "login-endpoint": text("https://login.microsoftonline.com", {
-    doc: "URL of the token endpoint.",
-  }),
+  endpoint: endpoint("https://management.azure.com", "URL of the API."),
+  "login-endpoint": endpoint("https://login.microsoftonline.com", "URL of the token endpoint."),
   "refresh-interval": refresh(5 * MINUTE),
 });
 
@@ -137,9 +140,10 @@ export const ec2 = source("ec2", {
   "instance-role": flag(false, {
     doc: "Use the credentials of the instance's IAM role when no keys are set.",
   }),
-  "metadata-endpoint": text("http://169.254.169.254", {
-    doc: "URL of the instance metadata service. Used only with `instance-role`.",
-  }),
+  "metadata-endpoint": endpoint(
+    "http://169.254.169.254",
+    "URL of the instance metadata service. Used only with `instance-role`.",
+  ),
   endpoint: text("", { doc: "URL of the API. Default: the AWS endpoint of the region." }),
   "refresh-interval": refresh(MINUTE),
   port: port(80),
@@ -160,10 +164,11 @@ export const gce = source("gce", {
   "instance-account": flag(false, {
     doc: "Use the instance's service account instead of a key file.",
   }),
-  "metadata-endpoint": text("http://metadata.google.internal", {
-    doc: "URL of the instance metadata service. Used only with `instance-account`.",
-  }),
-  endpoint: text("https://compute.googleapis.com", { doc: "URL of the API." }),
+  "metadata-endpoint": endpoint(
+    "http://metadata.google.internal",
+    "URL of the instance metadata service. Used only with `instance-account`.",
+  ),
+  endpoint: endpoint("https://compute.googleapis.com", "URL of the API."),
   "refresh-interval": refresh(MINUTE),
   port: port(80),
   "tag-separator": text("", { added: ",", doc: SEPARATOR }),

@@ -78,7 +78,7 @@ export type InfluxdbConfig = ValuesOf<typeof fields>;
 
 export const influxdb = defineListSection({
   name: "influxdb",
-  doc: "InfluxDB servers to subscribe to, query and write to.",
+  doc: "InfluxDB servers to subscribe to, query and write to. As in InfluxData Kapacitor, several entries have no defaults for `enabled`, `name`, `urls` and `excluded-subscriptions`, so each needs `enabled = true`.",
   list: { key: "name", lone: true },
   overridable: true,
   fields,

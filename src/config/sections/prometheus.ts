@@ -7,6 +7,7 @@ import { defineListSection, inSection, type Problem } from "../section.ts";
 import { inEach, invalidUrl, isWebAddress, keyPairProblem, tlsClientFields } from "./shared.ts";
 
 const TIMEOUT = 30 * SECOND;
+const WARM_UP = 2 * MINUTE;
 export const PROMETHEUS_URL = "http://localhost:9090";
 
 const fields = {
@@ -35,7 +36,8 @@ const fields = {
     doc: "Teams whose tasks may query this server. If it is empty, all may, except for log stores with `restrict-log-stores` in `[task]`.",
   }),
   timeout: duration(TIMEOUT, { doc: "Query timeout." }),
-  "warm-up": duration(2 * MINUTE, {
+  "warm-up": duration(WARM_UP, {
+    zero: WARM_UP,
     doc: "After an outage of this server, missing series resolve no alerts for this long.",
   }),
   "external-labels": textMap({

@@ -32,7 +32,7 @@ export const saslTokenFields = {
   "sasl-oauth-client-secret": text("", { redacted: true }),
   "sasl-oauth-token-url": text(),
   "sasl-oauth-scopes": texts(),
-  "sasl-oauth-token-expiry-margin": duration(10 * SECOND),
+  "sasl-oauth-token-expiry-margin": duration(10 * SECOND, { zero: 10 * SECOND }),
   "sasl-oauth-tenant-id": text(),
   sasl_extensions: textMap(),
   "sasl-oauth-parameters": textMap(),
