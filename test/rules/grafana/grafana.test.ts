@@ -62,6 +62,11 @@ test.each([
   expect([outcomes[0].reasons, rules.map((one) => one.expr)]).toEqual([[], [expr]]);
 });
 
+test("keep_firing_for is kept, as the provisioning API spells it", async () => {
+  const { rules } = await convert([rule({ keep_firing_for: "2m" })]);
+  expect(rules).toMatchObject([{ keepFiringFor: 120e9 }]);
+});
+
 test("labels, annotations and durations are kept, and values become $value", async () => {
   const { rules } = await convert([
     rule({
