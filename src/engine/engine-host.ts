@@ -34,7 +34,7 @@ import type {
   WriteChunk,
   WriteOutcome,
 } from "./ports.ts";
-import { RULE_REPORT } from "./prometheus/rule-report.ts";
+import { failureRow, RULE_REPORT, WHOLE_TASK } from "./prometheus/rule-report.ts";
 import type { ReplicatedAlerts } from "./replication/ports.ts";
 import { dotOfTask } from "./runtime/dot.ts";
 import { engineAlerts } from "./runtime/engine-alerts.ts";
@@ -271,9 +271,14 @@ export class InProcessEngine implements EngineHost, PartitionedEngine {
 
   endpoint(task: string, endpoint: string): Result | undefined {
     const pipeline = this.#master.get(task)?.pipeline;
-    return endpoint === RULE_REPORT
-      ? pipeline?.ruleReport()
-      : pipeline?.endpoints.get(endpoint)?.();
+    if (pipeline === undefined || endpoint !== RULE_REPORT)
+      return pipeline?.endpoints.get(endpoint)?.();
+    const skipped = this.#skips.failure(task);
+    const failures = pipeline.nodes.flatMap(({ currentFailure, name, status }) =>
+      status && currentFailure ? failureRow(name, currentFailure.message) : [],
+    );
+    if (skipped !== "") failures.push(failureRow(WHOLE_TASK, skipped));
+    return { series: [...(pipeline.ruleReport().series ?? []), ...failures] };
   }
 
   stats(task: string): TaskStats | undefined {

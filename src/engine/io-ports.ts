@@ -16,6 +16,7 @@ import type { LinePrecision } from "#model/line-protocol/format.ts";
 import type { Point } from "#model/point.ts";
 import type { Series } from "#model/series.ts";
 import type { TickValue } from "#tick/environment.ts";
+import type { ScheduleSpec } from "./batches/batch-schedule.ts";
 import type { ActiveAlert } from "./prometheus/rule-report.ts";
 import type { BatchBegin } from "./receiver.ts";
 
@@ -37,7 +38,12 @@ export type QueryDimension =
   | { readonly kind: "all" }
   | { readonly kind: "time"; readonly interval: DurationNs; readonly offset: DurationNs };
 
-export interface QuerySpec {
+export interface Scheduled {
+  /** When a rule runs the query. Absent for a query that runs once. */
+  readonly schedule?: ScheduleSpec;
+}
+
+export interface QuerySpec extends Scheduled {
   readonly text: string;
   readonly dimensions: readonly QueryDimension[];
   /** `undefined` if the script sets no fill. */
@@ -46,7 +52,7 @@ export interface QuerySpec {
   readonly cluster: string;
 }
 
-export interface FluxSpec {
+export interface FluxSpec extends Scheduled {
   readonly text: string;
   /** The name of an InfluxDB, or "" for the default. */
   readonly cluster: string;
@@ -57,8 +63,8 @@ export interface FluxSpec {
   readonly usedNames: ReadonlySet<string>;
 }
 
-/** A PromQL query. */
-export interface PromSpec {
+/** A PromQL query. A LogsQL query without a time range reads the interval of its schedule. */
+export interface PromSpec extends Scheduled {
   readonly text: string;
   /** The name of a `[[prometheus]]` entry, or "" for the default. */
   readonly cluster: string;
@@ -70,8 +76,6 @@ export interface PromSpec {
   readonly headers?: readonly (readonly [name: string, value: string])[];
   /** A tenant of VictoriaMetrics or VictoriaLogs, which replaces that of the entry. */
   readonly tenant?: string | undefined;
-  /** The time between queries, which is the time range of a LogsQL query without one of its own. */
-  readonly schedule?: { readonly every: DurationNs };
 }
 
 /** What decides where a PromQL query goes. */
@@ -206,7 +210,7 @@ export interface SqlColumns {
   readonly usedNames?: ReadonlySet<string> | undefined;
 }
 
-export interface SqlSpec extends SqlColumns {
+export interface SqlSpec extends SqlColumns, Scheduled {
   readonly text: string;
   /** The name of an `[[sql]]` entry, or "" for the one that was added first. */
   readonly database: string;

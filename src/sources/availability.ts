@@ -5,13 +5,15 @@
 
 import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
-import { PROBE_PAUSE_MS } from "./limits.ts";
+import { PROBE_PAUSE_MS, PROBE_TIMEOUT_MS } from "./limits.ts";
 
 export class Availability {
   readonly #clock: Clock;
   readonly #probe: () => Promise<void>;
+  readonly #onDown: (problem: string) => void;
   #isProbing = false;
   #probedAtMs = Number.NEGATIVE_INFINITY;
+  #answeredAtMs = Number.NEGATIVE_INFINITY;
   /** True if a query has failed since the last probe began. */
   #isDoubted = false;
   #isUnanswered = false;
@@ -20,8 +22,12 @@ export class Availability {
   /** Why the server is down. Empty while it is up. */
   problem = "";
 
-  /** `probe` runs the trivial query, and rejects if it fails. */
-  constructor(clock: Clock, probe: () => Promise<void>) {
+  /**
+   * `probe` runs the trivial query, and rejects if it fails. `onDown` is called for each failure,
+   * unless the server has answered recently, as one does that only refuses further connections.
+   */
+  constructor(clock: Clock, probe: () => Promise<void>, onDown: (problem: string) => void) {
+    this.#onDown = onDown;
     this.#clock = clock;
     this.#probe = probe;
   }
@@ -37,6 +43,7 @@ export class Availability {
   }
 
   recordSuccess(): void {
+    this.#answeredAtMs = this.#clock.monoMs();
     if (this.problem !== "") this.#backAtMs = this.#clock.monoMs();
     this.problem = "";
   }
@@ -64,6 +71,7 @@ export class Availability {
       this.recordSuccess();
     } catch (error) {
       this.problem = errorMessage(error);
+      if (this.#clock.monoMs() - this.#answeredAtMs >= PROBE_TIMEOUT_MS) this.#onDown(this.problem);
     }
     this.#isProbing = false;
   }

@@ -1,34 +1,43 @@
 /**
  * Limits the concurrent queries of one source, so that slow rules cannot starve the others.
  *
- * Queries start in order of arrival. While the source has quick rules, one slot is kept from the
- * rules that were slow last time. If all slots turn out to be held by slow queries, as when a table
- * gets locked, the youngest is asked to give its slot to a waiting quick rule.
+ * A free slot goes to the quickest waiting query if only slower ones are running. Otherwise it goes
+ * to the query that has waited longest relative to its expected duration (highest response ratio
+ * next), so that none starves. While the source has quick rules, some slots are reserved for them.
+ * If all slots turn out to be held by slow queries, as when a table gets locked, the youngest are
+ * interrupted and wait again.
  */
 
 import type { Clock } from "#lib/clock.ts";
-import { QUICK_RULES_REMEMBERED_MS, SLOW_QUERY_MS } from "./limits.ts";
+import {
+  QUICK_QUERY_MS,
+  QUICK_RULES_REMEMBERED_MS,
+  RESERVED_SLOTS_SHARE,
+  SLOW_QUERY_MS,
+} from "./limits.ts";
 
 export interface SlotRequest {
-  /** True if the rule's previous query was slow. */
-  readonly isSlow: boolean;
-  /** Aborts the query, which then releases its slot and waits again. False if it is too late. */
+  /** How long the query is expected to hold its slot. */
+  readonly expectedMs: number;
+  /** Aborts the query, which then releases its slot and waits again. False if it has to finish. */
   interrupt(): boolean;
 }
 
 interface Waiter {
-  readonly order: number;
+  readonly sinceMs: number;
   resolve(): void;
+  reject(reason: unknown): void;
 }
+
+type Queue = Map<SlotRequest, Waiter>;
 
 export class ConnectionSlots {
   size = 1;
   readonly #clock: Clock;
   /** When each running query started, oldest first. */
   readonly #running = new Map<SlotRequest, number>();
-  readonly #quick = new Map<SlotRequest, Waiter>();
-  readonly #slow = new Map<SlotRequest, Waiter>();
-  #arrivals = 0;
+  /** FIFO queues by `durationClass`, so that a free slot has to compare only their heads. */
+  readonly #queues = new Map<number, Queue>();
   #lastQuickMs = Number.NEGATIVE_INFINITY;
   #isWatching = false;
 
@@ -38,65 +47,112 @@ export class ConnectionSlots {
 
   /** Returns `undefined` if a slot is free now. The promise rejects if `signal` aborts first. */
   acquire(request: SlotRequest, signal: AbortSignal): Promise<void> | undefined {
-    const queue = request.isSlow ? this.#slow : this.#quick;
-    if (queue.size === 0 && this.#hasRoom(request.isSlow)) {
+    // The size may have grown, or the reservation may have expired.
+    while (this.#startNext());
+    const classMs = durationClass(request.expectedMs);
+    if (this.#hasRoom(classMs)) {
       this.#running.set(request, this.#clock.monoMs());
       return undefined;
     }
     const { promise, resolve, reject } = Promise.withResolvers<void>();
-    queue.set(request, { order: this.#arrivals++, resolve });
+    const queue: Queue = this.#queues.get(classMs) ?? new Map();
+    this.#queues.set(classMs, queue);
+    queue.set(request, { sinceMs: this.#clock.monoMs(), resolve, reject });
     signal.addEventListener("abort", () => queue.delete(request) && reject(signal.reason));
     this.#watch();
     return promise;
   }
 
-  /** Returns whether the query was slow, or `undefined` if it never had a slot. */
-  release(request: SlotRequest): boolean | undefined {
+  /** Returns how long the query has held its slot, or `undefined` if it never had one. */
+  release(request: SlotRequest): number | undefined {
     const [sinceMs, nowMs] = [this.#running.get(request), this.#clock.monoMs()];
     if (sinceMs === undefined) return undefined;
     this.#running.delete(request);
-    const wasSlow = nowMs - sinceMs >= SLOW_QUERY_MS;
-    if (!wasSlow) this.#lastQuickMs = nowMs;
+    if (nowMs - sinceMs < SLOW_QUERY_MS) this.#lastQuickMs = nowMs;
     while (this.#startNext());
-    return wasSlow;
+    return nowMs - sinceMs;
+  }
+
+  rejectWaiting(error: Error): void {
+    for (const queue of this.#queues.values()) {
+      for (const { reject } of queue.values()) reject(error);
+      queue.clear();
+    }
   }
 
   #startNext(): boolean {
-    const [quick] = this.#quick;
-    const [slow] = this.#slow;
-    const isSlowNext =
-      slow !== undefined && slow[1].order < (quick?.[1].order ?? Infinity) && this.#hasRoom(true);
-    const next = isSlowNext ? slow : quick;
-    if (next === undefined || !this.#hasRoom(false)) return false;
-    const [request, { resolve }] = next;
-    (isSlowNext ? this.#slow : this.#quick).delete(request);
+    const queue = this.#nextQueue();
+    const [head] = queue ?? [];
+    if (head === undefined) return false;
+    const [request, { resolve }] = head;
+    queue?.delete(request);
     this.#running.set(request, this.#clock.monoMs());
     resolve();
     return true;
   }
 
-  #hasRoom(isSlow: boolean): boolean {
+  #nextQueue(): Queue | undefined {
+    const nowMs = this.#clock.monoMs();
+    let [quickestMs, bestMs, bestRatio] = [Infinity, Infinity, -1];
+    for (const [classMs, queue] of this.#queues) {
+      const [head] = queue.values();
+      if (head === undefined || !this.#hasRoom(classMs)) continue;
+      const ratio = (nowMs - head.sinceMs) / classMs;
+      if (ratio > bestRatio) [bestMs, bestRatio] = [classMs, ratio];
+      quickestMs = Math.min(quickestMs, classMs);
+    }
+    // Otherwise a quick query would wait in proportion to the backlog.
+    const goesFirst =
+      quickestMs < SLOW_QUERY_MS &&
+      this.size > 1 &&
+      this.#countLasting(2 * quickestMs) === this.#running.size;
+    return this.#queues.get(goesFirst ? quickestMs : bestMs);
+  }
+
+  #hasRoom(classMs: number): boolean {
     if (this.#running.size >= this.size) return false;
-    if (!isSlow || this.size === 1) return true;
+    if (classMs < SLOW_QUERY_MS || this.size === 1) return true;
     const hasQuickRules =
-      this.#quick.size > 0 || this.#clock.monoMs() - this.#lastQuickMs < QUICK_RULES_REMEMBERED_MS;
-    return !hasQuickRules || this.#slowCount() < this.size - 1;
+      this.#clock.monoMs() - this.#lastQuickMs < QUICK_RULES_REMEMBERED_MS ||
+      this.#quickWaiters() > 0;
+    const reserved = hasQuickRules ? Math.ceil(this.size * RESERVED_SLOTS_SHARE) : 0;
+    return this.#countLasting(SLOW_QUERY_MS) < this.size - reserved;
   }
 
-  #slowCount(): number {
-    const slowMs = this.#clock.monoMs() - SLOW_QUERY_MS;
-    return [...this.#running].filter(([{ isSlow }, sinceMs]) => isSlow || sinceMs <= slowMs).length;
+  #quickWaiters(): number {
+    let count = 0;
+    for (const [classMs, { size }] of this.#queues) if (classMs < SLOW_QUERY_MS) count += size;
+    return count;
   }
 
-  /** The only slot of a source is never taken away, because its query might never finish. */
+  /** Counts the running queries that have taken at least `ms`, or are expected to. */
+  #countLasting(ms: number): number {
+    const nowMs = this.#clock.monoMs();
+    let count = 0;
+    for (const [{ expectedMs }, sinceMs] of this.#running)
+      if (Math.max(expectedMs, nowMs - sinceMs) >= ms) count++;
+    return count;
+  }
+
   #watch(): void {
-    if (this.#isWatching || this.#quick.size === 0 || this.size === 1) return;
+    if (this.#isWatching || this.size === 1 || this.#quickWaiters() === 0) return;
     this.#isWatching = true;
-    this.#clock.after(SLOW_QUERY_MS / 4, () => {
+    this.#clock.after(SLOW_QUERY_MS / 10, () => {
       this.#isWatching = false;
-      if (this.#quick.size > 0 && this.#slowCount() >= this.size)
-        [...this.#running.keys()].findLast((request) => request.interrupt());
+      if (this.#countLasting(SLOW_QUERY_MS) >= this.size) this.#makeRoom();
       this.#watch();
     });
   }
+
+  /** The oldest query always continues, so that a source that hangs causes a timeout. */
+  #makeRoom(): void {
+    let wanted = Math.min(this.#quickWaiters(), Math.floor(this.size / 2));
+    for (const request of [...this.#running.keys()].slice(1).reverse())
+      if (wanted > 0 && request.interrupt()) wanted--;
+  }
+}
+
+/** Rounds a duration down to `SLOW_QUERY_MS` times a power of two. */
+function durationClass(ms: number): number {
+  return SLOW_QUERY_MS * 2 ** Math.floor(Math.log2(Math.max(ms, QUICK_QUERY_MS) / SLOW_QUERY_MS));
 }

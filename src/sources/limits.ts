@@ -14,8 +14,19 @@ export const PROM_CHECK_PAUSE_MS = 30_000;
 /** A query that holds a connection for this long counts as slow, in ms. */
 export const SLOW_QUERY_MS = 3_000;
 
-/** A source keeps a connection for quick rules for this long after the last quick query, in ms. */
+/** Queries that are quicker than this have the same priority, in ms. */
+export const QUICK_QUERY_MS = 50;
+
+/** The duration that is expected of a rule's first query, in ms. */
+export const FIRST_QUERY_MS = 1_000;
+
+/** The share of connections that is reserved for quick rules, and for how long after their last query. */
+export const RESERVED_SLOTS_SHARE = 1 / 8;
 export const QUICK_RULES_REMEMBERED_MS = 3_600_000;
+
+/** A source is saturated once results have been late for this long, until there is a gap, in ms. */
+export const SATURATION_MS_MIN = 20_000;
+export const SATURATION_GAP_MS = 120_000;
 
 /** For a source without a timeout: when a query leads to a probe, and the probe's timeout, in ms. */
 export const PROBE_TIMEOUT_MS = 30_000;

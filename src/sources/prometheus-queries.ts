@@ -93,7 +93,7 @@ export class PrometheusQueries {
   open(spec: PromSpec): OpenPromQuery {
     const { clock } = this.#options;
     const find = this.#finder(spec);
-    const client = this.#runner.open(find);
+    const client = this.#runner.open(find, spec.schedule);
     const first = find().element;
     this.choice.recordUse(first);
     return {
@@ -257,7 +257,7 @@ export class PrometheusQueries {
       }
       // The query runs for a time at which there are no logs.
       const query = {
-        spec: { text, cluster, schedule: { every: 1e9 } },
+        spec: { text, cluster, schedule: { every: 1e9, cron: "", align: false } },
         range: { time: { ms: DAY_MS, ns: 0 } },
       };
       const quick = { ...element, timeout: PROM_CHECK_MS * 1e6 };

@@ -4,6 +4,7 @@ import { BatchQuery } from "#clients/influx/batch-query.ts";
 import { FluxCsvReader } from "#clients/influx/flux-csv.ts";
 import { streamSeries } from "#clients/influx/stream-series.ts";
 import { milliseconds } from "#config/cluster-settings.ts";
+import type { ScheduleSpec } from "#engine/batches/batch-schedule.ts";
 import type {
   BatchSource,
   FluxSpec,
@@ -59,9 +60,9 @@ export class Queries implements BatchSource, RawQueries {
     return milliseconds(this.#options.config().task["batch-query-jitter"]);
   }
 
-  query({ text, dimensions, fill, cluster }: QuerySpec): OpenQuery {
+  query({ text, dimensions, fill, cluster, schedule }: QuerySpec): OpenQuery {
     const query = new BatchQuery(text, { dimensions, fill });
-    const influxdb = this.#open(cluster);
+    const influxdb = this.#open(cluster, schedule);
     const [first] = query.sources;
     const source = first === undefined ? {} : { source: first };
     // Without the setting, an upgrade sends InfluxDB no further queries.
@@ -102,9 +103,9 @@ export class Queries implements BatchSource, RawQueries {
   }
 
   /** Throws `Error` when there is no such InfluxDB. */
-  #open(cluster: string): RunnerClient<InfluxSource> {
+  #open(cluster: string, schedule?: ScheduleSpec): RunnerClient<InfluxSource> {
     this.#clients.get(cluster);
-    return this.#runner.open(() => this.#clients.source(cluster));
+    return this.#runner.open(() => this.#clients.source(cluster), schedule);
   }
 
   #select(text: string, source: { readonly source?: Dbrp }): (from: InfluxSource) => Ask {
@@ -138,8 +139,8 @@ export class Queries implements BatchSource, RawQueries {
     return this.#prometheus.alertSeries(target);
   }
 
-  flux({ text, cluster, org, orgId, usedNames }: FluxSpec): OpenFluxQuery {
-    const influxdb = this.#open(cluster);
+  flux({ text, cluster, org, orgId, usedNames, schedule }: FluxSpec): OpenFluxQuery {
+    const influxdb = this.#open(cluster, schedule);
     const askAt =
       (time: Time, from: InfluxSource): Ask =>
       async (take, signal) => {

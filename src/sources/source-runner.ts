@@ -4,6 +4,7 @@
  */
 
 import type { DaemonConfig } from "#config/daemon-config.ts";
+import { type ScheduleSpec, type TickTimes, tickTimes } from "#engine/batches/batch-schedule.ts";
 import {
   type QueryStatus,
   type Retryable,
@@ -14,12 +15,13 @@ import {
 import type { Cancel, Clock } from "#lib/clock.ts";
 import { Availability } from "./availability.ts";
 import { ConnectionSlots } from "./connection-slots.ts";
-import { PROBE_TIMEOUT_MS } from "./limits.ts";
+import { FIRST_QUERY_MS, PROBE_TIMEOUT_MS } from "./limits.ts";
+import { Saturation } from "./saturation.ts";
 
 /** A configured database. */
 export interface Source extends SourceName {
   readonly connections: number;
-  /** Includes the wait for a connection, but not the processing of series. 0 means no limit. */
+  /** Excludes the wait for a connection and the processing of series. 0 means no limit. */
   readonly timeoutMs: number;
   /** A query that has used up its time is not `Retryable`, because it may be too heavy. */
   readonly isTimeoutFinal?: boolean;
@@ -48,6 +50,12 @@ export interface DownSource {
   readonly problem: string;
 }
 
+export interface BusySource {
+  readonly source: SourceName;
+  /** How long a recent query waited for a connection. */
+  readonly waitedMs: number;
+}
+
 export interface SourceRunnerDeps {
   config(): DaemonConfig;
   readonly clock: Clock;
@@ -56,17 +64,21 @@ export interface SourceRunnerDeps {
 interface SourceState {
   readonly slots: ConnectionSlots;
   readonly availability: Availability;
+  readonly saturation: Saturation;
   /** True once a query has had a complete result. */
   hasAnswered?: boolean;
 }
 
-/** What the runner has learned about a rule from its last query. */
 interface RuleState {
-  isSlow: boolean;
+  readonly schedule: ScheduleSpec | undefined;
+  nextTick?: TickTimes;
+  /** How long the rule's last query held its connection. */
+  expectedMs: number;
   hasFailed: boolean;
 }
 
 const WHOLE: QueryStatus = { isWhole: true, remarks: [] };
+const INTERRUPTED = new Error("another rule needs the connection");
 
 export class SourceRunner {
   /** Changes whenever a query stops failing. */
@@ -86,11 +98,11 @@ export class SourceRunner {
   }
 
   /** `find` returns the rule's source in the current configuration. Throws if `find` does. */
-  open<S extends Source>(find: () => S): RunnerClient<S> {
+  open<S extends Source>(find: () => S, schedule?: ScheduleSpec): RunnerClient<S> {
     find();
     // A task that starts again forgets its failure.
     this.version++;
-    const rule: RuleState = { isSlow: false, hasFailed: false };
+    const rule: RuleState = { schedule, expectedMs: FIRST_QUERY_MS, hasFailed: false };
     return {
       source() {
         try {
@@ -131,6 +143,14 @@ export class SourceRunner {
     });
   }
 
+  /** Returns the sources whose rules run less often than they should. */
+  busySources(): readonly BusySource[] {
+    return this.#sources().flatMap((source) => {
+      const waitedMs = this.#states.get(source.id)?.saturation.waitedMs;
+      return waitedMs === undefined ? [] : { source, waitedMs };
+    });
+  }
+
   hasQueried(id: string): boolean {
     return this.#states.has(id);
   }
@@ -149,6 +169,7 @@ export class SourceRunner {
     return section === "prometheus" || this.#deps.config().alert["source-alerts"];
   }
 
+  /** A query is interrupted at most once, so it always gets its result or its own error. */
   async #query(
     source: Source,
     rule: RuleState,
@@ -156,49 +177,83 @@ export class SourceRunner {
     take: TakeSeries,
     stop: AbortSignal,
   ): Promise<QueryStatus> {
-    const { slots, availability } = this.#stateOf(source);
+    const { clock } = this.#deps;
+    const { slots, saturation } = this.#stateOf(source);
+    const sinceMs = clock.monoMs();
     let attempt = new AbortController();
-    let [hasSeries, isWaiting] = [false, false];
-    let timeout: Error | undefined;
-    const deadline = new Deadline(this.#deps.clock, source.timeoutMs || PROBE_TIMEOUT_MS, () => {
-      if (source.timeoutMs > 0) {
-        timeout = new TimeoutError(source.timeoutMs, isWaiting || source.isTimeoutFinal !== true);
-        attempt.abort(timeout);
-      } else if (this.#isWatched(source)) availability.recordFailure(true);
-    });
-    const takeUntimed: TakeSeries = async (series) => {
-      hasSeries = true;
-      deadline.pause();
-      await take(series);
-      deadline.resume();
-    };
+    let mustFinish = false;
     const abort = (): void => attempt.abort(stop.reason);
     const interrupt = (): boolean => {
-      if (!hasSeries) attempt.abort(new Error("another rule needs the connection"));
-      return !hasSeries;
+      if (mustFinish || attempt.signal.aborted) return false;
+      mustFinish = true;
+      attempt.abort(INTERRUPTED);
+      return true;
     };
-    stop.throwIfAborted();
+    // A second attempt would repeat the series.
+    const takeOnce: TakeSeries = (series) => {
+      if (attempt.signal.reason === INTERRUPTED) return Promise.reject(INTERRUPTED);
+      mustFinish = true;
+      return take(series);
+    };
     stop.addEventListener("abort", abort);
     try {
       for (; ; attempt = new AbortController()) {
-        const [request, { signal }] = [{ isSlow: rule.isSlow, interrupt }, attempt];
+        stop.throwIfAborted();
+        const request = { expectedMs: rule.expectedMs, interrupt };
         try {
-          const turn = slots.acquire(request, signal);
-          isWaiting = turn !== undefined;
-          if (isWaiting) await turn;
-          isWaiting = false;
-          return (await ask(takeUntimed, signal)) ?? WHOLE;
+          const turn = slots.acquire(request, attempt.signal);
+          if (turn !== undefined) await turn;
+          const waitedMs = clock.monoMs() - sinceMs;
+          const status = await this.#send(source, ask, takeOnce, attempt);
+          if (turn !== undefined)
+            saturation.recordResult(waitedMs, clock.monoMs() - sinceMs, this.#intervalMs(rule));
+          return status;
         } catch (error) {
-          if (timeout !== undefined || stop.aborted || hasSeries || !signal.aborted)
-            throw timeout ?? error;
+          if (attempt.signal.reason !== INTERRUPTED) throw error;
         } finally {
-          rule.isSlow = (slots.release(request) ?? rule.isSlow) || (rule.isSlow && signal.aborted);
+          const heldMs = slots.release(request) ?? rule.expectedMs;
+          const isCutShort = attempt.signal.reason === INTERRUPTED;
+          rule.expectedMs = isCutShort ? Math.max(heldMs, rule.expectedMs) : heldMs;
         }
       }
     } finally {
       stop.removeEventListener("abort", abort);
+    }
+  }
+
+  /** Runs a query that has a connection, within the source's timeout. */
+  async #send(
+    source: Source,
+    ask: Ask,
+    take: TakeSeries,
+    attempt: AbortController,
+  ): Promise<QueryStatus> {
+    const { isTimeoutFinal, timeoutMs } = source;
+    const deadline = new Deadline(this.#deps.clock, timeoutMs || PROBE_TIMEOUT_MS, () => {
+      if (timeoutMs > 0) attempt.abort(new TimeoutError(timeoutMs, isTimeoutFinal !== true));
+      else if (this.#isWatched(source)) this.#stateOf(source).availability.recordFailure(true);
+    });
+    const takeUntimed: TakeSeries = async (series) => {
+      deadline.pause();
+      await take(series);
+      deadline.resume();
+    };
+    try {
+      return (await ask(takeUntimed, attempt.signal)) ?? WHOLE;
+    } catch (error) {
+      throw attempt.signal.reason instanceof TimeoutError ? attempt.signal.reason : error;
+    } finally {
       deadline.cancel();
     }
+  }
+
+  /** The time between the rule's next two ticks. A query without a schedule is never late. */
+  #intervalMs(rule: RuleState): number {
+    if (rule.schedule === undefined) return Infinity;
+    rule.nextTick ??= tickTimes(rule.schedule);
+    const first = rule.nextTick(this.#deps.clock.now(), undefined);
+    const second = first && rule.nextTick(first, undefined);
+    return first && second ? second.ms - first.ms : Infinity;
   }
 
   #recordSuccess(source: Source, status: QueryStatus): QueryStatus {
@@ -213,8 +268,14 @@ export class SourceRunner {
     const { clock } = this.#deps;
     let state = this.#states.get(id);
     if (state === undefined) {
-      const availability = new Availability(clock, () => this.#probe(id));
-      state = { slots: new ConnectionSlots(clock), availability };
+      const [slots, saturation] = [new ConnectionSlots(clock), new Saturation(clock)];
+      const onDown = (problem: string): void => {
+        saturation.recordOutage();
+        // Behind queries that hang, a rule would seem to work for a long time.
+        slots.rejectWaiting(Object.assign(new Error(problem), { retryable: true }));
+      };
+      const availability = new Availability(clock, () => this.#probe(id), onDown);
+      state = { slots, availability, saturation };
       this.#states.set(id, state);
     }
     state.slots.size = connections;

@@ -65,7 +65,8 @@ export class SqlQueries implements Pick<TeamGrants, "sqlError"> {
   /** Throws `Error` if there is no such database, or if it is not granted to the team. */
   open(spec: SqlSpec): OpenSqlQuery {
     const { database, team, text } = spec;
-    const sql = this.#runner.open(() => this.#sourceOf(this.#entryOf(database, team)));
+    const find = (): SqlSource => this.#sourceOf(this.#entryOf(database, team));
+    const sql = this.#runner.open(find, spec.schedule);
     return {
       source: sql.source,
       run: async ({ start, stop }, take, stopped) => {

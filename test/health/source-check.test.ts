@@ -19,6 +19,7 @@ function issuesOf(hasSourceAlerts: boolean, isDown: boolean) {
     entries: () => [],
     silentSenders: () => new Map(),
     down: () => (isDown ? [{ source, problem: "refused" }] : []),
+    busy: () => [],
     problems: () => problems,
   };
   const check = new SourceCheck(deps, { hasSourceAlerts, lastingMs: 0 });

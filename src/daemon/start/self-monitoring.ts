@@ -12,6 +12,7 @@ import { noisyTasks } from "#health/alert-rates.ts";
 import { inBackground } from "#health/background-check.ts";
 import { chatButtonIssues } from "#health/checks/chat-buttons.ts";
 import { evictionIssues, idleGroupIssues } from "#health/checks/evictions.ts";
+import { exceededLimitIssues } from "#health/checks/exceeded-limits.ts";
 import { failingSeriesIssues } from "#health/checks/failing-series.ts";
 import { fileIssues } from "#health/checks/files.ts";
 import { futurePointIssues } from "#health/checks/future-points.ts";
@@ -111,7 +112,8 @@ export function openSelfMonitoring(parts: MonitoredComponents, closers: Closers)
     canListOnly: () => unsupported(cluster, ["listed health alerts"]) === undefined,
     lasting: [
       (nowMs) => tasks.check(nowMs),
-      // Not opt-in, because it stands in for alerts that a release without the limit would send.
+      // Not opt-in, because these two stand in for the alerts that a limit suppresses.
+      redetectsIn(HOUR_MS, () => exceededLimitIssues(parts.engine.engine.rules.exceededLimits())),
       redetectsIn(HOUR_MS, () => skippedWorkIssues(parts.engine.engine.skippedWork())),
       (nowMs) => {
         const symptoms = [...inputs.check(nowMs), ...ruleInputs().silent];
@@ -277,6 +279,7 @@ function sourceCheck({ base, engine, tasks }: MonitoredComponents): SourceCheck 
   const sources = {
     entries: () => base.overrides.current().prometheus.filter(({ enabled }) => enabled),
     down: () => engine.outside.runner.checkSources(),
+    busy: () => engine.outside.runner.busySources(),
     problems: () => engine.engine.queryProblems(),
     silentSenders: () => tasks.receivedAlerts.silentSenders(),
   };
@@ -293,7 +296,11 @@ function taskCheck({ base, engine, tasks }: MonitoredComponents): TaskCheck {
         // A source that is down has one alert of its own, instead of one per rule.
         const source = host.failedSource(task);
         const isExplained = source !== undefined && engine.outside.runner.isSuspect(source);
-        return isExplained ? "" : host.nodeFailure(task);
+        const failure = isExplained ? "" : host.nodeFailure(task);
+        if (failure === "") return "";
+        // So has an exceeded limit.
+        const limits = host.rules.exceededLimits(task);
+        return limits.some(({ node }) => failure.startsWith(`${node}:`)) ? "" : failure;
       },
       failing: () => tasks.tasks.failing(ISSUES_MAX),
     },
@@ -307,11 +314,12 @@ function backgroundIntervalMs({ config }: Base): number {
 }
 
 function startInputWatch(
-  { cluster, subscribing, tasks }: MonitoredComponents,
+  { cluster, engine: { engine }, subscribing, tasks }: MonitoredComponents,
   check: TaskCheck,
 ): () => InputWatch["issues"] {
   tasks.inputWatch.start({
-    problemOf: (task) => check.pointErrorsOf(task),
+    problemOf: (task) =>
+      engine.skippedWork().includes(task) ? engine.failure(task) : check.pointErrorsOf(task),
     subscription: (dbrp) => subscribing.subscriptions.explainSilence(dbrp),
     async fedTasks(ids) {
       const all = (await tasks.clusterTasks.runsEverywhere(ids)).flatMap(({ runs }) => runs ?? []);

@@ -5,6 +5,7 @@
  * batches are released when the next result starts.
  */
 
+import type { Level } from "#alert/level.ts";
 import type { Group } from "#model/group.ts";
 import type { Point } from "#model/point.ts";
 import type { BatchBegin } from "../receiver.ts";
@@ -15,6 +16,18 @@ export interface EvaluatedBatch extends BatchReading {
   readonly group: Group;
   readonly begin: BatchBegin;
   readonly points: readonly Point[];
+}
+
+/** The failure of an alert node whose last result was ignored. */
+export class AlertLimitError extends Error {
+  override name = "AlertLimitError";
+  /** The highest level in that result. */
+  readonly level: Level;
+
+  constructor(limit: number, count: number, level: Level) {
+    super(`exceeded limit of ${limit} with ${count} alerts`);
+    this.level = level;
+  }
 }
 
 export class AlertLimit {

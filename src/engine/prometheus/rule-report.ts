@@ -34,11 +34,19 @@ export interface RuleReport {
   readonly alerts: ReadonlyMap<string, readonly ActiveAlert[]>;
 }
 
+/** Takes the place of a node's name. */
+export const WHOLE_TASK = "";
+
 const ALERT = "alert";
 
 export function evaluationRow(node: string, { time, seconds, error }: Evaluation): Row {
   const columns = ["time", "seconds", "error"];
   return { name: node, columns, values: [[formatTime(time.ms, time.ns), seconds, error]] };
+}
+
+/** Says that the results of a query are lost further on: in an alert node, or in `WHOLE_TASK`. */
+export function failureRow(node: string, error: string): Row {
+  return evaluationRow(node, { time: ZERO_TIME, seconds: 0, error });
 }
 
 export function alertRow(node: string, { tags, fields, level, since }: ActiveAlert): Row {

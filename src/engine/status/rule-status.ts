@@ -4,6 +4,7 @@
  */
 
 import { type Static, Type } from "@sinclair/typebox";
+import type { Level } from "#alert/level.ts";
 import { Count, listOf, mapOf, oneOf, Text } from "#lib/decoder.ts";
 import type { TaskWork } from "../ports.ts";
 import type { RuleInput } from "./rule-inputs.ts";
@@ -96,6 +97,15 @@ export interface LastingFault {
   readonly example: string;
 }
 
+/** An alert node that ignores its results, because they have more alerts than its `.limit()`. */
+export interface ExceededLimit {
+  readonly task: string;
+  readonly node: string;
+  readonly reason: string;
+  /** The highest level among those alerts. */
+  readonly level: Level;
+}
+
 /** How many of the current series of an alert node or a query have the fields that it reads. */
 export interface SeriesUse {
   readonly usable: number;
@@ -135,4 +145,6 @@ export interface RuleStatuses {
   query(query: StatusQuery): readonly RuleStatus[];
   /** Yields once for each running task, so that the caller can pause. */
   lastingFaults(): Iterable<readonly LastingFault[]>;
+  /** Of one task, or of all. */
+  exceededLimits(task?: string): readonly ExceededLimit[];
 }

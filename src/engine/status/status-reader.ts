@@ -6,12 +6,14 @@
 import type { Clock } from "#lib/clock.ts";
 import type { Group, GroupId } from "#model/group.ts";
 import type { NodeDefinition } from "#tick/environment.ts";
+import { AlertLimitError } from "../alert-node/alert-limit.ts";
 import type { Census } from "../batches/series-census.ts";
 import type { RunningNode } from "../runtime/pipeline/running-node.ts";
 import type { Task } from "../runtime/task.ts";
 import { failureOf } from "../runtime/task-status.ts";
 import { countAt } from "./rule-inputs.ts";
 import {
+  type ExceededLimit,
   type InputSample,
   type InputSamples,
   type LastingFault,
@@ -61,6 +63,18 @@ export class StatusReader implements RuleStatuses, InputSamples {
       const hasFaults = task.pipeline.nodes.some(({ knownFaults }) => knownFaults !== undefined);
       yield hasFaults ? lastingFaultsOf(task, this.#clock.now().ms) : [];
     }
+  }
+
+  exceededLimits(id?: string): readonly ExceededLimit[] {
+    const found: ExceededLimit[] = [];
+    for (const task of id === undefined ? this.#tasks.tasks() : [this.#tasks.get(id)]) {
+      if (task?.definition.type !== "batch") continue;
+      for (const { currentFailure: error, name } of task.pipeline.nodes) {
+        if (error instanceof AlertLimitError)
+          found.push({ task: task.id, node: name, reason: error.message, level: error.level });
+      }
+    }
+    return found;
   }
 
   running(): readonly string[] {
@@ -151,6 +165,7 @@ export class StatusReader implements RuleStatuses, InputSamples {
         faults.set(group.id, { ...STOPPED, group, sinceMs, lastMs: nowMs });
       }
       for (const [, fault] of faultsUpTo(node, nodes)) faults.set(fault.group.id, fault);
+      for (const fault of ignoredSeries(node, nodes, nowMs)) faults.set(fault.group.id, fault);
       let ok = status.size;
       const notOk = new Set<Group>();
       const add = (group: Group, state: SeriesState): void => {
@@ -222,6 +237,21 @@ const noCounts = (): Record<SeriesState, number> => ({
   "no-data": 0,
   failing: 0,
 });
+
+/** An alert node that fails evaluates none of its series. */
+function* ignoredSeries(
+  { currentFailure, status }: RunningNode,
+  nodes: readonly RunningNode[],
+  nowMs: number,
+): Generator<SeriesFault> {
+  if (currentFailure === undefined) return;
+  const reason = currentFailure.message;
+  for (const table of nodes.flatMap(({ tables }) => tables)) {
+    for (const group of table.groups())
+      if (status?.has(group))
+        yield { state: "failing", reason, group, sinceMs: nowMs, lastMs: nowMs };
+  }
+}
 
 /** The faults of a node and of the nodes that feed it. */
 function* faultsUpTo(

@@ -12,6 +12,8 @@ export interface SourceCheckDeps {
   entries(): readonly { readonly name: string; readonly url: string }[];
   /** The sources that do not respond to queries. */
   down(): readonly { readonly source: SourceName; readonly problem: string }[];
+  /** The sources whose rules run less often, because their queries wait for connections. */
+  busy(): readonly { readonly source: SourceName; readonly waitedMs: number }[];
   problems(): Iterable<QueryProblem>;
   /** The number of held alerts of each sender that posts nothing, by the sender's origin. */
   silentSenders(): ReadonlyMap<string, number>;
@@ -51,6 +53,7 @@ export class SourceCheck {
     const added = [...rules].flatMap(([id = "", some]) =>
       issues.has(id) ? [] : [...this.#partialIssue(some), ...periodIssue(some)],
     );
+    added.push(...this.#deps.busy().map(({ source, waitedMs }) => busyIssue(source, waitedMs)));
     this.optInIssues = hasSourceAlerts ? [] : added;
     return [...issues.values(), ...(hasSourceAlerts ? added : [])];
   }
@@ -83,6 +86,12 @@ export class SourceCheck {
 function namesOf(problems: readonly QueryProblem[] = []): string {
   const tasks = [...new Set(problems.map(({ task }) => task))].sort();
   return tasks.length === 0 ? "" : ` (${few(tasks)})`;
+}
+
+function busyIssue({ id, section, title }: SourceName, waitedMs: number): HealthIssue {
+  const key = section === "sql" ? "connections in [[sql]]" : "batch-query-concurrency in [task]";
+  const message = `The ${title} cannot keep up, so its rules run less often than they should: a query waited ${Math.ceil(waitedMs / 1000)} s for a connection. Speed up the queries, lengthen their intervals, or raise ${key}`;
+  return { kind: "input", name: `${id}:busy`, level: WARNING, message };
 }
 
 function periodIssue(problems: readonly QueryProblem[]): readonly HealthIssue[] {

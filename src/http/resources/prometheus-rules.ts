@@ -11,7 +11,7 @@ import { INFO } from "#alert/level.ts";
 import { RULES_TOPIC } from "#alert/topic-table.ts";
 import type { PrometheusAlert as Alert, PrometheusRule, RuleGroup } from "#api/prometheus.ts";
 import { fieldsOf } from "#engine/prometheus/labelled-batches.ts";
-import type { ActiveAlert, Evaluation } from "#engine/prometheus/rule-report.ts";
+import { type ActiveAlert, type Evaluation, WHOLE_TASK } from "#engine/prometheus/rule-report.ts";
 import { rulesOfScript, type ScriptRule } from "#engine/prometheus/script-rules.ts";
 import { SECOND } from "#lib/duration.ts";
 import { formatTime, ZERO_TIME } from "#lib/time.ts";
@@ -69,6 +69,8 @@ const TASK_CONCURRENCY = 16;
 
 interface Rule extends ScriptRule {
   readonly evaluation: Evaluation | undefined;
+  /** Why the query or a later step has failed, or "". */
+  readonly error: string;
   readonly alerts: readonly Alert[];
 }
 
@@ -90,9 +92,8 @@ function groupOf(rules: readonly Rule[], hasAlerts: boolean): Sent<RuleGroup> {
 }
 
 function ruleOf(rule: Rule, hasAlerts: boolean): Sent<PrometheusRule> {
-  const { name, query, labels, annotations, alerts, evaluation } = rule;
+  const { name, query, labels, annotations, alerts, evaluation, error } = rule;
   const isFiring = alerts.some(({ state }) => state === "firing");
-  const error = evaluation?.error ?? "";
   return {
     state: isFiring ? "firing" : alerts.length > 0 ? "pending" : "inactive",
     name,
@@ -102,7 +103,7 @@ function ruleOf(rule: Rule, hasAlerts: boolean): Sent<PrometheusRule> {
     labels: Object.fromEntries(labels),
     annotations: Object.fromEntries(annotations),
     alerts: hasAlerts ? alerts : undefined,
-    health: evaluation === undefined ? "unknown" : error === "" ? "ok" : "err",
+    health: error !== "" ? "err" : evaluation === undefined ? "unknown" : "ok",
     lastError: error || undefined,
     evaluationTime: evaluation?.seconds ?? 0,
     lastEvaluation: timeOf(evaluation),
@@ -157,11 +158,14 @@ async function rulesIn(
 ): Promise<readonly Rule[]> {
   if (rules.length === 0) return [];
   const report = await ruleReportOf(task, services);
+  const errorOf = (node: string): string => report.evaluations.get(node)?.error ?? "";
+  const taskError = report.evaluations.size === 0 ? task.error : errorOf(WHOLE_TASK);
   return rules.map((rule) => ({
     ...rule,
     name: rule.name || task.id,
     group: rule.group || task.id,
     evaluation: report.evaluations.get(rule.queryNode),
+    error: errorOf(rule.queryNode) || errorOf(rule.alert) || taskError,
     alerts: (report.alerts.get(rule.alert) ?? []).map((alert) => alertOf(alert, rule)),
   }));
 }

@@ -99,6 +99,7 @@ export class Site {
       entries: () => [],
       silentSenders: () => new Map(),
       down: () => this.#adapters[member.index].runner.checkSources(),
+      busy: () => this.#adapters[member.index].runner.busySources(),
       problems: () => serverOf(member).engine.queryProblems(),
     };
     return new SourceCheck(deps, { lastingMs: 0, hasSourceAlerts: true }).check(0);

@@ -78,3 +78,17 @@ test("a rule is pending, fires and resolves, and the Prometheus API shows that",
   ]);
   expect((await api(daemon, "alerts")).data).toEqual({ alerts: [] });
 });
+
+test("the Prometheus API shows a rule as failing while it exceeds the limit of its group", async () => {
+  const mock = new PrometheusMock();
+  undo.push(() => mock.close());
+  mock.series = ["a", "b"].map((job) => ({ metric: { __name__: "up", job }, value: "0" }));
+  const rules = RULES.replace("  rules:", "  limit: 1\n  rules:");
+  const { daemon } = await ruleSite({ url: mock.url, rules, undo });
+  const ruleIs = (rule: object) => async () =>
+    Bun.deepMatch({ groups: [{ rules: [rule] }] }, (await api(daemon, "rules")).data);
+  const lastError = "exceeded limit of 1 with 2 alerts";
+  await until("the rule fails", ruleIs({ health: "err", lastError }));
+  mock.series = mock.series.slice(1);
+  await until("the rule works", ruleIs({ health: "ok" }));
+});

@@ -3,7 +3,7 @@
 import { describe, expect, test } from "bun:test";
 import { CRITICAL, OK } from "#alert/level.ts";
 import type { SnapshotStore } from "#engine/ports.ts";
-import { RULE_REPORT, readRuleReport } from "#engine/prometheus/rule-report.ts";
+import { RULE_REPORT, readRuleReport, WHOLE_TASK } from "#engine/prometheus/rule-report.ts";
 import type { TaskSnapshot } from "#engine/snapshots/snapshot.ts";
 import { TestEngine, type TestEngineOptions, taskOf } from "#test/support/engine.ts";
 import type { FakeAlerts } from "#test/support/fake-alerts.ts";
@@ -277,5 +277,7 @@ test("a series that was skipped at the work limit does not count as missing", as
   expect(await levels(of("a"))).toEqual([CRITICAL]);
   expect(await levels(of("a", 2))).toEqual([]);
   expect(world.t.engine.skippedWork()).toHaveLength(1);
+  const { evaluations } = readRuleReport(world.t.engine.endpoint("t", RULE_REPORT));
+  expect(evaluations.get(WHOLE_TASK)?.error).toStartWith("skipped an evaluation");
   expect(await levels()).toEqual([OK]);
 });
