@@ -58,8 +58,10 @@ export const ADMISSION_WAIT_MS_MAX = 2_500;
 export const RETRIED_WAIT_MS_MAX = 3_500;
 /** The engine takes this much of such writes ahead, or what it processes in a second if that is more. */
 export const ADMITTED_BYTES_MIN = 256 * 1024;
-/** A sender that is still connected after this long waits for the response. */
+/** An agent that closes its connection sooner than this has not timed out. */
 export const AWAITED_AFTER_MS = 500;
+/** Agents get a turn once they have waited this long behind other writes. See write-lanes.ts. */
+export const AGENT_TURN_MS = 50;
 
 /** A write that waits this long is a sign of overload, which ends after a gap without any sign. */
 export const OVERLOAD_WAIT_MS = 2_000;

@@ -58,7 +58,10 @@ export interface WriteDestination {
   readonly isRepeated?: boolean;
   /** Lets the write wait up to `GATHER_MS`, so that it is processed together with later ones. */
   readonly mayWait?: boolean;
-  /** `begin` is called at the write's turn. If it returns false, the write is skipped as `overloaded`. */
+  /**
+   * Set for the writes of agents that retry. `begin` is called at the write's turn. If it returns
+   * false, the write is skipped as `overloaded`.
+   */
   readonly ticket?: Pick<Ticket, "begin"> | undefined;
 }
 

@@ -104,12 +104,11 @@ export const SPOOL_OVERHEAD_BYTES = 1024;
 export const SPOOL_BYTES_PER_MS = 2 * 1024;
 export const SPOOL_BURST_MS = 1_000;
 
-/** After a response or a timer this late, agents may time out. See resent-writes.ts. */
-export const SLOW_RESPONSE_MS = 500;
-/** For this long after such a delay, requests that have waited unseen are still arriving. */
-export const SLOWNESS_LASTS_MS = 5_000;
-export const RESENT_CHECK_MS = 500;
+/** Telegraf waits 5 s, which includes the time before its request is read. See resent-writes.ts. */
+export const LATE_RESPONSE_MS = 4_000;
+/** An iteration of the event loop that takes this long may have hidden an agent's timeout. */
+export const PAUSE_MS_MIN = 500;
 
-/** The batches that are remembered in case their agents have timed out, and for how long. */
+/** The batches that are remembered because their agents have timed out, and for how long. */
 export const RESENT_WRITES_MAX = 100_000;
 export const RESENT_WRITES_MS = 15 * 60_000;

@@ -2,23 +2,19 @@
  * Evaluates an agent's batch once, although the agent has timed out and sends it again.
  *
  * A second evaluation would repeat the batch's level changes, including its recoveries. The server
- * cannot know whether a response came in time, so it remembers the batches that it has processed
- * while it was slow. Telegraf resends a batch with newer lines appended, and remote write resends
- * it unchanged. A batch is therefore found by its first line, and compared by a hash of its bytes.
+ * therefore remembers each batch that it has evaluated, but whose response has not reached the agent.
+ * Telegraf resends a batch with newer lines appended, and remote write resends it unchanged. A batch
+ * is found by its sender and its first line, and compared by a hash of its bytes.
  *
- * A server that responds promptly evaluates every write, even if it repeats an earlier one.
+ * Different agents can send equal batches, also from one address. A lost response excuses only one
+ * later copy, so a batch is evaluated as often as it is acknowledged.
  */
 
+import type { Sender } from "#engine/overload/admission.ts";
 import type { SentChunk, WriteChunk, WriteOutcome } from "#engine/ports.ts";
 import { withoutPoints } from "#engine/runtime/retried-writes.ts";
 import type { Clock } from "#lib/clock.ts";
-import {
-  RESENT_CHECK_MS,
-  RESENT_WRITES_MAX,
-  RESENT_WRITES_MS,
-  SLOW_RESPONSE_MS,
-  SLOWNESS_LASTS_MS,
-} from "./limits.ts";
+import { LATE_RESPONSE_MS, PAUSE_MS_MIN, RESENT_WRITES_MAX, RESENT_WRITES_MS } from "./limits.ts";
 
 type Chunk = SentChunk | WriteChunk;
 
@@ -38,20 +34,15 @@ export interface AgentWrite {
   /** The line protocol, or the encoded message of another protocol. */
   readonly body: Uint8Array;
   readonly arrivedMs: number;
+  readonly sender: Sender;
 }
 
 export class ResentWrites {
   readonly #clock: Clock;
-  /** These three are keyed by `keyOf`. */
-  readonly #inProgress = new Map<number, Batch & { readonly arrivedMs: number }>();
-  /** Written since the last check. A pause may still delay their responses. */
-  readonly #written = new Map<number, Batch>();
-  /** Written while the server was slow, oldest first. */
-  readonly #doubtful = new Map<number, Batch & { readonly expiresMs: number }>();
-  #slowMs = Number.NEGATIVE_INFINITY;
-  #lastWriteMs = 0;
-  /** `undefined` while no agent writes, so that an idle server has no timer. */
-  #checkDueMs: number | undefined;
+  /** Both are keyed by `keyOf`. */
+  readonly #inProgress = new Map<bigint, AgentWrite>();
+  /** Oldest first. */
+  readonly #unacknowledged = new Map<bigint, Batch & { readonly expiresMs: number }>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -59,77 +50,88 @@ export class ResentWrites {
 
   /** Calls `write` with the part of the chunk that has not been evaluated yet. */
   async write(
-    { chunk, body, arrivedMs }: AgentWrite,
+    given: AgentWrite,
     write: (chunk: Chunk) => Promise<WriteOutcome>,
   ): Promise<WriteOutcome> {
-    const key = keyOf(chunk, body);
+    const { chunk, body } = given;
+    const key = keyOf(given);
     if (key === undefined) return write(chunk);
-    this.#lastWriteMs = this.#clock.monoMs();
-    if (this.#checkDueMs === undefined) this.#scheduleCheck();
     const pending = this.#inProgress.get(key);
-    if (pending !== undefined) this.#recordWait(pending.arrivedMs);
-    const isSlow = this.#isSlow();
-    // The first copy can still fail, so the agent must keep the batch.
-    if (isSlow && beginsWith(body, pending)) return OVERLOADED;
-    const earlier = (isSlow ? this.#written.get(key) : undefined) ?? this.#doubtful.get(key);
-    const batch: Batch = { length: body.length, hash: Bun.hash.xxHash64(body) };
-    this.#inProgress.set(key, { ...batch, arrivedMs });
+    if (pending !== undefined) {
+      await this.#noticeClosedConnections(pending);
+      const other = this.#inProgress.get(key);
+      // The other copy can still fail, so the agent must keep the batch.
+      if (other && (this.#hasTimedOut(other) || this.#hasTimedOut(given))) return OVERLOADED;
+    }
+    let unacknowledged = this.#take(key, body);
+    this.#inProgress.set(key, given);
     try {
-      const outcome = await write(beginsWith(body, earlier) ? after(chunk, earlier) : chunk);
-      if (outcome.kind === "written") this.#written.set(key, batch);
+      const outcome = await write(unacknowledged ? after(chunk, unacknowledged) : chunk);
+      if (outcome.kind !== "written") return outcome;
+      await this.#noticeClosedConnections(given);
+      unacknowledged = this.#hasTimedOut(given) ? batchOf(body) : undefined;
       return outcome;
     } finally {
-      this.#inProgress.delete(key);
-      this.#recordWait(arrivedMs);
+      if (this.#inProgress.get(key) === given) this.#inProgress.delete(key);
+      if (unacknowledged !== undefined) this.#remember(key, unacknowledged);
     }
   }
 
-  #recordWait(sinceMs: number): void {
+  /** A proxy can keep its connection open after the agent has left, so a late response counts too. */
+  #hasTimedOut({ arrivedMs, sender }: AgentWrite): boolean {
+    return sender.hasLeft() || this.#clock.monoMs() - arrivedMs > LATE_RESPONSE_MS;
+  }
+
+  /**
+   * After a pause of the process, the runtime reads a request before it sees that the connection has
+   * closed. A whole iteration of the event loop without a pause reveals that.
+   */
+  async #noticeClosedConnections(write: AgentWrite): Promise<void> {
+    while (!this.#hasTimedOut(write)) {
+      const startMs = this.#clock.monoMs();
+      await new Promise((resolve) => setImmediate(() => setImmediate(resolve)));
+      if (this.#clock.monoMs() - startMs < PAUSE_MS_MIN) return;
+    }
+  }
+
+  /** Removes and returns the remembered batch with which the body begins. */
+  #take(key: bigint, body: Uint8Array): Batch | undefined {
+    if (this.#unacknowledged.size === 0) return undefined;
+    this.#forgetOld();
+    const batch = this.#unacknowledged.get(key);
+    if (batch === undefined || Bun.hash.xxHash64(body.subarray(0, batch.length)) !== batch.hash)
+      return undefined;
+    this.#unacknowledged.delete(key);
+    return batch;
+  }
+
+  #remember(key: bigint, batch: Batch): void {
+    this.#unacknowledged.delete(key);
+    this.#unacknowledged.set(key, { ...batch, expiresMs: this.#clock.monoMs() + RESENT_WRITES_MS });
+    this.#forgetOld();
+  }
+
+  #forgetOld(): void {
     const nowMs = this.#clock.monoMs();
-    if (nowMs - sinceMs > SLOW_RESPONSE_MS) this.#slowMs = nowMs;
-  }
-
-  /** A late check reveals a pause of the process, during which requests have waited unseen. */
-  #isSlow(): boolean {
-    if (this.#checkDueMs !== undefined) this.#recordWait(this.#checkDueMs);
-    return this.#clock.monoMs() - this.#slowMs <= SLOWNESS_LASTS_MS;
-  }
-
-  #scheduleCheck(): void {
-    this.#checkDueMs = this.#clock.monoMs() + RESENT_CHECK_MS;
-    this.#clock.after(RESENT_CHECK_MS, () => this.#check());
-  }
-
-  #check(): void {
-    const nowMs = this.#clock.monoMs();
-    const isSlow = this.#isSlow();
-    for (const [key, batch] of this.#written) {
-      this.#doubtful.delete(key);
-      if (isSlow) this.#doubtful.set(key, { ...batch, expiresMs: nowMs + RESENT_WRITES_MS });
+    for (const [key, { expiresMs }] of this.#unacknowledged) {
+      if (expiresMs > nowMs && this.#unacknowledged.size <= RESENT_WRITES_MAX) return;
+      this.#unacknowledged.delete(key);
     }
-    this.#written.clear();
-    for (const [key, { expiresMs }] of this.#doubtful) {
-      if (expiresMs > nowMs && this.#doubtful.size <= RESENT_WRITES_MAX) break;
-      this.#doubtful.delete(key);
-    }
-    if (this.#doubtful.size > 0 || nowMs - this.#lastWriteMs < RESENT_WRITES_MS)
-      this.#scheduleCheck();
-    else this.#checkDueMs = undefined;
   }
 }
 
 /** Returns `undefined` for lines without a timestamp, which are new points each time. */
-function keyOf(chunk: Chunk, body: Uint8Array): number | undefined {
-  const seed = Bun.hash.xxHash32(`${chunk.db}\n${chunk.rp}`);
-  if ("open" in chunk) return Bun.hash.xxHash32(body, seed);
+function keyOf({ chunk, body, sender }: AgentWrite): bigint | undefined {
+  const seed = Bun.hash.xxHash64(`${sender.id}\n${chunk.db}\n${chunk.rp}`);
+  if ("open" in chunk) return Bun.hash.xxHash64(body, seed);
   if (body.at(-1) !== NEWLINE) return undefined;
   const line = body.subarray(0, body.indexOf(NEWLINE));
   const last = line.findLastIndex((byte) => byte < DIGIT_0 || byte > DIGIT_9);
-  return line[last] === SPACE ? Bun.hash.xxHash32(line, seed) : undefined;
+  return line[last] === SPACE ? Bun.hash.xxHash64(line, seed) : undefined;
 }
 
-function beginsWith(body: Uint8Array, batch: Batch | undefined): batch is Batch {
-  return batch !== undefined && Bun.hash.xxHash64(body.subarray(0, batch.length)) === batch.hash;
+function batchOf(body: Uint8Array): Batch {
+  return { length: body.length, hash: Bun.hash.xxHash64(body) };
 }
 
 function after(chunk: Chunk, { length }: Batch): Chunk {

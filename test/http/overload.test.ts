@@ -58,8 +58,9 @@ test.each([
 
 test.each([
   ["Telegraf", 1_000, 0],
-  ["curl/8.5.0", 1_000, 0],
+  ["curl/8.5.0", 1_000, 1],
   ["curl/8.5.0", 0, 1],
+  ["python-requests/2.32", 60_000, 1],
   ["InfluxDBClient", 1_000, 1],
 ])("if %s leaves after %i ms, %i points are processed", async (agent, waitMs, points) => {
   const { clock, write, resume } = await stuckServer();

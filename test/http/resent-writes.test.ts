@@ -1,7 +1,8 @@
 /** Agents that time out and send a batch again, with a real engine. */
 
-import { expect, test } from "bun:test";
+import { describe, expect, test } from "bun:test";
 import { snappyCompress } from "hysnappy";
+import { GATHER_MS } from "#engine/limits.ts";
 import { createApp } from "#http/app.ts";
 import { RESENT_WRITES_MS } from "#ingest/limits.ts";
 import { VirtualClock } from "#lib/clock.ts";
@@ -12,77 +13,74 @@ import { fakeServices } from "./support/fake-services.ts";
 const [OK, CRITICAL] = [0, 3];
 const SPIKE = "m value=99 1000\nm value=1 2000\n";
 const NEWER = "m value=99 3000\n";
+const WAITING_WRITE = { db: "db", rp: "rp", precision: "ns", mayWait: true };
 const settle = () => new Promise(setImmediate);
 
-function server() {
-  const timers = new VirtualClock();
-  let pausedMs = 0;
-  const clock = {
-    monoMs: () => timers.monoMs() + pausedMs,
-    now: () => timers.now(),
-    after: (ms, run) => timers.after(ms, run),
-  };
-  const t = new TestEngine();
+function server(options = {}) {
+  const clock = new VirtualClock();
+  const t = new TestEngine(options);
   t.start("t", `stream|from()|alert().crit(lambda: "value" > 90).stateChangesOnly().topic('a')`);
   const app = createApp({ ...fakeServices(), clock, engine: t.engine });
-  const post = async (path, body, headers) => {
-    const response = app.handle(new Request(`http://h${path}`, { method: "POST", body, headers }));
-    for (let i = 0; i < 3; i++) {
+  const start = (body, { agent = "Telegraf/1.30", address = "10.0.0.1", ...more } = {}) => {
+    const { path = "/write?db=db&rp=rp", headers } = more;
+    const connection = new AbortController();
+    const request = new Request(`http://h${path}`, {
+      method: "POST",
+      body,
+      headers: { "User-Agent": agent, ...headers },
+      signal: connection.signal,
+    });
+    const response = app.handle(request, { address, isLocal: false, keepOpen() {} });
+    return { status: response.then(({ status }) => status), leave: () => connection.abort() };
+  };
+  const run = async () => {
+    for (let i = 0; i < 6; i++) {
       await settle();
       t.clock.advance(1);
     }
-    return { status: response.then(({ status }) => status) };
   };
-  const begin = (body, agent = "Telegraf/1.30", db = "db") =>
-    post(`/write?db=${db}&rp=rp`, body, { "User-Agent": agent });
+  const write = async (...args) => {
+    const { status } = start(...args);
+    await run();
+    return status;
+  };
+  /** As after a pause of the process, the request is read before its connection is seen to close. */
+  const abandon = (...args) => {
+    const { status, leave } = start(...args);
+    setImmediate(() => setImmediate(leave));
+    return status;
+  };
   return {
     t,
-    post,
-    begin,
-    write: async (...args) => (await begin(...args)).status,
-    wait: (ms) => timers.advance(ms),
-    /** Time passes, but no timer runs. */
-    pause: (ms) => {
-      pausedMs += ms;
-    },
+    start,
+    run,
+    write,
+    abandon,
+    timeOut: async (...args) => (await Promise.all([abandon(...args), run()]))[0],
+    wait: (ms) => clock.advance(ms),
     levels: () => t.alerts.events.map(({ level }) => level),
+    points: () => t.engine.ingress()[0]?.points ?? 0,
   };
 }
 
-test.each([
-  ["before the batch is read", 6_000, 0],
-  ["before the response leaves", 0, 6_000],
-])("after a pause %s, only the newer lines of a resent batch are evaluated", async (_, ...ms) => {
-  const { write, wait, pause, levels } = server();
-  await write("m value=1 500\n");
-  pause(ms[0]);
-  await write(SPIKE);
-  pause(ms[1]);
+test("only the newer lines of a resent batch are evaluated", async () => {
+  const { write, timeOut, wait, levels } = server();
+  await timeOut(SPIKE);
   wait(60_000);
   expect(await write(SPIKE + NEWER)).toBe(204);
   expect(levels()).toEqual([CRITICAL, OK, CRITICAL]);
 });
 
 test("a batch that times out several times is evaluated once", async () => {
-  const { write, wait, pause, levels } = server();
-  for (const body of [SPIKE, SPIKE, SPIKE + NEWER, `${SPIKE + NEWER}m value=1 4000\n`]) {
-    expect(await write(body)).toBe(204);
-    pause(6_000);
-    wait(4_000);
-  }
+  const { write, timeOut, levels } = server();
+  for (const body of [SPIKE, SPIKE, SPIKE + NEWER]) await timeOut(body);
+  expect(await write(`${SPIKE + NEWER}m value=1 4000\n`)).toBe(204);
   expect(levels()).toEqual([CRITICAL, OK, CRITICAL, OK]);
 });
 
-test("a resent batch is refused until the alerts of its first copy are stored", async () => {
-  const { t, begin, write, wait, pause, levels } = server();
-  const stored = Promise.withResolvers();
-  t.alerts.safe = stored.promise;
-  const first = await begin(SPIKE);
-  pause(6_000);
-  expect(await write(SPIKE + NEWER)).toBe(503);
-  stored.resolve();
-  expect(await first.status).toBe(204);
-  wait(10_000);
+test("the copies of a batch that have piled up during a pause are evaluated once", async () => {
+  const { abandon, run, write, levels } = server();
+  await Promise.all([...[SPIKE, SPIKE, SPIKE, SPIKE + NEWER].map((body) => abandon(body)), run()]);
   expect(await write(SPIKE + NEWER)).toBe(204);
   expect(levels()).toEqual([CRITICAL, OK, CRITICAL]);
 });
@@ -90,48 +88,103 @@ test("a resent batch is refused until the alerts of its first copy are stored", 
 test.each([
   ["is stored", true],
   ["cannot be stored", false],
-])("a batch that waits for a slow disk and %s is evaluated once", async (_, isStored) => {
-  const { t, begin, write, wait, levels } = server();
-  const stored = Promise.withResolvers();
-  t.alerts.safe = stored.promise;
-  const first = await begin(SPIKE);
-  wait(10_000);
-  const second = await begin(SPIKE);
-  if (isStored) stored.resolve();
-  else stored.reject(new Error("disk full"));
-  t.alerts.safe = Promise.resolve();
-  expect([await first.status, await second.status]).toEqual([isStored ? 204 : 500, 503]);
-  wait(10_000);
-  expect(await write(SPIKE + NEWER)).toBe(204);
-  expect(levels()).toEqual([CRITICAL, OK, CRITICAL]);
+])(
+  "a batch that waits for a slow disk and %s is evaluated once, although a proxy hides the timeout",
+  async (_, isStored) => {
+    const { t, start, run, write, wait, levels } = server();
+    const stored = Promise.withResolvers();
+    t.alerts.safe = stored.promise;
+    const first = start(SPIKE);
+    await run();
+    wait(10_000);
+    expect(await write(SPIKE + NEWER)).toBe(503);
+    if (isStored) stored.resolve();
+    else stored.reject(new Error("disk full"));
+    t.alerts.safe = Promise.resolve();
+    expect(await first.status).toBe(isStored ? 204 : 500);
+    wait(10_000);
+    expect(await write(SPIKE + NEWER)).toBe(204);
+    expect(levels()).toEqual([CRITICAL, OK, CRITICAL]);
+  },
+);
+
+/** Returns the status of a write that times out while the engine's queue is full. */
+async function refuse({ t, abandon, run }, body) {
+  const blocker = t.engine.write({ ...WAITING_WRITE, body: Buffer.from("# nothing\n") });
+  const [status] = await Promise.all([abandon(body), run()]);
+  t.clock.advance(GATHER_MS);
+  await blocker;
+  return status;
+}
+
+test("a batch that was refused is evaluated in full when it is resent", async () => {
+  const s = server({ backlogWritesMax: 1 });
+  expect(await refuse(s, SPIKE)).toBe(503);
+  expect(await s.write(SPIKE + NEWER)).toBe(204);
+  expect(s.levels()).toEqual([CRITICAL, OK, CRITICAL]);
+});
+
+test("a refused resend leaves the evaluated lines known, and only those", async () => {
+  const s = server({ backlogWritesMax: 1 });
+  await s.timeOut(SPIKE);
+  expect(await refuse(s, SPIKE + NEWER)).toBe(503);
+  expect(await s.write(SPIKE + NEWER)).toBe(204);
+  expect(s.levels()).toEqual([CRITICAL, OK, CRITICAL]);
 });
 
 test("a resent remote write is evaluated once", async () => {
-  const { post, pause, levels } = server();
+  const { write, timeOut, levels } = server();
   const samples = [99, 1].map((value, i) => [value, 1_000 * (i + 1)]);
   const body = snappyCompress(request1([[{ __name__: "m" }, samples]])).slice();
-  const headers = { "Content-Encoding": "snappy", "User-Agent": "Prometheus/3.1" };
-  for (let i = 0; i < 2; i++) {
-    expect(await (await post("/api/v1/write?db=db&rp=rp", body, headers)).status).toBe(204);
-    pause(40_000);
-  }
+  const options = {
+    path: "/api/v1/write?db=db&rp=rp",
+    agent: "Prometheus/3.1",
+    headers: { "Content-Encoding": "snappy" },
+  };
+  await timeOut(body, options);
+  expect(await write(body, options)).toBe(204);
   expect(levels()).toEqual([CRITICAL, OK]);
 });
 
 test.each([
-  ["the server responded promptly", { pauseMs: 0 }],
-  ["the server responded promptly, and at once", { pauseMs: 0, waitMs: 0 }],
   ["the sender is not an agent", { agent: "curl/8.5.0" }],
   ["the lines have no timestamps", { first: "m value=99\nm value=1\n" }],
   ["only the first line is the same", { second: "m value=99 1000\nm value=2 2000\n" }],
-  ["the first copy went to another database", { db: "other", expected: [CRITICAL, OK] }],
-  ["the first copy is long ago", { waitMs: RESENT_WRITES_MS + 2_000 }],
-])("a write is evaluated in full if %s", async (_, options) => {
-  const { pauseMs = 6_000, waitMs = 4_000, first = SPIKE, second = first, agent, db } = options;
-  const { write, wait, pause, levels } = server();
-  await write(first, agent, db);
-  pause(pauseMs);
+  ["the first copy came from another address", { address: "10.0.0.2" }],
+  [
+    "the first copy went to another database",
+    { path: "/write?db=other&rp=rp", expected: [CRITICAL, OK] },
+  ],
+  ["the first copy is long ago", { waitMs: RESENT_WRITES_MS + 1 }],
+])("after a timeout, a write is evaluated in full if %s", async (_, options) => {
+  const { waitMs = 4_000, first = SPIKE, second = first, agent } = options;
+  const { write, timeOut, wait, levels } = server();
+  await timeOut(first, options);
   wait(waitMs);
-  expect(await write(second, agent)).toBe(204);
+  expect(await write(second, { agent })).toBe(204);
   expect(levels()).toEqual(options.expected ?? [CRITICAL, OK, CRITICAL, OK]);
+});
+
+describe("equal batches of agents behind one address", () => {
+  test("all count if a slow server responds before any agent times out", async () => {
+    const { t, start, run, write, wait, points } = server();
+    const stored = Promise.withResolvers();
+    t.alerts.safe = stored.promise;
+    const writes = [start(SPIKE), start(SPIKE)];
+    await run();
+    wait(3_000);
+    writes.push(start(SPIKE));
+    await run();
+    stored.resolve();
+    expect(await Promise.all(writes.map(({ status }) => status))).toEqual([204, 204, 204]);
+    expect(await write(SPIKE)).toBe(204);
+    expect(points()).toBe(4 * 2);
+  });
+
+  test.each([1, 3])("count once for each agent if %i of three time out", async (timeouts) => {
+    const { write, timeOut, points } = server();
+    for (let i = 0; i < timeouts; i++) await timeOut(SPIKE);
+    for (let i = 0; i < 3; i++) expect(await write(SPIKE)).toBe(204);
+    expect(points()).toBe(3 * 2);
+  });
 });

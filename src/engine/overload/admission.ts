@@ -4,10 +4,10 @@
  * An agent gives up after five seconds and sends its write again, so a longer queue would hold only
  * abandoned writes. The writes of senders that retry therefore enter the engine about a second
  * before their turn. Until then they wait here, still compressed, and are refused before their
- * senders give up. Other writes enter at once, and are skipped only if their sender has timed out.
+ * senders give up. Other senders may never send a write again, so their writes do not come here.
  */
 
-import type { Cancel, Clock } from "#lib/clock.ts";
+import type { Clock } from "#lib/clock.ts";
 import {
   ADMISSION_WAIT_MS_MAX,
   ADMITTED_BYTES_MIN,
@@ -18,10 +18,11 @@ import type { OverloadRecord } from "./overload-record.ts";
 
 const SECOND_MS = 1_000;
 
+/** An agent that is known to send a refused write again. */
 export interface Sender {
-  /** True if the sender is known to send a refused write again. */
-  readonly retries: boolean;
-  /** True once the connection has closed. It is called only for writes that have waited. */
+  /** Agents of one kind behind one address have the same ID. */
+  readonly id: string;
+  /** True once the connection has closed. */
   hasLeft(): boolean;
 }
 
@@ -29,8 +30,6 @@ export interface Sender {
 export interface Ticket {
   /** Set if the write must wait before it is decompressed. Resolves to false if it is refused. */
   readonly admitted: Promise<boolean> | undefined;
-  /** Call once the engine has the write. */
-  queued(): void;
   /** See `WriteDestination.ticket`. */
   begin(): boolean;
   /** Call when the write has ended in any way. */
@@ -52,6 +51,9 @@ export class Admission {
   #waitingBytes = 0;
   /** The admitted writes that the engine has not begun. */
   #admittedBytes = 0;
+  /** The number of waiting and admitted writes, in total and by sender. */
+  #places = 0;
+  readonly #placesBySender = new Map<string, number>();
   /** What the engine has begun in the current second, and in the one before. */
   #begunBytes = 0;
   #bytesPerSecond = 0;
@@ -75,21 +77,22 @@ export class Admission {
   }
 
   /** Returns true if the write is refused before its body is read, which is much cheaper. */
-  refusesAtOnce({ retries }: Sender): boolean {
-    if (!retries || !this.#isSaturated) return false;
+  refusesAtOnce(sender: Sender): boolean {
+    if (!this.#isSaturated) return false;
     this.#advance();
-    if (this.#waitingBytes < ADMITTED_BYTES_MIN) return false;
+    if (this.#waitingBytes < ADMITTED_BYTES_MIN || this.#isCrowdedOut(sender)) return false;
     this.#refuse();
     return true;
   }
 
   /** `size` is the expected size of the write after decompression. */
   enter(sender: Sender, size: number): Ticket {
-    if (!sender.retries) return new PatientTicket(sender, this.#clock, this.#overload);
     const entry: Entry = { size, arrivedMs: this.#clock.monoMs(), sender };
     let isOpen = true;
     let admitted: Promise<boolean> | undefined;
-    if (this.#waiting.size === 0 && this.#hasRoom()) this.#admittedBytes += size;
+    const mayEnter = (this.#waiting.size === 0 && this.#hasRoom()) || this.#isCrowdedOut(sender);
+    this.#countPlace(sender, 1);
+    if (mayEnter) this.#admittedBytes += size;
     else {
       admitted = new Promise((resolve) => {
         entry.decide = (isAdmitted) => {
@@ -105,6 +108,7 @@ export class Admission {
       if (!isOpen) return;
       isOpen = false;
       this.#admittedBytes -= size;
+      this.#countPlace(sender, -1);
       if (this.#waiting.size > 0) this.#advance();
     };
     const begin = (): boolean => {
@@ -112,7 +116,23 @@ export class Admission {
       close();
       return isWanted;
     };
-    return { admitted, queued: doNothing, begin, close };
+    return { admitted, begin, close };
+  }
+
+  /**
+   * A sender that resends its backlog over many connections takes every place that becomes free.
+   * While such senders hold most places, any other sender gets one without waiting.
+   */
+  #isCrowdedOut({ id }: Sender): boolean {
+    const senders = this.#placesBySender;
+    return this.#places >= 2 * senders.size && !senders.has(id);
+  }
+
+  #countPlace({ id }: Sender, change: 1 | -1): void {
+    const places = (this.#placesBySender.get(id) ?? 0) + change;
+    this.#places += change;
+    if (places === 0) this.#placesBySender.delete(id);
+    else this.#placesBySender.set(id, places);
   }
 
   #hasRoom(): boolean {
@@ -146,8 +166,10 @@ export class Admission {
       if (!isRefused && !this.#hasRoom()) return;
       this.#waiting.delete(entry);
       this.#waitingBytes -= entry.size;
-      if (isRefused) this.#refuse();
-      else this.#admittedBytes += entry.size;
+      if (isRefused) {
+        this.#countPlace(entry.sender, -1);
+        this.#refuse();
+      } else this.#admittedBytes += entry.size;
       entry.decide?.(!isRefused);
     }
     if (this.#hasRoom() && nowMs - this.#refusedMs >= SECOND_MS) this.#isSaturated = false;
@@ -159,44 +181,7 @@ export class Admission {
   }
 }
 
-function doNothing(): void {}
-
 function isAbandoned({ arrivedMs, sender }: Entry, nowMs: number, waitMsMax: number): boolean {
   const waitedMs = nowMs - arrivedMs;
   return waitedMs > waitMsMax || (waitedMs > AWAITED_AFTER_MS && sender.hasLeft());
-}
-
-/** A sender that closes its connection right after the request has not given up, and never retries. */
-class PatientTicket implements Ticket {
-  readonly admitted = undefined;
-  readonly #sender: Sender;
-  readonly #clock: Clock;
-  readonly #overload: OverloadRecord;
-  #hasBegun = false;
-  #wasAwaited = false;
-  #cancel: Cancel | undefined;
-
-  constructor(sender: Sender, clock: Clock, overload: OverloadRecord) {
-    this.#sender = sender;
-    this.#clock = clock;
-    this.#overload = overload;
-  }
-
-  queued(): void {
-    if (this.#hasBegun) return;
-    this.#cancel = this.#clock.after(AWAITED_AFTER_MS, () => {
-      this.#wasAwaited = !this.#sender.hasLeft();
-    });
-  }
-
-  begin(): boolean {
-    this.#hasBegun = true;
-    if (!this.#wasAwaited || !this.#sender.hasLeft()) return true;
-    this.#overload.recordRefusal();
-    return false;
-  }
-
-  close(): void {
-    this.#cancel?.();
-  }
 }

@@ -24,7 +24,7 @@ class Episode {
 }
 
 export class OverloadRecord {
-  /** The number of writes that were refused, or skipped because their sender had left. */
+  /** The number of writes that were refused, or skipped because their agent had left. */
   refused = 0;
   readonly #clock: Clock;
   readonly #delays = new Episode(OVERLOAD_GAP_MS);

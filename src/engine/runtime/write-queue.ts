@@ -41,6 +41,7 @@ import { RunLength } from "./batch-size.ts";
 import { JoinedWrites } from "./joined-writes.ts";
 import { RetriedWrites } from "./retried-writes.ts";
 import type { TaskMaster } from "./task-master.ts";
+import { type QueuedWrite, type WriteLane, WriteLanes } from "./write-lanes.ts";
 
 /** The defaults are in limits.ts. */
 export interface WriteQueueLimits {
@@ -57,7 +58,8 @@ export interface WriteQueueDeps {
 }
 
 /** A queued write. */
-interface Job {
+interface Job extends QueuedWrite {
+  readonly lane: Lane;
   readonly chunk: SentChunk | WriteChunk;
   /** The original chunk, including lines that an earlier attempt already processed. */
   readonly sent: SentChunk | WriteChunk;
@@ -81,6 +83,15 @@ interface Job {
   heldBefore: number;
 }
 
+type Lane = WriteLane<Job>;
+
+/** A callback that waits until each lane has finished this number of writes. */
+interface Follower {
+  readonly agents: number;
+  readonly others: number;
+  readonly run: () => void;
+}
+
 export class WriteQueue {
   readonly #services: EngineServices;
   readonly #master: TaskMaster;
@@ -93,14 +104,7 @@ export class WriteQueue {
   readonly #bytesMax: number;
   readonly #writesMax: number;
   readonly #run = new RunLength();
-  /**
-   * The queue starts at `#head`. Earlier entries are cleared, so that finished jobs can be garbage
-   * collected.
-   */
-  readonly #queue: (Job | undefined)[] = [];
-  #head = 0;
-  /** Parsed writes that have left the queue, and are pushed before its first one. */
-  #joined: JoinedWrites<Job> | undefined;
+  readonly #lanes = new WriteLanes<Job>();
   #cancelGathering: Cancel | undefined;
   #bytes = 0;
   /** The numbers of events that the tasks have published and held so far. */
@@ -123,10 +127,7 @@ export class WriteQueue {
   #begun = 0;
   /** Replacements that wait until no write is partly processed. */
   readonly #replacements: (() => void)[] = [];
-  #accepted = 0;
-  /** The number of finished writes, and the callbacks that wait for a higher number, in order. */
-  #finished = 0;
-  readonly #followers: { readonly finished: number; readonly run: () => void }[] = [];
+  readonly #followers: Follower[] = [];
 
   constructor(
     { services, master, table, parts, overload }: WriteQueueDeps,
@@ -148,8 +149,10 @@ export class WriteQueue {
 
   /** How long the oldest write has waited for its processing to begin, in ms. */
   get ageMs(): number {
-    const oldest = this.#queue.find((job) => job !== undefined && job.cursor === undefined);
-    return oldest === undefined ? 0 : this.#services.clock.monoMs() - oldest.queuedMs;
+    const nowMs = this.#services.clock.monoMs();
+    const ageOf = (lane: Lane): number =>
+      nowMs - (lane.find((job) => job.cursor === undefined)?.queuedMs ?? nowMs);
+    return Math.max(ageOf(this.#lanes.agents), ageOf(this.#lanes.others));
   }
 
   /** Schedules a time slice, for work that did not come with a write. */
@@ -159,8 +162,9 @@ export class WriteQueue {
 
   /** Runs the callback once the writes that are queued now have been processed. */
   afterBacklog(run: () => void): void {
-    if (this.#finished >= this.#accepted) run();
-    else this.#followers.push({ finished: this.#accepted, run });
+    const { agents, others, size } = this.#lanes;
+    if (size === 0) run();
+    else this.#followers.push({ agents: agents.accepted, others: others.accepted, run });
   }
 
   /** Runs the callback as soon as no write is partly processed. */
@@ -173,11 +177,8 @@ export class WriteQueue {
   close(): void {
     this.#closed = true;
     this.#stopGathering();
-    const jobs = [...(this.#joined?.writes ?? []), ...this.#queue.splice(0)];
-    for (const job of jobs) job?.resolve({ kind: "overloaded" });
-    this.#joined = undefined;
-    this.#accepted = this.#finished;
-    this.#head = 0;
+    const jobs = [...this.#lanes.agents.clear(), ...this.#lanes.others.clear()];
+    for (const job of jobs) job.resolve({ kind: "overloaded" });
     this.#bytes = 0;
     this.#begun = 0;
     this.#runReplacements();
@@ -190,15 +191,18 @@ export class WriteQueue {
   }
 
   accept(chunk: SentChunk | WriteChunk, size: number): Promise<WriteOutcome> {
-    const waiting = this.#accepted - this.#finished;
+    const waiting = this.#lanes.size;
     const full = waiting >= this.#writesMax || (waiting > 0 && this.#bytes + size > this.#bytesMax);
     if (full) this.#overload.recordRefusal();
     if (this.#closed || full) return Promise.resolve({ kind: "overloaded" });
     this.#services.written?.(size);
     return new Promise((resolve, fail) => {
-      this.#accepted++;
+      const lane = chunk.ticket === undefined ? this.#lanes.others : this.#lanes.agents;
+      lane.accepted++;
       this.#bytes += size;
-      this.#queue.push({
+      this.#lanes.append(lane, {
+        lane,
+        order: 0,
         chunk: this.#retriedWrites.without(chunk),
         sent: chunk,
         size,
@@ -239,8 +243,13 @@ export class WriteQueue {
     if (!this.#turnOpen) this.#openTurn();
     this.#working = true;
     try {
-      while (this.#stepsLeft-- > 0 && this.#services.clock.monoMs() < this.#deadlineMs) {
-        if (!this.#step()) break;
+      const { clock } = this.#services;
+      let nowMs = clock.monoMs();
+      while (this.#stepsLeft-- > 0 && nowMs < this.#deadlineMs) {
+        const [lane, startMs] = [this.#nextLane(), nowMs];
+        if (!this.#step(lane)) break;
+        nowMs = clock.monoMs();
+        this.#lanes.charge(lane, nowMs - startMs);
       }
     } finally {
       this.#working = false;
@@ -248,10 +257,18 @@ export class WriteQueue {
     if (!this.#turnOpen && this.#hasWork()) this.#openTurn();
   }
 
+  /** A replacement would wait for ever if the lanes kept interrupting each other's writes. */
+  #nextLane(): Lane {
+    const { agents } = this.#lanes;
+    if (this.#replacements.length === 0) return this.#lanes.next();
+    const hasBegun = agents.joined !== undefined || agents.first?.cursor !== undefined;
+    return hasBegun ? agents : this.#lanes.next();
+  }
+
   #hasWork(): boolean {
     if (this.#master.isLoading) return true;
     if (this.#master.isBufferFull) return false;
-    return this.#finished < this.#accepted || this.#master.hasLoopback;
+    return this.#lanes.size > 0 || this.#master.hasLoopback;
   }
 
   #openTurn(sliceMs = SLICE_MS): void {
@@ -272,24 +289,25 @@ export class WriteQueue {
 
   /** Moves a long-running write to the back of the queue, unless a replacement waits for it. */
   #rotateQueue(): void {
-    if (this.#replacements.length > 0 || this.#joined !== undefined) return;
-    const job = this.#queue[this.#head];
+    const lane = this.#lanes.next();
+    if (this.#replacements.length > 0 || lane.joined !== undefined) return;
+    const job = lane.first;
     if (job === undefined || ++job.slices < JOB_SLICES_MAX) return;
     job.slices = 0;
-    if (this.#head + 1 === this.#queue.length || "keepsOrder" in job.sent) return;
-    this.#leaveHead();
-    this.#queue.push(job);
+    if (this.#lanes.size === 1 || "keepsOrder" in job.sent) return;
+    lane.removeFirst();
+    this.#lanes.append(lane, job);
   }
 
   /** Does one unit of work. Returns false if none is left. */
-  #step(): boolean {
+  #step(lane: Lane): boolean {
     if (this.#master.isLoading) {
       this.#master.loadSome();
       return true;
     }
     if (this.#master.isBufferFull) return false;
-    const job = this.#queue[this.#head];
-    if (this.#joined !== undefined && !this.#canJoin(job)) return this.#pushJoined(this.#joined);
+    const { first: job, joined } = lane;
+    if (joined !== undefined && !this.#canJoin(job)) return this.#pushJoined(lane, joined);
     if (job === undefined) return this.#stepLoopback();
     if (job.points === undefined) return this.#read(job);
     const { points } = job;
@@ -304,7 +322,7 @@ export class WriteQueue {
       job.next = 0;
       return true;
     }
-    this.#leaveHead();
+    lane.removeFirst();
     this.#finish(job);
     return true;
   }
@@ -333,21 +351,21 @@ export class WriteQueue {
     const { part, isRepeated } = job.chunk;
     if (part !== undefined || isRepeated === true || job.size > JOINED_WRITE_BYTES_MAX)
       return false;
-    const joined = this.#joined;
-    if (joined === undefined) return this.#head + 1 < this.#queue.length;
+    const { joined, length } = job.lane;
+    if (joined === undefined) return length > 1;
     return joined.next === 0 && joined.points.length + joined.writes.length < RUN_POINTS_MAX;
   }
 
-  #pushJoined(joined: JoinedWrites<Job>): boolean {
+  #pushJoined(lane: Lane, joined: JoinedWrites<Job>): boolean {
     joined.next = this.#push(joined.points, joined.next, joined);
     if (joined.next < joined.points.length) return true;
-    this.#joined = undefined;
+    lane.joined = undefined;
     for (const job of joined.writes) this.#finish(job);
     return true;
   }
 
   #read(job: Job): boolean {
-    const { chunk } = job;
+    const { chunk, lane } = job;
     if (job.cursor === undefined) {
       if (this.#services.clock.monoMs() - job.queuedMs >= OVERLOAD_WAIT_MS)
         this.#overload.recordDelay();
@@ -369,9 +387,9 @@ export class WriteQueue {
     if (chunk.part !== undefined) this.#parts.note(points, chunk.part);
     this.futurePoint = findFuturePoint(points, this.#services.clock) ?? this.futurePoint;
     if (this.#canJoin(job)) {
-      this.#leaveHead();
-      this.#joined ??= new JoinedWrites();
-      this.#joined.add(job, cursor);
+      lane.removeFirst();
+      lane.joined ??= new JoinedWrites();
+      lane.joined.add(job, cursor);
     }
     job.points = points;
     job.outcome =
@@ -388,7 +406,7 @@ export class WriteQueue {
 
   #reject(job: Job, outcome: WriteOutcome): boolean {
     job.outcome = outcome;
-    this.#leaveHead();
+    job.lane.removeFirst();
     this.#finish(job);
     return true;
   }
@@ -412,20 +430,13 @@ export class WriteQueue {
     return points.length > 0;
   }
 
-  #leaveHead(): void {
-    this.#queue[this.#head++] = undefined;
-    if (this.#head === this.#queue.length) {
-      this.#queue.length = 0;
-      this.#head = 0;
-    } else if (this.#head >= 1_024) {
-      this.#queue.splice(0, this.#head);
-      this.#head = 0;
-    }
-  }
-
   #runFollowers(): void {
-    while ((this.#followers[0]?.finished ?? Number.POSITIVE_INFINITY) <= this.#finished)
-      this.#followers.shift()?.run();
+    const { agents, others } = this.#lanes;
+    for (let next = this.#followers[0]; next !== undefined; next = this.#followers[0]) {
+      if (agents.processed < next.agents || others.processed < next.others) return;
+      this.#followers.shift();
+      next.run();
+    }
   }
 
   #finish(job: Job): void {
@@ -436,9 +447,8 @@ export class WriteQueue {
     const hasRaised = isRepeated || this.events !== job.eventsBefore;
     const stored = this.held === job.heldBefore ? undefined : this.#master.observer?.settled();
     const behind = this.#services.udfs.caughtUp();
-    this.#finished++;
-    // A rejected write finishes before the joined writes that preceded it.
-    if (this.#joined === undefined) this.#runFollowers();
+    job.lane.recordFinish();
+    this.#runFollowers();
     if (--this.#begun === 0 && this.#replacements.length > 0) this.#runReplacements();
     if (!hasRaised && stored === undefined && behind === undefined) {
       job.resolve(outcome);

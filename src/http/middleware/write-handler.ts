@@ -97,18 +97,17 @@ export async function handleWrite(
   let ticket: Ticket | undefined;
   let permit: WaitPermit | undefined;
   const { engine } = services;
-  const sender = new WriteSender(call.request);
+  const sender = new WriteSender(call);
   const arrivedMs = sender.retries ? services.clock.monoMs() : 0;
   try {
-    if (engine.admission.refusesAtOnce(sender)) return REFUSED;
+    if (sender.retries && engine.admission.refusesAtOnce(sender)) return REFUSED;
     checkCapacity(active, services);
     const arrived = await readBody(call.request, WRITE_BODY_BYTES_MAX);
     checkCapacity(active, services);
     bytes = WRITE_OVERHEAD_BYTES + arrived.length;
     active.bytes += bytes;
     sent = arrived;
-    // InfluxDB never sends a write again, even after a timeout.
-    if (!sender.isInflux) ticket = engine.admission.enter(sender, expectedSize(call.request, sent));
+    if (sender.retries) ticket = engine.admission.enter(sender, expectedSize(call.request, sent));
     const admitted = ticket?.admitted;
     if (admitted !== undefined && !(await admitted)) return REFUSED;
     const made = read(call, sent);
@@ -130,11 +129,10 @@ export async function handleWrite(
       : { db, rp, mayWait, ticket, ...written };
     if (services.settings.writeTracing) trace(chunk, services);
     const done = sender.retries
-      ? active.resent.write({ chunk, body, arrivedMs }, (rest) =>
+      ? active.resent.write({ chunk, body, arrivedMs, sender }, (rest) =>
           write(rest, call, sender, services),
         )
       : write(chunk, call, sender, services);
-    ticket?.queued();
     outcome = await done;
     if (outcome === SPOOLED) return WRITTEN;
     const unit = isLines && precision === "ns" ? likelyUnit(body, services.clock) : undefined;

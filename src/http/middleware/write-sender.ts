@@ -1,6 +1,7 @@
 /** What a write request reveals about its sender. */
 
 import type { Sender } from "#engine/overload/admission.ts";
+import type { RouteRequest } from "../route.ts";
 
 const TELEGRAF = /telegraf/i;
 /** These keep a write that gets 503 in their buffer or log, and send it again. */
@@ -13,17 +14,22 @@ const userAgentOf = (request: Request): string => request.headers.get("user-agen
 export const isTelegraf = (request: Request): boolean => TELEGRAF.test(userAgentOf(request));
 
 export class WriteSender implements Sender {
+  /** Empty unless the sender retries, because reading its address takes time. */
+  readonly id: string;
   readonly isInflux: boolean;
   readonly isTelegraf: boolean;
+  /** True if the sender is known to send a refused write again. */
   readonly retries: boolean;
   readonly #request: Request;
 
-  constructor(request: Request) {
+  constructor(call: RouteRequest) {
+    const { request } = call;
     const name = userAgentOf(request);
     this.#request = request;
     this.isInflux = name === "InfluxDBClient";
     this.isTelegraf = TELEGRAF.test(name);
     this.retries = this.isTelegraf || REMOTE_WRITERS.test(name);
+    this.id = this.retries ? `${call.sender()} ${name}` : "";
   }
 
   hasLeft(): boolean {

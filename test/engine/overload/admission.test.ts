@@ -4,8 +4,8 @@ import { Admission } from "#engine/overload/admission.ts";
 import { OverloadRecord } from "#engine/overload/overload-record.ts";
 import { VirtualClock } from "#lib/clock.ts";
 
-const AGENT = { retries: true, hasLeft: () => false };
-const SCRIPT = { retries: false, hasLeft: () => false };
+const AGENT = { id: "agent", hasLeft: () => false };
+const senderOf = (id) => ({ ...AGENT, id });
 const SIZE = ADMITTED_BYTES_MIN / 4;
 
 function start() {
@@ -39,8 +39,6 @@ test("once a write has waited in vain, agents are refused at once until there ha
   waiting.push(...enter(1));
   expect(await late.admitted).toBe(false);
   expect(admission.refusesAtOnce(AGENT)).toBe(true);
-  expect(admission.refusesAtOnce(SCRIPT)).toBe(false);
-  expect(admission.enter(SCRIPT, SIZE).admitted).toBeUndefined();
   for (const ticket of [...first, ...waiting]) ticket.close();
   const decisions = await Promise.all(waiting.map(({ admitted }) => admitted));
   expect(decisions).toEqual([...Array(16).fill(false), ...Array(5).fill(true)]);
@@ -52,6 +50,37 @@ test("once a write has waited in vain, agents are refused at once until there ha
   expect(admission.refusesAtOnce(AGENT)).toBe(false);
   enter(100);
   expect(admission.refusesAtOnce(AGENT)).toBe(false);
+});
+
+/** The senders take turns at filling the queue, until writes are refused at once. */
+function saturated(ids) {
+  const { clock, admission } = start();
+  let count = 0;
+  const enter = () => admission.enter(senderOf(ids[count++ % ids.length]), SIZE);
+  for (let i = 0; i < 5; i++) enter();
+  clock.advance(ADMISSION_WAIT_MS_MAX + 1);
+  for (let i = 0; i < 20; i++) enter();
+  return admission;
+}
+
+test.each([[["a"]], [["a", "b"]]])(
+  "senders %p that fill the queue over many connections leave a place for another agent",
+  (ids) => {
+    const admission = saturated(ids);
+    expect(admission.refusesAtOnce(senderOf("a"))).toBe(true);
+    for (let flush = 0; flush < 20; flush++) {
+      expect(admission.refusesAtOnce(AGENT)).toBe(false);
+      const ticket = admission.enter(AGENT, 100);
+      expect(ticket.admitted).toBeUndefined();
+      expect(admission.refusesAtOnce(AGENT)).toBe(true);
+      expect(ticket.begin()).toBe(true);
+    }
+  },
+);
+
+test("no agent skips a queue that many different agents have filled", () => {
+  const admission = saturated(Array.from({ length: 25 }, (_, i) => `host${i}`));
+  expect(admission.refusesAtOnce(AGENT)).toBe(true);
 });
 
 test("writes that fail before their turn free their place", () => {

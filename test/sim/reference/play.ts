@@ -58,7 +58,7 @@ export class Play {
     this.sim = sim;
     this.outputs = sim.members.map((member) =>
       (plan.agents ?? [HOSTS]).map(
-        () => new Output(sim.clock, (text) => this.write(member.index, text)),
+        (_, agent) => new Output(sim.clock, (text) => this.write(member.index, text, agent)),
       ),
     );
     for (const member of sim.members) {
@@ -87,15 +87,16 @@ export class Play {
   }
 
   /** Returns `undefined` if the member cannot be reached. */
-  write(index: number, text: string): Promise<WriteOutcome> | undefined {
+  write(index: number, text: string, agent = 0): Promise<WriteOutcome> | undefined {
     const [member, server] = [this.sim.members[index], this.server(index)];
     const isCut = this.#unfed.has(index) || this.#unplugged.has(index);
     if (!server?.isReady || member.paused || isCut || text === "") return undefined;
     const chunk = { ...DBRP, precision: "ms", body: Buffer.from(text) } as const;
     const write = (ticket?) => server.engine.write({ ...chunk, ticket });
     const input = this.#inputs.get(index);
+    const lines = text.split("\n").length - 1;
     return new Promise((resolve) =>
-      member.run(() => resolve(input?.write(text.split("\n").length - 1, write) ?? write())),
+      member.run(() => resolve(input?.write(String(agent), lines, write) ?? write())),
     );
   }
 

@@ -29,10 +29,10 @@ export class SlowInput {
     this.#member = member;
   }
 
-  async write(lines: number, write: Write): Promise<WriteOutcome> {
+  async write(id: string, lines: number, write: Write): Promise<WriteOutcome> {
     const { admission } = serverOf(this.#member).engine;
     const sentMs = this.#clock.now;
-    const sender = { retries: true, hasLeft: () => this.#clock.now - sentMs >= TIMEOUT_MS };
+    const sender = { id, hasLeft: () => this.#clock.now - sentMs >= TIMEOUT_MS };
     if (admission.refusesAtOnce(sender)) return REFUSED;
     const ticket = admission.enter(sender, lines * BYTES_PER_LINE);
     if ((await ticket.admitted) === false) return REFUSED;
