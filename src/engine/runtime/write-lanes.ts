@@ -103,14 +103,15 @@ export class WriteLanes<Write extends QueuedWrite> {
 
   /** Records the time that the lane has just used. */
   charge(lane: WriteLane<Write>, tookMs: number): void {
-    if (this.agents.order === undefined) this.#owedMs = 0;
-    else if (lane === this.others) this.#owedMs += tookMs;
-    else if (this.#isAgentsTurn) this.#owedMs -= tookMs;
+    if (lane === this.others) this.#owedMs += tookMs;
+    else if (this.#isAgentsTurn || this.#areAgentsBehind()) this.#owedMs -= tookMs;
+    if (this.others.order === undefined) this.#owedMs = 0;
+    else if (this.agents.order === undefined) this.#owedMs = Math.min(this.#owedMs, 0);
     this.#isAgentsTurn = this.#owedMs > (this.#isAgentsTurn ? 0 : AGENT_TURN_MS);
   }
 
   #areAgentsBehind(): boolean {
     const { order } = this.others;
-    return order !== undefined && order < (this.agents.order ?? 0);
+    return order !== undefined && order < (this.agents.order ?? this.#order);
   }
 }
