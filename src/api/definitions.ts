@@ -107,6 +107,10 @@ const advisories = optional(
   list(string(), "Further warnings, which fail `-strict-all` but not `-strict`."),
 );
 
+const errors = optional(
+  list(string(), "Those of the advisories that name a skipped file, and make `apply` fail."),
+);
+
 const effects = optional(
   list(string(), "The effects on paging that the files state, such as those of a deleted route."),
 );
@@ -117,6 +121,7 @@ export const Plan = named("Plan", {
   warnings: list(string()),
   notes,
   advisories,
+  errors,
   effects,
   notified: optional(
     list(
@@ -132,6 +137,7 @@ export const Applied = named("Applied", {
   warnings: list(string()),
   notes,
   advisories,
+  errors,
   effects,
 });
 export type Applied = Static<typeof Applied>;

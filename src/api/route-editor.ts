@@ -119,6 +119,7 @@ export const endpoints = {
           "The first 12 digits of the SHA-256 of each recently applied or exported file.",
         ),
       ),
+      "known-for-ms": optional(integer("How far back `known` reaches, in milliseconds.")),
     }),
     statuses: { 404: "There is no such file, or a member loads it." },
   },

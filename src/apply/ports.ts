@@ -22,6 +22,8 @@ export interface DefinitionServices
   readonly owners: Owners;
   /** `[alert] task-topics`. */
   readonly hasTaskTopics?: boolean;
+  /** `[alert] fail-skipped-routes`. */
+  readonly failsSkippedRoutes?: boolean;
   /** The kinds of the receivers with `global = true`. */
   globalKinds?(): readonly string[];
   readonly tasks: TaskService;

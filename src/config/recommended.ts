@@ -64,7 +64,11 @@ const SINCE_1_5: Sections = {
 `,
 };
 
-const SINCE_1_6: Sections = {};
+const SINCE_1_6: Sections = {
+  alert: `  # apply fails when it skips routes that were exported from another cluster.
+  fail-skipped-routes = true
+`,
+};
 
 /** The settings that each value of `defaults` adds to those before it. Released entries never change. */
 const ADDED: readonly (readonly [defaults: string, sections: Sections])[] = [

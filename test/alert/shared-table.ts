@@ -21,6 +21,10 @@ export class MemoryTable<T extends object> implements SharedTable<T> {
     return this.#values.get(id);
   }
 
+  editedMs(): number {
+    return 0;
+  }
+
   list(): readonly T[] {
     return [...this.#values.values()];
   }

@@ -2,7 +2,7 @@
 
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
-import type { PlannedChange } from "#api/definitions.ts";
+import type { Applied, PlannedChange } from "#api/definitions.ts";
 import { FOLDER_NAMES } from "#definitions/skipped-files.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { warnOfOrphansOfTasks } from "../alerts/orphans.ts";
@@ -27,7 +27,10 @@ export interface ApplyOptions extends StateOptions {
   readonly "strict-all"?: boolean | undefined;
 }
 
-/** On failure, throws an `Error` that says whether the rollback was complete. */
+/**
+ * On failure, throws an `Error` that says whether the rollback was complete. If the routes were
+ * skipped, it throws after the rest is applied, so that a rebuilt server has its rules.
+ */
 export async function applyOnce(
   directory: string,
   context: CommandContext,
@@ -40,10 +43,14 @@ export async function applyOnce(
     const warningCount = read.warningCount + plan.warnings.length - (plan.notes?.length ?? 0);
     const advisoryCount = options["strict-all"] ? (plan.advisories?.length ?? 0) : 0;
     const fails = strictFlag && warningCount + advisoryCount > 0;
-    if (fails || context.dryRun !== undefined) await printWarnings(context, plan);
+    if (fails) await printWarnings(context, plan);
     if (fails)
       throw new Error(`there are warnings and ${strictFlag} is set, so nothing was changed`);
-    if (context.dryRun !== undefined) return reportPlan(context, plan);
+    if (context.dryRun !== undefined) {
+      await printWarnings(context, withoutErrors(plan));
+      await reportPlan(context, plan);
+      return failIfIncomplete(plan);
+    }
   }
   if (options.prune && !options.skipConfirmation && context.environment.confirm !== undefined) {
     const { changes } = await requestPlan(read, context, true);
@@ -51,7 +58,7 @@ export async function applyOnce(
     read = { ...read, state: { ...read.state, "confirmed-deletions": confirmed } };
   }
   const applied = await requestApply(read, context);
-  await printWarnings(context, applied);
+  await printWarnings(context, withoutErrors(applied));
   const { changes } = applied;
   const lines = changes.map(({ change, kind, name }) => `${DONE[change]} ${kind} ${name}`);
   report(context, { changes }, changes.length === 0 ? [summaryOf(changes)] : lines);
@@ -60,6 +67,17 @@ export async function applyOnce(
     context,
     tasks.map(({ name }) => name),
   );
+  failIfIncomplete(applied);
+}
+
+/** The server repeats its errors as advisories, for older clients. */
+function withoutErrors(applied: Applied): Applied {
+  const { advisories = [], errors = [] } = applied;
+  return { ...applied, advisories: advisories.filter((text) => !errors.includes(text)) };
+}
+
+function failIfIncomplete({ errors = [] }: Applied): void {
+  if (errors.length > 0) throw new Error(errors.join("\n"));
 }
 
 const DONE = { create: "created", change: "changed", delete: "deleted" } as const;

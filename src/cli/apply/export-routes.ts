@@ -1,6 +1,6 @@
 /** Finds the files that `export` writes for the routes. */
 
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, readFileSync, statSync } from "node:fs";
 import { basename, isAbsolute, join } from "node:path";
 import { versionOf, withOrigin, withoutOrigin } from "#definitions/exported-routes.ts";
 import { ALERTMANAGER_FILES } from "#definitions/kinds/alertmanager.ts";
@@ -24,7 +24,11 @@ export interface RouteFiles {
 export async function routeFiles(
   directory: string,
   api: ApiClient,
-  { isNamed, team }: { readonly team: string | undefined; readonly isNamed: boolean },
+  {
+    isNamed,
+    nowMs,
+    team,
+  }: { readonly team: string | undefined; readonly isNamed: boolean; readonly nowMs: number },
 ): Promise<RouteFiles | undefined> {
   const found = await api
     .find("GET /alerts/routes/export", { query: team === undefined ? {} : { team } })
@@ -40,7 +44,14 @@ export async function routeFiles(
       : undefined;
   };
   const name = ALERTMANAGER_FILES.find(local) ?? ALERTMANAGER_FILES[0];
-  const { digest, known = [], origin, templates, text } = found;
+  const {
+    digest,
+    known,
+    "known-for-ms": knownForMs = Number.POSITIVE_INFINITY,
+    origin,
+    templates,
+    text,
+  } = found;
   const own = local(name) ?? "";
   // A file that has the server's secrets itself is up to date.
   const isCurrent =
@@ -53,7 +64,12 @@ export async function routeFiles(
     .map((one) => ({ ...one, old: local(one.name) }))
     .filter((one) => one.old !== one.text);
   const replaced = differing.flatMap(({ name, old }) => (old ? { name, old } : []));
-  const unapplied = replaced.filter(({ old }) => !isNamed && !known.includes(versionOf(old)));
+  // The server has no version to compare a file with if the file is older than its list.
+  const isComparable = (name: string): boolean =>
+    Math.floor(statSync(join(directory, name)).mtimeMs) >= nowMs - knownForMs;
+  const unapplied = replaced.filter(
+    ({ name, old }) => !isNamed && known?.includes(versionOf(old)) === false && isComparable(name),
+  );
   if (unapplied.length > 0)
     return { texts: new Map(), copies: new Map(), unapplied: unapplied.map((one) => one.name) };
   return {

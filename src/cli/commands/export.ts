@@ -41,7 +41,7 @@ A Prometheus rule file in which a rule was saved in the web UI is written to the
 
 alertmanager.yml has references to its secrets, and does not replace the routes of another cluster. A local file with changes
 that were never applied is kept. -only alertmanager lifts both protections, except that references work only in this cluster.
-Replaced route files are copied to the folder .replaced.
+A file from before the server's first apply or export is replaced. Replaced route files are copied to the folder .replaced.
 
 To restore a deleted task:
   $ kapacitor export -backup kapacitor.backup -only tasks/cpu old
@@ -80,7 +80,11 @@ To restore a deleted task:
     const { routeFiles } = await import("../apply/export-routes.ts");
     const routes =
       backup === undefined && isSelected("alertmanager")
-        ? await routeFiles(directory, api, { team, isNamed: /^alertmanager/.test(args.only ?? "") })
+        ? await routeFiles(directory, api, {
+            team,
+            nowMs,
+            isNamed: /^alertmanager/.test(args.only ?? ""),
+          })
         : undefined;
     if (actual.length === 0 && all.length > 0 && routes === undefined) {
       throw new Error(`nothing in ${source} matches ${args.only}; omit -only to export everything`);

@@ -57,6 +57,9 @@ export const alert = defineSection({
     "task-topics": flag(false, {
       doc: "Publish the alerts of a script that has no topic and no handlers to the topic `task.ID`, so that routes can get them.",
     }),
+    "fail-skipped-routes": flag(false, {
+      doc: "Make `apply` fail when it skips routes that were exported from another cluster. Otherwise it fails only if this cluster has no routes of its own.",
+    }),
     "hold-posted-alerts": duration(24 * HOUR, {
       doc: "How long the alerts of a Prometheus that has stopped posting keep firing past their `endsAt`. 0 resolves them at `endsAt`, as Alertmanager does.",
     }),

@@ -65,7 +65,16 @@ export function emptyServer(environment: TickEnvironment): ValidationDeps {
 
 function emptyTable<T extends object>(): SharedTable<T> {
   const [put, get] = [needsServer, () => undefined];
-  return { size: 0, get, isFromPeer: () => false, list: () => [], put, delete: put, onChange() {} };
+  return {
+    size: 0,
+    get,
+    isFromPeer: () => false,
+    editedMs: () => 0,
+    list: () => [],
+    put,
+    delete: put,
+    onChange() {},
+  };
 }
 
 function needsServer(): never {

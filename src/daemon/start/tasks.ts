@@ -298,6 +298,7 @@ export function openTasks(
     records: member.shared,
     owners,
     hasTaskTopics: config.alert["task-topics"],
+    failsSkippedRoutes: config.alert["fail-skipped-routes"],
     globalKinds: () => alerts.nodes.globals([]).kinds,
   };
   const transactions = new Transactions({

@@ -67,7 +67,7 @@ export const definitions = [
       const { services } = all.transactions;
       call.keepOpen();
       authorizeTeam(call.user, call.body);
-      const { state, skipped } = await withStoredSecrets(call.body, all);
+      const { state, skipped, errors } = await withStoredSecrets(call.body, all);
       const { changes, declared, notes, warnings } = await planState(state, services);
       await authorizeChanges(call.user, call.body, changes, services);
       const { advise, check } = call.query;
@@ -80,7 +80,7 @@ export const definitions = [
         files: changes.flatMap(changedFiles),
         warnings: [...warnings, ...(check ? await warningsOf(subjects, all) : [])],
         ...(notes.length > 0 && { notes }),
-        ...reportJson(report, [...skipped, ...advisories]),
+        ...reportJson(report, [...skipped, ...advisories], errors),
         ...(report.notified.length > 0 && { notified: report.notified }),
       };
     },
@@ -91,7 +91,7 @@ export const definitions = [
     async (call, services) => {
       call.keepOpen();
       authorizeTeam(call.user, call.body);
-      const { state, skipped } = await withStoredSecrets(call.body, services);
+      const { state, skipped, errors } = await withStoredSecrets(call.body, services);
       const { transactions } = services;
       // The web UI saves the definitions of teams with an apply.
       const isEdit = isFromBrowser(call.request);
@@ -100,6 +100,9 @@ export const definitions = [
         async authorize(plan) {
           await authorizeChanges(call.user, call.body, plan.changes, transactions.services);
           report = await effectsOf({ ...plan, isEdit }, services);
+          if (!plan.changes.some(({ kind }) => kind === "alertmanager")) return;
+          const { rememberCurrentRoutes } = await import("#routes/editor/stored-secrets.ts");
+          await rememberCurrentRoutes(state.team, services);
         },
         origin: { user: call.user.name, address: call.sender() },
       });
@@ -121,24 +124,37 @@ export const definitions = [
         changes: changes.map(plannedChange),
         warnings: [...warnings, ...(await warningsOf(subjects, services))],
         ...(notes.length > 0 && { notes }),
-        ...reportJson(report, [...skipped, ...advisories]),
+        ...reportJson(report, [...skipped, ...advisories], errors),
       };
     },
     DESIRED_STATE,
   ),
 ];
 
-function reportJson(report: Effects | undefined, others: readonly string[]) {
+function reportJson(
+  report: Effects | undefined,
+  others: readonly string[],
+  errors: readonly string[],
+) {
   const { advisories: own = [], effects = [] } = report ?? {};
   const advisories = [...own, ...others];
-  return { ...(advisories.length > 0 && { advisories }), ...(effects.length > 0 && { effects }) };
+  return {
+    ...(advisories.length > 0 && { advisories }),
+    ...(errors.length > 0 && { errors }),
+    ...(effects.length > 0 && { effects }),
+  };
 }
 
 async function withStoredSecrets(
   state: DesiredState,
   services: Uses,
-): Promise<{ readonly state: DesiredState; readonly skipped: readonly string[] }> {
-  if (!state.definitions.some(({ kind }) => kind === "alertmanager")) return { state, skipped: [] };
+): Promise<{
+  readonly state: DesiredState;
+  readonly skipped: readonly string[];
+  readonly errors: readonly string[];
+}> {
+  if (!state.definitions.some(({ kind }) => kind === "alertmanager"))
+    return { state, skipped: [], errors: [] };
   const { resolveState } = await import("#routes/editor/stored-secrets.ts");
   return resolveState(state, services);
 }

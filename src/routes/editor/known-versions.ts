@@ -1,6 +1,6 @@
 /**
- * Remembers which route files were applied or exported. Any other file has changes that the server
- * has never seen, so `export` keeps it.
+ * Remembers which route files were applied or exported. Any other file that was modified since the
+ * list began has changes that the server has never seen, so `export` keeps it.
  */
 
 import { Type } from "@sinclair/typebox";
@@ -11,28 +11,42 @@ import { errorMessage } from "#lib/errors.ts";
 import type { Runtime } from "#lib/runtime.ts";
 import { sharedRecord } from "#lib/shared-records.ts";
 
-const knownVersions = sharedRecord<{ readonly routes: string; readonly versions: string[] }>({
+interface KnownVersions {
+  readonly routes: string;
+  readonly versions: readonly string[];
+  /** When the list began. Release 1.5.0 did not store it, so its last edit stands in. */
+  readonly sinceMs?: number;
+}
+
+export const knownVersions = sharedRecord<KnownVersions>({
   name: "route-versions",
   idOf: ({ routes }) => routes,
-  schema: Type.Object({ routes: Type.String(), versions: Type.Array(Type.String()) }),
+  schema: Type.Object({
+    routes: Type.String(),
+    versions: Type.Array(Type.String()),
+    sinceMs: Type.Optional(Type.Number()),
+  }),
 });
 
 const VERSIONS_KEPT = 200;
 
-/** Returns all known versions. Never rejects, because a forgotten version only keeps a file. */
+/** Returns the whole list. Never rejects, because the routes themselves are not affected. */
 export async function rememberVersions(
   team: string | undefined,
   texts: readonly string[],
   { transactions }: Runtime & DefinitionFeature,
-): Promise<readonly string[]> {
-  const { log, records } = transactions.services;
+): Promise<Required<KnownVersions>> {
+  const { clock, log, records } = transactions.services;
   const [table, routes] = [records.of(knownVersions), routesKeyOf(team)];
-  const known = table.get(routes)?.versions ?? [];
+  const stored = table.get(routes);
+  const sinceMs =
+    stored === undefined ? clock.now().ms : (stored.sinceMs ?? table.editedMs(routes));
+  const known = stored?.versions ?? [];
   const current = texts.map(versionOf);
-  if (current.every((one) => known.includes(one))) return known;
+  if (current.every((one) => known.includes(one))) return { routes, versions: known, sinceMs };
   const versions = [...new Set([...current, ...known])].slice(0, VERSIONS_KEPT);
-  await table.put({ routes, versions }).catch((error: unknown) => {
+  await table.put({ routes, versions, sinceMs }).catch((error: unknown) => {
     log.warn("failed to record the version of the routes", { err: errorMessage(error) });
   });
-  return versions;
+  return { routes, versions, sinceMs };
 }

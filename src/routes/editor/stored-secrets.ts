@@ -57,14 +57,32 @@ export async function exportFile(team: string | undefined, services: Uses) {
   if (table.size === 0) await (await table.put(key)).everywhere();
   const { templates } = source;
   const text = exportedText(source, key);
-  const texts = [text, source.text, ...templates.map((one) => one.text)];
+  const { sinceMs, versions } = await rememberVersions(team, textsOf(source, [key]), services);
   return {
     text,
     templates,
     digest: Bun.SHA256.hash(source.text, "hex"),
-    known: await rememberVersions(team, texts, services),
+    known: versions,
+    "known-for-ms": Math.max(0, services.clock.now().ms - sinceMs),
     ...(referencesIn(text).length === 0 && { origin: key.id }),
   };
+}
+
+/** Call it before the routes are replaced. An older release may have exported them without a record. */
+export async function rememberCurrentRoutes(
+  team: string | undefined,
+  services: Uses,
+): Promise<void> {
+  const source = services.routes.sources.find((one) => one.team === team);
+  const keys = services.transactions.services.records.of(exportKeys).list();
+  if (source !== undefined && keys.length > 0)
+    await rememberVersions(team, textsOf(source, keys), services);
+}
+
+/** The texts that a directory with these routes can have. */
+function textsOf(source: ConfigSource, keys: readonly ExportKey[]): readonly string[] {
+  const exported = keys.map((key) => exportedText(source, key));
+  return [...exported, source.text, ...source.templates.map(({ text }) => text)];
 }
 
 function exportedText(stored: ConfigSource, key: ExportKey): string {
@@ -115,7 +133,8 @@ function replaced(text: string, scalars: readonly Scalar[], print: (value: strin
 
 /**
  * Puts the stored secrets into the routes of a request. The routes of another server are left out,
- * so that the rest of its export can be applied. Throws `invalid`.
+ * so that the rest of its export can be applied. That is an error, unless this server has routes of
+ * its own and `fail-skipped-routes` is off. Throws `invalid`.
  */
 export function resolveState(state: DesiredState, services: Uses) {
   const keys = services.transactions.services.records.of(exportKeys);
@@ -146,16 +165,17 @@ export function resolveState(state: DesiredState, services: Uses) {
       : resolve({ file: path, text, templates: [] }, stored, keys.list());
     return { ...declared, body: { ...body, text: resolved } };
   });
-  return { state: { ...state, definitions }, skipped };
+  const fails = stored === undefined || services.transactions.services.failsSkippedRoutes === true;
+  return { state: { ...state, definitions }, skipped, errors: fails ? skipped : [] };
 }
 
 /**
- * True if another cluster's file takes no alert from this cluster's own receivers, as on a new
- * server that is restored from an export. A team's routes take alerts from the main file.
+ * True if another cluster's file takes no alert from this cluster's own routes, as on a new
+ * server that is rebuilt from an export. A team's routes take alerts from the main file.
  */
 function acceptsCopy(text: string, stored: ConfigSource | undefined, services: Uses): boolean {
   const displaced = stored ?? services.routes.sources.find(({ team }) => team === undefined);
-  if (displaced === undefined) return !services.transactions.services.globalKinds?.().length;
+  if (displaced === undefined) return true;
   return originOf(displaced.text) === originOf(text) || displaced.text === withoutOrigin(text);
 }
 

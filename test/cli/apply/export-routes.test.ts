@@ -1,10 +1,13 @@
 /** `export` of routes, and the secrets that stay on the server. */
 
 import { expect, test } from "bun:test";
-import { readdirSync, readFileSync } from "node:fs";
+import { readdirSync, readFileSync, utimesSync } from "node:fs";
+import { routesKeyOf } from "#definitions/kinds/alertmanager.ts";
 import { createApp } from "#http/app.ts";
+import { knownVersions } from "#routes/editor/known-versions.ts";
 import { DefinitionWorld } from "./world.ts";
 
+const DAY_MS = 86_400_000;
 const FILE = `# Owned by the platform team.
 global:
   smtp_smarthost: mail.example:587
@@ -30,6 +33,13 @@ receivers:
       - kind: mattermost
         options: {url: "https://team.example/hunter-3", username: alerts}
 `;
+
+/** Files get their times from the server's virtual clock. */
+function writeAt(world, files, agoMs = 0) {
+  world.write(files);
+  const time = new Date(world.services.clock.now().ms - agoMs);
+  for (const name of Object.keys(files)) utimesSync(`${world.directory}/${name}`, time, time);
+}
 
 async function exported() {
   const world = DefinitionWorld.lone();
@@ -168,15 +178,14 @@ test("the editor adds and changes an entry of service_configs, and never shows i
   expect(world.services.routes.source.text).toContain("hunter-3");
 });
 
-test("another server applies the rest of an export, and a team cannot use the main file's references", async () => {
+test("a server that lacks the secrets applies the rest of an export and fails, and a team cannot use the main file's references", async () => {
   await using world = await exported();
   await using other = DefinitionWorld.lone();
   world.write({ "out/people/eva.yaml": "zone: UTC" });
-  expect(await other.run(`apply -strict ${world.directory}/out`)).toMatchObject({
-    code: 0,
-    out: "created person eva\n",
-    err: expect.stringContaining("alertmanager.yml is not applied"),
-  });
+  const err = expect.stringMatching(/^[^\n]*alertmanager.yml is not applied[^\n]*\n$/);
+  const apply = (flags) => other.run(`apply ${flags} ${world.directory}/out`);
+  expect(await apply("-dry-run")).toMatchObject({ code: 3, err });
+  expect(await apply("-strict")).toMatchObject({ code: 3, out: "created person eva\n", err });
   expect((await world.run("apply -team web DIR/out")).err).toContain("no longer has this secret");
 });
 
@@ -195,7 +204,7 @@ test.each([
   ["texts/a.tmpl", '{{ define "a" }}b{{ end }}'],
 ])("unapplied changes in %s are kept, and the rest is exported", async (path, text) => {
   await using world = await exported();
-  world.write({ "other/people/eva.yaml": "zone: UTC", [`git/${path}`]: text });
+  writeAt(world, { "other/people/eva.yaml": "zone: UTC", [`git/${path}`]: text });
   await world.run("apply DIR/other");
   expect(await world.edit(ADD_ROUTE)).toBe("");
   for (const flags of ["", " -only *"])
@@ -256,7 +265,10 @@ test("an export without secrets leaves another cluster's routes alone, unless it
     out: expect.stringContaining("created person staging"),
     err: expect.stringContaining("exported from another cluster"),
   });
-  await production.run(`apply -team web ${copy}/alertmanager.yml`);
+  expect((await production.run(`apply -team web ${copy}/alertmanager.yml`)).code).toBe(3);
+  production.services.transactions.services.failsSkippedRoutes = true;
+  expect((await production.run(`apply ${copy}`)).code).toBe(3);
+  writeAt(production, { "git/alertmanager.yml": secretless("production") });
   await staging.run(`export ${production.directory}/git`);
   await production.run("apply DIR/git");
   expect(receiversOf(production)).toEqual(["production"]);
@@ -268,6 +280,7 @@ test("an export without secrets leaves another cluster's routes alone, unless it
 test("an export without secrets can be edited and applied on its own cluster and on a new one", async () => {
   await using old = await serverWith("ops");
   await using restored = DefinitionWorld.lone();
+  restored.services.transactions.services.globalKinds = () => ["slack"];
   await old.run("export DIR/copy");
   expect((await old.run("diff DIR/copy")).out).toBe("no differences\n");
   for (const name of ["ops", "renamed"]) {
@@ -281,4 +294,63 @@ test("an export without secrets can be edited and applied on its own cluster and
       expect((await world.run(`export ${old.directory}/copy`)).out).toEndWith("0 files written\n");
     }
   }
+});
+
+/** Like a server of release 1.4.0, it has exported its routes without remembering any version. */
+async function upgraded() {
+  const world = await exported();
+  const versions = world.services.transactions.services.records.of(knownVersions);
+  await versions.delete(versions.list()[0].routes);
+  world.services.clock.advance(DAY_MS);
+  return Object.assign(world, { versions });
+}
+
+const applyOther = (world) => {
+  world.write({ "main/alertmanager.yml": secretless("second") });
+  return world.run("apply DIR/main");
+};
+
+async function expectCurrentExport(world) {
+  const old = world.read();
+  expect(await world.run("export DIR/out")).toMatchObject({ code: 0, err: "" });
+  expect((await world.run("diff DIR/out")).out).toBe("no differences\n");
+  expect(copiesIn(world, "out")).toContain(old);
+}
+
+test.each([
+  ["an apply", applyOther],
+  ["an edit in the web UI", (world) => world.edit(ADD_ROUTE)],
+])("a file from before the server kept versions follows the routes after %s", async (_, change) => {
+  await using world = await upgraded();
+  writeAt(world, { "out/alertmanager.yml": secretless("older") }, DAY_MS);
+  await change(world);
+  await expectCurrentExport(world);
+});
+
+test("a fresh clone of the last export before an upgrade follows the routes", async () => {
+  await using world = await upgraded();
+  await applyOther(world);
+  world.services.clock.advance(DAY_MS);
+  writeAt(world, { "out/alertmanager.yml": world.read() });
+  await expectCurrentExport(world);
+});
+
+test("an unapplied change is kept however long ago it was made, if the server kept versions then", async () => {
+  await using world = await exported();
+  writeAt(world, { "git/alertmanager.yml": UNAPPLIED });
+  world.services.clock.advance(DAY_MS);
+  await applyOther(world);
+  expect((await world.run("export DIR/git")).err).toContain("never applied");
+  expect(textOf(world, "git/alertmanager.yml")).toBe(UNAPPLIED);
+});
+
+test("the versions of release 1.5.0 protect only the files that were modified after their last change", async () => {
+  await using world = await upgraded();
+  const editedMs = world.services.clock.now().ms - 1_000;
+  world.versions.editedMs = () => editedMs;
+  await world.versions.put({ routes: routesKeyOf(undefined), versions: [] });
+  writeAt(world, { "out/alertmanager.yml": secretless("older") }, 2_000);
+  writeAt(world, { "git/alertmanager.yml": UNAPPLIED }, 500);
+  await expectCurrentExport(world);
+  expect((await world.run("export DIR/git")).err).toContain("never applied");
 });

@@ -6,7 +6,7 @@
  * timestamps, so the later edit wins, and an edit always wins over those that its author had seen.
  */
 
-import { HybridClock } from "#lib/hybrid-clock.ts";
+import { HybridClock, millisOf } from "#lib/hybrid-clock.ts";
 import {
   type Fields,
   type Saved,
@@ -70,6 +70,7 @@ export class RecordSet {
       log: this.#base.log,
       fields: (id) => this.#replication.get(prefix + id)?.value ?? undefined,
       isFromPeer: (id) => this.#replication.isFromPeer(prefix + id),
+      editedMs: (id) => millisOf(this.#replication.get(prefix + id)?.version.counter ?? 0),
       save: (id, decide) => this.#save(prefix + id, decide),
     };
     const table = new SharedKind(kind, host, ids);

@@ -25,6 +25,7 @@ export interface SharedDeps {
   /** Returns a record's fields, or `undefined` if it is missing or deleted. */
   fields(id: string): Fields | undefined;
   isFromPeer(id: string): boolean;
+  editedMs(id: string): number;
   save(id: string, decide: () => Fields | null): Promise<Saved>;
 }
 
@@ -51,6 +52,10 @@ export class SharedKind<T extends object> implements SharedTable<T> {
 
   isFromPeer(id: string): boolean {
     return this.#deps.isFromPeer(id);
+  }
+
+  editedMs(id: string): number {
+    return this.#deps.editedMs(id);
   }
 
   list(): readonly T[] {
