@@ -61,7 +61,8 @@ export async function applyOnce(
   await printWarnings(context, withoutErrors(applied));
   const { changes } = applied;
   const lines = changes.map(({ change, kind, name }) => `${DONE[change]} ${kind} ${name}`);
-  report(context, { changes }, changes.length === 0 ? [summaryOf(changes)] : lines);
+  const isUnchanged = changes.length === 0 && applied.errors === undefined;
+  report(context, { changes }, isUnchanged ? [summaryOf(changes)] : lines);
   const tasks = changes.filter(({ kind, change }) => kind === "task" && change !== "create");
   await warnOfOrphansOfTasks(
     context,

@@ -91,7 +91,8 @@ class Stats {
   /** Whether the last tick was late, and how many ticks in a row were skipped. */
   #wasLate = false;
   #skipped = 0;
-  #isWaitingForBacklog = false;
+  /** The number of ticks that wait for queued writes. */
+  #waiting = 0;
   /** Set while an aligned node waits for its first tick. */
   #waitedFrom: Time | undefined;
   #restored: { readonly leftMs: number; readonly from: Time | undefined } | undefined;
@@ -177,11 +178,11 @@ class Stats {
 
   /** Queued points have arrived in time, and a `deadman` must not miss them under overload. */
   #emit(now: Time, dueMs: number): void {
-    // Agents overtake a backlog. Ticks that piled up behind it would find no points between them.
-    if (this.#isWaitingForBacklog) return;
-    this.#isWaitingForBacklog = this.#options.ungroupedThreshold !== undefined;
-    this.#context.afterBacklog(() => {
-      this.#isWaitingForBacklog = false;
+    const hasPiledUp = this.#waiting++ > 0;
+    this.#context.afterBacklog((wasOvertaken?: boolean) => {
+      this.#waiting--;
+      // An earlier tick has counted the agents' points of this interval, so they would look silent.
+      if (hasPiledUp && wasOvertaken && this.#options.ungroupedThreshold !== undefined) return;
       this.#skipped = this.#shouldSkip(dueMs) ? this.#skipped + 1 : 0;
       if (this.#skipped === 0) this.#emitCounts(now);
     });

@@ -63,7 +63,7 @@ export interface TaskMasterEvents {
   /** Called with the number of groups that expired. */
   expired(groups: number): void;
   /** See `NodeContext`. */
-  afterBacklog(run: () => void): void;
+  afterBacklog(run: (wasOvertaken: boolean) => void): void;
 }
 
 /** A task that is loading its buffered points. */

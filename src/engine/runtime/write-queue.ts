@@ -89,7 +89,7 @@ type Lane = WriteLane<Job>;
 interface Follower {
   readonly agents: number;
   readonly others: number;
-  readonly run: () => void;
+  readonly run: (wasOvertaken: boolean) => void;
 }
 
 export class WriteQueue {
@@ -160,10 +160,13 @@ export class WriteQueue {
     if (!this.#working && !this.#turnOpen) this.#openTurn();
   }
 
-  /** Runs the callback once the writes that are queued now have been processed. */
-  afterBacklog(run: () => void): void {
+  /**
+   * Runs the callback once the writes that are queued now have been processed. `wasOvertaken` is true
+   * if later writes of agents have been processed too.
+   */
+  afterBacklog(run: (wasOvertaken: boolean) => void): void {
     const { agents, others, size } = this.#lanes;
-    if (size === 0) run();
+    if (size === 0) run(false);
     else this.#followers.push({ agents: agents.accepted, others: others.accepted, run });
   }
 
@@ -435,7 +438,7 @@ export class WriteQueue {
     for (let next = this.#followers[0]; next !== undefined; next = this.#followers[0]) {
       if (agents.processed < next.agents || others.processed < next.others) return;
       this.#followers.shift();
-      next.run();
+      next.run(agents.processed > next.agents);
     }
   }
 

@@ -59,7 +59,7 @@ export interface PipelineDeps {
   expired(groups: number): void;
   writeBack(point: Point): boolean;
   /** See `NodeContext`. */
-  afterBacklog(run: () => void): void;
+  afterBacklog(run: (wasOvertaken: boolean) => void): void;
   saveSoon?(task: string): void;
   missedInput?(task: string): void;
   isReplicated?(): boolean;
@@ -404,8 +404,10 @@ export class Pipeline implements NodeDeps {
     return this.deps.services.clock.after(delayMs, () => this.defer(() => this.run(node, run)));
   }
 
-  afterBacklog(node: RunningNode, run: () => void): void {
-    this.deps.afterBacklog(() => this.defer(() => this.run(node, run)));
+  afterBacklog(node: RunningNode, run: (wasOvertaken: boolean) => void): void {
+    this.deps.afterBacklog((wasOvertaken) =>
+      this.defer(() => this.run(node, () => run(wasOvertaken))),
+    );
   }
 
   run(node: RunningNode, run: () => void): void {

@@ -63,7 +63,7 @@ export interface NodeDeps {
   isNeeded(group: Group): boolean;
   isFresh(group: Group): boolean;
   after(node: RunningNode, delayMs: number, run: () => void): Cancel;
-  afterBacklog(node: RunningNode, run: () => void): void;
+  afterBacklog(node: RunningNode, run: (wasOvertaken: boolean) => void): void;
   run(node: RunningNode, run: () => void): void;
   watchedBy(definition: NodeDefinition): GroupCounts;
   onStart(definition: NodeDefinition, run: () => void): void;
@@ -378,8 +378,8 @@ export class RunningNode implements NodeContext {
     return this.#host.after(this, delayMs, run);
   }
 
-  afterBacklog(run: () => void): void {
-    if (this.task.type === "batch") run();
+  afterBacklog(run: (wasOvertaken: boolean) => void): void {
+    if (this.task.type === "batch") run(false);
     else this.#host.afterBacklog(this, run);
   }
 
