@@ -10,6 +10,7 @@
 
 import type { Clock } from "#lib/clock.ts";
 import {
+  OVERRUN_REMEMBERED_MS,
   QUICK_QUERY_MS,
   QUICK_RULES_REMEMBERED_MS,
   RESERVED_SLOTS_SHARE,
@@ -39,6 +40,8 @@ export class ConnectionSlots {
   /** FIFO queues by `durationClass`, so that a free slot has to compare only their heads. */
   readonly #queues = new Map<number, Queue>();
   #lastQuickMs = Number.NEGATIVE_INFINITY;
+  /** When a query that turned out to be slow last got its result. */
+  #lastOverrunMs = Number.NEGATIVE_INFINITY;
   #isWatching = false;
 
   constructor(clock: Clock) {
@@ -64,11 +67,12 @@ export class ConnectionSlots {
   }
 
   /** Returns how long the query has held its slot, or `undefined` if it never had one. */
-  release(request: SlotRequest): number | undefined {
+  release(request: SlotRequest, hasResult: boolean): number | undefined {
     const [sinceMs, nowMs] = [this.#running.get(request), this.#clock.monoMs()];
     if (sinceMs === undefined) return undefined;
     this.#running.delete(request);
     if (nowMs - sinceMs < SLOW_QUERY_MS) this.#lastQuickMs = nowMs;
+    else if (hasResult && request.expectedMs < SLOW_QUERY_MS) this.#lastOverrunMs = nowMs;
     while (this.#startNext());
     return nowMs - sinceMs;
   }
@@ -144,9 +148,13 @@ export class ConnectionSlots {
     });
   }
 
-  /** The oldest query always continues, so that a source that hangs causes a timeout. */
+  /**
+   * If unexpectedly slow queries do finish, the source is slow rather than locked, and interrupting
+   * many would waste its time. The oldest always continues, so that a hung source causes a timeout.
+   */
   #makeRoom(): void {
-    let wanted = Math.min(this.#quickWaiters(), Math.floor(this.size / 2));
+    const doFinish = this.#clock.monoMs() - this.#lastOverrunMs < OVERRUN_REMEMBERED_MS;
+    let wanted = Math.min(this.#quickWaiters(), doFinish ? 1 : Math.floor(this.size / 2));
     for (const request of [...this.#running.keys()].slice(1).reverse())
       if (wanted > 0 && request.interrupt()) wanted--;
   }

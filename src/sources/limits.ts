@@ -24,6 +24,9 @@ export const FIRST_QUERY_MS = 1_000;
 export const RESERVED_SLOTS_SHARE = 1 / 8;
 export const QUICK_RULES_REMEMBERED_MS = 3_600_000;
 
+/** For this long after an unexpectedly slow query has succeeded, few queries are interrupted, in ms. */
+export const OVERRUN_REMEMBERED_MS = 30_000;
+
 /** A source is saturated once results have been late for this long, until there is a gap, in ms. */
 export const SATURATION_MS_MIN = 20_000;
 export const SATURATION_GAP_MS = 120_000;

@@ -200,18 +200,19 @@ export class SourceRunner {
       for (; ; attempt = new AbortController()) {
         stop.throwIfAborted();
         const request = { expectedMs: rule.expectedMs, interrupt };
+        let status: QueryStatus | undefined;
         try {
           const turn = slots.acquire(request, attempt.signal);
           if (turn !== undefined) await turn;
           const waitedMs = clock.monoMs() - sinceMs;
-          const status = await this.#send(source, ask, takeOnce, attempt);
+          status = await this.#send(source, ask, takeOnce, attempt);
           if (turn !== undefined)
             saturation.recordResult(waitedMs, clock.monoMs() - sinceMs, this.#intervalMs(rule));
           return status;
         } catch (error) {
           if (attempt.signal.reason !== INTERRUPTED) throw error;
         } finally {
-          const heldMs = slots.release(request) ?? rule.expectedMs;
+          const heldMs = slots.release(request, status !== undefined) ?? rule.expectedMs;
           const isCutShort = attempt.signal.reason === INTERRUPTED;
           rule.expectedMs = isCutShort ? Math.max(heldMs, rule.expectedMs) : heldMs;
         }

@@ -107,6 +107,13 @@ test("quick rules that use every connection do not starve a slow rule", async ()
   expect(slow.filter((outcome) => typeof outcome !== "number")).toEqual([]);
 });
 
+test("the first round on a source that is slow for all rules loses little time to interruptions", async () => {
+  const { advance, rule } = open(16, 30_000);
+  const ends = Promise.all(many(240, () => rule(7_000)()));
+  await advance(200_000);
+  expect(Math.max(...(await ends))).toBeLessThan((1.15 * 240 * 7_000) / 16);
+});
+
 test("checks that share a time all get their result, and each is interrupted at most once", async () => {
   const { advance, load, rule } = open(4, 30_000);
   const ends = Promise.all(many(12, () => rule(29_000)()));
