@@ -62,7 +62,7 @@ export interface WriteDestination {
    * Set for the writes of agents that retry. `begin` is called at the write's turn. If it returns
    * false, the write is skipped as `overloaded`.
    */
-  readonly ticket?: Pick<Ticket, "begin"> | undefined;
+  readonly ticket?: Pick<Ticket, "begin" | "goesFirst"> | undefined;
 }
 
 /** A body of line protocol. The caller must not modify the bytes until the write completes. */

@@ -30,6 +30,8 @@ export interface Sender {
 export interface Ticket {
   /** Set if the write must wait before it is decompressed. Resolves to false if it is refused. */
   readonly admitted: Promise<boolean> | undefined;
+  /** True if the write goes before those of other agents, because a few of them fill the queue. */
+  readonly goesFirst: boolean;
   /** See `WriteDestination.ticket`. */
   begin(): boolean;
   /** Call when the write has ended in any way. */
@@ -51,7 +53,7 @@ export class Admission {
   #waitingBytes = 0;
   /** The admitted writes that the engine has not begun. */
   #admittedBytes = 0;
-  /** The number of waiting and admitted writes, in total and by sender. */
+  /** The number of writes that have not ended, in total and by sender. */
   #places = 0;
   readonly #placesBySender = new Map<string, number>();
   /** What the engine has begun in the current second, and in the one before. */
@@ -90,9 +92,10 @@ export class Admission {
     const entry: Entry = { size, arrivedMs: this.#clock.monoMs(), sender };
     let isOpen = true;
     let admitted: Promise<boolean> | undefined;
-    const mayEnter = (this.#waiting.size === 0 && this.#hasRoom()) || this.#isCrowdedOut(sender);
+    let hasPlace = true;
+    const goesFirst = this.#isCrowdedOut(sender);
     this.#countPlace(sender, 1);
-    if (mayEnter) this.#admittedBytes += size;
+    if (goesFirst || (this.#waiting.size === 0 && this.#hasRoom())) this.#admittedBytes += size;
     else {
       admitted = new Promise((resolve) => {
         entry.decide = (isAdmitted) => {
@@ -104,19 +107,23 @@ export class Admission {
       this.#waitingBytes += size;
       this.#advance();
     }
-    const close = (): void => {
+    const makeRoom = (): void => {
       if (!isOpen) return;
       isOpen = false;
       this.#admittedBytes -= size;
-      this.#countPlace(sender, -1);
       if (this.#waiting.size > 0) this.#advance();
     };
     const begin = (): boolean => {
       const isWanted = this.#begin(entry);
-      close();
+      makeRoom();
       return isWanted;
     };
-    return { admitted, begin, close };
+    const close = (): void => {
+      if (hasPlace) this.#countPlace(sender, -1);
+      hasPlace = false;
+      makeRoom();
+    };
+    return { admitted, goesFirst, begin, close };
   }
 
   /**
@@ -125,7 +132,7 @@ export class Admission {
    */
   #isCrowdedOut({ id }: Sender): boolean {
     const senders = this.#placesBySender;
-    return this.#places >= 2 * senders.size && !senders.has(id);
+    return senders.size > 0 && this.#places >= 2 * senders.size && !senders.has(id);
   }
 
   #countPlace({ id }: Sender, change: 1 | -1): void {
@@ -166,10 +173,8 @@ export class Admission {
       if (!isRefused && !this.#hasRoom()) return;
       this.#waiting.delete(entry);
       this.#waitingBytes -= entry.size;
-      if (isRefused) {
-        this.#countPlace(entry.sender, -1);
-        this.#refuse();
-      } else this.#admittedBytes += entry.size;
+      if (isRefused) this.#refuse();
+      else this.#admittedBytes += entry.size;
       entry.decide?.(!isRefused);
     }
     if (this.#hasRoom() && nowMs - this.#refusedMs >= SECOND_MS) this.#isSaturated = false;

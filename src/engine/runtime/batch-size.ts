@@ -8,14 +8,23 @@
 
 import { LONG_RUN_MS, RUN_MS, RUN_POINTS_MAX, RUN_POINTS_MIN } from "../limits.ts";
 
+/** A single quick run may be a cheap write between costly ones. */
+const QUICK_RUNS_MIN = 2;
+
 export class RunLength {
   #points = RUN_POINTS_MIN;
   /** The points that would have fit at the speed of the previous run. */
   #fitted = 0;
+  /** The number of runs since one whose speed would not even fit the shortest run. */
+  #quickRuns = QUICK_RUNS_MIN;
 
   /** Points of the next run, at most `RUN_POINTS_MAX`. */
   get points(): number {
     return this.#points;
+  }
+
+  get arePointsCostly(): boolean {
+    return this.#quickRuns < QUICK_RUNS_MIN;
   }
 
   /** Records that a run of `points` points, at least 1, took `ms`. */
@@ -27,5 +36,6 @@ export class RunLength {
     const expected = Math.max(fitting, this.#fitted, least);
     this.#points = Math.min(expected, 2 * this.#points, RUN_POINTS_MAX);
     this.#fitted = fitting;
+    this.#quickRuns = fitting < RUN_POINTS_MIN ? 0 : this.#quickRuns + 1;
   }
 }

@@ -49,6 +49,11 @@ export class WriteLane<Write extends QueuedWrite> {
     this.#queue.push(write);
   }
 
+  /** Puts a write behind the first one, which may be partly processed. */
+  insertSecond(write: Write): void {
+    this.#queue.splice(this.#head + 1, 0, write);
+  }
+
   removeFirst(): void {
     this.#queue[this.#head++] = undefined;
     if (this.#head === this.#queue.length) {
@@ -89,10 +94,11 @@ export class WriteLanes<Write extends QueuedWrite> {
     return agents.accepted - agents.finished + others.accepted - others.finished;
   }
 
-  /** Puts a write behind those of both lanes. */
-  append(lane: WriteLane<Write>, write: Write): void {
+  /** Puts a write behind those of both lanes, unless it goes first in its own. */
+  append(lane: WriteLane<Write>, write: Write, goesFirst = false): void {
     write.order = this.#order++;
-    lane.push(write);
+    if (goesFirst) lane.insertSecond(write);
+    else lane.push(write);
   }
 
   /** Returns the lane whose turn it is. It is empty only if both are. */

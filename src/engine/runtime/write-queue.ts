@@ -203,7 +203,7 @@ export class WriteQueue {
       const lane = chunk.ticket === undefined ? this.#lanes.others : this.#lanes.agents;
       lane.accepted++;
       this.#bytes += size;
-      this.#lanes.append(lane, {
+      const job: Job = {
         lane,
         order: 0,
         chunk: this.#retriedWrites.without(chunk),
@@ -220,7 +220,8 @@ export class WriteQueue {
         slices: 0,
         eventsBefore: 0,
         heldBefore: 0,
-      });
+      };
+      this.#lanes.append(lane, job, chunk.ticket?.goesFirst);
       if (chunk.mayWait === true && this.#bytes < GATHER_BYTES) this.#gather();
       else this.work();
     });
@@ -354,6 +355,8 @@ export class WriteQueue {
     const { part, isRepeated } = job.chunk;
     if (part !== undefined || isRepeated === true || job.size > JOINED_WRITE_BYTES_MAX)
       return false;
+    // Joined writes do not yield to others of their lane, and costly points gain nothing from it.
+    if (this.#run.arePointsCostly) return false;
     const { joined, length } = job.lane;
     if (joined === undefined) return length > 1;
     return joined.next === 0 && joined.points.length + joined.writes.length < RUN_POINTS_MAX;

@@ -74,6 +74,7 @@ test.each([[["a"]], [["a", "b"]]])(
       expect(ticket.admitted).toBeUndefined();
       expect(admission.refusesAtOnce(AGENT)).toBe(true);
       expect(ticket.begin()).toBe(true);
+      ticket.close();
     }
   },
 );

@@ -29,11 +29,17 @@ function start() {
     t.engine.write({ ...DBRP, precision: "ns", body: Buffer.from(text), ...more });
   /** The waiting times of the agents' writes, or `Infinity` for those that were refused. */
   const waits = [];
+  const send = async (id, text) => {
+    const sender = { id, hasLeft: () => false };
+    if (admission.refusesAtOnce(sender)) return false;
+    const ticket = admission.enter(sender, text.length);
+    const outcome = (await ticket.admitted) !== false && (await write(text, { ticket }));
+    ticket.close();
+    return outcome.kind === "written";
+  };
   const flush = async (id, text) => {
-    const [sender, sentMs] = [{ id, hasLeft: () => false }, nowMs];
-    const ticket = admission.refusesAtOnce(sender) ? undefined : admission.enter(sender, 1);
-    const outcome = ticket && (await ticket.admitted) !== false && (await write(text, { ticket }));
-    waits.push(outcome?.kind === "written" ? nowMs - sentMs : Number.POSITIVE_INFINITY);
+    const sentMs = nowMs;
+    waits.push((await send(id, text)) ? nowMs - sentMs : Number.POSITIVE_INFINITY);
   };
   const every = (ms, run) => {
     const tick = () => {
@@ -46,6 +52,8 @@ function start() {
     t,
     write,
     waits,
+    send,
+    every,
     agent: (id, ms, text) => every(ms, () => void flush(id, text)),
     /** Each connection sends its next write as soon as it has the response. */
     backfill(connections, points, more) {
@@ -84,6 +92,23 @@ test.each([
   expect(events()).toEqual(Array(15).fill("a CRITICAL"));
   expect(Math.max(...waits)).toBeLessThan(1_000);
 });
+
+test.each([30, 500, 5_000])(
+  "an agent's write is not held up by another agent that resends batches of %i points in parallel",
+  async (points) => {
+    const { agent, every, send, run, waits } = start();
+    let connections = 0;
+    every(10, () => {
+      if (connections === 200) return;
+      connections++;
+      void send("backlog", "old v=1\n".repeat(points)).then(() => connections--);
+    });
+    agent("a", 1_000, "disk v=1\n");
+    await run(20_900);
+    expect(waits).toHaveLength(20);
+    expect(Math.max(...waits)).toBeLessThan(1_000);
+  },
+);
 
 test("agents that need 40 % of the time get it beside a backfill, which gets the rest", async () => {
   const { agent, backfill, run, waits } = start();

@@ -35,7 +35,13 @@ export class SlowInput {
     const sender = { id, hasLeft: () => this.#clock.now - sentMs >= TIMEOUT_MS };
     if (admission.refusesAtOnce(sender)) return REFUSED;
     const ticket = admission.enter(sender, lines * BYTES_PER_LINE);
-    if ((await ticket.admitted) === false) return REFUSED;
+    const outcome =
+      (await ticket.admitted) === false ? REFUSED : await this.#take(lines, ticket, write);
+    ticket.close();
+    return outcome;
+  }
+
+  #take(lines: number, ticket: Ticket, write: Write): Promise<WriteOutcome> {
     return new Promise((resolve) => {
       this.#queue.push(() => {
         let isSkipped = false;
