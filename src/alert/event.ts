@@ -9,6 +9,7 @@ import { type DurationNs, fromBigInt, type Int64 } from "#lib/int64.ts";
 import { nanosText, type Time, timeFromNanos } from "#lib/time.ts";
 import { type Cell, everyCell, type Row } from "#model/result.ts";
 import type { FieldType, FieldValue } from "#model/shape.ts";
+import type { Escalating } from "./escalating.ts";
 import type { GroupNotification } from "./group-notification.ts";
 import type { Incident } from "./incident.ts";
 import type { LabelOrigin } from "./label-origins.ts";
@@ -85,6 +86,8 @@ export interface AlertEvent {
   readonly takenBy?: string;
   /** In a manual recovery: the task that raised the alert, which then resets the alert's state. */
   readonly endedOf?: string;
+  /** In a silent recovery: the firing event, which keeps escalating. See `escalating.ts`. */
+  readonly escalating?: Escalating;
   /** In the firing event of a posted alert: how long its sender vouched for it. */
   readonly expiry?: Expiry;
   /** The URL of the alert's page, based on `[http] public-url`. It is set just before sending. */
@@ -155,6 +158,8 @@ export interface EventState {
   readonly category?: string;
   /** Set when the alert node has `.noRecoveries()`; absent in states of earlier releases. */
   readonly noRecoveries?: true;
+  /** See `AlertEvent`. */
+  readonly escalating?: Escalating;
   /**
    * The alert's latest incident. Absent if there is none, if it begins with this event, or in
    * states from older releases.
@@ -199,6 +204,7 @@ export function stateOf(event: AlertEvent, incident?: Incident): EventState {
   if (event.category !== "") state.category = event.category;
   if (dataTime !== undefined) state.dataTime = dataTime;
   if (hasNoRecoveries(event)) state.noRecoveries = true;
+  if (event.escalating !== undefined) state.escalating = event.escalating;
   if (raisedAt !== undefined && raisedBy !== undefined) {
     state.raisedAt = raisedAt;
     state.raisedBy = raisedBy;

@@ -19,6 +19,7 @@ import { CRITICAL, INFO, type Level, OK, WARNING } from "./level.ts";
 import { DELETED_TOPICS_MAX, RECOVERED_IN_MEMORY } from "./limits.ts";
 import type { EventOrder, EventPosition, TopicDeletion, TopicInfo } from "./ports.ts";
 import { annotationsIn, type Revision } from "./revision.ts";
+import { shownState } from "./shown-state.ts";
 import type { StateSummary, TopicStore } from "./topic-store.ts";
 
 interface Topic {
@@ -33,6 +34,8 @@ interface Topic {
   readonly beforeMerge: Map<string, EventState | undefined>;
   /** When each resolved alert's recovery was learned, in monotonic ms, oldest first. */
   readonly recovered: Map<string, number>;
+  /** The IDs of the resolved alerts that still escalate. They stay in memory. */
+  readonly escalating: Set<string>;
 }
 
 /**
@@ -196,6 +199,10 @@ export class TopicTable {
     return withOrigins(known, next, (level) => this.isGrouped(topic.id, next.id, level));
   }
 
+  ids(): IteratorObject<string> {
+    return this.#topics.keys();
+  }
+
   list(pattern: string, minLevel: Level): readonly TopicInfo[] {
     const matches = compileGlob(pattern);
     return [...this.#topics.values()]
@@ -237,6 +244,35 @@ export class TopicTable {
     return topic && this.#stateOf(topic, eventId);
   }
 
+  /** Like `event`, but an alert is firing for as long as it escalates. See `escalating.ts`. */
+  shownEvent(id: string, eventId: string): EventState | undefined {
+    const state = this.event(id, eventId);
+    return state && shownState(state);
+  }
+
+  /** Like `events`, with the states of `shownEvent`. */
+  shownEvents(id: string, minLevel: Level): readonly EventState[] | undefined {
+    if (!this.#topics.get(id)?.escalating.size) return this.events(id, minLevel);
+    const states = minLevel === OK ? this.events(id, OK) : this.loadedStates(id);
+    return states?.map(shownState).filter(({ level }) => level >= minLevel);
+  }
+
+  /** Raises a topic's level to that of the states of `shownEvent`. */
+  shownInfo(info: TopicInfo): TopicInfo {
+    const topic = this.#topics.get(info.id);
+    let { level } = info;
+    for (const id of topic?.escalating ?? [])
+      level = Math.max(level, topic?.states.get(id)?.escalating?.level ?? OK) as Level;
+    return { ...info, level };
+  }
+
+  /** Returns the resolved alerts that still escalate. */
+  escalating(): readonly { readonly topic: string; readonly state: EventState }[] {
+    return [...this.#topics.values()].flatMap(({ escalating, id: topic, states }) =>
+      [...escalating].flatMap((id) => states.get(id) ?? []).map((state) => ({ topic, state })),
+    );
+  }
+
   /** True if the event is the alert's current state. */
   isNewest({ topic, id, time }: AlertEvent): boolean {
     const state = this.event(topic, id);
@@ -264,7 +300,8 @@ export class TopicTable {
       for (const [id, since] of topic.recovered) {
         const state = topic.states.get(id);
         if (state === undefined || (surplus-- <= 0 && since >= end)) break;
-        if (!isInUse?.(topic.id, id) && (since < end || archive?.add(topic.id, state, since))) {
+        const isKept = topic.escalating.has(id) || isInUse?.(topic.id, id);
+        if (!isKept && (since < end || archive?.add(topic.id, state, since))) {
           this.#forget(topic, state);
           removed?.(topic.id, id, since < end ? "purged" : "archived");
         }
@@ -328,6 +365,7 @@ export class TopicTable {
         collected: 0,
         beforeMerge: new Map(),
         recovered: new Map(),
+        escalating: new Set(),
       };
       this.#topics.set(id, topic);
     }
@@ -340,6 +378,8 @@ export class TopicTable {
     else this.#store.archive?.remove(topic.id, state.id);
     topic.counts[state.level]++;
     topic.states.set(state.id, state);
+    if (state.escalating !== undefined) topic.escalating.add(state.id);
+    else if (previous?.escalating !== undefined) topic.escalating.delete(state.id);
     topic.beforeMerge.delete(state.id);
     this.#watcher?.(topic.id, state.id, state);
     this.onState(topic.id, state);
@@ -358,6 +398,7 @@ export class TopicTable {
     topic.states.delete(id);
     topic.beforeMerge.delete(id);
     topic.recovered.delete(id);
+    topic.escalating.delete(id);
     this.#store.forget(topic.id, id);
   }
 }

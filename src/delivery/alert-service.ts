@@ -19,6 +19,7 @@ import { INFO } from "#alert/level.ts";
 import type { OtherTopics } from "#alert/ports.ts";
 import { takesReassignments } from "#alert/receiver-name.ts";
 import { RecoveredEvents } from "#alert/recovered-events.ts";
+import { isSilentRecovery } from "#alert/synthetic-recovery.ts";
 import type { TopicStore } from "#alert/topic-store.ts";
 import { RULES_TOPIC, TopicTable } from "#alert/topic-table.ts";
 import { Trace } from "#alert/trace.ts";
@@ -39,6 +40,7 @@ import { ALL_CONFIRMED, NO_INHIBITION, NO_OTHERS, NO_ROUTING } from "./context.t
 import { DeletedTaskAlerts } from "./deleted-task-alerts.ts";
 import { passedOver } from "./escalation/plan.ts";
 import { Responses } from "./escalation/responses.ts";
+import { withEscalating } from "./escalation/silent-recoveries.ts";
 import { EventProcessor } from "./event-processor.ts";
 import { HandlerManager } from "./handler-manager.ts";
 import { HandlerRegistry } from "./handler-registry.ts";
@@ -149,7 +151,7 @@ export class AlertService {
           of: (topic, id) => this.#acks.of(topic, id),
           ofIncident: (topic, id) => this.#acks.ofIncident(topic, id),
         },
-        stateOf: (topic, id) => this.#topics.event(topic, id),
+        stateOf: (topic, id) => this.#topics.shownEvent(topic, id),
         silenceOf: (event) => this.#silences.get(this.#silences.covering(event, clock.now()) ?? ""),
         passedOver: (topic, id, handler) => {
           const { escalation, log } = this.#registry.find(topic, handler) ?? {};
@@ -194,7 +196,7 @@ export class AlertService {
     const isShared = (topic: string): boolean => this.#ownership.isShared(topic);
     this.#aggregated = new AggregateBuffer({ buffer, isShared });
     const stateOf = (topic: string, id: string): EventState | undefined =>
-      this.#topics.event(topic, id);
+      this.#topics.shownEvent(topic, id);
     this.#acks = new Acknowledgements({ now: () => clock.now(), stateOf });
     this.#records = new NotificationLog({
       clock,
@@ -339,7 +341,10 @@ export class AlertService {
   }
 
   /** Publishes an event to its topic without blocking. For `behind`, see `AlertPort`. */
-  publish(event: AlertEvent, scope: "cluster" | "local", behind?: readonly string[]): void {
+  publish(raised: AlertEvent, scope: "cluster" | "local", behind?: readonly string[]): void {
+    const event = isSilentRecovery(raised)
+      ? withEscalating(this.#context, raised, (topic, id) => this.nodes.lastState(topic, id))
+      : raised;
     if (this.#moved.takes(event, scope, behind)) return;
     if (this.#ownership !== UNCONNECTED) {
       this.#ownership.publish(event, scope);
@@ -424,7 +429,7 @@ export class AlertService {
   /** Forwards an acknowledgement to receivers that keep incidents, and to people who were paged. */
   taken(ack: Acknowledgement): void {
     const { topic, id } = ack;
-    const inline = this.#topics
+    const inline = this.topics.shown
       .list("main:*", INFO)
       .filter((one) => this.#topics.event(one.id, id)?.shownIn === topic);
     for (const one of [topic, ...inline.map((node) => node.id)]) {

@@ -120,6 +120,11 @@ export class HandlerRouter {
   #getsTurn(handler: ActiveHandler, event: AlertEvent, previousLevel: Level): boolean {
     if (handler.external && isSilentRecovery(event)) {
       const record = handler.log.records.get(event.id);
+      if (event.escalating !== undefined && handler.escalation !== undefined) {
+        // The record stays firing, but its reminders stop.
+        if (record !== undefined) this.#deps.reconciler.wake(record);
+        return false;
+      }
       const waits = record && event.endedOf === undefined && this.#deps.updater.isUnsent(record);
       if (record !== undefined && !waits) this.#observe(record, handler, event, false);
       return false;
@@ -205,6 +210,7 @@ export class HandlerRouter {
       }
     }
     record ??= records.openRecord(log, event.id, previousLevel);
+    if (isWanted) updater.followRefiring(record, event);
     const before = record.event?.level;
     // The record may have its level from a completion, and lack the event.
     const hasNewer =

@@ -11,6 +11,7 @@ import type { ActiveHandler } from "./active-handler.ts";
 import type { DeliveryContext } from "./context.ts";
 import type { SendReason, Situation } from "./due.ts";
 import { type Plan, planOf } from "./escalation/plan.ts";
+import { stateFor } from "./escalation/silent-recoveries.ts";
 import { isBackForAssignee } from "./escalation/timers.ts";
 import { formerOf } from "./former-receiver.ts";
 import { CLOCK_SKEW_MS, INHIBIT_QUEUED_AFTER_MS, TIMER_TOLERANCE_MS } from "./limits.ts";
@@ -226,6 +227,8 @@ export class RecordSituation implements Situation {
     const { record } = this;
     const repeatMs = escalation?.repeatMs;
     if (repeatMs === undefined || record.sent === undefined || !record.escalation) return NEVER;
+    // Reminders stop at a silent recovery, even while the escalation continues.
+    if (this.context.topics.event(record.topic, record.id)?.escalating) return NEVER;
     const atMs = groups?.repeatAtMs(record, repeatMs) ?? record.sent.atMs + repeatMs;
     return this.#late === undefined ? atMs : atMs - TIMER_TOLERANCE_MS;
   }
@@ -269,7 +272,7 @@ export class RecordSituation implements Situation {
     const { event, id, latest, tags, topic } = this.record;
     const { level, time } = latest;
     if (event?.level === level) return event;
-    const state = this.context.topics.event(topic, id);
+    const state = stateFor(this.context, this.record);
     if (state?.level === level) return eventOf(topic, state);
     // Only another member's completion reported this level, so build an event for it.
     const known = state ?? { id, level, time, tags, message: id, details: "", duration: 0 };

@@ -9,6 +9,7 @@ import { isInlineTopicId } from "#alert/topic-table.ts";
 import { type Cancel, every } from "#lib/clock.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
 import type { DeliveryContext } from "./context.ts";
+import { resolveAcknowledged } from "./escalation/silent-recoveries.ts";
 import { GIVEN_UP } from "./explain.ts";
 import type { FormerContacts } from "./former-contacts.ts";
 import {
@@ -126,6 +127,7 @@ export class Sweeper {
   *#sweepAll(): Generator<void> {
     const { reconciler } = this.#deps;
     const result = { records: 0, repaired: 0 };
+    resolveAcknowledged(this.#context);
     for (const log of this.#context.records.all()) {
       for (const record of this.#recordsOf(log)) {
         yield;
@@ -155,9 +157,10 @@ export class Sweeper {
     const { ownership, topics } = this.#context;
     yield* log.records.values();
     if (!adoptsAlerts(log) || !ownership.isOwner(log.topic)) return;
-    for (const { id } of topics.events(log.topic, INFO) ?? []) {
+    const escalates = log.handler?.escalation !== undefined;
+    for (const { id } of topics.shownEvents(log.topic, INFO) ?? []) {
       if (log.records.has(id)) continue;
-      const state = topics.event(log.topic, id);
+      const state = escalates ? topics.shownEvent(log.topic, id) : topics.event(log.topic, id);
       const isFiring = state !== undefined && state.level !== OK;
       yield isFiring && log.handler ? this.#deps.updater.adopt(log.handler, state) : undefined;
     }

@@ -10,6 +10,7 @@ import { convert, decimal, Marker, nanoTime, Text } from "#lib/decoder.ts";
 import { fromBigInt } from "#lib/int64.ts";
 import { nanosText } from "#lib/time.ts";
 import { jsonCodec } from "#storage/store.ts";
+import { EscalatingSchema } from "../escalating.ts";
 import type { EventState } from "../event.ts";
 import { AnnotationsSchema, ExpirySchema, LevelSchema, OriginsSchema, Tags } from "../schemas.ts";
 import { encodeIncident, IncidentSchema } from "./incident-text.ts";
@@ -40,6 +41,7 @@ const Row = Type.Object({
   shownIn: Type.Optional(Text),
   category: Type.Optional(Text),
   noRecoveries: Marker,
+  escalating: Type.Optional(EscalatingSchema),
   incident: Type.Optional(IncidentSchema),
   origins: Type.Optional(OriginsSchema),
   expiry: Type.Optional(ExpirySchema),
@@ -75,6 +77,7 @@ export function encodeTopicEvent({ topic, state, resolvedAtMs }: TopicEvent): un
     shownIn: state.shownIn,
     category: state.category,
     noRecoveries: state.noRecoveries,
+    escalating: state.escalating,
     incident: state.incident && encodeIncident(state.incident),
     origins: state.origins,
     expiry: state.expiry,

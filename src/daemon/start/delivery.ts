@@ -99,7 +99,7 @@ export function openDelivery(
     ownership,
     handlers,
     topicSync,
-    topics: replicatedTopics(alerts.topics, handlers),
+    topics: replicatedTopics(alerts.topics.shown, handlers),
     topicReads,
     handlerStates: registry.add(
       new ClusterHandlerStates({
@@ -157,7 +157,7 @@ function makeTopicReads(parts: Deps, ownership: OwnershipService): ClusterTopics
   const { alerts } = parts;
   return new ClusterTopics({
     ...parts,
-    local: alerts.topics,
+    local: alerts.topics.shown,
     acting: (topic) => ownership.owners(topic).acting,
     ranked: (topic) => ownership.owners(topic),
     duties: (topic) => ({

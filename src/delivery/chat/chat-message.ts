@@ -122,7 +122,7 @@ export class ChatMessage {
 
   /** Adds an alert, or ties a known one to its latest firing. */
   add({ topic, id }: AlertName): void {
-    const state = this.#context.topics.event(topic, id);
+    const state = this.#context.topics.shownEvent(topic, id);
     const key = alertKey({ topic, id });
     const known = this.#alerts.get(key);
     if (state === undefined) return;
@@ -139,7 +139,7 @@ export class ChatMessage {
     for (const [key, alert] of this.#alerts) {
       const isListed = this.listed.has(key);
       alert.state = isListed
-        ? this.#context.topics.event(alert.topic, alert.id)
+        ? this.#context.topics.shownEvent(alert.topic, alert.id)
         : this.#stateOfUnlisted(alert);
       const isSurplus = alert.state?.level === OK && this.#alerts.size > INCIDENT_ALERTS_MAX;
       if (alert.state !== undefined && !isSurplus) continue;
@@ -160,7 +160,7 @@ export class ChatMessage {
   /** A later firing of the alert has its own message. */
   #stateOfUnlisted({ id, startMs, state, topic }: ShownAlert): EventState | undefined {
     if (state?.level === OK) return state;
-    const current = this.#context.topics.event(topic, id);
+    const current = this.#context.topics.shownEvent(topic, id);
     if (current === undefined || current.level === OK) return current;
     const time = firingStart(current);
     if (time.ms <= startMs) return current;

@@ -271,7 +271,7 @@ function listings({ topics }: DeliveryContext, { groups, log }: ActiveHandler): 
   for (const record of log.records.values()) {
     const { id, sent } = record;
     if (sent?.messageId === undefined || sent.level === OK) continue;
-    const state = topics.event(log.topic, id);
+    const state = topics.shownEvent(log.topic, id);
     // Another member's completion can arrive before its event, which is no recovery.
     if (state === undefined || (state.level === OK && isLater(sent.time, state.time))) continue;
     const group = () => groups?.messageGroupOf(record);

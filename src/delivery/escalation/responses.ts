@@ -36,7 +36,7 @@ export class Responses {
   /** People on call only need a record, because their plan reads the reassignment itself. */
   reassign(topic: string, id: string, handlerId: string): void {
     const { records, registry, topics } = this.#context;
-    const state = topics.event(topic, id);
+    const state = topics.shownEvent(topic, id);
     const target = registry.find(topic, handlerId);
     if (
       state === undefined ||
@@ -50,6 +50,8 @@ export class Responses {
     for (const { log } of people.length > 0 ? people : [target]) {
       const record = records.openRecord(log, id, state.level);
       if (people.length === 0) record.reassigned = "due";
+      // A handler without escalation has seen the recovery of an event that still escalates.
+      if (record.latest.level === OK && topics.event(topic, id)?.escalating) record.skip(state);
       records.save(record, "now");
       this.#components.reconciler.wake(record);
     }
@@ -61,7 +63,7 @@ export class Responses {
    */
   acknowledged(topic: string, { asked, firstBy, id, who }: Acknowledgement): void {
     const { ownership, records, registry, topics } = this.#context;
-    const state = topics.event(topic, id);
+    const state = topics.shownEvent(topic, id);
     if (state === undefined || state.level === OK) return;
     const reason = `acknowledged by ${who}`;
     this.#trace(topic, id, { stage: "answer", verdict: "stopped", handler: "", reason });

@@ -111,9 +111,10 @@ export class LogMaintenance {
   }
 
   /** The event was handled elsewhere, so this member has nothing to send for it. */
-  markUpToDate(topic: string, event: EventPosition & { readonly id: string }): void {
+  markUpToDate(topic: string, event: EventPosition & Pick<EventState, "id" | "escalating">): void {
     const { records } = this.#context;
     for (const log of records.of(topic)) {
+      if (event.escalating !== undefined && log.handler?.escalation !== undefined) continue;
       const record = log.records.get(event.id);
       if (record?.pending === "no" && record.finish(event)) records.save(record, "soon");
     }

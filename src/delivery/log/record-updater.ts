@@ -1,13 +1,23 @@
 /** Updates records from an alert's events, its state, and the outcomes of notifications. */
 
-import { type AlertEvent, BEFORE_ALL, type EventState, eventOf, originalOf } from "#alert/event.ts";
+import {
+  type AlertEvent,
+  BEFORE_ALL,
+  type EventState,
+  eventOf,
+  firingSince,
+  hasNoRecoveries,
+  originalOf,
+} from "#alert/event.ts";
 import { isLater } from "#alert/incident.ts";
 import { type Level, OK } from "#alert/level.ts";
+import { shownState } from "#alert/shown-state.ts";
 import { isSilentRecovery } from "#alert/synthetic-recovery.ts";
 import { STAMPS_PER_MS } from "#lib/hybrid-clock.ts";
 import type { Completion } from "#ownership/contract.ts";
 import type { ActiveHandler } from "../active-handler.ts";
 import type { DeliveryContext } from "../context.ts";
+import { stateFor } from "../escalation/silent-recoveries.ts";
 import { startEscalation } from "../escalation/timers.ts";
 import { REFRESH_MIN_MS } from "../limits.ts";
 import type { HandlerLog } from "./handler-log.ts";
@@ -52,6 +62,7 @@ export class RecordUpdater {
       record.escalation = undefined;
     } else if (handler.escalation === undefined) record.observe(event, isWanted);
     else {
+      if (isWanted) this.followRefiring(record, event);
       record.skip(event);
       if (event.level === OK) record.escalation = undefined;
       else if (!isWanted) return;
@@ -60,12 +71,37 @@ export class RecordUpdater {
     }
   }
 
+  /**
+   * Call with each firing event of a handler with escalation. The record does not see a recovery that
+   * keeps escalating, so the alert's next firing ends the previous one. A receiver that was notified is
+   * notified again. The others keep their timers, or a recurring event would never reach them.
+   */
+  followRefiring(record: LogRecord, event: AlertEvent): void {
+    const { acks, records, topics } = this.#context;
+    const { escalation, id, sent, topic } = record;
+    if (escalation === undefined || event.level === OK || !hasNoRecoveries(event)) return;
+    const state = topics.shownEvent(topic, id);
+    if (state === undefined || !hasRefired(record, state)) return;
+    const since = firingSince(state);
+    if (isLater(since, event.time)) return;
+    const ack = acks.last(event.shownIn ?? topic, id);
+    const wasAcknowledged = ack && ack.ended === undefined && ack.at.ms >= escalation.sinceMs;
+    const wasNotified = record.sentLevel !== OK && isLater(since, sent?.time ?? since);
+    record.event = undefined;
+    if (wasNotified) record.forgetSent();
+    if (wasAcknowledged || wasNotified) startEscalation(this.#context, record, event);
+    // The time to respond counts from the first page, so that the next person is not put off.
+    if (!wasAcknowledged && record.escalation) record.escalation.begunMs = escalation.begunMs;
+    records.save(record, "soon");
+  }
+
   /** Applies a late event. The member that raised it may know more than this one. */
   observeLate(record: LogRecord, handler: ActiveHandler, late: AlertEvent): void {
     if (late.isReminder === true) return;
     const event = originalOf(late);
     // A silent recovery is never reopened, even if the record already has its level.
     if (handler.external && isSilentRecovery(event)) {
+      if (event.escalating !== undefined && handler.escalation !== undefined) return;
       const isCurrent = record.latest.level === OK || isLater(event.time, record.latest.time);
       if (isCurrent && !this.isUnsent(record)) this.observe(record, handler, event, false);
       return;
@@ -108,11 +144,12 @@ export class RecordUpdater {
 
   /** Returns the alert's state in the topic if the record has missed the event behind it. */
   missedState(record: LogRecord): EventState | undefined {
-    const state = this.#context.topics.event(record.topic, record.id);
+    const state = stateFor(this.#context, record);
     if (state === undefined) return undefined;
     if (state.level === OK && state.noRecoveries && this.isUnsent(record)) return undefined;
     const { level, time } = record.latest;
     if (state.level !== level) return isLater(time, state.time) ? undefined : state;
+    if (record.escalation && hasRefired(record, state)) return state;
     // The outcome of a request is unknown, and no event is left to retry.
     const isInDoubt = record.isUnsure && record.event === undefined;
     return isInDoubt && record.log.handler?.escalation === undefined ? state : undefined;
@@ -165,7 +202,7 @@ export class RecordUpdater {
     ) {
       if (escalation === undefined) this.#take(record, handler, event, true);
     } else {
-      const state = this.#context.topics.event(record.topic, record.id);
+      const state = stateFor(this.#context, record);
       const current = state?.level === latest.level ? eventOf(record.topic, state) : undefined;
       if (current !== undefined)
         this.#take(record, handler, current, this.escalates(handler, current));
@@ -232,7 +269,8 @@ export class RecordUpdater {
     if (routed && !this.#context.routing.routeOf(routed, log.topic, state)) return record;
     const isOwner = ownership.isOwner(log.topic);
     if (handler?.escalation !== undefined || (handler && routed)) {
-      return record ?? (isOwner && state.level !== OK ? this.adopt(handler, state) : undefined);
+      const shown = handler.escalation === undefined ? state : shownState(state);
+      return record ?? (isOwner && shown.level !== OK ? this.adopt(handler, shown) : undefined);
     }
     // This member cannot tell what was sent if a peer runs an older release, which does not report
     // skipped events, or if the handler is internal and so runs on every owner.
@@ -300,4 +338,10 @@ export class RecordUpdater {
     this.observe(record, handler, event, isWanted);
     if (isLater(decided.time, event.time)) record.decided = decided;
   }
+}
+
+/** True if an alert with `.noRecoveries()` has recovered and fired again since the record's event. */
+function hasRefired({ event }: LogRecord, state: EventState): boolean {
+  if (event === undefined || state.level === OK || !state.noRecoveries) return false;
+  return isLater(firingSince(state), event.time);
 }

@@ -268,7 +268,7 @@ export class Reports implements DeliveryReports {
     timeline: AlertTimeline | undefined,
   ): AlertTimeline | undefined {
     const { topics } = this.#context;
-    const state = topics.event(topic, id);
+    const state = topics.shownEvent(topic, id);
     if (state === undefined || state.level === OK) return timeline;
     const { since } = state.incident ?? { since: state.time };
     // A handler that skipped a repeat may have sent the alert earlier.

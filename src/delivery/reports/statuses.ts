@@ -29,7 +29,7 @@ export function statusOf(
   topic: string,
   id: string,
 ): AlertStatus | undefined {
-  const state = context.topics.event(topic, id);
+  const state = context.topics.shownEvent(topic, id);
   const evaluations = context.trace.of(topic, id);
   if (state === undefined || (state.level === OK && evaluations.length === 0)) return undefined;
   return new StatusReader(context, topic, state, tracedOutcomes(evaluations)).read();
@@ -72,7 +72,8 @@ class StatusReader {
       found.set(handler, status && { handler, method: active && methodOf(active), ...status });
     };
     // A resolved alert can have an instance for each level, and the one with news counts.
-    const outlooks = [...(routing.turns?.reports.outlooks(topic, this.#state) ?? [])];
+    const routed = this.#context.topics.event(topic, this.#state.id) ?? this.#state;
+    const outlooks = [...(routing.turns?.reports.outlooks(topic, routed) ?? [])];
     for (const outlook of outlooks.sort((a, b) => Number(a.isNews) - Number(b.isNews)))
       add(outlook.handler.log.id, this.#ofGroup(outlook), outlook.handler);
     const publishedTo: string[] = [];

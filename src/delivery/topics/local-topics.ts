@@ -5,7 +5,7 @@ import { stateShownBy } from "#alert/event.ts";
 import type { HistoryRecorder } from "#alert/history/recorder.ts";
 import type { Level } from "#alert/level.ts";
 import { OK } from "#alert/level.ts";
-import type { TopicDeletion, TopicInfo, TopicStates } from "#alert/ports.ts";
+import type { TopicDeletion, TopicInfo, TopicStates, Topics } from "#alert/ports.ts";
 import type { StateSummary } from "#alert/topic-store.ts";
 import type { TopicTable } from "#alert/topic-table.ts";
 import { isInlineTopicId } from "#alert/topic-table.ts";
@@ -29,6 +29,27 @@ export class LocalTopics implements TopicStates {
   constructor(context: DeliveryContext, deps: LocalTopicsDeps) {
     this.#context = context;
     this.#deps = deps;
+  }
+
+  /** The topics as people see them. See `alert/escalating.ts`. */
+  get shown(): Topics {
+    const { topics } = this.#context;
+    return {
+      list: (pattern, minLevel) =>
+        topics
+          .list(pattern, OK)
+          .map((info) => topics.shownInfo(info))
+          .filter(({ level }) => level >= minLevel),
+      get(topic) {
+        const info = topics.get(topic);
+        return info && topics.shownInfo(info);
+      },
+      events: (topic, minLevel) => topics.shownEvents(topic, minLevel),
+      event: (topic, id) => topics.shownEvent(topic, id),
+      isClosed: (topic) => this.isClosed(topic),
+      preload: (topic) => this.preload(topic),
+      delete: (topic) => this.delete(topic),
+    };
   }
 
   list(pattern: string, minLevel: Level): readonly TopicInfo[] {

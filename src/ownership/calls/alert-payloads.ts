@@ -6,6 +6,7 @@
  */
 
 import { Type } from "@sinclair/typebox";
+import { EscalatingSchema } from "#alert/escalating.ts";
 import { type AlertEvent, decodeEvent, encodeEvent } from "#alert/event.ts";
 import { ExpirySchema, LevelSchema, Tags } from "#alert/schemas.ts";
 import { StoredDefinitionSchema } from "#alert/stored-definition.ts";
@@ -85,6 +86,7 @@ export const EventSchema = convert(
     previous: Type.Optional(Type.Object({ time: Type.Object(time), level: LevelSchema })),
     owedTo: Type.Optional(Text),
     expiry: Type.Optional(ExpirySchema),
+    escalating: Type.Optional(EscalatingSchema),
     resend: Type.Optional(
       Type.Object({
         time: Type.Object(time),

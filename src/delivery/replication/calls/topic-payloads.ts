@@ -4,6 +4,7 @@
  */
 
 import { type Static, type TObject, type TSchema, Type } from "@sinclair/typebox";
+import { EscalatingSchema } from "#alert/escalating.ts";
 import type { EventState } from "#alert/event.ts";
 import type { TopicInfo } from "#alert/ports.ts";
 import {
@@ -76,6 +77,9 @@ export function encodeExtras(states: readonly EventState[]): Wire<TObject<typeof
     ...(states.some(({ noRecoveries }) => noRecoveries)
       ? { noRecoveries: states.map(({ noRecoveries }) => noRecoveries ?? 0) }
       : {}),
+    ...(states.some(({ escalating }) => escalating)
+      ? { escalating: states.map((s) => s.escalating ?? 0) }
+      : {}),
     ...(states.some(({ expiry }) => expiry) ? { expiries: states.map((s) => s.expiry ?? 0) } : {}),
     ...(states.some(({ origins }) => origins)
       ? { origins: states.map((s) => s.origins ?? 0) }
@@ -103,6 +107,7 @@ const EXTRAS = {
   toldTimes: extra(nanoTime(DIGITS_MAX), (dataTime) => ({ dataTime })),
   raised: extra(tuple({ raisedAt: Count, raisedBy: MemberSchema }), (raised) => raised),
   noRecoveries: extra(Unknown, (flag) => (flag === true ? { noRecoveries: true } : {})),
+  escalating: extra(EscalatingSchema, (escalating) => ({ escalating })),
   expiries: extra(ExpirySchema, (expiry) => ({ expiry })),
   fields: extra(AnnotationsSchema, (fields) => ({ fields })),
   origins: extra(OriginsSchema, (origins) => ({ origins })),

@@ -1,0 +1,77 @@
+/** Decides how long an event escalates after its silent recovery. See `alert/escalating.ts`. */
+
+import { type AlertEvent, type EventState, eventOf } from "#alert/event.ts";
+import { OK } from "#alert/level.ts";
+import { INCIDENT_RETURNS_MS } from "#alert/limits.ts";
+import { shownState } from "#alert/shown-state.ts";
+import type { DeliveryContext } from "../context.ts";
+import type { LogRecord } from "../log/record.ts";
+
+type LastState = (topic: string, id: string) => EventState | undefined;
+
+/**
+ * Adds the firing event to a silent recovery if it has yet to be acknowledged. The member that raises
+ * the recovery decides, so that all owners agree, also one that has missed the firing event.
+ */
+export function withEscalating(
+  context: DeliveryContext,
+  // A `publish` handler passes on the decision for another topic.
+  { escalating: _, ...recovery }: AlertEvent,
+  lastState: LastState,
+): AlertEvent {
+  const { acks, clock, inhibition, silences } = context;
+  const { endedOf, id, shownIn, taskName, topic } = recovery;
+  const last = lastState(topic, id);
+  const state = last && shownState(last);
+  if (state === undefined || state.level === OK || endedOf !== undefined) return recovery;
+  const ack = acks.last(shownIn ?? topic, id);
+  if (ack !== undefined && ack.asked === undefined && acks.isInForce(ack, state)) return recovery;
+  const firing = eventOf(topic, state);
+  // An event that was muted for as long as it lasted must not page afterwards.
+  if (silences.covering(firing, clock.now()) !== undefined || inhibition.inhibits(firing))
+    return recovery;
+  // People acknowledge the alerts of a script's own handlers in its named topic.
+  const prefix = `main:${taskName}:`;
+  const inline = context.topics
+    .ids()
+    .filter((one) => one.startsWith(prefix) && lastState(one, id)?.shownIn === topic);
+  if (![topic, ...inline].some((one) => escalates(context, { ...firing, topic: one })))
+    return recovery;
+  const { level, message, details, time, dataTime, fields } = state;
+  const optional = { ...(dataTime && { dataTime }), ...(fields && { fields }) };
+  return { ...recovery, escalating: { level, message, details, time, ...optional } };
+}
+
+/** A handler with only `repeat` has nothing left to send, because reminders stop. */
+function escalates({ registry, routing }: DeliveryContext, event: AlertEvent): boolean {
+  routing.attachRotas(event.topic, event);
+  return registry
+    .of(event.topic)
+    .some(
+      ({ escalation, match }) =>
+        escalation !== undefined &&
+        (escalation.onCall !== undefined || escalation.afterMs() > 0) &&
+        match(event, OK).kind === "matches",
+    );
+}
+
+/** Returns the alert's state as the record's handler sees it. */
+export function stateFor({ topics }: DeliveryContext, record: LogRecord): EventState | undefined {
+  const { id, log, reassigned, topic } = record;
+  const escalates = log.handler?.escalation !== undefined || reassigned === "due";
+  return escalates ? topics.shownEvent(topic, id) : topics.event(topic, id);
+}
+
+/**
+ * Resolves the events that were acknowledged a while ago. Until then, others see who has acknowledged
+ * them, and that person can still unacknowledge or reassign them. Every member does this itself.
+ */
+export function resolveAcknowledged({ acks, clock, topics }: DeliveryContext): void {
+  for (const { topic, state } of topics.escalating()) {
+    const ack = acks.of(topic, state.id);
+    if (ack === undefined || ack.asked !== undefined) continue;
+    if (clock.now().ms - ack.at.ms < INCIDENT_RETURNS_MS) continue;
+    const { escalating: _, ...recovery } = state;
+    topics.restore(topic, recovery);
+  }
+}

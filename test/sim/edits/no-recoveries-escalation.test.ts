@@ -1,0 +1,197 @@
+/** An event with `.noRecoveries()` escalates until it is acknowledged, although healthy points follow. */
+
+import { describe, expect, test } from "bun:test";
+import { CRITICAL, INFO, OK } from "#alert/level.ts";
+import { serverOf } from "../histories/sim-cluster.ts";
+import { hook, ROUTES, Site } from "./site.ts";
+
+const SCRIPT = `stream|from().measurement('m').groupBy('host')
+  |alert().id('{{ index .Tags "host" }}').crit(lambda: "code" > 0).noRecoveries().topic('web')`;
+const ALERT = { topic: "web", id: "a" };
+const DRAFT = { who: "anna", isVerified: true, comment: "" };
+const FIRST = { route: "+", ben: "+", anna: "+", plain: "+", grouped: "+" };
+const ALL = { ...FIRST, escalated: "+", cleo: "+" };
+
+/** After ten minutes, the handler `escalated` and the second person of a rota are due. */
+function open(members: number, script = SCRIPT): Site {
+  const site = new Site(members);
+  site.routes(ROUTES.replace("group_interval: 5s", "$&, repeat_interval: 1m"));
+  site.rota("ops", "anna", "cleo");
+  site.handler("night", { options: { rota: "ops", next: "10m" } });
+  site.handler("escalated", { after: "10m", repeat: "1m" });
+  site.createTask({ script });
+  site.codes["a"] = 0;
+  return site;
+}
+
+function spike(site: Site, seconds = 4): void {
+  for (const code of [1, 0]) {
+    site.codes["a"] = code;
+    site.feed(seconds, seconds);
+  }
+}
+
+const wait = (site: Site, minutes: number) => site.feed(minutes * 60, 30);
+const shown = (site: Site) =>
+  site.sim.ready().map((one) => serverOf(one).alerts.topics.shown.event("web", "a")?.level);
+const acknowledge = (site: Site) => site.call(({ cluster }) => cluster.acks.take(ALERT, DRAFT));
+
+describe.each([1, 3])("on %i members", (members) => {
+  test.each([4, 0.001])("an event of %p s escalates on time, without reminders", (seconds) => {
+    const site = open(members);
+    spike(site, seconds);
+    wait(site, 9);
+    expect(site.histories()).toEqual(FIRST);
+    const listed = site.call(async ({ alerts }) => [
+      alerts.topics.shown.list("web", INFO),
+      alerts.topics.shown.events("web", INFO),
+    ]);
+    expect(listed).toMatchObject([
+      [{ id: "web", level: CRITICAL }],
+      [{ id: "a", level: CRITICAL, message: "a is CRITICAL" }],
+    ]);
+    wait(site, 1.5);
+    expect(site.histories()).toEqual(ALL);
+    wait(site, 3);
+    expect(site.histories()).toEqual(ALL);
+    expect(site.errors).toEqual([]);
+  });
+
+  test.each(["stop", "kill"])("the escalation survives a %s of all members", (how) => {
+    const site = open(members);
+    spike(site);
+    site.restart(site.sim.members, how);
+    wait(site, 9);
+    expect(site.histories()).toEqual(FIRST);
+    wait(site, 1.5);
+    site.restart(site.sim.members, how);
+    wait(site, 2);
+    expect(site.histories()).toEqual(ALL);
+  });
+
+  test("an acknowledgement stops the escalation, and the event resolves later", () => {
+    const site = open(members);
+    spike(site);
+    wait(site, 1);
+    expect(acknowledge(site).kind).toBe("done");
+    wait(site, 4);
+    expect(site.call(async ({ cluster }) => cluster.acks.list())).toMatchObject([ALERT]);
+    wait(site, 7);
+    expect(site.histories()).toEqual(FIRST);
+    expect(shown(site)).toEqual(Array(members).fill(OK));
+  });
+
+  test("the next incident after an acknowledged one escalates from its start", () => {
+    const site = open(members);
+    spike(site);
+    wait(site, 8);
+    acknowledge(site);
+    wait(site, 1);
+    site.received.clear();
+    spike(site);
+    wait(site, 9);
+    expect(site.histories()).toEqual(FIRST);
+    wait(site, 1.5);
+    expect(site.histories()).toEqual(ALL);
+  });
+
+  test.each([2, 6])("another event after %i minutes is sent, and delays nobody", (minutes) => {
+    const site = open(members);
+    spike(site);
+    wait(site, minutes);
+    site.received.clear();
+    spike(site);
+    wait(site, 9 - minutes);
+    expect(site.histories()).toEqual(FIRST);
+    wait(site, 1.5);
+    expect(site.histories()).toEqual(ALL);
+  });
+
+  test("the next incident after a complete escalation escalates from its start", () => {
+    const site = open(members);
+    spike(site);
+    wait(site, 11);
+    site.received.clear();
+    spike(site);
+    wait(site, 9);
+    expect(site.histories()).toEqual(FIRST);
+    wait(site, 1.5);
+    expect(site.histories()).toEqual(ALL);
+  });
+
+  test("an event that is reassigned reaches a handler without escalation", () => {
+    const site = open(members);
+    spike(site);
+    wait(site, 1);
+    site.call(({ cluster }) => cluster.acks.reassign(ALERT, "plain", DRAFT));
+    wait(site, 1);
+    expect(site.histories()["plain"]).toBe("++");
+    spike(site);
+    expect(site.histories()["plain"]).toBe("+++");
+  });
+
+  test("a script's own handler escalates, and is stopped in the named topic", () => {
+    const site = open(members, `${SCRIPT.replace("'web'", "'task.own'")}.hook('own').after(1m)`);
+    site.routes("route: {receiver: none}\nreceivers: [{name: none}]");
+    spike(site);
+    wait(site, 1.5);
+    expect(site.histories()).toEqual({ own: "+" });
+    wait(site, 5);
+    spike(site);
+    const alert = { ...ALERT, topic: "task.own" };
+    expect(site.call(({ cluster }) => cluster.acks.take(alert, DRAFT)).kind).toBe("done");
+    wait(site, 2);
+    expect(site.histories()).toEqual({ own: "+" });
+  });
+});
+
+test.each([0, 1, 2])("the others escalate if member %i is lost", (lost) => {
+  const site = open(3);
+  spike(site);
+  site.sim.members[lost].crash(false);
+  wait(site, 11);
+  expect(site.histories()).toEqual(ALL);
+});
+
+test.each([0, 1, 2])("member %i escalates an event that it has missed", (away) => {
+  const site = open(3);
+  const member = site.sim.members[away];
+  member.crash(false);
+  wait(site, 1);
+  spike(site);
+  wait(site, 1);
+  member.start();
+  wait(site, 2);
+  for (const other of site.sim.members) if (other !== member) other.crash(false);
+  wait(site, 8);
+  expect(site.histories()).toEqual(ALL);
+});
+
+test("an event that is acknowledged while it fires resolves at once", () => {
+  const site = open(1);
+  site.codes["a"] = 1;
+  site.feed(4);
+  acknowledge(site);
+  site.recover();
+  expect(shown(site)).toEqual([OK]);
+});
+
+test("an event that is unacknowledged again escalates", () => {
+  const site = open(1);
+  spike(site);
+  acknowledge(site);
+  site.call(({ cluster }) => cluster.acks.unacknowledge(ALERT));
+  wait(site, 11);
+  expect(site.histories()).toMatchObject({ escalated: "+", cleo: "+" });
+});
+
+test("an event that no handler escalates resolves at once", () => {
+  const site = open(1, SCRIPT.replace("'web'", "'task.other'"));
+  site.routes(ROUTES.replace(", rota_configs: [{rota: routed}]", ""));
+  const spec = { id: "again", topic: "task.other", match: "", ...hook("again", { repeat: "1m" }) };
+  site.call(({ tasks }) => tasks.handlers.create(spec, true));
+  spike(site);
+  wait(site, 2);
+  expect(site.histories()).toEqual({ route: "+", again: "+" });
+  expect(site.call(async ({ alerts }) => alerts.topics.shown.get("task.other")?.level)).toBe(OK);
+});
