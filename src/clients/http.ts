@@ -16,13 +16,12 @@ export type RedirectPolicy =
   | "follow"
   /** Repeats the request after 301, 307 and 308. A 302 or 303 usually leads to a login page. */
   | "keep-body"
-  /** Like `keep-body`, but fetches the target of a 302 or 303 with GET, as Alertmanager does. */
-  | "see-other"
-  /** Repeats the request after every redirect, and fails if one leads to another host. */
+  /** Repeats the request after every redirect. */
+  | "same-method"
+  /** Like `same-method`, but fails if one leads to another host. */
   | "same-host";
 
 const MOVED = [301, 307, 308];
-const SEE_OTHER = [302, 303];
 
 /** How to reach a URL. */
 export interface HttpRoute {
@@ -44,6 +43,8 @@ export interface HttpOptions {
   readonly unix?: string | undefined;
   /** Called for each URL before it is requested. Without a proxy, the environment chooses one. */
   readonly route?: ((url: string) => HttpRoute | Promise<HttpRoute>) | undefined;
+  /** Called before a redirect is followed, except with the policy `follow`. */
+  readonly onRedirect?: ((status: number, target: URL) => void) | undefined;
 }
 
 /** The message does not contain a URL. */
@@ -56,7 +57,8 @@ export async function httpRequest(address: string, options: HttpOptions): Promis
   const { redirect: policy, signal = null, tls, unix, route } = options;
   const redirect = policy === "follow" || policy === "error" ? policy : "manual";
   let url = address;
-  let { headers = {}, method = "GET", body = null } = options;
+  const { method = "GET", body = null } = options;
+  let { headers = {} } = options;
   for (let hops = 0; hops <= REDIRECTS_MAX; hops++) {
     const target: HttpRoute = route === undefined ? { url } : await route(url);
     const sent = target.headers === undefined ? headers : { ...headers, ...target.headers };
@@ -74,8 +76,7 @@ export async function httpRequest(address: string, options: HttpOptions): Promis
     if (policy === "same-host" && next.host !== host)
       throw new RedirectError("redirected to another host");
     if (next.origin !== origin) headers = withoutCredentials(headers);
-    if (policy === "see-other" && SEE_OTHER.includes(response.status))
-      [method, body] = ["GET", null];
+    options.onRedirect?.(response.status, next);
     url = next.href;
   }
   throw new RedirectError(`more than ${REDIRECTS_MAX} redirects`);
@@ -86,8 +87,8 @@ function redirectTarget(response: Response, from: string, policy: RedirectPolicy
   if (status < 300 || status >= 400) return undefined;
   const isFollowed =
     policy === "same-host" ||
-    ((policy === "keep-body" || policy === "see-other") && MOVED.includes(status)) ||
-    (policy === "see-other" && SEE_OTHER.includes(status));
+    policy === "same-method" ||
+    (policy === "keep-body" && MOVED.includes(status));
   const location = isFollowed ? response.headers.get("Location") : null;
   const next = location === null ? null : URL.parse(location, from);
   return next?.protocol === "http:" || next?.protocol === "https:" ? next : undefined;

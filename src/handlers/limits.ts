@@ -74,13 +74,17 @@ export const MAILS_REMEMBERED_MAX = 1_000;
  */
 export const REQUESTS_MAX = 192;
 
-/** Concurrent requests to one origin. It equals the concurrency of one handler. */
-export const ORIGIN_REQUESTS_MAX = 64;
+/** Concurrent requests to one receiver. It equals the concurrency of one handler. */
+export const RECEIVER_REQUESTS_MAX = 64;
 /**
- * The lower limit per origin once half of all slots are in use, so that several hung receivers
+ * The lower limit per receiver once half of all slots are in use, so that several hung receivers
  * cannot block the rest.
  */
-export const ORIGIN_REQUESTS_SHARE = 16;
+export const RECEIVER_REQUESTS_SHARE = 8;
+
+/** How long the target of a 302 or 303 is waited for, and how much is searched for a sign-in form. */
+export const RESULT_PAGE_MS_MAX = 10_000;
+export const RESULT_PAGE_BYTES_MAX = 131_072;
 
 /** The size of the cache of parsed URLs. */
 export const URLS_KEPT_MAX = 256;

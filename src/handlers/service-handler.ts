@@ -14,7 +14,8 @@ import { truncate } from "#lib/formats/truncate.ts";
 import { type ChartImage, sendWithChart } from "./chart/attach.ts";
 import { type FollowUps, mapFollowUps } from "./http/follow-ups.ts";
 import type { ResponseRules } from "./http/http-outcome.ts";
-import { type HttpRequest, JSON_HEADERS, sendHttp, sendInOrder } from "./http/http-sender.ts";
+import type { HttpRequest } from "./http/http-request.ts";
+import { JSON_HEADERS, sendHttp, sendInOrder } from "./http/http-sender.ts";
 import type { ReceiverResponse } from "./http/response.ts";
 import { SHORT_TEXT_MAX } from "./limits.ts";
 import { rejectingTemplateErrors } from "./options/option-template.ts";
@@ -125,6 +126,7 @@ export function serviceHandler<P extends TProperties>(
   kind: ServiceKind & { readonly declared: P; readonly given: Given<P> },
   buildRequest: BuildRequest<P>,
 ): Handler {
+  const receiver = accountOf(services, kind);
   const send = async (
     section: SectionReader,
     delivery: Delivery,
@@ -138,7 +140,12 @@ export function serviceHandler<P extends TProperties>(
     };
     const built = build(withMessage(delivery));
     const sendOne = (request: ServiceRequest): Promise<Outcome> =>
-      sendHttp(services, requestOf(kind.contract, section, request), signal, delivery.onOmitted);
+      sendHttp(
+        services,
+        { ...requestOf(kind.contract, section, request), receiver: receiver() },
+        signal,
+        delivery.onOmitted,
+      );
     if (isList(built)) {
       return kind.contract.isReplicated
         ? bestOutcome(await Promise.all(built.map(sendOne)))
@@ -155,7 +162,7 @@ export function serviceHandler<P extends TProperties>(
     return sendOne({ ...built, fallback });
   };
   return {
-    receiver: accountOf(services, kind),
+    receiver,
     rendersMessage: kind.contract.rendersMessage === true,
     editsPerMinute: kind.contract.editsPerMinute,
     url() {

@@ -4,7 +4,7 @@ import { describe, expect, test } from "bun:test";
 import { SENT } from "#alert/outcome.ts";
 import { sendHttp } from "#handlers/http/http-sender.ts";
 import { RequestGate } from "#handlers/http/request-gate.ts";
-import { ORIGIN_REQUESTS_MAX } from "#handlers/limits.ts";
+import { RECEIVER_REQUESTS_MAX } from "#handlers/limits.ts";
 import fc from "#test/support/fc.ts";
 import { HttpReceiver, services } from "./support.ts";
 
@@ -40,7 +40,7 @@ describe("a limit of 4 slots, 2 per receiver", () => {
     for (let i = 0; i < 4; i++) hung.push(await tryEnter(gate, "hung"));
     expect(hung.map(({ entered }) => entered)).toEqual([true, true, false, false]);
     expect((await tryEnter(gate, "other")).entered).toBe(true);
-    expect(gate.counts).toEqual({ active: 3, waiting: 2, origins: 2 });
+    expect(gate.counts).toEqual({ active: 3, waiting: 2, receivers: 2 });
   });
 
   test("slots are granted in order, round-robin across receivers", async () => {
@@ -69,9 +69,9 @@ describe("a limit of 4 slots, 2 per receiver", () => {
     abort.abort(new Error("no answer within 30s"));
     await turns();
     expect(late).toEqual({ entered: false, refused: "no answer within 30s" });
-    expect(gate.counts).toEqual({ active: 1, waiting: 0, origins: 1 });
+    expect(gate.counts).toEqual({ active: 1, waiting: 0, receivers: 1 });
     gate.release("a");
-    expect(gate.counts).toEqual({ active: 0, waiting: 0, origins: 0 });
+    expect(gate.counts).toEqual({ active: 0, waiting: 0, receivers: 0 });
     expect((await tryEnter(gate, "a", abort.signal)).refused).toBe("no answer within 30s");
   });
 });
@@ -96,7 +96,7 @@ test("a free slot is acquired without waiting", () => {
   const gate = new RequestGate(2, 1);
   expect(gate.acquire("a", open)).toBeUndefined();
   expect(gate.acquire("a", open)).toBeInstanceOf(Promise);
-  expect(gate.counts).toEqual({ active: 1, waiting: 1, origins: 1 });
+  expect(gate.counts).toEqual({ active: 1, waiting: 1, receivers: 1 });
 });
 
 /** An abort signal that counts how often `aborted` is read. */
@@ -118,7 +118,7 @@ test("a request asks for a slot once, even when it has to wait", async () => {
   };
   const request = { service: "x", url: receiver.url, body: "{}" };
   try {
-    const filling = Array.from({ length: ORIGIN_REQUESTS_MAX }, () =>
+    const filling = Array.from({ length: RECEIVER_REQUESTS_MAX }, () =>
       sendHttp(services(), request, open),
     );
     const { signal, asked } = countingSignal();
@@ -126,9 +126,9 @@ test("a request asks for a slot once, even when it has to wait", async () => {
     expect(asked()).toBe(1);
     release.resolve();
     const outcomes = await Promise.all([...filling, late]);
-    expect(outcomes.filter((outcome) => outcome === SENT)).toHaveLength(ORIGIN_REQUESTS_MAX + 1);
+    expect(outcomes.filter((outcome) => outcome === SENT)).toHaveLength(RECEIVER_REQUESTS_MAX + 1);
     expect(asked()).toBe(1);
-    expect(receiver.received).toHaveLength(ORIGIN_REQUESTS_MAX + 1);
+    expect(receiver.received).toHaveLength(RECEIVER_REQUESTS_MAX + 1);
   } finally {
     receiver.close();
   }
@@ -164,4 +164,11 @@ test("limits hold and no waiter starves, in any order of operations", async () =
     }),
     { numRuns: 200 },
   );
+});
+
+test("sixty receivers that hang in a storm leave a slot for another one", () => {
+  const gate = new RequestGate();
+  for (let hung = 0; hung < 60; hung++)
+    for (let i = 0; i < 100; i++) void gate.acquire(`hung ${hung}`, open);
+  expect(gate.acquire("pager", open)).toBeUndefined();
 });

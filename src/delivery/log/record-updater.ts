@@ -272,6 +272,7 @@ export class RecordUpdater {
       const shown = handler.escalation === undefined ? state : shownState(state);
       return record ?? (isOwner && shown.level !== OK ? this.adopt(handler, shown) : undefined);
     }
+    if (state.level === before) return record;
     // This member cannot tell what was sent if a peer runs an older release, which does not report
     // skipped events, or if the handler is internal and so runs on every owner.
     const isKnowable =

@@ -82,9 +82,11 @@ export class LocalTopics implements TopicStates {
 
   /** Merges another member's state of an alert. Returns true if it is newer than ours. */
   mergeState(topic: string, state: EventState): boolean {
-    const before = this.#context.topics.event(topic, state.id)?.level ?? OK;
+    const known = this.#context.topics.event(topic, state.id);
+    const before = known?.level ?? OK;
     const isNews = this.#context.topics.merge(topic, state);
-    if (isNews && before !== state.level) this.#deps.maintenance.stateChanged(topic, state, before);
+    const isChange = before !== state.level || known?.escalating !== state.escalating;
+    if (isNews && isChange) this.#deps.maintenance.stateChanged(topic, state, before);
     return isNews;
   }
 

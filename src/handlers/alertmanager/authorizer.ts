@@ -5,7 +5,8 @@ import type { HttpConfig, OAuth2Config } from "#alertmanager/receivers/http-conf
 import { OauthToken, type PostForm } from "#clients/oauth-token.ts";
 import { permanentError } from "#clients/send-error.ts";
 import { BlockedAddress } from "../http/allowed-address.ts";
-import { FORM_HEADERS, fetchGuarded } from "../http/http-sender.ts";
+import { fetchGuarded } from "../http/guarded-fetch.ts";
+import { FORM_HEADERS } from "../http/http-sender.ts";
 import type { Attempt } from "./attempt.ts";
 import { type Connection, connectionOf } from "./connection.ts";
 

@@ -7,7 +7,7 @@ import type {
   TlsConfig,
 } from "#alertmanager/receivers/http-config.ts";
 import { configuredProxy, proxiesOf } from "#clients/proxy-rules.ts";
-import type { HttpRequest, ProxySettings } from "../http/http-sender.ts";
+import type { HttpRequest, ProxySettings } from "../http/http-request.ts";
 import type { Attempt } from "./attempt.ts";
 
 const TLS_VERSIONS = {

@@ -167,7 +167,7 @@ export function open(options: Options, services: HandlerServices): Handler {
     rendersMessage: sender.rendersMessage === true && style !== "alertmanager",
     editsPerMinute: sender.editsPerMinute,
     missingSecret: () => readFiles().then(() => undefined, errorMessage),
-    receiver: () => account,
+    receiver: () => sender.receiver ?? account,
     url: () => /https?:\/\/[^"/]+/.exec(JSON.stringify(sender.account))?.[0] ?? "",
     receivers: () => [recipient],
     send,

@@ -7,12 +7,15 @@ import type { HttpConfig } from "#alertmanager/receivers/http-config.ts";
 import { withTimeout } from "#clients/http.ts";
 import { permanentError } from "#clients/send-error.ts";
 import { mergeHeaders } from "#lib/http/http-headers.ts";
+import { isSecretParameter } from "#lib/http/redact-url.ts";
 import { type ChartImage, sendWithChart } from "../chart/attach.ts";
 import { mapFollowUps } from "../http/follow-ups.ts";
 import type { ResponseRules } from "../http/http-outcome.ts";
-import { type HttpRequest, JSON_HEADERS, sendHttp, sendInOrder } from "../http/http-sender.ts";
+import type { HttpRequest } from "../http/http-request.ts";
+import { JSON_HEADERS, sendHttp, sendInOrder } from "../http/http-sender.ts";
 import { secretsOfHeaders } from "../options/secrets.ts";
 import type { Built, Contract, ServiceRequest } from "../service-handler.ts";
+import { sha256 } from "../text/short-key.ts";
 import type { Attempt } from "./attempt.ts";
 import { Authorizer } from "./authorizer.ts";
 import { connectionOf, headersOf } from "./connection.ts";
@@ -22,6 +25,8 @@ export interface Sender {
   readonly kind: string;
   /** The values by which the service limits requests. They may contain secrets. */
   readonly account: readonly unknown[];
+  /** See `Handler`. By default, it follows from `account`. */
+  readonly receiver?: string;
   /** Further values that identify the recipient within the account. */
   readonly destination?: readonly unknown[];
   /** The key whose value names the `Handler.lane`, and how to normalize that value. */
@@ -52,6 +57,11 @@ export function httpSender(
   { rules, build, ...identity }: HttpIntegration,
 ): Sender {
   const { http_config: http, timeout = 0 } = config;
+  // One URL can serve several tenants, each with its own limits.
+  const { authorization, basic_auth, bearer_token, oauth2 } = http;
+  const keys = [...http.http_headers].filter(([name]) => isSecretParameter(name));
+  const login = [authorization, basic_auth, bearer_token, oauth2, keys];
+  const receiver = sha256(JSON.stringify([identity.kind, identity.account, login]));
   const open = (services: HandlerServices): OpenSender => {
     const authorizer = new Authorizer(http, services);
 
@@ -72,7 +82,8 @@ export function httpSender(
         ...rules,
         ...own,
         ...connectionOf(http, attempt),
-        redirect: http.follow_redirects ? "see-other" : "manual",
+        receiver,
+        ...(http.follow_redirects ? { followsResult: "lenient" } : { redirect: "manual" }),
         headers: mergeHeaders(headers, JSON_HEADERS, own.headers),
         secrets: () => [...attempt.secrets, ...secretsOfHeaders(headers), ...secretsOf(own)],
         fallback(response) {
@@ -112,7 +123,7 @@ export function httpSender(
     };
   };
   const { rendersMessage = false, editsPerMinute } = rules;
-  return { ...identity, rendersMessage, editsPerMinute, open };
+  return { ...identity, receiver, rendersMessage, editsPerMinute, open };
 }
 
 function secretsOf({ secrets = [] }: Pick<ServiceRequest, "secrets">): readonly string[] {

@@ -8,7 +8,8 @@
 import { type Outcome, SENT } from "#alert/outcome.ts";
 import { truncate } from "#lib/formats/truncate.ts";
 import { ERROR_BODY_MAX, ERROR_START_MAX } from "../limits.ts";
-import { type ReceiverResponse, textAt, valueAt } from "./response.ts";
+import { shownUrl } from "../options/secrets.ts";
+import { isHtml, type ReceiverResponse, textAt, valueAt } from "./response.ts";
 
 export interface HttpResult {
   readonly response: ReceiverResponse;
@@ -91,7 +92,7 @@ export function httpOutcome(result: HttpResult, rules: ResponseRules, nowMs: num
   return kind === "rejected" ? { kind, error } : { kind, error, ...retryDelay() };
 }
 
-function outcomeKindOf(
+export function outcomeKindOf(
   status: number,
   { slower = [] }: ResponseRules,
 ): "slower" | "retry" | "rejected" {
@@ -105,16 +106,12 @@ function reportsError(value: unknown): boolean {
   return ["error", "errors"].some((key) => reasonsIn(valueAt(value, key)) !== "");
 }
 
-function isHtml(body: string): boolean {
-  return /^\s*<(!doctype html|html)\b/i.test(body);
-}
-
 function errorText(result: HttpResult, rules: ResponseRules): string {
   const { service, shows = "all" } = rules;
   const { location } = result;
   const { status, body, value } = result.response;
   if (typeof location === "string") {
-    const to = sanitize(location.replace(/[?#].*$/s, ""), result);
+    const to = sanitize(shownUrl(location), result);
     return `${service} answered with status ${status}, a redirect to ${to} that would lose the message`;
   }
   const plain = `${service} answered with status ${status}`;

@@ -1,68 +1,23 @@
 /**
  * Sends one HTTP request for a handler and converts the result to an `Outcome`.
  *
- * By default, redirects must keep the method and body. Only the start of the response is
- * read. Network errors, TLS errors and timeouts are retried, but invalid and blocked addresses are
- * not. Secrets are redacted from all errors.
+ * Network errors, TLS errors and timeouts are retried, but invalid and blocked addresses are not.
+ * Secrets are redacted from all errors.
  */
 
 import type { Delivery, HandlerServices } from "#alert/handler.ts";
 import { type Outcome, SENT } from "#alert/outcome.ts";
-import { type HttpRoute, httpRequest, type RedirectPolicy, truncatedText } from "#clients/http.ts";
 import { errorMessage } from "#lib/errors.ts";
-import { mergeHeaders, sendableHeaders } from "#lib/http/http-headers.ts";
-import { RESPONSE_BYTES_MAX, URLS_KEPT_MAX } from "../limits.ts";
+import { URLS_KEPT_MAX } from "../limits.ts";
 import { redactSecrets, secretsOfUrl } from "../options/secrets.ts";
-import type { TlsSettings } from "../options/tls-settings.ts";
-import {
-  type AddressGuard,
-  allowedAddress,
-  BlockedAddress,
-  isRestricted,
-} from "./allowed-address.ts";
-import { type FollowUps, mapFollowUps, sendFollowUp } from "./follow-ups.ts";
-import { httpOutcome, isSuccess, type ResponseRules } from "./http-outcome.ts";
+import { BlockedAddress } from "./allowed-address.ts";
+import { exchange } from "./exchange.ts";
+import { mapFollowUps, sendFollowUp } from "./follow-ups.ts";
+import { httpOutcome, isSuccess } from "./http-outcome.ts";
+import type { HttpRequest } from "./http-request.ts";
 import { withoutOptionalFields } from "./optional-fields.ts";
 import { RequestGate } from "./request-gate.ts";
 import { type ReceiverResponse, receiverResponse } from "./response.ts";
-
-export interface HttpRequest extends ResponseRules {
-  readonly url: string;
-  readonly headers?: Readonly<Record<string, string>>;
-  readonly body: string | Uint8Array<ArrayBuffer>;
-  /** The default is POST. */
-  readonly method?: "GET" | "PUT" | "PATCH";
-  readonly tls?: TlsSettings;
-  /** Chooses the proxy for a URL, or `false` for none. By default, the environment decides. */
-  proxy?(url: URL): ProxySettings | false;
-  /** The default is `keep-body`. */
-  readonly redirect?: RedirectPolicy;
-  /** For a response that is needed whole. */
-  readonly responseBytesMax?: number;
-  /** A rejection with this status counts as sent. */
-  readonly toleratedStatus?: number;
-  /**
-   * Secrets to redact from errors, in addition to those in the URL. A function is called only if
-   * there is an error.
-   */
-  readonly secrets?: readonly string[] | (() => readonly string[]);
-  /**
-   * Returns a simpler request to try after a permanent rejection. The chain of fallbacks must be
-   * finite.
-   */
-  fallback?(received: ReceiverResponse): HttpRequest | undefined;
-  /** Set on a fallback: the optional part that it lacks. */
-  readonly omits?: string;
-  /** Set on a request that the notification can do without: its name when a rejection is reported. */
-  readonly optionalStep?: string;
-  /** Called after a success. The results of the follow-up requests do not affect the outcome. */
-  onSuccess?(received: ReceiverResponse): FollowUps<HttpRequest>;
-}
-
-export interface ProxySettings {
-  readonly url: string;
-  readonly headers: Readonly<Record<string, string>>;
-}
 
 /** Shared by the whole process, like the runtime's connection limit. */
 const gate = new RequestGate();
@@ -117,20 +72,21 @@ export async function sendHttp(
     const error = `${service}: invalid url ${JSON.stringify(url)}`;
     return { kind: "rejected", error: redact(request, error) };
   }
+  // A service's own limit holds for all of its accounts.
+  const receiver =
+    request.concurrency === undefined ? `${origin} ${request.receiver ?? url}` : origin;
   let hasSlot = false;
   let result: Outcome;
   let next: HttpRequest | undefined;
   try {
-    const wait = gate.acquire(origin, signal, request.concurrency);
+    const wait = gate.acquire(receiver, signal, request.concurrency);
     if (wait !== undefined) await wait;
     hasSlot = true;
-    const response = await fetchGuarded(services, request, signal);
+    const reply = await exchange(services, request, signal);
+    if ("kind" in reply)
+      return reply.kind === "sent" ? reply : { ...reply, error: redact(request, reply.error) };
+    const { body, response } = reply;
     const { status } = response;
-    // Skip the body of a 204, because accessing it allocates a stream.
-    const body =
-      status === 204
-        ? ""
-        : await truncatedText(response, request.responseBytesMax ?? RESPONSE_BYTES_MAX);
     const isPlain = request.parseError === undefined && request.checksBody !== true;
     // The fast path avoids accessing the response headers, which the runtime builds lazily.
     if (isPlain && request.onSuccess === undefined && isSuccess(status)) return SENT;
@@ -163,7 +119,7 @@ export async function sendHttp(
       error: redact(request, `${service}: ${connectionError(error, signal)}`),
     };
   } finally {
-    if (hasSlot) gate.release(origin);
+    if (hasSlot) gate.release(receiver);
   }
   if (next === undefined || result.kind === "sent") return result;
   const outcome = await sendHttp(services, next, signal, onOmitted);
@@ -184,62 +140,6 @@ function fallbackOf(request: HttpRequest, response: ReceiverResponse): HttpReque
 function redact({ secrets = [], url }: HttpRequest, text: string): string {
   const own = typeof secrets === "function" ? secrets() : secrets;
   return redactSecrets(text, [...own, ...secretsOfUrl(url)]);
-}
-
-/**
- * Sends a request, following body-preserving redirects and enforcing blocked addresses. Rejects
- * with the runtime's error.
- */
-export async function fetchGuarded(
-  services: AddressGuard,
-  request: Pick<HttpRequest, "url" | "headers" | "body" | "method" | "tls" | "proxy" | "redirect">,
-  signal: AbortSignal,
-): Promise<Response> {
-  const { method = "POST", url, headers = {}, tls, proxy } = request;
-  return await httpRequest(url, {
-    method,
-    body: method === "GET" ? null : request.body,
-    headers: sendableHeaders(
-      services.ownHeaders ? mergeHeaders(headers, services.ownHeaders) : headers,
-    ),
-    redirect: request.redirect ?? "keep-body",
-    signal,
-    tls,
-    route:
-      proxy || isRestricted(services)
-        ? (to) => routeTo(services, to, proxy?.(new URL(to)))
-        : undefined,
-  });
-}
-
-async function routeTo(
-  services: AddressGuard,
-  url: string,
-  proxy: ProxySettings | false | undefined,
-): Promise<HttpRoute> {
-  const target = isRestricted(services) ? await pinned(services, new URL(url)) : { url };
-  return { ...target, proxy: proxy && (await allowedProxy(services, proxy)) };
-}
-
-/**
- * Replaces the host name with the checked IP address. HTTPS URLs keep the name, because the
- * certificate check already prevents rebinding.
- */
-async function pinned(services: AddressGuard, url: URL): Promise<HttpRoute> {
-  const address = await allowedAddress(services, url.hostname);
-  if (url.protocol !== "http:") return { url: url.href };
-  const direct = new URL(url);
-  direct.hostname = address.includes(":") ? `[${address}]` : address;
-  return { url: direct.href, headers: { Host: url.host } };
-}
-
-/** A handler chooses its proxy, so blocked addresses apply to the proxy too. */
-async function allowedProxy(
-  services: AddressGuard,
-  { url, headers }: ProxySettings,
-): Promise<Bun.FetchProxyOption> {
-  const target = isRestricted(services) ? await pinned(services, new URL(url)) : { url };
-  return { url: target.url, headers: sendableHeaders(headers), respectNoProxy: false };
 }
 
 const ERROR_TEXTS: Readonly<Record<string, string>> = {

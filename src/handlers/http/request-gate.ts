@@ -1,14 +1,15 @@
 /**
- * Limits the concurrent requests of handlers, in total and per origin.
+ * Limits the concurrent requests of handlers, in total and per receiver.
  *
- * The runtime runs at most 256 requests per process and queues the rest. Without this limit, one
- * hung receiver would eventually block all other handlers and InfluxDB writes. Requests to an
- * origin wait in FIFO order until a slot is free or their attempt times out.
+ * The runtime runs at most 256 requests per process and queues the rest. Without this limit, hung
+ * receivers would eventually block all other handlers and InfluxDB writes. The fewer slots are free,
+ * the fewer each receiver may have, and the last third is kept for receivers that have none. Requests
+ * to a receiver wait in FIFO order until a slot is free or their attempt times out.
  */
 
-import { ORIGIN_REQUESTS_MAX, ORIGIN_REQUESTS_SHARE, REQUESTS_MAX } from "../limits.ts";
+import { RECEIVER_REQUESTS_MAX, RECEIVER_REQUESTS_SHARE, REQUESTS_MAX } from "../limits.ts";
 
-interface Origin {
+interface Receiver {
   active: number;
   /** The receiver's own limit. */
   max: number;
@@ -16,111 +17,113 @@ interface Origin {
 }
 
 export class RequestGate {
-  readonly #origins = new Map<string, Origin>();
-  /** Origins with waiting requests, in round-robin order. */
-  readonly #waitingOrigins = new Set<Origin>();
+  readonly #receivers = new Map<string, Receiver>();
+  /** Receivers with waiting requests, in round-robin order. */
+  readonly #waitingReceivers = new Set<Receiver>();
   readonly #max: number;
-  readonly #originMax: number;
-  readonly #originShare: number;
+  readonly #receiverMax: number;
+  readonly #receiverShare: number;
   #active = 0;
 
   /**
-   * The limit per origin is `originMax`, and drops to `originShare` once half of all slots are in
+   * The limit per receiver is `receiverMax`, and drops to `receiverShare` once half of all slots are in
    * use.
    */
   constructor(
     max = REQUESTS_MAX,
-    originMax = ORIGIN_REQUESTS_MAX,
-    originShare = Math.min(originMax, ORIGIN_REQUESTS_SHARE),
+    receiverMax = RECEIVER_REQUESTS_MAX,
+    receiverShare = Math.min(receiverMax, RECEIVER_REQUESTS_SHARE),
   ) {
     this.#max = max;
-    this.#originMax = originMax;
-    this.#originShare = originShare;
+    this.#receiverMax = receiverMax;
+    this.#receiverShare = receiverShare;
   }
 
   /**
    * Takes a slot, immediately (`undefined`) or when the promise resolves. Call `release`
    * afterwards. If the signal aborts, this throws or rejects without taking a slot. `max` is the
-   * origin's own limit, which holds until the origin is idle.
+   * receiver's own limit, which holds until the receiver is idle.
    */
-  acquire(name: string, signal: AbortSignal, max = this.#originMax): Promise<void> | undefined {
+  acquire(name: string, signal: AbortSignal, max = this.#receiverMax): Promise<void> | undefined {
     signal.throwIfAborted();
-    const origin = this.#origin(name);
-    origin.max = Math.min(origin.max, max);
-    if (origin.waiting.size > 0 || !this.#mayStart(origin)) return this.#wait(name, origin, signal);
-    this.#start(origin);
+    const receiver = this.#receiver(name);
+    receiver.max = Math.min(receiver.max, max);
+    if (receiver.waiting.size > 0 || !this.#mayStart(receiver))
+      return this.#wait(name, receiver, signal);
+    this.#start(receiver);
     return undefined;
   }
 
   release(name: string): void {
-    const origin = this.#origins.get(name);
-    if (origin === undefined) return;
-    origin.active--;
+    const receiver = this.#receivers.get(name);
+    if (receiver === undefined) return;
+    receiver.active--;
     this.#active--;
-    this.#deleteIfIdle(name, origin);
+    this.#deleteIfIdle(name, receiver);
     this.#startWaiting();
   }
 
-  get counts(): { readonly active: number; readonly waiting: number; readonly origins: number } {
+  get counts(): { readonly active: number; readonly waiting: number; readonly receivers: number } {
     let waiting = 0;
-    for (const origin of this.#waitingOrigins) waiting += origin.waiting.size;
-    return { active: this.#active, waiting, origins: this.#origins.size };
+    for (const receiver of this.#waitingReceivers) waiting += receiver.waiting.size;
+    return { active: this.#active, waiting, receivers: this.#receivers.size };
   }
 
-  #wait(name: string, origin: Origin, signal: AbortSignal): Promise<void> {
+  #wait(name: string, receiver: Receiver, signal: AbortSignal): Promise<void> {
     return new Promise((resolve, reject) => {
       const begin = (): void => {
         signal.removeEventListener("abort", onAbort);
         resolve();
       };
       const onAbort = (): void => {
-        origin.waiting.delete(begin);
-        if (origin.waiting.size === 0) this.#waitingOrigins.delete(origin);
-        this.#deleteIfIdle(name, origin);
+        receiver.waiting.delete(begin);
+        if (receiver.waiting.size === 0) this.#waitingReceivers.delete(receiver);
+        this.#deleteIfIdle(name, receiver);
         reject(signal.reason);
       };
       signal.addEventListener("abort", onAbort, { once: true });
-      origin.waiting.add(begin);
-      this.#waitingOrigins.add(origin);
+      receiver.waiting.add(begin);
+      this.#waitingReceivers.add(receiver);
     });
   }
 
-  #origin(name: string): Origin {
-    let origin = this.#origins.get(name);
-    if (origin === undefined) {
-      origin = { active: 0, max: this.#originMax, waiting: new Set() };
-      this.#origins.set(name, origin);
+  #receiver(name: string): Receiver {
+    let receiver = this.#receivers.get(name);
+    if (receiver === undefined) {
+      receiver = { active: 0, max: this.#receiverMax, waiting: new Set() };
+      this.#receivers.set(name, receiver);
     }
-    return origin;
+    return receiver;
   }
 
-  #mayStart(origin: Origin): boolean {
-    if (this.#active >= this.#max || origin.active >= origin.max) return false;
-    return this.#active < this.#max / 2 || origin.active < this.#originShare;
+  #mayStart(receiver: Receiver): boolean {
+    if (this.#active >= this.#max || receiver.active >= receiver.max) return false;
+    if (this.#active < this.#max / 2 || receiver.active === 0) return true;
+    return this.#active < (this.#max * 2) / 3 && receiver.active < this.#receiverShare;
   }
 
-  #start(origin: Origin): void {
-    origin.active++;
+  #start(receiver: Receiver): void {
+    receiver.active++;
     this.#active++;
   }
 
   /**
-   * Starts one request per origin, so that a backlog for one receiver does not starve the others.
+   * Starts one request per receiver, so that a backlog for one receiver does not starve the others.
    */
   #startWaiting(): void {
-    for (const origin of this.#waitingOrigins) {
+    for (const receiver of this.#waitingReceivers) {
       if (this.#active >= this.#max) return;
-      const [begin] = origin.waiting;
-      if (begin === undefined || !this.#mayStart(origin)) continue;
-      origin.waiting.delete(begin);
-      this.#waitingOrigins.delete(origin);
-      if (origin.waiting.size > 0) this.#waitingOrigins.add(origin);
-      this.#start(origin);
+      const [begin] = receiver.waiting;
+      if (begin === undefined || !this.#mayStart(receiver)) continue;
+      receiver.waiting.delete(begin);
+      this.#waitingReceivers.delete(receiver);
+      if (receiver.waiting.size > 0) this.#waitingReceivers.add(receiver);
+      this.#start(receiver);
       begin();
     }
   }
 
-  #deleteIfIdle(name: string, origin: Origin): void {
-    if (origin.active === 0 && origin.waiting.size === 0) this.#origins.delete(name);
+  #deleteIfIdle(name: string, receiver: Receiver): void {
+    if (receiver.active === 0 && receiver.waiting.size === 0) this.#receivers.delete(name);
   }
 }

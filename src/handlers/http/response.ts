@@ -45,3 +45,7 @@ export function secondsAt(value: unknown, ...keys: readonly string[]): number | 
   const found = valueAt(value, ...keys);
   return typeof found === "number" && found >= 0 ? Math.ceil(found * 1000) : undefined;
 }
+
+export function isHtml(body: string): boolean {
+  return /^\s*<(!doctype html|html)\b/i.test(body);
+}

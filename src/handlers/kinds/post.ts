@@ -16,10 +16,12 @@ import { withTimeout } from "#clients/http.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { readUserText } from "#lib/formats/user-text.ts";
 import { headerProblem, mergeHeaders } from "#lib/http/http-headers.ts";
+import { isSecretParameter } from "#lib/http/redact-url.ts";
 import { JSON_FUNCTIONS } from "#template/functions.ts";
 import { parseTextTemplate, type Template } from "#template/template.ts";
 import { eventJson } from "../event-json.ts";
-import { type HttpRequest, JSON_HEADERS, sendHttp } from "../http/http-sender.ts";
+import type { HttpRequest } from "../http/http-request.ts";
+import { JSON_HEADERS, sendHttp } from "../http/http-sender.ts";
 import { TEMPLATE_FILE_MAX } from "../limits.ts";
 import { rejectingTemplateErrors } from "../options/option-template.ts";
 import { secretsOfHeaders, tokensIn } from "../options/secrets.ts";
@@ -154,7 +156,7 @@ class PostHandler implements Handler {
   constructor(given: PostOptions, services: HandlerServices) {
     this.#options = given;
     this.#services = services;
-    this.#ownReceiver = receiverName(given.url ?? "", "");
+    this.#ownReceiver = receiverName(given.url ?? "", given.headers);
   }
 
   send(delivery: Delivery, signal: AbortSignal): Promise<Outcome> {
@@ -189,7 +191,7 @@ class PostHandler implements Handler {
   receiver(): string {
     const endpoint = this.#endpoint();
     if (endpoint === undefined) return this.#ownReceiver;
-    return receiverName(endpoint.text("url"), endpoint.table("basic-auth").text("username"));
+    return receiverName(endpoint.text("url"), this.#headers(endpoint, false));
   }
 
   url(): string {
@@ -219,6 +221,8 @@ class PostHandler implements Handler {
     const plain: HttpRequest = {
       service: "post",
       url: this.#render(address, delivery, "url"),
+      receiver: this.receiver(),
+      followsResult: "strict",
       body,
       headers:
         key === "" ? headers : { ...headers, ...signatureOf(body, key, services.clock.now().ms) },
@@ -262,8 +266,12 @@ class PostHandler implements Handler {
   }
 }
 
-function receiverName(url: string, user: string): string {
-  return url === "" ? "" : `${url} ${user}`;
+/** One URL can serve several tenants, each with its own credentials and limits. */
+function receiverName(url: string, headers: Headers = {}): string {
+  const keys = Object.entries(headers).flatMap(([name, key]) =>
+    isSecretParameter(name) ? key : [],
+  );
+  return url === "" ? "" : [url, ...keys.sort()].join(" ");
 }
 
 /**

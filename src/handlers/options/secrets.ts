@@ -35,6 +35,14 @@ export function secretsOfUrl(url: string): readonly string[] {
   return [username, password, ...plain, path + search, path, search, ...tokens, ...values];
 }
 
+/** Returns a URL that a receiver has named, without its credentials, query and tokens. */
+export function shownUrl(url: string): string {
+  const [, scheme = "", host = "", path = ""] =
+    /^(?:((?:\w+:)?\/\/)(?:[^/?#]*@)?([^/?#]*))?([^?#;]*)/.exec(url) ?? [];
+  const segments = path.split("/").map((one) => (looksLikeToken(one) ? "***" : one));
+  return scheme + host + segments.join("/");
+}
+
 /** Includes tokens without their scheme (`Bearer …`), because receivers echo them that way. */
 export function secretsOfHeaders(headers: Readonly<Record<string, string>>): readonly string[] {
   return Object.entries(headers).flatMap(([name, value]) => {

@@ -2,6 +2,7 @@
 
 import { describe, expect, test } from "bun:test";
 import { CRITICAL, INFO, OK } from "#alert/level.ts";
+import { repeats } from "#test/support/tier.ts";
 import { serverOf } from "../histories/sim-cluster.ts";
 import { hook, ROUTES, Site } from "./site.ts";
 
@@ -36,7 +37,7 @@ const shown = (site: Site) =>
   site.sim.ready().map((one) => serverOf(one).alerts.topics.shown.event("web", "a")?.level);
 const acknowledge = (site: Site) => site.call(({ cluster }) => cluster.acks.take(ALERT, DRAFT));
 
-describe.each([1, 3])("on %i members", (members) => {
+describe.each(repeats([1, 3]))("on %i members", (members) => {
   test.each([4, 0.001])("an event of %p s escalates on time, without reminders", (seconds) => {
     const site = open(members);
     spike(site, seconds);
@@ -145,7 +146,7 @@ describe.each([1, 3])("on %i members", (members) => {
   });
 });
 
-test.each([0, 1, 2])("the others escalate if member %i is lost", (lost) => {
+test.each(repeats([0, 1, 2]))("the others escalate if member %i is lost", (lost) => {
   const site = open(3);
   spike(site);
   site.sim.members[lost].crash(false);
@@ -153,7 +154,7 @@ test.each([0, 1, 2])("the others escalate if member %i is lost", (lost) => {
   expect(site.histories()).toEqual(ALL);
 });
 
-test.each([0, 1, 2])("member %i escalates an event that it has missed", (away) => {
+test.each(repeats([0, 1, 2]))("member %i escalates an event that it has missed", (away) => {
   const site = open(3);
   const member = site.sim.members[away];
   member.crash(false);
@@ -163,7 +164,7 @@ test.each([0, 1, 2])("member %i escalates an event that it has missed", (away) =
   member.start();
   wait(site, 2);
   for (const other of site.sim.members) if (other !== member) other.crash(false);
-  wait(site, 8);
+  wait(site, 10);
   expect(site.histories()).toEqual(ALL);
 });
 

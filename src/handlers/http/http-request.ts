@@ -1,0 +1,52 @@
+/** The description of a handler's HTTP request. */
+
+import type { RedirectPolicy } from "#clients/http.ts";
+import type { TlsSettings } from "../options/tls-settings.ts";
+import type { FollowUps } from "./follow-ups.ts";
+import type { ResponseRules } from "./http-outcome.ts";
+import type { ReceiverResponse } from "./response.ts";
+
+export interface HttpRequest extends ResponseRules {
+  readonly url: string;
+  /** See `Handler.receiver`. Each receiver has its own share of requests. The default is the URL. */
+  readonly receiver?: string;
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly body: string | Uint8Array<ArrayBuffer>;
+  /** The default is POST. */
+  readonly method?: "GET" | "PUT" | "PATCH";
+  readonly tls?: TlsSettings;
+  /** Chooses the proxy for a URL, or `false` for none. By default, the environment decides. */
+  proxy?(url: URL): ProxySettings | false;
+  /** The default is `keep-body`. */
+  readonly redirect?: RedirectPolicy;
+  /**
+   * Fetches the target of a 302 or 303 as the result of the request. With `strict`, the target of a
+   * 302 must be JSON, because anything else may be a sign-in that is not recognized.
+   */
+  readonly followsResult?: "lenient" | "strict";
+  /** For a response that is needed whole. */
+  readonly responseBytesMax?: number;
+  /** A rejection with this status counts as sent. */
+  readonly toleratedStatus?: number;
+  /**
+   * Secrets to redact from errors, in addition to those in the URL. A function is called only if
+   * there is an error.
+   */
+  readonly secrets?: readonly string[] | (() => readonly string[]);
+  /**
+   * Returns a simpler request to try after a permanent rejection. The chain of fallbacks must be
+   * finite.
+   */
+  fallback?(received: ReceiverResponse): HttpRequest | undefined;
+  /** Set on a fallback: the optional part that it lacks. */
+  readonly omits?: string;
+  /** Set on a request that the notification can do without: its name when a rejection is reported. */
+  readonly optionalStep?: string;
+  /** Called after a success. The results of the follow-up requests do not affect the outcome. */
+  onSuccess?(received: ReceiverResponse): FollowUps<HttpRequest>;
+}
+
+export interface ProxySettings {
+  readonly url: string;
+  readonly headers: Readonly<Record<string, string>>;
+}
