@@ -72,6 +72,8 @@ export class TopicTable {
   #watcher: StateWatcher | undefined;
   /** Called with each new state of any topic. */
   onState: (topic: string, state: EventState) => void = () => {};
+  /** Called with the recovery of an alert that has escalated until now. See `escalating.ts`. */
+  onEscalationEnd: (topic: string, recovery: EventState, level: Level) => void = () => {};
   /** True while a route's group has the alert with the labels of this level, or with its tags. */
   isGrouped: (topic: string, id: string, level?: Level) => boolean = () => false;
   /** Called before an alert's first state is stored. Returns its state in the deleted topic, if any. */
@@ -379,7 +381,10 @@ export class TopicTable {
     topic.counts[state.level]++;
     topic.states.set(state.id, state);
     if (state.escalating !== undefined) topic.escalating.add(state.id);
-    else if (previous?.escalating !== undefined) topic.escalating.delete(state.id);
+    else if (previous?.escalating !== undefined) {
+      topic.escalating.delete(state.id);
+      this.onEscalationEnd(topic.id, previous, previous.escalating.level);
+    }
     topic.beforeMerge.delete(state.id);
     this.#watcher?.(topic.id, state.id, state);
     this.onState(topic.id, state);

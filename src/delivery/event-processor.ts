@@ -1,6 +1,6 @@
 /** Processes an event on an owner: stores the alert's state, starts the trace, and routes it. */
 
-import { type AlertEvent, type EventState, stateOf, stateShownBy } from "#alert/event.ts";
+import { type AlertEvent, type EventState, eventOf, stateOf, stateShownBy } from "#alert/event.ts";
 import type { HistoryRecorder } from "#alert/history/recorder.ts";
 import { type Level, OK } from "#alert/level.ts";
 import type { EventOrder } from "#alert/ports.ts";
@@ -25,6 +25,9 @@ export class EventProcessor {
   constructor(context: DeliveryContext, deps: EventProcessorDeps) {
     this.#context = context;
     this.#deps = deps;
+    context.topics.onEscalationEnd = (topic, recovery, level) => {
+      if (context.ownership.isOwner(topic)) this.#show(eventOf(topic, recovery), level);
+    };
   }
 
   /** See `EventSink`. */
@@ -97,10 +100,15 @@ export class EventProcessor {
 
   #begin(event: AlertEvent, previousLevel: Level): void {
     if (event.isReminder === true) return;
-    this.#context.trace.begin(event, previousLevel);
-    this.#deps.history?.recordEvent(event, previousLevel);
+    // People see an alert as firing for as long as it escalates.
+    if (event.escalating === undefined) this.#show(event, previousLevel);
     // An event of an inline topic is counted in the topic that its script names.
     if (event.shownIn === undefined) this.#deps.raised?.(event, previousLevel);
+  }
+
+  #show(event: AlertEvent, previousLevel: Level): void {
+    this.#context.trace.begin(event, previousLevel);
+    this.#deps.history?.recordEvent(event, previousLevel);
   }
 
   #route(event: AlertEvent, previousLevel: Level, only?: readonly string[]): readonly string[] {

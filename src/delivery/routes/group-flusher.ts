@@ -226,7 +226,8 @@ export class GroupFlusher {
     for (const { alert, isNews, mutedBy, state } of others) {
       const step =
         alert.isFiring || mutedBy === NO_RECOVERIES ? mutedBy : mutedBy ? MUTED_RECOVERY : unsent;
-      if (isNews && step !== undefined)
+      // The history has no recovery yet while the alert escalates.
+      if (isNews && step !== undefined && state.escalating === undefined)
         this.#routeGroups.trace({ alert, state }, record.handler, step);
     }
   }

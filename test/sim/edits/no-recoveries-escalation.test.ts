@@ -177,6 +177,21 @@ test("an event that is acknowledged while it fires resolves at once", () => {
   expect(shown(site)).toEqual([OK]);
 });
 
+test("the timeline has the recovery only once the escalation is over", () => {
+  const site = open(1);
+  const timeline = () => site.call(async ({ alerts }) => alerts.reports.timeline("web", "a"));
+  spike(site);
+  wait(site, 1);
+  expect(timeline().changes).toMatchObject([{ level: CRITICAL }]);
+  // The link in a group's message covers only the alerts that its handler has sent.
+  expect(timeline().handlers).toContainEqual(
+    expect.objectContaining({ handler: "team/webhook-0", outcome: "told" }),
+  );
+  acknowledge(site);
+  wait(site, 7);
+  expect(timeline().changes).toMatchObject([{ level: CRITICAL }, { level: OK }]);
+});
+
 test("an event that is unacknowledged again escalates", () => {
   const site = open(1);
   spike(site);
