@@ -69,6 +69,11 @@ export interface AlertEvent {
    * True if the points come from a partitioned source, so that only one member raises the event.
    */
   readonly isDivided?: boolean;
+  /**
+   * Set if the event comes from periods that its rule had missed. Programs get each such event, and
+   * people one summary. An event for nobody only restores the alert's state.
+   */
+  readonly caughtUpFor?: "programs" | "people" | "nobody";
   /** The partition of the point that raised the event. It is known only within this process. */
   readonly part?: number | undefined;
   /** Set on a late event: the ID of the only handler that sends it. */

@@ -93,7 +93,8 @@ export class EventProcessor {
     const previousLevel = levels.of(event);
     if (!isTraced) this.#begin(event, previousLevel);
     // This member may not raise the event itself, but has to resolve the alert if the others are gone.
-    if (event.isDivided === true || event.resendTo === undefined)
+    // The retry of a caught-up alert is older than its recovery.
+    if (event.resendTo === undefined || (event.isDivided === true && !event.caughtUpFor))
       topics.merge(event.topic, stateOf(event));
     return this.#route(event, previousLevel, only);
   }

@@ -14,6 +14,7 @@ import { isSilentRecovery } from "#alert/synthetic-recovery.ts";
 import { MATCH_FALSE, NO_INTEGRATIONS } from "#alert/trace-reasons.ts";
 import { STAMPS_PER_MS } from "#lib/hybrid-clock.ts";
 import type { ActiveHandler } from "./active-handler.ts";
+import { awaitsSummary, isForOthers } from "./caught-up-events.ts";
 import type { DeliveryContext } from "./context.ts";
 import type { Deferrals } from "./deferrals.ts";
 import type { Dispatcher } from "./dispatcher.ts";
@@ -61,13 +62,16 @@ export class HandlerRouter {
     if (this.#context.routing.isRouted(event.topic)) {
       this.#context.routing.attachRotas(event.topic, event);
       this.#traceEmptyReceivers(event);
+      if (event.caughtUpFor === "people")
+        this.#context.routing.turns?.routeGroups.keepFiring(event);
       if (event.level !== previousLevel) this.#context.routing.turns?.traceChange(event);
     }
     const external: string[] = [];
     let internal: ActiveHandler[] | undefined;
     for (const handler of this.#context.registry.of(event.topic)) {
       const { id } = handler.identity;
-      if (handler.sendsRouteGroups) continue;
+      if (handler.sendsRouteGroups || isForOthers(event, handler)) continue;
+      if (event.caughtUpFor === "people" && this.#followsSummary(handler, event)) continue;
       if (handler.external && only?.includes(id) === false) continue;
       if (handler.routed && !this.#isRoutedTo(handler, handler.routed, event)) continue;
       if (!this.#getsTurn(handler, event, previousLevel)) continue;
@@ -77,6 +81,14 @@ export class HandlerRouter {
     this.#noteForDeleted(event, previousLevel);
     for (const handler of internal ?? []) this.#deps.dispatcher.sendInternal(handler, event);
     return external;
+  }
+
+  /** The reconciler sends the alert's state once the summary has been sent. */
+  #followsSummary({ log }: ActiveHandler, { id, level }: AlertEvent): boolean {
+    const record = log.records.get(id);
+    return (
+      record !== undefined && level < record.latest.level && awaitsSummary(this.#context, record)
+    );
   }
 
   /** A late event always gets its turn. The dispatcher decides then whether it is still due. */

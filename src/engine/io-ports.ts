@@ -17,6 +17,7 @@ import type { Point } from "#model/point.ts";
 import type { Series } from "#model/series.ts";
 import type { TickValue } from "#tick/environment.ts";
 import type { ScheduleSpec } from "./batches/batch-schedule.ts";
+import type { PeriodMark } from "./batches/period-marks.ts";
 import type { ActiveAlert } from "./prometheus/rule-report.ts";
 import type { BatchBegin } from "./receiver.ts";
 
@@ -110,16 +111,12 @@ export interface SourceQuery {
   source?(): SourceName | undefined;
 }
 
-/** The end of the last period that a rule has read. */
-export interface PeriodMark extends Time {
-  /** When the task was stopped, other than by a shutdown. */
-  readonly stoppedMs?: number;
-}
-
-/** The latest mark that any member has set for each query node of a cluster task. */
+/** What all members together have read, for each query node of a cluster task. */
 export interface PeriodMarks {
   get(task: string, node: string): PeriodMark | undefined;
   set(task: string, node: string, mark: PeriodMark): void;
+  /** False if another member that runs the task ranks higher, and so catches up for all. */
+  isFirstRunner(task: string): boolean;
 }
 
 export interface PromRange {

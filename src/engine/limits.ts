@@ -288,8 +288,32 @@ export const CATCH_UP_MS_MAX = 24 * 3_600_000;
 /** A period is skipped once it has failed this many times in a row while a later one was readable. */
 export const PERIOD_FAILURES_MAX = 3;
 
-/** A period whose result is partial is queried again for this long after its tick, in ms. */
-export const PARTIAL_RETRY_MS = 60_000;
+/** A rule keeps at most this many separate gaps to catch up on. */
+export const CATCH_UP_GAPS_MAX = 500;
+
+/** A round of catching up publishes what it has found after this time in ms, or this many events. */
+export const CATCH_UP_ROUND_MS = 300_000;
+export const CATCH_UP_EVENTS_MAX = 20_000;
+
+/** How often a rule with gaps checks whether it can read them, in ms. */
+export const GAP_CHECK_MS = 1_000;
+
+/** A member waits this long before it reads a gap, in ms, because another one may have read it. */
+export const PEER_MARKS_WAIT_MS = 3_000;
+
+/** After an outage of a source, shippers get this long to resend their rows, in ms. */
+export const RESEND_WAIT_MS_MIN = 30_000;
+export const RESEND_WAIT_MS_MAX = 300_000;
+
+/** Brief failures extend that wait at most this many times in a row. */
+export const RESEND_WAITS_MAX = 3;
+
+/** A retry that runs this long after its tick may miss rows that were overwritten, in ms. */
+export const LATE_RETRY_MS = 5_000;
+
+/** How far in the future a period is certain to have no rows, and how long its result is kept, in ms. */
+export const BASELINE_AHEAD_MS = 1_000 * 24 * 3_600_000;
+export const BASELINE_KEPT_MS = 60_000;
 
 /** A task that was disabled for longer than this does not catch up on that time, in ms. */
 export const RESUME_STOPPED_MS = 60_000;
@@ -300,5 +324,5 @@ export const CURSOR_AHEAD_MS_MAX = 60_000;
 /** How long a rule reports the periods that it has skipped, in ms. */
 export const SKIPPED_PERIODS_SHOWN_MS = 3_600_000;
 
-/** A rule that reads periods reports a lag of more than this, in ms. */
+/** A rule reports its gaps once it has been catching up for this long, in ms. */
 export const PERIOD_LAG_SHOWN_MS = 300_000;

@@ -22,8 +22,11 @@ import type {
 import type { Expression } from "#tick/syntax/ast.ts";
 import type { AlertStatus } from "./alert-node/alert-status.ts";
 import type { Inhibitors } from "./alert-node/inhibitors.ts";
+import type { Scrutiny } from "./alert-node/row-evidence.ts";
 import type { OutgoingBatch } from "./batches/batch-gate.ts";
+import type { PeriodCursor } from "./batches/period-cursor.ts";
 import type { QueryReport } from "./batches/query-report.ts";
+import type { TaskCatchUp } from "./batches/task-catch-up.ts";
 import type { PointFilter } from "./filters/point-filters.ts";
 import type { GroupCounts } from "./groups/group-counts.ts";
 import type { GroupState } from "./groups/group-state.ts";
@@ -112,6 +115,12 @@ export interface NodeContext {
   reportsQuery(report: QueryReport): void;
   /** The reports of the query nodes that feed this node. Call it after the task has started. */
   queriesAbove(): readonly QueryReport[];
+  /** Registers a query node that reads periods. Call it during `start`. */
+  catchesUp(cursor: PeriodCursor): TaskCatchUp;
+  /** True in a copy of the task, which reads other periods than the present. */
+  readonly isCopy: boolean;
+  /** Set while an alert node gets results that are not the complete present. */
+  scrutiny(): Scrutiny | undefined;
   /** Reports that a query was skipped or has failed, so that other members may know more. */
   missedInput(): void;
   /** True while other members may run the same task. */

@@ -300,6 +300,7 @@ export class SourceRunner {
 }
 
 class TimeoutError extends Error implements Retryable {
+  override name = "TimeoutError";
   readonly retryable: boolean;
 
   constructor(limitMs: number, retryable: boolean) {

@@ -35,6 +35,7 @@ export const POST: PropertySpec = {
 };
 
 export interface TestEngineOptions {
+  readonly periods?: EngineServices["periods"];
   readonly specs?: ReadonlyMap<string, AnyNodeSpec>;
   /** UDFs by name; their specs are in `specs` too. */
   readonly udfs?: ReadonlyMap<string, AnyNodeSpec>;
@@ -80,6 +81,7 @@ export class TestEngine {
       server: { hostname: "localhost", clusterId: "cluster", serverId: "server" },
       holdsDeadman: options.holdsDeadman === true,
       ...this.outside,
+      periods: options.periods,
       comparesHosts: options.comparesHosts === true,
       zoneOffsetMs: (ms) => options.zoneOffsetMs?.(ms) ?? 0,
       taskFailed: (task, error) => {

@@ -11,8 +11,9 @@ import {
   runPrepared,
   serverTimeoutMs,
 } from "./dialect.ts";
+import type { SqlRequest } from "./driver.ts";
 import { firstKeyword, type Parameter, withPlaceholders } from "./placeholders.ts";
-import { type ReadOffsets, SessionZone } from "./session-zone.ts";
+import { formatOffset, type ReadOffsets, SessionZone } from "./session-zone.ts";
 
 const TYPES: ColumnTypes = {
   // bigint, oid and numeric
@@ -30,7 +31,23 @@ function setZone(zone: string): string {
   if (zone === "database") return "";
   // As a string, an offset would have the sign of POSIX, which is positive in the west.
   const value = /^[+-]/.test(zone) ? `INTERVAL '${zone}' HOUR TO MINUTE` : `'${zone}'`;
-  return `; SET LOCAL TIME ZONE ${value}`;
+  return `SET LOCAL TIME ZONE ${value}`;
+}
+
+/**
+ * PostgreSQL reads a repeated wall-clock time as its second occurrence, so a column without a zone
+ * has no rows for the first one. Such a period therefore runs at the fixed offset of its end.
+ */
+async function fixRepeatedHour(
+  connection: ReservedSQL,
+  zone: SessionZone,
+  { start, stop }: SqlRequest,
+): Promise<void> {
+  await zone.load([start.ms, stop.ms - 1, stop.ms]);
+  if (!zone.endsInRepeatedHour(start.ms, stop.ms)) return;
+  // The end of a period is exclusive.
+  const offsetMs = zone.offsetAt(stop.ms - 1);
+  await connection.unsafe(setZone(formatOffset(offsetMs)));
 }
 
 export const postgres: Dialect = {
@@ -45,9 +62,10 @@ export const postgres: Dialect = {
     const parameters = bound.map((name) => new Date(request[name].ms).toISOString());
     // A cursor is otherwise planned for reading only its first tenth.
     await connection.unsafe(
-      `BEGIN READ ONLY; SET LOCAL statement_timeout = ${serverTimeoutMs(access)}; SET LOCAL cursor_tuple_fraction = 1${setZone(access.timeZone)}`,
+      `BEGIN READ ONLY; SET LOCAL statement_timeout = ${serverTimeoutMs(access)}; SET LOCAL cursor_tuple_fraction = 1; ${setZone(access.timeZone)}`,
     );
     const zone = access.timeZone === "UTC" ? undefined : new SessionZone(offsetsOf(connection));
+    if (zone !== undefined && bound.length > 0) await fixRepeatedHour(connection, zone, request);
     if (firstKeyword(text, false) === "SHOW") {
       yield* pagesOf(await runPrepared(connection, text, parameters), TYPES, request, zone);
       return;

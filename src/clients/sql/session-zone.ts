@@ -57,6 +57,12 @@ export class SessionZone {
     });
   }
 
+  /** True if the range ends in the first of two repeated hours, or reaches from it into the second. */
+  endsInRepeatedHour(startMs: number, stopMs: number): boolean {
+    const { after, before, changeMs } = this.#around(stopMs);
+    return startMs < changeMs && Math.abs(stopMs - changeMs) < before - after;
+  }
+
   /** A repeated time means its second occurrence, as in PostgreSQL, unless that is still to come. */
   instantOf(wallMs: number, nowMs: number): number {
     const { after, before, changeMs } = this.#around(wallMs);

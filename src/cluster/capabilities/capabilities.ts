@@ -102,6 +102,7 @@ export const CAPABILITIES: readonly (string | readonly string[])[] = [
   "cron zone",
   "overload alerts",
   ["node queryProm.alignAt", "node queryProm.header", "node queryProm.tenant"],
+  ["node queryProm.noCatchUp", "node querySQL.noCatchUp"],
 ];
 
 /**

@@ -54,7 +54,11 @@ export function openPlacement(
   registry.count("cluster_tasks", () => ({ ...table.counters(), ...runners.counters() }));
   const dutyTimes = registry.add(new LastRunTimes(member));
   const isShared = (task: string): boolean => Boolean(table.get(taskKey(task)));
-  const periods = registry.add(new SharedPeriods({ ...member, isShared }));
+  const isFirstRunner = (task: string): boolean => {
+    const [first] = runners.runners(task);
+    return first === undefined || first.id === runners.present().self.id;
+  };
+  const periods = registry.add(new SharedPeriods({ ...member, isShared, isFirstRunner }));
   registry.handoffs.push(async () => void periods.flush());
   return {
     table,

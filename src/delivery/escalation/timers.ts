@@ -25,7 +25,9 @@ export function startEscalation(
   receivedMs: number = context.clock.now().ms,
 ): void {
   const since = incidentStart(context, event);
-  const passedMs = Math.max(0, event.time.ms - lineStart(context, record, event, since).ms);
+  // Nobody could have responded to a caught-up alert before now.
+  const startMs = event.caughtUpFor ? event.time.ms : lineStart(context, record, event, since).ms;
+  const passedMs = Math.max(0, event.time.ms - startMs);
   const { sent } = record;
   const sinceMs = receivedMs - passedMs;
   const began = event.expiry?.isAfterHold ? event.time : since;

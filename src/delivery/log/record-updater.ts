@@ -16,6 +16,7 @@ import { isSilentRecovery } from "#alert/synthetic-recovery.ts";
 import { STAMPS_PER_MS } from "#lib/hybrid-clock.ts";
 import type { Completion } from "#ownership/contract.ts";
 import type { ActiveHandler } from "../active-handler.ts";
+import { awaitsSummary } from "../caught-up-events.ts";
 import type { DeliveryContext } from "../context.ts";
 import { stateFor } from "../escalation/silent-recoveries.ts";
 import { startEscalation } from "../escalation/timers.ts";
@@ -147,6 +148,7 @@ export class RecordUpdater {
     const state = stateFor(this.#context, record);
     if (state === undefined) return undefined;
     if (state.level === OK && state.noRecoveries && this.isUnsent(record)) return undefined;
+    if (state.level < record.latest.level && awaitsSummary(this.#context, record)) return undefined;
     const { level, time } = record.latest;
     if (state.level !== level) return isLater(time, state.time) ? undefined : state;
     if (record.escalation && hasRefired(record, state)) return state;

@@ -22,7 +22,10 @@ import { type AlertInstance, instanceOf, isFiringAt } from "./alert-instances.ts
 import { hashOf } from "./group-entry.ts";
 import { groupFlushes, lastFirings } from "./group-tables.ts";
 
-/** With `.noRecoveries()`: the last firing state, and when this member saw the alert fire. */
+/**
+ * With `.noRecoveries()`, or for a caught-up alert: the last firing state, and when this member saw
+ * the alert fire.
+ */
 interface LastFiring {
   readonly state: EventState;
   readonly sinceMs: number;

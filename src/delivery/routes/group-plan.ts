@@ -180,9 +180,10 @@ export function alertsOf(
       current.changedMs > coveredMs && (isAlone || dataTimeOf(latest).ms >= entry.sentMs);
     // An incident that gets no recovery message is sent as firing, even if it is already over.
     const { lastFiring } = current;
+    // So is a caught-up alert, whose data time is always old.
+    const isCaughtUp = !current.isFiring && lastFiring && !lastFiring.state.noRecoveries;
     const isUnsent =
-      isSilent(latest) &&
-      isFresh &&
+      (isCaughtUp || (isSilent(latest) && isFresh)) &&
       flags !== FIRING &&
       lastFiring &&
       lastFiring.sinceMs > coveredMs;

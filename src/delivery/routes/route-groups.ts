@@ -1,6 +1,12 @@
 /** Keeps the groups of routes and their records in step with the topic and the configuration. */
 
-import { dataTimeOf, type EventState, RULES_TOPIC } from "#alert/event.ts";
+import {
+  type AlertEvent,
+  dataTimeOf,
+  type EventState,
+  RULES_TOPIC,
+  stateOf,
+} from "#alert/event.ts";
 import { FIRING_LEVELS, OK } from "#alert/level.ts";
 import { RECOVERED_KEPT_MS } from "#alert/limits.ts";
 import type { OpenIntegration } from "#alert/tables/deleted-alerts.ts";
@@ -94,6 +100,14 @@ export class RouteGroups {
         if (this.#isActive(one, state) && groups.place(one, state))
           this.#context.buffer.schedule("now");
       }
+    }
+  }
+
+  /** Makes the groups send the summary of a caught-up alert, although it resolves before their flush. */
+  keepFiring(summary: AlertEvent): void {
+    for (const alert of this.grouped(summary.topic, summary.id, summary)) {
+      if (alert.isFiring && (alert.level ?? summary.level) === summary.level)
+        alert.lastFiring = { state: stateOf(summary), sinceMs: alert.changedMs };
     }
   }
 

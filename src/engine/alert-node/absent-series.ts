@@ -90,8 +90,8 @@ export class AbsentSeries {
     const query = task.type === "batch" ? sourceQueryOf(definition) : undefined;
     if (query === undefined || (mode === undefined && !query.omitsHealthy)) return undefined;
     const absent = new AbsentSeries(query, events, task.id, mode ?? "resolve");
-    // Replays and backtests must not write to the database.
-    if (taskMaster === "main" && query.writesTo !== undefined) {
+    // Replays, backtests and missed periods must not write to the database.
+    if (taskMaster === "main" && !context.isCopy && query.writesTo !== undefined) {
       absent.#writeAlerts = services.queries.alertSeries?.(query.writesTo);
     }
     return absent;

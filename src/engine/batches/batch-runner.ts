@@ -2,7 +2,7 @@
  * Runs the queries of one source node on its schedule, one at a time, and feeds the results into
  * the task.
  *
- * A rule that reads periods runs every tick (`every-period.ts`). For other rules, one tick can wait
+ * A rule that reads periods has its own scheduler (`present-periods.ts`). For other rules, one tick can wait
  * for a running query, and further ticks are skipped and counted. If the database did not respond,
  * their query is retried until the next tick, so a daily check survives a database restart. Each
  * of their series becomes a batch as soon as it is complete, so the whole result is never buffered,
@@ -11,36 +11,29 @@
 
 import type { Cancel } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
-import type { DurationNs } from "#lib/int64.ts";
 import type { LogFields } from "#lib/log.ts";
 import type { Time } from "#lib/time.ts";
-import { MINUTE_MS } from "#lib/time-units.ts";
 import { setsMissingData } from "../alert-node/alert-options.ts";
 import { groupSeries } from "../groups/series-edit.ts";
 import {
   type QueryStatus,
   type ResultSeries,
-  type Retryable,
   SourceError,
   type SourceName,
   type SourceQuery,
   type TakeSeries,
 } from "../io-ports.ts";
-import {
-  PERIOD_LAG_SHOWN_MS,
-  QUERY_RETRY_FIRST_MS,
-  QUERY_RETRY_MAX_MS,
-  SKIPPED_PERIODS_SHOWN_MS,
-} from "../limits.ts";
+import { QUERY_RETRY_FIRST_MS, QUERY_RETRY_MAX_MS } from "../limits.ts";
 import type { Counter, NodeContext } from "../node.ts";
 import type { Evaluation } from "../prometheus/rule-report.ts";
 import { ForwardingNode, type NodeInput } from "../receiver.ts";
 import type { OutgoingBatch } from "./batch-gate.ts";
 import { BatchGroups } from "./batch-groups.ts";
 import { makeSchedule, type Schedule, type ScheduleSpec, sharedPhaseOf } from "./batch-schedule.ts";
-import { EveryPeriod, type PeriodReader } from "./every-period.ts";
-import { PeriodCursor } from "./period-cursor.ts";
-import type { QueryReport } from "./query-report.ts";
+import { MissedPeriods } from "./missed-periods.ts";
+import { PeriodCursor, type PeriodSpec } from "./period-cursor.ts";
+import { PresentPeriods } from "./present-periods.ts";
+import { isRetryable, type QueryReport, type ReadOptions } from "./query-report.ts";
 
 /** One execution of a query. */
 export interface BatchQuery {
@@ -59,10 +52,10 @@ export interface BatchPlan {
   readonly byName: boolean;
   readonly open: SourceQuery;
   readonly census?: QueryReport["census"];
-  /** Set if each query reads only its own period, which ends `offset` before its tick. */
-  readonly periods?: { readonly offset: DurationNs } | undefined;
-  /** The query for a tick. */
-  queryAt(tick: Time): BatchQuery;
+  /** Set if each query reads only its own period. */
+  readonly periods?: PeriodSpec | undefined;
+  /** The query for a tick. See `ReadOptions` for `until`. */
+  queryAt(tick: Time, until?: Time): BatchQuery;
 }
 
 /** The rest of a period's result. */
@@ -73,7 +66,8 @@ interface Delivery {
 
 const PARTIAL = "the answer is partial: no alert ends because of what it lacks";
 
-export class BatchRunner extends ForwardingNode implements PeriodReader, QueryReport {
+export class BatchRunner extends ForwardingNode implements QueryReport {
+  isDoubtful = false;
   error: SourceError | undefined;
   readonly ticks = { answered: 0, missed: 0 };
   readonly #context: NodeContext;
@@ -86,9 +80,9 @@ export class BatchRunner extends ForwardingNode implements PeriodReader, QueryRe
   readonly #skipped: Counter;
   readonly #endsResults: boolean;
   readonly #cursor: PeriodCursor | undefined;
-  readonly #periods: EveryPeriod | undefined;
+  readonly #present: PresentPeriods | undefined;
+  readonly #missed: MissedPeriods | undefined;
   #delivery: Delivery | undefined;
-  #lastSkip: { readonly message: string; readonly atMs: number } | undefined;
   #runningSinceMs: number | undefined;
   /** False once a result is complete, until a query fails or its result may lack series. */
   #isIncomplete = true;
@@ -114,8 +108,16 @@ export class BatchRunner extends ForwardingNode implements PeriodReader, QueryRe
     this.#batches = context.counter("batches_queried");
     this.#points = context.counter("points_queried");
     this.#skipped = context.counter("ticks_skipped");
-    this.#cursor = plan.periods && new PeriodCursor(plan.schedule, plan.periods.offset, context);
-    this.#periods = this.#cursor && new EveryPeriod(this.#cursor, this, context);
+    if (plan.periods !== undefined && !context.isCopy) {
+      const cursor = new PeriodCursor(plan.schedule, plan.periods, context);
+      const deps = { cursor, context, catchUp: context.catchesUp(cursor) };
+      const countSkipped = (ticks: number): void => {
+        this.#skipped.value += ticks;
+      };
+      this.#cursor = cursor;
+      this.#missed = new MissedPeriods({ ...deps, countSkipped });
+      this.#present = new PresentPeriods({ ...deps, missed: this.#missed, reader: this });
+    }
     context.reportsQuery(this);
     context.onStart(() => this.#start());
     context.onStop(() => this.#stop.abort(new Error("the task was stopped")));
@@ -144,8 +146,8 @@ export class BatchRunner extends ForwardingNode implements PeriodReader, QueryRe
     const { clock, random, queries } = this.#context.services;
     const after = (ms: number, run: () => void): Cancel => this.#context.after(ms, run);
     const delayMs = queries.jitterMs > 0 ? random.float() * queries.jitterMs : 0;
-    if (this.#periods !== undefined) {
-      void this.#periods.run(delayMs);
+    if (this.#present !== undefined) {
+      void this.#present.run(delayMs);
       return;
     }
     const sharedPhase = (): number | undefined => sharedPhaseOf(this.#context);
@@ -205,7 +207,7 @@ export class BatchRunner extends ForwardingNode implements PeriodReader, QueryRe
   /** Runs the query. Returns true if it failed and can be retried. */
   async #query(tick: Time, isFirst: boolean): Promise<boolean> {
     const { value: before } = this.#batches;
-    const error = await this.#evaluate(tick, isFirst, async (ask, signal) => {
+    const error = await this.#evaluate(tick, { countsError: isFirst }, async (ask, signal) => {
       await ask.run((series) => this.#send(this.#batchOf(series, ask, tick)), signal);
       this.#finishQuery(ask);
     });
@@ -213,18 +215,13 @@ export class BatchRunner extends ForwardingNode implements PeriodReader, QueryRe
     return isRetryable(error) && this.#batches.value === before;
   }
 
-  /** See `PeriodReader`. */
-  async read(
-    tick: Time,
-    { countsError, takesPartial }: Parameters<PeriodReader["read"]>[1],
-    delivered: (isWhole: boolean) => void,
-  ): Promise<boolean> {
-    let isDelivered = false;
-    await this.#evaluate(tick, countsError, async (ask, signal) => {
+  async read(tick: Time, options: ReadOptions): Promise<unknown> {
+    return this.#evaluate(tick, options, async (ask, signal) => {
       const result: ResultSeries[] = [];
       await ask.run(async (series) => void result.push(series), signal);
-      const end = ask.end?.();
-      if (end?.isWhole === false && !takesPartial) return this.#recordStatus(end);
+      const status = ask.end?.() ?? { isWhole: true, remarks: [] };
+      this.isDoubtful = await options.admit(status, result.length === 0);
+      signal.throwIfAborted();
       result.reverse();
       this.#delivery = {
         next: () => {
@@ -233,15 +230,19 @@ export class BatchRunner extends ForwardingNode implements PeriodReader, QueryRe
         },
         end: () => {
           this.#finishQuery(ask);
-          delivered(end?.isWhole !== false);
-          isDelivered = true;
+          options.delivered?.();
         },
       };
       for (let batch = this.#nextBatch(); batch; batch = this.#nextBatch()) await this.#send(batch);
       // A batch of another query may be in progress.
-      await new Promise<void>((ended) => this.#context.resume(() => ended(this.#endDelivery())));
+      const { promise, resolve } = Promise.withResolvers<void>();
+      const stopped = (): void => resolve();
+      signal.throwIfAborted();
+      signal.addEventListener("abort", stopped);
+      this.#context.resume(() => resolve(this.#endDelivery()));
+      await promise;
+      signal.removeEventListener("abort", stopped);
     });
-    return isDelivered;
   }
 
   #nextBatch(): OutgoingBatch | undefined {
@@ -254,7 +255,6 @@ export class BatchRunner extends ForwardingNode implements PeriodReader, QueryRe
     delivery?.end();
   }
 
-  /** See `PeriodReader`. */
   async canRead(tick: Time): Promise<boolean> {
     const ask = this.#plan.queryAt(tick);
     return ask
@@ -265,18 +265,10 @@ export class BatchRunner extends ForwardingNode implements PeriodReader, QueryRe
       );
   }
 
-  /** See `PeriodReader`. */
-  reportSkipped(count: number, message: string): void {
-    this.#skipped.value += count;
-    this.ticks.missed += count;
-    this.#context.error("periods were not evaluated", `the query ${message}`);
-    this.#lastSkip = { message, atMs: this.#context.services.clock.monoMs() };
-  }
-
   /** Runs one query, and records its outcome. Returns its error. */
   async #evaluate(
     tick: Time,
-    countsError: boolean,
+    { countsError = false, until }: Pick<ReadOptions, "countsError" | "until">,
     work: (ask: BatchQuery, signal: AbortSignal) => Promise<void>,
   ): Promise<unknown> {
     const { signal } = this.#stop;
@@ -285,12 +277,12 @@ export class BatchRunner extends ForwardingNode implements PeriodReader, QueryRe
     this.#runningSinceMs = sinceMs;
     let [failure, cause]: [string, unknown] = ["", undefined];
     try {
-      const ask = this.#plan.queryAt(tick);
+      const ask = this.#plan.queryAt(tick, until);
       this.#context.log("debug", "starting next batch query", ask.describe());
       await work(ask, signal);
       this.#context.setFailure(undefined);
     } catch (error) {
-      if (signal.aborted) return undefined;
+      if (signal.aborted) return error;
       [failure, cause] = [errorMessage(error), error];
       this.#isIncomplete = true;
       this.error = error instanceof SourceError ? error : undefined;
@@ -318,7 +310,8 @@ export class BatchRunner extends ForwardingNode implements PeriodReader, QueryRe
     const end = ask.end?.() ?? this.#defaultEnd(ask);
     this.#recordStatus(end ?? { isWhole: true, remarks: [] });
     if (end?.isWhole !== false) this.ticks.answered++;
-    if (end?.isWhole && !end.isWarmingUp)
+    // A copy has no alerts that a missing series could resolve too early.
+    if (end && (this.#context.isCopy || (end.isWhole && !end.isWarmingUp)))
       this.#context.resume(() => this.endResult(end.ms, end.ns));
   }
 
@@ -364,15 +357,12 @@ export class BatchRunner extends ForwardingNode implements PeriodReader, QueryRe
   }
 
   get periodProblem(): string {
-    const lagMs = this.#isIncomplete ? 0 : (this.#periods?.lagMs ?? 0);
-    if (lagMs > PERIOD_LAG_SHOWN_MS) return `is ${Math.floor(lagMs / MINUTE_MS)} minutes behind`;
-    const { message = "", atMs = 0 } = this.#lastSkip ?? {};
-    return this.#context.services.clock.monoMs() - atMs < SKIPPED_PERIODS_SHOWN_MS ? message : "";
+    return this.#missed?.problem ?? "";
   }
 
   /** A query is late once it has run for longer than the previous one. */
   get isBlind(): boolean {
-    if (this.#isIncomplete || this.#periods?.isBehind) return true;
+    if (this.#isIncomplete || this.isDoubtful) return true;
     if (this.#runningSinceMs === undefined) return false;
     const runsMs = this.#context.services.clock.monoMs() - this.#runningSinceMs;
     return runsMs > 1000 * (this.#last?.seconds ?? 0);
@@ -386,6 +376,3 @@ export class BatchRunner extends ForwardingNode implements PeriodReader, QueryRe
     this.#cursor?.recordStop();
   }
 }
-
-const isRetryable = (error: unknown): boolean =>
-  error instanceof Error && (error as Partial<Retryable>).retryable === true;

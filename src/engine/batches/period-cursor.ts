@@ -1,52 +1,73 @@
 /**
- * The position of a rule that must read every period. Each tick follows from the previous one, so
- * periods meet exactly, however late they run. The position is saved with the task, and shared with
- * the other members for a failover.
+ * The position of a rule that reads periods: its last tick, and the gaps that no result has covered.
+ * Each tick follows from an earlier one, so periods meet exactly, however late they run. What was
+ * read is saved with the task, and shared with the other members.
+ *
+ * Times are the ends of periods in Unix ms rather than ticks, so that a new offset leaves no gap.
  */
 
-import { Type } from "@sinclair/typebox";
 import { decoder } from "#lib/decoder.ts";
-import { type DurationNs, neg } from "#lib/int64.ts";
-import { addDuration, type Time } from "#lib/time.ts";
+import type { DurationNs } from "#lib/int64.ts";
+import type { Time } from "#lib/time.ts";
 import { timerMs } from "../calls.ts";
-import type { PeriodMark } from "../io-ports.ts";
 import {
+  CATCH_UP_GAPS_MAX,
   CATCH_UP_MS_MAX,
   CATCH_UP_PERIODS_MAX,
   CURSOR_AHEAD_MS_MAX,
-  RESUME_STOPPED_MS,
 } from "../limits.ts";
 import type { NodeContext } from "../node.ts";
 import { type ScheduleSpec, sharedPhaseOf, type TickTimes, tickTimes } from "./batch-schedule.ts";
+import {
+  endOf,
+  isExpired,
+  markOf,
+  mergeMarks,
+  type PeriodMark,
+  PeriodMarkSchema,
+  type Span,
+  spansOf,
+  unionOf,
+} from "./period-marks.ts";
+import type { RowCounts } from "./row-counts.ts";
 
-const Float = Type.Number();
-const readMark = decoder<PeriodMark>(
-  Type.Object({ ms: Float, ns: Float, stoppedMs: Type.Optional(Float) }),
-);
+const readMark = decoder<PeriodMark>(PeriodMarkSchema);
 
-/** Ticks that are not evaluated. Their periods end after `from`, and no later than `to`. */
-export interface SkippedPeriods {
-  readonly from: Time;
-  readonly to: Time;
-  readonly count: number;
+/** Describes a query that reads only its own period. */
+export interface PeriodSpec {
+  /** A period ends this long before its tick. */
+  readonly offset: DurationNs;
+  /** The length of a period, or 0 if it is not known. */
+  readonly widthMs: number;
+  /** False with `.noCatchUp()`. */
+  readonly catchesUp: boolean;
+  readonly counts: RowCounts;
 }
 
 export class PeriodCursor {
+  /** The end of the last period that was evaluated as the present. */
+  lastMs: number;
+  /** See `PeriodMark`. */
+  downMs: number | undefined;
+  /** True if the last result has withheld a change, so that its tick has to be read again. */
+  isUndecided = false;
+  readonly spec: PeriodSpec;
+  readonly everyMs: number;
   readonly #context: NodeContext;
   readonly #times: TickTimes;
-  readonly #everyMs: number;
-  readonly #offset: DurationNs;
-  /** The last tick that was evaluated or skipped. */
-  #last: Time;
+  readonly #offsetMs: number;
+  #read: readonly Span[];
   #saved: PeriodMark | undefined;
   #stoppedMs: number | undefined;
 
-  constructor(schedule: ScheduleSpec, offset: DurationNs, context: NodeContext) {
+  constructor(schedule: ScheduleSpec, spec: PeriodSpec, context: NodeContext) {
+    this.spec = spec;
     this.#context = context;
     this.#times = tickTimes(schedule);
-    this.#everyMs = timerMs(schedule.every);
-    this.#offset = offset;
-    this.#last = { ms: context.services.clock.now().ms, ns: 0 };
+    this.everyMs = schedule.cron === "" ? Math.max(1, Math.floor(timerMs(schedule.every))) : 0;
+    this.#offsetMs = Math.round(Number(spec.offset) / 1e6);
+    this.lastMs = this.nowMs;
+    this.#read = [[this.lastMs, this.lastMs]];
     context.saved({
       save: () => this.#mark(),
       load: (saved) => {
@@ -55,75 +76,155 @@ export class PeriodCursor {
     });
   }
 
-  /** Continues after the last period that this member or another one has read. */
-  start(): void {
-    const { services, task, definition } = this.#context;
-    const nowMs = services.clock.now().ms;
-    const [latest] = [this.#saved, services.periods?.get(task.id, definition.name)]
-      .filter((mark) => mark !== undefined)
-      .sort((a, b) => b.ms - a.ms);
-    if (latest !== undefined && nowMs - (latest.stoppedMs ?? nowMs) <= RESUME_STOPPED_MS)
-      this.#last = addDuration(latest.ms, latest.ns, this.#offset);
-    this.#share();
-    this.#context.saveSoon();
+  /** The end of a period whose tick is now. */
+  get nowMs(): number {
+    return this.#context.services.clock.now().ms - this.#offsetMs;
   }
 
-  /** An edit stops a task only briefly. A task that stays disabled owes no periods for that time. */
+  tickOf(stopMs: number): Time {
+    return { ms: stopMs + this.#offsetMs, ns: 0 };
+  }
+
+  stopOf(tick: Time): number {
+    return tick.ms - this.#offsetMs;
+  }
+
+  /** Continues after the last period that this member or another one has read. */
+  start(): void {
+    const wallMs = this.#context.services.clock.now().ms;
+    const [saved, shared] = [this.#saved, this.#shared()];
+    const mark = saved && shared ? mergeMarks(saved, shared, wallMs) : (saved ?? shared);
+    if (mark !== undefined) {
+      const isOver = isExpired(mark, wallMs);
+      this.#read = isOver ? [[0, this.lastMs]] : spansOf(mark);
+      this.downMs = isOver ? undefined : mark.downMs;
+      this.lastMs = isOver ? this.lastMs : Math.max(endOf(this.#read), mark.doubtfulMs ?? 0);
+    }
+    this.save();
+  }
+
   recordStop(): void {
     this.#stoppedMs = this.#context.services.clock.now().ms;
     this.#share();
   }
 
-  /** A member that the task has moved away from marks it as stopped, although it still runs here. */
-  renewMark(): void {
-    const { services, task, definition } = this.#context;
-    const mark = services.periods?.get(task.id, definition.name);
-    if (mark === undefined || mark.stoppedMs !== undefined) this.#share();
+  /** Takes over what the other members have read, and follows a clock that was set back. */
+  refresh(): void {
+    const [mark, nowMs] = [this.#shared(), this.nowMs];
+    const isRunning = mark !== undefined && mark.stoppedMs === undefined;
+    if (mark !== undefined && !isExpired(mark, this.#context.services.clock.now().ms)) {
+      const spans = spansOf(mark);
+      if (endOf(spans) <= nowMs + CURSOR_AHEAD_MS_MAX) this.#read = unionOf(this.#read, spans);
+    }
+    if (this.lastMs > nowMs + CURSOR_AHEAD_MS_MAX) {
+      this.lastMs = nowMs;
+      this.#read = [[0, nowMs]];
+    }
+    // A member that the task has moved away from marks it as stopped, although it still runs here.
+    if (!isRunning) this.#share();
   }
 
-  /** The tick after `tick`, by default the oldest that is owed. It may be in the future. */
-  next(tick = this.#last): Time | undefined {
-    return this.#times(tick, sharedPhaseOf(this.#context));
+  /** The end of the period that follows. It is infinite if the schedule has ended. */
+  next(stopMs: number): number {
+    const tick = this.#times(this.tickOf(stopMs), sharedPhaseOf(this.#context));
+    return tick === undefined ? Infinity : Math.max(stopMs + 1, this.stopOf(tick));
   }
 
-  /** Records that `tick` needs no further query. */
-  advance(tick: Time): void {
-    this.#last = tick;
+  /** The last end of a period after `afterMs` that is not later than `limitMs`, if there is one. */
+  newest(afterMs: number, limitMs: number): number | undefined {
+    let stopMs = this.next(afterMs);
+    if (stopMs > limitMs) return undefined;
+    if (this.everyMs > 0) return limitMs - ((limitMs - stopMs) % this.everyMs);
+    // Computing the times of a cron schedule is slow, so the search begins near the limit.
+    for (let backMs = 1_000; limitMs - backMs > stopMs; backMs *= 8) {
+      const nearMs = this.next(limitMs - backMs);
+      if (nearMs <= limitMs) stopMs = nearMs;
+    }
+    for (let nextMs = this.next(stopMs); nextMs <= limitMs; nextMs = this.next(nextMs))
+      stopMs = nextMs;
+    return stopMs;
+  }
+
+  /** The number of ticks in a span. The ticks of a cron schedule count as one. */
+  count([fromMs, toMs]: Span): number {
+    return this.everyMs > 0 ? Math.round((toMs - fromMs) / this.everyMs) : 1;
+  }
+
+  /** Records a result of the present. An incomplete result leaves its period to be read again. */
+  advance(stopMs: number, isComplete: boolean): void {
+    const beforeMs = this.next(this.lastMs) === stopMs ? this.lastMs : stopMs;
+    this.lastMs = stopMs;
+    if (!this.spec.catchesUp) this.cover([[0, stopMs]]);
+    else if (isComplete) this.cover([[Math.min(beforeMs, stopMs - this.widthMs), stopMs]]);
+    else this.#share();
+  }
+
+  get widthMs(): number {
+    return Math.max(this.spec.widthMs, this.everyMs);
+  }
+
+  /** Records that these spans need no further query. */
+  cover(spans: readonly Span[]): void {
+    this.#read = unionOf(this.#read, spans);
     this.#share();
   }
 
-  /** The time between the previous tick and `tick`, shifted by the offset. */
-  periodOf(tick: Time): SkippedPeriods {
-    return { from: this.#stopOf(this.#last), to: this.#stopOf(tick), count: 1 };
+  /** The spans up to the last tick that no result has covered, oldest first. */
+  gaps(): readonly Span[] {
+    return this.#read.flatMap(([, fromMs], i): Span[] => {
+      const toMs = Math.min(this.#read[i + 1]?.[0] ?? Infinity, this.lastMs);
+      return fromMs < toMs ? [[fromMs, toMs]] : [];
+    });
   }
 
-  /** Skips the ticks that are too old to catch up on, and follows a clock that was set back. */
-  bound(now: Time): SkippedPeriods | undefined {
-    if (this.#last.ms > now.ms + CURSOR_AHEAD_MS_MAX) this.advance({ ms: now.ms, ns: 0 });
-    const spanMs = Math.min(CATCH_UP_MS_MAX, CATCH_UP_PERIODS_MAX * this.#everyMs || Infinity);
-    const oldestMs = now.ms - Math.max(spanMs, CURSOR_AHEAD_MS_MAX);
-    if (this.#last.ms >= oldestMs) return undefined;
-    const first = this.next();
-    if (first === undefined || first.ms > oldestMs) return undefined;
-    // A cron schedule is not counted, because computing each of its times is slow.
-    const more = this.#everyMs > 0 ? Math.floor((oldestMs - first.ms) / this.#everyMs) : 0;
-    const last =
-      this.#everyMs > 0
-        ? { ms: first.ms + Math.round(more * this.#everyMs), ns: first.ns }
-        : { ms: oldestMs, ns: 0 };
-    const skipped = { ...this.periodOf(last), count: more + 1 };
-    this.advance(last);
-    return skipped;
+  /**
+   * Splits a gap into the parts that one period each covers. Overlapping periods are left out, unless
+   * the rule `needsEveryTick`. A part without `stopMs` lies between two periods, so no query reads it.
+   */
+  *periodsOf(
+    [firstMs, endMs]: Span,
+    needsEveryTick: boolean,
+  ): Generator<{ readonly span: Span; readonly stopMs?: number }> {
+    const widthMs = this.widthMs;
+    for (let fromMs = firstMs; fromMs < endMs; ) {
+      const limitMs = Math.min(fromMs + widthMs, this.next(endMs - 1), this.lastMs);
+      const stopMs =
+        (needsEveryTick ? undefined : this.newest(fromMs, limitMs)) ?? this.next(fromMs);
+      const span: Span = [fromMs, Math.min(stopMs, endMs)];
+      const isUseful = stopMs <= endMs || (stopMs - widthMs < endMs && stopMs <= this.lastMs);
+      yield isUseful ? { span, stopMs } : { span };
+      fromMs = span[1];
+    }
   }
 
-  #stopOf({ ms, ns }: Time): Time {
-    return addDuration(ms, ns, neg(this.#offset));
+  /** Gives up the gaps that exceed the limits of catching up, and returns them. */
+  dropOld(): readonly Span[] {
+    const gaps = this.gaps();
+    const spanMs = this.everyMs > 0 ? CATCH_UP_PERIODS_MAX * this.widthMs : Infinity;
+    const ageMs = Math.max(Math.min(CATCH_UP_MS_MAX, spanMs), CURSOR_AHEAD_MS_MAX);
+    const oldestMs = Math.max(this.lastMs - ageMs, gaps.at(-CATCH_UP_GAPS_MAX - 1)?.[1] ?? 0);
+    const dropped = gaps.flatMap(([fromMs, toMs]): Span[] => {
+      const untilMs = fromMs < oldestMs ? this.newest(fromMs, oldestMs) : undefined;
+      return untilMs === undefined ? [] : [[fromMs, Math.min(toMs, untilMs)]];
+    });
+    if (dropped.length > 0) this.cover(dropped);
+    return dropped;
   }
 
-  /** It holds the end of the period instead of the tick, so that a new offset leaves no gap. */
+  /** For a change that must survive a crash. */
+  save(): void {
+    this.#share();
+    this.#context.saveSoon();
+  }
+
   #mark(): PeriodMark {
-    const [{ ms, ns }, stoppedMs] = [this.#stopOf(this.#last), this.#stoppedMs];
-    return stoppedMs === undefined ? { ms, ns } : { ms, ns, stoppedMs };
+    const doubtfulMs = this.isUndecided ? undefined : this.lastMs;
+    return markOf(this.#read, { doubtfulMs, downMs: this.downMs, stoppedMs: this.#stoppedMs });
+  }
+
+  #shared(): PeriodMark | undefined {
+    const { services, task, definition } = this.#context;
+    return services.periods?.get(task.id, definition.name);
   }
 
   #share(): void {

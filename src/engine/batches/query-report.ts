@@ -1,7 +1,18 @@
 /** What a query node tells the rest of the engine about itself. */
 
-import type { SourceError, SourceName } from "../io-ports.ts";
+import type { Time } from "#lib/time.ts";
+import type { QueryStatus, Retryable, SourceError, SourceName } from "../io-ports.ts";
 import type { SeriesCensus } from "./series-census.ts";
+
+export interface ReadOptions {
+  /** Extends an SQL query's period to this later tick, because newer rows may have replaced its own. */
+  readonly until?: Time | undefined;
+  readonly countsError?: boolean;
+  /** Gets the result's status before the delivery, and returns true if it is doubtful. May throw. */
+  admit(status: QueryStatus, isEmpty: boolean): Promise<boolean> | boolean;
+  /** Called after the delivery, before the task can be saved again. */
+  delivered?(): void;
+}
 
 export interface QueryReport {
   /** Where the next query goes. */
@@ -12,6 +23,8 @@ export interface QueryReport {
   readonly periodProblem: string;
   /** True while results are missing or late, so that the absence of a series proves nothing. */
   readonly isBlind: boolean;
+  /** True if the last result may lack rows. See `present-periods.ts`. */
+  readonly isDoubtful: boolean;
   /** The ticks that had a complete result, and those that will never have one. */
   readonly ticks: { readonly answered: number; readonly missed: number };
   /** True while a result that is never read again has reached the task only in part. */
@@ -20,10 +33,25 @@ export interface QueryReport {
   readonly census?: Pick<SeriesCensus, "read"> | undefined;
   /** Called before the task is stopped for any reason but a shutdown. */
   recordStop(): void;
+  /** Runs the query, and delivers either all of its result or nothing. Returns its error. */
+  read(tick: Time, options: ReadOptions): Promise<unknown>;
+  /** Runs the query, and discards its result. */
+  canRead(tick: Time): Promise<boolean>;
 }
 
 /** A running rule whose queries do not all work. */
 export interface QueryProblem extends Pick<QueryReport, "error" | "periodProblem"> {
   readonly task: string;
   readonly source: SourceName | undefined;
+}
+
+/** True if the source did not respond, or asked for a pause. */
+export function isRetryable(error: unknown): boolean {
+  return error instanceof Error && (error as Partial<Retryable>).retryable === true;
+}
+
+/** True if the error says nothing about the rows. A timeout may be the result of a lock. */
+export function isTransient(error: unknown): boolean {
+  const cause = error instanceof Error ? error.cause : undefined;
+  return isRetryable(error) || (cause instanceof Error && cause.name === "TimeoutError");
 }

@@ -15,6 +15,12 @@ export const SCHEDULE_PROPERTIES: readonly PropertySpec[] = [
   flag("align", "Runs queries at multiples of `every`."),
 ];
 
+/** For the query nodes that can read periods. */
+export const NO_CATCH_UP = flag(
+  "noCatchUp",
+  "Does not read the periods that the rule has missed, for example during a restart.",
+);
+
 export function readSchedule(calls: Calls): ScheduleSpec {
   return {
     every: calls.duration("every") ?? 0,

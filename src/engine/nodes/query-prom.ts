@@ -6,6 +6,7 @@
  * that time. A complete result resolves the alerts of missing series (`NodeInput.endResult`).
  */
 
+import { rangeMsOf } from "#lib/formats/log-queries.ts";
 import { hash52 } from "#lib/hash.ts";
 import { type DurationNs, neg, toFloat } from "#lib/int64.ts";
 import { addDuration, formatTime, type Time } from "#lib/time.ts";
@@ -14,7 +15,8 @@ import { makeSeries } from "#model/series.ts";
 import type { NodeDefinition, PropertySpec } from "#tick/environment.ts";
 import { type BatchPlan, BatchRunner } from "../batches/batch-runner.ts";
 import type { ScheduleSpec } from "../batches/batch-schedule.ts";
-import { readSchedule, SCHEDULE_PROPERTIES } from "../batches/schedule-properties.ts";
+import { logRowCounts } from "../batches/row-counts.ts";
+import { NO_CATCH_UP, readSchedule, SCHEDULE_PROPERTIES } from "../batches/schedule-properties.ts";
 import { argument, Calls } from "../calls.ts";
 import type {
   BatchSource,
@@ -49,6 +51,7 @@ interface Options extends PromSpec {
   readonly offset: DurationNs;
   readonly steps: PromRange["steps"];
   readonly byName: boolean;
+  readonly catchesUp: boolean;
   /** See `ruleGroupOf`. */
   readonly group: readonly string[] | undefined;
   readonly texts: LabelTemplatesSpec;
@@ -83,6 +86,7 @@ export const queryProm = defineNode<Options>({
       "With `align`, evaluates the query this long after each multiple of `every`, like `eval_offset` in a vmalert group.",
     ),
     value("offset", "duration", "Shifts the evaluation time into the past by this duration."),
+    NO_CATCH_UP,
     flag("groupByMeasurement", "Also groups batches by metric name."),
     value("cluster", "string", "Name of the [[prometheus]] entry to use."),
     method(
@@ -199,6 +203,10 @@ function readOptions({ args, calls: made }: NodeDefinition): Options {
     offset,
     steps: readSteps(calls.duration("period"), calls.duration("step")),
     byName: calls.flag("groupByMeasurement"),
+    // Other programs read rule files too, and would reject a key of our own.
+    catchesUp:
+      !calls.flag("noCatchUp") &&
+      !calls.pairs("annotation").some(([name, text]) => name === "catch_up" && text === "false"),
     group: ruleGroupOf(calls),
     texts: { labels: calls.pairs("label"), annotations: calls.pairs("annotation") },
   };
@@ -257,13 +265,15 @@ function planOf(
   queries: BatchSource,
   { texts, open = queries.prom(options) }: { texts?: LabelTemplates; open?: OpenPromQuery } = {},
 ): BatchPlan {
-  const { schedule, byName, steps } = options;
+  const { schedule, byName, catchesUp, offset, steps, text } = options;
   const minusOffset = neg(options.offset);
   return {
     schedule,
     byName,
     open,
-    periods: open.readsPeriods ? { offset: options.offset } : undefined,
+    periods: open.readsPeriods
+      ? { offset, catchesUp, widthMs: rangeMsOf(text), counts: logRowCounts(text) }
+      : undefined,
     queryAt(tick) {
       const time = addDuration(tick.ms, tick.ns, minusOffset);
       let end: QueryStatus | undefined;

@@ -10,9 +10,10 @@ import { addDuration, formatTime } from "#lib/time.ts";
 import type { NodeDefinition } from "#tick/environment.ts";
 import { type BatchPlan, BatchRunner } from "../batches/batch-runner.ts";
 import type { ScheduleSpec } from "../batches/batch-schedule.ts";
-import { readSchedule, SCHEDULE_PROPERTIES } from "../batches/schedule-properties.ts";
+import { sqlRowCounts } from "../batches/row-counts.ts";
+import { NO_CATCH_UP, readSchedule, SCHEDULE_PROPERTIES } from "../batches/schedule-properties.ts";
 import { usedNamesOf } from "../batches/used-names.ts";
-import { argument, Calls, strings } from "../calls.ts";
+import { argument, Calls, strings, timerMs } from "../calls.ts";
 import type { BatchSource, SqlSpec } from "../io-ports.ts";
 import { defineNode, QUIET } from "../node.ts";
 import { list, value } from "../properties.ts";
@@ -21,6 +22,7 @@ interface Options extends SqlSpec {
   readonly schedule: ScheduleSpec;
   readonly period: DurationNs;
   readonly offset: DurationNs;
+  readonly catchesUp: boolean;
 }
 
 export const querySql = defineNode<Options>({
@@ -38,6 +40,7 @@ export const querySql = defineNode<Options>({
     ...SCHEDULE_PROPERTIES,
     value("period", "duration", "Time between `$start` and `$stop`. Default: `every`."),
     value("offset", "duration", "Shifts `$start` and `$stop` into the past by this duration."),
+    NO_CATCH_UP,
     list("tags", "string", "Columns that become tags. All other columns become fields."),
     value(
       "time",
@@ -69,6 +72,7 @@ function readOptions({ args, calls: made }: NodeDefinition): Options {
     schedule,
     period,
     offset: calls.duration("offset") ?? 0,
+    catchesUp: !calls.flag("noCatchUp"),
     database: calls.string("database") ?? "",
     tags: [...new Set(strings(calls.last("tags") ?? []))],
     time: calls.string("time") ?? "",
@@ -88,23 +92,27 @@ export function sqlRecordingPlan(
 
 function planOf(options: Options, queries: BatchSource): BatchPlan {
   const open = queries.sql(options);
+  const { catchesUp, offset, period, text } = options;
   return {
     schedule: options.schedule,
     byName: false,
     open,
-    periods: readsPeriod(options.text) ? { offset: options.offset } : undefined,
-    queryAt(tick) {
+    periods: readsPeriod(text)
+      ? { offset, catchesUp, widthMs: Math.floor(timerMs(period)), counts: sqlRowCounts(text) }
+      : undefined,
+    queryAt(tick, until = tick) {
       const stop = addDuration(tick.ms, tick.ns, neg(options.offset));
       const start = addDuration(stop.ms, stop.ns, neg(options.period));
+      const end = addDuration(until.ms, until.ns, neg(offset));
       let remarks: readonly string[] = [];
       return {
         describe: () => ({
           query: options.text,
           start: formatTime(start.ms, start.ns),
-          stop: formatTime(stop.ms, stop.ns),
+          stop: formatTime(end.ms, end.ns),
         }),
         async run(take, signal) {
-          remarks = (await open.run({ start, stop }, take, signal))?.remarks ?? [];
+          remarks = (await open.run({ start, stop: end }, take, signal))?.remarks ?? [];
         },
         tmax: () => stop,
         end: () => ({ isWhole: true, remarks, ...stop }),

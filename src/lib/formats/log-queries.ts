@@ -19,7 +19,8 @@ export function logStoreOf(query: string): LogStore | undefined {
   return LOGQL.test(plain) ? "loki" : undefined;
 }
 
-function plainOf(query: string): string {
+/** Empties the strings, and drops the comments. */
+export function plainOf(query: string): string {
   return query.replace(STRING_OR_COMMENT, (text) => (text.startsWith("#") ? "" : '""'));
 }
 
@@ -56,4 +57,29 @@ export function hasTimeFilter(query: string): boolean {
     else if (depth === 0 && !groups["kind"] && !groups["negation"]) return true;
   }
   return false;
+}
+
+const UNIT_MS: Readonly<Record<string, number>> = {
+  ms: 1,
+  s: 1e3,
+  m: 6e4,
+  h: 36e5,
+  d: 864e5,
+  w: 6048e5,
+};
+const DURATION_PART = /(\d+(?:\.\d+)?)(ms|[smhdw])/g;
+/** A range of LogQL, or a time filter of LogsQL. */
+const RANGE = /\[\s*(\d[\w.]*)\s*\]|(?<![\w.])_time\s*:\s*([^\s)]*)/g;
+
+/** The shortest time range that a log query reads, in ms. It is 0 if the text does not tell. */
+export function rangeMsOf(query: string): number {
+  const ranges = [...plainOf(query).matchAll(RANGE)].map(([, range, filter]) => {
+    const text = range ?? filter ?? "";
+    if (text.replace(DURATION_PART, "") !== "") return 0;
+    return [...text.matchAll(DURATION_PART)].reduce(
+      (sum, [, count, unit = ""]) => sum + Number(count) * (UNIT_MS[unit] ?? 0),
+      0,
+    );
+  });
+  return ranges.length === 0 ? 0 : Math.floor(Math.min(...ranges));
 }

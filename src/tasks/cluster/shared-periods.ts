@@ -1,13 +1,19 @@
 /**
- * Tells all members up to when each cluster task has read its periods, so that a member that takes
- * the task over, or returns to it, continues there. Marks are kept only in memory, because each
- * task also saves its own.
+ * Tells all members which periods each cluster task has read, so that no member catches up on what
+ * another one has evaluated. Marks are kept only in memory, because each task also saves its own.
  */
 
 import type { MemberId, Rpc } from "#cluster/ports.ts";
 import { isUnknownCall } from "#cluster/rpc/rpc-error.ts";
 import { callPeer, serve } from "#cluster/rpc/typed-calls.ts";
-import type { PeriodMark, PeriodMarks } from "#engine/io-ports.ts";
+import {
+  endOf,
+  isExpired,
+  mergeMarks,
+  type PeriodMark,
+  spansOf,
+} from "#engine/batches/period-marks.ts";
+import type { PeriodMarks } from "#engine/io-ports.ts";
 import { RESUME_STOPPED_MS } from "#engine/limits.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
 import { sharePeriods } from "./calls/share-periods.ts";
@@ -17,6 +23,8 @@ export interface SharedPeriodsDeps {
   readonly clock: Clock;
   readonly rpc: Rpc;
   isShared(task: string): boolean;
+  /** See `PeriodMarks`. */
+  isFirstRunner(task: string): boolean;
 }
 
 type Marks = Map<string, PeriodMark>;
@@ -64,6 +72,10 @@ export class SharedPeriods implements PeriodMarks {
     this.#unsent.set(key, mark);
   }
 
+  isFirstRunner(task: string): boolean {
+    return !this.#deps.isShared(task) || this.#deps.isFirstRunner(task);
+  }
+
   /** Never rejects. */
   async flush(): Promise<void> {
     const marks = this.#unsent;
@@ -76,12 +88,11 @@ export class SharedPeriods implements PeriodMarks {
     const nowMs = this.#deps.clock.now().ms;
     const known = this.#marks.get(key);
     // A mark in the future is from a wrong clock, and would hide all later ones.
-    if (known === undefined || known.ms <= mark.ms || known.ms > nowMs + RESUME_STOPPED_MS)
-      this.#marks.set(key, mark);
+    const isValid = known !== undefined && endOf(spansOf(known)) <= nowMs + RESUME_STOPPED_MS;
+    this.#marks.set(key, isValid ? mergeMarks(known, mark, nowMs) : mark);
     if (Math.abs(nowMs - this.#sweptMs) < RESUME_STOPPED_MS) return;
     this.#sweptMs = nowMs;
-    for (const [each, { stoppedMs = nowMs }] of this.#marks)
-      if (nowMs - stoppedMs > RESUME_STOPPED_MS) this.#marks.delete(each);
+    for (const [each, kept] of this.#marks) if (isExpired(kept, nowMs)) this.#marks.delete(each);
   }
 
   /** The next mark replaces a lost one. A member on an older release gets none until it reconnects. */

@@ -39,7 +39,6 @@ describe.each([
         await site.run(upTo(12_000));
         await site.start(member);
       }
-      // The lag stays below the minute after which a partial result is accepted as it is.
       if (step % 2 === 1) {
         database.setFault(undefined);
         await site.settle();
@@ -50,6 +49,6 @@ describe.each([
     expect(rows.length).toBeGreaterThan(20);
     expect(rows.filter((row) => !site.notified(row).includes(CRITICAL))).toEqual([]);
     expect(site.notified("always")).not.toContain(OK);
-    if (how === "shutdown") expect(rows.filter((row) => site.reads.get(row) !== 1)).toEqual([]);
+    if (how === "shutdown") expect(rows.filter((row) => site.firings(row) !== 1)).toEqual([]);
   });
 });

@@ -72,17 +72,26 @@ export class Site {
     }
   }
 
-  /** Waits until a row that is written from now on has raised its alert. Returns the rows before it. */
+  /** Waits until the rule has read every period up to now. Returns the rows so far. */
   async settle(): Promise<readonly string[]> {
-    const rows = rowsBetween(this.#startMs + STEP_MS, this.nowMs).map((n) => `r${n}`);
+    const [rows, untilMs] = [rowsBetween(this.#startMs + STEP_MS, this.nowMs), this.nowMs];
+    const hasRead = (member: SimMember): boolean => {
+      const { periods } = serverOf(member).cluster.placement;
+      return ["querySQL1", "queryProm1"].some((node) => periods.get("rule", node)?.ms > untilMs);
+    };
+    if (this.#database.readsPeriods) await this.until(() => this.runners().some(hasRead));
     const later = rowsBetween(this.nowMs + 2 * EVERY_MS, this.nowMs + 30 * EVERY_MS);
     await this.until(() => later.some((n) => this.notified(`r${n}`).length > 0));
-    return rows;
+    return rows.map((n) => `r${n}`);
   }
 
   /** The levels that the receiver got for a row. */
   notified(row: string): readonly number[] {
     return this.#receivers.notifications.flatMap(({ host, level }) => (host === row ? level : []));
+  }
+
+  firings(row: string): number {
+    return this.notified(row).filter((level) => level !== 0).length;
   }
 
   runners(): readonly SimMember[] {

@@ -19,7 +19,7 @@ export function sourceSuite(open: () => Database): void {
     expect(site.notified("always")).not.toContain(OK);
     expect([site.failedSource(), site.healthIssues()]).toEqual([undefined, []]);
     const lost = rows.filter((row) => !site.notified(row).includes(CRITICAL));
-    const repeated = rows.filter((row) => site.reads.get(row) > 1);
+    const repeated = rows.filter((row) => site.firings(row) > 1);
     return { lost, repeated, isCaughtUp: during.every((row) => site.reads.has(row)) };
   }
 

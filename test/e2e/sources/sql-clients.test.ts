@@ -153,7 +153,11 @@ for (const [kind, dialect] of Object.entries(DIALECTS))
           ms !== times[id] &&
           (Math.abs(ms - times[id]) !== HOUR_MS || Math.abs(ms - Date.parse(change)) > HOUR_MS);
         expect(read.filter(isOff)).toEqual([]);
-        if (kind === "postgres") expect(read).toHaveLength(times.length);
+        // Those of its first occurrence are read in time, so that the application does not look dead.
+        const early = times.findIndex((ms) => ms > Date.parse(change) - HOUR_MS / 2);
+        const [start, stop] = [times[early] - MINUTE_MS, times[early] + MINUTE_MS];
+        const query = `SELECT id FROM events WHERE plain >= $start AND plain < $stop AND id <= ${early}`;
+        expect(await points(query, { start, stop })).toMatchObject([{ id: early }]);
       });
 
       test("columns with one name fail a script that uses the name, if their values differ", async () => {

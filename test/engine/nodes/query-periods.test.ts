@@ -1,7 +1,7 @@
-/** The limits of catching up, and a `deadman` below a query that fails. */
+/** Catching up on missed periods, and a `deadman` below a query that fails. */
 
 import { describe, expect, test } from "bun:test";
-import { CATCH_UP_PERIODS_MAX, RESUME_STOPPED_MS } from "#engine/limits.ts";
+import { BASELINE_AHEAD_MS, CATCH_UP_PERIODS_MAX, RESUME_STOPPED_MS } from "#engine/limits.ts";
 import { TestEngine, taskOf } from "#test/support/engine.ts";
 import { giving } from "#test/support/fake-ports.ts";
 
@@ -18,7 +18,10 @@ const hosts = (...names: readonly string[]) =>
   );
 
 /** `respond` gets the end of each period in seconds. `read` lists those that it has not rejected. */
-function open(respond = (_second: number, _take): unknown => undefined, options = {}) {
+function open(
+  respond = (_second: number, _take, _start: number): unknown => undefined,
+  options = {},
+) {
   const saved = new Map();
   const snapshots = {
     load: (id) => saved.get(id),
@@ -27,9 +30,9 @@ function open(respond = (_second: number, _take): unknown => undefined, options 
   const t = new TestEngine({ snapshots, ...options });
   const read: number[] = [];
   t.outside.queries.sql = () => ({
-    async run({ stop }, take) {
-      await respond(stop.ms / 1000, take);
-      read.push(stop.ms / 1000);
+    async run({ start, stop }, take) {
+      await respond(stop.ms / 1000, take, start.ms / 1000);
+      if (stop.ms < BASELINE_AHEAD_MS) read.push(stop.ms / 1000);
     },
   });
   async function advance(seconds: number, step = 1): Promise<void> {
@@ -40,58 +43,350 @@ function open(respond = (_second: number, _take): unknown => undefined, options 
   }
   const start = (script: string): void =>
     expect(t.engine.start(taskOf("t", script, {}, "batch"))).toEqual({ kind: "started" });
-  return { t, read, advance, start };
+  async function restart(script: string, downSeconds: number): Promise<void> {
+    const { engine } = t;
+    // Unlike disabling, a shutdown leaves no time of the stop in the mark.
+    await engine.stop("t");
+    editMark(({ stoppedMs: _, ...mark }) => mark);
+    await advance(downSeconds, Math.max(1, downSeconds / 10));
+    start(script);
+  }
+  function editMark(edit): void {
+    const isMark = (value) => value?.ms !== undefined && value.ns !== undefined;
+    const edited = JSON.stringify(saved.get("t"), (_, value) =>
+      isMark(value) ? edit(value) : value,
+    );
+    saved.set("t", JSON.parse(edited));
+  }
+  /** The events as `ID LEVEL`, without the summaries for people. */
+  const events = () =>
+    t.alerts.events.flatMap(({ caughtUpFor = "programs", id, level }) =>
+      caughtUpFor === "programs" ? `${id} ${level}` : [],
+    );
+  return { t, read, advance, start, restart, editMark, events };
 }
 
 const fail = (): Promise<never> => Promise.reject(new Error("refused"));
 
-describe("a rule that reads periods", () => {
-  test("runs the ticks that came during a slow query, and another rule skips them", async () => {
-    const ticksOf = async (text: string) => {
-      const slow = (second) => second === 10 && new Promise((end) => t.clock.after(35_000, end));
-      const { t, read, advance, start } = open(slow);
-      start(sql(".every(10s)", text));
-      await advance(50);
-      return read;
-    };
-    expect(await ticksOf("at >= $start")).toEqual([10, 20, 30, 40, 50]);
-    expect(await ticksOf("SELECT 1")).toEqual([10, 20, 50]);
+const unreachable = (): Promise<never> =>
+  Promise.reject(Object.assign(new Error("connection refused"), { retryable: true }));
+const row = (values: Record<string, number>, host?: string) =>
+  giving({
+    name: "m",
+    tags: host === undefined ? {} : { host },
+    columns: ["time", ...Object.keys(values)],
+    values: [["1970-01-01T00:00:00Z", ...Object.values(values)]],
+  });
+const counting = (condition: string, schedule = ".every(10s)", more = "") =>
+  `batch|querySQL('SELECT count(*) AS n FROM t WHERE at >= $start')${schedule}${more}
+    |alert().id('a').crit(lambda: ${condition}).stateChangesOnly().topic('t')`;
+const between = (rows: readonly number[], start: number, stop: number): number =>
+  rows.filter((second) => start <= second && second < stop).length;
+
+describe("the present comes first", () => {
+  test("after a slow query, the newest tick runs before those that it has missed", async () => {
+    const slow = (second) => second === 10 && new Promise((end) => t.clock.after(35_000, end));
+    const { t, read, advance, start } = open(slow);
+    start(sql(".every(10s)"));
+    await advance(50);
+    expect(read).toEqual([10, 40, 20, 30, 50]);
   });
 
-  test("catches up on a bounded number, and reports the others", async () => {
-    const { t, read, advance, start } = open(() => t.clock.now().ms < 1_200_000 && fail());
+  test("a query that is slower than its interval skips the periods that overlap", async () => {
+    const { t, read, advance, start } = open(
+      () => new Promise((end) => t.clock.after(25_000, end)),
+    );
+    start(sql(".every(10s).period(5m)"));
+    await advance(1_000, 5);
+    expect([read.at(-1) >= 960, read.length <= 40]).toEqual([true, true]);
+    expect(t.engine.warnings("t")).toEqual([]);
+  });
+
+  test("a slow query without overlap stays in the present, and reports its backlog", async () => {
+    const { t, read, advance, start } = open(
+      () => new Promise((end) => t.clock.after(40_000, end)),
+    );
+    start(sql(".every(10s)"));
+    await advance(1_000, 10);
+    expect(Math.max(...read)).toBeGreaterThanOrEqual(920);
+    expect(t.engine.warnings("t").join()).toMatch(/has yet to read rows that are \d+ minutes old/);
+  });
+
+  test("a gap is read in periods that do not overlap", async () => {
+    const { read, advance, start, restart } = open();
+    start(sql(".every(10s).period(1m)"));
+    await advance(10);
+    await restart(sql(".every(10s).period(1m)"), 200);
+    await advance(5);
+    expect(read).toEqual([10, 210, 70, 130, 150]);
+  });
+
+  test("all rules together catch up through one connection", async () => {
+    let [running, most] = [0, 0];
+    const { t, read, advance } = open(async (second) => {
+      if (t.clock.now().ms < 100_000) return fail();
+      if (second >= 100 && second < 1_000) return;
+      most = Math.max(most, ++running);
+      await new Promise((end) => t.clock.after(1_000, end));
+      running--;
+    });
+    for (const id of ["a", "b", "c"]) t.engine.start(taskOf(id, sql(".every(10s)"), {}, "batch"));
+    await advance(150);
+    expect([most, read.filter((second) => second < 100).length]).toEqual([1, 27]);
+  });
+});
+
+describe("a missed period", () => {
+  test.each([
+    ["a count of zero", '"n" == 0', ""],
+    ["a low count", '"n" < 3', ""],
+    ["a lasting count of zero", '"state_count" >= 2', '|stateCount(lambda: "n" == 0)'],
+    ["a computed value", '"few"', "|eval(lambda: \"n\" < 3).as('few')"],
+  ])(
+    "does not raise an alert for %s in a table that keeps only the present",
+    async (_, when, more) => {
+      // Nine workers overwrite their rows, and the tenth was retired at second 50.
+      const { t, advance, start, restart, events } = open((stop, take, from) => {
+        const seen = [...Array(9).fill(t.clock.now().ms / 1000 - 1), 50];
+        return row({ n: between(seen, from, stop) })(take);
+      });
+      const script = counting(when, ".every(10s)", more);
+      start(script);
+      await advance(10);
+      await restart(script, 95);
+      await advance(30);
+      expect(events()).toEqual([]);
+    },
+  );
+
+  test("does not raise an alert for the low count of a group", async () => {
+    const { advance, start, restart, events } = open(
+      (stop, take) => stop === 50 && row({ n: 1 }, "h")(take),
+    );
+    start(counting('"n" < 3'));
+    await restart(counting('"n" < 3'), 100);
+    await advance(5);
+    expect(events()).toEqual([]);
+  });
+
+  test.each([
+    ["a row with a low value", '"ok" == 0', (stop) => stop === 50 && { ok: 0 }],
+    [
+      "one operand of an OR",
+      '"n" == 0 OR "bad" > 0',
+      (stop) => ({ n: +(stop === 50 || stop === 100), bad: +(stop === 50) }),
+    ],
+  ])("raises an alert for %s, and tells people when", async (_, when, valuesAt) => {
+    const { t, advance, start, restart, events } = open(
+      (stop, take) => valuesAt(stop) && row(valuesAt(stop))(take),
+    );
+    start(counting(when));
+    await restart(counting(when), 100);
+    await advance(5);
+    expect(events()).toEqual(["a 3", "a 0"]);
+    expect(t.alerts.events.filter(({ caughtUpFor }) => caughtUpFor === "people")).toMatchObject([
+      {
+        message: expect.stringMatching(
+          /^a is CRITICAL \(happened at 1970-.*Z, found while catching up\)$/,
+        ),
+      },
+      { level: 0 },
+    ]);
+  });
+
+  test("is read by both queries of a join", async () => {
+    const script = `var a = batch|querySQL('a $start').every(10s)
+      var b = batch|querySQL('b $start').every(10s)
+      a|join(b).as('a', 'b')|alert().id('a').crit(lambda: "a.n" + "b.n" == 2).topic('t')`;
+    const { advance, start, restart, events } = open((stop, take) =>
+      row({ n: +(stop === 50) })(take),
+    );
+    start(script);
+    await restart(script, 100);
+    await advance(5);
+    expect(events()).toEqual(["a 3", "a 0"]);
+  });
+
+  test("is not read with .noCatchUp()", async () => {
+    const { t, read, advance, start, restart } = open();
+    start(sql(".every(10s).noCatchUp()"));
+    await restart(sql(".every(10s).noCatchUp()"), 100);
+    await advance(10);
+    expect([read, t.engine.warnings("t")]).toEqual([[100, 110], []]);
+  });
+
+  test("is skipped and reported if it is too old", async () => {
+    const { t, read, advance, start, restart } = open();
     start(sql(".every(1s)"));
-    await advance(1_200, 20);
-    expect([new Set(read).size, read.at(-1)]).toEqual([CATCH_UP_PERIODS_MAX, 1_200]);
+    await restart(sql(".every(1s)"), 1_200);
+    while (new Set(read).size <= CATCH_UP_PERIODS_MAX) await advance(1);
+    expect(Math.min(...read)).toBe(201);
     expect(t.engine.stats("t").nodeStats["querySQL1"]).toMatchObject({ ticks_skipped: 200 });
     expect(t.engine.warnings("t")).toEqual([
       "querySQL1: has skipped the rows from 1970-01-01T00:00:00Z to 1970-01-01T00:03:20Z: they are too old to catch up on",
     ]);
   });
 
-  test("reports that it is behind if its query is slower than its interval", async () => {
-    const { t, advance, start } = open(() => new Promise((end) => t.clock.after(20_000, end)));
-    start(sql(".every(10s)"));
-    await advance(800, 10);
-    expect(t.engine.warnings("t")).toEqual(["querySQL1: is 6 minutes behind"]);
-  });
-
-  test("skips and reports a period that fails while later ones do not", async () => {
-    const delivered: number[] = [];
+  test("is skipped and reported if it fails while later ones do not", async () => {
     const { t, advance, start } = open((second, take) =>
       second === 20 ? fail() : hosts(`h${second}`)(take),
     );
     start(sql(".every(10s)"));
     await advance(50);
-    for (const { level, tags } of t.alerts.events) if (level > 0) delivered.push(tags["host"]);
-    expect(delivered).toEqual(["h10", "h30", "h40", "h50"]);
+    const fired = t.alerts.events.flatMap(({ level, tags }) => (level > 0 ? tags["host"] : []));
+    expect(fired).toEqual(["h10", "h30", "h40", "h50"]);
     expect(t.engine.warnings("t").join()).toMatch(/00:10Z to .*00:20Z: the query fails only/);
+  });
+
+  test.each([
+    ["a rate limit", { retryable: true }],
+    ["a timeout", { cause: Object.assign(new Error("too slow"), { name: "TimeoutError" }) }],
+  ])("is retried after %s, and holds up no other", async (_, error) => {
+    const { t, read, advance, start, restart } = open((second) => {
+      if (second === 20 && t.clock.now().ms < 200_000) throw Object.assign(new Error("no"), error);
+    });
+    start(sql(".every(10s)"));
+    await restart(sql(".every(10s)"), 50);
+    await advance(20);
+    expect(read).toEqual(expect.arrayContaining([10, 30, 40]));
+    await advance(250, 2);
+    expect([read.includes(20), t.engine.warnings("t")]).toEqual([true, []]);
+  });
+});
+
+describe("a daily check that was due during a restart", () => {
+  const DAY = 86_400;
+  const daily = counting('"n" == 0', ".every(1d).align().period(8h)");
+
+  test.each([
+    ["fires once if last night had no backup", () => [], ["a 3"]],
+    ["stays quiet if last night had one", () => [3 * DAY - 3_600], []],
+    ["stays quiet if its row has been overwritten since", (now) => [now - 1], []],
+  ])("%s", async (_, rowsAt, expected) => {
+    const { t, advance, start, restart, events } = open((stop, take, from) =>
+      row({ n: between(rowsAt(t.clock.now().ms / 1000), from, stop) })(take),
+    );
+    start(daily);
+    await restart(daily, 3.5 * DAY);
+    await advance(5);
+    expect(events()).toEqual(expected);
+  });
+});
+
+describe("after an outage of the source", () => {
+  /** The source is down from second 15 to 35, and a shipper resends its rows at second 60. */
+  function shipped(rows: readonly number[]) {
+    const site = open((stop, take, from) => {
+      const now = site.t.clock.now().ms / 1000;
+      if (now >= 15 && now < 35) return unreachable();
+      const arrived = rows.filter((second) => second < 15 || now >= 60);
+      return row({ n: between(arrived, from, stop) })(take);
+    });
+    return site;
+  }
+  const always = Array.from({ length: 200 }, (_, second) => second);
+
+  test("a service whose rows are still to be resent is not silent", async () => {
+    const { advance, start, events } = shipped(always);
+    start(counting('"n" == 0'));
+    await advance(150);
+    expect(events()).toEqual([]);
+  });
+
+  test.each([
+    [".every(10s)", 80],
+    [".cron('20 0 * * * * *').period(5s)", 80],
+  ])("a service that is silent fires after the wait, with %s", async (schedule, seconds) => {
+    const { advance, start, events } = shipped(always.slice(0, 15));
+    start(counting('"n" == 0', schedule));
+    await advance(60);
+    expect(events()).toEqual([]);
+    await advance(seconds - 60);
+    expect(events()).toEqual(["a 3"]);
+  });
+
+  test.each([22, 45])("a resent row of second %d raises its alert", async (second) => {
+    const { advance, start, events } = shipped([second]);
+    start(counting('"n" > 0'));
+    await advance(100);
+    expect(events()).toEqual(["a 3", "a 0"]);
+  });
+
+  test("a restart does not end the wait", async () => {
+    const { advance, start, restart, events } = shipped([22]);
+    start(counting('"n" > 0'));
+    await advance(30);
+    await restart(counting('"n" > 0'), 10);
+    await advance(60);
+    expect(events()).toEqual(["a 3", "a 0"]);
+  });
+
+  test("a new row fires at once, and is not reported again with its period", async () => {
+    const { t, advance, start, events } = open((stop, take, from) =>
+      t.clock.now().ms < 35_000 ? unreachable() : row({ n: between([36], from, stop) })(take),
+    );
+    start(counting('"n" > 0'));
+    await advance(40);
+    expect(events()).toEqual(["a 3"]);
+    await advance(60);
+    expect(events()).toEqual(["a 3", "a 0"]);
+  });
+
+  test("a source that refuses the first attempt of every tick still lets an alert fire", async () => {
+    const { t, advance, start, events } = open((stop, take) =>
+      stop * 1000 === t.clock.now().ms ? unreachable() : row({ n: 0 })(take),
+    );
+    start(counting('"n" == 0'));
+    await advance(80);
+    expect(events()).toEqual(["a 3"]);
+  });
+});
+
+describe("a rule that reads periods", () => {
+  test("continues from a mark of release 1.5.0", async () => {
+    const { t, read, advance, start, editMark } = open();
+    start(sql(".every(10s)"));
+    await advance(10);
+    await t.engine.stop("t");
+    editMark(({ ms, ns }) => ({ ms, ns }));
+    await advance(30);
+    start(sql(".every(10s)"));
+    await advance(5);
+    expect(read).toEqual([10, 40, 20, 30]);
+  });
+
+  test.each([
+    ["its own", 10, [50, 40]],
+    ["another member's", 40, [50]],
+  ])("resumes from %s mark if that is the newer one", async (_, sharedSecond, expected) => {
+    let shared: object | undefined;
+    const periods = { get: () => shared, set() {}, isFirstRunner: () => true };
+    const { read, advance, start, restart } = open(undefined, { periods });
+    start(sql(".every(10s)"));
+    await advance(30);
+    read.length = 0;
+    shared = { ms: sharedSecond * 1000, ns: 0 };
+    await restart(sql(".every(10s)"), 20);
+    await advance(5);
+    expect(read).toEqual(expected);
+  });
+
+  test("does not repeat the newest period if another member has read it", async () => {
+    let shared: object | undefined;
+    const periods = { get: () => shared, set() {}, isFirstRunner: () => true };
+    const { read, advance, start, restart } = open(undefined, { periods });
+    start(sql(".every(10s)"));
+    await advance(10);
+    shared = { ms: 30_000, ns: 0 };
+    await restart(sql(".every(10s)"), 25);
+    await advance(5);
+    expect(read).toEqual([10, 40]);
   });
 
   test.each([
     ["a longer offset", 5, ".every(10s).offset(15s)", [10, 20, 30]],
     ["a longer interval", 5, ".every(20s)", [10, 30]],
-    ["a short time as disabled", 25, ".every(10s)", [10, 20, 30, 40, 50, 60]],
+    ["a short time as disabled", 25, ".every(10s)", [10, 30, 20, 40, 50, 60]],
     ["a long time as disabled", RESUME_STOPPED_MS / 1000 + 1, ".every(10s)", [10, 81, 91, 101]],
   ])("continues correctly after %s", async (_, seconds, schedule, expected) => {
     const { t, read, advance, start } = open();

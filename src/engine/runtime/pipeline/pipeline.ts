@@ -13,6 +13,7 @@ import type { Result, Row } from "#model/result.ts";
 import type { NodeDefinition } from "#tick/environment.ts";
 import type { Inhibitors } from "../../alert-node/inhibitors.ts";
 import { BatchGate } from "../../batches/batch-gate.ts";
+import { type CopyOf, TaskCatchUp } from "../../batches/task-catch-up.ts";
 import type { PointFilter, PointFilters } from "../../filters/point-filters.ts";
 import type { GroupCounts } from "../../groups/group-counts.ts";
 import { type ExpiringTable, GroupExpiry, type TaskTicks } from "../../groups/group-expiry.ts";
@@ -50,6 +51,7 @@ export interface PipelineDeps {
    * then do not run their queries.
    */
   readonly takesBatches: boolean;
+  readonly copyOf?: CopyOf;
   readonly limits: TaskLimits;
   /** A group is deleted after this long without a message. 0 means never. */
   readonly groupIdleMs: number;
@@ -93,6 +95,7 @@ export class Pipeline implements NodeDeps {
   readonly ticks: TaskTicks;
   /** The time that the nodes have taken so far, in ms. */
   busyMs = 0;
+  catchUp: TaskCatchUp | undefined = undefined;
   readonly #signatures: readonly NodeSignature[];
   readonly #owner: PipelineOwner;
   /** Released when the pipeline starts. */
@@ -139,6 +142,16 @@ export class Pipeline implements NodeDeps {
     this.nodes.forEach((node, i) => {
       node.definition = outline[i] ?? node.definition;
     });
+  }
+
+  /** Builds another pipeline for the same task. If one of its nodes throws, the task fails. */
+  copy(definitions: readonly NodeDefinition[], changes: Partial<PipelineDeps>): Pipeline {
+    return new Pipeline(this.#owner, definitions, { ...this.deps, ...changes });
+  }
+
+  openCatchUp(): TaskCatchUp {
+    this.catchUp ??= new TaskCatchUp(this);
+    return this.catchUp;
   }
 
   get task(): RunningTask {

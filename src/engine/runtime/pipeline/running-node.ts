@@ -18,8 +18,11 @@ import type { NodeDefinition } from "#tick/environment.ts";
 import type { Expression } from "#tick/syntax/ast.ts";
 import type { AlertStatus } from "../../alert-node/alert-status.ts";
 import type { Inhibitors } from "../../alert-node/inhibitors.ts";
+import type { Scrutiny } from "../../alert-node/row-evidence.ts";
 import type { BatchGate, OutgoingBatch } from "../../batches/batch-gate.ts";
+import type { PeriodCursor } from "../../batches/period-cursor.ts";
 import type { QueryReport } from "../../batches/query-report.ts";
+import type { TaskCatchUp } from "../../batches/task-catch-up.ts";
 import type { Edge } from "../../edge.ts";
 import type { PointFilter } from "../../filters/point-filters.ts";
 import type { GroupCounts } from "../../groups/group-counts.ts";
@@ -55,6 +58,9 @@ export interface NodeDeps {
   readonly log: Log;
   /** Messages that reached the source from outside. */
   readonly received: number;
+  /** Set if a query of the task reads periods. */
+  readonly catchUp: TaskCatchUp | undefined;
+  openCatchUp(): TaskCatchUp;
   isSource(node: RunningNode): boolean;
   groupState<S>(codec?: StateCodec<S>): GroupState<S>;
   touch(group: Group): void;
@@ -290,6 +296,25 @@ export class RunningNode implements NodeContext {
       for (const parent of node.parents) above.add(parent);
       return node.query ?? [];
     });
+  }
+
+  catchesUp(cursor: PeriodCursor): TaskCatchUp {
+    const catchUp = this.#host.openCatchUp();
+    catchUp.cursors.set(this.name, cursor);
+    return catchUp;
+  }
+
+  get isCopy(): boolean {
+    return this.#host.deps.copyOf !== undefined;
+  }
+
+  scrutiny(): Scrutiny | undefined {
+    const { copyOf } = this.#host.deps;
+    const { catchUp = this.#host.catchUp, reading = "doubtful" } = copyOf ?? {};
+    if (catchUp === undefined) return undefined;
+    if (!copyOf && !this.queriesAbove().some(({ isDoubtful }) => isDoubtful)) return undefined;
+    const evidence = catchUp.evidenceOf(this.name);
+    return evidence && { evidence, reading };
   }
 
   isReplicated(): boolean {

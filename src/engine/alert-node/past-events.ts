@@ -1,0 +1,204 @@
+/**
+ * Collects the events that missed periods raise in a copy of the task, and publishes them at once.
+ *
+ * Programs get every event. People get one event for each alert, which says when it happened, and
+ * then its recovery. The last event leaves the alert at the level that the present has given it, and
+ * no event is below that level.
+ */
+
+import { DESCRIPTIVE_ANNOTATIONS, isFromPrometheus } from "#alert/alert-view.ts";
+import {
+  type AlertEvent,
+  dataTimeOf,
+  type EventState,
+  eventOf,
+  firingSince,
+  startOf,
+  stateOf,
+} from "#alert/event.ts";
+import { isLater } from "#alert/incident.ts";
+import { OK } from "#alert/level.ts";
+import { recoveryOf } from "#alert/synthetic-recovery.ts";
+import { addDuration, formatTime } from "#lib/time.ts";
+import { escapeHtml } from "#template/html/escapes.ts";
+import type { Span } from "../batches/period-marks.ts";
+import type { NodeContext } from "../node.ts";
+import type { AlertPort } from "../ports.ts";
+
+type Scope = "cluster" | "local";
+
+/** A time during which an alert was firing. */
+interface Episode {
+  readonly firing: [AlertEvent, ...AlertEvent[]];
+  readonly fromMs: number;
+  /** Unset while the alert fires. */
+  end?: { readonly recovery: AlertEvent; readonly ms: number };
+}
+
+/** Orders the events that are moved behind the alert's state. */
+const STEP_NS = 1_000;
+
+export class PastEvents {
+  /** The number of events. */
+  size = 0;
+  readonly #context: NodeContext;
+  readonly #edges: ReadonlySet<number>;
+  readonly #reachMs: number;
+  /** By topic and ID. */
+  readonly #alerts = new Map<string, { readonly scope: Scope; readonly episodes: Episode[] }>();
+  /** The period that is being read, and where the one before it ended. */
+  #period: Span = [0, 0];
+  #previousEndMs = 0;
+
+  /** A present that continues after a gap raises its alert within `reachMs` of the gap's end. */
+  constructor(context: NodeContext, gaps: readonly Span[], reachMs: number) {
+    this.#context = context;
+    this.#edges = new Set(gaps.flat());
+    this.#reachMs = reachMs;
+  }
+
+  beginPeriod(span: Span): void {
+    [this.#previousEndMs, this.#period] = [this.#period[1], span];
+  }
+
+  add(event: AlertEvent, scope: Scope): void {
+    const key = JSON.stringify([event.topic, event.id]);
+    const { episodes } = this.#alerts.get(key) ?? { episodes: [] as Episode[] };
+    const last = episodes.at(-1);
+    this.#alerts.set(key, { scope, episodes });
+    this.size++;
+    if (last === undefined || last.end !== undefined) {
+      if (event.level !== OK) episodes.push({ firing: [event], fromMs: this.#period[0] });
+    } else if (event.level === OK) last.end = { recovery: event, ms: this.#previousEndMs };
+    else last.firing.push(event);
+  }
+
+  publish(): void {
+    const { alerts } = this.#context.services;
+    // No other member raises these events, so none can confirm them.
+    const origin = this.#context.isReplicated() ? { isDivided: true } : {};
+    for (const { episodes, scope } of this.#alerts.values()) {
+      const [first] = episodes[0]?.firing ?? [];
+      if (first === undefined) continue;
+      const state = alerts.lastState(first.topic, first.id);
+      let last = state?.time;
+      for (const event of this.#eventsOf(first, this.#unreported(episodes, state), state)) {
+        const isInOrder = last === undefined || isLater(event.time, last);
+        const time = last && !isInOrder ? addDuration(last.ms, last.ns, STEP_NS) : event.time;
+        const moved = isInOrder ? {} : { time, dataTime: dataTimeOf(event) };
+        alerts.publish({ ...event, ...moved, ...origin }, scope);
+        last = time;
+      }
+    }
+  }
+
+  /** Omits the episodes that the alert's state shows to have been published already. */
+  #unreported(episodes: readonly Episode[], state: EventState | undefined): readonly Episode[] {
+    const { definition, services, task } = this.#context;
+    if (state?.task !== task.id) return episodes;
+    const [since, until] = [startOf(state), dataTimeOf(state)];
+    // Members that run a local task share no marks, so only its alerts show what a peer has read.
+    const isOfPeer =
+      (state.raisedBy ?? services.server.serverId) !== services.server.serverId &&
+      services.periods?.get(task.id, definition.name) === undefined;
+    // A period is read again after a crash, or after a restart while its result was doubtful.
+    return episodes.filter(
+      ({ firing }) =>
+        firing.some(({ time }) => isLater(time, until)) ||
+        !(isOfPeer || firing[0].time.ms === since.ms),
+    );
+  }
+
+  #eventsOf(
+    { recoverable, shownIn, topic }: AlertEvent,
+    episodes: readonly Episode[],
+    state: EventState | undefined,
+  ): readonly AlertEvent[] {
+    const last = episodes.at(-1);
+    if (last === undefined) return [];
+    // With `.noRecoveries()`, a topic may keep the level of an incident that is long over.
+    const recovers =
+      recoverable ||
+      this.#context.services.alerts.takesSilentRecoveries?.(shownIn ?? topic) === true;
+    const present = recovers && state !== undefined && state.level !== OK ? state : undefined;
+    const level = present?.level ?? OK;
+    const ending = present ? presentEvent(topic, present) : recovers && this.#recoveryOf(last);
+    const events = episodes.flatMap((episode): readonly AlertEvent[] => {
+      if (present)
+        return episode.firing.map((one) => (one.level < level ? { ...one, level } : one));
+      return recovers ? [...episode.firing, this.#recoveryOf(episode)] : episode.firing;
+    });
+    if (ending && events.at(-1)?.level !== level) events.push(ending);
+    const news = episodes.filter((episode) =>
+      present
+        ? episode.firing.some((one) => one.level > level)
+        : !recovers || !this.#continues(episode, state),
+    );
+    const summary = news.length > 0 ? [summaryOf(news)] : [];
+    // An alert that is firing also needs the texts of the present back.
+    const closing = ending && (present || news.length > 0) ? [ending] : [];
+    const audience = news.length > 0 ? "people" : "nobody";
+    return [
+      ...events.map((event): AlertEvent => ({ ...event, caughtUpFor: "programs" })),
+      ...[...summary, ...closing].map((event): AlertEvent => ({ ...event, caughtUpFor: audience })),
+    ];
+  }
+
+  #recoveryOf({ end, firing }: Episode): AlertEvent {
+    const last = firing.at(-1) ?? firing[0];
+    const ending = { at: { ms: this.#period[1], ns: 0 }, why: "The alert is not firing now." };
+    return end?.recovery ?? recoveryOf(last.topic, stateOf(last), ending);
+  }
+
+  /** True if the episode only extends the incident that people know from before or after the gap. */
+  #continues({ end, fromMs }: Episode, state: EventState | undefined): boolean {
+    const overMs = state?.incident?.over?.ms;
+    if (state === undefined || overMs === undefined) return false;
+    const sinceMs = firingSince(state).ms;
+    const touches = (ms: number, reachMs: number): boolean =>
+      this.#edges.has(ms) && sinceMs - reachMs <= ms && ms < overMs;
+    return touches(fromMs, 0) || touches(end?.ms ?? this.#period[1], this.#reachMs);
+  }
+}
+
+function presentEvent(topic: string, state: EventState): AlertEvent {
+  const { raisedAt: _at, raisedBy: _by, ...own } = state;
+  return eventOf(topic, own);
+}
+
+/** The first event of the worst level, with a note in the texts that people read. */
+function summaryOf(episodes: readonly Episode[]): AlertEvent {
+  const firing = episodes.flatMap((episode) => episode.firing);
+  const worst = firing.reduce((a, b) => (b.level > a.level ? b : a));
+  const [from, to] = [firing[0] ?? worst, firing.at(-1) ?? worst].map(({ time }) =>
+    formatTime(time.ms - (time.ms % 1000), 0),
+  );
+  const times = episodes.length > 1 ? `${episodes.length} times ` : "";
+  const when = from === to ? `at ${from}` : `from ${from} to ${to}`;
+  const note = `(happened ${times}${when}, found while catching up)`;
+  const { details, fields, message, topic } = worst;
+  const name = DESCRIPTIVE_ANNOTATIONS.find((one) => fields[one]) ?? "summary";
+  const annotated = { ...fields, [name]: `${fields[name] ?? ""} ${note}`.trim() };
+  return {
+    ...worst,
+    message: `${message} ${note}`,
+    details: `${details}<p>${escapeHtml(note)}</p>`,
+    fields: isFromPrometheus(topic, worst) ? annotated : fields,
+  };
+}
+
+/** The topics of a task's copy. They look empty, and pass their events on to `found`. */
+export function recordingPort(real: AlertPort, found: PastEvents | undefined): AlertPort {
+  return {
+    publish: (event, scope) => found?.add(event, scope),
+    isBlank: () => true,
+    lastState: () => undefined,
+    globals: (handlers) => real.globals(handlers),
+    // Only recoveries tell one episode from the next.
+    takesSilentRecoveries: () => true,
+    openInline() {},
+    closeInline() {},
+    remember() {},
+    settled: () => Promise.resolve(),
+  };
+}

@@ -1,0 +1,150 @@
+/**
+ * Reads the gaps of a rule in rounds, while the present goes on. A round runs the missed periods
+ * through a copy of the task, publishes what that has found, and only then marks them as read. A
+ * round that is interrupted by a restart is therefore repeated, and has notified nobody.
+ */
+
+import { errorMessage } from "#lib/errors.ts";
+import { formatTime, type Time } from "#lib/time.ts";
+import { MINUTE_MS } from "#lib/time-units.ts";
+import { PastEvents } from "../alert-node/past-events.ts";
+import {
+  CATCH_UP_EVENTS_MAX,
+  CATCH_UP_ROUND_MS,
+  GAP_CHECK_MS,
+  PEER_MARKS_WAIT_MS,
+  PERIOD_LAG_SHOWN_MS,
+  QUERY_RETRY_MAX_MS,
+  SKIPPED_PERIODS_SHOWN_MS,
+} from "../limits.ts";
+import type { NodeContext } from "../node.ts";
+import type { PeriodCursor } from "./period-cursor.ts";
+import type { Span } from "./period-marks.ts";
+import type { TaskCatchUp } from "./task-catch-up.ts";
+import type { ReadOutcome } from "./task-copy.ts";
+
+interface MissedDeps {
+  readonly cursor: PeriodCursor;
+  readonly catchUp: TaskCatchUp;
+  readonly context: NodeContext;
+  countSkipped(ticks: number): void;
+}
+
+export class MissedPeriods {
+  readonly #deps: MissedDeps;
+  #isRunning = false;
+  /** No round starts before this monotonic time. */
+  #pausedUntilMs = 0;
+  /** The start of the oldest gap, and since when it could have been read, in monotonic ms. */
+  #oldest: { readonly fromMs: number; readonly sinceMs: number } | undefined;
+  /** The span that was reported last. An adjacent span extends it. */
+  #skipped: { readonly span: Span; readonly message: string; readonly atMs: number } | undefined;
+
+  constructor(deps: MissedDeps) {
+    this.#deps = deps;
+  }
+
+  /** See `QueryReport.periodProblem`. */
+  get problem(): string {
+    const nowMs = this.#monoMs;
+    const { message = "", atMs = 0 } = this.#skipped ?? {};
+    if (message !== "" && nowMs - atMs < SKIPPED_PERIODS_SHOWN_MS) return message;
+    const { fromMs = 0, sinceMs = nowMs } = this.#oldest ?? {};
+    if (nowMs - sinceMs <= PERIOD_LAG_SHOWN_MS) return "";
+    const minutes = Math.floor((this.#deps.cursor.nowMs - fromMs) / MINUTE_MS);
+    return `has yet to read rows that are ${minutes} minutes old`;
+  }
+
+  get #monoMs(): number {
+    return this.#deps.context.services.clock.monoMs();
+  }
+
+  /** Starts a round if one is due. Returns true while there are gaps. */
+  review(isSourceReady: () => boolean): boolean {
+    const { catchUp, context, cursor } = this.#deps;
+    if (!this.#isRunning)
+      for (const span of cursor.dropOld()) this.#report(span, "they are too old to catch up on");
+    const [fromMs] = cursor.gaps()[0] ?? [];
+    if (fromMs === undefined || !isSourceReady()) {
+      this.#oldest = undefined;
+      return fromMs !== undefined;
+    }
+    this.#oldest = { fromMs, sinceMs: this.#oldest?.sinceMs ?? this.#monoMs };
+    const waitedMs = this.#monoMs - this.#oldest.sinceMs;
+    if (this.#isRunning || this.#monoMs < this.#pausedUntilMs || waitedMs < this.#turnMs)
+      return true;
+    this.#isRunning = true;
+    void catchUp
+      .inTurn(() => this.#round(isSourceReady))
+      .catch((error) => {
+        if (!catchUp.isStopped) context.error("failed to catch up", errorMessage(error));
+        return false;
+      })
+      .then((isDone) => {
+        this.#isRunning = false;
+        this.#pausedUntilMs = isDone ? 0 : this.#monoMs + QUERY_RETRY_MAX_MS;
+      });
+    return true;
+  }
+
+  /** One member catches up for all. The others step in if it gets nowhere. */
+  get #turnMs(): number {
+    const { context } = this.#deps;
+    if (!context.isReplicated()) return 0;
+    const isFirst = context.services.periods?.isFirstRunner(context.task.id) !== false;
+    return isFirst ? PEER_MARKS_WAIT_MS : 2 * CATCH_UP_ROUND_MS;
+  }
+
+  /** Returns false if some period has to be tried again later. */
+  async #round(isSourceReady: () => boolean): Promise<boolean> {
+    const { catchUp, context, cursor } = this.#deps;
+    const gaps = cursor.gaps();
+    if (gaps.length === 0) return true;
+    await catchUp.loadBaseline(context.definition.name, { isUrgent: false });
+    const found = new PastEvents(context, gaps, cursor.widthMs + cursor.everyMs);
+    const copy = catchUp.openCopy(context.definition.name, found);
+    const [read, skipped]: [Span[], Span[]] = [[], []];
+    const endMs = this.#monoMs + CATCH_UP_ROUND_MS;
+    // A round outlasts a short outage, so that people get one notification for all of it.
+    const readWhenReady = async (tick: Time): Promise<ReadOutcome> => {
+      for (; this.#monoMs < endMs; await catchUp.pause(GAP_CHECK_MS)) {
+        const outcome = isSourceReady() ? await copy.read(tick) : "later";
+        if (outcome !== "later" || isSourceReady()) return outcome;
+      }
+      return "later";
+    };
+    let isDone = true;
+    try {
+      const periods = gaps.values().flatMap((gap) => cursor.periodsOf(gap, catchUp.needsEveryTick));
+      for (const { span, stopMs } of periods) {
+        if (this.#monoMs >= endMs || found.size >= CATCH_UP_EVENTS_MAX) break;
+        found.beginPeriod(span);
+        const outcome = stopMs === undefined ? "read" : await readWhenReady(cursor.tickOf(stopMs));
+        if (outcome === "later") isDone = false;
+        else (outcome === "read" ? read : skipped).push(span);
+      }
+    } finally {
+      await copy.close();
+    }
+    if (catchUp.isStopped) return true;
+    cursor.refresh();
+    // Another member has published these periods in the meantime.
+    const open = cursor.gaps();
+    const isOpen = ([ms]: Span): boolean => open.some(([from, to]) => from <= ms && ms < to);
+    if (context.isReplicated() && !read.every(isOpen)) return true;
+    found.publish();
+    for (const span of skipped) this.#report(span, "the query fails only for these periods");
+    for (const joined of copy.cursors) joined.cover([...read, ...skipped]);
+    cursor.save();
+    return isDone;
+  }
+
+  #report(span: Span, why: string): void {
+    const { context, countSkipped, cursor } = this.#deps;
+    const [fromMs] = this.#skipped?.span[1] === span[0] ? this.#skipped.span : span;
+    const message = `has skipped the rows from ${formatTime(fromMs, 0)} to ${formatTime(span[1], 0)}: ${why}`;
+    this.#skipped = { span: [fromMs, span[1]], message, atMs: this.#monoMs };
+    countSkipped(cursor.count(span));
+    context.error("periods were not evaluated", `the query ${message}`);
+  }
+}

@@ -1,0 +1,127 @@
+/**
+ * Evaluates the present for a rule that reads periods: always the newest tick that is due. What that
+ * leaves unread becomes a gap, which `missed-periods.ts` reads on the side.
+ *
+ * A result is *doubtful* if it may lack rows: it is partial, shippers may still be resending, or it
+ * is read late, when rows may have been overwritten. It can only raise alerts because of rows that it
+ * has (`row-evidence.ts`). If that withholds a change, and the next tick is far, it is read again.
+ */
+
+import {
+  GAP_CHECK_MS,
+  LATE_RETRY_MS,
+  QUERY_RETRY_FIRST_MS,
+  QUERY_RETRY_MAX_MS,
+  RESEND_WAIT_MS_MIN,
+  SCHEDULE_WAIT_MS_MAX,
+} from "../limits.ts";
+import type { NodeContext } from "../node.ts";
+import type { MissedPeriods } from "./missed-periods.ts";
+import type { PeriodCursor } from "./period-cursor.ts";
+import { isRetryable, type QueryReport } from "./query-report.ts";
+import { ResendWait } from "./resend-wait.ts";
+import type { TaskCatchUp } from "./task-catch-up.ts";
+
+interface PeriodReader extends Pick<QueryReport, "read"> {
+  readonly isStopped: boolean;
+  readonly ticks: { missed: number };
+}
+
+interface PresentDeps {
+  readonly cursor: PeriodCursor;
+  readonly reader: PeriodReader;
+  readonly missed: MissedPeriods;
+  readonly catchUp: TaskCatchUp;
+  readonly context: NodeContext;
+}
+
+export class PresentPeriods {
+  readonly #deps: PresentDeps;
+  #resends = new ResendWait(undefined);
+  #startedMs = 0;
+  /** Gaps wait after a partial result, because their results would be partial too. */
+  #partialUntilMs = 0;
+  #failure: { stopMs: number; retryAtMs: number; waitMs: number } | undefined;
+
+  constructor(deps: PresentDeps) {
+    this.#deps = deps;
+  }
+
+  /** Each query runs `delayMs` after its tick. Never resolves once the task has stopped. */
+  async run(delayMs: number): Promise<void> {
+    const { context, cursor, missed, reader } = this.#deps;
+    cursor.start();
+    this.#startedMs = cursor.nowMs;
+    this.#resends = new ResendWait(cursor.downMs);
+    while (!reader.isStopped) {
+      cursor.refresh();
+      const nowMs = cursor.nowMs;
+      const newestMs = cursor.newest(cursor.lastMs, nowMs - delayMs);
+      const stopMs = newestMs ?? cursor.lastMs;
+      const nextMs = cursor.next(stopMs) + delayMs;
+      const dueMs = this.#dueMs(stopMs, nextMs);
+      const reading = dueMs <= nowMs ? this.#read(stopMs) : undefined;
+      // The present asks for its connection first.
+      const hasGaps = missed.review(() => this.#isSourceReady);
+      if (reading !== undefined) await reading;
+      else {
+        const longestMs = hasGaps ? GAP_CHECK_MS : SCHEDULE_WAIT_MS_MAX;
+        const waitMs = Math.min(dueMs - nowMs, nextMs - nowMs, longestMs);
+        await new Promise<void>((resolve) => void context.after(waitMs, resolve));
+      }
+    }
+  }
+
+  get #isSourceReady(): boolean {
+    const { nowMs } = this.#deps.cursor;
+    const isPartial = this.#partialUntilMs !== 0 && nowMs < this.#partialUntilMs;
+    return this.#failure === undefined && !isPartial && this.#resends.isOver(nowMs);
+  }
+
+  /** When the period has to be read. It is infinite if the period needs no further query. */
+  #dueMs(stopMs: number, nextMs: number): number {
+    const { cursor } = this.#deps;
+    if (this.#failure?.stopMs === stopMs) return this.#failure.retryAtMs;
+    if (stopMs > cursor.lastMs) return stopMs;
+    const trustedMs = Math.max(cursor.nowMs, this.#resends.untilMs);
+    const isNextFar = nextMs - trustedMs > RESEND_WAIT_MS_MIN;
+    return cursor.isUndecided && isNextFar ? this.#resends.untilMs : Infinity;
+  }
+
+  async #read(stopMs: number): Promise<void> {
+    const { catchUp, context, cursor, reader } = this.#deps;
+    const askedMs = cursor.nowMs;
+    const [isRetry, isRepeat] = [this.#failure?.stopMs === stopMs, stopMs === cursor.lastMs];
+    const isLate = stopMs < this.#startedMs || (isRetry && askedMs - stopMs > LATE_RETRY_MS);
+    let isComplete = true;
+    const error = await reader.read(cursor.tickOf(stopMs), {
+      until: isRepeat ? cursor.tickOf(askedMs) : undefined,
+      // As for other rules, there is one error per tick.
+      countsError: !isRetry,
+      admit: async (status, isEmpty) => {
+        const { isWarmingUp = false, isWhole } = status;
+        this.#partialUntilMs = isWhole ? 0 : cursor.nowMs + QUERY_RETRY_MAX_MS;
+        isComplete = !this.#resends.recordResult(askedMs, cursor.nowMs, isWarmingUp) && isWhole;
+        const isDoubtful = !isComplete || (isLate && !isRepeat);
+        if (isDoubtful && !isEmpty)
+          await catchUp.loadBaseline(context.definition.name, { isUrgent: true });
+        catchUp.hasWithheld = false;
+        return isDoubtful;
+      },
+      delivered: () => {
+        reader.ticks.missed += Math.max(0, cursor.count([cursor.lastMs, stopMs]) - 1);
+        cursor.isUndecided =
+          catchUp.hasWithheld && cursor.next(stopMs) - askedMs > RESEND_WAIT_MS_MIN;
+        if (!isRepeat) cursor.advance(stopMs, isComplete);
+      },
+    });
+    if (isRetryable(error)) this.#resends.recordFailure(cursor.nowMs);
+    if (cursor.downMs !== this.#resends.downMs && !reader.isStopped) {
+      cursor.downMs = this.#resends.downMs;
+      cursor.save();
+    }
+    const waitMs = isRetry ? 2 * (this.#failure?.waitMs ?? 0) : QUERY_RETRY_FIRST_MS;
+    const retryAtMs = cursor.nowMs + Math.min(waitMs, QUERY_RETRY_MAX_MS);
+    this.#failure = error === undefined ? undefined : { stopMs, retryAtMs, waitMs };
+  }
+}

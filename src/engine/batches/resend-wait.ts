@@ -1,0 +1,56 @@
+/**
+ * Tells when the rows that shippers have kept during an outage of the source should have arrived.
+ * Shippers back off exponentially, so the wait is about as long as the outage.
+ */
+
+import { RESEND_WAIT_MS_MAX, RESEND_WAIT_MS_MIN, RESEND_WAITS_MAX } from "../limits.ts";
+
+export class ResendWait {
+  /** When the current outage began, or the one that is still waited for. */
+  downMs: number | undefined;
+  untilMs = Number.NEGATIVE_INFINITY;
+  #failingSinceMs: number | undefined;
+  #wasWarmingUp = false;
+  /** The waits since the last result that could be trusted. */
+  #waits = 0;
+
+  /** `downMs` is from before a restart. */
+  constructor(downMs: number | undefined) {
+    this.downMs = downMs;
+    this.#failingSinceMs = downMs;
+  }
+
+  isOver(nowMs: number): boolean {
+    return this.#failingSinceMs === undefined && nowMs >= this.untilMs;
+  }
+
+  /** Call when the source has not responded. */
+  recordFailure(nowMs: number): void {
+    this.#failingSinceMs ??= nowMs;
+    this.downMs ??= nowMs;
+  }
+
+  /** Returns true if the result may lack rows. `isWarmingUp` reveals an outage between two ticks. */
+  recordResult(askedMs: number, nowMs: number, isWarmingUp: boolean): boolean {
+    const sinceMs =
+      this.#failingSinceMs ?? (isWarmingUp && !this.#wasWarmingUp ? nowMs : undefined);
+    this.#failingSinceMs = undefined;
+    this.#wasWarmingUp = isWarmingUp;
+    // The clock may have been set back.
+    this.untilMs = Math.min(this.untilMs, nowMs + RESEND_WAIT_MS_MAX);
+    const outageMs = nowMs - (sinceMs ?? nowMs);
+    // A source that fails briefly at every tick must not keep its rules waiting forever.
+    if (
+      sinceMs !== undefined &&
+      (this.#waits < RESEND_WAITS_MAX || outageMs >= RESEND_WAIT_MS_MIN)
+    ) {
+      const waitMs = Math.min(Math.max(outageMs, RESEND_WAIT_MS_MIN), RESEND_WAIT_MS_MAX);
+      this.untilMs = Math.max(this.untilMs, nowMs + waitMs);
+      this.downMs ??= sinceMs;
+      this.#waits++;
+    }
+    if (askedMs < this.untilMs) return true;
+    [this.#waits, this.downMs] = [0, undefined];
+    return false;
+  }
+}

@@ -1,0 +1,184 @@
+/** What the nodes of a task share in order to read missed and doubtful periods. */
+
+import { silentLog } from "#lib/log.ts";
+import type { NodeDefinition } from "#tick/environment.ts";
+import { Inhibitors } from "../alert-node/inhibitors.ts";
+import { type PastEvents, recordingPort } from "../alert-node/past-events.ts";
+import { type Reading, RowEvidence } from "../alert-node/row-evidence.ts";
+import { Calls } from "../calls.ts";
+import type { IoPorts } from "../io-ports.ts";
+import { BASELINE_AHEAD_MS, BASELINE_KEPT_MS } from "../limits.ts";
+import type { EngineServices } from "../ports.ts";
+import type { Pipeline, PipelineDeps } from "../runtime/pipeline/pipeline.ts";
+import type { PeriodCursor } from "./period-cursor.ts";
+import { TaskCopy } from "./task-copy.ts";
+
+/** Marks a pipeline as the copy of a task. */
+export interface CopyOf {
+  readonly catchUp: TaskCatchUp;
+  readonly reading: Extract<Reading, "baseline" | "missed">;
+}
+
+/** These nodes act on the present or on the clock, so copies omit them and their descendants. */
+const isOfPresent = ({ type: { method } }: NodeDefinition): boolean =>
+  method === "stats" || method.endsWith("Autoscale");
+
+/** The baseline is not real data, so nothing may leave its copy. */
+const NO_OUTPUTS: Pick<IoPorts, "points" | "posts"> = {
+  posts: {
+    endpoint: () => ({ url: "http://localhost", headers: {}, rowTemplate: "" }),
+    post: () => Promise.resolve({ status: 200, body: "" }),
+  },
+  points: {
+    open: () => ({
+      counters: {
+        points_written: 0,
+        write_errors: 0,
+        points_refused: 0,
+        points_overflowed: 0,
+        points_abandoned: 0,
+      },
+      add: () => true,
+      close: () => Promise.resolve(),
+    }),
+  },
+};
+
+export class TaskCatchUp {
+  /** The cursors of the query nodes that read periods, by name. */
+  readonly cursors = new Map<string, PeriodCursor>();
+  /** True if a doubtful result would have changed a level. */
+  hasWithheld = false;
+  isStopped = false;
+  readonly #original: Pipeline;
+  readonly #script: readonly NodeDefinition[];
+  readonly #evidence = new Map<string, RowEvidence>();
+  /** When the baseline of each query was read, in monotonic ms. */
+  readonly #baselineMs = new Map<string, number>();
+  readonly #copies = new Set<Pipeline>();
+  readonly #pauses = new Set<() => void>();
+  #turn: Promise<unknown> = Promise.resolve();
+
+  /** Call it while the task starts, because the nodes' arguments are dropped later. */
+  constructor(original: Pipeline) {
+    this.#original = original;
+    const isKept = (node: NodeDefinition): boolean =>
+      !isOfPresent(node) && node.parents.every(isKept);
+    this.#script = original.nodes.map(({ definition }) => definition).filter(isKept);
+    original.onStop(() => {
+      this.isStopped = true;
+      for (const copy of this.#copies) void copy.stop();
+      for (const cancel of this.#pauses) cancel();
+    });
+  }
+
+  /** True if the script measures how long a condition holds, so that overlapping periods matter. */
+  get needsEveryTick(): boolean {
+    return this.#script.some(
+      ({ calls, type }) => type.method.startsWith("state") || new Calls(calls).duration("for"),
+    );
+  }
+
+  /** Returns `undefined` for an alert node that copies omit. */
+  evidenceOf(name: string): RowEvidence | undefined {
+    const known = this.#evidence.get(name);
+    const node = known ? undefined : this.#script.find((one) => one.name === name);
+    if (node === undefined) return known;
+    const above = ancestorsOf(node);
+    const evidence = new RowEvidence({
+      node,
+      above,
+      counts: above.flatMap((one) => this.cursors.get(one.name)?.spec.counts ?? []),
+      services: this.#original.deps.services,
+      withheld: () => {
+        this.hasWithheld = true;
+      },
+    });
+    this.#evidence.set(name, evidence);
+    return evidence;
+  }
+
+  /**
+   * Shows the alert nodes what a query returns without rows, by reading a period in the far future.
+   * Rejects if the source fails.
+   */
+  async loadBaseline(query: string, { isUrgent }: { readonly isUrgent: boolean }): Promise<void> {
+    const { clock } = this.#original.deps.services;
+    if (clock.monoMs() - (this.#baselineMs.get(query) ?? -Infinity) < BASELINE_KEPT_MS) return;
+    const services = { ...NO_OUTPUTS, log: silentLog };
+    const copy = this.#open(query, "baseline", services, { isUrgent });
+    const tick = { ms: clock.now().ms + BASELINE_AHEAD_MS, ns: 0 };
+    // A query that fails without rows, as by dividing by their count, raises no alert without them.
+    const outcome = await copy.read(tick).finally(() => copy.close());
+    if (outcome === "later") throw copy.error;
+    this.#baselineMs.set(query, clock.monoMs());
+  }
+
+  openCopy(query: string, found: PastEvents): TaskCopy {
+    return this.#open(query, "missed", {}, { isUrgent: false, found });
+  }
+
+  /** Runs the rounds of the task's queries one after another, because joined queries share a round. */
+  inTurn<T>(round: () => Promise<T>): Promise<T> {
+    const result = this.#turn.then(round, round);
+    this.#turn = result;
+    return result;
+  }
+
+  /** Never resolves once the task has stopped. */
+  pause(ms: number): Promise<void> {
+    const { promise, resolve } = Promise.withResolvers<void>();
+    if (this.isStopped) return promise;
+    const cancel = this.#original.deps.services.clock.after(ms, () => {
+      this.#pauses.delete(cancel);
+      resolve();
+    });
+    this.#pauses.add(cancel);
+    return promise;
+  }
+
+  #open(
+    query: string,
+    reading: CopyOf["reading"],
+    services: Partial<EngineServices>,
+    { isUrgent, found }: { readonly isUrgent: boolean; readonly found?: PastEvents },
+  ): TaskCopy {
+    if (this.isStopped) throw new Error("the task was stopped");
+    const { deps } = this.#original;
+    const alerts = recordingPort(deps.services.alerts, found);
+    const changes: Partial<PipelineDeps> = {
+      copyOf: { catchUp: this, reading },
+      services: { ...deps.services, ...services, alerts },
+      inhibitors: new Inhibitors(),
+      takesBatches: true,
+      groupIdleMs: 0,
+      tracksIdleGroups: false,
+      saveSoon() {},
+      missedInput() {},
+      ...(reading === "baseline" && { writeBack: () => true }),
+    };
+    const pipeline = this.#original.copy(this.#script, changes);
+    this.#copies.add(pipeline);
+    pipeline.onStop(() => void this.#copies.delete(pipeline));
+    pipeline.start();
+    const names = this.#joinedWith(query);
+    const cursors = names.flatMap((name) => this.cursors.get(name) ?? []);
+    return new TaskCopy({ pipeline, names, cursors, isUrgent, pause: (ms) => this.pause(ms) });
+  }
+
+  /** The names of the query and of all nodes that feed the same joins. */
+  #joinedWith(query: string): readonly string[] {
+    const joined = this.#script
+      .filter(({ type }) => type.method === "join")
+      .map((join) => ancestorsOf(join).map(({ name }) => name))
+      .filter((names) => names.includes(query));
+    return [...new Set([query, ...joined.flat()])];
+  }
+}
+
+function ancestorsOf(node: NodeDefinition): readonly NodeDefinition[] {
+  const found = new Set(node.parents);
+  // The loop also visits the nodes that it adds.
+  for (const { parents } of found) for (const parent of parents) found.add(parent);
+  return [...found];
+}

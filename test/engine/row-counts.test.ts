@@ -1,0 +1,30 @@
+import { expect, test } from "bun:test";
+import { logRowCounts, sqlRowCounts } from "#engine/batches/row-counts.ts";
+import { rangeMsOf } from "#lib/formats/log-queries.ts";
+
+test.each([
+  ["SELECT shop, count(*) AS n, min(ok) ok FROM t GROUP BY shop", ["n"], false],
+  ['SELECT COUNT(*) FILTER (WHERE f(x))::int "n", sum(x) total FROM t', ["n", "total"], false],
+  ["SELECT count(*) FROM t", ["count(*)", "count"], false],
+  ["SELECT sum(ok) / count(*) AS ratio FROM t", [], false],
+  ["SELECT shop FROM t GROUP BY shop HAVING count(*) < 3", [], true],
+  ["SELECT shop, count(*) n FROM t GROUP BY shop HAVING n <= 3", ["n"], true],
+  ["SELECT shop FROM t GROUP BY shop HAVING count(*) > 3", [], false],
+  ["SELECT shop FROM t GROUP BY shop HAVING count(*) < 3 OR max(bad) > 0", [], false],
+])("the counts of %s", (text, fields, selectsFew) => {
+  const found = sqlRowCounts(text);
+  expect([[...new Set(found.fields)], found.selectsFew]).toEqual([fields, selectsFew]);
+});
+
+test.each([
+  ['sum by (app) (count_over_time({app="a/b"}[5m])) < 10', true, 300_000],
+  ['sum by (app) (count_over_time({app="a"} |= "[1s] < 1" [1m30s])) > 10', false, 90_000],
+  ['sum(rate({s="ok"}[5m])) / sum(rate({s=~".+"}[1m])) < 0.9', false, 60_000],
+  ['min_over_time({app="a"} | unwrap free [30s]) < 10', false, 30_000],
+  ['count_over_time({a="b"}[1h] offset 1h) unless count_over_time({a="b"}[1h])', true, 3_600_000],
+  ["_time:5m | stats by (app) count() as n | filter n:<10", true, 300_000],
+  ["error | stats by (app) count() n | filter n:>10", false, 0],
+  ["_time:[2026-01-01, now) | stats count()", false, 0],
+])("the log query %s", (text, selectsFew, rangeMs) => {
+  expect([logRowCounts(text).selectsFew, rangeMsOf(text)]).toEqual([selectsFew, rangeMs]);
+});

@@ -1,0 +1,203 @@
+/** What a rule finds in missed periods reaches people once, and programs in full. */
+
+import { describe, expect, test } from "bun:test";
+import { defineHandler } from "#alert/handler.ts";
+import { CRITICAL, OK } from "#alert/level.ts";
+import { optionsSchema } from "#alert/option-schema.ts";
+import { SENT } from "#alert/outcome.ts";
+import { giving } from "#test/support/fake-ports.ts";
+import { repeats } from "#test/support/tier.ts";
+import { serverOf } from "../histories/sim-cluster.ts";
+import { ROUTES, Site } from "./site.ts";
+
+const SCRIPT = `batch|querySQL('SELECT count(*) AS n FROM failed WHERE at >= $start').every(2s).align()
+  |alert().id('jobs').crit(lambda: "n" > 0).stateChangesOnly().topic('web').hook('inline')`;
+const PEOPLE = ["route", "ben", "anna", "inline", "plain", "grouped"];
+const all = (history: string) => Object.fromEntries(PEOPLE.map((to) => [to, history]));
+
+function open(members: number, { script = SCRIPT, redundancy = 0, cluster = members > 1 } = {}) {
+  const database = { rows: [] as number[], isDown: false, takesMs: 10 };
+  const program: string[] = [];
+  const kind = defineHandler({
+    kind: "program",
+    doc: "",
+    options: optionsSchema({}),
+    external: true,
+    isForPrograms: true,
+    open: () => ({
+      async send({ event }) {
+        program.push(event.level === OK ? "-" : "+");
+        return SENT;
+      },
+    }),
+  });
+  const queries = (clock) => ({
+    jitterMs: 0,
+    sql: () => ({
+      async run({ start, stop }, take) {
+        await new Promise((end) => clock.after(database.takesMs, end));
+        if (database.isDown) throw Object.assign(new Error("refused"), { retryable: true });
+        const n = database.rows.filter((ms) => start.ms <= ms && ms < stop.ms).length;
+        const values = [[new Date(stop.ms).toISOString(), n]];
+        await giving({ name: "sql", columns: ["time", "n"], values })(take);
+      },
+    }),
+  });
+  const site = new Site(members, { redundancy, server: { queries, moreKinds: [kind] } });
+  const spec = { id: "program", topic: "web", match: "", kind: "program", options: {} };
+  site.call(({ tasks }) => tasks.handlers.create(spec, true));
+  for (site.editor = 0; site.editor < (cluster ? 1 : members); site.editor++)
+    site.createTask({ script, cluster });
+  site.editor = 0;
+  site.sim.run(10_000);
+  const epochMs = serverOf(site.sim.members[0]).clock.now().ms - site.sim.clock.now;
+  const insert = (): void => void database.rows.push(epochMs + site.sim.clock.now);
+  /** Five incidents of one period each. */
+  function flap(): void {
+    for (let i = 0; i < 5; i++) {
+      site.sim.run(6_000);
+      insert();
+    }
+    site.sim.run(6_000);
+  }
+  function whileStopped(run: () => void, stopped = site.sim.members): void {
+    for (const member of stopped) {
+      site.sim.call((server) => server.stop(), member);
+      member.crash(false);
+    }
+    run();
+    for (const member of stopped) member.start();
+    site.sim.runUntil(() => site.sim.ready().length === members);
+  }
+  function duringOutage(run: () => void): void {
+    database.isDown = true;
+    run();
+    database.isDown = false;
+  }
+  const levels = () => [
+    ...new Set(
+      site.sim.ready().map((one) => serverOf(one).alerts.topics.event("web", "jobs")?.level),
+    ),
+  ];
+  return { site, database, program, insert, flap, whileStopped, duringOutage, levels };
+}
+
+describe.each(repeats([3, 1]))("on %i members", (members) => {
+  test.each(["whileStopped", "duringOutage"])(
+    "an alert that came and went five times %s is sent to people once",
+    (when) => {
+      const { site, program, flap, levels, ...more } = open(members);
+      for (const _ of [1, 2]) {
+        more[when](flap);
+        site.sim.run(90_000);
+        expect(site.histories()).toEqual(all("+-"));
+        expect([program.splice(0).join(""), levels()]).toEqual(["+-".repeat(5), [OK]]);
+        site.received.clear();
+      }
+    },
+  );
+
+  test("a restart in the middle of catching up loses nothing and repeats nothing", () => {
+    const { site, database, program, flap, whileStopped } = open(members);
+    whileStopped(flap);
+    database.takesMs = 1_000;
+    site.sim.run(12_000);
+    expect(site.histories()).toEqual({});
+    whileStopped(() => site.sim.run(3_000));
+    site.sim.run(90_000);
+    expect([site.histories(), program.join("")]).toEqual([all("+-"), "+-".repeat(5)]);
+  });
+
+  test("an alert that is firing now is not resolved by old periods", () => {
+    const { site, program, insert, flap, duringOutage, levels } = open(members);
+    duringOutage(flap);
+    for (let second = 0; second < 80; second++) {
+      insert();
+      site.sim.run(1_000);
+    }
+    expect([site.histories(), levels()]).toEqual([{ ...all("+"), escalated: "+" }, [CRITICAL]]);
+    expect(program.join("")).toBe("+".repeat(6));
+    site.sim.run(20_000);
+    expect([site.histories(), levels()]).toEqual([{ ...all("+-"), escalated: "+-" }, [OK]]);
+  });
+
+  test("an incident that only continued into the gap is not sent again", () => {
+    const { site, insert, whileStopped } = open(members);
+    const keepFailing = (): void => {
+      for (let second = 0; second < 10; second++) {
+        insert();
+        site.sim.run(1_000);
+      }
+    };
+    keepFailing();
+    whileStopped(() => {
+      insert();
+      keepFailing();
+      site.sim.run(10_000);
+    });
+    site.sim.run(60_000);
+    expect(site.histories()).toMatchObject(all("+-"));
+  });
+
+  test.each(repeats(["stop", "kill"]))(
+    "a summary that waits for its route survives a %s",
+    (how) => {
+      const { site, program, flap, whileStopped } = open(members);
+      site.routes(ROUTES.replace("group_wait: 1s", "group_wait: 30s"));
+      whileStopped(flap);
+      site.sim.runUntil(() => program.length === 10);
+      site.sim.run(10_000);
+      site.restart(site.sim.members, how);
+      site.sim.run(60_000);
+      expect(site.histories()).toMatchObject({ route: "+-" });
+    },
+  );
+
+  test("a receiver that fails at first still gets the summary before its recovery", () => {
+    const { site, program, flap, whileStopped } = open(members);
+    for (const to of PEOPLE) site.mute.add(to);
+    whileStopped(flap);
+    site.sim.runUntil(() => program.length === 10);
+    site.sim.run(4_000);
+    site.mute.clear();
+    site.received.clear();
+    site.sim.run(90_000);
+    expect(site.histories()).toEqual(all("+-"));
+  });
+
+  test("a silence mutes the summary, which is not sent when the silence ends", () => {
+    const { site, flap, whileStopped } = open(members);
+    site.call(({ clock, silences }) => {
+      const [starts, ends] = [0, 80_000].map((ms) => ({ ms: clock.now().ms + ms, ns: 0 }));
+      const matchers = [{ name: "id", value: "jobs", isEqual: true, isRegex: false }];
+      return silences.create({ matchers, starts, ends, startsNow: true, author: "a", comment: "" });
+    });
+    whileStopped(flap);
+    site.sim.run(150_000);
+    expect(PEOPLE.filter((to) => site.received.has(to))).toEqual([]);
+  });
+
+  test("with .noRecoveries(), people get the summary alone", () => {
+    const { site, flap, whileStopped } = open(members, { script: `${SCRIPT}.noRecoveries()` });
+    whileStopped(flap);
+    site.sim.run(60_000);
+    expect(site.histories()).toMatchObject(all("+"));
+  });
+});
+
+test("a member that returns does not report what the others have evaluated", () => {
+  for (const cluster of [true, false]) {
+    const { site, program, flap, whileStopped } = open(3, { cluster });
+    whileStopped(flap, site.sim.members.slice(0, 1));
+    site.sim.run(60_000);
+    expect([cluster, program.join("")]).toEqual([cluster, "+-".repeat(5)]);
+    expect(site.histories()).toMatchObject({ plain: "+-".repeat(5) });
+  }
+});
+
+test("members that each run a local task report an outage's alert once", () => {
+  const { site, program, flap, duringOutage } = open(3, { cluster: false });
+  duringOutage(flap);
+  site.sim.run(90_000);
+  expect([site.histories(), program.join("")]).toEqual([all("+-"), "+-".repeat(5)]);
+});
