@@ -6,8 +6,8 @@ import { BenchDaemon } from "./bench-daemon.ts";
 import type { Figures, Measurement } from "./bench-figures.ts";
 import { WRITE_PATH } from "./bench-load.ts";
 
-/** Time for startup work to finish. */
-const SETTLE_MS = 2_000;
+/** Idle memory is read after this time, when the startup garbage is gone and periodic work has run. */
+const IDLE_MS = 60_000;
 const RUNNING_BOUND_MS = 120_000;
 /** The numbers of tasks that are defined before and during the measurement. */
 const TEXTS_BEFORE = 1_000;
@@ -20,7 +20,7 @@ async function start(scale: number): Promise<Figures> {
   await using daemon = await BenchDaemon.start();
   await daemon.stop("SIGTERM");
   const ms = await daemon.restart();
-  await Bun.sleep(SETTLE_MS * Math.min(1, scale));
+  await Bun.sleep(IDLE_MS * Math.min(1, scale));
   return { "ms to /ping": ms, "MiB idle": daemon.memoryMiB() };
 }
 
@@ -161,7 +161,7 @@ function stored(count: number, targets: Figures): Measurement {
 export const LIFECYCLE_BENCHES: readonly Measurement[] = [
   {
     name: "start",
-    what: "start of an empty daemon",
+    what: "start of an empty daemon, and its memory after an idle minute",
     targets: { "ms to /ping": 60, "MiB idle": 45 },
     run: start,
   },

@@ -15,7 +15,6 @@ import { errorMessage } from "#lib/errors.ts";
 import type { Random } from "#lib/random.ts";
 import type { DaemonShell } from "./kapacitord.ts";
 import { JitPolicy } from "./process/jit-policy.ts";
-import { RELEASE_DELAYS_MS, releaseStartupMemory } from "./process/release-startup-memory.ts";
 import { serviceManager } from "./process/service-notify.ts";
 
 export interface ServeOptions {
@@ -113,9 +112,6 @@ async function serveWith(
   const manager = await serviceManager(options.shell.environment, log);
   void daemon.loaded.then(() => manager.ready(options.clock));
   jitPolicy.watch(options.clock);
-  const releaseTimers = RELEASE_DELAYS_MS.map((ms) =>
-    options.clock.after(ms, () => void releaseStartupMemory(log)),
-  );
   const code = await untilStopped(
     options.signals,
     {
@@ -128,7 +124,6 @@ async function serveWith(
     { clock: options.clock, log, ended: daemon.ended },
   );
   jitPolicy.close();
-  for (const cancel of releaseTimers) cancel();
   if (code === 0) options.removePidFile();
   return code;
 }
