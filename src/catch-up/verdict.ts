@@ -1,6 +1,8 @@
 /**
  * The rule by which one member's event yields to another member: of the members that have evaluated
  * the same point, the one with the most complete data of the alert's group decides.
+ *
+ * docs/contributing/held-events.md has the decision table, in the order of the branches below.
  */
 
 import type { Level } from "#alert/level.ts";
@@ -60,7 +62,7 @@ export type Objection = "complete" | "first" | "replay" | "firing" | "newer" | "
  */
 export type Verdict = "counts" | "wait" | "queue" | "duplicate" | Objection;
 
-/** `isOverdue` is true once the event has waited long enough. */
+/** Rows 1 to 11, and 28. `isOverdue` is true once the event has waited long enough. */
 export function verdictOf(claim: Claim, witness: Witness, isOverdue: boolean): Verdict {
   const { isFirst, outcome, sharing, standing } = witness;
   const holdsEarlier = witness.holdsEarlier && standing !== "behind";
@@ -91,7 +93,7 @@ export function verdictOf(claim: Claim, witness: Witness, isOverdue: boolean): V
   return byLevel(claim, witness, isOverdue) ?? verdict;
 }
 
-/** Decides an event that a point has caused, and that the witness has not raised. */
+/** Rows 12 to 24: a point has caused the event, and the witness has not raised it. */
 function byPoint(claim: Claim, witness: Witness, isOverdue: boolean): Verdict {
   const { isFirst, reach, sharing, standing, view } = witness;
   const isLate = claim.cause === "late point";
@@ -115,7 +117,7 @@ function byPoint(claim: Claim, witness: Witness, isOverdue: boolean): Verdict {
   return reach === "pending" && isExpected ? afterWait("counts") : "counts";
 }
 
-/** A witness with complete data raises the event of a timer or query itself, should it be right. */
+/** Rows 25 to 27: a witness with complete data would raise a correct timer or query event itself. */
 function byClock(claim: Claim, { sharing, standing, view }: Witness): Verdict {
   const changedMs = sharing === "other" ? 0 : (view?.changedMs ?? 0);
   if (claim.evaluatedMs < changedMs && changedMs <= claim.wallMs) return "newer";
@@ -123,7 +125,7 @@ function byClock(claim: Claim, { sharing, standing, view }: Witness): Verdict {
   return standing === "ahead" && evaluates ? "complete" : "counts";
 }
 
-/** Keeps members whose data differs from flipping an alert. */
+/** Rows 29 to 35: keeps members whose data differs from flipping an alert. */
 function byLevel(claim: Claim, witness: Witness, isOverdue: boolean): Verdict | undefined {
   const { sharing, standing, view } = witness;
   if (view === undefined || view.level === claim.level) return undefined;

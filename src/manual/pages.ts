@@ -13,6 +13,7 @@ import conceptsPage from "../../docs/concepts.md" with { type: "text" };
 import configurationPage from "../../docs/configuration.md" with { type: "text" };
 import decisionsPage from "../../docs/contributing/decisions.md" with { type: "text" };
 import deliveryPage from "../../docs/contributing/delivery.md" with { type: "text" };
+import heldEventsPage from "../../docs/contributing/held-events.md" with { type: "text" };
 import protocolPage from "../../docs/contributing/protocol.md" with { type: "text" };
 import dataSourcesPage from "../../docs/data-sources.md" with { type: "text" };
 import formatsPage from "../../docs/formats.md" with { type: "text" };
@@ -97,6 +98,7 @@ export const PAGES: ReadonlyMap<string, string> = new Map([
   ["configuration.md", configurationPage],
   ["contributing/decisions.md", decisionsPage],
   ["contributing/delivery.md", deliveryPage],
+  ["contributing/held-events.md", heldEventsPage],
   ["contributing/protocol.md", protocolPage],
   ["data-sources.md", dataSourcesPage],
   ["formats.md", formatsPage],

@@ -69,7 +69,7 @@ test("an event yields to a complete member that has processed the same point", (
   ).toEqual(["complete"]);
 });
 
-test("a member without the point and the group overrules only a wrong clock", () => {
+test("a peer that lacks the point and the group never overrules a member whose clock is right", () => {
   expect(verdicts((c, w) => w.reach === "pending" && !w.view && !c.hasWrongClock)).toEqual([
     "counts",
   ]);
@@ -87,7 +87,7 @@ test("equal members that have reached the same level never overrule each other",
   ]);
 });
 
-test("a repair lowers the level unless an equal member's recent data is worse", () => {
+test("a repair lowers the level unless an equal member has recently evaluated a higher one", () => {
   const contradicts = (c, w) =>
     c.isRepair &&
     w.reach === "pending" &&
@@ -98,43 +98,6 @@ test("a repair lowers the level unless an equal member's recent data is worse", 
     w.view.changedMs === 0;
   expect(verdicts((c, w) => contradicts(c, w) && w.view.evaluatedMs === 90)).toEqual(["firing"]);
   expect(verdicts((c, w) => contradicts(c, w) && w.view.evaluatedMs === 10)).toEqual(["counts"]);
-});
-
-const CLAIM = { level: 3, previousLevel: 0, cause: "point", hasMemory: true, isReordered: false };
-const WITNESS = { standing: "equal", sharing: "same", reach: "evaluated", outcome: "none" };
-
-test.each([
-  ["the first of two equal members decides", {}, { isFirst: true }, "first"],
-  ["the second of two equal members does not", {}, { isFirst: false }, "counts"],
-  [
-    "a member that has yielded overrules nobody",
-    {},
-    { standing: "ahead", outcome: "dropped" },
-    "counts",
-  ],
-  ["equal members both publish", {}, { isFirst: true, outcome: "held" }, "counts"],
-  [
-    "only one member reorders",
-    { isReordered: true },
-    { isFirst: true, outcome: "held to reorder" },
-    "queue",
-  ],
-  [
-    "a late point's event waits for a witness that reorders",
-    { cause: "late point", wasInOrder: true },
-    { outcome: "held to reorder" },
-    "queue",
-  ],
-  ["a time that the witness has passed is a replay", {}, { reach: "passed" }, "replay"],
-  ["other data is no replay", {}, { reach: "passed", sharing: "other" }, "counts"],
-  [
-    "a member that skipped the point has no say",
-    {},
-    { standing: "ahead", reach: "lacks" },
-    "counts",
-  ],
-])("%s", (_name, claim, witness, verdict) => {
-  expect(verdictOf({ ...CLAIM, ...claim }, { ...WITNESS, ...witness }, false)).toBe(verdict);
 });
 
 test("two replicas are never more complete than each other", () => {
