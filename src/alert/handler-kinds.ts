@@ -5,11 +5,11 @@
  * match upstream's.
  */
 
+import { serviceForAlias } from "#domain/service-aliases.ts";
 import type { Clock } from "#lib/clock.ts";
 import { nearestName } from "#lib/did-you-mean.ts";
 import { assert, errorMessage } from "#lib/errors.ts";
 import { redactUrl } from "#lib/http/redact-url.ts";
-import { serviceForAlias } from "#lib/service-aliases.ts";
 import { TickError } from "#tick/diagnostic.ts";
 import type { PropertyCall, PropertySpec } from "#tick/environment.ts";
 import { type EscalationPolicy, readEscalation } from "./escalation-policy.ts";

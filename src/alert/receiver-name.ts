@@ -3,7 +3,7 @@
  * as `storage:anna` and `storage:anna:2`.
  */
 
-import { isOfRoute, KIND_NAMES, kindName } from "#lib/service-names.ts";
+import { isOfRoute, KIND_NAMES, kindName } from "#domain/service-names.ts";
 
 /** The handler ID of a former receiver is this prefix and its receiver key. */
 export const FORMER_PREFIX = "former:";

@@ -3,8 +3,8 @@
  * texts without a code, so they must not change.
  */
 
-import { SERVICE_DISABLED } from "#lib/api-error-texts.ts";
-import { OFF_HOURS_PREFIX } from "#lib/outcome-text.ts";
+import { SERVICE_DISABLED } from "#domain/api-error-texts.ts";
+import { OFF_HOURS_PREFIX } from "#domain/outcome-text.ts";
 
 export const ANOTHER_OWNER = "another owner";
 /** Only older releases write this reason. */

@@ -4,7 +4,7 @@
  */
 
 import type { Labels } from "#alert/group-notification.ts";
-import { TEAM_LABEL } from "#lib/teams.ts";
+import { TEAM_LABEL } from "#domain/teams.ts";
 import { type LabelMatcher, labelValue, matchesAll } from "./matchers.ts";
 
 export interface InhibitRule {

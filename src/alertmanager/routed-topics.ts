@@ -4,8 +4,8 @@ import { isFromPrometheus } from "#alert/alert-view.ts";
 import { fullLabelsOf, type Labelled } from "#alert/full-labels.ts";
 import type { Labels } from "#alert/group-notification.ts";
 import { isInlineTopicId, PAGES_TOPIC, RULES_TOPIC } from "#alert/topic-table.ts";
+import { TEAM_LABEL, withinTeam } from "#domain/teams.ts";
 import { compileGlob } from "#lib/glob.ts";
-import { TEAM_LABEL, withinTeam } from "#lib/teams.ts";
 
 export type Routable = Labelled;
 

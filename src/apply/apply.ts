@@ -14,9 +14,9 @@ import {
   removedRuleWarnings,
 } from "#definitions/plan.ts";
 import { keepRuleIds } from "#definitions/rule-ids.ts";
+import { teamNameError } from "#domain/teams.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { invalid, RequestError } from "#lib/request-error.ts";
-import { teamNameError } from "#lib/teams.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import { checked } from "#tasks/request-body.ts";
 import { readCurrent, selectionOf } from "./current.ts";

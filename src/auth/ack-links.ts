@@ -12,10 +12,10 @@
 import { createCipheriv, createDecipheriv } from "node:crypto";
 import { type Static, Type } from "@sinclair/typebox";
 import type { AckClaim } from "#alert/acks/ack-url.ts";
+import { ACK_PATH } from "#domain/http/ack-path.ts";
 import type { Clock } from "#lib/clock.ts";
 import { convert, Text } from "#lib/decoder.ts";
 import { errorMessage } from "#lib/errors.ts";
-import { ACK_PATH } from "#lib/http/ack-path.ts";
 import type { Log } from "#lib/log.ts";
 import type { Random } from "#lib/random.ts";
 import { type SharedTable, sharedRecord } from "#lib/shared-records.ts";

@@ -15,8 +15,8 @@
  */
 
 import type { Access } from "#api/access.ts";
+import { teamNameError } from "#domain/teams.ts";
 import { compareBytes } from "#lib/formats/json.ts";
-import { teamNameError } from "#lib/teams.ts";
 
 export const PERMISSIONS = [
   "none",

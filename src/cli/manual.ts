@@ -2,7 +2,7 @@
  * `help TOPIC`: shows a section of the manual, rendered on a terminal and as Markdown otherwise.
  */
 
-import { CANNOT_CALL_FUNCTION } from "#lib/api-error-texts.ts";
+import { CANNOT_CALL_FUNCTION } from "#domain/api-error-texts.ts";
 import type { CliEnvironment } from "./environment.ts";
 
 const COLUMNS_MAX = 100;

@@ -7,9 +7,8 @@
 
 import type { DeclaredDefinition } from "#api/definitions.ts";
 import { errorMessage } from "#lib/errors.ts";
-import { type DefinitionFile, readDefinition } from "#lib/formats/definition-file.ts";
-import { isShortened } from "#lib/formats/definition-names.ts";
-import { foreignFormatOf } from "#lib/formats/foreign-formats.ts";
+import { type DefinitionFile, readDefinition } from "./definition-file.ts";
+import { isShortened } from "./definition-names.ts";
 import { type DesiredDefinition, Duplicates, desiredOf } from "./desired.ts";
 import {
   type DirectorySource,
@@ -20,6 +19,7 @@ import {
   type SourceFile,
   skipped,
 } from "./directory-source.ts";
+import { foreignFormatOf } from "./foreign-formats.ts";
 import { record, text } from "./json.ts";
 import { DESCRIPTORS, FOLDERS, type Kind } from "./kinds/registry.ts";
 import { RULES_FOLDER, rulePath } from "./rule-origin.ts";

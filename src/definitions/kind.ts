@@ -5,9 +5,9 @@
  */
 
 import type { EndpointKey } from "#api/endpoints.ts";
-import { type DefinitionFile, readOncall } from "#lib/formats/definition-file.ts";
-import { type FileNames, idOfFile } from "#lib/formats/definition-names.ts";
 import type { Definition } from "./definition.ts";
+import { type DefinitionFile, readOncall } from "./definition-file.ts";
+import { type FileNames, idOfFile } from "./definition-names.ts";
 import type { JsonRecord } from "./json.ts";
 
 /** Its functions throw `Error` for an invalid definition. */

@@ -1,7 +1,7 @@
 /** Finds files that have the content of the team file or the routes, under a slightly wrong name. */
 
 import { nearestName } from "#lib/did-you-mean.ts";
-import { readOncall } from "#lib/formats/definition-file.ts";
+import { readOncall } from "./definition-file.ts";
 import type { DirectorySource } from "./directory-source.ts";
 import { ALERTMANAGER_FILES } from "./kinds/alertmanager.ts";
 import { isTeamFile, TEAM_FILE } from "./team-file.ts";

@@ -1,9 +1,9 @@
 /** The normalized form that people and rotas share. */
 
-import { readOncall } from "#lib/formats/definition-file.ts";
 import { hoursMeanings } from "#lib/input/weekly-hours.ts";
 import { isRecord } from "#lib/is-record.ts";
 import { type Definition, sortedDeep } from "./definition.ts";
+import { readOncall } from "./definition-file.ts";
 import { storedHours } from "./hours.ts";
 import type { JsonRecord } from "./json.ts";
 import { settingsText } from "./settings-text.ts";

@@ -1,9 +1,9 @@
 /** Computes the changes that make a server match the desired definitions. */
 
 import type { ChangedFile, DesiredState, PlannedChange } from "#api/definitions.ts";
-import { FileNames } from "#lib/formats/definition-names.ts";
 import { compareBytes } from "#lib/formats/json.ts";
 import { areEqual, type Definition } from "./definition.ts";
+import { FileNames } from "./definition-names.ts";
 import type { DesiredDefinition } from "./desired.ts";
 import type { Defaults } from "./kind.ts";
 import { DESCRIPTORS, KINDS, type Kind } from "./kinds/registry.ts";

@@ -6,9 +6,9 @@
  */
 
 import type { ToStringOptions } from "yaml";
-import { readDefinition } from "#lib/formats/definition-file.ts";
 import { encodeJson, type ParsedJson, parseJson } from "#lib/formats/json.ts";
 import { yamlLibrary } from "#lib/formats/yaml-syntax.ts";
+import { readDefinition } from "./definition-file.ts";
 import type { JsonRecord } from "./json.ts";
 
 const LAYOUTS: readonly ToStringOptions[] = [

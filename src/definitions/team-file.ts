@@ -1,7 +1,7 @@
 /** The file that names the team that owns a directory of definitions. */
 
-import { readOncall } from "#lib/formats/definition-file.ts";
-import { teamNameError } from "#lib/teams.ts";
+import { teamNameError } from "#domain/teams.ts";
+import { readOncall } from "./definition-file.ts";
 import type { DirectorySource } from "./directory-source.ts";
 
 /** The name is specific, because directories may have a `team.yaml` for other tools. */

@@ -2,9 +2,9 @@
 
 import type { PartKind } from "#alert/optional-parts.ts";
 import type { Outcome } from "#alert/outcome.ts";
+import { withoutAckTokens } from "#domain/http/ack-path.ts";
 import type { Clock } from "#lib/clock.ts";
 import { truncate } from "#lib/formats/truncate.ts";
-import { withoutAckTokens } from "#lib/http/ack-path.ts";
 import { OMISSION_REPORTED_MS } from "./limits.ts";
 
 const PROBLEM_MAX = 1_000;

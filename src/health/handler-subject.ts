@@ -2,7 +2,7 @@
 
 import type { HandlerSpec } from "#alert/handler.ts";
 import { contactOf, integrationName, methodName, recipientName } from "#alert/receiver-name.ts";
-import { isOfRoute } from "#lib/service-names.ts";
+import { isOfRoute } from "#domain/service-names.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
 import type { PersonDefinition } from "#oncall/person.ts";
 

@@ -7,9 +7,9 @@
  */
 
 import { type AccessRule, PING_RULES, POINT_WRITE } from "#api/access.ts";
-import { ACK_PATH } from "#lib/http/ack-path.ts";
-import { SEGMENTS_HEADER, SEGMENTS_PROBE } from "#lib/http/query-segments.ts";
-import { REQUEST_LOG_MESSAGE } from "#lib/http/request-log.ts";
+import { ACK_PATH } from "#domain/http/ack-path.ts";
+import { SEGMENTS_HEADER, SEGMENTS_PROBE } from "#domain/http/query-segments.ts";
+import { REQUEST_LOG_MESSAGE } from "#domain/http/request-log.ts";
 import { formatTime } from "#lib/time.ts";
 import { TimeUuids } from "#lib/uuid.ts";
 import type { AckRouteHandler } from "./ack/ack-route.ts";

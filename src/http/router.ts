@@ -5,8 +5,8 @@
 
 import { Elysia, ParseError } from "elysia";
 import { type Operation, operationOf } from "#api/operations.ts";
-import { restoreSegments } from "#lib/http/query-segments.ts";
-import { headerText, WARNING_HEADER } from "#lib/http/warning-header.ts";
+import { restoreSegments } from "#domain/http/query-segments.ts";
+import { headerText, WARNING_HEADER } from "#domain/http/warning-header.ts";
 import { asJsonString, errorResponse, isUnexpected, notFound, reworded } from "./errors.ts";
 import { checkAccess, checksAccess, type Visit } from "./middleware/access.ts";
 import { auditRequest, isAudited } from "./middleware/audit.ts";

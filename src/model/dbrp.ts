@@ -1,6 +1,6 @@
 /** A database and retention policy pair, which identifies a task's data source. */
 
-import { tickReference } from "#lib/formats/tick-text.ts";
+import { tickReference } from "#domain/languages/tick-text.ts";
 
 export interface Dbrp {
   readonly db: string;

@@ -10,14 +10,14 @@
 
 import { Type } from "@sinclair/typebox";
 import { OK } from "#alert/level.ts";
+import { tickString } from "#domain/languages/tick-text.ts";
+import { withinTeam } from "#domain/teams.ts";
 import { dataTag } from "#engine/alert-node/team-alerts.ts";
 import type { RuleReport } from "#engine/prometheus/rule-report.ts";
 import { rulesOfScript, type ScriptRule } from "#engine/prometheus/script-rules.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
-import { tickString } from "#lib/formats/tick-text.ts";
 import type { Log } from "#lib/log.ts";
-import { withinTeam } from "#lib/teams.ts";
 import { groupIdOfTags } from "#model/group.ts";
 import { exactJsonKind } from "#storage/exact-json.ts";
 import { put, remove, type Store } from "#storage/store.ts";

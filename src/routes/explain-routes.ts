@@ -15,12 +15,12 @@ import { groupLabelsOf, matchRoutes, type Route } from "#alertmanager/routes.ts"
 import { mutingIntervals } from "#alertmanager/time-intervals.ts";
 import type { AlertRecipient, AlertRoute, AlertRoutes, RoutesQuery } from "#api/alert-routes.ts";
 import type { ScriptAlert } from "#api/scripts.ts";
+import { kindName } from "#domain/service-names.ts";
+import { TEAM_LABEL } from "#domain/teams.ts";
 import type { AlertFeature } from "#incidents/feature.ts";
 import { formatTickDuration, MILLISECOND } from "#lib/duration.ts";
 import { invalid } from "#lib/request-error.ts";
 import type { Runtime } from "#lib/runtime.ts";
-import { kindName } from "#lib/service-names.ts";
-import { TEAM_LABEL } from "#lib/teams.ts";
 import { RESERVED_LABELS } from "#matchers/names.ts";
 import type { OncallFeature } from "#oncall/feature.ts";
 import type { PostedAlertFeature } from "#posted-alerts/feature.ts";

@@ -1,11 +1,11 @@
 /** Finds where the alert nodes of a script send their alerts, without running it. */
 
 import { FIRING_LEVELS, type Level } from "#alert/level.ts";
+import { TEAM_LABEL } from "#domain/teams.ts";
 import { readAlertOptions } from "#engine/alert-node/alert-options.ts";
 import { taskTopics } from "#engine/alert-node/task-topics.ts";
 import { teamOptions } from "#engine/alert-node/team-alerts.ts";
 import { Calls } from "#engine/calls.ts";
-import { TEAM_LABEL } from "#lib/teams.ts";
 import type { NodeDefinition, PropertyCall } from "#tick/environment.ts";
 import type { Language } from "./ports.ts";
 import type { StoredTask } from "./task-store.ts";

@@ -4,8 +4,8 @@
  * The order of the checks and their error messages match upstream.
  */
 
+import { MISSING_DBRP } from "#domain/api-error-texts.ts";
 import { partitionError } from "#engine/runtime/partition-lint.ts";
-import { MISSING_DBRP } from "#lib/api-error-texts.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { invalid } from "#lib/request-error.ts";
 import type { Dbrp } from "#model/dbrp.ts";

@@ -15,7 +15,7 @@ import type { Definition } from "#definitions/definition.ts";
 import { text } from "#definitions/json.ts";
 import type { Kind } from "#definitions/kinds/registry.ts";
 import type { Change } from "#definitions/plan.ts";
-import { teamTopicError } from "#lib/teams.ts";
+import { teamTopicError } from "#domain/teams.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import { rowsOf, tasksOfTemplates } from "#tasks/definition-set.ts";
 import type { NodeDefinition, TeamGrants } from "#tick/environment.ts";

@@ -3,7 +3,7 @@
 import { afterAll, expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { exportJWK, generateKeyPair, SignJWT } from "jose";
-import { textOfHeader, WARNING_HEADER } from "#lib/http/warning-header.ts";
+import { textOfHeader, WARNING_HEADER } from "#domain/http/warning-header.ts";
 import { until } from "#test/support/until.ts";
 import { Browser } from "./members.ts";
 import { configure, EVA, signOnCluster } from "./sign-on.ts";

@@ -7,7 +7,7 @@ import { UrlError, UsageError } from "#cli/errors.ts";
 import { columnWidth, formatLocalTime, formatServerTime, left, right } from "#cli/output/output.ts";
 import { formatSize } from "#cli/output/size.ts";
 import { formatVar } from "#cli/output/var-value.ts";
-import { readDefinition, readVars } from "#lib/formats/definition-file.ts";
+import { readDefinition, readVars } from "#definitions/definition-file.ts";
 import { SELF_SIGNED_CERT, SELF_SIGNED_KEY } from "#test/handlers/self-signed.ts";
 import { runCli } from "./support.ts";
 

@@ -2,8 +2,8 @@
 
 import { expect, test } from "bun:test";
 import { Type } from "@sinclair/typebox";
+import { readDefinition } from "#definitions/definition-file.ts";
 import { knownName, withSchemaNames } from "#lib/case-insensitive.ts";
-import { readDefinition } from "#lib/formats/definition-file.ts";
 
 test("an exact name wins over one in another case", () => {
   expect(["ID", "Id", "x"].map((name) => knownName(name, ["Id", "ID"]))).toEqual([

@@ -1,7 +1,7 @@
 /** The colors, initials and time off of the on-call calendar. */
 
 import { expect, test } from "bun:test";
-import { withNames } from "#lib/gap-text.ts";
+import { withNames } from "#domain/gap-text.ts";
 import { calendarOf, timeOffLanes } from "../../src/ui/oncall/calendar.ts";
 import { initialsOf, tintOf } from "../../src/ui/oncall/person-colors.ts";
 import fc from "../support/fc.ts";

@@ -1,7 +1,7 @@
 /** Tests the YAML that the UI shows for rotas and people. */
 
 import { expect, test } from "bun:test";
-import { readOncall } from "#lib/formats/definition-file.ts";
+import { readOncall } from "#definitions/definition-file.ts";
 import { yamlText } from "../../src/ui/oncall/forms/yaml-text.ts";
 import fc from "../support/fc.ts";
 

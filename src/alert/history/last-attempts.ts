@@ -1,6 +1,6 @@
 /** Finds each handler's last attempts in the history, which outlives restarts and edits. */
 
-import { isOfRoute } from "#lib/service-names.ts";
+import { isOfRoute } from "#domain/service-names.ts";
 import { HISTORY_STEP_PARTS } from "../limits.ts";
 import { type EndOf, endIn, outcomeOf } from "./entry.ts";
 import type { ReadablePart } from "./history-log.ts";

@@ -5,7 +5,7 @@
  * time intervals or global secrets of another file.
  */
 
-import { TEAM_LABEL, withinTeam } from "#lib/teams.ts";
+import { TEAM_LABEL, withinTeam } from "#domain/teams.ts";
 import { matcherNameOf } from "#matchers/names.ts";
 import { LabelMatcher } from "../matchers.ts";
 import type { Route } from "../routes.ts";

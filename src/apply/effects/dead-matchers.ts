@@ -9,8 +9,8 @@ import type { Labels } from "#alert/group-notification.ts";
 import type { AlertmanagerConfig } from "#alertmanager/config/config.ts";
 import type { LabelMatcher } from "#alertmanager/matchers.ts";
 import { allRoutes, type Route } from "#alertmanager/routes.ts";
+import { TEAM_LABEL } from "#domain/teams.ts";
 import { nearestName } from "#lib/did-you-mean.ts";
-import { TEAM_LABEL } from "#lib/teams.ts";
 import { RESERVED_LABELS } from "#matchers/names.ts";
 import { examplesOf } from "./label-probes.ts";
 

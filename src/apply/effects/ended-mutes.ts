@@ -6,7 +6,7 @@ import type { Labels } from "#alert/group-notification.ts";
 import { InhibitionIndex, type InhibitRule } from "#alertmanager/inhibition.ts";
 import { matchesAll } from "#alertmanager/matchers.ts";
 import { idOf } from "#definitions/definition.ts";
-import { TEAM_LABEL } from "#lib/teams.ts";
+import { TEAM_LABEL } from "#domain/teams.ts";
 import type { TimeSlice } from "#lib/yield.ts";
 import { labelOf } from "#matchers/names.ts";
 import { operatorOf } from "#matchers/syntax.ts";

@@ -4,7 +4,7 @@ import { shownName } from "#alert/receiver-name.ts";
 import type { CallOptions } from "#api/client.ts";
 import type { HistoryEvent, Mark } from "#api/history.ts";
 import type { HandlerOutcome } from "#api/topics.ts";
-import { outcomeText } from "#lib/outcome-text.ts";
+import { outcomeText } from "#domain/outcome-text.ts";
 import type { Parsed } from "../arguments/definitions.ts";
 import { positional, string } from "../arguments/definitions.ts";
 import { PERIOD_ARGS, readPastTime } from "../arguments/time-flag.ts";

@@ -18,11 +18,15 @@ import {
 import type { Endpoint } from "#api/endpoint.ts";
 import type { EndpointKey, RequestQuery, ResponseBody } from "#api/endpoints.ts";
 import type { Task, TaskBody } from "#api/tasks.ts";
+import {
+  moveSegmentsToQuery,
+  SEGMENTS_HEADER,
+  SEGMENTS_PROBE,
+} from "#domain/http/query-segments.ts";
+import { textOfHeader, WARNING_HEADER } from "#domain/http/warning-header.ts";
 import { errorCode, errorMessage } from "#lib/errors.ts";
 import { encodeJson, parseJson } from "#lib/formats/json.ts";
 import { ERROR_CODE_HEADER } from "#lib/http/error-code.ts";
-import { moveSegmentsToQuery, SEGMENTS_HEADER, SEGMENTS_PROBE } from "#lib/http/query-segments.ts";
-import { textOfHeader, WARNING_HEADER } from "#lib/http/warning-header.ts";
 import { isRecord } from "#lib/is-record.ts";
 import { UrlError } from "../errors.ts";
 import type { DryRun } from "./dry-run.ts";

@@ -29,7 +29,7 @@ export async function sourceOf(path: string, api?: ApiClient): Promise<Directory
 
 async function foreignFileError(path: string): Promise<string | undefined> {
   if (!SETTINGS.test(path)) return undefined;
-  const { foreignFormatOf } = await import("#lib/formats/foreign-formats.ts");
+  const { foreignFormatOf } = await import("#definitions/foreign-formats.ts");
   const foreign = foreignFormatOf(fileCall(path, () => readFileSync(path, "utf8")));
   return foreign && `${path}: ${foreign}`;
 }

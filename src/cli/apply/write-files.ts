@@ -3,14 +3,14 @@
 import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { Definition } from "#definitions/definition.ts";
+import { readDefinition } from "#definitions/definition-file.ts";
+import { isShortened } from "#definitions/definition-names.ts";
 import { desiredOf } from "#definitions/desired.ts";
 import { DESCRIPTORS } from "#definitions/kinds/registry.ts";
 import { filePaths, makePlan } from "#definitions/plan.ts";
 import { keepRuleIds } from "#definitions/rule-ids.ts";
 import { settingsText } from "#definitions/settings-text.ts";
 import { TEAM_FILE } from "#definitions/team-file.ts";
-import { readDefinition } from "#lib/formats/definition-file.ts";
-import { isShortened } from "#lib/formats/definition-names.ts";
 import type { ApiClient } from "../api-client/api.ts";
 import { fileCall } from "../environment.ts";
 import { planRuleFiles } from "./export-rules.ts";

@@ -3,8 +3,8 @@
 import { shownName } from "#alert/receiver-name.ts";
 import { notifiedList, upcoming, wasSent } from "#api/notification-text.ts";
 import type { HandlerOutcome, ListedEvent } from "#api/topics.ts";
-import { outcomeText } from "#lib/outcome-text.ts";
-import { teamTerm } from "#lib/teams.ts";
+import { outcomeText } from "#domain/outcome-text.ts";
+import { teamTerm } from "#domain/teams.ts";
 import {
   ACK_ARGS,
   ALERT_ARGS,

@@ -3,8 +3,8 @@
 import { basename, parse } from "node:path";
 import type { BacktestReport } from "#api/backtests.ts";
 import type { Vars } from "#api/tasks.ts";
+import { isRuleFileText } from "#domain/languages/rule-file-text.ts";
 import { parseJson } from "#lib/formats/json.ts";
-import { isRuleFileText } from "#lib/formats/rule-file-text.ts";
 import { ApiError } from "../api-client/api.ts";
 import { RANGE_ARGS, readRange } from "../api-client/poll-job.ts";
 import { parseDbrp } from "../arguments/dbrp-flag.ts";

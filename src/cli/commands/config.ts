@@ -1,9 +1,9 @@
 /** `config`: shows and overrides the sections that can change at run time. Not in upstream. */
 
 import type { ConfigAction, ConfigElement } from "#api/config.ts";
+import { serviceForAlias } from "#domain/service-aliases.ts";
 import { nearestName } from "#lib/did-you-mean.ts";
 import { encodeJson, parseJson } from "#lib/formats/json.ts";
-import { serviceForAlias } from "#lib/service-aliases.ts";
 import type { ApiClient } from "../api-client/api.ts";
 import type { Parsed } from "../arguments/definitions.ts";
 import { boolean, positional } from "../arguments/definitions.ts";

@@ -40,7 +40,7 @@ async function saveHandler(args: Parsed<typeof ARGS>, context: CommandContext) {
   if (path === undefined || args.rest.length !== 1) {
     throw new UsageError("Must provide a path to a handler file.");
   }
-  const { readHandler } = await import("#lib/formats/definition-file.ts");
+  const { readHandler } = await import("#definitions/definition-file.ts");
   const definition = readHandler(path, environment.readFile(path));
   const [topic, id] = [definition["topic"], definition["id"]].map((name) => String(name ?? ""));
   if (topic === "" || topic === undefined) throw new Error(`${path}: topic must not be empty`);

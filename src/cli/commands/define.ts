@@ -5,8 +5,8 @@
  */
 
 import type { Task, TaskBody, Vars } from "#api/tasks.ts";
-import { MISSING_DBRP } from "#lib/api-error-texts.ts";
-import type { DefinitionFile } from "#lib/formats/definition-file.ts";
+import type { DefinitionFile } from "#definitions/definition-file.ts";
+import { MISSING_DBRP } from "#domain/api-error-texts.ts";
 import { isRecord } from "#lib/is-record.ts";
 import { ApiError } from "../api-client/api.ts";
 import { LIST_DEFAULTS } from "../api-client/matching.ts";
@@ -123,7 +123,7 @@ async function readDefinitionFlags(
 ): Promise<TaskBody> {
   const file = args.file;
   if (file !== undefined) {
-    const { readDefinition } = await import("#lib/formats/definition-file.ts");
+    const { readDefinition } = await import("#definitions/definition-file.ts");
     const definition = readDefinition(file, environment.readFile(file));
     const named = definition["id"];
     if (typeof named === "string" && named !== "" && named !== id) {
@@ -150,7 +150,7 @@ async function readDefinitionFlags(
 
 /** A vars file is a map of vars, or a whole definition without a script. */
 async function varsFile(path: string, content: string): Promise<TaskBody> {
-  const { readVars } = await import("#lib/formats/definition-file.ts");
+  const { readVars } = await import("#definitions/definition-file.ts");
   const definition = readVars(path, content);
   return definition.kind === "vars"
     ? { vars: definition.vars as Vars }

@@ -5,10 +5,10 @@ import { sortJobs } from "#api/check-in-text.ts";
 import type { HandlerHealth, ListedHandler } from "#api/handlers.ts";
 import type { RuleStatus } from "#api/rule-status.ts";
 import type { ListedTask } from "#api/tasks.ts";
+import { isOfRoute } from "#domain/service-names.ts";
+import { TEAM_LABEL } from "#domain/teams.ts";
 import { compareBytes } from "#lib/formats/json.ts";
 import { compileGlob } from "#lib/glob.ts";
-import { isOfRoute } from "#lib/service-names.ts";
-import { TEAM_LABEL } from "#lib/teams.ts";
 import { type ApiClient, ApiError } from "../api-client/api.ts";
 import {
   handlersMatching,

@@ -1,9 +1,9 @@
 /** `service-tests`: makes the server test its connections to other services. */
 
 import type { ResponseBody } from "#api/endpoints.ts";
-import { SERVICE_DISABLED } from "#lib/api-error-texts.ts";
+import { SERVICE_DISABLED } from "#domain/api-error-texts.ts";
+import { serviceForAlias } from "#domain/service-aliases.ts";
 import { nearestName } from "#lib/did-you-mean.ts";
-import { serviceForAlias } from "#lib/service-aliases.ts";
 import type { ApiClient } from "../api-client/api.ts";
 import { servicesMatching, warnNoMatch } from "../api-client/matching.ts";
 import type { Parsed } from "../arguments/definitions.ts";

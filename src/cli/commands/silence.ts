@@ -2,7 +2,7 @@
 
 import { formatLevelCounts } from "#api/level-counts.ts";
 import type { Matcher } from "#api/silences.ts";
-import { isForTeam } from "#lib/teams.ts";
+import { isForTeam } from "#domain/teams.ts";
 import { asTagMatcher } from "#matchers/matcher.ts";
 import { formatMatcher, invalidMatcherText, parseMatcher } from "#matchers/syntax.ts";
 import { TEAM_FILTER } from "../api-client/team-filter.ts";

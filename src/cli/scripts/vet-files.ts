@@ -3,7 +3,7 @@
 import { statSync } from "node:fs";
 import type { Udf } from "#api/scripts.ts";
 import type { KnownUdf, NamedUdf } from "#daemon/offline/offline.ts";
-import { foreignFormatOf } from "#lib/formats/foreign-formats.ts";
+import { foreignFormatOf } from "#definitions/foreign-formats.ts";
 import type { TickEnvironment } from "#tick/environment.ts";
 import { hasOpenVars, validateScript } from "#tick/evaluate.ts";
 import { lintScript } from "#tick/lint/errors.ts";

@@ -6,6 +6,7 @@
  * timeout counts time spent waiting for the server, not time spent processing series.
  */
 
+import { promqlSyntaxError } from "#domain/languages/promql.ts";
 import type {
   PromSpec,
   QueryStatus,
@@ -17,7 +18,6 @@ import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { parseJson } from "#lib/formats/json.ts";
 import { listAt, propertyAt, textAt } from "#lib/formats/json-access.ts";
-import { promqlSyntaxError } from "#lib/formats/promql.ts";
 import { parseYamlTree, type YamlTree } from "#lib/formats/yaml-tree.ts";
 import { MASK, redactUrl } from "#lib/http/redact-url.ts";
 import { TimeSlice } from "#lib/yield.ts";

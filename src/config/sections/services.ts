@@ -2,8 +2,8 @@
 
 import type { ServiceSection } from "#alert/handler.ts";
 import { helpOf, type OptionSchema, propertiesOf, typeOf } from "#alert/option-schema.ts";
+import { kindName } from "#domain/service-names.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
-import { kindName } from "#lib/service-names.ts";
 import { duration, type Field, type Fields, flag, integer, table, text, texts } from "../field.ts";
 import {
   defineListSection,

@@ -5,8 +5,8 @@
  * space, a control character, `=`, `"` or invalid Unicode.
  */
 
+import { withoutAckTokens } from "#domain/http/ack-path.ts";
 import { errorMessage } from "#lib/errors.ts";
-import { withoutAckTokens } from "#lib/http/ack-path.ts";
 import { type LogEntry, LogGroup } from "#lib/log.ts";
 import type { Time } from "#lib/time.ts";
 import { LOG_VALUE_LENGTH_MAX } from "../limits.ts";

@@ -3,7 +3,7 @@
  * so do requests, so frequent entries do not push out rare ones.
  */
 
-import { REQUEST_LOG_MESSAGE } from "#lib/http/request-log.ts";
+import { REQUEST_LOG_MESSAGE } from "#domain/http/request-log.ts";
 import { LogGroup } from "#lib/log.ts";
 import { LOG_RECENT_LENGTH_MAX, LOG_RECENT_MAX } from "../limits.ts";
 import { type StampedEntry, shown } from "./log-format.ts";

@@ -8,13 +8,13 @@
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { SideloadSources } from "#clients/sideload-sources.ts";
+import { readDefinition } from "#definitions/definition-file.ts";
+import { foreignFormatOf, PROMTOOL_TESTS } from "#definitions/foreign-formats.ts";
 import { NODE_SPECS } from "#engine/nodes/registry.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { diffLines } from "#lib/diff-lines.ts";
 import { errorMessage } from "#lib/errors.ts";
-import { readDefinition } from "#lib/formats/definition-file.ts";
-import { foreignFormatOf, PROMTOOL_TESTS } from "#lib/formats/foreign-formats.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import { readUserText } from "#lib/formats/user-text.ts";
 import {

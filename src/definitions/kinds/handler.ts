@@ -1,7 +1,7 @@
 /** Topic handlers as files. The content of a file names its topic and ID. */
 
-import { readHandler } from "#lib/formats/definition-file.ts";
 import { type Definition, sortedDeep } from "../definition.ts";
+import { readHandler } from "../definition-file.ts";
 import { type JsonRecord, text } from "../json.ts";
 import { constant, type KindDescriptor } from "../kind.ts";
 import { settingsText } from "../settings-text.ts";

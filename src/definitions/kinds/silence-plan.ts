@@ -1,8 +1,8 @@
 /** Recurring silences as files. Matchers are strings, as on the command line. */
 
-import { readOncall } from "#lib/formats/definition-file.ts";
 import { ambiguousHoursWarning } from "#lib/input/weekly-hours.ts";
 import type { Definition } from "../definition.ts";
+import { readOncall } from "../definition-file.ts";
 import { storedHours } from "../hours.ts";
 import type { JsonRecord } from "../json.ts";
 import { text } from "../json.ts";

@@ -4,15 +4,15 @@
  */
 
 import type { Matcher } from "#api/silences.ts";
-import { readSilence } from "#lib/formats/definition-file.ts";
+import { TEAM_LABEL } from "#domain/teams.ts";
 import { compareBytes, encodeJson } from "#lib/formats/json.ts";
 import { parseTypedTime, TimeError } from "#lib/input/time.ts";
-import { TEAM_LABEL } from "#lib/teams.ts";
 import { formatTime } from "#lib/time.ts";
 import { asTagMatcher, isSameMatcher } from "#matchers/matcher.ts";
 import { matcherWarnings } from "#matchers/misspellings.ts";
 import { formatMatcher, invalidMatcherText, parseMatcher } from "#matchers/syntax.ts";
 import { areEqual, type Definition } from "../definition.ts";
+import { readSilence } from "../definition-file.ts";
 import type { JsonRecord } from "../json.ts";
 import { record } from "../json.ts";
 import type { KindDescriptor } from "../kind.ts";

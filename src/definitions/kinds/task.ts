@@ -1,12 +1,12 @@
 /** Tasks as files: a script with optional settings, or settings that name a template. */
 
-import type { DefinitionFile } from "#lib/formats/definition-file.ts";
-import { idOfFile, taskState } from "#lib/formats/definition-names.ts";
 import { compareBytes } from "#lib/formats/json.ts";
 import { type Dbrp, formatDbrp } from "#model/dbrp.ts";
 import { parseScript } from "#tick/syntax/parser.ts";
 import { parseVars, varsToJson } from "#tick/vars.ts";
 import { type Definition, normalizeScript, sortedDeep } from "../definition.ts";
+import type { DefinitionFile } from "../definition-file.ts";
+import { idOfFile, taskState } from "../definition-names.ts";
 import { type JsonRecord, record, text } from "../json.ts";
 import type { Completion, KindDescriptor, TextFile } from "../kind.ts";
 import { notFromRule } from "../rule-origin.ts";

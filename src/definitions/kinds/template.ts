@@ -1,7 +1,7 @@
 /** Task templates as files. */
 
-import { idOfFile } from "#lib/formats/definition-names.ts";
 import { type Definition, normalizeScript } from "../definition.ts";
+import { idOfFile } from "../definition-names.ts";
 import { type JsonRecord, text } from "../json.ts";
 import { constant, type KindDescriptor } from "../kind.ts";
 

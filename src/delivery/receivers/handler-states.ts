@@ -3,7 +3,7 @@
 import type { HandlerReport } from "#alert/handler-report.ts";
 import { type Attempts, attemptsKey } from "#alert/history/last-attempts.ts";
 import { isInlineTopicId } from "#alert/topic-table.ts";
-import { isOfRoute } from "#lib/service-names.ts";
+import { isOfRoute } from "#domain/service-names.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
 import type { ActiveHandler } from "../active-handler.ts";
 import type { DeliveryContext } from "../context.ts";

@@ -31,10 +31,10 @@ import {
 import type { ConfigSource } from "#alertmanager/source.ts";
 import { NotificationTemplates } from "#alertmanager/templates/notification-templates.ts";
 import { mutingIntervals } from "#alertmanager/time-intervals.ts";
+import { TEAM_LABEL } from "#domain/teams.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import type { Log } from "#lib/log.ts";
-import { TEAM_LABEL } from "#lib/teams.ts";
 import type { ActiveHandler } from "../active-handler.ts";
 import type { DeliveryComponents } from "../components.ts";
 import type { DeliveryContext, Routing } from "../context.ts";

@@ -1,6 +1,6 @@
 /** Keeps the alerts of a team's task apart from those of all other tasks. */
 
-import { TEAM_LABEL, withinTeam } from "#lib/teams.ts";
+import { TEAM_LABEL, withinTeam } from "#domain/teams.ts";
 import type { AlertOptions } from "./alert-options.ts";
 
 type Tags = Readonly<Record<string, string>>;

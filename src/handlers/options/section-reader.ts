@@ -7,7 +7,7 @@
 
 import type { HandlerServices } from "#alert/handler.ts";
 import type { Outcome } from "#alert/outcome.ts";
-import { SERVICE_DISABLED } from "#lib/api-error-texts.ts";
+import { SERVICE_DISABLED } from "#domain/api-error-texts.ts";
 
 /** The outcome when a kind's section is disabled. The text is upstream's. */
 export const NOT_ENABLED: Exclude<Outcome, { readonly kind: "sent" }> = {

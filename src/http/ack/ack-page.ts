@@ -4,6 +4,7 @@ import { alertTitle } from "#alert/alert-title.ts";
 import { alertView, ruleOf } from "#alert/alert-view.ts";
 import { levelName } from "#alert/level.ts";
 import { headlineOf, sharedLabels } from "#alert/message/headline.ts";
+import { ACK_PATH } from "#domain/http/ack-path.ts";
 import {
   type AckView,
   beganAt,
@@ -12,7 +13,6 @@ import {
   type OpenView,
   type ResolvedView,
 } from "#incidents/links/ack-view.ts";
-import { ACK_PATH } from "#lib/http/ack-path.ts";
 import type { Services } from "../services.ts";
 import { type ControlsContext, renderControls } from "./ack-controls.ts";
 import { comingSteps, firingTimeline, resolvedTimeline } from "./ack-timeline.ts";

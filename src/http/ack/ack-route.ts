@@ -7,10 +7,6 @@
  */
 
 import type { AckClaim } from "#alert/acks/ack-url.ts";
-import { loadAckView, notificationsOf, type Visitor } from "#incidents/links/ack-view.ts";
-import { type ActionResult, applyAction } from "#incidents/links/changes.ts";
-import { openToken } from "#incidents/links/open-token.ts";
-import { silenceOptions } from "#incidents/links/silencing.ts";
 import {
   ACK_PATH,
   CALENDAR_PATH,
@@ -18,7 +14,11 @@ import {
   RECEIPT_PATH,
   REPLY_PATH,
   STATUS_PATH,
-} from "#lib/http/ack-path.ts";
+} from "#domain/http/ack-path.ts";
+import { loadAckView, notificationsOf, type Visitor } from "#incidents/links/ack-view.ts";
+import { type ActionResult, applyAction } from "#incidents/links/changes.ts";
+import { openToken } from "#incidents/links/open-token.ts";
+import { silenceOptions } from "#incidents/links/silencing.ts";
 import { notFound } from "../errors.ts";
 import { ACK_FORM_BYTES_MAX, ACK_NAME_LENGTH_MAX } from "../limits.ts";
 import { readBody } from "../middleware/body.ts";

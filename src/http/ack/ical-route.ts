@@ -1,6 +1,6 @@
 /** `/ack/calendar/<token>.ics`: a rota as an iCalendar feed. */
 
-import { CALENDAR_END, CALENDAR_PATH } from "#lib/http/ack-path.ts";
+import { CALENDAR_END, CALENDAR_PATH } from "#domain/http/ack-path.ts";
 import { calendarText } from "#oncall/ical/calendar-text.ts";
 import { rotaCalendar } from "#oncall/ical/rota-calendar.ts";
 import type { Services } from "../services.ts";

@@ -3,13 +3,13 @@
  * responses.
  */
 
+import { headerText, WARNING_HEADER } from "#domain/http/warning-header.ts";
 import type { Ticket } from "#engine/overload/admission.ts";
 import type { SentChunk, WriteChunk, WriteOutcome } from "#engine/ports.ts";
 import { ResentWrites } from "#ingest/resent-writes.ts";
 import { routeOf } from "#ingest/subscriptions/write-dedup.ts";
 import { SPOOLED } from "#ingest/subscriptions/write-spool.ts";
 import { errorMessage } from "#lib/errors.ts";
-import { headerText, WARNING_HEADER } from "#lib/http/warning-header.ts";
 import { pointText } from "#model/point-text.ts";
 import { SeriesTable } from "#model/series-table.ts";
 import { ApiError, overloaded } from "../errors.ts";

@@ -1,8 +1,8 @@
 /** `/alerts/kinds`: the handler kinds and their options, for the web UI's forms. */
 
+import { kindName } from "#domain/service-names.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
 import { optionDocs } from "#handlers/options/option-docs.ts";
-import { kindName } from "#lib/service-names.ts";
 import { routesUsing } from "../route.ts";
 
 const route = routesUsing();

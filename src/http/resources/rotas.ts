@@ -2,7 +2,7 @@
 
 import type { CalendarAddress } from "#api/oncall.ts";
 import { canSeeSecrets } from "#auth/permissions.ts";
-import { CALENDAR_END, CALENDAR_PATH } from "#lib/http/ack-path.ts";
+import { CALENDAR_END, CALENDAR_PATH } from "#domain/http/ack-path.ts";
 import { SharedRecordError } from "#lib/shared-records.ts";
 import type { Rota } from "#oncall/rota.ts";
 import { authorizeOwner } from "#teams/access.ts";

@@ -6,7 +6,7 @@ import { noteFinder } from "#alert/history/firings.ts";
 import type { HistoryFeature } from "#alert/history/ports.ts";
 import { HISTORY_READ_MAX } from "#alert/limits.ts";
 import { incidentGroupOf } from "#alertmanager/incident-group.ts";
-import { isOfRoute } from "#lib/service-names.ts";
+import { isOfRoute } from "#domain/service-names.ts";
 import { DAY_MS } from "#lib/time-units.ts";
 import type { OncallDeps } from "../feature.ts";
 import { type Interruption, InterruptionReader, type PersonOf } from "./interruptions.ts";

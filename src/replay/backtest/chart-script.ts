@@ -1,8 +1,8 @@
 /** Adapts a task to the backtest behind a chart. */
 
+import { type Comparison, splitComparison } from "#domain/languages/promql.ts";
+import { numberText, tickString } from "#domain/languages/tick-text.ts";
 import { Calls } from "#engine/calls.ts";
-import { type Comparison, splitComparison } from "#lib/formats/promql.ts";
-import { numberText, tickString } from "#lib/formats/tick-text.ts";
 import type { Language } from "#tasks/ports.ts";
 import type { StoredTask } from "#tasks/task-store.ts";
 import { CHART_RANGE_MS, CHART_RUNS_MAX } from "./limits.ts";

@@ -5,7 +5,7 @@ import { LEVEL_NAMES, type Level, levelName } from "#alert/level.ts";
 import type { Chart } from "#alert/message/chart.ts";
 import type { BacktestAlert, BacktestSeries } from "#api/backtests.ts";
 import { crosses, valueThresholds } from "#api/rule-terms.ts";
-import type { Comparison } from "#lib/formats/promql.ts";
+import type { Comparison } from "#domain/languages/promql.ts";
 import { MINUTE_MS } from "#lib/time-units.ts";
 import { downsample, type Values } from "./downsample.ts";
 import { CHART_VALUES_MAX } from "./limits.ts";

@@ -2,9 +2,9 @@
 
 import type { HandlerKind } from "#alert/handler.ts";
 import type { IntegrationForm } from "#api/route-editor.ts";
+import { kindName } from "#domain/service-names.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
 import { optionDocs } from "#handlers/options/option-docs.ts";
-import { kindName } from "#lib/service-names.ts";
 
 type Field = IntegrationForm["fields"][number];
 

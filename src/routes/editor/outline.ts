@@ -10,7 +10,7 @@ import { allRoutes } from "#alertmanager/routes.ts";
 import { stringsIn } from "#alertmanager/secret-references.ts";
 import type { ConfigSource } from "#alertmanager/source.ts";
 import type { FileIntegration, RouteFile } from "#api/route-editor.ts";
-import { withinTeam } from "#lib/teams.ts";
+import { withinTeam } from "#domain/teams.ts";
 import { fieldsOf, SERVICE } from "./forms.ts";
 
 type Outline = Pick<RouteFile, "receivers" | "routes" | "time-intervals">;

@@ -5,10 +5,10 @@
  * database knows its functions.
  */
 
+import { foreignFormatOf } from "#definitions/foreign-formats.ts";
 import { labelTemplateError } from "#engine/prometheus/label-templates.ts";
 import { nearestName } from "#lib/did-you-mean.ts";
 import { parsePrometheusDuration } from "#lib/duration.ts";
-import { foreignFormatOf } from "#lib/formats/foreign-formats.ts";
 import { type LogStore, logStoreOf } from "#lib/formats/log-queries.ts";
 import { LineError, parseYamlTree, parseYamlTrees, type YamlTree } from "#lib/formats/yaml-tree.ts";
 import { add, type DurationNs } from "#lib/int64.ts";

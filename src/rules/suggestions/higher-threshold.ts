@@ -8,7 +8,7 @@
 import type { LevelName } from "#alert/level.ts";
 import type { BacktestAlert } from "#api/backtests.ts";
 import { type LevelThreshold, OPERATOR_WORDS } from "#api/rule-terms.ts";
-import { numberText } from "#lib/formats/tick-text.ts";
+import { numberText } from "#domain/languages/tick-text.ts";
 import type { ScriptEdit } from "../threshold/add-for-clause.ts";
 
 /** An alert that fired in the past. */

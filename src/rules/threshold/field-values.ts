@@ -6,8 +6,8 @@
  */
 
 import type { BacktestReport } from "#api/backtests.ts";
+import { tickReference, tickString } from "#domain/languages/tick-text.ts";
 import type { Cancel } from "#lib/clock.ts";
-import { tickReference, tickString } from "#lib/formats/tick-text.ts";
 import type { Runtime } from "#lib/runtime.ts";
 import { MINUTE_MS } from "#lib/time-units.ts";
 import type { TaskFeature } from "#tasks/feature.ts";

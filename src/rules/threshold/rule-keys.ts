@@ -3,8 +3,8 @@
 import type { RuleKeys } from "#api/rule-files.ts";
 import type { FormValues, NotificationValues, RuleForm } from "#api/rule-form.ts";
 import { ANY_RESULT, EACH_SERIES } from "#api/rule-terms.ts";
+import { numberText } from "#domain/languages/tick-text.ts";
 import { formatTickDuration, parsePrometheusDuration, SECOND } from "#lib/duration.ts";
-import { numberText } from "#lib/formats/tick-text.ts";
 import { formatLabels } from "#matchers/label-text.ts";
 import { FORM_TEXT_MAX } from "../limits.ts";
 import { INITIAL_VALUES } from "./form.ts";

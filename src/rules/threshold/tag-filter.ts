@@ -1,6 +1,6 @@
 /** The tag filter of the rule form, in the syntax of matchers. */
 
-import { tickReference, tickString } from "#lib/formats/tick-text.ts";
+import { tickReference, tickString } from "#domain/languages/tick-text.ts";
 import type { Matcher } from "#matchers/matcher.ts";
 import { parseTerm, splitTerms } from "#matchers/syntax.ts";
 import { Regex } from "#tick/lambda/regex.ts";

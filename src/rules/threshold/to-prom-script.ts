@@ -1,8 +1,8 @@
 /** Generates the script for a threshold rule on a Prometheus metric. */
 
 import { EACH_SERIES, type Rule } from "#api/rule-terms.ts";
+import { numberText, tickString } from "#domain/languages/tick-text.ts";
 import { formatTickDuration, SECOND } from "#lib/duration.ts";
-import { numberText, tickString } from "#lib/formats/tick-text.ts";
 import {
   groupTemplate,
   ID_LINE,

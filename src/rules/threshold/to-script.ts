@@ -11,8 +11,8 @@ import {
   OPERATOR_WORDS,
   type Rule,
 } from "#api/rule-terms.ts";
+import { numberText, tickReference, tickString } from "#domain/languages/tick-text.ts";
 import { formatTickDuration, MILLISECOND } from "#lib/duration.ts";
-import { numberText, tickReference, tickString } from "#lib/formats/tick-text.ts";
 import { HOUR_MS } from "#lib/time-units.ts";
 import { type TagMatcher, whereLines } from "./tag-filter.ts";
 

@@ -1,6 +1,6 @@
 /** Error messages for expressions, other than those for operators. */
 
-import { CANNOT_CALL_FUNCTION } from "#lib/api-error-texts.ts";
+import { CANNOT_CALL_FUNCTION } from "#domain/api-error-texts.ts";
 import type { FunctionSpec } from "../functions/spec.ts";
 import type { Call } from "../syntax/ast.ts";
 import { formatExpression } from "../syntax/format.ts";

@@ -6,7 +6,7 @@
  * conditions.
  */
 
-import { tickReference, tickString } from "#lib/formats/tick-text.ts";
+import { tickReference, tickString } from "#domain/languages/tick-text.ts";
 import { plainFloat } from "../float-text.ts";
 import type {
   Binary,

@@ -2,8 +2,8 @@
 
 import type { HandlerHealth } from "#api/handlers.ts";
 import { formatList, hasFailed, wasSent } from "#api/notification-text.ts";
-import { SERVICE_DISABLED } from "#lib/api-error-texts.ts";
-import { isOfRoute } from "#lib/service-names.ts";
+import { SERVICE_DISABLED } from "#domain/api-error-texts.ts";
+import { isOfRoute } from "#domain/service-names.ts";
 import { pluralize } from "../components/format.ts";
 import { StatusIcon } from "../components/level-icon.tsx";
 import { escapeHidden, Name, truncateMessage, truncateName } from "../components/name.tsx";

@@ -5,9 +5,9 @@
 import { type ApiRequest, createClient } from "#api/client.ts";
 import type { RequestQuery } from "#api/endpoints.ts";
 import type { HistoryEvent } from "#api/history.ts";
+import { moveSegmentsToQuery } from "#domain/http/query-segments.ts";
+import { textOfHeader, WARNING_HEADER } from "#domain/http/warning-header.ts";
 import { type ApiErrorCode, ERROR_CODE_HEADER } from "#lib/http/error-code.ts";
-import { moveSegmentsToQuery } from "#lib/http/query-segments.ts";
-import { textOfHeader, WARNING_HEADER } from "#lib/http/warning-header.ts";
 
 const ROOT = "kapacitor/v1";
 

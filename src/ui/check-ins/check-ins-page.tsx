@@ -3,7 +3,7 @@
 import { useEffect } from "preact/hooks";
 import type { CheckInJob } from "#api/alert-sources.ts";
 import { scheduleText, sortJobs } from "#api/check-in-text.ts";
-import { TEAM_LABEL } from "#lib/teams.ts";
+import { TEAM_LABEL } from "#domain/teams.ts";
 import { call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { useCanRespond } from "../api/user.ts";

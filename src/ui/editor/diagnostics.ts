@@ -3,7 +3,7 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { VettedRule } from "#api/rule-files.ts";
 import type { ScriptWords, VetResult } from "#api/scripts.ts";
-import { isRuleFileText } from "#lib/formats/rule-file-text.ts";
+import { isRuleFileText } from "#domain/languages/rule-file-text.ts";
 import { call } from "../api/api.ts";
 
 const DEBOUNCE_MS = 200;

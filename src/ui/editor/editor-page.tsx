@@ -5,7 +5,7 @@ import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { SavedRuleFile } from "#api/rule-files.ts";
 import type { Diagnostic } from "#api/scripts.ts";
 import type { Task, Vars } from "#api/tasks.ts";
-import { isRuleFileText } from "#lib/formats/rule-file-text.ts";
+import { isRuleFileText } from "#domain/languages/rule-file-text.ts";
 import { type ApiError, call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { ErrorMessage } from "../components/action-runner.tsx";

@@ -4,7 +4,7 @@
  */
 
 import { useRef, useState } from "preact/hooks";
-import { isRuleFileText } from "#lib/formats/rule-file-text.ts";
+import { isRuleFileText } from "#domain/languages/rule-file-text.ts";
 import { type ApiError, call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { useCanEdit } from "../api/user.ts";

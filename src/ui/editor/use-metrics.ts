@@ -1,7 +1,7 @@
 /** Looks up the metrics of a PromQL expression in the Prometheus data sources. */
 
 import { useEffect, useState } from "preact/hooks";
-import { metricNamesIn, unknownMetricHint } from "#lib/formats/promql.ts";
+import { metricNamesIn, unknownMetricHint } from "#domain/languages/promql.ts";
 import { loadLabels, loadMetrics } from "./prom-names.ts";
 
 export interface Lookup {

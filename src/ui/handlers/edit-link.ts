@@ -1,6 +1,6 @@
 /** Links to the form that edits or creates a handler, or to the script or routes that define it. */
 
-import { isOfRoute } from "#lib/service-names.ts";
+import { isOfRoute } from "#domain/service-names.ts";
 import { shortTopic } from "../alerts/alert.ts";
 import { linkTo } from "../components/route.ts";
 

@@ -2,7 +2,7 @@
 
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { Night } from "#api/oncall-report.ts";
-import { kindName } from "#lib/service-names.ts";
+import { kindName } from "#domain/service-names.ts";
 import { type ApiError, call } from "../api/api.ts";
 import { type Definition, handlerCommand } from "../components/commands.ts";
 import { useInitialFocus, useRestoreFocus } from "../components/focus.ts";

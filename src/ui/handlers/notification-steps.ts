@@ -1,7 +1,7 @@
 /** Works out whom a handler would notify about an alert that fires now and is never acknowledged. */
 
 import type { Person } from "#api/oncall.ts";
-import { kindName } from "#lib/service-names.ts";
+import { kindName } from "#domain/service-names.ts";
 import type { Definition } from "../components/commands.ts";
 import { durationMs } from "../components/format.ts";
 import { methodLabel } from "../oncall/method-labels.ts";

@@ -1,7 +1,7 @@
 /** The form that configures a service on all members and sends a test. */
 
 import { useEffect, useRef, useState } from "preact/hooks";
-import { kindName } from "#lib/service-names.ts";
+import { kindName } from "#domain/service-names.ts";
 import type { ApiError } from "../api/api.ts";
 import { useInitialFocus, useRestoreFocus } from "../components/focus.ts";
 import { StatusIcon } from "../components/level-icon.tsx";

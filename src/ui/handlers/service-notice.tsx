@@ -1,7 +1,7 @@
 /** Says that a service is not configured, and configures it in a dialog over the current form. */
 
 import { useEffect, useRef, useState } from "preact/hooks";
-import { kindName } from "#lib/service-names.ts";
+import { kindName } from "#domain/service-names.ts";
 import { loadKinds } from "./kinds.ts";
 import { ServiceForm } from "./service-form.tsx";
 

@@ -3,7 +3,7 @@
 import type { RequestQuery } from "#api/endpoints.ts";
 import type { Night } from "#api/oncall-report.ts";
 import type { Matcher } from "#api/silences.ts";
-import { tickReference, tickString } from "#lib/formats/tick-text.ts";
+import { tickReference, tickString } from "#domain/languages/tick-text.ts";
 import { DAY_MS, HOUR_MS } from "#lib/time-units.ts";
 import { literalOf } from "#matchers/matcher.ts";
 import { labelOf } from "#matchers/names.ts";

@@ -1,6 +1,6 @@
 /** Parses and filters log entries. */
 
-import { REQUEST_LOG_MESSAGE } from "#lib/http/request-log.ts";
+import { REQUEST_LOG_MESSAGE } from "#domain/http/request-log.ts";
 
 export const LEVELS = ["debug", "info", "warn", "error"] as const;
 

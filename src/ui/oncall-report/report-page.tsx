@@ -2,7 +2,7 @@
 
 import { useEffect, useState } from "preact/hooks";
 import type { NightAlert, NightReport, NoisyRule } from "#api/oncall-report.ts";
-import { kindName } from "#lib/service-names.ts";
+import { kindName } from "#domain/service-names.ts";
 import { withoutLevel } from "../alerts/alert.ts";
 import { call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";

@@ -1,7 +1,7 @@
 /** Display names for contact methods. */
 
 import type { ContactMethod } from "#api/oncall.ts";
-import { kindName } from "#lib/service-names.ts";
+import { kindName } from "#domain/service-names.ts";
 
 const LABELS: Readonly<Record<string, string>> = {
   ntfy: "push",

@@ -1,7 +1,7 @@
 /** Lists coverage problems in the coming weeks, each with an action that fixes it. */
 
 import type { CoverageProblem, Person } from "#api/oncall.ts";
-import { withNames } from "#lib/gap-text.ts";
+import { withNames } from "#domain/gap-text.ts";
 import { pluralize } from "../components/format.ts";
 import { StatusIcon } from "../components/level-icon.tsx";
 import { escapeHidden } from "../components/name.tsx";

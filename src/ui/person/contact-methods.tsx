@@ -2,8 +2,8 @@
 
 import { useEffect, useState } from "preact/hooks";
 import type { ContactMethod } from "#api/oncall.ts";
+import { kindName } from "#domain/service-names.ts";
 import { CREDENTIALS_MASKED, redact } from "#lib/secrets/redact.ts";
-import { kindName } from "#lib/service-names.ts";
 import { StatusIcon } from "../components/level-icon.tsx";
 import { escapeHidden } from "../components/name.tsx";
 import { type Kind, loadKinds, optionText } from "../handlers/kinds.ts";

@@ -2,7 +2,7 @@
 
 import { formatList } from "#api/notification-text.ts";
 import type { Person, Rota } from "#api/oncall.ts";
-import { withNames } from "#lib/gap-text.ts";
+import { withNames } from "#domain/gap-text.ts";
 import { pluralize } from "../components/format.ts";
 import { StatusIcon } from "../components/level-icon.tsx";
 import { escapeHidden } from "../components/name.tsx";

@@ -1,8 +1,8 @@
 /** Lists the receivers and handlers that page a rota, with their escalation settings. */
 
 import type { Rota } from "#api/oncall.ts";
+import { isOfRoute } from "#domain/service-names.ts";
 import { formatTickDuration, MILLISECOND } from "#lib/duration.ts";
-import { isOfRoute } from "#lib/service-names.ts";
 import { call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import type { Definition } from "../components/commands.ts";

@@ -2,7 +2,7 @@
 
 import { useEffect, useState } from "preact/hooks";
 import type { RecurringSilence, Silence } from "#api/silences.ts";
-import { isForTeam } from "#lib/teams.ts";
+import { isForTeam } from "#domain/teams.ts";
 import { type ApiError, call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { ConfirmButton } from "../components/confirm-button.tsx";

@@ -3,7 +3,7 @@
 import { expect, test } from "bun:test";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import { FileNames } from "#lib/formats/definition-names.ts";
+import { FileNames } from "#definitions/definition-names.ts";
 import { parseTaskChange, parseTemplateChange } from "#tasks/task-change.ts";
 import fc from "#test/support/fc.ts";
 import { sized } from "#test/support/full.ts";

@@ -1,7 +1,7 @@
 /** Phone numbers as people write them, also into YAML files without quotes. */
 
 import { expect, test } from "bun:test";
-import { readHandler, readOncall } from "#lib/formats/definition-file.ts";
+import { readHandler, readOncall } from "#definitions/definition-file.ts";
 import { parsePhoneNumber } from "#lib/input/phone-number.ts";
 import fc from "#test/support/fc.ts";
 

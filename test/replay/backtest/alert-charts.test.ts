@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { CRITICAL } from "#alert/level.ts";
+import { splitComparison } from "#domain/languages/promql.ts";
 import { VirtualClock } from "#lib/clock.ts";
-import { splitComparison } from "#lib/formats/promql.ts";
 import { silentLog } from "#lib/log.ts";
 import { AlertCharts } from "#replay/backtest/alert-charts.ts";
 import {

@@ -1,7 +1,7 @@
 /** The filter and "Group by" controls of the alert list. */
 
 import type { RefObject } from "preact";
-import { TEAM_LABEL, teamNameError, teamTerm } from "#lib/teams.ts";
+import { TEAM_LABEL, teamNameError, teamTerm } from "#domain/teams.ts";
 import { splitTerms } from "#matchers/syntax.ts";
 import { FilterHint } from "../../components/filter-hint.tsx";
 import { useShowsTopics } from "../../layout/topic-usage.ts";

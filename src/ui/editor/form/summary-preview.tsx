@@ -1,7 +1,7 @@
 /** Renders the form's summary for a series of the rule's data. */
 
 import type { FormValues } from "#api/rule-form.ts";
-import { tickString } from "#lib/formats/tick-text.ts";
+import { tickString } from "#domain/languages/tick-text.ts";
 import { call } from "../../api/api.ts";
 import { useDebounced } from "../../api/debounced.ts";
 import { escapeHidden } from "../../components/name.tsx";

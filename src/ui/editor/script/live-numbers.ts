@@ -2,7 +2,7 @@
 
 import { type EditorState, StateEffect, StateField, type Text } from "@codemirror/state";
 import { Decoration, type DecorationSet, EditorView } from "@codemirror/view";
-import { numberText } from "#lib/formats/tick-text.ts";
+import { numberText } from "#domain/languages/tick-text.ts";
 
 export interface Span {
   readonly from: number;

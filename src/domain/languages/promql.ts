@@ -1,6 +1,6 @@
 /** Checks the syntax of PromQL without a server. Other dialects, such as MetricsQL, accept more. */
 
-import { nearestName } from "../did-you-mean.ts";
+import { nearestName } from "#lib/did-you-mean.ts";
 
 /** Returns a description of the first syntax error, or `undefined`. */
 export async function promqlSyntaxError(query: string): Promise<string | undefined> {

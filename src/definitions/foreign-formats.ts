@@ -1,6 +1,6 @@
 /** Recognizes the files of related tools that Kapacitor does not run, and says what to do instead. */
 
-import { parseYamlTree, type YamlTree } from "./yaml-tree.ts";
+import { parseYamlTree, type YamlTree } from "#lib/formats/yaml-tree.ts";
 
 type Keys = ReadonlyMap<string, YamlTree>;
 

@@ -6,12 +6,12 @@
  * `options`, and typographic quotes or spaces pasted from a web page.
  */
 
-import { knownName, withKnownNames } from "../case-insensitive.ts";
-import { errorMessage } from "../errors.ts";
-import { isRecord } from "../is-record.ts";
-import { parseJson } from "./json.ts";
-import { yamlValue } from "./yaml.ts";
-import { LineError } from "./yaml-syntax.ts";
+import { knownName, withKnownNames } from "#lib/case-insensitive.ts";
+import { errorMessage } from "#lib/errors.ts";
+import { parseJson } from "#lib/formats/json.ts";
+import { yamlValue } from "#lib/formats/yaml.ts";
+import { LineError } from "#lib/formats/yaml-syntax.ts";
+import { isRecord } from "#lib/is-record.ts";
 
 /** The properties of a file, with known keys in their canonical case. Values are not validated. */
 export type DefinitionFile = Readonly<Record<string, unknown>>;

@@ -1,7 +1,7 @@
 /** Files of definitions: what is read as meant, and what is refused with its place and the right form. */
 
 import { describe, expect, test } from "bun:test";
-import { readDefinition, readHandler } from "#lib/formats/definition-file.ts";
+import { readDefinition, readHandler } from "#definitions/definition-file.ts";
 
 const HEAD = "topic: cpu\nid: ops\nkind: slack\n";
 

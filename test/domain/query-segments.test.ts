@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { posix } from "node:path";
-import { moveSegmentsToQuery, restoreSegments } from "#lib/http/query-segments.ts";
+import { moveSegmentsToQuery, restoreSegments } from "#domain/http/query-segments.ts";
 import fc from "#test/support/fc.ts";
 
 const id = fc.string({ unit: fc.constantFrom(..."/\\.~%?#&+= \naé"), minLength: 1, maxLength: 5 });
