@@ -1,8 +1,9 @@
 /**
  * Checks the structure that the compiler cannot see, and regenerates parts of the documentation.
  *
- * It checks import directions and cycles, registries, banned APIs, file headers, and the paths that
- * ARCHITECTURE.md cites. Very long files are reported without failing the check.
+ * It checks import directions and cycles, registries, banned APIs, file headers, and what
+ * ARCHITECTURE.md says about modules and paths. Very long files are reported without failing the
+ * check.
  */
 
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
@@ -15,6 +16,7 @@ import { generatePageList } from "./lib/manual/page-list.ts";
 /** Modules that use no network, real clock or randomness, so that they run in the simulator. */
 const CORE = [
   "lib",
+  "domain",
   "model",
   "matchers",
   "template",
@@ -27,8 +29,8 @@ const CORE = [
   "oncall",
   "engine",
 ];
-/** Modules that every other module may import. */
-const LOWER = ["lib", "model", "matchers"];
+/** Modules that most other modules may import. */
+const LOWER = ["lib", "domain", "model", "matchers"];
 const above = (modules: string): readonly string[] => [...LOWER, ...modules.split(" ")];
 /** What the API calls and the daemon wires. */
 const SERVER = [
@@ -64,7 +66,8 @@ const UI_ASSETS = [
  */
 const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   lib: [],
-  model: ["lib"],
+  domain: ["lib"],
+  model: ["lib", "domain"],
   matchers: ["lib"],
   template: ["lib"],
   tick: LOWER,
@@ -72,6 +75,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   storage: ["lib"],
   cluster: ["lib", "storage"],
   config: LOWER,
+  // Clients implement the engine's ports.
   clients: above("type:engine"),
   ingest: above("engine config clients storage handlers"),
   sources: above("tick engine config clients storage"),
@@ -111,7 +115,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   // The manual uses the styles of the web UI.
   manual: ["ui"],
   http: [...SERVER, "definitions", "api", "lazy:manual", ...UI_ASSETS],
-  ui: ["lib", "matchers", ...API_CLIENT],
+  ui: ["lib", "domain", "matchers", ...API_CLIENT],
   daemon: [...SERVER, "migration", "http", "type:api", "type:definitions"],
   cli: [
     ...LOWER,
@@ -140,6 +144,7 @@ const MAY_ALSO_IMPORT: Readonly<Record<string, readonly string[]>> = {
   "alert/tables/": ["storage"],
   // A service declares its configuration keys together with its options.
   "config/sections/services.ts": ["alert", "handlers"],
+  "daemon/offline/": ["definitions"],
 };
 
 /** Folders whose `registry.ts` must import every other file. */
@@ -161,7 +166,7 @@ interface Ban {
 }
 
 const inCore = (file: string): boolean =>
-  (CORE.some((module) => file.startsWith(`src/${module}/`)) && !file.includes("/replication/")) ||
+  CORE.includes(moduleOf(file)) ||
   file.startsWith("src/cluster/swim/") ||
   file.startsWith("src/cluster/messages/");
 const isSystemAdapter = (file: string): boolean => file === "src/daemon/process/system.ts";
@@ -188,8 +193,14 @@ const BANS: readonly Ban[] = [
     "httpRequest (clients/http.ts)",
   ),
   ban(/\bprocess\./, (f) => inCore(f), "a port or a constructor value"),
-  ban(/\bBun\./, (f) => inCore(f), "a port, implemented outside the core"),
+  ban(/\bBun\.(?!deepEquals|hash\.)/, (f) => inCore(f), "a port, implemented outside the core"),
   ban(/from "(node:|bun:|bun")/, (f) => inCore(f), "a port, implemented outside the core"),
+  ban(
+    /alert|silence|rota(?!t)|topic|task|(?<!s)team|promql|tickscript/i,
+    // `RequestError` carries these codes.
+    (f) => moduleOf(f) === "lib" && f !== "src/lib/http/error-code.ts",
+    "domain/ or the feature's module: lib/ knows nothing of the product's concepts",
+  ),
   ban(
     /\.\.\.\{/,
     (f) => f.endsWith(".ts"),
@@ -406,6 +417,24 @@ function checkCitedPaths(): void {
   }
 }
 
+/** ARCHITECTURE.md must list the core as `CORE` does, and its foundations import only each other. */
+function checkLayers(dependencies: ReadonlyMap<string, ReadonlySet<string>>): void {
+  const text = readFileSync("ARCHITECTURE.md", "utf8");
+  const modulesIn = (passage: RegExp, name: RegExp): Set<string> =>
+    new Set(passage.exec(text)?.[0].match(name));
+  const core = modulesIn(/^The core is [^.]*/m, /(?<=`)[\w-]+(?=`)/g);
+  for (const module of core.symmetricDifference(new Set(CORE))) {
+    findings.push(`ARCHITECTURE.md: disagrees with CORE on whether ${module} is in the core`);
+  }
+  const foundations = modulesIn(/^### \d+\. Foundations$[^#]*/m, /(?<=^\| `)[\w-]+/gm);
+  if (foundations.size === 0) findings.push("ARCHITECTURE.md: no table of foundations");
+  for (const module of foundations) {
+    for (const other of new Set(dependencies.get(module)).difference(foundations)) {
+      findings.push(`ARCHITECTURE.md: ${module} is listed as a foundation, but imports ${other}`);
+    }
+  }
+}
+
 function updateImportTable(
   dependencies: ReadonlyMap<string, ReadonlySet<string>>,
   write: boolean,
@@ -446,6 +475,7 @@ export function checkStructure(write: boolean): {
   }
   for (const folder of REGISTRIES) checkRegistry(folder, imported);
   checkCycles(dependencies);
+  checkLayers(dependencies);
   checkRpcCalls();
   checkScriptsAndTests();
   checkCitedPaths();
