@@ -158,8 +158,11 @@ export interface NodeContext {
   ): void;
   /** Runs once after `delayMs` unless the task has stopped; a throw fails the task. */
   after(delayMs: number, run: () => void): Cancel;
-  /** Runs when the task has processed the writes that are queued now, which is usually at once. */
-  afterBacklog(run: () => void): void;
+  /**
+   * Runs when the task has processed the writes that are queued now, which is usually at once.
+   * `wasOvertaken` is true if it has processed later writes of agents too.
+   */
+  afterBacklog(run: (wasOvertaken: boolean) => void): void;
   /**
    * Registers a callback that runs when the task stops, after draining. The task waits for the
    * returned promise, which must have a timeout and must not reject.

@@ -179,7 +179,7 @@ class Stats {
   /** Queued points have arrived in time, and a `deadman` must not miss them under overload. */
   #emit(now: Time, dueMs: number): void {
     const hasPiledUp = this.#waiting++ > 0;
-    this.#context.afterBacklog((wasOvertaken?: boolean) => {
+    this.#context.afterBacklog((wasOvertaken) => {
       this.#waiting--;
       // An earlier tick has counted the agents' points of this interval, so they would look silent.
       if (hasPiledUp && wasOvertaken && this.#options.ungroupedThreshold !== undefined) return;
