@@ -308,8 +308,8 @@ export const RESEND_WAIT_MS_MAX = 300_000;
 /** Brief failures extend that wait at most this many times in a row. */
 export const RESEND_WAITS_MAX = 3;
 
-/** A retry that runs this long after its tick may miss rows that were overwritten, in ms. */
-export const LATE_RETRY_MS = 5_000;
+/** A query that starts this long after its tick may miss rows that were overwritten, in ms. */
+export const LATE_QUERY_MS = 5_000;
 
 /** How far in the future a period is certain to have no rows, and how long its result is kept, in ms. */
 export const BASELINE_AHEAD_MS = 1_000 * 24 * 3_600_000;

@@ -128,10 +128,8 @@ export class MissedPeriods {
     }
     if (catchUp.isStopped) return true;
     cursor.refresh();
-    // Another member has published these periods in the meantime.
-    const open = cursor.gaps();
-    const isOpen = ([ms]: Span): boolean => open.some(([from, to]) => from <= ms && ms < to);
-    if (context.isReplicated() && !read.every(isOpen)) return true;
+    // Another member has caught up in the meantime, and begins with the oldest period too.
+    if (cursor.gaps()[0]?.[0] !== gaps[0]?.[0]) return true;
     found.publish();
     for (const span of skipped) this.#report(span, "the query fails only for these periods");
     for (const joined of copy.cursors) joined.cover([...read, ...skipped]);

@@ -15,6 +15,7 @@ import {
   CATCH_UP_MS_MAX,
   CATCH_UP_PERIODS_MAX,
   CURSOR_AHEAD_MS_MAX,
+  RESEND_WAIT_MS_MAX,
 } from "../limits.ts";
 import type { NodeContext } from "../node.ts";
 import { type ScheduleSpec, sharedPhaseOf, type TickTimes, tickTimes } from "./batch-schedule.ts";
@@ -201,7 +202,8 @@ export class PeriodCursor {
   dropOld(): readonly Span[] {
     const gaps = this.gaps();
     const spanMs = this.everyMs > 0 ? CATCH_UP_PERIODS_MAX * this.widthMs : Infinity;
-    const ageMs = Math.max(Math.min(CATCH_UP_MS_MAX, spanMs), CURSOR_AHEAD_MS_MAX);
+    // The wait for shippers must not use up the limit.
+    const ageMs = Math.min(CATCH_UP_MS_MAX, spanMs) + RESEND_WAIT_MS_MAX;
     const oldestMs = Math.max(this.lastMs - ageMs, gaps.at(-CATCH_UP_GAPS_MAX - 1)?.[1] ?? 0);
     const dropped = gaps.flatMap(([fromMs, toMs]): Span[] => {
       const untilMs = fromMs < oldestMs ? this.newest(fromMs, oldestMs) : undefined;

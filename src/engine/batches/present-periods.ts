@@ -9,7 +9,7 @@
 
 import {
   GAP_CHECK_MS,
-  LATE_RETRY_MS,
+  LATE_QUERY_MS,
   QUERY_RETRY_FIRST_MS,
   QUERY_RETRY_MAX_MS,
   RESEND_WAIT_MS_MIN,
@@ -38,7 +38,8 @@ interface PresentDeps {
 export class PresentPeriods {
   readonly #deps: PresentDeps;
   #resends = new ResendWait(undefined);
-  #startedMs = 0;
+  /** Earlier ticks were due while the task was stopped or the process was suspended. */
+  #resumedMs = 0;
   /** Gaps wait after a partial result, because their results would be partial too. */
   #partialUntilMs = 0;
   #failure: { stopMs: number; retryAtMs: number; waitMs: number } | undefined;
@@ -51,7 +52,7 @@ export class PresentPeriods {
   async run(delayMs: number): Promise<void> {
     const { context, cursor, missed, reader } = this.#deps;
     cursor.start();
-    this.#startedMs = cursor.nowMs;
+    this.#resumedMs = cursor.nowMs;
     this.#resends = new ResendWait(cursor.downMs);
     while (!reader.isStopped) {
       cursor.refresh();
@@ -68,6 +69,7 @@ export class PresentPeriods {
         const longestMs = hasGaps ? GAP_CHECK_MS : SCHEDULE_WAIT_MS_MAX;
         const waitMs = Math.min(dueMs - nowMs, nextMs - nowMs, longestMs);
         await new Promise<void>((resolve) => void context.after(waitMs, resolve));
+        if (cursor.nowMs - nowMs - waitMs > LATE_QUERY_MS) this.#resumedMs = cursor.nowMs;
       }
     }
   }
@@ -92,7 +94,7 @@ export class PresentPeriods {
     const { catchUp, context, cursor, reader } = this.#deps;
     const askedMs = cursor.nowMs;
     const [isRetry, isRepeat] = [this.#failure?.stopMs === stopMs, stopMs === cursor.lastMs];
-    const isLate = stopMs < this.#startedMs || (isRetry && askedMs - stopMs > LATE_RETRY_MS);
+    const isLate = stopMs < this.#resumedMs || (isRetry && askedMs - stopMs > LATE_QUERY_MS);
     let isComplete = true;
     const error = await reader.read(cursor.tickOf(stopMs), {
       until: isRepeat ? cursor.tickOf(askedMs) : undefined,

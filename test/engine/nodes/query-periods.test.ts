@@ -2,6 +2,7 @@
 
 import { describe, expect, test } from "bun:test";
 import { BASELINE_AHEAD_MS, CATCH_UP_PERIODS_MAX, RESUME_STOPPED_MS } from "#engine/limits.ts";
+import { VirtualClock } from "#lib/clock.ts";
 import { TestEngine, taskOf } from "#test/support/engine.ts";
 import { giving } from "#test/support/fake-ports.ts";
 
@@ -159,6 +160,27 @@ describe("a missed period", () => {
     },
   );
 
+  test("does not raise an alert after the process was suspended", async () => {
+    let offsetMs = 0;
+    const clock = new VirtualClock();
+    const otherClock = {
+      now: () => ({ ms: clock.now().ms + offsetMs, ns: 0 }),
+      monoMs: () => clock.monoMs(),
+      after: (ms, run) => clock.after(ms, run),
+    };
+    const { read, start, events } = open(
+      (stop, take, from) => row({ n: between([otherClock.now().ms / 1000 - 1], from, stop) })(take),
+      { otherClock },
+    );
+    start(counting('"n" == 0'));
+    for (let second = 0; second < 40; second++) {
+      if (second === 15) offsetMs = 95_000;
+      clock.advance(1_000);
+      await new Promise(setImmediate);
+    }
+    expect([read.slice(0, 2), events()]).toEqual([[10, 110], []]);
+  });
+
   test("does not raise an alert for the low count of a group", async () => {
     const { advance, start, restart, events } = open(
       (stop, take) => stop === 50 && row({ n: 1 }, "h")(take),
@@ -218,8 +240,8 @@ describe("a missed period", () => {
   test("is skipped and reported if it is too old", async () => {
     const { t, read, advance, start, restart } = open();
     start(sql(".every(1s)"));
-    await restart(sql(".every(1s)"), 1_200);
-    while (new Set(read).size <= CATCH_UP_PERIODS_MAX) await advance(1);
+    await restart(sql(".every(1s)"), 1_500);
+    while (new Set(read).size < CATCH_UP_PERIODS_MAX + 300) await advance(1);
     expect(Math.min(...read)).toBe(201);
     expect(t.engine.stats("t").nodeStats["querySQL1"]).toMatchObject({ ticks_skipped: 200 });
     expect(t.engine.warnings("t")).toEqual([
