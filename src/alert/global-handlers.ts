@@ -3,7 +3,7 @@
  *
  * A kind with `global = true` is added to every node that does not use that kind itself, so
  * `.email('boss@example.com')` replaces the global recipient. `state-changes-only` applies to the
- * whole node. For `global-once`, see `delivery/global-handler-dedup.ts`.
+ * whole node. For `global-once`, see `delivery/handlers/global-handler-dedup.ts`.
  */
 
 import { isRecord } from "#lib/is-record.ts";

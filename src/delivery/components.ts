@@ -3,22 +3,22 @@
 import { type AlertEvent, originalOf } from "#alert/event.ts";
 import { isLater } from "#alert/incident.ts";
 import { MATCH_FALSE } from "#alert/trace-reasons.ts";
+import { Deferrals } from "./accept/deferrals.ts";
+import { HandlerRouter } from "./accept/handler-selector.ts";
 import type { DeliveryContext } from "./context.ts";
-import { Deferrals } from "./deferrals.ts";
-import { Dispatcher } from "./dispatcher.ts";
-import { due } from "./due.ts";
-import { GIVEN_UP, stopped } from "./explain.ts";
-import { FormerContacts } from "./former-contacts.ts";
-import { FormerReceivers } from "./former-receivers.ts";
-import { HandlerLifecycle } from "./handler-lifecycle.ts";
+import { due } from "./decision/due.ts";
+import { GIVEN_UP, stopped } from "./decision/explain.ts";
+import { Reconciler } from "./decision/reconciler.ts";
+import { EventSituation } from "./decision/situation.ts";
+import { Sweeper } from "./decision/sweeper.ts";
+import { Dispatcher } from "./dispatch/dispatcher.ts";
+import { FormerContacts } from "./former/changed-contacts.ts";
+import { FormerReceivers } from "./former/former-receivers.ts";
+import { RetiredHandlers } from "./former/stranded-incidents.ts";
+import { HandlerLifecycle } from "./handlers/handler-lifecycle.ts";
 import { LogRecord } from "./log/record.ts";
 import { RecordUpdater } from "./log/record-updater.ts";
-import { Reconciler } from "./reconciler.ts";
-import { RetiredHandlers } from "./retired-handlers.ts";
 import { type OrderedQueueDeps, OrderedRetryQueue } from "./retry/ordered-retry-queue.ts";
-import { HandlerRouter } from "./router.ts";
-import { EventSituation } from "./situation.ts";
-import { Sweeper } from "./sweeper.ts";
 
 export interface DeliveryComponents {
   readonly updater: RecordUpdater;

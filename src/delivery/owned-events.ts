@@ -6,9 +6,9 @@ import { isLater } from "#alert/incident.ts";
 import type { Level } from "#alert/level.ts";
 import type { EventOrder, EventPosition } from "#alert/ports.ts";
 import type { EventSink, LogEntry, ReceiverRate, SendEnd } from "#ownership/contract.ts";
+import type { EventProcessor } from "./accept/event-processor.ts";
 import type { DeliveryComponents } from "./components.ts";
 import type { DeliveryContext } from "./context.ts";
-import type { EventProcessor } from "./event-processor.ts";
 import type { LogMaintenance } from "./log/log-maintenance.ts";
 import { isGroupTurn } from "./routes/turn-events.ts";
 

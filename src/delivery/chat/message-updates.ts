@@ -17,8 +17,8 @@ import { decodeMessageIds, type MessageIds } from "#alert/message/message-ids.ts
 import type { Outcome } from "#alert/outcome.ts";
 import type { Cancel } from "#lib/clock.ts";
 import { put, remove } from "#storage/store.ts";
-import type { ActiveHandler } from "../active-handler.ts";
 import type { DeliveryContext } from "../context.ts";
+import type { ActiveHandler } from "../handlers/active-handler.ts";
 import {
   ACK_GATHER_MS,
   EDIT_RETRIED_MS,

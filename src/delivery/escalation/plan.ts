@@ -12,8 +12,8 @@ import type { EscalationStep, OnCallPosition, StepMethod } from "#alert/escalati
 import type { PassedPerson } from "#alert/handler.ts";
 import { OK } from "#alert/level.ts";
 import { CLOCK_JUMP_MS } from "#alert/limits.ts";
-import type { ActiveHandler } from "../active-handler.ts";
 import type { DeliveryContext } from "../context.ts";
+import type { ActiveHandler } from "../handlers/active-handler.ts";
 import { CLOCK_SKEW_MS, CONTACT_FAILING_MS, UNDELIVERED_RETRY_MS } from "../limits.ts";
 import { AT_ONCE, type LogRecord } from "../log/record.ts";
 

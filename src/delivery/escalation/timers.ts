@@ -9,8 +9,8 @@ import { isLater } from "#alert/incident.ts";
 import { OK } from "#alert/level.ts";
 import { CLOCK_JUMP_MS } from "#alert/limits.ts";
 import type { Time } from "#lib/time.ts";
-import type { ActiveHandler } from "../active-handler.ts";
 import type { DeliveryContext } from "../context.ts";
+import type { ActiveHandler } from "../handlers/active-handler.ts";
 import { AT_ONCE, type LogRecord } from "../log/record.ts";
 import { roundStartMs } from "./plan.ts";
 

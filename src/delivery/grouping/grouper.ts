@@ -16,11 +16,11 @@ import { topicPageUrl } from "#alert/page-url.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { Time } from "#lib/time.ts";
 import type { MessageGroup } from "../chat/chat-message.ts";
-import type { HandlerQueue } from "../handler-queue.ts";
+import type { EndReason, Notification } from "../dispatch/notification.ts";
 import { ACK_GATHER_MS, GROUP_GATHER_MS, TIMER_TOLERANCE_MS } from "../limits.ts";
 import type { LogRecord } from "../log/record.ts";
-import type { EndReason, Notification } from "../notification.ts";
-import { type Addresses, outgoingEvent } from "../outgoing-event.ts";
+import { type Addresses, outgoingEvent } from "../outgoing/outgoing-event.ts";
+import type { HandlerQueue } from "../queue/handler-queue.ts";
 import { bundleId, digestOf } from "./digest.ts";
 import { type GroupEntry, groupKey, NotificationGroup } from "./notification-group.ts";
 

@@ -8,9 +8,9 @@ import type { GroupPolicy, RouteGroup } from "#alert/group-policy.ts";
 import { CRITICAL, INFO, type Level, OK, WARNING } from "#alert/level.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
 import type { Sent } from "#ownership/contract.ts";
+import type { Notification } from "../dispatch/notification.ts";
 import { CROSSED_REQUEST_WINDOW_MS, INCIDENT_ALERTS_MAX } from "../limits.ts";
 import type { LogRecord } from "../log/record.ts";
-import type { Notification } from "../notification.ts";
 
 /** A record's place in a group, and what it contributed when it was last counted. */
 export interface GroupEntry {

@@ -3,8 +3,8 @@
 import { FORMER_PREFIX } from "#alert/receiver-name.ts";
 import type { StoredDefinition } from "#alert/stored-definition.ts";
 import { isInlineTopicId } from "#alert/topic-table.ts";
-import type { ActiveHandler } from "../active-handler.ts";
-import type { FormerReceiver } from "../former-receiver.ts";
+import type { FormerReceiver } from "../former/former-receiver.ts";
+import type { ActiveHandler } from "../handlers/active-handler.ts";
 import type { LogRecord } from "./record.ts";
 
 export class HandlerLog {

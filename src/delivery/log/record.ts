@@ -7,7 +7,7 @@ import type { EventPosition } from "#alert/ports.ts";
 import type { Time } from "#lib/time.ts";
 import type { HeapTimer } from "#lib/timer-heap.ts";
 import type { LogEntry, Sent } from "#ownership/contract.ts";
-import type { Decision, Situation } from "../due.ts";
+import type { Decision, Situation } from "../decision/due.ts";
 import type { Retry } from "../retry/receiver-backoff.ts";
 import type { OwnRequest, RequestInFlight } from "./crossed-requests.ts";
 import type { Displaced } from "./displaced.ts";

@@ -5,7 +5,7 @@
 
 import { type AlertEvent, BEFORE_ALL, type Resend } from "#alert/event.ts";
 import { OK } from "#alert/level.ts";
-import type { SendReason } from "../due.ts";
+import type { SendReason } from "../decision/due.ts";
 import type { LogRecord } from "./record.ts";
 
 /** Returns what another owner needs to know to find the notification due as well. */

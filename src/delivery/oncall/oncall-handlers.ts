@@ -26,9 +26,9 @@ import { encodeJson } from "#lib/formats/json.ts";
 import type { Read } from "#lib/input/validation.ts";
 import type { ContactMethod, Directory, Person, RotaUse } from "#oncall/directory.ts";
 import type { Routing } from "../context.ts";
-import type { Attaching } from "../handler-manager.ts";
+import { notificationOf } from "../dispatch/notification.ts";
+import type { Attaching } from "../handlers/handler-manager.ts";
 import type { NotificationLog } from "../log/notification-log.ts";
-import { notificationOf } from "../notification.ts";
 import { Bundles } from "./bundles.ts";
 import { Chain, type Contact } from "./chain.ts";
 

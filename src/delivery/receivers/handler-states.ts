@@ -5,8 +5,8 @@ import { type Attempts, attemptsKey } from "#alert/history/last-attempts.ts";
 import { isInlineTopicId } from "#alert/topic-table.ts";
 import { isOfRoute } from "#domain/service-names.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
-import type { ActiveHandler } from "../active-handler.ts";
 import type { DeliveryContext } from "../context.ts";
+import type { ActiveHandler } from "../handlers/active-handler.ts";
 import type { HandlerState } from "../replication/calls/read-handler-states.ts";
 
 export interface PastAttempts {

@@ -5,8 +5,8 @@ import type { Recipient } from "#alert/recipient.ts";
 import { LEFT_TO_ROUTES } from "#alert/trace-reasons.ts";
 import type { PropertyCall } from "#tick/environment.ts";
 import type { DeliveryContext } from "../context.ts";
-import { OTHER_SOURCE } from "../global-topic-handlers.ts";
-import type { HandlerManager } from "../handler-manager.ts";
+import { OTHER_SOURCE } from "../handlers/global-topic-handlers.ts";
+import type { HandlerManager } from "../handlers/handler-manager.ts";
 import { pathsOf } from "./recipients.ts";
 
 /** `calls` are the handler properties of the alert node. They replace those of the saved script. */

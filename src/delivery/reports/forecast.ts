@@ -12,13 +12,13 @@ import type { Route } from "#alertmanager/routes.ts";
 import { mutingIntervals, nextMutingChangeMs } from "#alertmanager/time-intervals.ts";
 import { HOUR_MS } from "#lib/time-units.ts";
 import { silenceStatus } from "#silences/silence.ts";
-import type { ActiveHandler } from "../active-handler.ts";
 import type { DeliveryContext } from "../context.ts";
-import { due } from "../due.ts";
+import { due } from "../decision/due.ts";
+import { RecordSituation } from "../decision/situation.ts";
 import { type Plan, type PlanContext, planOf, roundStartMs } from "../escalation/plan.ts";
 import { lineOf, suspendWhileSilenced } from "../escalation/timers.ts";
+import type { ActiveHandler } from "../handlers/active-handler.ts";
 import { LogRecord } from "../log/record.ts";
-import { RecordSituation } from "../situation.ts";
 
 const NEVER = Number.POSITIVE_INFINITY;
 const PERIODS_MAX = 16;

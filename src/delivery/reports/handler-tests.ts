@@ -6,9 +6,9 @@
 import type { AlertEvent } from "#alert/event.ts";
 import { CRITICAL, OK } from "#alert/level.ts";
 import type { Clock } from "#lib/clock.ts";
-import type { ActiveHandler } from "../active-handler.ts";
+import { notificationOf } from "../dispatch/notification.ts";
+import type { ActiveHandler } from "../handlers/active-handler.ts";
 import { HANDLER_TEST_MS } from "../limits.ts";
-import { notificationOf } from "../notification.ts";
 
 /** Resolves to the error, or an empty string on success. The test has a timeout. */
 export async function testHandler(handler: ActiveHandler, clock: Clock): Promise<string> {

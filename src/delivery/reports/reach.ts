@@ -4,13 +4,13 @@ import type { AlertEvent } from "#alert/event.ts";
 import { describeSamples, sampleHealthEvents } from "#alert/health-alerts.ts";
 import type { Obstacle } from "#alert/recipient.ts";
 import type { Time } from "#lib/time.ts";
-import type { ActiveHandler } from "../active-handler.ts";
 import type { DeliveryContext } from "../context.ts";
-import { unlessMuted } from "../due.ts";
-import { explain, inhibited } from "../explain.ts";
+import { unlessMuted } from "../decision/due.ts";
+import { explain, inhibited } from "../decision/explain.ts";
+import { RecordSituation } from "../decision/situation.ts";
+import type { ActiveHandler } from "../handlers/active-handler.ts";
 import { LogRecord } from "../log/record.ts";
 import type { Reach } from "../ports.ts";
-import { RecordSituation } from "../situation.ts";
 import { type Path, pathsOf, scriptHandlers } from "./recipients.ts";
 
 const NO_HANDLER: Obstacle = { cause: "no-handler", text: "no route or handler takes the topic" };

@@ -6,9 +6,9 @@ import { type MatchVerdict, matchValues } from "#alert/match.ts";
 import { receiverName } from "#alert/receiver-name.ts";
 import type { Recipient } from "#alert/recipient.ts";
 import { isInlineTopicId, RULES_TOPIC } from "#alert/topic-table.ts";
-import type { ActiveHandler } from "../active-handler.ts";
 import type { DeliveryContext } from "../context.ts";
 import { startEscalation } from "../escalation/timers.ts";
+import type { ActiveHandler } from "../handlers/active-handler.ts";
 import { LogRecord } from "../log/record.ts";
 import { forecast } from "./forecast.ts";
 

@@ -6,12 +6,12 @@ import type { Waiting } from "#alert/waits.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
 import type { DeliveryComponents } from "../components.ts";
 import type { DeliveryContext } from "../context.ts";
-import { due } from "../due.ts";
+import { due } from "../decision/due.ts";
+import type { Reconciler } from "../decision/reconciler.ts";
+import { RecordSituation } from "../decision/situation.ts";
 import type { HandlerLog } from "../log/handler-log.ts";
-import type { Reconciler } from "../reconciler.ts";
 import { handlerKey } from "../retry/receiver-backoff.ts";
 import type { GroupWait } from "../routes/group-reports.ts";
-import { RecordSituation } from "../situation.ts";
 import { forecast, subjectsOf } from "./forecast.ts";
 
 export interface DeferredCounts {

@@ -19,10 +19,10 @@ import { countWaits, type Wait } from "#alert/waits.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
 import type { PropertyCall } from "#tick/environment.ts";
-import type { ActiveHandler } from "../active-handler.ts";
 import type { DeliveryComponents } from "../components.ts";
 import type { DeliveryContext } from "../context.ts";
-import type { HandlerManager } from "../handler-manager.ts";
+import type { ActiveHandler } from "../handlers/active-handler.ts";
+import type { HandlerManager } from "../handlers/handler-manager.ts";
 import { IDLE_CONTACT_METRICS_MAX } from "../limits.ts";
 import type {
   DeliveryAudit,

@@ -10,14 +10,14 @@ import { methodName } from "#alert/receiver-name.ts";
 import type { TraceStep } from "#alert/trace.ts";
 import { decodeReason, LEFT_TO_ROUTES } from "#alert/trace-reasons.ts";
 import { serviceEntryOf } from "#alertmanager/integration.ts";
-import type { ActiveHandler } from "../active-handler.ts";
 import type { DeliveryContext } from "../context.ts";
-import { type Decision, due, isPostponed, unlessMuted } from "../due.ts";
+import { type Decision, due, isPostponed, unlessMuted } from "../decision/due.ts";
+import { type Explanation, explain } from "../decision/explain.ts";
+import { RecordSituation } from "../decision/situation.ts";
 import { isUndelivered } from "../escalation/plan.ts";
-import { type Explanation, explain } from "../explain.ts";
+import type { ActiveHandler } from "../handlers/active-handler.ts";
 import type { LogRecord } from "../log/record.ts";
 import type { GroupOutlook } from "../routes/group-reports.ts";
-import { RecordSituation } from "../situation.ts";
 import { firstUnmutedMs, forecast, subjectsOf, UnmutedSituation } from "./forecast.ts";
 import { type TracedOutcome, tracedOutcomes } from "./traced-outcomes.ts";
 

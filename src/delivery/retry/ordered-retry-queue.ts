@@ -14,8 +14,8 @@ import type { Log } from "#lib/log.ts";
 import { compareTime } from "#lib/time.ts";
 import type { DeferredEvent, SendEnd } from "#ownership/contract.ts";
 import type { WriteBuffer } from "#storage/write-buffer.ts";
-import type { Decision } from "../due.ts";
-import type { Explanation } from "../explain.ts";
+import type { Decision } from "../decision/due.ts";
+import type { Explanation } from "../decision/explain.ts";
 import {
   DEFERRED_AGE_MAX_MS,
   ORDERED_EVENTS_MAX,

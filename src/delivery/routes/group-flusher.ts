@@ -11,7 +11,7 @@ import type { Cancel } from "#lib/clock.ts";
 import type { HeapTimer } from "#lib/timer-heap.ts";
 import type { SendEnd } from "#ownership/contract.ts";
 import type { DeliveryContext } from "../context.ts";
-import { MUTED_RECOVERY, NEVER_NOTIFIED, stopped } from "../explain.ts";
+import { MUTED_RECOVERY, NEVER_NOTIFIED, stopped } from "../decision/explain.ts";
 import { BACKOFF_MAX_MS, BACKOFF_MIN_MS, RECONCILE_SLICE, RECONCILE_TICK_MS } from "../limits.ts";
 import type { AlertGroup } from "./alert-groups.ts";
 import { UNSURE } from "./group-entry.ts";

@@ -3,9 +3,9 @@
 import { type EventState, eventOf, RULES_TOPIC } from "#alert/event.ts";
 import { type Level, OK } from "#alert/level.ts";
 import type { Waiting } from "#alert/waits.ts";
-import type { ActiveHandler } from "../active-handler.ts";
 import type { DeliveryContext } from "../context.ts";
-import type { Explanation } from "../explain.ts";
+import type { Explanation } from "../decision/explain.ts";
+import type { ActiveHandler } from "../handlers/active-handler.ts";
 import { firstUnmutedMs } from "../reports/forecast.ts";
 import type { FailedNotification } from "../retry/receiver-backoff.ts";
 import { DROPPED, FIRING, type GroupEntry, isOpen } from "./group-entry.ts";

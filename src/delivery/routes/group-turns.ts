@@ -11,7 +11,7 @@ import type { Completion, EventSink, SendEnd, SendResult } from "#ownership/cont
 import type { AlertState, MessageGroup } from "../chat/chat-message.ts";
 import type { Listing } from "../chat/message-updates.ts";
 import type { DeliveryContext } from "../context.ts";
-import { stopped } from "../explain.ts";
+import { stopped } from "../decision/explain.ts";
 import { GROUP_GATHER_MS, SWEEP_INTERVAL_MS } from "../limits.ts";
 import type { AlertGroup } from "./alert-groups.ts";
 import {

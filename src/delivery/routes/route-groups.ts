@@ -13,9 +13,9 @@ import type { OpenIntegration } from "#alert/tables/deleted-alerts.ts";
 import type { TracedEvent } from "#alert/trace.ts";
 import type { Routable } from "#alertmanager/routed-topics.ts";
 import { errorMessage } from "#lib/errors.ts";
-import type { ActiveHandler } from "../active-handler.ts";
 import type { DeliveryContext } from "../context.ts";
-import { type Explanation, GIVEN_UP } from "../explain.ts";
+import { type Explanation, GIVEN_UP } from "../decision/explain.ts";
+import type { ActiveHandler } from "../handlers/active-handler.ts";
 import { DEFERRED_AGE_MAX_MS, DELETED_HANDLER_KEPT_MS } from "../limits.ts";
 import {
   type AlertGroup,

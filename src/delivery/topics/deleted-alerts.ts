@@ -13,9 +13,9 @@ import { type TopicEvent, topicEventKey } from "#alert/tables/topic-events.ts";
 import { isInlineTopicId } from "#alert/topic-table.ts";
 import { put, remove } from "#storage/store.ts";
 import type { DeliveryContext } from "../context.ts";
+import type { Reconciler } from "../decision/reconciler.ts";
 import type { HandlerLog } from "../log/handler-log.ts";
 import type { LogRecord } from "../log/record.ts";
-import type { Reconciler } from "../reconciler.ts";
 
 export class DeletedAlerts {
   readonly #context: DeliveryContext;

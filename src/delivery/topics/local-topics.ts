@@ -10,10 +10,10 @@ import type { StateSummary } from "#alert/topic-store.ts";
 import type { TopicTable } from "#alert/topic-table.ts";
 import { isInlineTopicId } from "#alert/topic-table.ts";
 import type { DeliveryContext } from "../context.ts";
-import type { DeletedTaskAlerts } from "../deleted-task-alerts.ts";
 import type { LogMaintenance } from "../log/log-maintenance.ts";
 import { isGroupTurn } from "../routes/turn-events.ts";
 import type { DeletedAlerts } from "./deleted-alerts.ts";
+import type { DeletedTaskAlerts } from "./deleted-task-alerts.ts";
 
 interface LocalTopicsDeps {
   readonly maintenance: LogMaintenance;

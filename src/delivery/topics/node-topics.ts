@@ -12,11 +12,11 @@ import type { TracedEvent } from "#alert/trace.ts";
 import type { PropertyCall } from "#tick/environment.ts";
 import type { DeliveryComponents } from "../components.ts";
 import type { DeliveryContext } from "../context.ts";
-import type { DeletedTaskAlerts } from "../deleted-task-alerts.ts";
-import { inhibited } from "../explain.ts";
-import type { HandlerManager } from "../handler-manager.ts";
+import { inhibited } from "../decision/explain.ts";
+import type { HandlerManager } from "../handlers/handler-manager.ts";
 import type { LogMaintenance } from "../log/log-maintenance.ts";
 import type { DeletedAlerts } from "./deleted-alerts.ts";
+import type { DeletedTaskAlerts } from "./deleted-task-alerts.ts";
 
 interface NodeTopicsDeps {
   readonly components: DeliveryComponents;

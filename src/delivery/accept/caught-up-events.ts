@@ -1,0 +1,30 @@
+/**
+ * Delivers what a rule has found in missed periods (`engine/alert-node/past-events.ts`). The summary
+ * for people is followed by its recovery at once, so the recovery has to wait for it.
+ */
+
+import type { AlertEvent } from "#alert/event.ts";
+import { OK } from "#alert/level.ts";
+import type { DeliveryContext } from "../context.ts";
+import { due } from "../decision/due.ts";
+import { RecordSituation } from "../decision/situation.ts";
+import type { ActiveHandler } from "../handlers/active-handler.ts";
+import type { LogRecord } from "../log/record.ts";
+
+/** True if the event is meant for other handlers. */
+export function isForOthers({ caughtUpFor }: AlertEvent, handler: ActiveHandler): boolean {
+  if (caughtUpFor === undefined || handler.passesTo.length > 0) return false;
+  const { checked, escalation, groups } = handler;
+  // A handler that escalates or groups sends states rather than events.
+  const isProgram = checked?.kind.isForPrograms === true && !escalation && !groups;
+  return caughtUpFor !== (isProgram ? "programs" : "people");
+}
+
+/** True while a summary is on its way to the receiver. A muted summary holds nothing back. */
+export function awaitsSummary(context: DeliveryContext, record: LogRecord): boolean {
+  const { event, latest, log } = record;
+  if (event?.caughtUpFor !== "people" || latest.level === OK || !log.handler?.external)
+    return false;
+  if (record.sentLevel === event.level) return false;
+  return due(new RecordSituation(context, record, log.handler)).action === "send";
+}

@@ -1,0 +1,119 @@
+/** Processes an event on an owner: stores the alert's state, starts the trace, and routes it. */
+
+import { type AlertEvent, type EventState, eventOf, stateOf, stateShownBy } from "#alert/event.ts";
+import type { HistoryRecorder } from "#alert/history/recorder.ts";
+import { type Level, OK } from "#alert/level.ts";
+import type { EventOrder } from "#alert/ports.ts";
+import type { DeliveryContext } from "../context.ts";
+import { restartEscalations } from "../escalation/timers.ts";
+import { otherLevel } from "../log/record.ts";
+import type { HandlerRouter } from "./handler-selector.ts";
+
+export interface EventProcessorDeps {
+  readonly router: HandlerRouter;
+  readonly history: HistoryRecorder | undefined;
+  /** See `TopicStates`. */
+  mergeState(topic: string, state: EventState): void;
+  /** Called once for each event, with the level before it. */
+  readonly raised: ((event: AlertEvent, previousLevel: Level) => void) | undefined;
+}
+
+export class EventProcessor {
+  readonly #context: DeliveryContext;
+  readonly #deps: EventProcessorDeps;
+
+  constructor(context: DeliveryContext, deps: EventProcessorDeps) {
+    this.#context = context;
+    this.#deps = deps;
+    context.topics.onEscalationEnd = (topic, recovery, level) => {
+      if (context.ownership.isOwner(topic)) this.#show(eventOf(topic, recovery), level);
+    };
+  }
+
+  /** See `EventSink`. */
+  accept(
+    event: AlertEvent,
+    order: EventOrder = "data time",
+    isShared = false,
+    only?: readonly string[],
+  ): readonly string[] {
+    const { levels, topics } = this.#context;
+    if (order === "own") return this.#acceptCopy(event, only);
+    if (topics.isDiscarded(event.topic, event.raisedAt)) return this.#discard(event);
+    this.#endAck(event);
+    if (event.resendTo !== undefined) {
+      if (isShared) this.#learnFromLate(event);
+      // A late event does not change the topic's state.
+      this.#begin(event, event.level);
+      return this.#route(event, otherLevel(event.level), only);
+    }
+    const known =
+      levels.evaluated(event) ?? (isShared ? levels.findPredecessor(event)?.level : undefined);
+    const stored = topics.record(event, order, isShared);
+    const previousLevel = known ?? stored;
+    this.#begin(event, previousLevel);
+    return this.#route(event, previousLevel, only);
+  }
+
+  /** See `EventSink`. */
+  record(event: AlertEvent): void {
+    const { levels, topics, trace } = this.#context;
+    this.#endAck(event);
+    const previousLevel = topics.record(event, "raised");
+    levels.set(event, previousLevel);
+    if (trace.previousLevel(event) === undefined) this.#begin(event, previousLevel);
+  }
+
+  /** An alert that gets worse ends its acknowledgement. */
+  #endAck(event: AlertEvent): void {
+    const ack = this.#context.acks.endBy(event);
+    if (ack !== undefined) restartEscalations(this.#context, event, ack.via);
+  }
+
+  /** Another owner's late event may show a change of level that this member has missed. */
+  #learnFromLate(event: AlertEvent): void {
+    const known = this.#context.topics.event(event.topic, event.id);
+    if (known === undefined || known.level === event.level) return;
+    this.#deps.mergeState(event.topic, stateShownBy(event));
+  }
+
+  #discard(event: AlertEvent): readonly string[] {
+    const { clock, trace } = this.#context;
+    trace.begin(event, OK);
+    const reason = "it was raised before its topic was deleted";
+    trace.step(event, { stage: "own", handler: "", verdict: "stopped", reason, at: clock.now() });
+    return [];
+  }
+
+  /** Accepts an event of an inline topic without counting it, because its producer has done that. */
+  #acceptCopy(event: AlertEvent, only?: readonly string[]): readonly string[] {
+    const { levels, topics, trace } = this.#context;
+    this.#endAck(event);
+    const isTraced = trace.previousLevel(event) !== undefined;
+    const previousLevel = levels.of(event);
+    if (!isTraced) this.#begin(event, previousLevel);
+    // This member may not raise the event itself, but has to resolve the alert if the others are gone.
+    // The retry of a caught-up alert is older than its recovery.
+    if (event.resendTo === undefined || (event.isDivided === true && !event.caughtUpFor))
+      topics.merge(event.topic, stateOf(event));
+    return this.#route(event, previousLevel, only);
+  }
+
+  #begin(event: AlertEvent, previousLevel: Level): void {
+    if (event.isReminder === true) return;
+    // People see an alert as firing for as long as it escalates.
+    if (event.escalating === undefined) this.#show(event, previousLevel);
+    // An event of an inline topic is counted in the topic that its script names.
+    if (event.shownIn === undefined) this.#deps.raised?.(event, previousLevel);
+  }
+
+  #show(event: AlertEvent, previousLevel: Level): void {
+    this.#context.trace.begin(event, previousLevel);
+    this.#deps.history?.recordEvent(event, previousLevel);
+  }
+
+  #route(event: AlertEvent, previousLevel: Level, only?: readonly string[]): readonly string[] {
+    this.#context.levels.set(event, previousLevel);
+    return this.#deps.router.route(event, previousLevel, only);
+  }
+}

@@ -1,0 +1,387 @@
+/**
+ * Passes each event to the records of its topic's handlers, and names the handlers that send it now.
+ *
+ * This is the fast path of Kapacitor's event stream. Whatever cannot be sent now stays in the
+ * record, and the reconciler takes over.
+ */
+
+import { type AlertEvent, nonFiniteFields } from "#alert/event.ts";
+import type { Routed } from "#alert/handler-kinds.ts";
+import { isLater } from "#alert/incident.ts";
+import { type Level, OK } from "#alert/level.ts";
+import type { MatchVerdict } from "#alert/match.ts";
+import { isSilentRecovery } from "#alert/synthetic-recovery.ts";
+import { MATCH_FALSE, NO_INTEGRATIONS } from "#alert/trace-reasons.ts";
+import { STAMPS_PER_MS } from "#lib/hybrid-clock.ts";
+import type { DeliveryContext } from "../context.ts";
+import { due } from "../decision/due.ts";
+import { type Explanation, explain, NEVER_NOTIFIED, stopped } from "../decision/explain.ts";
+import type { Reconciler } from "../decision/reconciler.ts";
+import { RecordSituation } from "../decision/situation.ts";
+import type { Dispatcher } from "../dispatch/dispatcher.ts";
+import { roundStartMs } from "../escalation/plan.ts";
+import { followSilence } from "../escalation/timers.ts";
+import type { FormerReceivers } from "../former/former-receivers.ts";
+import type { ActiveHandler } from "../handlers/active-handler.ts";
+import { CLOCK_SKEW_MS, TIMER_TOLERANCE_MS } from "../limits.ts";
+import { type LogRecord, otherLevel } from "../log/record.ts";
+import type { RecordUpdater } from "../log/record-updater.ts";
+import type { OrderedRetryQueue } from "../retry/ordered-retry-queue.ts";
+import { awaitsSummary, isForOthers } from "./caught-up-events.ts";
+import type { Deferrals } from "./deferrals.ts";
+
+export interface RouterDeps {
+  readonly updater: RecordUpdater;
+  readonly reconciler: Reconciler;
+  readonly deferrals: Deferrals;
+  readonly dispatcher: Dispatcher;
+  readonly formers: FormerReceivers;
+  readonly ordered: OrderedRetryQueue;
+}
+
+const MATCHES: MatchVerdict = { kind: "matches" };
+const WANTED: Explanation = { stage: "own", verdict: "passed", reason: "wanted" };
+
+export class HandlerRouter {
+  readonly #context: DeliveryContext;
+  readonly #deps: RouterDeps;
+  readonly #startedMs: number;
+
+  constructor(context: DeliveryContext, deps: RouterDeps) {
+    this.#context = context;
+    this.#deps = deps;
+    this.#startedMs = context.clock.now().ms;
+  }
+
+  /**
+   * Returns the IDs of the external handlers that get a turn. See `EventSink.accept` for `only`.
+   */
+  route(event: AlertEvent, previousLevel: Level, only?: readonly string[]): readonly string[] {
+    this.#traceNonFinite(event);
+    if (event.resendTo !== undefined) return this.#routeLate(event, event.resendTo);
+    if (this.#context.routing.isRouted(event.topic)) {
+      this.#context.routing.attachRotas(event.topic, event);
+      this.#traceEmptyReceivers(event);
+      if (event.caughtUpFor === "people")
+        this.#context.routing.turns?.routeGroups.keepFiring(event);
+      if (event.level !== previousLevel) this.#context.routing.turns?.traceChange(event);
+    }
+    const external: string[] = [];
+    let internal: ActiveHandler[] | undefined;
+    for (const handler of this.#context.registry.of(event.topic)) {
+      const { id } = handler.identity;
+      if (handler.sendsRouteGroups || isForOthers(event, handler)) continue;
+      if (event.caughtUpFor === "people" && this.#followsSummary(handler, event)) continue;
+      if (handler.external && only?.includes(id) === false) continue;
+      if (handler.routed && !this.#isRoutedTo(handler, handler.routed, event)) continue;
+      if (!this.#getsTurn(handler, event, previousLevel)) continue;
+      if (handler.external) external.push(id);
+      else internal = [...(internal ?? []), handler];
+    }
+    this.#noteForDeleted(event, previousLevel);
+    for (const handler of internal ?? []) this.#deps.dispatcher.sendInternal(handler, event);
+    return external;
+  }
+
+  /** The reconciler sends the alert's state once the summary has been sent. */
+  #followsSummary({ log }: ActiveHandler, { id, level }: AlertEvent): boolean {
+    const record = log.records.get(id);
+    return (
+      record !== undefined && level < record.latest.level && awaitsSummary(this.#context, record)
+    );
+  }
+
+  /** A late event always gets its turn. The dispatcher decides then whether it is still due. */
+  #routeLate(event: AlertEvent, id: string): readonly string[] {
+    const { records, registry } = this.#context;
+    const { dispatcher, formers, updater } = this.#deps;
+    this.#context.routing.attachHandler(event.topic, id);
+    const former = event.resend?.former;
+    if (former !== undefined && !registry.find(event.topic, id)) formers.open(event.topic, former);
+    const handler = registry.find(event.topic, id);
+    if (handler === undefined) {
+      // Another owner shares its queue while the handler is deleted.
+      if (this.#deps.ordered.has(event, id)) {
+        this.#deps.ordered.keep(event, id, otherLevel(event.level), "behind others");
+      }
+      return [];
+    }
+    if (handler.sendsRouteGroups) return [id];
+    const record = records.openRecord(handler.log, event.id, OK);
+    const before = record.latest;
+    updater.observeLate(record, handler, event);
+    if (record.latest !== before) records.save(record, "soon");
+    if (handler.keepsAll) this.#markOrdered(handler, event);
+    if (!handler.external) {
+      dispatcher.sendInternal(handler, event);
+      return [];
+    }
+    handler.expect(record);
+    this.#deps.reconciler.noteAttempt(record);
+    return [id];
+  }
+
+  /** The receivers that an alert is not routed to are not traced, because there may be thousands. */
+  #isRoutedTo({ log }: ActiveHandler, routed: Routed, event: AlertEvent): boolean {
+    return (
+      this.#context.routing.routeOf(routed, event.topic, event) !== undefined ||
+      log.records.has(event.id)
+    );
+  }
+
+  #getsTurn(handler: ActiveHandler, event: AlertEvent, previousLevel: Level): boolean {
+    if (handler.external && isSilentRecovery(event)) {
+      const record = handler.log.records.get(event.id);
+      if (event.escalating !== undefined && handler.escalation !== undefined) {
+        // The record stays firing, but its reminders stop.
+        if (record !== undefined) this.#deps.reconciler.wake(record);
+        return false;
+      }
+      const waits = record && event.endedOf === undefined && this.#deps.updater.isUnsent(record);
+      if (record !== undefined && !waits) this.#observe(record, handler, event, false);
+      return false;
+    }
+    if (handler.escalation !== undefined) return this.#escalates(handler, event, previousLevel);
+    const { levels, records } = this.#context;
+    const known = handler.log.records.get(event.id);
+    const isKnownNews = known !== undefined && this.#deps.updater.isNews(known, event);
+    const verdict = isKnownNews
+      ? matchAgainst(known, handler, event, this.#levelBefore(known, event, previousLevel))
+      : handler.match(
+          event,
+          known ? previousLevel : this.#levelWithoutRecord(handler, event, previousLevel),
+        );
+    if (verdict.kind !== "matches") {
+      if (isKnownNews) this.#observe(known, handler, event, false);
+      return this.#rejected(handler, event, verdict);
+    }
+    // A member that lags behind raises events that are out of date, and groups send only states.
+    if (known === undefined && handler.groups !== undefined && this.#isOutdated(event))
+      return false;
+    const record = known ?? records.openRecord(handler.log, event.id, previousLevel);
+    const isNews = known === undefined ? this.#deps.updater.isNews(record, event) : isKnownNews;
+    // The previous process sent this event, but crashed before it removed it from the pending ones.
+    if (!isNews && levels.mayBeSent(event) && record.hasSent(event.level, event.time)) return false;
+    // Completions are kept under a renamed handler's old ID, so they cannot stop an older event.
+    const sentAt = handler.log.movedFrom.length > 0 ? record.sent?.time : undefined;
+    if (!isNews && sentAt !== undefined && !isLater(event.time, sentAt)) return false;
+    if (isNews) this.#observe(record, handler, event, true);
+    const admission = this.#deps.deferrals.admit(record, handler, event, { isNews, previousLevel });
+    if (admission !== "free") return admission === "undecided";
+    if (handler.keepsAll) this.#markOrdered(handler, event);
+    if (handler.external && isNews) this.#queue(record, handler, event);
+    this.#trace(event, handler, WANTED);
+    return true;
+  }
+
+  /**
+   * Returns the level that `changed()` compares with. If the record has missed the change before
+   * this event, it learns of that change first.
+   */
+  #levelBefore(record: LogRecord, event: AlertEvent, previousLevel: Level): Level {
+    const { level, time } = record.latest;
+    if (level !== event.level) return level;
+    // A restart keeps the mark of a queued event, but not its level.
+    if (record.pending !== "no" && record.event === undefined) return previousLevel;
+    const before = this.#context.levels.predecessor(event);
+    if (before === undefined || before.level === level || !isLater(before.time, time)) return level;
+    if (record.pending === "no") record.skip(before);
+    return before.level;
+  }
+
+  /** A member that has missed a whole alert knows from the completion that its recovery is a change. */
+  #levelWithoutRecord({ log }: ActiveHandler, event: AlertEvent, previousLevel: Level): Level {
+    if (event.level !== OK || previousLevel !== OK) return previousLevel;
+    const sent = this.#context.ownership.lastSent(event, log.id);
+    return sent !== undefined && isLater(event.time, sent.time) ? sent.level : OK;
+  }
+
+  #isOutdated(event: AlertEvent): boolean {
+    const state = this.#context.topics.event(event.topic, event.id);
+    return state !== undefined && state.level !== event.level && isLater(state.time, event.time);
+  }
+
+  /**
+   * Routes an event to a handler with escalation. Only a level change gets its own turn, because
+   * the reconciler handles timers and retries.
+   */
+  #escalates(handler: ActiveHandler, event: AlertEvent, previousLevel: Level): boolean {
+    const { levels, ownership, records } = this.#context;
+    const { reconciler, updater } = this.#deps;
+    const { escalation, log } = handler;
+    const verdict = event.level === OK ? MATCHES : handler.match(event, OK);
+    const isMatch = verdict.kind === "matches";
+    let record = log.records.get(event.id);
+    const isWanted = isMatch && event.level !== OK;
+    if (record === undefined && !isWanted) {
+      const isSent = event.level === OK && (ownership.lastSent(event, log.id)?.level ?? OK) !== OK;
+      if (!isMatch) return this.#rejected(handler, event, verdict);
+      if (!isSent && !(event.level === OK && levels.mayBeSent(event))) {
+        this.#trace(event, handler, NEVER_NOTIFIED);
+        return false;
+      }
+    }
+    record ??= records.openRecord(log, event.id, previousLevel);
+    if (isWanted) updater.followRefiring(record, event);
+    const before = record.event?.level;
+    // The record may have its level from a completion, and lack the event.
+    const hasNewer =
+      before === event.level && isLater(record.event?.time ?? event.time, event.time);
+    const isNews =
+      updater.isNews(record, event) || (event.level === record.latest.level && !hasNewer);
+    if (isNews) this.#observe(record, handler, event, isWanted);
+    if (!isMatch) return this.#rejected(handler, event, verdict);
+    if (escalation?.onCall !== undefined) followSilence(this.#context, record);
+    const situation = new RecordSituation(this.#context, record, handler);
+    const decision = due(situation);
+    const isChange = before !== event.level && event.level === situation.level;
+    if (decision.action === "send" && isChange && reconciler.mayRetry(record)) {
+      if (handler.external) this.#queue(record, handler, event);
+      this.#trace(event, handler, WANTED);
+      return true;
+    }
+    if (decision.reason === "silenced") handler.stopped.silenced++;
+    if (decision.action !== "send") this.#trace(event, handler, explain(decision, situation));
+    if (isChange || decision.reason !== record.knownProgress?.decision?.reason) {
+      reconciler.wake(record);
+    }
+    return false;
+  }
+
+  #observe(record: LogRecord, handler: ActiveHandler, event: AlertEvent, isWanted: boolean): void {
+    const { ownership, records } = this.#context;
+    const { escalation, latest, rows } = record;
+    this.#deps.updater.observe(record, handler, event, isWanted);
+    if (isWanted && rows === 0 && this.#mayBeSent(record, handler, event)) record.markUnsure(event);
+    if (latest.level === event.level && escalation === record.escalation) return;
+    // The first owner may send immediately, so its record must be written before the request.
+    records.save(record, ownership.isFirstOwner(event.topic) ? "now" : "soon");
+    const mayBeDue = record.knownProgress !== undefined || this.#context.formers.has(event.topic);
+    if (!isWanted && mayBeDue) this.#deps.reconciler.wake(record);
+  }
+
+  /** True if other owners, or an older release that did not record requests, may have sent the event. */
+  #mayBeSent(record: LogRecord, handler: ActiveHandler, event: AlertEvent): boolean {
+    if (!this.#context.levels.mayBeSent(event)) return false;
+    if (handler.escalation === undefined) return true;
+    const { ack, escalateAtMs, nowMs } = new RecordSituation(this.#context, record, handler);
+    const { onCall } = handler.escalation;
+    const waitedMs = this.#waitedMs(event);
+    // The plan covers only the current round, and an earlier one may have paged other people.
+    if (onCall && roundStartMs(this.#context, record, onCall) > nowMs - waitedMs) return true;
+    // Someone whom the escalation has not reached must not get a recovery.
+    // An acknowledgement may come from another clock, and a missing recovery is worse.
+    const toleranceMs = ack && event.raisedBy !== undefined ? CLOCK_SKEW_MS : TIMER_TOLERANCE_MS;
+    return escalateAtMs - waitedMs <= (ack?.at.ms ?? nowMs) + toleranceMs;
+  }
+
+  #queue(record: LogRecord, handler: ActiveHandler, event: AlertEvent): void {
+    handler.expect(record, handler.groups && this.#waitedMs(event));
+    if (handler.escalation !== undefined) this.#deps.reconciler.noteAttempt(record);
+    if (handler.groups !== undefined || event.level === record.sentLevel) return;
+    // Mark the record as sending now, which saves a second write before the request.
+    if (this.#context.ownership.isFirstOwner(event.topic)) {
+      record.isSending = true;
+      this.#context.records.save(record, "now");
+    }
+  }
+
+  /** Returns how long the event has waited before a restart, or on its former owners. */
+  #waitedMs(event: AlertEvent): number {
+    const { clock, levels } = this.#context;
+    // Only a cluster records when an event was raised.
+    const raisedMs = event.raisedAt === undefined ? event.time.ms : event.raisedAt / STAMPS_PER_MS;
+    const predatesStart = event.raisedAt !== undefined && raisedMs < this.#startedMs;
+    return predatesStart || levels.mayBeSent(event) ? Math.max(0, clock.now().ms - raisedMs) : 0;
+  }
+
+  #markOrdered({ external, identity: { id } }: ActiveHandler, event: AlertEvent): void {
+    if (external) this.#deps.ordered.markInFlight(event, id);
+    else this.#deps.ordered.forget(event, id);
+  }
+
+  /**
+   * Records the previous level for deleted handlers, so that a recreated one sees the change. With
+   * `keep: all`, an alert's existing queue is continued, so that it has no gap.
+   */
+  #noteForDeleted(event: AlertEvent, previousLevel: Level): void {
+    const { records } = this.#context;
+    const { ordered } = this.#deps;
+    for (const log of records.of(event.topic)) {
+      if (!log.isDeleted || log.previous?.sendsRouteGroups) continue;
+      const record = log.records.get(event.id);
+      const isChange = event.level !== previousLevel;
+      if (record === undefined) {
+        if (isChange) records.save(records.openRecord(log, event.id, previousLevel), "now");
+      } else if (
+        ordered.has(event, log.id) ||
+        (log.previous?.keepsAll && record.pending !== "no")
+      ) {
+        // The definition is unknown after a restart. `match` is evaluated again before sending.
+        const verdict = log.previous?.match(event, previousLevel);
+        const isMatch = verdict === undefined || verdict.kind === "matches";
+        record.observe(event, isMatch);
+        if (isMatch) ordered.keep(event, log.id, previousLevel, "behind others");
+      }
+    }
+  }
+
+  #rejected(handler: ActiveHandler, event: AlertEvent, verdict: MatchVerdict): false {
+    if (verdict.kind === "error") {
+      handler.stopped.matchError++;
+      const log = this.#context.registry.log(handler.identity);
+      log.error("failed to evaluate match expression", { event: event.id, err: verdict.error });
+      this.#traceMismatch(event, handler, verdict.error);
+    } else if (verdict.kind === "differs") {
+      handler.stopped.matchFalse++;
+      this.#traceMismatch(event, handler, verdict.why ?? MATCH_FALSE);
+    }
+    return false;
+  }
+
+  /** All people of an on-call handler share its `match`, so only that handler gets a step. */
+  #traceMismatch(event: AlertEvent, handler: ActiveHandler, reason: string): void {
+    if (handler.escalation?.onCall === undefined)
+      this.#trace(event, handler, stopped("match", reason));
+  }
+
+  #trace(event: AlertEvent, { identity }: ActiveHandler, { stage, verdict, reason }: Explanation) {
+    const { clock, trace } = this.#context;
+    trace.step(event, { stage, verdict, reason, handler: identity.id, at: clock.now() });
+  }
+
+  /** Without a step, a discarded alert would look like one that fired before it had a handler. */
+  #traceEmptyReceivers(event: AlertEvent): void {
+    const { clock, routing, trace } = this.#context;
+    for (const handler of routing.emptyReceiversOf(event))
+      trace.step(event, { ...stopped("match", NO_INTEGRATIONS), handler, at: clock.now() });
+  }
+
+  #traceNonFinite(event: AlertEvent): void {
+    const fields = nonFiniteFields(event.fields);
+    if (fields === undefined) return;
+    const values = Object.entries(fields).map(
+      ([name, value]) => `${JSON.stringify(name)} is ${value}`,
+    );
+    const reason = `sent with null for values that JSON cannot hold: ${values.join(", ")}`;
+    const at = this.#context.clock.now();
+    this.#context.trace.step(event, { stage: "send", handler: "", verdict: "passed", reason, at });
+  }
+}
+
+/**
+ * Evaluates `match` for the record's newest event. An event that would replace a waiting one also
+ * matches if it is a change for the receiver.
+ */
+function matchAgainst(
+  record: LogRecord,
+  handler: ActiveHandler,
+  event: AlertEvent,
+  levelBefore: Level,
+): MatchVerdict {
+  if (event.level === OK && record.reassigned === "sent") return MATCHES;
+  const verdict = handler.match(event, levelBefore);
+  const replaces = record.pending === "deferred" || (record.pending === "queued" && handler.groups);
+  if (verdict.kind !== "differs" || !replaces || handler.keepsAll) return verdict;
+  return handler.match(event, record.levelBefore(event.level));
+}

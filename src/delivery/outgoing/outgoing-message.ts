@@ -1,0 +1,136 @@
+/** Sends a notification with the message that a person reads. */
+
+import { type AckTarget, withAckUrl } from "#alert/acks/ack-url.ts";
+import { dataTimeOf, eventOf, needsAnswer, startOf } from "#alert/event.ts";
+import type { Labels } from "#alert/group-notification.ts";
+import type { Delivery, HandlerServices, MessageFacts } from "#alert/handler.ts";
+import { isLater } from "#alert/incident.ts";
+import { OK } from "#alert/level.ts";
+import { describe, type MessageAlert } from "#alert/message/describe.ts";
+import { type Message, minimalMessage } from "#alert/message/message.ts";
+import type { Outcome } from "#alert/outcome.ts";
+import { shiftMessage } from "#oncall/notifications/shift-message.ts";
+import { isTestEvent, PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
+import { type AlertName, alertKey } from "../chat/chat-message.ts";
+
+/** `delivery` is as the queue has it, before `outgoingEvent` has changed its texts. */
+export function messageOf(
+  delivery: Delivery,
+  eventAckUrl: string,
+  services: HandlerServices,
+  handlerId: string,
+): Message {
+  const { clock, facts, person = "", server } = services;
+  const { publicUrl = "" } = server;
+  const { event } = delivery;
+  if (event.topic === PEOPLE_TOPIC || isTestEvent(event.id))
+    return shiftMessage(event, eventAckUrl, publicUrl);
+  const { alerts: sent = [delivery], labels, linkTags, recovered } = delivery.group?.() ?? {};
+  const urlOf = (named: readonly Delivery[]): string =>
+    services.ackUrl?.(targetOf(named, linkTags), handlerId, person) ?? "";
+  const open = sent.filter((one) => needsAnswer(one.event));
+  // The event of a partial recovery has no link, although other alerts still need a response.
+  const ackUrl = eventAckUrl || (open.length > 0 ? urlOf(open) : "");
+  const isOver = sent.every((one) => one.event.level === OK);
+  const alerts = isOver && recovered ? [...sent, ...recoveriesOf(recovered(), sent, facts)] : sent;
+  const [first] = delivery.edit ? [] : open;
+  const escalation = first && facts ? escalationRemark(first, handlerId, facts) : "";
+  return describe({
+    alerts: alerts.map((alert) => alertOf(alert, ackUrl, escalation, services)),
+    groupLabels: labels,
+    nowMs: clock.now().ms,
+    zone: facts?.person(person)?.zone ?? "UTC",
+    publicUrl,
+    ackUrl,
+    pageUrl: ackUrl || urlOf(sent),
+  });
+}
+
+/** The last message of an incident counts all of its alerts, and not only the last to recover. */
+function recoveriesOf(
+  names: Iterable<AlertName>,
+  sent: readonly Delivery[],
+  facts: MessageFacts | undefined,
+): readonly Delivery[] {
+  const known = new Set(sent.map(({ event }) => alertKey(event)));
+  return [...names].flatMap(({ topic, id }) => {
+    const state = known.has(alertKey({ topic, id })) ? undefined : facts?.stateOf(topic, id);
+    known.add(alertKey({ topic, id }));
+    return state?.level === OK ? { event: eventOf(topic, state), previousLevel: OK } : [];
+  });
+}
+
+function escalationRemark({ event }: Delivery, handlerId: string, facts: MessageFacts): string {
+  const passed = facts.passedOver(event.topic, event.id, handlerId);
+  const causes = [...Map.groupBy(passed, ({ wasReached }) => wasReached)].map(([reached, all]) => {
+    const names = all.map(({ person }) => facts.person(person)?.name ?? person);
+    return `${names.join(" and ")} ${reached ? "did not respond" : "could not be reached"}`;
+  });
+  return causes.length === 0 ? "" : `escalated because ${causes.join(", and ")}`;
+}
+
+/** Returns what a link to these alerts names. `alerts` must not be empty. */
+export function targetOf(alerts: readonly Delivery[], linkTags?: () => Labels): AckTarget {
+  const events = alerts.map(({ event }) => event);
+  const newest = events.reduce((a, b) => (isLater(b.time, a.time) ? b : a));
+  const { id, time, topic, shownIn = topic } = newest;
+  const shared = events.length > 1 ? linkTags?.() : undefined;
+  return { topic: shownIn, id, time, ...(shared && { shared }) };
+}
+
+function alertOf(
+  { event, previousLevel }: Delivery,
+  ackUrl: string,
+  escalation: string,
+  { facts, orphanReason }: HandlerServices,
+): MessageAlert {
+  const time = dataTimeOf(event);
+  const state = facts?.stateOf(event.topic, event.id);
+  // The state may already belong to a later firing.
+  const startMs = Math.min(time.ms, state ? startOf(state).ms : time.ms);
+  const orphaned = event.level !== OK && orphanReason?.(event);
+  const response = facts && responseTo(event, facts);
+  const isUnanswered = needsAnswer(event) && facts?.acks.of(event.topic, event.id) === undefined;
+  const remarks = [
+    isUnanswered && escalation,
+    orphaned ? `${orphaned}, so the alert has to be resolved by hand` : response?.remark,
+  ];
+  return {
+    event: { ...event, time, message: withAckUrl(event.message, ackUrl) },
+    previousLevel,
+    sinceMs: Math.min(startMs, time.ms - Number(event.duration) / 1e6),
+    acknowledgedBy: event.takenBy ?? "",
+    ...response,
+    remark: remarks.filter(Boolean).join("; "),
+  };
+}
+
+function responseTo(
+  { id, level, topic, shownIn = topic }: Delivery["event"],
+  { acks, person }: MessageFacts,
+): Partial<MessageAlert> {
+  const ack = acks.ofIncident(shownIn, id);
+  if (ack === undefined) return {};
+  const nameOf = (who: string): string => person(who)?.name ?? who;
+  const { asked, who, firstBy = who } = ack;
+  if (level !== OK && acks.of(topic, id) === undefined)
+    return { remark: `the acknowledgement by ${nameOf(who)} has ended` };
+  if (level !== OK && asked !== undefined) return { remark: `${nameOf(who)} asks you to respond` };
+  return { acknowledgedBy: [...new Set([firstBy, who])].map(nameOf).join(", then ") };
+}
+
+/**
+ * Follows a rejection with a minimal message. Services do not report in a common way whether the
+ * content was the cause, so every rejection gets this one further request.
+ */
+export async function orMinimal(
+  outcome: Outcome,
+  message: Message,
+  send: (minimal: Message) => Promise<Outcome>,
+  onOmitted: (problem: string) => void,
+): Promise<Outcome> {
+  if (outcome.kind !== "rejected") return outcome;
+  const second = await send(minimalMessage(message));
+  if (second.kind === "sent") onOmitted(`all but the title left out, because ${outcome.error}`);
+  return second.kind === "rejected" ? outcome : second;
+}

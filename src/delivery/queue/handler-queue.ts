@@ -1,0 +1,320 @@
+/**
+ * Queues the notifications of one handler, and attempts each one once.
+ *
+ * Notifications of the same alert are sent in order. Different alerts are sent concurrently, as the
+ * shared receiver queue (`queue/receiver-queue.ts`) allows. A throttled notification is requeued. A
+ * failed one is reported, and is retried by another owner or by the reconciler. If the receiver is
+ * down, the queued notifications fail without an attempt.
+ */
+
+import type { AlertEvent } from "#alert/event.ts";
+import type { Delivery, Handler } from "#alert/handler.ts";
+import type { DeliveryCounters } from "#alert/handler-report.ts";
+import type { Level } from "#alert/level.ts";
+import { type Outcome, SENT } from "#alert/outcome.ts";
+import type { Clock } from "#lib/clock.ts";
+import type { Log } from "#lib/log.ts";
+import type { EndReason, Notification } from "../dispatch/notification.ts";
+import { CONSECUTIVE_FAILURES, type DeliveryLimits } from "../limits.ts";
+import { Attempt } from "./attempt.ts";
+import { HandlerHealth } from "./handler-health.ts";
+import type { QueueEntry } from "./priority.ts";
+import type { ReceiverQueue, ReceiverQueues } from "./receiver-queue.ts";
+
+export interface HandlerQueueDeps {
+  readonly handler: Handler;
+  readonly clock: Clock;
+  readonly log: Log;
+  readonly limits: DeliveryLimits;
+  readonly receiverQueues: ReceiverQueues;
+}
+
+interface Job {
+  readonly notification: Notification;
+  readonly cameAt: number;
+  /** See `Handler.lane`. */
+  readonly lane: string;
+  /** The entry in the receiver queue. Only the first job of each alert has one. */
+  position: { readonly receiverQueue: ReceiverQueue; readonly entry: QueueEntry } | undefined;
+  /** Set while the request is in flight. */
+  attempt: Attempt | undefined;
+  isCancelled: boolean;
+}
+
+const REMOVED: Outcome = { kind: "retry", error: "the handler was removed" };
+
+export class HandlerQueue {
+  readonly #deps: HandlerQueueDeps;
+  readonly health: HandlerHealth;
+  /** The private queue of a handler without a receiver key. */
+  #ownQueue: ReceiverQueue | undefined;
+  /** All jobs, oldest first. */
+  readonly #jobs = new Map<Notification, Job>();
+  /** Jobs by alert ID. The first of each list is in flight or in the receiver queue. */
+  readonly #ids = new Map<string, Job[]>();
+  /** The number of consecutive failed attempts, across all alerts. */
+  #failures = 0;
+  /** When the receiver last accepted a notification, in wall-clock ms, or 0. */
+  sentMs = 0;
+  #isClosing = false;
+  #idle: (() => void) | undefined;
+  readonly #counters: Omit<DeliveryCounters, "waiting" | "inFlight"> = {
+    sent: 0,
+    failed: 0,
+    retried: 0,
+    slowed: 0,
+    dropped: 0,
+    lastError: "",
+  };
+
+  constructor(deps: HandlerQueueDeps) {
+    this.#deps = deps;
+    this.health = new HandlerHealth(deps.clock, deps.log);
+  }
+
+  /** The age of the oldest notification that has not ended, ms; 0 when there is none. */
+  get waitedMs(): number {
+    const [oldest] = this.#jobs.values();
+    return oldest === undefined ? 0 : this.#deps.clock.monoMs() - oldest.cameAt;
+  }
+
+  counters(): Readonly<DeliveryCounters> {
+    let inFlight = 0;
+    for (const job of this.#jobs.values()) if (job.attempt !== undefined) inFlight++;
+    return { ...this.#counters, waiting: this.#jobs.size - inFlight, inFlight };
+  }
+
+  enqueue(notification: Notification): void {
+    if (this.#isClosing) {
+      this.#drop(notification);
+      return;
+    }
+    const { id, level } = notification;
+    const job: Job = {
+      notification,
+      cameAt: this.#deps.clock.monoMs(),
+      lane: this.#deps.handler.lane?.(() => notification.preview()) ?? "",
+      position: undefined,
+      attempt: undefined,
+      isCancelled: false,
+    };
+    this.#jobs.set(notification, job);
+    const jobs = this.#ids.get(id);
+    if (jobs === undefined) this.#ids.set(id, [job]);
+    else jobs.push(job);
+    this.worsened(id, level);
+  }
+
+  /**
+   * Raises the priority of an alert's first notification, so that it does not delay a more severe
+   * one behind it.
+   */
+  worsened(id: string, level: Level): void {
+    const first = this.#ids.get(id)?.[0];
+    if (first !== undefined && first.attempt === undefined) this.#enter(first, level);
+  }
+
+  /** True if the notification's request has not started, or was throttled and requeued. */
+  isWaiting(notification: Notification): boolean {
+    const job = this.#jobs.get(notification);
+    return job !== undefined && job.attempt === undefined;
+  }
+
+  /** Returns the jobs whose request has not started. */
+  waiting(): readonly Job[] {
+    return [...this.#jobs.values()].filter(({ attempt }) => attempt === undefined);
+  }
+
+  /** The receiver queue of the oldest notification. A handler without templates has no other. */
+  get receiverQueue(): ReceiverQueue {
+    const [oldest] = this.#jobs.values();
+    return this.#queueOf(oldest?.lane ?? this.#deps.handler.lane?.(() => undefined) ?? "");
+  }
+
+  receiverQueueOf(notification: Notification | undefined): ReceiverQueue {
+    const job = notification && this.#jobs.get(notification);
+    return job === undefined ? this.receiverQueue : this.#queueOf(job.lane);
+  }
+
+  /** See `ReceiverQueue.isBusy`. */
+  isBusy(preview: () => Delivery | undefined): boolean {
+    return this.#queueOf(this.#deps.handler.lane?.(preview) ?? "").isBusy;
+  }
+
+  /** Returns the receiver queue for the current configuration. */
+  #queueOf(lane: string): ReceiverQueue {
+    const { handler, limits, receiverQueues } = this.#deps;
+    const name = handler.receiver?.() ?? "";
+    if (name !== "") return receiverQueues.of(lane === "" ? name : `${name}\n${lane}`);
+    this.#ownQueue ??= receiverQueues.own(limits.inFlightMax);
+    return this.#ownQueue;
+  }
+
+  /** Cancels a notification without calling its `ended`. */
+  cancel(notification: Notification): void {
+    const job = this.#jobs.get(notification);
+    if (job === undefined) return;
+    job.isCancelled = true;
+    this.#jobs.delete(notification);
+    // A job in flight is removed when its attempt ends.
+    if (job.attempt !== undefined) job.attempt.stop("cancelled");
+    else this.#leave(job);
+  }
+
+  /**
+   * Removes and returns the notifications that have not started, oldest first, for a replacement
+   * handler.
+   */
+  release(): readonly Notification[] {
+    const waiting = this.waiting();
+    // Cancel in reverse order, so that no cancellation starts the next notification.
+    for (const { notification } of waiting.toReversed()) this.cancel(notification);
+    return waiting.map(({ notification }) => notification);
+  }
+
+  /**
+   * Stops accepting notifications, sends the queued ones until the drain timeout, and closes the
+   * handler.
+   */
+  async close(): Promise<void> {
+    this.#isClosing = true;
+    if (this.#jobs.size > 0) await this.#drained();
+    const left = [...this.#jobs.keys()];
+    for (const notification of left.toReversed()) this.cancel(notification);
+    for (const notification of left) this.#drop(notification);
+    this.health.close();
+    await this.#deps.handler.close?.();
+  }
+
+  #drained(): Promise<void> {
+    return new Promise((resolve) => {
+      const cancel = this.#deps.clock.after(this.#deps.limits.drainMs, resolve);
+      this.#idle = () => {
+        cancel();
+        resolve();
+      };
+    });
+  }
+
+  #drop(notification: Notification): void {
+    this.#counters.dropped++;
+    notification.ended(REMOVED, "dropped");
+  }
+
+  /**
+   * Adds the job to the receiver queue, which may start it immediately. A job that is already
+   * queued can only move to a higher level.
+   */
+  #enter(job: Job, level: Level, number?: number): void {
+    const { position } = job;
+    if (position !== undefined && position.entry.level >= level) return;
+    if (position !== undefined) position.entry.isOver = true;
+    const receiverQueue = this.#queueOf(job.lane);
+    job.position = {
+      receiverQueue,
+      entry: receiverQueue.enter(level, () => this.#start(job), number),
+    };
+    receiverQueue.run();
+  }
+
+  /** Called when the job reaches the front of the receiver queue. */
+  #start(job: Job): void {
+    const { notification, position } = job;
+    job.position = undefined;
+    const receiverQueue = this.#queueOf(job.lane);
+    if (position?.receiverQueue !== receiverQueue) {
+      // The receiver has changed since the job was queued.
+      this.#enter(job, notification.level);
+      return;
+    }
+    const delivery = notification.delivery();
+    if (delivery === undefined) {
+      this.#end(job, SENT, "left out");
+      return;
+    }
+    const { clock, handler, limits } = this.#deps;
+    notification.begun?.(delivery);
+    const { groupNotification, parts } = delivery.event;
+    const begunAt = receiverQueue.begin((groupNotification?.alerts ?? parts)?.length);
+    const timeoutMs = Math.max(limits.attemptTimeoutMs, groupNotification?.timeoutMs ?? 0);
+    job.attempt = new Attempt(clock, timeoutMs, (outcome) => {
+      job.attempt = undefined;
+      receiverQueue.end(begunAt, outcome);
+      if (job.isCancelled) this.#leave(job);
+      else this.#answered(job, outcome, { entry: position.entry, event: delivery.event });
+      receiverQueue.run();
+    });
+    job.attempt.begin(handler, delivery);
+  }
+
+  #answered(
+    job: Job,
+    outcome: Outcome,
+    { event, entry }: { readonly event: AlertEvent; readonly entry: QueueEntry },
+  ): void {
+    if (outcome.kind === "sent") {
+      this.#failures = 0;
+      this.#counters.sent++;
+      this.sentMs = this.#deps.clock.now().ms;
+      this.health.worked();
+      this.#end(job, outcome, "sent");
+      return;
+    }
+    const { error, kind } = outcome;
+    this.#counters.lastError = error;
+    if (outcome.kind === "failed") {
+      this.#failures = 0;
+      this.#counters.failed++;
+      this.health.failed(event, error, "will not retry");
+      // Recorded as sent, so that neither a retry nor another owner repeats it.
+      this.#end(job, { kind: "sent", note: error }, "failed");
+      return;
+    }
+    if (this.#isPutOff(job, outcome)) {
+      this.#counters.slowed++;
+      if (kind === "slower") this.health.slowed(error, this.#jobs.size);
+      else this.health.failed(event, error);
+      this.#enter(job, entry.level, entry.number);
+      job.notification.throttled?.();
+      return;
+    }
+    this.#failures = kind === "rejected" ? 0 : this.#failures + 1;
+    this.#counters[kind === "rejected" ? "failed" : "retried"]++;
+    this.health.failed(event, error);
+    this.#end(job, outcome, "failed");
+    if (this.#failures < CONSECUTIVE_FAILURES) return;
+    for (const waiting of this.waiting().toReversed()) this.#end(waiting, outcome, "failed");
+  }
+
+  /**
+   * True if the outcome counts as throttling. A receiver that has accepted nothing for too long
+   * counts as failing instead.
+   */
+  #isPutOff({ cameAt, lane }: Job, outcome: Exclude<Outcome, { kind: "sent" }>): boolean {
+    if (outcome.kind === "rejected" || outcome.kind === "failed") return false;
+    if (outcome.kind === "retry" && (outcome.afterMs ?? 0) <= 0) return false;
+    const { clock, limits } = this.#deps;
+    return Math.min(clock.monoMs() - cameAt, this.#queueOf(lane).refusingMs()) < limits.ageMaxMs;
+  }
+
+  #end(job: Job, outcome: Outcome, why: EndReason): void {
+    this.#jobs.delete(job.notification);
+    // Report the outcome first, because the alert's next notification depends on it.
+    job.notification.ended(outcome, why);
+    this.#leave(job);
+  }
+
+  /** Removes a job, and queues the next job of the same alert. */
+  #leave(job: Job): void {
+    if (job.position !== undefined) job.position.entry.isOver = true;
+    job.position = undefined;
+    const { id } = job.notification;
+    const jobs = this.#ids.get(id) ?? [];
+    const at = jobs.indexOf(job);
+    if (at >= 0) jobs.splice(at, 1);
+    const [next] = jobs;
+    if (next === undefined) this.#ids.delete(id);
+    else if (at === 0) this.#enter(next, next.notification.level);
+    if (this.#jobs.size === 0) this.#idle?.();
+  }
+}

@@ -1,0 +1,60 @@
+/** `changed()` on an owner that has missed an event, or gets events out of order. */
+
+import { expect, test } from "bun:test";
+import { CRITICAL, OK, WARNING } from "#alert/level.ts";
+import { bench, event, FakeKind, LocalOwnership, quiet, spec } from "../../alert/support.ts";
+
+/** Returns a function that tells whether an event with this predecessor is a change. */
+function owner() {
+  const { service } = bench([new FakeKind().kind()]);
+  service.setOwnership(Object.assign(new LocalOwnership(service), { isShared: () => true }));
+  service.handlers.set(spec({ match: "changed() == TRUE" }));
+  const at = ([level, ms]) => ({ level, time: { ms, ns: 0 } });
+  return (position, before) => {
+    const one = event({ ...at(position), previous: before && at(before) });
+    return service.sink.accept(one, "data time", true).length > 0;
+  };
+}
+
+test("a recovery is a change although the owner never saw the alert", () => {
+  expect(owner()([OK, 20], [CRITICAL, 10])).toBe(true);
+});
+
+test("an event that arrives after a newer one is compared with its own predecessor", () => {
+  const isChange = owner();
+  isChange([CRITICAL, 40]);
+  expect(isChange([CRITICAL, 10], [OK, 5])).toBe(true);
+  expect(isChange([WARNING, 30], [WARNING, 20])).toBe(false);
+});
+
+test("an event is no change if its producer has missed the one that was", () => {
+  const isChange = owner();
+  isChange([CRITICAL, 20], [OK, 10]);
+  expect(isChange([CRITICAL, 30], [OK, 10])).toBe(false);
+});
+
+test("a return to the level that another owner has sent is sent, although match hid the change", async () => {
+  const fake = new FakeKind();
+  const { service } = bench([fake.kind()]);
+  const sent = { level: CRITICAL, time: { ms: 10, ns: 0 } };
+  const ownership = { isShared: () => true, lastSent: () => sent };
+  service.setOwnership(Object.assign(new LocalOwnership(service), ownership));
+  service.handlers.set(spec({ match: "changed() == TRUE AND level() == CRITICAL" }));
+  for (const ms of [5, 20]) {
+    service.sink.accept(event({ level: WARNING, time: { ms, ns: 0 } }), "data time", true);
+  }
+  const back = event({ level: CRITICAL, time: { ms: 30, ns: 0 } });
+  const [handler] = service.sink.accept(back, "data time", true);
+  service.sink.send(1, back, handler, false);
+  await quiet();
+  expect(fake.sent.map(({ event }) => event.time.ms)).toEqual([30]);
+});
+
+test("a recovery is a change if only a completion tells of the alert", () => {
+  const { service } = bench([new FakeKind().kind()]);
+  const lastSent = () => ({ level: CRITICAL, time: { ms: 10, ns: 0 } });
+  service.setOwnership(Object.assign(new LocalOwnership(service), { lastSent }));
+  service.handlers.set(spec({ match: "changed() == TRUE" }));
+  const recovery = event({ level: OK, time: { ms: 20, ns: 0 } });
+  expect(service.sink.accept(recovery, "data time", true)).toEqual(["h1"]);
+});

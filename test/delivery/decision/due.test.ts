@@ -1,0 +1,290 @@
+/** Checks properties of `due` on every situation that can occur. */
+
+import { expect, test } from "bun:test";
+import { CRITICAL, OK, WARNING } from "#alert/level.ts";
+import { type Decision, due, type Situation } from "#delivery/decision/due.ts";
+
+const NOW = 1_000;
+const FUTURE = 2_000;
+const NEVER = Number.POSITIVE_INFINITY;
+/** `due` only compares levels, so two firing levels stand for all three. */
+const LEVELS = [OK, WARNING, CRITICAL] as const;
+const BOTH = [false, true] as const;
+
+type Draft = { -readonly [K in keyof Situation]: Situation[K] };
+
+/** The values of each input, given the inputs above it. */
+const DOMAINS: { readonly [K in keyof Situation]: (s: Situation) => readonly Situation[K][] } = {
+  nowMs: () => [NOW],
+  escalates: () => BOTH,
+  level: () => LEVELS,
+  sent: () => LEVELS,
+  worst: (s) => (s.sent === OK ? [OK] : LEVELS.filter((level) => level >= s.sent)),
+  // An escalation sends states, so it has no pending events.
+  decided: (s) => (s.escalates ? [s.level] : LEVELS),
+  pending: (s) => (s.escalates ? ["no"] : ["no", "queued", "deferred"]),
+  isReceiverChanged: (s) => (s.sent === OK ? [false] : BOTH),
+  isGrouped: () => BOTH,
+  isGroupStale: (s) => (s.isGrouped ? BOTH : [false]),
+  isAcknowledged: () => BOTH,
+  isBackForAssignee: (s) => (s.escalates && s.isAcknowledged ? BOTH : [false]),
+  isUnconfirmed: (s) =>
+    s.escalates && s.level !== OK && s.sent !== OK && !s.isAcknowledged ? BOTH : [false],
+  isRestarted: (s) => (s.escalates && s.level !== OK ? BOTH : [false]),
+  reassignAtMs: (s) =>
+    s.escalates && s.level !== OK && s.isAcknowledged ? [NOW, FUTURE + 3, NEVER] : [NEVER],
+  changesAtMs: (s) => (s.escalates && s.level !== OK ? [FUTURE - 2, NEVER] : [NEVER]),
+  escalateAtMs: (s) => (s.escalates && s.level !== OK ? [NOW, FUTURE, NEVER] : [NEVER]),
+  repeatAtMs: (s) => (s.escalates && s.sent !== OK ? [NOW, FUTURE + 1, NEVER] : [NEVER]),
+  refreshAtMs: (s) => (s.sent === OK ? [NEVER] : [NOW, FUTURE - 1, FUTURE + 2, NEVER]),
+  // No receiver both expires alerts and keeps acknowledgements. People on call have rounds instead.
+  reopenAtMs: (s) =>
+    s.sent === OK || s.refreshAtMs !== NEVER || (s.escalates && s.escalateAtMs === NEVER)
+      ? [NEVER]
+      : [s.isAcknowledged ? FUTURE + 4 : NOW, NEVER],
+  matches: (s) => (s.escalates && s.level === OK ? [true] : BOTH),
+  isSilenced: () => BOTH,
+  isInhibited: () => BOTH,
+  isUnsure: () => BOTH,
+  isReassigned: () => BOTH,
+  hasAckToForward: () => BOTH,
+};
+
+interface Property {
+  /** The situations that the property is about. */
+  when(s: Situation, decision: Decision): boolean;
+  holds(s: Situation, decision: Decision): boolean;
+}
+
+const isSend = ({ action }: Decision): boolean => action === "send";
+
+/** Forwarded acknowledgements and refreshes update an incident without waking anybody. */
+const pages = (d: Decision): boolean =>
+  isSend(d) && d.reason !== "acknowledgement" && d.reason !== "refresh";
+
+/** Neither a reassignment nor a change of the receiver is outstanding. */
+const isOrdinary = (s: Situation): boolean =>
+  !s.isReceiverChanged && !(s.isReassigned && s.level !== OK) && s.reassignAtMs > NOW;
+
+const isUnmuted = (s: Situation): boolean => !s.isSilenced && (s.level === OK || !s.isInhibited);
+
+const mayKnowAlert = (s: Situation): boolean => s.sent !== OK || s.isUnsure;
+
+const isSame = (a: Decision, b: Decision): boolean =>
+  a.action === b.action && a.reason === b.reason;
+
+const PROPERTIES: Readonly<Record<string, Property>> = {
+  "under a silence, only a reassignment pages": {
+    when: (s, d) => s.isSilenced && pages(d),
+    holds: (s, d) => (s.isReassigned || s.reassignAtMs <= NOW) && d.reason === "reassigned",
+  },
+  "an alert that its source no longer confirms is not repeated": {
+    when: (s) => s.isUnconfirmed,
+    holds: (_, d) => d.reason !== "repeat",
+  },
+  "a missing confirmation stops nothing but reminders": {
+    when: (s, d) =>
+      s.isUnconfirmed && due({ ...s, isUnconfirmed: false }).reason !== "repeat" && !isSend(d),
+    holds: (s) => !isSend(due({ ...s, isUnconfirmed: false })),
+  },
+  "an inhibited alert does not page": {
+    when: (s) => isOrdinary(s) && s.isInhibited && s.level !== OK,
+    holds: (_, d) => !pages(d),
+  },
+  "inhibition makes no difference to a recovery": {
+    when: (s) => s.level === OK && s.isInhibited,
+    holds: (s, d) => isSame(d, due({ ...s, isInhibited: false })),
+  },
+  "an acknowledged alert does not escalate, except to its assignee": {
+    when: (s) =>
+      isOrdinary(s) && s.escalates && s.isAcknowledged && s.level !== OK && !s.isBackForAssignee,
+    holds: (_, d) => !pages(d),
+  },
+  "an acknowledgement does not stop a handler without escalation": {
+    when: (s, d) => !s.escalates && !s.isAcknowledged && isSend(d),
+    holds: (s) => isSend(due({ ...s, isAcknowledged: true })),
+  },
+  "an ended acknowledgement pages again, although `changed()` rejects the unchanged alert": {
+    when: (s) => s.reopenAtMs <= NOW && s.sent === s.level && s.pending === "no" && isUnmuted(s),
+    holds: (_, d) => pages(d),
+  },
+  "an alert that match rejects does not page": {
+    when: (s) => isOrdinary(s) && !s.matches && s.reopenAtMs > NOW,
+    holds: (_, d) => !pages(d),
+  },
+  "an escalation sends no recovery for an alert that it never sent": {
+    when: (s) => s.escalates && s.level === OK && !mayKnowAlert(s) && !s.isGroupStale,
+    holds: (_, d) => d.action === "nothing",
+  },
+  "a group leaves out an alert that resolved before it was sent": {
+    when: (s) =>
+      s.isGrouped && !s.isGroupStale && s.level === OK && s.decided === OK && !mayKnowAlert(s),
+    holds: (_, d) => !isSend(d),
+  },
+  "an escalation resolves every alert that its receiver may know": {
+    when: (s) => s.escalates && s.level === OK && mayKnowAlert(s),
+    holds: (s, d) => (s.isSilenced ? d.action === "wait" : pages(d)),
+  },
+  "an escalation does not begin before its delay is over": {
+    when: (s) =>
+      isOrdinary(s) && s.escalates && s.level !== OK && s.sent === OK && s.escalateAtMs > NOW,
+    holds: (s, d) => !pages(d) || s.isBackForAssignee || s.isGroupStale,
+  },
+  "an escalation whose delay is over begins unless something holds it back": {
+    when: (s) => s.escalateAtMs <= NOW && s.sent === OK && s.matches && isUnmuted(s),
+    holds: (s, d) => pages(d) || s.isAcknowledged,
+  },
+  "a person who is not on call is not paged, even by a reminder or a worse level": {
+    when: (s) => isOrdinary(s) && s.escalates && s.level !== OK && s.escalateAtMs === NEVER,
+    holds: (s, d) => !pages(d) || s.isBackForAssignee || s.isGroupStale,
+  },
+  "an escalation that only waits for time is evaluated again at the next handoff": {
+    when: (s, d) => s.changesAtMs < NEVER && !isSend(d) && s.matches && isUnmuted(s),
+    holds: (s, d) => (untilOf(d) ?? NEVER) <= s.changesAtMs,
+  },
+  "an alert that got worse does not wait for the next reminder": {
+    when: (s) => s.escalates && s.sent !== OK && s.level > s.worst && s.matches && isUnmuted(s),
+    holds: (s, d) =>
+      pages(d) || s.isAcknowledged || s.isUnsure || s.isRestarted || s.escalateAtMs === NEVER,
+  },
+  "a receiver that is up to date is paged only by a reminder": {
+    when: (s) =>
+      s.reopenAtMs > NOW &&
+      isOrdinary(s) &&
+      s.sent === s.level &&
+      s.decided === s.level &&
+      s.pending !== "queued" &&
+      !(s.isUnsure || s.isRestarted || s.isGroupStale || s.isBackForAssignee),
+    holds: (s, d) => !pages(d) || s.repeatAtMs <= NOW,
+  },
+  "a pending event is dropped only if match rejects it or the receiver has its level": {
+    when: (s, d) => s.pending !== "no" && d.action === "nothing",
+    holds: (s) => !s.matches || (s.sent === s.level && s.decided === s.level && !s.isUnsure),
+  },
+  "a pending event waits only for a silence or an inhibition": {
+    when: (s, d) => s.pending !== "no" && d.action === "wait",
+    holds: (s) => !isUnmuted(s),
+  },
+  "a handler without a group sends every fresh event that matches": {
+    when: (s) => s.pending === "queued" && !s.isGrouped && s.matches && isUnmuted(s),
+    holds: (_, d) => pages(d),
+  },
+  "a silence delays a notification and does not cancel it": {
+    when: (s, d) => !s.isSilenced && isSend(d),
+    holds: (s) => due({ ...s, isSilenced: true }).action !== "nothing",
+  },
+  "an inhibition delays a notification and does not cancel it": {
+    when: (s, d) => !s.isInhibited && isSend(d),
+    holds: (s) => due({ ...s, isInhibited: true }).action !== "nothing",
+  },
+  "a refresh or an acknowledgement goes only to a receiver that has the alert": {
+    when: (_, d) => isSend(d) && !pages(d),
+    holds: (s) => s.level !== OK && s.sent !== OK,
+  },
+  "a wait with a time ends in the future": {
+    when: (_, d) => untilOf(d) !== undefined,
+    holds: (_, d) => Number.isFinite(untilOf(d)) && (untilOf(d) ?? 0) > NOW,
+  },
+  "time alone makes nothing due before the wake-up that was asked for": {
+    when: (_, d) => !isSend(d),
+    holds: (s, d) => !isSend(due({ ...s, nowMs: (untilOf(d) ?? 10 * FUTURE) - 1 })),
+  },
+  "sending what is due comes to rest, and repeats nothing": {
+    when: (_, d) => isSend(d),
+    holds: comesToRest,
+  },
+};
+
+function untilOf(decision: Decision): number | undefined {
+  return decision.action === "wait" ? decision.untilMs : undefined;
+}
+
+function comesToRest(first: Situation): boolean {
+  const reasons: string[] = [];
+  let s = first;
+  for (let decision = due(s); isSend(decision); decision = due(s)) {
+    if (reasons.includes(decision.reason)) return false;
+    reasons.push(decision.reason);
+    s = afterSending(s, decision);
+  }
+  return true;
+}
+
+/** The situation once the receiver has accepted the request. */
+function afterSending(s: Situation, { reason }: Decision): Situation {
+  if (reason === "acknowledgement") return { ...s, hasAckToForward: false };
+  if (reason === "refresh") return { ...s, refreshAtMs: FUTURE };
+  if (reason === "receiver-changed") return { ...s, isReceiverChanged: false, sent: OK, worst: OK };
+  return {
+    ...s,
+    sent: s.level,
+    worst: s.level === OK || s.level > s.worst ? s.level : s.worst,
+    decided: s.level,
+    pending: "no",
+    isUnsure: false,
+    isReassigned: false,
+    reassignAtMs: NEVER,
+    isGroupStale: false,
+    isRestarted: false,
+    isBackForAssignee: false,
+    repeatAtMs: FUTURE,
+    reopenAtMs: NEVER,
+    refreshAtMs: FUTURE,
+  };
+}
+
+/** Calls `visit` with one object, which is changed between the calls. */
+function forEachSituation(visit: (s: Situation) => void): void {
+  const domains = Object.entries(DOMAINS);
+  const draft = Object.fromEntries(domains.map(([key]) => [key, undefined])) as unknown as Draft;
+  const fill = (index: number): void => {
+    const [key, valuesOf] = domains[index] ?? [];
+    if (key === undefined || valuesOf === undefined) {
+      visit(draft);
+      return;
+    }
+    for (const value of valuesOf(draft)) {
+      (draft as Record<string, unknown>)[key] = value;
+      fill(index + 1);
+    }
+  };
+  fill(0);
+}
+
+interface Result {
+  readonly title: string;
+  readonly property: Property;
+  cases: number;
+  counterexample?: { readonly situation: Situation; readonly decision: Decision };
+}
+
+const results = Object.entries(PROPERTIES).map(
+  ([title, property]): Result => ({ title, property, cases: 0 }),
+);
+
+forEachSituation((s) => {
+  const decision = due(s);
+  for (const result of results) {
+    if (result.counterexample || !result.property.when(s, decision)) continue;
+    result.cases++;
+    if (!result.property.holds(s, decision))
+      result.counterexample = { situation: { ...s }, decision };
+  }
+});
+
+for (const { title, cases, counterexample } of results) {
+  test(title, () => {
+    expect(counterexample).toBeUndefined();
+    expect(cases).toBeGreaterThan(0);
+  });
+}
+
+test("a former receiver gets a recovery unless it has one, is silenced or shares the incident", () => {
+  const reasonOf = (s: Partial<Situation>): string =>
+    due({ isFormer: true, isUnsure: true, level: CRITICAL, ...s } as Situation).reason;
+  expect(reasonOf({ isInhibited: true, isAcknowledged: true })).toBe("former-receiver");
+  expect(reasonOf({ isUnsure: false })).toBe("up-to-date");
+  expect(reasonOf({ isSilenced: true })).toBe("silenced");
+  expect(reasonOf({ sharesIncident: true })).toBe("shared-incident");
+  expect(reasonOf({ sharesIncident: true, level: OK })).toBe("former-receiver");
+});

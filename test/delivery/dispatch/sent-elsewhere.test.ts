@@ -1,0 +1,41 @@
+/** A handler whose last attempt failed here is well again when other members have sent, or send for its topic from now on. */
+
+import { expect, test } from "bun:test";
+import { bench, event, FakeKind, LocalOwnership, quiet, spec } from "../../alert/support.ts";
+
+async function refused() {
+  const fake = new FakeKind();
+  const { service } = bench([fake.kind()]);
+  const ownership = Object.assign(new LocalOwnership(service), { isOwner: () => isOwner });
+  let isOwner = true;
+  service.setOwnership(ownership);
+  service.handlers.set(spec());
+  fake.answer = async () => ({ kind: "rejected", error: "no_team" });
+  service.publish(event(), "cluster");
+  await quiet();
+  return {
+    service,
+    move: () => {
+      isOwner = false;
+    },
+    reasons: () => [...service.reports.handlerIssues(1_000)].map(({ reason }) => reason),
+  };
+}
+
+test("another owner sends the recovery, which ends the failure", async () => {
+  const { service, reasons } = await refused();
+  expect(reasons()).toEqual(["no_team"]);
+  const recovery = event({ level: 0, time: { ms: 2_000_000, ns: 0 } });
+  service.sink.ended(recovery, "h1", "failed");
+  expect(reasons()).toEqual(["no_team"]);
+  service.sink.ended(recovery, "h1", "done", "other");
+  expect(reasons()).toEqual([]);
+  expect(service.reports.handlerHealth()).toMatchObject([{ health: "unused", reason: "" }]);
+});
+
+test("other members have become the topic's owners: this one says nothing of its receiver", async () => {
+  const { move, reasons } = await refused();
+  expect(reasons()).toEqual(["no_team"]);
+  move();
+  expect(reasons()).toEqual([]);
+});

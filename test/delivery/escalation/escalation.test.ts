@@ -1,0 +1,554 @@
+/** Handlers with `after` and `repeat` send an alert only while nobody has acknowledged it. */
+
+import { describe, expect, test } from "bun:test";
+import type { Acknowledgement } from "#alert/acks/acknowledgement.ts";
+import { stateOf } from "#alert/event.ts";
+import type { HandlerSpec } from "#alert/handler.ts";
+import { CRITICAL, INFO, type Level, OK, WARNING } from "#alert/level.ts";
+import { type Outcome, SENT } from "#alert/outcome.ts";
+import type { VirtualClock } from "#lib/clock.ts";
+import type { SilenceChange } from "#silences/silence.ts";
+import {
+  bench,
+  event,
+  FakeKind,
+  MemoryDatabase,
+  MemoryTopicStore,
+  quiet,
+  spec,
+} from "../../alert/support.ts";
+
+const MINUTE = 60;
+
+function begin(
+  how: Partial<HandlerSpec>,
+  kept = { database: new MemoryDatabase(), store: new MemoryTopicStore() },
+) {
+  const fake = new FakeKind();
+  const made = bench([fake.kind()], kept);
+  const { service, clock } = made;
+  service.handlers.set(spec(how));
+  service.sink.recovered();
+  const raise = async (level: Level, id = "i"): Promise<void> => {
+    service.publish(event({ id, level, time: clock.now() }), "cluster");
+    await quiet();
+  };
+  const pass = async (seconds: number): Promise<void> => {
+    for (let i = 0; i < seconds; i++) {
+      clock.advance(1_000);
+      await quiet();
+    }
+  };
+  const told = (): Level[] => fake.sent.splice(0).map((one) => one.event.level);
+  const take = (more: Partial<Acknowledgement> = {}): void => {
+    const { level = OK, time = clock.now() } = service.topics.event("t", "i") ?? {};
+    service.acks.put({
+      topic: "t",
+      id: "i",
+      seen: time,
+      level,
+      who: "anna",
+      isVerified: true,
+      at: clock.now(),
+      comment: "",
+      ...more,
+    });
+  };
+  return { ...made, fake, raise, pass, told, take, kept };
+}
+
+describe("after", () => {
+  test("a handler is notified once of an alert that is still firing after its delay", async () => {
+    const { raise, pass, told } = begin({ after: "15m" });
+    await raise(CRITICAL);
+    await pass(15 * MINUTE - 2);
+    expect(told()).toEqual([]);
+    await pass(3);
+    expect(told()).toEqual([CRITICAL]);
+    await raise(CRITICAL);
+    await pass(60 * MINUTE);
+    expect(told()).toEqual([]);
+    await raise(OK);
+    expect(told()).toEqual([OK]);
+  });
+
+  test("an alert that resolves before the delay notifies nobody, nor does its recovery", async () => {
+    const { raise, pass, told, kept } = begin({ after: "15m" });
+    await raise(CRITICAL);
+    await pass(10 * MINUTE);
+    await raise(OK);
+    await pass(60 * MINUTE);
+    expect(told()).toEqual([]);
+    expect(kept.database.rows.size).toBe(0);
+  });
+
+  test("the time counts from the beginning of the incident, across levels and a short recovery", async () => {
+    const { raise, pass, told } = begin({ after: "15m", match: "level() == CRITICAL" });
+    await raise(WARNING);
+    await pass(10 * MINUTE);
+    await raise(OK);
+    await pass(4 * MINUTE);
+    await raise(CRITICAL);
+    await pass(2 * MINUTE);
+    expect(told()).toEqual([CRITICAL]);
+  });
+
+  test("an alert that comes back later is another incident", async () => {
+    const { raise, pass, told } = begin({ after: "15m" });
+    await raise(CRITICAL);
+    await pass(10 * MINUTE);
+    await raise(OK);
+    await pass(6 * MINUTE);
+    await raise(CRITICAL);
+    await pass(10 * MINUTE);
+    expect(told()).toEqual([]);
+    await pass(6 * MINUTE);
+    expect(told()).toEqual([CRITICAL]);
+  });
+
+  test("whoever was notified gets the recovery, though `match` asks for another level", async () => {
+    const { raise, pass, told } = begin({ after: "1m", match: "level() == CRITICAL" });
+    await raise(CRITICAL);
+    await pass(2 * MINUTE);
+    await raise(WARNING);
+    await raise(OK);
+    expect(told()).toEqual([CRITICAL, OK]);
+  });
+
+  test.each([
+    ["a recovery", OK],
+    ["a lower level", WARNING],
+  ])(
+    "an alert is not forgotten when %s of before is taken up after a restart",
+    async (_, level) => {
+      const first = begin({ after: "15m" });
+      await first.raise(CRITICAL);
+      await first.pass(60);
+      const earlier = event({ id: "i", level, time: first.clock.now() });
+      first.service.publish(earlier, "cluster");
+      await first.pass(60);
+      await first.raise(CRITICAL);
+      await first.service.close();
+      const { service, pass, told, clock } = begin({ after: "15m" }, first.kept);
+      clock.advance(first.clock.now().ms - clock.now().ms);
+      // The event comes again, because another handler still has to send it.
+      service.sink.accept(earlier, "data time");
+      await pass(16 * MINUTE);
+      expect(told()).toEqual([CRITICAL]);
+    },
+  );
+
+  test("the end that was being sent before a restart is sent, though an event before it is taken up, too", async () => {
+    const first = begin({ after: "1s" });
+    await first.raise(WARNING);
+    await first.pass(2);
+    expect(first.told()).toEqual([WARNING]);
+    first.fake.answer = () => new Promise(() => {});
+    const at = first.clock.now();
+    const worse = event({ id: "i", level: CRITICAL, time: { ms: at.ms + 1, ns: 0 } });
+    const over = event({ id: "i", level: OK, time: { ms: at.ms + 2, ns: 0 } });
+    for (const raised of [worse, over]) first.service.publish(raised, "cluster");
+    await first.pass(1);
+    const { service } = begin({ after: "1s" }, first.kept);
+    service.sink.accept(worse, "data time");
+    expect(service.sink.accept(over, "data time")).toEqual(["h1"]);
+  });
+
+  describe("an alert that comes back while the one before it is being sent", () => {
+    /** Each send waits for its end. */
+    function slow() {
+      const made = begin({ after: "1s" });
+      const ends: ((outcome: Outcome) => void)[] = [];
+      made.fake.answer = () => new Promise((resolve) => void ends.push(resolve));
+      const end = async (): Promise<void> => {
+        ends.shift()?.(SENT);
+        await quiet();
+      };
+      return { ...made, end };
+    }
+
+    test("stays open at the receiver, which gets no recovery in between", async () => {
+      const { end, pass, raise, told } = slow();
+      await raise(CRITICAL);
+      await pass(2);
+      await raise(OK);
+      await pass(1);
+      await raise(WARNING);
+      await end();
+      await pass(3);
+      expect(told()).toEqual([CRITICAL]);
+      await raise(OK);
+      expect(told()).toEqual([OK]);
+    });
+
+    test("is sent once", async () => {
+      const { end, pass, raise, told } = slow();
+      await raise(CRITICAL);
+      await pass(2);
+      await end();
+      await raise(OK);
+      await pass(1);
+      await raise(WARNING);
+      await pass(2);
+      for (let i = 0; i < 3; i++) {
+        await end();
+        await pass(2);
+      }
+      expect(told()).toEqual([CRITICAL, OK, WARNING]);
+    });
+  });
+
+  test("an end of before is not sent behind the alert that came after it", async () => {
+    const { clock, pass, raise, service, told } = begin({ after: "0s" });
+    const earlier = event({ id: "i", level: OK, time: clock.now() });
+    await pass(1);
+    await raise(CRITICAL);
+    expect(told()).toEqual([CRITICAL]);
+    // The event comes again, because another handler still has to send it.
+    expect(service.sink.accept(earlier, "data time")).toEqual([]);
+  });
+
+  test.each([
+    ["no recovery before the delay has passed", 30, undefined, []],
+    ["no recovery if it was acknowledged in time", 90, 30, []],
+    ["a recovery if the former owner may have sent it", 90, undefined, [OK]],
+    ["a recovery if it was acknowledged too late", 90, 80, [OK]],
+  ])("an alert that is taken over gets %s", async (_, takeoverAt, ackAt, expected) => {
+    const { clock, pass, raise, service, take, told } = begin({ after: "1m" });
+    const raised = event({ id: "i", level: CRITICAL, time: clock.now() });
+    await pass(takeoverAt);
+    if (ackAt !== undefined) {
+      const at = { ms: raised.time.ms + ackAt * 1_000, ns: 0 };
+      take({ seen: raised.time, level: CRITICAL, at });
+    }
+    service.sink.takenOver(raised);
+    service.sink.accept(raised, "data time");
+    await raise(OK);
+    await pass(MINUTE);
+    expect(told()).toEqual(expected);
+  });
+
+  test("a restart counts on", async () => {
+    const first = begin({ after: "15m" });
+    await first.raise(CRITICAL);
+    await first.pass(5 * MINUTE);
+    const second = begin({ after: "15m" }, first.kept);
+    second.clock.advance(10 * MINUTE * 1000);
+    await second.pass(2);
+    // The second clock began with the first.
+    expect(second.told()).toEqual([]);
+    await second.pass(5 * MINUTE);
+    expect(second.told()).toEqual([CRITICAL]);
+  });
+});
+
+describe("repeat", () => {
+  test("a handler is notified at once, and again until the alert resolves", async () => {
+    const { raise, pass, told } = begin({ repeat: "1h" });
+    await raise(WARNING);
+    expect(told()).toEqual([WARNING]);
+    await raise(WARNING);
+    await pass(61 * MINUTE);
+    expect(told()).toEqual([WARNING]);
+    await raise(CRITICAL);
+    expect(told()).toEqual([CRITICAL]);
+    await pass(61 * MINUTE);
+    await raise(OK);
+    await pass(61 * MINUTE);
+    expect(told()).toEqual([CRITICAL, OK]);
+  });
+
+  test("an event of an earlier alert that comes again holds up no later alert", async () => {
+    const { clock, pass, raise, service, told } = begin({ repeat: "1h" });
+    const earlier = event({ id: "i", time: clock.now() });
+    for (const level of [CRITICAL, OK, CRITICAL, OK] as const) {
+      await raise(level);
+      await pass(1);
+    }
+    told();
+    // A member that was away sends it again, and the owners find that the handler has sent newer ones.
+    for (const handler of service.sink.accept(earlier, "data time")) {
+      service.sink.ended(earlier, handler, "superseded");
+    }
+    await raise(CRITICAL);
+    await pass(2);
+    expect(told()).toEqual([CRITICAL]);
+  });
+
+  test("an owner that missed the recovery learns of it from the late notification, and repeats nothing", async () => {
+    const { clock, pass, raise, service, told } = begin({ repeat: "1m" });
+    await raise(CRITICAL);
+    expect(told()).toEqual([CRITICAL]);
+    await pass(30);
+    const dataTime = clock.now();
+    const time = { ...dataTime, ns: 1 };
+    const late = event({ id: "i", level: OK, time, dataTime, resendTo: "h1" });
+    expect(service.sink.accept(late, "data time", true)).toEqual(["h1"]);
+    service.sink.learned({ topic: "t", id: "i", handler: "h1" }, late, true);
+    service.sink.ended(late, "h1", "done", "the other owner");
+    await pass(2 * MINUTE);
+    expect(told()).toEqual([]);
+    expect(service.topics.event("t", "i")).toMatchObject({ level: OK, time: dataTime });
+  });
+
+  test("the recovery follows an alert that was sent after another owner had seen its end", async () => {
+    const { clock, fake, ownership, pass, raise, service, told } = begin({ repeat: "1h" });
+    ownership.isShared = () => true;
+    const answer = Promise.withResolvers<Outcome>();
+    fake.answer = () => answer.promise;
+    await raise(CRITICAL);
+    await pass(1);
+    service.topics.mergeState("t", stateOf(event({ id: "i", level: OK, time: clock.now() })));
+    answer.resolve(SENT);
+    await pass(6);
+    expect(told()).toEqual([CRITICAL, OK]);
+  });
+
+  test("a repeat says why nothing ends the alert, also in a group", async () => {
+    for (const more of [{}, { group: { by: "topic", wait: "5s", interval: "5s" } }]) {
+      const { service, raise, pass, fake } = begin({ repeat: "10m", ...more });
+      let why = "";
+      service.setOrphanReason((topic, { id }) => (why === "" ? "" : `${why} of ${topic}/${id}`));
+      await raise(CRITICAL);
+      await pass(11 * MINUTE);
+      why = "task cpu is gone";
+      await pass(11 * MINUTE);
+      const [, second = "", third = ""] = fake.sent.map((one) => one.event.message);
+      expect(second).not.toContain("gone");
+      expect(third).toEndWith(
+        "\n(task cpu is gone of t/i: nothing ends the alert until somebody does)",
+      );
+      expect(service.topics.event("t", "i")?.message).not.toContain("gone");
+    }
+  });
+
+  test("a group sends the repeats together", async () => {
+    const how = { after: "1m", repeat: "10m", group: { by: "topic", wait: "5s", interval: "5s" } };
+    const { raise, pass, told } = begin(how);
+    await raise(CRITICAL, "a");
+    await raise(CRITICAL, "b");
+    await pass(MINUTE + 10);
+    expect(told()).toEqual([CRITICAL]);
+    await pass(10 * MINUTE + 10);
+    expect(told()).toEqual([CRITICAL]);
+  });
+});
+
+describe("an alert that somebody has", () => {
+  test("is sent to nobody else until it is unacknowledged", async () => {
+    const { raise, pass, told, take } = begin({ after: "15m", repeat: "1h" });
+    await raise(CRITICAL);
+    await pass(10 * MINUTE);
+    take();
+    await pass(60 * MINUTE);
+    expect(told()).toEqual([]);
+    take({ ended: "given back" });
+    await pass(2);
+    expect(told()).toEqual([CRITICAL]);
+    take();
+    await pass(120 * MINUTE);
+    expect(told()).toEqual([]);
+    await raise(OK);
+    expect(told()).toEqual([OK]);
+  });
+
+  test("is nobody's again when it gets worse: times count anew", async () => {
+    const { raise, pass, told, take, service } = begin({ after: "15m" });
+    await raise(INFO);
+    take();
+    await pass(60 * MINUTE);
+    await raise(CRITICAL);
+    expect(service.acks.of("t", "i")).toBeUndefined();
+    await pass(14 * MINUTE);
+    expect(told()).toEqual([]);
+    await pass(2 * MINUTE);
+    expect(told()).toEqual([CRITICAL]);
+  });
+
+  test("and whoever had it is notified first", async () => {
+    const { raise, pass, told, take } = begin({ after: "15m" });
+    await raise(WARNING);
+    await pass(16 * MINUTE);
+    expect(told()).toEqual([WARNING]);
+    take({ via: "h1" });
+    await pass(60 * MINUTE);
+    await raise(CRITICAL);
+    await pass(2);
+    expect(told()).toEqual([CRITICAL]);
+  });
+
+  test("is nobody's after the time that it was taken for", async () => {
+    const { raise, pass, told, take, clock } = begin({ after: "15m" });
+    await raise(CRITICAL);
+    take({ until: { ms: clock.now().ms + 3_600_000, ns: 0 } });
+    await pass(59 * MINUTE);
+    expect(told()).toEqual([]);
+    await pass(2 * MINUTE);
+    expect(told()).toEqual([CRITICAL]);
+  });
+
+  test("can be excluded by `match`, in handlers that get every event", async () => {
+    const { raise, told, take } = begin({ match: "acknowledged() == FALSE" });
+    await raise(CRITICAL);
+    take();
+    await raise(CRITICAL);
+    expect(told()).toEqual([CRITICAL]);
+  });
+});
+
+describe("a silence", () => {
+  const silence = (fromMs: number, seconds: number): SilenceChange => {
+    const ends = { ms: fromMs + seconds * 1000, ns: 0 };
+    const matchers = [{ name: "topic", value: "t", isRegex: false, isEqual: true }];
+    return {
+      silence: {
+        id: "s1",
+        matchers,
+        starts: { ms: fromMs, ns: 0 },
+        ends,
+        plannedEnds: ends,
+        author: "me",
+        comment: "",
+      },
+      version: { counter: 1, member: "m" },
+    };
+  };
+
+  test("costs a handler without steps no alert while another handler waits for its time", async () => {
+    const { raise, pass, told, service, clock } = begin({});
+    service.handlers.set(spec({ id: "second", after: "15m" }));
+    await raise(CRITICAL, "other");
+    expect(told()).toEqual([CRITICAL]);
+    service.silences.put(silence(clock.now().ms, MINUTE));
+    await raise(WARNING);
+    await pass(MINUTE - 2);
+    expect(told()).toEqual([]);
+    await pass(4);
+    expect(told()).toEqual([WARNING]);
+  });
+
+  test("delays the notification that an alert got worse, which is sent afterwards", async () => {
+    const { raise, pass, told, service, clock } = begin({ after: "1m" });
+    await raise(WARNING);
+    await pass(2 * MINUTE);
+    expect(told()).toEqual([WARNING]);
+    service.silences.put(silence(clock.now().ms, MINUTE));
+    await raise(CRITICAL);
+    await pass(MINUTE - 2);
+    expect(told()).toEqual([]);
+    await pass(60 * MINUTE);
+    expect(told()).toEqual([CRITICAL]);
+  });
+});
+
+test("a handler that loses its escalation gets the waiting alert at once, and its recovery", async () => {
+  const { raise, pass, told, service } = begin({ after: "1h" });
+  await raise(CRITICAL);
+  await pass(MINUTE);
+  expect(told()).toEqual([]);
+  service.handlers.set(spec({}));
+  await pass(60 * MINUTE);
+  expect(told()).toEqual([CRITICAL]);
+  await raise(OK);
+  expect(told()).toEqual([OK]);
+});
+
+test("a handler whose task or definition is replaced goes on with alerts that are hours old", async () => {
+  const { raise, pass, told, service } = begin({ repeat: "1h" });
+  await raise(CRITICAL);
+  await pass(150 * MINUTE);
+  expect(told()).toEqual([CRITICAL, CRITICAL, CRITICAL]);
+  service.handlers.remove("t", "h1");
+  await pass(5);
+  service.handlers.set(spec({ repeat: "1h" }));
+  await pass(31 * MINUTE);
+  expect(told()).toEqual([CRITICAL]);
+});
+
+describe("a process that did not run for an hour", () => {
+  const standStill = (clock: VirtualClock): void => {
+    const now = clock.now.bind(clock);
+    clock.now = () => ({ ...now(), ms: now().ms + 60 * MINUTE * 1000 });
+  };
+
+  test("first learns which alerts have resolved, and then notifies of the others", async () => {
+    const { raise, pass, told, clock } = begin({ after: "15m" });
+    await raise(CRITICAL, "over");
+    await raise(WARNING, "open");
+    await pass(60);
+    standStill(clock);
+    await pass(2);
+    await raise(OK, "over");
+    expect(told()).toEqual([]);
+    await pass(10);
+    expect(told()).toEqual([WARNING]);
+  });
+
+  test("notifies of a new alert in time", async () => {
+    const { raise, pass, told } = begin({ after: "2s" });
+    await pass(60 * MINUTE);
+    await raise(CRITICAL);
+    await pass(3);
+    expect(told()).toEqual([CRITICAL]);
+  });
+});
+
+describe("a wall clock that is set back by an hour", () => {
+  const setBack = (clock: VirtualClock): void => {
+    const now = clock.now.bind(clock);
+    clock.now = () => ({ ...now(), ms: now().ms - 60 * MINUTE * 1000 });
+  };
+
+  test("delays neither the first notification nor the repeats", async () => {
+    const { raise, pass, told, clock } = begin({ after: "15m", repeat: "1h" });
+    await raise(CRITICAL);
+    await pass(10 * MINUTE);
+    setBack(clock);
+    await pass(4 * MINUTE);
+    expect(told()).toEqual([]);
+    await pass(2 * MINUTE);
+    expect(told()).toEqual([CRITICAL]);
+    setBack(clock);
+    await pass(60 * MINUTE);
+    expect(told()).toEqual([CRITICAL]);
+  });
+
+  test("hides no alert that returns with a time before that of the last one sent", async () => {
+    const { raise, pass, told, clock } = begin({ after: "1m" });
+    await raise(CRITICAL);
+    await pass(2 * MINUTE);
+    setBack(clock);
+    await raise(OK);
+    expect(told()).toEqual([CRITICAL, OK]);
+    await pass(10 * MINUTE);
+    await raise(CRITICAL);
+    await pass(2 * MINUTE);
+    expect(told()).toEqual([CRITICAL]);
+  });
+});
+
+describe("a handler that is defined while an alert is open", () => {
+  test("is notified after its delay, but not of an acknowledged alert", async () => {
+    const { raise, pass, told, take, service, fake } = begin({ match: "FALSE" });
+    await raise(CRITICAL);
+    await raise(CRITICAL, "other");
+    take();
+    await pass(10 * MINUTE);
+    service.handlers.set(spec({ id: "second", after: "15m" }));
+    await pass(14 * MINUTE);
+    expect(told()).toEqual([]);
+    await pass(2 * MINUTE);
+    expect(fake.ids()).toEqual(["other"]);
+  });
+
+  test("continues from its last notification when it gets `repeat`", async () => {
+    const { raise, pass, told, service } = begin({});
+    await raise(CRITICAL);
+    expect(told()).toEqual([CRITICAL]);
+    service.handlers.set(spec({ repeat: "1h" }));
+    await pass(59 * MINUTE);
+    expect(told()).toEqual([]);
+    await pass(2 * MINUTE);
+    expect(told()).toEqual([CRITICAL]);
+  });
+});

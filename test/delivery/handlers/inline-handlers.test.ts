@@ -1,0 +1,108 @@
+/** What the receivers of a script's handlers get when the script changes or its task is deleted. */
+
+import { expect, test } from "bun:test";
+import { stateOf } from "#alert/event.ts";
+import { CRITICAL, levelName, OK } from "#alert/level.ts";
+import { SENT } from "#alert/outcome.ts";
+import { MemoryStore } from "#test/support/memory-store.ts";
+import { bench, call, event, FakeKind, quiet } from "../../alert/support.ts";
+
+const TOPIC = "main:disk:alert2";
+const alert = event({ topic: TOPIC, shownIn: "disks" });
+
+/** An alert that fires, and that handlers with these receivers have sent. */
+async function firing(...receivers) {
+  const sent = [];
+  const base = new FakeKind().kind();
+  const kind = {
+    ...base,
+    tick: { ...base.tick, optionsOf: ({ args }) => ({ to: args[0].value }) },
+    open: ({ to }) => ({
+      receivers: () => [to],
+      async send({ event: { level } }) {
+        sent.push(`${to} ${levelName(level)}`);
+        return SENT;
+      },
+    }),
+  };
+  const database = new MemoryStore();
+  let { service, clock, store } = bench([kind], { database });
+  const restart = async (names) => {
+    await service.close();
+    ({ service, clock, store } = bench([kind], { database, store }));
+    define(names);
+    service.sink.recovered();
+  };
+  const settle = async () => {
+    for (let i = 0; i < 3; i++) {
+      await quiet();
+      clock.advance(1_000);
+    }
+    return sent.splice(0);
+  };
+  const define = (names) =>
+    service.nodes.openInline(
+      TOPIC,
+      names.map((name) => call("fake", name)),
+      "disks",
+    );
+  define(receivers);
+  service.sink.recovered();
+  service.publish(alert, "local");
+  service.publish({ ...alert, topic: "disks", shownIn: undefined }, "cluster");
+  expect(await settle()).toEqual(receivers.map((name) => `${name} CRITICAL`));
+  return { service, define, restart, settle };
+}
+
+const EDITS = [
+  [["a", "b"], ["a", "b"], []],
+  [["a", "b"], ["b", "a"], []],
+  [["a", "b"], ["b"], ["a OK"]],
+  [["a"], [], ["a OK"]],
+  [["a"], ["c"], ["a OK", "c CRITICAL"]],
+];
+
+test.each(EDITS)(
+  "when %j become %j while the server is down, they get %j",
+  async (before, after, expected) => {
+    const { restart, settle } = await firing(...before);
+    await restart(after);
+    expect(await settle()).toEqual(expected);
+    await restart(after);
+    expect(await settle()).toEqual([]);
+  },
+);
+
+test.each(EDITS)(
+  "when the receivers %j become %j, they get %j",
+  async (before, after, expected) => {
+    const { service, define, settle } = await firing(...before);
+    service.nodes.closeInline(TOPIC);
+    define(after);
+    expect(await settle()).toEqual(expected);
+  },
+);
+
+test("a state that an alert node restores is not sent again", async () => {
+  const { service, settle } = await firing("a");
+  service.nodes.remember(TOPIC, stateOf({ ...alert, id: "other" }));
+  expect(await settle()).toEqual([]);
+});
+
+test("an alert that was resolved with its task is sent again when the task comes back", async () => {
+  const { service, define, settle } = await firing("a");
+  service.publish({ ...alert, level: OK, time: { ms: alert.time.ms + 1, ns: 0 } }, "local");
+  expect(await settle()).toEqual(["a OK"]);
+  service.nodes.closeInline(TOPIC);
+  await service.topics.delete(TOPIC);
+  define(["a"]);
+  service.nodes.remember(TOPIC, stateOf({ ...alert, level: CRITICAL }));
+  expect(await settle()).toEqual(["a CRITICAL"]);
+});
+
+test("a handler that is removed during a restart resolves only the alerts that it has sent", async () => {
+  const { service, restart, settle } = await firing("a");
+  service.nodes.remember(TOPIC, stateOf({ ...alert, id: "other" }));
+  await restart([]);
+  expect(await settle()).toEqual(["a OK"]);
+});

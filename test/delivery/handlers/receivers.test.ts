@@ -1,0 +1,25 @@
+/** The number of receivers behind the handlers of a topic. If there is only one, no other can report that it is broken. */
+
+import { expect, test } from "bun:test";
+import type { HandlerKind } from "#alert/handler.ts";
+import { SENT } from "#alert/outcome.ts";
+import { bench, FakeKind, spec } from "../../alert/support.ts";
+
+test("handlers with one account are one receiver; files and programs are one each", () => {
+  const named: HandlerKind = {
+    ...new FakeKind().kind(),
+    open: (options) => ({
+      send: async () => SENT,
+      receiver: () => String((options as { readonly to?: string } | null)?.to ?? ""),
+    }),
+  };
+  const { service } = bench([named]);
+  const add = (id: string, to: string) => service.handlers.set(spec({ id, options: { to } }));
+  expect(service.reports.receivers("t")).toBe(0);
+  add("a", "slack");
+  add("b", "slack");
+  expect(service.reports.receivers("t")).toBe(1);
+  add("c", "");
+  add("d", "");
+  expect(service.reports.receivers("t")).toBe(3);
+});
