@@ -7,7 +7,7 @@ import {
   isUnconfigured,
   type PrometheusConfig,
 } from "#config/sections/prometheus.ts";
-import { isLogStore, languagesOf } from "#lib/formats/log-queries.ts";
+import { isLogStore, languagesOf } from "#domain/languages/log-queries.ts";
 import { SourceAges, type SourceAgesDeps } from "./source-ages.ts";
 
 type Entries = readonly PrometheusConfig[];

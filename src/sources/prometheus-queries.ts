@@ -16,6 +16,7 @@ import { milliseconds } from "#config/cluster-settings.ts";
 import type { DaemonConfig } from "#config/daemon-config.ts";
 import { isFromFile } from "#config/secret-files.ts";
 import { isLoki, type PrometheusConfig } from "#config/sections/prometheus.ts";
+import { isLogStore, languagesOf } from "#domain/languages/log-queries.ts";
 import type {
   OpenPromQuery,
   PromIdentity,
@@ -29,7 +30,6 @@ import type {
 import { tenantErrorForTeam } from "#engine/prometheus/query-source.ts";
 import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
-import { isLogStore, languagesOf } from "#lib/formats/log-queries.ts";
 import { addDuration, type Time } from "#lib/time.ts";
 import { DAY_MS } from "#lib/time-units.ts";
 import { PROM_CHECK_MS, PROM_CHECK_PAUSE_MS } from "./limits.ts";

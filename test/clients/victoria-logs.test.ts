@@ -3,8 +3,8 @@
 import { expect, test } from "bun:test";
 import { ColumnSeries } from "#clients/influx/column-series.ts";
 import { queryVictoriaLogs } from "#clients/prometheus/victoria-logs.ts";
+import { hasTimeFilter } from "#domain/languages/log-queries.ts";
 import type { PromRange, PromSpec, QueryStatus } from "#engine/io-ports.ts";
-import { hasTimeFilter } from "#lib/formats/log-queries.ts";
 import { allPoints } from "#test/support/fake-ports.ts";
 
 const WHOLE: QueryStatus = { isWhole: true, remarks: [] };

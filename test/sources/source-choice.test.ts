@@ -3,8 +3,8 @@
 import { expect, test } from "bun:test";
 import { ConfigService } from "#config/overrides/overrides.ts";
 import { EngineAdapters } from "#daemon/adapters/engine-adapters.ts";
+import { languagesOf } from "#domain/languages/log-queries.ts";
 import { VirtualClock } from "#lib/clock.ts";
-import { languagesOf } from "#lib/formats/log-queries.ts";
 import { silentLog as log } from "#lib/log.ts";
 import { MemoryStore } from "#test/support/memory-store.ts";
 import { configOf } from "#test/support/wired-member.ts";

@@ -1,5 +1,6 @@
 /** Runs LogsQL statistics as vmalert does. VictoriaLogs responds in the format of Prometheus. */
 
+import { hasTimeFilter } from "#domain/languages/log-queries.ts";
 import type {
   PromRange,
   PromSpec,
@@ -7,7 +8,6 @@ import type {
   ResultSeries,
   TakeSeries,
 } from "#engine/io-ports.ts";
-import { hasTimeFilter } from "#lib/formats/log-queries.ts";
 import { addDuration, formatTime, type Time } from "#lib/time.ts";
 import { makeSeries } from "#model/series.ts";
 import { ColumnSeries } from "../influx/column-series.ts";

@@ -1,7 +1,7 @@
 /** The `[[prometheus]]` section: servers that are queried with PromQL. */
 
+import { isLogStore, LOG_STORES } from "#domain/languages/log-queries.ts";
 import { MINUTE, SECOND } from "#lib/duration.ts";
-import { isLogStore, LOG_STORES } from "#lib/formats/log-queries.ts";
 import { duration, flag, text, textMap, texts, type ValuesOf, valuesOf } from "../field.ts";
 import { defineListSection, inSection, type Problem } from "../section.ts";
 import { inEach, invalidUrl, isWebAddress, keyPairProblem, tlsClientFields } from "./shared.ts";

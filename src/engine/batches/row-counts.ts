@@ -3,7 +3,7 @@
  * period does not show that a condition such as `"n" < 10` is about rows that are missing.
  */
 
-import { plainOf } from "#lib/formats/log-queries.ts";
+import { plainOf } from "#domain/languages/log-queries.ts";
 
 export interface RowCounts {
   /** The fields that are 0 without rows. */

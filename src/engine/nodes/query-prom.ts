@@ -6,7 +6,7 @@
  * that time. A complete result resolves the alerts of missing series (`NodeInput.endResult`).
  */
 
-import { rangeMsOf } from "#lib/formats/log-queries.ts";
+import { rangeMsOf } from "#domain/languages/log-queries.ts";
 import { hash52 } from "#lib/hash.ts";
 import { type DurationNs, neg, toFloat } from "#lib/int64.ts";
 import { addDuration, formatTime, type Time } from "#lib/time.ts";

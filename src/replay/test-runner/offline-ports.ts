@@ -8,6 +8,7 @@
  */
 
 import { BatchQuery } from "#clients/influx/batch-query.ts";
+import { isLogStore } from "#domain/languages/log-queries.ts";
 import type {
   BatchSource,
   FluxSpec,
@@ -32,7 +33,6 @@ import type {
   UdfSource,
 } from "#engine/io-ports.ts";
 import { formatTickDuration } from "#lib/duration.ts";
-import { isLogStore } from "#lib/formats/log-queries.ts";
 import { formatTime } from "#lib/time.ts";
 
 /**

@@ -1,8 +1,8 @@
 /** Reduces the queries and expressions of a Grafana rule to one query and a comparison. */
 
+import { languagesOf } from "#domain/languages/log-queries.ts";
 import { formatTickDuration, SECOND } from "#lib/duration.ts";
 import { listAt, propertyAt, textAt } from "#lib/formats/json-access.ts";
-import { languagesOf } from "#lib/formats/log-queries.ts";
 import type { PromParser } from "../promql/syntax.ts";
 
 /** A rule has no equivalent. The message gives the reason. */

@@ -3,13 +3,13 @@
  * be an hour away.
  */
 
+import { isLogStore, logStoreOf } from "#domain/languages/log-queries.ts";
 import { metricNamesIn, promqlSyntaxError, unknownMetricHint } from "#domain/languages/promql.ts";
 import { argument, Calls } from "#engine/calls.ts";
 import type { PromSpec } from "#engine/io-ports.ts";
 import { mayChangeTenant, querySourceOf } from "#engine/prometheus/query-source.ts";
 import { msOf } from "#engine/runtime/task-memory.ts";
 import { hasOptionalInput } from "#engine/status/rule-inputs.ts";
-import { isLogStore, logStoreOf } from "#lib/formats/log-queries.ts";
 import type { StoredTask } from "#tasks/task-store.ts";
 import type { TickEnvironment } from "#tick/environment.ts";
 import { evaluateScript } from "#tick/evaluate.ts";

@@ -6,10 +6,10 @@
  */
 
 import { foreignFormatOf } from "#definitions/foreign-formats.ts";
+import { type LogStore, logStoreOf } from "#domain/languages/log-queries.ts";
 import { labelTemplateError } from "#engine/prometheus/label-templates.ts";
 import { nearestName } from "#lib/did-you-mean.ts";
 import { parsePrometheusDuration } from "#lib/duration.ts";
-import { type LogStore, logStoreOf } from "#lib/formats/log-queries.ts";
 import { LineError, parseYamlTree, parseYamlTrees, type YamlTree } from "#lib/formats/yaml-tree.ts";
 import { add, type DurationNs } from "#lib/int64.ts";
 import { isNothing, itemsOf, type Properties, propertiesOf, textIn } from "./rule-yaml.ts";

@@ -8,9 +8,9 @@
 import { DESCRIPTIVE_ANNOTATIONS } from "#alert/alert-view.ts";
 import { RULES_TOPIC } from "#alert/topic-table.ts";
 import type { RuleSettings } from "#api/prometheus.ts";
+import { logStoreOf } from "#domain/languages/log-queries.ts";
 import { tickString } from "#domain/languages/tick-text.ts";
 import { formatTickDuration, SECOND } from "#lib/duration.ts";
-import { logStoreOf } from "#lib/formats/log-queries.ts";
 import type { DurationNs } from "#lib/int64.ts";
 import type { AlertingRule } from "./rule-file.ts";
 import { levelOfSeverity, severityPattern } from "./severity.ts";
