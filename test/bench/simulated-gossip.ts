@@ -17,7 +17,7 @@ import {
   quietTraffic,
   spread,
 } from "../sim/figures/measures.ts";
-import type { Village } from "../sim/world/village.ts";
+import type { Village } from "../sim/world/gossip-cluster.ts";
 
 /**
  * Up to this size as many silences are taken as a 99th of a hundred needs: 100 of each of three

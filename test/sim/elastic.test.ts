@@ -7,8 +7,8 @@
 
 import { expect, test } from "bun:test";
 import { seeds } from "#test/support/seeds.ts";
+import { Town } from "./world/alert-cluster.ts";
 import type { SimMember } from "./world/sim-member.ts";
-import { Town } from "./world/town.ts";
 
 /** Alerts raised, one every few milliseconds on all members; the change comes among them. */
 const ALERTS = 400;

@@ -1,7 +1,7 @@
 /** When probes begin, in virtual time. */
 
 import { expect, test } from "bun:test";
-import { Village } from "./world/village.ts";
+import { Village } from "./world/gossip-cluster.ts";
 
 /** Local times of the first member's probes within ten seconds, as what is left beyond a multiple of 250 ms. */
 function phases(options: { readonly probeStepMs: number; readonly probeIntervalMs?: number }) {

@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { seeds } from "#test/support/seeds.ts";
-import { Town } from "./world/town.ts";
+import { Town } from "./world/alert-cluster.ts";
 
 const SEEDS = seeds(1, 20);
 const EVERY_MS = 60_000;

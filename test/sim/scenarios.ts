@@ -5,8 +5,8 @@
  * seeds; the exact output of commands is the subject of `test/e2e`, here it is what members do.
  */
 
+import { Town, type TownOptions } from "./world/alert-cluster.ts";
 import type { SimMember } from "./world/sim-member.ts";
-import { Town, type TownOptions } from "./world/town.ts";
 
 export interface Scenario {
   /** Its number in the reference. */

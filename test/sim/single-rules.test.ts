@@ -4,8 +4,8 @@ import { describe, expect, test } from "bun:test";
 import { DEAD, LEFT, REMOVED } from "#cluster/messages/message.ts";
 import { add, stopGracefully } from "./faults/operator.ts";
 import { padProfile } from "./faults/pad-profile.ts";
+import { Village } from "./world/gossip-cluster.ts";
 import { pair } from "./world/network.ts";
-import { Village } from "./world/village.ts";
 
 const ALIVE = 0;
 

@@ -6,8 +6,8 @@ import { DEAD } from "#cluster/messages/message.ts";
 import { readRecord } from "#cluster/messages/registry.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import { HEADER_BYTES } from "#cluster/swim/packets/packet.ts";
+import { Village } from "./world/gossip-cluster.ts";
 import { pair } from "./world/network.ts";
-import { Village } from "./world/village.ts";
 
 function cut(village: Village, a: number, b: number): void {
   const { network } = village.world;

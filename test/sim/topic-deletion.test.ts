@@ -1,8 +1,8 @@
 /** A topic is deleted while members' clocks differ and one of them is away: the whole way of an event, in virtual time. */
 
 import { describe, expect, test } from "bun:test";
+import { Town } from "./world/alert-cluster.ts";
 import type { SimMember } from "./world/sim-member.ts";
-import { Town } from "./world/town.ts";
 
 /** Clock of each member against the others', ms. */
 const SKEWS: readonly (readonly number[])[] = [

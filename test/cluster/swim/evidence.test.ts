@@ -4,8 +4,8 @@ import { expect, test } from "bun:test";
 import { DEAD, SUSPECT } from "#cluster/messages/message.ts";
 import { LAN } from "#cluster/swim/options.ts";
 import { suspicionTimes } from "#cluster/swim/probing/suspicion.ts";
+import { Village } from "#test/sim/world/gossip-cluster.ts";
 import { pair } from "#test/sim/world/network.ts";
-import { Village } from "#test/sim/world/village.ts";
 
 test("a silent member is dead after the shortest wait when enough others accuse it", () => {
   const village = new Village(10, { disks: false });

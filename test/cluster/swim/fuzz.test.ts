@@ -11,7 +11,7 @@ import { systemCrypto } from "#cluster/transport/crypto.ts";
 import { encodeFrame } from "#cluster/transport/frame.ts";
 import { encodeHello } from "#cluster/transport/hello.ts";
 import { SeededRandom } from "#lib/random.ts";
-import { Village } from "#test/sim/world/village.ts";
+import { Village } from "#test/sim/world/gossip-cluster.ts";
 import { memberA, profileA } from "./sample-records.ts";
 
 const ROUNDS = 20_000;

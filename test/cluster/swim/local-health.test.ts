@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import type { Swim } from "#cluster/swim/swim.ts";
-import { Village } from "#test/sim/world/village.ts";
+import { Village } from "#test/sim/world/gossip-cluster.ts";
 
 /** A member of a quiet cluster, and what it holds of itself after datagrams to others could not be sent. */
 function quietMember(): { swim: Swim; afterFailedSends(...members: readonly number[]): number } {

@@ -8,8 +8,8 @@ import { systemCrypto } from "#cluster/transport/crypto.ts";
 import { encodeFrame } from "#cluster/transport/frame.ts";
 import type { HelloPurpose } from "#cluster/transport/hello.ts";
 import { encodeHello } from "#cluster/transport/hello.ts";
+import { Village } from "#test/sim/world/gossip-cluster.ts";
 import type { SimMember } from "#test/sim/world/sim-member.ts";
-import { Village } from "#test/sim/world/village.ts";
 
 const key = (n: number): Uint8Array => new Uint8Array(32).fill(n);
 const [k1, k2] = [key(1), key(2)];

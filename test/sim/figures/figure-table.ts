@@ -5,7 +5,7 @@
  * Times of detection may be a tenth above the model's, as the specification allows.
  */
 
-import type { Village } from "../world/village.ts";
+import type { Village } from "../world/gossip-cluster.ts";
 import {
   calm,
   detection,

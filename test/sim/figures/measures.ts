@@ -16,9 +16,9 @@ import { HEADER_BYTES } from "#cluster/swim/packets/packet.ts";
 import { encodeSnapshot } from "#cluster/swim/snapshot.ts";
 import { LARGE } from "#scripts/lab/small-heap.ts";
 import { fakeCrypto } from "../world/fake-crypto.ts";
+import { Village } from "../world/gossip-cluster.ts";
 import { CALM } from "../world/network.ts";
 import type { SimMember } from "../world/sim-member.ts";
-import { Village } from "../world/village.ts";
 
 /** Bytes of a seal at the end of a packet. */
 const SEAL = 16;

@@ -7,10 +7,10 @@ import type { AlertEvent } from "#alert/event.ts";
 import type { Level } from "#alert/level.ts";
 import { SeededRandom } from "#lib/random.ts";
 import { programOf } from "../alert-run.ts";
+import { Town } from "../world/alert-cluster.ts";
 import type { EndpointMood, Send as Request } from "../world/endpoints.ts";
 import { pair } from "../world/network.ts";
 import type { SimMember } from "../world/sim-member.ts";
-import { Town } from "../world/town.ts";
 
 export interface CrewOptions {
   readonly seed: number;

@@ -7,9 +7,9 @@ import { expect } from "bun:test";
 import type { HandlerSpec } from "#alert/handler.ts";
 import type { SilenceChange } from "#silences/silence.ts";
 import { programOf } from "../alert-run.ts";
+import { Town } from "../world/alert-cluster.ts";
 import type { EndpointMood } from "../world/endpoints.ts";
 import type { SimMember } from "../world/sim-member.ts";
-import { Town } from "../world/town.ts";
 
 const HANDLERS: Readonly<Record<string, Partial<HandlerSpec>>> = {
   each: {},

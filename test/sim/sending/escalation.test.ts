@@ -6,8 +6,8 @@
 import { expect, test } from "bun:test";
 import { seeds } from "#test/support/seeds.ts";
 import { sized } from "../../support/full.ts";
+import { Town } from "../world/alert-cluster.ts";
 import type { SimMember } from "../world/sim-member.ts";
-import { Town } from "../world/town.ts";
 
 const SEEDS = seeds(1, 40);
 const ALERTS = sized(8, 60);

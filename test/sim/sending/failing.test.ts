@@ -3,7 +3,7 @@
 import { describe, expect, test } from "bun:test";
 import { BACKOFF_MAX_MS } from "#delivery/limits.ts";
 import { seeds } from "#test/support/seeds.ts";
-import { Town } from "../world/town.ts";
+import { Town } from "../world/alert-cluster.ts";
 
 const SEEDS = seeds(1, 50);
 /** Three owners time out one after the other, and the next attempt follows a second later. */

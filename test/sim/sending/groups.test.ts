@@ -2,8 +2,8 @@
 
 import { describe, expect, test } from "bun:test";
 import { seeds } from "#test/support/seeds.ts";
+import { Town } from "../world/alert-cluster.ts";
 import type { SimMember } from "../world/sim-member.ts";
-import { Town } from "../world/town.ts";
 
 const SEEDS = seeds(1, 100);
 const IDS = 60;

@@ -5,7 +5,7 @@
 
 import { expect, test } from "bun:test";
 import type { HandlerSpec } from "#alert/handler.ts";
-import { Town } from "../world/town.ts";
+import { Town } from "../world/alert-cluster.ts";
 
 const [OK, WARNING, CRITICAL] = [0, 2, 3] as const;
 
