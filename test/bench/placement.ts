@@ -55,16 +55,16 @@ function busiestConsumer(view: ClusterView, count: number): number {
 }
 
 function measure(size: number, seed: number): Record<string, number> {
-  const { village } = formed(size, seed);
-  const view = clusterView(village.at(0).swim);
+  const { cluster } = formed(size, seed);
+  const view = clusterView(cluster.at(0).swim);
   const placement = new TaskPlacement({ goneMs: GONE_MS, returnMs: GONE_MS });
   const placed = placeRules(placement, view);
   const zoned = most(placeRules(placement, view, (i) => `${i % 3}`));
   const unequal = most(placeRules(placement, view, (i) => (i % 10 === 0 ? "small" : `${i % 2}`)));
-  village.at(1).crash(false);
-  const isKnownDead = () => clusterView(village.at(0).swim).members.some((m) => isAway(m.status));
-  village.until(isKnownDead, 60_000);
-  const added = [...placeRules(placement, clusterView(village.at(0).swim))].map(
+  cluster.at(1).crash(false);
+  const isKnownDead = () => clusterView(cluster.at(0).swim).members.some((m) => isAway(m.status));
+  cluster.until(isKnownDead, 60_000);
+  const added = [...placeRules(placement, clusterView(cluster.at(0).swim))].map(
     ([member, rules]) => rules.length - (placed.get(member)?.length ?? 0),
   );
   const even = (RULES.length * REDUNDANCY) / size;

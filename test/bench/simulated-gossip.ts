@@ -17,7 +17,7 @@ import {
   quietTraffic,
   spread,
 } from "../sim/figures/measures.ts";
-import type { Village } from "../sim/world/gossip-cluster.ts";
+import type { GossipCluster } from "../sim/world/gossip-cluster.ts";
 
 /**
  * Up to this size as many silences are taken as a 99th of a hundred needs: 100 of each of three
@@ -28,43 +28,43 @@ const SEEDS = [1, 2, 3];
 
 /** Detection of hosts that fall silent, which no real process can do alone. */
 function simulatedSilence(n: number): number {
-  const took = SEEDS.flatMap((seed) => silences(formed(n, seed).village, 100));
+  const took = SEEDS.flatMap((seed) => silences(formed(n, seed).cluster, 100));
   return report("silentMean", n, mean(took)) + report("silent", n, worst(took));
 }
 
-function silences(village: Village, samples: number): number[] {
-  return Array.from({ length: samples }, () => detection(village, "silent").allMs / 1_000);
+function silences(cluster: GossipCluster, samples: number): number[] {
+  return Array.from({ length: samples }, () => detection(cluster, "silent").allMs / 1_000);
 }
 
 function simulated(n: number): number {
-  const { village, formMs } = formed(n, 1);
+  const { cluster, formMs } = formed(n, 1);
   let missed = report("joins", n, formMs / 1_000);
-  const quiet = quietTraffic(village, 60_000);
+  const quiet = quietTraffic(cluster, 60_000);
   const bytes = `${quiet.bytes.toFixed(0)} + ${quiet.syncBytes.toFixed(0)} sync`;
   missed += report("bytes", n, quiet.bytes, bytes);
   missed += report("datagrams", n, quiet.datagrams);
-  const { megabytesPerMember, bytesPerEntry } = memoryOf(village);
+  const { megabytesPerMember, bytesPerEntry } = memoryOf(cluster);
   const perEntry = `${bytesPerEntry.toFixed(0)} B per entry of a table`;
   missed += report("simulatedMemory", n, megabytesPerMember, undefined, perEntry);
   const samples = n <= 100 ? 40 : n <= 300 ? 16 : 8;
   const each = (take: () => number): number[] =>
     Array.from({ length: samples }, () => take() / 1_000);
-  const facts = each(() => spread(village).allMs);
+  const facts = each(() => spread(cluster).allMs);
   missed += report("event", n, middle(facts)) + report("eventMost", n, worst(facts));
-  calm(village);
-  const died = each(() => detection(village, "died").allMs);
+  calm(cluster);
+  const died = each(() => detection(cluster, "died").allMs);
   missed += report("killedMean", n, mean(died)) + report("killedWorst", n, Math.max(...died));
   if (n <= MANY_UP_TO) missed += simulatedSilence(n);
   else {
-    const silent = silences(village, samples);
+    const silent = silences(cluster, samples);
     missed += report("silentMean", n, mean(silent)) + report("silent", n, worst(silent));
   }
-  const leaves = Array.from({ length: 3 }, () => left(village) / 1_000);
+  const leaves = Array.from({ length: 3 }, () => left(cluster) / 1_000);
   missed += report("leave", n, Math.max(...leaves));
-  const marks = Array.from({ length: 6 }, () => pauseMarks(village, 2_000).dead);
+  const marks = Array.from({ length: 6 }, () => pauseMarks(cluster, 2_000).dead);
   const marked = marks.filter((dead) => dead > 0).length;
   missed += report("pauses", n, marked, `${marked} of 6`);
-  const joins = Array.from({ length: 3 }, () => joined(village) / 1_000);
+  const joins = Array.from({ length: 3 }, () => joined(cluster) / 1_000);
   missed += report("join", n, Math.max(...joins));
   return missed + report("simulatedPeak", n, peakMegabytes());
 }

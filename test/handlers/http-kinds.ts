@@ -358,7 +358,7 @@ export const HTTP_KINDS: readonly HttpKindCase[] = [
   },
   {
     kind: "mattermost",
-    config: { enabled: true, url: "$URL/hooks/s3cret", channel: "town", username: "kapacitor" },
+    config: { enabled: true, url: "$URL/hooks/s3cret", channel: "cluster", username: "kapacitor" },
     options: { channel: "{{ .Name }}-alerts" },
     accepts: [200],
     path: "/hooks/s3cret",

@@ -7,7 +7,7 @@
 
 import { expect, test } from "bun:test";
 import { seeds } from "#test/support/seeds.ts";
-import { Town } from "./world/alert-cluster.ts";
+import { AlertCluster } from "./world/alert-cluster.ts";
 import type { SimMember } from "./world/sim-member.ts";
 
 /** Alerts raised, one every few milliseconds on all members; the change comes among them. */
@@ -18,26 +18,26 @@ const CHANGE_AT_MS = 300;
 const ALONE_EVERY = 7;
 const SEEDS = seeds(1, 10);
 
-function formed(seed: number, members: number): Town {
-  const town = new Town(seed, { members });
-  town.form();
-  expect(town.define(town.handler("t", "h"))).toBeUndefined();
-  town.run(1_000);
-  return town;
+function formed(seed: number, members: number): AlertCluster {
+  const cluster = new AlertCluster(seed, { members });
+  cluster.form();
+  expect(cluster.define(cluster.handler("t", "h"))).toBeUndefined();
+  cluster.run(1_000);
+  return cluster;
 }
 
 /** Raises all alerts from now on, each on the members that `on` names at that moment. */
-function raiseAll(town: Town, on: (i: number) => readonly SimMember[]): void {
+function raiseAll(cluster: AlertCluster, on: (i: number) => readonly SimMember[]): void {
   for (let i = 0; i < ALERTS; i++) {
     const level = (1 + (Math.floor(i / 100) % 3)) as 1 | 2 | 3;
-    town.clock.after(i * GAP_MS, () => town.raise({ id: `id${i % 100}`, level }, on(i)));
+    cluster.clock.after(i * GAP_MS, () => cluster.raise({ id: `id${i % 100}`, level }, on(i)));
   }
 }
 
 /** The number of different alerts that arrived, and the number of arrivals beyond the first of each. */
-function told(town: Town): readonly [number, number] {
+function told(cluster: AlertCluster): readonly [number, number] {
   const times = new Map<string, number>();
-  for (const { id, time } of town.arrivals()) {
+  for (const { id, time } of cluster.arrivals()) {
     const key = `${id} ${time}`;
     times.set(key, (times.get(key) ?? 0) + 1);
   }
@@ -46,14 +46,14 @@ function told(town: Town): readonly [number, number] {
 }
 
 /** Gives the failures in all seeds. `play` raises all alerts and makes the change among them. */
-function wrongOver(play: (seed: number) => Town): string[] {
+function wrongOver(play: (seed: number) => AlertCluster): string[] {
   const wrong: string[] = [];
   for (const seed of SEEDS) {
-    const town = play(seed);
-    town.run(60_000);
-    const [once, extra] = told(town);
+    const cluster = play(seed);
+    cluster.run(60_000);
+    const [once, extra] = told(cluster);
     if (once !== ALERTS || extra > 0) wrong.push(`seed ${seed}: ${once} told, ${extra} extra`);
-    wrong.push(...town.wrong);
+    wrong.push(...cluster.wrong);
   }
   return wrong;
 }
@@ -68,35 +68,36 @@ const REMOVALS = [
 
 test.each(REMOVALS)("of %i members the %s owner is removed under load", (members, which) => {
   const wrong = wrongOver((seed) => {
-    const town = formed(seed * 31 + members, members);
-    const ranked = town.ranked();
+    const cluster = formed(seed * 31 + members, members);
+    const ranked = cluster.ranked();
     const place = which === "second" ? 1 : which === "last" ? members - 1 : 0;
-    const gone = ranked[place] ?? town.at(0);
-    const through = ranked[place === 0 ? 1 : 0] ?? town.at(1);
-    const stay = town.members.filter((member) => member !== gone);
-    let on = (i: number): readonly SimMember[] => (i % ALONE_EVERY === 0 ? [gone] : town.members);
-    raiseAll(town, (i) => on(i));
-    town.run(CHANGE_AT_MS + town.random.float() * 20);
+    const gone = ranked[place] ?? cluster.at(0);
+    const through = ranked[place === 0 ? 1 : 0] ?? cluster.at(1);
+    const stay = cluster.members.filter((member) => member !== gone);
+    let on = (i: number): readonly SimMember[] =>
+      i % ALONE_EVERY === 0 ? [gone] : cluster.members;
+    raiseAll(cluster, (i) => on(i));
+    cluster.run(CHANGE_AT_MS + cluster.random.float() * 20);
     on = () => stay;
     // Events that were raised there up to now reach the cluster in this time.
-    town.run(5);
-    expect(town.remove(which === "itself" ? gone : through, gone)).toBeUndefined();
-    return town;
+    cluster.run(5);
+    expect(cluster.remove(which === "itself" ? gone : through, gone)).toBeUndefined();
+    return cluster;
   });
   expect(wrong).toEqual([]);
 });
 
 test.each([1, 3, 4] as const)("to %i members one more is added under load", (members) => {
   const wrong = wrongOver((seed) => {
-    const town = formed(seed * 37 + members, members);
-    const there = [...town.members];
-    raiseAll(town, () => there);
-    town.run(CHANGE_AT_MS - 50);
-    const fresh = town.newMember();
+    const cluster = formed(seed * 37 + members, members);
+    const there = [...cluster.members];
+    raiseAll(cluster, () => there);
+    cluster.run(CHANGE_AT_MS - 50);
+    const fresh = cluster.newMember();
     fresh.start();
-    town.run(50 + town.random.float() * 20);
-    town.add(town.at(0), fresh);
-    return town;
+    cluster.run(50 + cluster.random.float() * 20);
+    cluster.add(cluster.at(0), fresh);
+    return cluster;
   });
   expect(wrong).toEqual([]);
 });

@@ -1,22 +1,22 @@
 /** When probes begin, in virtual time. */
 
 import { expect, test } from "bun:test";
-import { Village } from "./world/gossip-cluster.ts";
+import { GossipCluster } from "./world/gossip-cluster.ts";
 
 /** Local times of the first member's probes within ten seconds, as what is left beyond a multiple of 250 ms. */
 function phases(options: { readonly probeStepMs: number; readonly probeIntervalMs?: number }) {
-  const village = new Village(3, { disks: false, options });
-  village.form();
-  const member = village.at(0);
+  const cluster = new GossipCluster(3, { disks: false, options });
+  cluster.form();
+  const member = cluster.at(0);
   const probes = (): number => member.swim?.counters["probes"] ?? 0;
   let seen = probes();
   const found: number[] = [];
-  village.onStep = (stepped) => {
+  cluster.onStep = (stepped) => {
     if (stepped !== member || probes() === seen) return;
     seen = probes();
     found.push(Math.round(member.localMs) % 250);
   };
-  village.run(10_000);
+  cluster.run(10_000);
   return found;
 }
 

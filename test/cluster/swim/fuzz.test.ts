@@ -11,7 +11,7 @@ import { systemCrypto } from "#cluster/transport/crypto.ts";
 import { encodeFrame } from "#cluster/transport/frame.ts";
 import { encodeHello } from "#cluster/transport/hello.ts";
 import { SeededRandom } from "#lib/random.ts";
-import { Village } from "#test/sim/world/gossip-cluster.ts";
+import { GossipCluster } from "#test/sim/world/gossip-cluster.ts";
 import { memberA, profileA } from "./sample-records.ts";
 
 const ROUNDS = 20_000;
@@ -21,14 +21,14 @@ test.each([
   ["plain", []],
   ["sealed", [new Uint8Array(32).fill(3)]],
 ] as const)("random and mutated datagrams, %s", (_name, keys) => {
-  const village = new Village(3, { keys, disks: false });
+  const cluster = new GossipCluster(3, { keys, disks: false });
   const captured: Uint8Array[] = [];
-  village.world.network.onDatagram = (_host, bytes) => {
+  cluster.world.network.onDatagram = (_host, bytes) => {
     if (captured.length < 500) captured.push(bytes);
   };
-  village.form();
-  village.run(10_000);
-  const swim = village.at(1).swim;
+  cluster.form();
+  cluster.run(10_000);
+  const swim = cluster.at(1).swim;
   if (swim === undefined) throw new Error("not running");
   const random = new SeededRandom(9);
   const before = { hash: swim.viewHash, sizes: swim.sizes, incarnation: swim.incarnation };
@@ -40,7 +40,7 @@ test.each([
   for (let i = 0; i < ROUNDS; i++) {
     const base = captured[random.below(captured.length)] ?? new Uint8Array(60);
     const bytes = random.below(3) === 0 ? random.bytes(random.below(1_500)) : mutate(random, base);
-    swim.step({ kind: "datagram", from, bytes }, village.at(1).localMs);
+    swim.step({ kind: "datagram", from, bytes }, cluster.at(1).localMs);
   }
   // Untouched captured packets were old: replays. So everything was dropped, each with a reason.
   expect(counted() - drops).toBe(ROUNDS);
@@ -54,10 +54,10 @@ test.each([
 });
 
 test("random and mutated connections end by themselves and leave nothing behind", () => {
-  const village = new Village(2, { disks: false });
-  village.form();
-  village.run(5_000);
-  const swim = village.at(0).swim;
+  const cluster = new GossipCluster(2, { disks: false });
+  cluster.form();
+  cluster.run(5_000);
+  const swim = cluster.at(0).swim;
   if (swim === undefined) throw new Error("not running");
   const random = new SeededRandom(10);
   const before = { hash: swim.viewHash, sizes: swim.sizes };
@@ -67,7 +67,7 @@ test("random and mutated connections end by themselves and leave nothing behind"
       versionMax: 1,
       purpose: "sync",
       removed: false,
-      memberId: village.at(1).id,
+      memberId: cluster.at(1).id,
       boot: 5n,
       nonce: new Uint8Array(16),
       clusterTag: clusterTag(swim.clusterId),
@@ -75,7 +75,7 @@ test("random and mutated connections end by themselves and leave nothing behind"
   );
   for (let i = 0; i < 3_000; i++) {
     const connection = -1_000_000 - i;
-    const at = village.at(0).localMs;
+    const at = cluster.at(0).localMs;
     swim.step({ kind: "accepted", connection, from: { host: `10.1.1.${i % 250}`, port: 1 } }, at);
     const greet = random.below(2) === 0 ? hello : mutate(random, hello);
     swim.step({ kind: "data", connection, bytes: greet }, at);
@@ -86,19 +86,19 @@ test("random and mutated connections end by themselves and leave nothing behind"
     if (random.below(2) === 0) swim.step({ kind: "ended", connection, why: "closed" }, at);
   }
   expect(swim.sizes.links).toBeLessThanOrEqual(130);
-  village.run(15_000);
+  cluster.run(15_000);
   expect(swim.sizes.links).toBeLessThanOrEqual(before.sizes.links + 1);
   expect(swim.viewHash).toEqual(before.hash);
   expect(swim.sizes.members).toBe(2);
 });
 
 test("a member that lies within the types cannot make the core throw or outgrow its bounds", () => {
-  const village = new Village(3, { disks: false });
-  village.form();
-  village.run(2_000);
+  const cluster = new GossipCluster(3, { disks: false });
+  cluster.form();
+  cluster.run(2_000);
   const random = new SeededRandom(11);
-  const liar = village.at(2);
-  const swim = village.at(0).swim;
+  const liar = cluster.at(2);
+  const swim = cluster.at(0).swim;
   if (swim === undefined) throw new Error("not running");
   const codec = new PacketCodec(systemCrypto, new IdTable(), {
     clusterId: swim.clusterId,
@@ -106,15 +106,15 @@ test("a member that lies within the types cannot make the core throw or outgrow 
     id: liar.id,
     boot: 0xffff_ffff_0000_0000n,
   });
-  const ids = village.members.map(({ id }) => id);
+  const ids = cluster.members.map(({ id }) => id);
   let highest = swim.incarnation;
   for (let counter = 1; counter <= 5_000 && swim.initialized; counter++) {
     const writer = new ByteWriter(2_000);
     codec.begin(writer, counter);
     for (let i = random.below(4); i >= 0; i--) writeRecord(writer, lie(random, ids), new IdTable());
     const bytes = codec.finish(writer);
-    swim.step({ kind: "datagram", from, bytes }, village.at(0).localMs);
-    if (counter % 50 === 0) village.run(20);
+    swim.step({ kind: "datagram", from, bytes }, cluster.at(0).localMs);
+    if (counter % 50 === 0) cluster.run(20);
     expect(swim.incarnation).toBeGreaterThanOrEqual(highest);
     highest = swim.incarnation;
   }

@@ -2,20 +2,20 @@
 
 import { expect, test } from "bun:test";
 import type { Swim } from "#cluster/swim/swim.ts";
-import { Village } from "#test/sim/world/gossip-cluster.ts";
+import { GossipCluster } from "#test/sim/world/gossip-cluster.ts";
 
 /** A member of a quiet cluster, and what it holds of itself after datagrams to others could not be sent. */
 function quietMember(): { swim: Swim; afterFailedSends(...members: readonly number[]): number } {
-  const village = new Village(4, { disks: false });
-  village.form();
-  village.run(10_000);
-  const { swim } = village.at(0);
+  const cluster = new GossipCluster(4, { disks: false });
+  cluster.form();
+  cluster.run(10_000);
+  const { swim } = cluster.at(0);
   if (swim === undefined) throw new Error("not running");
   const afterFailedSends = (...members: readonly number[]): number => {
     for (const member of members) {
-      const to = village.at(member).swim?.profile.gossip;
+      const to = cluster.at(member).swim?.profile.gossip;
       if (to === undefined) throw new Error("not running");
-      swim.step({ kind: "send-failed", to, why: "no-route" }, village.at(0).localMs);
+      swim.step({ kind: "send-failed", to, why: "no-route" }, cluster.at(0).localMs);
     }
     return swim.health.score;
   };

@@ -8,7 +8,7 @@ import { systemCrypto } from "#cluster/transport/crypto.ts";
 import { encodeFrame } from "#cluster/transport/frame.ts";
 import type { HelloPurpose } from "#cluster/transport/hello.ts";
 import { encodeHello } from "#cluster/transport/hello.ts";
-import { Village } from "#test/sim/world/gossip-cluster.ts";
+import { GossipCluster } from "#test/sim/world/gossip-cluster.ts";
 import type { SimMember } from "#test/sim/world/sim-member.ts";
 
 const key = (n: number): Uint8Array => new Uint8Array(32).fill(n);
@@ -25,17 +25,17 @@ function report(member: SimMember) {
 }
 
 /** One member after the other, each state in between for 15 s. */
-function inTurn(village: Village, change: (member: SimMember) => void): void {
-  for (const member of village.members) {
+function inTurn(cluster: GossipCluster, change: (member: SimMember) => void): void {
+  for (const member of cluster.members) {
     change(member);
-    village.run(15_000);
+    cluster.run(15_000);
   }
 }
 
 /** Collects what anybody ever thinks ill of anybody. */
-function suspicions(village: Village): string[] {
+function suspicions(cluster: GossipCluster): string[] {
   const marks: string[] = [];
-  village.onStep = (member, _input, actions) => {
+  cluster.onStep = (member, _input, actions) => {
     for (const action of actions) {
       if (action.kind !== "change" || (action.to !== SUSPECT && action.to !== DEAD)) continue;
       marks.push(`${member.id} of ${action.id}: ${action.to}`);
@@ -44,79 +44,79 @@ function suspicions(village: Village): string[] {
   return marks;
 }
 
-function formed(count: number, keys: readonly Uint8Array[]): Village {
-  const village = new Village(count, { keys, disks: false });
-  village.form();
-  village.run(2_000);
-  return village;
+function formed(count: number, keys: readonly Uint8Array[]): GossipCluster {
+  const cluster = new GossipCluster(count, { keys, disks: false });
+  cluster.form();
+  cluster.run(2_000);
+  return cluster;
 }
 
 test("a rotation that stops half-way at every step keeps all alive and drops nothing", () => {
-  const village = formed(4, [k1]);
-  const marks = suspicions(village);
-  for (const keys of [[k1, k2], [k2, k1], [k2]]) inTurn(village, (one) => setKeys(one, keys));
+  const cluster = formed(4, [k1]);
+  const marks = suspicions(cluster);
+  for (const keys of [[k1, k2], [k2, k1], [k2]]) inTurn(cluster, (one) => setKeys(one, keys));
   expect(marks).toEqual([]);
   for (const reason of ["unknown-key", "bad-seal", "plain-with-keys", "sealed-without-keys"]) {
-    expect([reason, village.sum(`dropped-${reason}`)]).toEqual([reason, 0]);
+    expect([reason, cluster.sum(`dropped-${reason}`)]).toEqual([reason, 0]);
   }
-  expect(village.allSeeAll()).toBe(true);
+  expect(cluster.allSeeAll()).toBe(true);
 });
 
 test("the report names the keys that others used within a minute", () => {
-  const village = formed(3, [k1]);
-  inTurn(village, (one) => setKeys(one, [k1, k2]));
-  const seen = (): boolean[] => report(village.at(0)).keys.map((use) => use.seenLastMinute);
+  const cluster = formed(3, [k1]);
+  inTurn(cluster, (one) => setKeys(one, [k1, k2]));
+  const seen = (): boolean[] => report(cluster.at(0)).keys.map((use) => use.seenLastMinute);
   expect(seen()).toEqual([true, false]);
-  setKeys(village.at(1), [k2, k1]);
-  village.run(15_000);
+  setKeys(cluster.at(1), [k2, k1]);
+  cluster.run(15_000);
   expect(seen()).toEqual([true, true]);
-  for (const member of village.members) setKeys(member, [k2, k1]);
-  village.run(58_000);
+  for (const member of cluster.members) setKeys(member, [k2, k1]);
+  cluster.run(58_000);
   expect(seen()).toEqual([true, true]);
-  village.run(5_000);
+  cluster.run(5_000);
   expect(seen()).toEqual([true, false]);
 });
 
 test("a plain cluster that is switched over member by member keeps all alive", () => {
-  const village = formed(4, []);
-  const marks = suspicions(village);
-  inTurn(village, (one) => setKeys(one, [k1], true));
-  expect(report(village.at(0)).plainSeenLastMinute).toBe(true);
-  village.run(61_000);
+  const cluster = formed(4, []);
+  const marks = suspicions(cluster);
+  inTurn(cluster, (one) => setKeys(one, [k1], true));
+  expect(report(cluster.at(0)).plainSeenLastMinute).toBe(true);
+  cluster.run(61_000);
   // Everybody seals by now, though everybody would still take plain.
-  for (const member of village.members) {
+  for (const member of cluster.members) {
     expect(report(member)).toMatchObject({ acceptPlain: true, plainSeenLastMinute: false });
   }
-  inTurn(village, (one) => setKeys(one, [k1]));
-  expect(village.sum("dropped-plain-with-keys")).toBe(0);
-  expect(village.allSeeAll()).toBe(true);
+  inTurn(cluster, (one) => setKeys(one, [k1]));
+  expect(cluster.sum("dropped-plain-with-keys")).toBe(0);
+  expect(cluster.allSeeAll()).toBe(true);
   expect(marks).toEqual([]);
 });
 
 test("a member that was forgotten in the last step is ignored by all, with a warning once a minute", () => {
-  const village = formed(3, [k1, k2]);
+  const cluster = formed(3, [k1, k2]);
   const warnings: string[] = [];
-  village.onStep = (_member, _input, actions) => {
+  cluster.onStep = (_member, _input, actions) => {
     for (const action of actions) {
       if (action.kind === "log" && action.message === "gossip dropped for its key") {
         warnings.push(String(action.fields["reason"]));
       }
     }
   };
-  for (const member of village.members.slice(1)) setKeys(member, [k2]);
-  village.run(50_000);
-  expect(village.at(1).swim?.counters["dropped-unknown-key"]).toBeGreaterThan(20);
+  for (const member of cluster.members.slice(1)) setKeys(member, [k2]);
+  cluster.run(50_000);
+  expect(cluster.at(1).swim?.counters["dropped-unknown-key"]).toBeGreaterThan(20);
   expect(new Set(warnings)).toEqual(new Set(["unknown-key"]));
   expect(warnings.length).toBeLessThanOrEqual(2);
-  setKeys(village.at(0), [k2]);
-  village.until(() => village.allSeeAll(), 60_000);
+  setKeys(cluster.at(0), [k2]);
+  cluster.until(() => cluster.allSeeAll(), 60_000);
 });
 
 describe("a stranger's connection at a member with keys", () => {
   const hint = systemCrypto.sha256(k1)[0] ?? 0;
   const open = (purpose: HelloPurpose, ...frames: readonly Uint8Array[]) => {
-    const village = formed(2, [k1]);
-    const target = village.at(0);
+    const cluster = formed(2, [k1]);
+    const target = cluster.at(0);
     const { swim } = target;
     if (swim === undefined) throw new Error("not running");
     const clear = {
@@ -125,7 +125,7 @@ describe("a stranger's connection at a member with keys", () => {
       purpose,
       removed: false,
       boot: 1n << 62n,
-      memberId: village.at(1).id,
+      memberId: cluster.at(1).id,
       nonce: new Uint8Array(16),
       clusterTag: clusterTag(swim.clusterId),
     };

@@ -5,7 +5,7 @@
  * Times of detection may be a tenth above the model's, as the specification allows.
  */
 
-import type { Village } from "../world/gossip-cluster.ts";
+import type { GossipCluster } from "../world/gossip-cluster.ts";
 import {
   calm,
   detection,
@@ -134,8 +134,8 @@ export function figuresOf(n: number, seeds = effortFor(n).seeds): readonly Figur
 
 /** False deaths of a virtual hour, 100 members, four of them slow, 1 % loss. */
 export function hourOf(seed: number, n = 100, forMs = HOUR_MS): readonly Figure[] {
-  const { village } = formed(n, seed);
-  const { healthy, slow } = falseDeaths(village, forMs);
+  const { cluster } = formed(n, seed);
+  const { healthy, slow } = falseDeaths(cluster, forMs);
   const span = `${forMs / 60_000} virtual minutes, 4 slow members`;
   return [
     atMost(`false DEAD, ${span}: at healthy ones`, healthy, 0),
@@ -165,19 +165,19 @@ interface Measured {
 
 function measure(n: number, seed: number, effort: Effort): Measured {
   const { samples, updates, quietMs } = effort;
-  const { village, formMs } = formed(n, seed);
+  const { cluster, formMs } = formed(n, seed);
   const each = <T>(take: () => T): T[] => Array.from({ length: samples }, take);
-  const quiet = quietTraffic(village, quietMs);
-  const probes = probesUntilHit(village, n <= 30 ? 10 * quietMs : quietMs);
-  const eagerMs = each(() => spread(village).allMs);
-  const slow = withoutEager(village, () => each(() => spread(village)));
-  const [none, some, much] = [0, 0.05, 0.2].map((loss) => reach(village, updates, loss));
-  const silent = each(() => detection(village, "silent"));
-  const died = each(() => detection(village, "died"));
-  const marks = Array.from({ length: Math.ceil(samples / 4) }, () => pauseMarks(village, 2_000));
-  const healed = healing(village);
-  calm(village);
-  const joins = Array.from({ length: 3 }, () => joined(village));
+  const quiet = quietTraffic(cluster, quietMs);
+  const probes = probesUntilHit(cluster, n <= 30 ? 10 * quietMs : quietMs);
+  const eagerMs = each(() => spread(cluster).allMs);
+  const slow = withoutEager(cluster, () => each(() => spread(cluster)));
+  const [none, some, much] = [0, 0.05, 0.2].map((loss) => reach(cluster, updates, loss));
+  const silent = each(() => detection(cluster, "silent"));
+  const died = each(() => detection(cluster, "died"));
+  const marks = Array.from({ length: Math.ceil(samples / 4) }, () => pauseMarks(cluster, 2_000));
+  const healed = healing(cluster);
+  calm(cluster);
+  const joins = Array.from({ length: 3 }, () => joined(cluster));
   return {
     formMs,
     joinMs: joins,
@@ -199,10 +199,10 @@ function measure(n: number, seed: number, effort: Effort): Measured {
   };
 }
 
-function withoutEager<T>(village: Village, run: () => T): T {
-  const { options } = village.world;
+function withoutEager<T>(cluster: GossipCluster, run: () => T): T {
+  const { options } = cluster.world;
   const set = (eagerPerSecond: number): void => {
-    for (const member of village.members) {
+    for (const member of cluster.members) {
       member.input({ kind: "options", options: { ...options, eagerPerSecond } });
     }
   };

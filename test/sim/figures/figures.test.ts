@@ -25,25 +25,25 @@ const SIZES = [
 describe.each(SIZES)("$n members", ({ n, formMs, limit, silentMs, diedMs }) => {
   test("form at once through one, and take one more in, within the bounds", () => {
     for (const seed of SEEDS) {
-      const { village, formMs: took } = formed(n, seed);
+      const { cluster, formMs: took } = formed(n, seed);
       expect(took).toBeLessThanOrEqual(formMs);
-      expect(joined(village)).toBeLessThanOrEqual(100);
+      expect(joined(cluster)).toBeLessThanOrEqual(100);
     }
   });
 
   test("learn of an update within 60 ms, and send it no more often than the limit", () => {
-    const times = SEEDS.map((seed) => spread(formed(n, seed).village).allMs);
+    const times = SEEDS.map((seed) => spread(formed(n, seed).cluster).allMs);
     expect(median(times)).toBeLessThanOrEqual(60);
-    const { missed, sendsMax } = reach(formed(n, 1).village, 1_000, 0.05);
+    const { missed, sendsMax } = reach(formed(n, 1).cluster, 1_000, 0.05);
     // The limit is chosen to leave about one update in 1,000 to the next full sync.
     expect(missed).toBeLessThanOrEqual(0.003);
     expect(sendsMax).toBe(limit);
   });
 
   test("declare a failed member dead in time, sooner when its process died", () => {
-    const { village } = formed(n, 1);
-    const died = Array.from({ length: 5 }, () => detection(village, "died").firstMs);
-    const silent = Array.from({ length: 5 }, () => detection(village, "silent").firstMs);
+    const { cluster } = formed(n, 1);
+    const died = Array.from({ length: 5 }, () => detection(cluster, "died").firstMs);
+    const silent = Array.from({ length: 5 }, () => detection(cluster, "silent").firstMs);
     expect(median(died)).toBeLessThanOrEqual(1_900);
     expect(Math.max(...died)).toBeLessThanOrEqual(1.2 * diedMs);
     expect(Math.max(...silent)).toBeLessThanOrEqual(1.1 * silentMs);
@@ -51,13 +51,13 @@ describe.each(SIZES)("$n members", ({ n, formMs, limit, silentMs, diedMs }) => {
   });
 
   test("see within 100 ms that a member left, and take it back", () => {
-    const { village } = formed(n, 1);
-    for (let i = 0; i < 3; i++) expect(left(village)).toBeLessThanOrEqual(100);
-    expect(village.allSeeAll()).toBe(true);
+    const { cluster } = formed(n, 1);
+    for (let i = 0; i < 3; i++) expect(left(cluster)).toBeLessThanOrEqual(100);
+    expect(cluster.allSeeAll()).toBe(true);
   });
 
   test("send no more than 480 bytes in 4.2 datagrams a second when nothing happens", () => {
-    const quiet = quietTraffic(formed(n, 1).village, 60_000);
+    const quiet = quietTraffic(formed(n, 1).cluster, 60_000);
     expect(quiet.bytes).toBeLessThanOrEqual(480);
     expect(quiet.datagrams).toBeLessThanOrEqual(4.2);
     // Equal tables are recognised by their hash: a sync is two small frames.
@@ -65,18 +65,18 @@ describe.each(SIZES)("$n members", ({ n, formMs, limit, silentMs, diedMs }) => {
   });
 
   test("mark nobody for a pause of 2 s, and heal an even cut", () => {
-    const { village } = formed(n, 1);
-    for (let i = 0; i < 4; i++) expect(pauseMarks(village, 2_000).dead).toBe(0);
-    const { healMs, datagramsPerSecond } = healing(village);
+    const { cluster } = formed(n, 1);
+    for (let i = 0; i < 4; i++) expect(pauseMarks(cluster, 2_000).dead).toBe(0);
+    const { healMs, datagramsPerSecond } = healing(cluster);
     expect(healMs).toBeLessThanOrEqual(43_000);
     expect(datagramsPerSecond).toBeLessThanOrEqual(20);
-    calm(village);
-    expect(village.allSeeAll()).toBe(true);
+    calm(cluster);
+    expect(cluster.allSeeAll()).toBe(true);
   });
 });
 
 test("steps and traffic per member do not grow with the cluster", () => {
-  const [small, large] = [10, 60].map((n) => quietTraffic(formed(n, 1).village, 30_000));
+  const [small, large] = [10, 60].map((n) => quietTraffic(formed(n, 1).cluster, 30_000));
   expect(large?.steps).toBeLessThan(1.1 * (small?.steps ?? 0));
   expect(large?.bytes).toBeLessThan(1.1 * (small?.bytes ?? 0));
 });

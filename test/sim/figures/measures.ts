@@ -16,7 +16,7 @@ import { HEADER_BYTES } from "#cluster/swim/packets/packet.ts";
 import { encodeSnapshot } from "#cluster/swim/snapshot.ts";
 import { LARGE } from "#scripts/lab/small-heap.ts";
 import { fakeCrypto } from "../world/fake-crypto.ts";
-import { Village } from "../world/gossip-cluster.ts";
+import { GossipCluster } from "../world/gossip-cluster.ts";
 import { CALM } from "../world/network.ts";
 import type { SimMember } from "../world/sim-member.ts";
 
@@ -28,29 +28,29 @@ const HANDOVER_MS = 200;
 const WAIT_MAX_MS = 120_000;
 
 export interface Formed {
-  readonly village: Village;
+  readonly cluster: GossipCluster;
   readonly formMs: number;
 }
 
 /** A cluster formed by everybody joining through the first member at once, and calm again. */
 export function formed(n: number, seed: number, options: Partial<SwimOptions> = {}): Formed {
   const keys = [new Uint8Array(32)];
-  const village = new Village(n, { seed, keys, crypto: fakeCrypto, disks: false, options });
-  village.world.network.faults = { ...CALM, delayMean: 0 };
-  const formMs = village.form(60_000);
-  calm(village);
-  return { village, formMs };
+  const cluster = new GossipCluster(n, { seed, keys, crypto: fakeCrypto, disks: false, options });
+  cluster.world.network.faults = { ...CALM, delayMean: 0 };
+  const formMs = cluster.form(60_000);
+  calm(cluster);
+  return { cluster, formMs };
 }
 
 /** Runs until nobody has news. */
-export function calm(village: Village): void {
-  const quiet = (): boolean => village.members.every((m) => (m.swim?.sizes.queue ?? 0) === 0);
+export function calm(cluster: GossipCluster): void {
+  const quiet = (): boolean => cluster.members.every((m) => (m.swim?.sizes.queue ?? 0) === 0);
   // Large clusters collect garbage between phases, to stay within 2 GB.
-  if (village.members.length >= LARGE) Bun.gc(true);
-  const end = village.clock.now + WAIT_MAX_MS;
-  while (!quiet() && village.clock.now < end) village.run(250);
-  village.run(1_000);
-  if (village.members.length >= LARGE) Bun.gc(true);
+  if (cluster.members.length >= LARGE) Bun.gc(true);
+  const end = cluster.clock.now + WAIT_MAX_MS;
+  while (!quiet() && cluster.clock.now < end) cluster.run(250);
+  cluster.run(1_000);
+  if (cluster.members.length >= LARGE) Bun.gc(true);
 }
 
 export interface Spread {
@@ -60,28 +60,28 @@ export interface Spread {
 }
 
 /** Changes a member's profile, and returns its new API address, which identifies the update. */
-function update(village: Village, member: SimMember): string {
-  const api = `update:${Math.round(village.clock.now)}`;
+function update(cluster: GossipCluster, member: SimMember): string {
+  const api = `update:${Math.round(cluster.clock.now)}`;
   member.input({ kind: "profile", change: { api } });
   return api;
 }
 
 /** Measures how an update from a random member spreads. Throws unless it reaches every member. */
-export function spread(village: Village): Spread {
-  village.run(1_000 + 1_000 * village.random.float());
-  const others = village.members.length - 1;
-  const began = village.clock.now;
-  const origin = randomMember(village);
-  const api = update(village, origin);
+export function spread(cluster: GossipCluster): Spread {
+  cluster.run(1_000 + 1_000 * cluster.random.float());
+  const others = cluster.members.length - 1;
+  const began = cluster.clock.now;
+  const origin = randomMember(cluster);
+  const api = update(cluster, origin);
   const delays = new Map<SimMember, number>();
-  const before = village.onStep;
-  village.onStep = (member) => {
+  const before = cluster.onStep;
+  cluster.onStep = (member) => {
     if (member === origin || delays.has(member)) return;
     if (member.swim?.entry(origin.swim.id)?.profile?.api === api)
-      delays.set(member, village.clock.now - began);
+      delays.set(member, cluster.clock.now - began);
   };
-  village.until(() => delays.size === others, WAIT_MAX_MS);
-  village.onStep = before;
+  cluster.until(() => delays.size === others, WAIT_MAX_MS);
+  cluster.onStep = before;
   const sorted = [...delays.values()];
   return { halfMs: sorted[Math.ceil(others / 2) - 1], allMs: sorted[others - 1] };
 }
@@ -97,35 +97,35 @@ export interface Reach {
 const UPDATE_EVERY_MS = 50;
 
 /** Sends updates at the given loss, and counts those that datagrams did not bring to everybody. */
-export function reach(village: Village, updates: number, loss: number): Reach {
-  const { network } = village.world;
-  const { length } = village.members;
+export function reach(cluster: GossipCluster, updates: number, loss: number): Reach {
+  const { network } = cluster.world;
+  const { length } = cluster.members;
   const informed = new Map<string, Set<SimMember>>();
   const sends = new Map<string, number>();
   network.faults = { ...network.faults, loss };
-  const before = village.onStep;
-  village.onStep = (member, input) => {
+  const before = cluster.onStep;
+  cluster.onStep = (member, input) => {
     if (input.kind !== "datagram") return;
-    for (const { profile } of aliveRecords(village, input.bytes))
+    for (const { profile } of aliveRecords(cluster, input.bytes))
       informed.get(profile.api)?.add(member);
   };
   network.onDatagram = (from, bytes) => {
-    for (const { profile, version } of aliveRecords(village, bytes)) {
+    for (const { profile, version } of aliveRecords(cluster, bytes)) {
       const key = `${from.index} ${profile.api} ${version.incarnation}`;
       if (informed.has(profile.api)) sends.set(key, (sends.get(key) ?? 0) + 1);
     }
   };
   for (let i = 0; i < updates; i++) {
     // A member's next update would replace its previous one in the queues.
-    if (i % length === 0) calm(village);
-    const member = village.at(i % length);
-    informed.set(update(village, member), new Set([member]));
-    village.run(UPDATE_EVERY_MS);
+    if (i % length === 0) calm(cluster);
+    const member = cluster.at(i % length);
+    informed.set(update(cluster, member), new Set([member]));
+    cluster.run(UPDATE_EVERY_MS);
   }
-  calm(village);
+  calm(cluster);
   network.onDatagram = () => {};
   network.faults = { ...network.faults, loss: 0 };
-  village.onStep = before;
+  cluster.onStep = before;
   const missed = [...informed.values()].filter(({ size }) => size < length).length / updates;
   return { missed, sendsMax: [...sends.values()].reduce((a, b) => Math.max(a, b), 0) };
 }
@@ -134,23 +134,23 @@ export function reach(village: Village, updates: number, loss: number): Reach {
 const MOMENTS = 5_000;
 
 /** Of every member's probes after a random moment: the first that goes to a given member, counted from 1; mean. */
-export function probesUntilHit(village: Village, forMs: number): number {
-  const { network, ids } = village.world;
-  const probes = village.members.map((): { at: number; target: MemberId }[] => []);
+export function probesUntilHit(cluster: GossipCluster, forMs: number): number {
+  const { network, ids } = cluster.world;
+  const probes = cluster.members.map((): { at: number; target: MemberId }[] => []);
   network.onDatagram = (from, bytes) => {
     const records = new ByteReader(bytes, HEADER_BYTES, bytes.length - SEAL);
     const record = readRecord(records, ids);
     // Padded packets explore the way beside a probe. Their first record is a ping, too, but they are no probes.
     if (record?.kind !== "ping" || records.left > 0) return;
-    probes[from.index]?.push({ at: village.clock.now, target: record.target });
+    probes[from.index]?.push({ at: cluster.clock.now, target: record.target });
   };
-  const began = village.clock.now;
-  village.run(forMs);
+  const began = cluster.clock.now;
+  cluster.run(forMs);
   network.onDatagram = () => {};
   let sum = 0;
   for (let i = 0; i < MOMENTS; i++) {
-    const moment = began + village.random.float() * forMs * 0.5;
-    sum += firstHit(probes, randomMember(village).id, moment);
+    const moment = began + cluster.random.float() * forMs * 0.5;
+    sum += firstHit(probes, randomMember(cluster).id, moment);
   }
   return sum / MOMENTS;
 }
@@ -181,24 +181,24 @@ export interface Detection {
 }
 
 /** From a failure until the first DEAD, and until it is dead in every view; the member comes back afterwards. */
-export function detection(village: Village, how: "died" | "silent"): Detection {
-  village.run(2_000 + 2_000 * village.random.float());
-  const target = randomMember(village);
-  const views = village.members.length - 1;
-  const began = village.clock.now;
+export function detection(cluster: GossipCluster, how: "died" | "silent"): Detection {
+  cluster.run(2_000 + 2_000 * cluster.random.float());
+  const target = randomMember(cluster);
+  const views = cluster.members.length - 1;
+  const began = cluster.clock.now;
   let dead = 0;
   let firstMs = 0;
-  const restore = watch(village, (_member, kind, id) => {
+  const restore = watch(cluster, (_member, kind, id) => {
     if (kind !== "dead" || id !== target.id) return;
-    if (++dead === 1) firstMs = village.clock.now - began;
+    if (++dead === 1) firstMs = cluster.clock.now - began;
   });
   target.disk = target.swim === undefined ? undefined : encodeSnapshot(target.swim.snapshot());
   target.crash(how === "silent");
-  const allMs = village.until(() => dead >= views, WAIT_MAX_MS) - began;
+  const allMs = cluster.until(() => dead >= views, WAIT_MAX_MS) - began;
   restore();
   target.start();
-  village.until(() => village.allSeeAll(), WAIT_MAX_MS);
-  calm(village);
+  cluster.until(() => cluster.allSeeAll(), WAIT_MAX_MS);
+  calm(cluster);
   return { firstMs, allMs };
 }
 
@@ -213,21 +213,21 @@ export interface Traffic {
 }
 
 /** Measures the traffic and steps of a cluster in which nothing happens. */
-export function quietTraffic(village: Village, forMs: number): Traffic {
-  const { network } = village.world;
-  const n = village.members.length;
+export function quietTraffic(cluster: GossipCluster, forMs: number): Traffic {
+  const { network } = cluster.world;
+  const n = cluster.members.length;
   const before = [
     network.bytes,
     network.datagrams,
-    village.sum("frame-bytes-sent"),
-    village.clock.steps,
+    cluster.sum("frame-bytes-sent"),
+    cluster.clock.steps,
   ];
-  village.run(forMs);
+  cluster.run(forMs);
   const after = [
     network.bytes,
     network.datagrams,
-    village.sum("frame-bytes-sent"),
-    village.clock.steps,
+    cluster.sum("frame-bytes-sent"),
+    cluster.clock.steps,
   ];
   const [bytes = 0, datagrams = 0, syncBytes = 0, steps = 0] = after.map(
     (value, i) => (value - (before[i] ?? 0)) / n / (forMs / 1_000),
@@ -247,25 +247,25 @@ const CUT_MS = 60_000;
 const BUDGET_MS = 10_000;
 
 /** Cuts the cluster into halves until each holds the other for dead, then heals it. */
-export function healing(village: Village): Healing {
-  const { members, world } = village;
+export function healing(cluster: GossipCluster): Healing {
+  const { members, world } = cluster;
   const half = members.length >> 1;
   world.network.halvedAt = half;
   const parted = (): boolean =>
     members.every((m) => liveOf(m) === (m.index < half ? half : members.length - half));
-  const latest = village.clock.now + WAIT_MAX_MS;
+  const latest = cluster.clock.now + WAIT_MAX_MS;
   while (!parted()) {
-    if (village.clock.now >= latest) throw new Error("the halves do not give each other up");
-    village.run(1_000);
+    if (cluster.clock.now >= latest) throw new Error("the halves do not give each other up");
+    cluster.run(1_000);
   }
-  if (members.length < LARGE) village.run(CUT_MS);
+  if (members.length < LARGE) cluster.run(CUT_MS);
   world.network.halvedAt = undefined;
   const before = members.map(sentBy);
-  const began = village.clock.now;
-  const healMs = village.until(() => allAlive(village), WAIT_MAX_MS) - began;
-  village.run(Math.max(0, BUDGET_MS - healMs));
+  const began = cluster.clock.now;
+  const healMs = cluster.until(() => allAlive(cluster), WAIT_MAX_MS) - began;
+  cluster.run(Math.max(0, BUDGET_MS - healMs));
   const most = Math.max(...members.map((m, i) => sentBy(m) - (before[i] ?? 0)));
-  return { healMs, datagramsPerSecond: most / ((village.clock.now - began) / 1_000) };
+  return { healMs, datagramsPerSecond: most / ((cluster.clock.now - began) / 1_000) };
 }
 
 /** By where they were noticed, as Lifeguard's authors count: a slow member misjudges first of all others. */
@@ -275,74 +275,77 @@ export interface FalseDeaths {
 }
 
 /** Deaths of members that are well, while four others need 200 ms per step and 1 % of the packets is lost. */
-export function falseDeaths(village: Village, forMs: number): FalseDeaths {
-  const { members, world } = village;
+export function falseDeaths(cluster: GossipCluster, forMs: number): FalseDeaths {
+  const { members, world } = cluster;
   world.network.faults = { ...world.network.faults, loss: 0.01 };
   const slow = new Set<MemberId>(members.slice(0, 4).map((member) => member.id));
   for (const member of members.slice(0, 4)) member.slowMs = 200;
   const last = { healthy: new Map<MemberId, number>(), slow: new Map<MemberId, number>() };
   const counts = { healthy: 0, slow: 0 };
-  const restore = watch(village, (member, kind, id) => {
+  const restore = watch(cluster, (member, kind, id) => {
     if (kind !== "dead" || slow.has(id)) return;
     const where = slow.has(member.id) ? "slow" : "healthy";
     // One death is many changes, one at each member: those within a spread's time count once.
     const known = last[where].get(id);
-    last[where].set(id, village.clock.now);
-    if (known === undefined || village.clock.now - known >= 5_000) counts[where]++;
+    last[where].set(id, cluster.clock.now);
+    if (known === undefined || cluster.clock.now - known >= 5_000) counts[where]++;
   });
-  village.run(forMs);
+  cluster.run(forMs);
   restore();
   return counts;
 }
 
 /** Pauses a member for so long, and counts suspicions and deaths of anybody in any view. */
-export function pauseMarks(village: Village, pauseMs: number): { suspect: number; dead: number } {
-  village.run(1_000 + 1_000 * village.random.float());
-  const target = randomMember(village);
+export function pauseMarks(
+  cluster: GossipCluster,
+  pauseMs: number,
+): { suspect: number; dead: number } {
+  cluster.run(1_000 + 1_000 * cluster.random.float());
+  const target = randomMember(cluster);
   const marks = { suspect: 0, dead: 0 };
-  const restore = watch(village, (_member, kind) => {
+  const restore = watch(cluster, (_member, kind) => {
     if (kind === "suspect" || kind === "dead") marks[kind]++;
   });
   target.pause();
-  village.run(pauseMs);
+  cluster.run(pauseMs);
   target.resume();
-  calm(village);
+  calm(cluster);
   restore();
   return marks;
 }
 
 /** From the `member add` of a stranger until every view has it, and it everybody. */
-export function joined(village: Village): number {
-  village.run(1_000 + 1_000 * village.random.float());
-  const member = village.newMember();
+export function joined(cluster: GossipCluster): number {
+  cluster.run(1_000 + 1_000 * cluster.random.float());
+  const member = cluster.newMember();
   member.start();
-  const began = village.clock.now;
-  village.join(village.at(0), member);
-  const took = village.until(() => village.allSeeAll(), WAIT_MAX_MS) - began;
-  calm(village);
+  const began = cluster.clock.now;
+  cluster.join(cluster.at(0), member);
+  const took = cluster.until(() => cluster.allSeeAll(), WAIT_MAX_MS) - began;
+  calm(cluster);
   return took;
 }
 
 /** From a member's LEFT, its work being handed over, until every view has it as left; it comes back afterwards. */
-export function left(village: Village): number {
-  village.run(1_000 + 1_000 * village.random.float());
-  const target = randomMember(village);
-  const views = village.members.length - 1;
+export function left(cluster: GossipCluster): number {
+  cluster.run(1_000 + 1_000 * cluster.random.float());
+  const target = randomMember(cluster);
+  const views = cluster.members.length - 1;
   let seen = 0;
-  const restore = watch(village, (_member, kind, id) => {
+  const restore = watch(cluster, (_member, kind, id) => {
     if (kind === "left" && id === target.id) seen++;
   });
   target.input({ kind: "leave" });
-  village.run(HANDOVER_MS);
-  const began = village.clock.now;
+  cluster.run(HANDOVER_MS);
+  const began = cluster.clock.now;
   target.input({ kind: "depart" });
-  const took = village.until(() => seen >= views, WAIT_MAX_MS) - began;
+  const took = cluster.until(() => seen >= views, WAIT_MAX_MS) - began;
   restore();
   target.disk = target.swim === undefined ? undefined : encodeSnapshot(target.swim.snapshot());
   target.crash(false);
   target.start();
-  village.until(() => village.allSeeAll(), WAIT_MAX_MS);
-  calm(village);
+  cluster.until(() => cluster.allSeeAll(), WAIT_MAX_MS);
+  calm(cluster);
   return took;
 }
 
@@ -353,8 +356,8 @@ export interface Memory {
 }
 
 /** Memory of a cluster at rest, of the whole process with the simulator itself. */
-export function memoryOf(village: Village): Memory {
-  const n = village.members.length;
+export function memoryOf(cluster: GossipCluster): Memory {
+  const n = cluster.members.length;
   Bun.gc(true);
   const { heapSize } = heapStats();
   return { megabytesPerMember: heapSize / 1e6 / n, bytesPerEntry: heapSize / n ** 2 };
@@ -369,9 +372,9 @@ const WATCHED: Readonly<Partial<Record<Rank, Watched>>> = {
 };
 
 /** Calls back for what members do; returns how to stop. */
-function watch(village: Village, seen: Watcher): () => void {
-  const before = village.onStep;
-  village.onStep = (member, _input, actions) => {
+function watch(cluster: GossipCluster, seen: Watcher): () => void {
+  const before = cluster.onStep;
+  cluster.onStep = (member, _input, actions) => {
     for (const action of actions) {
       if (action.kind === "change") {
         const kind = WATCHED[action.to];
@@ -380,18 +383,18 @@ function watch(village: Village, seen: Watcher): () => void {
     }
   };
   return () => {
-    village.onStep = before;
+    cluster.onStep = before;
   };
 }
 
-function randomMember(village: Village): SimMember {
-  return village.at(village.random.below(village.members.length));
+function randomMember(cluster: GossipCluster): SimMember {
+  return cluster.at(cluster.random.below(cluster.members.length));
 }
 
-function* aliveRecords(village: Village, packet: Uint8Array) {
+function* aliveRecords(cluster: GossipCluster, packet: Uint8Array) {
   const records = new ByteReader(packet, HEADER_BYTES, packet.length - SEAL);
   while (records.left > 0) {
-    const record = readRecord(records, village.world.ids);
+    const record = readRecord(records, cluster.world.ids);
     if (record?.kind === "alive") yield record;
   }
 }
@@ -407,7 +410,7 @@ function liveOf(member: SimMember): number {
   return live;
 }
 
-function allAlive(village: Village): boolean {
-  const first = village.members[0];
-  return first !== undefined && liveOf(first) === village.members.length && village.allSeeAll();
+function allAlive(cluster: GossipCluster): boolean {
+  const first = cluster.members[0];
+  return first !== undefined && liveOf(first) === cluster.members.length && cluster.allSeeAll();
 }

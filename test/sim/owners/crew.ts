@@ -7,7 +7,7 @@ import type { AlertEvent } from "#alert/event.ts";
 import type { Level } from "#alert/level.ts";
 import { SeededRandom } from "#lib/random.ts";
 import { programOf } from "../alert-run.ts";
-import { Town } from "../world/alert-cluster.ts";
+import { AlertCluster } from "../world/alert-cluster.ts";
 import type { EndpointMood, Send as Request } from "../world/endpoints.ts";
 import { pair } from "../world/network.ts";
 import type { SimMember } from "../world/sim-member.ts";
@@ -40,7 +40,7 @@ export interface Send extends Pick<Request, "member" | "topic" | "id" | "level" 
 
 export class Crew {
   readonly random: SeededRandom;
-  readonly town: Town;
+  readonly cluster: AlertCluster;
   readonly #start: number;
   /** Topics of their tasks' own with the names of their handler sets, by member. */
   readonly #tasks = new Map<number, Map<string, string>>();
@@ -51,43 +51,49 @@ export class Crew {
     const { inside = members, atOnce: inFlightMax } = options;
     const more = inFlightMax === undefined ? {} : { inFlightMax };
     const answerMs = endpointMs;
-    this.town = new Town(seed, { members: inside, redundancy, delayMs, answerMs, ...more });
-    this.town.onStart = (program, member) => {
+    this.cluster = new AlertCluster(seed, {
+      members: inside,
+      redundancy,
+      delayMs,
+      answerMs,
+      ...more,
+    });
+    this.cluster.onStart = (program, member) => {
       for (const task of this.#tasks.get(member.index) ?? []) program.openTask(...task);
     };
-    this.town.form();
+    this.cluster.form();
     for (const topic of options.topics ?? ["t"]) {
       for (const handler of options.handlers ?? ["h"]) {
-        this.town.define(this.town.handler(topic, handler), undefined, true);
+        this.cluster.define(this.cluster.handler(topic, handler), undefined, true);
       }
     }
-    for (let i = inside; i < members; i++) this.town.newMember(redundancy).start();
-    this.town.run(1_000);
+    for (let i = inside; i < members; i++) this.cluster.newMember(redundancy).start();
+    this.cluster.run(1_000);
     if (judge !== undefined) {
-      this.town.endpoints.judge = (request) => judge(this.#sendOf(request));
+      this.cluster.endpoints.judge = (request) => judge(this.#sendOf(request));
     }
-    this.#start = this.town.clock.now;
+    this.#start = this.cluster.clock.now;
   }
 
   get now(): number {
-    return this.town.clock.now - this.#start;
+    return this.cluster.clock.now - this.#start;
   }
 
   at(time: number, run: () => void): void {
-    this.town.clock.at(this.#start + time, run);
+    this.cluster.clock.at(this.#start + time, run);
   }
 
   /** Runs until this time. */
   run(until: number): void {
-    this.town.run(until - this.now);
+    this.cluster.run(until - this.now);
   }
 
   get members(): readonly number[] {
-    return this.town.members.map(({ index }) => index);
+    return this.cluster.members.map(({ index }) => index);
   }
 
   get sends(): readonly Send[] {
-    return this.town.endpoints.sends.map((request) => this.#sendOf(request));
+    return this.cluster.endpoints.sends.map((request) => this.#sendOf(request));
   }
 
   #sendOf(request: Request): Send {
@@ -111,14 +117,14 @@ export class Crew {
   }
 
   #at(index: number): SimMember {
-    return this.town.at(index);
+    return this.cluster.at(index);
   }
 
   /** The members' indices in rank order for a topic. */
   ranking(topic = "t"): readonly number[] {
-    const some = this.town.members.find(({ index }) => this.isUp(index)) ?? this.#at(0);
-    const { ranking } = this.town.program(some).ownership.owners(topic);
-    return ranking.map((id) => this.town.members.findIndex((member) => member.id === id));
+    const some = this.cluster.members.find(({ index }) => this.isUp(index)) ?? this.#at(0);
+    const { ranking } = this.cluster.program(some).ownership.owners(topic);
+    return ranking.map((id) => this.cluster.members.findIndex((member) => member.id === id));
   }
 
   counter(index: number, name: string): number {
@@ -127,7 +133,7 @@ export class Crew {
 
   /** Sum over the members that are up. */
   total(name: string): number {
-    return this.town.counter(name);
+    return this.cluster.counter(name);
   }
 
   /** The counters that are not yet zero; empty when all is settled. */
@@ -187,16 +193,16 @@ export class Crew {
   }
 
   leave(index: number): void {
-    this.town.stop(this.#at(index));
+    this.cluster.stop(this.#at(index));
   }
 
   /** `member add` and `member remove`, typed at the first member that is neither. */
   add(index: number): void {
-    this.town.add(this.#other(index), this.#at(index));
+    this.cluster.add(this.#other(index), this.#at(index));
   }
 
   remove(index: number): void {
-    this.town.operator.remove(this.#other(index), this.#at(index), () => {});
+    this.cluster.operator.remove(this.#other(index), this.#at(index), () => {});
   }
 
   #other(index: number): SimMember {
@@ -206,20 +212,20 @@ export class Crew {
   /** Two members do not reach each other, all others reach both. */
   cutBetween(a: number, b: number): void {
     const [one, other] = [this.#at(a), this.#at(b)];
-    this.town.world.network.cut.add(pair(one, other)).add(pair(other, one));
+    this.cluster.world.network.cut.add(pair(one, other)).add(pair(other, one));
   }
 
   /** Nothing that the first one sends reaches the second; all others reach both. */
   cutOneWay(from: number, to: number): void {
-    this.town.world.network.cut.add(pair(this.#at(from), this.#at(to)));
+    this.cluster.world.network.cut.add(pair(this.#at(from), this.#at(to)));
   }
 
   cut(...group: readonly number[]): void {
-    this.town.cut(group.map((index) => this.#at(index)));
+    this.cluster.cut(group.map((index) => this.#at(index)));
   }
 
   heal(): void {
-    this.town.heal();
+    this.cluster.heal();
   }
 }
 

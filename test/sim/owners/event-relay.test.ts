@@ -19,7 +19,7 @@ function raiseAll(crew, on, skewMs = 5) {
 
 const collected = (crew) =>
   crew.members.map(
-    (index) => crew.town.program(crew.town.at(index)).alerts.topics.get("t")?.collected,
+    (index) => crew.cluster.program(crew.cluster.at(index)).alerts.topics.get("t")?.collected,
   );
 
 test("members that all raise an event, in any order, exchange few copies of it", () => {

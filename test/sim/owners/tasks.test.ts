@@ -37,7 +37,7 @@ test.each([
       crew.run(15_000);
       expect([told(crew).size, twice(crew), late(crew)]).toEqual([60, [], 0]);
       for (const index of crew.members) {
-        const { alerts } = crew.town.program(crew.town.at(index));
+        const { alerts } = crew.cluster.program(crew.cluster.at(index));
         expect(alerts.topics.get(TOPIC)?.collected).toBe(60);
       }
       expect(crew.busy).toEqual([]);

@@ -7,7 +7,7 @@ import { expect } from "bun:test";
 import type { HandlerSpec } from "#alert/handler.ts";
 import type { SilenceChange } from "#silences/silence.ts";
 import { programOf } from "../alert-run.ts";
-import { Town } from "../world/alert-cluster.ts";
+import { AlertCluster } from "../world/alert-cluster.ts";
 import type { EndpointMood } from "../world/endpoints.ts";
 import type { SimMember } from "../world/sim-member.ts";
 
@@ -46,7 +46,7 @@ interface Kill {
 }
 
 export class Course {
-  readonly town: Town;
+  readonly cluster: AlertCluster;
   readonly #levels = new Map<Id, 0 | 2 | 3>();
   readonly #silences: SilenceChange[] = [];
   /** The level that the task of a process has judged last. */
@@ -64,19 +64,19 @@ export class Course {
     this.#haste = haste;
     this.#topic = topic;
     this.#down = down;
-    this.town = new Town(seed, { members, delayMs: 5_000 });
-    this.town.onStart = (program) => {
+    this.cluster = new AlertCluster(seed, { members, delayMs: 5_000 });
+    this.cluster.onStart = (program) => {
       for (const silence of this.#silences) program.alerts.silences.put(silence);
     };
-    this.town.form();
+    this.cluster.form();
     for (const [id, more] of Object.entries(HANDLERS)) {
-      expect(this.town.define(this.town.handler(topic, id, more))).toBeUndefined();
+      expect(this.cluster.define(this.cluster.handler(topic, id, more))).toBeUndefined();
     }
   }
 
   /** Takes random steps. */
   play(): void {
-    const { random } = this.town;
+    const { random } = this.cluster;
     for (let i = 0; i < STEPS; i++) {
       if (random.float() < 0.5) this.data();
       const dice = random.float();
@@ -86,20 +86,20 @@ export class Course {
       if (this.#haste > 1 && random.float() < 0.1) {
         this.mood(this.#one([...Object.keys(HANDLERS), "*"]), this.#one(MOODS));
       }
-      if (random.float() < 0.7) this.town.run((random.float() * 6_000) / this.#haste);
+      if (random.float() < 0.7) this.cluster.run((random.float() * 6_000) / this.#haste);
     }
   }
 
   /** Heals everything and waits. Returns the alerts whose last notification shows another level than the present one. */
   settle(): readonly string[] {
-    const { town } = this;
-    town.endpoints.heal();
-    for (const member of town.members) member.start();
+    const { cluster } = this;
+    cluster.endpoints.heal();
+    for (const member of cluster.members) member.start();
     for (let i = 0; i < 4; i++) {
-      town.run(5_000);
+      cluster.run(5_000);
       this.data();
     }
-    town.run(400_000);
+    cluster.run(400_000);
     const wrong = Object.keys(HANDLERS).flatMap((handler) =>
       IDS.flatMap((id) => {
         const [sent, level] = [this.#lastSent(handler, id), this.#levels.get(id) ?? 0];
@@ -111,12 +111,12 @@ export class Course {
         return isRight ? [] : [`${handler} sent that ${id} is ${sent}, not ${level}`];
       }),
     );
-    return [...wrong, ...town.wrong];
+    return [...wrong, ...cluster.wrong];
   }
 
   /** The level in the last notification of an alert that the receiver of a handler accepted; OK when there was none. */
   #lastSent(handler: string, id: string): number {
-    const named = this.town
+    const named = this.cluster
       .arrivals({ handler })
       .toSorted((a, b) => (a.acceptedAt ?? 0) - (b.acceptedAt ?? 0))
       .flatMap((send) => (send.named.length > 0 ? send.named : [send]));
@@ -124,7 +124,7 @@ export class Course {
   }
 
   #one<T>(list: readonly T[]): T {
-    return list[this.town.random.below(list.length)] as T;
+    return list[this.cluster.random.below(list.length)] as T;
   }
 
   /** An alert comes, goes, or changes its level. */
@@ -137,15 +137,15 @@ export class Course {
 
   /** Points of all series reach the members that are there, whose tasks raise what has changed; the writer waits for the answer. */
   data(): void {
-    const { town } = this;
-    const ready = town.members.filter((member) => isReady(member));
+    const { cluster } = this;
+    const ready = cluster.members.filter((member) => isReady(member));
     for (const id of IDS) {
       const level = this.#levels.get(id) ?? 0;
       const isRepeated = this.#repeats && level !== 0;
       const raising = ready.filter((one) => this.#judge(one, id, level) !== level || isRepeated);
       if (raising.length === 0) continue;
-      town.raise({ topic: this.#topic, id, level }, raising);
-      town.run(6);
+      cluster.raise({ topic: this.#topic, id, level }, raising);
+      cluster.run(6);
     }
     let safe = 0;
     for (const member of ready) {
@@ -156,11 +156,11 @@ export class Course {
             .then(() => safe++),
       );
     }
-    town.until("all alerts are safe", SAFE_WITHIN_MS, () => safe === ready.length);
+    cluster.until("all alerts are safe", SAFE_WITHIN_MS, () => safe === ready.length);
   }
 
   mood(handler: string, kind: Exclude<EndpointMood["kind"], "paced" | "slow">): void {
-    this.town.endpoints.setMood(handler, undefined, { kind });
+    this.cluster.endpoints.setMood(handler, undefined, { kind });
   }
 
   /** Gives the level before. A task that has just started knows what its topic does. */
@@ -173,16 +173,16 @@ export class Course {
   }
 
   #silenceAny(): void {
-    const { random } = this.town;
+    const { random } = this.cluster;
     const lengthMs = 1_000 + random.below(20_000);
     this.silence(lengthMs, random.float() < 0.5 ? undefined : this.#one(IDS));
   }
 
   /** Without an `id`: all alerts. */
   silence(lengthMs: number, id?: Id): void {
-    const { town } = this;
-    const [first] = town.members;
-    const starts = { ms: (first?.wallOffsetMs ?? 0) + town.clock.now, ns: 0 };
+    const { cluster } = this;
+    const [first] = cluster.members;
+    const starts = { ms: (first?.wallOffsetMs ?? 0) + cluster.clock.now, ns: 0 };
     const ends = { ms: starts.ms + lengthMs, ns: 0 };
     const [name, value] = id === undefined ? ["topic", this.#topic] : ["event", id];
     const matchers = [{ name, value, isRegex: false, isEqual: true }];
@@ -190,13 +190,13 @@ export class Course {
     const silence = { id: `s${this.#silences.length}`, ...more };
     const change = { silence, version: { counter: 1, member: "m" } };
     this.#silences.push(change);
-    for (const member of town.members) {
+    for (const member of cluster.members) {
       if (isReady(member)) member.run(() => programOf(member)?.alerts.silences.put(change));
     }
   }
 
   #killAny(): void {
-    const { members, random } = this.town;
+    const { members, random } = this.cluster;
     const member = this.#one(members);
     if (members.filter((one) => !isReady(one)).length >= this.#down) return;
     const silent = random.float() < 0.3;
@@ -208,19 +208,19 @@ export class Course {
   /** Kills a member, and goes on when it has been started again for a moment. */
   kill(member: SimMember, { silent = false, downMs, thenMs = 0 }: Kill): void {
     this.#crash(member, silent);
-    this.town.run(downMs);
+    this.cluster.run(downMs);
     member.start();
-    this.town.run(thenMs);
+    this.cluster.run(thenMs);
   }
 
   /** Kills a member, which starts again while all goes on. */
   killMeanwhile(member: SimMember, { silent = false, downMs }: Kill): void {
     this.#crash(member, silent);
-    this.town.clock.after(downMs, () => member.start());
+    this.cluster.clock.after(downMs, () => member.start());
   }
 
   #crash(member: SimMember, withHost: boolean): void {
-    const { clock, endpoints, members } = this.town;
+    const { clock, endpoints, members } = this.cluster;
     const unflushed = endpoints.sends.filter(
       ({ startedAt }) => withHost && clock.now - startedAt < member.diskDelayMs,
     );

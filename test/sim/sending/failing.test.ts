@@ -3,35 +3,35 @@
 import { describe, expect, test } from "bun:test";
 import { BACKOFF_MAX_MS } from "#delivery/limits.ts";
 import { seeds } from "#test/support/seeds.ts";
-import { Town } from "../world/alert-cluster.ts";
+import { AlertCluster } from "../world/alert-cluster.ts";
 
 const SEEDS = seeds(1, 50);
 /** Three owners time out one after the other, and the next attempt follows a second later. */
 const ALL_FAILED_AFTER_SECONDS = 91;
 
-function formed(seed: number, mood: "refuses" | "hangs" | "rejects"): Town {
-  const town = new Town(seed, { redundancy: 0 });
-  town.form();
-  expect(town.define(town.handler("t", "h"))).toBeUndefined();
-  town.run(1_000);
-  town.endpoints.setMood("h", undefined, { kind: mood });
-  return town;
+function formed(seed: number, mood: "refuses" | "hangs" | "rejects"): AlertCluster {
+  const cluster = new AlertCluster(seed, { redundancy: 0 });
+  cluster.form();
+  expect(cluster.define(cluster.handler("t", "h"))).toBeUndefined();
+  cluster.run(1_000);
+  cluster.endpoints.setMood("h", undefined, { kind: mood });
+  return cluster;
 }
 
 /** The alert changes each second while the receiver hangs. Gives the times of its events, and of those that arrived. */
 function flap(seed: number, seconds: number, thenMs: number) {
-  const town = formed(seed, "hangs");
+  const cluster = formed(seed, "hangs");
   const raised: number[] = [];
   for (let i = 0; i < seconds; i++) {
-    raised.push(town.raise({ id: "a", level: i % 2 === 0 ? 3 : 1 }));
-    town.run(1_000);
+    raised.push(cluster.raise({ id: "a", level: i % 2 === 0 ? 3 : 1 }));
+    cluster.run(1_000);
   }
-  town.run(thenMs);
-  town.endpoints.heal();
-  const arrived = () => town.arrivals().map(({ time }) => time - 1_700_000_000_000);
-  town.until("it is told", 150_000, () => arrived().at(-1) === raised.at(-1));
-  town.run(120_000);
-  expect(town.wrong).toEqual([]);
+  cluster.run(thenMs);
+  cluster.endpoints.heal();
+  const arrived = () => cluster.arrivals().map(({ time }) => time - 1_700_000_000_000);
+  cluster.until("it is told", 150_000, () => arrived().at(-1) === raised.at(-1));
+  cluster.run(120_000);
+  expect(cluster.wrong).toEqual([]);
   return { raised, arrived: arrived() };
 }
 
@@ -42,18 +42,18 @@ describe.each(SEEDS)("seed %i", (seed) => {
     [60_000, 60_000],
     [600_000, BACKOFF_MAX_MS + 10_000],
   ])("a receiver that was down for %d ms soon gets every event once", (offMs, soonMs) => {
-    const town = formed(seed, "refuses");
-    for (let i = 0; i < 100; i++) town.raise({ id: `e${i}` });
-    town.run(offMs);
-    const tries = town.endpoints.sends.length;
-    town.endpoints.heal();
-    const backAt = town.clock.now;
-    town.until("all are told", soonMs, () => town.arrivals().length >= 100);
-    town.run(60_000);
-    expect([town.clock.now - backAt > 0, town.arrivals().length]).toEqual([true, 100]);
+    const cluster = formed(seed, "refuses");
+    for (let i = 0; i < 100; i++) cluster.raise({ id: `e${i}` });
+    cluster.run(offMs);
+    const tries = cluster.endpoints.sends.length;
+    cluster.endpoints.heal();
+    const backAt = cluster.clock.now;
+    cluster.until("all are told", soonMs, () => cluster.arrivals().length >= 100);
+    cluster.run(60_000);
+    expect([cluster.clock.now - backAt > 0, cluster.arrivals().length]).toEqual([true, 100]);
     // Each owner tries each event, and then one event at a time.
     expect(tries).toBeLessThan(300 + 3 * (10 + offMs / 30_000));
-    expect(town.wrong).toEqual([]);
+    expect(cluster.wrong).toEqual([]);
   });
 
   test("an alert that flapped is sent as it is when all owners have failed since", () => {

@@ -46,8 +46,8 @@ const MOMENT = { downMs: 200, thenMs: 300 };
 const LONG = { downMs: 6_000 };
 
 /** The owners of the topic, the first to send first, and the member that stands in for them. */
-const ranked = ({ town }: Course): readonly [SimMember, SimMember, SimMember] => {
-  const [first = town.at(0), second = town.at(0), third = town.at(0)] = town.ranked();
+const ranked = ({ cluster }: Course): readonly [SimMember, SimMember, SimMember] => {
+  const [first = cluster.at(0), second = cluster.at(0), third = cluster.at(0)] = cluster.ranked();
   return [first, second, third];
 };
 
@@ -66,12 +66,12 @@ const KEPT: Readonly<Record<string, Kept>> = {
       course.silence(1_000);
       course.change("a");
       course.change("a");
-      course.town.run(1_000);
+      course.cluster.run(1_000);
       course.mood("each", "mute");
       course.change("a");
       course.silence(5_000);
       course.change("a");
-      course.kill(course.town.at(0), MOMENT);
+      course.kill(course.cluster.at(0), MOMENT);
     },
   },
   "an alert is back while a message says that it was over, before a crash": {
@@ -79,12 +79,12 @@ const KEPT: Readonly<Record<string, Kept>> = {
     seed: 1,
     play(course) {
       course.change("a");
-      course.town.run(6_000);
+      course.cluster.run(6_000);
       course.mood("*", "mute");
       course.change("a");
-      course.town.run(10_500);
+      course.cluster.run(10_500);
       course.change("a");
-      course.kill(course.town.at(0), MOMENT);
+      course.kill(course.cluster.at(0), MOMENT);
     },
   },
   "the owner that was sending a message is killed, and the alert is over": {
@@ -93,7 +93,7 @@ const KEPT: Readonly<Record<string, Kept>> = {
     play(course) {
       course.mood("*", "mute");
       course.change("a");
-      course.town.run(5_500);
+      course.cluster.run(5_500);
       course.change("a");
       course.kill(ranked(course)[0], LONG);
     },
@@ -103,7 +103,7 @@ const KEPT: Readonly<Record<string, Kept>> = {
     seed: 1,
     play(course) {
       for (let i = 0; i < 3; i++) course.change("a");
-      course.town.run(150);
+      course.cluster.run(150);
       course.kill(ranked(course)[1], MOMENT);
       course.silence(3_000);
     },
@@ -113,12 +113,12 @@ const KEPT: Readonly<Record<string, Kept>> = {
     seed: 1,
     play(course) {
       course.change("a");
-      course.town.run(1_000);
+      course.cluster.run(1_000);
       course.silence(12_000);
       const [first, second] = ranked(course);
       course.killMeanwhile(first, LONG);
       course.killMeanwhile(second, LONG);
-      course.town.run(100);
+      course.cluster.run(100);
       course.change("a");
     },
   },
@@ -127,13 +127,13 @@ const KEPT: Readonly<Record<string, Kept>> = {
     seed: 1,
     play(course) {
       course.silence(12_000);
-      course.town.run(50);
+      course.cluster.run(50);
       course.change("a");
       const [first, second] = ranked(course);
       course.killMeanwhile(first, LONG);
       course.killMeanwhile(second, LONG);
       course.change("a");
-      course.town.run(100);
+      course.cluster.run(100);
       course.change("a");
     },
   },
@@ -146,13 +146,13 @@ const KEPT: Readonly<Record<string, Kept>> = {
       course.mood("each", "refuses");
       course.change("b");
       course.change("b");
-      const { town } = course;
-      course.kill(town.at(1), { downMs: 127, thenMs: 292 });
-      course.kill(town.at(0), { downMs: 43, thenMs: 288 });
-      course.kill(town.at(2), { downMs: 131, thenMs: 596 });
-      course.kill(town.at(0), { silent: true, downMs: 276, thenMs: 57 });
-      town.run(1_035);
-      course.kill(town.at(2), { silent: true, downMs: 276, thenMs: 58 });
+      const { cluster } = course;
+      course.kill(cluster.at(1), { downMs: 127, thenMs: 292 });
+      course.kill(cluster.at(0), { downMs: 43, thenMs: 288 });
+      course.kill(cluster.at(2), { downMs: 131, thenMs: 596 });
+      course.kill(cluster.at(0), { silent: true, downMs: 276, thenMs: 57 });
+      cluster.run(1_035);
+      course.kill(cluster.at(2), { silent: true, downMs: 276, thenMs: 58 });
     },
   },
 };

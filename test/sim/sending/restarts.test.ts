@@ -5,41 +5,41 @@
 
 import { expect, test } from "bun:test";
 import type { HandlerSpec } from "#alert/handler.ts";
-import { Town } from "../world/alert-cluster.ts";
+import { AlertCluster } from "../world/alert-cluster.ts";
 
 const [OK, WARNING, CRITICAL] = [0, 2, 3] as const;
 
 class Alone {
-  readonly town = new Town(1, { members: 1 });
+  readonly cluster = new AlertCluster(1, { members: 1 });
 
   readonly #topic: string;
 
   constructor(how: Partial<HandlerSpec>, topic = "t") {
-    const { town } = this;
+    const { cluster } = this;
     this.#topic = topic;
-    town.form();
-    expect(town.define(town.handler(topic, "steps", how))).toBeUndefined();
-    expect(town.define(town.handler(topic, "other"))).toBeUndefined();
+    cluster.form();
+    expect(cluster.define(cluster.handler(topic, "steps", how))).toBeUndefined();
+    expect(cluster.define(cluster.handler(topic, "other"))).toBeUndefined();
   }
 
   receiver(kind: "well" | "mute" | "hangs", of = "steps"): void {
-    this.town.endpoints.setMood(of, undefined, { kind });
+    this.cluster.endpoints.setMood(of, undefined, { kind });
   }
 
   raise(level: 0 | 2 | 3): void {
-    this.town.raise({ topic: this.#topic, id: "i", level });
-    this.town.run(100);
+    this.cluster.raise({ topic: this.#topic, id: "i", level });
+    this.cluster.run(100);
   }
 
   killed(): void {
-    const member = this.town.at(0);
+    const member = this.cluster.at(0);
     member.crash(false);
     member.start();
-    this.town.run(500);
+    this.cluster.run(500);
   }
 
   heard(): readonly number[] {
-    return this.town.arrivals({ handler: "steps" }).map(({ level }) => level);
+    return this.cluster.arrivals({ handler: "steps" }).map(({ level }) => level);
   }
 }
 
@@ -54,7 +54,7 @@ test("an alert that is over does not come back when its end was sent by the star
   alone.killed();
   expect(alone.heard()).toEqual([OK]);
   alone.killed();
-  alone.town.run(60_000);
+  alone.cluster.run(60_000);
   expect(alone.heard()).toEqual([OK]);
 });
 
@@ -74,11 +74,11 @@ test("the end of an alert is sent behind it, also when the alert came back and w
   const alone = new Alone({ after: "1s" });
   alone.receiver("hangs");
   alone.raise(CRITICAL);
-  alone.town.run(3_000);
+  alone.cluster.run(3_000);
   for (const level of [OK, CRITICAL, OK] as const) alone.raise(level);
   alone.receiver("well");
   alone.killed();
-  alone.town.run(60_000);
+  alone.cluster.run(60_000);
   expect(alone.heard().at(-1)).toBe(OK);
 });
 
@@ -86,13 +86,13 @@ test("an alert that came back is sent when the one before it could not be sent a
   const alone = new Alone({ after: "1s" });
   alone.receiver("hangs");
   alone.raise(CRITICAL);
-  alone.town.run(3_000);
+  alone.cluster.run(3_000);
   alone.raise(OK);
   alone.raise(WARNING);
   alone.killed();
   alone.killed();
   alone.receiver("well");
-  alone.town.run(120_000);
+  alone.cluster.run(120_000);
   expect(alone.heard()).toEqual([WARNING]);
 });
 
@@ -100,31 +100,31 @@ test("the end of an alert is sent after a restart, also when the alert came back
   // Of a task's own topic no member remembers what its handlers sent last.
   const alone = new Alone({ after: "1s" }, "main:task:alert2");
   alone.raise(CRITICAL);
-  alone.town.run(3_000);
+  alone.cluster.run(3_000);
   alone.receiver("hangs");
   alone.raise(OK);
   alone.raise(CRITICAL);
   alone.receiver("well");
   alone.killed();
   alone.raise(OK);
-  alone.town.run(60_000);
+  alone.cluster.run(60_000);
   // The recovery may have arrived, so the alert is sent again.
   expect(alone.heard()).toEqual([CRITICAL, CRITICAL, OK]);
 });
 
 test("a handler that was deleted at the moment of a kill catches up when it is defined again", () => {
   const alone = new Alone({});
-  const { town } = alone;
-  town.run(1_000);
-  const member = town.at(0);
+  const { cluster } = alone;
+  cluster.run(1_000);
+  const member = cluster.at(0);
   const rows = new Map(member.platter.get("notification_handlers"));
-  member.run(() => void town.program(member).replication.delete("t", "steps", true));
-  town.run(1_000);
+  member.run(() => void cluster.program(member).replication.delete("t", "steps", true));
+  cluster.run(1_000);
   // The definition is gone, but the log has not recorded that.
   member.platter.set("notification_handlers", rows);
   alone.killed();
   alone.raise(CRITICAL);
-  expect(town.define(town.handler("t", "steps"))).toBeUndefined();
-  town.run(10_000);
+  expect(cluster.define(cluster.handler("t", "steps"))).toBeUndefined();
+  cluster.run(10_000);
   expect(alone.heard()).toEqual([CRITICAL]);
 });

@@ -2,54 +2,56 @@
 
 import { describe, expect, test } from "bun:test";
 import { seeds } from "#test/support/seeds.ts";
-import { Town } from "../world/alert-cluster.ts";
+import { AlertCluster } from "../world/alert-cluster.ts";
 
 const SEEDS = seeds(1, 50);
 const ALERTS = 600;
 const DELAY_MS = 2_000;
 
-function storm(seed: number): Town {
+function storm(seed: number): AlertCluster {
   // 64 requests at a time: some fifteen seconds for all.
-  const town = new Town(seed, { delayMs: DELAY_MS, answerMs: 3_000, waitingMax: 100 });
-  town.form();
-  expect(town.define(town.handler("t", "h"))).toBeUndefined();
-  town.run(1_000);
-  for (let i = 0; i < ALERTS; i++) town.raise({ id: `e${i}`, level: i % 2 === 0 ? 3 : 2 });
-  return town;
+  const cluster = new AlertCluster(seed, { delayMs: DELAY_MS, answerMs: 3_000, waitingMax: 100 });
+  cluster.form();
+  expect(cluster.define(cluster.handler("t", "h"))).toBeUndefined();
+  cluster.run(1_000);
+  for (let i = 0; i < ALERTS; i++) cluster.raise({ id: `e${i}`, level: i % 2 === 0 ? 3 : 2 });
+  return cluster;
 }
 
-const ids = (town: Town): readonly string[] => town.arrivals().map(({ id }) => id);
+const ids = (cluster: AlertCluster): readonly string[] => cluster.arrivals().map(({ id }) => id);
 
 describe.each(SEEDS)("seed %i", (seed) => {
   test("the first owner sends each event of a storm once, however long it takes", () => {
-    const town = storm(seed);
-    town.run(4 * DELAY_MS);
-    expect(ids(town).length).toBeLessThan(ALERTS);
-    town.until("all are told", 60_000, () => ids(town).length >= ALERTS);
-    town.run(60_000);
-    expect(ids(town).length).toBe(ALERTS);
-    expect(new Set(ids(town)).size).toBe(ALERTS);
-    expect(town.counter("secondary-handle-count")).toBe(0);
-    expect(town.wrong).toEqual([]);
+    const cluster = storm(seed);
+    cluster.run(4 * DELAY_MS);
+    expect(ids(cluster).length).toBeLessThan(ALERTS);
+    cluster.until("all are told", 60_000, () => ids(cluster).length >= ALERTS);
+    cluster.run(60_000);
+    expect(ids(cluster).length).toBe(ALERTS);
+    expect(new Set(ids(cluster)).size).toBe(ALERTS);
+    expect(cluster.counter("secondary-handle-count")).toBe(0);
+    expect(cluster.wrong).toEqual([]);
   });
 
   test("a first owner that dies in a storm and returns leaves the rest to the sender, and only requests in flight are duplicated", () => {
-    const town = storm(seed);
-    const [first = town.at(0)] = town.ranked();
-    town.run(2 * DELAY_MS);
+    const cluster = storm(seed);
+    const [first = cluster.at(0)] = cluster.ranked();
+    cluster.run(2 * DELAY_MS);
     // The others learn of an answer a moment after it has come.
-    const known = town.clock.now - 50;
-    const underWay = town.endpoints.sends.filter(({ answeredAt = known }) => answeredAt >= known);
+    const known = cluster.clock.now - 50;
+    const underWay = cluster.endpoints.sends.filter(
+      ({ answeredAt = known }) => answeredAt >= known,
+    );
     first.crash(false);
-    town.run(3 * DELAY_MS);
+    cluster.run(3 * DELAY_MS);
     first.start();
-    town.until("all are told", 120_000, () => new Set(ids(town)).size === ALERTS);
-    town.run(60_000);
+    cluster.until("all are told", 120_000, () => new Set(ids(cluster)).size === ALERTS);
+    cluster.run(60_000);
     const seen = new Set<string>();
-    const twice = ids(town).filter((id) => seen.size === seen.add(id).size);
+    const twice = ids(cluster).filter((id) => seen.size === seen.add(id).size);
     expect(twice.filter((id) => !underWay.some((send) => send.id === id))).toEqual([]);
-    const { sends } = town.endpoints;
+    const { sends } = cluster.endpoints;
     expect(sends.filter(({ boot, member }) => member === first.index && boot > 1)).toEqual([]);
-    expect(town.wrong).toEqual([]);
+    expect(cluster.wrong).toEqual([]);
   });
 });

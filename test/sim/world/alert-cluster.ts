@@ -1,8 +1,8 @@
 /**
- * A few members with alerts, moved on by hand: for scenarios whose steps depend on what has happened.
+ * A simulated cluster that delivers alerts, and that a test drives step by step.
  *
- * The seed varies delays, phases, order and who owns what. Wrong is collected as sentences, so that a scenario can be
- * run over many seeds.
+ * The seed varies delays, phases, order and ownership. Failed expectations are collected in `wrong`,
+ * so that a scenario can run with many seeds.
  */
 
 import type { HandlerSpec } from "#alert/handler.ts";
@@ -20,7 +20,7 @@ import { CALM, Network, pair } from "./network.ts";
 import { Scheduler } from "./scheduler.ts";
 import { SimMember, type World } from "./sim-member.ts";
 
-export interface TownOptions {
+export interface AlertClusterOptions {
   readonly members?: number;
   readonly redundancy?: number;
   readonly delayMs?: number;
@@ -33,7 +33,7 @@ export interface TownOptions {
 const DAY_MS = 24 * 60 * 60 * 1_000;
 const FORM_MS = 30_000;
 
-export class Town {
+export class AlertCluster {
   readonly clock = new Scheduler();
   readonly random: SeededRandom;
   readonly members: SimMember[] = [];
@@ -45,7 +45,7 @@ export class Town {
   /** A member's process starts. */
   onStart: (program: AlertProgram, member: SimMember) => void = () => {};
 
-  constructor(seed: number, options: TownOptions = {}) {
+  constructor(seed: number, options: AlertClusterOptions = {}) {
     const { members = 3, redundancy = 2, delayMs = 10_000, answerMs = 20 } = options;
     const { waitingMax, inFlightMax } = options;
     this.random = new SeededRandom(seed);
@@ -104,8 +104,8 @@ export class Town {
 
   newMember(redundancy = 2): SimMember {
     const id = randomUuid(this.random.bytes(16));
-    const cluster = randomUuid(this.random.bytes(16));
-    const member = new SimMember(this.world, this.members.length, id, cluster);
+    const clusterId = randomUuid(this.random.bytes(16));
+    const member = new SimMember(this.world, this.members.length, id, clusterId);
     member.redundancy = redundancy;
     member.driftPpm = this.random.below(1_001) - 500;
     this.members.push(member);

@@ -1,4 +1,4 @@
-/** A small simulated cluster for stories and figures: made, formed and moved on by hand. */
+/** A simulated cluster that runs only membership and gossip, and that a test drives step by step. */
 
 import { IdTable, randomUuid } from "#cluster/messages/member-id.ts";
 import type { Action, Input } from "#cluster/swim/io.ts";
@@ -11,7 +11,7 @@ import { Network } from "./network.ts";
 import { Scheduler } from "./scheduler.ts";
 import { SimMember, type World } from "./sim-member.ts";
 
-export interface VillageOptions {
+export interface GossipClusterOptions {
   readonly seed?: number;
   readonly keys?: readonly Uint8Array[];
   readonly crypto?: Crypto;
@@ -19,14 +19,14 @@ export interface VillageOptions {
   readonly disks?: boolean;
 }
 
-export class Village {
+export class GossipCluster {
   readonly clock = new Scheduler();
   readonly world: World;
   readonly members: SimMember[] = [];
   readonly random: SeededRandom;
   onStep: (member: SimMember, input: Input, actions: readonly Action[]) => void = () => {};
 
-  constructor(count: number, options: VillageOptions = {}) {
+  constructor(count: number, options: GossipClusterOptions = {}) {
     const seed = options.seed ?? 1;
     this.random = new SeededRandom(seed);
     this.world = {
@@ -45,8 +45,8 @@ export class Village {
 
   newMember(): SimMember {
     const id = randomUuid(this.random.bytes(16));
-    const cluster = randomUuid(this.random.bytes(16));
-    const member = new SimMember(this.world, this.members.length, id, cluster);
+    const clusterId = randomUuid(this.random.bytes(16));
+    const member = new SimMember(this.world, this.members.length, id, clusterId);
     this.members.push(member);
     return member;
   }
