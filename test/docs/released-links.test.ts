@@ -4,13 +4,14 @@ import { expect, test } from "bun:test";
 import { manualResponse } from "#http/static/manual.ts";
 import { findTopics } from "#manual/find-topic.ts";
 import { headingsOf } from "#manual/parts.ts";
-import { RELEASED } from "#test/released/releases.ts";
+import { commitOf, RELEASED } from "#test/released/releases.ts";
 
 async function pagesOf(release: string) {
-  const paths = await Bun.$`git ls-tree -r --name-only ${release}:docs`.text();
+  const commit = commitOf(release);
+  const paths = await Bun.$`git ls-tree -r --name-only ${commit}:docs`.text();
   const pages = [];
   for (const path of paths.split("\n").filter((one) => one.endsWith(".md"))) {
-    const text = await Bun.$`git show ${release}:docs/${path}`.text();
+    const text = await Bun.$`git show ${commit}:docs/${path}`.text();
     pages.push({ path, headings: headingsOf(text.split("\n")) });
   }
   expect(pages.length).toBeGreaterThan(20);

@@ -236,7 +236,7 @@ test.skipIf(missingProgram("helm") !== undefined)(
       rmSync(path, { recursive: true }),
     );
     cpSync(CHART, chart, { recursive: true });
-    cpSync("test/released/cec9cc8/helm-values.yaml", join(chart, "values.yaml"));
+    cpSync("test/released/1.1.0/helm-values.yaml", join(chart, "values.yaml"));
     const render = (path) => run([programPath("helm"), "template", "kapacitor", path]);
     expect(render(chart)).toBe(render(CHART));
     expect(render(chart)).toContain("runAsNonRoot: true");

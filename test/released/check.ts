@@ -67,7 +67,7 @@ interface Member {
 }
 
 const PORTS = 13;
-const version = join(import.meta.dir, process.argv[2] ?? "0ee3ea4");
+const version = join(import.meta.dir, process.argv[2] ?? "0.1.0-early");
 const bin = resolve(process.env["KAPACITOR_BINARY"] ?? "dist/kapacitor");
 const base = await freePort(
   "127.0.0.1",

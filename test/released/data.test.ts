@@ -9,7 +9,7 @@ import { RELEASED } from "./releases.ts";
 const PORT_OFFSETS = [1, 2, 3, 4, 5, 6, 7, 8, 103, 104, 105, 203, 204, 205];
 
 /**
- * The data of f2cf52c has an `aggregate` handler that sends its summary every ten minutes by the
+ * The data of 1.0.0 has an `aggregate` handler that sends its summary every ten minutes by the
  * clock. The check expects its events to be still buffered.
  */
 async function avoidSummaryTime(): Promise<void> {
@@ -20,7 +20,7 @@ async function avoidSummaryTime(): Promise<void> {
 test.concurrent.each(RELEASED)(
   "everything in the data directory of release %s is found",
   async (version) => {
-    if (version === "f2cf52c") await avoidSummaryTime();
+    if (version === "1.0.0") await avoidSummaryTime();
     const own = join(import.meta.dir, version, "check.cjs");
     const command = existsSync(own) ? [own] : [join(import.meta.dir, "check.ts"), version];
     // The checks stop and start members, so their ports must be reserved against other tests.

@@ -40,7 +40,7 @@ async function open(members: number, launch) {
 }
 
 test("windows survive an upgrade, and those of firing alerts a rollback", async () => {
-  const released = await launcherOf("cd546f5");
+  const released = await launcherOf("1.2.0");
   await using site = await open(1, () => released);
   const { process } = site.cluster.at(0);
   const restart = async (launch) => {
@@ -63,7 +63,7 @@ test.each([
   ["this build", "1.2.0"],
   ["1.2.0", "this build"],
 ])("a member of %s gives its windows to a returning member of %s", async (...versions) => {
-  const released = await launcherOf("cd546f5");
+  const released = await launcherOf("1.2.0");
   await using site = await open(2, (i) => (versions[i] === "1.2.0" ? released : []));
   const [donor, returning] = site.cluster.members;
   await site.write(10);

@@ -8,7 +8,7 @@ import { BINARY, cli, type Member } from "#scripts/lab/lab.ts";
 import { until } from "#test/support/until.ts";
 import { launcherOf, RELEASED } from "./releases.ts";
 
-const WITHOUT_GENERATED_KEY = RELEASED.slice(0, RELEASED.indexOf("cec9cc8"));
+const WITHOUT_GENERATED_KEY = RELEASED.slice(0, RELEASED.indexOf("1.1.0"));
 /** These take over from a stopping member at once, and so can repeat its request in flight. */
 const WITHOUT_HANDOFF_GRACE = WITHOUT_GENERATED_KEY;
 const ALERTS_PER_STEP = 30;

@@ -9,7 +9,7 @@ const script = `dbrp "d"."r"
 stream|from().groupBy('host')|alert().crit(lambda: "v" > 90.0).stateChangesOnly().noRecoveries()`;
 
 test("no member sends a recovery, and after the upgrade the next incident is sent", async () => {
-  const released = await launcherOf("da2b886");
+  const released = await launcherOf("1.4.0");
   const sent: string[] = [];
   await using hook = Bun.serve({
     hostname: "127.0.0.1",

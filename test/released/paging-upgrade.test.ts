@@ -15,7 +15,7 @@ const ROUTES = `route: {receiver: pager, group_by: [alertname], group_wait: 1s, 
 receivers: [{name: pager, rota_configs: [{rota: ops, next: 30s, group: true}]}]`;
 
 test.each([1, 3])("paging continues through the upgrade of %d members", async (members) => {
-  const released = [...WITH_URL, ...(await launcherOf("d4dcae1"))];
+  const released = [...WITH_URL, ...(await launcherOf("1.3.0"))];
   const pushes = [];
   await using ntfy = Bun.serve({
     hostname: "127.0.0.1",

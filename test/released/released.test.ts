@@ -19,18 +19,21 @@ function surfaceOf(version: string): readonly string[] {
     .split("\n");
 }
 
-test.each(RELEASED)("no route, flag, key, option or property of release %s is gone", (version) => {
-  const now = new Set(surface());
-  const released = surfaceOf(version);
-  expect(released.length).toBeGreaterThan(1_000);
-  expect(released.filter((line) => !now.has(line))).toEqual([]);
-});
+test.each(RELEASED)(
+  "every route, flag, key, option and property of release %s still exists",
+  (version) => {
+    const now = new Set(surface());
+    const released = surfaceOf(version);
+    expect(released.length).toBeGreaterThan(1_000);
+    expect(released.filter((line) => !now.has(line))).toEqual([]);
+  },
+);
 
 /** The released version knew them by name alone: scripts with them did not run. */
 const NAMES_ONLY = /^node (ec2|k8s|swarm)Autoscale$/;
 
-test("what definitions may say that members of the released version do not know has its line in capabilities.ts", () => {
-  const released = surfaceOf("0ee3ea4").filter((line) => !NAMES_ONLY.test(line));
+test("capabilities.ts lists exactly the names in definitions that the first release does not know", () => {
+  const released = surfaceOf("0.1.0-early").filter((line) => !NAMES_ONLY.test(line));
   const said = surface().filter((line) => /^(handler|handler-key|node|function) /.test(line));
   expect(said.length).toBeGreaterThan(500);
   expect(said.filter((line) => !released.includes(line) && !isListedCapability(line))).toEqual([]);
@@ -38,19 +41,17 @@ test("what definitions may say that members of the released version do not know 
   expect(released.filter(isListedCapability)).toEqual([]);
 });
 
-const VERSIONS = { cd546f5: "1.2.0", d4dcae1: "1.3.0", da2b886: "1.4.0", a6af5d8: "1.5.0" };
-
 /** The names that a member of the release does not know, but would be sent all the same. */
 function unguarded(release: string, names: readonly string[]): readonly string[] {
   const released = new Set(surfaceOf(release));
-  const member = { capabilityCount: RELEASE_CAPABILITY_COUNTS[VERSIONS[release]] };
+  const member = { capabilityCount: RELEASE_CAPABILITY_COUNTS[release] };
   return names.filter((name) => !released.has(name) && !firstMissingCapability(member, [name]));
 }
 
-test.each(RELEASED.slice(RELEASED.indexOf("cd546f5")))(
+test.each(RELEASED.slice(RELEASED.indexOf("1.2.0")))(
   "a member of release %s lacks a capability for each name that it does not know",
   (release) => {
-    expect(RELEASE_CAPABILITY_COUNTS[VERSIONS[release]]).toBeNumber();
+    expect(RELEASE_CAPABILITY_COUNTS[release]).toBeNumber();
     const names = surface().filter((line) =>
       /^(handler|handler-key|node|function|route-key) /.test(line),
     );

@@ -1,29 +1,40 @@
-/** The released commits, and their binaries. */
+/** The released versions, with their commits and binaries. */
 
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 
-/** Oldest first. Each has a folder beside this file. */
-export const RELEASED = [
-  "0ee3ea4",
-  "d366eeb",
-  "f2cf52c",
-  "cec9cc8",
-  "cd546f5",
-  "d4dcae1",
-  "da2b886",
-  "a6af5d8",
-];
+/** The commit of each release, oldest first. Each version has a folder beside this file. */
+const COMMITS: Readonly<Record<string, string>> = {
+  // The first two releases both report the version 0.1.0.
+  "0.1.0-early": "0ee3ea4",
+  "0.1.0": "d366eeb",
+  "1.0.0": "f2cf52c",
+  // This release reports the version 1.0.0.
+  "1.1.0": "cec9cc8",
+  "1.2.0": "cd546f5",
+  "1.3.0": "d4dcae1",
+  "1.4.0": "da2b886",
+  "1.5.0": "a6af5d8",
+};
+
+export const RELEASED = Object.keys(COMMITS);
+
+export function commitOf(release: string): string {
+  const commit = COMMITS[release];
+  if (commit === undefined) throw new Error(`${release} is not one of ${RELEASED.join(", ")}`);
+  return commit;
+}
 
 /** Builds a release from the repository's history, once per checkout. */
 export async function binaryOf(release: string): Promise<string> {
-  const cache = resolve(".cache/released", release);
+  const commit = commitOf(release);
+  const cache = resolve(".cache/released", commit);
   const binary = join(cache, "kapacitor");
   if (existsSync(binary)) return binary;
   const source = mkdtempSync(join(tmpdir(), "kapacitor-released-"));
   try {
-    await Bun.$`git archive -o ${source}/source.tar ${release}`.quiet();
+    await Bun.$`git archive -o ${source}/source.tar ${commit}`.quiet();
     symlinkSync(resolve("node_modules"), join(source, "node_modules"));
     await Bun.$`tar -xf source.tar && ${process.execPath} scripts/build.ts`.cwd(source).quiet();
     mkdirSync(cache, { recursive: true });

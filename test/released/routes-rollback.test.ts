@@ -10,7 +10,7 @@ const post = (member, path, body) =>
   });
 
 test("routes keep working while their first owner is on a release that cannot load them", async () => {
-  const released = await launcherOf("cec9cc8");
+  const released = await launcherOf("1.1.0");
   const sent = [];
   await using hook = Bun.serve({
     hostname: "127.0.0.1",

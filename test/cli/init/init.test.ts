@@ -327,10 +327,10 @@ describe("the file", () => {
   test.each([
     ["this build's package", initialConfig(PACKAGED)],
     ["the Dockerfile", `${initialConfig(PACKAGED)}\n`],
-    ["the package of 0.1.0", shippedBy("d366eeb")],
-    ["the package of 1.0.0", shippedBy("f2cf52c")],
-    ["the packages of 1.1.0 to 1.4.0", shippedBy("cec9cc8")],
-    ["a new installation of 1.4.0", `defaults = "1.4"\n\n${shippedBy("cec9cc8")}`],
+    ["the package of 0.1.0", shippedBy("0.1.0")],
+    ["the package of 1.0.0", shippedBy("1.0.0")],
+    ["the packages of 1.1.0 to 1.4.0", shippedBy("1.1.0")],
+    ["a new installation of 1.4.0", `defaults = "1.4"\n\n${shippedBy("1.1.0")}`],
   ])("from %s is filled in once without force", async (_, text) => {
     const path = join(home, "packaged.conf");
     writeFileSync(path, text);
@@ -341,7 +341,7 @@ describe("the file", () => {
   });
 
   test.each([
-    ["value", shippedBy("cec9cc8").replace('"INFO"', '"DEBUG"')],
+    ["value", shippedBy("1.1.0").replace('"INFO"', '"DEBUG"')],
     ["comment", `${initialConfig(PACKAGED)}# password = "kept for later"\n`],
   ])("from a package is kept if a %s was edited", async (_, text) => {
     const path = join(home, "packaged.conf");

@@ -11,7 +11,7 @@ import { SqliteStore } from "#storage/sqlite.ts";
 import { put } from "#storage/store.ts";
 import { memberId } from "#test/cluster/rpc/fake-network.ts";
 
-const BACKUP = readFileSync(join(import.meta.dir, "../../released/d366eeb/backup.db"));
+const BACKUP = readFileSync(join(import.meta.dir, "../../released/0.1.0/backup.db"));
 const PAGE_BYTES = 4096;
 
 let directory = "";

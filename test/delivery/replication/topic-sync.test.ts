@@ -214,7 +214,7 @@ describe("states of two members", () => {
         }
         await a.sync.sync(b.member.id);
         await b.sync.sync(a.member.id);
-        // Digests leave out when an incident began, because members of d366eeb do not know it.
+        // Digests leave out when an incident began, because members of 0.1.0 do not know it.
         const known = (site: typeof a, topic: string) =>
           sorted(site.states.events(topic, OK)).map(({ incident: _, ...one }) => one);
         for (const topic of ["t", "u", "ü"]) expect(known(b, topic)).toEqual(known(a, topic));

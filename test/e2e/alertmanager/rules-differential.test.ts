@@ -111,7 +111,7 @@ describe.skipIf(
 
   test("that are firing at the upgrade from 1.2.0 resolve in their groups", async () => {
     await using stack = new AsyncDisposableStack();
-    const released = await launcherOf("cd546f5");
+    const released = await launcherOf("1.2.0");
     const site = await openSite(stack, { members: 1, launch: () => released });
     await site.arrivals(3);
     const [member] = site.members;
@@ -126,7 +126,7 @@ describe.skipIf(
 
   test("get no external labels while a member of 1.2.0 could resolve them", async () => {
     await using stack = new AsyncDisposableStack();
-    const released = await launcherOf("cd546f5");
+    const released = await launcherOf("1.2.0");
     const launch = (index) => (index === 0 ? [] : released);
     const site = await openSite(stack, { members: 2, launch });
     await site.arrivals(3);

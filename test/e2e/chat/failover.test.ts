@@ -109,7 +109,7 @@ test.each([
 test("beside release 1.3.0, messages have no buttons, and that member reads the log entry", async () => {
   using slack = new SlackMock();
   using telegram = new TelegramMock();
-  const old = await launcherOf("d4dcae1");
+  const old = await launcherOf("1.3.0");
   let started = 0;
   const cluster = await TestCluster.open({
     members: 2,

@@ -170,7 +170,7 @@ test("an edit on one member is exported from a second, and applied with its secr
 });
 
 test("after a rollback, a team's token has no rights on that member, and teams are refused", async () => {
-  await restart(2, await launcherOf("cd546f5"));
+  await restart(2, await launcherOf("1.2.0"));
   const state = { team: "web", definitions: [] };
   expect((await call("web", "POST", "/definitions/apply", state, 2)).status).toBe(403);
   await until("a refusal", async () =>

@@ -69,7 +69,7 @@ slow(
 slow(
   "a pod joins members of 1.2.0, a pod of 1.2.0 joins it, and the upgrade leaves no failed member",
   async () => {
-    const released = await binaryOf("cd546f5");
+    const released = await binaryOf("1.2.0");
     await using set = await StatefulSet.open(OPERATOR);
     await set.start(0, released);
     await set.silence(0, "Old");

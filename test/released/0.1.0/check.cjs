@@ -1,7 +1,7 @@
 /**
  * Opens a copy of this data directory with another version of the program and looks for everything README.md names.
  *
- *   bun test/released/d366eeb/check.cjs        exit 0: all found; 1: something is missing (each on its own line)
+ *   bun test/released/0.1.0/check.cjs        exit 0: all found; 1: something is missing (each on its own line)
  *
  * Needs Node.js 18 or later and nothing else. It looks for free ports on 127.0.0.1 from PORT on, by default somewhere between 20000
  * and 30000, where no outgoing connection takes one. KEEP=1 leaves the copy and the logs. The files beside this script are not changed.

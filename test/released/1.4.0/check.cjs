@@ -1,7 +1,7 @@
 /**
  * Opens copies of this data directory with another version of the program, and looks for everything that README.md names.
  *
- *   bun test/released/da2b886/check.cjs [PART...]     exit 0: all found; 1: something is missing (each on its own line); 2: not tried
+ *   bun test/released/1.4.0/check.cjs [PART...]     exit 0: all found; 1: something is missing (each on its own line); 2: not tried
  *
  * The parts are today, backup, large, alone and together. The last two need libfaketime. KEEP=1 leaves the copies and the logs. No
  * stored byte is read or changed here, and no text that the program words is compared.

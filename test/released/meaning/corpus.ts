@@ -239,17 +239,20 @@ ${["default", "database", "pager"].map((name) => `  - {name: ${name}, webhook_co
 
 export const CORPUS: Readonly<Record<string, Scenario>> = {
   ...HEAVY_USE,
-  commands: { since: "0ee3ea4", play: commands },
-  nodes: { since: "0ee3ea4", play: nodes },
-  alerts: { since: "0ee3ea4", play: alerts },
-  users: { since: "f2cf52c", play: usersOnEachMember },
-  rotas: { since: "f2cf52c", play: rotas },
-  paging: { since: "f2cf52c", play: paging },
-  routes: { since: "cec9cc8", play: routes },
+  commands: { since: "0.1.0-early", play: commands },
+  nodes: { since: "0.1.0-early", play: nodes },
+  alerts: { since: "0.1.0-early", play: alerts },
+  users: { since: "1.0.0", play: usersOnEachMember },
+  rotas: { since: "1.0.0", play: rotas },
+  paging: { since: "1.0.0", play: paging },
+  routes: { since: "1.1.0", play: routes },
   ...PIPELINES,
   ...UNDER_LOAD,
 };
 
-export const releasesOf = ({ since }: Scenario) => RELEASED.slice(RELEASED.indexOf(since));
+export function releasesOf({ since }: Scenario): string[] {
+  if (!RELEASED.includes(since)) throw new Error(`${since} is not a released version`);
+  return RELEASED.slice(RELEASED.indexOf(since));
+}
 
 export const recordPath = (release: string) => `${import.meta.dir}/../${release}/meaning.json`;

@@ -11,22 +11,22 @@ interface Correction {
 
 export const CORRECTIONS: readonly Correction[] = [
   // Points with Windows line endings were rejected.
-  { key: "commands: write m v=1\r\n", releases: ["0ee3ea4"], like: "d366eeb" },
+  { key: "commands: write m v=1\r\n", releases: ["0.1.0-early"], like: "0.1.0" },
   // The two releases disagree about a range without days. The later meaning holds, with a warning.
-  { key: "rotas: nights", releases: ["f2cf52c"], like: "cec9cc8" },
+  { key: "rotas: nights", releases: ["1.0.0"], like: "1.1.0" },
   // A script could not create the same user on each member.
-  { key: "users: user on member1", releases: ["cec9cc8"], like: "f2cf52c" },
+  { key: "users: user on member1", releases: ["1.1.0"], like: "1.0.0" },
   // The work limit skipped ordinary scripts, and a restart lost a point without the field.
   ...[
     "large scripts: storm",
     "large scripts: traces",
     "large scripts: forecast",
     "restart: a good run after a restart",
-  ].map((key) => ({ key, releases: ["da2b886"], like: "d4dcae1" })),
+  ].map((key) => ({ key, releases: ["1.4.0"], like: "1.3.0" })),
   // A person's webhook got the level INFO for a critical alert. The notice has the alert's level.
   {
     key: "paging: acknowledged by a colleague",
-    releases: ["f2cf52c", "cec9cc8"],
+    releases: ["1.0.0", "1.1.0"],
     result: [["/anna", "db1 CRITICAL"]],
   },
   ...[
@@ -42,16 +42,16 @@ export const CORRECTIONS: readonly Correction[] = [
     // A health alert that is only listed counted as a problem.
     "doctor: doctor after a point from the future",
     "doctor: report after a point from the future",
-  ].map((key) => ({ key, releases: ["da2b886"], like: "d4dcae1" })),
+  ].map((key) => ({ key, releases: ["1.4.0"], like: "1.3.0" })),
   // `export` left out the routes, so an edit was undone and a new server paged nobody.
   ...[
     "export to Git: receivers after an edit in the web UI",
     "export to other servers: receivers of fresh",
-  ].map((key) => ({ key, releases: ["d4dcae1"], like: "da2b886" })),
+  ].map((key) => ({ key, releases: ["1.3.0"], like: "1.4.0" })),
   // Queries timed out while they waited for a connection, and a busy server lost writes.
   ...[
     "saturated source: more queries than the source can answer",
     "mixed senders: equal batches of three agents after a pause",
     "mixed senders: an agent and an impatient script beside a backfill",
-  ].map((key) => ({ key, releases: ["a6af5d8"], like: "da2b886" })),
+  ].map((key) => ({ key, releases: ["1.5.0"], like: "1.4.0" })),
 ];

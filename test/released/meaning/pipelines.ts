@@ -105,8 +105,8 @@ async function doctor(s: Session): Promise<void> {
 }
 
 export const PIPELINES: Readonly<Record<string, Scenario>> = {
-  "unrelated files": { since: "d4dcae1", play: unrelatedFiles },
-  "export to Git": { since: "d4dcae1", play: exportToGit },
-  "export to other servers": { since: "d4dcae1", play: exportToOtherServers },
-  doctor: { since: "d4dcae1", play: doctor },
+  "unrelated files": { since: "1.3.0", play: unrelatedFiles },
+  "export to Git": { since: "1.3.0", play: exportToGit },
+  "export to other servers": { since: "1.3.0", play: exportToOtherServers },
+  doctor: { since: "1.3.0", play: doctor },
 };
