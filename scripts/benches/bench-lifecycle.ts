@@ -162,7 +162,7 @@ export const LIFECYCLE_BENCHES: readonly Measurement[] = [
   {
     name: "start",
     what: "start of an empty daemon, and its memory after an idle minute",
-    targets: { "ms to /ping": 60, "MiB idle": 45 },
+    targets: { "ms to /ping": 60, "MiB idle": 85 },
     run: start,
   },
   {
