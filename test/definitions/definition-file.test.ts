@@ -5,7 +5,7 @@ import { readDefinition, readHandler } from "#definitions/definition-file.ts";
 
 const HEAD = "topic: cpu\nid: ops\nkind: slack\n";
 
-test("texts stay what was written, whatever YAML takes them for; names count in any case", () => {
+test("strings are kept as written even if YAML would convert them, and keys are case-insensitive", () => {
   const read = readDefinition(
     "OPS.YAML",
     "Topic: 0640\nid: on\nkind: slack\nmatch: TRUE\noptions:\n  port: 0640\n",
@@ -19,7 +19,7 @@ test("texts stay what was written, whatever YAML takes them for; names count in 
   });
 });
 
-test("what the API answers may be used as a definition", () => {
+test("an API response is a valid definition", () => {
   const answer = {
     link: { rel: "self" },
     id: "a",
@@ -71,7 +71,7 @@ describe("refused", () => {
   });
 });
 
-test("quotes and spaces inside of texts, and comments behind empty values, are no business of ours", () => {
+test("quotes and spaces inside strings, and comments after empty values, are accepted", () => {
   const text = `${HEAD}match: # none\noptions:\n  a: "“x”: \u00a0"\n  b: |\n    say “x”\n  c: say “x”\n`;
   expect(readDefinition("h.yml", text)).toMatchObject({
     match: null,

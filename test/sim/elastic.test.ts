@@ -66,38 +66,44 @@ const REMOVALS = [
   [5, "last"],
 ] as const;
 
-test.each(REMOVALS)("of %i members the %s owner is removed under load", (members, which) => {
-  const wrong = wrongOver((seed) => {
-    const cluster = formed(seed * 31 + members, members);
-    const ranked = cluster.ranked();
-    const place = which === "second" ? 1 : which === "last" ? members - 1 : 0;
-    const gone = ranked[place] ?? cluster.at(0);
-    const through = ranked[place === 0 ? 1 : 0] ?? cluster.at(1);
-    const stay = cluster.members.filter((member) => member !== gone);
-    let on = (i: number): readonly SimMember[] =>
-      i % ALONE_EVERY === 0 ? [gone] : cluster.members;
-    raiseAll(cluster, (i) => on(i));
-    cluster.run(CHANGE_AT_MS + cluster.random.float() * 20);
-    on = () => stay;
-    // Events that were raised there up to now reach the cluster in this time.
-    cluster.run(5);
-    expect(cluster.remove(which === "itself" ? gone : through, gone)).toBeUndefined();
-    return cluster;
-  });
-  expect(wrong).toEqual([]);
-});
+test.each(REMOVALS)(
+  "alerts are delivered correctly when one of %i members is removed under load (owner: %s)",
+  (members, which) => {
+    const wrong = wrongOver((seed) => {
+      const cluster = formed(seed * 31 + members, members);
+      const ranked = cluster.ranked();
+      const place = which === "second" ? 1 : which === "last" ? members - 1 : 0;
+      const gone = ranked[place] ?? cluster.at(0);
+      const through = ranked[place === 0 ? 1 : 0] ?? cluster.at(1);
+      const stay = cluster.members.filter((member) => member !== gone);
+      let on = (i: number): readonly SimMember[] =>
+        i % ALONE_EVERY === 0 ? [gone] : cluster.members;
+      raiseAll(cluster, (i) => on(i));
+      cluster.run(CHANGE_AT_MS + cluster.random.float() * 20);
+      on = () => stay;
+      // Events that were raised there up to now reach the cluster in this time.
+      cluster.run(5);
+      expect(cluster.remove(which === "itself" ? gone : through, gone)).toBeUndefined();
+      return cluster;
+    });
+    expect(wrong).toEqual([]);
+  },
+);
 
-test.each([1, 3, 4] as const)("to %i members one more is added under load", (members) => {
-  const wrong = wrongOver((seed) => {
-    const cluster = formed(seed * 37 + members, members);
-    const there = [...cluster.members];
-    raiseAll(cluster, () => there);
-    cluster.run(CHANGE_AT_MS - 50);
-    const fresh = cluster.newMember();
-    fresh.start();
-    cluster.run(50 + cluster.random.float() * 20);
-    cluster.add(cluster.at(0), fresh);
-    return cluster;
-  });
-  expect(wrong).toEqual([]);
-});
+test.each([1, 3, 4] as const)(
+  "alerts are delivered correctly when a cluster of %i gains a member under load",
+  (members) => {
+    const wrong = wrongOver((seed) => {
+      const cluster = formed(seed * 37 + members, members);
+      const there = [...cluster.members];
+      raiseAll(cluster, () => there);
+      cluster.run(CHANGE_AT_MS - 50);
+      const fresh = cluster.newMember();
+      fresh.start();
+      cluster.run(50 + cluster.random.float() * 20);
+      cluster.add(cluster.at(0), fresh);
+      return cluster;
+    });
+    expect(wrong).toEqual([]);
+  },
+);

@@ -29,7 +29,7 @@ function heard(
   return { count: times.length, pauseMs: Math.max(...pauses) };
 }
 
-test("members that are well remind it as often as one alone", () => {
+test("a healthy cluster sends as many reminders as a single server", () => {
   for (const seed of SEEDS) {
     const cluster = formed(seed);
     const since = cluster.clock.now;
@@ -44,7 +44,7 @@ test("members that are well remind it as often as one alone", () => {
 });
 
 test.each(["killed", "stopped", "killed and started", "removed"] as const)(
-  "the one that told it is %s: others go on",
+  "reminders continue when the member that sent the alert is %s",
   (how) => {
     for (const seed of SEEDS) {
       const cluster = formed(seed);
@@ -66,7 +66,7 @@ test.each(["killed", "stopped", "killed and started", "removed"] as const)(
   },
 );
 
-test("all were started anew, or are owners since the alert began", () => {
+test("reminders continue after all members restart, and after the original owners are removed", () => {
   for (const seed of SEEDS) {
     const cluster = formed(seed);
     cluster.raise({ id: "a" });

@@ -10,7 +10,7 @@ import { pair } from "./world/network.ts";
 const ALIVE = 0;
 
 describe("detection", () => {
-  test("a killed process is dead in every view with crash evidence within 3.6 s, at n = 3 and 10", () => {
+  test("with crash evidence, all of 3 or 10 members declare a killed process dead within 3.6 s", () => {
     for (const n of [3, 10]) {
       for (let seed = 1; seed <= 10; seed++) {
         const cluster = new GossipCluster(n, { seed });
@@ -58,7 +58,7 @@ describe("detection", () => {
     expect(cluster.rank(1, 0)).toBe(DEAD);
   });
 
-  test("helpers' refusals shorten the wait; with fewer than two others the own one is enough", () => {
+  test("a member is declared dead sooner if indirect probes report refused connections", () => {
     const cluster = new GossipCluster(5);
     cluster.form();
     cluster.run(2_000);
@@ -71,7 +71,7 @@ describe("detection", () => {
 });
 
 describe("networks", () => {
-  test("without UDP a pair lives on TCP, and returns to UDP when it works again", () => {
+  test("two members fall back to TCP without UDP, and return to UDP when it works again", () => {
     const cluster = new GossipCluster(2);
     cluster.form();
     const { cutUdp } = cluster.world.network;
@@ -95,7 +95,7 @@ describe("networks", () => {
     expect(cluster.sum("deaths")).toBe(0);
   });
 
-  test("halves that took each other for dead are one again soon after the cut heals", () => {
+  test("halves that declared each other dead merge soon after the partition heals", () => {
     const cluster = new GossipCluster(6);
     cluster.form();
     const { cut } = cluster.world.network;
@@ -189,7 +189,7 @@ describe("identity", () => {
     expect(gone.swim?.entry(gone.id)?.epoch).toBe(2);
   });
 
-  test("a member that leaves is left everywhere within 0.3 s of going and back after its start", () => {
+  test("all members see within 0.3 s that a member has left, and see it alive after it restarts", () => {
     const cluster = new GossipCluster(10);
     cluster.form();
     cluster.run(2_000);
@@ -228,7 +228,7 @@ describe("keys", () => {
     expect(cluster.sum("dropped-bad-seal")).toBe(0);
   });
 
-  test("one member forgotten in a rotation is cut off, and back when it gets the key", () => {
+  test("a member that misses a key rotation is cut off, and rejoins when it gets the key", () => {
     const cluster = new GossipCluster(3, { keys: [key1] });
     cluster.form();
     for (const i of [0, 1]) cluster.at(i).input({ kind: "keys", keys: [key2], acceptPlain: false });

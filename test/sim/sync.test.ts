@@ -28,7 +28,7 @@ describe("sync", () => {
     expect(cluster.sum("frame-bytes-sent") - before).toBeLessThan(200);
   });
 
-  test("two members that know different things know the same after one sync", () => {
+  test("two members with different tables agree after one sync", () => {
     const cluster = new GossipCluster(4, {
       disks: false,
       options: { syncIntervalMs: 1e9, gossipIntervalMs: 1e6, eagerPerSecond: 0 },
@@ -58,7 +58,7 @@ describe("sync", () => {
     expect(cluster.rank(4, 1)).toBe(0);
   });
 
-  test("a member that missed a fact is synced after three differing pings from anybody", () => {
+  test("a member that missed an update syncs after three pings with a different table hash", () => {
     const cluster = new GossipCluster(30, { disks: false, options: { syncIntervalMs: 1e9 } });
     cluster.form();
     cluster.run(10_000);
@@ -76,7 +76,7 @@ describe("sync", () => {
   });
 });
 
-test("a member that starts compares its table with three that answer, however many are gone", () => {
+test("a starting member syncs with three responding members, however many others are down", () => {
   const cluster = new GossipCluster(12, { options: { syncIntervalMs: 1e9 } });
   cluster.form();
   cluster.run(5_000);
@@ -93,7 +93,7 @@ test("a member that starts compares its table with three that answer, however ma
 });
 
 describe("probes", () => {
-  test("the member through which all joined is probed from the beginning, like everybody else", () => {
+  test("the member through which the others joined is probed as early as any other", () => {
     const cluster = new GossipCluster(40, { disks: false });
     const pings = new Map<MemberId, number>();
     cluster.world.network.onDatagram = (_from, bytes) => {
@@ -109,7 +109,7 @@ describe("probes", () => {
 });
 
 describe("dead-time", () => {
-  test("a member that is gone for longer is dialled every ten minutes instead of every 30 s", () => {
+  test("a member that is down for longer than dead-time is dialled every ten minutes instead of every 30 s", () => {
     const deadTimeMs = 300_000;
     const cluster = new GossipCluster(2, { disks: false, options: { deadTimeMs } });
     cluster.form();

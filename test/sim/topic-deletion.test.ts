@@ -58,7 +58,7 @@ describe.each(SKEWS.map((skews) => [skews] as const))("clocks apart by %p ms", (
     }
   });
 
-  test("a clamp is counted only where clocks differ by more than a minute", () => {
+  test("timestamps are clamped only if clocks differ by more than a minute", () => {
     const cluster = formed(1, skews);
     cluster.raise({ id: "a" });
     cluster.run(5_000);
@@ -71,7 +71,7 @@ describe.each(SKEWS.map((skews) => [skews] as const))("clocks apart by %p ms", (
   });
 });
 
-test("what a member raised while it was cut off, before the topic was deleted elsewhere, is discarded after it", () => {
+test("events that a partitioned member raised before their topic was deleted are discarded", () => {
   for (let seed = 1; seed <= SEEDS; seed++) {
     const cluster = formed(seed, [0, 20_000, -20_000]);
     const away = cluster.ranked("t")[2] ?? cluster.at(2);

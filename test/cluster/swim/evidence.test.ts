@@ -7,7 +7,7 @@ import { suspicionTimes } from "#cluster/swim/probing/suspicion.ts";
 import { GossipCluster } from "#test/sim/world/gossip-cluster.ts";
 import { pair } from "#test/sim/world/network.ts";
 
-test("a silent member is dead after the shortest wait when enough others accuse it", () => {
+test("a silent member is declared dead after the minimum timeout if enough members suspect it", () => {
   const cluster = new GossipCluster(10, { disks: false });
   cluster.form();
   cluster.run(5_000);
@@ -22,7 +22,7 @@ test("a silent member is dead after the shortest wait when enough others accuse 
   expect(dead - suspected).toBeLessThan(1.5 * minMs);
 });
 
-test("only five probes in a row that no datagram answers make a way that datagrams do not pass", () => {
+test("a pair of members switches to TCP only after five consecutive probes fail over UDP", () => {
   const cluster = new GossipCluster(2, { disks: false });
   cluster.form();
   cluster.run(5_000);

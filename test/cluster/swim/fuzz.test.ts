@@ -92,7 +92,7 @@ test("random and mutated connections end by themselves and leave nothing behind"
   expect(swim.sizes.members).toBe(2);
 });
 
-test("a member that lies within the types cannot make the core throw or outgrow its bounds", () => {
+test("well-formed but false messages cannot make the state machine throw or exceed its limits", () => {
   const cluster = new GossipCluster(3, { disks: false });
   cluster.form();
   cluster.run(2_000);

@@ -22,14 +22,14 @@ function quietMember(): { swim: Swim; afterFailedSends(...members: readonly numb
   return { swim, afterFailedSends };
 }
 
-test("sends that fail to one member, however often, count only against that member", () => {
+test("failed sends to a single member do not raise the local health score", () => {
   const { swim, afterFailedSends } = quietMember();
   expect(swim.health.score).toBe(0);
   expect(afterFailedSends(1)).toBe(0);
   expect(afterFailedSends(1, 1, 1)).toBe(0);
 });
 
-test("sends that fail to several members are a reason to doubt oneself, once", () => {
+test("failed sends to several members raise the local health score once", () => {
   const { afterFailedSends } = quietMember();
   expect(afterFailedSends(1, 2)).toBe(1);
   expect(afterFailedSends(3, 1, 2)).toBe(1);

@@ -51,7 +51,7 @@ function formed(count: number, keys: readonly Uint8Array[]): GossipCluster {
   return cluster;
 }
 
-test("a rotation that stops half-way at every step keeps all alive and drops nothing", () => {
+test("a key rotation that pauses halfway through each step keeps all members alive and drops no packet", () => {
   const cluster = formed(4, [k1]);
   const marks = suspicions(cluster);
   for (const keys of [[k1, k2], [k2, k1], [k2]]) inTurn(cluster, (one) => setKeys(one, keys));
@@ -77,7 +77,7 @@ test("the report names the keys that others used within a minute", () => {
   expect(seen()).toEqual([true, false]);
 });
 
-test("a plain cluster that is switched over member by member keeps all alive", () => {
+test("enabling encryption on one member at a time keeps all members alive", () => {
   const cluster = formed(4, []);
   const marks = suspicions(cluster);
   inTurn(cluster, (one) => setKeys(one, [k1], true));
@@ -93,7 +93,7 @@ test("a plain cluster that is switched over member by member keeps all alive", (
   expect(marks).toEqual([]);
 });
 
-test("a member that was forgotten in the last step is ignored by all, with a warning once a minute", () => {
+test("a member that missed the last step of a key change is ignored, with a warning once a minute", () => {
   const cluster = formed(3, [k1, k2]);
   const warnings: string[] = [];
   cluster.onStep = (_member, _input, actions) => {
@@ -112,7 +112,7 @@ test("a member that was forgotten in the last step is ignored by all, with a war
   cluster.until(() => cluster.allSeeAll(), 60_000);
 });
 
-describe("a stranger's connection at a member with keys", () => {
+describe("an unauthenticated connection to a member with keys", () => {
   const hint = systemCrypto.sha256(k1)[0] ?? 0;
   const open = (purpose: HelloPurpose, ...frames: readonly Uint8Array[]) => {
     const cluster = formed(2, [k1]);
@@ -146,7 +146,7 @@ describe("a stranger's connection at a member with keys", () => {
   test.each<[string, Uint8Array[]]>([
     ["a wrong proof", [encodeFrame(new Uint8Array([0xc9, 1, ...new Uint8Array(32)]))]],
     ["a packet in place of the proof", [encodeFrame(new Uint8Array(60).fill(0xc7))]],
-  ])("ends with %s: counted, and nothing was acted on", (_title, frames) => {
+  ])("is closed and counted after %s, and has no effect", (_title, frames) => {
     const { swim, before, actions, risen } = open("sync", ...frames);
     expect(risen("dropped-hello-bad-seal")).toBe(1);
     expect(actions.filter(({ kind }) => kind === "write").length).toBe(1);
@@ -154,7 +154,7 @@ describe("a stranger's connection at a member with keys", () => {
     expect(swim.viewHash).toEqual(before.hash);
   });
 
-  test("may send no more than 4 KiB before its proof", () => {
+  test("may send at most 4 KiB before it authenticates", () => {
     const { risen } = open("sync", new Uint8Array([0, 0, 0x10, 1]));
     expect(risen("dropped-frame-malformed")).toBe(1);
   });

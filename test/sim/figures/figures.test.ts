@@ -23,7 +23,7 @@ const SIZES = [
 ];
 
 describe.each(SIZES)("$n members", ({ n, formMs, limit, silentMs, diedMs }) => {
-  test("form at once through one, and take one more in, within the bounds", () => {
+  test("form a cluster through one member, and add another, within the time limits", () => {
     for (const seed of SEEDS) {
       const { cluster, formMs: took } = formed(n, seed);
       expect(took).toBeLessThanOrEqual(formMs);
@@ -64,7 +64,7 @@ describe.each(SIZES)("$n members", ({ n, formMs, limit, silentMs, diedMs }) => {
     expect(quiet.syncBytes).toBeLessThanOrEqual(20);
   });
 
-  test("mark nobody for a pause of 2 s, and heal an even cut", () => {
+  test("tolerate a pause of 2 s, and recover from a partition into halves", () => {
     const { cluster } = formed(n, 1);
     for (let i = 0; i < 4; i++) expect(pauseMarks(cluster, 2_000).dead).toBe(0);
     const { healMs, datagramsPerSecond } = healing(cluster);

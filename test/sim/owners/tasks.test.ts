@@ -29,7 +29,7 @@ test.each([
   [3, 1],
   [5, 2],
 ])(
-  "%i members, redundancy %i: each alert is told once, soon, and each member counts it",
+  "%i members, redundancy %i: each alert is sent once and promptly, and each member counts it",
   (members, redundancy) => {
     for (const seed of SEEDS) {
       const crew = running({ seed, members, redundancy });
@@ -45,7 +45,7 @@ test.each([
   },
 );
 
-test("run by one member alone it takes the way of one member", () => {
+test("the events of a task that runs on one member are sent without involving the others", () => {
   const crew = new Crew({ seed: 1, members: 3 });
   crew.openTask(0, TOPIC);
   for (let i = 0; i < 10; i++) raise(crew, "a", 2000 + i, [0]);
@@ -57,7 +57,7 @@ test("run by one member alone it takes the way of one member", () => {
   expect(crew.busy).toEqual([]);
 });
 
-test("other handlers make it another topic: both sets are notified", () => {
+test("if members run a task with different handlers, both sets are notified", () => {
   const crew = running({ seed: 2, members: 3 }, ["slack", "slack", "pagerduty"]);
   raise(crew, "a", 2100);
   crew.run(15_000);
@@ -67,7 +67,7 @@ test("other handlers make it another topic: both sets are notified", () => {
 });
 
 describe.each(SEEDS)("seed %i", (seed) => {
-  test("the first of them dies while alerts come: nothing is lost", () => {
+  test("no alert is lost when the first owner dies under load", () => {
     const crew = running({ seed, members: 3, redundancy: 2 });
     const [first = 0] = crew.ranking(TOPIC);
     for (let i = 0; i < 100; i++) raise(crew, `id${i}`, 2100 + i * 10);
@@ -116,7 +116,7 @@ describe.each(SEEDS)("seed %i", (seed) => {
     expect(crew.busy).toEqual([]);
   });
 
-  test("a task that starts on one more member under load costs no second telling", () => {
+  test("starting a task on one more member under load causes no duplicates", () => {
     const crew = new Crew({ seed, members: 3 });
     for (const index of [0, 1]) crew.openTask(index, TOPIC);
     for (let i = 0; i < 100; i++) {

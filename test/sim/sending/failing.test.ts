@@ -56,12 +56,12 @@ describe.each(SEEDS)("seed %i", (seed) => {
     expect(cluster.wrong).toEqual([]);
   });
 
-  test("an alert that flapped is sent as it is when all owners have failed since", () => {
+  test("only the current level of a flapping alert is sent once all owners have failed to send it", () => {
     const { raised, arrived } = flap(seed, 180, 600_000);
     expect(arrived).toEqual(raised.slice(-1));
   });
 
-  test("an alert that flaps while an owner still tries is sent as it is, or with every change since all had failed", () => {
+  test("an alert that flaps during retries is sent with its current level, or with every change since all owners failed", () => {
     const { raised, arrived } = flap(seed, 140, 0);
     // The next event replaces one that was raised during the backoff, if it comes before the retry.
     const starts = [-1, ALL_FAILED_AFTER_SECONDS, ALL_FAILED_AFTER_SECONDS + 1];
@@ -69,7 +69,7 @@ describe.each(SEEDS)("seed %i", (seed) => {
   });
 });
 
-test("owners that replaced different events find that all have failed, and send only the newest", () => {
+test("owners that have replaced different events send only the newest once all of them have failed", () => {
   // With this seed an event comes when the pause is over at the first owner alone.
   const { raised, arrived } = flap(24, 180, 600_000);
   expect(arrived).toEqual(raised.slice(-1));

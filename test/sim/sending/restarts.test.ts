@@ -43,7 +43,7 @@ class Alone {
   }
 }
 
-test("an alert that is over does not come back when its end was sent by the start before", () => {
+test("a resolved alert is not sent again after a restart if the previous run sent its recovery", () => {
   const alone = new Alone({ repeat: "1h" });
   // The alert stays on disk for this one.
   alone.receiver("hangs", "other");
@@ -58,7 +58,7 @@ test("an alert that is over does not come back when its end was sent by the star
   expect(alone.heard()).toEqual([OK]);
 });
 
-test("the end of an alert is sent after a second restart, too", () => {
+test("a recovery is still sent after two restarts", () => {
   const alone = new Alone({ repeat: "1h" });
   alone.receiver("mute");
   alone.raise(CRITICAL);
@@ -70,7 +70,7 @@ test("the end of an alert is sent after a second restart, too", () => {
   expect(alone.heard()).toEqual([CRITICAL, OK]);
 });
 
-test("the end of an alert is sent behind it, also when the alert came back and went before a restart", () => {
+test("the recovery is sent last if an alert fired and resolved again before a restart", () => {
   const alone = new Alone({ after: "1s" });
   alone.receiver("hangs");
   alone.raise(CRITICAL);
@@ -82,7 +82,7 @@ test("the end of an alert is sent behind it, also when the alert came back and w
   expect(alone.heard().at(-1)).toBe(OK);
 });
 
-test("an alert that came back is sent when the one before it could not be sent after a restart", () => {
+test("an alert that fires again is sent, although its earlier incident was never delivered", () => {
   const alone = new Alone({ after: "1s" });
   alone.receiver("hangs");
   alone.raise(CRITICAL);
@@ -96,7 +96,7 @@ test("an alert that came back is sent when the one before it could not be sent a
   expect(alone.heard()).toEqual([WARNING]);
 });
 
-test("the end of an alert is sent after a restart, also when the alert came back before that", () => {
+test("a recovery is sent after a restart if the alert fired again just before the restart", () => {
   // Of a task's own topic no member remembers what its handlers sent last.
   const alone = new Alone({ after: "1s" }, "main:task:alert2");
   alone.raise(CRITICAL);

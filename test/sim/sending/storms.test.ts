@@ -33,7 +33,7 @@ describe.each(SEEDS)("seed %i", (seed) => {
     expect(cluster.wrong).toEqual([]);
   });
 
-  test("a first owner that dies in a storm and returns leaves the rest to the sender, and only requests in flight are duplicated", () => {
+  test("if the first owner restarts during a storm, its successor finishes, and only requests in flight are duplicated", () => {
     const cluster = storm(seed);
     const [first = cluster.at(0)] = cluster.ranked();
     cluster.run(2 * DELAY_MS);
