@@ -75,7 +75,7 @@ export const MAILS_REMEMBERED_MAX = 1_000;
 export const REQUESTS_MAX = 192;
 
 /** Concurrent requests to one receiver. It equals the concurrency of one handler. */
-export const ORIGIN_REQUESTS_MAX = 64;
+export const RECEIVER_REQUESTS_MAX = 64;
 /**
  * The lower limit per receiver once half of all slots are in use, so that several hung receivers
  * cannot block the rest.

@@ -4,7 +4,7 @@ import { describe, expect, test } from "bun:test";
 import { SENT } from "#alert/outcome.ts";
 import { sendHttp } from "#handlers/http/http-sender.ts";
 import { RequestGate } from "#handlers/http/request-gate.ts";
-import { ORIGIN_REQUESTS_MAX } from "#handlers/limits.ts";
+import { RECEIVER_REQUESTS_MAX } from "#handlers/limits.ts";
 import fc from "#test/support/fc.ts";
 import { HttpReceiver, services } from "./support.ts";
 
@@ -118,7 +118,7 @@ test("a request asks for a slot once, even when it has to wait", async () => {
   };
   const request = { service: "x", url: receiver.url, body: "{}" };
   try {
-    const filling = Array.from({ length: ORIGIN_REQUESTS_MAX }, () =>
+    const filling = Array.from({ length: RECEIVER_REQUESTS_MAX }, () =>
       sendHttp(services(), request, open),
     );
     const { signal, asked } = countingSignal();
@@ -126,9 +126,9 @@ test("a request asks for a slot once, even when it has to wait", async () => {
     expect(asked()).toBe(1);
     release.resolve();
     const outcomes = await Promise.all([...filling, late]);
-    expect(outcomes.filter((outcome) => outcome === SENT)).toHaveLength(ORIGIN_REQUESTS_MAX + 1);
+    expect(outcomes.filter((outcome) => outcome === SENT)).toHaveLength(RECEIVER_REQUESTS_MAX + 1);
     expect(asked()).toBe(1);
-    expect(receiver.received).toHaveLength(ORIGIN_REQUESTS_MAX + 1);
+    expect(receiver.received).toHaveLength(RECEIVER_REQUESTS_MAX + 1);
   } finally {
     receiver.close();
   }

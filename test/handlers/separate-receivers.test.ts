@@ -1,7 +1,7 @@
 /** Receivers on one host do not wait for each other, unless they are the same account. */
 
 import { afterEach, beforeEach, describe, expect, test } from "bun:test";
-import { ORIGIN_REQUESTS_MAX } from "#handlers/limits.ts";
+import { RECEIVER_REQUESTS_MAX } from "#handlers/limits.ts";
 import { until } from "#test/support/until.ts";
 import { fileOf, group, openFirst } from "../alertmanager/receiver-support.ts";
 import { HttpReceiver, open, send, services } from "./support.ts";
@@ -42,11 +42,14 @@ describe.each([
       return new Response(null, { status: 202 });
     };
     const stuck = handlerOf("stuck");
-    const storm = Array.from({ length: ORIGIN_REQUESTS_MAX + 16 }, () => notify(stuck));
+    const storm = Array.from({ length: RECEIVER_REQUESTS_MAX + 16 }, () => notify(stuck));
     try {
-      await until("the storm fills its share", () => http.received.length === ORIGIN_REQUESTS_MAX);
+      await until(
+        "the storm fills its share",
+        () => http.received.length === RECEIVER_REQUESTS_MAX,
+      );
       expect(await notify(handlerOf("pager"))).toEqual({ kind: "sent" });
-      expect(http.received).toHaveLength(ORIGIN_REQUESTS_MAX + 1);
+      expect(http.received).toHaveLength(RECEIVER_REQUESTS_MAX + 1);
     } finally {
       release.resolve();
       await Promise.all(storm);

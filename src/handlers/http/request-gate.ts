@@ -7,7 +7,7 @@
  * to a receiver wait in FIFO order until a slot is free or their attempt times out.
  */
 
-import { ORIGIN_REQUESTS_MAX, RECEIVER_REQUESTS_SHARE, REQUESTS_MAX } from "../limits.ts";
+import { RECEIVER_REQUESTS_MAX, RECEIVER_REQUESTS_SHARE, REQUESTS_MAX } from "../limits.ts";
 
 interface Receiver {
   active: number;
@@ -31,7 +31,7 @@ export class RequestGate {
    */
   constructor(
     max = REQUESTS_MAX,
-    receiverMax = ORIGIN_REQUESTS_MAX,
+    receiverMax = RECEIVER_REQUESTS_MAX,
     receiverShare = Math.min(receiverMax, RECEIVER_REQUESTS_SHARE),
   ) {
     this.#max = max;
