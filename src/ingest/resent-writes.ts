@@ -34,7 +34,7 @@ export interface AgentWrite {
   /** The line protocol, or the encoded message of another protocol. */
   readonly body: Uint8Array;
   readonly arrivedMs: number;
-  readonly sender: Sender;
+  readonly sender: Sender & { readonly isProxied: boolean };
 }
 
 export class ResentWrites {
@@ -77,9 +77,10 @@ export class ResentWrites {
     }
   }
 
-  /** A proxy can keep its connection open after the agent has left, so a late response counts too. */
+  /** A proxy can keep its connection open after the agent has left, so there a late response counts. */
   #hasTimedOut({ arrivedMs, sender }: AgentWrite): boolean {
-    return sender.hasLeft() || this.#clock.monoMs() - arrivedMs > LATE_RESPONSE_MS;
+    if (sender.hasLeft()) return true;
+    return sender.isProxied && this.#clock.monoMs() - arrivedMs > LATE_RESPONSE_MS;
   }
 
   /**

@@ -94,7 +94,7 @@ test.each([
     const { t, start, run, write, wait, levels } = server();
     const stored = Promise.withResolvers();
     t.alerts.safe = stored.promise;
-    const first = start(SPIKE);
+    const first = start(SPIKE, { headers: { Via: "1.1 proxy" } });
     await run();
     wait(10_000);
     expect(await write(SPIKE + NEWER)).toBe(503);
@@ -179,6 +179,18 @@ describe("equal batches of agents behind one address", () => {
     expect(await Promise.all(writes.map(({ status }) => status))).toEqual([204, 204, 204]);
     expect(await write(SPIKE)).toBe(204);
     expect(points()).toBe(4 * 2);
+  });
+
+  test("all count if an agent with a long timeout has waited for its response", async () => {
+    const { t, start, run, write, wait, points } = server();
+    const stored = Promise.withResolvers();
+    t.alerts.safe = stored.promise;
+    const first = start(SPIKE);
+    await run();
+    wait(9_000);
+    stored.resolve();
+    expect([await first.status, await write(SPIKE)]).toEqual([204, 204]);
+    expect(points()).toBe(2 * 2);
   });
 
   test.each([1, 3])("count once for each agent if %i of three time out", async (timeouts) => {

@@ -6,6 +6,7 @@ import type { RouteRequest } from "../route.ts";
 const TELEGRAF = /telegraf/i;
 /** These keep a write that gets 503 in their buffer or log, and send it again. */
 const REMOTE_WRITERS = /^(Prometheus\/|vmagent|Alloy\/|GrafanaAgent\/)/;
+const PROXY_HEADERS = ["x-forwarded-for", "x-real-ip", "forwarded", "via"];
 /** A usual ratio for an agent's flush. */
 const COMPRESSION_RATIO = 4;
 
@@ -30,6 +31,10 @@ export class WriteSender implements Sender {
     this.isTelegraf = TELEGRAF.test(name);
     this.retries = this.isTelegraf || REMOTE_WRITERS.test(name);
     this.id = this.retries ? `${call.sender()} ${name}` : "";
+  }
+
+  get isProxied(): boolean {
+    return PROXY_HEADERS.some((name) => this.#request.headers.has(name));
   }
 
   hasLeft(): boolean {

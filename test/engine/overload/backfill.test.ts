@@ -138,6 +138,16 @@ test("agents that overload the server leave half of the time to an older write",
   expect(isWritten).toBe(true);
 });
 
+test("agents cannot save up the time during which they were idle", async () => {
+  const { agent, backfill, run } = start();
+  const sent = backfill(400, 50);
+  await run(10_000);
+  const before = sent.writes;
+  agent("a", 20, "cpu v=1\n".repeat(100));
+  await run(6_000);
+  expect((sent.writes - before) * 50).toBeGreaterThan(2_000);
+});
+
 test("a rule is replaced although both kinds of senders keep the server busy", async () => {
   const { t, backfill, run } = start();
   backfill(100, 777, { keepsOrder: true });
