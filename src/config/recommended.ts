@@ -65,7 +65,7 @@ const SINCE_1_5: Sections = {
 };
 
 const SINCE_1_6: Sections = {
-  alert: `  # apply fails when it skips routes that were exported from another cluster.
+  alert: `  # apply and export fail when they skip the routes.
   fail-skipped-routes = true
 `,
 };

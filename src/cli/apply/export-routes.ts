@@ -2,7 +2,7 @@
 
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { basename, isAbsolute, join } from "node:path";
-import { versionOf, withOrigin, withoutOrigin } from "#definitions/exported-routes.ts";
+import { originsOf, versionOf, withOrigin, withoutOrigin } from "#definitions/exported-routes.ts";
 import { ALERTMANAGER_FILES } from "#definitions/kinds/alertmanager.ts";
 import { readUserText } from "#lib/formats/user-text.ts";
 import { type ApiClient, ApiError } from "../api-client/api.ts";
@@ -15,6 +15,8 @@ export interface RouteFiles {
   readonly copies: ReadonlyMap<string, string>;
   /** Files with changes that the server has never seen. If there are any, nothing is written. */
   readonly unapplied: readonly string[];
+  /** True if the server wants `export` to fail in that case. */
+  readonly failsIfSkipped: boolean;
 }
 
 /**
@@ -48,6 +50,8 @@ export async function routeFiles(
     digest,
     known,
     "known-for-ms": knownForMs = Number.POSITIVE_INFINITY,
+    "known-origins": knownOrigins,
+    "fail-skipped": failsIfSkipped = false,
     origin,
     templates,
     text,
@@ -64,19 +68,27 @@ export async function routeFiles(
     .map((one) => ({ ...one, old: local(one.name) }))
     .filter((one) => one.old !== one.text);
   const replaced = differing.flatMap(({ name, old }) => (old ? { name, old } : []));
-  // The server has no version to compare a file with if the file is older than its list.
+  // The server has no version to compare a file with if another cluster has exported the file, or
+  // if the file is older than the server's list.
+  const origins = originsOf(own);
+  const isForeign =
+    origins.length > 0 && origins.every((id) => knownOrigins?.includes(id) === false);
   const isComparable = (name: string): boolean =>
-    Math.floor(statSync(join(directory, name)).mtimeMs) >= nowMs - knownForMs;
-  const unapplied = replaced.filter(
-    ({ name, old }) => !isNamed && known?.includes(versionOf(old)) === false && isComparable(name),
-  );
+    !isForeign && Math.floor(statSync(join(directory, name)).mtimeMs) >= nowMs - knownForMs;
+  const unapplied = replaced
+    .filter(
+      ({ name, old }) =>
+        !isNamed && known?.includes(versionOf(old)) === false && isComparable(name),
+    )
+    .map((one) => one.name);
   if (unapplied.length > 0)
-    return { texts: new Map(), copies: new Map(), unapplied: unapplied.map((one) => one.name) };
+    return { texts: new Map(), copies: new Map(), unapplied, failsIfSkipped };
   return {
     texts: new Map(differing.map((one) => [one.name, one.text])),
     copies: new Map(
       replaced.map((one) => [`${basename(one.name)}.${versionOf(one.old)}`, one.old]),
     ),
-    unapplied: [],
+    unapplied,
+    failsIfSkipped,
   };
 }

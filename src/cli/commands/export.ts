@@ -41,7 +41,8 @@ A Prometheus rule file in which a rule was saved in the web UI is written to the
 
 alertmanager.yml has references to its secrets, and does not replace the routes of another cluster. A local file with changes
 that were never applied is kept. -only alertmanager lifts both protections, except that references work only in this cluster.
-A file from before the server's first apply or export is replaced. Replaced route files are copied to the folder .replaced.
+A file from another cluster, or from before the server's first apply or export, is replaced.
+Replaced route files are copied to the folder .replaced.
 
 To restore a deleted task:
   $ kapacitor export -backup kapacitor.backup -only tasks/cpu old
@@ -107,11 +108,10 @@ To restore a deleted task:
       writeCopies(directory, copies);
       writeFiles(directory, plan);
     }
-    if (unapplied.length > 0)
-      await printWarning(
-        environment,
-        `the routes are not exported, because changes in ${unapplied.join(", ")} were never applied to this server; compare with kapacitor diff, or replace them with -only alertmanager`,
-      );
+    const skipped =
+      unapplied.length > 0 &&
+      `the routes are not exported, because changes in ${unapplied.join(", ")} were never applied to this server; compare with kapacitor diff, or replace them with -only alertmanager`;
+    if (skipped && !routes?.failsIfSkipped) await printWarning(environment, skipped);
     const left = plan.left.filter(isSelected);
     const rules = plan.rules.filter(isSelected);
     const owners = backup === undefined && team === undefined ? await readOwners(api) : [];
@@ -124,6 +124,7 @@ To restore a deleted task:
       ...[...teams].sort().map((name) => `skipped team ${name}: export it with -team ${name}`),
       `${counted(actual.length + (routes ? 1 : 0), "definition")}, ${counted(written.length, "file")} written`,
     ]);
+    if (skipped && routes?.failsIfSkipped) throw new Error(skipped);
   },
 });
 

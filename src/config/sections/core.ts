@@ -58,7 +58,7 @@ export const alert = defineSection({
       doc: "Publish the alerts of a script that has no topic and no handlers to the topic `task.ID`, so that routes can get them.",
     }),
     "fail-skipped-routes": flag(false, {
-      doc: "Make `apply` fail when it skips routes that were exported from another cluster. Otherwise it fails only if this cluster has no routes of its own.",
+      doc: "Make `apply` and `export` fail whenever they skip the routes. Otherwise only `apply` fails, and only if this cluster has no routes of its own.",
     }),
     "hold-posted-alerts": duration(24 * HOUR, {
       doc: "How long the alerts of a Prometheus that has stopped posting keep firing past their `endsAt`. 0 resolves them at `endsAt`, as Alertmanager does.",

@@ -354,3 +354,37 @@ test("the versions of release 1.5.0 protect only the files that were modified af
   await expectCurrentExport(world);
   expect((await world.run("export DIR/git")).err).toContain("never applied");
 });
+
+test.each([
+  ["references to secrets", FILE.replace(/^templates.*\n/m, "")],
+  ["no secrets", secretless("older")],
+])("a fresh clone of another cluster's export with %s follows the routes", async (_, text) => {
+  await using former = DefinitionWorld.lone();
+  former.write({ "git/alertmanager.yml": text });
+  await former.run("apply DIR/git");
+  await former.run("export DIR/out");
+  const foreign = textOf(former, "out/alertmanager.yml").replace(/(?<=stored:|cluster )\w/g, "z");
+  await using world = await exported();
+  await applyOther(world);
+  writeAt(world, { "out/alertmanager.yml": foreign });
+  await expectCurrentExport(world);
+});
+
+test("an unapplied change in an exported file is kept", async () => {
+  await using world = await exported();
+  const edited = world.read().replace("#ops", "#oncall");
+  writeAt(world, { "out/alertmanager.yml": edited });
+  expect(await world.run("export DIR/out")).toMatchObject({ code: 0 });
+  expect(world.read()).toBe(edited);
+});
+
+test("with fail-skipped-routes, an export that skips the routes fails", async () => {
+  await using world = await exported();
+  world.services.transactions.services.failsSkippedRoutes = true;
+  writeAt(world, { "git/alertmanager.yml": UNAPPLIED });
+  expect(await world.run("export DIR/git")).toMatchObject({
+    code: 3,
+    err: expect.stringContaining("the routes are not exported"),
+  });
+  expect(textOf(world, "git/alertmanager.yml")).toBe(UNAPPLIED);
+});
