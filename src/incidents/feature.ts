@@ -16,7 +16,7 @@ export interface AlertFeature {
   readonly delivery: DeliveryReports;
   readonly acks: AckDefinitions;
   /** Finds and resolves firing alerts. */
-  readonly openAlerts: Pick<OpenAlerts, "of" | "whole" | "end" | "deletedState">;
+  readonly openAlerts: Pick<OpenAlerts, "isOver" | "of" | "whole" | "end" | "deletedState">;
   readonly orphans: Pick<OrphanedAlerts, "why" | "learn">;
   /** Creates and verifies acknowledgement links. */
   readonly ackLinks: Pick<AckLinks, "identityOf" | "open" | "urlOf">;

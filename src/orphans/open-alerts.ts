@@ -30,6 +30,8 @@ export interface OpenAlertsDeps {
    * True while `DeletedTasks` is responsible for sending this task's recoveries to its handlers.
    */
   readonly isDeleted: (task: string) => boolean;
+  /** This member's state of an alert, with the recovery that an escalation hides from people. */
+  readonly stateOf: (topic: string, id: string) => EventState | undefined;
   /** See `AlertService`. */
   readonly deleted: Pick<DeletedAlerts, "all" | "get">;
   readonly settled: () => Promise<void>;
@@ -57,6 +59,11 @@ export class OpenAlerts {
 
   deletedState(topic: string, id: string): EventState | undefined {
     return this.#deps.deleted.get(topic, id);
+  }
+
+  /** True if the alert has returned to OK, and is listed only because it still escalates. */
+  isOver({ topic, state }: OpenAlert): boolean {
+    return this.#deps.stateOf(topic, state.id)?.escalating !== undefined;
   }
 
   async all(): Promise<readonly OpenAlert[]> {

@@ -185,6 +185,7 @@ export function openTasks(
     clock,
     reads: delivery.topicReads,
     local: delivery.topics,
+    stateOf: (topic, id) => alerts.topics.event(topic, id),
     deleted: alerts.deleted,
     settled: () => alerts.settled(),
     isDeleted: (task) => tasks.get(task) === undefined,

@@ -20,11 +20,12 @@ export const resolutions = [
       const { force = false, user = "" } = call.body;
       const wanted = await selectAlerts(call.body, services);
       await orphans.learn(wanted);
-      const canResolve = (alert: OpenAlert): boolean => force || orphans.why(alert) !== "";
+      const canResolve = (alert: OpenAlert): boolean =>
+        force || openAlerts.isOver(alert) || orphans.why(alert) !== "";
       // A changed task may also have newer alerts. Leave those for the task to resolve.
       const resolvable = call.body.task === undefined ? [] : wanted.filter(canResolve);
       const alerts = resolvable.length > 0 ? resolvable : wanted;
-      for (const alert of alerts) rejectIfTaskRuns(alert, force, services);
+      for (const alert of alerts) if (!canResolve(alert)) rejectIfTaskRuns(alert);
       const who = settings.authEnabled ? authorOf(call.user, services) : user;
       await openAlerts.end(alerts, `${who || "Someone"} resolved this alert manually.`);
       const ended = alerts.map(({ topic, state }) => ({ topic, event: state.id }));
@@ -56,9 +57,9 @@ async function selectAlerts(
   );
 }
 
-function rejectIfTaskRuns(alert: OpenAlert, force: boolean, { orphans }: Uses): void {
+function rejectIfTaskRuns(alert: OpenAlert): void {
   const { id, task = "" } = alert.state;
-  if (force || task === "" || orphans.why(alert) !== "") return;
+  if (task === "") return;
   const why = `task ${task} is running and will resolve event ${JSON.stringify(id)} itself`;
   const how = "use force to resolve it now, but it fires again if its condition still holds";
   throw new ApiError(409, `${why}; ${how}`);

@@ -23,6 +23,7 @@ export function openAlertsOf(
       clock,
       reads: readsOf(topics),
       local: topics,
+      stateOf: (topic, id) => topics.event(topic, id),
       deleted: { all: () => [], get: () => undefined },
       publish,
       settled: async () => {},

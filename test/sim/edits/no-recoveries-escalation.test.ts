@@ -2,7 +2,9 @@
 
 import { describe, expect, test } from "bun:test";
 import { CRITICAL, INFO, OK } from "#alert/level.ts";
+import { resolutions } from "#http/resources/resolutions.ts";
 import { repeats } from "#test/support/tier.ts";
+import { DBRP } from "../histories/definitions.ts";
 import { serverOf } from "../histories/sim-cluster.ts";
 import { hook, ROUTES, Site } from "./site.ts";
 
@@ -36,6 +38,17 @@ const wait = (site: Site, minutes: number) => site.feed(minutes * 60, 30);
 const shown = (site: Site) =>
   site.sim.ready().map((one) => serverOf(one).alerts.topics.shown.event("web", "a")?.level);
 const acknowledge = (site: Site) => site.call(({ cluster }) => cluster.acks.take(ALERT, DRAFT));
+
+/** Returns the response of `POST /alerts/ends`, or its error. */
+const end = (site: Site) =>
+  site.call(({ cluster, tasks }) =>
+    resolutions[0]
+      .handler(
+        { body: { alerts: [{ topic: "web", event: "a" }] } },
+        { ...cluster, ...tasks, settings: {} },
+      )
+      .catch(({ message }) => message),
+  );
 
 describe.each(repeats([1, 3]))("on %i members", (members) => {
   test.each([4, 0.001])("an event of %p s escalates on time, without reminders", (seconds) => {
@@ -131,6 +144,30 @@ describe.each(repeats([1, 3]))("on %i members", (members) => {
     expect(site.histories()["plain"]).toBe("+++");
   });
 
+  test("an event that is reassigned fires until somebody acknowledges it", () => {
+    const site = open(members);
+    spike(site);
+    wait(site, 1);
+    site.call(({ cluster }) => cluster.acks.reassign(ALERT, "plain", DRAFT));
+    wait(site, 7);
+    expect(shown(site)).toEqual(Array(members).fill(CRITICAL));
+    expect(site.histories()).toEqual({ ...FIRST, plain: "++" });
+    expect(acknowledge(site).kind).toBe("done");
+  });
+
+  test("an event is ended without force only once it is over", () => {
+    const site = open(members);
+    site.codes["a"] = 1;
+    site.feed(4, 4);
+    expect(end(site)).toContain("will resolve");
+    site.recover();
+    wait(site, 1);
+    expect(end(site)).toEqual({ ended: [{ topic: "web", event: "a" }] });
+    wait(site, 11);
+    expect(shown(site)).toEqual(Array(members).fill(OK));
+    expect(site.histories()).toEqual(FIRST);
+  });
+
   test("a script's own handler escalates, and is stopped in the named topic", () => {
     const site = open(members, `${SCRIPT.replace("'web'", "'task.own'")}.hook('own').after(1m)`);
     site.routes("route: {receiver: none}\nreceivers: [{name: none}]");
@@ -210,4 +247,39 @@ test("an event that no handler escalates resolves at once", () => {
   wait(site, 2);
   expect(site.histories()).toEqual({ route: "+", again: "+" });
   expect(site.call(async ({ alerts }) => alerts.topics.shown.get("task.other")?.level)).toBe(OK);
+});
+
+test("an event that matches no escalating handler resolves at once", () => {
+  const site = open(1, SCRIPT.replace("'web'", "'task.other'"));
+  site.routes(ROUTES.replace(", rota_configs: [{rota: routed}]", ""));
+  const late = hook("late", { after: "1m", match: `"host" == 'b'` });
+  site.call(({ tasks }) =>
+    tasks.handlers.create({ id: "late", topic: "task.other", ...late }, true),
+  );
+  spike(site);
+  wait(site, 2);
+  expect(site.histories()).toEqual({ route: "+" });
+  expect(site.call(async ({ alerts }) => alerts.topics.shown.get("task.other")?.level)).toBe(OK);
+});
+
+test("an event whose recovery arrives during an inhibition does not escalate afterwards", () => {
+  const onlyA = SCRIPT.replace(".groupBy", `.where(lambda: "host" == 'a')$&`);
+  const site = open(1, `${onlyA}.category('app')`);
+  const script = `stream|from().measurement('m').where(lambda: "host" == 'b')
+    |alert().crit(lambda: "code" > 0).inhibit('app').topic('quiet')`;
+  site.createTask({ id: "outage", script });
+  for (const codes of [{ a: 1 }, { b: 1 }]) {
+    site.codes = codes;
+    site.feed(4, 4);
+  }
+  // Only a point of the backlog after a restart can resolve an alert that is inhibited now.
+  const ms = Math.floor(site.call(async ({ clock }) => clock.now().ms)) - 6_000;
+  site.restart();
+  const body = Buffer.from(`m,host=a,result=timeout code=0 ${ms}`);
+  site.call(async ({ engine }) => void engine.write({ ...DBRP, precision: "ms", body }));
+  site.feed(4, 4);
+  site.recover();
+  wait(site, 11);
+  expect(site.histories()).toEqual(FIRST);
+  expect(shown(site)).toEqual([OK]);
 });
