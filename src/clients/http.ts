@@ -16,12 +16,22 @@ export type RedirectPolicy =
   | "follow"
   /** Repeats the request after 301, 307 and 308. A 302 or 303 usually leads to a login page. */
   | "keep-body"
-  /** Repeats the request after every redirect. */
-  | "same-method"
-  /** Like `same-method`, but fails if one leads to another host. */
+  /** Like `keep-body`, but fetches the target of a 302 or 303 with GET, as Alertmanager does. */
+  | "see-other"
+  /** Repeats the request after every redirect, and fails if one leads to another host. */
   | "same-host";
 
 const MOVED = [301, 307, 308];
+
+/** True if a redirect with this status is followed with a GET, or not at all. */
+export function dropsBody(status: number): boolean {
+  return status === 302 || status === 303;
+}
+
+/** How many requests the runtime sends at once. It reads the variable only at startup. */
+export function runtimeRequestsMax(env: Readonly<Record<string, string | undefined>>): number {
+  return Number(env["BUN_CONFIG_MAX_HTTP_REQUESTS"]) || 256;
+}
 
 /** How to reach a URL. */
 export interface HttpRoute {
@@ -43,8 +53,8 @@ export interface HttpOptions {
   readonly unix?: string | undefined;
   /** Called for each URL before it is requested. Without a proxy, the environment chooses one. */
   readonly route?: ((url: string) => HttpRoute | Promise<HttpRoute>) | undefined;
-  /** Called before a redirect is followed, except with the policy `follow`. */
-  readonly onRedirect?: ((status: number, target: URL) => void) | undefined;
+  /** If it returns false, the redirect is the response. The policy `follow` does not call it. */
+  readonly onRedirect?: ((status: number, from: URL, target: URL) => boolean) | undefined;
 }
 
 /** The message does not contain a URL. */
@@ -57,8 +67,7 @@ export async function httpRequest(address: string, options: HttpOptions): Promis
   const { redirect: policy, signal = null, tls, unix, route } = options;
   const redirect = policy === "follow" || policy === "error" ? policy : "manual";
   let url = address;
-  const { method = "GET", body = null } = options;
-  let { headers = {} } = options;
+  let { headers = {}, method = "GET", body = null } = options;
   for (let hops = 0; hops <= REDIRECTS_MAX; hops++) {
     const target: HttpRoute = route === undefined ? { url } : await route(url);
     const sent = target.headers === undefined ? headers : { ...headers, ...target.headers };
@@ -71,12 +80,13 @@ export async function httpRequest(address: string, options: HttpOptions): Promis
     const response = await fetch(target.url, init);
     const next = redirectTarget(response, url, policy);
     if (next === undefined) return response;
+    const from = new URL(url);
+    if (options.onRedirect?.(response.status, from, next) === false) return response;
     await response.body?.cancel();
-    const { host, origin } = new URL(url);
-    if (policy === "same-host" && next.host !== host)
+    if (policy === "same-host" && next.host !== from.host)
       throw new RedirectError("redirected to another host");
-    if (next.origin !== origin) headers = withoutCredentials(headers);
-    options.onRedirect?.(response.status, next);
+    if (next.origin !== from.origin) headers = withoutCredentials(headers);
+    if (policy === "see-other" && dropsBody(response.status)) [method, body] = ["GET", null];
     url = next.href;
   }
   throw new RedirectError(`more than ${REDIRECTS_MAX} redirects`);
@@ -87,8 +97,8 @@ function redirectTarget(response: Response, from: string, policy: RedirectPolicy
   if (status < 300 || status >= 400) return undefined;
   const isFollowed =
     policy === "same-host" ||
-    policy === "same-method" ||
-    (policy === "keep-body" && MOVED.includes(status));
+    ((policy === "keep-body" || policy === "see-other") && MOVED.includes(status)) ||
+    (policy === "see-other" && dropsBody(status));
   const location = isFollowed ? response.headers.get("Location") : null;
   const next = location === null ? null : URL.parse(location, from);
   return next?.protocol === "http:" || next?.protocol === "https:" ? next : undefined;

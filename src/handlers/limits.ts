@@ -69,22 +69,17 @@ export const FOLLOW_UP_BACKOFF_MAX_MS = 300_000;
 export const MAILS_REMEMBERED_MAX = 1_000;
 
 /**
- * Concurrent requests of all handlers. The runtime allows 256, and InfluxDB, scraping and discovery
- * need some of them.
+ * Concurrent requests of all handlers, and to one origin, besides the first of each receiver. One
+ * origin gets at most half of the total. See `http/request-gate.ts`.
  */
-export const REQUESTS_MAX = 192;
+export const REQUESTS_MAX = 512;
+export const ORIGIN_REQUESTS_MAX = 128;
 
 /** Concurrent requests to one receiver. It equals the concurrency of one handler. */
 export const RECEIVER_REQUESTS_MAX = 64;
-/**
- * The lower limit per receiver once half of all slots are in use, so that several hung receivers
- * cannot block the rest.
- */
-export const RECEIVER_REQUESTS_SHARE = 8;
 
-/** How long the target of a 302 or 303 is waited for, and how much is searched for a sign-in form. */
-export const RESULT_PAGE_MS_MAX = 10_000;
-export const RESULT_PAGE_BYTES_MAX = 131_072;
+/** How long a request to a replica may take. It continues after another replica has accepted it. */
+export const REPLICA_MS_MAX = 30_000;
 
 /** The size of the cache of parsed URLs. */
 export const URLS_KEPT_MAX = 256;

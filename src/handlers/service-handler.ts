@@ -16,6 +16,7 @@ import { type FollowUps, mapFollowUps } from "./http/follow-ups.ts";
 import type { ResponseRules } from "./http/http-outcome.ts";
 import type { HttpRequest } from "./http/http-request.ts";
 import { JSON_HEADERS, sendHttp, sendInOrder } from "./http/http-sender.ts";
+import { Replicas } from "./http/replicas.ts";
 import type { ReceiverResponse } from "./http/response.ts";
 import { SHORT_TEXT_MAX } from "./limits.ts";
 import { rejectingTemplateErrors } from "./options/option-template.ts";
@@ -127,6 +128,7 @@ export function serviceHandler<P extends TProperties>(
   buildRequest: BuildRequest<P>,
 ): Handler {
   const receiver = accountOf(services, kind);
+  const replicas = kind.contract.isReplicated && new Replicas(services.clock);
   const send = async (
     section: SectionReader,
     delivery: Delivery,
@@ -139,17 +141,23 @@ export function serviceHandler<P extends TProperties>(
       return buildRequest({ ...options, delivery: version, event, message, section, chart });
     };
     const built = build(withMessage(delivery));
-    const sendOne = (request: ServiceRequest): Promise<Outcome> =>
+    const sendOne = (request: ServiceRequest, limited = signal): Promise<Outcome> =>
       sendHttp(
         services,
-        { ...requestOf(kind.contract, section, request), receiver: receiver() },
-        signal,
+        {
+          ...requestOf(kind.contract, section, request),
+          receiver: replicas ? request.url : receiver(),
+        },
+        limited,
         delivery.onOmitted,
       );
     if (isList(built)) {
-      return kind.contract.isReplicated
-        ? bestOutcome(await Promise.all(built.map(sendOne)))
-        : sendInOrder(built, sendOne, delivery);
+      if (!replicas) return sendInOrder(built, sendOne, delivery);
+      const requests = built.map((request) => ({
+        key: `${request.url} ${delivery.event.id}`,
+        send: (limited: AbortSignal) => sendOne(request, limited),
+      }));
+      return replicas.send(requests, signal);
     }
     if ("kind" in built) return built;
     const fallback = (response: ReceiverResponse): ServiceRequest | undefined =>
@@ -209,13 +217,6 @@ function shortened(delivery: Delivery): Delivery {
 
 function isList<T>(value: T | readonly T[]): value is readonly T[] {
   return Array.isArray(value);
-}
-
-/** Prefers a success, then a retryable failure. */
-function bestOutcome(outcomes: readonly Outcome[]): Outcome {
-  const [first = NOT_ENABLED] = outcomes;
-  const sent = outcomes.find(({ kind }) => kind === "sent");
-  return sent ?? outcomes.find(({ kind }) => kind !== "rejected") ?? first;
 }
 
 export function requestOf(

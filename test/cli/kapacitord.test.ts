@@ -7,7 +7,6 @@ import { join } from "node:path";
 import { runKapacitord } from "#cli/kapacitord.ts";
 import {
   environmentToRestartWith,
-  isService,
   namesInheritedFile,
   RUNTIME_ENVIRONMENT,
   removeRuntimeVariables,
@@ -65,15 +64,6 @@ describe("runtime options", () => {
   const [name = ""] = Object.keys(RUNTIME_ENVIRONMENT);
 
   test.each([
-    ["by hand", {}, 4711, 4000, false],
-    ["by systemd", { INVOCATION_ID: "1" }, 4711, 4000, true],
-    ["by another init", {}, 4711, 1, true],
-    ["in a container", {}, 1, 0, true],
-  ])("started %s", (_how, env, pid, ppid, service) =>
-    expect(isService({ env, pid, ppid })).toBe(service),
-  );
-
-  test.each([
     [["-config", "/dev/fd/63"], {}, true],
     [["-config=/proc/self/fd/3"], {}, true],
     [[], { KAPACITOR_CONFIG_PATH: "/dev/fd/11" }, true],
@@ -92,10 +82,10 @@ describe("runtime options", () => {
     expect(environmentToRestartWith({ ...bare, [name]: "7" })?.[name]).toBe("7");
   });
 
-  test("child processes do not inherit them", () => {
+  test("child processes inherit only the limit of requests", () => {
     const environment = { ...bare, ...RUNTIME_ENVIRONMENT, [name]: "7" };
     removeRuntimeVariables(environment);
-    expect(environment).toEqual({ ...bare, [name]: "7" });
+    expect(environment).toEqual({ ...bare, [name]: "7", BUN_CONFIG_MAX_HTTP_REQUESTS: "65535" });
   });
 
   test.each([

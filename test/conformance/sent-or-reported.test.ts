@@ -110,8 +110,7 @@ for (const one of HTTP_KINDS) {
     }
 
     test("a redirect keeps the message or loses it aloud", async () => {
-      // An arbitrary webhook may process a request and respond with 303. See `redirects.test.ts`.
-      for (const status of [301, 302, ...(one.kind === "post" ? [] : [303]), 307, 308]) {
+      for (const status of [301, 302, 303, 307, 308]) {
         receiver.received.length = 0;
         const { handler, told } = against(one, ({ path, method }) => {
           if (method !== "POST") return new Response("ok");

@@ -172,7 +172,7 @@ describe("http_config", () => {
     async (status) => {
       http.answer = ({ path }) =>
         path === "/" ? Response.redirect(`${http.url}/result`, status) : new Response("");
-      expect(await notify(hook({}))).toEqual(SENT);
+      expect(await notify(hook({}))).toEqual({ ...SENT, note: `redirected to ${http.url}/result` });
       expect(http.received.map(({ method, body }) => [method, body !== ""])).toEqual([
         ["POST", true],
         ["GET", false],
@@ -183,7 +183,7 @@ describe("http_config", () => {
   test("follow_redirects", async () => {
     http.answer = ({ path }) =>
       path === "/" ? Response.redirect(`${http.url}/new`, 307) : new Response("");
-    expect(await notify(hook({}))).toEqual(SENT);
+    expect(await notify(hook({}))).toEqual({ ...SENT, note: `redirected to ${http.url}/new` });
     expect((await notify(hook({ follow_redirects: false }))).kind).toBe("rejected");
     expect(http.received.map(({ path }) => path)).toEqual(["/", "/new", "/"]);
   });

@@ -82,6 +82,7 @@ describe("redirects", () => {
     receiver.answer = ({ path }) => (path === "/a" ? to("/b", status) : new Response("ok"));
     expect(await post(`${receiver.url}/a`, "10.0.0.0/8", { Authorization: "tok en1" })).toEqual({
       kind: "sent",
+      note: `redirected to ${receiver.url}/b`,
     });
     const last = receiver.received[1];
     expect([last?.method, last?.path]).toEqual(["POST", "/b"]);
@@ -89,26 +90,12 @@ describe("redirects", () => {
     expect(last?.body).toContain('"level":"CRITICAL"');
   });
 
-  test("302, which would drop the body, is a failure", async () => {
-    receiver.answer = ({ path }) => (path === "/a" ? to("/b?t=1", 302) : new Response("login"));
+  test.each([302, 303])("%d, which would drop the body, is a failure", async (status) => {
+    receiver.answer = ({ path }) => (path === "/a" ? to("/b?t=1", status) : new Response("login"));
     const outcome = await post(`${receiver.url}/a`, "10.0.0.0/8");
-    const error = `post answered with status 302, a redirect to ${receiver.url}/b that would lose the message`;
+    const error = `post answered with status ${status}, a redirect to /b that would lose the message`;
     expect(outcome).toEqual({ kind: "rejected", error });
-    expect(receiver.received.map(({ method }) => method)).toEqual(["POST", "GET"]);
-  });
-
-  test("a result at a blocked address is not fetched", async () => {
-    const result = new HttpReceiver();
-    try {
-      receiver.answer = () => to(result.url, 302);
-      let checks = 0;
-      const guarded = { ...services(), isBlocked: () => checks++ > 0 };
-      const outcome = await send(open("post", { url: `${receiver.url}/a` }, guarded));
-      expect(outcome).toEqual({ kind: "rejected", error: "post: address 127.0.0.1 is blocked" });
-      expect(result.received).toEqual([]);
-    } finally {
-      result.close();
-    }
+    expect(receiver.received.length).toBe(1);
   });
 
   test("to a blocked address are not followed", async () => {

@@ -1,7 +1,7 @@
 /** A redirect to a sign-in is a failure, and one to the result of the request is a delivery. */
 
 import { afterEach, beforeEach, describe, expect, test } from "bun:test";
-import { isMoved, isSignInPage, isSignInUrl } from "#handlers/http/redirects.ts";
+import { isSignInPage, leadsToSignIn } from "#handlers/http/redirects.ts";
 import { shownUrl } from "#handlers/options/secrets.ts";
 import { fileOf, group, openFirst } from "../alertmanager/receiver-support.ts";
 import { HttpReceiver, open, send, services } from "./support.ts";
@@ -17,12 +17,10 @@ const page = (html) => new Response(html, { headers: { "Content-Type": "text/htm
 const FORM = `<form><input name=p type="password"></form>`;
 const THANKS = `<html><title>Login failures - created</title><a href="/login">Sign in</a></html>`;
 
-const webhook = (url, headers = {}) => {
-  const values = Object.entries(headers).map(([name, value]) => [name, { secrets: [value] }]);
-  const http_config = { http_headers: Object.fromEntries(values) };
-  return openFirst(fileOf("webhook", { url, http_config }), services());
-};
-const post = (url, headers = {}) => open("post", { url, headers }, services());
+const webhook = (url, http_config = {}) =>
+  openFirst(fileOf("webhook", { url, http_config }), services());
+const post = (url) => open("post", { url }, services());
+const requests = () => http.received.map(({ method, path }) => `${method} ${path}`);
 
 /** Posts to `/hook`, which redirects to `location`. `target` responds to all other paths. */
 function notify(handlerOf, status, location, target) {
@@ -31,16 +29,13 @@ function notify(handlerOf, status, location, target) {
   return send(handlerOf(`${http.url}/hook`), { groupNotification: group() });
 }
 
-describe.each([
-  ["a route's webhook", webhook],
-  ["a post handler", post],
-])("%s", (_, handlerOf) => {
+describe("a route's webhook", () => {
   test.each([301, 302, 303, 307, 308])("a %i to a sign-in page is a failure", async (status) => {
     for (const [location, html] of [
       ["/users/sign_in", "<div id=app></div>"],
       ["/portal", FORM],
     ]) {
-      expect(await notify(handlerOf, status, location, () => page(html))).toEqual({
+      expect(await notify(webhook, status, location, () => page(html))).toEqual({
         kind: "rejected",
         error: expect.stringMatching(
           new RegExp(`${status}, a redirect to .*${location}, .* sign-in`),
@@ -49,66 +44,84 @@ describe.each([
     }
   });
 
-  test.each([
-    [302, "rejected"],
-    [303, "failed"],
-  ])("a %i whose target redirects to a sign-in is %s", async (status, kind) => {
-    const target = ({ path }) => (path === "/gate" ? redirect(302, "/sso/start") : page("..."));
-    expect((await notify(handlerOf, status, "/gate", target)).kind).toBe(kind);
+  test("a sign-in is recognized after a move, and is not fetched", async () => {
+    const outcome = await notify(webhook, 308, "/new", () => redirect(302, "/gate?rd=%2Fnew"));
+    expect(outcome.kind).toBe("rejected");
+    expect(requests()).toEqual(["POST /hook", "POST /new"]);
   });
 
-  test.each([
-    [302, "JSON", () => Response.json({ ok: true })],
-    [303, "a page", () => page(THANKS)],
-    [303, "missing", () => new Response("", { status: 404 })],
-    [303, "broken", () => new Response("", { status: 500 })],
-    [303, "a loop", () => redirect(302, "/done")],
-  ])("a %i to a result that is %s is a delivery", async (status, _what, target) => {
-    expect(await notify(handlerOf, status, "/done", target)).toEqual({ kind: "sent" });
-    expect(http.received.filter(({ method }) => method === "POST")).toHaveLength(1);
+  describe.each([302, 303])("after a %i", (status) => {
+    const ticket = ({ path }) => (path === "/login" ? page(FORM) : redirect(302, "/login"));
+    test.each([
+      ["JSON", "/done", () => Response.json({ ok: true })],
+      ["a page with a link to the sign-in", "/done", () => page(THANKS)],
+      ["a page with a login box", "/done", () => page(`<title>Thanks</title>${FORM}Created`)],
+      ["an issue of the project auth", "/projects/auth/issues/6", () => page("Issue 6")],
+      ["a ticket that needs a sign-in", "/tickets/1", ticket],
+    ])("%s is a delivery, with a note for the trace", async (_what, location, target) => {
+      expect(await notify(webhook, status, `${location}?key=sesame`, target)).toEqual({
+        kind: "sent",
+        note: `redirected to ${http.url}${location}`,
+      });
+      expect(requests().filter((one) => /^POST|hook/.test(one))).toEqual(["POST /hook"]);
+    });
+
+    test.each([
+      [401, "rejected"],
+      [403, "rejected"],
+      [404, "rejected"],
+      [503, "retry"],
+    ])("a target with status %i is a failure", async (last, kind) => {
+      const target = () => new Response("", { status: last });
+      const { error, ...outcome } = await notify(webhook, status, "/new", target);
+      expect(outcome).toEqual({ kind });
+      expect(error).toContain(`${last}`);
+      expect(error).toEndWith(`(redirected to ${http.url}/new)`);
+    });
+
+    test("a redirect loop is retried", async () => {
+      expect((await notify(webhook, status, "/a", () => redirect(302, "/a"))).kind).toBe("retry");
+    });
   });
 
-  test.each([
-    [405, "rejected"],
-    [503, "retry"],
-  ])("a 302 to a target with status %i is a failure", async (status, kind) => {
-    const outcome = await notify(handlerOf, 302, "/new", () => new Response("", { status }));
-    expect(outcome).toEqual({ kind, error: expect.stringContaining(`with status ${status}`) });
-  });
-
-  test("a 302 to another spelling of the address is a failure", async () => {
-    const outcome = await notify(handlerOf, 302, "/hook/", () => new Response("ok"));
+  test("a 302 to the same address with HTTPS is a failure", async () => {
+    const outcome = await notify(webhook, 302, `${http.url.replace("http", "https")}/hook`, page);
     expect(outcome).toEqual({ kind: "rejected", error: expect.stringContaining("would lose") });
   });
 
   test("a receiver that has moved to a path like a sign-in's gets the message", async () => {
-    const outcome = await notify(handlerOf, 308, "/auth/hook", () => new Response("ok"));
-    expect(outcome).toEqual({ kind: "sent" });
-    expect(http.received.map(({ method }) => method)).toEqual(["POST", "POST"]);
+    expect((await notify(webhook, 308, "/v2/login", () => new Response("ok"))).kind).toBe("sent");
+    expect(requests()).toEqual(["POST /hook", "POST /v2/login"]);
   });
 
   test("the error shows no secret of the target", async () => {
-    const location = `${http.url.replace("//", "//me:hunter@")}/login/a1b2c3d4;s=abc?key=sesame`;
-    const { error } = await notify(handlerOf, 302, location, () => page(FORM));
-    expect(error).toEndWith(`redirect to ${http.url}/login/***, which is a sign-in page`);
+    const location = `${http.url.replace("//", "//me:hunter@")}/a1b2c3d4/login;s=abc?key=sesame`;
+    const { error } = await notify(webhook, 302, location, () => page(FORM));
+    expect(error).toContain(`redirect to ${http.url}/***/login, which is a sign-in`);
   });
 
-  test("a result on another host gets no credentials", async () => {
+  test("a result on another host gets no Authorization header", async () => {
     const other = new HttpReceiver();
     try {
-      const withKey = (url) => handlerOf(url, { "X-Api-Key": "sesame" });
-      expect((await notify(withKey, 303, `${other.url}/done`, page)).kind).toBe("sent");
-      const keys = [...http.received, ...other.received].map(({ headers }) => headers["x-api-key"]);
-      expect(keys).toEqual(["sesame", undefined]);
+      const withToken = (url) => webhook(url, { bearer_token: "sesame" });
+      expect((await notify(withToken, 303, `${other.url}/done`, page)).kind).toBe("sent");
+      const sent = [...http.received, ...other.received].map((one) => one.headers.authorization);
+      expect(sent).toEqual(["Bearer sesame", undefined]);
     } finally {
       other.close();
     }
   });
 });
 
-test("a 302 to an ordinary page is a delivery for a route, and a failure for post", async () => {
-  expect((await notify(webhook, 302, "/done", () => page(THANKS))).kind).toBe("sent");
-  expect((await notify(post, 302, "/done", () => page(THANKS))).kind).toBe("rejected");
+describe.each([
+  ["a post handler", post],
+  ["a webhook with follow_redirects: false", (url) => webhook(url, { follow_redirects: false })],
+])("%s", (_, handlerOf) => {
+  test.each([302, 303])("a %i is a failure, whatever its target", async (status) => {
+    const outcome = await notify(handlerOf, status, "/done", () => Response.json({ ok: true }));
+    expect(outcome).toEqual({ kind: "rejected", error: expect.stringContaining("would lose") });
+    expect(requests()).toEqual(["POST /hook"]);
+  });
 });
 
 test("another integration's redirect to a sign-in is a failure, whatever it responds", async () => {
@@ -116,37 +129,54 @@ test("another integration's redirect to a sign-in is a failure, whatever it resp
   expect((await notify(slack, 302, "/login", () => new Response("ok"))).kind).toBe("rejected");
 });
 
-const FROM = new URL("http://hooks.test/auth/pager");
+const isSignIn = (target, from = "http://hooks.test/auth/pager") =>
+  leadsToSignIn({ status: 302, from: new URL(from), target: new URL(target, from) });
 
 test.each([
-  ["/oauth2/start", true],
-  ["/Login.aspx", true],
-  ["https://accounts.example.test/", true],
-  ["/gate?next=%2Fauth%2Fpager", true],
-  ["https://id.test/a?client_id=1&redirect_uri=x", true],
-  ["/auth/done", false],
-  ["/tickets/login-failures", false],
-  ["/authors/7?next=/tickets", false],
-])("%s is the address of a sign-in: %p", (target, expected) => {
-  expect(isSignInUrl(FROM, new URL(target, FROM))).toBe(expected);
-});
+  ["oauth2-proxy", "/oauth2/start"],
+  ["Authelia", "https://id.test/?rd=https%3A%2F%2Fpublic.test%2Fa&rm=POST"],
+  ["authentik's outpost", "/outpost.goauthentik.io/start?rd=%2F"],
+  ["authentik", "/if/flow/default-authentication-flow/?next=%2F"],
+  ["Cloudflare Access", "https://team.test/cdn-cgi/access/login/hooks.test?kid=1"],
+  ["Google IAP and AWS ALB", "https://id.test/a?client_id=1&redirect_uri=x"],
+  ["Pomerium", "https://id.test/.pomerium/sign_in?pomerium_expiry=1"],
+  ["Django", "/accounts/login/"],
+  ["Rails", "/session/new"],
+  ["Grafana", "/grafana/login"],
+  ["SAML", "https://id.test/app/1?SAMLRequest=a"],
+  ["ASP.NET", "/Login.aspx"],
+  ["a German site", "/anmeldung"],
+  ["a gateway with a return address", "/gate?next=%2Fauth%2Fpager"],
+])("the sign-in of %s is recognized", (_, target) => expect(isSignIn(target)).toBe(true));
+
+test.each(
+  [
+    ["/auth/done"],
+    ["/projects/auth"],
+    ["/projects/login/issues"],
+    ["/tickets/login-failures"],
+    ["/authors/7?next=/tickets"],
+    ["/orders/7?client_id=1"],
+    ["https://accounts.test/tickets/1"],
+    ["/tickets/1?next=/", "http://hooks.test/"],
+    ["/hooks/login?saved=1", "http://hooks.test/hooks/login"],
+    ["/maintenance", "http://hooks.test/maintenance/new"],
+  ].map(([target, from]) => ({ target, from })),
+)("$target is no sign-in", ({ target, from }) => expect(isSignIn(target, from)).toBe(false));
+
+test.each(["/", "/login-alerts", "/hooks/login"])("/login/ is a sign-in for %s", (path) =>
+  expect(isSignIn("/login/", `http://hooks.test${path}`)).toBe(true),
+);
 
 test.each([
   ["<title>Sign in to your account</title>", true],
   ["<TITLE>\n Wiki | Log In\n</TITLE>", true],
+  ["<title>Wiki</title><h1>Sign in</h1>", true],
   ["<input type=password>", true],
+  ["<title>Sign in to checkout fails - Tickets</title>", false],
   [THANKS, false],
 ])("%j is a sign-in page: %p", (html, expected) => {
   expect(isSignInPage(html)).toBe(expected);
-});
-
-test.each([
-  ["https://hooks.test/auth/pager", true],
-  ["http://new.test/auth/pager", true],
-  ["/auth/pager?saved=1", false],
-  ["/auth/pager/17", false],
-])("%s is the same webhook at another address: %p", (target, expected) => {
-  expect(isMoved(FROM, new URL(target, FROM))).toBe(expected);
 });
 
 test("a relative target is shown without its query", () => {

@@ -4,18 +4,20 @@ import { describe, expect, test } from "bun:test";
 import { SENT } from "#alert/outcome.ts";
 import { sendHttp } from "#handlers/http/http-sender.ts";
 import { RequestGate } from "#handlers/http/request-gate.ts";
-import { RECEIVER_REQUESTS_MAX } from "#handlers/limits.ts";
+import { ORIGIN_REQUESTS_MAX, RECEIVER_REQUESTS_MAX, REQUESTS_MAX } from "#handlers/limits.ts";
 import fc from "#test/support/fc.ts";
 import { HttpReceiver, services } from "./support.ts";
 
 const open = new AbortController().signal;
+
+const keyOf = (name, origin = name) => ({ origin, name });
 
 async function turns(): Promise<void> {
   for (let i = 0; i < 5; i++) await Promise.resolve();
 }
 
 async function enter(gate: RequestGate, name: string, signal = open): Promise<void> {
-  await gate.acquire(name, signal);
+  await gate.acquire(keyOf(name), signal);
 }
 
 /** Acquires a slot and returns whether that happened immediately. */
@@ -33,70 +35,56 @@ async function tryEnter(gate: RequestGate, name: string, signal = open) {
   return state;
 }
 
-describe("a limit of 4 slots, 2 per receiver", () => {
+describe("a limit of 2 requests per receiver", () => {
   test("a hung receiver fills its share and no more", async () => {
-    const gate = new RequestGate(4, 2);
+    const gate = new RequestGate({ receiver: 2 });
     const hung = [];
     for (let i = 0; i < 4; i++) hung.push(await tryEnter(gate, "hung"));
     expect(hung.map(({ entered }) => entered)).toEqual([true, true, false, false]);
     expect((await tryEnter(gate, "other")).entered).toBe(true);
-    expect(gate.counts).toEqual({ active: 3, waiting: 2, receivers: 2 });
+    expect(gate.counts).toEqual({ active: 3, waiting: 2, origins: 2 });
   });
 
   test("slots are granted in order, round-robin across receivers", async () => {
-    const gate = new RequestGate(2, 2);
-    await tryEnter(gate, "a");
-    await tryEnter(gate, "a");
-    const a = [await tryEnter(gate, "a"), await tryEnter(gate, "a")];
-    const b = await tryEnter(gate, "b");
-    const entered = () => [...a, b].map((one) => one.entered);
-    gate.release("a");
-    await turns();
-    expect(entered()).toEqual([true, false, false]);
-    gate.release("a");
-    await turns();
-    expect(entered()).toEqual([true, false, true]);
-    gate.release("b");
-    await turns();
-    expect(entered()).toEqual([true, true, true]);
+    const gate = new RequestGate({ total: 1, receiver: 2 });
+    for (const name of "aab") await tryEnter(gate, name);
+    const waiters = [
+      await tryEnter(gate, "a"),
+      await tryEnter(gate, "a"),
+      await tryEnter(gate, "b"),
+    ];
+    const entered = () => waiters.map((one) => one.entered);
+    for (const [name, expected] of [
+      ["a", [true, false, false]],
+      ["a", [true, false, true]],
+      ["b", [true, true, true]],
+    ]) {
+      gate.release(keyOf(name));
+      await turns();
+      expect(entered()).toEqual(expected);
+    }
   });
 
   test("a waiter that times out is removed", async () => {
-    const gate = new RequestGate(1, 1);
+    const gate = new RequestGate({ receiver: 1 });
     await tryEnter(gate, "a");
     const abort = new AbortController();
-    const late = await tryEnter(gate, "b", abort.signal);
+    const late = await tryEnter(gate, "a", abort.signal);
     abort.abort(new Error("no answer within 30s"));
     await turns();
     expect(late).toEqual({ entered: false, refused: "no answer within 30s" });
-    expect(gate.counts).toEqual({ active: 1, waiting: 0, receivers: 1 });
-    gate.release("a");
-    expect(gate.counts).toEqual({ active: 0, waiting: 0, receivers: 0 });
+    expect(gate.counts).toEqual({ active: 1, waiting: 0, origins: 1 });
+    gate.release(keyOf("a"));
+    expect(gate.counts).toEqual({ active: 0, waiting: 0, origins: 0 });
     expect((await tryEnter(gate, "a", abort.signal)).refused).toBe("no answer within 30s");
   });
 });
 
-test("a receiver may exceed its share while half of the slots are free", async () => {
-  const gate = new RequestGate(8, 6, 1);
-  const first = [];
-  for (let i = 0; i < 5; i++) first.push(await tryEnter(gate, "first"));
-  expect(first.map(({ entered }) => entered)).toEqual([true, true, true, true, false]);
-  const second = [await tryEnter(gate, "second"), await tryEnter(gate, "second")];
-  expect(second.map(({ entered }) => entered)).toEqual([true, false]);
-  gate.release("second");
-  await turns();
-  expect(second.map(({ entered }) => entered)).toEqual([true, true]);
-  gate.release("first");
-  gate.release("first");
-  await turns();
-  expect(first.map(({ entered }) => entered)).toEqual([true, true, true, true, true]);
-});
-
 test("a free slot is acquired without waiting", () => {
-  const gate = new RequestGate(2, 1);
-  expect(gate.acquire("a", open)).toBeUndefined();
-  expect(gate.acquire("a", open)).toBeInstanceOf(Promise);
-  expect(gate.counts).toEqual({ active: 1, waiting: 1, receivers: 1 });
+  const gate = new RequestGate({ receiver: 1 });
+  expect(gate.acquire(keyOf("a"), open)).toBeUndefined();
+  expect(gate.acquire(keyOf("a"), open)).toBeInstanceOf(Promise);
+  expect(gate.counts).toEqual({ active: 1, waiting: 1, origins: 1 });
 });
 
 /** An abort signal that counts how often `aborted` is read. */
@@ -138,7 +126,7 @@ test("limits hold and no waiter starves, in any order of operations", async () =
   const step = fc.record({ name: fc.constantFrom("a", "b", "c"), enters: fc.boolean() });
   await fc.assert(
     fc.asyncProperty(fc.array(step, { maxLength: 60 }), async (steps) => {
-      const gate = new RequestGate(5, 2);
+      const gate = new RequestGate({ total: 2, receiver: 2 });
       const inside = { a: 0, b: 0, c: 0 };
       let asked = 0;
       let done = 0;
@@ -152,7 +140,7 @@ test("limits hold and no waiter starves, in any order of operations", async () =
         } else if (inside[key] > 0) {
           inside[key]--;
           done++;
-          gate.release(key);
+          gate.release(keyOf(key));
         }
         await turns();
         const all = inside.a + inside.b + inside.c;
@@ -166,9 +154,25 @@ test("limits hold and no waiter starves, in any order of operations", async () =
   );
 });
 
-test("sixty receivers that hang in a storm leave a slot for another one", () => {
-  const gate = new RequestGate();
-  for (let hung = 0; hung < 60; hung++)
-    for (let i = 0; i < 100; i++) void gate.acquire(`hung ${hung}`, open);
-  expect(gate.acquire("pager", open)).toBeUndefined();
+/** Starts as many of `count` requests as may start at once, and returns their number. */
+function storm(gate, key, count = 70): number {
+  const waits = Array.from({ length: count }, () =>
+    gate.acquire(key, new AbortController().signal),
+  );
+  return waits.filter((wait) => wait === undefined).length;
+}
+
+test.each([3, 120, 1000])("%i hung paths of a gateway delay no other receiver", (paths) => {
+  const gate = new RequestGate({ runtime: 65_535 });
+  for (let i = 0; i < paths; i++) storm(gate, keyOf(`${i}`, "gateway"), i < 3 ? 70 : 4);
+  expect(gate.counts.active).toBeLessThanOrEqual(paths + ORIGIN_REQUESTS_MAX);
+  expect(storm(gate, keyOf("pager", "gateway"))).toBeGreaterThan(0);
+  expect(storm(gate, keyOf("pager"))).toBe(RECEIVER_REQUESTS_MAX);
+});
+
+test("300 origins that hang in a storm leave a request for another one", () => {
+  const gate = new RequestGate({ runtime: 65_535 });
+  for (let hung = 0; hung < 300; hung++) storm(gate, keyOf(`hung ${hung}`), 5);
+  expect(gate.counts.active).toBe(300 + REQUESTS_MAX);
+  expect(storm(gate, keyOf("pager"))).toBe(1);
 });

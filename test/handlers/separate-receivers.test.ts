@@ -66,3 +66,47 @@ describe.each([
 test("a header that is no credential does not split a rate limit", () => {
   expect(post("/", { "X-Source": "a" }).receiver()).toBe(post("/").receiver());
 });
+
+test("a page is sent while 300 webhooks of another host hang", async () => {
+  const release = Promise.withResolvers<void>();
+  http.answer = () => release.promise.then(() => new Response(""));
+  const pager = new HttpReceiver();
+  const storm = Array.from({ length: 300 }, (_, i) => notify(post(`/${i}`)));
+  try {
+    await until("the gateway has its share", () => http.received.length >= 128);
+    expect((await notify(open("post", { url: pager.url }, services()))).kind).toBe("sent");
+    expect(pager.received).toHaveLength(1);
+  } finally {
+    release.resolve();
+    await Promise.all(storm);
+    pager.close();
+  }
+  expect(http.received).toHaveLength(300);
+});
+
+test("a hung Alertmanager does not delay its peer, and gets each alert's updates in order", async () => {
+  const release = Promise.withResolvers<void>();
+  http.answer = async ({ path }) => {
+    if (path.startsWith("/stuck")) await release.promise;
+    return new Response("");
+  };
+  const urls = [`${http.url}/stuck`, `${http.url}/well`];
+  const handler = open("alertmanager", {}, services({ alertmanager: { enabled: true, urls } }));
+  const got = (peer) =>
+    http.received
+      .filter(({ path }) => path.startsWith(peer))
+      .map(({ body }) => JSON.parse(body)[0].annotations.summary);
+  const ids = Array.from({ length: RECEIVER_REQUESTS_MAX + 6 }, (_, i) => `${i}`);
+  try {
+    for (const message of ["first", "second"]) {
+      const outcomes = await Promise.all(ids.map((id) => send(handler, { id, message })));
+      expect(outcomes).toEqual(ids.map(() => ({ kind: "sent" })));
+    }
+    expect(got("/well")).toHaveLength(2 * ids.length);
+    await send(handler, { id: "0", message: "third" });
+    expect(got("/stuck")).not.toContain("second");
+  } finally {
+    release.resolve();
+  }
+  await until("the peer has caught up", () => got("/stuck").length === 2 * ids.length + 1);
+});

@@ -2,8 +2,8 @@
  * Environment variables that tune the runtime, which reads them only at startup.
  *
  * They are built in, because the runtime refuses to start with a `BUN_JSC_` variable that it does
- * not know. A daemon running as a service re-executes itself with them. Other starts skip that,
- * because it takes a few milliseconds and closes inherited files, as in `-config <(…)`.
+ * not know. The daemon re-executes itself with them, unless that would close an inherited file that
+ * it needs, as in `-config <(…)`.
  */
 
 import { programFile } from "./program-file.ts";
@@ -16,6 +16,12 @@ export type Environment = Readonly<Record<string, string | undefined>>;
  * created on demand.
  */
 const POOL_THREADS = "1024";
+
+/**
+ * The runtime's default is 256 concurrent requests, which the hung webhooks of one gateway can use
+ * up. Handlers have their own limits.
+ */
+const HTTP_REQUESTS = "65535";
 
 /**
  * Measured effects:
@@ -40,12 +46,8 @@ export const RUNTIME_ENVIRONMENT: Readonly<Record<string, string>> = {
   BUN_JSC_maximumFunctionForConstructInlineCandidateBytecodeCostForDFG: "10",
   BUN_JSC_thresholdForFTLOptimizeAfterWarmUp: "300000",
   UV_THREADPOOL_SIZE: POOL_THREADS,
+  BUN_CONFIG_MAX_HTTP_REQUESTS: HTTP_REQUESTS,
 };
-
-/** systemd sets this for every service, including user services. */
-const SERVICE_VARIABLE = "INVOCATION_ID";
-/** The process ID of the service manager; in a container without one, that of the daemon itself. */
-const INIT = 1;
 
 /** True if these `kapacitord` arguments start the daemon. */
 export function runsDaemon([first = "run"]: readonly string[]): boolean {
@@ -57,7 +59,7 @@ export function runsDaemon([first = "run"]: readonly string[]): boolean {
  * cannot be.
  */
 export async function prepareDaemonRuntime(): Promise<void> {
-  const mayRestart = isService(process) && !namesInheritedFile(process);
+  const mayRestart = !namesInheritedFile(process);
   const environment = mayRestart ? environmentToRestartWith(process.env) : undefined;
   const program = programFile();
   if (environment !== undefined && program !== undefined) {
@@ -89,18 +91,6 @@ async function enlargeThreadPool(): Promise<void> {
   }
 }
 
-export function isService({
-  env,
-  pid,
-  ppid,
-}: {
-  readonly env: Environment;
-  readonly pid: number;
-  readonly ppid: number;
-}): boolean {
-  return env[SERVICE_VARIABLE] !== undefined || pid === INIT || ppid === INIT;
-}
-
 /** True if an argument or a setting names a file descriptor that re-executing would close. */
 export function namesInheritedFile({
   argv,
@@ -125,10 +115,11 @@ export function environmentToRestartWith(given: Environment): Environment | unde
 
 /**
  * Child processes may use another version of the runtime, which rejects variables that it does not
- * know.
+ * know. The limit of requests stays, because handlers read it.
  */
 export function removeRuntimeVariables(environment: Record<string, string | undefined>): void {
   for (const [name, value] of Object.entries(RUNTIME_ENVIRONMENT)) {
-    if (environment[name] === value) delete environment[name];
+    if (environment[name] === value && name !== "BUN_CONFIG_MAX_HTTP_REQUESTS")
+      delete environment[name];
   }
 }

@@ -83,7 +83,7 @@ export function httpSender(
         ...own,
         ...connectionOf(http, attempt),
         receiver,
-        ...(http.follow_redirects ? { followsResult: "lenient" } : { redirect: "manual" }),
+        redirect: http.follow_redirects ? "see-other" : "manual",
         headers: mergeHeaders(headers, JSON_HEADERS, own.headers),
         secrets: () => [...attempt.secrets, ...secretsOfHeaders(headers), ...secretsOf(own)],
         fallback(response) {

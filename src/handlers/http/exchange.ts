@@ -1,114 +1,64 @@
 /** Sends a notification's request, follows its redirects, and reads the final response. */
 
 import type { HandlerServices } from "#alert/handler.ts";
-import { type Outcome, SENT } from "#alert/outcome.ts";
-import { truncatedText, withTimeout } from "#clients/http.ts";
-import { RESPONSE_BYTES_MAX, RESULT_PAGE_BYTES_MAX, RESULT_PAGE_MS_MAX } from "../limits.ts";
+import { dropsBody, truncatedText } from "#clients/http.ts";
+import { RESPONSE_BYTES_MAX } from "../limits.ts";
 import { shownUrl } from "../options/secrets.ts";
-import { BlockedAddress } from "./allowed-address.ts";
 import { fetchGuarded } from "./guarded-fetch.ts";
-import { isSuccess, outcomeKindOf } from "./http-outcome.ts";
 import type { HttpRequest } from "./http-request.ts";
-import { isMoved, isPage, isSignInPage, isSignInUrl } from "./redirects.ts";
-import { jsonOf } from "./response.ts";
+import { isSignInPage, leadsToHttps, leadsToSignIn, type Redirect } from "./redirects.ts";
+import { isHtml } from "./response.ts";
 
 export interface Reply {
   readonly response: Response;
   readonly body: string;
+  /** Where the request itself was last redirected, without the secrets of that address. */
+  readonly redirectedTo?: string;
+  /** Set if the redirect has kept the request from the receiver. */
+  readonly error?: string;
 }
 
-interface Redirect {
-  readonly status: number;
-  /** The receiver's configured URL. */
-  readonly from: URL;
-  readonly target: URL;
-}
+const SIGN_IN = ", which is a sign-in or maintenance page";
 
-const SIGN_IN = ", which is a sign-in page";
-
-/** Returns an outcome if the redirects decide it. Rejects with the runtime's error. */
+/**
+ * Only redirects of the request itself are judged. Those of the GET after a 302 or 303 are not,
+ * because a new ticket may need a sign-in too. Rejects with the runtime's error.
+ */
 export async function exchange(
   services: HandlerServices,
   request: HttpRequest,
   signal: AbortSignal,
-): Promise<Reply | Outcome> {
+): Promise<Reply> {
   const hops: Redirect[] = [];
-  const response = await fetchGuarded(services, request, signal, (status, target) =>
-    hops.push({ status, from: new URL(request.url), target }),
-  );
-  const { status } = response;
+  const response = await fetchGuarded(services, request, signal, (status, from, target) => {
+    const hop = { status, from, target };
+    const isOfResult = hops.some((one) => dropsBody(one.status));
+    hops.push(hop);
+    return isOfResult || faultOfAddress(hop) === undefined;
+  });
   // Skip the body of a 204, because accessing it allocates a stream.
   const body =
-    status === 204
+    response.status === 204
       ? ""
       : await truncatedText(response, request.responseBytesMax ?? RESPONSE_BYTES_MAX);
-  const last = hops.at(-1);
-  if (request.followsResult !== undefined && (status === 302 || status === 303)) {
-    const from = new URL(request.url);
-    const target = URL.parse(response.headers.get("Location") ?? "none:", last?.target ?? from);
-    if (target?.protocol === "http:" || target?.protocol === "https:")
-      return fetchResult(services, request, signal, { status, from, target });
-  }
-  // The target has got the whole request, so it is the receiver unless it responds with a sign-in.
-  const isSignIn =
-    last !== undefined &&
-    isPage(response, body) &&
-    (isSignInPage(body) || isSignInUrl(last.from, last.target));
-  return isSignIn
-    ? { kind: "rejected", error: errorOf(request, last, SIGN_IN) }
-    : { response, body };
+  const hop = hops.find(({ status }) => dropsBody(status)) ?? hops.at(-1);
+  if (hop === undefined) return { response, body };
+  const reply = { response, body, redirectedTo: shownUrl(hop.target.href) };
+  if (request.redirect !== "see-other" || hop !== hops.at(-1)) return reply;
+  const fault = faultOfAddress(hop) ?? faultOfPage(hop, reply);
+  if (fault === undefined) return reply;
+  const redirect = `status ${hop.status}, a redirect to ${reply.redirectedTo}`;
+  return { ...reply, error: `${request.service} answered with ${redirect}${fault}` };
 }
 
-/**
- * Fetches the target of a 302 or 303. A 303 says that the request was processed, so only a sign-in
- * disproves it. A 302 may also mean that the receiver is elsewhere or unavailable.
- */
-async function fetchResult(
-  services: HandlerServices,
-  request: HttpRequest,
-  signal: AbortSignal,
-  redirect: Redirect,
-): Promise<Reply | Outcome> {
-  const { from, status, target } = redirect;
-  const failure = (kind: Exclude<Outcome["kind"], "sent">, why: string): Outcome => ({
-    kind,
-    error: errorOf(request, redirect, why),
-  });
-  if (isSignInUrl(from, target)) return failure("rejected", SIGN_IN);
-  if (status === 302 && isMoved(from, target))
-    return failure("rejected", " that would lose the message");
-  const hops: URL[] = [];
-  const headers = (target.origin === from.origin && request.headers) || {};
-  const get = {
-    ...request,
-    url: target.href,
-    method: "GET",
-    headers,
-    redirect: "same-method",
-  } as const;
-  const reply = await withTimeout(services.clock, RESULT_PAGE_MS_MAX, signal, async (limited) => {
-    const response = await fetchGuarded(services, get, limited, (_, next) => hops.push(next));
-    return { response, body: await truncatedText(response, RESULT_PAGE_BYTES_MAX) };
-  }).catch((error: unknown) => {
-    if (error instanceof BlockedAddress && status === 302) throw error;
-    return undefined;
-  });
-  if (hops.some((next) => isSignInUrl(from, next)) || isSignInPage(reply?.body ?? "")) {
-    // The result, such as a new ticket, may be all that needs the sign-in, so it is not sent again.
-    const mayBeProcessed = status === 303 && hops.length > 0;
-    return failure(mayBeProcessed ? "failed" : "rejected", ", which leads to a sign-in page");
-  }
-  if (reply !== undefined && isSuccess(reply.response.status)) {
-    const isDoubtful =
-      status === 302 && request.followsResult === "strict" && jsonOf(reply.body) === undefined;
-    return isDoubtful ? failure("rejected", " that would lose the message") : reply;
-  }
-  if (status === 303 && request.checksBody !== true) return SENT;
-  if (reply === undefined) return failure("retry", ", which cannot be reached");
-  const last = reply.response.status;
-  return failure(outcomeKindOf(last, request), `, which answered with status ${last}`);
+/** After other statuses, the target gets the whole request, so it may be the receiver. */
+function faultOfAddress(hop: Redirect): string | undefined {
+  if (!dropsBody(hop.status)) return undefined;
+  if (leadsToSignIn(hop)) return SIGN_IN;
+  return hop.status === 302 && leadsToHttps(hop) ? " that would lose the message" : undefined;
 }
 
-function errorOf({ service }: HttpRequest, { status, target }: Redirect, why: string): string {
-  return `${service} answered with status ${status}, a redirect to ${shownUrl(target.href)}${why}`;
+function faultOfPage(hop: Redirect, { body, response }: Reply): string | undefined {
+  const isPage = isHtml(body) || /^text\/html\b/i.test(response.headers.get("Content-Type") ?? "");
+  return response.ok && isPage && (leadsToSignIn(hop) || isSignInPage(body)) ? SIGN_IN : undefined;
 }

@@ -92,7 +92,7 @@ export function httpOutcome(result: HttpResult, rules: ResponseRules, nowMs: num
   return kind === "rejected" ? { kind, error } : { kind, error, ...retryDelay() };
 }
 
-export function outcomeKindOf(
+function outcomeKindOf(
   status: number,
   { slower = [] }: ResponseRules,
 ): "slower" | "retry" | "rejected" {

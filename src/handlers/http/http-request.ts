@@ -17,13 +17,8 @@ export interface HttpRequest extends ResponseRules {
   readonly tls?: TlsSettings;
   /** Chooses the proxy for a URL, or `false` for none. By default, the environment decides. */
   proxy?(url: URL): ProxySettings | false;
-  /** The default is `keep-body`. */
+  /** The default is `keep-body`. With `see-other`, a redirect to a sign-in is a rejection. */
   readonly redirect?: RedirectPolicy;
-  /**
-   * Fetches the target of a 302 or 303 as the result of the request. With `strict`, the target of a
-   * 302 must be JSON, because anything else may be a sign-in that is not recognized.
-   */
-  readonly followsResult?: "lenient" | "strict";
   /** For a response that is needed whole. */
   readonly responseBytesMax?: number;
   /** A rejection with this status counts as sent. */

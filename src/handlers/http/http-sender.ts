@@ -11,7 +11,7 @@ import { errorMessage } from "#lib/errors.ts";
 import { URLS_KEPT_MAX } from "../limits.ts";
 import { redactSecrets, secretsOfUrl } from "../options/secrets.ts";
 import { BlockedAddress } from "./allowed-address.ts";
-import { exchange } from "./exchange.ts";
+import { exchange, type Reply } from "./exchange.ts";
 import { mapFollowUps, sendFollowUp } from "./follow-ups.ts";
 import { httpOutcome, isSuccess } from "./http-outcome.ts";
 import type { HttpRequest } from "./http-request.ts";
@@ -51,13 +51,14 @@ export async function sendInOrder<Request extends Pick<HttpRequest, "optionalSte
   send: (request: Request) => Promise<Outcome>,
   { onOmitted }: Delivery,
 ): Promise<Outcome> {
+  let sent = SENT;
   for (const request of requests) {
     const outcome = await send(request);
-    if (outcome.kind === "sent") continue;
-    if (outcome.kind !== "rejected" || request.optionalStep === undefined) return outcome;
-    onOmitted?.(`${request.optionalStep} left out, because ${outcome.error}`);
+    if (outcome.kind === "sent") sent = outcome;
+    else if (outcome.kind !== "rejected" || request.optionalStep === undefined) return outcome;
+    else onOmitted?.(`${request.optionalStep} left out, because ${outcome.error}`);
   }
-  return SENT;
+  return sent;
 }
 
 export async function sendHttp(
@@ -73,8 +74,8 @@ export async function sendHttp(
     return { kind: "rejected", error: redact(request, error) };
   }
   // A service's own limit holds for all of its accounts.
-  const receiver =
-    request.concurrency === undefined ? `${origin} ${request.receiver ?? url}` : origin;
+  const name = request.concurrency === undefined ? (request.receiver ?? url) : "";
+  const receiver = { origin, name };
   let hasSlot = false;
   let result: Outcome;
   let next: HttpRequest | undefined;
@@ -83,13 +84,13 @@ export async function sendHttp(
     if (wait !== undefined) await wait;
     hasSlot = true;
     const reply = await exchange(services, request, signal);
-    if ("kind" in reply)
-      return reply.kind === "sent" ? reply : { ...reply, error: redact(request, reply.error) };
+    if (reply.error !== undefined) return { kind: "rejected", error: redact(request, reply.error) };
     const { body, response } = reply;
     const { status } = response;
     const isPlain = request.parseError === undefined && request.checksBody !== true;
     // The fast path avoids accessing the response headers, which the runtime builds lazily.
-    if (isPlain && request.onSuccess === undefined && isSuccess(status)) return SENT;
+    if (isPlain && request.onSuccess === undefined && isSuccess(status))
+      return reported(SENT, request, reply);
     const received = receiverResponse(status, body, url);
     const outcome = httpOutcome(
       {
@@ -101,8 +102,7 @@ export async function sendHttp(
       request,
       services.clock.now().ms,
     );
-    result =
-      outcome.kind === "sent" ? outcome : { ...outcome, error: redact(request, outcome.error) };
+    result = reported(outcome, request, reply);
     if (outcome.kind === "rejected" && status === request.toleratedStatus) return SENT;
     if (outcome.kind === "rejected") next = fallbackOf(request, received);
     if (outcome.kind === "sent" && request.onSuccess !== undefined) {
@@ -126,6 +126,14 @@ export async function sendHttp(
   if (outcome.kind === "sent" && next.omits !== undefined)
     onOmitted?.(`${next.omits} left out, because ${result.error}`);
   return outcome;
+}
+
+/** Adds the target of a redirect, which may be a sign-in that was not recognized, and redacts. */
+function reported(outcome: Outcome, request: HttpRequest, { redirectedTo }: Reply): Outcome {
+  const note = redirectedTo && `redirected to ${redirectedTo}`;
+  if (outcome.kind === "sent") return note ? { ...outcome, note: redact(request, note) } : outcome;
+  const error = note ? `${outcome.error} (${note})` : outcome.error;
+  return { ...outcome, error: redact(request, error) };
 }
 
 function fallbackOf(request: HttpRequest, response: ReceiverResponse): HttpRequest | undefined {

@@ -1,51 +1,83 @@
 /**
- * Tells whether a redirected request has reached its receiver.
+ * Recognizes redirects that keep a request from its receiver.
  *
- * A proxy redirects to a sign-in page with the same statuses that a service uses to show the result
- * of a request that it has processed. Only the target tells them apart.
+ * A gateway redirects to a sign-in with the same statuses that a service uses to show the result of
+ * a request that it has processed. Only the target tells them apart. A mistake here sends
+ * duplicates, so a word somewhere in an address or a page is not enough.
  */
 
-import { isHtml } from "./response.ts";
+export interface Redirect {
+  readonly status: number;
+  readonly from: URL;
+  readonly target: URL;
+}
 
-const SIGN_IN_SEGMENT =
-  /^((service)?log[-_]?[io]n|sign[-_]?[io]n|sso|saml2?|oauth2?|oidc|auth|authorize|authenticate|idp|cas|adfs)([.;].*)?$/i;
-const SIGN_IN_HOST = /^(login|signin|sso|auth|idp|accounts)\./i;
-const SIGN_IN_PARAMETER = /^(redirect_uri|SAMLRequest)$/i;
-const RETURN_PARAMETER = /^(next|rd|continue|goto|then|came_from|callback.*|redirect.*|return.*)$/i;
-const PASSWORD_FIELD = /<input\b[^<>]{0,500}\btype\s*=\s*["']?password\b/i;
-const TITLE = /<title\b[^<>]{0,100}>([^<]{0,200})/i;
-const SIGN_IN_TITLE =
-  /^(please )?((sign|log)[ -]?[io]n|single sign[ -]on|authentication)( (to|with) .*| required| page)?$/i;
+const SIGN_IN =
+  "log[-_ ]?[io]n|sign[-_ ]?[io]n|anmeld(en|ung)|connexion|inloggen|iniciar[-_ ]sesi[oó]n";
 
-/** True if `target` is the address of a sign-in. Words that `from` has too mean nothing. */
-export function isSignInUrl(from: URL, target: URL): boolean {
-  if (target.hostname !== from.hostname && SIGN_IN_HOST.test(target.hostname)) return true;
-  const known = new Set(from.pathname.split("/"));
-  if (target.pathname.split("/").some((one) => !known.has(one) && SIGN_IN_SEGMENT.test(one)))
-    return true;
-  const returns = (value: string): boolean =>
-    value !== "" && URL.parse(value, from.href)?.pathname === from.pathname;
-  return [...target.searchParams].some(
-    ([name, value]) =>
-      !from.searchParams.has(name) &&
-      (SIGN_IN_PARAMETER.test(name) || (RETURN_PARAMETER.test(name) && returns(value))),
+/** Each pattern ends where the path does, apart from a file extension. */
+const GATEWAY_PATH = new RegExp(
+  `(${[
+    `/(wp-|service)?(${SIGN_IN})`,
+    "/sessions?/new",
+    "^(/api)?/(session|auth|authenticate|authorize|sso|saml2?|oauth2?|oidc|maintenance)",
+    "^/login/[a-z_-]+",
+    "/(auth|sso|saml2?|oauth2?|oidc|outpost\\.goauthentik\\.io)/(start|authorize)",
+    // authentik and Cloudflare Access.
+    "/if/flow/[^/]+",
+    "^/cdn-cgi/access/login/[^/]+",
+  ].join("|")})(\\.\\w+)?/?(;.*)?$`,
+  "i",
+);
+
+/** The parameters of a request to sign in with OAuth or OpenID Connect, SAML, and Authelia. */
+const SIGN_IN_REQUESTS = [
+  ["client_id", "redirect_uri"],
+  ["client_id", "response_type"],
+  ["client_id", "request_uri"],
+  ["SAMLRequest"],
+  ["rd", "rm"],
+];
+const RETURN_PARAMETER = /^(next|rd|continue|goto|then|came_from)$|callback|redirect|return/i;
+
+/** True if the target's address is that of a sign-in. What `from` has too means nothing. */
+export function leadsToSignIn({ from, target }: Redirect): boolean {
+  const added = new Map([...target.searchParams].filter(([name]) => !from.searchParams.has(name)));
+  return (
+    (GATEWAY_PATH.test(target.pathname) && !isOwnPath(from.pathname, target.pathname)) ||
+    SIGN_IN_REQUESTS.some((names) => names.every((name) => added.has(name))) ||
+    [...added].some(([name, value]) => RETURN_PARAMETER.test(name) && isAddressOf(from, value))
   );
 }
 
-/** A link to the sign-in does not count, because ordinary pages have one. */
+/** True for the webhook's own path, also under a new prefix, and for its parents. */
+function isOwnPath(webhook: string, path: string): boolean {
+  return (webhook !== "/" && path.endsWith(webhook)) || webhook.startsWith(`${path}/`);
+}
+
+/** A gateway may know the webhook by another host name. A bare `/` is only a home page. */
+function isAddressOf(webhook: URL, text: string): boolean {
+  const url = /^(https?:|\/.)/.test(text) ? URL.parse(text, webhook.href) : null;
+  if (url?.pathname !== webhook.pathname) return false;
+  return url.pathname !== "/" || url.hostname === webhook.hostname;
+}
+
+export function leadsToHttps({ from, target }: Redirect): boolean {
+  const isUpgrade = from.protocol === "http:" && target.protocol === "https:";
+  return isUpgrade && from.hostname === target.hostname && from.pathname === target.pathname;
+}
+
+const HEADINGS = [/<title\b[^<>]{0,100}>([^<]{0,200})/i, /<h1\b[^<>]{0,200}>([^<]{0,200})/i];
+const SIGN_IN_HEADING = new RegExp(
+  `^(please )?(${SIGN_IN}|single sign[ -]on)( required| page| (to|with) (your )?\\S+)?$`,
+  "i",
+);
+const PASSWORD_FIELD = /<input\b[^<>]{0,500}\btype\s*=\s*["']?password\b/i;
+const FORMS_AND_MARKUP = /<(title|script|style|form)\b.*?(<\/\1>|$)|<[^<>]*>/gis;
+
+/** True if signing in is the page's purpose. Ordinary pages have a link or a box for it too. */
 export function isSignInPage(body: string): boolean {
-  const parts = TITLE.exec(body)?.[1]?.split(/\s-\s|[|:·–—]/) ?? [];
-  return PASSWORD_FIELD.test(body) || parts.some((part) => SIGN_IN_TITLE.test(part.trim()));
-}
-
-export function isPage(response: Response, body: string): boolean {
-  return isHtml(body) || /^text\/html\b/i.test(response.headers.get("Content-Type") ?? "");
-}
-
-/** True if `target` is another spelling of the webhook's address, such as that with `https`. */
-export function isMoved(from: URL, target: URL): boolean {
-  const pathOf = ({ pathname }: URL): string => pathname.replace(/\/$/, "");
-  if (pathOf(from) !== pathOf(target)) return false;
-  if (from.origin === target.origin) return from.pathname !== target.pathname;
-  return from.hostname === target.hostname || pathOf(from) !== "";
+  const headings = HEADINGS.flatMap((one) => one.exec(body)?.[1]?.split(/\s-\s|[|·・–—]/) ?? []);
+  if (headings.some((heading) => SIGN_IN_HEADING.test(heading.trim()))) return true;
+  return PASSWORD_FIELD.test(body) && body.replaceAll(FORMS_AND_MARKUP, "").trim() === "";
 }

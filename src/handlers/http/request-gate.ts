@@ -1,42 +1,53 @@
 /**
- * Limits the concurrent requests of handlers, in total and per receiver.
+ * Limits the concurrent requests of handlers, so that hung receivers do not delay others.
  *
- * The runtime runs at most 256 requests per process and queues the rest. Without this limit, hung
- * receivers would eventually block all other handlers and InfluxDB writes. The fewer slots are free,
- * the fewer each receiver may have, and the last third is kept for receivers that have none. Requests
- * to a receiver wait in FIFO order until a slot is free or their attempt times out.
+ * A receiver's first request does not count towards the limits per origin and in total. A further
+ * one starts only while the receiver has fewer of them than its origin has left, and the origin has
+ * fewer than are left in total, so neither can take all that remains. Requests to a receiver wait in
+ * FIFO order until they may start or their attempt times out.
  */
 
-import { RECEIVER_REQUESTS_MAX, RECEIVER_REQUESTS_SHARE, REQUESTS_MAX } from "../limits.ts";
+import { runtimeRequestsMax } from "#clients/http.ts";
+import { ORIGIN_REQUESTS_MAX, RECEIVER_REQUESTS_MAX, REQUESTS_MAX } from "../limits.ts";
+
+const LIMITS = {
+  total: REQUESTS_MAX,
+  origin: ORIGIN_REQUESTS_MAX,
+  receiver: RECEIVER_REQUESTS_MAX,
+  runtime: runtimeRequestsMax(process.env),
+};
+
+interface Origin {
+  readonly receivers: Map<string, Receiver>;
+  active: number;
+  /** The active requests that are not the first of their receiver. */
+  further: number;
+}
 
 interface Receiver {
+  readonly origin: Origin;
   active: number;
   /** The receiver's own limit. */
   max: number;
   readonly waiting: Set<() => void>;
 }
 
+/** Identifies a receiver. */
+export interface GateKey {
+  readonly origin: string;
+  readonly name: string;
+}
+
 export class RequestGate {
-  readonly #receivers = new Map<string, Receiver>();
+  readonly #origins = new Map<string, Origin>();
   /** Receivers with waiting requests, in round-robin order. */
   readonly #waitingReceivers = new Set<Receiver>();
-  readonly #max: number;
-  readonly #receiverMax: number;
-  readonly #receiverShare: number;
+  readonly #limits: typeof LIMITS;
   #active = 0;
+  #further = 0;
 
-  /**
-   * The limit per receiver is `receiverMax`, and drops to `receiverShare` once half of all slots are in
-   * use.
-   */
-  constructor(
-    max = REQUESTS_MAX,
-    receiverMax = RECEIVER_REQUESTS_MAX,
-    receiverShare = Math.min(receiverMax, RECEIVER_REQUESTS_SHARE),
-  ) {
-    this.#max = max;
-    this.#receiverMax = receiverMax;
-    this.#receiverShare = receiverShare;
+  constructor(limits: Partial<typeof LIMITS> = {}) {
+    this.#limits = { ...LIMITS, ...limits };
   }
 
   /**
@@ -44,32 +55,31 @@ export class RequestGate {
    * afterwards. If the signal aborts, this throws or rejects without taking a slot. `max` is the
    * receiver's own limit, which holds until the receiver is idle.
    */
-  acquire(name: string, signal: AbortSignal, max = this.#receiverMax): Promise<void> | undefined {
+  acquire(key: GateKey, signal: AbortSignal, max = Infinity): Promise<void> | undefined {
     signal.throwIfAborted();
-    const receiver = this.#receiver(name);
+    const receiver = this.#receiver(key);
     receiver.max = Math.min(receiver.max, max);
     if (receiver.waiting.size > 0 || !this.#mayStart(receiver))
-      return this.#wait(name, receiver, signal);
-    this.#start(receiver);
+      return this.#wait(key, receiver, signal);
+    this.#count(receiver, 1);
     return undefined;
   }
 
-  release(name: string): void {
-    const receiver = this.#receivers.get(name);
+  release(key: GateKey): void {
+    const receiver = this.#origins.get(key.origin)?.receivers.get(key.name);
     if (receiver === undefined) return;
-    receiver.active--;
-    this.#active--;
-    this.#deleteIfIdle(name, receiver);
+    this.#count(receiver, -1);
+    this.#deleteIfIdle(key, receiver);
     this.#startWaiting();
   }
 
-  get counts(): { readonly active: number; readonly waiting: number; readonly receivers: number } {
+  get counts(): { readonly active: number; readonly waiting: number; readonly origins: number } {
     let waiting = 0;
     for (const receiver of this.#waitingReceivers) waiting += receiver.waiting.size;
-    return { active: this.#active, waiting, receivers: this.#receivers.size };
+    return { active: this.#active, waiting, origins: this.#origins.size };
   }
 
-  #wait(name: string, receiver: Receiver, signal: AbortSignal): Promise<void> {
+  #wait(key: GateKey, receiver: Receiver, signal: AbortSignal): Promise<void> {
     return new Promise((resolve, reject) => {
       const begin = (): void => {
         signal.removeEventListener("abort", onAbort);
@@ -78,7 +88,7 @@ export class RequestGate {
       const onAbort = (): void => {
         receiver.waiting.delete(begin);
         if (receiver.waiting.size === 0) this.#waitingReceivers.delete(receiver);
-        this.#deleteIfIdle(name, receiver);
+        this.#deleteIfIdle(key, receiver);
         reject(signal.reason);
       };
       signal.addEventListener("abort", onAbort, { once: true });
@@ -87,24 +97,40 @@ export class RequestGate {
     });
   }
 
-  #receiver(name: string): Receiver {
-    let receiver = this.#receivers.get(name);
+  #receiver(key: GateKey): Receiver {
+    let origin = this.#origins.get(key.origin);
+    if (origin === undefined) {
+      origin = { receivers: new Map(), active: 0, further: 0 };
+      this.#origins.set(key.origin, origin);
+    }
+    let receiver = origin.receivers.get(key.name);
     if (receiver === undefined) {
-      receiver = { active: 0, max: this.#receiverMax, waiting: new Set() };
-      this.#receivers.set(name, receiver);
+      receiver = { origin, active: 0, max: this.#limits.receiver, waiting: new Set() };
+      origin.receivers.set(key.name, receiver);
     }
     return receiver;
   }
 
-  #mayStart(receiver: Receiver): boolean {
-    if (this.#active >= this.#max || receiver.active >= receiver.max) return false;
-    if (this.#active < this.#max / 2 || receiver.active === 0) return true;
-    return this.#active < (this.#max * 2) / 3 && receiver.active < this.#receiverShare;
+  #mayStart({ active, max, origin }: Receiver): boolean {
+    const limits = this.#limits;
+    // The runtime queues requests beyond its own limit, whatever their origin.
+    if (origin.active >= limits.runtime - this.#active) return false;
+    if (active === 0) return true;
+    return (
+      active < max &&
+      active - 1 < limits.origin - origin.further &&
+      origin.further < limits.total - this.#further
+    );
   }
 
-  #start(receiver: Receiver): void {
-    receiver.active++;
-    this.#active++;
+  #count(receiver: Receiver, change: 1 | -1): void {
+    const isFurther = Math.min(receiver.active, receiver.active + change) > 0;
+    receiver.active += change;
+    receiver.origin.active += change;
+    this.#active += change;
+    if (!isFurther) return;
+    receiver.origin.further += change;
+    this.#further += change;
   }
 
   /**
@@ -112,18 +138,19 @@ export class RequestGate {
    */
   #startWaiting(): void {
     for (const receiver of this.#waitingReceivers) {
-      if (this.#active >= this.#max) return;
       const [begin] = receiver.waiting;
       if (begin === undefined || !this.#mayStart(receiver)) continue;
       receiver.waiting.delete(begin);
       this.#waitingReceivers.delete(receiver);
       if (receiver.waiting.size > 0) this.#waitingReceivers.add(receiver);
-      this.#start(receiver);
+      this.#count(receiver, 1);
       begin();
     }
   }
 
-  #deleteIfIdle(name: string, receiver: Receiver): void {
-    if (receiver.active === 0 && receiver.waiting.size === 0) this.#receivers.delete(name);
+  #deleteIfIdle(key: GateKey, { active, origin, waiting }: Receiver): void {
+    if (active > 0 || waiting.size > 0) return;
+    origin.receivers.delete(key.name);
+    if (origin.receivers.size === 0) this.#origins.delete(key.origin);
   }
 }

@@ -222,7 +222,6 @@ class PostHandler implements Handler {
       service: "post",
       url: this.#render(address, delivery, "url"),
       receiver: this.receiver(),
-      followsResult: "strict",
       body,
       headers:
         key === "" ? headers : { ...headers, ...signatureOf(body, key, services.clock.now().ms) },
