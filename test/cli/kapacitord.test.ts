@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { runKapacitord } from "#cli/kapacitord.ts";
 import {
   environmentToRestartWith,
+  isService,
   namesInheritedFile,
   RUNTIME_ENVIRONMENT,
   removeRuntimeVariables,
@@ -62,6 +63,15 @@ test("version prints platform, version and commit", async () => {
 describe("runtime options", () => {
   const bare = { PATH: "/bin" };
   const [name = ""] = Object.keys(RUNTIME_ENVIRONMENT);
+
+  test.each([
+    ["by hand", {}, 4711, 4000, false],
+    ["by systemd", { INVOCATION_ID: "1" }, 4711, 4000, true],
+    ["by another init", {}, 4711, 1, true],
+    ["in a container", {}, 1, 0, true],
+  ])("started %s", (_how, env, pid, ppid, service) =>
+    expect(isService({ env, pid, ppid })).toBe(service),
+  );
 
   test.each([
     [["-config", "/dev/fd/63"], {}, true],

@@ -68,6 +68,11 @@ const CORRECTIONS = [
           : request,
       ),
   ],
+  // The documented default was lost if there were several entries.
+  [
+    / sasl-oauth-token-expiry-margin$/,
+    (text) => text.replace(",0,0,", ",10000000000,10000000000,"),
+  ],
 ];
 
 const FILE = `${import.meta.dir}/released-requests.txt`;

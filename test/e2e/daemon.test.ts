@@ -114,13 +114,13 @@ describe("the daemon", () => {
     });
   });
 
-  test("gives itself what its runtime reads at the start", async () => {
+  test("gives itself what its runtime reads at the start when it is a service", async () => {
     const path = directory();
     const member = await open(path);
     await member.kill("SIGTERM");
     const names = Object.keys(RUNTIME_ENVIRONMENT);
     const without = names.flatMap((name) => ["-u", name]);
-    member.launch = ["env", ...without];
+    member.launch = ["env", ...without, "INVOCATION_ID=1"];
     await member.start();
     const variables = readFileSync(`/proc/${member.pid}/environ`, "utf8").split("\0");
     for (const [name, value] of Object.entries(RUNTIME_ENVIRONMENT)) {

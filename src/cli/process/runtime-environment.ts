@@ -2,8 +2,9 @@
  * Environment variables that tune the runtime, which reads them only at startup.
  *
  * They are built in, because the runtime refuses to start with a `BUN_JSC_` variable that it does
- * not know. The daemon re-executes itself with them, unless that would close an inherited file that
- * it needs, as in `-config <(…)`.
+ * not know. A daemon running as a service re-executes itself with them. Other starts skip that,
+ * because it changes the process name that `pkill` matches, and closes inherited files, as in
+ * `-config <(…)`.
  */
 
 import { programFile } from "./program-file.ts";
@@ -49,6 +50,11 @@ export const RUNTIME_ENVIRONMENT: Readonly<Record<string, string>> = {
   BUN_CONFIG_MAX_HTTP_REQUESTS: HTTP_REQUESTS,
 };
 
+/** systemd sets this for every service, including user services. */
+const SERVICE_VARIABLE = "INVOCATION_ID";
+/** The process ID of the service manager; in a container without one, that of the daemon itself. */
+const INIT = 1;
+
 /** True if these `kapacitord` arguments start the daemon. */
 export function runsDaemon([first = "run"]: readonly string[]): boolean {
   return first === "run" || first.startsWith("-");
@@ -59,7 +65,7 @@ export function runsDaemon([first = "run"]: readonly string[]): boolean {
  * cannot be.
  */
 export async function prepareDaemonRuntime(): Promise<void> {
-  const mayRestart = !namesInheritedFile(process);
+  const mayRestart = isService(process) && !namesInheritedFile(process);
   const environment = mayRestart ? environmentToRestartWith(process.env) : undefined;
   const program = programFile();
   if (environment !== undefined && program !== undefined) {
@@ -89,6 +95,18 @@ async function enlargeThreadPool(): Promise<void> {
   } catch {
     // Not glibc. The pool keeps its default size, so a slow DNS lookup can delay other receivers.
   }
+}
+
+export function isService({
+  env,
+  pid,
+  ppid,
+}: {
+  readonly env: Environment;
+  readonly pid: number;
+  readonly ppid: number;
+}): boolean {
+  return env[SERVICE_VARIABLE] !== undefined || pid === INIT || ppid === INIT;
 }
 
 /** True if an argument or a setting names a file descriptor that re-executing would close. */
