@@ -10,7 +10,7 @@ import { formatTime, parseTime } from "#lib/time.ts";
 import { type Cell, everyCell, type Row } from "#model/result.ts";
 import type { FieldType } from "#model/shape.ts";
 import { GoDuration, GoFloat, GoNamedInt, GoStruct, GoTime, stringMap } from "#template/values.ts";
-import type { AlertEvent } from "./event.ts";
+import type { AlertEvent, OutgoingEvent } from "./event.ts";
 import type { Delivery } from "./handler.ts";
 import { type Level, levelName } from "./level.ts";
 
@@ -36,7 +36,7 @@ export function encodeAlertData(delivery: Delivery): string {
   const data = alertData(delivery);
   const json = isPlain(event) ? encodePlainJson(data) : encodeJson(data);
   // A digest belongs to one handler, and would keep all of its events in memory.
-  if (event.parts !== undefined) return json;
+  if (event.kind === "digest") return json;
   encodedEvents[nextEncoded] = event;
   encoded[nextEncoded] = { previousLevel, json };
   nextEncoded = (nextEncoded + 1) % ENCODED_MAX;
@@ -44,8 +44,9 @@ export function encodeAlertData(delivery: Delivery): string {
 }
 
 /** True if `JSON.stringify` can encode the event without losing precision. */
-function isPlain({ duration, parts, series }: AlertEvent): boolean {
-  if (parts?.every(({ event }) => isPlain(event)) === false) return false;
+function isPlain(event: OutgoingEvent): boolean {
+  if (event.kind === "digest" && !event.parts.every((part) => isPlain(part.event))) return false;
+  const { duration, series } = event;
   return isPlainCell(duration) && (series === null || everyCell(series, isPlainCell));
 }
 
@@ -66,7 +67,7 @@ export function alertData({ event, previousLevel }: Delivery): Readonly<Record<s
     previousLevel: levelName(previousLevel),
     recoverable: event.recoverable,
   };
-  if (event.parts !== undefined) data["events"] = event.parts.map(partData);
+  if (event.kind === "digest") data["events"] = event.parts.map(partData);
   return data;
 }
 
@@ -87,7 +88,7 @@ function partData({ event, previousLevel }: Delivery): unknown {
 }
 
 /** Returns only the result rows, as `{"series":[…]}`. */
-export function resultData(event: AlertEvent): Readonly<Record<string, unknown>> {
+export function resultData(event: OutgoingEvent): Readonly<Record<string, unknown>> {
   return { series: event.series };
 }
 
@@ -113,12 +114,12 @@ export function handlerTemplateData({ event }: Delivery): GoStruct {
   return new GoStruct("alert.templateData", fields, undefined, addressesOf(event));
 }
 
-function addressesOf({ url = "", ackUrl = url }: AlertEvent): Readonly<Record<string, string>> {
+function addressesOf({ url = "", ackUrl = url }: OutgoingEvent): Readonly<Record<string, string>> {
   return { URL: url, AckURL: ackUrl };
 }
 
 /** Returns the fields, with floats marked as floats if the event has type information. */
-export function templateFields(event: AlertEvent): Readonly<Record<string, unknown>> {
+export function templateFields(event: OutgoingEvent): Readonly<Record<string, unknown>> {
   const types = event.fieldTypes;
   if (types === undefined) return event.fields;
   return Object.fromEntries(

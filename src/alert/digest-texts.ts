@@ -12,7 +12,7 @@ import { parseHtmlTemplate, parseTextTemplate, type Template } from "#template/t
 import { TemplateError } from "#template/template-error.ts";
 import { GoStruct, stringMap } from "#template/values.ts";
 import { handlerTemplateData } from "./data.ts";
-import type { AlertEvent } from "./event.ts";
+import type { OutgoingEvent } from "./event.ts";
 import type { Delivery } from "./handler.ts";
 import { CRITICAL, type Level, levelName, OK } from "./level.ts";
 
@@ -139,7 +139,8 @@ function tryOut(template: Template): void {
   }
 }
 
-const SAMPLE_EVENT: AlertEvent = {
+const SAMPLE_EVENT: OutgoingEvent = {
+  kind: "raised",
   topic: "cpu",
   id: "cpu:host=a",
   message: "cpu:host=a is CRITICAL",

@@ -1,26 +1,98 @@
 /**
- * An alert event, as raised by an alert node and delivered to handlers.
+ * The kinds of alert events, and the state that an event leaves in its topic.
  *
- * Events are plain data, because they are sent over RPC and stored. `encodeEvent` produces that
- * internal form. The JSON that handlers send is in `alert/data.ts`.
+ * Events are plain data. `event-kinds.ts` converts one kind to another, and `event-codec.ts` has the
+ * stored and wire format. The JSON that handlers send is in `data.ts`.
  */
 
-import { type DurationNs, fromBigInt, type Int64 } from "#lib/int64.ts";
-import { nanosText, type Time, timeFromNanos } from "#lib/time.ts";
-import { type Cell, everyCell, type Row } from "#model/result.ts";
+import type { DurationNs } from "#lib/int64.ts";
+import type { Time } from "#lib/time.ts";
+import type { Row } from "#model/result.ts";
 import type { FieldType, FieldValue } from "#model/shape.ts";
 import type { Escalating } from "./escalating.ts";
 import type { GroupNotification } from "./group-notification.ts";
 import type { Incident } from "./incident.ts";
 import type { LabelOrigin } from "./label-origins.ts";
-import { type Level, OK } from "./level.ts";
+import type { Level } from "./level.ts";
 import { type Annotations, annotationsIn, descriptiveFields } from "./revision.ts";
 import type { StoredDefinition } from "./stored-definition.ts";
 
 /** The topic for the alerts of Prometheus rules. Handlers select events by their labels. */
 export const RULES_TOPIC = "prometheus";
 
-export interface AlertEvent {
+/** Any kind of event. Code that takes it reads only what all kinds have, or checks `kind`. */
+export type AlertEvent = SingleEvent | DigestEvent | RouteGroupEvent;
+
+/** The kinds that are about one alert. Only these are stored, or sent to other members. */
+export type SingleEvent = OriginalEvent | LateEvent;
+
+/** The kinds that a late event can carry. */
+export type OriginalEvent = RaisedEvent | RefreshEvent | AckEvent;
+
+/** The kinds that pass through ownership, and get turns. */
+export type OwnedEvent = RaisedEvent | LateEvent;
+
+/** An event that a handler sends. Its links are added just before the request. */
+export type OutgoingEvent = AlertEvent & Links;
+
+/** An alert's level at one time, from an alert node, a posted alert or a topic's state. */
+export interface RaisedEvent extends SingleEventFields {
+  readonly kind: "raised";
+}
+
+/** Repeats an alert that the receiver would otherwise expire. */
+export interface RefreshEvent extends SingleEventFields {
+  readonly kind: "refresh";
+}
+
+/** Forwards an acknowledgement to an incident service, or to a person who was paged. */
+export interface AckEvent extends SingleEventFields {
+  readonly kind: "ack";
+  /** The assignee. */
+  readonly takenBy: string;
+}
+
+/** Gives one handler a turn for a notification that has become due after its event. */
+export type LateEvent = SingleEventFields &
+  Carried & {
+    readonly kind: "late";
+    /** The ID of the only handler that sends it. */
+    readonly resendTo: string;
+    /** Absent if the event was reordered. It is encoded in `time`. */
+    readonly attempt?: Attempt;
+  };
+
+/** Asks ownership for a late event that carries this event. */
+export type ResendRequest = OriginalEvent & { readonly resend: Resend };
+
+/** The kind of the original event, with the fields that only this kind has. */
+type Carried =
+  | { readonly carries: "raised" | "refresh" }
+  | { readonly carries: "ack"; readonly takenBy: string };
+
+/** Combines the events of a handler's notification group. */
+export interface DigestEvent extends EventFields {
+  readonly kind: "digest";
+  readonly parts: readonly { readonly event: OutgoingEvent; readonly previousLevel: Level }[];
+}
+
+/** The notification of a route in `alertmanager.yml`. Its other fields describe the worst alert. */
+export interface RouteGroupEvent extends EventFields {
+  readonly kind: "route-group";
+  readonly groupNotification: GroupNotification;
+  /** The assignee, if the notification forwards an acknowledgement of the group. */
+  readonly takenBy?: string;
+}
+
+interface Links {
+  /** The URL of the alert's page, based on `[http] public-url`. */
+  readonly url?: string;
+  /** The acknowledgement link. It is never stored. */
+  readonly ackUrl?: string;
+}
+
+/** What all kinds have. */
+interface EventFields {
   readonly topic: string;
   /** For an event in an inline topic: the script's named topic, which gets the same event. */
   readonly shownIn?: string;
@@ -54,6 +126,12 @@ export interface AlertEvent {
    * The number of `publish` handlers that the event has passed through. It limits publish cycles.
    */
   readonly hops: number;
+  /** In the firing event of a posted alert: how long its sender vouched for it. */
+  readonly expiry?: Expiry;
+}
+
+/** How the event of one alert was raised. Other kinds copy this from the raised event. */
+interface SingleEventFields extends EventFields {
   /**
    * The hybrid clock timestamp and the member that raised the event. Both are absent for standalone
    * members, local topics and older releases.
@@ -76,33 +154,15 @@ export interface AlertEvent {
   readonly caughtUpFor?: "programs" | "people" | "nobody";
   /** The partition of the point that raised the event. It is known only within this process. */
   readonly part?: number | undefined;
-  /** Set on a late event: the ID of the only handler that sends it. */
-  readonly resendTo?: string;
-  /** Set with `resendTo`, except by members of release 1.0.0 and older. */
-  readonly resend?: Resend;
-  /** Set with `resendTo`, except on an event that was reordered. It is not encoded as a property. */
-  readonly attempt?: Attempt;
-  /** True if the event only refreshes an alert that the receiver would otherwise expire. */
-  readonly isReminder?: boolean;
-  /**
-   * The assignee, in an event that forwards an acknowledgement to an incident service. Such an
-   * event also has `isReminder`.
-   */
-  readonly takenBy?: string;
   /** In a manual recovery: the task that raised the alert, which then resets the alert's state. */
   readonly endedOf?: string;
   /** In a silent recovery: the firing event, which keeps escalating. See `escalating.ts`. */
   readonly escalating?: Escalating;
-  /** In the firing event of a posted alert: how long its sender vouched for it. */
-  readonly expiry?: Expiry;
-  /** The URL of the alert's page, based on `[http] public-url`. It is set just before sending. */
-  readonly url?: string;
-  /** The acknowledgement link. It is set just before sending, and never stored. */
-  readonly ackUrl?: string;
-  /** In a digest: the events that it contains, each with its previous level. */
-  readonly parts?: readonly { readonly event: AlertEvent; readonly previousLevel: Level }[];
-  /** In a notification of a route in `alertmanager.yml`: the whole alert group. */
-  readonly groupNotification?: GroupNotification;
+  /**
+   * Set when a late event is requested, except by release 1.0.0 and older. The queue of `keep: all`
+   * keeps it between attempts.
+   */
+  readonly resend?: Resend;
 }
 
 /** The `endsAt` of a posted alert, in Unix ms, and how far ahead it was when the alert arrived. */
@@ -144,7 +204,7 @@ export interface EventState {
   readonly message: string;
   readonly details: string;
   readonly time: Time;
-  /** See `AlertEvent`. Absent in states from older releases. */
+  /** See `RaisedEvent`. Absent in states from older releases. */
   readonly dataTime?: Time;
   readonly duration: DurationNs;
   readonly level: Level;
@@ -157,13 +217,13 @@ export interface EventState {
   readonly task?: string;
   /** The measurement. Absent in states from older releases. */
   readonly name?: string;
-  /** See `AlertEvent`. Absent in states from older releases. */
+  /** See `RaisedEvent`. Absent in states from older releases. */
   readonly shownIn?: string;
   /** The category, for inhibition. Absent if it is empty, and in states from older releases. */
   readonly category?: string;
   /** Set when the alert node has `.noRecoveries()`; absent in states of earlier releases. */
   readonly noRecoveries?: true;
-  /** See `AlertEvent`. */
+  /** See `RaisedEvent`. */
   readonly escalating?: Escalating;
   /**
    * The alert's latest incident. Absent if there is none, if it begins with this event, or in
@@ -172,7 +232,7 @@ export interface EventState {
   readonly incident?: Incident;
   /** Only in routed topics, after the tags or the task of a firing alert have changed. */
   readonly origins?: readonly LabelOrigin[];
-  /** See `AlertEvent`. */
+  /** See `RaisedEvent`. */
   readonly expiry?: Expiry;
   /** The newest annotations of a Prometheus alert, or a script's description and links. */
   readonly fields?: Annotations;
@@ -185,12 +245,7 @@ export function hasNoRecoveries({ recoverable, taskName }: AlertEvent): boolean 
   return !recoverable && taskName !== "";
 }
 
-/** False for a recovery or an acknowledgement, and for a digest that has nothing else. */
-export function needsAnswer({ level, parts, takenBy }: AlertEvent): boolean {
-  return parts?.some(({ event }) => needsAnswer(event)) ?? (level !== OK && takenBy === undefined);
-}
-
-export function stateOf(event: AlertEvent, incident?: Incident): EventState {
+export function stateOf(event: SingleEvent, incident?: Incident): EventState {
   const { id, message, details, time, duration, level, raisedAt, raisedBy } = event;
   const { tags, taskName: task, name, shownIn, dataTime } = event;
   // Properties are assigned one by one, because this runs for every event and spreads are slower.
@@ -235,9 +290,10 @@ export function eventOf(
     noRecoveries,
     ...known
   }: EventState,
-): AlertEvent {
+): RaisedEvent {
   const unknown = { category: "", group: "", fields: {}, series: null, hops: 0 };
-  return { ...unknown, ...known, topic, tags, name, taskName: task, recoverable: !noRecoveries };
+  const recoverable = !noRecoveries;
+  return { ...unknown, ...known, kind: "raised", topic, tags, name, taskName: task, recoverable };
 }
 
 /** Returns the data timestamp at which a firing alert last left OK. */
@@ -250,14 +306,9 @@ export function startOf(state: Pick<EventState, "incident" | "time" | "dataTime"
   return state.incident === undefined ? dataTimeOf(state) : firingSince(state);
 }
 
-/** The event that a late event repeats. */
-export function originalOf({ resendTo: _, attempt: __, resend, ...event }: AlertEvent): AlertEvent {
-  return { ...event, time: resend?.time ?? dataTimeOf(event) };
-}
-
 /** Like `stateOf`, but a late event gets its original time. */
-export function stateShownBy(event: AlertEvent): EventState {
-  return stateOf(event.resendTo === undefined ? event : { ...event, time: dataTimeOf(event) });
+export function stateShownBy(event: OwnedEvent): EventState {
+  return stateOf(event.kind === "late" ? { ...event, time: dataTimeOf(event) } : event);
 }
 
 /** Returns the original data timestamp, which is the time shown to users. */
@@ -268,124 +319,4 @@ export function dataTimeOf({ time, dataTime = time }: Pick<EventState, "time" | 
 /** Returns the deduplication key: topic, ID, data timestamp and level. */
 export function eventKey(event: Pick<AlertEvent, "topic" | "id" | "time" | "level">): string {
   return JSON.stringify([event.topic, event.id, event.time.ms, event.time.ns, event.level]);
-}
-
-/** The wire and disk format. Integers beyond 2^53 are encoded as `{"$i": "…"}`. */
-export type EncodedEvent = Readonly<Record<string, unknown>>;
-
-const big = (value: Int64): unknown => (typeof value === "bigint" ? { $i: String(value) } : value);
-const unbig = (value: unknown): unknown =>
-  typeof value === "object" && value !== null && "$i" in value
-    ? fromBigInt(BigInt(String((value as { $i: unknown }).$i)))
-    : value;
-
-/** The fields that are NaN or infinite, as strings. They are null in the encoded `fields`. */
-type NonFiniteFields = Readonly<Record<string, string>>;
-
-export function encodeEvent(event: AlertEvent): EncodedEvent {
-  const { time, dataTime, resendTo, duration, fields, series } = event;
-  const encoded: Record<string, unknown> = { ...event };
-  encoded["time"] = nanosText(time.ms, time.ns);
-  // Stored rows and older members use other names for these two properties.
-  if (dataTime !== undefined) {
-    encoded["dataTime"] = undefined;
-    encoded["toldTime"] = nanosText(dataTime.ms, dataTime.ns);
-  }
-  if (resendTo !== undefined) {
-    encoded["resendTo"] = undefined;
-    encoded["owedTo"] = resendTo;
-  }
-  if (event.attempt !== undefined) encoded["attempt"] = undefined;
-  if (event.part !== undefined) encoded["part"] = undefined;
-  encoded["duration"] = big(duration);
-  // Non-finite numbers are rare, so the fields are copied only if they contain one.
-  if (!fitJson(fields)) {
-    encoded["fields"] = bigMembers(fields);
-    const nonFinite = nonFiniteFields(fields);
-    if (nonFinite !== undefined) encoded["wordless"] = nonFinite;
-  }
-  if (series !== null && !everyCell(series, isSmall)) encoded["series"] = series.map(bigCells);
-  return encoded;
-}
-
-const isSmall = (cell: Cell): boolean => typeof cell !== "bigint";
-
-function fitJson(fields: Readonly<Record<string, FieldValue>>): boolean {
-  for (const name in fields) {
-    const value = fields[name];
-    if (typeof value === "number" ? !Number.isFinite(value) : typeof value === "bigint")
-      return false;
-  }
-  return true;
-}
-
-/** Returns the NaN and infinite fields as strings, or `undefined` if there are none. */
-export function nonFiniteFields(
-  fields: Readonly<Record<string, FieldValue>>,
-): NonFiniteFields | undefined {
-  let found: Record<string, string> | undefined;
-  for (const name in fields) {
-    const value = fields[name];
-    if (typeof value !== "number" || Number.isFinite(value)) continue;
-    found ??= {};
-    found[name] = String(value);
-  }
-  return found;
-}
-
-function bigMembers(fields: Readonly<Record<string, FieldValue>>): unknown {
-  return Object.fromEntries(
-    Object.entries(fields).map(([k, v]) => [k, typeof v === "bigint" ? big(v) : v]),
-  );
-}
-
-function bigCells(row: Row): unknown {
-  const values = row.values?.map((cells) => cells.map((c) => (typeof c === "bigint" ? big(c) : c)));
-  return { ...row, values };
-}
-
-/** The inverse of `encodeEvent`. Throws if a time or an integer is malformed. */
-export function decodeEvent(input: EncodedEvent): AlertEvent {
-  const raw = input as Record<string, never>;
-  const isRenamed = "toldTime" in raw || "owedTo" in raw;
-  const event: Record<string, unknown> = isRenamed ? withCurrentNames(raw) : { ...input };
-  event["time"] = timeFromNanos(BigInt(String(raw["time"])));
-  event["duration"] = unbig(raw["duration"]);
-  event["fields"] = decodeFields(raw["fields"] ?? {}, raw["wordless"]);
-  event["series"] = decodeRows(raw["series"]);
-  return event as unknown as AlertEvent;
-}
-
-function withCurrentNames({ toldTime, owedTo, ...rest }: EncodedEvent): Record<string, unknown> {
-  return {
-    ...rest,
-    ...(toldTime === undefined ? {} : { dataTime: timeFromNanos(BigInt(String(toldTime))) }),
-    ...(owedTo === undefined ? {} : { resendTo: String(owedTo) }),
-  };
-}
-
-const isScalar = (value: unknown): boolean => typeof value !== "object" || value === null;
-
-function decodeFields(
-  fields: object,
-  nonFinite: NonFiniteFields | undefined,
-): AlertEvent["fields"] {
-  if (nonFinite === undefined && Object.values(fields).every(isScalar))
-    return fields as AlertEvent["fields"];
-  const decoded = Object.fromEntries(
-    Object.entries(fields).map(([name, value]) => [name, unbig(value) as FieldValue]),
-  );
-  for (const [name, value] of Object.entries(nonFinite ?? {})) {
-    if (Object.hasOwn(decoded, name)) decoded[name] = Number(value);
-  }
-  return decoded;
-}
-
-function decodeRows(input: unknown): readonly Row[] | null {
-  if (!Array.isArray(input)) return null;
-  return input.map((row: Row) =>
-    row.values === undefined || row.values.every((cells) => cells.every(isScalar))
-      ? row
-      : { ...row, values: row.values.map((cells) => cells.map((c) => unbig(c) as never)) },
-  );
 }

@@ -1,7 +1,7 @@
 /**
  * The notification about one alert group, as Alertmanager's receivers and templates see it.
  *
- * It is plain JSON, and travels in `AlertEvent.groupNotification`.
+ * It is plain JSON, and travels in a `RouteGroupEvent`.
  */
 
 import type { Time } from "#lib/time.ts";

@@ -10,7 +10,7 @@ import type { TemplateFunctions } from "#template/functions.ts";
 import { parseTextTemplate, staticTemplateErrors } from "#template/template.ts";
 import type { GoStruct } from "#template/values.ts";
 import { handlerTemplateData, postTemplateData } from "./data.ts";
-import type { AlertEvent } from "./event.ts";
+import type { OutgoingEvent } from "./event.ts";
 import type { Delivery } from "./handler.ts";
 import { CRITICAL, OK } from "./level.ts";
 
@@ -49,7 +49,8 @@ function otherOf(given: string | undefined | OtherTemplate): Partial<OtherTempla
   return typeof given === "object" ? given : { text: given };
 }
 
-const SAMPLE_EVENT: AlertEvent = {
+const SAMPLE_EVENT: OutgoingEvent = {
+  kind: "raised",
   topic: "",
   id: "",
   message: "",

@@ -13,7 +13,7 @@ import type { Time } from "#lib/time.ts";
 import type { PropertyCall, PropertySpec } from "#tick/environment.ts";
 import type { AckTarget } from "./acks/ack-url.ts";
 import type { Acknowledgements } from "./acks/acknowledgement.ts";
-import type { AlertEvent, EventState } from "./event.ts";
+import type { AlertEvent, EventState, OutgoingEvent, RaisedEvent } from "./event.ts";
 import type { Labels } from "./group-notification.ts";
 import type { HandlerTemplates } from "./handler-templates.ts";
 import type { Level } from "./level.ts";
@@ -68,11 +68,11 @@ export interface OnCall {
 }
 
 /** An event to send, with the alert's previous level, which is OK for a new alert. */
-export interface Delivery {
-  readonly event: AlertEvent;
+export interface Delivery<Event extends OutgoingEvent = OutgoingEvent> {
+  readonly event: Event;
   readonly previousLevel: Level;
   /** For handlers with `remindMs`: the alert that is currently firing at the receiver, if any. */
-  readonly standing?: AlertEvent;
+  readonly standing?: OutgoingEvent;
   /** Returns all alerts of a group or bundle, including those that have not changed. */
   group?(): {
     readonly alerts: readonly Delivery[];
@@ -174,7 +174,7 @@ export interface HandlerServices {
   /** The resolved configuration section of a handler kind, or `undefined`. */
   section(name: string): unknown;
   /** Raises an event in another topic (publish, aggregate). */
-  publish(event: AlertEvent): void;
+  publish(event: RaisedEvent): void;
   /** Stores the events that `aggregate` has buffered. If absent, they are lost on restart. */
   readonly aggregated?: AggregateStore;
   /** Counts an attempt to notify an integration of `alertmanager.yml`, for `/metrics`. */
@@ -201,7 +201,7 @@ export interface MessageFacts {
   readonly acks: Pick<Acknowledgements, "of" | "ofIncident">;
   stateOf(topic: string, id: string): EventState | undefined;
   /** Returns the silence that covers the alert now. */
-  silenceOf(event: AlertEvent): { readonly author: string; readonly ends: Time } | undefined;
+  silenceOf(event: OutgoingEvent): { readonly author: string; readonly ends: Time } | undefined;
   /** Returns the people whom the escalation has passed on its way to this handler. */
   passedOver(topic: string, id: string, handler: string): readonly PassedPerson[];
   person(id: string): { readonly name: string; readonly zone?: string } | undefined;
@@ -216,14 +216,14 @@ export interface PassedPerson {
 /** The persistent buffer of events that a handler has not aggregated yet. */
 export interface AggregateStore {
   /** Returns the events that were buffered before the last restart. Call it once. */
-  left(): readonly AlertEvent[];
+  left(): readonly RaisedEvent[];
   /** Buffers an event. Returns false if it was already buffered before the last restart. */
-  take(event: AlertEvent): boolean;
+  take(event: RaisedEvent): boolean;
   /**
    * Runs the callback and removes the events. During shutdown it does neither, so that the next
    * process aggregates them.
    */
-  flush(events: readonly AlertEvent[], flush: () => void): void;
+  flush(events: readonly RaisedEvent[], flush: () => void): void;
 }
 
 /** The connection test behind `/service-tests/<service>`. */
@@ -297,12 +297,12 @@ export interface HandlerKind<Options = unknown> {
   readonly keepsAll?: true;
   /**
    * The service tracks incidents, so acknowledgements are forwarded to it. See
-   * `AlertEvent.takenBy`.
+   * `AckEvent`.
    */
   readonly forwardsAcks?: true;
   /** The service has one incident per alert ID, which two different handlers may share. */
   readonly keepsIncidents?: true;
-  /** Notifications show `AlertEvent.ackUrl` as a button, so the default message omits the link. */
+  /** Notifications show `Links.ackUrl` as a button, so the default message omits the link. */
   readonly hasAckButton?: true;
   /** The kind rings a phone. As a contact method, it is grouped and rate-limited by default. */
   readonly isPhone?: true;

@@ -1,7 +1,7 @@
 /** The events of the health topic, and samples of them for asking where health alerts would go. */
 
 import type { Time } from "#lib/time.ts";
-import type { AlertEvent } from "./event.ts";
+import type { RaisedEvent } from "./event.ts";
 import { CRITICAL, levelName, WARNING } from "./level.ts";
 import { HEALTH_TOPIC } from "./topic-table.ts";
 
@@ -31,9 +31,9 @@ export function isDailySummary(topic: string, id: string): boolean {
 }
 
 export function healthEvent(
-  own: Pick<AlertEvent, "duration" | "id" | "level" | "message" | "tags" | "time">,
+  own: Pick<RaisedEvent, "duration" | "id" | "level" | "message" | "tags" | "time">,
   details = "",
-): AlertEvent {
+): RaisedEvent {
   return {
     ...own,
     topic: HEALTH_TOPIC,
@@ -46,11 +46,12 @@ export function healthEvent(
     recoverable: true,
     series: null,
     hops: 0,
+    kind: "raised",
   };
 }
 
 /** One event of each kind, at each level that is sent. */
-export function sampleHealthEvents(time: Time): readonly AlertEvent[] {
+export function sampleHealthEvents(time: Time): readonly RaisedEvent[] {
   return [WARNING, CRITICAL].flatMap((level) =>
     HEALTH_KINDS.map((kind) =>
       healthEvent({ id: `${kind}:sample`, level, time, message: "", duration: 0, tags: { kind } }),
@@ -59,7 +60,7 @@ export function sampleHealthEvents(time: Time): readonly AlertEvent[] {
 }
 
 /** Names some of the samples, as in `WARNING health alerts of the kind disk`. */
-export function describeSamples(samples: readonly AlertEvent[]): string {
+export function describeSamples(samples: readonly RaisedEvent[]): string {
   const [level, otherLevel] = new Set(samples.map((one) => levelName(one.level)));
   const kinds = new Set(samples.map(({ tags }) => tags["kind"]));
   const alerts = otherLevel === undefined ? `${level} health alerts` : "health alerts";

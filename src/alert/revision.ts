@@ -5,7 +5,7 @@
  */
 
 import type { Row } from "#model/result.ts";
-import type { AlertEvent, EventState } from "./event.ts";
+import type { AlertEvent, EventState, SingleEvent } from "./event.ts";
 
 /** Annotations, and the value that they were rendered from. */
 export type Annotations = Readonly<Record<string, string | number>>;
@@ -50,7 +50,10 @@ export function hasAnnotations(state: EventState, fields: AlertEvent["fields"]):
 }
 
 /** Returns the event with the texts and fields of the alert's latest revision. */
-export function revised(event: AlertEvent, state: EventState | undefined): AlertEvent {
+export function revised<Event extends SingleEvent>(
+  event: Event,
+  state: EventState | undefined,
+): Event {
   if (state?.revisedAt === undefined || state.level !== event.level) return event;
   const { message, details, fields = {} } = state;
   const series = event.series?.map((row) => withLastValues(row, fields)) ?? null;

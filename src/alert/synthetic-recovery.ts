@@ -7,7 +7,13 @@
 
 import { add } from "#lib/int64.ts";
 import { compareTime, formatTime, type Time, timeDifference } from "#lib/time.ts";
-import { type AlertEvent, type EventState, eventOf, hasNoRecoveries } from "./event.ts";
+import {
+  type AlertEvent,
+  type EventState,
+  eventOf,
+  hasNoRecoveries,
+  type RaisedEvent,
+} from "./event.ts";
 import { type Level, levelName, OK } from "./level.ts";
 
 export interface Ending {
@@ -18,7 +24,7 @@ export interface Ending {
   readonly isSilent?: boolean;
 }
 
-export function recoveryOf(topic: string, state: EventState, ending: Ending): AlertEvent {
+export function recoveryOf(topic: string, state: EventState, ending: Ending): RaisedEvent {
   const { at, why, isSilent = false } = ending;
   const { time: last, tags = {}, name = "" } = state;
   // The recovery must be newer than the last event, even if the data source's clock is ahead.
@@ -43,7 +49,7 @@ export function recoveryOf(topic: string, state: EventState, ending: Ending): Al
  * Like `recoveryOf`, but derives the time from the last event, so that all members raise the same
  * recovery.
  */
-export function sharedRecoveryOf(topic: string, state: EventState, ending: Ending): AlertEvent {
+export function sharedRecoveryOf(topic: string, state: EventState, ending: Ending): RaisedEvent {
   const event = recoveryOf(topic, state, ending);
   return { ...event, time: { ms: state.time.ms + 1, ns: state.time.ns }, dataTime: event.time };
 }

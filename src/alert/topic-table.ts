@@ -12,7 +12,7 @@
 import { compareBytes } from "#lib/formats/json.ts";
 import { compileGlob } from "#lib/glob.ts";
 import { compareTime } from "#lib/time.ts";
-import { type AlertEvent, type EventState, stateOf } from "./event.ts";
+import { type EventState, type OriginalEvent, stateOf } from "./event.ts";
 import { beganEarlier, incidentAfter, joinedIncident, levelBefore } from "./incident.ts";
 import { isLaterFiring, withOrigins } from "./label-origins.ts";
 import { CRITICAL, INFO, type Level, OK, WARNING } from "./level.ts";
@@ -77,7 +77,7 @@ export class TopicTable {
   /** True while a route's group has the alert with the labels of this level, or with its tags. */
   isGrouped: (topic: string, id: string, level?: Level) => boolean = () => false;
   /** Called before an alert's first state is stored. Returns its state in the deleted topic, if any. */
-  takeDeleted: (topic: string, id: string, event?: AlertEvent) => EventState | undefined = () =>
+  takeDeleted: (topic: string, id: string, event?: OriginalEvent) => EventState | undefined = () =>
     undefined;
   #discarded = 0;
 
@@ -104,7 +104,7 @@ export class TopicTable {
    * Counts an event, stores its state if it is newer, and returns the alert's previous level.
    * No writer waits for the disk to have a shared state.
    */
-  record(event: AlertEvent, order: EventOrder = "data time", isShared = false): Level {
+  record(event: OriginalEvent, order: EventOrder = "data time", isShared = false): Level {
     const topic = this.#topic(event.topic);
     topic.collected++;
     const known = this.#stateOf(topic, event.id);
@@ -276,7 +276,7 @@ export class TopicTable {
   }
 
   /** True if the event is the alert's current state. */
-  isNewest({ topic, id, time }: AlertEvent): boolean {
+  isNewest({ topic, id, time }: OriginalEvent): boolean {
     const state = this.event(topic, id);
     return state === undefined || compareTime(time.ms, time.ns, state.time.ms, state.time.ns) >= 0;
   }
@@ -409,12 +409,12 @@ export class TopicTable {
 }
 
 /** True if this event's state has already been merged from another member. */
-function overtaken({ states, beforeMerge }: Topic, event: AlertEvent): boolean {
+function overtaken({ states, beforeMerge }: Topic, event: OriginalEvent): boolean {
   const state = states.get(event.id);
   return state !== undefined && beforeMerge.has(event.id) && isOf(event, state);
 }
 
-function isOf({ time, level }: AlertEvent, state: EventState): boolean {
+function isOf({ time, level }: OriginalEvent, state: EventState): boolean {
   return state.level === level && compareTime(state.time.ms, state.time.ns, time.ms, time.ns) === 0;
 }
 
@@ -431,7 +431,7 @@ function compareStates(a: Omit<EventState, "fields">, b: EventState): number {
 }
 
 /** True if the event replaces the known state. Without timestamps, the last to arrive wins. */
-function isNews(event: AlertEvent, known: EventState): boolean {
+function isNews(event: OriginalEvent, known: EventState): boolean {
   const order = compareTime(event.time.ms, event.time.ns, known.time.ms, known.time.ns);
   if (order !== 0) return order > 0;
   if (event.raisedAt === undefined || known.raisedAt === undefined) return true;

@@ -7,7 +7,7 @@
  */
 
 import { NS_PER_MS, type Time } from "#lib/time.ts";
-import type { AlertEvent } from "./event.ts";
+import type { AlertEvent, LateEvent } from "./event.ts";
 import type { HistoryEvent } from "./history/entry.ts";
 import { joinEvaluations } from "./history/trace-merge.ts";
 import type { Level } from "./level.ts";
@@ -53,8 +53,9 @@ export interface TraceEvaluation {
 /** The values that distinguish one evaluation from others. */
 export type TracedEvent = Pick<
   AlertEvent,
-  "topic" | "shownIn" | "id" | "time" | "level" | "dataTime" | "resendTo" | "isReminder"
->;
+  "topic" | "shownIn" | "id" | "time" | "level" | "dataTime"
+> &
+  (Pick<LateEvent, "kind" | "carries"> | { readonly kind?: Exclude<AlertEvent["kind"], "late"> });
 
 /** The text of a step, without its time. */
 type StepText = Omit<TraceStep, "at">;
@@ -266,7 +267,7 @@ export class Trace {
    */
   #twin(event: TracedEvent, topic: string): Evaluation | undefined {
     const same = this.#find({ ...event, topic });
-    if (same !== undefined || event.resendTo === undefined) return same;
+    if (same !== undefined || event.kind !== "late") return same;
     const evaluations = this.#topics.get(topic)?.get(event.id)?.evaluations;
     return evaluations?.findLast(({ level }) => level === event.level);
   }

@@ -1,6 +1,6 @@
 /** An event that waits for the other members, and what their responses mean for it. */
 
-import { type AlertEvent, dataTimeOf, type EventState } from "#alert/event.ts";
+import { dataTimeOf, type EventState, type RaisedEvent } from "#alert/event.ts";
 import { isLater } from "#alert/incident.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import type { LoggedPoint } from "#engine/replication/input-log.ts";
@@ -58,29 +58,29 @@ export interface HeldEvent {
   runningSinceMs: number;
 }
 
-export function alertKeyOf({ topic, id }: Pick<AlertEvent, "topic" | "id">): string {
+export function alertKeyOf({ topic, id }: Pick<RaisedEvent, "topic" | "id">): string {
   return `${topic}\0${id}`;
 }
 
 /** Identifies an event on any member. */
-export function hashOf({ taskName, topic, id, time, level, tags }: AlertEvent): number {
+export function hashOf({ taskName, topic, id, time, level, tags }: RaisedEvent): number {
   return hash52([taskName, topic, id, time.ms, time.ns, level, ...Object.values(tags)].join("\0"));
 }
 
 export type Position = Pick<EventState, "time" | "dataTime" | "level" | "tags">;
 
-export function hasSameTags({ tags }: Pick<AlertEvent, "tags">, other: Position): boolean {
+export function hasSameTags({ tags }: Pick<RaisedEvent, "tags">, other: Position): boolean {
   const others = other.tags ?? tags;
   return Object.keys(tags).every((key) => tags[key] === others[key]);
 }
 
-export function isSameEvent(event: Omit<AlertEvent, "topic">, other: Position): boolean {
+export function isSameEvent(event: Omit<RaisedEvent, "topic">, other: Position): boolean {
   const [a, b] = [dataTimeOf(event), dataTimeOf(other)];
   return event.level === other.level && a.ms === b.ms && a.ns === b.ns && hasSameTags(event, other);
 }
 
 /** True if the event is newer than the topic's state, or has the same key and so merges with it. */
-export function isInOrder(event: Omit<AlertEvent, "topic">, state: Position | undefined): boolean {
+export function isInOrder(event: Omit<RaisedEvent, "topic">, state: Position | undefined): boolean {
   if (state === undefined || isLater(event.time, state.time)) return true;
   return !isLater(state.time, event.time) && isSameEvent(event, state);
 }

@@ -1,6 +1,6 @@
 /** Holds the events that are in doubt until other members were asked. `verdict.ts` has the rule. */
 
-import type { AlertEvent } from "#alert/event.ts";
+import type { RaisedEvent } from "#alert/event.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import type { AlertPort } from "#engine/ports.ts";
 import type { LoggedPoint } from "#engine/replication/input-log.ts";
@@ -63,12 +63,12 @@ export class HeldEvents {
   }
 
   /** True if an earlier event of the alert is held here, or may be held by a peer. */
-  hasEarlier(event: AlertEvent): boolean {
+  hasEarlier(event: RaisedEvent): boolean {
     return this.#queue.lastOf(event) !== undefined || this.#queue.wasAskedAboutOther(event);
   }
 
   /** Records an event that is published without asking. */
-  pass(event: AlertEvent): void {
+  pass(event: RaisedEvent): void {
     this.#queue.pass(event);
   }
 

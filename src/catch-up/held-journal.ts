@@ -1,16 +1,17 @@
 /** Stores held events, so that a write can be acknowledged before they are decided. */
 
 import { type Static, Type } from "@sinclair/typebox";
+import type { RaisedEvent } from "#alert/event.ts";
 import { LevelSchema } from "#alert/schemas.ts";
 import { listOf, Text } from "#lib/decoder.ts";
-import { EventSchema, encodeAlert } from "#ownership/calls/alert-payloads.ts";
+import { encodeAlert, eventSchema } from "#ownership/calls/alert-payloads.ts";
 import { jsonCodec, put, remove, type Store } from "#storage/store.ts";
 import { Mark } from "./calls/check-tasks.ts";
 import { markOf } from "./evidence.ts";
 import type { HeldEvent } from "./held-event.ts";
 
 const HeldRow = Type.Object({
-  event: EventSchema,
+  event: eventSchema<RaisedEvent>(),
   /** The inline topic, or "". */
   inline: Text,
   previousLevel: LevelSchema,

@@ -1,6 +1,6 @@
 /** The events that are held, by alert, and what has become of earlier ones. */
 
-import type { AlertEvent } from "#alert/event.ts";
+import type { RaisedEvent } from "#alert/event.ts";
 import type { AlertPort } from "#engine/ports.ts";
 import type { AlertKey, Publication } from "#engine/replication/ports.ts";
 import type { EventStatus } from "./calls/check-tasks.ts";
@@ -31,12 +31,12 @@ export class HeldQueue {
     return this.#byAlert.values();
   }
 
-  lastOf(event: AlertEvent): HeldEvent | undefined {
+  lastOf(event: RaisedEvent): HeldEvent | undefined {
     return this.#held.size === 0 ? undefined : this.#byAlert.get(alertKeyOf(event))?.at(-1);
   }
 
   /** The held events of one alert, oldest first. */
-  of(event: AlertEvent): readonly HeldEvent[] {
+  of(event: RaisedEvent): readonly HeldEvent[] {
     return this.#byAlert.get(alertKeyOf(event)) ?? [];
   }
 
@@ -45,7 +45,7 @@ export class HeldQueue {
   }
 
   /** True if a peer has asked about another event of the alert, which it may still hold. */
-  wasAskedAboutOther(event: AlertEvent): boolean {
+  wasAskedAboutOther(event: RaisedEvent): boolean {
     const hash = this.#askedAbout.size === 0 ? undefined : this.#askedAbout.get(alertKeyOf(event));
     return hash !== undefined && hash !== hashOf(event);
   }
@@ -73,7 +73,7 @@ export class HeldQueue {
   }
 
   /** Records an event that is published without asking. */
-  pass(event: AlertEvent): void {
+  pass(event: RaisedEvent): void {
     if (this.#askedAbout.size > 0) this.#askedAbout.delete(alertKeyOf(event));
     this.outcomes.set(hashOf(event), { outcome: "published", stateMs: this.#stateMs(event) });
   }

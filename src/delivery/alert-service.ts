@@ -9,7 +9,7 @@ import type { Acknowledgement } from "#alert/acks/acknowledgement.ts";
 import { Acknowledgements } from "#alert/acks/acknowledgement.ts";
 import { DeliveryFailures } from "#alert/acks/delivery-failures.ts";
 import { DisabledServices } from "#alert/disabled-services.ts";
-import type { AlertEvent, EventState } from "#alert/event.ts";
+import type { EventState, OwnedEvent, RaisedEvent } from "#alert/event.ts";
 import type { HandlerKind, HandlerServices } from "#alert/handler.ts";
 import { HandlerKinds } from "#alert/handler-kinds.ts";
 import type { HistoryEvent } from "#alert/history/entry.ts";
@@ -78,7 +78,7 @@ export interface AlertServiceOptions {
   /** If absent, no alert history is recorded. */
   readonly history?: HistoryRecorder;
   /** Called once for each event, with the level before it. */
-  readonly raised?: (event: AlertEvent, previousLevel: Level) => void;
+  readonly raised?: (event: OwnedEvent, previousLevel: Level) => void;
   /** Defaults to `DELIVERY_LIMITS`. `[alert] topic-buffer-length` sets `waitingMax`. */
   readonly limits?: DeliveryLimits;
   /** The handler kinds that `-disable-handlers` turns off. */
@@ -127,7 +127,7 @@ export class AlertService {
   readonly #moved: TopicMigration;
   #others: OtherTopics | undefined;
   #ownership = UNCONNECTED;
-  #early: { readonly event: AlertEvent; readonly scope: "cluster" | "local" }[] = [];
+  #early: { readonly event: RaisedEvent; readonly scope: "cluster" | "local" }[] = [];
   #earlyDropped = 0;
 
   #directory: Directory | undefined;
@@ -341,7 +341,7 @@ export class AlertService {
   }
 
   /** Publishes an event to its topic without blocking. For `behind`, see `AlertPort`. */
-  publish(raised: AlertEvent, scope: "cluster" | "local", behind?: readonly string[]): void {
+  publish(raised: RaisedEvent, scope: "cluster" | "local", behind?: readonly string[]): void {
     const event = isSilentRecovery(raised)
       ? withEscalating(this.#context, raised, (topic, id) => this.nodes.lastState(topic, id))
       : raised;

@@ -1,6 +1,7 @@
 /** Creates the parts that turn events into notifications, and connects them. */
 
-import { type AlertEvent, originalOf } from "#alert/event.ts";
+import type { SingleEvent } from "#alert/event.ts";
+import { originalOfQueued } from "#alert/event-kinds.ts";
 import { isLater } from "#alert/incident.ts";
 import { MATCH_FALSE } from "#alert/trace-reasons.ts";
 import { Deferrals } from "./accept/deferrals.ts";
@@ -72,7 +73,7 @@ export function createComponents(context: DeliveryContext): DeliveryComponents {
 
 function orderedQueueDeps(context: DeliveryContext): OrderedQueueDeps {
   const { clock, log, records, registry, silences, trace } = context;
-  const recordOf = ({ topic, id }: AlertEvent, handler: string): LogRecord | undefined =>
+  const recordOf = ({ topic, id }: SingleEvent, handler: string): LogRecord | undefined =>
     records.find(records.logOf(topic, handler), id);
   return {
     clock,
@@ -97,7 +98,7 @@ function orderedQueueDeps(context: DeliveryContext): OrderedQueueDeps {
       if (record === undefined) return;
       // Any doubt concerns the newer notification, which may have crossed one from this member.
       if (record.sent !== undefined && isLater(record.sent.time, event.time)) return;
-      record.finish(event.resend === undefined ? event : originalOf(event));
+      record.finish(originalOfQueued(event));
       if (record.pending === "no") record.isUnsure = false;
       records.save(record, "soon");
     },

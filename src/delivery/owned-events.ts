@@ -1,6 +1,7 @@
 /** Delivery as ownership sees it: accepts events, sends them in their turn, and learns outcomes. */
 
-import type { AlertEvent } from "#alert/event.ts";
+import type { OwnedEvent, RaisedEvent, SingleEvent } from "#alert/event.ts";
+import { isReminder } from "#alert/event-kinds.ts";
 import type { HistoryRecorder } from "#alert/history/recorder.ts";
 import { isLater } from "#alert/incident.ts";
 import type { Level } from "#alert/level.ts";
@@ -34,7 +35,7 @@ export class OwnedEvents implements EventSink {
   }
 
   accept(
-    event: AlertEvent,
+    event: OwnedEvent,
     order?: EventOrder,
     isShared?: boolean,
     only?: readonly string[],
@@ -44,11 +45,11 @@ export class OwnedEvents implements EventSink {
     return this.#deps.processor.accept(event, order, isShared, only);
   }
 
-  levelBefore(event: AlertEvent): Level {
+  levelBefore(event: OwnedEvent): Level {
     return this.#context.levels.of(event);
   }
 
-  acceptedEarlier(event: AlertEvent, levelBefore: Level): void {
+  acceptedEarlier(event: OwnedEvent, levelBefore: Level): void {
     this.#context.levels.recall(event, levelBefore);
   }
 
@@ -56,17 +57,17 @@ export class OwnedEvents implements EventSink {
     this.#context.topics.sawBegin(topic, id, seen);
   }
 
-  entryIfReplacing({ topic, id }: AlertEvent, handlerId: string): LogEntry | undefined {
+  entryIfReplacing({ topic, id }: OwnedEvent, handlerId: string): LogEntry | undefined {
     const log = this.#context.records.logOf(topic, handlerId);
     const isReplacing = log?.handler?.keepsAll === false && log.handler.escalation === undefined;
     return isReplacing ? log.records.get(id)?.entry() : undefined;
   }
 
-  takenOver(event: AlertEvent): void {
+  takenOver(event: OwnedEvent): void {
     this.#context.levels.takenOver(event);
   }
 
-  record(event: AlertEvent): void {
+  record(event: RaisedEvent): void {
     this.#deps.processor.record(event);
     if (this.#context.levels.of(event) === event.level) return;
     // Only owners evaluate the events of a shared inline topic, and they skip duplicates.
@@ -75,14 +76,12 @@ export class OwnedEvents implements EventSink {
     else this.#deps.maintenance.markUpToDate(event.topic, event);
   }
 
-  send(ticket: number, event: AlertEvent, handlerId: string, mayBeSent = false): void {
-    const sender = isGroupTurn(event)
-      ? this.#context.routing.turns
-      : this.#deps.components.dispatcher;
-    sender?.send(ticket, event, handlerId, mayBeSent);
+  send(ticket: number, event: OwnedEvent, handlerId: string, mayBeSent = false): void {
+    if (isGroupTurn(event)) this.#context.routing.turns?.send(ticket, event, handlerId, mayBeSent);
+    else this.#deps.components.dispatcher.send(ticket, event, handlerId, mayBeSent);
   }
 
-  ended(event: AlertEvent, handlerId: string, end: SendEnd, by?: string): void {
+  ended(event: SingleEvent, handlerId: string, end: SendEnd, by?: string): void {
     if (isGroupTurn(event)) {
       this.#context.routing.turns?.ended(event, handlerId, end);
       return;
@@ -90,7 +89,7 @@ export class OwnedEvents implements EventSink {
     const { dispatcher, ordered, reconciler } = this.#deps.components;
     const log = this.#context.records.logOf(event.topic, handlerId)?.current;
     const handler = log?.handler ?? log?.previous;
-    if (handler?.keepsAll === true && event.isReminder !== true) {
+    if (handler?.keepsAll === true && !isReminder(event)) {
       ordered.ended(event, handler.log.id, end, this.#context.levels.of(event));
     }
     const record = this.#context.records.find(log, event.id);

@@ -1,6 +1,6 @@
 /** What delivery offers to the API, to replication and to health checks. */
 
-import type { AlertEvent } from "#alert/event.ts";
+import type { RaisedEvent } from "#alert/event.ts";
 import type { HandlerSpec } from "#alert/handler.ts";
 import type { HandlerReport } from "#alert/handler-report.ts";
 import type { AlertStatus } from "#alert/handler-status.ts";
@@ -70,11 +70,11 @@ export interface DeliveryAudit {
 /** Answers for firing alerts. It knows the handlers of the scripts that ran when it was made. */
 export interface Reach {
   /** Empty if a receiver would get the alert now, or after its handler's delay. */
-  obstacles(event: AlertEvent): readonly Obstacle[];
+  obstacles(event: RaisedEvent): readonly Obstacle[];
   /** True if a receiver has accepted the alert at this level, or somebody has acknowledged it. */
-  hasReached(event: AlertEvent): boolean;
+  hasReached(event: RaisedEvent): boolean;
   /** False if a silence, or all routes of the alert, keep it out of the daily summary. */
-  isSummarized(event: AlertEvent): boolean;
+  isSummarized(event: RaisedEvent): boolean;
 }
 
 /** This member's delivery outcomes and handler statistics, for the API. */
@@ -98,7 +98,7 @@ export interface DeliveryReports {
   /** Sweeps the notification log now. */
   audit(): Promise<DeliveryAudit>;
   /** Returns what each handler and route would do with the event. `draft` is the handlers of an unsaved script. */
-  recipients(event: AlertEvent, draft?: readonly PropertyCall[]): readonly Recipient[];
+  recipients(event: RaisedEvent, draft?: readonly PropertyCall[]): readonly Recipient[];
   reach(): Reach;
   /** The last evaluations of an event ID, oldest first; empty when nothing is remembered. */
   trace(topic: string, id: string): readonly TraceEvaluation[];

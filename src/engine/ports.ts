@@ -2,7 +2,7 @@
  * The engine's interfaces: `EngineHost` is what it offers, and `EngineServices` is what it needs.
  */
 
-import type { AlertEvent, EventState } from "#alert/event.ts";
+import type { EventState, RaisedEvent } from "#alert/event.ts";
 import type { Level } from "#alert/level.ts";
 import type { Revision } from "#alert/revision.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
@@ -259,16 +259,16 @@ export interface AlertPort {
    * Publishes an event without waiting. `behind` lists topics in which the alert was just resolved
    * because it moved to this topic. Their receivers are notified first.
    */
-  publish(event: AlertEvent, scope: "cluster" | "local", behind?: readonly string[]): void;
+  publish(event: RaisedEvent, scope: "cluster" | "local", behind?: readonly string[]): void;
   /** Returns true if other members must be asked before the event is published. */
   hold?(propose: () => Proposal): boolean;
   /** See `TaskObserver`. */
   setBackFrom?(task: string, series: Series): number | undefined;
   /** Records an event from a reprocessed point. It was already sent, so no handler is notified. */
-  repeated?(event: AlertEvent, scope: "cluster" | "local"): void;
+  repeated?(event: RaisedEvent, scope: "cluster" | "local"): void;
   /** Records an inhibited event, so that users can see why they were not notified. */
   inhibited?(
-    event: Pick<AlertEvent, "topic" | "shownIn" | "id" | "time" | "level" | "category">,
+    event: Pick<RaisedEvent, "topic" | "shownIn" | "id" | "time" | "level" | "category">,
   ): void;
   /** Gives a firing alert new texts without notifying anybody. */
   revise?(topic: string, revision: Revision): void;

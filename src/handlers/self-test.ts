@@ -1,7 +1,7 @@
 /** Service tests for handler kinds. A test opens the real handler and sends it one event. */
 
 import type { TSchema } from "@sinclair/typebox";
-import type { AlertEvent } from "#alert/event.ts";
+import type { OutgoingEvent } from "#alert/event.ts";
 import type {
   HandlerKind,
   HandlerServices,
@@ -32,7 +32,7 @@ type Values = Readonly<Record<string, unknown>>;
 /** What one option of a test sets. */
 interface TestSend {
   readonly options?: Values;
-  readonly event?: Partial<AlertEvent>;
+  readonly event?: Partial<OutgoingEvent>;
 }
 
 /** Reads one option of a test. It throws an `Error`, which becomes the test's message. */
@@ -107,7 +107,7 @@ export function serviceTest(kind: string, schema: TSchema, test: ServiceTest = {
 /** Opens the handler and sends one event. An omitted part is an error, so that the user sees it. */
 async function sendTest(
   options: Values,
-  event: AlertEvent,
+  event: OutgoingEvent,
   services: HandlerServices,
   { kind, signal }: TestAttempt,
 ): Promise<string | undefined> {
@@ -128,8 +128,9 @@ function failed(message: string): TestResult {
   return { success: false, message };
 }
 
-function plainEvent({ clock }: HandlerServices): AlertEvent {
+function plainEvent({ clock }: HandlerServices): OutgoingEvent {
   return {
+    kind: "raised",
     topic: "",
     id: "test",
     message: "",
@@ -181,7 +182,7 @@ export function defaultEventData(name: string): Readonly<Record<string, unknown>
 }
 
 /** Converts an `event_data` option to an event. `Result` is ignored. */
-function testEventData(data: SectionReader): Partial<AlertEvent> {
+function testEventData(data: SectionReader): Partial<OutgoingEvent> {
   return {
     name: data.text("Name"),
     taskName: data.text("TaskName"),

@@ -1,6 +1,6 @@
 /** Counts the alerts that each task has raised in the last hour, to detect noisy tasks. */
 
-import type { AlertEvent } from "#alert/event.ts";
+import type { OwnedEvent } from "#alert/event.ts";
 import { INFO, type Level, OK } from "#alert/level.ts";
 import { HEALTH_TOPIC } from "#alert/topic-table.ts";
 import type { Clock } from "#lib/clock.ts";
@@ -20,7 +20,7 @@ export class AlertRates {
     this.#slot = this.#now();
   }
 
-  record({ topic, taskName, level }: AlertEvent, previousLevel: Level): void {
+  record({ topic, taskName, level }: OwnedEvent, previousLevel: Level): void {
     if (level === OK || level === previousLevel || taskName === "") return;
     if (topic === HEALTH_TOPIC) return;
     this.#advance();

@@ -6,7 +6,7 @@
  * publishes them.
  */
 
-import type { AlertEvent, EventState } from "#alert/event.ts";
+import type { EventState, RaisedEvent } from "#alert/event.ts";
 import { healthEvent } from "#alert/health-alerts.ts";
 import { INFO, type Level, OK, WARNING } from "#alert/level.ts";
 import { isListedOnly, LISTED_ONLY_TAG } from "#alert/listed-only.ts";
@@ -40,7 +40,7 @@ export interface WatchedAlerts {
   readonly reports: Pick<DeliveryReports, "handlerIssues">;
   events(topic: string, minLevel: Level): readonly EventState[] | undefined;
   event(topic: string, id: string): EventState | undefined;
-  publish(event: AlertEvent, scope: "cluster"): void;
+  publish(event: RaisedEvent, scope: "cluster"): void;
 }
 
 export interface SelfMonitoringDeps {

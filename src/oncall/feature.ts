@@ -2,7 +2,7 @@
 
 import type { AckDefinitions } from "#alert/acks/ack-service.ts";
 import type { DeliveryFailure } from "#alert/acks/delivery-failures.ts";
-import type { AlertEvent, EventState } from "#alert/event.ts";
+import type { EventState, RaisedEvent } from "#alert/event.ts";
 import type { HandlerSpec } from "#alert/handler.ts";
 import type { AlertTimeline } from "#alert/history/timeline.ts";
 import type { TopicReads } from "#alert/ports.ts";
@@ -13,7 +13,7 @@ import type { OncallService } from "./oncall-service.ts";
 /** What people and receivers report to delivery, other than acknowledgements. */
 export interface Paging {
   /** Publishes the event of a manual page. Resolves when it is durable. */
-  raise(event: AlertEvent): Promise<void>;
+  raise(event: RaisedEvent): Promise<void>;
   reportFailure(failure: DeliveryFailure): Promise<void>;
 }
 

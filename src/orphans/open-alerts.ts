@@ -3,7 +3,7 @@
  * task's behalf.
  */
 
-import type { AlertEvent, EventState } from "#alert/event.ts";
+import type { EventState, RaisedEvent } from "#alert/event.ts";
 import { INFO, OK } from "#alert/level.ts";
 import type { TopicReads, Topics } from "#alert/ports.ts";
 import { recoveryOf } from "#alert/synthetic-recovery.ts";
@@ -35,7 +35,7 @@ export interface OpenAlertsDeps {
   /** See `AlertService`. */
   readonly deleted: Pick<DeletedAlerts, "all" | "get">;
   readonly settled: () => Promise<void>;
-  readonly publish: (event: AlertEvent, scope: "cluster" | "local") => void;
+  readonly publish: (event: RaisedEvent, scope: "cluster" | "local") => void;
 }
 
 export class OpenAlerts {
@@ -116,5 +116,5 @@ export class OpenAlerts {
   }
 }
 
-const endedOf = ({ task }: EventState): Pick<AlertEvent, "endedOf"> =>
+const endedOf = ({ task }: EventState): Pick<RaisedEvent, "endedOf"> =>
   task === undefined || task === "" ? {} : { endedOf: task };

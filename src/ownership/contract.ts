@@ -7,7 +7,14 @@
  * stand-alone server is a cluster of one and takes the same path.
  */
 
-import type { AlertEvent } from "#alert/event.ts";
+import type {
+  AlertEvent,
+  OriginalEvent,
+  OwnedEvent,
+  RaisedEvent,
+  ResendRequest,
+  SingleEvent,
+} from "#alert/event.ts";
 import type { Level } from "#alert/level.ts";
 import type { EventOrder, EventPosition } from "#alert/ports.ts";
 import type { Time } from "#lib/time.ts";
@@ -18,12 +25,12 @@ export interface Ownership {
    * Publishes an event raised on this member, without waiting. `local` events, such as those of
    * replays, never leave this member.
    */
-  publish(event: AlertEvent, scope: "cluster" | "local"): void;
+  publish(event: RaisedEvent, scope: "cluster" | "local"): void;
   /**
    * Returns a copy of an already sent event with a new ordering time, so that it can be raised
    * again.
    */
-  repeated(event: AlertEvent): AlertEvent;
+  repeated(event: RaisedEvent): RaisedEvent;
   /**
    * Registers an inline topic. `handlers` is a fingerprint of its handlers, and members with equal
    * fingerprints deduplicate their notifications.
@@ -79,13 +86,13 @@ export interface Ownership {
   /** Forgets the completions of an alert that was purged. */
   forgetAlert(topic: string, id: string): void;
   /** Makes one handler send a queued event, unless it has sent that or a newer one. */
-  sendDeferred(event: AlertEvent, handlerId: string): void;
+  sendDeferred(event: OriginalEvent, handlerId: string): void;
   /**
    * Requests another notification from one handler. Its key is later than `since` and than the
    * handler's last completion. All owners that request the same notification derive the same key,
    * so it is sent only once.
    */
-  resend(event: AlertEvent, handlerId: string, since: Time): void;
+  resend(event: ResendRequest, handlerId: string, since: Time): void;
   /** The newest completion of an alert ID at a handler, on any member. */
   lastSent(event: Pick<AlertEvent, "topic" | "id">, handlerId: string): Completion | undefined;
   /** True if an event of this alert is queued for the handler, or being sent. */
@@ -96,7 +103,7 @@ export interface Ownership {
    * The alert's newest event, if this member has raised it and its topic may not show it yet. A
    * member that is not an owner stores the state only when the owners have finished the event.
    */
-  unaccepted(topic: string, id: string): AlertEvent | undefined;
+  unaccepted(topic: string, id: string): OwnedEvent | undefined;
   /** True if this exact event is still pending on this member. */
   holds(event: Pick<AlertEvent, "topic" | "id" | "time" | "level">): boolean;
 }
@@ -195,34 +202,34 @@ export interface EventSink {
    * `only` limits the external handlers to those that had not finished before a restart.
    */
   accept(
-    event: AlertEvent,
+    event: OwnedEvent,
     order: EventOrder,
     isShared: boolean,
     only?: readonly string[],
   ): readonly string[];
   /** Updates the state and count of a shared inline topic with an event raised on this member. */
-  record(event: AlertEvent): void;
+  record(event: RaisedEvent): void;
   /**
    * Reports a duplicate level change that another member saw at a different time. It is not sent,
    * but all members use the earliest time as the alert's start.
    */
   overruled(topic: string, id: string, seen: EventPosition): void;
   /** Returns the alert's level before this event. */
-  levelBefore(event: AlertEvent): Level;
+  levelBefore(event: OwnedEvent): Level;
   /**
    * Reports at startup that the previous process had accepted this event. `levelBefore` is the
    * level at that time, which the topic's state no longer shows.
    */
-  acceptedEarlier(event: AlertEvent, levelBefore: Level): void;
+  acceptedEarlier(event: OwnedEvent, levelBefore: Level): void;
   /** Returns the handler's log entry if this deferred event replaces the alert's earlier ones. */
-  entryIfReplacing(event: AlertEvent, handlerId: string): LogEntry | undefined;
+  entryIfReplacing(event: OwnedEvent, handlerId: string): LogEntry | undefined;
   /** Reports that other owners had this event first, and may have sent it. */
-  takenOver(event: AlertEvent): void;
+  takenOver(event: OwnedEvent): void;
   /**
    * Sends the notification from this member, and calls `Ownership.sendFinished` exactly once.
    * `mayBeSent` is true if another owner may have made a request whose outcome is unknown.
    */
-  send(ticket: number, event: AlertEvent, handlerId: string, mayBeSent: boolean): void;
+  send(ticket: number, event: OwnedEvent, handlerId: string, mayBeSent: boolean): void;
   /**
    * Cancels a send that another owner has taken over or finished. No `sendFinished` is expected.
    */
@@ -238,7 +245,7 @@ export interface EventSink {
    * Called on every owner when a handler's notification has ended. `by` is set if another member
    * sent it.
    */
-  ended(event: AlertEvent, handlerId: string, end: SendEnd, by?: string): void;
+  ended(event: SingleEvent, handlerId: string, end: SendEnd, by?: string): void;
   /** Reports a newer completion from another member. `isLive` is true if it has just happened. */
   learned(
     key: { readonly topic: string; readonly id: string; readonly handler: string },
@@ -258,7 +265,7 @@ export interface EventSink {
 
 /** The stored form of a deferred notification. */
 export interface DeferredEvent {
-  readonly event: AlertEvent;
+  readonly event: OriginalEvent;
   readonly handler: string;
   /** The last level that the handler sent, or `undefined` if that is uncertain. */
   readonly lastSentLevel: Level | undefined;

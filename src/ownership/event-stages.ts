@@ -10,7 +10,7 @@
  * enter a stage, and where they go next. See "When an event counts" in docs/contributing/delivery.md.
  */
 
-import type { AlertEvent } from "#alert/event.ts";
+import type { OwnedEvent, RaisedEvent } from "#alert/event.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import type { Deps } from "./components.ts";
 import type { EventSequencer } from "./dedup/event-sequencer.ts";
@@ -64,7 +64,7 @@ export class EventStages {
   }
 
   /** Stage 2, for every event that this member publishes. A resumed event enters it again. */
-  outOfOrderStage(event: AlertEvent, scope: Scope, { order, outOfOrder, stamps }: Ordering): void {
+  outOfOrderStage(event: RaisedEvent, scope: Scope, { order, outOfOrder, stamps }: Ordering): void {
     const isAlone = this.#deps.isAlone() && event.isDivided !== true;
     const result = isAlone ? "pass" : outOfOrder.admit(event, scope);
     if (result !== "pass") return;
@@ -73,7 +73,7 @@ export class EventStages {
   }
 
   /** Drops a duplicate, and makes a new event pending. Late events enter here. */
-  deduplicate(event: AlertEvent, scope: Scope): void {
+  deduplicate(event: OwnedEvent, scope: Scope): void {
     const { deduplicator } = this.#deps;
     const pending = deduplicator.add(event, scope);
     if (pending === undefined) return;
@@ -121,6 +121,6 @@ export class EventStages {
  * True if this member's event goes through stages 3 and 4. The original of a late event has already
  * done so, and a solo event or one from a partitioned source has only one producer.
  */
-export function isArbitrated({ isDivided, resendTo }: AlertEvent, solo: boolean): boolean {
-  return !solo && resendTo === undefined && isDivided !== true;
+export function isArbitrated({ isDivided, kind }: OwnedEvent, solo: boolean): boolean {
+  return !solo && kind !== "late" && isDivided !== true;
 }

@@ -10,7 +10,7 @@
  * unchanged.
  */
 
-import type { AlertEvent } from "#alert/event.ts";
+import type { OwnedEvent } from "#alert/event.ts";
 import type { TopicDeletion } from "#alert/ports.ts";
 import type { ClusterView } from "#cluster/ports.ts";
 import type { Clock } from "#lib/clock.ts";
@@ -60,7 +60,7 @@ export class EventStamps {
   /**
    * Adds a timestamp and this member's ID to the event. A standalone member returns it unchanged.
    */
-  stamped(event: AlertEvent): AlertEvent {
+  stamped(event: OwnedEvent): OwnedEvent {
     const { localId, members } = this.#deps.membership.view();
     if (members.length <= 1) return event;
     const tick = this.#ensureReserved(this.#clock.tick(this.#nowMs()));
@@ -70,7 +70,7 @@ export class EventStamps {
 
   /** Clamps the timestamps in another member's batch. Returns the same object if none changes. */
   taken(batch: Batch, from: string): Batch {
-    const clamp = (event: AlertEvent): AlertEvent => this.#clampEvent(event, from);
+    const clamp = (event: OwnedEvent): OwnedEvent => this.#clampEvent(event, from);
     const events = mapIfChanged(batch.events, clamp);
     const notices = mapIfChanged(batch.notices, (message) => {
       if (message.kind !== "pass") return message;
@@ -125,7 +125,7 @@ export class EventStamps {
     return this.#deps.clock.now().ms;
   }
 
-  #clampEvent(event: AlertEvent, from: string): AlertEvent {
+  #clampEvent(event: OwnedEvent, from: string): OwnedEvent {
     const { raisedAt, raisedBy } = event;
     if (raisedAt === undefined || raisedAt <= this.#clock.last) return event;
     const clamped = this.observe(raisedAt, raisedBy ?? from);

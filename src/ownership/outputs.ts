@@ -4,7 +4,7 @@
  * A send that is still in the buffer can be withdrawn.
  */
 
-import type { AlertEvent } from "#alert/event.ts";
+import type { OwnedEvent } from "#alert/event.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import type { Announcement } from "./owners/announcements.ts";
 import type { StoredWrite } from "./pending/journal.ts";
@@ -21,7 +21,7 @@ export type Output =
   | {
       readonly kind: "start";
       readonly ticket: number;
-      readonly event: AlertEvent;
+      readonly event: OwnedEvent;
       readonly handler: string;
       readonly mayBeSent: boolean;
     }

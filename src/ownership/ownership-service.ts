@@ -1,6 +1,13 @@
 /** Implements the `Ownership` port by turning its calls into inputs of the state machine. */
 
-import { type AlertEvent, eventKey } from "#alert/event.ts";
+import {
+  type AlertEvent,
+  eventKey,
+  type OriginalEvent,
+  type OwnedEvent,
+  type RaisedEvent,
+  type ResendRequest,
+} from "#alert/event.ts";
 import type { OwnerRequirement, TopicOwners } from "#cluster/placement/ranking.ts";
 import type { ClusterView, MemberId, Rpc } from "#cluster/ports.ts";
 import type { Clock } from "#lib/clock.ts";
@@ -46,7 +53,7 @@ export interface OwnershipDeps {
   /** See `Ownership`. */
   readonly peersKeepLog: () => boolean;
   /** See `CorePorts`. */
-  readonly settledByOwners: (event: AlertEvent) => void;
+  readonly settledByOwners: (event: OwnedEvent) => void;
   /** See `CorePorts`. */
   readonly peersKnowKeys: () => boolean;
 }
@@ -148,7 +155,7 @@ export class OwnershipService implements Ownership {
     this.#deps.receiver.recovered();
   }
 
-  publish(event: AlertEvent, scope: "cluster" | "local"): void {
+  publish(event: RaisedEvent, scope: "cluster" | "local"): void {
     this.#stored.discard(event.topic, event.id);
     // Order the event only inside the input, when all earlier events have reached their topics.
     this.#runner.input(({ stages }) => stages.outOfOrderStage(event, scope, this.#ordering));
@@ -168,15 +175,15 @@ export class OwnershipService implements Ownership {
     this.#outOfOrder.forgetPartition(part);
   }
 
-  repeated(event: AlertEvent): AlertEvent {
+  repeated(event: RaisedEvent): RaisedEvent {
     return this.#deps.order.placed(event);
   }
 
-  sendDeferred(event: AlertEvent, handlerId: string): void {
+  sendDeferred(event: OriginalEvent, handlerId: string): void {
     this.#runner.input(({ deduplicator }) => deduplicator.sendDeferred(event, handlerId));
   }
 
-  resend(event: AlertEvent, handlerId: string, since: Time): void {
+  resend(event: ResendRequest, handlerId: string, since: Time): void {
     this.#runner.input(({ deduplicator }) => deduplicator.resend(event, handlerId, since));
   }
 
@@ -193,7 +200,7 @@ export class OwnershipService implements Ownership {
     return this.#core.parts.events.chains.hasTopic(topic);
   }
 
-  unaccepted(topic: string, id: string): AlertEvent | undefined {
+  unaccepted(topic: string, id: string): OwnedEvent | undefined {
     const pending = this.#core.parts.events.chains.unaccepted(topic, id);
     // The state of an inline topic is stored when its event is raised.
     return pending?.inline === false ? pending.event : undefined;

@@ -6,7 +6,7 @@
  * `Output`, and its result returns as an input.
  */
 
-import type { AlertEvent, EventState } from "#alert/event.ts";
+import type { EventState, OwnedEvent } from "#alert/event.ts";
 import type { Level } from "#alert/level.ts";
 import type { EventSink } from "./contract.ts";
 
@@ -27,11 +27,11 @@ export interface CorePorts
     | "waitOf"
   > {
   /** Called when the owners have settled an event that this member raised. */
-  settledByOwners(event: AlertEvent): void;
+  settledByOwners(event: OwnedEvent): void;
   /** False while a member lacks the messages `raised` and `want`. */
   peersKnowKeys(): boolean;
   /** Returns the topic's state for the event's alert. */
-  stateOf(event: AlertEvent): EventState | undefined;
+  stateOf(event: OwnedEvent): EventState | undefined;
 }
 
 export interface CoreOptions {
@@ -49,7 +49,7 @@ export interface CoreOptions {
 
 /** The stored form of a pending event. */
 export interface PendingAlert {
-  readonly event: AlertEvent;
+  readonly event: OwnedEvent;
   /** True if the event's topic never leaves this member. */
   readonly local: boolean;
   /** The alert's level before this event. */

@@ -3,7 +3,7 @@
  * same event.
  */
 
-import { type AlertEvent, eventKey } from "#alert/event.ts";
+import { eventKey, type OwnedEvent } from "#alert/event.ts";
 import type { Level } from "#alert/level.ts";
 import type { EventPosition } from "#alert/ports.ts";
 
@@ -14,7 +14,7 @@ export interface Stamp {
   readonly level: Level;
 }
 
-export function stampOf(event: Pick<AlertEvent, "time" | "level">): Stamp {
+export function stampOf(event: Pick<OwnedEvent, "time" | "level">): Stamp {
   return { ms: event.time.ms, ns: event.time.ns, level: event.level };
 }
 
@@ -33,4 +33,4 @@ export function keyOf(topic: string, id: string, stamp: Stamp): string {
 }
 
 /** The parts of an event that its key consists of, and its predecessor if that is known. */
-export type KeyedEvent = Pick<AlertEvent, "topic" | "id" | "time" | "level" | "previous">;
+export type KeyedEvent = Pick<OwnedEvent, "topic" | "id" | "time" | "level" | "previous">;

@@ -6,6 +6,7 @@
  */
 
 import { Type } from "@sinclair/typebox";
+import type { OriginalEvent } from "#alert/event.ts";
 import { OK } from "#alert/level.ts";
 import { LevelSchema } from "#alert/schemas.ts";
 import { MemberSchema } from "#cluster/rpc/wire-member.ts";
@@ -15,6 +16,7 @@ import {
   EventSchema,
   encodeAlert,
   encodeStamp,
+  eventSchema,
   HandlerIds,
   PositionSchema,
   StampSchema,
@@ -83,7 +85,7 @@ export const alertCompletions = jsonCodec<CompletionRow>(
 
 const DeferredRow = convert(
   Type.Object({
-    event: EventSchema,
+    event: eventSchema<OriginalEvent>(),
     handler: Text,
     told: Type.Optional(LevelSchema),
     since: Count,

@@ -1,7 +1,7 @@
 /** Converts an alert in the Alertmanager API format into an event of the topic `prometheus`. */
 
 import { DESCRIPTIVE_ANNOTATIONS } from "#alert/alert-view.ts";
-import type { AlertEvent, EventState, Expiry } from "#alert/event.ts";
+import type { EventState, Expiry, RaisedEvent } from "#alert/event.ts";
 import { type Level, levelName } from "#alert/level.ts";
 import type { Revision } from "#alert/revision.ts";
 import { RULES_TOPIC } from "#alert/topic-table.ts";
@@ -89,14 +89,15 @@ export function hasAnnotationsOf({ fields }: EventState, { annotations }: Posted
 
 /** `name` is that of the sender. */
 export function firingEvent(
-  { name, tags }: Pick<AlertEvent, "name" | "tags">,
+  { name, tags }: Pick<RaisedEvent, "name" | "tags">,
   revision: Revision,
-  times: Pick<AlertEvent, "time" | "dataTime"> & { readonly expiry: Expiry },
-): AlertEvent {
+  times: Pick<RaisedEvent, "time" | "dataTime"> & { readonly expiry: Expiry },
+): RaisedEvent {
   const { id, level, message, details, fields } = revision;
   const columns = columnsOf(Object.keys(fields));
   const values = [[timeText(times.dataTime ?? times.time), ...Object.values(fields)]];
-  const event: AlertEvent = {
+  const event: RaisedEvent = {
+    kind: "raised",
     id,
     level,
     message,

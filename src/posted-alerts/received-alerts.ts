@@ -6,7 +6,7 @@
  * memory. `leases.ts` decides when an alert expires.
  */
 
-import { type AlertEvent, dataTimeOf, type EventState, type Expiry } from "#alert/event.ts";
+import { dataTimeOf, type EventState, type Expiry, type RaisedEvent } from "#alert/event.ts";
 import { isLater } from "#alert/incident.ts";
 import { INFO, type Level, OK } from "#alert/level.ts";
 import { INCIDENT_RETURNS_MS } from "#alert/limits.ts";
@@ -54,7 +54,7 @@ export interface ReceivedAlertsDeps extends Pick<LeasesDeps, "peers"> {
   readonly alerts: Pick<TopicStates, "mergeState"> & {
     event(topic: string, id: string): EventState | undefined;
     events(topic: string, minLevel: Level): readonly EventState[] | undefined;
-    publish(event: AlertEvent, scope: "cluster"): void;
+    publish(event: RaisedEvent, scope: "cluster"): void;
     revise(topic: string, revision: Revision): void;
     settled(): Promise<void>;
   };
@@ -80,7 +80,7 @@ interface Post extends Claim {
   readonly monoMs: number;
 }
 
-type Timed = Pick<AlertEvent, "time" | "dataTime">;
+type Timed = Pick<RaisedEvent, "time" | "dataTime">;
 
 interface LatePost {
   readonly monoMs: number;
@@ -383,7 +383,7 @@ export class ReceivedAlerts {
     });
   }
 
-  #resolve(last: EventState, endsMs: number, why: string): AlertEvent {
+  #resolve(last: EventState, endsMs: number, why: string): RaisedEvent {
     const recovery = sharedRecoveryOf(RULES_TOPIC, last, { at: { ms: endsMs, ns: 0 }, why });
     this.#publish(recovery);
     return recovery;
@@ -394,7 +394,7 @@ export class ReceivedAlerts {
     this.#resolved.set(id, post);
   }
 
-  #publish(event: AlertEvent): void {
+  #publish(event: RaisedEvent): void {
     this.#isUnsettled = true;
     this.#deps.alerts.publish(event, "cluster");
   }

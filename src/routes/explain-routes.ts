@@ -1,6 +1,6 @@
 /** Explains which routes and receivers a set of labels reaches, and what mutes it. */
 
-import { type AlertEvent, eventOf } from "#alert/event.ts";
+import { eventOf, type RaisedEvent } from "#alert/event.ts";
 import type { Labels } from "#alert/group-notification.ts";
 import { levelBefore } from "#alert/incident.ts";
 import { CRITICAL, levelName, parseLevel } from "#alert/level.ts";
@@ -130,7 +130,7 @@ async function eventAbout(
   query: RoutesQuery,
   given: Labels | undefined,
   { clock, receivedAlerts, topicReads }: Uses,
-): Promise<AlertEvent | undefined> {
+): Promise<RaisedEvent | undefined> {
   const { id, task = "", topic = RULES_TOPIC } = query;
   const level = query.level === undefined ? undefined : parseLevel(query.level);
   if (query.level !== undefined && !level)

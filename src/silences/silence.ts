@@ -6,7 +6,7 @@
  */
 
 import { type AlertSource, isFromPrometheus, ruleOf, severityOf } from "#alert/alert-view.ts";
-import type { AlertEvent } from "#alert/event.ts";
+import type { AlertEvent, RaisedEvent } from "#alert/event.ts";
 import { FIRING_LEVELS, LEVEL_NAMES, levelName, OK } from "#alert/level.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { compareTime, type Time } from "#lib/time.ts";
@@ -291,12 +291,12 @@ export class Silences {
   }
 
   /** The ID of a silence in force that covers the event, or `SUSPENDED`, or `undefined`. */
-  covering(event: Matchable & Pick<AlertEvent, "isDivided">, now: Time): string | undefined {
+  covering(event: Matchable & Pick<RaisedEvent, "isDivided">, now: Time): string | undefined {
     return this.suspends(event) ? SUSPENDED : this.matching(event, now, 1)[0];
   }
 
   /** Events from a partitioned source are still sent, because no other member has them. */
-  suspends({ isDivided }: Pick<AlertEvent, "isDivided">): boolean {
+  suspends({ isDivided }: Pick<RaisedEvent, "isDivided">): boolean {
     return this.#isSuspended && isDivided !== true;
   }
 

@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from "bun:test";
 import { alertData, encodeAlertData, handlerTemplateData, postTemplateData } from "#alert/data.ts";
-import { decodeEvent, encodeEvent } from "#alert/event.ts";
+import { decodeEvent, encodeEvent } from "#alert/event-codec.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import { parseTextTemplate } from "#template/template.ts";
 import fc from "#test/support/fc.ts";

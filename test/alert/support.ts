@@ -1,6 +1,7 @@
 /** Builders and fakes for the alert room's tests. */
 
 import type { AlertEvent, EventState } from "#alert/event.ts";
+import { asLate, isReminder } from "#alert/event-kinds.ts";
 import type { Delivery, HandlerKind, HandlerServices, HandlerSpec } from "#alert/handler.ts";
 import type { AlertHistory } from "#alert/history/alert-history.ts";
 import { isLater } from "#alert/incident.ts";
@@ -23,6 +24,7 @@ import type { PropertyCall } from "#tick/environment.ts";
 
 export function event(overrides: Partial<AlertEvent> = {}): AlertEvent {
   return {
+    kind: "raised",
     topic: "t",
     id: "cpu:host=h1",
     message: "cpu:host=h1 is CRITICAL",
@@ -140,10 +142,10 @@ export class LocalOwnership implements Ownership {
   }
 
   sendDeferred(owed: AlertEvent, handler: string): void {
-    if (owed.isReminder === true) this.reminded++;
+    if (isReminder(owed)) this.reminded++;
     const time = { ms: owed.time.ms, ns: owed.time.ns + 1 };
     this.publish(
-      { ...owed, time, dataTime: owed.dataTime ?? owed.time, resendTo: handler },
+      asLate({ ...owed, time, dataTime: owed.dataTime ?? owed.time }, handler),
       "cluster",
     );
   }

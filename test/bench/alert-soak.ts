@@ -81,6 +81,7 @@ function eventOf(n: number): AlertEvent {
   const sequence = Math.floor(n / ids) + 1;
   const now = wallMs();
   return {
+    kind: "raised",
     topic: "soak",
     id,
     message: `${sequence} ${now}`,

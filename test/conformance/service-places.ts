@@ -274,7 +274,7 @@ export function alertOn(host, more = {}) {
 
 export const STAGES = {
   firing: {},
-  acknowledged: { takenBy: "ben" },
+  acknowledged: { kind: "ack", takenBy: "ben" },
   resolved: { level: OK, time: { ms: NOW + 60_000, ns: 0 }, duration: 60e9 },
 };
 
@@ -410,7 +410,7 @@ function groupDelivery(alerts) {
   const worst = events.reduce((a, b) => (b.level > a.level ? b : a));
   const many = events.length > 1 && { id: "group", message: `${events.length} alerts` };
   return {
-    event: { ...worst, ...many, groupNotification },
+    event: { ...worst, ...many, kind: "route-group", groupNotification },
     previousLevel: OK,
     group: () => ({ labels: groupLabels, alerts }),
   };

@@ -216,7 +216,9 @@ function suite() {
         };
         const groupNotification = { ...group([alert]), receiver: "team.db" };
         for (const handler of handlers)
-          expect(await send(handler, { groupNotification })).toEqual({ kind: "sent" });
+          expect(await send(handler, { kind: "route-group", groupNotification })).toEqual({
+            kind: "sent",
+          });
         // Discord reports a failure to save only with `wait`, which Alertmanager does not set.
         theirs.requests.find(({ path }) => path === "/discord").path += "?wait=true";
         expect(take()).toEqual(theirs);

@@ -90,7 +90,9 @@ test("PagerDuty gets a short note about the assignee", async () => {
     const section = { enabled: true, url: receiver.url, "service-key": "k", "routing-key": "k" };
     receiver.answer = () => new Response("{}", { status: kind === "pagerduty" ? 200 : 202 });
     const pager = open(kind, {}, services({ [kind]: [section] }));
-    expect(await send(pager, { id: "disk", takenBy: "anna" })).toEqual({ kind: "sent" });
+    expect(await send(pager, { id: "disk", kind: "ack", takenBy: "anna" })).toEqual({
+      kind: "sent",
+    });
   }
   const [first, second] = bodies();
   expect(first).toMatchObject({ event_type: "acknowledge", incident_key: "disk" });

@@ -50,7 +50,8 @@ const using = (more = {}) => ({
   ...more,
 });
 const handlerOf = (type, config, more) => closing(openFirst(fileOf(type, config), using(more)));
-const notify = (handler, alerts) => send(handler, { groupNotification: group(alerts) });
+const notify = (handler, alerts) =>
+  send(handler, { kind: "route-group", groupNotification: group(alerts) });
 const last = () => http.received.at(-1);
 const lastJson = () => JSON.parse(last().body);
 const lastForm = () => Object.fromEntries(new URLSearchParams(last().body));
@@ -350,7 +351,7 @@ describe("definitions", () => {
     const yaml = fileOf("slack", { api_url: http.url, title: "{{ index .Alerts 7 }}" });
     const problems = [];
     const given = {
-      ...delivery({ groupNotification: group() }),
+      ...delivery({ kind: "route-group", groupNotification: group() }),
       onTemplateError: (text) => problems.push(text),
     };
     expect(
@@ -412,7 +413,7 @@ describe("services", () => {
       chart: async () => undefined,
     };
     for (const alert of [FIRING, RESOLVED, FIRING]) {
-      const { event } = delivery({ groupNotification: group([alert]) });
+      const { event } = delivery({ kind: "route-group", groupNotification: group([alert]) });
       await handler.send({ event, previousLevel: 0, incident }, new AbortController().signal);
       if (alert === RESOLVED) kept = undefined;
     }
@@ -493,7 +494,7 @@ describe("services", () => {
   });
 
   test("PagerDuty and Opsgenie get the acknowledgement of a group's incident", async () => {
-    const ack = { groupNotification: group(), takenBy: "anna" };
+    const ack = { kind: "route-group", groupNotification: group(), takenBy: "anna" };
     await send(handlerOf("pagerduty", { url: http.url, routing_key: "k" }), ack);
     expect(lastJson()).toMatchObject({ event_action: "acknowledge", dedup_key: KEY });
     await send(handlerOf("opsgenie", { api_url: http.url, api_key: "k" }), ack);

@@ -25,7 +25,7 @@ function queueOf(handler: Handler, event: Partial<AlertEvent> = {}): string {
 
 function ofTeam(team: string): Partial<AlertEvent> {
   const alerts = [{ ...FIRING, labels: { team } }];
-  return { tags: { team }, groupNotification: group(alerts) };
+  return { tags: { team }, kind: "route-group", groupNotification: group(alerts) };
 }
 
 test.each([

@@ -428,6 +428,7 @@ describe("aggregate", () => {
         recoverable: false,
         series: row === undefined ? [] : [row, row],
         hops: 1,
+        kind: "raised",
       },
     ]);
   });

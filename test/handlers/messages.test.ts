@@ -293,7 +293,7 @@ test("acknowledging a route's group cancels its Pushover alarm", async () => {
   const config = { token: "t", user_key: "u" };
   const [alarm] = await routed("pushover", config, {});
   const sent = await routed("pushover", config, {
-    event: event({ level: CRITICAL, takenBy: "anna" }),
+    event: event({ level: CRITICAL, kind: "ack", takenBy: "anna" }),
   });
   expect(sent.map(({ path }) => path)).toEqual([`/receipts/cancel_by_tag/${alarm.body.tags}.json`]);
 });

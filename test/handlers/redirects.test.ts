@@ -26,7 +26,7 @@ const requests = () => http.received.map(({ method, path }) => `${method} ${path
 function notify(handlerOf, status, location, target) {
   http.answer = (request) =>
     request.path === "/hook" ? redirect(status, location) : target(request);
-  return send(handlerOf(`${http.url}/hook`), { groupNotification: group() });
+  return send(handlerOf(`${http.url}/hook`), { kind: "route-group", groupNotification: group() });
 }
 
 describe("a route's webhook", () => {

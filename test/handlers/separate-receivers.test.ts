@@ -16,7 +16,7 @@ const post = (path, headers = {}) => open("post", { url: http.url + path, header
 const integration = (type, config) => openFirst(fileOf(type, config), services());
 const webhook = (path, http_config = {}) =>
   integration("webhook", { url: http.url + path, http_config });
-const notify = (handler) => send(handler, { groupNotification: group() });
+const notify = (handler) => send(handler, { kind: "route-group", groupNotification: group() });
 
 describe.each([
   ["webhooks with different paths", (name) => webhook(`/${name}`)],

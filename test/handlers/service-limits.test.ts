@@ -42,7 +42,10 @@ test.each([[{}], [{ team: "größe".repeat(200) }]])(
       message: "x".repeat(300_000),
       attributes,
     });
-    const outcome = await send(openFirst(file, services({})), { groupNotification: group() });
+    const outcome = await send(openFirst(file, services({})), {
+      kind: "route-group",
+      groupNotification: group(),
+    });
     expect(outcome).toEqual({ kind: "sent" });
     const form = new URLSearchParams(receiver.received[0].body);
     expect(form.get("Message").length).toBeGreaterThan(260_000);

@@ -17,6 +17,7 @@ function started(second: number, level: Level, raisedBy = "self", isPending = ()
   const event = (seconds: number, of: Level, more: Partial<AlertEvent> = {}): AlertEvent => ({
     ...sampleAlert,
     hops: 0,
+    kind: "raised",
     time: at(seconds),
     level: of,
     ...more,

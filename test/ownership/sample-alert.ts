@@ -3,6 +3,7 @@
 import type { AlertEvent } from "#alert/event.ts";
 
 export const sampleAlert: AlertEvent = {
+  kind: "raised",
   topic: "t",
   id: "cpu:host=a",
   message: "m",

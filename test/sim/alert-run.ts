@@ -308,6 +308,7 @@ export function programOf(member: SimMember | undefined): AlertProgram | undefin
 
 export function eventOf({ at, topic, id, level }: RaisedEvent): AlertEvent {
   return {
+    kind: "raised",
     topic,
     id,
     level,

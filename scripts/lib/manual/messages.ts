@@ -7,6 +7,7 @@ import { parseTextTemplate } from "#template/template.ts";
 import { code, table } from "./markdown.ts";
 
 const EVENT: AlertEvent = {
+  kind: "raised",
   topic: "cpu",
   id: "web1",
   message: "web1: 95.3 % busy",

@@ -7,7 +7,8 @@
  */
 
 import type { Time } from "#lib/time.ts";
-import { type AlertEvent, type EventState, originalOf } from "../event.ts";
+import type { EventState, OwnedEvent } from "../event.ts";
+import { originalOf } from "../event-kinds.ts";
 import { hadBegun, isLater } from "../incident.ts";
 import { type Level, OK } from "../level.ts";
 import { ACK_TEXT_MAX, INCIDENT_RETURNS_MS } from "../limits.ts";
@@ -175,7 +176,7 @@ export class Acknowledgements {
    * Ends and returns the alert's acknowledgement if this event raises the level. Call it
    * before the event updates the topic's state.
    */
-  endBy(event: AlertEvent): Acknowledgement | undefined {
+  endBy(event: OwnedEvent): Acknowledgement | undefined {
     const last = this.last(event.topic, event.id);
     if (last === undefined || !this.#isRise(event, last)) return undefined;
     if (this.of(event.topic, event.id) === undefined) return undefined;
@@ -200,8 +201,8 @@ export class Acknowledgements {
    * True for a level above the acknowledged one, and for a rise after the level had dropped. The
    * latter is ignored at first, so that a flapping value does not page the person who is working on it.
    */
-  #isRise(event: AlertEvent, ack: Acknowledgement): boolean {
-    const { time } = event.resendTo === undefined ? event : originalOf(event);
+  #isRise(event: OwnedEvent, ack: Acknowledgement): boolean {
+    const { time } = originalOf(event);
     // A retried or stored event can be older than the one that was acknowledged.
     if (isLater(ack.seen, time)) return false;
     if (event.level > ack.level) return true;

@@ -278,6 +278,7 @@ function matcherOf(
 function isMatch(expression: EventMatch, event: HistoryEvent): boolean {
   const { topic, id, level, message, tags, fields, name, taskName, duration, time } = event;
   const asked: AlertEvent = {
+    kind: "raised",
     topic,
     id,
     level,

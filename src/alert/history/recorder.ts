@@ -15,7 +15,7 @@ import type { Clock } from "#lib/clock.ts";
 import type { Time } from "#lib/time.ts";
 import { HOUR_MS } from "#lib/time-units.ts";
 import type { Acknowledgement } from "../acks/acknowledgement.ts";
-import type { AlertEvent } from "../event.ts";
+import type { AlertEvent, OwnedEvent } from "../event.ts";
 import { isLater } from "../incident.ts";
 import { type Level, OK } from "../level.ts";
 import { HISTORY_RECOVERED_MAX } from "../limits.ts";
@@ -86,9 +86,9 @@ export class HistoryRecorder {
    * Records an event that a topic has accepted. Late events are skipped, because their original is
    * already recorded.
    */
-  recordEvent(event: AlertEvent, previousLevel: Level): void {
+  recordEvent(event: OwnedEvent, previousLevel: Level): void {
     const { topic, id, level } = event;
-    if (event.resendTo !== undefined) return;
+    if (event.kind === "late") return;
     if (level === previousLevel) {
       // Record the first repeat after a restart, so that its outcomes have an event to attach to.
       if (level === OK || this.#find(topic, id)?.level === level) return;
@@ -196,7 +196,7 @@ export class HistoryRecorder {
     const { topic, id, level, shownIn = topic } = event;
     const known = this.#find(topic, id);
     // Handler tests and refreshes are not recorded.
-    const isNews = event.resendTo !== undefined && event.isReminder !== true;
+    const isNews = event.kind === "late" && event.carries === "raised";
     if (known === undefined && !isNews) return;
     const atMs = at.ms;
     const change = known?.level === level ? known : new Change(level, event, atMs);

@@ -6,7 +6,8 @@ import { HOUR_MS, MINUTE_MS } from "#lib/time-units.ts";
 import { formatLocalTime } from "#lib/zones/wall-time.ts";
 import { alertTitle } from "../alert-title.ts";
 import { type AlertView, alertView, isFromPrometheus } from "../alert-view.ts";
-import type { AlertEvent } from "../event.ts";
+import type { OutgoingEvent } from "../event.ts";
+import { assigneeOf } from "../event-kinds.ts";
 import type { Labels } from "../group-notification.ts";
 import { INFO, type Level, levelName, OK } from "../level.ts";
 import { incidentPageUrl, topicPageUrl } from "../page-url.ts";
@@ -15,7 +16,7 @@ import { headlineOf, sharedLabels, shownLabels, valuesOf } from "./headline.ts";
 import type { Action, Message } from "./message.ts";
 
 export interface MessageAlert {
-  readonly event: AlertEvent;
+  readonly event: OutgoingEvent;
   /** The level that the receiver knows. */
   readonly previousLevel: Level;
   readonly sinceMs: number;
@@ -86,9 +87,10 @@ export function describe(subject: MessageSubject): Message {
   };
 }
 
-function changeOf({ event: { level, takenBy }, previousLevel }: MessageAlert): Change {
+function changeOf({ event, previousLevel }: MessageAlert): Change {
+  const { level } = event;
   if (level === OK) return "resolved";
-  if (takenBy !== undefined) return "acknowledged";
+  if (assigneeOf(event) !== undefined) return "acknowledged";
   if (previousLevel === OK) return "new";
   return previousLevel === level ? "still firing" : "changed";
 }
@@ -103,7 +105,7 @@ function summaryOfOne(alert: Viewed): Summary {
   return { summary, list: [], ...(isAuthored && { authored: event }) };
 }
 
-function hasDefaultMessage({ id, level, message }: AlertEvent): boolean {
+function hasDefaultMessage({ id, level, message }: OutgoingEvent): boolean {
   return message === `${id} is ${levelName(level)}`;
 }
 

@@ -1,7 +1,7 @@
 /** What a person reads about a notification, before `handlers/message/` renders it for a channel. */
 
 import type { AlertLink } from "../alert-view.ts";
-import type { AlertEvent } from "../event.ts";
+import type { OutgoingEvent } from "../event.ts";
 import type { Level } from "../level.ts";
 
 /** The parts are in order of importance. All texts are plain, and may be empty. */
@@ -20,7 +20,7 @@ export interface Message {
   /** How the alerts differ, one line for each alert or rule, or one for the only label that differs. */
   readonly list: readonly string[];
   /** Set if a script's own template wrote the summary, which may then use the channel's markup. */
-  readonly authored?: AlertEvent;
+  readonly authored?: OutgoingEvent;
   /** The receiver has rejected the full message, so renderers use no buttons or user templates. */
   readonly isMinimal?: true;
 }

@@ -1,6 +1,6 @@
 /** Finds the health alerts that the planned routes and handlers send to nobody. */
 
-import type { AlertEvent } from "#alert/event.ts";
+import type { RaisedEvent } from "#alert/event.ts";
 import { HEALTH_TOPIC } from "#alert/topic-table.ts";
 import { mutingIntervals } from "#alertmanager/time-intervals.ts";
 import type { Definition } from "#definitions/definition.ts";
@@ -21,7 +21,7 @@ export function lostHealthAlerts(paging: Paging, now: Time): readonly Effect[] {
 }
 
 /** Empty if the alert reaches somebody, or if nothing takes its topic. */
-function obstaclesOf(event: AlertEvent, paging: Paging): readonly string[] {
+function obstaclesOf(event: RaisedEvent, paging: Paging): readonly string[] {
   const { destinations, routes } = paging.reach({ ...event, task: event.taskName });
   const obstacles = destinations.map((one) => obstacleOn(one, event.time));
   if (obstacles.includes(undefined)) return [];

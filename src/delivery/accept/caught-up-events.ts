@@ -3,7 +3,7 @@
  * for people is followed by its recovery at once, so the recovery has to wait for it.
  */
 
-import type { AlertEvent } from "#alert/event.ts";
+import type { RaisedEvent } from "#alert/event.ts";
 import { OK } from "#alert/level.ts";
 import type { DeliveryContext } from "../context.ts";
 import { due } from "../decision/due.ts";
@@ -12,7 +12,7 @@ import type { ActiveHandler } from "../handlers/active-handler.ts";
 import type { LogRecord } from "../log/record.ts";
 
 /** True if the event is meant for other handlers. */
-export function isForOthers({ caughtUpFor }: AlertEvent, handler: ActiveHandler): boolean {
+export function isForOthers({ caughtUpFor }: RaisedEvent, handler: ActiveHandler): boolean {
   if (caughtUpFor === undefined || handler.passesTo.length > 0) return false;
   const { checked, escalation, groups } = handler;
   // A handler that escalates or groups sends states rather than events.

@@ -6,7 +6,8 @@
  * member whose turn it is decides for all. An owner that takes over then has the same queue.
  */
 
-import type { AlertEvent } from "#alert/event.ts";
+import type { OwnedEvent } from "#alert/event.ts";
+import { isReminder } from "#alert/event-kinds.ts";
 import { isLater } from "#alert/incident.ts";
 import { type Level, OK } from "#alert/level.ts";
 import type { DeliveryContext } from "../context.ts";
@@ -45,7 +46,7 @@ export class Deferrals {
   admit(
     record: LogRecord,
     handler: ActiveHandler,
-    event: AlertEvent,
+    event: OwnedEvent,
     { isNews, previousLevel }: { readonly isNews: boolean; readonly previousLevel: Level },
   ): Admission {
     const { ordered, reconciler } = this.#deps;
@@ -75,20 +76,20 @@ export class Deferrals {
   }
 
   /** True if the event is deferred on all owners in its turn, without entering the receiver's queue. */
-  mustWait(record: LogRecord, handler: ActiveHandler, event: AlertEvent): boolean {
+  mustWait(record: LogRecord, handler: ActiveHandler, event: OwnedEvent): boolean {
     const { ordered } = this.#deps;
     const { escalation, keepsAll, log } = handler;
-    if (keepsAll && !event.isReminder && ordered.wouldOvertake(event, log.id)) {
+    if (keepsAll && !isReminder(event) && ordered.wouldOvertake(event, log.id)) {
       ordered.keep(event, log.id, this.#context.levels.of(event), "behind others");
       this.#trace(event, handler, BEHIND);
       return true;
     }
-    if (event.resendTo !== undefined || escalation !== undefined) return false;
+    if (event.kind === "late" || escalation !== undefined) return false;
     return this.#isSilenced(handler, event) || this.#joinsDeferred(record, handler, event);
   }
 
   /** True if events of the alert are still queued under an earlier ID of the handler. */
-  isBehindRename(handler: ActiveHandler, event: AlertEvent): boolean {
+  isBehindRename(handler: ActiveHandler, event: OwnedEvent): boolean {
     const { ownership } = this.#context;
     for (const { id, isDeleted } of handler.log.movedFrom) {
       if (!isDeleted || !ownership.isSending(event, id)) continue;
@@ -99,12 +100,12 @@ export class Deferrals {
   }
 
   /** In a cluster, a completion tells which events a deferred one has replaced. */
-  #isReplaced(record: LogRecord, event: AlertEvent): boolean {
+  #isReplaced(record: LogRecord, event: OwnedEvent): boolean {
     if (record.pending !== "deferred") return record.hasSkipped(event);
     return !this.#context.ownership.isShared(event.topic);
   }
 
-  #isSilenced(handler: ActiveHandler, event: AlertEvent): boolean {
+  #isSilenced(handler: ActiveHandler, event: OwnedEvent): boolean {
     const { clock, silences } = this.#context;
     const silence = silences.covering(event, clock.now());
     if (silence !== undefined) this.#trace(event, handler, silencedBy(silence));
@@ -115,7 +116,7 @@ export class Deferrals {
    * True if the event follows a deferred one, and the receiver is still failing, or nothing is due
    * any more because the event is the deferred alert's recovery.
    */
-  #joinsDeferred(record: LogRecord, handler: ActiveHandler, event: AlertEvent): boolean {
+  #joinsDeferred(record: LogRecord, handler: ActiveHandler, event: OwnedEvent): boolean {
     if (record.pending !== "deferred" || handler.keepsAll) return false;
     if (!this.#deps.reconciler.mayRetry(record)) {
       this.#trace(event, handler, UNREACHABLE);
@@ -127,7 +128,7 @@ export class Deferrals {
   }
 
   /** The reason is often the same when the event arrives and in its turn. */
-  #trace(event: AlertEvent, { log }: ActiveHandler, explanation: Explanation): void {
+  #trace(event: OwnedEvent, { log }: ActiveHandler, explanation: Explanation): void {
     const { clock, trace } = this.#context;
     if (trace.lastStep(event, log.id)?.reason === explanation.reason) return;
     trace.step(event, { ...explanation, handler: log.id, at: clock.now() });

@@ -1,6 +1,15 @@
 /** Processes an event on an owner: stores the alert's state, starts the trace, and routes it. */
 
-import { type AlertEvent, type EventState, eventOf, stateOf, stateShownBy } from "#alert/event.ts";
+import {
+  type EventState,
+  eventOf,
+  type LateEvent,
+  type OwnedEvent,
+  type RaisedEvent,
+  stateOf,
+  stateShownBy,
+} from "#alert/event.ts";
+import { isReminder } from "#alert/event-kinds.ts";
 import type { HistoryRecorder } from "#alert/history/recorder.ts";
 import { type Level, OK } from "#alert/level.ts";
 import type { EventOrder } from "#alert/ports.ts";
@@ -15,7 +24,7 @@ export interface EventProcessorDeps {
   /** See `TopicStates`. */
   mergeState(topic: string, state: EventState): void;
   /** Called once for each event, with the level before it. */
-  readonly raised: ((event: AlertEvent, previousLevel: Level) => void) | undefined;
+  readonly raised: ((event: OwnedEvent, previousLevel: Level) => void) | undefined;
 }
 
 export class EventProcessor {
@@ -32,7 +41,7 @@ export class EventProcessor {
 
   /** See `EventSink`. */
   accept(
-    event: AlertEvent,
+    event: OwnedEvent,
     order: EventOrder = "data time",
     isShared = false,
     only?: readonly string[],
@@ -41,7 +50,7 @@ export class EventProcessor {
     if (order === "own") return this.#acceptCopy(event, only);
     if (topics.isDiscarded(event.topic, event.raisedAt)) return this.#discard(event);
     this.#endAck(event);
-    if (event.resendTo !== undefined) {
+    if (event.kind === "late") {
       if (isShared) this.#learnFromLate(event);
       // A late event does not change the topic's state.
       this.#begin(event, event.level);
@@ -56,7 +65,7 @@ export class EventProcessor {
   }
 
   /** See `EventSink`. */
-  record(event: AlertEvent): void {
+  record(event: RaisedEvent): void {
     const { levels, topics, trace } = this.#context;
     this.#endAck(event);
     const previousLevel = topics.record(event, "raised");
@@ -65,19 +74,19 @@ export class EventProcessor {
   }
 
   /** An alert that gets worse ends its acknowledgement. */
-  #endAck(event: AlertEvent): void {
+  #endAck(event: OwnedEvent): void {
     const ack = this.#context.acks.endBy(event);
     if (ack !== undefined) restartEscalations(this.#context, event, ack.via);
   }
 
   /** Another owner's late event may show a change of level that this member has missed. */
-  #learnFromLate(event: AlertEvent): void {
+  #learnFromLate(event: LateEvent): void {
     const known = this.#context.topics.event(event.topic, event.id);
     if (known === undefined || known.level === event.level) return;
     this.#deps.mergeState(event.topic, stateShownBy(event));
   }
 
-  #discard(event: AlertEvent): readonly string[] {
+  #discard(event: OwnedEvent): readonly string[] {
     const { clock, trace } = this.#context;
     trace.begin(event, OK);
     const reason = "it was raised before its topic was deleted";
@@ -86,7 +95,7 @@ export class EventProcessor {
   }
 
   /** Accepts an event of an inline topic without counting it, because its producer has done that. */
-  #acceptCopy(event: AlertEvent, only?: readonly string[]): readonly string[] {
+  #acceptCopy(event: OwnedEvent, only?: readonly string[]): readonly string[] {
     const { levels, topics, trace } = this.#context;
     this.#endAck(event);
     const isTraced = trace.previousLevel(event) !== undefined;
@@ -94,25 +103,25 @@ export class EventProcessor {
     if (!isTraced) this.#begin(event, previousLevel);
     // This member may not raise the event itself, but has to resolve the alert if the others are gone.
     // The retry of a caught-up alert is older than its recovery.
-    if (event.resendTo === undefined || (event.isDivided === true && !event.caughtUpFor))
+    if (event.kind !== "late" || (event.isDivided === true && !event.caughtUpFor))
       topics.merge(event.topic, stateOf(event));
     return this.#route(event, previousLevel, only);
   }
 
-  #begin(event: AlertEvent, previousLevel: Level): void {
-    if (event.isReminder === true) return;
+  #begin(event: OwnedEvent, previousLevel: Level): void {
+    if (isReminder(event)) return;
     // People see an alert as firing for as long as it escalates.
     if (event.escalating === undefined) this.#show(event, previousLevel);
     // An event of an inline topic is counted in the topic that its script names.
     if (event.shownIn === undefined) this.#deps.raised?.(event, previousLevel);
   }
 
-  #show(event: AlertEvent, previousLevel: Level): void {
+  #show(event: OwnedEvent, previousLevel: Level): void {
     this.#context.trace.begin(event, previousLevel);
     this.#deps.history?.recordEvent(event, previousLevel);
   }
 
-  #route(event: AlertEvent, previousLevel: Level, only?: readonly string[]): readonly string[] {
+  #route(event: OwnedEvent, previousLevel: Level, only?: readonly string[]): readonly string[] {
     this.#context.levels.set(event, previousLevel);
     return this.#deps.router.route(event, previousLevel, only);
   }

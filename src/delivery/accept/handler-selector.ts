@@ -5,7 +5,8 @@
  * record, and the reconciler takes over.
  */
 
-import { type AlertEvent, nonFiniteFields } from "#alert/event.ts";
+import type { LateEvent, OwnedEvent, RaisedEvent } from "#alert/event.ts";
+import { nonFiniteFields } from "#alert/event-codec.ts";
 import type { Routed } from "#alert/handler-kinds.ts";
 import { isLater } from "#alert/incident.ts";
 import { type Level, OK } from "#alert/level.ts";
@@ -56,9 +57,9 @@ export class HandlerRouter {
   /**
    * Returns the IDs of the external handlers that get a turn. See `EventSink.accept` for `only`.
    */
-  route(event: AlertEvent, previousLevel: Level, only?: readonly string[]): readonly string[] {
+  route(event: OwnedEvent, previousLevel: Level, only?: readonly string[]): readonly string[] {
     this.#traceNonFinite(event);
-    if (event.resendTo !== undefined) return this.#routeLate(event, event.resendTo);
+    if (event.kind === "late") return this.#routeLate(event);
     if (this.#context.routing.isRouted(event.topic)) {
       this.#context.routing.attachRotas(event.topic, event);
       this.#traceEmptyReceivers(event);
@@ -84,7 +85,7 @@ export class HandlerRouter {
   }
 
   /** The reconciler sends the alert's state once the summary has been sent. */
-  #followsSummary({ log }: ActiveHandler, { id, level }: AlertEvent): boolean {
+  #followsSummary({ log }: ActiveHandler, { id, level }: RaisedEvent): boolean {
     const record = log.records.get(id);
     return (
       record !== undefined && level < record.latest.level && awaitsSummary(this.#context, record)
@@ -92,7 +93,8 @@ export class HandlerRouter {
   }
 
   /** A late event always gets its turn. The dispatcher decides then whether it is still due. */
-  #routeLate(event: AlertEvent, id: string): readonly string[] {
+  #routeLate(event: LateEvent): readonly string[] {
+    const { resendTo: id } = event;
     const { records, registry } = this.#context;
     const { dispatcher, formers, updater } = this.#deps;
     this.#context.routing.attachHandler(event.topic, id);
@@ -122,14 +124,14 @@ export class HandlerRouter {
   }
 
   /** The receivers that an alert is not routed to are not traced, because there may be thousands. */
-  #isRoutedTo({ log }: ActiveHandler, routed: Routed, event: AlertEvent): boolean {
+  #isRoutedTo({ log }: ActiveHandler, routed: Routed, event: RaisedEvent): boolean {
     return (
       this.#context.routing.routeOf(routed, event.topic, event) !== undefined ||
       log.records.has(event.id)
     );
   }
 
-  #getsTurn(handler: ActiveHandler, event: AlertEvent, previousLevel: Level): boolean {
+  #getsTurn(handler: ActiveHandler, event: RaisedEvent, previousLevel: Level): boolean {
     if (handler.external && isSilentRecovery(event)) {
       const record = handler.log.records.get(event.id);
       if (event.escalating !== undefined && handler.escalation !== undefined) {
@@ -178,7 +180,7 @@ export class HandlerRouter {
    * Returns the level that `changed()` compares with. If the record has missed the change before
    * this event, it learns of that change first.
    */
-  #levelBefore(record: LogRecord, event: AlertEvent, previousLevel: Level): Level {
+  #levelBefore(record: LogRecord, event: RaisedEvent, previousLevel: Level): Level {
     const { level, time } = record.latest;
     if (level !== event.level) return level;
     // A restart keeps the mark of a queued event, but not its level.
@@ -190,13 +192,13 @@ export class HandlerRouter {
   }
 
   /** A member that has missed a whole alert knows from the completion that its recovery is a change. */
-  #levelWithoutRecord({ log }: ActiveHandler, event: AlertEvent, previousLevel: Level): Level {
+  #levelWithoutRecord({ log }: ActiveHandler, event: RaisedEvent, previousLevel: Level): Level {
     if (event.level !== OK || previousLevel !== OK) return previousLevel;
     const sent = this.#context.ownership.lastSent(event, log.id);
     return sent !== undefined && isLater(event.time, sent.time) ? sent.level : OK;
   }
 
-  #isOutdated(event: AlertEvent): boolean {
+  #isOutdated(event: RaisedEvent): boolean {
     const state = this.#context.topics.event(event.topic, event.id);
     return state !== undefined && state.level !== event.level && isLater(state.time, event.time);
   }
@@ -205,7 +207,7 @@ export class HandlerRouter {
    * Routes an event to a handler with escalation. Only a level change gets its own turn, because
    * the reconciler handles timers and retries.
    */
-  #escalates(handler: ActiveHandler, event: AlertEvent, previousLevel: Level): boolean {
+  #escalates(handler: ActiveHandler, event: RaisedEvent, previousLevel: Level): boolean {
     const { levels, ownership, records } = this.#context;
     const { reconciler, updater } = this.#deps;
     const { escalation, log } = handler;
@@ -248,7 +250,7 @@ export class HandlerRouter {
     return false;
   }
 
-  #observe(record: LogRecord, handler: ActiveHandler, event: AlertEvent, isWanted: boolean): void {
+  #observe(record: LogRecord, handler: ActiveHandler, event: RaisedEvent, isWanted: boolean): void {
     const { ownership, records } = this.#context;
     const { escalation, latest, rows } = record;
     this.#deps.updater.observe(record, handler, event, isWanted);
@@ -261,7 +263,7 @@ export class HandlerRouter {
   }
 
   /** True if other owners, or an older release that did not record requests, may have sent the event. */
-  #mayBeSent(record: LogRecord, handler: ActiveHandler, event: AlertEvent): boolean {
+  #mayBeSent(record: LogRecord, handler: ActiveHandler, event: RaisedEvent): boolean {
     if (!this.#context.levels.mayBeSent(event)) return false;
     if (handler.escalation === undefined) return true;
     const { ack, escalateAtMs, nowMs } = new RecordSituation(this.#context, record, handler);
@@ -275,7 +277,7 @@ export class HandlerRouter {
     return escalateAtMs - waitedMs <= (ack?.at.ms ?? nowMs) + toleranceMs;
   }
 
-  #queue(record: LogRecord, handler: ActiveHandler, event: AlertEvent): void {
+  #queue(record: LogRecord, handler: ActiveHandler, event: RaisedEvent): void {
     handler.expect(record, handler.groups && this.#waitedMs(event));
     if (handler.escalation !== undefined) this.#deps.reconciler.noteAttempt(record);
     if (handler.groups !== undefined || event.level === record.sentLevel) return;
@@ -287,7 +289,7 @@ export class HandlerRouter {
   }
 
   /** Returns how long the event has waited before a restart, or on its former owners. */
-  #waitedMs(event: AlertEvent): number {
+  #waitedMs(event: RaisedEvent): number {
     const { clock, levels } = this.#context;
     // Only a cluster records when an event was raised.
     const raisedMs = event.raisedAt === undefined ? event.time.ms : event.raisedAt / STAMPS_PER_MS;
@@ -295,7 +297,7 @@ export class HandlerRouter {
     return predatesStart || levels.mayBeSent(event) ? Math.max(0, clock.now().ms - raisedMs) : 0;
   }
 
-  #markOrdered({ external, identity: { id } }: ActiveHandler, event: AlertEvent): void {
+  #markOrdered({ external, identity: { id } }: ActiveHandler, event: OwnedEvent): void {
     if (external) this.#deps.ordered.markInFlight(event, id);
     else this.#deps.ordered.forget(event, id);
   }
@@ -304,7 +306,7 @@ export class HandlerRouter {
    * Records the previous level for deleted handlers, so that a recreated one sees the change. With
    * `keep: all`, an alert's existing queue is continued, so that it has no gap.
    */
-  #noteForDeleted(event: AlertEvent, previousLevel: Level): void {
+  #noteForDeleted(event: RaisedEvent, previousLevel: Level): void {
     const { records } = this.#context;
     const { ordered } = this.#deps;
     for (const log of records.of(event.topic)) {
@@ -326,7 +328,7 @@ export class HandlerRouter {
     }
   }
 
-  #rejected(handler: ActiveHandler, event: AlertEvent, verdict: MatchVerdict): false {
+  #rejected(handler: ActiveHandler, event: RaisedEvent, verdict: MatchVerdict): false {
     if (verdict.kind === "error") {
       handler.stopped.matchError++;
       const log = this.#context.registry.log(handler.identity);
@@ -340,24 +342,24 @@ export class HandlerRouter {
   }
 
   /** All people of an on-call handler share its `match`, so only that handler gets a step. */
-  #traceMismatch(event: AlertEvent, handler: ActiveHandler, reason: string): void {
+  #traceMismatch(event: RaisedEvent, handler: ActiveHandler, reason: string): void {
     if (handler.escalation?.onCall === undefined)
       this.#trace(event, handler, stopped("match", reason));
   }
 
-  #trace(event: AlertEvent, { identity }: ActiveHandler, { stage, verdict, reason }: Explanation) {
+  #trace(event: RaisedEvent, { identity }: ActiveHandler, { stage, verdict, reason }: Explanation) {
     const { clock, trace } = this.#context;
     trace.step(event, { stage, verdict, reason, handler: identity.id, at: clock.now() });
   }
 
   /** Without a step, a discarded alert would look like one that fired before it had a handler. */
-  #traceEmptyReceivers(event: AlertEvent): void {
+  #traceEmptyReceivers(event: RaisedEvent): void {
     const { clock, routing, trace } = this.#context;
     for (const handler of routing.emptyReceiversOf(event))
       trace.step(event, { ...stopped("match", NO_INTEGRATIONS), handler, at: clock.now() });
   }
 
-  #traceNonFinite(event: AlertEvent): void {
+  #traceNonFinite(event: OwnedEvent): void {
     const fields = nonFiniteFields(event.fields);
     if (fields === undefined) return;
     const values = Object.entries(fields).map(
@@ -376,7 +378,7 @@ export class HandlerRouter {
 function matchAgainst(
   record: LogRecord,
   handler: ActiveHandler,
-  event: AlertEvent,
+  event: RaisedEvent,
   levelBefore: Level,
 ): MatchVerdict {
   if (event.level === OK && record.reassigned === "sent") return MATCHES;

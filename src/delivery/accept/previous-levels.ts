@@ -5,7 +5,7 @@
  * burst of events evicts old evaluations.
  */
 
-import { type AlertEvent, BEFORE_ALL, eventKey, firingSince } from "#alert/event.ts";
+import { BEFORE_ALL, eventKey, firingSince, type SingleEvent } from "#alert/event.ts";
 import { isLater } from "#alert/incident.ts";
 import { type Level, OK } from "#alert/level.ts";
 import type { EventPosition } from "#alert/ports.ts";
@@ -17,33 +17,33 @@ const NOT_FIRING: EventPosition = { time: BEFORE_ALL, level: OK };
 export class PreviousLevels {
   readonly #topics: TopicTable;
   readonly #trace: Trace;
-  readonly #levels = new WeakMap<AlertEvent, Level>();
+  readonly #levels = new WeakMap<SingleEvent, Level>();
   /**
    * Levels from before a restart, by event key. Another member's copy may arrive before ours is
    * resumed.
    */
   readonly #earlier = new Map<string, Level>();
-  readonly #hadBefore = new WeakSet<AlertEvent>();
+  readonly #hadBefore = new WeakSet<SingleEvent>();
 
-  readonly #predecessors = new WeakMap<AlertEvent, EventPosition>();
+  readonly #predecessors = new WeakMap<SingleEvent, EventPosition>();
 
   constructor(topics: TopicTable, trace: Trace) {
     this.#topics = topics;
     this.#trace = trace;
   }
 
-  set(event: AlertEvent, level: Level): void {
+  set(event: SingleEvent, level: Level): void {
     this.#levels.set(event, level);
   }
 
   /** Restores the level of an event that was evaluated before a restart. */
-  recall(event: AlertEvent, level: Level): void {
+  recall(event: SingleEvent, level: Level): void {
     this.#levels.set(event, level);
     this.#earlier.set(eventKey(event), level);
     this.#hadBefore.add(event);
   }
 
-  predecessor(event: AlertEvent): EventPosition | undefined {
+  predecessor(event: SingleEvent): EventPosition | undefined {
     return this.#predecessors.get(event) ?? event.previous;
   }
 
@@ -51,7 +51,7 @@ export class PreviousLevels {
    * Finds the newest event before this one, from its producer or from the topic's state. This member
    * may have missed that event, or already have a newer one. Call it before the state is updated.
    */
-  findPredecessor(event: AlertEvent): EventPosition | undefined {
+  findPredecessor(event: SingleEvent): EventPosition | undefined {
     const before = this.predecessor(event);
     const state = this.#topics.event(event.topic, event.id);
     if (state === undefined) return before;
@@ -66,12 +66,12 @@ export class PreviousLevels {
   }
 
   /** Records that other owners had the event first. */
-  takenOver(event: AlertEvent): void {
+  takenOver(event: SingleEvent): void {
     this.#hadBefore.add(event);
   }
 
   /** True if the previous process or other owners had the event, and may have sent it. */
-  mayBeSent(event: AlertEvent): boolean {
+  mayBeSent(event: SingleEvent): boolean {
     return (
       this.#hadBefore.has(event) || (this.#earlier.size > 0 && this.#earlier.has(eventKey(event)))
     );
@@ -85,14 +85,14 @@ export class PreviousLevels {
   /**
    * Returns the level from an earlier evaluation of the event, or `undefined` if there was none.
    */
-  evaluated(event: AlertEvent): Level | undefined {
+  evaluated(event: SingleEvent): Level | undefined {
     const known = this.#levels.get(event);
     if (known !== undefined || this.#earlier.size === 0) return known;
     return this.#earlier.get(eventKey(event));
   }
 
   /** Returns the level from the event's evaluation, or else from an older state or event. */
-  of(event: AlertEvent): Level {
+  of(event: SingleEvent): Level {
     const known = this.evaluated(event) ?? this.#trace.previousLevel(event);
     if (known !== undefined) return known;
     const state = this.#topics.event(event.topic, event.id);

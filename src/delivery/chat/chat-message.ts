@@ -1,7 +1,7 @@
 /** One message in a chat: the alerts that it has ever shown, and the state that it shows now. */
 
 import { type Static, Type } from "@sinclair/typebox";
-import { type AlertEvent, type EventState, eventOf } from "#alert/event.ts";
+import { type AlertEvent, type EventState, eventOf, type OutgoingEvent } from "#alert/event.ts";
 import type { Labels } from "#alert/group-notification.ts";
 import type { Delivery } from "#alert/handler.ts";
 import { type Level, OK } from "#alert/level.ts";
@@ -42,7 +42,7 @@ export interface MessageGroup {
   /** Returns the group's firing alerts, including those that are yet to be sent. */
   firing(): readonly AlertName[];
   /** Builds the event for the templates of a route. */
-  eventOf?(alerts: readonly AlertState[]): AlertEvent | undefined;
+  eventOf?(alerts: readonly AlertState[]): OutgoingEvent | undefined;
 }
 
 interface ShownAlert extends AlertName {

@@ -6,7 +6,8 @@
  */
 
 import { ClockJumpDetector } from "#alert/clock-jump.ts";
-import { type AlertEvent, BEFORE_ALL, firingSince, originalOf } from "#alert/event.ts";
+import { BEFORE_ALL, firingSince, type SingleEvent } from "#alert/event.ts";
+import { isReminder, originalOf, unwrapped } from "#alert/event-kinds.ts";
 import { isLater } from "#alert/incident.ts";
 import { OK } from "#alert/level.ts";
 import { CATCH_UP_MS } from "#alert/limits.ts";
@@ -137,17 +138,17 @@ export class Reconciler {
   }
 
   /** See `EventSink`. */
-  ended(record: LogRecord, event: AlertEvent, end: SendEnd, by: string | undefined): void {
+  ended(record: LogRecord, event: SingleEvent, end: SendEnd, by: string | undefined): void {
     const { clock, records } = this.#context;
     // If a newer event is already queued, as in an alert storm, it has its own turn.
-    const isStream = end === "done" && event.resendTo === undefined && record.pending === "queued";
+    const isStream = end === "done" && event.kind !== "late" && record.pending === "queued";
     const hasNext = isStream && isLater(record.latest.time, event.time);
     if (record.isSending && record.sends === 0 && !(hasNext && this.#marksAhead(record))) {
       record.isSending = false;
       records.save(record, "soon");
     }
     record.log.handler?.groups?.unexpect(record);
-    if (event.resendTo !== undefined) {
+    if (event.kind === "late") {
       const { progress } = record;
       if (isLater(event.time, progress.submitted)) progress.submitted = event.time;
     }
@@ -159,7 +160,7 @@ export class Reconciler {
     if (record.pending !== "no" && (end === "done" || end === "superseded")) records.sync(record);
     // Finishing an event with an unchanged level writes nothing, so clear its deferred row here.
     if (record.deferredAtMs === 0 && records.deferred.has(record)) records.save(record, "soon");
-    const isOrdered = record.log.handler?.keepsAll === true && event.isReminder !== true;
+    const isOrdered = record.log.handler?.keepsAll === true && !isReminder(event);
     if (end === "duplicate") this.#dropDuplicate(record, event);
     else if (end === "handed over" || (end === "done" && by !== undefined))
       this.#leftToOthers(record, event, end);
@@ -281,14 +282,13 @@ export class Reconciler {
     const { clock, ownership, topics } = this.#context;
     const { log, progress, topic } = record;
     if (!this.#maySubmit(record, reason, isRetry)) return false;
-    const event = situation.eventFor(reason);
+    const event = unwrapped(situation.eventFor(reason));
     // Time spent silenced does not count towards the age at which a notification is dropped.
     if (progress.retry === undefined && record.deferredAtMs > 0)
       record.deferredAtMs = clock.now().ms;
     // The queue skips an event that has a completion, so a repeat has to bypass it.
     const completion = ownership.lastSent(event, log.id);
-    const isRepeat =
-      event.isReminder === true || !isLater(event.time, completion?.time ?? BEFORE_ALL);
+    const isRepeat = isReminder(event) || !isLater(event.time, completion?.time ?? BEFORE_ALL);
     if (log.handler?.keepsAll === true && !isRepeat) {
       const { ordered } = this.#deps;
       ordered.keep(event, log.id, record.levelBefore(event.level), "behind others");
@@ -382,14 +382,14 @@ export class Reconciler {
   }
 
   /** Another member has finished the event, or is responsible for it now. */
-  #leftToOthers(record: LogRecord, event: AlertEvent, end: SendEnd): void {
-    if (event.takenBy !== undefined) record.ackBy = undefined;
-    else if (event.isReminder === true) {
-      this.#deps.updater.planRefresh(record, originalOf(event), "peer");
-    } else if (end === "handed over") {
-      record.finish(event.resendTo === undefined ? event : originalOf(event));
+  #leftToOthers(record: LogRecord, event: SingleEvent, end: SendEnd): void {
+    const original = originalOf(event);
+    if (original.kind === "ack") record.ackBy = undefined;
+    else if (original.kind === "refresh") this.#deps.updater.planRefresh(record, original, "peer");
+    else if (end === "handed over") {
+      record.finish(original);
       // Only a late event tells the other members that the receiver's level is in doubt.
-      if (record.pending === "no" && event.resendTo !== undefined) record.isUnsure = false;
+      if (record.pending === "no" && event.kind === "late") record.isUnsure = false;
     } else return;
     this.#context.records.save(record, "soon");
   }
@@ -398,7 +398,7 @@ export class Reconciler {
    * A duplicate may have replaced an earlier event that is not sent yet. It then stays in the record
    * as a deferred event, which is sent only if the receiver lacks its level.
    */
-  #dropDuplicate(record: LogRecord, event: AlertEvent): void {
+  #dropDuplicate(record: LogRecord, event: SingleEvent): void {
     const isNewest = !isLater(record.latest.time, event.time);
     const hasEarlier = record.deferredAtMs > 0 || this.isBusy(record);
     const isReplacing = record.pending !== "no" && record.log.handler?.keepsAll !== true;

@@ -1,7 +1,16 @@
 /** Collects the inputs of `due`. Most decisions need few of them, so each is computed on demand. */
 
 import type { Acknowledgement } from "#alert/acks/acknowledgement.ts";
-import { type AlertEvent, BEFORE_ALL, eventOf, firingSince, originalOf } from "#alert/event.ts";
+import {
+  BEFORE_ALL,
+  eventOf,
+  firingSince,
+  type LateEvent,
+  type OriginalEvent,
+  type OwnedEvent,
+  type SingleEvent,
+} from "#alert/event.ts";
+import { isReminder, originalOf } from "#alert/event-kinds.ts";
 import { isLater } from "#alert/incident.ts";
 import { type Level, OK } from "#alert/level.ts";
 import { revised } from "#alert/revision.ts";
@@ -26,30 +35,30 @@ export class RecordSituation implements Situation {
   protected readonly record: LogRecord;
   protected readonly handler: ActiveHandler;
   /** The late event that gave this member its turn. The timers of its sender are trusted. */
-  readonly #late: AlertEvent | undefined;
-  #event: AlertEvent | undefined;
+  readonly #late: LateEvent | undefined;
+  #event: SingleEvent | undefined;
   #knownPlan: Plan | undefined;
 
   constructor(
     context: DeliveryContext,
     record: LogRecord,
     handler: ActiveHandler,
-    trigger?: AlertEvent,
+    trigger?: OwnedEvent,
   ) {
     this.context = context;
     this.record = record;
     this.handler = handler;
-    this.#late = trigger?.resendTo === undefined ? undefined : trigger;
+    this.#late = trigger?.kind === "late" ? trigger : undefined;
   }
 
   /** The newest event of the alert, as far as this member has it. */
-  get event(): AlertEvent {
+  get event(): SingleEvent {
     this.#event ??= this.#findEvent();
     return this.#event;
   }
 
   /** The event that is sent for this reason, with the alert's newest annotations. */
-  eventFor(reason: SendReason): AlertEvent {
+  eventFor(reason: SendReason): SingleEvent {
     const event = this.#originalFor(reason);
     const state = this.context.topics.event(this.record.topic, this.record.id);
     // An event of an earlier incident, as `keep: all` sends it, keeps its own texts.
@@ -57,7 +66,7 @@ export class RecordSituation implements Situation {
     return isEarlier ? event : revised(event, state);
   }
 
-  #originalFor(reason: SendReason): AlertEvent {
+  #originalFor(reason: SendReason): SingleEvent {
     const { ackBy, refresh, sent } = this.record;
     // `keep: all` sends every late event, so owners with different newest states must agree on one.
     const isResent =
@@ -71,9 +80,9 @@ export class RecordSituation implements Situation {
     }
     const isUpkeep = reason === "acknowledgement" || reason === "refresh";
     if (!isUpkeep) return this.event;
-    if (this.#late?.isReminder === true) return originalOf(this.#late);
-    if (reason === "refresh") return { ...(refresh?.event ?? this.event), isReminder: true };
-    return { ...this.event, isReminder: true, takenBy: ackBy ?? "" };
+    if (this.#late !== undefined && isReminder(this.#late)) return originalOf(this.#late);
+    if (reason === "refresh") return { ...(refresh?.event ?? this.event), kind: "refresh" };
+    return { ...this.event, kind: "ack", takenBy: ackBy ?? "" };
   }
 
   /** The ID of the silence that covers the alert. */
@@ -191,7 +200,7 @@ export class RecordSituation implements Situation {
   }
 
   get hasAckToForward(): boolean {
-    return this.record.ackBy !== undefined || this.#late?.takenBy !== undefined;
+    return this.record.ackBy !== undefined || this.#late?.carries === "ack";
   }
 
   /** People on call are paged again by their escalation. */
@@ -235,7 +244,7 @@ export class RecordSituation implements Situation {
 
   get refreshAtMs(): number {
     if (this.handler.remindMs === undefined) return NEVER;
-    const isRequested = this.#late?.isReminder === true && this.#late.level === this.level;
+    const isRequested = this.#late?.level === this.level && isReminder(this.#late);
     return isRequested ? 0 : (this.record.refresh?.atMs ?? NEVER);
   }
 
@@ -258,7 +267,7 @@ export class RecordSituation implements Situation {
    */
   #isDueAtPeer(): boolean {
     const late = this.#late;
-    if (late === undefined || late.isReminder === true || late.level !== this.level) return false;
+    if (late === undefined || isReminder(late) || late.level !== this.level) return false;
     // Near a handoff, the two members' clocks may disagree about who is on call.
     const { escalateAtMs, handoffAtMs } = this.plan;
     const isOnCall = escalateAtMs !== NEVER && handoffAtMs - this.nowMs > CLOCK_SKEW_MS;
@@ -268,7 +277,7 @@ export class RecordSituation implements Situation {
     return !this.isRestarted && isEarlierAlert !== true;
   }
 
-  #findEvent(): AlertEvent {
+  #findEvent(): OriginalEvent {
     const { event, id, latest, tags, topic } = this.record;
     const { level, time } = latest;
     if (event?.level === level) return event;
@@ -300,7 +309,7 @@ export function ackEndMs(
 }
 
 export interface QueuedEvent {
-  readonly event: AlertEvent;
+  readonly event: SingleEvent;
   readonly previousLevel: Level;
   /** Only known in a cluster. */
   readonly previousTime?: Time | undefined;
@@ -323,7 +332,7 @@ export class EventSituation extends RecordSituation {
     this.#queued = queued;
   }
 
-  override get event(): AlertEvent {
+  override get event(): SingleEvent {
     return this.#queued.event;
   }
 

@@ -6,7 +6,8 @@
  * sends the event that the turn was given for. In other cases, the record determines what is sent.
  */
 
-import { type AlertEvent, needsAnswer, originalOf } from "#alert/event.ts";
+import type { OwnedEvent, SingleEvent } from "#alert/event.ts";
+import { asLate, isReminder, needsAnswer, originalOf, unwrapped } from "#alert/event-kinds.ts";
 import type { Delivery } from "#alert/handler.ts";
 import { isLater } from "#alert/incident.ts";
 import { type Level, OK } from "#alert/level.ts";
@@ -56,14 +57,14 @@ class Send implements Notification {
   readonly level: Level;
   readonly ticket: number;
   /** The event that the turn was given for. It can differ from the event that is sent. */
-  readonly trigger: AlertEvent;
+  readonly trigger: OwnedEvent;
   readonly record: LogRecord;
   /** Monotonic, ms. */
   readonly startedAt: number;
   handler: ActiveHandler;
   /** The result of the last evaluation, and the event that it was about. */
   decision = UP_TO_DATE;
-  event: AlertEvent;
+  event: SingleEvent;
 
   request: Request | undefined;
   place: Notification["place"];
@@ -88,13 +89,13 @@ class Send implements Notification {
   get isStream(): boolean {
     const { escalation, groups, keepsAll } = this.handler;
     if (escalation !== undefined || groups !== undefined) return false;
-    return this.trigger.resendTo === undefined || (keepsAll && this.trigger.isReminder !== true);
+    return this.trigger.kind !== "late" || (keepsAll && !isReminder(this.trigger));
   }
 
   /** See `Sent.key`. */
   get key(): Time {
     const { event, trigger } = this;
-    const { time } = event.resendTo === undefined ? event : originalOf(event);
+    const { time } = originalOf(event);
     return isLater(time, trigger.time) ? time : trigger.time;
   }
 
@@ -107,7 +108,7 @@ class Send implements Notification {
   }
 
   begun({ event }: Delivery): void {
-    this.#dispatcher.begun(this, event.parts === undefined ? undefined : event.level);
+    this.#dispatcher.begun(this, event.kind === "digest" ? event.level : undefined);
   }
 
   throttled(): void {
@@ -130,7 +131,7 @@ export class Dispatcher {
   }
 
   /** See `EventSink`. */
-  send(ticket: number, trigger: AlertEvent, handlerId: string, mayBeSent: boolean): void {
+  send(ticket: number, trigger: OwnedEvent, handlerId: string, mayBeSent: boolean): void {
     const { registry } = this.#context;
     const { deferrals, formers } = this.#deps;
     const handler = registry.findToSend(trigger.topic, handlerId);
@@ -153,7 +154,7 @@ export class Dispatcher {
       this.#enqueue(send);
       return;
     }
-    const alert = send.event.resendTo === undefined ? send.event : originalOf(send.event);
+    const alert = originalOf(send.event);
     // The notification for the new receiver has the trigger's key, and must count as newer.
     const key = addDuration(trigger.time.ms, trigger.time.ns, -1);
     void formers.move(record, handler, alert, key).then(() => {
@@ -162,7 +163,7 @@ export class Dispatcher {
   }
 
   /** Internal handlers run on every owner and cannot fail, so the outcome is recorded at once. */
-  sendInternal(handler: ActiveHandler, trigger: AlertEvent): void {
+  sendInternal(handler: ActiveHandler, trigger: OwnedEvent): void {
     const send = this.#open(0, trigger, handler);
     const delivery = this.deliveryOf(send);
     if (delivery === undefined) {
@@ -172,22 +173,22 @@ export class Dispatcher {
     send.request = { atMs: this.#context.clock.now().ms, before: undefined };
     this.#recordSent(send);
     this.#deps.reconciler.wake(send.record);
-    const { resendTo: _, resend: __, ...event } = delivery.event;
+    const { resend: _, ...event } = unwrapped(delivery.event);
     const trace = (outcome: Outcome, why: EndReason): void =>
       this.#trace(trigger, handler.identity.id, explainEnd(outcome, why));
     handler.enqueue(notificationOf({ ...delivery, event }, trace));
   }
 
   /** See `Notification`. */
-  deliveryOf(send: Send): Delivery | undefined {
+  deliveryOf(send: Send): Delivery<SingleEvent> | undefined {
     const decision = this.#evaluate(send);
     if (decision.action !== "send" || decision.reason === "receiver-changed") return undefined;
     const { event, handler, record, trigger } = send;
     if (handler.log.former !== undefined) return handler.log.former.recoveryOf(event);
     const previousLevel = send.isStream ? this.#levelBefore(send) : record.levelBefore(event.level);
-    const isLate = !send.isStream && trigger.resendTo !== undefined;
+    const isLate = !send.isStream && trigger.kind === "late";
     const delivery = {
-      event: isLate ? { ...event, resendTo: trigger.resendTo } : event,
+      event: isLate ? asLate(event, trigger.resendTo) : event,
       previousLevel,
     };
     const ackEndsMs = ackEndMs(this.#context, record, handler);
@@ -208,7 +209,7 @@ export class Dispatcher {
     const atMs = clock.now().ms;
     const follows = ownership.isAlone() ? undefined : followsOf(record, send.key, atMs);
     send.request = { atMs, before: record.sent, follows, groupLevel };
-    if (event.isReminder === true) return;
+    if (isReminder(event)) return;
     // The event is in flight, so newer events can no longer replace it and need their own turn.
     if (record.pending === "deferred" && record.event === event) record.pending = "queued";
     if (!ownership.isAlone()) {
@@ -284,12 +285,12 @@ export class Dispatcher {
   }
 
   /** Traces that another owner has sent the event, possibly before this member's turn. */
-  sentElsewhere(event: AlertEvent, handler: string): void {
+  sentElsewhere(event: SingleEvent, handler: string): void {
     if (this.#context.trace.lastStep(event, handler)?.verdict === "stopped") return;
     this.#trace(event, handler, stopped("own", SENT_ELSEWHERE));
   }
 
-  leftOutElsewhere(event: AlertEvent, handler: string): void {
+  leftOutElsewhere(event: SingleEvent, handler: string): void {
     this.#trace(
       event,
       handler,
@@ -297,7 +298,7 @@ export class Dispatcher {
     );
   }
 
-  #open(ticket: number, trigger: AlertEvent, handler: ActiveHandler): Send {
+  #open(ticket: number, trigger: OwnedEvent, handler: ActiveHandler): Send {
     const { clock, records } = this.#context;
     // The topic may have been deleted since. Its last events are still sent.
     const record = records.find(handler.log, trigger.id) ?? new LogRecord(handler.log, trigger.id);
@@ -338,7 +339,7 @@ export class Dispatcher {
         this.ended(send, SENT, "left out");
         return;
       }
-      if (trigger.resendTo !== undefined) this.#traceDecision(send);
+      if (trigger.kind === "late") this.#traceDecision(send);
     }
     handler.enqueue(send);
     const dueMs = handler.groups?.dueMs(send);
@@ -362,7 +363,7 @@ export class Dispatcher {
     const { handler, record, trigger } = send;
     if (!send.isStream) return new RecordSituation(this.#context, record, handler, trigger);
     const waitedMs = this.#context.clock.monoMs() - send.startedAt;
-    const isDeferred = trigger.resendTo !== undefined;
+    const isDeferred = trigger.kind === "late";
     const previousLevel = this.#levelBefore(send);
     const previousTime = this.#context.levels.predecessor(trigger)?.time;
     const queued = { event: trigger, previousLevel, previousTime, waitedMs, isDeferred };
@@ -382,21 +383,21 @@ export class Dispatcher {
   }
 
   #levelBefore({ handler, record, trigger }: Send): Level {
-    if (trigger.resendTo === undefined) return this.#context.levels.of(trigger);
+    if (trigger.kind !== "late") return this.#context.levels.of(trigger);
     const queued = this.#deps.ordered.levelBefore(trigger, handler.identity.id);
     return queued ?? record.levelBefore(trigger.level);
   }
 
   #recordSent({ event, handler, key, record, request }: Send, keptId?: string): EventPosition {
     const { reconciler, updater } = this.#deps;
-    const original = event.resendTo === undefined ? event : originalOf(event);
+    const original = originalOf(event);
     const position = positionOf(original);
     reconciler.succeeded(record);
-    if (event.takenBy !== undefined) record.ackBy = undefined;
+    if (original.kind === "ack") record.ackBy = undefined;
     const { decided, isUnsure, rows, sent } = record;
     // Another member may have sent something newer meanwhile.
     const isNewest = sent === undefined || sent === request?.before || !isLater(sent.key, key);
-    if (event.isReminder !== true && isNewest) {
+    if (!isReminder(event) && isNewest) {
       const { atMs = 0, follows, groupLevel } = request ?? {};
       const receiver = handler.receiverKey;
       const worst = record.worstWith(event.level);
@@ -412,11 +413,11 @@ export class Dispatcher {
       const messageId = level === OK ? undefined : mergeMessageIds(sent?.messageId, keptId);
       record.accept(messageId === undefined ? ordered : { ...ordered, messageId });
     }
-    if (event.isReminder !== true) {
+    if (!isReminder(event)) {
       record.finish(position);
       updater.reconsider(record);
     }
-    if (event.takenBy === undefined) updater.planRefresh(record, original, "self");
+    if (original.kind !== "ack") updater.planRefresh(record, original, "self");
     // Skip the write if the level is unchanged, unless a timer depends on the record.
     const isChange =
       record.sentLevel !== sent?.level ||
@@ -434,7 +435,7 @@ export class Dispatcher {
     this.#traceDecision(send);
     if (isPostponed(decision) || decision.action === "send") return { kind: "deferred" };
     if (this.#isOvertaken(send)) return { kind: "done", entry: record.entry() };
-    const newest = positionOf(event.resendTo === undefined ? event : originalOf(event));
+    const newest = positionOf(originalOf(event));
     if (record.finish(newest) || record.rows > 1) this.#context.records.save(record, "soon");
     return { kind: "done", newest, entry: record.entry() };
   }
@@ -443,7 +444,7 @@ export class Dispatcher {
   #rememberRequest(send: Send, key = send.key): void {
     const { clock, ownership, records } = this.#context;
     const { event, record, request } = send;
-    if (event.isReminder === true || ownership.isAlone()) return;
+    if (isReminder(event) || ownership.isAlone()) return;
     const groupLevel = this.#hasStalled(send) ? request?.groupLevel : undefined;
     record.ownRequest = { key, level: event.level, groupLevel, endedAtMs: clock.now().ms };
     records.save(record, "soon");
@@ -463,18 +464,18 @@ export class Dispatcher {
     );
   }
 
-  #trace(event: AlertEvent, handler: string, { stage, verdict, reason }: Explanation): void {
+  #trace(event: SingleEvent, handler: string, { stage, verdict, reason }: Explanation): void {
     const { clock, trace } = this.#context;
     trace.step(event, { stage, verdict, reason, handler, at: clock.now() });
   }
 }
 
 /** True if the receiver has accepted a newer event, or the original of this late event. */
-function isCovered(context: DeliveryContext, record: LogRecord, trigger: AlertEvent): boolean {
+function isCovered(context: DeliveryContext, record: LogRecord, trigger: OwnedEvent): boolean {
   const { isUnsure, sent } = record;
   if (sent === undefined) return false;
   if (isLater(sent.time, trigger.time)) return true;
-  if (trigger.resendTo === undefined || isUnsure || formerOf(context, record)) return false;
+  if (trigger.kind !== "late" || isUnsure || formerOf(context, record)) return false;
   return record.hasSent(trigger.level, originalOf(trigger).time);
 }
 
@@ -482,8 +483,8 @@ function isCovered(context: DeliveryContext, record: LogRecord, trigger: AlertEv
 function standingOf(
   record: LogRecord,
   { identity, match }: ActiveHandler,
-  { event, previousLevel }: Delivery,
-): AlertEvent | undefined {
+  { event, previousLevel }: Delivery<SingleEvent>,
+): SingleEvent | undefined {
   if (record.refresh !== undefined) return record.refresh.event;
   // If the record shows no notification, an older release or former owners may have sent one.
   const likely = identity.spec === undefined || event.level === OK ? previousLevel : OK;

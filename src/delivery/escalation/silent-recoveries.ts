@@ -1,6 +1,6 @@
 /** Decides how long an event escalates after its silent recovery. See `alert/escalating.ts`. */
 
-import { type AlertEvent, type EventState, eventOf } from "#alert/event.ts";
+import { type EventState, eventOf, type RaisedEvent } from "#alert/event.ts";
 import { OK } from "#alert/level.ts";
 import { INCIDENT_RETURNS_MS } from "#alert/limits.ts";
 import { shownState } from "#alert/shown-state.ts";
@@ -16,9 +16,9 @@ type LastState = (topic: string, id: string) => EventState | undefined;
 export function withEscalating(
   context: DeliveryContext,
   // A `publish` handler passes on the decision for another topic.
-  { escalating: _, ...recovery }: AlertEvent,
+  { escalating: _, ...recovery }: RaisedEvent,
   lastState: LastState,
-): AlertEvent {
+): RaisedEvent {
   const { acks, clock, inhibition, silences } = context;
   const { endedOf, id, shownIn, taskName, topic } = recovery;
   const last = lastState(topic, id);
@@ -43,7 +43,7 @@ export function withEscalating(
 }
 
 /** A handler with only `repeat` has nothing left to send, because reminders stop. */
-function escalates({ registry, routing }: DeliveryContext, event: AlertEvent): boolean {
+function escalates({ registry, routing }: DeliveryContext, event: RaisedEvent): boolean {
   routing.attachRotas(event.topic, event);
   return registry
     .of(event.topic)

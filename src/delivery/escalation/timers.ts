@@ -4,7 +4,7 @@
  */
 
 import type { Acknowledgement } from "#alert/acks/acknowledgement.ts";
-import type { AlertEvent } from "#alert/event.ts";
+import type { OriginalEvent, OwnedEvent } from "#alert/event.ts";
 import { isLater } from "#alert/incident.ts";
 import { OK } from "#alert/level.ts";
 import { CLOCK_JUMP_MS } from "#alert/limits.ts";
@@ -21,7 +21,7 @@ import { roundStartMs } from "./plan.ts";
 export function startEscalation(
   context: DeliveryContext,
   record: LogRecord,
-  event: AlertEvent,
+  event: OriginalEvent,
   receivedMs: number = context.clock.now().ms,
 ): void {
   const since = incidentStart(context, event);
@@ -45,7 +45,7 @@ export function startEscalation(
 /** Restarts escalations when a rising level ends an acknowledgement. `first` has no delay. */
 export function restartEscalations(
   { clock, records }: DeliveryContext,
-  event: AlertEvent,
+  event: OwnedEvent,
   first: string | undefined,
 ): void {
   for (const log of records.of(event.topic)) {
@@ -129,7 +129,7 @@ export function followClock(record: LogRecord, nowMs: number, backMs: number): b
   return true;
 }
 
-function incidentStart({ topics }: DeliveryContext, { topic, id, time }: AlertEvent): Time {
+function incidentStart({ topics }: DeliveryContext, { topic, id, time }: OriginalEvent): Time {
   return topics.event(topic, id)?.incident?.since ?? time;
 }
 
@@ -141,7 +141,7 @@ function incidentStart({ topics }: DeliveryContext, { topic, id, time }: AlertEv
 function lineStart(
   context: DeliveryContext,
   record: LogRecord,
-  event: AlertEvent,
+  event: OriginalEvent,
   since: Time,
 ): Time {
   if (record.log.handler?.escalation?.onCall === undefined) return since;

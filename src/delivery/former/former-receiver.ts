@@ -3,7 +3,7 @@
  * like any others, and `isUnsure` marks those that the receiver may still show.
  */
 
-import { type AlertEvent, stateOf } from "#alert/event.ts";
+import { type SingleEvent, stateOf } from "#alert/event.ts";
 import type { Delivery, HandlerSpec } from "#alert/handler.ts";
 import { INFO, OK } from "#alert/level.ts";
 import { recoveryOf } from "#alert/synthetic-recovery.ts";
@@ -43,7 +43,7 @@ export class FormerReceiver {
   }
 
   /** True if one of `handlers` notifies this receiver, whatever the credentials of `successor`. */
-  isReachedBy(handlers: readonly ActiveHandler[], event: AlertEvent, successor?: ActiveHandler) {
+  isReachedBy(handlers: readonly ActiveHandler[], event: SingleEvent, successor?: ActiveHandler) {
     return isReached(
       successor ? this.#withCredentialsOf(successor) : this.handler,
       handlers,
@@ -70,7 +70,7 @@ export class FormerReceiver {
   }
 
   /** True if a recovery could now close an incident that a current handler has opened. */
-  sharesIncident(event: AlertEvent): boolean {
+  sharesIncident(event: SingleEvent): boolean {
     const { definition, topic } = this.handler.log;
     // A person gets no recovery while the alert is firing.
     if (definition?.person !== undefined) return true;
@@ -78,7 +78,7 @@ export class FormerReceiver {
     return this.isReachedBy(this.#context.registry.of(topic), event);
   }
 
-  recoveryOf(alert: AlertEvent): Delivery {
+  recoveryOf(alert: SingleEvent): Delivery<SingleEvent> {
     if (alert.level === OK) return { event: alert, previousLevel: INFO };
     const why = isInlineTopicId(alert.topic)
       ? "The script of this alert does not notify this receiver any more."
@@ -153,7 +153,7 @@ export function formerOf(
 export function isReached(
   handler: ActiveHandler,
   others: readonly ActiveHandler[],
-  event: AlertEvent,
+  event: SingleEvent,
 ): boolean {
   const namesOf = (one: ActiveHandler): readonly string[] => {
     const names = one.receivers({ event, previousLevel: OK });

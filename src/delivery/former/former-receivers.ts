@@ -6,7 +6,7 @@
  * sends only recoveries. Retries, replication and takeover work as for any other handler.
  */
 
-import { type AlertEvent, BEFORE_ALL, eventOf } from "#alert/event.ts";
+import { BEFORE_ALL, eventOf, type OriginalEvent } from "#alert/event.ts";
 import type { HandlerSpec } from "#alert/handler.ts";
 import { INFO, OK } from "#alert/level.ts";
 import type { StoredDefinition } from "#alert/stored-definition.ts";
@@ -159,7 +159,7 @@ export class FormerReceivers {
    * Makes the alert's recovery due at its former receiver, and then the alert at the new one. The
    * order matters, because both may keep the same incident.
    */
-  async move(record: LogRecord, handler: ActiveHandler, alert: AlertEvent, key: Time) {
+  async move(record: LogRecord, handler: ActiveHandler, alert: OriginalEvent, key: Time) {
     const { clock, records, registry } = this.#context;
     const { sent } = record;
     const former = formerOf(this.#context, record);
@@ -219,7 +219,7 @@ export class FormerReceivers {
   }
 
   /** Like `resolve`, but also if a peer has yet to report a recovery from before `atMs`. */
-  #resolveAfter(former: FormerReceiver, alert: AlertEvent, atMs: number): LogRecord | undefined {
+  #resolveAfter(former: FormerReceiver, alert: OriginalEvent, atMs: number): LogRecord | undefined {
     const recovery = this.resolve(former, alert, atMs);
     if (recovery === undefined) return undefined;
     addDisplaced(recovery, { receiver: former.handler.receiverKey, atMs });
@@ -228,7 +228,7 @@ export class FormerReceivers {
   }
 
   /** Returns the record of the recovery, unless the receiver needs none. */
-  resolve(former: FormerReceiver, alert: AlertEvent, sentAtMs: number): LogRecord | undefined {
+  resolve(former: FormerReceiver, alert: OriginalEvent, sentAtMs: number): LogRecord | undefined {
     const { records } = this.#context;
     if (isSilentRecovery(former.recoveryOf(alert).event)) return undefined;
     const record = records.openRecord(former.handler.log, alert.id, alert.level);

@@ -5,7 +5,7 @@
  * The old definition stays as a former receiver, which sends each recovery when the alert resolves.
  */
 
-import { type AlertEvent, eventOf } from "#alert/event.ts";
+import { eventOf, type OriginalEvent } from "#alert/event.ts";
 import { OK } from "#alert/level.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import { hash52 } from "#lib/hash.ts";
@@ -117,14 +117,14 @@ export class RetiredHandlers {
   }
 }
 
-function accepts(match: ActiveHandler["match"], alert: AlertEvent): boolean {
+function accepts(match: ActiveHandler["match"], alert: OriginalEvent): boolean {
   return match(alert, OK).kind === "matches";
 }
 
 /** Without `match`, every recovery is accepted. */
 function acceptsRecovery(
   match: ActiveHandler["match"] | undefined,
-  alert: AlertEvent,
+  alert: OriginalEvent,
   { sentLevel }: LogRecord,
 ): boolean {
   const before = sentLevel === OK ? alert.level : sentLevel;
@@ -132,7 +132,7 @@ function acceptsRecovery(
 }
 
 /** A handler that escalates sends a recovery only after it has sent the alert. */
-function sendsRecovery(handler: ActiveHandler, alert: AlertEvent, record: LogRecord): boolean {
+function sendsRecovery(handler: ActiveHandler, alert: OriginalEvent, record: LogRecord): boolean {
   if (handler.escalation === undefined) return acceptsRecovery(handler.match, alert, record);
   return handler.log.records.get(alert.id)?.isOpen === true;
 }

@@ -8,7 +8,7 @@
 
 import { ruleOf } from "#alert/alert-view.ts";
 import type { DigestTexts } from "#alert/digest-texts.ts";
-import type { AlertEvent } from "#alert/event.ts";
+import type { AlertEvent, OutgoingEvent } from "#alert/event.ts";
 import type { Delivery } from "#alert/handler.ts";
 import { type Level, OK } from "#alert/level.ts";
 import { compareTime, type Time } from "#lib/time.ts";
@@ -32,7 +32,7 @@ export function digestOf(
   { topic, id, name, parts, others, url: all, ackUrlUntil }: DigestParts,
   texts: DigestTexts,
   problem: (error: string) => void,
-): AlertEvent {
+): OutgoingEvent {
   const events = parts.map(({ event }) => event);
   const latest = events.reduce((a, b) => (isLater(b, a) ? b : a));
   const level = events.reduce<Level>((a, b) => (b.level > a ? b.level : a), others.level);
@@ -44,6 +44,7 @@ export function digestOf(
   const subject = { group: name, level, tags, others: others.count, parts, ...addresses };
   const rows = events.flatMap(({ series }) => series ?? []);
   return {
+    kind: "digest",
     topic,
     id,
     level,
@@ -74,7 +75,7 @@ export function bundleId(parts: readonly Delivery[]): string {
   return `${parts.length} alerts of ${rules.size === 1 ? [...rules].join() : `${rules.size} rules`}`;
 }
 
-function isLater({ time: a }: AlertEvent, { time: b }: AlertEvent): boolean {
+function isLater({ time: a }: OutgoingEvent, { time: b }: OutgoingEvent): boolean {
   return compareTime(a.ms, a.ns, b.ms, b.ns) > 0;
 }
 

@@ -5,7 +5,8 @@
  * due when the message is composed, immediately before the request.
  */
 
-import { eventOf, needsAnswer } from "#alert/event.ts";
+import { eventOf } from "#alert/event.ts";
+import { assigneeOf, needsAnswer } from "#alert/event-kinds.ts";
 import type { Labels } from "#alert/group-notification.ts";
 import type { GroupPolicy, RouteGroup } from "#alert/group-policy.ts";
 import type { Delivery, HandlerServices } from "#alert/handler.ts";
@@ -456,8 +457,10 @@ export class Grouper {
   }
 }
 
-const isAckNotice = (notification: Notification): boolean =>
-  notification.preview()?.event.takenBy !== undefined;
+const isAckNotice = (notification: Notification): boolean => {
+  const { event } = notification.preview() ?? {};
+  return event !== undefined && assigneeOf(event) !== undefined;
+};
 
 /**
  * True if no escalation has reached the record. It then counts for nothing in its group. Each alert has

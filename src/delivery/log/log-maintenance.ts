@@ -3,7 +3,8 @@
  * acknowledgements and deletions.
  */
 
-import { BEFORE_ALL, type EventState, originalOf } from "#alert/event.ts";
+import { BEFORE_ALL, type EventState } from "#alert/event.ts";
+import { originalOfQueued } from "#alert/event-kinds.ts";
 import { isLater } from "#alert/incident.ts";
 import { type Level, OK } from "#alert/level.ts";
 import type { EventPosition } from "#alert/ports.ts";
@@ -36,7 +37,7 @@ export class LogMaintenance {
       handler,
       lastSentLevel = OK,
     } of this.#components.ordered.newest()) {
-      const event = queued.resend === undefined ? queued : originalOf(queued);
+      const event = originalOfQueued(queued);
       const record = records.openRecord(
         records.open(event.topic, handler),
         event.id,

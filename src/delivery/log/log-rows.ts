@@ -8,6 +8,7 @@
 
 import { type Static, Type } from "@sinclair/typebox";
 import { BEFORE_ALL } from "#alert/event.ts";
+import { assigneeOf, isReminder } from "#alert/event-kinds.ts";
 import { isLater } from "#alert/incident.ts";
 import { INFO, type Level, OK } from "#alert/level.ts";
 import { LevelSchema } from "#alert/schemas.ts";
@@ -273,8 +274,8 @@ function readEscalation(record: LogRecord, row: DeferredEvent): void {
 }
 
 function readDeferred(record: LogRecord, { event, lastSentLevel, since }: DeferredEvent): void {
-  if (event.isReminder === true) {
-    record.ackBy = event.takenBy;
+  if (isReminder(event)) {
+    record.ackBy = assigneeOf(event);
     return;
   }
   record.event = event;

@@ -1,14 +1,15 @@
 /** Updates records from an alert's events, its state, and the outcomes of notifications. */
 
 import {
-  type AlertEvent,
   BEFORE_ALL,
   type EventState,
   eventOf,
   firingSince,
   hasNoRecoveries,
-  originalOf,
+  type LateEvent,
+  type OriginalEvent,
 } from "#alert/event.ts";
+import { asRaised, originalOf } from "#alert/event-kinds.ts";
 import { isLater } from "#alert/incident.ts";
 import { type Level, OK } from "#alert/level.ts";
 import { shownState } from "#alert/shown-state.ts";
@@ -39,7 +40,7 @@ export class RecordUpdater {
   }
 
   /** True if the event is new to the record. The event's completion may have arrived before it. */
-  isNews(record: LogRecord, event: AlertEvent): boolean {
+  isNews(record: LogRecord, event: OriginalEvent): boolean {
     const { level, time } = record.latest;
     if (isLater(event.time, time)) return true;
     const { levels, ownership, topics } = this.#context;
@@ -53,7 +54,12 @@ export class RecordUpdater {
   /**
    * Applies the alert's newest event. `isWanted` means that it passed `match`.
    */
-  observe(record: LogRecord, handler: ActiveHandler, event: AlertEvent, isWanted: boolean): void {
+  observe(
+    record: LogRecord,
+    handler: ActiveHandler,
+    event: OriginalEvent,
+    isWanted: boolean,
+  ): void {
     this.#context.records.learnTags(record, event.tags);
     record.tags = event.tags;
     if (event.level === OK && record.reassigned === "due") record.reassigned = "no";
@@ -77,7 +83,7 @@ export class RecordUpdater {
    * keeps escalating, so the alert's next firing ends the previous one. A receiver that was notified is
    * notified again. The others keep their timers, or a recurring event would never reach them.
    */
-  followRefiring(record: LogRecord, event: AlertEvent): void {
+  followRefiring(record: LogRecord, event: OriginalEvent): void {
     const { acks, records, topics } = this.#context;
     const { escalation, id, sent, topic } = record;
     if (escalation === undefined || event.level === OK || !hasNoRecoveries(event)) return;
@@ -97,9 +103,9 @@ export class RecordUpdater {
   }
 
   /** Applies a late event. The member that raised it may know more than this one. */
-  observeLate(record: LogRecord, handler: ActiveHandler, late: AlertEvent): void {
-    if (late.isReminder === true) return;
+  observeLate(record: LogRecord, handler: ActiveHandler, late: LateEvent): void {
     const event = originalOf(late);
+    if (event.kind !== "raised") return;
     // A silent recovery is never reopened, even if the record already has its level.
     if (handler.external && isSilentRecovery(event)) {
       if (event.escalating !== undefined && handler.escalation !== undefined) return;
@@ -126,7 +132,7 @@ export class RecordUpdater {
   }
 
   /** True if the handler escalates this firing alert. */
-  escalates(handler: ActiveHandler, event: AlertEvent): boolean {
+  escalates(handler: ActiveHandler, event: OriginalEvent): boolean {
     const { escalation, match } = handler;
     return escalation !== undefined && match(event, OK).kind === "matches";
   }
@@ -323,20 +329,19 @@ export class RecordUpdater {
   }
 
   /** Schedules the next refresh of a sent event, if the receiver expires alerts. */
-  planRefresh(record: LogRecord, event: AlertEvent, sender: "self" | "peer"): void {
+  planRefresh(record: LogRecord, event: OriginalEvent, sender: "self" | "peer"): void {
     const everyMs = record.log.handler?.remindMs?.();
     if (everyMs === undefined || event.level === OK) return;
     const waitMs =
       Math.max(REFRESH_MIN_MS, everyMs) * (sender === "self" ? 1 : PEER_REFRESH_FACTOR);
     const before = record.refresh?.event;
-    const { isReminder, ...plain } = event;
-    const held = isReminder === true ? (before ?? plain) : plain;
+    const held = event.kind === "refresh" ? (before ?? asRaised(event)) : event;
     record.refresh = { event: held, atMs: this.#context.clock.now().ms + waitMs };
     if (before?.level !== event.level) this.#context.records.save(record, "soon");
   }
 
   /** Applies an event of the current level without moving `decided` back in time. */
-  #take(record: LogRecord, handler: ActiveHandler, event: AlertEvent, isWanted: boolean): void {
+  #take(record: LogRecord, handler: ActiveHandler, event: OriginalEvent, isWanted: boolean): void {
     const { decided } = record;
     this.observe(record, handler, event, isWanted);
     if (isLater(decided.time, event.time)) record.decided = decided;

@@ -1,6 +1,7 @@
 /** One record of the notification log: what one handler's receiver knows of one alert ID. */
 
-import { type AlertEvent, BEFORE_ALL } from "#alert/event.ts";
+import { type AlertEvent, BEFORE_ALL, type OriginalEvent, type SingleEvent } from "#alert/event.ts";
+import { isReminder } from "#alert/event-kinds.ts";
 import { isLater } from "#alert/incident.ts";
 import { CRITICAL, type Level, OK } from "#alert/level.ts";
 import type { EventPosition } from "#alert/ports.ts";
@@ -79,7 +80,7 @@ export class LogRecord {
   isDeleted = false;
 
   /** The newest event that passed `match`, while it is pending or its alert escalates. */
-  event: AlertEvent | undefined = undefined;
+  event: OriginalEvent | undefined = undefined;
   pending: Situation["pending"] = "no";
   /** When the notification first had to wait, by the wall clock; 0 if it did not. */
   deferredAtMs = 0;
@@ -96,7 +97,7 @@ export class LogRecord {
   /** For a retired handler: the ID of the group message that had the alert. */
   groupId: string | undefined = undefined;
   /** For receivers that expire alerts: the event that they hold, and when to send it again. */
-  refresh: { readonly event: AlertEvent; readonly atMs: number } | undefined = undefined;
+  refresh: { readonly event: OriginalEvent; readonly atMs: number } | undefined = undefined;
 
   /** These two are only kept in a cluster. See `crossed-requests.ts`. */
   inFlight: RequestInFlight | undefined = undefined;
@@ -190,7 +191,7 @@ export class LogRecord {
   }
 
   /** Applies the alert's newest event for a handler without escalation. */
-  observe(event: AlertEvent, matches: boolean): void {
+  observe(event: OriginalEvent, matches: boolean): void {
     if (matches) {
       this.event = event;
       if (this.pending === "no") this.pending = "queued";
@@ -207,7 +208,7 @@ export class LogRecord {
    * Makes an event of the current level pending again, unless the receiver has it. The record may
    * have taken the level from a topic state, without a notification.
    */
-  reopen(event: AlertEvent, nowMs: number): void {
+  reopen(event: OriginalEvent, nowMs: number): void {
     if (this.pending !== "no" || event.level !== this.decided.level) return;
     if (this.hasSent(event.level, event.time) && !this.isUnsure) return;
     this.decided = { time: BEFORE_ALL, level: otherLevel(event.level) };
@@ -244,11 +245,12 @@ export class LogRecord {
    * Sets `isUnsure` if a request with an unknown outcome may have changed the receiver's level.
    * With grouping or escalation, the request may have carried the newest event instead of this one.
    */
-  markUnsure({ level, isReminder }: AlertEvent): void {
+  markUnsure(event: SingleEvent): void {
+    const { level } = event;
     const { latest, log, sentLevel } = this;
     const sendsNewest = log.handler?.groups !== undefined || log.handler?.escalation !== undefined;
     const isOther = level !== sentLevel || (sendsNewest && latest.level !== sentLevel);
-    if (isOther && isReminder !== true) this.isUnsure = true;
+    if (isOther && !isReminder(event)) this.isUnsure = true;
   }
 
   /** The worst level of the alert once `level` is sent. */

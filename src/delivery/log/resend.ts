@@ -3,7 +3,7 @@
  * may have joined after an edit, or have had other definitions during a partition.
  */
 
-import { type AlertEvent, BEFORE_ALL, type Resend } from "#alert/event.ts";
+import { BEFORE_ALL, type OriginalEvent, type Resend } from "#alert/event.ts";
 import { OK } from "#alert/level.ts";
 import type { SendReason } from "../decision/due.ts";
 import type { LogRecord } from "./record.ts";
@@ -11,7 +11,7 @@ import type { LogRecord } from "./record.ts";
 /** Returns what another owner needs to know to find the notification due as well. */
 export function resendOf(
   record: LogRecord,
-  event: AlertEvent,
+  event: OriginalEvent,
   reason: SendReason,
   isHomeOwner: boolean,
 ): Resend {

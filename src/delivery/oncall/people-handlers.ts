@@ -6,7 +6,7 @@
  * to it.
  */
 
-import type { AlertEvent } from "#alert/event.ts";
+import type { OutgoingEvent, RaisedEvent } from "#alert/event.ts";
 import type { Handler, HandlerKind } from "#alert/handler.ts";
 import type { CheckedHandler } from "#alert/handler-kinds.ts";
 import { OK } from "#alert/level.ts";
@@ -30,7 +30,7 @@ import { sendOnce } from "../reports/handler-tests.ts";
 
 export interface PeopleHandlersDeps extends Attaching {
   ownership(): Pick<Ownership, "isHomeOwner" | "lastSent" | "sendDeferred"> | undefined;
-  isSilenced(event: AlertEvent): boolean;
+  isSilenced(event: RaisedEvent): boolean;
 }
 
 /** A contact method with its person, or a channel. */
@@ -71,7 +71,7 @@ export class PeopleHandlers implements ShiftNotificationSender {
     return this.#isOpen && this.#deps.ownership()?.isHomeOwner(PEOPLE_TOPIC) === true;
   }
 
-  send(person: string, event: AlertEvent): boolean {
+  send(person: string, event: RaisedEvent): boolean {
     const ownership = this.#deps.ownership();
     if (ownership === undefined || this.#deps.isSilenced(event)) return false;
     if (this.#find(person, 0) === undefined) return false;
@@ -83,7 +83,7 @@ export class PeopleHandlers implements ShiftNotificationSender {
    * Sends an event from this member through one contact method, by 0-based index. See
    * `TestNotifierDeps`.
    */
-  async try(person: string, method: number, event: AlertEvent): Promise<string> {
+  async try(person: string, method: number, event: RaisedEvent): Promise<string> {
     const handler = this.#find(person, method);
     if (handler === undefined) return "the contact method no longer exists";
     return sendOnce(handler, event, this.#deps.clock);
@@ -197,7 +197,7 @@ function shiftNotificationKind(kind: HandlerKind): HandlerKind {
  * A test keeps its acknowledgement link, so that the return path is tested too. A request to take
  * over shows the link in its text, because a button would read "Acknowledge".
  */
-function withLinks(given: AlertEvent, kind: HandlerKind, publicUrl: string): AlertEvent {
+function withLinks(given: OutgoingEvent, kind: HandlerKind, publicUrl: string): OutgoingEvent {
   const { ackUrl, ...event } = given;
   const { details, id, message } = event;
   const url = oncallPageUrl(publicUrl);

@@ -2,7 +2,8 @@
 
 import { type AckTarget, withAckUrl } from "#alert/acks/ack-url.ts";
 import { alertView, ruleOf } from "#alert/alert-view.ts";
-import { type AlertEvent, needsAnswer } from "#alert/event.ts";
+import type { OutgoingEvent } from "#alert/event.ts";
+import { assigneeOf, eventsIn, isReminder, needsAnswer } from "#alert/event-kinds.ts";
 import { INFO, levelName, OK } from "#alert/level.ts";
 import { alertPageUrl } from "#alert/page-url.ts";
 import { escapeHtml } from "#template/html/escapes.ts";
@@ -16,7 +17,7 @@ export interface Addresses {
   /** Returns the acknowledgement link, or an empty string if links are not available. */
   ackUrl(alert: AckTarget): string;
   /** Returns why the alert is orphaned, or an empty string. */
-  orphanReason(event: AlertEvent): string;
+  orphanReason(event: OutgoingEvent): string;
   /** True if the receiver is a person, who gets an acknowledgement as a message. */
   readonly isPerson?: boolean;
   /** See `HandlerKind.isForPrograms`. */
@@ -24,9 +25,9 @@ export interface Addresses {
 }
 
 /** Returns the event with its original data timestamp and, if there is a public URL, its links. */
-export function outgoingEvent(given: AlertEvent, addresses: Addresses): AlertEvent {
+export function outgoingEvent(given: OutgoingEvent, addresses: Addresses): OutgoingEvent {
   const { ackUrl, isPerson = false, publicUrl } = addresses;
-  const isAck = isPerson && given.takenBy !== undefined;
+  const isAck = isPerson && assigneeOf(given) !== undefined;
   const event = isAck ? ackMessage(given, addresses) : given;
   const outgoing = event.dataTime === undefined ? event : { ...event, time: event.dataTime };
   if (publicUrl === "" || outgoing.url !== undefined) return outgoing;
@@ -43,8 +44,8 @@ export function outgoingEvent(given: AlertEvent, addresses: Addresses): AlertEve
 }
 
 /** A message that the person reads has the level INFO, so that it does not wake them again. */
-function ackMessage(event: AlertEvent, { isProgram = false }: Addresses): AlertEvent {
-  const message = `${event.takenBy} has acknowledged: ${event.message}`;
+function ackMessage(event: OutgoingEvent, { isProgram = false }: Addresses): OutgoingEvent {
+  const message = `${assigneeOf(event)} has acknowledged: ${event.message}`;
   return {
     ...event,
     level: isProgram ? event.level : INFO,
@@ -57,18 +58,18 @@ function ackMessage(event: AlertEvent, { isProgram = false }: Addresses): AlertE
  * Appends a link to a default message. Custom messages use `{{ .URL }}` and `{{ .AckURL }}`
  * instead. `hasButton` means that the receiver shows `ackUrl` separately.
  */
-export function withLink(event: AlertEvent, hasButton = false): AlertEvent {
-  const { message, parts, url = "", ackUrl = url } = event;
+export function withLink(event: OutgoingEvent, hasButton = false): OutgoingEvent {
+  const { message, url = "", ackUrl = url } = event;
   if (url === "" && ackUrl === "") return event;
   if (hasButton && event.ackUrl !== undefined) return event;
-  if (parts !== undefined && parts.length > 1) {
+  const events = eventsIn(event);
+  if (events.length > 1) {
     // A default digest ends with the URL of the topic's page.
     const isDefault = url !== "" && message.endsWith(`\n${url}`);
     return isDefault ? { ...event, message: `${message.slice(0, -url.length)}${ackUrl}` } : event;
   }
-  const [only] = parts ?? [];
-  const alone = parts?.length === 1 ? only?.event : event;
-  const isDefault = message === `${alone?.id} is ${levelName(alone?.level ?? event.level)}`;
+  const [alone = event] = events;
+  const isDefault = message === `${alone.id} is ${levelName(alone.level)}`;
   return isDefault ? { ...event, message: `${message} ${ackUrl}` } : event;
 }
 
@@ -79,8 +80,8 @@ const ALERT_LINKS_MAX = 4;
  * Appends runbook and graph links for a person who gets the event's own texts instead of a
  * `Message`. A digest gets the links of each rule's first alert.
  */
-export function withAlertLinks(event: AlertEvent, isPush: boolean): AlertEvent {
-  const firing = (event.parts?.map((part) => part.event) ?? [event]).filter(needsAnswer);
+export function withAlertLinks(event: OutgoingEvent, isPush: boolean): OutgoingEvent {
+  const firing = eventsIn(event).filter(needsAnswer);
   const byRule = Map.groupBy(firing, (one) => ruleOf(one.topic, one));
   const links = [...byRule]
     .flatMap(([rule, [first = event]]) =>
@@ -106,14 +107,14 @@ export function withAlertLinks(event: AlertEvent, isPush: boolean): AlertEvent {
   };
 }
 
-function isLate({ level, resendTo, isReminder }: AlertEvent): boolean {
-  return level !== OK && resendTo !== undefined && isReminder !== true;
+function isLate(event: OutgoingEvent): boolean {
+  return event.level !== OK && event.kind === "late" && !isReminder(event);
 }
 
 /** Adds a note to a late or repeated notification if its alert is orphaned. */
-export function withReason(event: AlertEvent, { orphanReason }: Addresses): AlertEvent {
-  if (event.parts === undefined && !isLate(event)) return event;
-  const late = (event.parts?.map((part) => part.event) ?? [event]).filter(isLate);
+export function withReason(event: OutgoingEvent, { orphanReason }: Addresses): OutgoingEvent {
+  if (event.kind !== "digest" && !isLate(event)) return event;
+  const late = eventsIn(event).filter(isLate);
   const reasons = new Set(late.map(orphanReason).filter((reason) => reason !== ""));
   if (reasons.size === 0) return event;
   const end = "nothing ends the alert until somebody does";

@@ -1,7 +1,7 @@
 /** The incident of one notification. Everything is derived on demand, as most senders need none of it. */
 
 import type { AckTarget } from "#alert/acks/ack-url.ts";
-import { needsAnswer } from "#alert/event.ts";
+import { asRaised, needsAnswer } from "#alert/event-kinds.ts";
 import type { GroupPolicy } from "#alert/group-policy.ts";
 import type { Delivery, HandlerServices } from "#alert/handler.ts";
 import { OK } from "#alert/level.ts";
@@ -59,7 +59,7 @@ export class OutgoingIncident implements IncidentContext {
   }
 
   *#messageIds(): Iterable<string | undefined> {
-    if (this.#delivery.event.groupNotification !== undefined) yield this.#delivery.messageId;
+    if (this.#delivery.event.kind === "route-group") yield this.#delivery.messageId;
     else if (!this.#isBundle) {
       for (const { event, previousLevel } of this.#alerts) {
         const { isUnsure, sent } = this.#deps.records.records.get(event.id) ?? {};
@@ -77,27 +77,32 @@ export class OutgoingIncident implements IncidentContext {
     this.#kept.buttons = id;
   }
 
+  /** The alerts that this notification reports. A digest leaves out the unchanged ones. */
+  get #news(): readonly Delivery[] {
+    const { event } = this.#delivery;
+    return event.kind === "digest" ? event.parts : this.#alerts;
+  }
+
   isReminder(): boolean {
-    const { event, reopens } = this.#delivery;
-    return reopens === true || (event.parts ?? this.#alerts).every(isRepeat);
+    return this.#delivery.reopens === true || this.#news.every(isRepeat);
   }
 
   needsAttention(): boolean {
     const { event, reopens } = this.#delivery;
     if (!needsAnswer(event)) return false;
-    const news = event.parts ?? this.#alerts;
+    const news = this.#news;
     return (
       reopens === true ||
       news.some((one) => needsAnswer(one.event) && one.event.level > one.previousLevel) ||
       // A route's group also lists its unchanged alerts, which a digest does only in a reminder.
-      (event.parts === undefined ? news.every(isRepeat) : news.some(isRepeat))
+      (event.kind === "digest" ? news.some(isRepeat) : news.every(isRepeat))
     );
   }
 
   state(): Message {
     const { handlerId, services } = this.#deps;
-    const firing = this.#firing.map(({ event: { takenBy: _, ...event } }) => ({
-      event,
+    const firing = this.#firing.map(({ event }) => ({
+      event: asRaised(event),
       previousLevel: event.level,
     }));
     const alerts = firing.length > 0 ? firing : this.#alerts;

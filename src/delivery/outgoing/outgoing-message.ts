@@ -1,7 +1,8 @@
 /** Sends a notification with the message that a person reads. */
 
 import { type AckTarget, withAckUrl } from "#alert/acks/ack-url.ts";
-import { dataTimeOf, eventOf, needsAnswer, startOf } from "#alert/event.ts";
+import { dataTimeOf, eventOf, startOf } from "#alert/event.ts";
+import { assigneeOf, needsAnswer } from "#alert/event-kinds.ts";
 import type { Labels } from "#alert/group-notification.ts";
 import type { Delivery, HandlerServices, MessageFacts } from "#alert/handler.ts";
 import { isLater } from "#alert/incident.ts";
@@ -99,7 +100,7 @@ function alertOf(
     event: { ...event, time, message: withAckUrl(event.message, ackUrl) },
     previousLevel,
     sinceMs: Math.min(startMs, time.ms - Number(event.duration) / 1e6),
-    acknowledgedBy: event.takenBy ?? "",
+    acknowledgedBy: assigneeOf(event) ?? "",
     ...response,
     remark: remarks.filter(Boolean).join("; "),
   };

@@ -234,14 +234,16 @@ export class HandlerQueue {
     }
     const { clock, handler, limits } = this.#deps;
     notification.begun?.(delivery);
-    const { groupNotification, parts } = delivery.event;
-    const begunAt = receiverQueue.begin((groupNotification?.alerts ?? parts)?.length);
-    const timeoutMs = Math.max(limits.attemptTimeoutMs, groupNotification?.timeoutMs ?? 0);
+    const { event } = delivery;
+    const group = event.kind === "route-group" ? event.groupNotification : undefined;
+    const alerts = event.kind === "digest" ? event.parts : group?.alerts;
+    const begunAt = receiverQueue.begin(alerts?.length);
+    const timeoutMs = Math.max(limits.attemptTimeoutMs, group?.timeoutMs ?? 0);
     job.attempt = new Attempt(clock, timeoutMs, (outcome) => {
       job.attempt = undefined;
       receiverQueue.end(begunAt, outcome);
       if (job.isCancelled) this.#leave(job);
-      else this.#answered(job, outcome, { entry: position.entry, event: delivery.event });
+      else this.#answered(job, outcome, { entry: position.entry, event });
       receiverQueue.run();
     });
     job.attempt.begin(handler, delivery);

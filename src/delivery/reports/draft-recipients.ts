@@ -1,6 +1,6 @@
 /** Lists who would be notified of an alert of a script that need not be saved. */
 
-import type { AlertEvent } from "#alert/event.ts";
+import type { RaisedEvent } from "#alert/event.ts";
 import type { Recipient } from "#alert/recipient.ts";
 import { LEFT_TO_ROUTES } from "#alert/trace-reasons.ts";
 import type { PropertyCall } from "#tick/environment.ts";
@@ -12,7 +12,7 @@ import { pathsOf } from "./recipients.ts";
 /** `calls` are the handler properties of the alert node. They replace those of the saved script. */
 export function draftRecipients(
   context: DeliveryContext,
-  event: AlertEvent,
+  event: RaisedEvent,
   calls: readonly PropertyCall[],
   inspectInline: HandlerManager["inspectInline"],
 ): readonly Recipient[] {

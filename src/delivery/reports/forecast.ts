@@ -6,7 +6,7 @@
  * a period, one plan holds for each record.
  */
 
-import type { AlertEvent } from "#alert/event.ts";
+import type { RaisedEvent, SingleEvent } from "#alert/event.ts";
 import { OK } from "#alert/level.ts";
 import type { Route } from "#alertmanager/routes.ts";
 import { mutingIntervals, nextMutingChangeMs } from "#alertmanager/time-intervals.ts";
@@ -80,7 +80,7 @@ export function forecast(
  */
 export function firstUnmutedMs(
   { clock, silences }: DeliveryContext,
-  event: AlertEvent,
+  event: RaisedEvent,
   route: Route | undefined,
   fromMs: number,
   align = (ms: number) => ms,
@@ -161,7 +161,7 @@ class Future {
   }
 
   /** Returns when one of the alert's silences next begins or ends. */
-  #followSilences(event: AlertEvent): number {
+  #followSilences(event: SingleEvent): number {
     const { clock, silences } = this.#context;
     const all = silences.unexpired(event, clock.now());
     // The end of the millisecond, because silences have finer times than periods.

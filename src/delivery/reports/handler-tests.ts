@@ -3,7 +3,7 @@
  * Test events use the handler's queue, but are not recorded in any topic.
  */
 
-import type { AlertEvent } from "#alert/event.ts";
+import type { RaisedEvent } from "#alert/event.ts";
 import { CRITICAL, OK } from "#alert/level.ts";
 import type { Clock } from "#lib/clock.ts";
 import { notificationOf } from "../dispatch/notification.ts";
@@ -14,7 +14,8 @@ import { HANDLER_TEST_MS } from "../limits.ts";
 export async function testHandler(handler: ActiveHandler, clock: Clock): Promise<string> {
   const { topic, id } = handler.identity;
   const text = `This is a test of the handler ${id}. Nothing is wrong.`;
-  const raised: AlertEvent = {
+  const raised: RaisedEvent = {
+    kind: "raised",
     topic,
     id: `kapacitor-test:${id}`,
     time: clock.now(),
@@ -45,7 +46,11 @@ export async function testHandler(handler: ActiveHandler, clock: Clock): Promise
  * Sends one event that is not in any topic, with a timeout. Resolves to the error or an empty
  * string.
  */
-export function sendOnce(handler: ActiveHandler, event: AlertEvent, clock: Clock): Promise<string> {
+export function sendOnce(
+  handler: ActiveHandler,
+  event: RaisedEvent,
+  clock: Clock,
+): Promise<string> {
   return new Promise<string>((done) => {
     const notification = notificationOf({ event, previousLevel: OK }, (outcome, why) => {
       cancelLimit();

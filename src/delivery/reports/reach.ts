@@ -1,6 +1,6 @@
 /** Tells whether an alert has reached anybody, whether it can, and what is in its way. */
 
-import type { AlertEvent } from "#alert/event.ts";
+import type { RaisedEvent } from "#alert/event.ts";
 import { describeSamples, sampleHealthEvents } from "#alert/health-alerts.ts";
 import type { Obstacle } from "#alert/recipient.ts";
 import type { Time } from "#lib/time.ts";
@@ -33,7 +33,7 @@ export function reachOf(context: DeliveryContext): Reach {
 
 function obstaclesOf(
   context: DeliveryContext,
-  event: AlertEvent,
+  event: RaisedEvent,
   paths: readonly Path[],
 ): readonly Obstacle[] {
   const found: Obstacle[] = [];
@@ -83,7 +83,7 @@ function mutingOn(context: DeliveryContext, { event, handler, via }: Path): Obst
 
 function isInLog(
   { acks, registry, routing }: DeliveryContext,
-  { id, level }: AlertEvent,
+  { id, level }: RaisedEvent,
   topic: string,
 ): boolean {
   const hasSent = ({ log, passesTo }: ActiveHandler): boolean => {
@@ -97,7 +97,7 @@ function isInLog(
   );
 }
 
-function isSummarized({ clock, routing, silences }: DeliveryContext, event: AlertEvent): boolean {
+function isSummarized({ clock, routing, silences }: DeliveryContext, event: RaisedEvent): boolean {
   const comments = silences.matching(event, clock.now()).map((id) => silences.get(id)?.comment);
   if (comments.some((comment = "") => NO_SUMMARY.test(comment))) return false;
   const routes = routing.isRouted(event.topic) ? routing.routesOf(event) : [];
@@ -114,7 +114,7 @@ export function healthAlertLosses(reach: Reach, now: Time): readonly string[] {
 
 export function describeHealthLosses(
   now: Time,
-  obstaclesOf: (event: AlertEvent) => readonly string[],
+  obstaclesOf: (event: RaisedEvent) => readonly string[],
 ): readonly string[] {
   const byReason = Map.groupBy(sampleHealthEvents(now), (one) => obstaclesOf(one).join(", and "));
   byReason.delete("");

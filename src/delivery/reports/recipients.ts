@@ -1,6 +1,6 @@
 /** Lists who would be notified of an alert, by any mechanism. It sends and changes nothing. */
 
-import type { AlertEvent } from "#alert/event.ts";
+import type { RaisedEvent } from "#alert/event.ts";
 import { OK } from "#alert/level.ts";
 import { type MatchVerdict, matchValues } from "#alert/match.ts";
 import { receiverName } from "#alert/receiver-name.ts";
@@ -15,20 +15,20 @@ import { forecast } from "./forecast.ts";
 /** A handler that an alert comes to, with the event as that handler gets it. */
 export interface Path {
   readonly handler: ActiveHandler;
-  readonly event: AlertEvent;
+  readonly event: RaisedEvent;
   readonly recipient: Recipient;
   /** The handler that has published the alert to this one's topic. */
   readonly via?: Path | undefined;
 }
 
-export function recipientsOf(context: DeliveryContext, event: AlertEvent): readonly Recipient[] {
+export function recipientsOf(context: DeliveryContext, event: RaisedEvent): readonly Recipient[] {
   return pathsOf(context, event).map(({ recipient }) => recipient);
 }
 
 /** The handlers in a script are known only if this member runs its task. */
 export function pathsOf(
   context: DeliveryContext,
-  event: AlertEvent,
+  event: RaisedEvent,
   byTask = scriptHandlers(context),
 ): readonly Path[] {
   const inline =
@@ -50,7 +50,7 @@ export function scriptHandlers({
 
 function* ofTopic(
   context: DeliveryContext,
-  event: AlertEvent,
+  event: RaisedEvent,
   seen: Set<string>,
   via?: Path,
 ): Generator<Path> {
@@ -82,7 +82,7 @@ const NOBODY: MatchVerdict = { kind: "differs", why: "nobody is on call" };
 function recipientOf(
   context: DeliveryContext,
   handler: ActiveHandler,
-  event: AlertEvent,
+  event: RaisedEvent,
   routeWaitMs?: number,
 ): Recipient {
   const { id, kind, spec, topic } = handler.identity;
@@ -117,7 +117,7 @@ function recipientOf(
 function peopleOf(
   context: DeliveryContext,
   { identity }: ActiveHandler,
-  given: AlertEvent,
+  given: RaisedEvent,
   waitMs: number,
 ): Recipient["people"] {
   const nowMs = context.clock.now().ms;

@@ -1,7 +1,7 @@
 /** Delivery reports for the API: handler counters, waiting notifications and alert timelines. */
 
 import type { DisabledServices } from "#alert/disabled-services.ts";
-import { type AlertEvent, RULES_TOPIC } from "#alert/event.ts";
+import { type RaisedEvent, RULES_TOPIC } from "#alert/event.ts";
 import type { HandlerKind, HandlerSpec } from "#alert/handler.ts";
 import type { HandlerKinds } from "#alert/handler-kinds.ts";
 import type { HandlerReport } from "#alert/handler-report.ts";
@@ -130,7 +130,7 @@ export class Reports implements DeliveryReports {
     return handlerStatesOf(this.#context, this.handlerReports(), past);
   }
 
-  recipients(event: AlertEvent, draft?: readonly PropertyCall[]): readonly Recipient[] {
+  recipients(event: RaisedEvent, draft?: readonly PropertyCall[]): readonly Recipient[] {
     if (draft) return draftRecipients(this.#context, event, draft, this.#deps.inspectInline);
     return recipientsOf(this.#context, event);
   }

@@ -3,7 +3,7 @@
  * no rules of its own: it asks `due`, the forecast and the groups of routes, and changes nothing.
  */
 
-import { type AlertEvent, type EventState, eventOf, RULES_TOPIC } from "#alert/event.ts";
+import { type EventState, eventOf, type RaisedEvent, RULES_TOPIC } from "#alert/event.ts";
 import type { AlertStatus, HandlerStatus } from "#alert/handler-status.ts";
 import { OK } from "#alert/level.ts";
 import { methodName } from "#alert/receiver-name.ts";
@@ -37,7 +37,7 @@ export function statusOf(
 
 class StatusReader {
   readonly #context: DeliveryContext;
-  readonly #event: AlertEvent;
+  readonly #event: RaisedEvent;
   readonly #state: EventState;
   readonly #traced: ReadonlyMap<string, TracedOutcome>;
   readonly #nowMs: number;

@@ -3,7 +3,8 @@
  * lose them. Every owner of a topic has its own buffer.
  */
 
-import { type AlertEvent, eventKey } from "#alert/event.ts";
+import { eventKey, type OriginalEvent, type RaisedEvent } from "#alert/event.ts";
+import { asRaised } from "#alert/event-kinds.ts";
 import type { AggregateStore } from "#alert/handler.ts";
 import { OK } from "#alert/level.ts";
 import type { DeferredEvent } from "#ownership/contract.ts";
@@ -39,13 +40,13 @@ export class AggregateBuffer {
     const earlier = new Set<string>();
     return {
       left: () => {
-        const events: AlertEvent[] = [];
+        const events: RaisedEvent[] = [];
         for (const key of this.#left) {
           const deferred = this.#entries.get(key);
           if (deferred?.event.topic !== topic || deferred.handler !== handler) continue;
           this.#left.delete(key);
           earlier.add(key);
-          events.push(deferred.event);
+          events.push(asRaised(deferred.event));
         }
         return events;
       },
@@ -83,6 +84,6 @@ export class AggregateBuffer {
   }
 }
 
-function keyOf(event: AlertEvent, handler: string): string {
+function keyOf(event: OriginalEvent, handler: string): string {
   return JSON.stringify([handler, eventKey(event)]);
 }

@@ -5,7 +5,8 @@
  * counted if the receiver rejects it but accepts the next one, or if the queue is full.
  */
 
-import type { AlertEvent } from "#alert/event.ts";
+import type { AlertEvent, OriginalEvent, ResendRequest, SingleEvent } from "#alert/event.ts";
+import { unwrapped } from "#alert/event-kinds.ts";
 import { type Level, OK } from "#alert/level.ts";
 import type { Waiting } from "#alert/waits.ts";
 import type { Clock } from "#lib/clock.ts";
@@ -40,13 +41,13 @@ export interface OrderedQueueDeps {
   /** Changes whenever a silence begins or ends. */
   silenceVersion(): number;
   /** See `due`; `undefined` while there is no such handler. */
-  decide(event: AlertEvent, handler: string, previousLevel: Level): Decision | undefined;
-  send(event: AlertEvent, handler: string): void;
-  isSending(event: AlertEvent, handler: string): boolean;
+  decide(event: SingleEvent, handler: string, previousLevel: Level): Decision | undefined;
+  send(event: ResendRequest, handler: string): void;
+  isSending(event: SingleEvent, handler: string): boolean;
   /** True if another live member keeps the same queue. */
-  isShared(event: AlertEvent): boolean;
+  isShared(event: SingleEvent): boolean;
   freeCapacity(topic: string, handler: string): number;
-  dropped(event: AlertEvent, handler: string, why: "unwanted" | "given up"): void;
+  dropped(event: OriginalEvent, handler: string, why: "unwanted" | "given up"): void;
 }
 
 export const BEHIND: Explanation = {
@@ -56,7 +57,7 @@ export const BEHIND: Explanation = {
 };
 
 interface Entry extends DeferredEvent, Retry, InFlightState {
-  event: AlertEvent;
+  event: OriginalEvent;
   since: number;
   readonly row: string;
   obstacle: Obstacle;
@@ -112,7 +113,7 @@ export class OrderedRetryQueue {
     return [...this.#table.all()].map(({ event }) => event);
   }
 
-  has({ topic, id }: Pick<AlertEvent, "topic" | "id">, handler: string): boolean {
+  has({ topic, id }: Pick<SingleEvent, "topic" | "id">, handler: string): boolean {
     return this.#queues.size > 0 && this.#queues.has(queueKey(topic, id, handler));
   }
 
@@ -169,7 +170,7 @@ export class OrderedRetryQueue {
   }
 
   /** True if the event must wait because older events of the same alert are waiting. */
-  isBehind(event: AlertEvent, handler: string): boolean {
+  isBehind(event: SingleEvent, handler: string): boolean {
     const queue = this.#queueOf(event, handler);
     let last = indexAfter(queue, event) - 1;
     // The event itself may already be in the queue, so skip it.
@@ -183,33 +184,33 @@ export class OrderedRetryQueue {
    * True if an older event of the alert is unsent when this one gets its turn. Owners release their
    * queues independently, so the newer one can come first. Only a rejected event may be overtaken.
    */
-  wouldOvertake(event: AlertEvent, handler: string): boolean {
+  wouldOvertake(event: SingleEvent, handler: string): boolean {
     const [first] = this.#queueOf(event, handler);
     if (first === undefined || first === this.#find(event, handler)) return false;
-    if (first.refusals > 0) return event.resendTo === undefined && this.isBehind(event, handler);
+    if (first.refusals > 0) return event.kind !== "late" && this.isBehind(event, handler);
     return isBefore(first.event, event);
   }
 
   /** Queues an event that cannot be sent now. `lastSentLevel` is the alert's level before the event. */
-  keep(event: AlertEvent, handler: string, lastSentLevel: Level, obstacle: Obstacle): void {
+  keep(event: SingleEvent, handler: string, lastSentLevel: Level, obstacle: Obstacle): void {
     const entry = this.#find(event, handler) ?? this.#add(event, handler, lastSentLevel);
     this.#recordObstacle(entry, obstacle);
   }
 
   /** Returns the alert's level before a queued event. */
-  levelBefore(event: AlertEvent, handler: string): Level | undefined {
+  levelBefore(event: SingleEvent, handler: string): Level | undefined {
     return this.#find(event, handler)?.lastSentLevel;
   }
 
   /** Marks the event as passed to its handler. Does nothing if the event is not in this queue. */
-  markInFlight(event: AlertEvent, handler: string): void {
+  markInFlight(event: SingleEvent, handler: string): void {
     const entry = this.#find(event, handler);
     if (entry === undefined) return;
     markInFlight(entry, this.#deps.clock);
-    entry.isReleased = event.resendTo !== undefined;
+    entry.isReleased = event.kind === "late";
   }
 
-  forget(event: AlertEvent, handler: string): void {
+  forget(event: SingleEvent, handler: string): void {
     const entry = this.#find(event, handler);
     if (entry !== undefined) this.#remove(entry);
   }
@@ -265,7 +266,7 @@ export class OrderedRetryQueue {
   }
 
   /** Called on every owner when a notification ends. `lastSentLevel` is the alert's previous level. */
-  ended(event: AlertEvent, handler: string, end: SendEnd, lastSentLevel: Level): void {
+  ended(event: SingleEvent, handler: string, end: SendEnd, lastSentLevel: Level): void {
     const known = this.#find(event, handler);
     if (end === "done") {
       this.#backoff.recordSuccess(event.topic, handler, known);
@@ -296,13 +297,13 @@ export class OrderedRetryQueue {
     }
   }
 
-  #queueOf({ topic, id }: AlertEvent, handler: string): AlertQueue {
+  #queueOf({ topic, id }: SingleEvent, handler: string): AlertQueue {
     // This runs for every event, and the queue is almost always empty.
     if (this.#queues.size === 0) return [];
     return this.#queues.get(queueKey(topic, id, handler)) ?? [];
   }
 
-  #find(event: AlertEvent, handler: string): Entry | undefined {
+  #find(event: SingleEvent, handler: string): Entry | undefined {
     const queue = this.#queueOf(event, handler);
     if (queue.length === 0) return undefined;
     const known = this.#table.get(rowOf(event, handler));
@@ -312,19 +313,19 @@ export class OrderedRetryQueue {
     for (let at = indexAfter(queue, event) - 1; at >= 0; at--) {
       const entry = queue[at];
       if (entry === undefined) break;
-      if (event.resendTo === undefined && isBefore(entry.event, event)) break;
+      if (event.kind !== "late" && isBefore(entry.event, event)) break;
       if (entry.event.level === event.level) return entry;
     }
     return undefined;
   }
 
-  #add(given: AlertEvent, handler: string, lastSentLevel: Level): Entry {
+  #add(given: SingleEvent, handler: string, lastSentLevel: Level): Entry {
     if (this.size >= ORDERED_EVENTS_MAX) {
       const [oldest] = this.#table.all();
       this.overflows++;
       if (oldest !== undefined) this.#giveUp(oldest);
     }
-    const event = plain(given);
+    const event = unwrapped(given);
     const row = rowOf(event, handler);
     const since = this.#deps.clock.now().ms;
     const entry: Entry = {
@@ -349,8 +350,8 @@ export class OrderedRetryQueue {
     queue.splice(indexAfter(queue, event), 0, entry);
   }
 
-  #replace(entry: Entry, event: AlertEvent): void {
-    entry.event = plain(event);
+  #replace(entry: Entry, event: SingleEvent): void {
+    entry.event = unwrapped(event);
     this.#table.write(entry.row);
   }
 
@@ -468,7 +469,7 @@ const NEW = {
 };
 
 /** Returns the index after all entries that are not later than `event`, using binary search. */
-function indexAfter(queue: AlertQueue, event: AlertEvent): number {
+function indexAfter(queue: AlertQueue, event: SingleEvent): number {
   let [low, high] = [0, queue.length];
   while (low < high) {
     const middle = (low + high) >> 1;
@@ -480,7 +481,7 @@ function indexAfter(queue: AlertQueue, event: AlertEvent): number {
 }
 
 /** Returns the row key. It uses the event's original time, which retries do not change. */
-function rowOf(event: AlertEvent, handler: string): string {
+function rowOf(event: SingleEvent, handler: string): string {
   const { topic, id, level, resend } = event;
   const { time } = resend ?? event;
   return JSON.stringify([topic, handler, id, time.ms, time.ns, level]);
@@ -494,10 +495,6 @@ function queueKey(topic: string, id: string, handler: string): string {
   return JSON.stringify([topic, handler, id]);
 }
 
-function plain({ resendTo: _, ...event }: AlertEvent): AlertEvent {
-  return event;
-}
-
-function isBefore(a: AlertEvent, b: AlertEvent): boolean {
+function isBefore(a: SingleEvent, b: SingleEvent): boolean {
   return compareTime(a.time.ms, a.time.ns, b.time.ms, b.time.ns) < 0;
 }

@@ -1,7 +1,13 @@
 /** Builds the notification that describes a whole alert group. */
 
 import { alertView, isFromPrometheus } from "#alert/alert-view.ts";
-import { type AlertEvent, dataTimeOf, eventOf, startOf } from "#alert/event.ts";
+import {
+  dataTimeOf,
+  eventOf,
+  type OutgoingEvent,
+  type RouteGroupEvent,
+  startOf,
+} from "#alert/event.ts";
 import { fullLabelsOf } from "#alert/full-labels.ts";
 import type { GroupNotification, Labels, NotifiedAlert } from "#alert/group-notification.ts";
 import type { Delivery } from "#alert/handler.ts";
@@ -36,7 +42,7 @@ export function groupDelivery(
   alerts: readonly MessageAlert[],
   reason: string,
   deps: MessageDeps,
-): Delivery {
+): Delivery<RouteGroupEvent> {
   const { labels, route } = source;
   const linkTags = () => linkTagsOf(route, labels);
   const recovered = () => source.recovered?.values() ?? [];
@@ -50,7 +56,7 @@ function groupMessage(
   alerts: readonly MessageAlert[],
   reason: string,
   { addresses: { ackUrl, externalUrl = "", publicUrl }, routeLabels }: MessageDeps,
-): AlertEvent {
+): OutgoingEvent & RouteGroupEvent {
   const { id, key, labels, route } = source;
   const first = alerts.reduce((a, b) => (levelOf(b) > levelOf(a) ? b : a));
   const worst = { ...eventOf(first.alert.topic, first.state), level: levelOf(first) };
@@ -64,12 +70,13 @@ function groupMessage(
     reason,
   };
   const groupNotification = { ...group, routeLabels: routeLabels(route, group) };
-  if (alerts.length === 1) return { ...worst, groupNotification };
+  if (alerts.length === 1) return { ...worst, kind: "route-group", groupNotification };
   const { level, topic } = worst;
   const { time } = alerts.reduce((a, b) => (isLater(b.state.time, a.state.time) ? b : a)).state;
   const shared = linkTagsOf(route, labels);
   return {
     ...worst,
+    kind: "route-group",
     id,
     message: `${levelName(level)}: ${alerts.length} alerts in the group ${key}`,
     url: topicPageUrl(publicUrl, topic),

@@ -1,6 +1,6 @@
 /** This member's turn for a group. The message is built when its request starts. */
 
-import { type AlertEvent, RULES_TOPIC } from "#alert/event.ts";
+import { type LateEvent, RULES_TOPIC } from "#alert/event.ts";
 import type { Delivery } from "#alert/handler.ts";
 import { type Level, OK } from "#alert/level.ts";
 import { mergeMessageIds } from "#alert/message/message-ids.ts";
@@ -30,7 +30,7 @@ export class GroupSend implements Notification {
   readonly id: string;
   level: Level = OK;
   readonly #deps: GroupSendDeps;
-  readonly #turn: AlertEvent;
+  readonly #turn: LateEvent;
   readonly #record: GroupRecord;
   /** The handler that has started the request. Until then, an edit moves the turn to its successor. */
   #handler: ActiveHandler | undefined;
@@ -40,7 +40,7 @@ export class GroupSend implements Notification {
   #alerts: GroupEntry["alerts"] | undefined;
   #isPostponed = false;
 
-  constructor(deps: GroupSendDeps, turn: AlertEvent, record: GroupRecord) {
+  constructor(deps: GroupSendDeps, turn: LateEvent, record: GroupRecord) {
     this.id = turn.id;
     this.#deps = deps;
     this.#turn = turn;

@@ -1,6 +1,6 @@
 /** Delivers the groups of routes. It is their side of `EventSink`, which documents the methods. */
 
-import { type AlertEvent, RULES_TOPIC } from "#alert/event.ts";
+import { type LateEvent, type RaisedEvent, RULES_TOPIC } from "#alert/event.ts";
 import type { HistoryRecorder } from "#alert/history/recorder.ts";
 import { OK } from "#alert/level.ts";
 import { SENT_ELSEWHERE } from "#alert/trace-reasons.ts";
@@ -114,7 +114,7 @@ export class GroupTurns {
   }
 
   /** Traces why an alert that has just fired or resolved is not sent at once. */
-  traceChange(event: AlertEvent): void {
+  traceChange(event: RaisedEvent): void {
     const { clock, trace } = this.#context;
     const alert = this.routeGroups
       .grouped(event.topic, event.id, event)
@@ -164,8 +164,8 @@ export class GroupTurns {
     };
   }
 
-  accept(turn: AlertEvent): readonly string[] {
-    const { resendTo = "" } = turn;
+  accept(turn: LateEvent): readonly string[] {
+    const { resendTo } = turn;
     if (!this.#context.registry.find(RULES_TOPIC, resendTo)?.sendsRouteGroups) return [];
     const report = decodeReport(turn.details);
     const record = this.#recordOf(turn, resendTo);
@@ -174,7 +174,7 @@ export class GroupTurns {
     return [resendTo];
   }
 
-  send(ticket: number, turn: AlertEvent, handler: string, mayBeSent: boolean): void {
+  send(ticket: number, turn: LateEvent, handler: string, mayBeSent: boolean): void {
     const [context, { routeGroups }] = [this.#context, this];
     const finish = (result: SendResult): void => {
       this.sends.delete(ticket);
@@ -200,7 +200,7 @@ export class GroupTurns {
     this.sends.delete(ticket);
   }
 
-  ended(turn: AlertEvent, handler: string, end: SendEnd): void {
+  ended(turn: LateEvent, handler: string, end: SendEnd): void {
     const record = this.#recordOf(turn, handler);
     record.lastTurn = turn.time;
     this.#flusher.ended(record, end);
@@ -217,7 +217,7 @@ export class GroupTurns {
     if (report !== undefined) this.#merge(this.#recordOf(key, key.handler), report, isLive);
   }
 
-  #recordOf(turn: Pick<AlertEvent, "id" | "topic">, handler: string): GroupRecord {
+  #recordOf(turn: Pick<LateEvent, "id" | "topic">, handler: string): GroupRecord {
     return this.routeGroups.records.open(groupIdOf(turn) ?? "", handler);
   }
 
@@ -269,7 +269,7 @@ export class GroupTurns {
       const state = this.#context.topics.event(alert.topic, alert.id);
       if (state === undefined) continue;
       this.routeGroups.trace({ alert, state }, id, stopped("own", SENT_ELSEWHERE));
-      this.#deps.history?.recordSentBy(tracedEvent({ alert, state }, id), id, by);
+      this.#deps.history?.recordSentBy(tracedEvent({ alert, state }), id, by);
     }
   }
 }

@@ -1,9 +1,9 @@
 /** Keeps the groups of routes and their records in step with the topic and the configuration. */
 
 import {
-  type AlertEvent,
   dataTimeOf,
   type EventState,
+  type RaisedEvent,
   RULES_TOPIC,
   stateOf,
 } from "#alert/event.ts";
@@ -104,7 +104,7 @@ export class RouteGroups {
   }
 
   /** Makes the groups send the summary of a caught-up alert, although it resolves before their flush. */
-  keepFiring(summary: AlertEvent): void {
+  keepFiring(summary: RaisedEvent): void {
     for (const alert of this.grouped(summary.topic, summary.id, summary)) {
       if (alert.isFiring && (alert.level ?? summary.level) === summary.level)
         alert.lastFiring = { state: stateOf(summary), sinceMs: alert.changedMs };
@@ -255,7 +255,7 @@ export class RouteGroups {
   /** Adds a step to the alert's trace and history. */
   trace(traced: TracedAlert, handler: string, { stage, verdict, reason }: Explanation): void {
     const { clock, trace } = this.#context;
-    const event = tracedEvent(traced, handler);
+    const event = tracedEvent(traced);
     if (verdict === "stopped" && trace.lastStep(event, handler)?.reason === reason) return;
     trace.step(event, { stage, verdict, reason, handler, at: clock.now() });
   }
@@ -307,7 +307,7 @@ export class RouteGroups {
 type TracedAlert = Pick<PlannedAlert, "alert" | "state">;
 
 /** As a late event, so that the history also takes the outcomes of alerts from before a restart. */
-export function tracedEvent({ alert, state }: TracedAlert, handler: string): TracedEvent {
+export function tracedEvent({ alert, state }: TracedAlert): TracedEvent {
   const { id, level, time, dataTime = time } = state;
-  return { topic: alert.topic, id, level, time, dataTime, resendTo: handler };
+  return { topic: alert.topic, id, level, time, dataTime, kind: "late", carries: "raised" };
 }

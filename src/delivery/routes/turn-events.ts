@@ -4,7 +4,14 @@
  */
 
 import { Type } from "@sinclair/typebox";
-import { type AlertEvent, eventOf, RULES_TOPIC } from "#alert/event.ts";
+import {
+  type AlertEvent,
+  eventOf,
+  type LateEvent,
+  type ResendRequest,
+  RULES_TOPIC,
+  type SingleEvent,
+} from "#alert/event.ts";
 import { CRITICAL, OK } from "#alert/level.ts";
 import { decoder } from "#lib/decoder.ts";
 import { NS_PER_MS, type Time } from "#lib/time.ts";
@@ -35,25 +42,28 @@ export function groupIdOf({ id, topic }: Pick<AlertEvent, "id" | "topic">): stri
     : undefined;
 }
 
-export function isGroupTurn(event: AlertEvent): boolean {
-  return event.resendTo !== undefined && groupIdOf(event) !== undefined;
+export type GroupTurn = LateEvent & { readonly topic: typeof RULES_TOPIC };
+
+export function isGroupTurn(event: SingleEvent): event is GroupTurn {
+  return event.kind === "late" && groupIdOf(event) !== undefined;
 }
 
-export function turnEvent(group: string, time: Time, report: EntryReport | undefined): AlertEvent {
+export function turnEvent(
+  group: string,
+  time: Time,
+  report: EntryReport | undefined,
+): ResendRequest {
   const details = report === undefined ? "" : encodeReport(report);
   const state = { id: TURN_PREFIX + group, time, message: "", details, duration: 0 };
-  return {
-    ...eventOf(RULES_TOPIC, { ...state, level: CRITICAL }),
-    isReminder: true,
-    resend: { time },
-  };
+  const event = eventOf(RULES_TOPIC, { ...state, level: CRITICAL });
+  return { ...event, kind: "refresh", resend: { time } };
 }
 
 /**
  * The completion gets a key of its own. If both sides of a partition used the turn's key, their
  * completions would count as equal, and neither side would learn the other's entry.
  */
-export function turnResult(turn: AlertEvent, self: string, report: EntryReport): SendResult {
+export function turnResult(turn: LateEvent, self: string, report: EntryReport): SendResult {
   const time = { ms: Math.max(report.nowMs, turn.time.ms + 1), ns: hashOf(self) % NS_PER_MS };
   const newest = { time, level: OK } as const;
   const sent = {

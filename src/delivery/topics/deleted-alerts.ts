@@ -6,7 +6,7 @@
  * does. Every member keeps its own copies, because all of them apply the deletion.
  */
 
-import { type AlertEvent, BEFORE_ALL, type EventState } from "#alert/event.ts";
+import { BEFORE_ALL, type EventState, type OriginalEvent } from "#alert/event.ts";
 import { OK } from "#alert/level.ts";
 import { type DeletedAlertRow, deletedAlerts } from "#alert/tables/deleted-alerts.ts";
 import { type TopicEvent, topicEventKey } from "#alert/tables/topic-events.ts";
@@ -78,7 +78,7 @@ export class DeletedAlerts {
     this.#mark(topic, id, false);
   }
 
-  #take(topic: string, id: string, event: AlertEvent | undefined): EventState | undefined {
+  #take(topic: string, id: string, event: OriginalEvent | undefined): EventState | undefined {
     const { ownership, routing } = this.#context;
     const row = this.#rows.size === 0 ? undefined : this.#rows.get(topicEventKey(topic, id));
     if (row === undefined) return undefined;

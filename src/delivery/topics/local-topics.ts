@@ -1,6 +1,6 @@
 /** This member's topics, as the API and replication see them. */
 
-import type { AlertEvent, EventState } from "#alert/event.ts";
+import type { EventState, OwnedEvent } from "#alert/event.ts";
 import { stateShownBy } from "#alert/event.ts";
 import type { HistoryRecorder } from "#alert/history/recorder.ts";
 import type { Level } from "#alert/level.ts";
@@ -91,7 +91,7 @@ export class LocalTopics implements TopicStates {
   }
 
   /** Called when the owners have finished an event that this member raised. */
-  settledByOwners(event: AlertEvent): void {
+  settledByOwners(event: OwnedEvent): void {
     if (!isGroupTurn(event)) this.mergeState(event.topic, stateShownBy(event));
   }
 

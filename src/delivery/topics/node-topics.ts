@@ -1,6 +1,6 @@
 /** The topics as alert nodes see them. It implements the engine's `AlertPort`. */
 
-import type { AlertEvent, EventState } from "#alert/event.ts";
+import type { EventState, RaisedEvent } from "#alert/event.ts";
 import { stateOf } from "#alert/event.ts";
 import type { HistoryRecorder } from "#alert/history/recorder.ts";
 import { isLater } from "#alert/incident.ts";
@@ -25,7 +25,7 @@ interface NodeTopicsDeps {
   readonly deleted: DeletedAlerts;
   readonly handlers: HandlerManager;
   readonly history: HistoryRecorder | undefined;
-  publish(event: AlertEvent, scope: "cluster" | "local", behind?: readonly string[]): void;
+  publish(event: RaisedEvent, scope: "cluster" | "local", behind?: readonly string[]): void;
   settled(): Promise<void>;
 }
 
@@ -46,7 +46,7 @@ export class NodeTopics {
    * Stores a repeated event's state if its topic is local, because each member keeps its own copy
    * of such a topic. Cluster topics already have the state.
    */
-  repeated(event: AlertEvent, scope: "cluster" | "local"): void {
+  repeated(event: RaisedEvent, scope: "cluster" | "local"): void {
     const known = this.#context.ownership.repeated(event);
     if (scope !== "local") return;
     this.#context.topics.merge(event.topic, stateOf(known));
@@ -54,7 +54,7 @@ export class NodeTopics {
   }
 
   /** Records an inhibited evaluation in the trace and the history. No event is published. */
-  inhibited(event: TracedEvent & Pick<AlertEvent, "category">): void {
+  inhibited(event: TracedEvent & Pick<RaisedEvent, "category">): void {
     const step = { ...inhibited(event), handler: "", at: this.#context.clock.now() };
     this.#context.trace.begin(
       event,

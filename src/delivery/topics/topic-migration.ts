@@ -5,7 +5,7 @@
  * arrived last. The topics can have different owners, so the producer buffers the alert's events.
  */
 
-import type { AlertEvent } from "#alert/event.ts";
+import type { RaisedEvent } from "#alert/event.ts";
 import type { Clock } from "#lib/clock.ts";
 import { MIGRATION_CHECK_MS, MIGRATION_WAIT_MAX_MS } from "../limits.ts";
 
@@ -15,13 +15,13 @@ export interface TopicMigrationDeps {
   readonly clock: Clock;
   /** Returns the number of the topic's events that this member knows to be unsent. */
   pending(topic: string): number;
-  publish(event: AlertEvent, scope: Scope): void;
+  publish(event: RaisedEvent, scope: Scope): void;
 }
 
 export class TopicMigration {
   readonly #deps: TopicMigrationDeps;
   /** By topic and ID. */
-  readonly #waiting = new Map<string, (readonly [AlertEvent, Scope])[]>();
+  readonly #waiting = new Map<string, (readonly [RaisedEvent, Scope])[]>();
   #waiters: (() => void)[] = [];
 
   constructor(deps: TopicMigrationDeps) {
@@ -32,7 +32,7 @@ export class TopicMigration {
    * Returns true if the event is buffered and published later. For `behind`, see the engine's
    * `AlertPort`.
    */
-  takes(event: AlertEvent, scope: Scope, behind: readonly string[] = []): boolean {
+  takes(event: RaisedEvent, scope: Scope, behind: readonly string[] = []): boolean {
     if (behind.length === 0 && this.#waiting.size === 0) return false;
     const key = JSON.stringify([event.topic, event.id]);
     const known = this.#waiting.get(key);

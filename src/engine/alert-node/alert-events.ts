@@ -2,7 +2,7 @@
  * Creates the events of an alert node, counts them, and publishes them unless they are inhibited.
  */
 
-import type { AlertEvent, EventState } from "#alert/event.ts";
+import type { AlertEvent, EventState, RaisedEvent } from "#alert/event.ts";
 import { isLater } from "#alert/incident.ts";
 import { type Level, levelName, OK } from "#alert/level.ts";
 import { alertPageUrl } from "#alert/page-url.ts";
@@ -394,7 +394,7 @@ export class AlertEvents {
 
   #proposal(
     known: AlertGroup,
-    event: Omit<AlertEvent, "topic">,
+    event: Omit<RaisedEvent, "topic">,
     migration: Pick<AlertGroup, "behind" | "isInlineNotified">,
     cause: Cause,
   ): Proposal {
@@ -446,10 +446,11 @@ export class AlertEvents {
   #event(
     subject: AlertSubject,
     what: Occurrence,
-    { message, details }: Pick<AlertEvent, "message" | "details">,
-  ): Omit<AlertEvent, "topic"> {
+    { message, details }: Pick<RaisedEvent, "message" | "details">,
+  ): Omit<RaisedEvent, "topic"> {
     const { id, name, group, tags, point, level, time, duration } = subject;
     return {
+      kind: "raised",
       id,
       message,
       details,

@@ -3,7 +3,7 @@
  * script names. Their state is kept in sync, and the inline topic takes precedence.
  */
 
-import type { AlertEvent, EventState } from "#alert/event.ts";
+import type { EventState, RaisedEvent } from "#alert/event.ts";
 import { isLater } from "#alert/incident.ts";
 import { INFO, type Level, OK } from "#alert/level.ts";
 import { hasAnnotations, type Revision } from "#alert/revision.ts";
@@ -157,7 +157,7 @@ export class AlertTopics {
   }
 
   publish(
-    event: Omit<AlertEvent, "topic">,
+    event: Omit<RaisedEvent, "topic">,
     { behind, isInlineNotified }: Pick<AlertGroup, "behind" | "isInlineNotified">,
     place?: Placement,
   ): void {
@@ -175,7 +175,7 @@ export class AlertTopics {
 
   /** Receivers still need the recovery of an alert whose topic was deleted. */
   #stateBefore(
-    { id, level }: Pick<AlertEvent, "id" | "level">,
+    { id, level }: Pick<RaisedEvent, "id" | "level">,
     topic: string,
   ): EventState | undefined {
     const state = this.#alerts.lastState(topic, id);
@@ -195,7 +195,7 @@ export class AlertTopics {
   }
 
   /** Records an inhibited event in both topics. */
-  inhibited(event: Pick<AlertEvent, "id" | "time" | "level" | "category">): void {
+  inhibited(event: Pick<RaisedEvent, "id" | "time" | "level" | "category">): void {
     for (const topic of [this.#own, this.#named]) {
       const twin = topic === this.#own ? this.#twin : {};
       if (topic !== "") this.#alerts.inhibited?.({ ...event, topic, ...twin });
@@ -254,7 +254,7 @@ export class AlertTopics {
   }
 
   /** Links an event in the inline topic to its copy in the named topic. */
-  get #twin(): Pick<AlertEvent, "shownIn"> {
+  get #twin(): Pick<RaisedEvent, "shownIn"> {
     return this.#named === "" ? {} : { shownIn: this.#named };
   }
 

@@ -6,7 +6,7 @@
  * Active groups are indexed by their tag values, so a check costs one lookup per distinct tag list.
  */
 
-import type { AlertEvent } from "#alert/event.ts";
+import type { RaisedEvent } from "#alert/event.ts";
 
 /** One `.inhibit(category, tags…)`. */
 export interface InhibitRule {
@@ -43,7 +43,7 @@ export class Inhibitors {
     };
   }
 
-  inhibits({ category, tags }: Pick<AlertEvent, "category" | "tags">): boolean {
+  inhibits({ category, tags }: Pick<RaisedEvent, "category" | "tags">): boolean {
     return category !== "" && this.isInhibited(category, (key) => tags[key]);
   }
 

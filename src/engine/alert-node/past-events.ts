@@ -8,11 +8,11 @@
 
 import { DESCRIPTIVE_ANNOTATIONS, isFromPrometheus } from "#alert/alert-view.ts";
 import {
-  type AlertEvent,
   dataTimeOf,
   type EventState,
   eventOf,
   firingSince,
+  type RaisedEvent,
   startOf,
   stateOf,
 } from "#alert/event.ts";
@@ -29,10 +29,10 @@ type Scope = "cluster" | "local";
 
 /** A time during which an alert was firing. */
 interface Episode {
-  readonly firing: [AlertEvent, ...AlertEvent[]];
+  readonly firing: [RaisedEvent, ...RaisedEvent[]];
   readonly fromMs: number;
   /** Unset while the alert fires. */
-  end?: { readonly recovery: AlertEvent; readonly ms: number };
+  end?: { readonly recovery: RaisedEvent; readonly ms: number };
 }
 
 /** Orders the events that are moved behind the alert's state. */
@@ -61,7 +61,7 @@ export class PastEvents {
     [this.#previousEndMs, this.#period] = [this.#period[1], span];
   }
 
-  add(event: AlertEvent, scope: Scope): void {
+  add(event: RaisedEvent, scope: Scope): void {
     const key = JSON.stringify([event.topic, event.id]);
     const { episodes } = this.#alerts.get(key) ?? { episodes: [] as Episode[] };
     const last = episodes.at(-1);
@@ -110,10 +110,10 @@ export class PastEvents {
   }
 
   #eventsOf(
-    { recoverable, shownIn, topic }: AlertEvent,
+    { recoverable, shownIn, topic }: RaisedEvent,
     episodes: readonly Episode[],
     state: EventState | undefined,
-  ): readonly AlertEvent[] {
+  ): readonly RaisedEvent[] {
     const last = episodes.at(-1);
     if (last === undefined) return [];
     // With `.noRecoveries()`, a topic may keep the level of an incident that is long over.
@@ -123,7 +123,7 @@ export class PastEvents {
     const present = recovers && state !== undefined && state.level !== OK ? state : undefined;
     const level = present?.level ?? OK;
     const ending = present ? presentEvent(topic, present) : recovers && this.#recoveryOf(last);
-    const events = episodes.flatMap((episode): readonly AlertEvent[] => {
+    const events = episodes.flatMap((episode): readonly RaisedEvent[] => {
       if (present)
         return episode.firing.map((one) => (one.level < level ? { ...one, level } : one));
       return recovers ? [...episode.firing, this.#recoveryOf(episode)] : episode.firing;
@@ -139,12 +139,14 @@ export class PastEvents {
     const closing = ending && (present || news.length > 0) ? [ending] : [];
     const audience = news.length > 0 ? "people" : "nobody";
     return [
-      ...events.map((event): AlertEvent => ({ ...event, caughtUpFor: "programs" })),
-      ...[...summary, ...closing].map((event): AlertEvent => ({ ...event, caughtUpFor: audience })),
+      ...events.map((event): RaisedEvent => ({ ...event, caughtUpFor: "programs" })),
+      ...[...summary, ...closing].map(
+        (event): RaisedEvent => ({ ...event, caughtUpFor: audience }),
+      ),
     ];
   }
 
-  #recoveryOf({ end, firing }: Episode): AlertEvent {
+  #recoveryOf({ end, firing }: Episode): RaisedEvent {
     const last = firing.at(-1) ?? firing[0];
     const ending = { at: { ms: this.#period[1], ns: 0 }, why: "The alert is not firing now." };
     return end?.recovery ?? recoveryOf(last.topic, stateOf(last), ending);
@@ -161,13 +163,13 @@ export class PastEvents {
   }
 }
 
-function presentEvent(topic: string, state: EventState): AlertEvent {
+function presentEvent(topic: string, state: EventState): RaisedEvent {
   const { raisedAt: _at, raisedBy: _by, ...own } = state;
   return eventOf(topic, own);
 }
 
 /** The first event of the worst level, with a note in the texts that people read. */
-function summaryOf(episodes: readonly Episode[]): AlertEvent {
+function summaryOf(episodes: readonly Episode[]): RaisedEvent {
   const firing = episodes.flatMap((episode) => episode.firing);
   const worst = firing.reduce((a, b) => (b.level > a.level ? b : a));
   const [from, to] = [firing[0] ?? worst, firing.at(-1) ?? worst].map(({ time }) =>

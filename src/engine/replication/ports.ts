@@ -1,6 +1,6 @@
 /** What the engine offers to `catch-up/`, which keeps a task's replicas in agreement. */
 
-import type { AlertEvent, EventState } from "#alert/event.ts";
+import type { EventState, RaisedEvent } from "#alert/event.ts";
 import type { Level } from "#alert/level.ts";
 import type { Point } from "#model/point.ts";
 import type { Series } from "#model/series.ts";
@@ -9,7 +9,7 @@ import type { TaskSnapshot } from "../snapshots/snapshot.ts";
 import type { SeenPoints } from "./seen-points.ts";
 
 /** Identifies an alert, and the group that raises it, on any member. */
-export interface AlertKey extends Pick<AlertEvent, "topic" | "id" | "name" | "tags"> {}
+export interface AlertKey extends Pick<RaisedEvent, "topic" | "id" | "name" | "tags"> {}
 
 /** What an alert node makes of its own data for one alert. Times are data time. */
 export interface AlertView {
@@ -20,14 +20,14 @@ export interface AlertView {
 
 /** Returns the event that a topic with this state gets, if any. */
 export type Placement = (
-  event: Omit<AlertEvent, "topic">,
+  event: Omit<RaisedEvent, "topic">,
   state: EventState | undefined,
-) => Omit<AlertEvent, "topic"> | undefined;
+) => Omit<RaisedEvent, "topic"> | undefined;
 
 /** An event that is about to be published. */
 export interface Publication {
   /** The event in the topic that users see. */
-  readonly event: AlertEvent;
+  readonly event: RaisedEvent;
   /** The inline topic, or "" if the node has no handlers. */
   readonly inline: string;
   readonly previousLevel: Level;

@@ -1,6 +1,7 @@
 /** One attempt to notify an integration: its alert group, rendered templates and secrets. */
 
-import type { AlertEvent } from "#alert/event.ts";
+import type { OutgoingEvent } from "#alert/event.ts";
+import { eventsIn } from "#alert/event-kinds.ts";
 import { type GroupNotification, type NotifiedAlert, statusOf } from "#alert/group-notification.ts";
 import type { Delivery } from "#alert/handler.ts";
 import { levelName, OK } from "#alert/level.ts";
@@ -46,7 +47,7 @@ export class Attempt {
     return this.#deps.delivery;
   }
 
-  get event(): AlertEvent {
+  get event(): OutgoingEvent {
     return this.#deps.delivery.event;
   }
 
@@ -170,14 +171,14 @@ function structured(text: string): unknown {
 }
 
 /** Returns the event's alert group, or makes one for an event that did not pass a route. */
-export function groupOf(event: AlertEvent, externalURL: string): GroupNotification {
-  if (event.groupNotification !== undefined) return event.groupNotification;
-  const alerts = (event.parts ?? [{ event }]).map((part) => alertOf(part.event));
+export function groupOf(event: OutgoingEvent, externalURL: string): GroupNotification {
+  if (event.kind === "route-group") return event.groupNotification;
+  const alerts = eventsIn(event).map((one) => alertOf(one));
   const groupKey = `${event.topic}:${event.id}`;
   return { receiver: event.topic, groupKey, groupLabels: {}, externalURL, alerts };
 }
 
-function alertOf(event: AlertEvent): NotifiedAlert {
+function alertOf(event: OutgoingEvent): NotifiedAlert {
   const { id, level, message, tags, time } = event;
   const isFiring = level !== OK;
   const isTest = isTestEvent(id);

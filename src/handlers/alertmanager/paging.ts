@@ -1,5 +1,6 @@
 /** Notifies PagerDuty, Opsgenie, VictorOps, Pushover and Amazon SNS of an alert group. */
 
+import { assigneeOf } from "#alert/event-kinds.ts";
 import { commonPairs } from "#alert/group-notification.ts";
 import type { ConfigOf } from "#alertmanager/receivers/registry.ts";
 import { environmentKeys } from "#clients/cloud/aws-credentials.ts";
@@ -83,7 +84,7 @@ export function opsgenie(config: ConfigOf<"opsgenie">): Sender {
     build(attempt) {
       const alert = alertRequests(url, attempt.secret(config.api_key), attempt.incidentKey);
       const source = attempt.text(config.source);
-      const { takenBy: user } = attempt.event;
+      const user = assigneeOf(attempt.event);
       if (!attempt.isFiring) return alert.change("close", { source });
       if (user !== undefined) return alert.change("acknowledge", { source, user });
       const message = attempt.requiredText(config.message);
@@ -158,7 +159,7 @@ export function pushover(config: ConfigOf<"pushover">): Sender {
       const url = sectionElements(services, "pushover")[0]?.text("url") ?? "";
       const priority = attempt.text(config.priority).trim();
       const tag = sha256(attempt.secret(config.user_key) + attempt.incidentKey).slice(0, 24);
-      if (attempt.event.takenBy !== undefined)
+      if (assigneeOf(attempt.event) !== undefined)
         return cancelRequest(url, attempt.secret(config.token), tag);
       const described = attempt.messageFor(config.title, config.message);
       const hasOwnUrl = !attempt.messageFor(config.url, config.url_title);

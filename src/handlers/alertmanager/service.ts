@@ -1,7 +1,8 @@
 /** An entry of `service_configs`: hands an alert group to the handler of any service that reaches people. */
 
 import { DisabledServices } from "#alert/disabled-services.ts";
-import { type AlertEvent, RULES_TOPIC } from "#alert/event.ts";
+import { type OutgoingEvent, type RouteGroupEvent, RULES_TOPIC } from "#alert/event.ts";
+import { assigneeOf } from "#alert/event-kinds.ts";
 import { commonPairs, type GroupNotification } from "#alert/group-notification.ts";
 import type { Delivery, Handler, HandlerKind, HandlerServices } from "#alert/handler.ts";
 import { advisoriesFor, optionProblem } from "#alert/handler-kinds.ts";
@@ -119,7 +120,7 @@ export function open(given: Options, services: HandlerServices): Handler {
     rendersMessage: true,
     missingSecret: () => disabledProblem(entry, services) ?? handler.missingSecret?.(),
     async send(delivery, signal) {
-      if (delivery.event.takenBy !== undefined && !forwardsAcks) return SENT;
+      if (assigneeOf(delivery.event) !== undefined && !forwardsAcks) return SENT;
       const { message: _, ...plain } = delivery;
       const event = eventOf(delivery, kind, handler.rendersMessage === true);
       return handler.send({ ...(handler.rendersMessage ? delivery : plain), event }, signal);
@@ -131,11 +132,11 @@ export function open(given: Options, services: HandlerServices): Handler {
 const TEXT_MAX = 4_000;
 
 /** Makes one alert of the group, so that it is one incident or thread however its alerts change. */
-function eventOf(delivery: Delivery, kind: HandlerKind, rendersMessage: boolean): AlertEvent {
+function eventOf(delivery: Delivery, kind: HandlerKind, rendersMessage: boolean): OutgoingEvent {
   const { message } = delivery;
+  if (delivery.event.kind !== "route-group" || message === undefined) return delivery.event;
   const { ackUrl, ...event } = delivery.event;
   const { groupNotification: group } = event;
-  if (group === undefined || message === undefined) return delivery.event;
   const { title, summary, authored } = message;
   const whole = renderText(message, TITLED, { max: TEXT_MAX });
   const text = kind.keepsIncidents ? `${title}\n${summary}` : whole;
@@ -155,7 +156,7 @@ function sharedData(
   delivery: Delivery,
   group: GroupNotification,
   text: string,
-): Partial<AlertEvent> {
+): Partial<RouteGroupEvent> {
   const times = delivery.group?.().alerts.map(({ event }) => event.time) ?? [];
   return {
     time: times.reduce((a, b) => (b.ms > a.ms ? b : a), delivery.event.time),

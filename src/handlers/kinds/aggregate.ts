@@ -6,7 +6,8 @@
  */
 
 import type { Static } from "@sinclair/typebox";
-import type { AlertEvent } from "#alert/event.ts";
+import type { RaisedEvent } from "#alert/event.ts";
+import { asRaised } from "#alert/event-kinds.ts";
 import {
   type Delivery,
   defineHandler,
@@ -66,7 +67,7 @@ class AggregateHandler implements Handler {
   readonly #topic: string;
   readonly #id: string;
   readonly #message: Template;
-  #events: AlertEvent[] = [];
+  #events: RaisedEvent[] = [];
   #count = 0;
   #timer: Cancel | undefined;
 
@@ -88,12 +89,13 @@ class AggregateHandler implements Handler {
       };
     }
     const isKept = this.#events.length < AGGREGATE_EVENTS_MAX;
-    if (isKept && this.#services.aggregated?.take(event) === false) return SENT;
-    this.#add(event);
+    const raised = asRaised(event);
+    if (isKept && this.#services.aggregated?.take(raised) === false) return SENT;
+    this.#add(raised);
     return SENT;
   }
 
-  #add(event: AlertEvent): void {
+  #add(event: RaisedEvent): void {
     this.#count++;
     if (this.#events.length < AGGREGATE_EVENTS_MAX) this.#events.push(event);
     this.#timer ??= this.#services.clock.after(this.#untilNextMs(), () => this.#flush());
@@ -131,7 +133,7 @@ class AggregateHandler implements Handler {
     else aggregated.flush(events, publishSummary);
   }
 
-  #summary(first: AlertEvent, events: readonly AlertEvent[], count: number): AlertEvent {
+  #summary(first: RaisedEvent, events: readonly RaisedEvent[], count: number): RaisedEvent {
     let { time, duration } = first;
     let level: Level = first.level;
     let hops = 0;
@@ -151,6 +153,7 @@ class AggregateHandler implements Handler {
     const plain = optionTemplate("message", DEFAULT_MESSAGE).render(data);
     const summed = { event: first, previousLevel: OK, onTemplateError };
     return {
+      kind: "raised",
       topic: this.#topic,
       id: this.#id,
       message: renderOr(this.#message, data, summed, plain),

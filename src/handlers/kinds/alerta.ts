@@ -1,7 +1,7 @@
 /** `alerta`: an alert in Alerta; a recovery sends severity `ok`. */
 
 import { resultData } from "#alert/data.ts";
-import type { AlertEvent } from "#alert/event.ts";
+import type { OutgoingEvent } from "#alert/event.ts";
 import type { Delivery } from "#alert/handler.ts";
 import { SAMPLE_DELIVERY, templateErrors } from "#alert/handler-templates.ts";
 import { CRITICAL, INFO, type Level, OK, WARNING } from "#alert/level.ts";
@@ -156,7 +156,7 @@ function levelOf(severity: string): Level {
 /**
  * The event name's template sees only what identifies the alert, not what changes with each event.
  */
-function eventData(event: AlertEvent): GoStruct {
+function eventData(event: OutgoingEvent): GoStruct {
   return new GoStruct("alerta.eventData", {
     ID: event.id,
     Name: event.name,

@@ -7,7 +7,7 @@
  * on restart.
  */
 
-import type { AlertEvent } from "#alert/event.ts";
+import type { OutgoingEvent } from "#alert/event.ts";
 import { levelName, OK } from "#alert/level.ts";
 import { inherited, setting } from "#alert/option-schema.ts";
 import { HOUR } from "#lib/duration.ts";
@@ -71,7 +71,7 @@ export const alertmanager = defineService({
       if (urls.length === 0) return rejected("Alertmanager: no urls are configured");
       const nowMs = services.clock.now().ms;
       const generatorURL = render("generator-url");
-      const alertOf = (one: AlertEvent, endsMs: number) => ({
+      const alertOf = (one: OutgoingEvent, endsMs: number) => ({
         labels: labelsOf(one, render("alert-name", "", one) || one.taskName || one.name),
         annotations: { summary: event.message, description: plainDetails(event.details) },
         ...(generatorURL === "" ? {} : { generatorURL }),
@@ -99,7 +99,7 @@ function resolveAfterMs(section: SectionReader): number {
   return section.number("resolve-after") / 1e6;
 }
 
-function startOf({ time, duration }: AlertEvent, nowMs: number): number {
+function startOf({ time, duration }: OutgoingEvent, nowMs: number): number {
   return Math.min(nowMs, time.ms - Number(duration) / 1e6);
 }
 
@@ -114,7 +114,7 @@ function isEqual(a: Labels, b: Labels = {}): boolean {
  * The tags, plus labels that distinguish alerts with the same tags. Alertmanager ignores empty
  * labels.
  */
-function labelsOf(event: AlertEvent, alertname: string): Labels {
+function labelsOf(event: OutgoingEvent, alertname: string): Labels {
   const tags = Object.entries(event.tags).map(([key, tag]) => [labelName(key), tag]);
   const severity = levelName(event.level).toLowerCase();
   return { ...Object.fromEntries(tags), alertname, alert_id: event.id, severity };

@@ -1,6 +1,6 @@
 /** `discord`: a message with an embed, through a workspace's webhook. */
 
-import type { AlertEvent } from "#alert/event.ts";
+import type { OutgoingEvent } from "#alert/event.ts";
 import type { Delivery } from "#alert/handler.ts";
 import { CRITICAL, type Level, WARNING } from "#alert/level.ts";
 import type { Message } from "#alert/message/message.ts";
@@ -201,7 +201,7 @@ export function embedOf(
 const BUTTON_URL_MAX = 512;
 
 /** A link button, the only kind that needs no application to handle clicks. */
-function buttonOf({ ackUrl }: AlertEvent): readonly object[] | undefined {
+function buttonOf({ ackUrl }: OutgoingEvent): readonly object[] | undefined {
   if (ackUrl === undefined || ackUrl.length > BUTTON_URL_MAX || !hasDomain(ackUrl))
     return undefined;
   return [{ type: 1, components: [{ type: 2, style: 5, label: ACK_LABEL, url: ackUrl }] }];

@@ -4,7 +4,7 @@
  */
 
 import { resultData } from "#alert/data.ts";
-import type { AlertEvent } from "#alert/event.ts";
+import type { OutgoingEvent } from "#alert/event.ts";
 import type { Delivery, HandlerKind } from "#alert/handler.ts";
 import { CRITICAL, type Level, levelName, OK, WARNING } from "#alert/level.ts";
 import { inherited, setting } from "#alert/option-schema.ts";
@@ -226,8 +226,8 @@ function eventRequest(values: AlertValues, delivery: Delivery): ServiceRequest {
 }
 
 /** The ID of a route's group is already the alias that `opsgenie_configs` uses. */
-function aliasOf({ id, groupNotification }: AlertEvent): string {
-  if (groupNotification !== undefined) return id;
+function aliasOf({ id, kind }: OutgoingEvent): string {
+  if (kind === "route-group") return id;
   const base64 = Buffer.from(id).toString("base64");
   return shortKey(base64.replaceAll("+", "-").replaceAll("/", "_"), ALERT_LIMITS.alias);
 }
@@ -277,12 +277,12 @@ function descriptionOf({ event, message }: Delivery): string {
 }
 
 /** Prepends the full message to the description if the message was truncated. */
-function withMessage({ message }: AlertEvent, description: string): string {
+function withMessage({ message }: OutgoingEvent, description: string): string {
   const isCut = message.length > ALERT_LIMITS.message;
   return truncate(isCut ? `${message}\n\n${description}` : description, ALERT_LIMITS.description);
 }
 
-function detailsOf(event: AlertEvent): Readonly<Record<string, string>> {
+function detailsOf(event: OutgoingEvent): Readonly<Record<string, string>> {
   const tags: Readonly<Record<string, string>> = Object.assign(
     {},
     ...(event.series ?? []).map((row) => row.tags ?? {}),

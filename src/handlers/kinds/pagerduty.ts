@@ -2,7 +2,8 @@
 
 import { Type } from "@sinclair/typebox";
 import { resultData } from "#alert/data.ts";
-import type { AlertEvent } from "#alert/event.ts";
+import type { OutgoingEvent } from "#alert/event.ts";
+import { assigneeOf } from "#alert/event-kinds.ts";
 import type { Delivery } from "#alert/handler.ts";
 import { INFO, levelName, OK } from "#alert/level.ts";
 import { type CustomProperty, inherited, option, setting } from "#alert/option-schema.ts";
@@ -234,7 +235,7 @@ export function eventRequests(
       return requestFor(action, "omitted: too much data for PagerDuty");
     return { ...api, body, secrets: [String(event["routing_key"] ?? event["service_key"] ?? "")] };
   };
-  const firing = delivery.event.takenBy === undefined ? "trigger" : "acknowledge";
+  const firing = assigneeOf(delivery.event) === undefined ? "trigger" : "acknowledge";
   const request = requestFor(isFiring ? firing : "resolve");
   // The Events API cannot unacknowledge, but a trigger after a resolve pages.
   return delivery.reopens
@@ -249,7 +250,7 @@ export function usable(
   return links.filter(({ src, href }) => (src ?? href) !== "");
 }
 
-function payloadOf(event: AlertEvent, action: Action, result: unknown) {
+function payloadOf(event: OutgoingEvent, action: Action, result: unknown) {
   const { message } = event;
   const whole = message.length > LIMITS.summary && { message: message.slice(0, MESSAGE_MAX) };
   return {

@@ -4,6 +4,7 @@
  */
 
 import type { Static } from "@sinclair/typebox";
+import { asRaised } from "#alert/event-kinds.ts";
 import { defineHandler } from "#alert/handler.ts";
 import { option, optionsSchema } from "#alert/option-schema.ts";
 import { SENT } from "#alert/outcome.ts";
@@ -29,7 +30,7 @@ export const publish = defineHandler<Partial<Static<typeof options>>>({
           error: `event passed ${PUBLISH_HOPS_MAX} publish handlers; the topics form a cycle`,
         };
       }
-      for (const topic of topics) services.publish({ ...event, topic, hops });
+      for (const topic of topics) services.publish({ ...asRaised(event), topic, hops });
       return SENT;
     },
   }),

@@ -5,7 +5,8 @@
  * callback. It has a tag, by which any member cancels it when the alert is acknowledged or resolved.
  */
 
-import { type AlertEvent, needsAnswer } from "#alert/event.ts";
+import type { OutgoingEvent } from "#alert/event.ts";
+import { assigneeOf, eventsIn, needsAnswer } from "#alert/event-kinds.ts";
 import type { Delivery } from "#alert/handler.ts";
 import { CRITICAL, INFO, type Level, OK } from "#alert/level.ts";
 import { type Message, mainAction } from "#alert/message/message.ts";
@@ -98,13 +99,13 @@ export const pushover = defineService({
         );
       const tag = tagOf(values["user-key"], event);
       const cancel = cancelRequest(values.api, values.token, tag);
-      const events = event.parts?.map((part) => part.event) ?? [event];
+      const events = eventsIn(event);
       if (events.some(({ level }) => level === OK))
         return isStillNeeded ? message : { ...message, onSuccess: () => [cancel] };
       // Only a person is told of an acknowledgement, and only of someone else's.
       const { person } = services;
       const isNews = events.some(
-        ({ level, takenBy }) => level === INFO && person !== undefined && person !== takenBy,
+        (one) => one.level === INFO && person !== undefined && person !== assigneeOf(one),
       );
       if (isStillNeeded) return isNews ? message : SENT;
       return isNews ? { ...cancel, onSuccess: () => [message] } : cancel;
@@ -179,7 +180,7 @@ export function cancelRequest(messagesUrl: string, token: string, tag: string): 
   return { url, headers: FORM_HEADERS, body, secrets: [token] };
 }
 
-function tagOf(user: string, { id, topic }: AlertEvent): string {
+function tagOf(user: string, { id, topic }: OutgoingEvent): string {
   const hash = new Bun.CryptoHasher("sha256").update(JSON.stringify([user, topic, id]));
   return `kapacitor-${hash.digest("hex").slice(0, 24)}`;
 }

@@ -1,7 +1,7 @@
 /** `servicenow`: an event record in the event management table. */
 
 import { templateFields } from "#alert/data.ts";
-import type { AlertEvent } from "#alert/event.ts";
+import type { OutgoingEvent } from "#alert/event.ts";
 import { SAMPLE_DELIVERY } from "#alert/handler-templates.ts";
 import { type Level, OK } from "#alert/level.ts";
 import { inherited, option } from "#alert/option-schema.ts";
@@ -145,7 +145,7 @@ export const servicenow = defineService({
 /** ServiceNow severities by level: clear, info, warning and critical. */
 const SEVERITIES: Readonly<Record<Level, string>> = { 0: "0", 1: "5", 2: "4", 3: "1" };
 
-function templateData(event: AlertEvent): GoStruct {
+function templateData(event: OutgoingEvent): GoStruct {
   return new GoStruct("servicenow.templateData", {
     ID: event.id,
     Name: event.name,

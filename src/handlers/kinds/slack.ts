@@ -5,7 +5,7 @@
  * `chat/slack-message.ts` adds the threads, buttons and charts that the configuration turns on.
  */
 
-import { needsAnswer } from "#alert/event.ts";
+import { needsAnswer } from "#alert/event-kinds.ts";
 import type { Delivery } from "#alert/handler.ts";
 import { type Level, OK } from "#alert/level.ts";
 import type { Message } from "#alert/message/message.ts";

@@ -7,7 +7,7 @@
  */
 
 import { templateFields } from "#alert/data.ts";
-import { type AlertEvent, eventKey, startOf } from "#alert/event.ts";
+import { eventKey, type OutgoingEvent, startOf } from "#alert/event.ts";
 import type { Delivery, HandlerServices } from "#alert/handler.ts";
 import {
   type HandlerTemplates,
@@ -209,7 +209,8 @@ export class Mailer {
       sasl?.cramSecret ?? "",
     ];
     const { event, onOmitted } = delivery;
-    const key = sha256(JSON.stringify([eventKey(event), event.groupNotification]));
+    const group = event.kind === "route-group" ? event.groupNotification : undefined;
+    const key = sha256(JSON.stringify([eventKey(event), group]));
     const send: SendGroup = async (group, only, startMs) => {
       // A retry keeps its Message-ID, so that servers can drop duplicates. A reminder gets a new one.
       const id = sha256(JSON.stringify([key, group, startMs])).slice(0, 32);
@@ -234,10 +235,10 @@ export function threadHeaders(thread: string): Record<string, string> {
 }
 
 /** Each firing of an alert is a thread, and so is each group. */
-function incidentOf(event: AlertEvent, { facts }: HandlerServices): string {
-  const { topic, id, parts, groupNotification } = event;
+function incidentOf(event: OutgoingEvent, { facts }: HandlerServices): string {
+  const { topic, id, kind } = event;
   const state = facts?.stateOf(topic, id);
-  const isGroup = parts !== undefined || groupNotification !== undefined;
+  const isGroup = kind === "digest" || kind === "route-group";
   // The state may already belong to a later firing.
   const startMs =
     state && startOf(state).ms <= event.time.ms
@@ -293,7 +294,7 @@ function allOf({ to, templates }: Recipients, delivery: Delivery): readonly stri
 }
 
 /** Recipient templates see the event's data, but not its state. */
-function eventData(event: AlertEvent): GoStruct {
+function eventData(event: OutgoingEvent): GoStruct {
   return new GoStruct("alert.EventData", {
     Name: event.name,
     TaskName: event.taskName,
@@ -346,7 +347,7 @@ function mailOf(
     ...body,
     from: section.text("from"),
     // The subject of a digest is its summary line. The other lines are in the details.
-    subject: event.parts === undefined ? message : message.split("\n", 1).join(""),
+    subject: event.kind === "digest" ? message.split("\n", 1).join("") : message,
     ...withEmailChart(body.html + buttonOf(event), chart),
   };
 }
@@ -369,7 +370,7 @@ function describedParts(
 }
 
 /** An inline style, because mail clients strip most CSS. */
-function buttonOf({ ackUrl }: AlertEvent): string {
+function buttonOf({ ackUrl }: OutgoingEvent): string {
   if (ackUrl === undefined) return "";
   const style =
     "display:inline-block;padding:12px 24px;border-radius:4px;background:#00666f;color:#ffffff";

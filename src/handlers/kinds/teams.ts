@@ -1,6 +1,6 @@
 /** `teams`: a message card in a Microsoft Teams channel. */
 
-import type { AlertEvent } from "#alert/event.ts";
+import type { OutgoingEvent } from "#alert/event.ts";
 import { CRITICAL, type Level, levelName, WARNING } from "#alert/level.ts";
 import type { Message } from "#alert/message/message.ts";
 import { inherited } from "#alert/option-schema.ts";
@@ -160,7 +160,7 @@ function adaptiveCard(heading: object, text: string, summary?: string): object {
   return { type: "message", summary, attachments: [{ contentType, contentUrl: null, content }] };
 }
 
-function summaryOf(event: AlertEvent): string {
+function summaryOf(event: OutgoingEvent): string {
   return `${cutBytes(`${titleOf(event)} - ${event.message}`, SUMMARY_BYTES_MAX)}...`;
 }
 
@@ -172,7 +172,7 @@ const STYLES: Readonly<Record<Level, string>> = {
   3: "Attention",
 };
 
-function titleOf({ id, topic, level }: AlertEvent): string {
+function titleOf({ id, topic, level }: OutgoingEvent): string {
   const subject = truncate(firstText(id, topic), SUBJECT_MAX);
   return subject === "" ? levelName(level) : `${levelName(level)}: [${subject}]`;
 }

@@ -1,6 +1,7 @@
 /** `telegram`: a bot's message to a chat. */
 
-import { type AlertEvent, needsAnswer } from "#alert/event.ts";
+import type { OutgoingEvent } from "#alert/event.ts";
+import { needsAnswer } from "#alert/event-kinds.ts";
 import type { Delivery } from "#alert/handler.ts";
 import { type Action, type Message as Described, mainAction } from "#alert/message/message.ts";
 import { inherited, setting } from "#alert/option-schema.ts";
@@ -137,7 +138,7 @@ interface Content {
   /** It replaces the text of the message. */
   readonly described: Described | undefined;
   /** See `messageRequest`. */
-  readonly plain: Pick<AlertEvent, "message" | "ackUrl">;
+  readonly plain: Pick<OutgoingEvent, "message" | "ackUrl">;
 }
 
 /** Builds the request for a notification. Its chart follows as a silent reply. */
@@ -230,7 +231,7 @@ const botIdOf = ({ token }: Bot): string => sha256(token.replace(/:.*/, "")).sli
 function messageRequest(
   bot: Bot,
   message: Message,
-  event: Pick<AlertEvent, "message" | "ackUrl">,
+  event: Pick<OutgoingEvent, "message" | "ackUrl">,
   withFewerButtons?: () => ServiceRequest,
 ): ServiceRequest {
   const { url, token, moved } = bot;
@@ -297,12 +298,12 @@ function keyRows(callbacks: readonly object[], links: readonly Action[]): readon
   return [callbacks, keys.slice(0, 2), keys.slice(2)].filter(({ length }) => length > 0);
 }
 
-function buttonOf({ ackUrl }: AlertEvent): object | undefined {
+function buttonOf({ ackUrl }: OutgoingEvent): object | undefined {
   if (ackUrl === undefined) return undefined;
   return { inline_keyboard: [[{ text: ACK_LABEL, url: ackUrl }]] };
 }
 
-function plain({ message }: Pick<AlertEvent, "message">): Message {
+function plain({ message }: Pick<OutgoingEvent, "message">): Message {
   return { text: truncate(message, CONTRACT.maxLengths.text) };
 }
 
@@ -312,7 +313,7 @@ const MODES: Readonly<Record<string, readonly [name: string, markup: Markup]>> =
   html: ["HTML", ENTITY_MARKUP],
 };
 
-function formatted(event: AlertEvent, mode: string): Message {
+function formatted(event: OutgoingEvent, mode: string): Message {
   const known = MODES[mode.toLowerCase()];
   if (known === undefined) return plain(event);
   const [parse_mode, markup] = known;

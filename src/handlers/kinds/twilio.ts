@@ -7,7 +7,8 @@
  * report the outcome to `http/ack/twilio-routes.ts`.
  */
 
-import { type AlertEvent, needsAnswer } from "#alert/event.ts";
+import type { OutgoingEvent } from "#alert/event.ts";
+import { needsAnswer } from "#alert/event-kinds.ts";
 import { levelName } from "#alert/level.ts";
 import { type Message, mainAction } from "#alert/message/message.ts";
 import { inherited, option, setting } from "#alert/option-schema.ts";
@@ -227,7 +228,7 @@ function speechOf({ summary, title }: Message): string {
 }
 
 /** Truncates the message, but never the acknowledgement URL. */
-function messageText({ message, ackUrl }: AlertEvent): string {
+function messageText({ message, ackUrl }: OutgoingEvent): string {
   const { Body: max } = CONTRACT.maxLengths;
   if (ackUrl === undefined || message.includes(ackUrl)) return truncate(message, max);
   return withAckText({ message: truncate(message, max - ackUrl.length - 1), ackUrl });
@@ -235,7 +236,7 @@ function messageText({ message, ackUrl }: AlertEvent): string {
 
 const REPLY_PROMPT = "\nReply ACK to acknowledge.";
 
-function textWithoutLinks({ id, message }: AlertEvent, takesReply: boolean): string {
+function textWithoutLinks({ id, message }: OutgoingEvent, takesReply: boolean): string {
   const prompt = takesReply ? REPLY_PROMPT : "";
   const text = firstText(message.replace(/[ \n]?https?:\/\/\S+/g, "").trim(), id);
   return truncate(text, CONTRACT.maxLengths.Body - prompt.length) + prompt;
@@ -245,7 +246,7 @@ const PRESS_KEY_PROMPT = "Press any key to acknowledge.";
 /** Used when there is no public URL for the callback, or no auth token to verify it. */
 const NO_KEY_PROMPT = "To acknowledge, use the web interface.";
 
-function callText({ ackUrl, id, level, message }: AlertEvent, section: SectionReader): string {
+function callText({ ackUrl, id, level, message }: OutgoingEvent, section: SectionReader): string {
   const [initial = "", ...rest] = levelName(level);
   const word = initial + rest.join("").toLowerCase();
   const acceptsKey = ackUrl !== undefined && section.text("auth-token") !== "";

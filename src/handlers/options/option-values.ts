@@ -2,7 +2,7 @@
 
 import type { Static, TProperties } from "@sinclair/typebox";
 import { handlerTemplateData } from "#alert/data.ts";
-import type { AlertEvent } from "#alert/event.ts";
+import type { OutgoingEvent } from "#alert/event.ts";
 import type { Delivery } from "#alert/handler.ts";
 import { type Given, type OptionSchema, typeOf } from "#alert/option-schema.ts";
 import { validPart } from "#alert/optional-parts.ts";
@@ -16,7 +16,7 @@ export interface OptionValues<P extends TProperties> {
    * Renders a template option. If the handler's template fails, the section's is used, and otherwise
    * `fallback`.
    */
-  render(name: keyof P & string, fallback?: string, event?: AlertEvent): string;
+  render(name: keyof P & string, fallback?: string, event?: OutgoingEvent): string;
 }
 
 export function optionValues<P extends TProperties>(

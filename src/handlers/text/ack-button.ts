@@ -3,10 +3,13 @@
  * into the message instead.
  */
 
-import type { AlertEvent } from "#alert/event.ts";
+import type { OutgoingEvent } from "#alert/event.ts";
 
 export const ACK_LABEL = "Acknowledge";
 
-export function withAckText({ message, ackUrl }: Pick<AlertEvent, "message" | "ackUrl">): string {
+export function withAckText({
+  message,
+  ackUrl,
+}: Pick<OutgoingEvent, "message" | "ackUrl">): string {
   return ackUrl === undefined ? message : `${message}\n${ackUrl}`;
 }

@@ -1,7 +1,7 @@
 /** The parts of an email: the HTML body and, with the default details, the event as JSON. */
 
 import { isFromPrometheus } from "#alert/alert-view.ts";
-import type { AlertEvent } from "#alert/event.ts";
+import type { OutgoingEvent } from "#alert/event.ts";
 import { levelName } from "#alert/level.ts";
 import { formatTime } from "#lib/time.ts";
 
@@ -17,17 +17,17 @@ export interface MailBody {
  * Custom details are the body, unchanged. The default details become a table for people, and a
  * JSON part for ticket systems.
  */
-export function mailBody(event: AlertEvent): MailBody {
+export function mailBody(event: OutgoingEvent): MailBody {
   const { details } = event;
   if (!details.startsWith(DEFAULT_START)) return { html: details };
   return { html: tableOf(event), json: unescapeHtml(details) };
 }
 
 /** True if the details come from a script's own template. Built-in alerts repeat their message. */
-export function hasOwnDetails(event: AlertEvent): boolean {
-  const { details, message, parts, taskName, topic } = event;
-  if (parts !== undefined)
-    return parts.length === 1 && parts.some((one) => hasOwnDetails(one.event));
+export function hasOwnDetails(event: OutgoingEvent): boolean {
+  const { details, message, taskName, topic } = event;
+  if (event.kind === "digest")
+    return event.parts.length === 1 && event.parts.some((one) => hasOwnDetails(one.event));
   if (taskName === "" || details === "" || isFromPrometheus(topic, event)) return false;
   return !details.startsWith(DEFAULT_START) && unescapeHtml(details) !== `<p>${message}</p>`;
 }
@@ -46,7 +46,7 @@ export function unescapeHtml(html: string): string {
   return html.replace(/&#?\w+;/g, (entity) => ENTITIES[entity] ?? entity);
 }
 
-function tableOf(event: AlertEvent): string {
+function tableOf(event: OutgoingEvent): string {
   const { fields, level, message, tags, time } = event;
   const rows = [
     ["Level", levelName(level)],

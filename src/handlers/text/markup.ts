@@ -7,7 +7,8 @@
  */
 
 import { isFromPrometheus } from "#alert/alert-view.ts";
-import type { AlertEvent } from "#alert/event.ts";
+import type { OutgoingEvent } from "#alert/event.ts";
+import { eventsIn } from "#alert/event-kinds.ts";
 import type { Delivery } from "#alert/handler.ts";
 import { MENTIONS_MAX } from "../limits.ts";
 
@@ -39,7 +40,7 @@ export const TELEGRAM_MARKDOWN = backslashEscaped(/[_*`[]/);
 export const TELEGRAM_MARKDOWN_2 = backslashEscaped(/[\\_*[\]()~`>#+\-=|{}.!]/);
 
 /** Escapes every occurrence of the event's values in `text`. */
-export function escapeValues(text: string, event: AlertEvent, markup: Markup): string {
+export function escapeValues(text: string, event: OutgoingEvent, markup: Markup): string {
   const values = valuesOf(event).filter((value) => markup.special.test(value));
   const found = [...new Set(values)].filter((value) => text.includes(value));
   if (found.length === 0) return text;
@@ -59,7 +60,7 @@ export function mentionsOf(delivery: Delivery, mention: RegExp): readonly string
   const members = (news.length > 0 ? news : alerts).map((one) => one.event);
   // The message of a route's group is not a script's, and quotes its labels.
   const events = [
-    ...(event.groupNotification === undefined ? [event] : []),
+    ...(event.kind === "route-group" ? [] : [event]),
     ...members.filter((one) => one.taskName !== "" && !isFromPrometheus(one.topic, one)),
   ];
   const found = new Set(events.flatMap((one) => mentionsIn(one.message, one, mention)));
@@ -72,14 +73,15 @@ export function withMentions(mentions: readonly string[], text: string): string 
 }
 
 /** Mentions inside data values are ignored. */
-function mentionsIn(text: string, event: AlertEvent, mention: RegExp): readonly string[] {
+function mentionsIn(text: string, event: OutgoingEvent, mention: RegExp): readonly string[] {
   if (text.search(mention) < 0) return [];
   const own = escapeValues(text, event, { special: /[@<!]/, escape: () => " " });
   return [...new Set(own.match(mention) ?? [])];
 }
 
-function valuesOf({ name, taskName, tags, fields, parts = [] }: AlertEvent): readonly string[] {
+function valuesOf(event: OutgoingEvent): readonly string[] {
+  const { name, taskName, tags, fields } = event;
   const texts = Object.values(fields).filter((value) => typeof value === "string");
-  const named = parts.flatMap(({ event }) => valuesOf(event));
+  const named = event.kind === "digest" ? eventsIn(event).flatMap(valuesOf) : [];
   return [name, taskName, ...Object.keys(tags), ...Object.values(tags), ...texts, ...named];
 }

@@ -1,7 +1,7 @@
 /** The daily summary of critical alerts that have reached nobody, and of rules that stay disabled. */
 
 import { ruleOf } from "#alert/alert-view.ts";
-import { type AlertEvent, eventOf, firingSince, startOf } from "#alert/event.ts";
+import { eventOf, firingSince, type RaisedEvent, startOf } from "#alert/event.ts";
 import { SUMMARY } from "#alert/health-alerts.ts";
 import { CRITICAL, WARNING } from "#alert/level.ts";
 import { isInlineTopicId } from "#alert/topic-table.ts";
@@ -68,10 +68,10 @@ export class UnreachedCheck {
   }
 
   /** Returns the critical alerts that began before this time, and that no receiver has got. */
-  async #unsent(reach: Reach, beforeMs: number, slice: TimeSlice): Promise<readonly AlertEvent[]> {
+  async #unsent(reach: Reach, beforeMs: number, slice: TimeSlice): Promise<readonly RaisedEvent[]> {
     const { alerts, hasUnknownHandlers, topics } = this.#deps;
     const reached = new Set<string>();
-    const unsent: AlertEvent[] = [];
+    const unsent: RaisedEvent[] = [];
     for (const topic of topics()) {
       await slice.each(alerts.events(topic, CRITICAL) ?? [], (state) => {
         // The copy in the script's named topic stands for both.
@@ -91,7 +91,7 @@ export class UnreachedCheck {
 
   async #readTasks(reach: Reach, beforeMs: number, slice: TimeSlice) {
     const disabled: string[] = [];
-    const unpublished: AlertEvent[] = [];
+    const unpublished: RaisedEvent[] = [];
     let left = DISABLED_MAX;
     for (const tasks of this.#deps.tasks()) {
       await slice.each(tasks, (task) => {
@@ -109,7 +109,7 @@ export class UnreachedCheck {
   }
 
   /** An alert that `.inhibit()` suppresses from its start never reaches a topic. */
-  #unpublished(task: StoredTask, beforeMs: number): readonly AlertEvent[] {
+  #unpublished(task: StoredTask, beforeMs: number): readonly RaisedEvent[] {
     const { alerts, rules, targetsOf } = this.#deps;
     const series = rules
       .query({ tasks: [task.id], examples: SERIES_MAX })
@@ -128,7 +128,7 @@ export class UnreachedCheck {
     });
   }
 
-  #sample({ id: task }: StoredTask, { category, levels, tags, topic }: AlertTarget): AlertEvent {
+  #sample({ id: task }: StoredTask, { category, levels, tags, topic }: AlertTarget): RaisedEvent {
     const state = { id: "", message: "", details: "", duration: 0, time: this.#deps.clock.now() };
     return eventOf(topic, { ...state, category, level: levels.at(-1) ?? CRITICAL, tags, task });
   }

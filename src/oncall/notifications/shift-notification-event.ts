@@ -3,7 +3,7 @@
  * are never listed as firing.
  */
 
-import type { AlertEvent } from "#alert/event.ts";
+import type { RaisedEvent } from "#alert/event.ts";
 import { escapeHtml } from "#template/html/escapes.ts";
 
 /** The colon prevents a collision with user-defined topics. */
@@ -37,8 +37,8 @@ export const ONCALL_PAGE = "the on-call page";
 
 /** The optional tag `until` is the RFC 3339 time at which the notification expires. */
 export function shiftNotificationEvent(
-  about: Pick<AlertEvent, "id" | "time" | "level" | "message" | "tags">,
-): AlertEvent {
+  about: Pick<RaisedEvent, "id" | "time" | "level" | "message" | "tags">,
+): RaisedEvent {
   return {
     ...about,
     topic: PEOPLE_TOPIC,
@@ -52,5 +52,6 @@ export function shiftNotificationEvent(
     recoverable: true,
     series: null,
     hops: 0,
+    kind: "raised",
   };
 }

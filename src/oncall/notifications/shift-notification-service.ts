@@ -5,7 +5,7 @@
  * that only one member sends it, as for alerts. A late notification is still sent until it expires.
  */
 
-import type { AlertEvent } from "#alert/event.ts";
+import type { RaisedEvent } from "#alert/event.ts";
 import { INFO, WARNING } from "#alert/level.ts";
 import { type Cancel, type Clock, everyAligned } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
@@ -39,7 +39,7 @@ export interface ShiftNotificationSender {
    * Sends an event through the person's first contact method, deduplicated across owners. Returns
    * false if it must be retried later.
    */
-  send(person: string, event: AlertEvent): boolean;
+  send(person: string, event: RaisedEvent): boolean;
 }
 
 export interface ShiftNotificationDeps {
@@ -126,7 +126,7 @@ export class ShiftNotificationService {
   }
 }
 
-function eventOf(notification: ShiftNotification): AlertEvent {
+function eventOf(notification: ShiftNotification): RaisedEvent {
   const { id, rota, who, at, until, message } = notification;
   const level = notification.isUrgent === true ? WARNING : INFO;
   const tags = { rota, person: who, until: formatTime(until, 0) };

@@ -3,7 +3,7 @@
  * show up before a real alert.
  */
 
-import type { AlertEvent } from "#alert/event.ts";
+import type { RaisedEvent } from "#alert/event.ts";
 import { CRITICAL } from "#alert/level.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { PersonDefinition } from "../person.ts";
@@ -27,7 +27,7 @@ export interface TestNotifierDeps {
    * Sends an event through a contact method, by 0-based index, with a timeout. Resolves with the
    * error, or "".
    */
-  send(person: string, way: number, event: AlertEvent): Promise<string>;
+  send(person: string, way: number, event: RaisedEvent): Promise<string>;
 }
 
 export class TestNotifier {

@@ -7,7 +7,8 @@
 
 import { Type } from "@sinclair/typebox";
 import { EscalatingSchema } from "#alert/escalating.ts";
-import { type AlertEvent, decodeEvent, encodeEvent } from "#alert/event.ts";
+import type { OwnedEvent, SingleEvent } from "#alert/event.ts";
+import { decodeEvent, encodeEvent } from "#alert/event-codec.ts";
 import { ExpirySchema, LevelSchema, Tags } from "#alert/schemas.ts";
 import { StoredDefinitionSchema } from "#alert/stored-definition.ts";
 import { MemberSchema, Uuid } from "#cluster/rpc/wire-member.ts";
@@ -61,43 +62,50 @@ export function encodeSendQueueId({ topic, id, handler }: SendQueueId) {
   return [topic, id, handler];
 }
 
-export function encodeAlert(event: AlertEvent): Wire<typeof EventSchema> {
+export function encodeAlert(event: SingleEvent): Wire<typeof EventSchema> {
   return encodeEvent(event) as Wire<typeof EventSchema>;
 }
 
 /** Unknown properties are preserved, so that a member can forward a later release's events. */
-export const EventSchema = convert(
-  openObject({
-    topic: Text,
-    id: Text,
-    message: Text,
-    details: Text,
-    level: LevelSchema,
-    name: Text,
-    taskName: Text,
-    category: Text,
-    group: Text,
-    tags: Tags,
-    fields: AnyObject,
-    recoverable: Type.Boolean(),
-    hops: Integer,
-    raisedAt: Type.Optional(Count),
-    raisedBy: Type.Optional(Uuid),
-    previous: Type.Optional(Type.Object({ time: Type.Object(time), level: LevelSchema })),
-    owedTo: Type.Optional(Text),
-    expiry: Type.Optional(ExpirySchema),
-    escalating: Type.Optional(EscalatingSchema),
-    resend: Type.Optional(
-      Type.Object({
-        time: Type.Object(time),
-        unsureAfter: Type.Optional(Type.Object(time)),
-        former: Type.Optional(StoredDefinitionSchema),
-        ignoresMatch: Type.Optional(Type.Literal(true)),
-      }),
-    ),
-  }),
-  (encoded) => withAttempt(decodeEvent(encoded)),
-);
+const EncodedEventSchema = openObject({
+  topic: Text,
+  id: Text,
+  message: Text,
+  details: Text,
+  level: LevelSchema,
+  name: Text,
+  taskName: Text,
+  category: Text,
+  group: Text,
+  tags: Tags,
+  fields: AnyObject,
+  recoverable: Type.Boolean(),
+  hops: Integer,
+  raisedAt: Type.Optional(Count),
+  raisedBy: Type.Optional(Uuid),
+  previous: Type.Optional(Type.Object({ time: Type.Object(time), level: LevelSchema })),
+  owedTo: Type.Optional(Text),
+  expiry: Type.Optional(ExpirySchema),
+  escalating: Type.Optional(EscalatingSchema),
+  resend: Type.Optional(
+    Type.Object({
+      time: Type.Object(time),
+      unsureAfter: Type.Optional(Type.Object(time)),
+      former: Type.Optional(StoredDefinitionSchema),
+      ignoresMatch: Type.Optional(Type.Literal(true)),
+    }),
+  ),
+});
+
+/** The schema of a message or table to which only these kinds are written. It checks no kind. */
+export function eventSchema<Kinds extends SingleEvent>() {
+  return convert(EncodedEventSchema, (encoded) => {
+    const event = decodeEvent(encoded);
+    return (event.kind === "late" ? withAttempt(event) : event) as Kinds;
+  });
+}
+
+export const EventSchema = eventSchema<OwnedEvent>();
 
 export function encodePeerMessage(message: PeerMessage): Wire<typeof PeerMessageSchema> {
   switch (message.kind) {

@@ -7,7 +7,7 @@
  * size of a move is derived from the handler's ID, so that handlers do not collide.
  */
 
-import type { AlertEvent, Attempt } from "#alert/event.ts";
+import type { AlertEvent, Attempt, LateEvent } from "#alert/event.ts";
 import { digestOf } from "#cluster/placement/ranking.ts";
 import type { Time } from "#lib/time.ts";
 
@@ -45,8 +45,8 @@ export function timeBeforeAttempt(time: Time, handler: string): Time {
 }
 
 /** Names the attempt in a late event that was decoded. */
-export function withAttempt(event: AlertEvent): AlertEvent {
-  const attempt = event.resendTo === undefined ? undefined : attemptAt(event, event.resendTo);
+export function withAttempt(event: LateEvent): LateEvent {
+  const attempt = attemptAt(event, event.resendTo);
   return attempt === undefined ? event : { ...event, attempt };
 }
 

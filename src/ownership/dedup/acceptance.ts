@@ -107,8 +107,8 @@ export class Acceptance {
   /** Delays an event briefly if the one just before it may still be on its way from another member. */
   #awaitPredecessor(pending: PendingEvent): void {
     const { counts, delayMs, events, now, recent } = this.#deps;
-    const { id, previous, resendTo, time, topic } = pending.event;
-    if (previous === undefined || resendTo !== undefined) return;
+    const { id, kind, previous, time, topic } = pending.event;
+    if (previous === undefined || kind === "late") return;
     if (time.ms - previous.time.ms > delayMs) return;
     const key = eventKey({ topic, id, ...previous });
     if (events.has(key) || recent.has(key)) return;

@@ -7,7 +7,13 @@
  * event that a peer sends here is accepted even if this member does not consider itself an owner.
  */
 
-import { type AlertEvent, eventKey } from "#alert/event.ts";
+import {
+  eventKey,
+  type LateEvent,
+  type OriginalEvent,
+  type OwnedEvent,
+  type ResendRequest,
+} from "#alert/event.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import { compareTime, type Time } from "#lib/time.ts";
 import type { Deps } from "../components.ts";
@@ -51,7 +57,7 @@ export class Deduplicator {
   }
 
   /** Makes an event that was raised on this member pending. Returns `undefined` for a duplicate. */
-  add(event: AlertEvent, scope: "cluster" | "local"): PendingEvent | undefined {
+  add(event: OwnedEvent, scope: "cluster" | "local"): PendingEvent | undefined {
     const { counts, events, journal, disputes, recent, self, startupEvents } = this.#deps;
     const { isDivided = false } = event;
     const alone = this.#deps.isAlone() && !isDivided;
@@ -60,7 +66,7 @@ export class Deduplicator {
     const solo = local || alone;
     const isReported = isArbitrated(event, solo);
     // The original of a late event has already been recorded.
-    if (inline && event.resendTo === undefined) this.#deps.ports.record(event);
+    if (inline && event.kind !== "late") this.#deps.ports.record(event);
     const key = this.#key(event, solo);
     const known = events.get(key);
     const isSettled = known === undefined && recent.isSettled(key, event, self, undefined);
@@ -87,7 +93,7 @@ export class Deduplicator {
     const { persistence, self } = this.#deps;
     const { event, solo } = pending;
     if (pending.role === "watcher") persistence.watch(pending);
-    if (event.resendTo !== undefined && !solo && this.#deps.isLeaving()) {
+    if (event.kind === "late" && !solo && this.#deps.isLeaving()) {
       // An owner that gets the event before the news of the departure would wait for this member.
       const handlers = [event.resendTo];
       this.#deps.outbox.messageOwners(pending, { kind: "pass", event, handlers, failed: [self] });
@@ -97,7 +103,7 @@ export class Deduplicator {
   /**
    * Publishes a deferred event for one handler, unless another owner has sent it in the meantime.
    */
-  sendDeferred(event: AlertEvent, handler: string): void {
+  sendDeferred(event: OriginalEvent, handler: string): void {
     const { completions } = this.#deps;
     const last = completions.last(event.topic, event.id, handler);
     const stamp = stampOf(beforeLate(event, handler));
@@ -111,7 +117,7 @@ export class Deduplicator {
    * Makes a handler send an alert again, with a key later than both `since` and its last
    * completion.
    */
-  resend(event: AlertEvent, handler: string, since: Time): void {
+  resend(event: ResendRequest, handler: string, since: Time): void {
     const { dataTime = event.time } = event;
     const last = this.#deps.completions.last(event.topic, event.id, handler)?.stamp;
     const isDone = ({ ms, ns }: Time): boolean =>
@@ -125,7 +131,7 @@ export class Deduplicator {
     this.#publishLate((isSent ? repeatedEvent : lateEvent)(placed, handler), handler);
   }
 
-  #publishLate(late: AlertEvent, handler: string): void {
+  #publishLate(late: LateEvent, handler: string): void {
     const { ports, recent, stages } = this.#deps;
     const key = eventKey(late);
     if (recent.has(key)) {
@@ -137,13 +143,13 @@ export class Deduplicator {
   /** Handles an event from a peer. For `before`, see `Batch`. */
   receive(
     from: MemberId,
-    event: AlertEvent,
+    event: OwnedEvent,
     before: Before,
     { only, passed = false }: Arrival = {},
   ): void {
     const { events, recent, stages } = this.#deps;
     const key = eventKey(event);
-    if (event.resendTo === undefined) this.#deps.startupEvents.raisedByPeer(event);
+    if (event.kind !== "late") this.#deps.startupEvents.raisedByPeer(event);
     if (recent.isSettled(key, event, from, before)) {
       this.#answerSettled(key, from, event, before);
       return;
@@ -189,7 +195,7 @@ export class Deduplicator {
   }
 
   /** True if other members may raise the events of this inline topic too. */
-  #mayBeShared({ topic, isDivided = false }: AlertEvent): boolean {
+  #mayBeShared({ topic, isDivided = false }: OwnedEvent): boolean {
     const { dispatch, inlineMembers } = this.#deps;
     if (isDivided) return inlineMembers.isOpen(topic);
     if (this.#deps.isAlone()) return false;
@@ -199,7 +205,7 @@ export class Deduplicator {
   }
 
   /** A solo event cannot be a duplicate, so a counter is enough as its key. */
-  #key(event: AlertEvent, solo: boolean): string {
+  #key(event: OwnedEvent, solo: boolean): string {
     return solo ? `#${++this.#solo}` : eventKey(event);
   }
 
@@ -209,7 +215,7 @@ export class Deduplicator {
     if (!pending.solo) this.#deps.forwardSuppression.raised(pending);
   }
 
-  #answerSettled(key: string, from: MemberId, event: AlertEvent, before: Before): void {
+  #answerSettled(key: string, from: MemberId, event: OwnedEvent, before: Before): void {
     const { counts, disputes, outbox, recent } = this.#deps;
     const sent = recent.sentBy(key);
     counts.add("duplicate_settled");
@@ -219,7 +225,7 @@ export class Deduplicator {
     outbox.updateStandIns(event, sent);
   }
 
-  #receiveKnown(known: PendingEvent, from: MemberId, event: AlertEvent, before: Before): void {
+  #receiveKnown(known: PendingEvent, from: MemberId, event: OwnedEvent, before: Before): void {
     const { acceptance, counts, disputes } = this.#deps;
     counts.add("duplicate_pending");
     this.#markSource(known, from, before);
@@ -257,7 +263,7 @@ export class Deduplicator {
     return inlineMembers.isOpen(topic) && (passed || inlineMembers.isInGroup(topic, from));
   }
 
-  #refuseInline(from: MemberId, event: AlertEvent): void {
+  #refuseInline(from: MemberId, event: OwnedEvent): void {
     const { counts, outbox, self } = this.#deps;
     counts.add("inline_passed");
     outbox.sendMessage(from, { kind: "pass", event, handlers: null, failed: [self] });

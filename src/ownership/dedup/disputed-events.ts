@@ -7,7 +7,7 @@
  * its turn.
  */
 
-import type { AlertEvent } from "#alert/event.ts";
+import type { OwnedEvent } from "#alert/event.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import type { Deps } from "../components.ts";
 import type { StageResult } from "../event-stages.ts";
@@ -59,7 +59,7 @@ export class DisputedEvents {
    * Reports that this member has raised an already known event. Returns its previous event for the
    * alert.
    */
-  reportKnown(event: AlertEvent): Before {
+  reportKnown(event: OwnedEvent): Before {
     const { self } = this.#deps;
     const before = this.#arbiter.lastOf(event.topic, event.id, self) ?? "first";
     this.note(self, event, before);
@@ -67,7 +67,7 @@ export class DisputedEvents {
   }
 
   /** True if the alert's producers are known to disagree. */
-  isDisputed({ topic, id }: AlertEvent): boolean {
+  isDisputed({ topic, id }: OwnedEvent): boolean {
     return this.#arbiter.isDisputed(topic, id);
   }
 

@@ -15,7 +15,7 @@
  * would hide all later events. `out-of-order-events.ts` handles clocks that are behind.
  */
 
-import type { AlertEvent, EventState } from "#alert/event.ts";
+import type { AlertEvent, EventState, OwnedEvent, RaisedEvent } from "#alert/event.ts";
 import { isLater } from "#alert/incident.ts";
 import type { EventPosition } from "#alert/ports.ts";
 import { compareTime, type Time } from "#lib/time.ts";
@@ -28,13 +28,13 @@ import {
 } from "../limits.ts";
 import { compareStamps, stampOf } from "../stamp.ts";
 
-type Raised = Pick<AlertEvent, "time" | "level" | "dataTime" | "tags">;
+type Raised = Pick<RaisedEvent, "time" | "level" | "dataTime" | "tags">;
 
 export interface EventSequencerDeps {
   /** True if all members use the 1 ms gap. Older releases do not, and all members must agree. */
   leavesGap(): boolean;
   /** Returns the topic's state for the event's alert. */
-  stateOf(event: AlertEvent): EventState | undefined;
+  stateOf(event: OwnedEvent): EventState | undefined;
   now(): Time;
 }
 
@@ -56,7 +56,7 @@ export class EventSequencer {
    * Returns the event with a timestamp after its predecessor's, and with that predecessor as
    * `previous`.
    */
-  placed(event: AlertEvent): AlertEvent {
+  placed(event: RaisedEvent): RaisedEvent {
     // Every owner republishes events in its own arrival order, so they must not be reordered.
     if (event.hops > 0) return event.previous ? { ...event, previous: undefined } : event;
     const key = keyOf(event);
@@ -84,16 +84,16 @@ export class EventSequencer {
   }
 
   /** True if this member has raised an event of the alert. */
-  knows(event: AlertEvent): boolean {
+  knows(event: RaisedEvent): boolean {
     return this.#last.has(keyOf(event));
   }
 
-  stateOf(event: AlertEvent): EventState | undefined {
+  stateOf(event: OwnedEvent): EventState | undefined {
     return this.#deps.stateOf(event);
   }
 
   /** Orders the alert's next events after the topic's state, although this event is older. */
-  goOn(event: AlertEvent, state: EventState): void {
+  goOn(event: RaisedEvent, state: EventState): void {
     this.#last.set(keyOf(event), [lastOf(event, state)]);
   }
 
@@ -101,7 +101,7 @@ export class EventSequencer {
    * The variant for a standalone member. The predecessor is the topic's state, which needs no extra
    * memory and survives a restart. A repeated point counts as a new event.
    */
-  placedAlone(event: AlertEvent): AlertEvent {
+  placedAlone(event: RaisedEvent): RaisedEvent {
     // Drop the cached predecessor, which would be outdated when other members join.
     if (this.#last.size > 0) this.forget(keyOf(event));
     const last = this.#deps.stateOf(event);
@@ -114,7 +114,7 @@ export class EventSequencer {
   /**
    * Returns the stored state as the predecessor, if it would wrongly make the new event look old.
    */
-  #found(event: AlertEvent): Raised[] {
+  #found(event: RaisedEvent): Raised[] {
     const state = event.isDivided === true ? undefined : this.#deps.stateOf(event);
     if (state === undefined) return [];
     const { time } = state;
@@ -131,7 +131,7 @@ export function placedAfterState<E extends Raised>(event: E, state: EventState):
 }
 
 /** Converts the topic's state to the event's predecessor. */
-function lastOf(event: AlertEvent, { time, level, tags = event.tags }: EventState): Raised {
+function lastOf(event: RaisedEvent, { time, level, tags = event.tags }: EventState): Raised {
   // Another member has already raised the event, or the level has not changed.
   const isSame = level === event.level;
   return isSame ? { time, level, tags: event.tags, dataTime: event.time } : { time, level, tags };
@@ -139,7 +139,7 @@ function lastOf(event: AlertEvent, { time, level, tags = event.tags }: EventStat
 
 /** The topic's state is newer than this member's last event if it has missed points. */
 function newestBefore(
-  { time }: AlertEvent,
+  { time }: RaisedEvent,
   ...known: readonly (EventPosition | undefined)[]
 ): EventPosition | undefined {
   let newest: EventPosition | undefined;
@@ -149,11 +149,11 @@ function newestBefore(
   return newest && { time: newest.time, level: newest.level };
 }
 
-export function keyOf({ topic, id }: Pick<AlertEvent, "topic" | "id">): string {
+export function keyOf({ topic, id }: Pick<RaisedEvent, "topic" | "id">): string {
   return `${topic}\u0000${id}`;
 }
 
-function placedAfter(before: Raised[], event: AlertEvent, leavesGap: () => boolean): AlertEvent {
+function placedAfter(before: Raised[], event: RaisedEvent, leavesGap: () => boolean): RaisedEvent {
   const last = before.at(-1);
   const { time, level, tags } = event;
   if (last === undefined || compareTime(time.ms, time.ns, last.time.ms, last.time.ns) > 0) {
@@ -178,7 +178,7 @@ function placedAfter(before: Raised[], event: AlertEvent, leavesGap: () => boole
 }
 
 /** True if the event comes from the same point, written twice or seen in two windows. */
-function isRepeat({ time, level, dataTime = time }: Raised, event: AlertEvent): boolean {
+function isRepeat({ time, level, dataTime = time }: Raised, event: RaisedEvent): boolean {
   const { ms, ns } = event.time;
   return level === event.level && compareTime(dataTime.ms, dataTime.ns, ms, ns) === 0;
 }

@@ -7,7 +7,7 @@
  * and the topic still has a different level.
  */
 
-import { type AlertEvent, dataTimeOf, type EventState } from "#alert/event.ts";
+import { dataTimeOf, type EventState, type RaisedEvent } from "#alert/event.ts";
 import { isLater } from "#alert/incident.ts";
 import { levelName } from "#alert/level.ts";
 import type { Log } from "#lib/log.ts";
@@ -21,15 +21,15 @@ export interface OutOfOrderEventsDeps {
   readonly order: Pick<EventSequencer, "forget" | "goOn" | "knows" | "stateOf">;
   self(): string;
   /** True if another member has raised the same event, and it is not settled yet. */
-  isPending(event: AlertEvent): boolean;
+  isPending(event: RaisedEvent): boolean;
   after(ms: number, run: () => void): void;
-  publish(event: AlertEvent, scope: Scope): void;
+  publish(event: RaisedEvent, scope: Scope): void;
 }
 
 type Scope = "cluster" | "local";
 
 interface Doubtful {
-  readonly event: AlertEvent;
+  readonly event: RaisedEvent;
   readonly scope: Scope;
   /** The time of the topic's state when the event was raised. */
   readonly stateTime: Time;
@@ -49,7 +49,7 @@ export class OutOfOrderEvents {
    * before the event, this member cannot tell whether it is a change. Any other old event passes,
    * but is also kept, because the owners may ignore it.
    */
-  admit(event: AlertEvent, scope: Scope): StageResult {
+  admit(event: RaisedEvent, scope: Scope): StageResult {
     const { after, order } = this.#deps;
     const key = keyOf(event);
     const isKnown = this.#events.has(key);
@@ -110,6 +110,6 @@ export class OutOfOrderEvents {
   }
 }
 
-function isBefore({ time: a }: AlertEvent, { time: b }: EventState): boolean {
+function isBefore({ time: a }: RaisedEvent, { time: b }: EventState): boolean {
   return compareTime(a.ms, a.ns, b.ms, b.ns) < 0;
 }

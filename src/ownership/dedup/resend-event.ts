@@ -5,32 +5,39 @@
  * owners. It gets a slightly later timestamp. The notification still shows the original time.
  */
 
-import { type AlertEvent, type Attempt, dataTimeOf } from "#alert/event.ts";
+import {
+  type Attempt,
+  dataTimeOf,
+  type LateEvent,
+  type OriginalEvent,
+  type OwnedEvent,
+} from "#alert/event.ts";
+import { asLate } from "#alert/event-kinds.ts";
 import { attemptAt, timeBeforeAttempt, timeOfAttempt, withAttempt } from "../calls/attempt-time.ts";
 import { compareStamps, type Stamp } from "../stamp.ts";
 
 /** Returns the late event for the next attempt of a deferred event, or of a repeat that failed. */
-export function lateEvent(event: AlertEvent, handler: string): AlertEvent {
+export function lateEvent(event: OriginalEvent, handler: string): LateEvent {
   const last = attemptAt(event, handler);
   const number = (last?.number ?? 0) + 1;
   return attempted(event, handler, last, { kind: last?.kind ?? "deferred", number });
 }
 
 /** Returns the late event that repeats an event that the handler has already sent. */
-export function repeatedEvent(event: AlertEvent, handler: string): AlertEvent {
+export function repeatedEvent(event: OriginalEvent, handler: string): LateEvent {
   const last = attemptAt(event, handler);
   return attempted(event, handler, last, { kind: "repeat", number: (last?.number ?? 0) + 1 });
 }
 
 function attempted(
-  { attempt: _, ...event }: AlertEvent,
+  event: OriginalEvent,
   handler: string,
   last: Attempt | undefined,
   next: Attempt,
-): AlertEvent {
+): LateEvent {
   const time = timeOfAttempt(event.time, handler, last, next);
   // The attempt is named as the other owners will decode it, so that all of them treat it alike.
-  return withAttempt({ ...event, time, dataTime: dataTimeOf(event), resendTo: handler });
+  return withAttempt(asLate({ ...event, time, dataTime: dataTimeOf(event) }, handler));
 }
 
 /**
@@ -38,8 +45,8 @@ function attempted(
  * completion.
  */
 export function wasSentBefore({ event, stamp }: Late, last: Stamp): boolean {
+  if (event.kind !== "late") return false;
   const { attempt, resendTo } = event;
-  if (resendTo === undefined) return false;
   // Two owners can give escalation steps of different levels the same timestamp.
   if (last.ms === stamp.ms && last.ns === stamp.ns) return last.level >= stamp.level;
   const original =
@@ -48,12 +55,12 @@ export function wasSentBefore({ event, stamp }: Late, last: Stamp): boolean {
 }
 
 /** Returns a deferred event with the timestamp that the other owners know, before any attempt. */
-export function beforeLate(event: AlertEvent, handler: string): AlertEvent {
+export function beforeLate(event: OriginalEvent, handler: string): OriginalEvent {
   const isDeferred = attemptAt(event, handler)?.kind === "deferred";
   return isDeferred ? { ...event, time: dataTimeOf(event) } : event;
 }
 
 interface Late {
-  readonly event: Pick<AlertEvent, "attempt" | "resendTo" | "time" | "dataTime">;
+  readonly event: OwnedEvent;
   readonly stamp: Stamp;
 }

@@ -6,7 +6,7 @@
  * event therefore waits until another member has raised it or a newer one, or for a short time.
  */
 
-import type { AlertEvent } from "#alert/event.ts";
+import type { OwnedEvent } from "#alert/event.ts";
 import type { Deps } from "../components.ts";
 import type { StageResult } from "../event-stages.ts";
 import { STARTUP_WINDOW_MS } from "../limits.ts";
@@ -52,7 +52,7 @@ export class StartupEvents {
   }
 
   /** Releases the alert's events up to one that another member has raised. */
-  raisedByPeer(event: AlertEvent): void {
+  raisedByPeer(event: OwnedEvent): void {
     const events = this.#delayed.size === 0 ? undefined : this.#delayed.get(keyOf(event));
     if (events === undefined) return;
     const newer = events.findIndex(({ stamp }) => compareStamps(stamp, stampOf(event)) > 0);

@@ -374,7 +374,7 @@ export class Dispatch {
   #completeReplaced({ handler, pending: { event, solo } }: PendingSend): void {
     const { completions, persistence, ports, self } = this.#deps;
     // A removed member defers everything, while the cluster that it may rejoin still sends it.
-    if (solo || this.#deps.isAlone() || event.resendTo !== undefined) return;
+    if (solo || this.#deps.isAlone() || event.kind === "late") return;
     const entry = ports.entryIfReplacing(event, handler);
     if (entry === undefined) return;
     const { topic, id, time } = event;

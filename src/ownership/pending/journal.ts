@@ -9,7 +9,7 @@
  * that was not deleted would repeat one.
  */
 
-import type { AlertEvent } from "#alert/event.ts";
+import type { OwnedEvent } from "#alert/event.ts";
 import { type Level, OK } from "#alert/level.ts";
 import { ROWS_COLLECTED_MAX } from "../limits.ts";
 import type { PendingAlert } from "../ports.ts";
@@ -38,7 +38,7 @@ interface Commit {
 
 export class Journal {
   readonly #boot: string;
-  readonly #levelBefore: (event: AlertEvent) => Level;
+  readonly #levelBefore: (event: OwnedEvent) => Level;
   #rows = 0;
   #writes = new Map<string, StoredWrite>();
   /** True if `#writes` must be committed now. Deletions alone can wait for `releaseRemovals`. */
@@ -63,7 +63,7 @@ export class Journal {
   readonly #unsafe = new Map<number, number>();
 
   /** `levelBefore`: see `CorePorts`. */
-  constructor(boot: string, levelBefore: (event: AlertEvent) => Level = () => OK) {
+  constructor(boot: string, levelBefore: (event: OwnedEvent) => Level = () => OK) {
     this.#boot = boot;
     this.#levelBefore = levelBefore;
   }

@@ -6,7 +6,7 @@
  * the pending sends of one topic, alert and handler, and only its first send can start.
  */
 
-import type { AlertEvent } from "#alert/event.ts";
+import type { OwnedEvent } from "#alert/event.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import type { HeapTimer } from "#lib/timer-heap.ts";
 import type { ProducerReport } from "../dedup/producer-arbiter.ts";
@@ -16,7 +16,7 @@ import { Copies } from "./replica-set.ts";
 
 export interface PendingEvent {
   readonly key: string;
-  readonly event: AlertEvent;
+  readonly event: OwnedEvent;
   readonly stamp: Stamp;
   /**
    * True if only this member may send the event, because its topic is local or there was no other

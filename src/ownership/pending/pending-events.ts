@@ -5,7 +5,7 @@
  * duplicates, and informs the members that keep a copy.
  */
 
-import { type AlertEvent, eventKey } from "#alert/event.ts";
+import { eventKey, type OwnedEvent } from "#alert/event.ts";
 import type { Deps } from "../components.ts";
 import type { Reason } from "../counters.ts";
 import { PENDING_EVENTS_MAX } from "../limits.ts";
@@ -66,7 +66,7 @@ export class PendingEvents {
   }
 
   /** Adds an event. If the table is full, the oldest event is dropped. */
-  hold(key: string, event: AlertEvent, how: PendingOrigin): PendingEvent {
+  hold(key: string, event: OwnedEvent, how: PendingOrigin): PendingEvent {
     const { solo, local, inline, producer } = how;
     const pendingEvent = newPendingEvent({
       key,
@@ -116,10 +116,10 @@ export class PendingEvents {
   settle(pendingEvent: PendingEvent, reason: Reason | undefined): void {
     const { counts, journal, disputes } = this.#deps;
     if (reason !== undefined) counts.add(reason);
-    const { resendTo } = pendingEvent.event;
+    const { event } = pendingEvent;
     // The owners keep a deferred event themselves, so a watcher need not.
-    if (resendTo !== undefined && pendingEvent.role === "watcher") {
-      this.#deps.ports.ended(pendingEvent.event, resendTo, "handed over");
+    if (event.kind === "late" && pendingEvent.role === "watcher") {
+      this.#deps.ports.ended(event, event.resendTo, "handed over");
     }
     disputes.release(pendingEvent);
     if (!pendingEvent.solo && !pendingEvent.settled) this.chains.remove(pendingEvent);

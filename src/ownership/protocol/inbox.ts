@@ -4,7 +4,7 @@
  * Any message can arrive twice, out of order, or before its event.
  */
 
-import { type AlertEvent, eventKey } from "#alert/event.ts";
+import { eventKey, type OwnedEvent } from "#alert/event.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import type { Deps } from "../components.ts";
 import { PENDING_EVENTS_MAX } from "../limits.ts";
@@ -69,7 +69,7 @@ export class Inbox {
    * A member that is starting must not refuse an event and raise it later. The others would count it
    * as failed, and send at the same time as it does.
    */
-  #postpones(from: MemberId, { topic }: AlertEvent, apply: () => void): boolean {
+  #postpones(from: MemberId, { topic }: OwnedEvent, apply: () => void): boolean {
     const { inline, isInline } = this.#deps;
     if (inline.announcements.knowsGroupsWith(from) || !isInline(topic)) return false;
     if (this.#early.length >= PENDING_EVENTS_MAX) return false;

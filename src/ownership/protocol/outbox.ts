@@ -5,7 +5,7 @@
  * the peer is gone, and its events are sent again when it returns.
  */
 
-import type { AlertEvent } from "#alert/event.ts";
+import type { OwnedEvent } from "#alert/event.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import type { Deps } from "../components.ts";
 import { wasSentBefore } from "../dedup/resend-event.ts";
@@ -94,7 +94,7 @@ export class Outbox {
 
   /** Makes a `done` message, with the log entry if this member has one that covers the event. */
   doneMessage(
-    event: AlertEvent,
+    event: OwnedEvent,
     handler: string,
     stamp = stampOf(event),
     by = this.#deps.self,
@@ -113,7 +113,7 @@ export class Outbox {
   /**
    * Informs a member that keeps a copy that the event is settled, and which handlers have sent it.
    */
-  sendSettled(member: MemberId, event: AlertEvent, done: readonly string[]): void {
+  sendSettled(member: MemberId, event: OwnedEvent, done: readonly string[]): void {
     const { topic, id } = event;
     const stamp = stampOf(event);
     // Send the completions first, because without its own a skipped event would count as sent.
@@ -129,7 +129,7 @@ export class Outbox {
    * Sends completions to owners that were added by the last change and may not have synced yet.
    * Only the first owner does this.
    */
-  updateStandIns(event: AlertEvent, done: readonly string[]): void {
+  updateStandIns(event: OwnedEvent, done: readonly string[]): void {
     const { fullSyncMs, rankings, self } = this.#deps;
     const { acting } = rankings.of(event.topic);
     if (acting[0] !== self || this.#deps.now() - rankings.changedAt > 2 * fullSyncMs) return;

@@ -10,7 +10,7 @@
  * - `want`: the first owner lacks an event that was reported as `raised`.
  */
 
-import type { AlertEvent } from "#alert/event.ts";
+import type { OwnedEvent } from "#alert/event.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import type { LogEntry, ReceiverRate } from "../contract.ts";
 import type { Stamp } from "../stamp.ts";
@@ -44,7 +44,7 @@ export interface HoldMessage extends SendQueueId {
 
 export interface PassMessage {
   readonly kind: "pass";
-  readonly event: AlertEvent;
+  readonly event: OwnedEvent;
   /** The handlers that are passed on. `null` means all handlers of the event. */
   readonly handlers: readonly string[] | null;
   /** The members that have failed, or cannot send at all. */
@@ -88,7 +88,7 @@ export type PeerMessage =
 /** Messages are applied before events. */
 export interface Batch {
   readonly notices: readonly PeerMessage[];
-  readonly events: readonly AlertEvent[];
+  readonly events: readonly OwnedEvent[];
   /**
    * For each event, the sender's previous event of that alert, or `first` if there was none. It is
    * `undefined` for an event that the sender only forwards.

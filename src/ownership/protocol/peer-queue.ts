@@ -6,7 +6,7 @@
  * latency when idle and large batches under load. A failed batch returns to the front of the queue.
  */
 
-import type { AlertEvent } from "#alert/event.ts";
+import type { OwnedEvent } from "#alert/event.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import {
   BATCH_BYTES_MAX,
@@ -228,7 +228,7 @@ export class PeerQueue {
 }
 
 /** Estimates the encoded size, to keep batches well below the frame limit. */
-function roughBytes(event: AlertEvent): number {
+function roughBytes(event: OwnedEvent): number {
   let cells = 0;
   for (const row of event.series ?? []) {
     cells += (row.values?.length ?? 0) * (row.columns?.length ?? 1);

@@ -3,7 +3,7 @@
  * the alert's task. Above the rate limits, a notification gets no chart.
  */
 
-import { type AlertEvent, dataTimeOf } from "#alert/event.ts";
+import { dataTimeOf, type RaisedEvent } from "#alert/event.ts";
 import type { HistoryReads } from "#alert/history/ports.ts";
 import type { Chart, ChartSource } from "#alert/message/chart.ts";
 import type { BacktestBody, BacktestReport } from "#api/backtests.ts";
@@ -62,7 +62,7 @@ export class AlertCharts implements ChartSource {
     this.#deps = deps;
   }
 
-  async chartOf(all: readonly AlertEvent[], chat?: string): Promise<Chart | undefined> {
+  async chartOf(all: readonly RaisedEvent[], chat?: string): Promise<Chart | undefined> {
     const [inChat, chartsInChat] = [`alerts ${chat}`, `charts ${chat}`];
     const hasRoom = (): boolean =>
       chat === undefined ||
@@ -81,7 +81,7 @@ export class AlertCharts implements ChartSource {
   }
 
   /** Routes send an alert's state, which has no fields, and the database may lack the point yet. */
-  async #withFields(event: AlertEvent): Promise<AlertEvent> {
+  async #withFields(event: RaisedEvent): Promise<RaisedEvent> {
     if (hasFields(event)) return event;
     const { id, level, time, topic } = event;
     const range = { sinceMs: Math.min(time.ms, dataTimeOf(event).ms), untilMs: time.ms + 1 };
@@ -91,9 +91,9 @@ export class AlertCharts implements ChartSource {
   }
 
   /** The first alert of each group, for as many groups as a chart has lines. */
-  #byGroup(task: StoredTask, all: readonly AlertEvent[]): ReadonlyMap<string, AlertEvent> {
+  #byGroup(task: StoredTask, all: readonly RaisedEvent[]): ReadonlyMap<string, RaisedEvent> {
     const { language } = this.#deps;
-    const groups = new Map<string, AlertEvent>();
+    const groups = new Map<string, RaisedEvent>();
     try {
       const { nodes } = language.evaluate(task.script, language.parseVars(task.vars));
       for (const event of all.filter(({ taskName }) => taskName === task.id)) {
@@ -108,8 +108,8 @@ export class AlertCharts implements ChartSource {
   }
 
   /** Shares a backtest that has the alerts' data, or that has yet to start. */
-  #runFor(task: StoredTask, groups: ReadonlyMap<string, AlertEvent>): Run | undefined {
-    const serves = ({ series, startedMs }: Run, [key, event]: [string, AlertEvent]): boolean =>
+  #runFor(task: StoredTask, groups: ReadonlyMap<string, RaisedEvent>): Run | undefined {
+    const serves = ({ series, startedMs }: Run, [key, event]: [string, RaisedEvent]): boolean =>
       startedMs === undefined
         ? // Two series of one group would be drawn as one line.
           Bun.deepEquals(series.get(key) ?? event.tags, event.tags)

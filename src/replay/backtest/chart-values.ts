@@ -1,6 +1,6 @@
 /** Chooses what a chart shows: the value that raised each alert and its thresholds, or nothing. */
 
-import { type AlertEvent, dataTimeOf } from "#alert/event.ts";
+import { dataTimeOf, type RaisedEvent } from "#alert/event.ts";
 import { LEVEL_NAMES, type Level, levelName } from "#alert/level.ts";
 import type { Chart } from "#alert/message/chart.ts";
 import type { BacktestAlert, BacktestSeries } from "#api/backtests.ts";
@@ -18,14 +18,14 @@ export interface History {
 
 export function chartFrom(
   { alerts, condition }: History,
-  events: readonly AlertEvent[],
+  events: readonly RaisedEvent[],
 ): Chart | undefined {
   const [first] = events;
   const node = alerts.length === 1 ? alerts[0] : alerts.find((one) => groupOf(one, first));
   if (node === undefined || first === undefined) return undefined;
   const thresholds = valueThresholds(node, levelName(first.level));
   // Another field, or missing data, may have raised an alert while this one looks healthy.
-  const isCause = (event: AlertEvent, { values }: Values): boolean => {
+  const isCause = (event: RaisedEvent, { values }: Values): boolean => {
     const value = hasFields(event) ? event.fields[node.field] : values.at(-1);
     const own = valueThresholds(node, levelName(event.level)).filter(
       ({ level }) => level === levelName(event.level),
@@ -58,7 +58,7 @@ export function chartFrom(
 }
 
 /** An event that was rebuilt from its alert's state has none. */
-export const hasFields = ({ fields }: AlertEvent): boolean => Object.keys(fields).length > 0;
+export const hasFields = ({ fields }: RaisedEvent): boolean => Object.keys(fields).length > 0;
 
 /** The values of the tags that tell the series from the others. */
 function labelOf({ tags }: BacktestSeries, all: readonly BacktestSeries[]): string {
@@ -68,12 +68,12 @@ function labelOf({ tags }: BacktestSeries, all: readonly BacktestSeries[]): stri
     .join(" ");
 }
 
-function groupOf({ events }: BacktestAlert, event: AlertEvent | undefined): string | undefined {
+function groupOf({ events }: BacktestAlert, event: RaisedEvent | undefined): string | undefined {
   return events.find(({ id }) => id === event?.id)?.group;
 }
 
 /** The backtest lacks the alert if the database has yet to store the point that raised it. */
-function seriesOf(node: BacktestAlert, event: AlertEvent): BacktestSeries | undefined {
+function seriesOf(node: BacktestAlert, event: RaisedEvent): BacktestSeries | undefined {
   const group = groupOf(node, event);
   return node.series.find(({ group: own, tags }) =>
     group === undefined
@@ -83,7 +83,7 @@ function seriesOf(node: BacktestAlert, event: AlertEvent): BacktestSeries | unde
 }
 
 /** The database may lack the point, and the windows of a backtest may have another phase. */
-function withOwnValue({ times, values }: Values, event: AlertEvent, field: string): Values {
+function withOwnValue({ times, values }: Values, event: RaisedEvent, field: string): Values {
   const [ms, value] = [dataTimeOf(event).ms, Number(event.fields[field])];
   // A wrong timestamp would squeeze the other values into a corner.
   const isNear = ms >= (times[0] ?? ms) && ms - (times.at(-1) ?? ms) < 30 * MINUTE_MS;

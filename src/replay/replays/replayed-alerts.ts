@@ -3,7 +3,7 @@
  * handlers. If a live alert was firing before the replay, its state is restored afterwards.
  */
 
-import { type AlertEvent, type EventState, stateOf } from "#alert/event.ts";
+import { type EventState, type RaisedEvent, stateOf } from "#alert/event.ts";
 import { OK } from "#alert/level.ts";
 import type { AlertPort } from "#engine/ports.ts";
 
@@ -29,7 +29,7 @@ export class ReplayedAlerts implements AlertPort {
     this.#isDisabled = isDisabled;
   }
 
-  publish(event: AlertEvent, scope: "cluster" | "local", behind?: readonly string[]): void {
+  publish(event: RaisedEvent, scope: "cluster" | "local", behind?: readonly string[]): void {
     const { topic, id, level } = event;
     const known = this.#raised.get(topic)?.get(id);
     const before = known === undefined ? this.#openBefore(topic, id) : known.before;

@@ -19,8 +19,8 @@ import { event } from "../../alert/support.ts";
 const alerts = Array.from({ length: GROUPED_ALERTS_PER_SLICE / 2 });
 
 test.each([
-  ["a handler's groups", { parts: alerts }],
-  ["a route's groups", { groupNotification: { alerts } }],
+  ["a handler's groups", { kind: "digest", parts: alerts }],
+  ["a route's groups", { kind: "route-group", groupNotification: { alerts } }],
 ])("other work runs between the large messages of %s", (_, group) => {
   const clock = new VirtualClock();
   const order = [];

@@ -426,6 +426,7 @@ describe("an event whose state came first", () => {
       recoverable: true,
       series: null,
       hops: 0,
+      kind: "raised",
     };
     expect(topics.record(event)).toBe(1);
     expect(topics.event("t", "i")).toMatchObject({ ...state("i", 2, 3), tags: {} });

@@ -2,6 +2,7 @@
 
 import { describe, expect, test } from "bun:test";
 import type { AlertEvent } from "#alert/event.ts";
+import { asLate } from "#alert/event-kinds.ts";
 import { CRITICAL, type Level, OK, WARNING } from "#alert/level.ts";
 import { type Outcome, SENT } from "#alert/outcome.ts";
 import { ORDERED_EVENTS_MAX } from "#delivery/limits.ts";
@@ -101,8 +102,8 @@ describe("every event is sent in order", () => {
     // The silence ends between two ticks of this member's queue.
     clock.advance(300);
     const time = { ms: 1_002_000, ns: 0 };
-    const late = { time: { ...time, ns: 7 }, resend: { time }, resendTo: spec().id };
-    service.publish({ ...event({ level: OK, message: "2" }), ...late }, "cluster");
+    const second = event({ level: OK, message: "2", time: { ...time, ns: 7 }, resend: { time } });
+    service.publish(asLate(second, spec().id), "cluster");
     await quiet();
     await pass(3);
     expect(told()).toEqual(["1", "2"]);

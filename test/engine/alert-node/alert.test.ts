@@ -164,6 +164,7 @@ describe("an alert node", () => {
     await t.write("m,h=x,k=y v=2,i=3i 1000000000\n");
     expect(t.alerts.events).toEqual([
       {
+        kind: "raised",
         topic: "x",
         id: "m:h=x",
         message: "m:h=x is CRITICAL",

@@ -231,6 +231,7 @@ export class Crew {
 
 export function eventOf(topic: string, id: string, time: number, level: Level): AlertEvent {
   return {
+    kind: "raised",
     topic,
     id,
     message: `${id} is ${level}`,
