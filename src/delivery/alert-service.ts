@@ -259,7 +259,7 @@ export class AlertService {
       isSilenced: (event) => this.#silences.covering(event, clock.now()) !== undefined,
     });
     const processor = new EventProcessor(this.#context, {
-      router: this.#components.router,
+      selector: this.#components.selector,
       history: options.history,
       mergeState: (topic, state) => this.topics.mergeState(topic, state),
       raised: options.raised,

@@ -5,7 +5,7 @@ import { originalOfQueued } from "#alert/event-kinds.ts";
 import { isLater } from "#alert/incident.ts";
 import { MATCH_FALSE } from "#alert/trace-reasons.ts";
 import { Deferrals } from "./accept/deferrals.ts";
-import { HandlerRouter } from "./accept/handler-selector.ts";
+import { HandlerSelector } from "./accept/handler-selector.ts";
 import type { DeliveryContext } from "./context.ts";
 import { due } from "./decision/due.ts";
 import { GIVEN_UP, stopped } from "./decision/explain.ts";
@@ -13,9 +13,9 @@ import { Reconciler } from "./decision/reconciler.ts";
 import { EventSituation } from "./decision/situation.ts";
 import { Sweeper } from "./decision/sweeper.ts";
 import { Dispatcher } from "./dispatch/dispatcher.ts";
-import { FormerContacts } from "./former/changed-contacts.ts";
+import { ChangedContacts } from "./former/changed-contacts.ts";
 import { FormerReceivers } from "./former/former-receivers.ts";
-import { RetiredHandlers } from "./former/stranded-incidents.ts";
+import { StrandedIncidents } from "./former/stranded-incidents.ts";
 import { HandlerLifecycle } from "./handlers/handler-lifecycle.ts";
 import { LogRecord } from "./log/record.ts";
 import { RecordUpdater } from "./log/record-updater.ts";
@@ -26,10 +26,10 @@ export interface DeliveryComponents {
   readonly ordered: OrderedRetryQueue;
   readonly reconciler: Reconciler;
   readonly formers: FormerReceivers;
-  readonly retired: RetiredHandlers;
+  readonly stranded: StrandedIncidents;
   readonly sweeper: Sweeper;
   readonly dispatcher: Dispatcher;
-  readonly router: HandlerRouter;
+  readonly selector: HandlerSelector;
   readonly lifecycle: HandlerLifecycle;
 }
 
@@ -42,11 +42,11 @@ export function createComponents(context: DeliveryContext): DeliveryComponents {
     settleDisplaced: (record, handler) => formers.settle(record, handler),
   });
   const formers = new FormerReceivers(context, { updater, reconciler });
-  const retired = new RetiredHandlers(context, { formers, reconciler, updater });
-  const contacts = new FormerContacts(context, { formers, reconciler, retired });
+  const stranded = new StrandedIncidents(context, { formers, reconciler, updater });
+  const contacts = new ChangedContacts(context, { formers, reconciler, stranded });
   const deferrals = new Deferrals(context, { reconciler, ordered });
   const dispatcher = new Dispatcher(context, { updater, reconciler, deferrals, ordered, formers });
-  const router = new HandlerRouter(context, {
+  const selector = new HandlerSelector(context, {
     updater,
     reconciler,
     deferrals,
@@ -66,9 +66,19 @@ export function createComponents(context: DeliveryContext): DeliveryComponents {
     ordered,
     formers,
     contacts,
-    retired,
+    stranded,
   });
-  return { updater, ordered, reconciler, formers, retired, sweeper, dispatcher, router, lifecycle };
+  return {
+    updater,
+    ordered,
+    reconciler,
+    formers,
+    stranded,
+    sweeper,
+    dispatcher,
+    selector,
+    lifecycle,
+  };
 }
 
 function orderedQueueDeps(context: DeliveryContext): OrderedQueueDeps {

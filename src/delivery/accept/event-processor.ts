@@ -1,4 +1,4 @@
-/** Processes an event on an owner: stores the alert's state, starts the trace, and routes it. */
+/** Stores an event's state on an owner, starts its trace, and selects its handlers. */
 
 import {
   type EventState,
@@ -16,10 +16,10 @@ import type { EventOrder } from "#alert/ports.ts";
 import type { DeliveryContext } from "../context.ts";
 import { restartEscalations } from "../escalation/timers.ts";
 import { otherLevel } from "../log/record.ts";
-import type { HandlerRouter } from "./handler-selector.ts";
+import type { HandlerSelector } from "./handler-selector.ts";
 
 export interface EventProcessorDeps {
-  readonly router: HandlerRouter;
+  readonly selector: HandlerSelector;
   readonly history: HistoryRecorder | undefined;
   /** See `TopicStates`. */
   mergeState(topic: string, state: EventState): void;
@@ -54,14 +54,14 @@ export class EventProcessor {
       if (isShared) this.#learnFromLate(event);
       // A late event does not change the topic's state.
       this.#begin(event, event.level);
-      return this.#route(event, otherLevel(event.level), only);
+      return this.#select(event, otherLevel(event.level), only);
     }
     const known =
       levels.evaluated(event) ?? (isShared ? levels.findPredecessor(event)?.level : undefined);
     const stored = topics.record(event, order, isShared);
     const previousLevel = known ?? stored;
     this.#begin(event, previousLevel);
-    return this.#route(event, previousLevel, only);
+    return this.#select(event, previousLevel, only);
   }
 
   /** See `EventSink`. */
@@ -105,7 +105,7 @@ export class EventProcessor {
     // The retry of a caught-up alert is older than its recovery.
     if (event.kind !== "late" || (event.isDivided === true && !event.caughtUpFor))
       topics.merge(event.topic, stateOf(event));
-    return this.#route(event, previousLevel, only);
+    return this.#select(event, previousLevel, only);
   }
 
   #begin(event: OwnedEvent, previousLevel: Level): void {
@@ -121,8 +121,8 @@ export class EventProcessor {
     this.#deps.history?.recordEvent(event, previousLevel);
   }
 
-  #route(event: OwnedEvent, previousLevel: Level, only?: readonly string[]): readonly string[] {
+  #select(event: OwnedEvent, previousLevel: Level, only?: readonly string[]): readonly string[] {
     this.#context.levels.set(event, previousLevel);
-    return this.#deps.router.route(event, previousLevel, only);
+    return this.#deps.selector.select(event, previousLevel, only);
   }
 }

@@ -31,7 +31,7 @@ import type { OrderedRetryQueue } from "../retry/ordered-retry-queue.ts";
 import { awaitsSummary, isForOthers } from "./caught-up-events.ts";
 import type { Deferrals } from "./deferrals.ts";
 
-export interface RouterDeps {
+export interface HandlerSelectorDeps {
   readonly updater: RecordUpdater;
   readonly reconciler: Reconciler;
   readonly deferrals: Deferrals;
@@ -43,12 +43,12 @@ export interface RouterDeps {
 const MATCHES: MatchVerdict = { kind: "matches" };
 const WANTED: Explanation = { stage: "own", verdict: "passed", reason: "wanted" };
 
-export class HandlerRouter {
+export class HandlerSelector {
   readonly #context: DeliveryContext;
-  readonly #deps: RouterDeps;
+  readonly #deps: HandlerSelectorDeps;
   readonly #startedMs: number;
 
-  constructor(context: DeliveryContext, deps: RouterDeps) {
+  constructor(context: DeliveryContext, deps: HandlerSelectorDeps) {
     this.#context = context;
     this.#deps = deps;
     this.#startedMs = context.clock.now().ms;
@@ -57,9 +57,9 @@ export class HandlerRouter {
   /**
    * Returns the IDs of the external handlers that get a turn. See `EventSink.accept` for `only`.
    */
-  route(event: OwnedEvent, previousLevel: Level, only?: readonly string[]): readonly string[] {
+  select(event: OwnedEvent, previousLevel: Level, only?: readonly string[]): readonly string[] {
     this.#traceNonFinite(event);
-    if (event.kind === "late") return this.#routeLate(event);
+    if (event.kind === "late") return this.#selectLate(event);
     if (this.#context.routing.isRouted(event.topic)) {
       this.#context.routing.attachRotas(event.topic, event);
       this.#traceEmptyReceivers(event);
@@ -93,7 +93,7 @@ export class HandlerRouter {
   }
 
   /** A late event always gets its turn. The dispatcher decides then whether it is still due. */
-  #routeLate(event: LateEvent): readonly string[] {
+  #selectLate(event: LateEvent): readonly string[] {
     const { resendTo: id } = event;
     const { records, registry } = this.#context;
     const { dispatcher, formers, updater } = this.#deps;
@@ -204,7 +204,7 @@ export class HandlerRouter {
   }
 
   /**
-   * Routes an event to a handler with escalation. Only a level change gets its own turn, because
+   * Passes an event to a handler with escalation. Only a level change gets its own turn, because
    * the reconciler handles timers and retries.
    */
   #escalates(handler: ActiveHandler, event: RaisedEvent, previousLevel: Level): boolean {

@@ -1,7 +1,7 @@
 /**
  * Decides what one handler has to send about one alert. No other code makes this decision.
  *
- * The function is pure. The router calls it when an event arrives, the reconciler when an input
+ * The function is pure. The selector calls it when an event arrives, the reconciler when an input
  * changes, and the dispatcher once more immediately before a request leaves.
  */
 

@@ -179,7 +179,7 @@ export class Reconciler {
   }
 
   /**
-   * True if a queued event counts as sending, as in the router. One commit then covers all queued
+   * True if a queued event counts as sending, as in the selector. One commit then covers all queued
    * level changes of an alert, instead of one commit for each request.
    */
   #marksAhead({ log, topic }: LogRecord): boolean {
@@ -362,7 +362,7 @@ export class Reconciler {
       else record.deferredAtMs = 0;
       this.#context.records.save(record, "soon");
     }
-    // The router has traced a silence.
+    // The selector has traced a silence.
     const isUntraced = reason !== "silenced" && isPostponed(decision);
     if (isChange && (isUntraced || reason === "unconfirmed"))
       this.#trace(situation, record, decision);

@@ -10,7 +10,7 @@ import { type Cancel, every } from "#lib/clock.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
 import type { DeliveryContext } from "../context.ts";
 import { resolveAcknowledged } from "../escalation/silent-recoveries.ts";
-import type { FormerContacts } from "../former/changed-contacts.ts";
+import type { ChangedContacts } from "../former/changed-contacts.ts";
 import {
   DEFERRED_AGE_MAX_MS,
   DELETED_HANDLER_KEPT_MS,
@@ -29,7 +29,7 @@ export interface SweeperDeps {
   readonly reconciler: Reconciler;
   /** Removes the log of a deleted handler that was not defined again, or of a former receiver. */
   expire(log: HandlerLog): void;
-  readonly contacts: Pick<FormerContacts, "release">;
+  readonly contacts: Pick<ChangedContacts, "release">;
 }
 
 /** The result of a complete sweep. */

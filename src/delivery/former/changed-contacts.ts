@@ -16,9 +16,9 @@ import type { ActiveHandler } from "../handlers/active-handler.ts";
 import type { HandlerLog } from "../log/handler-log.ts";
 import { type LogRecord, MOVED } from "../log/record.ts";
 
-type Deps = Pick<DeliveryComponents, "formers" | "reconciler" | "retired">;
+type Deps = Pick<DeliveryComponents, "formers" | "reconciler" | "stranded">;
 
-export class FormerContacts {
+export class ChangedContacts {
   readonly #context: DeliveryContext;
   readonly #deps: Deps;
 
@@ -39,7 +39,7 @@ export class FormerContacts {
     const open = [...log.records.values()].filter(({ displaced, isOpen }) => isOpen || displaced);
     const former = open.length === 0 ? undefined : this.#deps.formers.open(topic, definition);
     if (former === undefined) return;
-    this.#deps.retired.released(log);
+    this.#deps.stranded.released(log);
     for (const record of open) {
       const page = record.displaced?.find(({ receiver }) => receiver === definition.key);
       const state = this.#context.topics.event(topic, record.id);

@@ -35,7 +35,10 @@ export class FormerReceiver {
     this.#spec = spec;
   }
 
-  /** True if an edit has replaced this receiver by that of `log`. A retired handler has its own key. */
+  /**
+   * True if an edit has replaced this receiver by that of `log`. A former receiver of stranded
+   * incidents has its own key.
+   */
   precedes({ definition, id }: HandlerLog): boolean {
     const { log, receiverKey } = this.handler;
     if (log.definition?.key !== receiverKey || log.definition.person !== undefined) return false;

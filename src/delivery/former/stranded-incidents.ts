@@ -1,6 +1,7 @@
 /**
- * Closes incidents that no current handler would close: those of a deleted handler, and those whose
- * key has changed, because the ID of a group message contains the handler's ID and its grouping.
+ * Closes *stranded* incidents, which no current handler would close: those of a deleted handler,
+ * and those whose key has changed, because the ID of a group message contains the handler's ID and
+ * its grouping.
  *
  * The old definition stays as a former receiver, which sends each recovery when the alert resolves.
  */
@@ -19,7 +20,7 @@ import { definitionOf, specOf } from "./former-receivers.ts";
 
 type Deps = Pick<DeliveryComponents, "formers" | "reconciler" | "updater">;
 
-export class RetiredHandlers {
+export class StrandedIncidents {
   readonly #context: DeliveryContext;
   readonly #deps: Deps;
 
@@ -32,12 +33,13 @@ export class RetiredHandlers {
   expired(log: HandlerLog): void {
     this.#deps.formers.recall(log);
     const others = this.#context.registry.of(log.topic).filter((one) => one.log !== log);
-    this.#retire(log, others);
+    this.#leaveWithFormer(log, others);
   }
 
   /** Call before a contact method's records move away. They keep the alerts, but not their groups. */
   released(log: HandlerLog): void {
-    if (log.previous?.groups !== undefined && readsKeys(log.previous)) this.#retire(log, []);
+    if (log.previous?.groups !== undefined && readsKeys(log.previous))
+      this.#leaveWithFormer(log, []);
   }
 
   /** Call when a handler has taken over the records of `log.previous`. */
@@ -45,7 +47,7 @@ export class RetiredHandlers {
     const { log } = handler;
     this.#keepExcluded(handler);
     if (readsKeys(handler) && (handler.groups ?? log.previous?.groups) !== undefined)
-      this.#retire(log, [handler], handler);
+      this.#leaveWithFormer(log, [handler], handler);
     this.#takeBack(handler);
   }
 
@@ -66,7 +68,7 @@ export class RetiredHandlers {
   }
 
   /** A `successor` with another receiver resolves the old incidents itself. */
-  #retire(
+  #leaveWithFormer(
     { previous, records, topic }: HandlerLog,
     current: readonly ActiveHandler[],
     successor?: ActiveHandler,
@@ -78,7 +80,7 @@ export class RetiredHandlers {
     const { deleted, topics } = this.#context;
     const { formers } = this.#deps;
     const spec = encodeJson({ ...(previous.groups && { group: {} }), ...specOf(definition) });
-    const retired = { key: retiredKey(previous), spec, sharesIncidents: true } as const;
+    const stored = { key: formerKey(previous), spec, sharesIncidents: true } as const;
     const match = this.#context.registry.recoveryMatchOf(specOf(definition));
     for (const record of records.values()) {
       if (!record.isOpen) continue;
@@ -92,7 +94,7 @@ export class RetiredHandlers {
         (one === successor || sendsRecovery(one, alert, record)) &&
         (!readsKeys(one) || incidentKey(one, record) === key);
       if (reaching.some(closes) || !acceptsRecovery(match, alert, record)) continue;
-      const former = formers.open(topic, retired);
+      const former = formers.open(topic, stored);
       const recovery = former && formers.resolve(former, alert, record.sent?.atMs ?? 0);
       if (recovery !== undefined) recovery.isDeleted = record.isDeleted;
       if (recovery === undefined || previous.groups === undefined) continue;
@@ -105,8 +107,8 @@ export class RetiredHandlers {
   #takeBack(handler: ActiveHandler): void {
     const { formers, records, topics } = this.#context;
     const { log } = handler;
-    const retired = formers.get(log.topic)?.get(retiredKey(handler));
-    for (const recovery of retired?.handler.log.records.values() ?? []) {
+    const former = formers.get(log.topic)?.get(formerKey(handler));
+    for (const recovery of former?.handler.log.records.values() ?? []) {
       const state = topics.event(log.topic, recovery.id);
       const own = state && this.#deps.updater.assumeSent(log, handler, state);
       if (!own?.isOpen || incidentKey(handler, own) !== (recovery.groupId ?? recovery.id)) continue;
@@ -146,6 +148,6 @@ function incidentKey({ groups }: ActiveHandler, record: LogRecord): string {
   return groups?.idOf(record) ?? record.id;
 }
 
-function retiredKey({ checked, identity, receiverKey }: ActiveHandler): string {
+function formerKey({ checked, identity, receiverKey }: ActiveHandler): string {
   return `${receiverKey}-${hash52(JSON.stringify([identity.id, checked?.group?.by])).toString(36)}`;
 }

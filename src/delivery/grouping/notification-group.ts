@@ -76,7 +76,7 @@ export class NotificationGroup {
   reminderAtMs = 0;
 
   constructor(policy: GroupPolicy, key: string, topic: string, id: string, route?: RouteGroup) {
-    // The groups of a retired handler are keyed by their IDs.
+    // The groups of a former receiver are keyed by their IDs.
     const plainName = key === id ? id : `${topic}${key && `:${key}`}`;
     this.#policy = route
       ? { ...policy, waitMs: route.waitMs, intervalMs: route.intervalMs }

@@ -11,9 +11,9 @@ import type { DeliveryContext } from "../context.ts";
 import { HANDLER_DELETED } from "../decision/explain.ts";
 import type { Reconciler } from "../decision/reconciler.ts";
 import type { Sweeper } from "../decision/sweeper.ts";
-import type { FormerContacts } from "../former/changed-contacts.ts";
+import type { ChangedContacts } from "../former/changed-contacts.ts";
 import type { FormerReceivers } from "../former/former-receivers.ts";
-import type { RetiredHandlers } from "../former/stranded-incidents.ts";
+import type { StrandedIncidents } from "../former/stranded-incidents.ts";
 import { DELETED_HANDLER_KEPT_MS } from "../limits.ts";
 import type { HandlerLog } from "../log/handler-log.ts";
 import type { LogRecord } from "../log/record.ts";
@@ -26,8 +26,8 @@ export interface HandlerLifecycleDeps {
   readonly sweeper: Sweeper;
   readonly ordered: OrderedRetryQueue;
   readonly formers: FormerReceivers;
-  readonly contacts: FormerContacts;
-  readonly retired: RetiredHandlers;
+  readonly contacts: ChangedContacts;
+  readonly stranded: StrandedIncidents;
 }
 
 /** The contents of a handler's log while they are moved to another log. */
@@ -181,7 +181,7 @@ export class HandlerLifecycle {
       records.save(record, "now");
     }
     if (groups !== undefined) for (const record of log.records.values()) groups.track(record);
-    this.#deps.retired.replaced(handler);
+    this.#deps.stranded.replaced(handler);
     this.reconfigured(handler);
     sweeper.scan(log);
   }
@@ -223,7 +223,7 @@ export class HandlerLifecycle {
 
   #discard(log: HandlerLog): void {
     const { clock, trace } = this.#context;
-    this.#deps.retired.expired(log);
+    this.#deps.stranded.expired(log);
     const { queued, records } = this.#take(log);
     log.sinceMs &&= clock.now().ms;
     const waiting = records.flatMap(({ deferredAtMs, event }) =>

@@ -22,7 +22,7 @@ import type { LogRecord } from "../log/record.ts";
 import { ReceiverQueues } from "../queue/receiver-queue.ts";
 import { ActiveHandler, type ActiveHandlerDeps, type HandlerIdentity } from "./active-handler.ts";
 import { inlineId } from "./inline-handler-ids.ts";
-import { DrainingHandlers } from "./stopped-task-handlers.ts";
+import { StoppedTaskHandlers } from "./stopped-task-handlers.ts";
 
 export interface HandlerRegistryDeps {
   readonly clock: Clock;
@@ -44,7 +44,7 @@ export interface HandlerRegistryDeps {
 export class HandlerRegistry {
   readonly #deps: HandlerRegistryDeps;
   readonly #handlers = new Map<string, readonly ActiveHandler[]>();
-  readonly #draining: DrainingHandlers;
+  readonly #ofStoppedTasks: StoppedTaskHandlers;
   readonly #handlerDeps: ActiveHandlerDeps;
   readonly #closing = new Set<Promise<void>>();
 
@@ -60,12 +60,12 @@ export class HandlerRegistry {
       isOwner: deps.isOwner,
       staticErrors: (checked) => deps.kinds.staticErrors(checked),
     };
-    this.#draining = new DrainingHandlers({
+    this.#ofStoppedTasks = new StoppedTaskHandlers({
       clock,
       drainMs: limits.drainMs,
       ageMaxMs: limits.ageMaxMs,
       pending: (topic) => deps.pending(topic),
-      retire: (handler) => this.#retire(handler),
+      close: (handler) => this.#close(handler),
     });
   }
 
@@ -92,7 +92,7 @@ export class HandlerRegistry {
   findToSend(topic: string, id: string): ActiveHandler | undefined {
     return (
       this.find(topic, id) ??
-      this.#draining.find(topic, id) ??
+      this.#ofStoppedTasks.find(topic, id) ??
       this.#deps.records.logOf(topic, id)?.current.handler
     );
   }
@@ -121,7 +121,7 @@ export class HandlerRegistry {
   inspect(spec: HandlerSpec, options?: CheckedHandler["options"]): ActiveHandler | undefined {
     const { topic, id } = spec;
     const handler = this.#openDetached(spec, new HandlerLog(topic, id), options);
-    if (handler !== undefined) this.#retire(handler);
+    if (handler !== undefined) this.#close(handler);
     return handler;
   }
 
@@ -139,7 +139,7 @@ export class HandlerRegistry {
         one,
         new HandlerLog(topic, id),
       );
-      this.#retire(handler);
+      this.#close(handler);
       return handler;
     });
   }
@@ -158,7 +158,7 @@ export class HandlerRegistry {
     use: (handler: ActiveHandler) => Promise<T>,
   ): Promise<T | undefined> {
     const handler = this.#openDetached(spec, new HandlerLog(spec.topic, spec.id));
-    return handler && use(handler).finally(() => this.#retire(handler));
+    return handler && use(handler).finally(() => this.#close(handler));
   }
 
   /** Opens the handler of a former receiver. `find` returns it, but it gets no events. */
@@ -170,7 +170,7 @@ export class HandlerRegistry {
 
   closeFormer(handler: ActiveHandler): void {
     handler.log.handler = undefined;
-    this.#retire(handler);
+    this.#close(handler);
   }
 
   detach(topic: string, id: string): void {
@@ -180,13 +180,13 @@ export class HandlerRegistry {
     const left = this.of(topic).filter((other) => other !== handler);
     if (left.length === 0) this.#handlers.delete(topic);
     else this.#handlers.set(topic, left);
-    this.#retire(handler);
+    this.#close(handler);
   }
 
   /** `named` is the script's named topic, or an empty string. */
   openInline(topic: string, checked: readonly CheckedHandler[], named = ""): void {
     this.closeInline(topic);
-    this.#draining.reopened(topic);
+    this.#ofStoppedTasks.reopened(topic);
     const handlers = checked.map((handler, place) => {
       const { kind } = handler.kind;
       const identity = { topic, id: inlineId(kind, place), kind, spec: undefined };
@@ -200,7 +200,7 @@ export class HandlerRegistry {
     const handlers = this.#handlers.get(topic);
     if (handlers === undefined) return;
     this.#handlers.delete(topic);
-    this.#draining.add(topic, handlers);
+    this.#ofStoppedTasks.add(topic, handlers);
   }
 
   /** Sends all groups now. */
@@ -210,7 +210,7 @@ export class HandlerRegistry {
 
   /** Calls `next` once the handlers of a closed inline topic have drained. */
   whenGone(topic: string, next: () => void): void {
-    this.#draining.whenGone(topic, next);
+    this.#ofStoppedTasks.whenGone(topic, next);
   }
 
   log({ topic, id, kind }: HandlerIdentity): Log {
@@ -219,10 +219,10 @@ export class HandlerRegistry {
 
   /** Drains and closes all handlers, each within its drain time. */
   async close(): Promise<void> {
-    for (const handler of this.all()) this.#retire(handler);
-    for (const { former } of this.#deps.records.all()) if (former) this.#retire(former.handler);
+    for (const handler of this.all()) this.#close(handler);
+    for (const { former } of this.#deps.records.all()) if (former) this.#close(former.handler);
     this.#handlers.clear();
-    this.#draining.endAll();
+    this.#ofStoppedTasks.endAll();
     await Promise.all(this.#closing);
   }
 
@@ -276,7 +276,7 @@ export class HandlerRegistry {
     this.log(handler.identity).error("failed to start a handler on this member", { err });
   }
 
-  #retire(handler: ActiveHandler): void {
+  #close(handler: ActiveHandler): void {
     const closed = handler.close().catch((error: unknown) => {
       this.log(handler.identity).warn("failed to close a handler", { err: errorMessage(error) });
     });

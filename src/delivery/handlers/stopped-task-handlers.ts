@@ -1,5 +1,5 @@
 /**
- * Keeps the handlers of closed inline topics running until their pending events are sent.
+ * Keeps the inline handlers of a stopped task running until their pending events are sent.
  *
  * The events of an alert are sent in order, so most of a burst may still be queued when a task
  * stops. The handlers close once the topic has no pending events, or after the drain timeout
@@ -10,14 +10,14 @@ import { DRAIN_CHECK_MS } from "#alert/limits.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
 import type { ActiveHandler } from "./active-handler.ts";
 
-export interface DrainingHandlersDeps {
+export interface StoppedTaskHandlersDeps {
   readonly clock: Clock;
   readonly drainMs: number;
   /** The maximum time by which a receiver's pauses can extend the drain, in ms. */
   readonly ageMaxMs: number;
   /** Returns the number of the topic's events that may still have to be sent. */
   pending(topic: string): number;
-  retire(handler: ActiveHandler): void;
+  close(handler: ActiveHandler): void;
 }
 
 interface Draining {
@@ -31,11 +31,11 @@ interface Draining {
   next: (() => void) | undefined;
 }
 
-export class DrainingHandlers {
-  readonly #deps: DrainingHandlersDeps;
+export class StoppedTaskHandlers {
+  readonly #deps: StoppedTaskHandlersDeps;
   readonly #topics = new Map<string, Draining>();
 
-  constructor(deps: DrainingHandlersDeps) {
+  constructor(deps: StoppedTaskHandlersDeps) {
     this.#deps = deps;
   }
 
@@ -76,7 +76,7 @@ export class DrainingHandlers {
     if (draining === undefined) return;
     this.#topics.delete(topic);
     draining.cancelCheck();
-    for (const handler of draining.handlers) this.#deps.retire(handler);
+    for (const handler of draining.handlers) this.#deps.close(handler);
     draining.next?.();
   }
 

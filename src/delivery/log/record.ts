@@ -94,7 +94,7 @@ export class LogRecord {
   reassigned: "no" | "due" | "sent" = "no";
   /** The user whose acknowledgement the receiver has yet to get. */
   ackBy: string | undefined = undefined;
-  /** For a retired handler: the ID of the group message that had the alert. */
+  /** For a stranded incident: the ID of the group message that had the alert. */
   groupId: string | undefined = undefined;
   /** For receivers that expire alerts: the event that they hold, and when to send it again. */
   refresh: { readonly event: OriginalEvent; readonly atMs: number } | undefined = undefined;
