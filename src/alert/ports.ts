@@ -1,12 +1,20 @@
-/** The interfaces through which other modules read and delete topics. */
+/** The interfaces through which other modules publish to topics, and read and delete them. */
 
 import type { Time } from "#lib/time.ts";
-import type { EventState } from "./event.ts";
+import type { EventState, RaisedEvent } from "./event.ts";
 import type { HandlerCondition } from "./handler-report.ts";
 import type { AlertStatus } from "./handler-status.ts";
 import type { AlertTimeline } from "./history/timeline.ts";
 import type { Level } from "./level.ts";
 import type { StateSummary } from "./topic-store.ts";
+
+export interface EventPublisher {
+  /**
+   * Publishes an event without waiting. `behind` lists topics in which the alert was just resolved
+   * because it moved to this topic. Their receivers are notified first.
+   */
+  publish(event: RaisedEvent, scope: "cluster" | "local", behind?: readonly string[]): void;
+}
 
 /** Identifies one event of an alert. */
 export interface EventPosition {

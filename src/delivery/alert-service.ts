@@ -275,8 +275,7 @@ export class AlertService {
     this.nodes = new NodeTopics(this.#context, {
       ...shared,
       handlers: this.handlers,
-      publish: (event, scope, behind) => this.publish(event, scope, behind),
-      settled: () => this.settled(),
+      service: this,
     });
     this.sink = new OwnedEvents(this.#context, {
       ...shared,
@@ -340,7 +339,7 @@ export class AlertService {
     for (const { event, scope } of early) ownership.publish(event, scope);
   }
 
-  /** Publishes an event to its topic without blocking. For `behind`, see `AlertPort`. */
+  /** Publishes an event to its topic without blocking. For `behind`, see `EventPublisher`. */
   publish(raised: RaisedEvent, scope: "cluster" | "local", behind?: readonly string[]): void {
     const event = isSilentRecovery(raised)
       ? withEscalating(this.#context, raised, (topic, id) => this.nodes.lastState(topic, id))

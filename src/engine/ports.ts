@@ -4,6 +4,7 @@
 
 import type { EventState, RaisedEvent } from "#alert/event.ts";
 import type { Level } from "#alert/level.ts";
+import type { EventPublisher } from "#alert/ports.ts";
 import type { Revision } from "#alert/revision.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
@@ -254,12 +255,7 @@ export interface GlobalHandlers {
 }
 
 /** The topics, as the engine's alert nodes use them. */
-export interface AlertPort {
-  /**
-   * Publishes an event without waiting. `behind` lists topics in which the alert was just resolved
-   * because it moved to this topic. Their receivers are notified first.
-   */
-  publish(event: RaisedEvent, scope: "cluster" | "local", behind?: readonly string[]): void;
+export interface AlertPort extends EventPublisher {
   /** Returns true if other members must be asked before the event is published. */
   hold?(propose: () => Proposal): boolean;
   /** See `TaskObserver`. */

@@ -66,6 +66,7 @@ type Shared =
   | "random"
   | "rankings"
   | "self"
+  | "sink"
   | "timers";
 
 /** A component's dependencies: the named components and the shared values. */
@@ -78,6 +79,7 @@ export class CoreComponents {
   readonly delayMs: number;
   readonly fullSyncMs: number;
   readonly ports: CorePorts;
+  readonly sink: CorePorts["sink"];
   readonly random: Random;
   readonly outputs = new Outputs();
   readonly timers = new TimerHeap();
@@ -141,6 +143,7 @@ export class CoreComponents {
     this.delayMs = delayMs;
     this.fullSyncMs = fullSyncMs;
     this.ports = ports;
+    this.sink = ports.sink;
     this.random = random;
     this.now = now;
     this.isInline = isInline;
@@ -152,7 +155,7 @@ export class CoreComponents {
     this.liveness = new OwnerLiveness(delayMs);
     this.completions = new Completions();
     for (const entry of completions) this.completions.merge(entry);
-    this.journal = new Journal(boot, (event) => ports.levelBefore(event));
+    this.journal = new Journal(boot, (event) => this.sink.levelBefore(event));
 
     this.disputes = new DisputedEvents(this);
     this.outbox = new Outbox(this);

@@ -10,14 +10,18 @@ import { SHARED_TICK_MS } from "#cluster/limits.ts";
 import { type Cancel, type Clock, everyAligned } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
 import type { CoreComponents } from "./components.ts";
+import type { EventSink } from "./contract.ts";
 import type { OwnershipCore } from "./core.ts";
+import type { Input } from "./inputs.ts";
 import { STALL_MIN_MS } from "./limits.ts";
-import type { Output } from "./outputs.ts";
+import type { Output, StartSend } from "./outputs.ts";
 
 interface CoreRunnerDeps {
   readonly clock: Clock;
   readonly log: Log;
-  perform(output: Output): void;
+  readonly sink: Pick<EventSink, "send">;
+  /** Makes an RPC call or a commit, or ends the handoff. */
+  perform(output: Exclude<Output, StartSend>): void;
   /** Called after the outputs of a tick were performed. */
   flushed(): void;
 }
@@ -26,7 +30,7 @@ export class CoreRunner {
   readonly #core: OwnershipCore;
   readonly #deps: CoreRunnerDeps;
   /** Inputs that arrived while the core was running. */
-  readonly #later: ((parts: CoreComponents) => void)[] = [];
+  readonly #later: Input[] = [];
   #running = false;
   #flushSet = false;
   #tickAt: number;
@@ -44,7 +48,7 @@ export class CoreRunner {
     this.#tickAt = deps.clock.monoMs();
   }
 
-  /** For reading. Changes go through `input`. */
+  /** For reading. Changes go through `input` or `update`. */
   get parts(): CoreComponents {
     return this.#core.parts;
   }
@@ -80,25 +84,25 @@ export class CoreRunner {
    * Applies an input, or queues it if the core is running. Accepting an event can publish another
    * one.
    */
-  input(run: (parts: CoreComponents) => void): void {
+  input(input: Input): void {
     if (this.#closed) return;
-    this.#later.push(run);
+    this.#later.push(input);
     if (this.#running) return;
     this.#running = true;
     try {
       this.#checkStall();
       for (let next = this.#later.shift(); next !== undefined; next = this.#later.shift()) {
-        next(this.#core.at(this.now()));
+        this.#core.apply(next, this.now());
       }
     } finally {
       this.#running = false;
     }
-    if (this.#flushSet) return;
-    this.#flushSet = true;
-    queueMicrotask(() => {
-      this.#flushSet = false;
-      if (!this.#closed) this.#flush();
-    });
+    this.#flushAtEndOfTick();
+  }
+
+  /** Like `input`, for a change that is not on the path of an event. */
+  update(run: (parts: CoreComponents) => void): void {
+    this.input({ kind: "update", run });
   }
 
   /**
@@ -107,7 +111,7 @@ export class CoreRunner {
    */
   respond<T>(run: (parts: CoreComponents) => T): T {
     const answers: T[] = [];
-    this.input((parts) => answers.push(run(parts)));
+    this.update((parts) => answers.push(run(parts)));
     const [answer = run(this.#core.at(this.now()))] = answers;
     return answer;
   }
@@ -143,13 +147,27 @@ export class CoreRunner {
     this.#core.at(this.now()).dispatch.wokeUp(late);
   }
 
+  #flushAtEndOfTick(): void {
+    if (this.#flushSet) return;
+    this.#flushSet = true;
+    queueMicrotask(() => {
+      this.#flushSet = false;
+      if (!this.#closed) this.#flush();
+    });
+  }
+
   #flush(): void {
-    const { flushed, perform } = this.#deps;
     this.#core.at(this.now());
-    for (const output of this.#core.flush()) perform(output);
-    for (const output of this.#core.flushWaiting()) perform(output);
-    flushed();
+    for (const output of this.#core.flush()) this.#perform(output);
+    for (const output of this.#core.flushWaiting()) this.#perform(output);
+    this.#deps.flushed();
     this.#armTimer();
+  }
+
+  #perform(output: Output): void {
+    if (output.kind === "start") {
+      this.#deps.sink.send(output.ticket, output.event, output.handler, output.mayBeSent);
+    } else this.#deps.perform(output);
   }
 
   #armTimer(): void {
@@ -161,13 +179,7 @@ export class CoreRunner {
     if (at === Number.POSITIVE_INFINITY) return;
     this.#cancelTimer = this.#deps.clock.after(Math.max(0, at - this.now()), () => {
       this.#timerAt = Number.POSITIVE_INFINITY;
-      // Stall arithmetic can round down, so never tick before the requested time.
-      this.input(({ timers }) => {
-        const now = this.now();
-        const due = now < at && at - now < 1 ? at : now;
-        this.#core.at(due);
-        timers.runDue(due);
-      });
+      this.input({ kind: "timer", at });
     });
   }
 }

@@ -1,9 +1,9 @@
 /**
  * The state machine that decides which member sends each event, so that it is sent once.
  *
- * To give it an input, set the time with `at` and call a component (`components.ts`). Then collect
- * the outputs with `flush`. It never waits, reads a clock or uses a socket, so the simulator runs
- * the same code. A standalone server is a cluster of one.
+ * Give it inputs with `apply`, and then collect the outputs with `flush`. It never waits, reads a
+ * clock or uses a socket, so the simulator runs the same code. A standalone server is a cluster of
+ * one.
  *
  * All times are *active time*: monotonic ms excluding stalls of this process. A stall therefore
  * extends every timer automatically.
@@ -11,6 +11,7 @@
 
 import type { Random } from "#lib/random.ts";
 import { CoreComponents, type CoreStart } from "./components.ts";
+import type { Input } from "./inputs.ts";
 import { SENDS_AHEAD_MAX } from "./limits.ts";
 import type { Output } from "./outputs.ts";
 import type { CoreOptions, CorePorts } from "./ports.ts";
@@ -27,7 +28,36 @@ export class OwnershipCore {
     this.parts = new CoreComponents(ports, random, options, { ...start, now: () => this.#now });
   }
 
-  /** Sets the time for the inputs that follow. */
+  apply(input: Input, now: number): void {
+    const { deduplicator, dispatch, inbox, stages, timers } = this.at(now);
+    switch (input.kind) {
+      case "publish":
+        stages.outOfOrderStage(input.event, input.scope, input.ordering);
+        return;
+      case "resend":
+        deduplicator.resend(input.event, input.handler, input.since);
+        return;
+      case "send deferred":
+        deduplicator.sendDeferred(input.event, input.handler);
+        return;
+      case "batch":
+        inbox.received(input.from, input.batch);
+        return;
+      case "send finished":
+        dispatch.sendFinished(input.ticket, input.result);
+        return;
+      case "timer":
+        // Stall arithmetic can round down, so never tick before the requested time.
+        if (now < input.at && input.at - now < 1) this.#now = input.at;
+        timers.runDue(this.#now);
+        return;
+      case "update":
+        input.run(this.parts);
+        return;
+    }
+  }
+
+  /** Sets the time for the calls that follow. */
   at(now: number): CoreComponents {
     this.#now = now;
     return this.parts;

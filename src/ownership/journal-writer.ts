@@ -42,13 +42,13 @@ export class JournalWriter {
 
   write(number: number, writes: readonly StoredWrite[]): void {
     this.#deps.store.commit(writes.map(toWrite)).then(
-      () => this.#runner.input(({ persistence }) => persistence.written(number, "stored")),
+      () => this.#runner.update(({ persistence }) => persistence.written(number, "stored")),
       (error: unknown) => {
         this.#deps.log.error("failed to store pending alerts, retrying", {
           err: errorMessage(error),
         });
         const isInDoubt = error instanceof StorageError && error.mayHaveHappened;
-        this.#runner.input(({ persistence }) => {
+        this.#runner.update(({ persistence }) => {
           const unsafe = persistence.written(number, isInDoubt ? "in doubt" : "refused");
           if (unsafe !== undefined) this.#rejectFrom(unsafe, error);
         });

@@ -1,5 +1,5 @@
 /**
- * Buffers the outputs of the state machine until `OwnershipService` performs them.
+ * Buffers the outputs of the state machine until `CoreRunner` flushes them.
  *
  * A send that is still in the buffer can be withdrawn.
  */
@@ -10,20 +10,23 @@ import type { Announcement } from "./owners/announcements.ts";
 import type { StoredWrite } from "./pending/journal.ts";
 import type { Batch, LogSyncRequest } from "./protocol/peer-messages.ts";
 
-/** An action for `OwnershipService` to perform. */
+/** This member's turn to send an event. `CoreRunner` passes it to `EventSink.send`. */
+export interface StartSend {
+  readonly kind: "start";
+  readonly ticket: number;
+  readonly event: OwnedEvent;
+  readonly handler: string;
+  readonly mayBeSent: boolean;
+}
+
+/** An action that the state machine leaves to its caller. */
 export type Output =
+  | StartSend
   | {
       readonly kind: "batch";
       readonly to: MemberId;
       readonly number: number;
       readonly batch: Batch;
-    }
-  | {
-      readonly kind: "start";
-      readonly ticket: number;
-      readonly event: OwnedEvent;
-      readonly handler: string;
-      readonly mayBeSent: boolean;
     }
   | { readonly kind: "write"; readonly number: number; readonly writes: readonly StoredWrite[] }
   | { readonly kind: "pull"; readonly from: MemberId; readonly request: LogSyncRequest }
@@ -38,8 +41,13 @@ export class Outputs {
   /** True if a buffered send has been withdrawn. */
   #hasDropped = false;
 
-  push(output: Output): void {
-    if (output.kind === "start") this.#starts.add(output.ticket);
+  /** The send starts in `CoreRunner.#flush`, at the end of this tick, unless it is withdrawn. */
+  startSend(start: StartSend): void {
+    this.#starts.add(start.ticket);
+    this.#waiting.push(start);
+  }
+
+  push(output: Exclude<Output, StartSend>): void {
     this.#waiting.push(output);
   }
 

@@ -24,7 +24,7 @@ import type { Ordering } from "./event-stages.ts";
 import type { EventStamps } from "./event-stamps.ts";
 import { JournalWriter, storedCompletions } from "./journal-writer.ts";
 import { INLINE_MEET_MS, INLINE_QUIET_MS, LEAVE_MAX_MS } from "./limits.ts";
-import type { Output } from "./outputs.ts";
+import type { Output, StartSend } from "./outputs.ts";
 import { PeerCalls } from "./peer-calls.ts";
 import type { CoreOptions } from "./ports.ts";
 import { positionAt } from "./stamp.ts";
@@ -43,7 +43,7 @@ export interface OwnershipDeps {
   readonly store: Store;
   readonly rpc: Rpc;
   readonly membership: OwnershipMembership;
-  readonly receiver: EventSink;
+  readonly sink: EventSink;
   /** Timestamps local events and clamps the timestamps of peers. */
   readonly stamps: Pick<EventStamps, "stamped" | "taken">;
   /** Reorders events from late points. */
@@ -86,20 +86,10 @@ export class OwnershipService implements Ownership {
   constructor(deps: OwnershipDeps, options: OwnershipOptions) {
     this.#deps = deps;
     this.#options = options;
-    const { clock, membership, random, receiver, store } = deps;
+    const { clock, membership, random, sink, store } = deps;
     this.#core = new OwnershipCore(
       {
-        accept: (...event) => receiver.accept(...event),
-        record: (event) => receiver.record(event),
-        overruled: (...seen) => receiver.overruled(...seen),
-        entryIfReplacing: (...deferred) => receiver.entryIfReplacing(...deferred),
-        takenOver: (event) => receiver.takenOver(event),
-        levelBefore: (event) => receiver.levelBefore(event),
-        waitOf: (ticket) => receiver.waitOf(ticket),
-        cancel: (ticket) => receiver.cancel(ticket),
-        adoptRate: (...rate) => receiver.adoptRate(...rate),
-        ended: (...end) => receiver.ended(...end),
-        learned: (...completion) => receiver.learned(...completion),
+        sink,
         settledByOwners: (...settled) => deps.settledByOwners(...settled),
         peersKnowKeys: () => deps.peersKnowKeys(),
         stateOf: (event) => deps.order.stateOf(event),
@@ -112,6 +102,7 @@ export class OwnershipService implements Ownership {
     this.#runner = new CoreRunner(this.#core, {
       clock,
       log,
+      sink,
       perform: (output) => this.#perform(output),
       flushed: () => this.#flushed(),
     });
@@ -138,11 +129,11 @@ export class OwnershipService implements Ownership {
     rpc.onConnectionChange((member, state) => {
       // The member may have restarted before anybody noticed that it was gone.
       if (state === "up") this.#epochSeen = -1;
-      this.#runner.input(({ topology }) => topology.link(member, state));
+      this.#runner.update(({ topology }) => topology.link(member, state));
     });
-    membership.onChange((view) => this.#runner.input(({ topology }) => topology.setView(view)));
+    membership.onChange((view) => this.#runner.update(({ topology }) => topology.setView(view)));
     this.#runner.open();
-    this.#runner.input(({ topology }) => topology.setView(membership.view()));
+    this.#runner.update(({ topology }) => topology.setView(membership.view()));
   }
 
   /**
@@ -150,15 +141,15 @@ export class OwnershipService implements Ownership {
    * because an event without handlers is settled unsent.
    */
   recover(): void {
-    this.#runner.input(({ inline }) => inline.ready());
+    this.#runner.update(({ inline }) => inline.ready());
     this.#stored.resume();
-    this.#deps.receiver.recovered();
+    this.#deps.sink.recovered();
   }
 
   publish(event: RaisedEvent, scope: "cluster" | "local"): void {
     this.#stored.discard(event.topic, event.id);
     // Order the event only inside the input, when all earlier events have reached their topics.
-    this.#runner.input(({ stages }) => stages.outOfOrderStage(event, scope, this.#ordering));
+    this.#runner.input({ kind: "publish", event, scope, ordering: this.#ordering });
   }
 
   taskStopped(task: string): void {
@@ -180,11 +171,11 @@ export class OwnershipService implements Ownership {
   }
 
   sendDeferred(event: OriginalEvent, handlerId: string): void {
-    this.#runner.input(({ deduplicator }) => deduplicator.sendDeferred(event, handlerId));
+    this.#runner.input({ kind: "send deferred", event, handler: handlerId });
   }
 
   resend(event: ResendRequest, handlerId: string, since: Time): void {
-    this.#runner.input(({ deduplicator }) => deduplicator.resend(event, handlerId, since));
+    this.#runner.input({ kind: "resend", event, handler: handlerId, since });
   }
 
   lastSent(event: Pick<AlertEvent, "topic" | "id">, handlerId: string): Completion | undefined {
@@ -212,7 +203,7 @@ export class OwnershipService implements Ownership {
   }
 
   requireOfOwners(requirement: OwnerRequirement): void {
-    this.#runner.input(({ rankings, topology }) => {
+    this.#runner.update(({ rankings, topology }) => {
       rankings.requirement = requirement;
       topology.setView(this.#deps.membership.view());
     });
@@ -221,7 +212,7 @@ export class OwnershipService implements Ownership {
   openInline(topic: string, handlers: string): void {
     const { isInline, sharesInline } = this.#options;
     if (sharesInline && isInline(topic)) {
-      this.#runner.input(({ inline }) => inline.open(topic, handlers));
+      this.#runner.update(({ inline }) => inline.open(topic, handlers));
     }
     this.#stored.resumeTopic(topic);
   }
@@ -233,7 +224,7 @@ export class OwnershipService implements Ownership {
 
   renumberInline(from: string, to: string): void {
     this.#stored.renumber(from, to);
-    this.#runner.input(({ events, journal, renumbered }) => {
+    this.#runner.update(({ events, journal, renumbered }) => {
       const draining = events.snapshot().filter(({ event }) => event.topic === from);
       renumbered.add(to, draining);
       for (const pending of draining) {
@@ -244,7 +235,7 @@ export class OwnershipService implements Ownership {
   }
 
   closeInline(topic: string): void {
-    this.#runner.input(({ inline }) => inline.close(topic));
+    this.#runner.update(({ inline }) => inline.close(topic));
   }
 
   /**
@@ -252,7 +243,7 @@ export class OwnershipService implements Ownership {
    * the action, and has the format of an inline topic's name.
    */
   shareDuty(topic: string): void {
-    this.#runner.input(({ inline }) => inline.open(topic, "duty"));
+    this.#runner.update(({ inline }) => inline.open(topic, "duty"));
   }
 
   /** See `owners/inline-topic-sharing.ts`. */
@@ -320,14 +311,14 @@ export class OwnershipService implements Ownership {
   }
 
   sendThrottled(ticket: number): void {
-    this.#runner.input(({ dispatch, persistence }) => {
+    this.#runner.update(({ dispatch, persistence }) => {
       const send = dispatch.sends.get(ticket);
       if (send !== undefined) persistence.taken(send.pending);
     });
   }
 
   sendFinished(ticket: number, result: SendResult): void {
-    this.#runner.input(({ dispatch }) => dispatch.sendFinished(ticket, result));
+    this.#runner.input({ kind: "send finished", ticket, result });
   }
 
   /** Rejects with `StorageError` if a required write fails. */
@@ -337,17 +328,17 @@ export class OwnershipService implements Ownership {
 
   /** Called once the cluster's handlers are synced, so that waiting events can be routed. */
   handlersKnown(): void {
-    this.#runner.input(({ acceptance }) => acceptance.handlersKnown());
+    this.#runner.update(({ acceptance }) => acceptance.handlersKnown());
   }
 
   forgetTopic(topic: string, before?: number): void {
     this.#stored.discard(topic);
-    this.#runner.input(({ events }) => events.forgetTopic(topic, before));
+    this.#runner.update(({ events }) => events.forgetTopic(topic, before));
   }
 
   forgetAlert(topic: string, id: string): void {
     if (this.#core.parts.completions.row(topic, id) === undefined) return;
-    this.#runner.input(({ completions, journal }) => {
+    this.#runner.update(({ completions, journal }) => {
       completions.delete(topic, id);
       journal.removeCompletions(topic, id);
     });
@@ -376,9 +367,9 @@ export class OwnershipService implements Ownership {
    */
   async handOver(why: "leaving" | "removed"): Promise<void> {
     if (this.#runner.isClosed) return;
-    this.#runner.input(({ handoff }) => handoff.leave(why));
+    this.#runner.update(({ handoff }) => handoff.leave(why));
     // By now, all sends that others can take over have been withdrawn.
-    this.#deps.receiver.leaving(why);
+    this.#deps.sink.leaving(why);
     if (this.#core.parts.handoff.hasLeft) return;
     const { promise, resolve } = Promise.withResolvers<void>();
     this.#leavers.push(resolve);
@@ -402,20 +393,16 @@ export class OwnershipService implements Ownership {
   #flushed(): void {
     if (this.#epochSeen !== this.epoch) {
       this.#epochSeen = this.epoch;
-      this.#deps.receiver.ownersChanged();
+      this.#deps.sink.ownersChanged();
     }
     this.#writer.wakeWaiters();
     this.#calls.flushed();
   }
 
-  #perform(output: Output): void {
-    const { receiver } = this.#deps;
+  #perform(output: Exclude<Output, StartSend>): void {
     switch (output.kind) {
       case "batch":
         this.#calls.sendBatch(output);
-        return;
-      case "start":
-        receiver.send(output.ticket, output.event, output.handler, output.mayBeSent);
         return;
       case "write":
         this.#writer.write(output.number, output.writes);

@@ -43,7 +43,7 @@ export class PeerCalls {
     const { rpc } = this.#deps;
     serve(rpc, deliverAlerts, (from, batch) => {
       const taken = this.#deps.stamps.taken(batch, from);
-      this.#runner.input(({ inbox }) => inbox.received(from, taken));
+      this.#runner.input({ kind: "batch", from, batch: taken });
       return this.#runner.parts.inbox.isAwaited(from, taken) ? null : DELAYED_ACK;
     });
     serve(rpc, pullCompletions, async (from, request) => {
@@ -73,11 +73,11 @@ export class PeerCalls {
       payload: this.#payloadOf(batch),
       timeoutMs,
     }).then(
-      () => this.#runner.input(({ outbox }) => outbox.delivered(to, number)),
+      () => this.#runner.update(({ outbox }) => outbox.delivered(to, number)),
       (error) => {
         const why = isRefusal(error) ? "refused" : "failed";
         if (why === "refused") this.#logRefusal(to, error);
-        this.#runner.input(({ outbox }) => outbox.undelivered(to, number, why));
+        this.#runner.update(({ outbox }) => outbox.undelivered(to, number, why));
       },
     );
   }
@@ -85,18 +85,18 @@ export class PeerCalls {
   syncLog({ from, request }: Extract<Output, { kind: "pull" }>): void {
     const how = { payload: request, timeoutMs: CALL_TIMEOUT_MS };
     callPeer(this.#deps.rpc, pullCompletions, from, how).then(
-      (answer) => this.#runner.input(({ logSync }) => logSync.answered(from, answer)),
-      () => this.#runner.input(({ logSync }) => logSync.answered(from, undefined)),
+      (answer) => this.#runner.update(({ logSync }) => logSync.answered(from, answer)),
+      () => this.#runner.update(({ logSync }) => logSync.answered(from, undefined)),
     );
   }
 
   announce({ to, announcement }: Extract<Output, { kind: "announce" }>): void {
     const how = { payload: announcement, timeoutMs: CALL_TIMEOUT_MS };
     callPeer(this.#deps.rpc, announceInline, to, how).then(
-      (answer) => this.#runner.input(({ inline }) => inline.announcements.answered(to, answer)),
+      (answer) => this.#runner.update(({ inline }) => inline.announcements.answered(to, answer)),
       (error) => {
         const answer = isRefusal(error) ? "refused" : undefined;
-        this.#runner.input(({ inline }) => inline.announcements.answered(to, answer));
+        this.#runner.update(({ inline }) => inline.announcements.answered(to, answer));
       },
     );
   }

@@ -11,8 +11,8 @@ import type { Level } from "#alert/level.ts";
 import type { EventSink } from "./contract.ts";
 
 /** Synchronous callbacks into the alert service. They must not call back into the state machine. */
-export interface CorePorts
-  extends Pick<
+export interface CorePorts {
+  readonly sink: Pick<
     EventSink,
     | "accept"
     | "cancel"
@@ -25,7 +25,7 @@ export interface CorePorts
     | "record"
     | "takenOver"
     | "waitOf"
-  > {
+  >;
   /** Called when the owners have settled an event that this member raised. */
   settledByOwners(event: OwnedEvent): void;
   /** False while a member lacks the messages `raised` and `want`. */

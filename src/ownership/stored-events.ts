@@ -12,7 +12,7 @@ import { pendingAlerts } from "./tables.ts";
 interface StoredEventsDeps {
   readonly log: Log;
   readonly store: Store;
-  readonly receiver: Pick<EventSink, "acceptedEarlier">;
+  readonly sink: Pick<EventSink, "acceptedEarlier">;
   readonly isClosed: (topic: string) => boolean;
 }
 
@@ -30,7 +30,7 @@ export class StoredEvents {
     this.#deps = deps;
     this.#unsettled = unsettledAlerts(deps.store);
     runner.parts.dispatch.runner.awaitsStoredEvents = this.#unsettled.length > 0;
-    for (const { event, before } of this.#unsettled) deps.receiver.acceptedEarlier(event, before);
+    for (const { event, before } of this.#unsettled) deps.sink.acceptedEarlier(event, before);
   }
 
   /** Resolves when the events were resumed. It is `undefined` if there is nothing to wait for. */
@@ -52,7 +52,7 @@ export class StoredEvents {
       });
       this.#recover(rows);
     }
-    this.#runner.input(({ dispatch: { runner } }) => {
+    this.#runner.update(({ dispatch: { runner } }) => {
       runner.awaitsStoredEvents = false;
       runner.runBlocked();
     });
@@ -69,7 +69,7 @@ export class StoredEvents {
   discard(topic: string, id?: string): void {
     const rows = this.#closedTopics.take(topic, id);
     if (rows.length === 0) return;
-    this.#runner.input(({ journal }) => {
+    this.#runner.update(({ journal }) => {
       for (const { row } of rows) journal.removeRow(row);
     });
   }
@@ -83,19 +83,19 @@ export class StoredEvents {
 
   /** Moves a stored event to the topic that its alert node has now. */
   #renumbered(row: PendingRow): PendingRow {
-    const { isClosed, receiver } = this.#deps;
+    const { isClosed, sink } = this.#deps;
     const { before, event, renumberedTo: topic } = row;
     if (topic === undefined || topic === event.topic) return row;
     // A second edit may have restored the old number.
     if (isClosed(topic) && !isClosed(event.topic)) return row;
     const moved = { ...event, topic };
-    receiver.acceptedEarlier(moved, before);
-    if (!row.local) this.#runner.input(({ twins }) => twins.resume(event.topic, topic));
+    sink.acceptedEarlier(moved, before);
+    if (!row.local) this.#runner.update(({ twins }) => twins.resume(event.topic, topic));
     return { ...row, event: moved };
   }
 
   #recover(rows: readonly PendingRow[]): void {
-    this.#runner.input(({ deduplicator }) => {
+    this.#runner.update(({ deduplicator }) => {
       for (const row of rows) deduplicator.recover(row);
     });
   }

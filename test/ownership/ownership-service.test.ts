@@ -68,7 +68,7 @@ class Site implements EventSink {
         store: readonlyStore,
         rpc,
         membership,
-        receiver: this,
+        sink: this,
         stamps: new EventStamps({ clock, log: silentLog, store: readonlyStore, membership }),
         order: new EventSequencer({
           leavesGap: () => true,

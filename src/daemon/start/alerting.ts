@@ -129,8 +129,8 @@ export function sourcePortOf(alerts: AlertService): ReceivedAlertsDeps["alerts"]
   const { nodes, reports, topics } = alerts;
   return {
     reports,
-    publish: nodes.publish,
-    settled: nodes.settled,
+    publish: (event, scope) => nodes.publish(event, scope),
+    settled: () => nodes.settled(),
     revise: (topic, revision) => nodes.revise(topic, revision),
     event: (topic, id) => topics.event(topic, id),
     events: (topic, minLevel) => topics.events(topic, minLevel),

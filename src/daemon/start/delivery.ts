@@ -131,7 +131,7 @@ function makeOwnership(parts: Deps, startupWaitMs: number): OwnershipService {
     {
       ...parts,
       log: log.with({ service: "alert" }),
-      receiver: alerts.sink,
+      sink: alerts.sink,
       peersKeepLog: () => isKnownToAll(parts, "notification log"),
       peersKnowKeys: () => isKnownToAll(parts, "event keys"),
       order: new EventSequencer({

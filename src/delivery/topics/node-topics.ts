@@ -6,10 +6,12 @@ import type { HistoryRecorder } from "#alert/history/recorder.ts";
 import { isLater } from "#alert/incident.ts";
 import type { Level } from "#alert/level.ts";
 import { INFO, OK } from "#alert/level.ts";
+import type { EventPublisher } from "#alert/ports.ts";
 import type { Revision } from "#alert/revision.ts";
 import { isInlineTopicId } from "#alert/topic-table.ts";
 import type { TracedEvent } from "#alert/trace.ts";
 import type { PropertyCall } from "#tick/environment.ts";
+import type { AlertService } from "../alert-service.ts";
 import type { DeliveryComponents } from "../components.ts";
 import type { DeliveryContext } from "../context.ts";
 import { inhibited } from "../decision/explain.ts";
@@ -25,21 +27,24 @@ interface NodeTopicsDeps {
   readonly deleted: DeletedAlerts;
   readonly handlers: HandlerManager;
   readonly history: HistoryRecorder | undefined;
-  publish(event: RaisedEvent, scope: "cluster" | "local", behind?: readonly string[]): void;
-  settled(): Promise<void>;
+  readonly service: Pick<AlertService, "publish" | "settled">;
 }
 
-export class NodeTopics {
-  readonly publish: NodeTopicsDeps["publish"];
-  readonly settled: NodeTopicsDeps["settled"];
+export class NodeTopics implements EventPublisher {
   readonly #context: DeliveryContext;
   readonly #deps: NodeTopicsDeps;
 
   constructor(context: DeliveryContext, deps: NodeTopicsDeps) {
     this.#context = context;
     this.#deps = deps;
-    this.publish = deps.publish;
-    this.settled = deps.settled;
+  }
+
+  publish(event: RaisedEvent, scope: "cluster" | "local", behind?: readonly string[]): void {
+    this.#deps.service.publish(event, scope, behind);
+  }
+
+  settled(): Promise<void> {
+    return this.#deps.service.settled();
   }
 
   /**

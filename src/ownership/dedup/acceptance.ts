@@ -37,12 +37,12 @@ export class Acceptance {
 
   /** Becomes an owner of an event that other owners had first. */
   takeOver(pending: PendingEvent): void {
-    this.#deps.ports.takenOver(pending.event);
+    this.#deps.sink.takenOver(pending.event);
     this.becomeOwner(pending);
   }
 
   becomeOwner(pending: PendingEvent): void {
-    const { counts, events, disputes, ports } = this.#deps;
+    const { counts, events, disputes, sink } = this.#deps;
     disputes.release(pending);
     if (this.#awaitsHandlers && !pending.solo && !pending.inline) {
       counts.add("waits_for_handlers");
@@ -58,7 +58,7 @@ export class Acceptance {
     }
     pending.receivedAt = this.#deps.now();
     const { event, inline, only } = pending;
-    const accepted = ports.accept(event, orderOf(pending), this.#isShared(pending), only);
+    const accepted = sink.accept(event, orderOf(pending), this.#isShared(pending), only);
     const handlers = only === undefined ? accepted : accepted.filter((one) => only.includes(one));
     if (handlers.length > 0) {
       this.#deps.dispatch.take(pending, handlers);

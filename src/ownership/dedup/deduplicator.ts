@@ -66,7 +66,7 @@ export class Deduplicator {
     const solo = local || alone;
     const isReported = isArbitrated(event, solo);
     // The original of a late event has already been recorded.
-    if (inline && event.kind !== "late") this.#deps.ports.record(event);
+    if (inline && event.kind !== "late") this.#deps.sink.record(event);
     const key = this.#key(event, solo);
     const known = events.get(key);
     const isSettled = known === undefined && recent.isSettled(key, event, self, undefined);
@@ -109,7 +109,7 @@ export class Deduplicator {
     const stamp = stampOf(beforeLate(event, handler));
     const isSent = last !== undefined && compareStamps(stamp, last.stamp) <= 0;
     // On a standalone member, timestamps may run backwards, so a newer completion proves nothing.
-    if (isSent && !this.#deps.isAlone()) this.#deps.ports.ended(event, handler, "done");
+    if (isSent && !this.#deps.isAlone()) this.#deps.sink.ended(event, handler, "done");
     else this.#publishLate(lateEvent(event, handler), handler);
   }
 
@@ -132,11 +132,11 @@ export class Deduplicator {
   }
 
   #publishLate(late: LateEvent, handler: string): void {
-    const { ports, recent, stages } = this.#deps;
+    const { sink, recent, stages } = this.#deps;
     const key = eventKey(late);
     if (recent.has(key)) {
       // Another owner has already settled this event.
-      ports.ended(late, handler, recent.sentBy(key).includes(handler) ? "done" : "deferred");
+      sink.ended(late, handler, recent.sentBy(key).includes(handler) ? "done" : "deferred");
     } else stages.deduplicate(late, this.#deps.isInline(late.topic) ? "local" : "cluster");
   }
 

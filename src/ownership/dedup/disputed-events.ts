@@ -118,7 +118,7 @@ export class DisputedEvents {
     const delayed: PendingEvent[] = [];
     for (let one = older; one?.disputed !== undefined; one = one.older) delayed.push(one);
     for (const { disputed, event } of delayed.reverse()) {
-      const isChange = this.#deps.ports.levelBefore(event) !== event.level;
+      const isChange = this.#deps.sink.levelBefore(event) !== event.level;
       if (disputed !== undefined) this.#decided(disputed, isChange ? "pass" : "drop");
     }
   }

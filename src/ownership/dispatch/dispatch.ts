@@ -326,11 +326,7 @@ export class Dispatch {
     if (!isNews) return false;
     this.#deps.persistence.learned(entry, true);
     const logEntry = completions.last(entry.topic, entry.id, entry.handler)?.entry;
-    this.#deps.ports.learned(
-      entry,
-      { ...positionAt(entry.stamp), entry: logEntry },
-      via !== "pull",
-    );
+    this.#deps.sink.learned(entry, { ...positionAt(entry.stamp), entry: logEntry }, via !== "pull");
     return true;
   }
 
@@ -354,7 +350,7 @@ export class Dispatch {
     this.queues.remove(send);
     if (SENT_REASONS.has(reason)) addSent(pending, send.handler);
     const end = endOf(send, reason);
-    this.#deps.ports.ended(pending.event, send.handler, end, by);
+    this.#deps.sink.ended(pending.event, send.handler, end, by);
     if (WAITING.has(end)) pending.deferred = [...pending.deferred, send.handler];
     if (reason === "all_failed") this.#completeReplaced(send);
     if (pending.settled) return;
@@ -372,10 +368,10 @@ export class Dispatch {
    * of them on disk would otherwise still send it.
    */
   #completeReplaced({ handler, pending: { event, solo } }: PendingSend): void {
-    const { completions, persistence, ports, self } = this.#deps;
+    const { completions, persistence, sink, self } = this.#deps;
     // A removed member defers everything, while the cluster that it may rejoin still sends it.
     if (solo || this.#deps.isAlone() || event.kind === "late") return;
-    const entry = ports.entryIfReplacing(event, handler);
+    const entry = sink.entryIfReplacing(event, handler);
     if (entry === undefined) return;
     const { topic, id, time } = event;
     const stamp = { ...addDuration(time.ms, time.ns, -1), level: entry.sent?.level ?? OK };

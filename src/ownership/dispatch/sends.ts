@@ -70,7 +70,7 @@ export class Sends {
     this.#countRank(send);
     const { event } = send.pending;
     const mayBeSent = this.#mayBeSent(send);
-    deps.outputs.push({ kind: "start", ticket, event, handler: send.handler, mayBeSent });
+    deps.outputs.startSend({ kind: "start", ticket, event, handler: send.handler, mayBeSent });
     if (send.pending.solo) return;
     const isExpected = why === "sent_by_rank_0" && !this.#isLate(send) && !this.#isTakeover(send);
     if (!isExpected || send.queue.holder !== undefined) this.sendHold(send);
@@ -104,24 +104,24 @@ export class Sends {
   }
 
   #stop(send: PendingSend): void {
-    const { outputs, ports } = this.#deps;
-    if (!outputs.dropStart(send.ticket)) ports.cancel(send.ticket);
+    const { outputs, sink } = this.#deps;
+    if (!outputs.dropStart(send.ticket)) sink.cancel(send.ticket);
     this.end(send);
     send.state = "waiting";
   }
 
   /** True if the send's request has not started yet. */
   isWaiting({ state, ticket }: PendingSend): boolean {
-    const { outputs, ports } = this.#deps;
-    return state !== "sending" || outputs.hasStart(ticket) || ports.waitOf(ticket) !== undefined;
+    const { outputs, sink } = this.#deps;
+    return state !== "sending" || outputs.hasStart(ticket) || sink.waitOf(ticket) !== undefined;
   }
 
   /** Sends a `hold` message to the other owners. */
   sendHold(send: PendingSend): void {
-    const { counts, outbox, ports } = this.#deps;
+    const { counts, outbox, sink } = this.#deps;
     const { topic, id, handler } = send.queue;
     counts.add("heartbeats_sent");
-    const rate = ports.waitOf(send.ticket);
+    const rate = sink.waitOf(send.ticket);
     const isLimited = rate !== undefined && rate.pausedMs + rate.gapMs + (rate.dueMs ?? 0) > 0;
     const queued = this.isWaiting(send) ? { queued: true, ...(isLimited ? { rate } : {}) } : {};
     outbox.messageOwners(send.pending, { kind: "hold", topic, id, handler, ...queued } as const);
@@ -129,9 +129,9 @@ export class Sends {
 
   /** Tells a new first owner how long the send will wait for its group, so that it can take over. */
   offerIfGrouped(send: PendingSend): void {
-    const { dispatch, ports } = this.#deps;
+    const { dispatch, sink } = this.#deps;
     if (send.pending.solo || dispatch.takeoverDelay.rank(send) === 0) return;
-    if (ports.waitOf(send.ticket)?.dueMs !== undefined) this.sendHold(send);
+    if (sink.waitOf(send.ticket)?.dueMs !== undefined) this.sendHold(send);
   }
 
   /** Starts the heartbeat, which sends `hold` for all started and blocked sends. */

@@ -96,7 +96,7 @@ export class PendingEvents {
     const { topic, id } = event;
     const dropped = { kind: "settled", topic, id, stamp, done: [], dropped: true } as const;
     this.#deps.outbox.messageOwners(pendingEvent, dropped);
-    this.#deps.ports.overruled(topic, id, { time: event.time, level: event.level });
+    this.#deps.sink.overruled(topic, id, { time: event.time, level: event.level });
     this.settle(pendingEvent, reason);
   }
 
@@ -119,7 +119,7 @@ export class PendingEvents {
     const { event } = pendingEvent;
     // The owners keep a deferred event themselves, so a watcher need not.
     if (event.kind === "late" && pendingEvent.role === "watcher") {
-      this.#deps.ports.ended(event, event.resendTo, "handed over");
+      this.#deps.sink.ended(event, event.resendTo, "handed over");
     }
     disputes.release(pendingEvent);
     if (!pendingEvent.solo && !pendingEvent.settled) this.chains.remove(pendingEvent);

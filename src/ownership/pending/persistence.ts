@@ -166,8 +166,8 @@ export class Persistence {
    * member's turn and the event cannot start yet.
    */
   #needsRow({ event, sends }: PendingEvent): boolean {
-    const { dispatch, ports } = this.#deps;
-    if (ports.levelBefore(event) !== event.level) return true;
+    const { dispatch, sink } = this.#deps;
+    if (sink.levelBefore(event) !== event.level) return true;
     return sends.some((send) =>
       send.state === "sending"
         ? dispatch.sends.isWaiting(send)

@@ -119,7 +119,7 @@ export class Inbox {
   #applyHold(from: MemberId, message: HoldMessage): void {
     const { rate, topic, handler } = message;
     const isGrouped = rate?.dueMs !== undefined;
-    if (rate !== undefined && !isGrouped) this.#deps.ports.adoptRate(topic, handler, rate);
+    if (rate !== undefined && !isGrouped) this.#deps.sink.adoptRate(topic, handler, rate);
     const how = isGrouped ? "grouped" : message.queued === true ? "queued" : "sending";
     this.#deps.dispatch.hold(message, from, how, rate);
   }
@@ -142,7 +142,7 @@ export class Inbox {
     const known = events.get(key);
     // A failure or a deferral concerns one handler, but a leaving member passes on the whole event.
     if (known?.role !== "owner" && message.never === undefined) {
-      this.#deps.ports.takenOver(known?.event ?? message.event);
+      this.#deps.sink.takenOver(known?.event ?? message.event);
     }
     if (known === undefined) deduplicator.receive(from, message.event, undefined, { passed: true });
     const pending = events.get(key);
@@ -173,11 +173,11 @@ export class Inbox {
 
   /** Drops an event that the first owner rejected, because another member had already raised it. */
   #dropped({ topic, id, stamp }: SettledMessage): void {
-    const { events, ports, recent } = this.#deps;
+    const { events, sink, recent } = this.#deps;
     const key = keyOf(topic, id, stamp);
     const pending = events.get(key);
     const { ms, ns, level } = stamp;
-    ports.overruled(topic, id, { time: { ms, ns }, level });
+    sink.overruled(topic, id, { time: { ms, ns }, level });
     if (pending === undefined) {
       // Remember the key, because the event itself may still be in transit.
       if (!recent.has(key)) recent.rememberDropped(key);
