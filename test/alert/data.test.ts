@@ -9,7 +9,7 @@ import fc from "#test/support/fc.ts";
 import { delivery, event } from "./support.ts";
 
 describe("the JSON of an event", () => {
-  test("has the keys of the original in their order", () => {
+  test("has the keys of upstream in the same order", () => {
     expect(encodeAlertData(delivery())).toBe(
       '{"id":"cpu:host=h1","message":"cpu:host=h1 is CRITICAL","details":"{\\u0026#34;a\\u0026#34;}",' +
         '"time":"1970-01-01T00:16:40Z","duration":0,"level":"CRITICAL",' +
@@ -36,16 +36,16 @@ describe("the JSON of an event", () => {
     expect(encodeAlertData(delivery(overrides))).toContain(want);
   });
 
-  test("names the level before", () => {
+  test("includes the previous level", () => {
     expect(alertData({ event: event(), previousLevel: 2 })["previousLevel"]).toBe("WARNING");
   });
 
-  test("has null where JSON has no word", () => {
+  test("has null for NaN and infinite values", () => {
     const odd = delivery({ series: [{ values: [[Number.NaN, 1, Number.POSITIVE_INFINITY]] }] });
     expect(encodeAlertData(odd)).toContain('"values":[[null,1,null]]');
   });
 
-  test("is what the slow encoder writes, whatever the texts and numbers", () => {
+  test("equals the output of the general encoder for any strings and numbers", () => {
     const text = fc.string({ unit: "binary" }).map((some) => `${some}<&>\u2028\u2029\ud800`);
     const cell = fc.oneof(
       text,
@@ -105,7 +105,7 @@ describe("template data", () => {
     expect(template.render(handlerTemplateData(delivery({ fields })))).toBe("1000000");
   });
 
-  test("body templates reach the rows", () => {
+  test("body templates can read the rows", () => {
     const source =
       "{{ .PreviousLevel }} {{ range .Data.Series }}{{ .Name }} {{ .Tags.host }} {{ range .Values }}{{ index . 3 }}{{ end }}{{ end }}";
     const data = postTemplateData({ event: event(), previousLevel: 1 });
@@ -122,7 +122,7 @@ test("an event survives the wire with exact integers and times", () => {
   expect(decodeEvent(JSON.parse(JSON.stringify(encodeEvent(sent))))).toEqual(sent);
 });
 
-test("fields that JSON has no word for arrive at other members, and come back from disk, as they were", () => {
+test("NaN and infinite fields survive the wire and the disk", () => {
   const fields = { a: Number.POSITIVE_INFINITY, b: Number.NEGATIVE_INFINITY, c: Number.NaN, d: 1 };
   const sent = JSON.stringify(encodeEvent(event({ fields })));
   expect(decodeEvent(JSON.parse(sent)).fields).toEqual(fields);

@@ -124,7 +124,7 @@ test.each<[string, readonly (readonly [number, Level])[], readonly (readonly [nu
     ],
     [[60, 3]],
   ],
-])("points that come again %s are no news", (_, again, expected) => {
+])("points that are resent %s repeat no old event", (_, again, expected) => {
   const { logged, pass, raise, told } = started(50, 0);
   raise(...again);
   pass();
@@ -132,7 +132,7 @@ test.each<[string, readonly (readonly [number, Level])[], readonly (readonly [nu
   expect(logged).toEqual([]);
 });
 
-test("after them the order of the ID is known", () => {
+test("after resent points, the order of the alert's events is known", () => {
   const { pass, raise, told } = started(50, 0);
   raise([30, 3], [40, 0]);
   pass();

@@ -172,7 +172,7 @@ class SlowStore extends MemoryStore {
   }
 }
 
-describe("a member alone", () => {
+describe("a standalone member", () => {
   function alone(store = new MemoryStore(), boot = 1n) {
     const clock = new VirtualClock();
     const member = new FakeNetwork().add(1);
@@ -191,14 +191,14 @@ describe("a member alone", () => {
     expect(site.count("primary-handle-count")).toBe(1);
   });
 
-  test("the same event twice is two events, and an older one is sent too: there is nobody to repeat", async () => {
+  test("sends duplicate and older events too, because no other member can have raised them", async () => {
     const { site } = alone();
     for (const ms of [5, 5, 3]) site.service.publish(alert("a", ms), "cluster");
     await promises();
     expect(site.sends.map(({ ms }) => ms)).toEqual([5, 5, 3]);
   });
 
-  test("the last sent event is recognized, also where the clock of the host was set back", async () => {
+  test("the last sent event is recognized, even if the host's clock was set back", async () => {
     const { site } = alone();
     for (const event of [alert("a", 5), alert("a", 3, 0)]) {
       site.service.publish(event, "cluster");
@@ -207,7 +207,7 @@ describe("a member alone", () => {
     expect(site.service.lastSent(alert("a"), "h")).toEqual({ time: { ms: 3, ns: 0 }, level: 0 });
   });
 
-  test("one send per ID runs at a time, others beside it", async () => {
+  test("each alert has one send at a time, and different alerts are sent concurrently", async () => {
     const { site } = alone();
     site.outcome = undefined;
     for (const ms of [1, 2])
@@ -219,7 +219,7 @@ describe("a member alone", () => {
     expect(site.sends.map(({ id, ms }) => `${id}${ms}`)).toEqual(["a1", "b1", "a2"]);
   });
 
-  test("settled waits for the disk, and what was not sent is taken up by the next start", async () => {
+  test("settled waits for the disk, and the next start resumes unsent events", async () => {
     const { site, store } = alone();
     site.outcome = undefined;
     site.service.publish(alert("a"), "cluster");
@@ -263,7 +263,7 @@ describe("a member alone", () => {
     expect(store.table(pendingAlerts).count()).toBe(2);
   });
 
-  test("a disk that takes long gets many rows at once, but not all", async () => {
+  test("a slow disk gets larger batches of rows, up to a limit", async () => {
     const store = new SlowStore();
     const { site } = alone(store);
     site.outcome = undefined;
@@ -278,7 +278,7 @@ describe("a member alone", () => {
     ]);
   });
 
-  test("what it raises is later than all before; what it finds on disk may be older", async () => {
+  test("raised events are ordered by arrival, and events from disk by their timestamps", async () => {
     const { site, store } = alone();
     site.outcome = undefined;
     site.service.publish(alert("a"), "cluster");
@@ -291,7 +291,7 @@ describe("a member alone", () => {
   });
 
   test.each(["cluster", "local"] as const)(
-    "the next start tells only the handlers that were not told (%s)",
+    "the next start sends only to the handlers that had not finished (%s)",
     async (scope) => {
       const { site, store } = alone();
       site.handlers = ["told", "refusing", "hanging"];
@@ -392,7 +392,7 @@ describe("a member alone", () => {
     expect(site.sends.map(({ id }) => id)).toEqual(["a", "from accept", "from send"]);
   });
 
-  test("a failed send is given up, and the next event of the ID goes on", async () => {
+  test("a failed send is given up, and the alert's next event is sent", async () => {
     const { clock, site, store } = alone();
     site.outcome = { kind: "refused" };
     site.service.publish(alert("a", 1), "cluster");
@@ -425,7 +425,7 @@ describe("a member alone", () => {
       return { clock, site, stored };
     }
 
-    test("are written together when the first has waited its time", async () => {
+    test("are written together when the delay of the first has passed", async () => {
       const { clock, stored } = await twoSettled();
       clock.advance(REMOVAL_WAIT_MS - 3);
       expect(await stored()).toEqual(["a", "b", "c"]);
@@ -454,7 +454,7 @@ describe("a member alone", () => {
     });
   });
 
-  test("forgetting a topic drops what waits for it and its completions", async () => {
+  test("forgetting a topic drops its pending events and its completions", async () => {
     const { site, store } = alone();
     site.service.publish(alert("a", 1), "cluster");
     await promises();
@@ -469,7 +469,7 @@ describe("a member alone", () => {
     expect(site.count("events_held")).toBe(0);
   });
 
-  test("closing lets a send in flight end, for ten seconds, and keeps it on disk otherwise", async () => {
+  test("closing waits ten seconds for a send in flight, and then keeps its event on disk", async () => {
     const { site, store, clock } = alone();
     site.outcome = undefined;
     site.service.publish(alert("a"), "cluster");
@@ -513,7 +513,7 @@ describe("two members", () => {
     return { ...all, first, second: first === all.a ? all.b : all.a };
   }
 
-  test("a burst published in one turn travels in few calls", async () => {
+  test("a burst that is published in one tick needs few RPC calls", async () => {
     const { first, second, members } = await linked();
     const before = members[0].calls + members[1].calls;
     for (let i = 0; i < 1000; i++) second.service.publish(alert(`id${i}`), "cluster");
@@ -524,7 +524,7 @@ describe("two members", () => {
     expect(members[0].calls + members[1].calls - before).toBeLessThan(12);
   });
 
-  test("settled means that another owner has it, without any disk", async () => {
+  test("settled resolves without a disk write once another owner has the event", async () => {
     const { first, second } = await linked();
     first.outcome = undefined;
     second.service.publish(alert("a"), "cluster");
@@ -533,7 +533,7 @@ describe("two members", () => {
     expect(second.count("pending_persisted")).toBe(0);
   });
 
-  test("a completion is written at the next beat where another owner has the event, and else at once", async () => {
+  test("a completion is written at the next tick if another owner has the event, and otherwise at once", async () => {
     const { clock, first, second, members, stores } = await linked();
     const rows = () => stores.map((store) => store.table(alertCompletions).count());
     first.outcome = undefined;
@@ -556,7 +556,7 @@ describe("two members", () => {
     expect(rows().sort()).toEqual([1, 2]);
   });
 
-  test("completions that others know and that are not written yet are written when the member stops", async () => {
+  test("unwritten shared completions are written when the member stops", async () => {
     const { clock, first, second, stores } = await linked();
     first.service.publish(alert("a"), "cluster");
     await promises();
@@ -570,7 +570,7 @@ describe("two members", () => {
     expect(rows()).toEqual([1, 1]);
   });
 
-  test("many completions that others know are written before the beat", async () => {
+  test("a large number of shared completions is written before the next tick", async () => {
     const { clock, first, stores } = await linked();
     for (let i = 0; i < SHARED_ROWS_MAX; i++) first.service.publish(alert(`id${i}`), "cluster");
     await promises();
@@ -579,7 +579,7 @@ describe("two members", () => {
     for (const store of stores) expect(store.table(alertCompletions).count()).toBe(SHARED_ROWS_MAX);
   });
 
-  test("when no owner acknowledges, settled means the disk, a quarter of a second later", async () => {
+  test("if no owner acknowledges an event within 250 ms, settled waits for the disk", async () => {
     const { clock, first, second, members } = await linked();
     for (const member of members) member.reachable = false;
     second.service.publish(alert("a"), "cluster");
@@ -597,7 +597,7 @@ describe("two members", () => {
     expect(first.accepted).toEqual([]);
   });
 
-  test("nothing is sent before the others were asked after a start, and the key they know is not repeated", async () => {
+  test("after a start, sends wait for the log sync, and skip events that others have sent", async () => {
     const { a, b, network, members, clock } = pair();
     const first = a.service.owners("t").home[0] === members[0].id ? a : b;
     first.service.publish(alert("a"), "cluster");
@@ -609,7 +609,7 @@ describe("two members", () => {
     expect(first.sends.length).toBe(1);
   });
 
-  test("a stall holds sends until the other member answered", async () => {
+  test("after a stall, sends wait until the other member has responded", async () => {
     const { first, members, clock } = await linked();
     for (const member of members) member.reachable = false;
     clock.advance(100);
@@ -640,7 +640,7 @@ describe("two members", () => {
     expect(first.count("all_failed")).toBe(2);
   });
 
-  test("a batch that the peer will never take is dropped alone", async () => {
+  test("an event that the peer rejects is dropped, and the rest of its batch is delivered", async () => {
     const { first, second, clock } = await linked();
     // Something that cannot be read at the other end.
     const bad: AlertEvent = { ...alert("bad"), hops: Number.NaN };
@@ -682,7 +682,7 @@ describe("on real sockets", () => {
     expect(all.map(({ site }) => site.sends.length).sort()).toEqual([0, 200]);
   });
 
-  test("the first owner goes away in the middle: nothing is lost", async () => {
+  test("no event is lost if the first owner stops during a burst", async () => {
     const all = await sites(3);
     const home = all[0]?.site.service.owners("t").home[0];
     const first = all.find(({ member }) => member.id === home);

@@ -94,7 +94,7 @@ describe("after", () => {
     expect(told()).toEqual([CRITICAL]);
   });
 
-  test("an alert that comes back later is another incident", async () => {
+  test("an alert that fires again later is a new incident", async () => {
     const { raise, pass, told } = begin({ after: "15m" });
     await raise(CRITICAL);
     await pass(10 * MINUTE);
@@ -107,7 +107,7 @@ describe("after", () => {
     expect(told()).toEqual([CRITICAL]);
   });
 
-  test("whoever was notified gets the recovery, though `match` asks for another level", async () => {
+  test("a notified handler gets the recovery, although `match` requires another level", async () => {
     const { raise, pass, told } = begin({ after: "1m", match: "level() == CRITICAL" });
     await raise(CRITICAL);
     await pass(2 * MINUTE);
@@ -139,7 +139,7 @@ describe("after", () => {
     },
   );
 
-  test("the end that was being sent before a restart is sent, though an event before it is taken up, too", async () => {
+  test("a recovery that was in flight at a restart is sent, although an older event is resumed too", async () => {
     const first = begin({ after: "1s" });
     await first.raise(WARNING);
     await first.pass(2);
@@ -155,7 +155,7 @@ describe("after", () => {
     expect(service.sink.accept(over, "data time")).toEqual(["h1"]);
   });
 
-  describe("an alert that comes back while the one before it is being sent", () => {
+  describe("an alert that fires again while its earlier notification is in flight", () => {
     /** Each send waits for its end. */
     function slow() {
       const made = begin({ after: "1s" });
@@ -199,7 +199,7 @@ describe("after", () => {
     });
   });
 
-  test("an end of before is not sent behind the alert that came after it", async () => {
+  test("an earlier recovery is not sent after the alert has fired again", async () => {
     const { clock, pass, raise, service, told } = begin({ after: "0s" });
     const earlier = event({ id: "i", level: OK, time: clock.now() });
     await pass(1);
@@ -229,7 +229,7 @@ describe("after", () => {
     expect(told()).toEqual(expected);
   });
 
-  test("a restart counts on", async () => {
+  test("the delay keeps running across a restart", async () => {
     const first = begin({ after: "15m" });
     await first.raise(CRITICAL);
     await first.pass(5 * MINUTE);
@@ -259,7 +259,7 @@ describe("repeat", () => {
     expect(told()).toEqual([CRITICAL, OK]);
   });
 
-  test("an event of an earlier alert that comes again holds up no later alert", async () => {
+  test("a repeated event of an earlier incident does not delay a later incident", async () => {
     const { clock, pass, raise, service, told } = begin({ repeat: "1h" });
     const earlier = event({ id: "i", time: clock.now() });
     for (const level of [CRITICAL, OK, CRITICAL, OK] as const) {
@@ -292,7 +292,7 @@ describe("repeat", () => {
     expect(service.topics.event("t", "i")).toMatchObject({ level: OK, time: dataTime });
   });
 
-  test("the recovery follows an alert that was sent after another owner had seen its end", async () => {
+  test("the recovery follows an alert that was sent after another owner had seen it resolve", async () => {
     const { clock, fake, ownership, pass, raise, service, told } = begin({ repeat: "1h" });
     ownership.isShared = () => true;
     const answer = Promise.withResolvers<Outcome>();
@@ -305,7 +305,7 @@ describe("repeat", () => {
     expect(told()).toEqual([CRITICAL, OK]);
   });
 
-  test("a repeat says why nothing ends the alert, also in a group", async () => {
+  test("a repeat says why the alert is orphaned, also in a group", async () => {
     for (const more of [{}, { group: { by: "topic", wait: "5s", interval: "5s" } }]) {
       const { service, raise, pass, fake } = begin({ repeat: "10m", ...more });
       let why = "";
@@ -335,7 +335,7 @@ describe("repeat", () => {
   });
 });
 
-describe("an alert that somebody has", () => {
+describe("an acknowledged alert", () => {
   test("is sent to nobody else until it is unacknowledged", async () => {
     const { raise, pass, told, take } = begin({ after: "15m", repeat: "1h" });
     await raise(CRITICAL);
@@ -353,7 +353,7 @@ describe("an alert that somebody has", () => {
     expect(told()).toEqual([OK]);
   });
 
-  test("is nobody's again when it gets worse: times count anew", async () => {
+  test("becomes unacknowledged when it gets worse, and its timers restart", async () => {
     const { raise, pass, told, take, service } = begin({ after: "15m" });
     await raise(INFO);
     take();
@@ -366,7 +366,7 @@ describe("an alert that somebody has", () => {
     expect(told()).toEqual([CRITICAL]);
   });
 
-  test("and whoever had it is notified first", async () => {
+  test("notifies its assignee first when it gets worse", async () => {
     const { raise, pass, told, take } = begin({ after: "15m" });
     await raise(WARNING);
     await pass(16 * MINUTE);
@@ -378,7 +378,7 @@ describe("an alert that somebody has", () => {
     expect(told()).toEqual([CRITICAL]);
   });
 
-  test("is nobody's after the time that it was taken for", async () => {
+  test("becomes unacknowledged when its acknowledgement expires", async () => {
     const { raise, pass, told, take, clock } = begin({ after: "15m" });
     await raise(CRITICAL);
     take({ until: { ms: clock.now().ms + 3_600_000, ns: 0 } });
@@ -415,7 +415,7 @@ describe("a silence", () => {
     };
   };
 
-  test("costs a handler without steps no alert while another handler waits for its time", async () => {
+  test("loses no alert of a handler without escalation while another handler's delay runs", async () => {
     const { raise, pass, told, service, clock } = begin({});
     service.handlers.set(spec({ id: "second", after: "15m" }));
     await raise(CRITICAL, "other");
@@ -454,7 +454,7 @@ test("a handler that loses its escalation gets the waiting alert at once, and it
   expect(told()).toEqual([OK]);
 });
 
-test("a handler whose task or definition is replaced goes on with alerts that are hours old", async () => {
+test("a handler whose task or definition is replaced keeps escalating alerts that are hours old", async () => {
   const { raise, pass, told, service } = begin({ repeat: "1h" });
   await raise(CRITICAL);
   await pass(150 * MINUTE);
@@ -528,7 +528,7 @@ describe("a wall clock that is set back by an hour", () => {
   });
 });
 
-describe("a handler that is defined while an alert is open", () => {
+describe("a handler that is defined while an alert is firing", () => {
   test("is notified after its delay, but not of an acknowledged alert", async () => {
     const { raise, pass, told, take, service, fake } = begin({ match: "FALSE" });
     await raise(CRITICAL);

@@ -83,7 +83,7 @@ function pair(owners: readonly number[] = [1, 2]) {
 const sorted = (states: readonly EventState[] | undefined) =>
   [...(states ?? [])].sort((x, y) => (x.id < y.id ? -1 : 1));
 
-test("a member that does not own a topic asks an owner what became of its alerts", async () => {
+test("a member that does not own a topic asks an owner for the outcomes of its alerts", async () => {
   const { a, b } = pair([2]);
   const time = { ms: 5, ns: 7 };
   const timeline: AlertTimeline = {
@@ -120,7 +120,7 @@ describe("alerts of a script", () => {
     expect(await a.reads.events("main:other:alert2", OK)).toBeUndefined();
   });
 
-  test("are as the member knows them that runs it now", async () => {
+  test("are read from the member that runs its task now", async () => {
     const { a, b } = pair();
     a.states.mergeState(topic, state("x", 1, CRITICAL));
     a.states.mergeState(topic, state("y", 3, CRITICAL));
@@ -135,7 +135,7 @@ describe("alerts of a script", () => {
     expect(await a.reads.event(topic, "y")).toMatchObject({ level: CRITICAL });
   });
 
-  test("are unknown while its task runs nowhere, and there again when it does", async () => {
+  test("are unknown while no member runs its task, and return when one does", async () => {
     const { a, b, clock } = pair();
     a.states.mergeState(topic, state("x", 1, CRITICAL));
     b.states.mergeState(topic, state("y", 2, CRITICAL));
@@ -150,7 +150,7 @@ describe("alerts of a script", () => {
     expect(await a.reads.events(topic, OK)).toHaveLength(2);
   });
 
-  test("are those of this member while the others are of an earlier release", async () => {
+  test("are read locally while the other members run an earlier release", async () => {
     const { a, b } = pair();
     a.states.mergeState(topic, state("x", 1));
     b.member.answerers.set("read-topics", () => Promise.reject(new Error("read of unknown kind")));
@@ -159,7 +159,7 @@ describe("alerts of a script", () => {
 });
 
 describe("before a task starts", () => {
-  test("what another member knows is taken over, once for tasks that start together", async () => {
+  test("another member's states are copied, once for all tasks that start together", async () => {
     const { a, b, clock } = pair();
     b.states.mergeState("t", state("x", 1));
     await a.sync.refresh();
@@ -173,7 +173,7 @@ describe("before a task starts", () => {
     expect(a.states.events("t", OK)).toHaveLength(2);
   });
 
-  test("a member that does not answer holds it up for a second", async () => {
+  test("an unresponsive member delays the start by a second", async () => {
     const { a, b, clock } = pair();
     b.member.answerers.set("digest-topics", () => new Promise(() => {}));
     let isOver = false;
@@ -190,7 +190,7 @@ describe("before a task starts", () => {
 });
 
 describe("states of two members", () => {
-  test("after both have synced they are the same, whatever each knew", async () => {
+  test("are equal after both have synced, whatever each had before", async () => {
     const states = fc.array(
       fc.record({
         topic: fc.constantFrom("t", "u", "ü"),
@@ -235,7 +235,7 @@ describe("states of two members", () => {
     expect(states.event("t", "i")).toEqual(taken ? theirs : mine);
   });
 
-  test("a topic of many pages travels whole, and a second sync moves nothing", async () => {
+  test("a topic of many pages is transferred completely, and a second sync transfers nothing", async () => {
     const { a, b } = pair();
     const long = "x".repeat(2_000);
     for (let i = 0; i < 500; i++) b.states.mergeState("t", state(`id${i}`, i, 1, long));
@@ -269,7 +269,7 @@ describe("states of two members", () => {
     raisedBy: memberId(by),
   });
 
-  test("stamps travel with states and decide between them, on both members", async () => {
+  test("stamps are transferred with states, and both members keep the state with the newer stamp", async () => {
     const { a, b } = pair();
     a.states.mergeState("t", stamped(5, 1, 3));
     b.states.mergeState("t", stamped(6, 2, 0));
@@ -280,7 +280,7 @@ describe("states of two members", () => {
     expect(a.states.event("t", "unstamped")).toEqual(state("unstamped", 1));
   });
 
-  test("states that differ in their stamps alone are equal: nothing travels", async () => {
+  test("states that differ only in their stamps are not transferred", async () => {
     const { a, b } = pair();
     a.states.mergeState("t", stamped(5, 1));
     b.states.mergeState("t", stamped(6, 2));
@@ -289,7 +289,7 @@ describe("states of two members", () => {
     expect(a.sync.counters()["topic_states_merged"]).toBe(0);
   });
 
-  test("a member of a release without stamps gives and takes states as before", async () => {
+  test("a member of a release without stamps still sends and receives states", async () => {
     const { a, b } = pair();
     const answer = b.member.answerers.get("sync-topic");
     b.member.answerers.set("sync-topic", async (from, request) => {
@@ -306,7 +306,7 @@ describe("states of two members", () => {
     expect(a.states.event("t", "j")).toEqual(state("j", 1));
   });
 
-  test("a stamp that is too far ahead is cut, and pulls the clock no further than that", async () => {
+  test("a stamp that is too far ahead is clamped, and advances the clock only to that limit", async () => {
     const { a, b } = pair();
     b.states.mergeState("t", stamped(lastOf(3_600_000), 2));
     await a.sync.sync(b.member.id);
@@ -315,14 +315,14 @@ describe("states of two members", () => {
     expect(a.stamps.deletion().atMs).toBe(60_001);
   });
 
-  test("topics of one member alone stay there", async () => {
+  test("local topics are not synced", async () => {
     const { a, b } = pair();
     b.states.mergeState("main:task:alert2", state("i", 1));
     await a.sync.sync(b.member.id);
     expect(a.states.get("main:task:alert2")).toBeUndefined();
   });
 
-  test("whoever starts waits for states, but no longer than a second", async () => {
+  test("a starting member waits for states for at most a second", async () => {
     const { a, b, clock } = pair();
     b.states.mergeState("t", state("i", 1));
     let settled = false;
@@ -378,10 +378,10 @@ describe("a large topic of which a few alerts have changed", () => {
   );
 });
 
-describe("an event that is over for days", () => {
+describe("an alert that was resolved days ago", () => {
   const DAY_S = 24 * 60 * 60;
 
-  test("does not come back to who has forgotten it, also beside what differs", async () => {
+  test("does not reappear on a member that has forgotten it, even if other states differ", async () => {
     const { a, b } = pair();
     const ids = Array.from({ length: 2_000 }, (_, i) => `e${i}`);
     const other = ids.find((id) => id !== "e0" && bucketOf(id) === bucketOf("e0")) ?? "";
@@ -391,7 +391,7 @@ describe("an event that is over for days", () => {
     expect(a.states.events("t", OK)?.map(({ id }) => id)).toEqual([other]);
   });
 
-  test("is over for who believes that it goes on, and is remembered until then", async () => {
+  test("is remembered until a member that still shows it as firing has learned of the recovery", async () => {
     const { a, b, clock } = pair();
     clock.advance(1_000);
     a.states.mergeState("t", state("i", -2 * DAY_S, OK));
@@ -409,8 +409,8 @@ describe("an event that is over for days", () => {
   });
 });
 
-describe("an event whose state came first", () => {
-  test("still counts as a change of the level before", () => {
+describe("an event whose state was synced before it arrived", () => {
+  test("still counts as a change from the previous level", () => {
     const topics = new TopicTable(NULL_TOPIC_STORE);
     topics.merge("t", state("i", 1, 1));
     topics.merge("t", state("i", 2, 3));
@@ -434,7 +434,7 @@ describe("an event whose state came first", () => {
 });
 
 describe("reads", () => {
-  test("a member that owns nothing answers with the owner's word", async () => {
+  test("a member that is not an owner returns the owner's response", async () => {
     const { a, b } = pair([2]);
     a.states.mergeState("t", state("old", 1, 3));
     b.states.mergeState("t", state("new", 2, 1));
@@ -447,7 +447,7 @@ describe("reads", () => {
     expect(await a.reads.list("", 2)).toEqual([]);
   });
 
-  test("without an owner it answers from what it has", async () => {
+  test("without an owner, a member responds with its own states", async () => {
     const { a, b } = pair([2]);
     a.states.mergeState("t", state("old", 1, 3));
     b.member.reachable = false;
@@ -457,7 +457,7 @@ describe("reads", () => {
     expect(await a.reads.event("t", "unknown")).toBeUndefined();
   });
 
-  test("a pattern that is none is refused", () => {
+  test("an invalid pattern is rejected", () => {
     const { a } = pair();
     expect(a.reads.list("[", OK)).rejects.toThrow();
   });
@@ -477,7 +477,7 @@ describe("digests", () => {
     ]);
   });
 
-  test("are the same with the hashes of an earlier moment", () => {
+  test("are unchanged when earlier hashes are reused", () => {
     const all = Array.from({ length: 12 }, (_, i) => state(`id${i % 6}`, i));
     fc.assert(
       fc.property(fc.shuffledSubarray(all), fc.shuffledSubarray(all), (before, after) => {
@@ -487,7 +487,7 @@ describe("digests", () => {
     );
   });
 
-  test("do not depend on order and differ where a state does", () => {
+  test("do not depend on order, and differ if a state differs", () => {
     const states = [state("a", 1), state("b", 2), state("c", 3)];
     expect(topicChecksum(states.toReversed())).toBe(topicChecksum(states));
     const changed = states.map((one) => (one.id === "b" ? state("b", 2, 1) : one));

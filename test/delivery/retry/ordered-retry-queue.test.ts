@@ -50,13 +50,13 @@ function begin(owed = new MemoryDatabase(), pending?: AlertEvent) {
   return { ...made, fake, raise, pass, silence, told, owed };
 }
 
-test("it is the default of those whose readers want every event", () => {
+test("`keep: all` is the default for kinds whose receivers need every event", () => {
   const kinds = HANDLER_KINDS.filter(({ keepsAll }) => keepsAll === true).map(({ kind }) => kind);
   expect(kinds.sort()).toEqual(["kafka", "log", "mqtt", "tcp"]);
 });
 
 describe("every event is sent in order", () => {
-  test("after a silence, with those that come before its end is noticed", async () => {
+  test("after a silence, including events that arrive before its end is noticed", async () => {
     const { raise, pass, silence, told } = begin();
     silence(60);
     await raise(CRITICAL, OK, CRITICAL);
@@ -121,7 +121,7 @@ describe("every event is sent in order", () => {
     expect(first.owed.rows.size).toBe(0);
   });
 
-  test("after a restart, when the receiver takes events again between two of them", async () => {
+  test("after a restart, when the receiver recovers between two events", async () => {
     const first = begin();
     first.silence(3600);
     await first.raise(WARNING, CRITICAL, OK);
@@ -133,7 +133,7 @@ describe("every event is sent in order", () => {
     expect(told()).toEqual(["1", "2", "3"]);
   });
 
-  test("after a crash that left a later one untried", async () => {
+  test("after a crash that left a later event unattempted", async () => {
     const first = begin();
     first.silence(3600);
     await first.raise(WARNING);
@@ -158,7 +158,7 @@ test("a handler that switches to the newest event only gets the current state an
   expect(fake.sent.map((one) => one.event.level)).toEqual([CRITICAL, OK]);
 });
 
-test("an event that is refused while the next is taken is given up and counted", async () => {
+test("a rejected event is dropped and counted once the receiver accepts the next one", async () => {
   const { fake, raise, pass, service, told } = begin();
   fake.answer = async ({ event: { message } }) => (message === "1" ? REFUSED : SENT);
   await raise(CRITICAL);
@@ -168,7 +168,7 @@ test("an event that is refused while the next is taken is given up and counted",
   expect(service.reports.statistics()[0]?.values).toMatchObject({ owed: 0, owed_given_up: 1 });
 });
 
-test("beyond the bound the oldest is given up and counted", () => {
+test("a full queue drops and counts its oldest event", () => {
   const dropped: string[] = [];
   const owed = new OrderedRetryQueue({
     isShared: () => false,

@@ -158,7 +158,7 @@ describe("an alert node", () => {
     });
   });
 
-  test("puts everything into the event", async () => {
+  test("fills in every field of the event", async () => {
     const t = new TestEngine();
     t.start("a", `${SCRIPT(".topic('x').category('c')")}`);
     await t.write("m,h=x,k=y v=2,i=3i 1000000000\n");
@@ -268,7 +268,7 @@ describe("a script that is changed while an alert is firing", () => {
   test.each([
     ["topic", "", "new", "x"],
     ["ID", "host-", "old", "host-x"],
-  ])("raises the alert under its new %s, and ends the old one", async (_, id, topic, now) => {
+  ])("raises the alert under its new %s, and resolves the old one", async (_, id, topic, now) => {
     expect(await after(script(id, topic), 2, 2, 0)).toEqual([
       ["old", "x", 0, "x is OK"],
       [topic, now, 3, `${now} is CRITICAL`],
@@ -277,7 +277,7 @@ describe("a script that is changed while an alert is firing", () => {
     expect(await after(script(id, topic), 0)).toEqual([["old", "x", 0, "x is OK"]]);
   });
 
-  test("also ends an alert that the task only knew from its topic", async () => {
+  test("also resolves an alert that the task only knew from its topic", async () => {
     const snapshots = new MemorySnapshots();
     const before = new TestEngine({ snapshots });
     before.alerts.remember("old", { ...state("x", 3, 5), task: "a" });
