@@ -5,12 +5,16 @@
 
 import { functionCapabilities, templateCapabilities } from "#alert/required-capabilities.ts";
 import { CRON_ZONE } from "#engine/batches/cron-times.ts";
+import { needsVmalert } from "#engine/prometheus/label-templates.ts";
 import type { PropertyCall, ScriptResult, TickValue } from "#tick/environment.ts";
 
 /** The escalation properties that every inline handler accepts, named as in handler files. */
 const ESCALATION_PROPERTIES: ReadonlySet<string> = new Set(["after", "repeat"]);
 
 const namesZone = (arg: TickValue): boolean => arg.kind === "string" && CRON_ZONE.test(arg.value);
+
+const isVmalertTemplate = (arg: TickValue): boolean =>
+  arg.kind === "string" && needsVmalert(arg.value);
 
 export function capabilitiesOfScript({ nodes }: Pick<ScriptResult, "nodes">): readonly string[] {
   const capabilities = new Set<string>();
@@ -27,6 +31,8 @@ export function capabilitiesOfScript({ nodes }: Pick<ScriptResult, "nodes">): re
     for (const { name, written, args, calls: inner } of calls) {
       if (written !== undefined) capabilities.add("property url");
       if (name === "cron" && args.some(namesZone)) capabilities.add("cron zone");
+      if (of === "node queryProm" && args.some(isVmalertTemplate))
+        capabilities.add("vmalert templates");
       if (of.includes(".") && ESCALATION_PROPERTIES.has(name))
         capabilities.add(`handler-key ${name}`);
       const capability = `${of}.${name}`;

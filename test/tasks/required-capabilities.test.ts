@@ -59,3 +59,13 @@ test("a time zone in a cron expression needs a capability", () => {
   expect(wordsOf("0 9 * * *")).not.toContain("cron zone");
   expect(wordsOf("CRON_TZ=Asia/Tokyo 0 9 * * *")).toContain("cron zone");
 });
+
+test("vmalert's template functions and variables need a capability, unlike words that resemble them", () => {
+  const wordsOf = (text: string) =>
+    capabilitiesOfScript(
+      evaluateScript(`batch|queryProm('up').annotation('a', '${text}')`, { environment }),
+    );
+  expect(wordsOf("{{ $for := 1 }}{{ $for }} queryEscape")).not.toContain("vmalert templates");
+  expect(wordsOf("{{ $for }}")).toContain("vmalert templates");
+  expect(wordsOf("{{ $expr | queryEscape }}")).toContain("vmalert templates");
+});

@@ -103,6 +103,7 @@ export const CAPABILITIES: readonly (string | readonly string[])[] = [
   "overload alerts",
   ["node queryProm.alignAt", "node queryProm.header", "node queryProm.tenant"],
   ["node queryProm.noCatchUp", "node querySQL.noCatchUp"],
+  "vmalert templates",
 ];
 
 /**

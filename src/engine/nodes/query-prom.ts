@@ -6,7 +6,7 @@
  * that time. A complete result resolves the alerts of missing series (`NodeInput.endResult`).
  */
 
-import { rangeMsOf } from "#domain/languages/log-queries.ts";
+import { logStoreOf, rangeMsOf } from "#domain/languages/log-queries.ts";
 import { hash52 } from "#lib/hash.ts";
 import { type DurationNs, neg, toFloat } from "#lib/int64.ts";
 import { addDuration, formatTime, type Time } from "#lib/time.ts";
@@ -42,7 +42,7 @@ import {
 } from "../prometheus/query-source.ts";
 import { RangeResults } from "../prometheus/range-results.ts";
 import { evaluationRow } from "../prometheus/rule-report.ts";
-import { ruleGroupOf } from "../prometheus/script-rules.ts";
+import { ruleGroupOf, rulesOfScript } from "../prometheus/script-rules.ts";
 import type { PromSample } from "../prometheus/template-functions.ts";
 import { flag, method, value } from "../properties.ts";
 
@@ -176,10 +176,14 @@ function templated(name: string, doc: string): PropertySpec {
   };
 }
 
-function textsIn({ texts, text }: Options, context: NodeContext): LabelTemplates {
+function textsIn({ texts, text, group, cluster }: Options, context: NodeContext): LabelTemplates {
   const { clock } = context.services;
+  const { name: node } = context.definition;
   return new LabelTemplates(texts, {
     expr: text,
+    for: rulesOfScript(context.script()).find(({ queryNode }) => queryNode === node)?.for ?? 0,
+    type: (cluster || logStoreOf(text)) === "victorialogs" ? "vlogs" : "prometheus",
+    group,
     now: () => clock.now().ms / 1000,
     failed: (name, why) => context.error(`the text of ${name} cannot be rendered`, why),
   });

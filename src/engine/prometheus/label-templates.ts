@@ -1,5 +1,6 @@
 /**
- * Renders a rule's labels and annotations, which use Prometheus's template language.
+ * Renders a rule's labels and annotations, which use Prometheus's template language with
+ * vmalert's additions.
  *
  * As in Prometheus, a template that fails is replaced by its error, so that the alert is still
  * sent. `prepare` runs the queries inside templates beforehand, by rendering repeatedly until no
@@ -7,10 +8,12 @@
  */
 
 import { errorMessage } from "#lib/errors.ts";
+import { hash52 } from "#lib/hash.ts";
+import type { DurationNs } from "#lib/int64.ts";
 import { ZERO_TIME } from "#lib/time.ts";
 import { parseTextTemplate, type Template } from "#template/template.ts";
 import { TemplateError, ValueError } from "#template/template-error.ts";
-import { GoFloat, GoStruct, GoTime } from "#template/values.ts";
+import { GoDuration, GoFloat, GoStruct, GoTime } from "#template/values.ts";
 import type { PromIdentity } from "../io-ports.ts";
 import { TEXT_QUERY_ROUNDS_MAX } from "../limits.ts";
 import {
@@ -20,6 +23,7 @@ import {
   REFUSED_FUNCTIONS,
   type TemplateDeps,
 } from "./template-functions.ts";
+import { VMALERT_FUNCTIONS } from "./vmalert-functions.ts";
 
 export type NamedText = readonly [name: string, text: string];
 
@@ -31,6 +35,12 @@ export interface LabelTemplatesSpec {
 export interface LabelTemplatesDeps extends Pick<TemplateDeps, "now"> {
   /** The rule's query, for `$expr`. */
   readonly expr: string;
+  /** The rule's pending period, for `$for`. */
+  readonly for?: DurationNs;
+  /** The type of the rule's group, for `$type`. */
+  readonly type?: string;
+  /** The names of the rule's group and file, for `$groupID`. */
+  readonly group?: readonly string[] | undefined;
   /** Called for each text that cannot be rendered. */
   failed(name: string, error: unknown): void;
 }
@@ -39,6 +49,7 @@ export interface LabelTemplatesDeps extends Pick<TemplateDeps, "now"> {
 export type QuerySamples = (query: string) => Promise<readonly PromSample[]>;
 
 const VARIABLES = ["$labels", "$externalLabels", "$externalURL", "$value", "$activeAt", "$expr"];
+const VMALERT_VARIABLES = ["$for", "$type", "$alertID", "$groupID", "$isPartial"];
 
 const NOWHERE: TemplateDeps = { externalUrl: () => "", now: () => 0, query: () => [] };
 
@@ -55,13 +66,26 @@ export function labelTemplateError(text: string): string | undefined {
   }
 }
 
+/** True if a valid template has a function or variable that only vmalert has. */
+export function needsVmalert(text: string): boolean {
+  const names = [...VMALERT_VARIABLES, ...Object.keys(VMALERT_FUNCTIONS)];
+  if (!names.some((name) => text.includes(name))) return false;
+  try {
+    parseTextTemplate(text, { functions: prometheusFunctions(NOWHERE), variables: VARIABLES });
+    return false;
+  } catch (error) {
+    if (error instanceof TemplateError) return true;
+    throw error;
+  }
+}
+
 /** Throws `TemplateError`. */
 function parsed(name: string, text: string, world: TemplateDeps): Template | string {
   if (!text.includes("{{")) return text;
   return parseTextTemplate(text, {
     name,
-    functions: prometheusFunctions(world),
-    variables: VARIABLES,
+    functions: { ...prometheusFunctions(world), ...VMALERT_FUNCTIONS },
+    variables: [...VARIABLES, ...VMALERT_VARIABLES],
   });
 }
 
@@ -82,6 +106,9 @@ export class LabelTemplates {
   /** True if a template may read the external labels or the external URL. */
   readonly needsIdentity: boolean;
   readonly needsActiveAt: boolean;
+  readonly #needsAlertId: boolean;
+  readonly #for: GoDuration;
+  readonly #groupId: number;
 
   /** Throws `TemplateError` if a template is invalid. */
   constructor({ labels, annotations }: LabelTemplatesSpec, deps: LabelTemplatesDeps) {
@@ -99,6 +126,9 @@ export class LabelTemplates {
     this.hasQueries = uses(/\{\{.*\bquery\b/s);
     this.needsIdentity = uses(/[eE]xternal(?:Labels|URL)|pathPrefix/);
     this.needsActiveAt = uses(/[aA]ctiveAt/);
+    this.#needsAlertId = uses(/[aA]lertID/);
+    this.#for = new GoDuration(deps.for ?? 0);
+    this.#groupId = hash52(JSON.stringify(deps.group ?? []));
   }
 
   setIdentity({ labels, url }: PromIdentity): void {
@@ -166,6 +196,7 @@ export class LabelTemplates {
   #seen({ labels, value, activeAt = ZERO_TIME }: PromSample): Seen {
     const [externalUrl, { expr }, since] = [this.#externalUrl, this.#deps, new GoTime(activeAt)];
     const [all, number] = [labelMap(labels), new GoFloat(value)];
+    // In the order of `VARIABLES` and `VMALERT_VARIABLES`.
     const fields = {
       Labels: all,
       ExternalLabels: this.#externalLabels,
@@ -173,11 +204,14 @@ export class LabelTemplates {
       Value: number,
       ActiveAt: since,
       Expr: expr,
+      For: this.#for,
+      Type: this.#deps.type ?? "prometheus",
+      AlertID: this.#needsAlertId ? hash52(JSON.stringify([expr, labels])) : 0,
+      GroupID: this.#groupId,
+      // A response says only after its series whether it is partial.
+      IsPartial: false,
     };
-    return {
-      data: new GoStruct("struct", fields),
-      variables: [all, this.#externalLabels, externalUrl, number, since, expr],
-    };
+    return { data: new GoStruct("struct", fields), variables: Object.values(fields) };
   }
 
   #rendered(name: string, template: Template | string, { data, variables }: Seen): string {

@@ -31,6 +31,15 @@ const rendered = (text: string): string => textsOf(text).annotationsOf(SAMPLE).j
 test.each([
   ["{{ $labels.instance }} {{ .Labels.instance }}", "db1.example.com:9100 db1.example.com:9100"],
   ["{{ $expr }} since {{ $activeAt.Unix }}", "up == 0 since 1600000000"],
+  [
+    "{{ queryEscape `a b&c/ü` }} {{ pathEscape `a b&c/ü,` }}",
+    "a+b%26c%2F%C3%BC a%20b&c%2F%C3%BC%2C",
+  ],
+  ['{{ quotesEscape "a\\"\\n<" }} {{ jsonEscape "\\\\" }}', 'a\\"\\n\\u003c "\\\\"'],
+  ['{{ crlfEscape "a\\r\\n" }} {{ htmlEscape `<"&>` }}', "a\\r\\n &lt;&quot;&amp;&gt;"],
+  ["{{ ($activeAt.Add (parseDurationTime `-1m`)).Unix }}", "1599999940"],
+  ["{{ $for }} {{ .For.Seconds }} {{ $type }} {{ $isPartial }}", "0s 0 prometheus false"],
+  ["{{ $for := 3 }}{{ $for }} {{ ne $alertID $groupID }}", "3 true"],
   ["{{ parseDuration `-1h30m` }} {{ parseDuration `-0` }}", "-5400 0"],
   ["{{ $labels.none }}|{{ index $labels `none` }}", "|"],
   ["{{ $labels.__name__ }} {{ $value }} {{ .Value }}", "up 0.25 0.25"],
