@@ -82,7 +82,10 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   engine: above("template tick alert"),
   udf: above("engine"),
   tasks: above("tick alert engine storage cluster definitions api"),
-  rules: above("template tick alert oncall engine config tasks definitions api"),
+  rules: [
+    ...above("template tick alert oncall engine config tasks definitions api"),
+    ...["ast", "parse", "print"].map((file) => `clients/influx/influxql/${file}.ts`),
+  ],
   "catch-up": above("alert engine storage cluster tasks ownership"),
   replay: above(
     "tick alert engine clients storage tasks rules ownership delivery definitions apply api",

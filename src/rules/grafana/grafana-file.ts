@@ -1,92 +1,95 @@
-/** Converts a file of provisioned Grafana alert rules to a rule file. */
+/** Converts files of Grafana alert rules to rule files and scripts. */
 
-import { formatTickDuration, parsePrometheusDuration, SECOND } from "#lib/duration.ts";
-import { listAt, textAt } from "#lib/formats/json-access.ts";
-import { LineError, parseYamlTrees, type YamlTree } from "#lib/formats/yaml-tree.ts";
+import { foreignFormatOf } from "#definitions/foreign-formats.ts";
+import { textAt } from "#lib/formats/json-access.ts";
 import { RuleDocument } from "../prometheus/rule-document.ts";
 import { loadPromParser } from "../promql/syntax.ts";
-import { Inconvertible, type Language, type QueryContext } from "./grafana-query.ts";
+import { type GrafanaFile, type GrafanaGroup, groupsOfFiles } from "./grafana-documents.ts";
 import { type ConvertedRule, convertRule } from "./grafana-rule.ts";
+import type { GivenSource, SourceContext } from "./grafana-sources.ts";
+import { formatSeconds, Inconvertible } from "./grafana-steps.ts";
 
 export interface RuleOutcome {
   readonly title: string;
   readonly isConverted: boolean;
   /** Why the rule was left out, or how it differs. Empty for an exact conversion. */
   readonly reasons: readonly string[];
+  readonly script?: string | undefined;
 }
 
 export interface ConvertedFile {
-  /** Empty if no rule was converted. */
+  /** The rule file. Empty if it would have no rules. */
   readonly text: string;
   readonly outcomes: readonly RuleOutcome[];
+  /** Set for a file without alert rules. */
+  readonly skipped?: string;
+}
+
+export interface ConvertOptions {
+  /** By data source UID. */
+  readonly sources: ReadonlyMap<string, GivenSource>;
+  /** If false, the rules that need a script are left out. */
+  readonly writesScripts: boolean;
 }
 
 interface Attempt {
-  readonly group: unknown;
+  readonly group: GrafanaGroup;
   readonly title: string;
   /** A string is the reason for leaving the rule out. */
   readonly result: ConvertedRule | string;
 }
 
-export interface GrafanaFile {
-  readonly path: string;
-  readonly text: string;
-}
-
-/** Converts files together, because they share their data sources. Throws `Error` for another format. */
+/** Converts files together, because they share their data sources. Throws `Error` if none has rules. */
 export async function convertGrafanaFiles(
   files: readonly GrafanaFile[],
-  sources: ReadonlyMap<string, Language>,
+  { sources, writesScripts }: ConvertOptions,
 ): Promise<readonly ConvertedFile[]> {
   const context = { sources, parse: await loadPromParser() };
-  const attempts = files.map((file) => attemptsOf(file, context));
-  const uids = { prometheus: new Set<string>(), loki: new Set<string>() };
-  for (const { result } of attempts.flat())
-    if (typeof result !== "string") uids[result.query.language].add(result.query.sourceUid);
-  const unambiguous = (attempt: Attempt): Attempt => {
-    if (typeof attempt.result === "string") return attempt;
-    const { language, sourceUid } = attempt.result.query;
-    if (uids[language].size === 1 || sources.has(sourceUid)) return attempt;
-    const result = `a rule file queries only the default server, and the rules use several; if that is ${sourceUid}, use -datasource ${sourceUid}=${language}`;
-    return { ...attempt, result };
-  };
-  return attempts.map((some) => fileOf(some.map(unambiguous)));
-}
-
-function attemptsOf(file: GrafanaFile, context: QueryContext): readonly Attempt[] {
-  const rules = documentsOf(file)
-    .flatMap((document) => listAt(document, "groups"))
-    .flatMap((group) => listAt(group, "rules").map((rule) => ({ group, rule })));
-  if (!rules.some(({ rule }) => listAt(rule, "data").length > 0))
+  const attempts = groupsOfFiles(files).map((groups) =>
+    groups.flatMap((group) => group.rules.map((rule) => attemptOf(rule, group, context))),
+  );
+  if (attempts.flat().length === 0)
     throw new Error(
-      `${file.path} has no Grafana alert rules; export them from Grafana's Alerting page as YAML or JSON`,
+      `${files.length === 1 ? `${files[0]?.path} has no` : "none of the files has"} Grafana alert rules; export them from Grafana's Alerting page as YAML or JSON`,
     );
-  return rules.map(({ group, rule }) => {
-    const title = textAt(rule, "title") || textAt(rule, "uid");
-    try {
-      if (!parsePrometheusDuration(textAt(group, "interval")) || textAt(group, "name") === "")
-        throw new Inconvertible("its group lacks a name or a valid interval");
-      return { group, title, result: convertRule(rule, textAt(group, "folder"), context) };
-    } catch (error) {
-      if (!(error instanceof Inconvertible)) throw error;
-      return { group, title, result: error.message };
-    }
+  const used = attempts.flat().flatMap(({ result }) => (typeof result === "string" ? [] : result));
+  const byType = Map.groupBy(
+    new Map(used.map(({ source }) => [source.uid, source.type])),
+    ([, type]) => type,
+  );
+  const obstacleOf = ({ script, source: { isGiven, type, uid } }: ConvertedRule) => {
+    if (script !== undefined && !writesScripts) return "it needs a script; use -scripts DIRECTORY";
+    if (isGiven || byType.get(type)?.length === 1) return undefined;
+    return `converted rules query only the default server, and these use several; if that is ${uid}, use -datasource ${uid}=${type}`;
+  };
+  const checked = ({ result, ...attempt }: Attempt): Attempt => ({
+    ...attempt,
+    result: typeof result === "string" ? result : (obstacleOf(result) ?? result),
+  });
+  return files.map(({ text }, i) => {
+    const some = attempts[i] ?? [];
+    if (some.length > 0) return fileOf(some.map(checked));
+    return { text: "", outcomes: [], skipped: skipReasonOf(text) };
   });
 }
 
-function documentsOf({ path, text }: GrafanaFile): readonly unknown[] {
-  try {
-    return parseYamlTrees(text).map(plainOf);
-  } catch (error) {
-    throw error instanceof LineError ? new Error(`${path}:${error.line}: ${error.message}`) : error;
-  }
+function skipReasonOf(text: string): string {
+  const advice = foreignFormatOf(text) ?? "";
+  return advice.includes("kapacitor convert") || advice === ""
+    ? "it has no Grafana alert rules"
+    : advice;
 }
 
-/** Scalars stay strings, so that numbers and labels are written as they were. */
-function plainOf(tree: YamlTree): unknown {
-  if (tree.kind === "text") return tree.text;
-  if (tree.kind === "list") return tree.items.map(plainOf);
-  return Object.fromEntries([...tree.members].map(([key, value]) => [key, plainOf(value)]));
+function attemptOf(rule: unknown, group: GrafanaGroup, context: SourceContext): Attempt {
+  const title = textAt(rule, "title") || textAt(rule, "uid");
+  try {
+    if (group.intervalSeconds <= 0 || group.name === "")
+      throw new Inconvertible("its group lacks a name or a valid interval");
+    return { group, title, result: convertRule(rule, group, context) };
+  } catch (error) {
+    if (!(error instanceof Inconvertible)) throw error;
+    return { group, title, result: error.message };
+  }
 }
 
 /** Grafana's groups are split by language and offset, which a rule file sets for a whole group. */
@@ -95,17 +98,16 @@ function fileOf(attempts: readonly Attempt[]): ConvertedFile {
   const names = new Map<string, string>();
   const taken = new Set<string>();
   for (const { group, result } of attempts) {
-    if (typeof result === "string") continue;
-    const { language, offsetSeconds } = result.query;
-    const wanted = textAt(group, "name");
+    if (typeof result === "string" || result.rules.length === 0) continue;
+    const { source, offsetSeconds } = result;
     const settings = {
-      ...(language === "loki" && { type: language }),
-      interval: textAt(group, "interval"),
-      ...(offsetSeconds > 0 && { query_offset: formatTickDuration(offsetSeconds * SECOND) }),
+      ...(source.type === "loki" && { type: source.type }),
+      interval: formatSeconds(group.intervalSeconds),
+      ...(offsetSeconds > 0 && { query_offset: formatSeconds(offsetSeconds) }),
     };
-    const key = JSON.stringify([textAt(group, "folder"), wanted, settings]);
-    let name = names.get(key) ?? wanted;
-    for (let i = 2; !names.has(key) && taken.has(name); i++) name = `${wanted}-${i}`;
+    const key = JSON.stringify([group.folder, group.name, settings]);
+    let name = names.get(key) ?? group.name;
+    for (let i = 2; !names.has(key) && taken.has(name); i++) name = `${group.name}-${i}`;
     names.set(key, name);
     taken.add(name);
     for (const keys of result.rules) document.add({ group: { name, ...settings }, keys });
@@ -113,7 +115,7 @@ function fileOf(attempts: readonly Attempt[]): ConvertedFile {
   const outcomes = attempts.map(({ result, title }) =>
     typeof result === "string"
       ? { title, isConverted: false, reasons: [result] }
-      : { title, isConverted: true, reasons: result.differences },
+      : { title, isConverted: true, reasons: result.differences, script: result.script },
   );
   return { text: names.size === 0 ? "" : document.toString(), outcomes };
 }

@@ -83,13 +83,13 @@ function duration(name: string, value: DurationNs): readonly string[] {
 }
 
 /** Escapes a string so that it is not interpreted as a template. */
-const plainTemplate = (text: string): string => text.replaceAll("{{", '{{"{{"}}');
+export const plainTemplate = (text: string): string => text.replaceAll("{{", '{{"{{"}}');
 
 /**
  * Builds the message from the summary, and adds the description if the summary is the same for all
  * series.
  */
-function messageOf(annotations: ReadonlyMap<string, string>): string {
+export function messageOf(annotations: ReadonlyMap<string, string>): string {
   const named = DESCRIPTIVE_ANNOTATIONS.filter((name) => annotations.has(name));
   const [first = ""] = named;
   const isEnough = annotations.get(first)?.includes("{{") === true;
@@ -97,7 +97,11 @@ function messageOf(annotations: ReadonlyMap<string, string>): string {
   return `{{ .Level }}: ${parts.length === 0 ? "{{ .ID }}" : parts.join(" ")}`;
 }
 
-function levelsOf(severity: string, settings: RuleSettings, condition: string): readonly string[] {
+export function levelsOf(
+  severity: string,
+  settings: RuleSettings,
+  condition: string,
+): readonly string[] {
   if (!severity.includes("{{")) {
     return [`        .${PROPERTIES[levelOfSeverity(severity, settings)]}(lambda: ${condition})`];
   }

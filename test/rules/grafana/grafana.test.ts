@@ -4,47 +4,26 @@ import { afterAll, expect, test } from "bun:test";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { convertGrafanaFiles } from "#rules/grafana/grafana-file.ts";
+import { LabelTemplates } from "#engine/prometheus/label-templates.ts";
 import { readRuleFile } from "#rules/prometheus/rule-file.ts";
 import { runCli } from "#test/cli/support.ts";
+import {
+  classic,
+  convert,
+  convertTexts,
+  fileOf,
+  LOGS,
+  query,
+  RANGE,
+  reduce,
+  rule,
+  step,
+  threshold,
+  withSteps,
+} from "./grafana-rules.ts";
 
 const scratch = mkdtempSync(join(tmpdir(), "grafana-"));
 afterAll(() => rmSync(scratch, { recursive: true }));
-
-const query = (model = {}, more = {}) => ({
-  refId: "A",
-  datasourceUid: "p1",
-  relativeTimeRange: { from: 600, to: 0 },
-  model: { expr: "load", instant: true, ...model },
-  ...more,
-});
-const step = (refId, model) => ({ refId, datasourceUid: "__expr__", model });
-const reduce = (reducer = "last") => step("B", { type: "reduce", expression: "A", reducer });
-const threshold = (type = "gt", params = [5], more = {}) =>
-  step("C", {
-    type: "threshold",
-    expression: "B",
-    conditions: [{ evaluator: { type, params }, ...more }],
-  });
-const rule = (keys = {}) => ({
-  title: "High load",
-  condition: "C",
-  data: [query(), reduce(), threshold()],
-  noDataState: "OK",
-  execErrState: "Error",
-  ...keys,
-});
-const withSteps = (a = query(), b = reduce(), c = threshold()) => rule({ data: [a, b, c] });
-const fileOf = (...rules) =>
-  JSON.stringify({ apiVersion: 1, groups: [{ name: "g", folder: "Ops", interval: "30s", rules }] });
-const RANGE = { instant: false, range: true };
-const LOGS = { expr: 'sum(rate({app="a"} |= "error" [5m]))', queryType: "instant" };
-
-async function convert(rules, sources = {}) {
-  const files = [{ path: "g.yml", text: fileOf(...rules) }];
-  const [{ outcomes, text }] = await convertGrafanaFiles(files, new Map(Object.entries(sources)));
-  return { outcomes, rules: readRuleFile("g.yml", text).rules };
-}
 
 test.each([
   [rule(), "load > 5"],
@@ -57,6 +36,29 @@ test.each([
   [withSteps(query(), reduce(), threshold("outside_range", [1, 2])), "load < 1 or load > 2"],
   [withSteps(query(), reduce(), step("C", { type: "math", expression: "$B >= 3" })), "load >= 3"],
   [rule({ condition: "A" }), "load != 0"],
+  [withSteps(query({ expr: "scalar(sum(a))" })), "vector(scalar(sum(a))) > 5"],
+  [withSteps(query({ expr: "time() - scalar(a)" })), "vector(time() - scalar(a)) > 5"],
+  [withSteps(query({ expr: "time() - a" })), "(time() - a) > 5"],
+  [rule({ labels: { "": "" } }), "load > 5"],
+  [rule({ data: [query(), classic(["and", "avg", "lt", 2])] }), "min(load < 2)"],
+  [rule({ data: [query(), classic(["and", "avg", "within_range", 9, 2])] }), "max(load > 2 < 9)"],
+  [
+    rule({ data: [query(RANGE), classic(["and", "last", "gt", 2])] }),
+    "max(last_over_time((load >= -Inf)[10m:15s]) > 2)",
+  ],
+  [
+    rule({
+      data: [
+        query(),
+        classic(["and", "last", "gt", 9], ["or", "last", "lt", 1], ["and", "last", "ne", 0]),
+      ],
+    }),
+    "(((max(load > 9)) or (min(load < 1))) and (max(load != 0))) unless (absent(count(load)))",
+  ],
+  [
+    rule({ noDataState: "Alerting", data: [query({ expr: "sum(a)" }), reduce(), threshold()] }),
+    "sum(a) > 5 or (absent(count(sum(a)))) * NaN",
+  ],
 ])("condition %# is converted exactly", async (given, expr) => {
   const { outcomes, rules } = await convert([given]);
   expect([outcomes[0].reasons, rules.map((one) => one.expr)]).toEqual([[], [expr]]);
@@ -96,6 +98,89 @@ test.each([
   expect([added.labels.get("rulename"), added.labels.get("team")]).toEqual([rulename, "db"]);
 });
 
+test.each(["load", "sum by (team) (load)", "topk(1, load)", "sum(a) / on() group_right b"])(
+  "with noDataState Alerting, the series of %s keep firing when all data ends",
+  async (expr) => {
+    const data = [query({ expr }), reduce(), threshold()];
+    const { outcomes, rules } = await convert([rule({ noDataState: "Alerting", data })]);
+    expect(rules[0].expr).toMatch(/ > 5 or \(last_over_time\(.*\[1h:30s\]\) unless on\(\) /);
+    expect(outcomes[0].reasons).toEqual([expect.stringContaining("at most 1h")]);
+  },
+);
+
+test.each([
+  ["{{ if $values.B }}yes{{ else }}no{{ end }}", 0, "yes"],
+  ["{{ if not (index $values `B`) }}no{{ else if $values }}yes{{ end }}", 0, "yes"],
+  ["{{ if and $values.B (lt $values.B.Value 1.0) }}yes{{ end }}", 0, "yes"],
+  ["{{ if $values.B.Value }}yes{{ else }}no{{ end }}", 0, "no"],
+  ["{{ with $values.B }}{{ .Value }} {{ .Labels.job }}{{ else }}no{{ end }}", 0, "0 api"],
+  ["{{ $values.B }} {{ $values.C }} {{ .Values.B.Value }}", 1234567, "1234567 1 1.234567e+06"],
+  ['{{ printf "%.1f" (index $values "B").Value }}', 2, "2.0"],
+  ["{{ if gt $values.B.Value 1.0 }}high{{ end }}", 2, "high"],
+  ['{{ $labels.alertname }} in {{ index $labels "grafana_folder" }}', 0, "High load in Ops"],
+  ["{{ .Labels.alertname | toUpper }}{{ $values.B.Labels.alertname }}", 0, "HIGH LOAD"],
+  [' {{ "$values.B }}" }} $values.B {{/* $value */}}', 0, "$values.B }} $values.B "],
+])("%s at %p renders as in Grafana", async (summary, value, text) => {
+  const { outcomes, rules } = await convert([rule({ annotations: { summary } })]);
+  const templates = new LabelTemplates(
+    { labels: [], annotations: [...rules[0].annotations] },
+    { expr: "", now: () => 0, failed() {} },
+  );
+  expect(outcomes[0].reasons).toEqual([]);
+  expect(templates.annotationsOf({ labels: { job: "api" }, value })[0]).toBe(text);
+});
+
+const GROUP = { interval: "30s", rules: [rule({ labels: { cost: "$5" } })] };
+const OBJECT = {
+  kind: "GrafanaAlertRuleGroup",
+  metadata: { name: "g" },
+  spec: { ...GROUP, folderRef: "f" },
+};
+const FOLDER = { kind: "GrafanaFolder", metadata: { name: "f" }, spec: { title: "Ops" } };
+const { noDataState: _, execErrState: __, ...IN_RULER } = rule();
+
+test.each([
+  ["the operator's objects", { kind: "List", items: [OBJECT, FOLDER] }, 30e9, []],
+  ["an object without its folder", OBJECT, 30e9, ["grafana_folder"]],
+  ["a ConfigMap", { kind: "ConfigMap", data: { "a.json": fileOf(rule()) } }, 30e9, []],
+  ["the API's group", { ...GROUP, title: "g", interval: 30 }, 30e9, ["grafana_folder"]],
+  ["the API's list", [rule({ ruleGroup: "g" })], 60e9, ["grafana_folder", "every minute"]],
+  ["the API's rule", rule({ ruleGroup: "g" }), 60e9, ["grafana_folder", "every minute"]],
+  [
+    "the ruler API's folders",
+    {
+      Ops: [
+        {
+          name: "g",
+          interval: "30s",
+          rules: [{ grafana_alert: { ...IN_RULER, no_data_state: "OK", exec_err_state: "Error" } }],
+        },
+      ],
+    },
+    30e9,
+    [],
+  ],
+])("a rule is found in %s", async (_form, document, interval, reasons) => {
+  const [{ outcomes, text }] = await convertTexts([JSON.stringify(document)]);
+  expect(outcomes[0].reasons).toEqual(reasons.map((part) => expect.stringContaining(part)));
+  expect(readRuleFile("g.yml", text).rules).toMatchObject([
+    { group: "g", expr: "load > 5", interval },
+  ]);
+});
+
+test("files without rules are skipped, but rules in an unknown format are an error", async () => {
+  const others = ["apiVersion: 1\ncontactPoints: []", "apiVersion: 1\ndeleteRules: []", "# none"];
+  expect(await convertTexts([...others, fileOf(rule())])).toMatchObject([
+    { skipped: expect.stringContaining("alertmanager.yml") },
+    { skipped: "it has no Grafana alert rules" },
+    { skipped: "it has no Grafana alert rules" },
+    { outcomes: [{ isConverted: true }] },
+  ]);
+  await expect(convertTexts(others)).rejects.toThrow("none of the files has");
+  const wrapped = `{"alerting": {"rules.yaml": ${fileOf(rule())}}}`;
+  await expect(convertTexts([wrapped, fileOf(rule())])).rejects.toThrow("unknown format");
+});
+
 test("a group is split by language and offset", async () => {
   const late = query({}, { relativeTimeRange: { from: 600, to: 60 } });
   const logs = query(LOGS, { datasourceUid: "l1" });
@@ -110,13 +195,15 @@ test("a group is split by language and offset", async () => {
 
 test.each([
   [rule({ isPaused: true }), "paused"],
-  [rule({ noDataState: "KeepLast" }), "noDataState is KeepLast"],
+  [rule({ noDataState: "Keep" }), "noDataState Keep is unknown"],
   [rule({ condition: "Z" }), "not among its queries"],
   [rule({ for: "soon" }), "not a duration"],
   [rule({ labels: { env: "$ENV" } }), "from its environment"],
-  [rule({ annotations: { a: "{{ range $values }}{{ end }}" } }), "uses Grafana's $values"],
-  [rule({ annotations: { a: "{{ $values.D.Value }}" } }), "has no value"],
-  [withSteps(query(RANGE), reduce("mean")), "reducer mean"],
+  [rule({ labels: { a: "{{ range $$values }}{{ end }}" } }), "uses Grafana's $values"],
+  [rule({ labels: { a: "{{ $$values.D.Value }}" } }), "has no value"],
+  [withSteps(query(RANGE), reduce("sum")), "reducer sum"],
+  [withSteps(query({ expr: "a[5m]" })), "range vector"],
+  [withSteps(query({ expr: "a +", datasource: { type: "prometheus" } })), "not valid PromQL"],
   [withSteps(query({ expr: "rate(a[$__rate_interval])" })), "$__rate_interval"],
   [withSteps(query({ datasource: { type: "postgres" } })), "postgres"],
   [withSteps(query({ expr: 'rate({app="a"}[5m])' })), "-datasource p1=prometheus or p1=loki"],
@@ -134,7 +221,21 @@ test.each([
 test.each([
   [rule({ execErrState: "Alerting" }), "execErrState"],
   [rule({ notification_settings: { receiver: "ops" } }), "contact point ops"],
-  [rule({ annotations: { a: "{{ $value }}" } }), "is a number"],
+  [rule({ annotations: { a: "{{ $value }}" } }), "has a number"],
+  [rule({ annotations: { a: "{{ $labels }}" } }), "only the labels of the series"],
+  [rule({ annotations: { a: "{{ humanize $values.B }}" } }), "is a struct"],
+  [rule({ annotations: { a: "{{ range $values }}{{ end }}" } }), "annotation a is missing"],
+  [rule({ annotations: { a: "{{ with $values.B }}{{ . }}{{ end }}" } }), "annotation a is missing"],
+  [rule({ annotations: { a: "{{ if eq $values.B 0.0 }}{{ end }}" } }), "annotation a is missing"],
+  [withSteps(query(RANGE), reduce("mean")), "one sample every 15s"],
+  [
+    withSteps(
+      query({ expr: "a / b" }),
+      reduce(),
+      step("C", { type: "math", expression: "$B > 1" }),
+    ),
+    "NaN",
+  ],
   [withSteps(query({ ...LOGS, queryType: "range" })), "resolves at once"],
 ])("rule %# is converted with its difference", async (given, reason) => {
   expect((await convert([given])).outcomes).toMatchObject([
@@ -145,7 +246,9 @@ test.each([
 test("of two Prometheus data sources, only one that is named is converted", async () => {
   const rules = [rule(), withSteps(query({ expr: "other" }, { datasourceUid: "p2" }))];
   expect((await convert(rules)).rules).toEqual([]);
-  expect((await convert(rules, { p2: "prometheus" })).rules).toMatchObject([{ expr: "other > 5" }]);
+  expect((await convert(rules, { p2: { type: "prometheus" } })).rules).toMatchObject([
+    { expr: "other > 5" },
+  ]);
 });
 
 test("convert writes a valid directory, fails for a rule that it leaves out, and replaces no file", async () => {
