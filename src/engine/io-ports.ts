@@ -218,7 +218,10 @@ export interface SqlSpec extends SqlColumns, Scheduled {
 export interface OpenSqlQuery extends SourceQuery {
   /** If the query fails or is cut off, it rejects without having delivered any series. */
   run(
-    range: Pick<QueryRange, "start" | "stop">,
+    range: Pick<QueryRange, "start" | "stop"> & {
+      /** True if rows after `stop` must be left out, even if the statement has only `$start`. */
+      readonly isPast?: boolean;
+    },
     take: TakeSeries,
     signal: AbortSignal,
   ): Promise<QueryStatus | undefined>;

@@ -311,8 +311,20 @@ export const RESEND_WAITS_MAX = 3;
 /** A query that starts this long after its tick may miss rows that were overwritten, in ms. */
 export const LATE_QUERY_MS = 5_000;
 
-/** How far in the future a period is certain to have no rows, and how long its result is kept, in ms. */
+/** No row is this far in the future, or this far in the past, in ms. */
 export const BASELINE_AHEAD_MS = 1_000 * 24 * 3_600_000;
+export const BASELINE_BEHIND_MS = 15_000 * 24 * 3_600_000;
+
+/** The present gives a baseline this much more time than its own query took, in ms. */
+export const BASELINE_WAIT_MS = 1_000;
+
+/** A result is overdue if it arrives this much later than the rule's quickest one, in ms. */
+export const OVERDUE_RESULT_MS = 1_000;
+
+/** Overlapping missed periods are all read if their queries take no longer than this together, in ms. */
+export const EVERY_TICK_MS_MAX = 30_000;
+
+/** How long the result of a period without rows is kept, in ms. */
 export const BASELINE_KEPT_MS = 60_000;
 
 /** A task that was disabled for longer than this does not catch up on that time, in ms. */

@@ -2,6 +2,7 @@
 
 import { withTimeout } from "#clients/http.ts";
 import type { SqlClient } from "#clients/sql/sql-client.ts";
+import { withUpperBound } from "#clients/sql/upper-bound.ts";
 import { tlsOf } from "#clients/tls-of.ts";
 import { milliseconds } from "#config/cluster-settings.ts";
 import type { DaemonConfig } from "#config/daemon-config.ts";
@@ -67,14 +68,16 @@ export class SqlQueries implements Pick<TeamGrants, "sqlError"> {
     const { database, team, text } = spec;
     const find = (): SqlSource => this.#sourceOf(this.#entryOf(database, team));
     const sql = this.#runner.open(find, spec.schedule);
+    const pastText = ({ type }: SqlConfig): string =>
+      withUpperBound(text, type === "mysql" || type === "clickhouse");
     return {
       source: sql.source,
-      run: async ({ start, stop }, take, stopped) => {
+      run: async ({ isPast, start, stop }, take, stopped) => {
         const ask =
           ({ entry }: SqlSource): Ask =>
           async (taken, signal) =>
             (await this.#clientOf(entry)).query(
-              { text, start, stop, timeColumn: spec.time },
+              { text: isPast ? pastText(entry) : text, start, stop, timeColumn: spec.time },
               spec,
               taken,
               signal,

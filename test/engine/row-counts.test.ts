@@ -9,11 +9,16 @@ test.each([
   ["SELECT sum(ok) / count(*) AS ratio FROM t", [], false],
   ["SELECT shop FROM t GROUP BY shop HAVING count(*) < 3", [], true],
   ["SELECT shop, count(*) n FROM t GROUP BY shop HAVING n <= 3", ["n"], true],
+  ["SELECT n / 60 AS rate FROM (SELECT coalesce(sum(x), 0) AS n FROM t) q", ["n", "rate"], false],
+  ["SELECT count(*) / (SELECT count(*) AS m FROM hosts) AS up FROM t", ["m", "up"], false],
+  ["SELECT shop FROM t GROUP BY shop HAVING count(*) / 60.0 < 1", [], true],
+  ["SELECT shop FROM t GROUP BY shop HAVING max(at) < $stop - interval '1 min'", [], true],
+  ["SELECT shop FROM t GROUP BY shop HAVING max(free) < 10", [], false],
   ["SELECT shop FROM t GROUP BY shop HAVING count(*) > 3", [], false],
   ["SELECT shop FROM t GROUP BY shop HAVING count(*) < 3 OR max(bad) > 0", [], false],
 ])("the counts of %s", (text, fields, selectsFew) => {
   const found = sqlRowCounts(text);
-  expect([[...new Set(found.fields)], found.selectsFew]).toEqual([fields, selectsFew]);
+  expect([[...found.emptyValues.keys()], found.selectsFew]).toEqual([fields, selectsFew]);
 });
 
 test.each([
@@ -22,6 +27,15 @@ test.each([
   ['sum(rate({s="ok"}[5m])) / sum(rate({s=~".+"}[1m])) < 0.9', false, 60_000],
   ['min_over_time({app="a"} | unwrap free [30s]) < 10', false, 30_000],
   ['count_over_time({a="b"}[1h] offset 1h) unless count_over_time({a="b"}[1h])', true, 3_600_000],
+  ['sum(rate({a="b"}[1m])) < 0.5 * sum(rate({a="b"}[1m] offset 1h))', true, 60_000],
+  ['sum(rate({a="b"}[1m])) / sum(rate({a="b"}[1m] offset 1h)) < 0.5', true, 60_000],
+  ['sum(rate({a="b"}[1m] offset 1h)) > 2 * sum(rate({a="b"}[1m]))', true, 60_000],
+  [
+    'sum(rate({a="b"} | ms < 5 [1m])) > 2 * sum(rate({a="b"} | ms < 5 [1m] offset 1h))',
+    false,
+    60_000,
+  ],
+  ['sum(count_over_time({a="b"}[1m])) / 60 < 1', true, 60_000],
   ["_time:5m | stats by (app) count() as n | filter n:<10", true, 300_000],
   ["error | stats by (app) count() n | filter n:>10", false, 0],
   ["_time:[2026-01-01, now) | stats count()", false, 0],

@@ -172,10 +172,12 @@ function presentEvent(topic: string, state: EventState): RaisedEvent {
 function summaryOf(episodes: readonly Episode[]): RaisedEvent {
   const firing = episodes.flatMap((episode) => episode.firing);
   const worst = firing.reduce((a, b) => (b.level > a.level ? b : a));
-  const [from, to] = [firing[0] ?? worst, firing.at(-1) ?? worst].map(({ time }) =>
+  const isWorst = ({ level }: { readonly level: number }): boolean => level === worst.level;
+  const [from, to] = [worst, firing.findLast(isWorst) ?? worst].map(({ time }) =>
     formatTime(time.ms - (time.ms % 1000), 0),
   );
-  const times = episodes.length > 1 ? `${episodes.length} times ` : "";
+  const count = episodes.filter((episode) => episode.firing.some(isWorst)).length;
+  const times = count > 1 ? `${count} times ` : "";
   const when = from === to ? `at ${from}` : `from ${from} to ${to}`;
   const note = `(happened ${times}${when}, found while catching up)`;
   const { details, fields, message, topic } = worst;

@@ -3,8 +3,8 @@
  * rows that it lacks.
  *
  * The *baseline* is what the alert node gets for a period without any rows. A condition is backed by
- * rows if it holds for the period's data, but not for the baseline. Each operand of an `OR` counts
- * as a condition of its own.
+ * rows if it holds for the period's data, but neither for the baseline, nor with its counts at zero
+ * (`row-counts.ts`). Each operand of an `OR` counts as a condition of its own.
  */
 
 import { FIRING_LEVELS, type Level, OK } from "#alert/level.ts";
@@ -37,6 +37,8 @@ interface RowEvidenceDeps {
   readonly services: EngineServices;
   /** Called when a doubtful result would have changed a level. */
   withheld(): void;
+  /** Called when a missed period has a lower level than its conditions give. */
+  unbacked(): void;
 }
 
 /** The default fields of the nodes that measure how long a condition has held. */
@@ -45,11 +47,16 @@ const STREAK_FIELDS: Readonly<Record<string, string>> = {
   stateDuration: "state_duration",
 };
 
+const OPERANDS_MAX = 64;
+
 export class RowEvidence {
   readonly withheld: () => void;
   /** The conditions of each level. */
   readonly #conditions: readonly (readonly PointFilter[])[];
-  readonly #countFields: ReadonlySet<string>;
+  readonly #unbacked: () => void;
+  /** See `RowCounts`. */
+  readonly #emptyValues: ReadonlyMap<string, number>;
+  readonly #measures: ReadonlySet<string>;
   readonly #streakFields: ReadonlySet<string>;
   readonly #baseline = new Map<
     GroupId,
@@ -59,10 +66,11 @@ export class RowEvidence {
   /** The levels that doubtful results have raised, by the end of their period and by group. */
   readonly #raised = new Map<number, Map<GroupId, Level>>();
 
-  constructor({ above, counts, node, services, withheld }: RowEvidenceDeps) {
+  constructor({ above, counts, node, services, unbacked, withheld }: RowEvidenceDeps) {
     const filters = new PointFilters(services);
     const levels = counts.some(({ selectsFew }) => selectsFew) ? [] : readAlertOptions(node).levels;
     this.withheld = withheld;
+    this.#unbacked = unbacked;
     this.#conditions = levels.map((one) => operandsOf(one).map((each) => filters.take(each)));
     const namesOf = (defaults: Readonly<Record<string, string>>): readonly string[] =>
       above.flatMap(({ calls, type }) => {
@@ -70,7 +78,11 @@ export class RowEvidence {
         return name === undefined ? [] : (new Calls(calls).string("as") ?? name);
       });
     const counted = namesOf({ count: "count", sum: "sum" });
-    this.#countFields = new Set([...counts.flatMap(({ fields }) => fields), ...counted]);
+    this.#emptyValues = new Map([
+      ...counts.flatMap(({ emptyValues }) => [...emptyValues]),
+      ...counted.map((name) => [name, 0] as const),
+    ]);
+    this.#measures = new Set(counts.flatMap(({ measures }) => measures));
     this.#streakFields = new Set(namesOf(STREAK_FIELDS));
   }
 
@@ -95,6 +107,7 @@ export class RowEvidence {
     const backed = evaluated === OK ? OK : this.#backedLevel(group, points);
     const level = backed < evaluated ? backed : evaluated;
     const raised = this.#raised.get(begin.tmaxMs);
+    if (reading === "missed" && level < evaluated) this.#unbacked();
     if (reading === "missed") return level > (raised?.get(group.id) ?? OK) ? level : OK;
     if (evaluated !== current && (level < evaluated || level < current)) this.withheld();
     if (level < current || (level === OK && evaluated !== OK)) return undefined;
@@ -118,17 +131,28 @@ export class RowEvidence {
 
   /** What a point would be if its period had no rows. */
   #withoutRows(condition: PointFilter, point: Point, baseline: readonly Point[]): readonly Point[] {
-    if (baseline.length === 0) {
-      // Without rows the group would not exist, so only a condition on its count can miss them.
-      const isCount = (name: string): boolean => this.#countFields.has(name);
-      const { references } = condition.lambda;
-      const isOnCounts = references.length > 0 && references.every(isCount);
-      return isOnCounts ? [edited(point, point, (name) => (isCount(name) ? 0 : undefined))] : [];
-    }
+    const { references } = condition.lambda;
+    const readsCount = references.some((name) => this.#emptyValues.has(name));
+    // A rate that differs from the baseline's, or a count beside it that does, comes from rows.
+    const isMeasured = !readsCount && references.some((name) => this.#measures.has(name));
+    const hasRows = (empty: Point): boolean => {
+      const without = empty.fields();
+      return Object.entries(point.fields()).some(
+        ([name, value]) =>
+          (this.#measures.has(name) || this.#emptyValues.get(name) === 0) &&
+          value !== (without[name] ?? 0),
+      );
+    };
     // The baseline is a single period, so a condition that holds in it has only just begun to hold.
     const streakOf = (name: string, value: unknown) =>
       this.#streakFields.has(name) && Number(value) >= 0 ? point.fields()[name] : undefined;
-    return baseline.map((empty) => edited(empty, point, streakOf));
+    const empties = baseline
+      .filter((empty) => !(isMeasured && hasRows(empty)))
+      .map((empty) => edited(empty, point, streakOf));
+    // A group has no baseline, and a sum is NULL in it.
+    const emptyOf = (name: string, value: unknown) =>
+      typeof value === "number" ? this.#emptyValues.get(name) : undefined;
+    return readsCount ? [...empties, edited(point, point, emptyOf)] : empties;
   }
 }
 
@@ -142,11 +166,16 @@ function edited(
   return new Point(series, shape, next, at.timeMs, at.timeNs);
 }
 
+/** Multiplies `AND` out, so that `(a OR b) AND c` has the operands `a AND c` and `b AND c`. */
 function operandsOf(condition: Expression | undefined): readonly Expression[] {
   if (condition === undefined) return [];
   if (condition.kind === "lambda") return operandsOf(condition.body);
-  const isOr = condition.kind === "binary" && condition.operator === "OR";
-  return isOr ? [...operandsOf(condition.left), ...operandsOf(condition.right)] : [condition];
+  if (condition.kind !== "binary" || !["AND", "OR"].includes(condition.operator))
+    return [condition];
+  const [lefts, rights] = [operandsOf(condition.left), operandsOf(condition.right)];
+  if (condition.operator === "OR") return [...lefts, ...rights];
+  if (lefts.length * rights.length > OPERANDS_MAX) return [condition];
+  return lefts.flatMap((left) => rights.map((right) => ({ ...condition, left, right })));
 }
 
 /** The alert node reports the errors of real points itself. */

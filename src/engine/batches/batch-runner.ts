@@ -33,7 +33,12 @@ import { makeSchedule, type Schedule, type ScheduleSpec, sharedPhaseOf } from ".
 import { MissedPeriods } from "./missed-periods.ts";
 import { PeriodCursor, type PeriodSpec } from "./period-cursor.ts";
 import { PresentPeriods } from "./present-periods.ts";
-import { isRetryable, type QueryReport, type ReadOptions } from "./query-report.ts";
+import {
+  isRetryable,
+  type PeriodView,
+  type QueryReport,
+  type ReadOptions,
+} from "./query-report.ts";
 
 /** One execution of a query. */
 export interface BatchQuery {
@@ -54,8 +59,8 @@ export interface BatchPlan {
   readonly census?: QueryReport["census"];
   /** Set if each query reads only its own period. */
   readonly periods?: PeriodSpec | undefined;
-  /** The query for a tick. See `ReadOptions` for `until`. */
-  queryAt(tick: Time, until?: Time): BatchQuery;
+  /** The query for a tick. */
+  queryAt(tick: Time, view?: PeriodView): BatchQuery;
 }
 
 /** The rest of a period's result. */
@@ -68,6 +73,7 @@ const PARTIAL = "the answer is partial: no alert ends because of what it lacks";
 
 export class BatchRunner extends ForwardingNode implements QueryReport {
   isDoubtful = false;
+  queryErrors = 0;
   error: SourceError | undefined;
   readonly ticks = { answered: 0, missed: 0 };
   readonly #context: NodeContext;
@@ -115,7 +121,7 @@ export class BatchRunner extends ForwardingNode implements QueryReport {
         this.#skipped.value += ticks;
       };
       this.#cursor = cursor;
-      this.#missed = new MissedPeriods({ ...deps, countSkipped });
+      this.#missed = new MissedPeriods({ ...deps, countSkipped, reader: this });
       this.#present = new PresentPeriods({ ...deps, missed: this.#missed, reader: this });
     }
     context.reportsQuery(this);
@@ -268,7 +274,7 @@ export class BatchRunner extends ForwardingNode implements QueryReport {
   /** Runs one query, and records its outcome. Returns its error. */
   async #evaluate(
     tick: Time,
-    { countsError = false, until }: Pick<ReadOptions, "countsError" | "until">,
+    { countsError = false, ...view }: PeriodView & Pick<ReadOptions, "countsError">,
     work: (ask: BatchQuery, signal: AbortSignal) => Promise<void>,
   ): Promise<unknown> {
     const { signal } = this.#stop;
@@ -277,7 +283,7 @@ export class BatchRunner extends ForwardingNode implements QueryReport {
     this.#runningSinceMs = sinceMs;
     let [failure, cause]: [string, unknown] = ["", undefined];
     try {
-      const ask = this.#plan.queryAt(tick, until);
+      const ask = this.#plan.queryAt(tick, view);
       this.#context.log("debug", "starting next batch query", ask.describe());
       await work(ask, signal);
       this.#context.setFailure(undefined);
@@ -287,12 +293,17 @@ export class BatchRunner extends ForwardingNode implements QueryReport {
       this.#isIncomplete = true;
       this.error = error instanceof SourceError ? error : undefined;
       this.#context.missedInput();
-      if (countsError) this.#context.error("error executing query", failure);
+      if (countsError) this.reportError("error executing query", failure);
       this.#context.setFailure(new Error(`error executing query: ${failure}`, { cause }));
     }
     this.#runningSinceMs = undefined;
     this.#last = { time: tick, seconds: (clock.monoMs() - sinceMs) / 1000, error: failure };
     return cause;
+  }
+
+  reportError(message: string, error: string): void {
+    this.queryErrors++;
+    this.#context.error(message, error);
   }
 
   /** Only a script with `.missingData()` gets the signal, which also flushes a `groupBy`. */
@@ -317,7 +328,7 @@ export class BatchRunner extends ForwardingNode implements QueryReport {
 
   #recordStatus({ isWhole, isWarmingUp = false, remarks }: QueryStatus): void {
     const joined = remarks.join("; ");
-    if (!isWhole) this.#context.error(PARTIAL, joined);
+    if (!isWhole) this.reportError(PARTIAL, joined);
     else if (joined !== "" && joined !== this.#remarks)
       this.#context.log("info", "the query returned warnings", { remarks: joined });
     this.#remarks = joined;
@@ -354,6 +365,10 @@ export class BatchRunner extends ForwardingNode implements QueryReport {
 
   get census(): QueryReport["census"] {
     return this.#plan.census;
+  }
+
+  get isOverdue(): boolean {
+    return this.#present?.isOverdue === true;
   }
 
   get periodProblem(): string {

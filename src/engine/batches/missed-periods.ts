@@ -10,7 +10,9 @@ import { MINUTE_MS } from "#lib/time-units.ts";
 import { PastEvents } from "../alert-node/past-events.ts";
 import {
   CATCH_UP_EVENTS_MAX,
+  CATCH_UP_PERIODS_MAX,
   CATCH_UP_ROUND_MS,
+  EVERY_TICK_MS_MAX,
   GAP_CHECK_MS,
   PEER_MARKS_WAIT_MS,
   PERIOD_LAG_SHOWN_MS,
@@ -27,8 +29,16 @@ interface MissedDeps {
   readonly cursor: PeriodCursor;
   readonly catchUp: TaskCatchUp;
   readonly context: NodeContext;
+  readonly reader: {
+    /** The last query of the present. */
+    readonly last: { readonly seconds: number } | undefined;
+    reportError(message: string, error: string): void;
+  };
   countSkipped(ticks: number): void;
 }
+
+const UNBACKED =
+  "missed periods met an alert condition, but raised no alert because missing rows would meet it too";
 
 export class MissedPeriods {
   readonly #deps: MissedDeps;
@@ -61,7 +71,7 @@ export class MissedPeriods {
 
   /** Starts a round if one is due. Returns true while there are gaps. */
   review(isSourceReady: () => boolean): boolean {
-    const { catchUp, context, cursor } = this.#deps;
+    const { catchUp, cursor, reader } = this.#deps;
     if (!this.#isRunning)
       for (const span of cursor.dropOld()) this.#report(span, "they are too old to catch up on");
     const [fromMs] = cursor.gaps()[0] ?? [];
@@ -77,7 +87,7 @@ export class MissedPeriods {
     void catchUp
       .inTurn(() => this.#round(isSourceReady))
       .catch((error) => {
-        if (!catchUp.isStopped) context.error("failed to catch up", errorMessage(error));
+        if (!catchUp.isStopped) reader.reportError("failed to catch up", errorMessage(error));
         return false;
       })
       .then((isDone) => {
@@ -114,8 +124,10 @@ export class MissedPeriods {
       return "later";
     };
     let isDone = true;
+    catchUp.unbackedCount = 0;
+    const readsEveryTick = catchUp.needsEveryTick || this.#isQuick(gaps);
     try {
-      const periods = gaps.values().flatMap((gap) => cursor.periodsOf(gap, catchUp.needsEveryTick));
+      const periods = gaps.values().flatMap((gap) => cursor.periodsOf(gap, readsEveryTick));
       for (const { span, stopMs } of periods) {
         if (this.#monoMs >= endMs || found.size >= CATCH_UP_EVENTS_MAX) break;
         found.beginPeriod(span);
@@ -131,18 +143,32 @@ export class MissedPeriods {
     // Another member has caught up in the meantime, and begins with the oldest period too.
     if (cursor.gaps()[0]?.[0] !== gaps[0]?.[0]) return true;
     found.publish();
+    if (catchUp.unbackedCount > 0)
+      context.log("info", UNBACKED, {
+        results: catchUp.unbackedCount,
+        from: formatTime(gaps[0]?.[0] ?? 0, 0),
+        to: formatTime(read.at(-1)?.[1] ?? cursor.lastMs, 0),
+      });
     for (const span of skipped) this.#report(span, "the query fails only for these periods");
     for (const joined of copy.cursors) joined.cover([...read, ...skipped]);
     cursor.save();
     return isDone;
   }
 
+  /** A burst that spans two periods shows only in the overlapping period between them. */
+  #isQuick(gaps: readonly Span[]): boolean {
+    const { cursor, reader } = this.#deps;
+    const ticks = gaps.reduce((sum, gap) => sum + cursor.count(gap), 0);
+    const totalMs = ticks * 1000 * (reader.last?.seconds ?? Infinity);
+    return cursor.everyMs > 0 && ticks <= CATCH_UP_PERIODS_MAX && totalMs <= EVERY_TICK_MS_MAX;
+  }
+
   #report(span: Span, why: string): void {
-    const { context, countSkipped, cursor } = this.#deps;
+    const { countSkipped, cursor, reader } = this.#deps;
     const [fromMs] = this.#skipped?.span[1] === span[0] ? this.#skipped.span : span;
     const message = `has skipped the rows from ${formatTime(fromMs, 0)} to ${formatTime(span[1], 0)}: ${why}`;
     this.#skipped = { span: [fromMs, span[1]], message, atMs: this.#monoMs };
     countSkipped(cursor.count(span));
-    context.error("periods were not evaluated", `the query ${message}`);
+    reader.reportError("periods were not evaluated", `the query ${message}`);
   }
 }

@@ -10,6 +10,7 @@
 import {
   GAP_CHECK_MS,
   LATE_QUERY_MS,
+  OVERDUE_RESULT_MS,
   QUERY_RETRY_FIRST_MS,
   QUERY_RETRY_MAX_MS,
   RESEND_WAIT_MS_MIN,
@@ -36,7 +37,11 @@ interface PresentDeps {
 }
 
 export class PresentPeriods {
+  /** See `QueryReport`. */
+  isOverdue = false;
   readonly #deps: PresentDeps;
+  /** The shortest time that a query has taken. */
+  #quickestMs: number | undefined;
   #resends = new ResendWait(undefined);
   /** Earlier ticks were due while the task was stopped or the process was suspended. */
   #resumedMs = 0;
@@ -61,7 +66,7 @@ export class PresentPeriods {
       const stopMs = newestMs ?? cursor.lastMs;
       const nextMs = cursor.next(stopMs) + delayMs;
       const dueMs = this.#dueMs(stopMs, nextMs);
-      const reading = dueMs <= nowMs ? this.#read(stopMs) : undefined;
+      const reading = dueMs <= nowMs ? this.#read(stopMs, delayMs) : undefined;
       // The present asks for its connection first.
       const hasGaps = missed.review(() => this.#isSourceReady);
       if (reading !== undefined) await reading;
@@ -90,7 +95,7 @@ export class PresentPeriods {
     return cursor.isUndecided && isNextFar ? this.#resends.untilMs : Infinity;
   }
 
-  async #read(stopMs: number): Promise<void> {
+  async #read(stopMs: number, delayMs: number): Promise<void> {
     const { catchUp, context, cursor, reader } = this.#deps;
     const askedMs = cursor.nowMs;
     const [isRetry, isRepeat] = [this.#failure?.stopMs === stopMs, stopMs === cursor.lastMs];
@@ -98,6 +103,7 @@ export class PresentPeriods {
     let isComplete = true;
     const error = await reader.read(cursor.tickOf(stopMs), {
       until: isRepeat ? cursor.tickOf(askedMs) : undefined,
+      kind: isLate && !isRepeat ? "past" : undefined,
       // As for other rules, there is one error per tick.
       countsError: !isRetry,
       admit: async (status, isEmpty) => {
@@ -105,8 +111,11 @@ export class PresentPeriods {
         this.#partialUntilMs = isWhole ? 0 : cursor.nowMs + QUERY_RETRY_MAX_MS;
         isComplete = !this.#resends.recordResult(askedMs, cursor.nowMs, isWarmingUp) && isWhole;
         const isDoubtful = !isComplete || (isLate && !isRepeat);
-        if (isDoubtful && !isEmpty)
-          await catchUp.loadBaseline(context.definition.name, { isUrgent: true });
+        const queryMs = Math.max(0, cursor.nowMs - askedMs);
+        if (isDoubtful && !isEmpty) await catchUp.offerBaseline(context.definition.name, queryMs);
+        const usualMs = stopMs + delayMs + (this.#quickestMs ?? 0);
+        this.isOverdue = cursor.nowMs - usualMs > OVERDUE_RESULT_MS;
+        this.#quickestMs = Math.min(queryMs, this.#quickestMs ?? queryMs);
         catchUp.hasWithheld = false;
         return isDoubtful;
       },

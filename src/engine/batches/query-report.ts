@@ -4,9 +4,15 @@ import type { Time } from "#lib/time.ts";
 import type { QueryStatus, Retryable, SourceError, SourceName } from "../io-ports.ts";
 import type { SeriesCensus } from "./series-census.ts";
 
-export interface ReadOptions {
-  /** Extends an SQL query's period to this later tick, because newer rows may have replaced its own. */
+/** How an SQL query reads a period other than the present. */
+export interface PeriodView {
+  /** Extends the period to this later tick, because newer rows may have replaced its own. */
   readonly until?: Time | undefined;
+  /** A `past` period must not include later rows, and an `empty` one must not include any. */
+  readonly kind?: "past" | "empty" | undefined;
+}
+
+export interface ReadOptions extends PeriodView {
   readonly countsError?: boolean;
   /** Gets the result's status before the delivery, and returns true if it is doubtful. May throw. */
   admit(status: QueryStatus, isEmpty: boolean): Promise<boolean> | boolean;
@@ -25,6 +31,10 @@ export interface QueryReport {
   readonly isBlind: boolean;
   /** True if the last result may lack rows. See `present-periods.ts`. */
   readonly isDoubtful: boolean;
+  /** True if the last result came so late that the next one may follow at once. */
+  readonly isOverdue: boolean;
+  /** How many of the node's errors are about a whole query rather than about a point. */
+  readonly queryErrors: number;
   /** The ticks that had a complete result, and those that will never have one. */
   readonly ticks: { readonly answered: number; readonly missed: number };
   /** True while a result that is never read again has reached the task only in part. */

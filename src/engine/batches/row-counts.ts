@@ -1,37 +1,92 @@
 /**
- * Finds where a query counts rows. A group without rows has no count of 0, so the result of an empty
- * period does not show that a condition such as `"n" < 10` is about rows that are missing.
+ * Finds in the text of a query which fields depend on the number of rows. A group without rows has
+ * no count of 0, so the result of an empty period does not show that a condition such as `"n" < 10`
+ * is about rows that are missing.
  */
 
 import { plainOf } from "#domain/languages/log-queries.ts";
 
 export interface RowCounts {
-  /** The fields that are 0 without rows. */
-  readonly fields: readonly string[];
+  /** The value that a field approaches as rows go missing: 0 for a count, infinity for an age. */
+  readonly emptyValues: ReadonlyMap<string, number>;
+  /** The fields that describe the rows however few they are, such as an average or a success rate. */
+  readonly measures: readonly string[];
   /** True if the query itself selects the groups that have too few rows. */
   readonly selectsFew: boolean;
 }
 
-/** Allows two levels of nested parentheses. */
-const ARGUMENTS = String.raw`\((?:[^()]|\((?:[^()]|\([^()]*\))*\))*\)`;
-const SQL_COUNT = String.raw`(?:count|countIf|sum|sumIf|uniq\w*)\s*${ARGUMENTS}(?:\s*filter\s*${ARGUMENTS})?(?:\s*::\s*\w+)?`;
-const SQL_COLUMN = new RegExp(
-  String.raw`(?:\bselect\s|,)\s*(?<call>${SQL_COUNT})\s*(?:(?:as\s+)?["\x60]?(?!from\b)(?<name>\w+)["\x60]?\s*)?(?=,|from\b)`,
-  "gi",
-);
-const BELOW = String.raw`\s*<(?!>)`;
+/** A `shortfall` grows as rows go missing, like `60 - count(*)` or the age of the newest row. */
+type Kind = "count" | "shortfall" | "measure";
+
+const STRING_OR_COMMENT = /'[^']*'|--.*|\/\*[\s\S]*?\*\//g;
+const COUNT = /\b(?:count|countIf|sum|sumIf|uniq\w*)\s*\(/i;
+const MEASURE = /\b(?:avg|min|max|median|percentile|quantile)\w*\s*\(/i;
+const NOW = /\$stop\b|\bnow\s*\(|\bcurrent_timestamp\b/i;
+const ALIAS = /(?:\sas\s+|(?<=[\w)"`])\s+)["`]?(\w+)["`]?$/i;
+
+function kindOf(expression: string): Kind | undefined {
+  const at = expression.search(COUNT);
+  if (at < 0) {
+    if (/\bmax\s*\(/i.test(expression) && NOW.test(expression)) return "shortfall";
+    return MEASURE.test(expression) ? "measure" : undefined;
+  }
+  const divisor = expression.slice(at).split("/").slice(1).join();
+  // A divisor with rows of its own, such as earlier traffic, does not shrink with the count.
+  if (COUNT.test(divisor) && !/\bselect\b|\$st(?:art|op)\b/i.test(expression)) return "measure";
+  return /[\w)]\s*-[\s(]*(?:\w+\s*\(\s*)?$/.test(expression.slice(0, at)) ? "shortfall" : "count";
+}
+
+/** The columns of all select lists, including those of subqueries. */
+function columnsOf(code: string): readonly { names: readonly string[]; expression: string }[] {
+  const columns: string[] = [];
+  /** For each open parenthesis, where its current column began, if it is in a select list. */
+  const starts: (number | undefined)[] = [undefined];
+  for (const { 0: token, index } of `${code})`.matchAll(/[(),]|\b(?:select|from)\b/gi)) {
+    if (token === "(") {
+      starts.push(undefined);
+      continue;
+    }
+    const start = starts.pop();
+    if (start !== undefined) columns.push(code.slice(start, index).trim());
+    const continues = /^select$/i.test(token) || (token === "," && start !== undefined);
+    if (token !== ")") starts.push(continues ? index + token.length : undefined);
+  }
+  return columns.map((column) => {
+    const { 1: alias, index } = ALIAS.exec(column) ?? {};
+    // PostgreSQL names a column after its function, and the other databases after its expression.
+    const folded = (alias ?? column.replace(/\s*\(.*/s, "")).toLowerCase();
+    return { names: [alias ?? column, folded], expression: column.slice(0, index) };
+  });
+}
 
 export function sqlRowCounts(text: string): RowCounts {
-  // PostgreSQL names a column after its function, and the other databases after its expression.
-  const fields = [...text.matchAll(SQL_COLUMN)].flatMap(([, call = "", name]) =>
-    name === undefined
-      ? [call, call.replace(/\W.*/s, "").toLowerCase()]
-      : [name, name.toLowerCase()],
-  );
-  const counts = [SQL_COUNT, ...fields.filter((field) => /^\w+$/.test(field))].join("|");
-  const [, having = ""] = text.split(/\bhaving\b/i);
-  const isOnlyFew = new RegExp(String.raw`^\s*(?:${counts})${BELOW}`, "i").test(having);
-  return { fields, selectsFew: isOnlyFew && !/\bor\b/i.test(having) };
+  const code = text.replace(STRING_OR_COMMENT, (token) => (token.startsWith("'") ? "''" : " "));
+  const columns = columnsOf(code);
+  const kinds = new Map<string, Kind>();
+  /** An expression may also refer to a count by its name in a subquery. */
+  const resolve = (expression: string): Kind | undefined =>
+    kindOf(expression) ??
+    kindOf(expression.replace(/\w+/g, (name) => (kinds.get(name) === "count" ? "sum()" : name)));
+  // A subquery may come after the column that uses it, hence the second pass.
+  for (const { expression, names } of [...columns, ...columns]) {
+    const kind = resolve(expression);
+    if (kind !== undefined) for (const name of names) kinds.set(name, kind);
+  }
+  const namesOf = (kind: Kind): string[] => [...kinds.keys()].filter((n) => kinds.get(n) === kind);
+  const [, having = ""] = code.split(/\bhaving\b/i);
+  const [, left = "", operator, right = ""] = /^([^<>]*)(<(?!>)|>)(.*)/s.exec(having) ?? [];
+  const isStale = /^\s*max\s*\(/i.test(left) && /^=?\s*(?:\$st(?:art|op)\b|now\s*\()/i.test(right);
+  const isFew =
+    operator === "<" ? resolve(left) === "count" || isStale : resolve(left) === "shortfall";
+  return {
+    emptyValues: new Map([
+      ...namesOf("count").map((name) => [name, 0] as const),
+      ...namesOf("shortfall").map((name) => [name, Infinity] as const),
+    ]),
+    // An outer join makes up rows, so its ratios can fall because rows are missing.
+    measures: /\b(?:left|right|full)\s+(?:outer\s+)?join\b/i.test(code) ? [] : namesOf("measure"),
+    selectsFew: isFew && !/\bor\b/i.test(having),
+  };
 }
 
 const LOGQL_COUNT = /\b(?:count_over_time|bytes_over_time|bytes_rate|rate)\s*\(/;
@@ -41,9 +96,21 @@ export function logRowCounts(text: string): RowCounts {
   const query = plainOf(text).trim();
   const names = [...query.matchAll(LOGSQL_COUNT)].map(([, name]) => name);
   const isBelow = (name: unknown): boolean => new RegExp(String.raw`\b${name}\s*:\s*<`).test(query);
-  // A ratio or an unwrapped value can be low because of the lines that there are.
-  const isCount = (LOGQL_COUNT.test(query) || names.length > 0) && !/\/|\bunwrap\b/.test(query);
-  const hasVanished = /\boffset\b.*\bunless\b/s.test(query);
-  const selectsFew = hasVanished || names.some(isBelow) || /<=?\s*[\d.]+[\s)]*$/.test(query);
-  return { fields: isCount ? ["value"] : [], selectsFew: isCount && selectsFew };
+  const offsets = [...query.matchAll(/\](\s*offset\b)?/g)].map(
+    ([, offset]) => offset !== undefined,
+  );
+  const comparesWithEarlier = offsets.includes(true) && offsets.includes(false);
+  // A ratio within one period, or an unwrapped value, can be low because of the lines that there are.
+  const isMeasure = /\bunwrap\b/.test(query) || (/\/(?!\s*\d)/.test(query) && !comparesWithEarlier);
+  if (isMeasure || !(LOGQL_COUNT.test(query) || names.length > 0))
+    return { emptyValues: new Map(), measures: [], selectsFew: false };
+  const isEarlierFirst = comparesWithEarlier && offsets[0] === true;
+  // Line and label filters are inside the range, so a comparison follows a closing parenthesis.
+  const [, operator] = /\][^[{]*?([<>]|\bunless\b)/.exec(query) ?? [];
+  const selectsFew = isEarlierFirst
+    ? operator === ">" || /\bunless\b/.test(query)
+    : (comparesWithEarlier && operator === "<") ||
+      names.some(isBelow) ||
+      /<=?\s*[\d.]+[\s)]*$/.test(query);
+  return { emptyValues: new Map([["value", 0]]), measures: [], selectsFew };
 }

@@ -7,10 +7,11 @@ import { type PastEvents, recordingPort } from "../alert-node/past-events.ts";
 import { type Reading, RowEvidence } from "../alert-node/row-evidence.ts";
 import { Calls } from "../calls.ts";
 import type { IoPorts } from "../io-ports.ts";
-import { BASELINE_AHEAD_MS, BASELINE_KEPT_MS } from "../limits.ts";
+import { BASELINE_AHEAD_MS, BASELINE_KEPT_MS, BASELINE_WAIT_MS } from "../limits.ts";
 import type { EngineServices } from "../ports.ts";
 import type { Pipeline, PipelineDeps } from "../runtime/pipeline/pipeline.ts";
 import type { PeriodCursor } from "./period-cursor.ts";
+import { isRetryable } from "./query-report.ts";
 import { TaskCopy } from "./task-copy.ts";
 
 /** Marks a pipeline as the copy of a task. */
@@ -49,12 +50,16 @@ export class TaskCatchUp {
   readonly cursors = new Map<string, PeriodCursor>();
   /** True if a doubtful result would have changed a level. */
   hasWithheld = false;
+  /** How often a missed period has met a condition that a period without rows meets too. */
+  unbackedCount = 0;
   isStopped = false;
   readonly #original: Pipeline;
   readonly #script: readonly NodeDefinition[];
   readonly #evidence = new Map<string, RowEvidence>();
-  /** When the baseline of each query was read, in monotonic ms. */
-  readonly #baselineMs = new Map<string, number>();
+  /** The last reading of each query's baseline. `untilMs` is monotonic, and infinite while it runs. */
+  readonly #baselines = new Map<string, { readonly done: Promise<void>; untilMs: number }>();
+  /** The queries whose baseline has once kept the present waiting in vain. */
+  readonly #slowBaselines = new Set<string>();
   readonly #copies = new Set<Pipeline>();
   readonly #pauses = new Set<() => void>();
   #turn: Promise<unknown> = Promise.resolve();
@@ -93,25 +98,46 @@ export class TaskCatchUp {
       withheld: () => {
         this.hasWithheld = true;
       },
+      unbacked: () => void this.unbackedCount++,
     });
     this.#evidence.set(name, evidence);
     return evidence;
   }
 
   /**
-   * Shows the alert nodes what a query returns without rows, by reading a period in the far future.
-   * Rejects if the source fails.
+   * Shows the alert nodes what a query returns without rows. Rejects if the source is down. If only
+   * this query fails, as by dividing by a count, the alert nodes go by the text of the query.
    */
-  async loadBaseline(query: string, { isUrgent }: { readonly isUrgent: boolean }): Promise<void> {
+  loadBaseline(query: string, { isUrgent }: { readonly isUrgent: boolean }): Promise<void> {
     const { clock } = this.#original.deps.services;
-    if (clock.monoMs() - (this.#baselineMs.get(query) ?? -Infinity) < BASELINE_KEPT_MS) return;
+    const known = this.#baselines.get(query);
+    if (known !== undefined && clock.monoMs() < known.untilMs) return known.done;
     const services = { ...NO_OUTPUTS, log: silentLog };
     const copy = this.#open(query, "baseline", services, { isUrgent });
-    const tick = { ms: clock.now().ms + BASELINE_AHEAD_MS, ns: 0 };
-    // A query that fails without rows, as by dividing by their count, raises no alert without them.
-    const outcome = await copy.read(tick).finally(() => copy.close());
-    if (outcome === "later") throw copy.error;
-    this.#baselineMs.set(query, clock.monoMs());
+    const done = copy
+      .read({ ms: clock.now().ms + BASELINE_AHEAD_MS, ns: 0 })
+      .finally(() => {
+        this.#baselines.delete(query);
+        return copy.close();
+      })
+      .then((outcome) => {
+        if (outcome === "later" && isRetryable(copy.error)) throw copy.error;
+        this.#baselines.set(query, { done, untilMs: clock.monoMs() + BASELINE_KEPT_MS });
+      });
+    this.#baselines.set(query, { done, untilMs: Infinity });
+    return done;
+  }
+
+  /** Loads the baseline for the present, which goes on without it if it is slow or fails. */
+  async offerBaseline(query: string, queryMs: number): Promise<void> {
+    const loaded = this.loadBaseline(query, { isUrgent: true }).catch(() => {});
+    if (this.#slowBaselines.has(query)) return;
+    const { promise, resolve } = Promise.withResolvers<boolean>();
+    const { clock } = this.#original.deps.services;
+    const cancel = clock.after(queryMs + BASELINE_WAIT_MS, () => resolve(true));
+    void loaded.then(() => resolve(false));
+    if (await promise) this.#slowBaselines.add(query);
+    cancel();
   }
 
   openCopy(query: string, found: PastEvents): TaskCopy {
@@ -163,7 +189,9 @@ export class TaskCatchUp {
     pipeline.start();
     const names = this.#joinedWith(query);
     const cursors = names.flatMap((name) => this.cursors.get(name) ?? []);
-    return new TaskCopy({ pipeline, names, cursors, isUrgent, pause: (ms) => this.pause(ms) });
+    const kind = reading === "baseline" ? "empty" : "past";
+    const pause = (ms: number): Promise<void> => this.pause(ms);
+    return new TaskCopy({ pipeline, names, cursors, kind, isUrgent, pause });
   }
 
   /** The names of the query and of all nodes that feed the same joins. */

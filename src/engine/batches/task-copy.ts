@@ -8,7 +8,7 @@ import type { BatchSource } from "../io-ports.ts";
 import { PERIOD_FAILURES_MAX, QUERY_RETRY_FIRST_MS } from "../limits.ts";
 import type { Pipeline } from "../runtime/pipeline/pipeline.ts";
 import type { PeriodCursor } from "./period-cursor.ts";
-import { isTransient, type QueryReport } from "./query-report.ts";
+import { isTransient, type PeriodView, type QueryReport } from "./query-report.ts";
 
 /** `faulty` means that the query fails only for this period. */
 export type ReadOutcome = "read" | "faulty" | "later";
@@ -19,6 +19,7 @@ interface TaskCopyDeps {
   readonly names: readonly string[];
   /** The cursors that these nodes have in the running task. */
   readonly cursors: readonly PeriodCursor[];
+  readonly kind: PeriodView["kind"];
   /** False if each query first waits for the other copies that use its source. */
   readonly isUrgent: boolean;
   pause(ms: number): Promise<void>;
@@ -57,7 +58,7 @@ export class TaskCopy {
 
   /** An error belongs to the period if the same query works for the present after each attempt. */
   async #readNode(query: QueryReport, tick: Time): Promise<ReadOutcome> {
-    const { pause, pipeline } = this.#deps;
+    const { kind, pause, pipeline } = this.#deps;
     const { clock } = pipeline.deps.services;
     let ownFailures = 0;
     for (let attempt = 1; attempt <= PERIOD_FAILURES_MAX; attempt++) {
@@ -69,7 +70,7 @@ export class TaskCopy {
         if (!isWhole && !takesPartial) throw new Error("the result is partial");
         return false;
       };
-      const error = await this.#inLine(query, () => query.read(tick, { admit }));
+      const error = await this.#inLine(query, () => query.read(tick, { admit, kind }));
       if (error === undefined) return isWhole ? "read" : "faulty";
       this.error = error;
       if (!isTransient(error) && (await this.#inLine(query, () => query.canRead(clock.now()))))

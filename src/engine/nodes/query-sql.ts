@@ -15,6 +15,7 @@ import { NO_CATCH_UP, readSchedule, SCHEDULE_PROPERTIES } from "../batches/sched
 import { usedNamesOf } from "../batches/used-names.ts";
 import { argument, Calls, strings, timerMs } from "../calls.ts";
 import type { BatchSource, SqlSpec } from "../io-ports.ts";
+import { BASELINE_AHEAD_MS, BASELINE_BEHIND_MS } from "../limits.ts";
 import { defineNode, QUIET } from "../node.ts";
 import { list, value } from "../properties.ts";
 
@@ -90,6 +91,9 @@ export function sqlRecordingPlan(
   return { ...planOf(options, queries), offset: options.offset };
 }
 
+/** Such a query looks for slots without rows, and has slots only in a period of normal length. */
+const GENERATES_SLOTS = /\bgenerate_series\s*\(\s*(?:\w+\s*\([^()$]*)?\$start\b/i;
+
 function planOf(options: Options, queries: BatchSource): BatchPlan {
   const open = queries.sql(options);
   const { catchesUp, offset, period, text } = options;
@@ -100,10 +104,15 @@ function planOf(options: Options, queries: BatchSource): BatchPlan {
     periods: readsPeriod(text)
       ? { offset, catchesUp, widthMs: Math.floor(timerMs(period)), counts: sqlRowCounts(text) }
       : undefined,
-    queryAt(tick, until = tick) {
+    queryAt(tick, { kind, until = tick } = {}) {
       const stop = addDuration(tick.ms, tick.ns, neg(options.offset));
       const start = addDuration(stop.ms, stop.ns, neg(options.period));
-      const end = addDuration(until.ms, until.ns, neg(offset));
+      // A period that ends before it starts is empty, whichever of its bounds the query uses.
+      const end =
+        kind === "empty" && !GENERATES_SLOTS.test(text)
+          ? { ms: stop.ms - BASELINE_AHEAD_MS - BASELINE_BEHIND_MS, ns: 0 }
+          : addDuration(until.ms, until.ns, neg(offset));
+      const range = { start, stop: end, ...(kind === "past" && { isPast: true }) };
       let remarks: readonly string[] = [];
       return {
         describe: () => ({
@@ -112,7 +121,7 @@ function planOf(options: Options, queries: BatchSource): BatchPlan {
           stop: formatTime(end.ms, end.ns),
         }),
         async run(take, signal) {
-          remarks = (await open.run({ start, stop: end }, take, signal))?.remarks ?? [];
+          remarks = (await open.run(range, take, signal))?.remarks ?? [];
         },
         tmax: () => stop,
         end: () => ({ isWhole: true, remarks, ...stop }),

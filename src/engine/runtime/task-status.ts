@@ -23,12 +23,15 @@ export function noDataReasonOf(task: Task, ingress: () => readonly IngressCount[
 
 export function workOf(task: Task, nowMs: number): TaskWork {
   const { id, dbrps, measurements, received, startedMs, pipeline } = task;
-  const errors = pipeline.nodes.reduce((sum, node) => sum + node.errors, 0);
+  // A failed query is the node's current failure, and says nothing about the points that follow.
+  const errorsOf = ({ errors, query }: (typeof pipeline.nodes)[number]): number =>
+    Math.max(0, errors - (query?.queryErrors ?? 0));
+  const errors = pipeline.nodes.reduce((sum, node) => sum + errorsOf(node), 0);
   const tried = pipeline.nodes.filter(({ hasOutcome }) => hasOutcome);
   const workingNodes = tried.flatMap(({ currentFailure, name }) => (currentFailure ? [] : name));
   const [hasQueried, runsMs] = [tried.length > 0, nowMs - startedMs];
   const lastError = (): string => {
-    const worst = pipeline.nodes.reduce((a, b) => (b.errors > a.errors ? b : a));
+    const worst = pipeline.nodes.reduce((a, b) => (errorsOf(b) > errorsOf(a) ? b : a));
     return worst.lastError ? `${worst.name}: ${errorMessage(worst.lastError.error)}` : "";
   };
   return { id, dbrps, measurements, received, hasQueried, workingNodes, errors, lastError, runsMs };

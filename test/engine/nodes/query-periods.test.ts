@@ -1,7 +1,8 @@
 /** Catching up on missed periods, and a `deadman` below a query that fails. */
 
 import { describe, expect, test } from "bun:test";
-import { BASELINE_AHEAD_MS, CATCH_UP_PERIODS_MAX, RESUME_STOPPED_MS } from "#engine/limits.ts";
+import { CATCH_UP_PERIODS_MAX, RESUME_STOPPED_MS } from "#engine/limits.ts";
+import { TaskCheck } from "#health/checks/tasks.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { TestEngine, taskOf } from "#test/support/engine.ts";
 import { giving } from "#test/support/fake-ports.ts";
@@ -20,7 +21,7 @@ const hosts = (...names: readonly string[]) =>
 
 /** `respond` gets the end of each period in seconds. `read` lists those that it has not rejected. */
 function open(
-  respond = (_second: number, _take, _start: number): unknown => undefined,
+  respond = (_second: number, _take, _start: number, _isPast?: boolean): unknown => undefined,
   options = {},
 ) {
   const saved = new Map();
@@ -31,9 +32,9 @@ function open(
   const t = new TestEngine({ snapshots, ...options });
   const read: number[] = [];
   t.outside.queries.sql = () => ({
-    async run({ start, stop }, take) {
-      await respond(stop.ms / 1000, take, start.ms / 1000);
-      if (stop.ms < BASELINE_AHEAD_MS) read.push(stop.ms / 1000);
+    async run({ isPast, start, stop }, take) {
+      await respond(stop.ms / 1000, take, start.ms / 1000, isPast);
+      if (start.ms <= stop.ms) read.push(stop.ms / 1000);
     },
   });
   async function advance(seconds: number, step = 1): Promise<void> {
@@ -113,13 +114,35 @@ describe("the present comes first", () => {
     expect(t.engine.warnings("t").join()).toMatch(/has yet to read rows that are \d+ minutes old/);
   });
 
-  test("a gap is read in periods that do not overlap", async () => {
-    const { read, advance, start, restart } = open();
-    start(sql(".every(10s).period(1m)"));
+  test.each([
+    ["skips overlapping periods", "", [70, 130, 150]],
+    [
+      "reads every period for .for()",
+      ".for(20s)",
+      Array.from({ length: 14 }, (_, i) => 20 + 10 * i),
+    ],
+  ])("with a slow query, a gap %s", async (_, more, expected) => {
+    const { t, read, advance, start, restart } = open(
+      () => new Promise((end) => t.clock.after(3_000, end)),
+    );
+    const script = sql(".every(10s).period(1m)") + more;
+    start(script);
+    await advance(15);
+    await restart(script, 200);
+    await advance(70);
+    expect(read.filter((second) => second > 10 && second < 210)).toEqual(expected);
+  });
+
+  test("with a quick query, a burst that only an overlapping period shows is found", async () => {
+    const { advance, start, restart, events } = open((stop, take, from) =>
+      row({ n: between([65, 75], from, stop) })(take),
+    );
+    const script = counting('"n" >= 2', ".every(10s).period(1m)");
+    start(script);
     await advance(10);
-    await restart(sql(".every(10s).period(1m)"), 200);
+    await restart(script, 200);
     await advance(5);
-    expect(read).toEqual([10, 210, 70, 130, 150]);
+    expect(events()).toEqual(["a 3", "a 0"]);
   });
 
   test("all rules together catch up through one connection", async () => {
@@ -276,6 +299,124 @@ describe("a missed period", () => {
   });
 });
 
+describe("a missed period with fewer rows than usual", () => {
+  const ruleOf = (columns: string, condition: string): string =>
+    `batch|querySQL('SELECT ${columns} FROM t WHERE at >= $start AND at < $stop').every(10s)
+      |alert().id('a').crit(lambda: ${condition}).stateChangesOnly().topic('t')`;
+  async function catchUp(script: string, respond) {
+    const site = open(respond);
+    site.start(script);
+    await site.restart(script, 100);
+    await site.advance(5);
+    return site;
+  }
+  const RATE = "coalesce(100 * sum(ok) / nullif(count(*), 0), 0) AS rate";
+
+  test.each([
+    ["count(*) / 60.0 AS n", '"n" < 1', { n: 0.2 }, []],
+    ["count(*) AS n", `"n" < 60 AND "host" != 'test'`, { n: 9 }, []],
+    ["60 - count(*) AS lacking", '"lacking" > 0', { lacking: 9 }, []],
+    ["extract(epoch from $stop - max(at)) AS age", '"age" > 20', { age: 50 }, []],
+    ["extract(epoch from $stop - min(at)) AS age", '"age" > 20', { age: 50 }, ["a 3", "a 0"]],
+    ["sum(ok) / count(*) AS rate", '"rate" < 0.9', { rate: 0 }, ["a 3", "a 0"]],
+    [
+      "count(*) AS n, max(bad) AS bad",
+      `("n" < 60 OR "bad" > 0) AND "host" != 'test'`,
+      { n: 9, bad: 1 },
+      ["a 3", "a 0"],
+    ],
+  ])("grouped %s with %s and %j raises %j", async (columns, condition, values, expected) => {
+    const respond = (stop, take) => stop === 50 && row(values, "h")(take);
+    expect((await catchUp(ruleOf(columns, condition), respond)).events()).toEqual(expected);
+  });
+
+  test.each([
+    ["some rows succeed", RATE, { rate: 11 }, ["a 3", "a 0"]],
+    ["a count shows the failed rows", `${RATE}, count(*) AS n`, { rate: 0, n: 40 }, ["a 3", "a 0"]],
+    ["it looks empty", RATE, { rate: 0 }, []],
+  ])("a low success rate, if %s", async (_, columns, values, expected) => {
+    const { t, events } = await catchUp(ruleOf(columns, '"rate" < 90'), (stop, take, from) => {
+      const usual = from > stop ? { rate: 0, n: 0 } : { rate: 100, n: 5 };
+      return row(stop === 50 ? values : usual)(take);
+    });
+    expect(events()).toEqual(expected);
+    const remarks = t.log.filter(({ message }) => message.includes("raised no alert"));
+    expect(remarks.length).toBe(expected.length === 0 ? 1 : 0);
+  });
+
+  test("a query with only $start does not count the rows of later periods", async () => {
+    const rows = [...Array.from({ length: 100 }, (_, second) => second), ...Array(9).fill(45)];
+    const { t } = await catchUp(counting('"n" > 15'), (stop, take, from, isPast) =>
+      row({ n: between(rows, from, isPast ? stop : Infinity) })(take),
+    );
+    const told = t.alerts.events.filter(({ caughtUpFor }) => caughtUpFor === "people");
+    expect(told.map(({ fields, level }) => level && fields["n"])).toEqual([19, 0]);
+  });
+
+  test("the summary has the worst level, and only the times of that level", async () => {
+    const script = counting('"n" > 5').replace(".stateChangesOnly()", '.warn(lambda: "n" > 0)');
+    const { t } = await catchUp(script, (stop, take) => {
+      const values = [
+        [new Date(stop * 1000).toISOString(), { 20: 1, 40: 1, 50: 9, 60: 9, 70: 1 }[stop] ?? 0],
+      ];
+      return giving({ name: "m", columns: ["time", "n"], values })(take);
+    });
+    expect(t.alerts.events.find(({ caughtUpFor }) => caughtUpFor === "people")?.message).toBe(
+      "a is CRITICAL (happened from 1970-01-01T00:00:50Z to 1970-01-01T00:01:00Z, found while catching up)",
+    );
+  });
+});
+
+describe("the period without rows", () => {
+  const isDown = (t): boolean => t.clock.now().ms >= 15_000 && t.clock.now().ms < 115_000;
+
+  test("has no old rows either, so a stuck order fires as soon as the source is back", async () => {
+    const { t, advance, start, events } = open((stop, take) =>
+      isDown(t) ? unreachable() : row({ n: +(stop > 60) })(take),
+    );
+    start(counting('"n" > 0'));
+    await advance(121);
+    expect(events()).toEqual(["a 3"]);
+  });
+
+  test.each([
+    ["hangs", () => new Promise(() => {})],
+    ["is refused", unreachable],
+  ])("does not hold up the present if its query %s", async (_, baseline) => {
+    const { t, advance, start, events } = open((stop, take, from) => {
+      if (from > stop) return baseline();
+      return isDown(t) ? unreachable() : row({ n: +(stop === 140) })(take);
+    });
+    start(counting('"n" > 0'));
+    await advance(140);
+    expect(events()).toEqual(["a 3"]);
+  });
+
+  test("does not prevent catching up if its query times out", async () => {
+    const cause = Object.assign(new Error("too slow"), { name: "TimeoutError" });
+    const { advance, start, restart, events } = open((stop, take, from) =>
+      from > stop ? Promise.reject(new Error("no", { cause })) : row({ n: +(stop === 50) })(take),
+    );
+    start(counting('"n" > 0'));
+    await restart(counting('"n" > 0'), 100);
+    await advance(20);
+    expect(events()).toEqual(["a 3", "a 0"]);
+  });
+
+  test("is read again for a later outage, when a new shop has no rows", async () => {
+    // The query lists the shops without orders. The shop opens at second 200.
+    const { t, advance, start, events } = open((stop, take, from) => {
+      const now = t.clock.now().ms / 1000;
+      if (now % 300 >= 15 && now % 300 < 35) return unreachable();
+      const isLacking = now > 200 && (from > stop || (stop > 315 && now < 360));
+      return isLacking && row({ idle: 1 }, "shop")(take);
+    });
+    start(counting('"idle" > 0'));
+    await advance(450);
+    expect(events()).toEqual([]);
+  });
+});
+
 describe("a daily check that was due during a restart", () => {
   const DAY = 86_400;
   const daily = counting('"n" == 0', ".every(1d).align().period(8h)");
@@ -332,6 +473,31 @@ describe("after an outage of the source", () => {
     start(counting('"n" > 0'));
     await advance(100);
     expect(events()).toEqual(["a 3", "a 0"]);
+  });
+
+  test("shippers get as long as the outage lasted", async () => {
+    const { t, advance, start, events } = open((stop, take, from) => {
+      const now = t.clock.now().ms / 1000;
+      if (now >= 15 && now < 135) return unreachable();
+      return row({ n: now < 230 ? 0 : between([50], from, stop) })(take);
+    });
+    start(counting('"n" > 0'));
+    await advance(300);
+    expect(events()).toEqual(["a 3", "a 0"]);
+  });
+
+  test("the failed queries do not count as errors of the points that follow", async () => {
+    const { t, advance, start } = shipped(always);
+    const check = new TaskCheck({
+      works: () => t.engine.works(),
+      failure: (id) => t.engine.failure(id),
+      failing: () => [],
+    });
+    start(counting('"n" == 0'));
+    await advance(12);
+    check.check(0);
+    await advance(25);
+    expect(check.check(60_000)).toEqual([]);
   });
 
   test("a restart does not end the wait", async () => {

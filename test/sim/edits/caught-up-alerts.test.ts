@@ -15,7 +15,10 @@ const SCRIPT = `batch|querySQL('SELECT count(*) AS n FROM failed WHERE at >= $st
 const PEOPLE = ["route", "ben", "anna", "inline", "plain", "grouped"];
 const all = (history: string) => Object.fromEntries(PEOPLE.map((to) => [to, history]));
 
-function open(members: number, { script = SCRIPT, redundancy = 0, cluster = members > 1 } = {}) {
+function open(
+  members: number,
+  { script = SCRIPT, programSpec = {}, redundancy = 0, cluster = members > 1 } = {},
+) {
   const database = { rows: [] as number[], isDown: false, takesMs: 10 };
   const program: string[] = [];
   const kind = defineHandler({
@@ -45,7 +48,7 @@ function open(members: number, { script = SCRIPT, redundancy = 0, cluster = memb
   });
   const site = new Site(members, { redundancy, server: { queries, moreKinds: [kind] } });
   const spec = { id: "program", topic: "web", match: "", kind: "program", options: {} };
-  site.call(({ tasks }) => tasks.handlers.create(spec, true));
+  site.call(({ tasks }) => tasks.handlers.create({ ...spec, ...programSpec }, true));
   for (site.editor = 0; site.editor < (cluster ? 1 : members); site.editor++)
     site.createTask({ script, cluster });
   site.editor = 0;
@@ -183,6 +186,14 @@ describe.each(repeats([3, 1]))("on %i members", (members) => {
     site.sim.run(60_000);
     expect(site.histories()).toMatchObject(all("+"));
   });
+});
+
+test("a handler for programs that groups its events gets the summary, like people", () => {
+  const programSpec = { group: { by: ["host"], wait: "1s", interval: "5s" } };
+  const { site, program, flap, whileStopped } = open(1, { programSpec });
+  whileStopped(flap);
+  site.sim.run(90_000);
+  expect(program.join("")).toBe("+-");
 });
 
 test("a member that returns does not report what the others have evaluated", () => {
