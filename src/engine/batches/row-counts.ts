@@ -52,7 +52,8 @@ function columnsOf(code: string): readonly { names: readonly string[]; expressio
     if (token !== ")") starts.push(continues ? index + token.length : undefined);
   }
   return columns.map((column) => {
-    const { 1: alias, index } = ALIAS.exec(column) ?? {};
+    const match = ALIAS.exec(column);
+    const [alias, index] = [match?.[1], match?.index];
     // PostgreSQL names a column after its function, and the other databases after its expression.
     const folded = (alias ?? column.replace(/\s*\(.*/s, "")).toLowerCase();
     return { names: [alias ?? column, folded], expression: column.slice(0, index) };
