@@ -63,7 +63,7 @@ export class HandlerSelector {
     if (this.#context.routing.isRouted(event.topic)) {
       this.#context.routing.attachRotas(event.topic, event);
       this.#traceEmptyReceivers(event);
-      if (event.caughtUpFor === "people")
+      if (event.caughtUpFor === "people" || event.isOverdue)
         this.#context.routing.turns?.routeGroups.keepFiring(event);
       if (event.level !== previousLevel) this.#context.routing.turns?.traceChange(event);
     }

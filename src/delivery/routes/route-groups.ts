@@ -103,7 +103,7 @@ export class RouteGroups {
     }
   }
 
-  /** Makes the groups send the summary of a caught-up alert, although it resolves before their flush. */
+  /** Makes the groups send a caught-up or overdue alert, although it resolves before their flush. */
   keepFiring(summary: RaisedEvent): void {
     for (const alert of this.grouped(summary.topic, summary.id, summary)) {
       if (alert.isFiring && (alert.level ?? summary.level) === summary.level)

@@ -449,7 +449,9 @@ export class AlertEvents {
     { message, details }: Pick<RaisedEvent, "message" | "details">,
   ): Omit<RaisedEvent, "topic"> {
     const { id, name, group, tags, point, level, time, duration } = subject;
-    return {
+    const isQueried = level !== OK && this.#context.task.type === "batch";
+    const isOverdue = isQueried && this.#context.queriesAbove().some((query) => query.isOverdue);
+    const event = {
       kind: "raised",
       id,
       message,
@@ -470,7 +472,8 @@ export class AlertEvents {
       recoverable: !this.#options.noRecoveries,
       series: what.rows(),
       hops: 0,
-    };
+    } as const;
+    return isOverdue ? { ...event, isOverdue } : event;
   }
 
   #typesOf(shape: Shape): Readonly<Record<string, FieldType>> {

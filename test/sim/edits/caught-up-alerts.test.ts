@@ -188,6 +188,44 @@ describe.each(repeats([3, 1]))("on %i members", (members) => {
   });
 });
 
+describe.each(repeats([3, 1]))("a late result on %i members", (members) => {
+  /** Adds a row, and returns 6 s before the tick that reads it. */
+  function openWithRow() {
+    const opened = open(members, { script: SCRIPT.replace("every(2s)", "every(20s)") });
+    const { site } = opened;
+    site.routes(ROUTES.replace("group_wait: 1s", "group_wait: 10s"));
+    site.sim.run(40_000);
+    site.sim.run((34_000 - (serverOf(site.sim.members[0]).clock.now().ms % 20_000)) % 20_000);
+    opened.insert();
+    site.sim.run(100);
+    return opened;
+  }
+
+  test.each([8_000, 22_000, 28_000])("after a lock of %i ms is sent once", (lockMs) => {
+    const { site, database } = openWithRow();
+    database.takesMs = lockMs - 6_000;
+    site.sim.run(7_000);
+    database.takesMs = 10;
+    site.sim.run(120_000);
+    expect(site.histories()).toMatchObject({ route: "+-", plain: "+-", ben: "+-" });
+  });
+
+  test("after a restart is sent once", () => {
+    const { site, whileStopped } = openWithRow();
+    whileStopped(() => site.sim.run(19_000));
+    site.sim.run(120_000);
+    expect(site.histories()).toMatchObject({ route: "+-", plain: "+-", ben: "+-" });
+  });
+});
+
+test("a punctual alert that resolves within group_wait is not sent by routes", () => {
+  const { site, insert } = open(1);
+  site.routes(ROUTES.replace("group_wait: 1s", "group_wait: 10s"));
+  insert();
+  site.sim.run(60_000);
+  expect([site.histories().route, site.histories().plain]).toEqual([undefined, "+-"]);
+});
+
 test("a handler for programs that groups its events gets the summary, like people", () => {
   const programSpec = { group: { by: ["host"], wait: "1s", interval: "5s" } };
   const { site, program, flap, whileStopped } = open(1, { programSpec });
