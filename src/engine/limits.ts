@@ -321,8 +321,8 @@ export const BASELINE_WAIT_MS = 1_000;
 /** A result is overdue if it arrives this much later than the rule's quickest one, in ms. */
 export const OVERDUE_RESULT_MS = 1_000;
 
-/** Overlapping missed periods are all read if their queries take no longer than this together, in ms. */
-export const EVERY_TICK_MS_MAX = 30_000;
+/** A round of catching up leaves out overlapping periods once it has taken this long, in ms. */
+export const EVERY_TICK_MS = 15_000;
 
 /** How long the result of a period without rows is kept, in ms. */
 export const BASELINE_KEPT_MS = 60_000;

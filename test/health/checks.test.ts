@@ -112,6 +112,8 @@ test("a task is reported while its database does not respond", () => {
     "The task job is failing: query1: error executing query: connection refused",
   ]);
   tasks.current.clear();
+  // The next visit is not due yet.
+  expect(tasks.at(1.1)).toEqual([]);
   expect(tasks.at(2)).toEqual([]);
 });
 

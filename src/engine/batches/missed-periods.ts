@@ -10,9 +10,8 @@ import { MINUTE_MS } from "#lib/time-units.ts";
 import { PastEvents } from "../alert-node/past-events.ts";
 import {
   CATCH_UP_EVENTS_MAX,
-  CATCH_UP_PERIODS_MAX,
   CATCH_UP_ROUND_MS,
-  EVERY_TICK_MS_MAX,
+  EVERY_TICK_MS,
   GAP_CHECK_MS,
   PEER_MARKS_WAIT_MS,
   PERIOD_LAG_SHOWN_MS,
@@ -29,11 +28,7 @@ interface MissedDeps {
   readonly cursor: PeriodCursor;
   readonly catchUp: TaskCatchUp;
   readonly context: NodeContext;
-  readonly reader: {
-    /** The last query of the present. */
-    readonly last: { readonly seconds: number } | undefined;
-    reportError(message: string, error: string): void;
-  };
+  readonly reader: { reportError(message: string, error: string): void };
   countSkipped(ticks: number): void;
 }
 
@@ -125,7 +120,9 @@ export class MissedPeriods {
     };
     let isDone = true;
     catchUp.unbackedCount = 0;
-    const readsEveryTick = catchUp.needsEveryTick || this.#isQuick(gaps);
+    // A burst that spans two periods shows only in an overlapping one, so skipping is a last resort.
+    const hurryMs = catchUp.needsEveryTick ? Infinity : this.#monoMs + EVERY_TICK_MS;
+    const readsEveryTick = (): boolean => this.#monoMs < hurryMs;
     try {
       const periods = gaps.values().flatMap((gap) => cursor.periodsOf(gap, readsEveryTick));
       for (const { span, stopMs } of periods) {
@@ -153,14 +150,6 @@ export class MissedPeriods {
     for (const joined of copy.cursors) joined.cover([...read, ...skipped]);
     cursor.save();
     return isDone;
-  }
-
-  /** A burst that spans two periods shows only in the overlapping period between them. */
-  #isQuick(gaps: readonly Span[]): boolean {
-    const { cursor, reader } = this.#deps;
-    const ticks = gaps.reduce((sum, gap) => sum + cursor.count(gap), 0);
-    const totalMs = ticks * 1000 * (reader.last?.seconds ?? Infinity);
-    return cursor.everyMs > 0 && ticks <= CATCH_UP_PERIODS_MAX && totalMs <= EVERY_TICK_MS_MAX;
   }
 
   #report(span: Span, why: string): void {

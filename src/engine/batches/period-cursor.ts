@@ -180,17 +180,17 @@ export class PeriodCursor {
 
   /**
    * Splits a gap into the parts that one period each covers. Overlapping periods are left out, unless
-   * the rule `needsEveryTick`. A part without `stopMs` lies between two periods, so no query reads it.
+   * `readsEveryTick` holds. A part without `stopMs` lies between two periods, so no query reads it.
    */
   *periodsOf(
     [firstMs, endMs]: Span,
-    needsEveryTick: boolean,
+    readsEveryTick: () => boolean,
   ): Generator<{ readonly span: Span; readonly stopMs?: number }> {
     const widthMs = this.widthMs;
     for (let fromMs = firstMs; fromMs < endMs; ) {
       const limitMs = Math.min(fromMs + widthMs, this.next(endMs - 1), this.lastMs);
       const stopMs =
-        (needsEveryTick ? undefined : this.newest(fromMs, limitMs)) ?? this.next(fromMs);
+        (readsEveryTick() ? undefined : this.newest(fromMs, limitMs)) ?? this.next(fromMs);
       const span: Span = [fromMs, Math.min(stopMs, endMs)];
       const isUseful = stopMs <= endMs || (stopMs - widthMs < endMs && stopMs <= this.lastMs);
       yield isUseful ? { span, stopMs } : { span };

@@ -51,8 +51,14 @@ export class TaskCheck {
     const issues: FoundIssue[] = [];
     for (const { id, error } of this.#deps.failing())
       issues.push(issueOf({ by: "start", owner: id }, `is not running: ${error}`, CRITICAL));
-    for (const [id, { failingNode: part, problem }] of this.#visits) {
+    for (const [id, visit] of this.#visits) {
+      const { failingNode: part, problem } = visit;
       if (problem === "") continue;
+      // The issue of a source hides those of its tasks, so they must not outlast it.
+      if (part !== undefined && this.#deps.failure(id) === "") {
+        this.#visits.set(id, { ...visit, problem: "", failingNode: undefined });
+        continue;
+      }
       const recovery: Recovery =
         part === undefined ? { by: "points", owner: id } : { by: "node", owner: id, part };
       issues.push(issueOf(recovery, problem, WARNING));
