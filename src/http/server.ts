@@ -87,6 +87,10 @@ class ConnectionPeer implements Peer {
     return addressOf(this.#server.requestIP(this.#request)) ?? "-";
   }
 
+  get port(): number | undefined {
+    return this.#server.requestIP(this.#request)?.port;
+  }
+
   get isLocal(): boolean {
     return /^(127\.|::1$)/.test(addressOf(this.#server.requestIP(this.#request)) ?? "");
   }

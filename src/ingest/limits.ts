@@ -106,6 +106,8 @@ export const SPOOL_BURST_MS = 1_000;
 
 /** Telegraf waits 5 s, which includes the time before its request is read. See resent-writes.ts. */
 export const LATE_RESPONSE_MS = 4_000;
+/** An agent with a short timeout may have given up on a response that takes this long. */
+export const SLOW_RESPONSE_MS = 100;
 /** An iteration of the event loop that takes this long may have hidden an agent's timeout. */
 export const PAUSE_MS_MIN = 500;
 

@@ -7,26 +7,22 @@
  * is found by its sender and its first line, and compared by a hash of its bytes.
  *
  * Different agents can send equal batches, also from one address. A lost response excuses only one
- * later copy, so a batch is evaluated as often as it is acknowledged.
+ * later copy, so a batch is evaluated as often as it is acknowledged. An agent can also give up
+ * while its response is leaving, which the server does not see; see `answered-writes.ts`.
  */
 
 import type { Sender } from "#engine/overload/admission.ts";
 import type { SentChunk, WriteChunk, WriteOutcome } from "#engine/ports.ts";
 import { withoutPoints } from "#engine/runtime/retried-writes.ts";
 import type { Clock } from "#lib/clock.ts";
-import { LATE_RESPONSE_MS, PAUSE_MS_MIN, RESENT_WRITES_MAX, RESENT_WRITES_MS } from "./limits.ts";
+import { AnsweredWrites } from "./answered-writes.ts";
+import { LATE_RESPONSE_MS, PAUSE_MS_MIN, SLOW_RESPONSE_MS } from "./limits.ts";
+import { type Batch, batchOf, beginsWith, RecentMap, timestampBefore } from "./sent-batches.ts";
 
 type Chunk = SentChunk | WriteChunk;
 
 const NEWLINE = 0x0a;
-const SPACE = 0x20;
-const [DIGIT_0, DIGIT_9] = [0x30, 0x39];
 const OVERLOADED: WriteOutcome = { kind: "overloaded" };
-
-interface Batch {
-  readonly length: number;
-  readonly hash: bigint;
-}
 
 /** A write as it was received. */
 export interface AgentWrite {
@@ -34,18 +30,20 @@ export interface AgentWrite {
   /** The line protocol, or the encoded message of another protocol. */
   readonly body: Uint8Array;
   readonly arrivedMs: number;
-  readonly sender: Sender & { readonly isProxied: boolean };
+  readonly sender: Sender & { readonly isProxied: boolean; readonly connection: string };
 }
 
 export class ResentWrites {
   readonly #clock: Clock;
   /** Both are keyed by `keyOf`. */
   readonly #inProgress = new Map<bigint, AgentWrite>();
-  /** Oldest first. */
-  readonly #unacknowledged = new Map<bigint, Batch & { readonly expiresMs: number }>();
+  readonly #unacknowledged: RecentMap<bigint, Batch>;
+  readonly #answered: AnsweredWrites;
 
   constructor(clock: Clock) {
     this.#clock = clock;
+    this.#unacknowledged = new RecentMap(clock);
+    this.#answered = new AnsweredWrites(clock);
   }
 
   /** Calls `write` with the part of the chunk that has not been evaluated yet. */
@@ -53,7 +51,7 @@ export class ResentWrites {
     given: AgentWrite,
     write: (chunk: Chunk) => Promise<WriteOutcome>,
   ): Promise<WriteOutcome> {
-    const { chunk, body } = given;
+    const { arrivedMs, chunk, body, sender } = given;
     const key = keyOf(given);
     if (key === undefined) return write(chunk);
     const pending = this.#inProgress.get(key);
@@ -64,16 +62,21 @@ export class ResentWrites {
       if (other && (this.#hasTimedOut(other) || this.#hasTimedOut(given))) return OVERLOADED;
     }
     let unacknowledged = this.#take(key, body);
+    const missed = this.#answered.findResent(key, body, sender);
+    const evaluated = unacknowledged ?? missed;
     this.#inProgress.set(key, given);
     try {
-      const outcome = await write(unacknowledged ? after(chunk, unacknowledged) : chunk);
+      const outcome = await write(evaluated ? after(chunk, evaluated) : chunk);
       if (outcome.kind !== "written") return outcome;
       await this.#noticeClosedConnections(given);
       unacknowledged = this.#hasTimedOut(given) ? batchOf(body) : undefined;
+      const isSlow = this.#clock.monoMs() - arrivedMs >= SLOW_RESPONSE_MS;
+      const isDoubtful = isSlow && unacknowledged === undefined && !("open" in chunk);
+      this.#answered.record(key, sender, isDoubtful ? body : undefined);
       return outcome;
     } finally {
       if (this.#inProgress.get(key) === given) this.#inProgress.delete(key);
-      if (unacknowledged !== undefined) this.#remember(key, unacknowledged);
+      if (unacknowledged !== undefined) this.#unacknowledged.set(key, unacknowledged);
     }
   }
 
@@ -97,27 +100,10 @@ export class ResentWrites {
 
   /** Removes and returns the remembered batch with which the body begins. */
   #take(key: bigint, body: Uint8Array): Batch | undefined {
-    if (this.#unacknowledged.size === 0) return undefined;
-    this.#forgetOld();
     const batch = this.#unacknowledged.get(key);
-    if (batch === undefined || Bun.hash.xxHash64(body.subarray(0, batch.length)) !== batch.hash)
-      return undefined;
+    if (batch === undefined || !beginsWith(body, batch)) return undefined;
     this.#unacknowledged.delete(key);
     return batch;
-  }
-
-  #remember(key: bigint, batch: Batch): void {
-    this.#unacknowledged.delete(key);
-    this.#unacknowledged.set(key, { ...batch, expiresMs: this.#clock.monoMs() + RESENT_WRITES_MS });
-    this.#forgetOld();
-  }
-
-  #forgetOld(): void {
-    const nowMs = this.#clock.monoMs();
-    for (const [key, { expiresMs }] of this.#unacknowledged) {
-      if (expiresMs > nowMs && this.#unacknowledged.size <= RESENT_WRITES_MAX) return;
-      this.#unacknowledged.delete(key);
-    }
   }
 }
 
@@ -126,13 +112,9 @@ function keyOf({ chunk, body, sender }: AgentWrite): bigint | undefined {
   const seed = Bun.hash.xxHash64(`${sender.id}\n${chunk.db}\n${chunk.rp}`);
   if ("open" in chunk) return Bun.hash.xxHash64(body, seed);
   if (body.at(-1) !== NEWLINE) return undefined;
-  const line = body.subarray(0, body.indexOf(NEWLINE));
-  const last = line.findLastIndex((byte) => byte < DIGIT_0 || byte > DIGIT_9);
-  return line[last] === SPACE ? Bun.hash.xxHash64(line, seed) : undefined;
-}
-
-function batchOf(body: Uint8Array): Batch {
-  return { length: body.length, hash: Bun.hash.xxHash64(body) };
+  const end = body.indexOf(NEWLINE);
+  if (timestampBefore(body, end) === undefined) return undefined;
+  return Bun.hash.xxHash64(body.subarray(0, end), seed);
 }
 
 function after(chunk: Chunk, { length }: Batch): Chunk {

@@ -21,8 +21,9 @@ function server(options = {}) {
   const t = new TestEngine(options);
   t.start("t", `stream|from()|alert().crit(lambda: "value" > 90).stateChangesOnly().topic('a')`);
   const app = createApp({ ...fakeServices(), clock, engine: t.engine });
+  let lastPort = 50_000;
   const start = (body, { agent = "Telegraf/1.30", address = "10.0.0.1", ...more } = {}) => {
-    const { path = "/write?db=db&rp=rp", headers } = more;
+    const { path = "/write?db=db&rp=rp", headers, port = ++lastPort } = more;
     const connection = new AbortController();
     const request = new Request(`http://h${path}`, {
       method: "POST",
@@ -30,7 +31,7 @@ function server(options = {}) {
       headers: { "User-Agent": agent, ...headers },
       signal: connection.signal,
     });
-    const response = app.handle(request, { address, isLocal: false, keepOpen() {} });
+    const response = app.handle(request, { address, port, isLocal: false, keepOpen() {} });
     return { status: response.then(({ status }) => status), leave: () => connection.abort() };
   };
   const run = async () => {
@@ -56,6 +57,12 @@ function server(options = {}) {
     run,
     write,
     abandon,
+    /** The response takes 300 ms, and the connection is not seen to close. */
+    slowWrite: (...args) => {
+      const { status } = start(...args);
+      clock.advance(300);
+      return run().then(() => status);
+    },
     timeOut: async (...args) => (await Promise.all([abandon(...args), run()]))[0],
     wait: (ms) => clock.advance(ms),
     levels: () => t.alerts.events.map(({ level }) => level),
@@ -148,6 +155,7 @@ test("a resent remote write is evaluated once", async () => {
 
 test.each([
   ["the sender is not an agent", { agent: "curl/8.5.0" }],
+  ["the sender is a script that is named after Telegraf", { agent: "check-telegraf.sh" }],
   ["the lines have no timestamps", { first: "m value=99\nm value=1\n" }],
   ["only the first line is the same", { second: "m value=99 1000\nm value=2 2000\n" }],
   ["the first copy came from another address", { address: "10.0.0.2" }],
@@ -163,6 +171,42 @@ test.each([
   wait(waitMs);
   expect(await write(second, { agent })).toBe(204);
   expect(levels()).toEqual(options.expected ?? [CRITICAL, OK, CRITICAL, OK]);
+});
+
+describe("a slow response whose agent is not seen to leave", () => {
+  test("is taken for lost if a new connection sends the batch with newer lines", async () => {
+    const { slowWrite, write, levels } = server();
+    for (const body of [SPIKE, SPIKE + NEWER]) await slowWrite(body);
+    expect(await write(`${SPIKE + NEWER}m value=1 4000\n`)).toBe(204);
+    expect(levels()).toEqual([CRITICAL, OK, CRITICAL, OK]);
+  });
+
+  test("is still taken for lost after the resend was refused", async () => {
+    const s = server({ backlogWritesMax: 1 });
+    await s.slowWrite(SPIKE);
+    expect(await refuse(s, SPIKE + NEWER)).toBe(503);
+    expect(await s.write(SPIKE + NEWER)).toBe(204);
+    expect(s.points()).toBe(3);
+  });
+
+  const OTHER = "m value=1 500\n";
+  test.each([
+    ["the copy is unchanged", { second: SPIKE }],
+    ["the appended lines are not newer", { second: `${SPIKE}m,a=b value=1 2000\n` }],
+    ["the agent has reused its connection", { between: [1] }],
+    ["the copy comes from an established connection", { before: [2] }],
+    ["agents at that address have sent equal batches", { before: [1, 3, 1, 3] }],
+    ["the response was prompt after all", { first: "write" }],
+  ])("excuses no copy if %s", async (_, options) => {
+    const { before = [], between = [], first = "slowWrite", second = SPIKE + NEWER } = options;
+    const s = server();
+    for (const port of before) await s.write(OTHER, { port });
+    await s[first](SPIKE, { port: 1 });
+    for (const port of between) await s.write(OTHER, { port });
+    const counted = s.points();
+    expect(await s.write(second, { port: 2 })).toBe(204);
+    expect(s.points() - counted).toBe(second.split("\n").length - 1);
+  });
 });
 
 describe("equal batches of agents behind one address", () => {

@@ -16,6 +16,8 @@ import { belowRoot, type RequestPath } from "./request-path.ts";
 export interface Peer {
   /** Address of the client, for logs and rate limits. Trusted proxies are looked through. */
   readonly address: string;
+  /** The remote port of the connection. */
+  readonly port?: number | undefined;
   /** The client is on this machine. */
   readonly isLocal: boolean;
   /** Whether the connection comes from one of `trusted-proxies`. Absent if that list is empty. */

@@ -31,6 +31,10 @@ export class ForwardedPeer implements Peer {
     return address;
   }
 
+  get port(): number | undefined {
+    return this.#direct.port;
+  }
+
   get isLocal(): boolean {
     return this.#direct.isLocal;
   }

@@ -4,6 +4,8 @@ import type { Sender } from "#engine/overload/admission.ts";
 import type { RouteRequest } from "../route.ts";
 
 const TELEGRAF = /telegraf/i;
+/** Telegraf's outputs send `Telegraf/VERSION Go/VERSION`, and its sample configuration `telegraf`. */
+const TELEGRAF_ITSELF = /^telegraf(\/|$)/i;
 /** These keep a write that gets 503 in their buffer or log, and send it again. */
 const REMOTE_WRITERS = /^(Prometheus\/|vmagent|Alloy\/|GrafanaAgent\/)/;
 const PROXY_HEADERS = ["x-forwarded-for", "x-real-ip", "forwarded", "via"];
@@ -17,6 +19,8 @@ export const isTelegraf = (request: Request): boolean => TELEGRAF.test(userAgent
 export class WriteSender implements Sender {
   /** Empty unless the sender retries, because reading its address takes time. */
   readonly id: string;
+  /** Tells the connections of one `id` apart. */
+  readonly connection: string;
   readonly isInflux: boolean;
   readonly isTelegraf: boolean;
   /** True if the sender is known to send a refused write again. */
@@ -29,8 +33,9 @@ export class WriteSender implements Sender {
     this.#request = request;
     this.isInflux = name === "InfluxDBClient";
     this.isTelegraf = TELEGRAF.test(name);
-    this.retries = this.isTelegraf || REMOTE_WRITERS.test(name);
+    this.retries = TELEGRAF_ITSELF.test(name) || REMOTE_WRITERS.test(name);
     this.id = this.retries ? `${call.sender()} ${name}` : "";
+    this.connection = this.retries ? `${call.peer.port} ${this.id}` : "";
   }
 
   get isProxied(): boolean {

@@ -1,0 +1,65 @@
+/**
+ * Recognizes the resend of a batch whose agent gave up while the response was leaving.
+ *
+ * A busy server sees a closed connection only between two slices of work, and not at all once it has
+ * responded. What the agent does next tells: after a response it reuses its connection, and after a
+ * timeout it opens a new one and appends newer lines. An unchanged copy may be the equal batch of
+ * another agent, so it is evaluated.
+ */
+
+import type { Clock } from "#lib/clock.ts";
+import { type Batch, batchOf, beginsWith, RecentMap, timestampBefore } from "./sent-batches.ts";
+
+interface Origin {
+  readonly id: string;
+  readonly connection: string;
+}
+
+interface Answer {
+  readonly connection: string;
+  /** Set if the response was so slow that the agent may have missed it. */
+  readonly doubtful: Batch | undefined;
+}
+
+export class AnsweredWrites {
+  /** The key of the last batch that was written through each connection. */
+  readonly #lastKeys: RecentMap<string, bigint>;
+  /** By key, until the connection is reused. */
+  readonly #answers: RecentMap<bigint, Answer>;
+  /** The senders that are several agents with equal batches, which could pass for resends. */
+  readonly #ambiguous: RecentMap<string, true>;
+
+  constructor(clock: Clock) {
+    this.#lastKeys = new RecentMap(clock);
+    this.#answers = new RecentMap(clock);
+    this.#ambiguous = new RecentMap(clock);
+  }
+
+  /** Call it for each write that arrives. Returns the evaluated batch that the body resends. */
+  findResent(key: bigint, body: Uint8Array, { connection, id }: Origin): Batch | undefined {
+    const lastKey = this.#lastKeys.get(connection);
+    if (lastKey !== undefined) {
+      if (this.#answers.get(lastKey)?.connection === connection) this.#answers.delete(lastKey);
+      return undefined;
+    }
+    const batch = this.#answers.get(key)?.doubtful;
+    if (batch === undefined || this.#ambiguous.get(id) || !continues(body, batch)) return undefined;
+    return batch;
+  }
+
+  /** Call it for each batch that was written. `doubtful` is its body, if the response is slow. */
+  record(key: bigint, { connection, id }: Origin, doubtful: Uint8Array | undefined): void {
+    // A resend is the first batch that its connection writes, so this one is another agent's.
+    if (this.#lastKeys.get(connection) !== undefined && this.#answers.get(key) !== undefined)
+      this.#ambiguous.set(id, true);
+    this.#lastKeys.set(connection, key);
+    this.#answers.set(key, { connection, doubtful: doubtful && batchOf(doubtful) });
+  }
+}
+
+/** True if the body is the batch, followed by newer lines. */
+function continues(body: Uint8Array, batch: Batch): boolean {
+  if (body.length <= batch.length || !beginsWith(body, batch)) return false;
+  const [before, now] = [batch, body].map(({ length }) => timestampBefore(body, length - 1));
+  return before !== undefined && now !== undefined && now > before;
+}
