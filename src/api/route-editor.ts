@@ -120,9 +120,6 @@ export const endpoints = {
         ),
       ),
       "known-for-ms": optional(integer("How far back `known` reaches, in milliseconds.")),
-      "known-origins": optional(
-        list(string(), "The clusters whose exported files `known` covers, by the ID of their key."),
-      ),
       "fail-skipped": optional(boolean("True if `fail-skipped-routes` is set.")),
     }),
     statuses: { 404: "There is no such file, or a member loads it." },

@@ -16,15 +16,6 @@ export const withoutOrigin = (text: string): string => text.replace(ORIGIN_LINE,
 
 export const originOf = (text: string): string | undefined => ORIGIN_LINE.exec(text)?.[1];
 
-/** A reference starts with the ID of its cluster's export key. */
-export const KEY_ID_LENGTH = 6;
-const REFERENCE = new RegExp(String.raw`\$\{stored:(\w{${KEY_ID_LENGTH}})`, "g");
-
-/** Returns the clusters from which the text was exported, by the ID of their key. */
-export function originsOf(text: string): readonly string[] {
-  return [...text.matchAll(REFERENCE), ORIGIN_LINE.exec(text)].flatMap((found) => found?.[1] ?? []);
-}
-
 /** Identifies one version of `alertmanager.yml` or of a notification template. */
 export function versionOf(text: string): string {
   return Bun.SHA256.hash(withoutOrigin(text), "hex").slice(0, 12);

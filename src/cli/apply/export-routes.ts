@@ -2,15 +2,18 @@
 
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { basename, isAbsolute, join } from "node:path";
-import { originsOf, versionOf, withOrigin, withoutOrigin } from "#definitions/exported-routes.ts";
+import { versionOf, withOrigin, withoutOrigin } from "#definitions/exported-routes.ts";
 import { ALERTMANAGER_FILES } from "#definitions/kinds/alertmanager.ts";
 import { readUserText } from "#lib/formats/user-text.ts";
 import { type ApiClient, ApiError } from "../api-client/api.ts";
 import { fileCall } from "../environment.ts";
+import { readRecord, recordedVersionOf } from "./export-record.ts";
 
 export interface RouteFiles {
   /** The files to write, by relative path. */
   readonly texts: ReadonlyMap<string, string>;
+  /** The route files as they are after the export, for its record. */
+  readonly current: ReadonlyMap<string, string>;
   /** The contents of the files that `texts` replaces, by a name that is unique to each. */
   readonly copies: ReadonlyMap<string, string>;
   /** Files with changes that the server has never seen. If there are any, nothing is written. */
@@ -50,7 +53,6 @@ export async function routeFiles(
     digest,
     known,
     "known-for-ms": knownForMs = Number.POSITIVE_INFINITY,
-    "known-origins": knownOrigins,
     "fail-skipped": failsIfSkipped = false,
     origin,
     templates,
@@ -61,30 +63,30 @@ export async function routeFiles(
   const isCurrent =
     Bun.SHA256.hash(own, "hex") === digest || (!isNamed && withoutOrigin(own) === text);
   const isInside = (path: string): boolean => !isAbsolute(path) && !/(^|[/\\])\.|\\/.test(path);
-  const differing = [
+  const exported = origin && !isNamed ? withOrigin(text, origin) : text;
+  const files = [
     ...templates.filter((one) => isInside(one.name)),
-    ...(isCurrent ? [] : [{ name, text: origin && !isNamed ? withOrigin(text, origin) : text }]),
-  ]
-    .map((one) => ({ ...one, old: local(one.name) }))
-    .filter((one) => one.old !== one.text);
+    { name, text: isCurrent ? own : exported },
+  ].map((one) => ({ ...one, old: local(one.name) }));
+  const differing = files.filter((one) => one.old !== one.text);
   const replaced = differing.flatMap(({ name, old }) => (old ? { name, old } : []));
-  // The server has no version to compare a file with if another cluster has exported the file, or
-  // if the file is older than the server's list.
-  const origins = originsOf(own);
-  const isForeign =
-    origins.length > 0 && origins.every((id) => knownOrigins?.includes(id) === false);
-  const isComparable = (name: string): boolean =>
-    !isForeign && Math.floor(statSync(join(directory, name)).mtimeMs) >= nowMs - knownForMs;
-  const unapplied = replaced
-    .filter(
-      ({ name, old }) =>
-        !isNamed && known?.includes(versionOf(old)) === false && isComparable(name),
-    )
-    .map((one) => one.name);
+  const record = readRecord(directory);
+  const isEdited = ({ name, old }: { readonly name: string; readonly old: string }): boolean => {
+    if (record?.get(name)?.version === recordedVersionOf(old)) return false;
+    // A file that was applied has no changes to lose.
+    if (known?.includes(versionOf(old)) !== false) return false;
+    // Release 1.4.0 kept neither a record nor a list, so nothing is known about its files.
+    return (
+      record !== undefined ||
+      Math.floor(statSync(join(directory, name)).mtimeMs) >= nowMs - knownForMs
+    );
+  };
+  const unapplied = isNamed ? [] : replaced.filter(isEdited).map((one) => one.name);
   if (unapplied.length > 0)
-    return { texts: new Map(), copies: new Map(), unapplied, failsIfSkipped };
+    return { texts: new Map(), current: new Map(), copies: new Map(), unapplied, failsIfSkipped };
   return {
     texts: new Map(differing.map((one) => [one.name, one.text])),
+    current: new Map(files.map((one) => [one.name, one.text])),
     copies: new Map(
       replaced.map((one) => [`${basename(one.name)}.${versionOf(one.old)}`, one.old]),
     ),

@@ -10,7 +10,7 @@ import { report } from "../output/output.ts";
 /** Prints a line diff for each file. It has no secrets, because it often ends up in CI logs. */
 export async function reportPlan(
   context: CommandContext,
-  { changes, files, notified }: Plan,
+  { changes, errors, files, notified }: Plan,
 ): Promise<void> {
   const { redactFile } = await import("#daemon/offline/redact-file.ts");
   const lines: string[] = [];
@@ -36,7 +36,8 @@ export async function reportPlan(
     const [was, will] = [before, after].map((names) => names.join("; ") || "nobody");
     add(`  ${rule} ${level}: ${was === will ? will : `${was} -> ${will}`}`);
   }
-  add(summaryOf(changes));
+  if (changes.length > 0 || errors === undefined) add(summaryOf(changes));
+  if (errors !== undefined) add("the routes were not compared: apply would skip them and fail");
   report(context, { changes, ...(notified && { notified }) }, lines, colours);
 }
 

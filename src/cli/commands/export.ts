@@ -41,7 +41,7 @@ A Prometheus rule file in which a rule was saved in the web UI is written to the
 
 alertmanager.yml has references to its secrets, and does not replace the routes of another cluster. A local file with changes
 that were never applied is kept. -only alertmanager lifts both protections, except that references work only in this cluster.
-A file from another cluster, or from before the server's first apply or export, is replaced.
+The file .kapacitor-export records which route files are unedited. Commit it with them.
 Replaced route files are copied to the folder .replaced.
 
 To restore a deleted task:
@@ -107,6 +107,8 @@ To restore a deleted task:
     if (dryRun === undefined) {
       writeCopies(directory, copies);
       writeFiles(directory, plan);
+      const { updateRecord } = await import("../apply/export-record.ts");
+      if (routes !== undefined) updateRecord(directory, routes.current);
     }
     const skipped =
       unapplied.length > 0 &&

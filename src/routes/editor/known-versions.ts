@@ -1,6 +1,6 @@
 /**
- * Remembers which route files were applied or exported. Any other file that was modified since the
- * list began has changes that the server has never seen, so `export` keeps it.
+ * Remembers which route files were applied or exported, so that `export` can replace them although
+ * they differ from the directory's own record, or the directory has none.
  */
 
 import { Type } from "@sinclair/typebox";

@@ -14,7 +14,7 @@ import { isReference, storedIdOf, storedReference } from "#alertmanager/secret-r
 import type { ConfigSource } from "#alertmanager/source.ts";
 import type { DesiredState } from "#api/definitions.ts";
 import type { DefinitionFeature } from "#apply/feature.ts";
-import { KEY_ID_LENGTH, originOf, originsOf, withoutOrigin } from "#definitions/exported-routes.ts";
+import { originOf, withoutOrigin } from "#definitions/exported-routes.ts";
 import { routesKeyOf } from "#definitions/kinds/alertmanager.ts";
 import { parseYamlSyntax } from "#lib/formats/yaml-syntax.ts";
 import { invalid, notFound } from "#lib/request-error.ts";
@@ -39,6 +39,8 @@ const exportKeys = sharedRecord<ExportKey>({
   schema: Type.Object({ id: Type.String(), key: Type.String() }),
 });
 
+const KEY_ID_LENGTH = 6;
+
 function idOf(secret: string, { id, key }: ExportKey): string {
   return id + createHmac("sha256", key).update(secret).digest("hex").slice(0, 14);
 }
@@ -62,7 +64,6 @@ export async function exportFile(team: string | undefined, services: Uses) {
     digest: Bun.SHA256.hash(source.text, "hex"),
     known: versions,
     "known-for-ms": Math.max(0, services.clock.now().ms - sinceMs),
-    "known-origins": [...table.list().map(({ id }) => id), ...originsOf(source.text)],
     "fail-skipped": failsSkippedRoutes === true,
     ...(referencesIn(text).length === 0 && { origin: key.id }),
   };

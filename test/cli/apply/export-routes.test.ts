@@ -1,12 +1,13 @@
 /** `export` of routes, and the secrets that stay on the server. */
 
 import { expect, test } from "bun:test";
-import { readdirSync, readFileSync, utimesSync } from "node:fs";
+import { readdirSync, readFileSync, rmSync, statSync, utimesSync } from "node:fs";
 import { routesKeyOf } from "#definitions/kinds/alertmanager.ts";
 import { createApp } from "#http/app.ts";
 import { knownVersions } from "#routes/editor/known-versions.ts";
 import { DefinitionWorld } from "./world.ts";
 
+const RECORD = ".kapacitor-export";
 const DAY_MS = 86_400_000;
 const FILE = `# Owned by the platform team.
 global:
@@ -186,6 +187,10 @@ test("a server that lacks the secrets applies the rest of an export and fails, a
   const apply = (flags) => other.run(`apply ${flags} ${world.directory}/out`);
   expect(await apply("-dry-run")).toMatchObject({ code: 3, err });
   expect(await apply("-strict")).toMatchObject({ code: 3, out: "created person eva\n", err });
+  expect(await other.run(`diff ${world.directory}/out`)).toMatchObject({
+    code: 0,
+    out: "the routes were not compared: apply would skip them and fail\n",
+  });
   expect((await world.run("apply -team web DIR/out")).err).toContain("no longer has this secret");
 });
 
@@ -299,6 +304,7 @@ test("an export without secrets can be edited and applied on its own cluster and
 /** Like a server of release 1.4.0, it has exported its routes without remembering any version. */
 async function upgraded() {
   const world = await exported();
+  rmSync(`${world.directory}/out/${RECORD}`);
   const versions = world.services.transactions.services.records.of(knownVersions);
   await versions.delete(versions.list()[0].routes);
   world.services.clock.advance(DAY_MS);
@@ -363,17 +369,60 @@ test.each([
   former.write({ "git/alertmanager.yml": text });
   await former.run("apply DIR/git");
   await former.run("export DIR/out");
-  const foreign = textOf(former, "out/alertmanager.yml").replace(/(?<=stored:|cluster )\w/g, "z");
   await using world = await exported();
   await applyOther(world);
-  writeAt(world, { "out/alertmanager.yml": foreign });
+  for (const path of ["out/alertmanager.yml", `out/${RECORD}`])
+    writeAt(world, { [path]: textOf(former, path) });
   await expectCurrentExport(world);
 });
 
-test("an unapplied change in an exported file is kept", async () => {
+test.each([
+  ["line feeds", "\n"],
+  ["Windows line endings", "\r\n"],
+])("a clone with %s follows a server that has forgotten its exports", async (_, ending) => {
+  await using world = await exported();
+  const versions = world.services.transactions.services.records.of(knownVersions);
+  const template = '{{ define "a" }}b{{ end }}';
+  world.write({
+    "git/alertmanager.yml": FILE.replace("#ops", "#new"),
+    "git/texts/a.tmpl": template,
+  });
+  await world.run("apply DIR/git");
+  await versions.put({ ...versions.list()[0], versions: [] });
+  for (const name of ["alertmanager.yml", "texts/a.tmpl", RECORD])
+    writeAt(world, { [`out/${name}`]: textOf(world, `out/${name}`).replaceAll("\n", ending) });
+  expect(await world.run("export DIR/out")).toMatchObject({ code: 0, err: "" });
+  expect(world.read()).toContain("#new");
+  expect(textOf(world, "out/texts/a.tmpl")).toBe(template);
+});
+
+test("files that are found current are recorded once, and not by a dry run", async () => {
+  await using world = await exported();
+  const path = `${world.directory}/git/${RECORD}`;
+  await world.run("export -dry-run DIR/git");
+  expect(readdirSync(`${world.directory}/git`)).not.toContain(RECORD);
+  await world.run("export DIR/git");
+  const { files } = JSON.parse(readFileSync(path, "utf8"));
+  expect(Object.keys(files)).toEqual(["alertmanager.yml", "texts/a.tmpl"]);
+  utimesSync(path, 0, 0);
+  await world.run("export DIR/git");
+  expect(statSync(path).mtimeMs).toBe(0);
+});
+
+test.each(["<<<<<<< HEAD\n", '{"format": 2, "files": {}}'])(
+  "the invalid record %j stops only export",
+  async (text) => {
+    await using world = await exported();
+    world.write({ [`out/${RECORD}`]: text });
+    expect((await world.run("export DIR/out")).err).toContain(`${RECORD} is damaged`);
+    expect(await world.run("apply -strict-all DIR/out")).toMatchObject({ code: 0, err: "" });
+  },
+);
+
+test("an unapplied change in an exported file is kept, however old the file is", async () => {
   await using world = await exported();
   const edited = world.read().replace("#ops", "#oncall");
-  writeAt(world, { "out/alertmanager.yml": edited });
+  writeAt(world, { "out/alertmanager.yml": edited }, DAY_MS);
   expect(await world.run("export DIR/out")).toMatchObject({ code: 0 });
   expect(world.read()).toBe(edited);
 });
