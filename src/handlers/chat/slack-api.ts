@@ -1,5 +1,6 @@
 /** The requests to Slack's Web API and webhooks. */
 
+import { truncateToBytes } from "#lib/formats/truncate.ts";
 import { CHART_FILE, type ChartImage, PNG_TYPE } from "../chart/attach.ts";
 import { FORM_HEADERS } from "../http/http-sender.ts";
 import { type ReceiverResponse, textAt } from "../http/response.ts";
@@ -8,6 +9,9 @@ import { jsonBody, type ServiceRequest, tokenAuth } from "../service-handler.ts"
 
 /** The default URL when a token is configured. */
 export const WEB_API = "https://slack.com/api/chat.postMessage";
+
+/** `chat.update` rejects a longer `text`. Its documentation says characters, but it counts bytes. */
+export const EDITED_TEXT_BYTES_MAX = 4_000;
 
 export type Fields = Readonly<Record<string, unknown>>;
 
@@ -50,7 +54,9 @@ export function updateRequest(
   message: Fields,
 ): ServiceRequest {
   const url = methodUrl(to.url, "chat.update");
-  return requestTo({ ...to, url }, { ...message, channel, ts });
+  const { text } = message;
+  const fitting = typeof text === "string" ? truncateToBytes(text, EDITED_TEXT_BYTES_MAX) : text;
+  return requestTo({ ...to, url }, { ...message, text: fitting, channel, ts });
 }
 
 /**

@@ -8,7 +8,7 @@
 import type { Delivery } from "#alert/handler.ts";
 import type { IncidentContext } from "#alert/message/incident-context.ts";
 import type { Message } from "#alert/message/message.ts";
-import { truncate } from "#lib/formats/truncate.ts";
+import { truncateToBytes } from "#lib/formats/truncate.ts";
 import { chartRequest } from "../chart/attach.ts";
 import { textAt } from "../http/response.ts";
 import { SLACK_MARKUP } from "../message/text.ts";
@@ -19,6 +19,7 @@ import { chatButtonsOf, responseNotes, withoutResponses } from "./buttons.ts";
 import {
   BLOCKS_ERROR,
   chartUpload,
+  EDITED_TEXT_BYTES_MAX,
   type Fields,
   isOutsideThread,
   isWebApi,
@@ -46,9 +47,6 @@ export interface Rendered {
 
 /** Without a message, it renders the event's own texts. */
 export type Render = (message: Message | undefined, hasButtons: boolean) => Rendered;
-
-/** The limit of `chat.update`. */
-const EDITED_TEXT_MAX = 4_000;
 
 /** The ID of the block that has the buttons. */
 export const BUTTONS_BLOCK = "kapacitor-buttons";
@@ -110,7 +108,7 @@ function broadcastText({ fields, isTemplated }: Rendered, message: Message | und
     message && !isTemplated ? SLACK_MARKUP.escape(message.title) : "",
     ...["title", "fallback", "text"].map((key) => textAt(attachment, key)),
   ];
-  return truncate(firstText(...texts), EDITED_TEXT_MAX);
+  return truncateToBytes(firstText(...texts), EDITED_TEXT_BYTES_MAX);
 }
 
 /** Returns the request for `delivery.edit`, which makes a message show the incident as it is now. */
@@ -131,9 +129,7 @@ export function stateUpdate(
   const lines = responseNotes(incident, isTemplated);
   const notes = lines.map((text) => ({ fallback: text, blocks: [textBlock(text)] }));
   const text =
-    hasThreads && !edit.isThread
-      ? broadcastText(rendered, state)
-      : truncate(textAt(fields, "text"), EDITED_TEXT_MAX);
+    hasThreads && !edit.isThread ? broadcastText(rendered, state) : textAt(fields, "text");
   // The channel may have changed in the configuration since the message was posted.
   const [, channel = "", ts = ""] = edit.messageId.split(" ");
   const update = (attachments: readonly object[]): ServiceRequest =>

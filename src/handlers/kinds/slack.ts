@@ -13,7 +13,14 @@ import { inherited, setting } from "#alert/option-schema.ts";
 import { SENT } from "#alert/outcome.ts";
 import { splitText, truncate } from "#lib/formats/truncate.ts";
 import { ALLOW_ANYONE } from "../chat/buttons.ts";
-import { isWebApi, type Posted, postedIn, updateRequest, WEB_API } from "../chat/slack-api.ts";
+import {
+  BLOCKS_ERROR,
+  isWebApi,
+  type Posted,
+  postedIn,
+  updateRequest,
+  WEB_API,
+} from "../chat/slack-api.ts";
 import { type Render, slackRequest, stateUpdate } from "../chat/slack-message.ts";
 import { type ReceiverResponse, textAt, valueAt } from "../http/response.ts";
 import { FIRST_MESSAGES_MAX, SLACK_EDITS_PER_MINUTE } from "../limits.ts";
@@ -151,8 +158,16 @@ export const slack = defineService({
         }
         firstMessages.forget(event.id);
         if (first === undefined) return [];
-        const attachments = [attachment(first.text, OK, true)];
-        return [updateRequest(to, first, { ...first, text: "", attachments })];
+        const update = (withBlocks: boolean) =>
+          updateRequest(to, first, {
+            ...first,
+            text: "",
+            attachments: [attachment(first.text, OK, withBlocks)],
+          });
+        // Slack does not document how it counts the total size of blocks.
+        const fallback = ({ value }: ReceiverResponse) =>
+          BLOCKS_ERROR.test(textAt(value, "error")) ? update(false) : undefined;
+        return [{ ...update(true), fallback }];
       });
     });
     const lane = laneByOption(
