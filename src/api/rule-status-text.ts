@@ -27,6 +27,20 @@ export function seriesCounts({ series }: RuleStatus): readonly [SeriesStatus["st
 
 export function formatValues({ values }: Pick<SeriesStatus, "values">): string {
   return Object.entries(values)
-    .map(([name, value]) => `${name}=${value}`)
+    .map(([name, value]) => `${name}=${rounded(value)}`)
     .join(", ");
+}
+
+const PREFIXES = [
+  [1e12, "T"],
+  [1e9, "G"],
+  [1e6, "M"],
+] as const;
+
+/** Rounds a fraction to six significant digits. Integers and strings stay as they are. */
+function rounded(text: string): string {
+  const value = Number(text);
+  if (String(value) !== text || !Number.isFinite(value) || Number.isInteger(value)) return text;
+  const [unit, prefix] = PREFIXES.find(([one]) => Math.abs(value) >= one) ?? [1, ""];
+  return `${Number((value / unit).toPrecision(6))}${prefix}`;
 }

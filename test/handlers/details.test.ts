@@ -617,6 +617,12 @@ describe("outcomes of statuses", () => {
     expect(outcome.kind === "retry" ? outcome.afterMs : "none").toBe(want);
   });
 
+  test("an outage is reported with its status, whatever the format of the response", () => {
+    expect(httpOutcome(answer(503, "Service Unavailable"), rules, 0).error).toBe(
+      "X answered with status 503: Service Unavailable",
+    );
+  });
+
   test("a response that is not JSON is shown verbatim, truncated", () => {
     const outcome = httpOutcome(answer(400, "x".repeat(9999)), rules, 0);
     expect(outcome.kind === "sent" ? "" : outcome.error).toBe(

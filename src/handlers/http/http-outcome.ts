@@ -120,7 +120,9 @@ function errorText(result: HttpResult, rules: ResponseRules): string {
   const response = messageIn(value);
   const content = sanitize(response ?? body, result, max);
   if (response !== undefined) return `${plain}: ${content}`;
-  if (shows === "start") return content === "" ? plain : `${plain}: ${content}`;
+  // An overloaded service or its proxy is not expected to answer in the API's format.
+  if (shows === "start" || status === 429 || status >= 500)
+    return content === "" ? plain : `${plain}: ${content}`;
   return `failed to understand ${service} response. code: ${status} content: ${content}`;
 }
 
