@@ -129,6 +129,7 @@ function email(): string {
 function probeChart(nowMs: number): Chart {
   const minutes = Array.from({ length: 121 }, (_, i) => i / 2 - 60);
   const series = Array.from({ length: 6 }, (_, host) => ({
+    gaps: [],
     times: minutes.map((minute) => nowMs + minute * MINUTE_MS),
     label: `db0${host + 1}`,
     values: minutes.map((minute, i) => {

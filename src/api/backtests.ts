@@ -45,6 +45,9 @@ export const BacktestSeries = named("BacktestSeries", {
   tags: map(string()),
   times: list(number(), "Milliseconds since 1970."),
   values: list(number()),
+  gaps: Type.Optional(
+    list(integer(), "The indexes of the values that follow a period without data."),
+  ),
 });
 export type BacktestSeries = Static<typeof BacktestSeries>;
 
@@ -56,6 +59,32 @@ export const BacktestEvent = named("BacktestEvent", {
   group: string(),
 });
 export type BacktestEvent = Static<typeof BacktestEvent>;
+
+export const SelectorData = named("SelectorData", {
+  selector: string(),
+  series: integer("The highest number of series that matched at one time."),
+  from: Type.Optional(time("About when its data begins, if that is after the start of the range.")),
+  until: Type.Optional(time("About when its data ends, if that is before the end of the range.")),
+});
+export type SelectorData = Static<typeof SelectorData>;
+
+export const BacktestData = named("BacktestData", {
+  points: integer("The points that reached the alert node."),
+  series: integer(),
+  "without-value": integer("The points that lack `field`."),
+  first: string("The time of the first point. Empty if there is none."),
+  last: string(),
+  selectors: list(SelectorData, "The selectors of the script's PromQL queries."),
+});
+export type BacktestData = Static<typeof BacktestData>;
+
+export const BacktestPending = named("BacktestPending", {
+  id: string("The alert's ID, or its group if a state node delays it."),
+  level: Level,
+  since: time(),
+  due: Type.Optional(time("When it would fire if its condition stayed true.")),
+});
+export type BacktestPending = Static<typeof BacktestPending>;
 
 export const BacktestAlert = named("BacktestAlert", {
   node: string(),
@@ -73,6 +102,13 @@ export const BacktestAlert = named("BacktestAlert", {
   series: list(BacktestSeries),
   "series-left-out": integer(),
   thinned: boolean(),
+  data: Type.Optional(BacktestData),
+  pending: Type.Optional(
+    object({
+      count: integer(),
+      alerts: list(BacktestPending, "The oldest 100 at the end of the data."),
+    }),
+  ),
 });
 export type BacktestAlert = Static<typeof BacktestAlert>;
 

@@ -12,6 +12,8 @@ export interface Chart {
     readonly label: string;
     readonly times: readonly number[];
     readonly values: readonly number[];
+    /** The indexes of the values that follow a period without data. */
+    readonly gaps: readonly number[];
   }[];
   readonly thresholds: readonly ChartThreshold[];
 }

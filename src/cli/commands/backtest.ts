@@ -1,6 +1,7 @@
 /** `backtest`: shows the alerts that a script would have raised on past data. Not in upstream. */
 
 import { basename, parse } from "node:path";
+import { dataFindings, pendingFindings } from "#api/backtest-findings.ts";
 import type { BacktestReport } from "#api/backtests.ts";
 import type { Vars } from "#api/tasks.ts";
 import { isRuleFileText } from "#domain/languages/rule-file-text.ts";
@@ -164,6 +165,8 @@ export function readVars(
 
 const HEADERS = ["Level", "Time", "Event", "Message"] as const;
 
+const toSeconds = (time: string): string => time.replace(/\.\d+/, "");
+
 function linesOf(found: BacktestReport): readonly string[] {
   const lines: string[] = [];
   for (const alert of found.alerts) {
@@ -176,9 +179,10 @@ function linesOf(found: BacktestReport): readonly string[] {
       `${alert.node} would have alerted ${raised === 1 ? "once" : `${raised} times`}${more}`,
     );
     const rows = alert.events.map((event) => [event.level, event.time, event.id, event.message]);
-    if (rows.length === 0) continue;
-    lines.push(...tableLines(HEADERS, rows));
+    if (rows.length > 0) lines.push(...tableLines(HEADERS, rows));
     if (total > rows.length) lines.push(`and ${total - rows.length} more`);
+    const findings = [...dataFindings(alert, toSeconds), ...pendingFindings(alert, toSeconds)];
+    lines.push(...findings.map(({ text }) => `  ${text}`));
   }
   for (const error of found.errors) {
     lines.push(`${error.node}: ${error.error}`);

@@ -3,7 +3,7 @@
  * on recordings.
  */
 
-import type { BacktestReport } from "#api/backtests.ts";
+import type { BacktestReport, SelectorData } from "#api/backtests.ts";
 import type { Dbrp } from "#model/dbrp.ts";
 import { backtest } from "#replay/backtest/backtest.ts";
 import { backtestCase } from "#replay/backtest/backtest-case.ts";
@@ -20,6 +20,7 @@ export interface OfflineBacktest {
   readonly dbrps: readonly Dbrp[];
   readonly files: readonly string[];
   readonly task: string;
+  readonly selectors?: readonly SelectorData[];
 }
 
 /** Uses this machine's time zone, like the daemon. Rejects with a user-facing message. */

@@ -54,3 +54,15 @@ export async function splitComparison(query: string): Promise<Comparison | undef
   if (operator === undefined || !Number.isFinite(value)) return undefined;
   return { query: query.slice(left.from, left.to), operator, value };
 }
+
+/**
+ * Like `splitComparison`, but also for the left side of `and` and `unless`. These operators only
+ * filter that side, so its value is the value of the alert.
+ */
+export async function leadingComparison(query: string): Promise<Comparison | undefined> {
+  const { parser } = await import("@prometheus-io/lezer-promql");
+  let node = parser.parse(query).topNode.firstChild;
+  while (node?.name === "ParenExpr" || node?.getChild("And") || node?.getChild("Unless"))
+    node = node.firstChild;
+  return node ? splitComparison(query.slice(node.from, node.to)) : undefined;
+}

@@ -2,6 +2,7 @@
 
 import { levelName } from "#alert/level.ts";
 import type { Chart, ChartThreshold } from "#alert/message/chart.ts";
+import { splitAtGaps } from "#domain/gaps.ts";
 import { truncate } from "#lib/formats/truncate.ts";
 import { MINUTE_MS } from "#lib/time-units.ts";
 import { formatLocalTime } from "#lib/zones/wall-time.ts";
@@ -59,10 +60,12 @@ export function drawChart({ series, thresholds }: Chart, zone: string): Uint8Arr
   drawValueAxis(plot, ticks);
   drawTimeAxis(plot, fromMs, toMs, zone);
   drawThresholds(plot, thresholds);
-  for (const [i, { label, times, values }] of [...series.entries()].reverse()) {
+  for (const [i, { label, times, values, gaps }] of [...series.entries()].reverse()) {
     const color = SERIES_COLORS[i % SERIES_COLORS.length] ?? LABEL.color;
     const points = times.map((ms, at): Point => [plot.x(ms), plot.y(values[at] ?? 0)]);
-    plot.canvas.stroke(points, { color, width: series.length > 1 ? 3 : 4 });
+    const width = series.length > 1 ? 3 : 4;
+    for (const part of splitAtGaps(points, gaps))
+      plot.canvas.stroke(part, { color, width: part.length > 1 ? width : 2 * width });
     plot.canvas.stroke(points.slice(-1), { color, width: 13 });
     if (legendRows > 0) drawLegendEntry(plot.canvas, i, label, color);
   }

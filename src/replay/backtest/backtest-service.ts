@@ -6,7 +6,7 @@
  * daemon's CPU time and memory are not affected. The process is killed if the request is aborted.
  */
 
-import type { BacktestBody, QueryPreview } from "#api/backtests.ts";
+import type { BacktestBody, QueryPreview, SelectorData } from "#api/backtests.ts";
 import type { RequestBody } from "#api/endpoints.ts";
 import type { RawQueries } from "#engine/io-ports.ts";
 import { type BatchSource, UnknownInfluxdb } from "#engine/io-ports.ts";
@@ -37,6 +37,7 @@ import {
 } from "./limits.ts";
 import { hasPast, seriesCondition, type Tags, withNarrowQueries } from "./own-series.ts";
 import { previewQuery } from "./query-preview.ts";
+import { selectorData } from "./selector-data.ts";
 
 /** A report, or `{"case"}`: the text of a test case. */
 export type BacktestOutput = "report" | "case";
@@ -48,6 +49,7 @@ export interface BacktestJob {
   readonly dbrps: readonly Dbrp[];
   readonly files: readonly string[];
   readonly task: string;
+  readonly selectors: readonly SelectorData[];
   readonly wants: BacktestOutput;
   /** The path to which the process writes its gzipped report. */
   readonly report: string;
@@ -77,11 +79,16 @@ export class BacktestService {
   #active = 0;
   /** The share of the data that each named backtest has received, from 0 to 1. */
   readonly #progress = new Map<string, number>();
+  /** By the path of the cached data. */
+  readonly #selectors = new Map<string, readonly SelectorData[]>();
 
   constructor(services: BacktestDeps) {
     const { clock, recordings } = services;
     this.#deps = services;
-    this.#past = new HistoryCache(clock, (path) => void recordings.files.remove(path));
+    this.#past = new HistoryCache(clock, (path) => {
+      this.#selectors.delete(path);
+      recordings.files.remove(path);
+    });
   }
 
   /** Runs the script's queries one after the other. Throws `RequestError` for an invalid script. */
@@ -170,6 +177,7 @@ export class BacktestService {
         dbrps: body.dbrps ?? [],
         files: [data.path],
         task: body.id ?? "backtest",
+        selectors: this.#selectors.get(data.path) ?? [],
         wants,
         report,
       };
@@ -254,6 +262,11 @@ export class BacktestService {
         if (name != null && this.#progress.has(name)) this.#progress.set(name, share);
       };
       await this.#fetch(script, isQuick, series, { dbrps, start, stop, path, signal, progress });
+      // A request for some series is for a chart, which does not show the selectors.
+      if (series.length === 0) {
+        const request = { queries: this.#deps.queries, start, stop, signal };
+        this.#selectors.set(path, await selectorData(script.nodes, request));
+      }
     } catch (error) {
       recordings.files.remove(path);
       // A stream recording can replace data that InfluxDB does not provide.

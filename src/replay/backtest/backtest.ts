@@ -6,7 +6,14 @@
  */
 
 import { type Level, levelName, OK } from "#alert/level.ts";
-import type { BacktestAlert, BacktestEvent, BacktestReport } from "#api/backtests.ts";
+import type {
+  BacktestAlert,
+  BacktestData,
+  BacktestEvent,
+  BacktestReport,
+  SelectorData,
+} from "#api/backtests.ts";
+import { findGaps } from "#domain/gaps.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { formatTime } from "#lib/time.ts";
 import type { Dbrp } from "#model/dbrp.ts";
@@ -20,7 +27,7 @@ import {
 } from "../test-runner/offline-engine.ts";
 import { queriesOf } from "../test-runner/offline-script.ts";
 import { openRecording } from "../test-runner/recording-feed.ts";
-import { downsample } from "./downsample.ts";
+import { downsample, type Values } from "./downsample.ts";
 import {
   type EvaluatedGroup,
   instrumentScript,
@@ -40,6 +47,7 @@ import {
   THINNED_VALUES_MIN,
   VALUES_MAX,
 } from "./limits.ts";
+import { pendingOf } from "./pending-alerts.ts";
 
 export interface BacktestRun {
   readonly script: string;
@@ -51,6 +59,8 @@ export interface BacktestRun {
   readonly files: readonly string[];
   /** The task ID to use in alert templates. */
   readonly task: string;
+  /** Known only if the data was fetched from a database. */
+  readonly selectors?: readonly SelectorData[];
 }
 
 /** Number of points between two calls that discard the script's unused output. */
@@ -99,6 +109,7 @@ export async function backtest(run: BacktestRun, deps: OfflineDeps): Promise<Bac
   if (outcome.kind === "refused") throw new Error(outcome.error);
   await recording.feed(offline, task);
   await offline.settle(offline.engine.drain(task));
+  const [status] = offline.engine.rules.query({ examples: Number.POSITIVE_INFINITY });
   await offline.settle(offline.engine.stop(task));
   if (offline.died !== undefined) throw new Error(offline.died);
   const groups = alerts.map(({ topic }) => values.get(topic) ?? new Map<string, EvaluatedGroup>());
@@ -107,9 +118,14 @@ export async function backtest(run: BacktestRun, deps: OfflineDeps): Promise<Bac
     type: script.type,
     start: first === undefined ? "" : formatTime(Math.floor(first), 0),
     stop: last === undefined ? "" : formatTime(Math.floor(last), 0),
-    alerts: alerts.map((alert, i) =>
-      shown(alert, groups[i] ?? new Map(), collector, alerts.length),
-    ),
+    alerts: alerts.map((alert, i) => {
+      const own = groups[i] ?? new Map<string, EvaluatedGroup>();
+      return {
+        ...shown(alert, own, collector, alerts.length),
+        data: dataOf(alert, run.selectors ?? []),
+        pending: pendingOf(alert, own, status?.examples ?? [], collector.of(alert.topic).firing),
+      };
+    }),
     measurements: offline.table
       .measurements()
       .filter(({ points }) => points > 0)
@@ -125,6 +141,8 @@ export async function backtest(run: BacktestRun, deps: OfflineDeps): Promise<Bac
 interface TopicEvents {
   readonly events: BacktestEvent[];
   readonly counts: Record<string, number>;
+  /** The groups whose last event was not a recovery. */
+  readonly firing: Set<string>;
 }
 
 /** Counts the events of a run, and keeps the first ones of each topic. */
@@ -142,7 +160,9 @@ class EventCollector {
 
   addEvent({ event }: RaisedEvent): void {
     const { topic, id, time, level, message, group } = event;
-    const { events, counts } = this.of(topic);
+    const { events, counts, firing } = this.of(topic);
+    if (level === OK) firing.delete(group);
+    else firing.add(group);
     counts[levelName(level)] = (counts[levelName(level)] ?? 0) + 1;
     if (events.length >= EVENTS_MAX) return;
     events.push({
@@ -158,7 +178,7 @@ class EventCollector {
   of(topic: string): TopicEvents {
     let collected = this.#byTopic.get(topic);
     if (collected === undefined) {
-      collected = { events: [], counts: {} };
+      collected = { events: [], counts: {}, firing: new Set() };
       this.#byTopic.set(topic, collected);
     }
     return collected;
@@ -194,6 +214,24 @@ function span(
   return first === undefined || last === undefined ? [] : [first, last];
 }
 
+function dataOf({ inputs }: WatchedAlert, selectors: readonly SelectorData[]): BacktestData {
+  const { points, groups, withoutValue, firstMs, lastMs } = inputs;
+  return {
+    points,
+    series: groups.size,
+    "without-value": withoutValue,
+    first: points === 0 ? "" : formatTime(firstMs, 0),
+    last: points === 0 ? "" : formatTime(lastMs, 0),
+    selectors: [...selectors],
+  };
+}
+
+function valuesOf({ times, values, resumed }: EvaluatedGroup): Values {
+  const all = new Set([...findGaps(times), ...resumed]);
+  const gaps = [...all].filter((index) => index < times.length).sort((a, b) => a - b);
+  return { times, values, ...(gaps.length > 0 && { gaps }) };
+}
+
 function shown(
   alert: WatchedAlert,
   groups: ReadonlyMap<string, EvaluatedGroup>,
@@ -221,11 +259,11 @@ function shown(
     simple: read.isWhole && !ordered.some(([, { isJoined, hasGaps }]) => isJoined || hasGaps),
     counts,
     events,
-    series: chosen.map(([group, { name, tags, times, values }]) => ({
+    series: chosen.map(([group, one]) => ({
       group,
-      name,
-      tags,
-      ...downsample({ times, values }, most),
+      name: one.name,
+      tags: one.tags,
+      ...downsample(valuesOf(one), most),
     })),
     "series-left-out": ordered.length - chosen.length,
     thinned: isThinned,

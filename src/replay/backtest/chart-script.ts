@@ -1,6 +1,6 @@
 /** Adapts a task to the backtest behind a chart. */
 
-import { type Comparison, splitComparison } from "#domain/languages/promql.ts";
+import { type Comparison, leadingComparison } from "#domain/languages/promql.ts";
 import { numberText, tickString } from "#domain/languages/tick-text.ts";
 import { Calls } from "#engine/calls.ts";
 import type { Language } from "#tasks/ports.ts";
@@ -18,7 +18,8 @@ const ALWAYS = "(lambda: TRUE)";
 
 /**
  * A query such as `load > 5` returns nothing before the alert, so its condition moves to the alert
- * node. Throws if the script is invalid.
+ * node. Further conditions after `and` or `unless` are dropped, for the same reason.
+ * Throws if the script is invalid.
  */
 export async function chartScriptOf(
   { script, vars }: Pick<StoredTask, "script" | "vars">,
@@ -34,7 +35,7 @@ export async function chartScriptOf(
   const rangeMs = Math.min(CHART_RANGE_MS, ...ranges.filter((ms) => ms > 0));
   const [query] = nodes.find(({ type }) => type.method === "queryProm")?.args ?? [];
   if (query?.kind !== "string" || !script.includes(ALWAYS)) return { script, rangeMs };
-  const condition = await splitComparison(query.value);
+  const condition = await leadingComparison(query.value);
   const call = `queryProm(${tickString(query.value)})`;
   if (condition === undefined || !script.includes(call)) return { script, rangeMs };
   const lambda = `(lambda: "value" ${condition.operator} ${numberText(condition.value, true)})`;

@@ -4,11 +4,11 @@ import { dataTimeOf, type RaisedEvent } from "#alert/event.ts";
 import { LEVEL_NAMES, type Level, levelName } from "#alert/level.ts";
 import type { Chart } from "#alert/message/chart.ts";
 import type { BacktestAlert, BacktestSeries } from "#api/backtests.ts";
-import { crosses, valueThresholds } from "#api/rule-terms.ts";
+import { crosses, type Operator, valueThresholds } from "#api/rule-terms.ts";
+import { findGaps } from "#domain/gaps.ts";
 import type { Comparison } from "#domain/languages/promql.ts";
-import { MINUTE_MS } from "#lib/time-units.ts";
 import { downsample, type Values } from "./downsample.ts";
-import { CHART_VALUES_MAX } from "./limits.ts";
+import { CHART_RANGE_MS, CHART_VALUES_MAX } from "./limits.ts";
 
 export interface History {
   readonly alerts: readonly BacktestAlert[];
@@ -25,28 +25,37 @@ export function chartFrom(
   if (node === undefined || first === undefined) return undefined;
   const thresholds = valueThresholds(node, levelName(first.level));
   // Another field, or missing data, may have raised an alert while this one looks healthy.
-  const isCause = (event: RaisedEvent, { values }: Values): boolean => {
-    const value = hasFields(event) ? event.fields[node.field] : values.at(-1);
-    const own = valueThresholds(node, levelName(event.level)).filter(
-      ({ level }) => level === levelName(event.level),
-    );
-    return condition !== undefined || own.some((one) => crosses(Number(value), one));
-  };
+  const isCause = ({ level }: RaisedEvent, value: number): boolean =>
+    condition === undefined
+      ? valueThresholds(node, levelName(level)).some(
+          (one) => one.level === levelName(level) && crosses(value, one),
+        )
+      : meets(value, condition);
   const lines = new Map<BacktestSeries, Values>();
   for (const event of events) {
     const series = seriesOf(node, event);
-    const values = series && withOwnValue(series, event, node.field);
-    if (series && values && values.times.length > 1 && isCause(event, values))
-      lines.set(series, values);
+    if (series === undefined) continue;
+    const own = Number(event.fields[node.field]);
+    if (hasFields(event) && !isCause(event, own)) continue;
+    const ms = dataTimeOf(event).ms;
+    const values = withValue(series, ms, own);
+    // Without the alert's own value, the stored ones must be recent and show the problem.
+    const isShown =
+      values !== series || (!isAfterPause(series, ms) && isCause(event, series.values.at(-1) ?? 0));
+    if (isShown && values.times.length > 1) lines.set(series, values);
   }
   const shown = [...lines.keys()];
   if (shown[0] === undefined) return undefined;
   return {
     name: condition?.query ?? ((node.field === "value" && shown[0].name) || node.field),
-    series: [...lines].map(([series, values]) => ({
-      label: labelOf(series, shown),
-      ...downsample(values, CHART_VALUES_MAX / Math.sqrt(lines.size)),
-    })),
+    series: [...lines].map(([series, all]) => {
+      const {
+        times,
+        values,
+        gaps = [],
+      } = downsample(all, CHART_VALUES_MAX / Math.sqrt(lines.size));
+      return { label: labelOf(series, shown), times, values, gaps };
+    }),
     thresholds: (condition ? [{ ...condition, level: levelName(first.level) }] : thresholds)
       .filter(({ operator }) => /^[<>]/.test(operator))
       .map(({ level, operator, value }) => ({
@@ -82,16 +91,34 @@ function seriesOf(node: BacktestAlert, event: RaisedEvent): BacktestSeries | und
   );
 }
 
-/** The database may lack the point, and the windows of a backtest may have another phase. */
-function withOwnValue({ times, values }: Values, event: RaisedEvent, field: string): Values {
-  const [ms, value] = [dataTimeOf(event).ms, Number(event.fields[field])];
+function meets(value: number, { operator, value: limit }: Comparison): boolean {
+  if (operator === "==") return value === limit;
+  if (operator === "!=") return value !== limit;
+  return crosses(value, { operator: operator as Operator, value: limit, place: null });
+}
+
+const isAfterPause = ({ times }: Values, ms: number): boolean =>
+  findGaps([...times, ms]).at(-1) === times.length;
+
+/**
+ * Adds the alert's own value, because the database may lack the point, and the windows of a backtest
+ * may have another phase. Returns `series` itself if the value cannot be drawn.
+ */
+function withValue(series: Values, ms: number, value: number): Values {
+  const { times, values, gaps = [] } = series;
   // A wrong timestamp would squeeze the other values into a corner.
-  const isNear = ms >= (times[0] ?? ms) && ms - (times.at(-1) ?? ms) < 30 * MINUTE_MS;
-  if (!isNear || !Number.isFinite(value)) return { times, values };
+  const isNear = ms >= (times[0] ?? ms) && ms - (times.at(-1) ?? ms) <= CHART_RANGE_MS;
+  if (!isNear || !Number.isFinite(value)) return series;
   const index = times.findLastIndex((time) => time < ms) + 1;
-  const replaced = times[index] === ms ? 1 : 0;
+  if (times[index] === ms) return { times, values: values.with(index, value), gaps };
+  const isInGap = gaps.includes(index) || isAfterPause(series, ms);
   return {
-    times: times.toSpliced(index, replaced, ms),
-    values: values.toSpliced(index, replaced, value),
+    times: times.toSpliced(index, 0, ms),
+    values: values.toSpliced(index, 0, value),
+    gaps: [
+      ...gaps.filter((gap) => gap < index),
+      ...(isInGap ? [index] : []),
+      ...gaps.filter((gap) => gap >= index).map((gap) => gap + 1),
+    ],
   };
 }

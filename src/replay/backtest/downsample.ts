@@ -6,15 +6,21 @@ export interface Values {
   /** ms since 1970. */
   readonly times: readonly number[];
   readonly values: readonly number[];
+  /** The indexes of the values that follow a period without data, in ascending order. */
+  readonly gaps?: readonly number[];
 }
 
 /** Returns at most about `max` values. A shorter series is returned unchanged. */
 export function downsample(series: Values, max: number): Values {
-  const { times, values } = series;
+  const { times, values, gaps = [] } = series;
   if (times.length <= max) return series;
-  const kept: Values & { times: number[]; values: number[] } = { times: [], values: [] };
-  const stretches = Math.max(1, Math.floor(max / 2));
+  const kept: Record<keyof Values, number[]> = { times: [], values: [], gaps: [] };
+  let passed = 0;
+  const stretches = Math.max(1, Math.floor((max - 1) / 2));
   const keep = (i: number): void => {
+    const before = passed;
+    while ((gaps[passed] ?? Number.POSITIVE_INFINITY) <= i) passed++;
+    if (passed > before && kept.times.length > 0) kept.gaps.push(kept.times.length);
     kept.times.push(times[i] as number);
     kept.values.push(values[i] as number);
   };
@@ -30,5 +36,7 @@ export function downsample(series: Values, max: number): Values {
     keep(Math.min(low, high));
     if (low !== high) keep(Math.max(low, high));
   }
-  return kept;
+  // A chart marks the last value as the current one.
+  if (kept.times.length < max && kept.times.at(-1) !== times.at(-1)) keep(times.length - 1);
+  return kept.gaps.length > 0 ? kept : { times: kept.times, values: kept.values };
 }

@@ -19,6 +19,7 @@ export interface WatchedAlert {
   /** A topic that gets the events of this node alone. */
   readonly topic: string;
   readonly read: ReadRule;
+  readonly inputs: NodeInputs;
 }
 
 /** The values that an alert node evaluated for one group. */
@@ -31,6 +32,17 @@ export interface EvaluatedGroup {
   isJoined: boolean;
   /** True if a query result lacked the group, which may have resolved its alert. */
   hasGaps: boolean;
+  /** The indexes of the values that follow such a result. */
+  readonly resumed: Set<number>;
+}
+
+/** Counts everything that reaches an alert node, including the points without a value to chart. */
+export class NodeInputs {
+  points = 0;
+  withoutValue = 0;
+  firstMs = Number.POSITIVE_INFINITY;
+  lastMs = Number.NEGATIVE_INFINITY;
+  readonly groups = new Set<string>();
 }
 
 /** Keyed by the alert node's topic, and then by group. */
@@ -70,17 +82,18 @@ export function instrumentScript(
     const calls = isAlert ? [...node.calls, topicCall(topic)] : node.calls;
     const copy = { ...node, parents, calls };
     nodes.set(node, copy);
-    if (isAlert) alerts.push({ node, topic, read: readRule(copy, places) });
+    if (isAlert)
+      alerts.push({ node, topic, read: readRule(copy, places), inputs: new NodeInputs() });
   }
   const evaluated = new Map(alerts.map(({ topic }) => [topic, new Map<string, EvaluatedGroup>()]));
   const answered = { first: Number.POSITIVE_INFINITY, last: Number.NEGATIVE_INFINITY };
-  const spec = watchSpec(new Map(alerts.map(({ topic, read }) => [topic, read.rule.field])), {
+  const spec = watchSpec(new Map(alerts.map((alert) => [alert.topic, alert])), {
     evaluated,
     answered,
     seen,
   });
   const watchers = alerts.flatMap(({ read, topic }, i): NodeDefinition[] => {
-    if (read.evaluated === undefined || read.rule.field === "") return [];
+    if (read.evaluated === undefined) return [];
     return [
       {
         id: WATCH_ID + i,
@@ -127,7 +140,7 @@ interface Seeing {
   readonly seen: () => void;
 }
 
-function watchSpec(fields: ReadonlyMap<string, string>, seeing: Seeing): AnyNodeSpec {
+function watchSpec(alerts: ReadonlyMap<string, WatchedAlert>, seeing: Seeing): AnyNodeSpec {
   return defineNode({
     method: WATCH,
     goType: "*backtest.WatchNode",
@@ -136,17 +149,18 @@ function watchSpec(fields: ReadonlyMap<string, string>, seeing: Seeing): AnyNode
     hidden: true,
     doc: "Writes down what an alert judges.",
     options: ({ name }) => name,
-    needs: (topic) => new Set([fields.get(topic) ?? ""]),
+    needs: (topic) => new Set([alerts.get(topic)?.read.rule.field ?? ""]),
     start: (topic) =>
-      watcher(fields.get(topic) ?? "", seeing.evaluated.get(topic) ?? new Map(), seeing),
+      watcher(alerts.get(topic) as WatchedAlert, seeing.evaluated.get(topic) ?? new Map(), seeing),
   });
 }
 
 function watcher(
-  field: string,
+  { inputs, read }: WatchedAlert,
   groups: Map<string, EvaluatedGroup>,
   { answered, seen }: Omit<Seeing, "judged">,
 ): NodeInput {
+  const { field } = read.rule;
   const known = new WeakMap<Group, EvaluatedGroup>();
   const groupOf = (group: Group): EvaluatedGroup => {
     const text = groupText(group);
@@ -157,17 +171,28 @@ function watcher(
       values: [],
       isJoined: false,
       hasGaps: false,
+      resumed: new Set<number>(),
     };
     groups.set(text, found);
     known.set(group, found);
     return found;
   };
+  // Other nodes, such as a window, need not emit a point for each result.
+  const isAfterQuery = read.evaluated?.type.method.startsWith("query") === true;
   let inBatch = 0;
   const inResult = new Set<EvaluatedGroup>();
   const put = (group: Group, { shape, values, timeMs, timeNs }: Point): void => {
     seen();
     const slot = shape.names.indexOf(field);
-    if (slot < 0) return;
+    inputs.points++;
+    inputs.groups.add(group.id);
+    inputs.firstMs = Math.min(inputs.firstMs, timeMs);
+    inputs.lastMs = Math.max(inputs.lastMs, timeMs);
+    if (slot < 0) {
+      // A condition may read a tag or the time instead of a field.
+      if (read.rule.levels.length > 0) inputs.withoutValue++;
+      return;
+    }
     const value = Number(values[slot]);
     if (!Number.isFinite(value)) return;
     const series = known.get(group) ?? groupOf(group);
@@ -191,7 +216,11 @@ function watcher(
     endResult(ms) {
       answered.first = Math.min(answered.first, ms);
       answered.last = Math.max(answered.last, ms);
-      for (const series of groups.values()) if (!inResult.has(series)) series.hasGaps = true;
+      for (const series of groups.values()) {
+        if (inResult.has(series)) continue;
+        series.hasGaps = true;
+        if (isAfterQuery) series.resumed.add(series.times.length);
+      }
       inResult.clear();
     },
     barrier() {},

@@ -54,6 +54,15 @@ export const EVENTS_MAX = 10_000;
 /** Maximum length of an event's message in a report. */
 export const MESSAGE_LENGTH_MAX = 500;
 
+/** Maximum pending alerts listed for an alert node. Further ones are only counted. */
+export const PENDING_MAX = 100;
+
+/** Maximum PromQL selectors whose series are counted. Each takes one range query. */
+export const SELECTORS_MAX = 10;
+
+/** Number of times in the range at which the series of a selector are counted. */
+export const SELECTOR_STEPS = 60;
+
 /** Maximum errors in a report. */
 export const ERRORS_MAX = 20;
 

@@ -15,6 +15,7 @@ import { linkTo, type Route } from "../components/route.ts";
 import { setTitle } from "../components/title.ts";
 import { BacktestPanel } from "./backtest/backtest-panel.tsx";
 import { useSavedCount } from "./backtest/context.ts";
+import { warningsOf } from "./backtest/findings.tsx";
 import { type BacktestRequest, fetchTestCase } from "./backtest/use-backtest.ts";
 import { Conflict } from "./conflict.tsx";
 import { useDiagnostics, useVocabulary, type VetResultWithText } from "./diagnostics.ts";
@@ -151,7 +152,7 @@ function Editor({ task, refresh }: { task: Task | undefined; refresh: () => void
           summary={
             exact === undefined || choice === undefined
               ? "This script has not been backtested yet."
-              : `${choice.words} this rule would have fired ${pluralize(exact, "time")}.`
+              : `${choice.words} this rule would have fired ${pluralize(exact, "time")}.${warningsOf(now.alert)}`
           }
           onClose={() => setSaving(false)}
           onConflict={refresh}

@@ -3,6 +3,7 @@
 import { useRef } from "preact/hooks";
 import type { ResponseBody } from "#api/endpoints.ts";
 import type { FormValues } from "#api/rule-form.ts";
+import { findGaps, splitAtGaps } from "#domain/gaps.ts";
 import { formatLabels } from "#matchers/label-text.ts";
 import { call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
@@ -101,7 +102,9 @@ function Chart({ series, limit, fires }: ChartProps) {
         const look = fires(one) ? "firing" : "";
         return (
           <g key={JSON.stringify(one.tags)}>
-            <polyline class={look} points={points.join(" ")} />
+            {splitAtGaps(points, findGaps(one.times)).map((part) => (
+              <polyline key={part[0]} class={look} points={`${part[0]} ${part.join(" ")}`} />
+            ))}
             <polyline class={`latest ${look}`} points={`${points.at(-1)} ${points.at(-1)}`} />
           </g>
         );

@@ -2,6 +2,7 @@
 
 import type { BacktestAlert, BacktestSeries } from "#api/backtests.ts";
 import { crosses, valueThresholds } from "#api/rule-terms.ts";
+import { splitAtGaps } from "#domain/gaps.ts";
 import { DAY_MS } from "#lib/time-units.ts";
 import type { Alert } from "../alerts/alert.ts";
 import { call } from "../api/api.ts";
@@ -9,7 +10,7 @@ import { call } from "../api/api.ts";
 export interface Values {
   readonly field: string;
   readonly levels: ReturnType<typeof valueThresholds>;
-  readonly series: Pick<BacktestSeries, "times" | "values">;
+  readonly series: Pick<BacktestSeries, "times" | "values" | "gaps">;
 }
 
 /** Longer ranges would take too long to query interactively. */
@@ -78,16 +79,17 @@ export function ValueLane({ values, from, to }: LaneProps) {
   const size = high === low ? 1 : high - low;
   /** Maps a value to 0 at the top and 1 at the bottom. */
   const place = (value: number): number => ROOM + (1 - 2 * ROOM) * (1 - (value - low) / size);
-  const path = series.times
-    .map((at, i) => {
-      const x = ((at - from) / (to - from)) * WIDTH;
-      return `${x.toFixed(1)} ${(place(series.values[i] ?? 0) * HEIGHT).toFixed(2)}`;
-    })
-    .join("L");
+  const points = series.times.map((at, i) => {
+    const x = ((at - from) / (to - from)) * WIDTH;
+    return `${x.toFixed(1)} ${(place(series.values[i] ?? 0) * HEIGHT).toFixed(2)}`;
+  });
+  // The first point is repeated, so that a single one is a dot.
+  const parts = splitAtGaps(points, series.gaps);
+  const path = parts.map((part) => `M${part[0]}L${part.join("L")}`).join("");
   return (
     <div class="lane values">
       <svg viewBox={`0 0 ${WIDTH} ${HEIGHT}`} preserveAspectRatio="none" aria-hidden="true">
-        <path class="curve ok" d={`M${path}`} />
+        <path class="curve ok" d={path} stroke-linecap="round" />
       </svg>
       {levels.map(({ level, operator, value }) => (
         <span

@@ -232,13 +232,17 @@ stream|from().measurement('${name}').groupBy('host')
     await expectChart("cpu-telegram", await photo.photo.bytes());
   });
 
-  test("a Prometheus rule's chart has the values below its threshold", async () => {
+  test("a Prometheus rule with `and` has a chart of the values below its threshold", async () => {
     const samples = history(Date.now(), 4e9, 9.4e9).map(
       ([ms, value]) => `used_bytes{instance="db1"} ${value} ${ms / 1000}`,
     );
     const prometheus = keep(await startWithHistory(`${samples.join("\n")}\n# EOF\n`));
     const rules = [
-      { alert: "MemoryFull", expr: "used_bytes > 8e9", labels: { severity: "critical" } },
+      {
+        alert: "MemoryFull",
+        expr: "used_bytes > 8e9 and used_bytes",
+        labels: { severity: "critical" },
+      },
     ];
     const load = servers.adopt(mkdtempSync(join(tmpdir(), "rules-")), (path) =>
       rmSync(path, { recursive: true }),

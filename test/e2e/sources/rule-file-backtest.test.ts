@@ -184,5 +184,20 @@ describe.skipIf(missing !== undefined)(`Debian's Prometheus ${missing ?? ""}`, (
     expect(roundedTo(recorded, changesOf(charted))).toEqual(recorded);
     // The chart also has the values at which the rule does not fire.
     expect(charted[0]?.series.flatMap(({ values }) => values)).toContain(1);
+    // The query does not return host a for three seconds between its two alerts.
+    const hostA = printed.alerts[0]?.series.find(({ tags }) => tags["host"] === "a");
+    expect(hostA?.gaps).toEqual([6]);
+
+    const quiet = [
+      { alert: "Quiet", expr: "load > 99" },
+      { alert: "Misspelt", expr: "laod > 5" },
+      { alert: "Pending", expr: 'load{host="a"} > 0', for: "1d" },
+    ];
+    writeFileSync(path, JSON.stringify({ groups: [{ name: "g", interval: "1s", rules: quiet }] }));
+    const args = [BINARY, "-url", daemon.url, "backtest", path, ...flags.slice(0, 4)];
+    const [ofQuiet, ofMisspelt, ofPending] = (await Bun.spawn(args).stdout.text()).split(/\n\b/);
+    expect(ofQuiet).toContain("load has 3 series.");
+    expect(ofMisspelt).toContain("No data: laod matches no series");
+    expect(ofPending).toMatch(/Pending at the end: alertname=Pending,dc=north,host=a,\S+ since/);
   });
 });

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { CRITICAL } from "#alert/level.ts";
-import { splitComparison } from "#domain/languages/promql.ts";
+import { leadingComparison, splitComparison } from "#domain/languages/promql.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { silentLog } from "#lib/log.ts";
 import { AlertCharts } from "#replay/backtest/alert-charts.ts";
@@ -68,10 +68,37 @@ test("a chart has the alert's own series, which ends with the value that raised 
   const { chartOf } = chartsWith();
   expect(await chartOf()).toEqual({
     name: "usage",
-    series: [{ label: "", times: [NOW - 2_000, NOW - 1_000, NOW], values: [1, 1, 95] }],
+    series: [{ label: "", times: [NOW - 2_000, NOW - 1_000, NOW], values: [1, 1, 95], gaps: [] }],
     thresholds: [{ level: CRITICAL, value: 90, isLowerBound: false }],
   });
   expect([await chartOf("t", "unknown"), await chartOf("")]).toEqual([undefined, undefined]);
+});
+
+const seriesAt = (minutesAgo, value) => [
+  {
+    group: "host=b",
+    name: "cpu",
+    tags: { host: "b" },
+    times: minutesAgo.map((minutes) => NOW - minutes * 60_000),
+    values: minutesAgo.map(() => value),
+  },
+];
+
+test.each([
+  [[43, 42, 41], [3]],
+  [[41], [1]],
+  [[4, 3, 2], []],
+])("after values %j minutes ago, the alert's value follows the gaps %j", async (minutes, gaps) => {
+  const [line] = (await chartsWith({ series: seriesAt(minutes, 20) }).chartOf()).series;
+  expect([line.values.at(-1), line.gaps]).toEqual([95, gaps]);
+});
+
+test("an alert whose own value cannot be drawn has no chart of healthy or old values", async () => {
+  const healthy = chartsWith({ series: seriesAt([3, 2, 1], 20) });
+  const future = { ...healthy.alertOf(), time: { ms: NOW + 86_400_000, ns: 0 } };
+  expect(await healthy.chartsOf([[future]])).toEqual([undefined]);
+  const old = chartsWith({ series: seriesAt([43, 42, 41], 99) });
+  expect(await old.chartOf("t", "b", {})).toBeUndefined();
 });
 
 test("a rule with a duration shows the threshold of the value, and not the duration", async () => {
@@ -166,4 +193,13 @@ test.each([
   ["absent(a > 1)", undefined],
 ])("the condition of %s is %j", async (query, expected) => {
   expect(await splitComparison(query)).toEqual(expected);
+});
+
+test.each([
+  ["a > 1 and b > 2", { query: "a", operator: ">", value: 1 }],
+  ["((a / b < 1) AND on (x) c)\n  unless d == 1", { query: "a / b", operator: "<", value: 1 }],
+  ["a > 1 and b or c", undefined],
+  ["a and b > 2", undefined],
+])("the charted condition of %j is %j", async (query, expected) => {
+  expect(await leadingComparison(query)).toEqual(expected);
 });

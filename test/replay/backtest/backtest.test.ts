@@ -7,6 +7,7 @@ import { afterAll, describe, expect, test } from "bun:test";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { dataFindings, pendingFindings } from "#api/backtest-findings.ts";
 import { offlineEnvironment } from "#daemon/offline/offline.ts";
 import { backtestOffline, caseOffline } from "#daemon/offline/offline-backtest.ts";
 import { runCases } from "#daemon/offline/offline-cases.ts";
@@ -43,6 +44,55 @@ test("uses the machine's time zone, like the daemon", () => {
     env: { ...process.env, TZ: "Asia/Tokyo" },
   });
   expect(JSON.parse(stdout.toString())).toEqual({ CRITICAL: 1, OK: 1 });
+});
+
+describe("the findings of a backtest", () => {
+  const findingsOf = async (script, values) => {
+    const [alert] = (await run(script, values)).alerts;
+    const at = (time) => time.slice(11, 16);
+    return [...dataFindings(alert, at), ...pendingFindings(alert, at)].map(({ text }) => text);
+  };
+  const CRIT = `|alert().crit(lambda: "v" > 90.0)`;
+  const THREE = "Evaluated 3 points in 1 series, from 00:00 to 00:02.";
+
+  test("tell a quiet rule from one with a wrong measurement or field", async () => {
+    expect(await findingsOf(HEAD + CRIT, [1, 2, 3])).toEqual([THREE]);
+    expect(await findingsOf(`${HEAD}|alert().crit(lambda: TRUE)`, [1, 2, 3])).toEqual([THREE]);
+    expect(await findingsOf(HEAD.replace("cpu", "cup") + CRIT, [1, 2, 3])).toEqual([
+      expect.stringContaining("No data reached the alert node"),
+    ]);
+    expect(await findingsOf(HEAD + CRIT.replace('"v"', '"w"'), [1, 2, 3])).toEqual([
+      THREE,
+      'None of them has a value for "w".',
+    ]);
+  });
+
+  test.each([
+    [`${CRIT}.for(10m)`, "cpu:host=a"],
+    [
+      `|stateDuration(lambda: "v" > 90.0).unit(1m)|alert().crit(lambda: "state_duration" >= 10.0)`,
+      "host=a",
+    ],
+  ])("name the alerts that are pending at the end of %s", async (rule, id) => {
+    expect(await findingsOf(HEAD + rule, [1, 95, 95])).toEqual([
+      THREE,
+      `Pending at the end: ${id} since 00:01, and would be CRITICAL at 00:11.`,
+    ]);
+    expect((await findingsOf(HEAD + rule, [95, 95])).at(-1)).toContain("longer time range");
+    expect(await findingsOf(HEAD + rule, [95, 95, 1])).toEqual([THREE]);
+    expect(await findingsOf(HEAD + rule, Array(12).fill(95))).toHaveLength(1);
+  });
+});
+
+test("a series has its gaps, also after downsampling", async () => {
+  const path = join(folder, "gap.srpl");
+  const minutes = [0, 1, 2, 3, 40, 41, 43, 44];
+  writeFileSync(path, minutes.map((m) => `db\nrp\ncpu,host=a v=${m} ${m * 60e9}\n`).join(""));
+  const script = `${HEAD}|alert().crit(lambda: "v" > 90.0)`;
+  const report = await backtestOffline({ script, vars: {}, dbrps: [], files: [path], task: "t" });
+  const [series] = report.alerts[0].series;
+  expect(series.gaps).toEqual([4]);
+  expect(downsample(series, 5)).toMatchObject({ values: [0, 3, 40, 44], gaps: [2] });
 });
 
 describe("an alert", () => {

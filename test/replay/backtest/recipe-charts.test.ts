@@ -95,16 +95,19 @@ const JOBS = {
 const STARTER_RULES = readRuleFile("starter.yml", starterRuleFile(JOBS)).rules;
 
 // Without a condition, an alert node has no threshold, and so no chart.
-test("a Prometheus starter rule is charted only if it fires exactly when one value crosses a number", async () => {
+test("every Prometheus starter rule is charted with its first comparison", async () => {
   const language = tickLanguage(offlineEnvironment());
-  const charted: string[] = [];
+  const charted = {};
   for (const rule of STARTER_RULES) {
     const script = scriptOfRule(rule, "starter", DEFAULT_RULE_SETTINGS);
     const { condition } = await chartScriptOf({ script, vars: {} }, language);
-    if (condition === undefined) continue;
-    expect(rule.expr).toBe(`${condition.query} ${condition.operator} ${condition.value}`);
-    charted.push(`${condition.operator} ${condition.value}`);
+    charted[rule.name] = `${condition.operator} ${condition.value}`;
+    expect(rule.expr).toStartWith(`${condition.query} ${charted[rule.name]}`);
   }
-  expect(charted).toEqual(expect.arrayContaining(["> 90", "< 10"]));
-  expect(charted.length).toBeLessThan(STARTER_RULES.length);
+  expect(charted).toMatchObject({
+    HighCPU: "> 90",
+    DiskAlmostFull: "> 95",
+    DiskFillingUp: "< 0",
+    CertificateExpiring: "< 14",
+  });
 });

@@ -7,6 +7,7 @@ import { useMarks } from "./context.ts";
 import type { BacktestOutcome } from "./count.ts";
 import { BacktestDataSelect, BacktestError } from "./data-select.tsx";
 import { ExactProgress } from "./exact-progress.tsx";
+import { Findings } from "./findings.tsx";
 import { Result } from "./result.tsx";
 import { handlesOf } from "./thresholds.ts";
 import type { BacktestControls, BacktestState, DataChoice } from "./use-backtest.ts";
@@ -72,7 +73,7 @@ export function BacktestPanel(props: Props) {
         {error !== undefined && <BacktestError error={error} id={task} />}
         {report === undefined && error === undefined && <p class="none">Running backtest…</p>}
         {report !== undefined && <Errors report={report} />}
-        {report !== undefined && !hasInput && <NoInput report={report} />}
+        {report !== undefined && !hasInput && <NoInput report={report} alert={alert} />}
         {isShown && error === undefined && (
           <BacktestChart
             report={report}
@@ -83,13 +84,18 @@ export function BacktestPanel(props: Props) {
             onMove={({ name }, value) => onWrite(name, value)}
           />
         )}
+        {isShown && error === undefined && !backtest.isEstimate && (
+          <Findings alert={alert} isExact={props.exact !== undefined} />
+        )}
       </div>
     </section>
   );
 }
 
 /** Distinguishes a rule that received no data from a rule that never fired. */
-function NoInput({ report: { measurements } }: { report: BacktestReport }) {
+function NoInput({ report, alert }: { report: BacktestReport; alert: BacktestAlert | undefined }) {
+  const { measurements } = report;
+  if (alert?.data?.points) return <Findings alert={alert} isExact />;
   return (
     <div class="no-data">
       <p class="error-message" role="status">

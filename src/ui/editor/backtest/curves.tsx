@@ -7,7 +7,7 @@ import type { Level as LevelName } from "#api/schema.ts";
 import { HOUR_MS } from "#lib/time-units.ts";
 import { escapeHidden } from "../../components/name.tsx";
 import type { Span } from "./count.ts";
-import { downsample, type Geometry, HOURS, TOP } from "./geometry.ts";
+import { downsample, type Geometry, HOURS, loneCells, TOP } from "./geometry.ts";
 
 /** The hover distance of a curve, in pixels. */
 const NEAR = 24;
@@ -49,11 +49,10 @@ export function Curves({ series, names, spans, geometry }: Props) {
         ],
         series: [
           {},
-          ...series.map(() => ({
+          ...data.slice(1).map((cells) => ({
             stroke: colors.curve,
             width: 1,
-            spanGaps: true,
-            points: { show: false },
+            points: { show: false, size: 4, fill: colors.curve, filter: loneCells(cells) },
             alpha,
           })),
         ],
@@ -134,6 +133,7 @@ function drawSpans(
   context.scale(devicePixelRatio, devicePixelRatio);
   context.lineWidth = 2;
   context.lineJoin = "round";
+  context.lineCap = "round";
   const [times] = data;
   /** Stop one column early, because the last column may already contain the recovery. */
   const column = (end - start) / (times.length / 2);
@@ -141,16 +141,19 @@ function drawSpans(
     const values = data[places.get(group) ?? -1];
     if (values === undefined) continue;
     let isBegun = false;
+    let isConnected = false;
     context.beginPath();
     const first = Math.max(0, Math.floor((from - start) / column) * 2);
     for (let i = first; i < times.length; i++) {
       const at = times[i] as number;
       const value = values[i];
       if (at >= to - column && isBegun) break;
+      if (value === null) isConnected = false;
       if (value === null || value === undefined) continue;
-      if (isBegun) context.lineTo(x(at), y(value));
-      else context.moveTo(x(at), y(value));
+      if (!isConnected) context.moveTo(x(at) - 0.1, y(value));
+      context.lineTo(x(at), y(value));
       isBegun = true;
+      isConnected = true;
     }
     context.strokeStyle = colors[level];
     context.stroke();

@@ -84,22 +84,28 @@ export function rounded(value: number, step: number): number {
   return Number((Math.round(value / step) * step).toFixed(Math.min(digits, 15)));
 }
 
+export type Cell = number | null | undefined;
+
 /**
  * Downsamples each series to its minimum and maximum per pixel column, so that drawing time does
- * not depend on the number of points.
+ * not depend on the number of points. As in uPlot, a line passes an `undefined` cell and stops at null.
  */
 export function downsample(
   series: readonly BacktestSeries[],
   { left, right, from, to }: Geometry,
-): readonly [number[], ...(number | null)[][]] {
+): readonly [number[], ...Cell[][]] {
   const columns = Math.max(1, Math.round(right - left));
   const width = (to - from) / columns;
   const times = Array.from({ length: columns * 2 }, (_, i) => from + (i + 0.5) * (width / 2));
-  const curves = series.map(({ times: at, values }) => {
-    const cells = new Array<number | null>(columns * 2).fill(null);
+  const curves = series.map(({ times: at, values, gaps }) => {
+    const cells = new Array<Cell>(columns * 2).fill(null);
+    const afterGap = new Set(gaps);
+    let previous = Number.POSITIVE_INFINITY;
     for (let i = 0; i < at.length; i++) {
       const value = values[i] as number;
       const column = Math.min(columns - 1, Math.floor(((at[i] as number) - from) / width)) * 2;
+      if (!afterGap.has(i)) for (let j = previous; j < column; j++) cells[j] ??= undefined;
+      previous = column;
       const [first, second] = [cells[column] ?? null, cells[column + 1] ?? null];
       if (first === null) cells[column] = value;
       else if (second === null) cells[column + 1] = value;
@@ -109,6 +115,12 @@ export function downsample(
     return cells;
   });
   return [times, ...curves];
+}
+
+/** Returns the indexes of the values that have no neighbour, which a line would not show. */
+export function loneCells(cells: readonly Cell[]): number[] {
+  const isEmpty = (i: number): boolean => i < 0 || i >= cells.length || cells[i] === null;
+  return [...cells.keys()].filter((i) => !isEmpty(i) && isEmpty(i - 1) && isEmpty(i + 1));
 }
 
 /** Uses the browser's time zone. */
