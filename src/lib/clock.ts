@@ -130,6 +130,11 @@ export class VirtualClock implements Clock {
     this.#mono = end;
   }
 
+  /** The time until the next timer is due, which may be a cancelled one. */
+  get nextTimerMs(): number {
+    return Math.max(0, (this.#heap.first?.at ?? Infinity) - this.#mono);
+  }
+
   /** A fired timer counts as cancelled, so that cancelling it later does nothing. */
   #cancel(entry: Entry): void {
     if (entry.isCancelled) return;

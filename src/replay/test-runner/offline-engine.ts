@@ -144,6 +144,17 @@ export class OfflineEngine {
     return work;
   }
 
+  /** Moves the clock. A rule that reads periods gets each tick, or it would see an outage. */
+  async advance(ms: number): Promise<void> {
+    const { clock } = this;
+    const endMs = clock.monoMs() + ms;
+    while (this.outside.queries.readsPeriods && clock.monoMs() + clock.nextTimerMs <= endMs) {
+      clock.advance(clock.nextTimerMs);
+      await new Promise(setImmediate);
+    }
+    clock.advance(this.outside.queries.readsPeriods ? endMs - clock.monoMs() : ms);
+  }
+
   /** Flushes pending microtasks, so that responses to posts and queries reach the task. */
   async flushMicrotasks(): Promise<void> {
     for (let i = 0; i < MICROTASKS_PER_FLUSH; i++) await Promise.resolve();

@@ -30,8 +30,10 @@ import type {
   ScalerSpec,
   SideloadFiles,
   SideloadSource,
+  SqlSpec,
   UdfSource,
 } from "#engine/io-ports.ts";
+import { readsPeriod } from "#engine/nodes/query-sql.ts";
 import { formatTickDuration } from "#lib/duration.ts";
 import { formatTime } from "#lib/time.ts";
 
@@ -69,6 +71,8 @@ class OfflineQueries implements BatchSource {
    * the time and text of a PromQL query.
    */
   readonly asked: string[] = [];
+  /** True if the task has an SQL query that reads one period at each tick. */
+  readsPeriods = false;
   readonly #isStrict: boolean;
 
   constructor(isStrict: boolean) {
@@ -95,7 +99,8 @@ class OfflineQueries implements BatchSource {
     };
   }
 
-  sql(): ReturnType<BatchSource["sql"]> {
+  sql({ text }: SqlSpec): ReturnType<BatchSource["sql"]> {
+    this.readsPeriods ||= readsPeriod(text);
     return {
       run: async ({ start, stop }) => {
         this.asked.push([start, stop].map(({ ms, ns }) => formatTime(ms, ns)).join(" to "));

@@ -410,7 +410,7 @@ class Feeder {
 
   async #runDirective(line: string): Promise<void> {
     const [directive, given = ""] = line.split(" ");
-    const { clock, outside } = this.#offline;
+    const { outside } = this.#offline;
     if (directive === "@running") {
       this.drains = false;
     } else if (directive === "@status") {
@@ -420,7 +420,7 @@ class Feeder {
     } else if (directive === "@advance") {
       const nanos = nanosOf(given);
       if (nanos === undefined) throw new CaseError(`bad duration in "${line}"`);
-      clock.advance(Number(nanos) / 1e6);
+      await this.#offline.advance(Number(nanos) / 1e6);
     } else {
       throw new CaseError(`unknown directive "${line}"`);
     }
