@@ -69,11 +69,17 @@ export const FOLLOW_UP_BACKOFF_MAX_MS = 300_000;
 export const MAILS_REMEMBERED_MAX = 1_000;
 
 /**
- * Concurrent requests of all handlers, and to one origin, besides the first of each receiver. One
- * origin gets at most half of the total. See `http/request-gate.ts`.
+ * Concurrent requests of all handlers, and to one origin, besides the first of each receiver. See
+ * `http/request-gate.ts`.
  */
 export const REQUESTS_MAX = 512;
 export const ORIGIN_REQUESTS_MAX = 128;
+
+/** The part of the runtime's concurrent requests that handlers leave for queries and other uses. */
+export const RESERVED_REQUESTS = 64;
+
+/** How long a webhook waits for the page that a 303 leads to. */
+export const RESULT_PAGE_MS = 10_000;
 
 /** Concurrent requests to one receiver. It equals the concurrency of one handler. */
 export const RECEIVER_REQUESTS_MAX = 64;

@@ -1,8 +1,15 @@
 /** A redirect to a sign-in is a failure, and one to the result of the request is a delivery. */
 
 import { afterEach, beforeEach, describe, expect, test } from "bun:test";
-import { isSignInPage, leadsToSignIn } from "#handlers/http/redirects.ts";
+import {
+  isSignInPage,
+  leadsToSameWebhook,
+  leadsToSignIn,
+  namesResult,
+} from "#handlers/http/redirects.ts";
+import { RESULT_PAGE_MS } from "#handlers/limits.ts";
 import { shownUrl } from "#handlers/options/secrets.ts";
+import { VirtualClock } from "#lib/clock.ts";
 import { fileOf, group, openFirst } from "../alertmanager/receiver-support.ts";
 import { HttpReceiver, open, send, services } from "./support.ts";
 
@@ -68,7 +75,6 @@ describe("a route's webhook", () => {
 
     test.each([
       [401, "rejected"],
-      [403, "rejected"],
       [404, "rejected"],
       [503, "retry"],
     ])("a target with status %i is a failure", async (last, kind) => {
@@ -79,6 +85,32 @@ describe("a route's webhook", () => {
       expect(error).toEndWith(`(redirected to ${http.url}/new)`);
     });
 
+    test.each([
+      "/oauth2/authorization/keycloak",
+      "/auth/google_oauth2",
+      "/securityRealm/commenceLogin?from=%2F",
+      "/sso/12",
+    ])("a sign-in that %s leads to is a failure", async (location) => {
+      for (const next of ["/o?client_id=a&response_type=code", "/portal"]) {
+        const target = ({ path }) => (path === "/portal" ? page(FORM) : redirect(302, next));
+        expect(await notify(webhook, status, location, target)).toEqual({
+          kind: "rejected",
+          error: expect.stringContaining("sign-in"),
+        });
+      }
+    });
+
+    test("a new identifier is a delivery, whatever its page responds", async () => {
+      const broken = () => new Response("", { status: 503 });
+      expect((await notify(webhook, status, "/tickets/7", broken)).kind).toBe("sent");
+      expect(requests()).toEqual(["POST /hook"]);
+    });
+
+    test("a sign-in page with status 403 is a failure", async () => {
+      const target = () => new Response("<html><title>Sign In</title>", { status: 403 });
+      expect((await notify(webhook, status, "/gate", target)).kind).toBe("rejected");
+    });
+
     test("a redirect loop is retried", async () => {
       expect((await notify(webhook, status, "/a", () => redirect(302, "/a"))).kind).toBe("retry");
     });
@@ -87,6 +119,50 @@ describe("a route's webhook", () => {
   test("a 302 to the same address with HTTPS is a failure", async () => {
     const outcome = await notify(webhook, 302, `${http.url.replace("http", "https")}/hook`, page);
     expect(outcome).toEqual({ kind: "rejected", error: expect.stringContaining("would lose") });
+  });
+
+  test("a 302 that only adds a trailing slash is a failure", async () => {
+    const outcome = await notify(webhook, 302, "/hook/", () => new Response("ok"));
+    expect(outcome).toEqual({ kind: "rejected", error: expect.stringContaining("would lose") });
+  });
+
+  test("after a 303 to the same webhook, the target's response decides", async () => {
+    expect((await notify(webhook, 303, "/hook/", () => new Response("ok"))).kind).toBe("sent");
+    // The receiver does not speak TLS, so following the redirect is a connection error.
+    const secure = `${http.url.replace("http", "https")}/hook`;
+    expect((await notify(webhook, 303, secure, page)).kind).toBe("retry");
+  });
+
+  test.each([
+    [303, 403, "sent"],
+    [303, 502, "sent"],
+    [302, 403, "rejected"],
+    [302, 502, "retry"],
+  ])("a %i to a page with status %i has the outcome %s", async (status, last, kind) => {
+    const target = () => new Response("", { status: last });
+    expect((await notify(webhook, status, "/done", target)).kind).toBe(kind);
+    expect(requests()).toEqual(["POST /hook", "GET /done"]);
+  });
+
+  test("a 303 to a page that is down is a delivery, but a 302 is retried", async () => {
+    const other = new HttpReceiver();
+    const location = `${other.url}/done`;
+    await other.close();
+    expect((await notify(webhook, 303, location, page)).kind).toBe("sent");
+    expect((await notify(webhook, 302, location, page)).kind).toBe("retry");
+  });
+
+  test("a 303 to a page that hangs is a delivery", async () => {
+    const own = services({}, new VirtualClock());
+    const release = Promise.withResolvers<Response>();
+    const handlerOf = (url) => openFirst(fileOf("webhook", { url }), own);
+    const outcome = await notify(handlerOf, 303, "/done", () => {
+      own.clock.advance(RESULT_PAGE_MS);
+      return release.promise;
+    });
+    release.resolve(page(FORM));
+    expect(outcome.kind).toBe("sent");
+    expect(requests()).toEqual(["POST /hook", "GET /done"]);
   });
 
   test("a receiver that has moved to a path like a sign-in's gets the message", async () => {
@@ -160,9 +236,37 @@ test.each(
     ["https://accounts.test/tickets/1"],
     ["/tickets/1?next=/", "http://hooks.test/"],
     ["/hooks/login?saved=1", "http://hooks.test/hooks/login"],
+    ["/done?client_id=1&redirect_uri=x", "http://hooks.test/a?client_id=1&redirect_uri=x"],
     ["/maintenance", "http://hooks.test/maintenance/new"],
   ].map(([target, from]) => ({ target, from })),
 )("$target is no sign-in", ({ target, from }) => expect(isSignIn(target, from)).toBe(false));
+
+const FROM = new URL("http://hooks.test/hooks/42");
+const hopTo = (target) => ({ status: 302, from: FROM, target: new URL(target, FROM) });
+
+test.each([
+  ["https://hooks.test/hooks/42", true],
+  ["http://www.hooks.test/hooks/42/", true],
+  ["https://hooks.test/thanks", false],
+  ["/hooks/42?sent=1", false],
+])("%s is the same webhook: %p", (target, expected) => {
+  expect(leadsToSameWebhook(hopTo(target))).toBe(expected);
+});
+
+test.each([
+  ["/projects/auth/issues/6", true],
+  ["/browse/OPS-7", true],
+  ["/issues/5-login-is-down", true],
+  ["/jobs/123e4567-e89b-12d3-a456-426614174000/", true],
+  ["/show_bug.cgi?id=9", true],
+  ["/v2/hooks/42", false],
+  ["/404", false],
+  ["/errors/503", false],
+  ["/auth/providers/3", false],
+  ["/thanks", false],
+])("%s names a result: %p", (target, expected) => {
+  expect(namesResult(hopTo(target))).toBe(expected);
+});
 
 test.each(["/", "/login-alerts", "/hooks/login"])("/login/ is a sign-in for %s", (path) =>
   expect(isSignIn("/login/", `http://hooks.test${path}`)).toBe(true),

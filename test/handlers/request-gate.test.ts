@@ -176,3 +176,24 @@ test("300 origins that hang in a storm leave a request for another one", () => {
   expect(gate.counts.active).toBe(300 + REQUESTS_MAX);
   expect(storm(gate, keyOf("pager"))).toBe(1);
 });
+
+describe("with the runtime's default of 256 requests", () => {
+  test.each([11, 90])("%i hung hosts leave requests for queries and a pager", (hosts) => {
+    const gate = new RequestGate({ runtime: 256 });
+    for (let i = 0; i < hosts; i++) storm(gate, keyOf(`${i}`));
+    expect(gate.counts.active).toBeLessThanOrEqual(hosts + 96);
+    expect(storm(gate, keyOf("pager"))).toBe(1);
+  });
+
+  test("any number of hung hosts leaves 64 requests", () => {
+    const gate = new RequestGate({ runtime: 256 });
+    for (let i = 0; i < 300; i++) storm(gate, keyOf(`${i}`), 5);
+    expect(gate.counts.active).toBe(192);
+  });
+
+  test.each(["aaa", "aab", "baa", "abc"])("hung paths on hosts %s delay no other path", (hosts) => {
+    const gate = new RequestGate({ runtime: 256 });
+    for (const [i, host] of [...hosts].entries()) storm(gate, keyOf(`${i}`, host));
+    for (const host of new Set(hosts)) expect(storm(gate, keyOf("pager", host), 1)).toBe(1);
+  });
+});

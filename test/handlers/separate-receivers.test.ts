@@ -73,7 +73,7 @@ test("a page is sent while 300 webhooks of another host hang", async () => {
   const pager = new HttpReceiver();
   const storm = Array.from({ length: 300 }, (_, i) => notify(post(`/${i}`)));
   try {
-    await until("the gateway has its share", () => http.received.length >= 128);
+    await until("the gateway has its share", () => http.received.length >= 96);
     expect((await notify(open("post", { url: pager.url }, services()))).kind).toBe("sent");
     expect(pager.received).toHaveLength(1);
   } finally {

@@ -1,6 +1,6 @@
 /** Decides how long an event escalates after its silent recovery. See `alert/escalating.ts`. */
 
-import { type EventState, eventOf, type RaisedEvent } from "#alert/event.ts";
+import { type EventState, eventOf, firingSince, type RaisedEvent } from "#alert/event.ts";
 import { OK } from "#alert/level.ts";
 import { INCIDENT_RETURNS_MS } from "#alert/limits.ts";
 import { shownState } from "#alert/shown-state.ts";
@@ -10,8 +10,9 @@ import type { LogRecord } from "../log/record.ts";
 type LastState = (topic: string, id: string) => EventState | undefined;
 
 /**
- * Adds the firing event to a silent recovery if it has yet to be acknowledged. The member that raises
- * the recovery decides, so that all owners agree, also one that has missed the firing event.
+ * Adds the firing event to a silent recovery, even if it is acknowledged, because that may end. The
+ * member that raises the recovery decides, so that all owners agree, also one that has missed the
+ * firing event.
  */
 export function withEscalating(
   context: DeliveryContext,
@@ -19,17 +20,19 @@ export function withEscalating(
   { escalating: _, ...recovery }: RaisedEvent,
   lastState: LastState,
 ): RaisedEvent {
-  const { acks, clock, inhibition, silences } = context;
-  const { endedOf, id, shownIn, taskName, topic } = recovery;
+  const { clock, inhibition, silences } = context;
+  const { endedOf, id, taskName, topic } = recovery;
   const last = lastState(topic, id);
   const state = last && shownState(last);
   if (state === undefined || state.level === OK || endedOf !== undefined) return recovery;
-  const ack = acks.last(shownIn ?? topic, id);
-  if (ack !== undefined && ack.asked === undefined && acks.isInForce(ack, state)) return recovery;
   const firing = eventOf(topic, state);
   // An event that was muted for as long as it lasted must not page afterwards.
-  if (silences.covering(firing, clock.now()) !== undefined || inhibition.inhibits(firing))
-    return recovery;
+  const isSilenced =
+    silences.suspends(firing) ||
+    silences
+      .unexpired(firing, clock.now())
+      .some(({ starts }) => starts.ms <= firingSince(state).ms);
+  if (isSilenced || inhibition.inhibits(firing)) return recovery;
   // People acknowledge the alerts of a script's own handlers in its named topic.
   const prefix = `main:${taskName}:`;
   const inline = context.topics
@@ -63,14 +66,15 @@ export function stateFor({ topics }: DeliveryContext, record: LogRecord): EventS
 }
 
 /**
- * Resolves the events that were acknowledged a while ago. Until then, others see who has acknowledged
- * them, and that person can still unacknowledge or reassign them. Every member does this itself.
+ * Resolves the events that have been over and acknowledged for a while. Until then, others see who has
+ * acknowledged them, and that person can still unacknowledge or reassign them. An acknowledgement with
+ * a duration only postpones the escalation. Every member does this itself.
  */
 export function resolveAcknowledged({ acks, clock, topics }: DeliveryContext): void {
   for (const { topic, state } of topics.escalating()) {
     const ack = acks.of(topic, state.id);
-    if (ack === undefined || ack.asked !== undefined) continue;
-    if (clock.now().ms - ack.at.ms < INCIDENT_RETURNS_MS) continue;
+    if (ack === undefined || ack.asked !== undefined || ack.until !== undefined) continue;
+    if (clock.now().ms - Math.max(ack.at.ms, state.time.ms) < INCIDENT_RETURNS_MS) continue;
     const { escalating: _, ...recovery } = state;
     topics.restore(topic, recovery);
   }

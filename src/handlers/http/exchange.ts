@@ -2,11 +2,18 @@
 
 import type { HandlerServices } from "#alert/handler.ts";
 import { dropsBody, truncatedText } from "#clients/http.ts";
-import { RESPONSE_BYTES_MAX } from "../limits.ts";
+import { RESPONSE_BYTES_MAX, RESULT_PAGE_MS } from "../limits.ts";
 import { shownUrl } from "../options/secrets.ts";
+import { BlockedAddress } from "./allowed-address.ts";
 import { fetchGuarded } from "./guarded-fetch.ts";
-import type { HttpRequest } from "./http-request.ts";
-import { isSignInPage, leadsToHttps, leadsToSignIn, type Redirect } from "./redirects.ts";
+import { type HttpRequest, readsResponse } from "./http-request.ts";
+import {
+  isSignInPage,
+  leadsToSameWebhook,
+  leadsToSignIn,
+  namesResult,
+  type Redirect,
+} from "./redirects.ts";
 import { isHtml } from "./response.ts";
 
 export interface Reply {
@@ -20,45 +27,99 @@ export interface Reply {
 
 const SIGN_IN = ", which is a sign-in or maintenance page";
 
-/**
- * Only redirects of the request itself are judged. Those of the GET after a 302 or 303 are not,
- * because a new ticket may need a sign-in too. Rejects with the runtime's error.
- */
+/** A result page may be private or broken. 401 and 503 mean a sign-in and maintenance. */
+const RESULT_PAGE_FAILURES = [403, 500, 502, 504];
+
+/** Rejects with the runtime's error. */
 export async function exchange(
   services: HandlerServices,
   request: HttpRequest,
   signal: AbortSignal,
 ): Promise<Reply> {
-  const hops: Redirect[] = [];
-  const response = await fetchGuarded(services, request, signal, (status, from, target) => {
-    const hop = { status, from, target };
-    const isOfResult = hops.some((one) => dropsBody(one.status));
-    hops.push(hop);
-    return isOfResult || faultOfAddress(hop) === undefined;
+  if (request.redirect === "see-other") return exchangeWithResult(services, request, signal);
+  let last: URL | undefined;
+  const response = await fetchGuarded(services, request, signal, (_status, _from, target) => {
+    last = target;
+    return true;
   });
-  // Skip the body of a 204, because accessing it allocates a stream.
-  const body =
-    response.status === 204
-      ? ""
-      : await truncatedText(response, request.responseBytesMax ?? RESPONSE_BYTES_MAX);
-  const hop = hops.find(({ status }) => dropsBody(status)) ?? hops.at(-1);
-  if (hop === undefined) return { response, body };
-  const reply = { response, body, redirectedTo: shownUrl(hop.target.href) };
-  if (request.redirect !== "see-other" || hop !== hops.at(-1)) return reply;
-  const fault = faultOfAddress(hop) ?? faultOfPage(hop, reply);
-  if (fault === undefined) return reply;
-  const redirect = `status ${hop.status}, a redirect to ${reply.redirectedTo}`;
-  return { ...reply, error: `${request.service} answered with ${redirect}${fault}` };
+  const body = await bodyOf(request, response);
+  return last ? { response, body, redirectedTo: shownUrl(last.href) } : { response, body };
 }
 
-/** After other statuses, the target gets the whole request, so it may be the receiver. */
-function faultOfAddress(hop: Redirect): string | undefined {
-  if (!dropsBody(hop.status)) return undefined;
-  if (leadsToSignIn(hop)) return SIGN_IN;
-  return hop.status === 302 && leadsToHttps(hop) ? " that would lose the message" : undefined;
+/**
+ * A redirect to a new identifier is a delivery, and is not followed. Any other chain of redirects
+ * fails if it has a sign-in. Its last response decides, unless that is the result page of a 303.
+ */
+async function exchangeWithResult(
+  services: HandlerServices,
+  request: HttpRequest,
+  signal: AbortSignal,
+): Promise<Reply> {
+  const hops: Redirect[] = [];
+  const timeout = new AbortController();
+  let cancelTimeout: (() => void) | undefined;
+  let verdict: Reply | undefined;
+  let resultPage: Redirect | undefined;
+  const onRedirect = (status: number, from: URL, target: URL): boolean => {
+    const hop = { status, from, target };
+    hops.push(hop);
+    cancelTimeout?.();
+    resultPage = undefined;
+    const first = hops.find((one) => dropsBody(one.status));
+    // Until then, the target gets the whole request, so it may be the receiver.
+    if (first === undefined) return true;
+    if (leadsToSignIn(hop) || leadsToSignIn({ ...hop, from: first.from })) {
+      verdict = failed(request, hop, SIGN_IN);
+    } else if (hop === first && leadsToSameWebhook(hop)) {
+      if (status === 302) verdict = failed(request, hop, " that would lose the message");
+    } else if (hop === first && !readsResponse(request)) {
+      if (namesResult(hop)) verdict = delivered(hop);
+      else if (status === 303) {
+        resultPage = hop;
+        cancelTimeout = services.clock.after(RESULT_PAGE_MS, () => timeout.abort());
+      }
+    }
+    return verdict === undefined;
+  };
+  try {
+    const limited = AbortSignal.any([signal, timeout.signal]);
+    const response = await fetchGuarded(services, request, limited, onRedirect);
+    if (verdict !== undefined) {
+      await response.body?.cancel();
+      return verdict;
+    }
+    const reply = { response, body: await bodyOf(request, response) };
+    const last = hops.at(-1);
+    if (last === undefined) return reply;
+    if (endsInSignIn(hops, reply)) return failed(request, last, SIGN_IN);
+    if (resultPage && RESULT_PAGE_FAILURES.includes(response.status)) return delivered(resultPage);
+    const own = hops.find(({ status }) => dropsBody(status)) ?? last;
+    return { ...reply, redirectedTo: shownUrl(own.target.href) };
+  } catch (error) {
+    if (resultPage === undefined || error instanceof BlockedAddress) throw error;
+    return delivered(resultPage);
+  } finally {
+    cancelTimeout?.();
+  }
 }
 
-function faultOfPage(hop: Redirect, { body, response }: Reply): string | undefined {
+/** Skips the body of a 204, because accessing it allocates a stream. */
+function bodyOf({ responseBytesMax }: HttpRequest, response: Response): Promise<string> | string {
+  if (response.status === 204) return "";
+  return truncatedText(response, responseBytesMax ?? RESPONSE_BYTES_MAX);
+}
+
+function endsInSignIn(hops: readonly Redirect[], { body, response }: Reply): boolean {
   const isPage = isHtml(body) || /^text\/html\b/i.test(response.headers.get("Content-Type") ?? "");
-  return response.ok && isPage && (leadsToSignIn(hop) || isSignInPage(body)) ? SIGN_IN : undefined;
+  return isPage && ((response.ok && hops.some(leadsToSignIn)) || isSignInPage(body));
+}
+
+function delivered({ target }: Redirect): Reply {
+  const response = new Response(null, { status: 204 });
+  return { response, body: "", redirectedTo: shownUrl(target.href) };
+}
+
+function failed({ service }: HttpRequest, { status, target }: Redirect, fault: string): Reply {
+  const error = `${service} answered with status ${status}, a redirect to ${shownUrl(target.href)}${fault}`;
+  return { response: new Response(null, { status }), body: "", error };
 }

@@ -41,6 +41,11 @@ export interface HttpRequest extends ResponseRules {
   onSuccess?(received: ReceiverResponse): FollowUps<HttpRequest>;
 }
 
+/** False if only the status of the response matters, as for an arbitrary webhook. */
+export function readsResponse({ checksBody, onSuccess, parseError }: HttpRequest): boolean {
+  return checksBody === true || onSuccess !== undefined || parseError !== undefined;
+}
+
 export interface ProxySettings {
   readonly url: string;
   readonly headers: Readonly<Record<string, string>>;

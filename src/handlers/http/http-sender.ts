@@ -14,7 +14,7 @@ import { BlockedAddress } from "./allowed-address.ts";
 import { exchange, type Reply } from "./exchange.ts";
 import { mapFollowUps, sendFollowUp } from "./follow-ups.ts";
 import { httpOutcome, isSuccess } from "./http-outcome.ts";
-import type { HttpRequest } from "./http-request.ts";
+import { type HttpRequest, readsResponse } from "./http-request.ts";
 import { withoutOptionalFields } from "./optional-fields.ts";
 import { RequestGate } from "./request-gate.ts";
 import { type ReceiverResponse, receiverResponse } from "./response.ts";
@@ -87,10 +87,8 @@ export async function sendHttp(
     if (reply.error !== undefined) return { kind: "rejected", error: redact(request, reply.error) };
     const { body, response } = reply;
     const { status } = response;
-    const isPlain = request.parseError === undefined && request.checksBody !== true;
     // The fast path avoids accessing the response headers, which the runtime builds lazily.
-    if (isPlain && request.onSuccess === undefined && isSuccess(status))
-      return reported(SENT, request, reply);
+    if (!readsResponse(request) && isSuccess(status)) return reported(SENT, request, reply);
     const received = receiverResponse(status, body, url);
     const outcome = httpOutcome(
       {

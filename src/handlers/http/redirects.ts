@@ -1,5 +1,5 @@
 /**
- * Recognizes redirects that keep a request from its receiver.
+ * Recognizes redirects that keep a request from its receiver, and those that show its result.
  *
  * A gateway redirects to a sign-in with the same statuses that a service uses to show the result of
  * a request that it has processed. Only the target tells them apart. A mistake here sends
@@ -62,9 +62,33 @@ function isAddressOf(webhook: URL, text: string): boolean {
   return url.pathname !== "/" || url.hostname === webhook.hostname;
 }
 
-export function leadsToHttps({ from, target }: Redirect): boolean {
-  const isUpgrade = from.protocol === "http:" && target.protocol === "https:";
-  return isUpgrade && from.hostname === target.hostname && from.pathname === target.pathname;
+/** True if the target is the webhook itself with another scheme, host or trailing slash. */
+export function leadsToSameWebhook({ from, target }: Redirect): boolean {
+  const [before, after] = [from, target].map(({ pathname }) => pathname.replace(/\/$/, ""));
+  if (before !== after || (before === "" && from.hostname !== target.hostname)) return false;
+  if (from.origin !== target.origin) return true;
+  return from.pathname !== target.pathname && from.search === target.search;
+}
+
+/** A number (also with a title after it), a key such as `OPS-12`, or a UUID or hash. */
+const IDENTIFIER = /^(\d+(-.+)?|[A-Z]{2,}-?\d{2,}|[A-Z]{2,}-\d|[\da-f-]{16,})$/;
+/** Identity providers, sign-in flows and error pages have identifiers too. */
+const GATEWAY_WORD = new RegExp(
+  `^(${SIGN_IN}|o?auth(n|2|orize|orization|enticate)?|sso|saml2?|oidc|idp|realms?|sessions?|interaction|challenge|errors?|maintenance)(\\.\\w+)?$`,
+  "i",
+);
+
+/** True if the target's path ends in a new identifier, or it has one in the parameter `id`. */
+export function namesResult({ from, target }: Redirect): boolean {
+  const segments = target.pathname.split("/").filter((segment) => segment !== "");
+  // In the middle of a path, such a word can be a project's name.
+  const ends = [...segments.slice(0, 1), ...segments.slice(-2)];
+  if (ends.some((segment) => GATEWAY_WORD.test(segment))) return false;
+  const known = [...from.pathname.split("/"), ...from.searchParams.values()];
+  // A lone number, as in `/404`, is more likely an error page.
+  return [segments.length > 1 ? segments.at(-1) : undefined, target.searchParams.get("id")].some(
+    (id) => typeof id === "string" && IDENTIFIER.test(id) && !known.includes(id),
+  );
 }
 
 const HEADINGS = [/<title\b[^<>]{0,100}>([^<]{0,200})/i, /<h1\b[^<>]{0,200}>([^<]{0,200})/i];

@@ -1,14 +1,19 @@
 /**
  * Limits the concurrent requests of handlers, so that hung receivers do not delay others.
  *
- * A receiver's first request does not count towards the limits per origin and in total. A further
- * one starts only while the receiver has fewer of them than its origin has left, and the origin has
- * fewer than are left in total, so neither can take all that remains. Requests to a receiver wait in
- * FIFO order until they may start or their attempt times out.
+ * A receiver's first request does not count towards the limits per origin and in total. Further ones
+ * may use half of the runtime's requests for handlers. Each receiver and origin gets only a share of
+ * what is left, so none can take all that remains. Requests to a receiver wait in FIFO order until
+ * they may start or their attempt times out.
  */
 
 import { runtimeRequestsMax } from "#clients/http.ts";
-import { ORIGIN_REQUESTS_MAX, RECEIVER_REQUESTS_MAX, REQUESTS_MAX } from "../limits.ts";
+import {
+  ORIGIN_REQUESTS_MAX,
+  RECEIVER_REQUESTS_MAX,
+  REQUESTS_MAX,
+  RESERVED_REQUESTS,
+} from "../limits.ts";
 
 const LIMITS = {
   total: REQUESTS_MAX,
@@ -43,11 +48,17 @@ export class RequestGate {
   /** Receivers with waiting requests, in round-robin order. */
   readonly #waitingReceivers = new Set<Receiver>();
   readonly #limits: typeof LIMITS;
+  /** The runtime queues requests beyond its own limit, including queries. */
+  readonly #activeMax: number;
+  readonly #furtherMax: number;
   #active = 0;
   #further = 0;
 
   constructor(limits: Partial<typeof LIMITS> = {}) {
     this.#limits = { ...LIMITS, ...limits };
+    const { runtime, total } = this.#limits;
+    this.#activeMax = Math.max(runtime - RESERVED_REQUESTS, Math.ceil(runtime / 2));
+    this.#furtherMax = Math.min(total, this.#activeMax / 2);
   }
 
   /**
@@ -112,14 +123,14 @@ export class RequestGate {
   }
 
   #mayStart({ active, max, origin }: Receiver): boolean {
-    const limits = this.#limits;
-    // The runtime queues requests beyond its own limit, whatever their origin.
-    if (origin.active >= limits.runtime - this.#active) return false;
-    if (active === 0) return true;
+    const free = this.#activeMax - this.#active;
+    if (active === 0) return origin.active - origin.further < free;
+    // An origin gets two thirds of the further requests, so that one receiver can reach its limit.
+    const originMax = Math.min(free, 2 * (this.#furtherMax - this.#further));
     return (
       active < max &&
-      active - 1 < limits.origin - origin.further &&
-      origin.further < limits.total - this.#further
+      active - 1 < this.#limits.origin - origin.further &&
+      origin.further < originMax
     );
   }
 

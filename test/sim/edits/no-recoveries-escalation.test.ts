@@ -37,6 +37,7 @@ function spike(site: Site, seconds = 4): void {
 const wait = (site: Site, minutes: number) => site.feed(minutes * 60, 30);
 const shown = (site: Site) =>
   site.sim.ready().map((one) => serverOf(one).alerts.topics.shown.event("web", "a")?.level);
+const inMinutes = (clock, minutes) => ({ ms: clock.now().ms + minutes * 60_000, ns: 0 });
 const acknowledge = (site: Site) => site.call(({ cluster }) => cluster.acks.take(ALERT, DRAFT));
 
 /** Returns the response of `POST /alerts/ends`, or its error. */
@@ -93,6 +94,21 @@ describe.each(repeats([1, 3]))("on %i members", (members) => {
     wait(site, 7);
     expect(site.histories()).toEqual(FIRST);
     expect(shown(site)).toEqual(Array(members).fill(OK));
+  });
+
+  test.each(["before", "after"])("a timed acknowledgement %s the recovery expires", (when) => {
+    const site = open(members);
+    site.codes["a"] = 1;
+    site.feed(4, 4);
+    if (when === "after") site.recover();
+    site.call(({ clock, cluster }) =>
+      cluster.acks.take(ALERT, { ...DRAFT, until: inMinutes(clock, 12) }),
+    );
+    site.recover();
+    wait(site, 11);
+    expect(site.histories()).toEqual(FIRST);
+    wait(site, 12);
+    expect(site.histories()).toMatchObject({ escalated: "+", cleo: "+", route: "+", plain: "+" });
   });
 
   test("the next incident after an acknowledged one escalates from its start", () => {
@@ -205,13 +221,61 @@ test.each(repeats([0, 1, 2]))("member %i escalates an event that it has missed",
   expect(site.histories()).toEqual(ALL);
 });
 
-test("an event that is acknowledged while it fires resolves at once", () => {
-  const site = open(1);
-  site.codes["a"] = 1;
-  site.feed(4);
-  acknowledge(site);
-  site.recover();
-  expect(shown(site)).toEqual([OK]);
+describe("an event that is acknowledged while it fires", () => {
+  function acknowledged(): Site {
+    const site = open(1);
+    site.codes["a"] = 1;
+    site.feed(4);
+    acknowledge(site);
+    wait(site, 6);
+    site.recover();
+    wait(site, 1);
+    return site;
+  }
+
+  test("resolves without escalating", () => {
+    const site = acknowledged();
+    wait(site, 6);
+    expect(shown(site)).toEqual([OK]);
+    expect(site.histories()).not.toHaveProperty("escalated");
+    expect(site.histories()).not.toHaveProperty("cleo");
+  });
+
+  test("escalates if it is unacknowledged after its recovery", () => {
+    const site = acknowledged();
+    site.call(({ cluster }) => cluster.acks.unacknowledge(ALERT));
+    wait(site, 11);
+    expect(site.histories()).toMatchObject({ escalated: "+", cleo: "+" });
+  });
+});
+
+describe("a silence that covers the recovery", () => {
+  const silence = (site) =>
+    site.call(({ clock, silences }) => {
+      const matchers = [{ name: "id", value: "a", isEqual: true, isRegex: false }];
+      const [starts, ends] = [clock.now(), inMinutes(clock, 1)];
+      return silences.create({ matchers, starts, ends, startsNow: true, author: "a", comment: "" });
+    });
+
+  test("does not stop the escalation of an event that fired before it", () => {
+    const site = open(1);
+    site.codes["a"] = 1;
+    site.feed(10);
+    silence(site);
+    site.recover();
+    wait(site, 12);
+    expect(site.histories()).toEqual(ALL);
+  });
+
+  test("mutes an event that it covered from the start", () => {
+    const site = open(1);
+    silence(site);
+    site.feed(4, 4);
+    spike(site);
+    wait(site, 12);
+    expect(site.histories()).toEqual({});
+    expect(shown(site)).toEqual([OK]);
+  });
 });
 
 test("the timeline has the recovery only once the escalation is over", () => {
