@@ -260,7 +260,7 @@ describe("a silence that covers the recovery", () => {
   test("does not stop the escalation of an event that fired before it", () => {
     const site = open(1);
     site.codes["a"] = 1;
-    site.feed(10);
+    site.feed(4, 4);
     silence(site);
     site.recover();
     wait(site, 12);
