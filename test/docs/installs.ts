@@ -30,6 +30,7 @@ export const NOT_HERE: Readonly<Record<string, string>> = {
   "kapacitor alertmanager": "runs a server: see e2e/alertmanager/swap.test.ts",
   "./scripts/bench scale": "needs Alertmanager, and takes many minutes",
   "./scripts/bench --only fleet --scale 2": "takes minutes",
+  "./scripts/bench --only start": "takes minutes",
   "./scripts/bench --only sql-rules": "takes minutes, and needs PostgreSQL",
   "./scripts/bench effects": "is a benchmark that needs a checkout",
   "./scripts/bench overload --rounds 1": "takes ten minutes",
