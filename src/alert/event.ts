@@ -152,6 +152,8 @@ interface SingleEventFields extends EventFields {
    * people one summary. An event for nobody only restores the alert's state.
    */
   readonly caughtUpFor?: "programs" | "people" | "nobody";
+  /** In a summary for people: the duration of the longest incident that it reports. */
+  readonly lastedMs?: number;
   /** Set if a late query result has raised the alert, so that it may resolve within `group_wait`. */
   readonly isOverdue?: true;
   /** The partition of the point that raised the event. It is known only within this process. */

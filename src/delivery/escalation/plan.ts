@@ -254,6 +254,6 @@ class Round {
   }
 }
 
-function isForLevel({ levels }: StepMethod, level: LogRecord["latest"]["level"]): boolean {
+export function isForLevel({ levels }: StepMethod, level: LogRecord["latest"]["level"]): boolean {
   return levels?.includes(level) !== false;
 }

@@ -12,6 +12,7 @@ import type { Time } from "#lib/time.ts";
 import type { DeliveryContext } from "../context.ts";
 import type { ActiveHandler } from "../handlers/active-handler.ts";
 import { AT_ONCE, type LogRecord } from "../log/record.ts";
+import { headStartMs } from "./head-start.ts";
 import { roundStartMs } from "./plan.ts";
 
 /**
@@ -25,9 +26,9 @@ export function startEscalation(
   receivedMs: number = context.clock.now().ms,
 ): void {
   const since = incidentStart(context, event);
-  // Nobody could have responded to a caught-up alert before now.
-  const startMs = event.caughtUpFor ? event.time.ms : lineStart(context, record, event, since).ms;
-  const passedMs = Math.max(0, event.time.ms - startMs);
+  const passedMs = event.caughtUpFor
+    ? headStartMs(context, record.log.handler, event)
+    : Math.max(0, event.time.ms - lineStart(context, record, event, since).ms);
   const { sent } = record;
   const sinceMs = receivedMs - passedMs;
   const began = event.expiry?.isAfterHold ? event.time : since;

@@ -134,7 +134,7 @@ export class PastEvents {
         ? episode.firing.some((one) => one.level > level)
         : !recovers || !this.#continues(episode, state),
     );
-    const summary = news.length > 0 ? [summaryOf(news)] : [];
+    const summary = news.length > 0 ? [summaryOf(news, this.#period[1])] : [];
     // An alert that is firing also needs the texts of the present back.
     const closing = ending && (present || news.length > 0) ? [ending] : [];
     const audience = news.length > 0 ? "people" : "nobody";
@@ -169,7 +169,7 @@ function presentEvent(topic: string, state: EventState): RaisedEvent {
 }
 
 /** The first event of the worst level, with a note in the texts that people read. */
-function summaryOf(episodes: readonly Episode[]): RaisedEvent {
+function summaryOf(episodes: readonly Episode[], readUntilMs: number): RaisedEvent {
   const firing = episodes.flatMap((episode) => episode.firing);
   const worst = firing.reduce((a, b) => (b.level > a.level ? b : a));
   const isWorst = ({ level }: { readonly level: number }): boolean => level === worst.level;
@@ -177,6 +177,9 @@ function summaryOf(episodes: readonly Episode[]): RaisedEvent {
     formatTime(time.ms - (time.ms % 1000), 0),
   );
   const count = episodes.filter((episode) => episode.firing.some(isWorst)).length;
+  const lastedMs = episodes
+    .map(({ end, firing }) => (end?.recovery.time.ms ?? readUntilMs) - firing[0].time.ms)
+    .reduce((a, b) => Math.max(a, b), 0);
   const times = count > 1 ? `${count} times ` : "";
   const when = from === to ? `at ${from}` : `from ${from} to ${to}`;
   const note = `(happened ${times}${when}, found while catching up)`;
@@ -185,6 +188,7 @@ function summaryOf(episodes: readonly Episode[]): RaisedEvent {
   const annotated = { ...fields, [name]: `${fields[name] ?? ""} ${note}`.trim() };
   return {
     ...worst,
+    lastedMs,
     message: `${message} ${note}`,
     details: `${details}<p>${escapeHtml(note)}</p>`,
     fields: isFromPrometheus(topic, worst) ? annotated : fields,

@@ -8,7 +8,7 @@ import { SENT } from "#alert/outcome.ts";
 import { giving } from "#test/support/fake-ports.ts";
 import { repeats } from "#test/support/tier.ts";
 import { serverOf } from "../histories/sim-cluster.ts";
-import { ROUTES, Site } from "./site.ts";
+import { hook, ROUTES, Site } from "./site.ts";
 
 const SCRIPT = `batch|querySQL('SELECT count(*) AS n FROM failed WHERE at >= $start').every(2s).align()
   |alert().id('jobs').crit(lambda: "n" > 0).stateChangesOnly().topic('web').hook('inline')`;
@@ -185,6 +185,61 @@ describe.each(repeats([3, 1]))("on %i members", (members) => {
     whileStopped(flap);
     site.sim.run(60_000);
     expect(site.histories()).toMatchObject(all("+"));
+  });
+});
+
+describe.each(repeats([1, 3]))("a caught-up incident on %i members", (members) => {
+  /** Returns what receivers get of an incident during a restart. Only the given rotas are routed. */
+  function historiesOf(seconds: number, rotas: string, prepare = (_site: Site) => {}) {
+    const { site, insert, whileStopped } = open(members);
+    site.person("dora", hook("dora"));
+    site.rota("routed", "ben", "dora");
+    site.rota("second", "cleo");
+    site.handler("night", { match: "FALSE" });
+    site.routes(ROUTES.replace("{rota: routed}", rotas));
+    prepare(site);
+    whileStopped(() => {
+      site.sim.run(6_000);
+      for (let second = 0; second < seconds; second++) {
+        insert();
+        site.sim.run(1_000);
+      }
+      site.sim.run(8_000);
+    });
+    site.sim.run(120_000);
+    const { route, inline, ...others } = site.histories();
+    expect([route, inline]).toEqual(["+-", "+-"]);
+    return others;
+  }
+  const undelayed = { plain: "+-", grouped: "+-" };
+
+  test.each([false, true])("pages one person of the first rota with after (group: %p)", (group) => {
+    const rotas = `{rota: routed, after: 10s, group: ${group}}, {rota: second, after: 20s}`;
+    const { ben, dora, ...others } = historiesOf(40, rotas);
+    expect([[ben, dora].filter(Boolean), others]).toEqual([["+-"], undelayed]);
+  });
+
+  test("pages nobody if it is shorter than after", () => {
+    expect(historiesOf(4, "{rota: routed, after: 10s}")).toEqual(undelayed);
+  });
+
+  test.each([
+    [30, { ...undelayed, ben: "+-" }],
+    [14, undelayed],
+  ])("of %i s has to outlast the delay of the first contact method too", (seconds, expected) => {
+    const histories = historiesOf(seconds, "{rota: routed, after: 10s}", (site) => {
+      site.rota("routed", "ben");
+      site.person("ben", hook("ben", { after: "10s" }), hook("phone", { after: "15s" }));
+    });
+    expect(histories).toEqual(expected);
+  });
+
+  test("is sent to the first handler with after if no other handler for people gets it", () => {
+    const histories = historiesOf(30, "", (site) => {
+      site.handler("plain", { after: "10s" });
+      site.handler("grouped", { match: "FALSE" });
+    });
+    expect(histories).toEqual({ escalated: "+-" });
   });
 });
 
