@@ -115,8 +115,10 @@ export interface SourceQuery {
 export interface PeriodMarks {
   get(task: string, node: string): PeriodMark | undefined;
   set(task: string, node: string, mark: PeriodMark): void;
-  /** False if another member that runs the task ranks higher, and so catches up for all. */
-  isFirstRunner(task: string): boolean;
+  /** Tells the other members that this one can catch up, or is doing so. A bid lapses in seconds. */
+  bid(task: string, node: string, isReading: boolean): void;
+  /** True if another member is catching up, or can do so and takes precedence. */
+  isOutbid(task: string): boolean;
 }
 
 export interface PromRange {

@@ -112,8 +112,7 @@ export function openSelfMonitoring(parts: MonitoredComponents, closers: Closers)
     canListOnly: () => unsupported(cluster, ["listed health alerts"]) === undefined,
     lasting: [
       (nowMs) => tasks.check(nowMs),
-      // Not opt-in, because these two stand in for the alerts that a limit suppresses.
-      redetectsIn(HOUR_MS, () => exceededLimitIssues(parts.engine.engine.rules.exceededLimits())),
+      // Not opt-in, because it stands in for the alerts that the work limit suppresses.
       redetectsIn(HOUR_MS, () => skippedWorkIssues(parts.engine.engine.skippedWork())),
       (nowMs) => {
         const symptoms = [...inputs.check(nowMs), ...ruleInputs().silent];
@@ -136,6 +135,8 @@ export function openSelfMonitoring(parts: MonitoredComponents, closers: Closers)
       redetectsIn(0, () => fileIssues(parts.load, localMember(cluster).name)),
     ],
     immediate: [
+      // It stands in for the alerts that a rule's limit suppresses, so it must not wait.
+      redetectsIn(HOUR_MS, () => exceededLimitIssues(parts.engine.engine.rules.exceededLimits())),
       redetectsIn(lastingMs, () => machine.check()),
       redetectsIn(HOUR_MS, () =>
         evictionIssues(parts.engine.engine.evictions(), localMember(cluster)),
@@ -275,13 +276,15 @@ function rejectedWriteCheck({ inputs, rejectedWrites, udp }: MonitoredComponents
   };
 }
 
-function sourceCheck({ base, engine, tasks }: MonitoredComponents): SourceCheck {
+function sourceCheck({ base, cluster, engine, tasks }: MonitoredComponents): SourceCheck {
   const sources = {
     entries: () => base.overrides.current().prometheus.filter(({ enabled }) => enabled),
     down: () => engine.outside.runner.checkSources(),
     busy: () => engine.outside.runner.busySources(),
     problems: () => engine.engine.queryProblems(),
     silentSenders: () => tasks.receivedAlerts.silentSenders(),
+    member: () =>
+      cluster.membership.view().members.length > 1 ? localMember(cluster).name : undefined,
   };
   const { "source-alerts": hasSourceAlerts, "trouble-after": lasting } = base.config.alert;
   return new SourceCheck(sources, { hasSourceAlerts, lastingMs: milliseconds(lasting) });

@@ -54,11 +54,8 @@ export function openPlacement(
   registry.count("cluster_tasks", () => ({ ...table.counters(), ...runners.counters() }));
   const dutyTimes = registry.add(new LastRunTimes(member));
   const isShared = (task: string): boolean => Boolean(table.get(taskKey(task)));
-  const isFirstRunner = (task: string): boolean => {
-    const [first] = runners.runners(task);
-    return first === undefined || first.id === runners.present().self.id;
-  };
-  const periods = registry.add(new SharedPeriods({ ...member, isShared, isFirstRunner }));
+  const localId = () => runners.present().self.id;
+  const periods = registry.add(new SharedPeriods({ ...member, isShared, localId }));
   registry.handoffs.push(async () => void periods.flush());
   return {
     table,

@@ -40,6 +40,8 @@ export class MissedPeriods {
   #isRunning = false;
   /** No round starts before this monotonic time. */
   #pausedUntilMs = 0;
+  /** Since when this member has been bidding without a break, in monotonic ms. */
+  #biddingSinceMs: number | undefined;
   /** The start of the oldest gap, and since when it could have been read, in monotonic ms. */
   #oldest: { readonly fromMs: number; readonly sinceMs: number } | undefined;
   /** The span that was reported last. An adjacent span extends it. */
@@ -75,9 +77,7 @@ export class MissedPeriods {
       return fromMs !== undefined;
     }
     this.#oldest = { fromMs, sinceMs: this.#oldest?.sinceMs ?? this.#monoMs };
-    const waitedMs = this.#monoMs - this.#oldest.sinceMs;
-    if (this.#isRunning || this.#monoMs < this.#pausedUntilMs || waitedMs < this.#turnMs)
-      return true;
+    if (!this.#hasTurn(isSourceReady) || this.#isRunning || this.#isPaused) return true;
     this.#isRunning = true;
     void catchUp
       .inTurn(() => this.#round(isSourceReady))
@@ -92,12 +92,28 @@ export class MissedPeriods {
     return true;
   }
 
-  /** One member catches up for all. The others step in if it gets nowhere. */
-  get #turnMs(): number {
+  get #isPaused(): boolean {
+    return this.#monoMs < this.#pausedUntilMs;
+  }
+
+  /** One member catches up for all. It bids first, so that the others hear of it before it starts. */
+  #hasTurn(isSourceReady: () => boolean): boolean {
     const { context } = this.#deps;
-    if (!context.isReplicated()) return 0;
-    const isFirst = context.services.periods?.isFirstRunner(context.task.id) !== false;
-    return isFirst ? PEER_MARKS_WAIT_MS : 2 * CATCH_UP_ROUND_MS;
+    if (!context.isReplicated()) return true;
+    if (this.#biddingSinceMs === undefined) void this.#keepBidding(isSourceReady);
+    const waitedMs = this.#monoMs - (this.#biddingSinceMs ?? Infinity);
+    return waitedMs >= PEER_MARKS_WAIT_MS && !context.services.periods?.isOutbid(context.task.id);
+  }
+
+  /** Has its own timer, because `review` is not called during a slow query of the present. */
+  async #keepBidding(isSourceReady: () => boolean): Promise<void> {
+    const { catchUp, context, cursor } = this.#deps;
+    this.#biddingSinceMs = this.#monoMs;
+    while (isSourceReady() && !this.#isPaused && cursor.gaps().length > 0) {
+      context.services.periods?.bid(context.task.id, context.definition.name, this.#isRunning);
+      await catchUp.pause(GAP_CHECK_MS);
+    }
+    this.#biddingSinceMs = undefined;
   }
 
   /** Returns false if some period has to be tried again later. */

@@ -17,6 +17,8 @@ export interface SourceCheckDeps {
   problems(): Iterable<QueryProblem>;
   /** The number of held alerts of each sender that posts nothing, by the sender's origin. */
   silentSenders(): ReadonlyMap<string, number>;
+  /** The name of this member, if the cluster has others. */
+  member?(): string | undefined;
 }
 
 export interface SourceCheckSettings {
@@ -46,8 +48,8 @@ export class SourceCheck {
     const rules = Map.groupBy(problems, ({ source }) => source?.id);
     const issues = new Map(this.#senderIssues().map((issue) => [issue.name, issue]));
     for (const { source, problem } of this.#deps.down()) {
-      const message = `cannot be queried, so its rules${namesOf(rules.get(source.id))} are not evaluated: ${problem}`;
-      issues.set(source.id, this.#issueOf(source, message));
+      const outage = describeOutage(namesOf(rules.get(source.id)), this.#deps.member?.());
+      issues.set(source.id, this.#issueOf(source, `${outage}: ${problem}`));
     }
     this.downCount = this.#debouncer.of(issues.keys(), lastingMs, nowMs).size;
     const added = [...rules].flatMap(([id = "", some]) =>
@@ -81,6 +83,13 @@ export class SourceCheck {
     const recovery = { by: "query", owner: id } as const;
     return { kind: "input", name: id, level, message: `The ${title} ${problem}`, recovery };
   }
+}
+
+/** The first member that reports an outage gives the alert its text, and knows only of itself. */
+function describeOutage(rules: string, member: string | undefined): string {
+  return member === undefined
+    ? `cannot be queried, so its rules${rules} are not evaluated`
+    : `cannot be queried from the member ${member}, and possibly from others. Its rules${rules} run only on members that can query it`;
 }
 
 function namesOf(problems: readonly QueryProblem[] = []): string {

@@ -129,7 +129,12 @@ export class WatchedRule {
   /** Returns `undefined` while it is unknown whether the selectors match. */
   #observeSelectors(input: WatchedInput, need: SelectorNeed, moment: Moment): boolean | undefined {
     const { prom, everyMs } = input.spec;
-    const { active, failure } = this.sample;
+    const { active, counts, failure, inputs } = this.sample;
+    // A result proves that the selectors have matched, even if only between two probes.
+    if (input.history.lastMs === 0 && (counts[inputs.indexOf(input.spec)] ?? 0) > 0) {
+      const arrival = { nowMs: moment.nowMs, spanMs: 0, weight: 0, neededMs: 0 };
+      recordArrival(input.history, arrival, moment.waits);
+    }
     if (prom === undefined || failure !== "") return undefined;
     const intervalMs = everyMs > SLOW_RULE_MS ? everyMs : shortestWaitMs(moment.waits) / 4;
     const probes = need.selectors.map((one) => moment.probes.countOf(prom, one, intervalMs));

@@ -38,3 +38,6 @@ export const PERIOD_MARKS_DELAY_MS = 20;
 
 /** Maximum marks in one `share-periods` call. Further marks take further calls. */
 export const PERIOD_MARKS_PER_CALL = 1_000;
+
+/** A bid to catch up lapses if it is not repeated within this time, in ms. */
+export const CATCH_UP_BID_MS = 5_000;

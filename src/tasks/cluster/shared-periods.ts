@@ -1,6 +1,9 @@
 /**
  * Tells all members which periods each cluster task has read, so that no member catches up on what
  * another one has evaluated. Marks are kept only in memory, because each task also saves its own.
+ *
+ * Members that can read a gap repeat a bid with their mark, and the one with the lowest bid reads it.
+ * A member that is down or cannot query does not bid, so nobody waits for it.
  */
 
 import type { MemberId, Rpc } from "#cluster/ports.ts";
@@ -16,24 +19,35 @@ import {
 import type { PeriodMarks } from "#engine/io-ports.ts";
 import { RESUME_STOPPED_MS } from "#engine/limits.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
+import { hash52 } from "#lib/hash.ts";
 import { sharePeriods } from "./calls/share-periods.ts";
-import { PERIOD_MARKS_DELAY_MS, PERIOD_MARKS_PER_CALL, TASK_READ_TIMEOUT_MS } from "./limits.ts";
+import {
+  CATCH_UP_BID_MS,
+  PERIOD_MARKS_DELAY_MS,
+  PERIOD_MARKS_PER_CALL,
+  TASK_READ_TIMEOUT_MS,
+} from "./limits.ts";
 
 export interface SharedPeriodsDeps {
   readonly clock: Clock;
   readonly rpc: Rpc;
   isShared(task: string): boolean;
-  /** See `PeriodMarks`. */
-  isFirstRunner(task: string): boolean;
+  localId(): MemberId;
 }
 
-type Marks = Map<string, PeriodMark>;
+type SentMark = PeriodMark & { readonly bid?: number };
+type Marks = Map<string, SentMark>;
+
+/** Lower than any other bid, so that a member that has begun keeps its turn. */
+const READING_BID = -1;
 
 export class SharedPeriods implements PeriodMarks {
   readonly #deps: SharedPeriodsDeps;
   /** By task and node. */
   readonly #marks: Marks = new Map();
   readonly #connected = new Set<MemberId>();
+  /** By task, when each bid of another member was last received, in monotonic ms. */
+  readonly #bids = new Map<string, Map<number, number>>();
   #unsent: Marks = new Map();
   #cancelSend: Cancel = () => {};
   #sweptMs = 0;
@@ -46,7 +60,10 @@ export class SharedPeriods implements PeriodMarks {
   open(): void {
     const { rpc } = this.#deps;
     serve(rpc, sharePeriods, (_from, marks) => {
-      for (const [key, mark] of marks) this.#record(key, mark);
+      for (const [key, { bid, ...mark }] of marks) {
+        this.#record(key, mark);
+        if (bid !== undefined) this.#recordBid(key.slice(0, key.lastIndexOf("/")), bid);
+      }
       return null;
     });
     rpc.onConnectionChange((member, state) => {
@@ -66,14 +83,20 @@ export class SharedPeriods implements PeriodMarks {
     // A task that was deleted is no longer shared when it stops.
     if (!this.#marks.has(key) && !this.#deps.isShared(task)) return;
     this.#record(key, mark);
-    if (this.#connected.size === 0) return;
-    if (this.#unsent.size === 0)
-      this.#cancelSend = this.#deps.clock.after(PERIOD_MARKS_DELAY_MS, () => void this.flush());
-    this.#unsent.set(key, mark);
+    const { bid } = this.#unsent.get(key) ?? {};
+    this.#sendSoon(key, bid === undefined ? mark : { ...mark, bid });
   }
 
-  isFirstRunner(task: string): boolean {
-    return !this.#deps.isShared(task) || this.#deps.isFirstRunner(task);
+  bid(task: string, node: string, isReading: boolean): void {
+    const key = `${task}/${node}`;
+    const mark = this.#unsent.get(key) ?? this.get(task, node);
+    if (mark !== undefined)
+      this.#sendSoon(key, { ...mark, bid: isReading ? READING_BID : this.#bidFor(task) });
+  }
+
+  isOutbid(task: string): boolean {
+    const [own, sinceMs] = [this.#bidFor(task), this.#deps.clock.monoMs() - CATCH_UP_BID_MS];
+    return [...(this.#bids.get(task) ?? [])].some(([bid, atMs]) => bid < own && atMs > sinceMs);
   }
 
   /** Never rejects. */
@@ -82,6 +105,23 @@ export class SharedPeriods implements PeriodMarks {
     this.#unsent = new Map();
     this.#cancelSend();
     await Promise.all([...this.#connected].map((member) => this.#send(member, marks)));
+  }
+
+  /** Depends on the task, so that the members share the work. */
+  #bidFor(task: string): number {
+    return hash52(`${this.#deps.localId()}/${task}`);
+  }
+
+  #recordBid(task: string, bid: number): void {
+    const bids = this.#bids.get(task) ?? new Map<number, number>();
+    this.#bids.set(task, bids.set(bid, this.#deps.clock.monoMs()));
+  }
+
+  #sendSoon(key: string, mark: SentMark): void {
+    if (this.#connected.size === 0) return;
+    if (this.#unsent.size === 0)
+      this.#cancelSend = this.#deps.clock.after(PERIOD_MARKS_DELAY_MS, () => void this.flush());
+    this.#unsent.set(key, mark);
   }
 
   #record(key: string, mark: PeriodMark): void {
@@ -93,6 +133,7 @@ export class SharedPeriods implements PeriodMarks {
     if (Math.abs(nowMs - this.#sweptMs) < RESUME_STOPPED_MS) return;
     this.#sweptMs = nowMs;
     for (const [each, kept] of this.#marks) if (isExpired(kept, nowMs)) this.#marks.delete(each);
+    for (const task of this.#bids.keys()) if (!this.#deps.isShared(task)) this.#bids.delete(task);
   }
 
   /** The next mark replaces a lost one. A member on an older release gets none until it reconnects. */

@@ -548,7 +548,7 @@ describe("a rule that reads periods", () => {
     ["another member's", 40, [50]],
   ])("resumes from %s mark if that is the newer one", async (_, sharedSecond, expected) => {
     let shared: object | undefined;
-    const periods = { get: () => shared, set() {}, isFirstRunner: () => true };
+    const periods = { get: () => shared, set() {} };
     const { read, advance, start, restart } = open(undefined, { periods });
     start(sql(".every(10s)"));
     await advance(30);
@@ -561,7 +561,7 @@ describe("a rule that reads periods", () => {
 
   test("does not repeat the newest period if another member has read it", async () => {
     let shared: object | undefined;
-    const periods = { get: () => shared, set() {}, isFirstRunner: () => true };
+    const periods = { get: () => shared, set() {} };
     const { read, advance, start, restart } = open(undefined, { periods });
     start(sql(".every(10s)"));
     await advance(10);

@@ -44,7 +44,10 @@ export const RULES = {
 };
 export type Kind = keyof typeof RULES;
 
-const SOURCES = `[[influxdb]]
+/** The port of the SQL source tells which member has sent a query. */
+export const SQL_PORT = 8000;
+
+const sourcesOf = (index: number) => `[[influxdb]]
   enabled = true
   name = "default"
   urls = ["http://influxdb.test"]
@@ -57,7 +60,7 @@ const SOURCES = `[[influxdb]]
   url = "http://loki.test"
 [[sql]]
   type = "clickhouse"
-  url = "http://sql.test/db"`;
+  url = "http://sql.test:${SQL_PORT + index}/db"`;
 
 export interface Setup {
   readonly kind: Kind;
@@ -110,7 +113,7 @@ export class Chain {
 [heartbeat]
   url = "http://heartbeat.test/${index}"
   fail-url = "http://heartbeat.test/${index}?fail"
-${this.hasSources ? SOURCES : ""}`),
+${this.hasSources ? sourcesOf(index) : ""}`),
     }));
     this.#startMs = this.nowMs;
   }

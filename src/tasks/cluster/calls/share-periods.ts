@@ -6,9 +6,12 @@ import { PeriodMarkSchema } from "#engine/batches/period-marks.ts";
 import { listOf, Text } from "#lib/decoder.ts";
 import { PERIOD_MARKS_PER_CALL } from "../limits.ts";
 
+/** With `bid`, the sender offers to catch up on the task's missed periods. The lowest bid wins. */
+const SentMark = Type.Object({ ...PeriodMarkSchema.properties, bid: Type.Optional(Type.Number()) });
+
 export const sharePeriods = defineCall({
   number: 39,
   name: "share-periods",
-  request: listOf(Type.Tuple([Text, PeriodMarkSchema]), PERIOD_MARKS_PER_CALL),
+  request: listOf(Type.Tuple([Text, SentMark]), PERIOD_MARKS_PER_CALL),
   response: Nothing,
 });
