@@ -135,6 +135,11 @@ export interface Retryable {
 
 /** The status of a finished query. */
 export interface QueryStatus {
+  /**
+   * Set if the result has all rows, but its aggregates may each cover only a part of the period. A
+   * period that ends at this Unix time in ms, or later, is read in one piece.
+   */
+  readonly doubtfulUntilMs?: number;
   /** True if the result is complete, so that alerts of missing series can be resolved. */
   readonly isWhole: boolean;
   /** True if the database has just come back, so that it may lack series without knowing it. */

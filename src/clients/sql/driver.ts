@@ -43,6 +43,8 @@ export interface SqlPage {
   readonly rows: readonly (readonly unknown[])[];
   /** True if a column is not listed while it is NULL in every row. */
   readonly omitsNulls?: boolean;
+  /** See `QueryStatus`. It applies to the whole result. */
+  readonly doubtfulUntilMs?: number;
 }
 
 export interface SqlDriver {

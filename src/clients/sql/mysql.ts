@@ -14,8 +14,9 @@ import {
   runPrepared,
   serverTimeoutMs,
 } from "./dialect.ts";
-import { type SqlAccess, SqlError, type SqlRequest } from "./driver.ts";
+import { type SqlAccess, SqlError, type SqlPage } from "./driver.ts";
 import { codeOf, firstKeyword, withPlaceholders } from "./placeholders.ts";
+import { readAcrossChange } from "./repeated-hour.ts";
 import { formatOffset, type ReadOffsets, SessionZone } from "./session-zone.ts";
 
 const [TIMESTAMP, DATETIME] = [7, 12];
@@ -53,22 +54,34 @@ export const mysql: Dialect = {
     const keyword = firstKeyword(text, true);
     if (!QUERIES.has(keyword))
       throw new SqlError("the statement must be a query, which starts with SELECT, WITH or SHOW");
-    const { zone, fixedMs } = await openSession(connection, request, access);
-    const parameters = used.map((name) => {
-      const { ms } = request[name];
-      return wallTimeOf(ms + (fixedMs ?? zone?.offsetAt(ms) ?? 0));
-    });
-    const run = (statement: string): Promise<Result> =>
-      runPrepared(connection, statement, parameters);
-    const asSubquery = (limit: number): string => `SELECT * FROM (${text}\n) AS q LIMIT ${limit}`;
-    // The server rejects INTO in a subquery. Only it can tell the keyword from a part of a string.
-    if (keyword !== "SHOW" && /into(?!\w)/i.test(text)) await run(asSubquery(0));
-    // A statement with a limit keeps its order in a subquery.
-    const isUnbounded = keyword !== "SHOW" && finalLimitOf(text) > access.rowsMax;
-    const result = await run(isUnbounded ? asSubquery(access.rowsMax + 1) : text);
-    if (fixedMs !== undefined) shiftTimestamps(result, -fixedMs);
-    const types = fixedMs === undefined ? TYPES : { ...TYPES, wallTimes: [DATETIME] };
-    yield* pagesOf(result, types, request, zone);
+    const zone = await openSession(connection, access);
+    async function* readAt(fixedMs?: number): AsyncGenerator<SqlPage> {
+      if (fixedMs !== undefined)
+        await connection.unsafe(`SET time_zone = '${formatOffset(fixedMs)}'`);
+      const parameters = used.map((name) => {
+        const { ms } = request[name];
+        return wallTimeOf(ms + (fixedMs ?? zone?.offsetAt(ms) ?? 0));
+      });
+      const run = (statement: string): Promise<Result> =>
+        runPrepared(connection, statement, parameters);
+      const asSubquery = (limit: number): string => `SELECT * FROM (${text}\n) AS q LIMIT ${limit}`;
+      // The server rejects INTO in a subquery. Only it can tell the keyword from a part of a string.
+      if (keyword !== "SHOW" && /into(?!\w)/i.test(text)) await run(asSubquery(0));
+      // A statement with a limit keeps its order in a subquery.
+      const isUnbounded = keyword !== "SHOW" && finalLimitOf(text) > access.rowsMax;
+      const result = await run(isUnbounded ? asSubquery(access.rowsMax + 1) : text);
+      if (fixedMs !== undefined) shiftTimestamps(result, -fixedMs);
+      const types = fixedMs === undefined ? TYPES : { ...TYPES, wallTimes: [DATETIME] };
+      yield* pagesOf(result, types, request, zone);
+    }
+    const [startMs, stopMs] = [request.start.ms, request.stop.ms];
+    await zone?.load([startMs, stopMs - 1, stopMs]);
+    if (!zone?.touchesRepeatedHour(startMs, stopMs)) return yield* readAt();
+    // MySQL compares even TIMESTAMP columns by their wall-clock time, which loses rows in the hour that
+    // is repeated. A period that touches this hour runs at the fixed offset of its exclusive end.
+    if (!used.includes("start")) return yield* readAt(zone.offsetAt(stopMs));
+    const change = zone.changeWithin(startMs, stopMs);
+    yield* change ? readAcrossChange(change, readAt) : readAt(zone.offsetAt(stopMs - 1));
   },
 
   async ownZone(connection) {
@@ -78,15 +91,11 @@ export const mysql: Dialect = {
   },
 };
 
-/**
- * MySQL compares even TIMESTAMP columns by their wall-clock time, which loses rows in the hour that is
- * repeated. A period that touches this hour therefore runs at `fixedMs`, the offset of its end.
- */
+/** Returns the session's zone, unless it is UTC. */
 async function openSession(
   connection: ReservedSQL,
-  { start, stop }: SqlRequest,
   access: SqlAccess,
-): Promise<{ readonly zone?: SessionZone; readonly fixedMs?: number }> {
+): Promise<SessionZone | undefined> {
   const { rowsMax, timeZone } = access;
   const name = timeZone === "database" ? OWN_ZONE : `'${timeZone === "UTC" ? "+00:00" : timeZone}'`;
   const limitMs = serverTimeoutMs(access);
@@ -95,13 +104,7 @@ async function openSession(
   await connection.unsafe(
     `SET time_zone = ${name}, sql_select_limit = ${rowsMax + 1} /*M! , max_statement_time = ${limitMs / 1000} */ /*!50708 , max_execution_time = ${limitMs} */; START TRANSACTION READ ONLY`,
   );
-  if (timeZone === "UTC") return {};
-  const zone = new SessionZone(offsetsOf(connection, name));
-  await zone.load([start.ms, stop.ms]);
-  if (!zone.touchesRepeatedHour(start.ms, stop.ms)) return { zone };
-  const fixedMs = zone.offsetAt(stop.ms);
-  await connection.unsafe(`SET time_zone = '${formatOffset(fixedMs)}'`);
-  return { zone, fixedMs };
+  return timeZone === "UTC" ? undefined : new SessionZone(offsetsOf(connection, name));
 }
 
 /** Returns the largest number in the statement's own limit, which overrides `sql_select_limit`. */

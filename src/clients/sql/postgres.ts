@@ -11,8 +11,9 @@ import {
   runPrepared,
   serverTimeoutMs,
 } from "./dialect.ts";
-import type { SqlRequest } from "./driver.ts";
+import type { SqlPage } from "./driver.ts";
 import { firstKeyword, type Parameter, withPlaceholders } from "./placeholders.ts";
+import { readAcrossChange } from "./repeated-hour.ts";
 import { formatOffset, type ReadOffsets, SessionZone } from "./session-zone.ts";
 
 const TYPES: ColumnTypes = {
@@ -34,22 +35,6 @@ function setZone(zone: string): string {
   return `SET LOCAL TIME ZONE ${value}`;
 }
 
-/**
- * PostgreSQL reads a repeated wall-clock time as its second occurrence, so a column without a zone
- * has no rows for the first one. Such a period therefore runs at the fixed offset of its end.
- */
-async function fixRepeatedHour(
-  connection: ReservedSQL,
-  zone: SessionZone,
-  { start, stop }: SqlRequest,
-): Promise<void> {
-  await zone.load([start.ms, stop.ms - 1, stop.ms]);
-  if (!zone.endsInRepeatedHour(start.ms, stop.ms)) return;
-  // The end of a period is exclusive.
-  const offsetMs = zone.offsetAt(stop.ms - 1);
-  await connection.unsafe(setZone(formatOffset(offsetMs)));
-}
-
 export const postgres: Dialect = {
   port: 5432,
 
@@ -65,17 +50,28 @@ export const postgres: Dialect = {
       `BEGIN READ ONLY; SET LOCAL statement_timeout = ${serverTimeoutMs(access)}; SET LOCAL cursor_tuple_fraction = 1; ${setZone(access.timeZone)}`,
     );
     const zone = access.timeZone === "UTC" ? undefined : new SessionZone(offsetsOf(connection));
-    if (zone !== undefined && bound.length > 0) await fixRepeatedHour(connection, zone, request);
-    if (firstKeyword(text, false) === "SHOW") {
-      yield* pagesOf(await runPrepared(connection, text, parameters), TYPES, request, zone);
-      return;
+    async function* readAt(fixedMs?: number): AsyncGenerator<SqlPage> {
+      if (fixedMs !== undefined)
+        await connection.unsafe(`CLOSE ALL; ${setZone(formatOffset(fixedMs))}`);
+      if (firstKeyword(text, false) === "SHOW") {
+        yield* pagesOf(await runPrepared(connection, text, parameters), TYPES, request, zone);
+        return;
+      }
+      await runPrepared(connection, `DECLARE result NO SCROLL CURSOR FOR ${text}`, parameters);
+      for (;;) {
+        const rows: Result = await connection.unsafe(`FETCH ${SQL_PAGE_ROWS} FROM result`).values();
+        yield* pagesOf(rows, TYPES, request, zone);
+        if (rows.length < SQL_PAGE_ROWS) return;
+      }
     }
-    await runPrepared(connection, `DECLARE result NO SCROLL CURSOR FOR ${text}`, parameters);
-    for (;;) {
-      const rows: Result = await connection.unsafe(`FETCH ${SQL_PAGE_ROWS} FROM result`).values();
-      yield* pagesOf(rows, TYPES, request, zone);
-      if (rows.length < SQL_PAGE_ROWS) return;
-    }
+    if (zone === undefined || bound.length === 0) return yield* readAt();
+    const [startMs, stopMs] = [request.start.ms, request.stop.ms];
+    await zone.load([startMs, stopMs - 1, stopMs]);
+    const change = bound.includes("start") ? zone.changeWithin(startMs, stopMs) : undefined;
+    if (change !== undefined) return yield* readAcrossChange(change, readAt);
+    // PostgreSQL reads a repeated wall-clock time as its second occurrence, so a column without a zone
+    // has no rows for the first one. Such a period runs at the fixed offset of its exclusive end.
+    yield* readAt(zone.endsInRepeatedHour(startMs, stopMs) ? zone.offsetAt(stopMs - 1) : undefined);
   },
 
   async ownZone(connection) {

@@ -9,7 +9,7 @@ import { DAY_MS, MINUTE_MS } from "#lib/time-units.ts";
 export type ReadOffsets = (instants: readonly number[]) => Promise<readonly number[]>;
 
 /** The offsets around one day. They are equal unless the clocks change at `changeMs`. */
-interface Offsets {
+export interface Offsets {
   readonly before: number;
   readonly after: number;
   readonly changeMs: number;
@@ -61,6 +61,13 @@ export class SessionZone {
   endsInRepeatedHour(startMs: number, stopMs: number): boolean {
     const { after, before, changeMs } = this.#around(stopMs);
     return startMs < changeMs && Math.abs(stopMs - changeMs) < before - after;
+  }
+
+  /** Returns the change of the clocks if the range starts before it, and ends in the hour that it repeats. */
+  changeWithin(startMs: number, stopMs: number): Offsets | undefined {
+    const offsets = this.#around(stopMs);
+    const isAcross = stopMs > offsets.changeMs && this.endsInRepeatedHour(startMs, stopMs);
+    return isAcross ? offsets : undefined;
   }
 
   /** A repeated time means its second occurrence, as in PostgreSQL, unless that is still to come. */

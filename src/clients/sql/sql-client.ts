@@ -31,14 +31,18 @@ export class SqlClient {
   ): Promise<QueryStatus> {
     const result = new SqlResult(columns, this.#access, request);
     const slice = new TimeSlice(this.#clock);
+    let doubtfulUntilMs: number | undefined;
     try {
-      for await (const page of this.#driver.query(request, signal)) await result.add(page, slice);
+      for await (const page of this.#driver.query(request, signal)) {
+        doubtfulUntilMs ??= page.doubtfulUntilMs;
+        await result.add(page, slice);
+      }
     } finally {
       // The reason says more than the error of a closed connection.
       signal.throwIfAborted();
     }
     await result.deliver(take, slice);
-    return { isWhole: true, remarks: result.remarks };
+    return { isWhole: true, remarks: result.remarks, ...(doubtfulUntilMs && { doubtfulUntilMs }) };
   }
 
   /** See `SqlDriver`. */

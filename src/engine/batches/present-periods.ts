@@ -2,9 +2,10 @@
  * Evaluates the present for a rule that reads periods: always the newest tick that is due. What that
  * leaves unread becomes a gap, which `missed-periods.ts` reads on the side.
  *
- * A result is *doubtful* if it may lack rows: it is partial, shippers may still be resending, or it
- * is read late, when rows may have been overwritten. It can only raise alerts because of rows that it
- * has (`row-evidence.ts`). If that withholds a change, and the next tick is far, it is read again.
+ * A result is *doubtful* if it may lack rows: it is partial, shippers may still be resending, the
+ * clocks go back during its period, or it is read late, when rows may have been overwritten. It can
+ * only raise alerts because of rows that it has (`row-evidence.ts`). If that withholds a change, and
+ * the next tick is far, it is read again.
  */
 
 import {
@@ -47,6 +48,8 @@ export class PresentPeriods {
   #resumedMs = 0;
   /** Gaps wait after a partial result, because their results would be partial too. */
   #partialUntilMs = 0;
+  /** Of the last result. See `QueryStatus`. */
+  #doubtfulUntilMs = 0;
   #failure: { stopMs: number; retryAtMs: number; waitMs: number } | undefined;
 
   constructor(deps: PresentDeps) {
@@ -90,9 +93,10 @@ export class PresentPeriods {
     const { cursor } = this.#deps;
     if (this.#failure?.stopMs === stopMs) return this.#failure.retryAtMs;
     if (stopMs > cursor.lastMs) return stopMs;
-    const trustedMs = Math.max(cursor.nowMs, this.#resends.untilMs);
+    const untilMs = Math.max(this.#resends.untilMs, this.#doubtfulUntilMs);
+    const trustedMs = Math.max(cursor.nowMs, untilMs);
     const isNextFar = nextMs - trustedMs > RESEND_WAIT_MS_MIN;
-    return cursor.isUndecided && isNextFar ? this.#resends.untilMs : Infinity;
+    return cursor.isUndecided && isNextFar ? untilMs : Infinity;
   }
 
   async #read(stopMs: number, delayMs: number): Promise<void> {
@@ -107,10 +111,11 @@ export class PresentPeriods {
       // As for other rules, there is one error per tick.
       countsError: !isRetry,
       admit: async (status, isEmpty) => {
-        const { isWarmingUp = false, isWhole } = status;
+        const { doubtfulUntilMs = 0, isWarmingUp = false, isWhole } = status;
+        this.#doubtfulUntilMs = doubtfulUntilMs;
         this.#partialUntilMs = isWhole ? 0 : cursor.nowMs + QUERY_RETRY_MAX_MS;
         isComplete = !this.#resends.recordResult(askedMs, cursor.nowMs, isWarmingUp) && isWhole;
-        const isDoubtful = !isComplete || (isLate && !isRepeat);
+        const isDoubtful = !isComplete || doubtfulUntilMs > 0 || (isLate && !isRepeat);
         const queryMs = Math.max(0, cursor.nowMs - askedMs);
         if (isDoubtful && !isEmpty) await catchUp.offerBaseline(context.definition.name, queryMs);
         const usualMs = stopMs + delayMs + (this.#quickestMs ?? 0);

@@ -14,7 +14,7 @@ import { sqlRowCounts } from "../batches/row-counts.ts";
 import { NO_CATCH_UP, readSchedule, SCHEDULE_PROPERTIES } from "../batches/schedule-properties.ts";
 import { usedNamesOf } from "../batches/used-names.ts";
 import { argument, Calls, strings, timerMs } from "../calls.ts";
-import type { BatchSource, SqlSpec } from "../io-ports.ts";
+import type { BatchSource, QueryStatus, SqlSpec } from "../io-ports.ts";
 import { BASELINE_AHEAD_MS, BASELINE_BEHIND_MS } from "../limits.ts";
 import { defineNode, QUIET } from "../node.ts";
 import { list, value } from "../properties.ts";
@@ -113,7 +113,7 @@ function planOf(options: Options, queries: BatchSource): BatchPlan {
           ? { ms: stop.ms - BASELINE_AHEAD_MS - BASELINE_BEHIND_MS, ns: 0 }
           : addDuration(until.ms, until.ns, neg(offset));
       const range = { start, stop: end, ...(kind === "past" && { isPast: true }) };
-      let remarks: readonly string[] = [];
+      let status: QueryStatus | undefined;
       return {
         describe: () => ({
           query: options.text,
@@ -121,10 +121,10 @@ function planOf(options: Options, queries: BatchSource): BatchPlan {
           stop: formatTime(end.ms, end.ns),
         }),
         async run(take, signal) {
-          remarks = (await open.run(range, take, signal))?.remarks ?? [];
+          status = await open.run(range, take, signal);
         },
         tmax: () => stop,
-        end: () => ({ isWhole: true, remarks, ...stop }),
+        end: () => ({ remarks: [], ...status, isWhole: true, ...stop }),
       };
     },
   };

@@ -160,6 +160,32 @@ for (const [kind, dialect] of Object.entries(DIALECTS))
         expect(await points(query, { start, stop })).toMatchObject([{ id: early }]);
       });
 
+      test.each(
+        changes.flatMap((change, i) =>
+          ["plain", "zoned"].map((column) => [change, column, i === 1]),
+        ),
+      )("a period that spans %s has all rows of the column %s", async (change, column, isBack) => {
+        const changeMs = Date.parse(change);
+        const times = [-3, -1, 1, 3].map((minutes) => changeMs + minutes * MINUTE_MS);
+        await fill(times);
+        const where = `FROM events WHERE ${column} >= $start AND ${column} < $stop`;
+        const doubtOf = async (start, stop) => {
+          const text = `SELECT count(*) AS n ${where}`;
+          const query = own.open({ text, database: "", measurement: "", tags: [], time: "" });
+          const range = { start: at(start), stop: at(stop) };
+          return (await query.run(range, async () => {}, new AbortController().signal))
+            .doubtfulUntilMs;
+        };
+        // The last period has two equal halves.
+        for (const minutes of [0, 2, 4]) {
+          const [start, stop] = [changeMs - 4 * MINUTE_MS, changeMs + minutes * MINUTE_MS];
+          const found = await points(`SELECT ${column} ${where}`, { start, stop, time: column });
+          expect(found.map(({ ms }) => ms)).toEqual(times.filter((ms) => ms < stop));
+          const isSplit = isBack && column === "plain" && minutes > 0;
+          expect(await doubtOf(start, stop)).toBe(isSplit ? changeMs + HOUR_MS : undefined);
+        }
+      });
+
       test("columns with one name fail a script that uses the name, if their values differ", async () => {
         const query = "SELECT 1 AS n, 2 AS n, 3 AS k, 3 AS k";
         await expect(points(query, { usedNames: new Set(["n"]) })).rejects.toThrow(
