@@ -78,9 +78,6 @@ export const ORIGIN_REQUESTS_MAX = 128;
 /** The part of the runtime's concurrent requests that handlers leave for queries and other uses. */
 export const RESERVED_REQUESTS = 64;
 
-/** How long a webhook waits for the page that a 303 leads to. */
-export const RESULT_PAGE_MS = 10_000;
-
 /** Concurrent requests to one receiver. It equals the concurrency of one handler. */
 export const RECEIVER_REQUESTS_MAX = 64;
 

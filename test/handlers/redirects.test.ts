@@ -7,9 +7,7 @@ import {
   leadsToSignIn,
   namesResult,
 } from "#handlers/http/redirects.ts";
-import { RESULT_PAGE_MS } from "#handlers/limits.ts";
 import { shownUrl } from "#handlers/options/secrets.ts";
-import { VirtualClock } from "#lib/clock.ts";
 import { fileOf, group, openFirst } from "../alertmanager/receiver-support.ts";
 import { HttpReceiver, open, send, services } from "./support.ts";
 
@@ -100,12 +98,6 @@ describe("a route's webhook", () => {
       }
     });
 
-    test("a new identifier is a delivery, whatever its page responds", async () => {
-      const broken = () => new Response("", { status: 503 });
-      expect((await notify(webhook, status, "/tickets/7", broken)).kind).toBe("sent");
-      expect(requests()).toEqual(["POST /hook"]);
-    });
-
     test("a sign-in page with status 403 is a failure", async () => {
       const target = () => new Response("<html><title>Sign In</title>", { status: 403 });
       expect((await notify(webhook, status, "/gate", target)).kind).toBe("rejected");
@@ -134,8 +126,8 @@ describe("a route's webhook", () => {
   });
 
   test.each([
-    [303, 403, "sent"],
-    [303, 502, "sent"],
+    [303, 403, "rejected"],
+    [303, 502, "retry"],
     [302, 403, "rejected"],
     [302, 502, "retry"],
   ])("a %i to a page with status %i has the outcome %s", async (status, last, kind) => {
@@ -144,25 +136,31 @@ describe("a route's webhook", () => {
     expect(requests()).toEqual(["POST /hook", "GET /done"]);
   });
 
-  test("a 303 to a page that is down is a delivery, but a 302 is retried", async () => {
+  test("a redirect to a page that is down is retried", async () => {
     const other = new HttpReceiver();
     const location = `${other.url}/done`;
     await other.close();
-    expect((await notify(webhook, 303, location, page)).kind).toBe("sent");
-    expect((await notify(webhook, 302, location, page)).kind).toBe("retry");
+    for (const status of [302, 303])
+      expect((await notify(webhook, status, location, page)).kind).toBe("retry");
   });
 
-  test("a 303 to a page that hangs is a delivery", async () => {
-    const own = services({}, new VirtualClock());
-    const release = Promise.withResolvers<Response>();
-    const handlerOf = (url) => openFirst(fileOf("webhook", { url }), own);
-    const outcome = await notify(handlerOf, 303, "/done", () => {
-      own.clock.advance(RESULT_PAGE_MS);
-      return release.promise;
-    });
-    release.resolve(page(FORM));
-    expect(outcome.kind).toBe("sent");
-    expect(requests()).toEqual(["POST /hook", "GET /done"]);
+  test("a 303 to a new identifier is a delivery, whatever its page responds", async () => {
+    const broken = () => new Response("", { status: 503 });
+    expect((await notify(webhook, 303, "/tickets/7", broken)).kind).toBe("sent");
+    expect(requests()).toEqual(["POST /hook"]);
+  });
+
+  test.each([
+    ["an error page", "/oops?id=81723", () => new Response("", { status: 500 }), "retry"],
+    [
+      "a webhook that has moved",
+      "/hooks/4711",
+      () => new Response("", { status: 405 }),
+      "rejected",
+    ],
+    ["a sign-in", "/index.php?id=42", () => page(FORM), "rejected"],
+  ])("a 302 to %s with an identifier is a failure", async (_what, location, target, kind) => {
+    expect((await notify(webhook, 302, location, target)).kind).toBe(kind);
   });
 
   test("a receiver that has moved to a path like a sign-in's gets the message", async () => {
@@ -263,6 +261,7 @@ test.each([
   ["/404", false],
   ["/errors/503", false],
   ["/auth/providers/3", false],
+  ["/portal/login/7", false],
   ["/thanks", false],
 ])("%s names a result: %p", (target, expected) => {
   expect(namesResult(hopTo(target))).toBe(expected);

@@ -2,9 +2,8 @@
 
 import type { HandlerServices } from "#alert/handler.ts";
 import { dropsBody, truncatedText } from "#clients/http.ts";
-import { RESPONSE_BYTES_MAX, RESULT_PAGE_MS } from "../limits.ts";
+import { RESPONSE_BYTES_MAX } from "../limits.ts";
 import { shownUrl } from "../options/secrets.ts";
-import { BlockedAddress } from "./allowed-address.ts";
 import { fetchGuarded } from "./guarded-fetch.ts";
 import { type HttpRequest, readsResponse } from "./http-request.ts";
 import {
@@ -27,9 +26,6 @@ export interface Reply {
 
 const SIGN_IN = ", which is a sign-in or maintenance page";
 
-/** A result page may be private or broken. 401 and 503 mean a sign-in and maintenance. */
-const RESULT_PAGE_FAILURES = [403, 500, 502, 504];
-
 /** Rejects with the runtime's error. */
 export async function exchange(
   services: HandlerServices,
@@ -47,8 +43,8 @@ export async function exchange(
 }
 
 /**
- * A redirect to a new identifier is a delivery, and is not followed. Any other chain of redirects
- * fails if it has a sign-in. Its last response decides, unless that is the result page of a 303.
+ * The last response decides, and a sign-in on the way is a failure. A new identifier shows that the
+ * request was processed: its page may need a sign-in, and after a 303 it is not even fetched.
  */
 async function exchangeWithResult(
   services: HandlerServices,
@@ -56,51 +52,36 @@ async function exchangeWithResult(
   signal: AbortSignal,
 ): Promise<Reply> {
   const hops: Redirect[] = [];
-  const timeout = new AbortController();
-  let cancelTimeout: (() => void) | undefined;
   let verdict: Reply | undefined;
-  let resultPage: Redirect | undefined;
+  let result: Redirect | undefined;
+  const signInAt = (hop: Redirect): Reply =>
+    result === undefined || result === hop ? failed(request, hop, SIGN_IN) : delivered(result);
   const onRedirect = (status: number, from: URL, target: URL): boolean => {
     const hop = { status, from, target };
     hops.push(hop);
-    cancelTimeout?.();
-    resultPage = undefined;
     const first = hops.find((one) => dropsBody(one.status));
     // Until then, the target gets the whole request, so it may be the receiver.
     if (first === undefined) return true;
-    if (leadsToSignIn(hop) || leadsToSignIn({ ...hop, from: first.from })) {
-      verdict = failed(request, hop, SIGN_IN);
-    } else if (hop === first && leadsToSameWebhook(hop)) {
+    if (leadsToSignIn(hop) || leadsToSignIn({ ...hop, from: first.from })) verdict = signInAt(hop);
+    else if (hop === first && leadsToSameWebhook(hop)) {
       if (status === 302) verdict = failed(request, hop, " that would lose the message");
-    } else if (hop === first && !readsResponse(request)) {
-      if (namesResult(hop)) verdict = delivered(hop);
-      else if (status === 303) {
-        resultPage = hop;
-        cancelTimeout = services.clock.after(RESULT_PAGE_MS, () => timeout.abort());
-      }
+    } else if (hop === first && !readsResponse(request) && namesResult(hop)) {
+      result = hop;
+      if (status === 303) verdict = delivered(hop);
     }
     return verdict === undefined;
   };
-  try {
-    const limited = AbortSignal.any([signal, timeout.signal]);
-    const response = await fetchGuarded(services, request, limited, onRedirect);
-    if (verdict !== undefined) {
-      await response.body?.cancel();
-      return verdict;
-    }
-    const reply = { response, body: await bodyOf(request, response) };
-    const last = hops.at(-1);
-    if (last === undefined) return reply;
-    if (endsInSignIn(hops, reply)) return failed(request, last, SIGN_IN);
-    if (resultPage && RESULT_PAGE_FAILURES.includes(response.status)) return delivered(resultPage);
-    const own = hops.find(({ status }) => dropsBody(status)) ?? last;
-    return { ...reply, redirectedTo: shownUrl(own.target.href) };
-  } catch (error) {
-    if (resultPage === undefined || error instanceof BlockedAddress) throw error;
-    return delivered(resultPage);
-  } finally {
-    cancelTimeout?.();
+  const response = await fetchGuarded(services, request, signal, onRedirect);
+  if (verdict !== undefined) {
+    await response.body?.cancel();
+    return verdict;
   }
+  const reply = { response, body: await bodyOf(request, response) };
+  const last = hops.at(-1);
+  if (last === undefined) return reply;
+  if (endsInSignIn(hops, reply)) return signInAt(last);
+  const own = hops.find(({ status }) => dropsBody(status)) ?? last;
+  return { ...reply, redirectedTo: shownUrl(own.target.href) };
 }
 
 /** Skips the body of a 204, because accessing it allocates a stream. */
