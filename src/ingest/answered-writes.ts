@@ -3,12 +3,14 @@
  *
  * A busy server sees a closed connection only between two slices of work, and not at all once it has
  * responded. What the agent does next tells: after a response it reuses its connection, and after a
- * timeout it opens a new one and appends newer lines. An unchanged copy may be the equal batch of
- * another agent, so it is evaluated.
+ * timeout it opens a new one and appends newer lines. A copy that is unchanged, or names no host,
+ * may come from another agent, so it is evaluated.
  */
 
 import type { Clock } from "#lib/clock.ts";
 import { type Batch, batchOf, beginsWith, RecentMap, timestampBefore } from "./sent-batches.ts";
+
+const NEWLINE = 0x0a;
 
 interface Origin {
   readonly id: string;
@@ -44,7 +46,7 @@ export class AnsweredWrites {
     }
     const batch = this.#answers.get(key)?.doubtful;
     if (batch === undefined || this.#ambiguous.get(id) || !continues(body, batch)) return undefined;
-    return batch;
+    return namesHost(body) ? batch : undefined;
   }
 
   /** Call it for each batch that was written. `doubtful` is its body, if the response is slow. */
@@ -62,4 +64,10 @@ function continues(body: Uint8Array, batch: Batch): boolean {
   if (body.length <= batch.length || !beginsWith(body, batch)) return false;
   const [before, now] = [batch, body].map(({ length }) => timestampBefore(body, length - 1));
   return before !== undefined && now !== undefined && now > before;
+}
+
+/** True if the first line has Telegraf's tag `host`, so that no other agent writes that line. */
+function namesHost(body: Uint8Array): boolean {
+  const line = new TextDecoder().decode(body.subarray(0, body.indexOf(NEWLINE)));
+  return /^(?:[^ \\]|\\.)*,host=/.test(line);
 }

@@ -174,6 +174,16 @@ test.each([
 });
 
 describe("a slow response whose agent is not seen to leave", () => {
+  const SPIKE = "m,host=a value=99 1000\nm,host=a value=1 2000\n";
+  const NEWER = "m,host=a value=99 3000\n";
+
+  test("excuses no copy of lines that name no host", async () => {
+    const s = server();
+    await s.slowWrite("m value=1 1000\n", { port: 1 });
+    expect(await s.write("m value=1 1000\nm value=1 2000\n", { port: 2 })).toBe(204);
+    expect(s.points()).toBe(3);
+  });
+
   test("is taken for lost if a new connection sends the batch with newer lines", async () => {
     const { slowWrite, write, levels } = server();
     for (const body of [SPIKE, SPIKE + NEWER]) await slowWrite(body);
