@@ -48,20 +48,21 @@ export function withEscalating(
 /** A handler with only `repeat` has nothing left to send, because reminders stop. */
 function escalates({ registry, routing }: DeliveryContext, event: RaisedEvent): boolean {
   routing.attachRotas(event.topic, event);
-  return registry
-    .of(event.topic)
-    .some(
-      ({ escalation, match }) =>
-        escalation !== undefined &&
-        (escalation.onCall !== undefined || escalation.afterMs() > 0) &&
-        match(event, OK).kind === "matches",
-    );
+  return registry.of(event.topic).some(
+    ({ escalation, match, routed }) =>
+      escalation !== undefined &&
+      (escalation.onCall !== undefined || escalation.afterMs() > 0) &&
+      match(event, OK).kind === "matches" &&
+      // `inhibit_rules` mute only the receivers of routes.
+      (routed === undefined || routing.inhibitorOf(event.topic, event) === undefined),
+  );
 }
 
 /** Returns the alert's state as the record's handler sees it. */
 export function stateFor({ topics }: DeliveryContext, record: LogRecord): EventState | undefined {
-  const { id, log, reassigned, topic } = record;
-  const escalates = log.handler?.escalation !== undefined || reassigned === "due";
+  const { escalation, id, log, reassigned, topic } = record;
+  // A record that still has a timer must send its event, even if an edit has removed the delay.
+  const escalates = (log.handler?.escalation ?? escalation) !== undefined || reassigned === "due";
   return escalates ? topics.shownEvent(topic, id) : topics.event(topic, id);
 }
 

@@ -10,6 +10,7 @@ import type { Routed } from "#alert/handler-kinds.ts";
 import { FIRING_LEVELS, INFO, type Level, OK } from "#alert/level.ts";
 import { isListedOnly } from "#alert/listed-only.ts";
 import type { EventMatch } from "#alert/match.ts";
+import { shownState } from "#alert/shown-state.ts";
 import { RULES_TOPIC } from "#alert/topic-table.ts";
 import { type AlertmanagerConfig, configOf, routingTree } from "#alertmanager/config/config.ts";
 import type { RoutedSpec } from "#alertmanager/config/handlers.ts";
@@ -106,7 +107,8 @@ export class RoutedHandlers implements Routing {
     topics.watch((topic, id, state) => {
       if (!this.isRouted(topic)) return;
       this.#topicIds.add(topic);
-      if (state !== undefined && state.level !== OK) this.attachRotas(topic, state);
+      const shown = state && shownState(state);
+      if (shown !== undefined && shown.level !== OK) this.attachRotas(topic, shown);
       this.#index(topic, id, state);
       this.turns.routeGroups.stateChanged(topic, id, state);
     });
@@ -339,7 +341,7 @@ export class RoutedHandlers implements Routing {
     this.#rotas.define(rotas, new Set(changed.map(({ spec }) => spec.id)));
     for (const topic of rotas.length === 0 ? [] : this.#topicIds) {
       if (topic === RULES_TOPIC) continue;
-      for (const state of context.topics.events(topic, INFO) ?? [])
+      for (const state of context.topics.shownEvents(topic, INFO) ?? [])
         for (const id of this.#rotasOf(topic, state)) this.#rotas.attach(topic, id);
       this.#rotas.restore(topic);
     }

@@ -8,6 +8,7 @@ import type { Level } from "#alert/level.ts";
 import { INFO, OK } from "#alert/level.ts";
 import type { EventPublisher } from "#alert/ports.ts";
 import type { Revision } from "#alert/revision.ts";
+import { shownState } from "#alert/shown-state.ts";
 import { isInlineTopicId } from "#alert/topic-table.ts";
 import type { TracedEvent } from "#alert/trace.ts";
 import type { PropertyCall } from "#tick/environment.ts";
@@ -111,15 +112,17 @@ export class NodeTopics implements EventPublisher {
   takeInline(from: string, siblings: readonly string[] = []): (to: string) => void {
     const states = this.#context.topics.events(from, OK) ?? [];
     const putRecords = this.#deps.components.lifecycle.takeInline(from, siblings);
-    for (const state of states) {
-      if (state.level !== OK) this.#context.topics.restore(from, { ...state, level: OK });
+    // Another node may get the old topic, and its handlers must not escalate this node's alerts.
+    for (const { escalating, ...state } of states) {
+      if (state.level !== OK || escalating !== undefined)
+        this.#context.topics.restore(from, { ...state, level: OK });
     }
     return (to) => {
       for (const state of states) {
         // A restart from an older snapshot repeats the move, and then finds the OK states that the
         // first move left in the old topic. They must not overwrite a firing alert.
-        const isFiring = (this.#context.topics.event(to, state.id)?.level ?? OK) !== OK;
-        if (state.level !== OK || !isFiring) this.#context.topics.restore(to, state);
+        const isFiring = (this.#context.topics.shownEvent(to, state.id)?.level ?? OK) !== OK;
+        if (shownState(state).level !== OK || !isFiring) this.#context.topics.restore(to, state);
       }
       putRecords(to);
       this.#context.ownership.renumberInline(from, to);

@@ -396,6 +396,23 @@ test.each([
   expect(textOf(world, "out/texts/a.tmpl")).toBe(template);
 });
 
+test("an exported template that the server stores with Windows line endings is not an edit", async () => {
+  await using world = await exported();
+  const save = (text) =>
+    world.services.routes.save(
+      { file: "alertmanager.yml", text: FILE, templates: [{ name: "texts/a.tmpl", text }] },
+      true,
+    );
+  expect(await save('{{ define "a" }}\r\nb{{ end }}\r\n')).toBeUndefined();
+  expect(await world.run("export DIR/copy")).toMatchObject({ code: 0, err: "" });
+  const template = '{{ define "a" }}c{{ end }}';
+  await save(template);
+  const versions = world.services.transactions.services.records.of(knownVersions);
+  await versions.put({ ...versions.list()[0], versions: [] });
+  expect(await world.run("export DIR/copy")).toMatchObject({ code: 0, err: "" });
+  expect(textOf(world, "copy/texts/a.tmpl")).toBe(template);
+});
+
 test("files that are found current are recorded once, and not by a dry run", async () => {
   await using world = await exported();
   const path = `${world.directory}/git/${RECORD}`;

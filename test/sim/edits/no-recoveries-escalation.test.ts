@@ -14,6 +14,7 @@ const ALERT = { topic: "web", id: "a" };
 const DRAFT = { who: "anna", isVerified: true, comment: "" };
 const FIRST = { route: "+", ben: "+", anna: "+", plain: "+", grouped: "+" };
 const ALL = { ...FIRST, escalated: "+", cleo: "+" };
+const ESCALATING_ROUTES = ROUTES.replace("rota: routed", "$&, next: 10m");
 
 /** After ten minutes, the handler `escalated` and the second person of a rota are due. */
 function open(members: number, script = SCRIPT): Site {
@@ -81,6 +82,39 @@ describe.each(repeats([1, 3]))("on %i members", (members) => {
     wait(site, 1.5);
     site.restart(site.sim.members, how);
     wait(site, 2);
+    expect(site.histories()).toEqual(ALL);
+  });
+
+  test("the escalation continues after the route's receiver is renamed", () => {
+    const site = open(members, SCRIPT.replace("'web'", "'task.other'"));
+    site.rota("routed", "ben", "cleo");
+    site.routes(ESCALATING_ROUTES);
+    spike(site);
+    wait(site, 1);
+    site.routes(ESCALATING_ROUTES.replaceAll("team", "crew"));
+    wait(site, 8);
+    expect(site.histories()).toEqual({ route: "+", ben: "+" });
+    wait(site, 3);
+    expect(site.histories()).toEqual({ route: "+", ben: "+", cleo: "+" });
+  });
+
+  test("the escalation moves with its node when another node is added before it", () => {
+    const script = `${SCRIPT}.hook('own').after(10m)`;
+    const site = open(members, script);
+    spike(site);
+    wait(site, 1);
+    const added = `stream|from().measurement('x')|alert().crit(lambda: TRUE).hook('other').after(1m)`;
+    site.task({ script: `${added}\n${script}` });
+    wait(site, 11);
+    expect(site.histories()).toEqual({ ...ALL, own: "+" });
+  });
+
+  test("a handler whose delay is removed gets the event that it was waiting to send", () => {
+    const site = open(members);
+    spike(site);
+    wait(site, 1);
+    site.handler("escalated", { after: undefined });
+    wait(site, 11);
     expect(site.histories()).toEqual(ALL);
   });
 
@@ -346,4 +380,35 @@ test("an event whose recovery arrives during an inhibition does not escalate aft
   wait(site, 11);
   expect(site.histories()).toEqual(FIRST);
   expect(shown(site)).toEqual([OK]);
+});
+
+describe("an event that returns to OK while the source of an inhibit rule fires", () => {
+  function afterOutage(topic: string, target: string): Site {
+    const onlyA = SCRIPT.replace(".groupBy", `.where(lambda: "host" == 'a')$&`);
+    const site = open(1, onlyA.replace("'web'", `'${topic}'`));
+    site.routes(`route: {receiver: none, routes: [{matchers: [host=a], receiver: team}]}
+receivers: [{name: none}, {name: team, rota_configs: [{rota: routed}]}]
+inhibit_rules: [{source_matchers: [host=b], target_matchers: [host=${target}]}]`);
+    const script = `stream|from().measurement('m').where(lambda: "host" == 'b').groupBy('host')
+      |alert().crit(lambda: "code" > 0).topic('task.outage')`;
+    site.createTask({ id: "outage", script });
+    site.codes["b"] = 1;
+    site.feed(4, 4);
+    spike(site);
+    site.recover();
+    wait(site, 12);
+    return site;
+  }
+
+  test("pages nobody afterwards", () => {
+    expect(afterOutage("task.other", "a").histories()).toEqual({});
+  });
+
+  test("pages if the rule has another target", () => {
+    expect(afterOutage("task.other", "c").histories()).toEqual({ ben: "+" });
+  });
+
+  test("still escalates at the handlers of its topic", () => {
+    expect(afterOutage("web", "a").histories()).toMatchObject({ escalated: "+", cleo: "+" });
+  });
 });
