@@ -71,7 +71,12 @@ export const postgres: Dialect = {
     if (change !== undefined) return yield* readAcrossChange(change, readAt);
     // PostgreSQL reads a repeated wall-clock time as its second occurrence, so a column without a zone
     // has no rows for the first one. Such a period runs at the fixed offset of its exclusive end.
-    yield* readAt(zone.endsInRepeatedHour(startMs, stopMs) ? zone.offsetAt(stopMs - 1) : undefined);
+    // That would move the start of a period that spans the change.
+    const endOffsetMs = zone.offsetAt(stopMs - 1);
+    const isFixed =
+      zone.endsInRepeatedHour(startMs, stopMs) &&
+      (!bound.includes("start") || zone.offsetAt(startMs) === endOffsetMs);
+    yield* readAt(isFixed ? endOffsetMs : undefined);
   },
 
   async ownZone(connection) {

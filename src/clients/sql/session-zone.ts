@@ -63,11 +63,14 @@ export class SessionZone {
     return startMs < changeMs && Math.abs(stopMs - changeMs) < before - after;
   }
 
-  /** Returns the change of the clocks if the range starts before it, and ends in the hour that it repeats. */
+  /**
+   * Returns the change of the clocks if a range of up to an hour starts before it, and ends in the
+   * hour that it repeats. One read has most rows of a longer range, and two would add older rows.
+   */
   changeWithin(startMs: number, stopMs: number): Offsets | undefined {
     const offsets = this.#around(stopMs);
     const isAcross = stopMs > offsets.changeMs && this.endsInRepeatedHour(startMs, stopMs);
-    return isAcross ? offsets : undefined;
+    return isAcross && stopMs - startMs <= offsets.before - offsets.after ? offsets : undefined;
   }
 
   /** A repeated time means its second occurrence, as in PostgreSQL, unless that is still to come. */

@@ -186,6 +186,18 @@ for (const [kind, dialect] of Object.entries(DIALECTS))
         }
       });
 
+      test("a day that ends in the repeated hour is read once, and is not doubtful", async () => {
+        const stop = Date.parse(changes[1]) + 30 * MINUTE_MS;
+        const start = stop - 24 * HOUR_MS;
+        await fill([start + 2 * HOUR_MS]);
+        const text = "SELECT count(*) AS n FROM events WHERE plain >= $start AND plain < $stop";
+        const query = own.open({ text, database: "", measurement: "", tags: [], time: "" });
+        const range = { start: at(start), stop: at(stop) };
+        const status = await query.run(range, async () => {}, new AbortController().signal);
+        expect(status.doubtfulUntilMs).toBeUndefined();
+        expect(await points(text, { start, stop })).toMatchObject([{ n: 1 }]);
+      });
+
       test("columns with one name fail a script that uses the name, if their values differ", async () => {
         const query = "SELECT 1 AS n, 2 AS n, 3 AS k, 3 AS k";
         await expect(points(query, { usedNames: new Set(["n"]) })).rejects.toThrow(
