@@ -67,6 +67,8 @@ const SINCE_1_5: Sections = {
 const SINCE_1_6: Sections = {
   alert: `  # apply and export fail when they skip the routes.
   fail-skipped-routes = true
+  # A result that exceeds its rule's limit pages at once, at the level of the alerts that are ignored.
+  report-exceeded-limits = true
 `,
 };
 

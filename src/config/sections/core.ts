@@ -87,6 +87,9 @@ export const alert = defineSection({
     "report-lost-input": flag(false, {
       doc: "Send a health alert when a rule loses its data. Otherwise it is only listed.",
     }),
+    "report-exceeded-limits": flag(false, {
+      doc: "Send a health alert at once when a result exceeds a rule's `limit`, at the level of the ignored alerts. Otherwise the rule is reported like any other that fails.",
+    }),
     "disk-free-min": text("256m", {
       numbers: true,
       doc: "Raise a health alert when free disk space falls below this size. Give bytes, or a number with the suffix k, m or g.",

@@ -7,6 +7,7 @@ import { serviceEntryOf } from "#alertmanager/integration.ts";
 import type { LoadStatus } from "#apply/load/load-directory.ts";
 import { milliseconds } from "#config/cluster-settings.ts";
 import { byteSize } from "#config/sections/shared.ts";
+import type { ExceededLimit } from "#engine/status/rule-status.ts";
 import type { ClickListeners } from "#handlers/chat/click-listeners.ts";
 import { noisyTasks } from "#health/alert-rates.ts";
 import { inBackground } from "#health/background-check.ts";
@@ -136,7 +137,7 @@ export function openSelfMonitoring(parts: MonitoredComponents, closers: Closers)
     ],
     immediate: [
       // It stands in for the alerts that a rule's limit suppresses, so it must not wait.
-      redetectsIn(HOUR_MS, () => exceededLimitIssues(parts.engine.engine.rules.exceededLimits())),
+      redetectsIn(HOUR_MS, () => exceededLimitIssues(reportedLimits(parts))),
       redetectsIn(lastingMs, () => machine.check()),
       redetectsIn(HOUR_MS, () =>
         evictionIssues(parts.engine.engine.evictions(), localMember(cluster)),
@@ -290,6 +291,15 @@ function sourceCheck({ base, cluster, engine, tasks }: MonitoredComponents): Sou
   return new SourceCheck(sources, { hasSourceAlerts, lastingMs: milliseconds(lasting) });
 }
 
+/** Without `report-exceeded-limits`, such a rule is reported like any other that fails. */
+function reportedLimits(
+  { base, engine }: Pick<MonitoredComponents, "base" | "engine">,
+  task?: string,
+): readonly ExceededLimit[] {
+  const isReported = base.config.alert["report-exceeded-limits"];
+  return isReported ? [...engine.engine.rules.exceededLimits(task)] : [];
+}
+
 function taskCheck({ base, engine, tasks }: MonitoredComponents): TaskCheck {
   const host = engine.engine;
   return new TaskCheck(
@@ -302,7 +312,7 @@ function taskCheck({ base, engine, tasks }: MonitoredComponents): TaskCheck {
         const failure = isExplained ? "" : host.nodeFailure(task);
         if (failure === "") return "";
         // So has an exceeded limit.
-        const limits = host.rules.exceededLimits(task);
+        const limits = reportedLimits({ base, engine }, task);
         return limits.some(({ node }) => failure.startsWith(`${node}:`)) ? "" : failure;
       },
       failing: () => tasks.tasks.failing(ISSUES_MAX),

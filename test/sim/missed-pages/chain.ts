@@ -106,7 +106,7 @@ export class Chain {
       log: logTo(() => {}),
       onStorageOperation() {},
       receivers: { kindFor: (member, clock) => this.#receiverKind(member, clock) },
-      config: configOf(`defaults = "1.5"
+      config: configOf(`defaults = "1.6"
 [alert]
   history-retention = "0s"
   ${setup.settings ?? ""}
