@@ -149,11 +149,14 @@ interface SingleEventFields extends EventFields {
   readonly isDivided?: boolean;
   /**
    * Set if the event comes from periods that its rule had missed. Programs get each such event, and
-   * people one summary. An event for nobody only restores the alert's state.
+   * people one summary. An event for nobody only restores the alert's state. A summary that only
+   * extends a known incident is for the receivers whose delay has kept that incident from them.
    */
-  readonly caughtUpFor?: "programs" | "people" | "nobody";
-  /** In a summary for people: the duration of the longest incident that it reports. */
+  readonly caughtUpFor?: "programs" | "people" | "delayed" | "nobody";
+  /** The duration of the longest incident that a summary reports, or that a firing alert has had. */
   readonly lastedMs?: number;
+  /** In a summary: the known incident that the missed periods extend, and its whole duration. */
+  readonly continued?: { readonly sinceMs: number; readonly lastedMs: number };
   /** Set if a late query result has raised the alert, so that it may resolve within `group_wait`. */
   readonly isOverdue?: true;
   /** The partition of the point that raised the event. It is known only within this process. */

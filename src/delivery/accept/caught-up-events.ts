@@ -3,17 +3,32 @@
  * for people is followed by its recovery at once, so the recovery has to wait for it.
  */
 
-import type { RaisedEvent } from "#alert/event.ts";
+import type { OriginalEvent, RaisedEvent } from "#alert/event.ts";
 import { OK } from "#alert/level.ts";
 import type { DeliveryContext } from "../context.ts";
 import { due } from "../decision/due.ts";
 import { RecordSituation } from "../decision/situation.ts";
+import { headStartMs } from "../escalation/head-start.ts";
 import type { ActiveHandler } from "../handlers/active-handler.ts";
 import type { LogRecord } from "../log/record.ts";
 
+/** True for a summary, and for the event that follows it. */
+export function isOfSummary({ caughtUpFor }: OriginalEvent): boolean {
+  return caughtUpFor === "people" || caughtUpFor === "delayed";
+}
+
 /** True if the event is meant for other handlers. */
-export function isForOthers({ caughtUpFor }: RaisedEvent, handler: ActiveHandler): boolean {
+export function isForOthers(
+  context: DeliveryContext,
+  event: RaisedEvent,
+  handler: ActiveHandler,
+): boolean {
+  const { caughtUpFor, id, level } = event;
   if (caughtUpFor === undefined || handler.passesTo.length > 0) return false;
+  if (caughtUpFor === "delayed") {
+    if (level !== OK) return headStartMs(context, handler, event) === 0;
+    return handler.log.records.get(id)?.escalation === undefined;
+  }
   const { checked, escalation, groups } = handler;
   // A handler that escalates or groups sends states rather than events.
   const isProgram = checked?.kind.isForPrograms === true && !escalation && !groups;
@@ -23,7 +38,7 @@ export function isForOthers({ caughtUpFor }: RaisedEvent, handler: ActiveHandler
 /** True while a summary is on its way to the receiver. A muted summary holds nothing back. */
 export function awaitsSummary(context: DeliveryContext, record: LogRecord): boolean {
   const { event, latest, log } = record;
-  if (event?.caughtUpFor !== "people" || latest.level === OK || !log.handler?.external)
+  if (event === undefined || !isOfSummary(event) || latest.level === OK || !log.handler?.external)
     return false;
   if (record.sentLevel === event.level) return false;
   return due(new RecordSituation(context, record, log.handler)).action === "send";

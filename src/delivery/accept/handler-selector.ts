@@ -20,6 +20,7 @@ import { type Explanation, explain, NEVER_NOTIFIED, stopped } from "../decision/
 import type { Reconciler } from "../decision/reconciler.ts";
 import { RecordSituation } from "../decision/situation.ts";
 import type { Dispatcher } from "../dispatch/dispatcher.ts";
+import { advanceEscalation } from "../escalation/head-start.ts";
 import { roundStartMs } from "../escalation/plan.ts";
 import { followSilence } from "../escalation/timers.ts";
 import type { FormerReceivers } from "../former/former-receivers.ts";
@@ -28,7 +29,7 @@ import { CLOCK_SKEW_MS, TIMER_TOLERANCE_MS } from "../limits.ts";
 import { type LogRecord, otherLevel } from "../log/record.ts";
 import type { RecordUpdater } from "../log/record-updater.ts";
 import type { OrderedRetryQueue } from "../retry/ordered-retry-queue.ts";
-import { awaitsSummary, isForOthers } from "./caught-up-events.ts";
+import { awaitsSummary, isForOthers, isOfSummary } from "./caught-up-events.ts";
 import type { Deferrals } from "./deferrals.ts";
 
 export interface HandlerSelectorDeps {
@@ -71,8 +72,9 @@ export class HandlerSelector {
     let internal: ActiveHandler[] | undefined;
     for (const handler of this.#context.registry.of(event.topic)) {
       const { id } = handler.identity;
-      if (handler.sendsRouteGroups || isForOthers(event, handler)) continue;
-      if (event.caughtUpFor === "people" && this.#followsSummary(handler, event)) continue;
+      if (event.lastedMs !== undefined) this.#advance(handler, event.id, event.lastedMs);
+      if (handler.sendsRouteGroups || isForOthers(this.#context, event, handler)) continue;
+      if (isOfSummary(event) && this.#followsSummary(handler, event)) continue;
       if (handler.external && only?.includes(id) === false) continue;
       if (handler.routed && !this.#isRoutedTo(handler, handler.routed, event)) continue;
       if (!this.#getsTurn(handler, event, previousLevel)) continue;
@@ -82,6 +84,12 @@ export class HandlerSelector {
     this.#noteForDeleted(event, previousLevel);
     for (const handler of internal ?? []) this.#deps.dispatcher.sendInternal(handler, event);
     return external;
+  }
+
+  #advance({ log }: ActiveHandler, id: string, lastedMs: number): void {
+    const record = log.records.get(id);
+    if (record !== undefined && advanceEscalation(this.#context, record, lastedMs))
+      this.#deps.reconciler.wake(record);
   }
 
   /** The reconciler sends the alert's state once the summary has been sent. */

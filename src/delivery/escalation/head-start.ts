@@ -1,44 +1,63 @@
 /**
  * Decides which delays the summary of a caught-up alert skips. Its recovery follows at once, so only
  * a receiver without a remaining delay gets it. Nobody could have acknowledged the alert, so its
- * duration counts for the first line only.
+ * duration counts only for the first person of a rota.
  */
 
 import type { EscalationStep } from "#alert/escalation-policy.ts";
 import type { OriginalEvent } from "#alert/event.ts";
-import { type Level, OK } from "#alert/level.ts";
+import type { Level } from "#alert/level.ts";
 import type { DeliveryContext } from "../context.ts";
 import type { ActiveHandler } from "../handlers/active-handler.ts";
+import type { LogRecord } from "../log/record.ts";
 import { isForLevel } from "./plan.ts";
 
-/** Returns the handler's delay if the incident outlasted it and no handler is ahead, or else 0. */
+/** Returns the handler's delay if the incident outlasted it, or else 0. */
 export function headStartMs(
   context: DeliveryContext,
   handler: ActiveHandler | undefined,
   event: OriginalEvent,
 ): number {
-  if (handler === undefined || event.lastedMs === undefined) return 0;
-  const nowMs = context.clock.now().ms;
-  const delayMs = firstDelayMs(handler, event.level, nowMs);
-  if (delayMs === 0 || delayMs > event.lastedMs) return 0;
-  // A message in a channel does not replace a page, so only a rota can be ahead of a rota.
-  const isRota = handler.escalation?.onCall !== undefined;
-  const isAhead = (other: ActiveHandler): boolean =>
-    (!isRota || other.escalation?.onCall !== undefined) &&
-    firstDelayMs(other, event.level, nowMs) < delayMs &&
-    notifiesPeople(context, other, event);
-  return context.registry.of(event.topic).some(isAhead) ? 0 : delayMs;
+  if (handler === undefined) return 0;
+  const delayMs = firstDelayMs(handler, event.level, context.clock.now().ms);
+  const { continued, lastedMs = 0 } = event;
+  if (delayMs <= lastedMs) return delayMs;
+  if (continued === undefined || delayMs > continued.lastedMs) return 0;
+  return wasNotified(context, handler, event, continued.sinceMs) ? 0 : delayMs;
 }
 
-function notifiesPeople(
-  { routing }: DeliveryContext,
-  { checked, escalation, external, match, passesTo, routed, sendsRouteGroups }: ActiveHandler,
-  event: OriginalEvent,
+/** Counts what the missed periods add to a firing alert. Returns true if its timer has moved. */
+export function advanceEscalation(
+  { clock, records }: DeliveryContext,
+  record: LogRecord,
+  lastedMs: number,
 ): boolean {
-  if (!external || sendsRouteGroups || passesTo.length > 0) return false;
-  if (checked?.kind.isForPrograms && escalation?.onCall === undefined) return false;
-  if (match(event, OK).kind !== "matches") return false;
-  return routed === undefined || routing.mutingIntervals(routed, event).length === 0;
+  const { escalation, latest, log } = record;
+  if (escalation === undefined || log.handler === undefined) return false;
+  const nowMs = clock.now().ms;
+  const delayMs = firstDelayMs(log.handler, latest.level, nowMs);
+  const sinceMs = nowMs - Math.min(lastedMs, delayMs);
+  if (!Number.isFinite(delayMs) || sinceMs >= escalation.sinceMs) return false;
+  escalation.sinceMs = sinceMs;
+  records.save(record, "soon");
+  return true;
+}
+
+/** True if the handler, or anyone of its rota, was sent an event from `sinceMs` or later. */
+function wasNotified(
+  { ownership, registry }: DeliveryContext,
+  handler: ActiveHandler,
+  event: OriginalEvent,
+  sinceMs: number,
+): boolean {
+  const line = handler.escalation?.onCall?.id;
+  const handlers =
+    line === undefined
+      ? [handler]
+      : registry.of(event.topic).filter((other) => other.escalation?.onCall?.id === line);
+  return handlers
+    .flatMap(({ log }) => [log.records.get(event.id)?.sent, ownership.lastSent(event, log.id)])
+    .some((sent) => sent !== undefined && sent.time.ms >= sinceMs);
 }
 
 /** The time until the handler, or the first person of its rota, is notified of a new alert. */

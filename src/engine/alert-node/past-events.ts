@@ -134,10 +134,20 @@ export class PastEvents {
         ? episode.firing.some((one) => one.level > level)
         : !recovers || !this.#continues(episode, state),
     );
-    const summary = news.length > 0 ? [summaryOf(news, this.#period[1])] : [];
+    const known = present || !recovers ? [] : episodes.filter((one) => !news.includes(one));
+    const reported = news.length > 0 ? news : known;
+    const durations = {
+      ...(news.length > 0 && { lastedMs: this.#longestMs(news, undefined) }),
+      ...(state &&
+        known.length > 0 && {
+          continued: { sinceMs: firingSince(state).ms, lastedMs: this.#longestMs(known, state) },
+        }),
+    };
+    const summary = reported.length > 0 ? [{ ...summaryOf(reported), ...durations }] : [];
     // An alert that is firing also needs the texts of the present back.
-    const closing = ending && (present || news.length > 0) ? [ending] : [];
-    const audience = news.length > 0 ? "people" : "nobody";
+    const lasted = present && { lastedMs: this.#longestMs(episodes, present) };
+    const closing = ending && (present || reported.length > 0) ? [{ ...ending, ...lasted }] : [];
+    const audience = news.length > 0 ? "people" : known.length > 0 ? "delayed" : "nobody";
     return [
       ...events.map((event): RaisedEvent => ({ ...event, caughtUpFor: "programs" })),
       ...[...summary, ...closing].map(
@@ -154,12 +164,33 @@ export class PastEvents {
 
   /** True if the episode only extends the incident that people know from before or after the gap. */
   #continues({ end, fromMs }: Episode, state: EventState | undefined): boolean {
-    const overMs = state?.incident?.over?.ms;
-    if (state === undefined || overMs === undefined) return false;
-    const sinceMs = firingSince(state).ms;
-    const touches = (ms: number, reachMs: number): boolean =>
-      this.#edges.has(ms) && sinceMs - reachMs <= ms && ms < overMs;
-    return touches(fromMs, 0) || touches(end?.ms ?? this.#period[1], this.#reachMs);
+    if (state?.incident?.over === undefined) return false;
+    return (
+      this.#touches(state, fromMs, 0) ||
+      this.#touches(state, end?.ms ?? this.#period[1], this.#reachMs)
+    );
+  }
+
+  /** True if `ms` is the edge of a gap, and the state's alert was firing then or within `reachMs`. */
+  #touches(state: EventState, ms: number, reachMs: number): boolean {
+    const overMs = state.incident?.over?.ms ?? Number.POSITIVE_INFINITY;
+    return this.#edges.has(ms) && firingSince(state).ms - reachMs <= ms && ms < overMs;
+  }
+
+  /** The duration of the longest episode, with the parts outside the gap that `state` shows. */
+  #longestMs(episodes: readonly Episode[], state: EventState | undefined): number {
+    const readUntilMs = this.#period[1];
+    const durationOf = ({ end, firing, fromMs }: Episode): number => {
+      const beganBefore = state !== undefined && this.#touches(state, fromMs, 0);
+      const endsAfter =
+        state !== undefined && this.#touches(state, end?.ms ?? readUntilMs, this.#reachMs);
+      const startMs = beganBefore ? firingSince(state).ms : firing[0].time.ms;
+      const endMs = endsAfter
+        ? (state.incident?.over?.ms ?? this.#context.services.clock.now().ms)
+        : (end?.recovery.time.ms ?? readUntilMs);
+      return endMs - startMs;
+    };
+    return episodes.reduce((ms, episode) => Math.max(ms, durationOf(episode)), 0);
   }
 }
 
@@ -169,7 +200,7 @@ function presentEvent(topic: string, state: EventState): RaisedEvent {
 }
 
 /** The first event of the worst level, with a note in the texts that people read. */
-function summaryOf(episodes: readonly Episode[], readUntilMs: number): RaisedEvent {
+function summaryOf(episodes: readonly Episode[]): RaisedEvent {
   const firing = episodes.flatMap((episode) => episode.firing);
   const worst = firing.reduce((a, b) => (b.level > a.level ? b : a));
   const isWorst = ({ level }: { readonly level: number }): boolean => level === worst.level;
@@ -177,9 +208,6 @@ function summaryOf(episodes: readonly Episode[], readUntilMs: number): RaisedEve
     formatTime(time.ms - (time.ms % 1000), 0),
   );
   const count = episodes.filter((episode) => episode.firing.some(isWorst)).length;
-  const lastedMs = episodes
-    .map(({ end, firing }) => (end?.recovery.time.ms ?? readUntilMs) - firing[0].time.ms)
-    .reduce((a, b) => Math.max(a, b), 0);
   const times = count > 1 ? `${count} times ` : "";
   const when = from === to ? `at ${from}` : `from ${from} to ${to}`;
   const note = `(happened ${times}${when}, found while catching up)`;
@@ -188,7 +216,6 @@ function summaryOf(episodes: readonly Episode[], readUntilMs: number): RaisedEve
   const annotated = { ...fields, [name]: `${fields[name] ?? ""} ${note}`.trim() };
   return {
     ...worst,
-    lastedMs,
     message: `${message} ${note}`,
     details: `${details}<p>${escapeHtml(note)}</p>`,
     fields: isFromPrometheus(topic, worst) ? annotated : fields,

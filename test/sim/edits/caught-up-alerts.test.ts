@@ -212,20 +212,31 @@ describe.each(repeats([1, 3]))("a caught-up incident on %i members", (members) =
     return others;
   }
   const undelayed = { plain: "+-", grouped: "+-" };
+  const delayed = { ...undelayed, escalated: "+-" };
 
-  test.each([false, true])("pages one person of the first rota with after (group: %p)", (group) => {
+  test.each([false, true])("pages one person of each rota with after (group: %p)", (group) => {
     const rotas = `{rota: routed, after: 10s, group: ${group}}, {rota: second, after: 20s}`;
     const { ben, dora, ...others } = historiesOf(40, rotas);
-    expect([[ben, dora].filter(Boolean), others]).toEqual([["+-"], undelayed]);
+    expect([[ben, dora].filter(Boolean), others]).toEqual([["+-"], { ...delayed, cleo: "+-" }]);
+  });
+
+  test("pages the rota of a second route, although the first has no delay", () => {
+    const routes = `route:
+  {receiver: team, group_wait: 1s, group_interval: 5s, routes: [{receiver: team, continue: true}, {receiver: other}]}
+receivers:
+  - {name: team, webhook_configs: [{url: "http://hooks.test/route"}], rota_configs: [{rota: ops}]}
+  - {name: other, rota_configs: [{rota: second, after: 10s}]}`;
+    const histories = historiesOf(30, "", (site) => site.routes(routes));
+    expect(histories).toEqual({ ...delayed, anna: "+-", cleo: "+-" });
   });
 
   test("pages nobody if it is shorter than after", () => {
-    expect(historiesOf(4, "{rota: routed, after: 10s}")).toEqual(undelayed);
+    expect(historiesOf(4, "{rota: routed, after: 10s}")).toEqual(delayed);
   });
 
   test.each([
-    [30, { ...undelayed, ben: "+-" }],
-    [14, undelayed],
+    [30, { ...delayed, ben: "+-" }],
+    [14, delayed],
   ])("of %i s has to outlast the delay of the first contact method too", (seconds, expected) => {
     const histories = historiesOf(seconds, "{rota: routed, after: 10s}", (site) => {
       site.rota("routed", "ben");
@@ -234,12 +245,50 @@ describe.each(repeats([1, 3]))("a caught-up incident on %i members", (members) =
     expect(histories).toEqual(expected);
   });
 
-  test("is sent to the first handler with after if no other handler for people gets it", () => {
+  test("is sent to each handler whose delay it has outlasted", () => {
     const histories = historiesOf(30, "", (site) => {
       site.handler("plain", { after: "10s" });
-      site.handler("grouped", { match: "FALSE" });
+      site.handler("grouped", { after: "60s" });
     });
-    expect(histories).toEqual({ escalated: "+-" });
+    expect(histories).toEqual({ escalated: "+-", plain: "+-" });
+  });
+});
+
+describe.each(repeats([1, 3]))("an incident across a restart on %i members", (members) => {
+  test.each([
+    ["ends after it", 0, 44, 10, 10, true],
+    ["ends before it is caught up on", 0, 44, 10, 900, true],
+    ["outlasts the delay after it too", 0, 44, 36, 1_800, true],
+    ["reaches the delay only after it", 0, 20, 18, 10, true],
+    ["is too short", 0, 10, 10, 10, false],
+    ["began before it", 10, 30, 0, 10, true],
+    ["was paged before it", 36, 30, 0, 10, true],
+  ])("that %s counts in full, and once", (_, before, during, after, takesMs, isPaged) => {
+    const { site, database, insert, whileStopped, levels } = open(members);
+    site.person("dora", hook("dora"));
+    site.rota("routed", "ben", "dora");
+    site.routes(ROUTES.replace("{rota: routed}", "{rota: routed, after: 30s}"));
+    site.handler("plain", { after: "30s" });
+    const fail = (seconds: number): void => {
+      for (let second = 0; second < seconds; second++) {
+        insert();
+        site.sim.run(1_000);
+      }
+    };
+    fail(before);
+    whileStopped(() => {
+      if (before === 0) site.sim.run(6_000);
+      fail(during);
+      if (after === 0) site.sim.run(10_000);
+      database.takesMs = takesMs;
+    });
+    fail(after);
+    site.sim.run(150_000);
+    const { ben, dora, plain, ...others } = site.histories();
+    const expected = isPaged ? "+-" : "";
+    expect([(ben ?? "") + (dora ?? ""), plain ?? "", levels()]).toEqual([expected, expected, [OK]]);
+    const once = { route: "+-", anna: "+-", inline: "+-", grouped: "+-", escalated: "+-" };
+    expect(others).toEqual(once);
   });
 });
 
