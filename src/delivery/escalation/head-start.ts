@@ -23,6 +23,8 @@ export function headStartMs(
   const { continued, lastedMs = 0 } = event;
   if (delayMs <= lastedMs) return delayMs;
   if (continued === undefined || delayMs > continued.lastedMs) return 0;
+  // The recovery that follows the summary would hide the acknowledgement from the sender.
+  if (context.acks.of(event.topic, event.id) !== undefined) return 0;
   return wasNotified(context, handler, event, continued.sinceMs) ? 0 : delayMs;
 }
 

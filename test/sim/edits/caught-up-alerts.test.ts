@@ -14,6 +14,8 @@ const SCRIPT = `batch|querySQL('SELECT count(*) AS n FROM failed WHERE at >= $st
   |alert().id('jobs').crit(lambda: "n" > 0).stateChangesOnly().topic('web').hook('inline')`;
 const PEOPLE = ["route", "ben", "anna", "inline", "plain", "grouped"];
 const all = (history: string) => Object.fromEntries(PEOPLE.map((to) => [to, history]));
+/** The handler with `after: 2s` is included, because one period lasts that long. */
+const ONCE = { ...all("+-"), escalated: "+-" };
 
 function open(
   members: number,
@@ -55,6 +57,12 @@ function open(
   site.sim.run(10_000);
   const epochMs = serverOf(site.sim.members[0]).clock.now().ms - site.sim.clock.now;
   const insert = (): void => void database.rows.push(epochMs + site.sim.clock.now);
+  const fail = (seconds: number): void => {
+    for (let second = 0; second < seconds; second++) {
+      insert();
+      site.sim.run(1_000);
+    }
+  };
   /** Five incidents of one period each. */
   function flap(): void {
     for (let i = 0; i < 5; i++) {
@@ -82,7 +90,7 @@ function open(
       site.sim.ready().map((one) => serverOf(one).alerts.topics.event("web", "jobs")?.level),
     ),
   ];
-  return { site, database, program, insert, flap, whileStopped, duringOutage, levels };
+  return { site, database, program, insert, fail, flap, whileStopped, duringOutage, levels };
 }
 
 describe.each(repeats([3, 1]))("on %i members", (members) => {
@@ -93,7 +101,7 @@ describe.each(repeats([3, 1]))("on %i members", (members) => {
       for (const _ of [1, 2]) {
         more[when](flap);
         site.sim.run(90_000);
-        expect(site.histories()).toEqual(all("+-"));
+        expect(site.histories()).toEqual(ONCE);
         expect([program.splice(0).join(""), levels()]).toEqual(["+-".repeat(5), [OK]]);
         site.received.clear();
       }
@@ -108,7 +116,7 @@ describe.each(repeats([3, 1]))("on %i members", (members) => {
     expect(site.histories()).toEqual({});
     whileStopped(() => site.sim.run(3_000));
     site.sim.run(90_000);
-    expect([site.histories(), program.join("")]).toEqual([all("+-"), "+-".repeat(5)]);
+    expect([site.histories(), program.join("")]).toEqual([ONCE, "+-".repeat(5)]);
   });
 
   test("an alert that is firing now is not resolved by old periods", () => {
@@ -264,17 +272,11 @@ describe.each(repeats([1, 3]))("an incident across a restart on %i members", (me
     ["began before it", 10, 30, 0, 10, true],
     ["was paged before it", 36, 30, 0, 10, true],
   ])("that %s counts in full, and once", (_, before, during, after, takesMs, isPaged) => {
-    const { site, database, insert, whileStopped, levels } = open(members);
+    const { site, database, fail, whileStopped, levels } = open(members);
     site.person("dora", hook("dora"));
     site.rota("routed", "ben", "dora");
     site.routes(ROUTES.replace("{rota: routed}", "{rota: routed, after: 30s}"));
     site.handler("plain", { after: "30s" });
-    const fail = (seconds: number): void => {
-      for (let second = 0; second < seconds; second++) {
-        insert();
-        site.sim.run(1_000);
-      }
-    };
     fail(before);
     whileStopped(() => {
       if (before === 0) site.sim.run(6_000);
@@ -289,6 +291,21 @@ describe.each(repeats([1, 3]))("an incident across a restart on %i members", (me
     expect([(ben ?? "") + (dora ?? ""), plain ?? "", levels()]).toEqual([expected, expected, [OK]]);
     const once = { route: "+-", anna: "+-", inline: "+-", grouped: "+-", escalated: "+-" };
     expect(others).toEqual(once);
+  });
+
+  test.each([10, 900])("pages nobody else once acknowledged (query: %i ms)", (takesMs) => {
+    const { site, database, fail, whileStopped } = open(members);
+    site.routes(ROUTES.replace("{rota: routed}", "{rota: routed, after: 50s}"));
+    whileStopped(() => {
+      fail(44);
+      database.takesMs = takesMs;
+    });
+    for (let i = 0; i < 10 && !site.received.has("anna"); i++) fail(1);
+    const draft = { who: "anna", isVerified: true, comment: "" };
+    site.call(({ cluster }) => cluster.acks.take({ topic: "web", id: "jobs" }, draft));
+    fail(10);
+    site.sim.run(150_000);
+    expect([site.histories().anna, site.histories().ben]).toEqual(["+-", undefined]);
   });
 });
 
@@ -352,5 +369,5 @@ test("members that each run a local task report an outage's alert once", () => {
   const { site, program, flap, duringOutage } = open(3, { cluster: false });
   duringOutage(flap);
   site.sim.run(90_000);
-  expect([site.histories(), program.join("")]).toEqual([all("+-"), "+-".repeat(5)]);
+  expect([site.histories(), program.join("")]).toEqual([ONCE, "+-".repeat(5)]);
 });
