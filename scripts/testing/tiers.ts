@@ -56,6 +56,8 @@ const SLOW: readonly string[] = [
  */
 const OWN_PROCESS: readonly string[] = [
   "test/engine/idle-groups.test.ts",
+  "test/engine/nodes/late-periods.test.ts",
+  "test/engine/nodes/query-periods.test.ts",
   "test/engine/snapshots.test.ts",
   "test/http/app.test.ts",
   "test/http/slow-clients.test.ts",
