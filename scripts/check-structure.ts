@@ -156,6 +156,7 @@ const REGISTRIES = [
   "src/engine/nodes",
   "src/engine/influxql",
   "src/handlers/kinds",
+  "src/health/checks",
   "src/definitions/kinds",
   "src/apply/stores",
   "src/http/resources",

@@ -5,8 +5,8 @@ import type { RaisedEvent } from "./event.ts";
 import { CRITICAL, levelName, WARNING } from "./level.ts";
 import { HEALTH_TOPIC } from "./topic-table.ts";
 
-/** The first part of event IDs, before their first colon. */
-export const HEALTH_KINDS: readonly string[] = [
+/** The first part of event IDs, before their first colon. A check with another kind does not compile. */
+export const HEALTH_KINDS = [
   "handler",
   "task",
   "input",
@@ -20,7 +20,9 @@ export const HEALTH_KINDS: readonly string[] = [
   "person",
   "file",
   "overload",
-];
+] as const;
+
+export type HealthKind = (typeof HEALTH_KINDS)[number];
 
 /** The daily summary. Older members resolve only the kinds that they know, so it has none of its own. */
 export const SUMMARY = { kind: "rule", name: "unreached:summary" } as const;

@@ -1,10 +1,9 @@
 /** Counts the alerts that each task has raised in the last hour, to detect noisy tasks. */
 
 import type { OwnedEvent } from "#alert/event.ts";
-import { INFO, type Level, OK } from "#alert/level.ts";
+import { type Level, OK } from "#alert/level.ts";
 import { HEALTH_TOPIC } from "#alert/topic-table.ts";
 import type { Clock } from "#lib/clock.ts";
-import type { HealthIssue } from "./health-issue.ts";
 
 const SLOT_MS = 5 * 60_000;
 const SLOTS = 12;
@@ -56,12 +55,4 @@ export class AlertRates {
     }
     this.#slot = now;
   }
-}
-
-export function noisyTasks(rates: AlertRates, max: number): readonly HealthIssue[] {
-  if (max === 0) return [];
-  return rates.above(max).map(([name, alerts]) => {
-    const message = `The task ${name} has raised ${alerts} alerts in the last hour`;
-    return { kind: "rule", name, level: INFO, message };
-  });
 }

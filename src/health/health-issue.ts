@@ -1,8 +1,6 @@
 /** A health issue: a problem with alerting itself, as one member sees it. */
 
 import { type Static, Type } from "@sinclair/typebox";
-import type { EventState } from "#alert/event.ts";
-import { HEALTH_KINDS } from "#alert/health-alerts.ts";
 import type { Level } from "#alert/level.ts";
 import { Count, convert, listOf, oneOf, Text } from "#lib/decoder.ts";
 
@@ -53,10 +51,4 @@ export function issueText({ items = [], message }: HealthIssue): string {
   if (items.length === 0) return message;
   const more = items.length - NAMED_ITEMS_MAX;
   return `${message}: ${items.slice(0, NAMED_ITEMS_MAX).join("; ")}${more > 0 ? `; and ${more} more` : ""}`;
-}
-
-/** The kind of an alert of the health topic, or `undefined` if a user's task published it there. */
-export function issueKindOf({ id, tags }: Pick<EventState, "id" | "tags">): string | undefined {
-  const kind = tags?.["kind"] ?? "";
-  return HEALTH_KINDS.includes(kind) && id.includes(":") ? kind : undefined;
 }

@@ -8,36 +8,22 @@
 
 import type { EventState, RaisedEvent } from "#alert/event.ts";
 import { healthEvent } from "#alert/health-alerts.ts";
-import { INFO, type Level, OK, WARNING } from "#alert/level.ts";
+import { INFO, type Level, OK } from "#alert/level.ts";
 import { isListedOnly, LISTED_ONLY_TAG } from "#alert/listed-only.ts";
 import { HEALTH_TOPIC } from "#alert/topic-table.ts";
-import type { DeliveryReports } from "#delivery/ports.ts";
 import type { Clock } from "#lib/clock.ts";
 import { timeToNanos } from "#lib/time.ts";
+import { issueKindOf } from "./checks/registry.ts";
 import { Debouncer } from "./debounce.ts";
-import { type HandlerSubject, topicHandlerSubject } from "./handler-subject.ts";
 import type { FiringIssue, HealthChange } from "./health-aggregator.ts";
+import type { RunningCheck, SendKey } from "./health-check.ts";
 import type { FoundIssue, HealthIssue } from "./health-issue.ts";
-import { ISSUES_MAX, issueId, issueKindOf, issueText } from "./health-issue.ts";
+import { ISSUES_MAX, issueId, issueText } from "./health-issue.ts";
 import type { HealthSource } from "./health-reporter.ts";
 import { InheritedIssues, type InheritedIssuesDeps } from "./inherited-issues.ts";
 
-export interface SelfMonitoringSettings {
-  /** A notification that is pending for longer than this is a health issue, in ms. */
-  readonly lateMs: number;
-  /** How long a debounced issue must persist before it is reported, in ms. */
-  readonly lastingMs: number;
-  /** `[alert] notify-all-health-alerts`. */
-  readonly notifiesAll: boolean;
-  /** `[alert] report-unreached`. */
-  readonly reportsUnreached: boolean;
-  /** `[alert] report-lost-input`. */
-  readonly reportsLostInput?: boolean;
-}
-
 /** The part of the alert core that is watched and used. */
 export interface WatchedAlerts {
-  readonly reports: Pick<DeliveryReports, "handlerIssues">;
   events(topic: string, minLevel: Level): readonly EventState[] | undefined;
   event(topic: string, id: string): EventState | undefined;
   publish(event: RaisedEvent, scope: "cluster"): void;
@@ -46,31 +32,11 @@ export interface WatchedAlerts {
 export interface SelfMonitoringDeps {
   readonly clock: Clock;
   readonly alerts: WatchedAlerts;
-  readonly settings: SelfMonitoringSettings;
-  readonly subjectOf?: HandlerSubject;
-  /** Checks whose issues are reported only after they have persisted for `lastingMs`. */
-  readonly lasting: readonly HealthCheck[];
-  /** Checks whose issues are reported immediately. */
-  readonly immediate: readonly HealthCheck[];
-  /**
-   * Like `lasting`, but the alerts are sent only with `notifiesAll`. A new check belongs here, so
-   * that an upgrade pages nobody about an old condition.
-   */
-  readonly optIn: readonly HealthCheck[];
-  /** Like `optIn`, for `reportsUnreached`. */
-  readonly unreached: readonly HealthCheck[];
-  /** Like `optIn`, for `reportsLostInput`. */
-  readonly lostInput?: readonly HealthCheck[];
+  readonly checks: readonly RunningCheck[];
+  readonly troubleAfterMs: number;
   readonly restarts: Omit<InheritedIssuesDeps, "isResolved">;
-  /** False while a member runs a release that would send an alert that is only listed. */
-  canListOnly(): boolean;
-}
-
-type HealthCheck = (nowMs: number) => Iterable<FoundIssue>;
-
-/** Declares how long after a restart a check finds its issues again, whether or not data arrives. */
-export function redetectsIn(redetectMs: number, check: HealthCheck): HealthCheck {
-  return (nowMs) => [...check(nowMs)].map((issue) => ({ redetectMs, ...issue }));
+  isSet(key: SendKey): boolean;
+  isKnownToAll(capability: string): boolean;
 }
 
 export class SelfMonitoring implements HealthSource {
@@ -85,23 +51,16 @@ export class SelfMonitoring implements HealthSource {
   }
 
   check(): readonly HealthIssue[] {
-    const { clock, settings, lasting, immediate, optIn, unreached, lostInput = [] } = this.#deps;
+    const { checks, clock, troubleAfterMs } = this.#deps;
     const nowMs = clock.monoMs();
-    const some = [
-      ...this.#handlers(),
-      ...lasting.flatMap((source) => [...source(nowMs)]),
-      ...this.#listedUnless(settings.notifiesAll, optIn, nowMs),
-      ...this.#listedUnless(settings.reportsUnreached, unreached, nowMs),
-      ...this.#listedUnless(settings.reportsLostInput === true, lostInput, nowMs),
-    ];
-    const ids = some.map(issueId);
-    const long = this.#debouncer.of(ids, settings.lastingMs, nowMs, (id) =>
+    const results = checks.map((check) => ({ check, issues: this.#issuesOf(check, nowMs) }));
+    const delayed = results.flatMap(({ check, issues }) => (check.delay === "none" ? [] : issues));
+    const lasting = this.#debouncer.of(delayed.map(issueId), troubleAfterMs, nowMs, (id) =>
       this.#inherited.has(id),
     );
-    const found = [
-      ...some.filter((issue) => long.has(issueId(issue))),
-      ...immediate.flatMap((source) => [...source(nowMs)]),
-    ];
+    const found = results.flatMap(({ check, issues }) =>
+      check.delay === "none" ? issues : issues.filter((issue) => lasting.has(issueId(issue))),
+    );
     return this.#inherited.addTo(found.slice(0, ISSUES_MAX), nowMs);
   }
 
@@ -144,29 +103,18 @@ export class SelfMonitoring implements HealthSource {
     );
   }
 
-  /** A listed alert has the level INFO, so setting the key changes its level, which sends it. */
-  #listedUnless(
-    isSent: boolean,
-    checks: readonly HealthCheck[],
-    nowMs: number,
-  ): readonly FoundIssue[] {
-    const issues = checks.flatMap((source) => [...source(nowMs)]);
-    if (isSent || issues.length === 0) return issues;
-    if (!this.#deps.canListOnly()) return [];
-    return issues.map((one) => ({ ...one, level: INFO, isListedOnly: true }));
-  }
-
-  *#handlers(): Generator<FoundIssue> {
-    const { alerts, clock, settings, subjectOf = topicHandlerSubject } = this.#deps;
-    const seenMs = clock.now().ms;
-    for (const { topic, id, reason, waitedMs } of alerts.reports.handlerIssues(settings.lateMs)) {
-      const why =
-        reason === ""
-          ? `has had a notification pending for ${Math.floor(waitedMs / 60_000)} minutes`
-          : `cannot send alerts: ${reason}`;
-      const message = `${subjectOf({ topic, id })} ${why}`;
-      const recovery = { by: "send", owner: topic, part: id } as const;
-      yield { kind: "handler", name: `${topic}:${id}`, level: WARNING, message, recovery, seenMs };
-    }
+  #issuesOf(check: RunningCheck, nowMs: number): readonly FoundIssue[] {
+    const { isKnownToAll, isSet, troubleAfterMs } = this.#deps;
+    const { capability, sentWith } = check;
+    const redetectMs = check.redetectMs?.(troubleAfterMs);
+    const issues = Array.from(check.find(nowMs), (issue) =>
+      redetectMs === undefined ? issue : { redetectMs, ...issue },
+    );
+    if (issues.length === 0 || (capability !== undefined && !isKnownToAll(capability))) return [];
+    if (sentWith === "always" || sentWith.some(isSet)) return issues;
+    // An older member would send the alert.
+    if (!isKnownToAll("listed health alerts")) return [];
+    // A listed alert has the level INFO, so setting the key changes its level, which sends it.
+    return issues.map((issue) => ({ ...issue, level: INFO, isListedOnly: true }));
   }
 }

@@ -6,7 +6,7 @@ import type { Obstacle } from "#alert/recipient.ts";
 import { HEALTH_TOPIC } from "#alert/topic-table.ts";
 import type { Reach } from "#delivery/ports.ts";
 import type { Matcher } from "#matchers/matcher.ts";
-import { issueKindOf } from "./health-issue.ts";
+import { issueKindOf } from "./checks/registry.ts";
 import type { WatchedAlerts } from "./self-monitoring.ts";
 
 export interface UnreachableAlertsDeps {

@@ -34,13 +34,11 @@ function start(members) {
     new SelfMonitoring({
       clock,
       alerts: sourcePortOf(alerts),
-      settings: { lateMs: 60_000, lastingMs: 0, notifiesAll },
-      lasting: [],
-      immediate: [],
-      optIn: [() => [ISSUE]],
-      unreached: [],
+      troubleAfterMs: 0,
+      checks: [{ sentWith: ["notify-all-health-alerts"], delay: "none", find: () => [ISSUE] }],
+      isSet: () => notifiesAll,
       restarts: { store: { table: () => ({ entries: () => [] }), commit: async () => {} } },
-      canListOnly: () => canListOnly,
+      isKnownToAll: () => canListOnly,
     });
   const step = (work) => {
     site.call(async (server) => work((...args) => monitoring(server, ...args)));

@@ -5,7 +5,7 @@ import { OK, WARNING } from "#alert/level.ts";
 import { issueId } from "#health/health-issue.ts";
 import { idleSubjects } from "#health/idle-subjects.ts";
 import { RecoveredSubjects } from "#health/recovered-subjects.ts";
-import { redetectsIn, SelfMonitoring } from "#health/self-monitoring.ts";
+import { SelfMonitoring } from "#health/self-monitoring.ts";
 import { VirtualClock } from "#lib/clock.ts";
 
 const MINUTE = 60_000;
@@ -24,8 +24,8 @@ class Member {
   hasAnswered = false;
   handler = HANDLER;
 
-  constructor(found, wrap = (check) => check) {
-    this.wrap = wrap;
+  constructor(found, declared = {}) {
+    this.declared = declared;
     this.restart();
     this.found = found;
     expect(this.after(0)).toEqual([]);
@@ -58,12 +58,11 @@ class Member {
     this.found = [];
     this.watch = new SelfMonitoring({
       clock: this.clock,
-      alerts: { reports: { handlerIssues: () => [] }, event: (_, id) => this.states.get(id) },
-      settings: { lateMs: MINUTE, lastingMs: MINUTE },
-      lasting: [this.wrap(() => this.found)],
-      immediate: [],
-      optIn: [],
-      unreached: [],
+      alerts: { event: (_, id) => this.states.get(id) },
+      troubleAfterMs: MINUTE,
+      checks: [
+        { sentWith: "always", delay: "trouble-after", find: () => this.found, ...this.declared },
+      ],
       restarts: {
         store,
         redetectMs: 5 * MINUTE,
@@ -98,7 +97,7 @@ test("an issue that is not found again survives further restarts, and ends after
 });
 
 test("a check can declare its own wait", () => {
-  const member = new Member([issue("limit", "a")], (check) => redetectsIn(60 * MINUTE, check));
+  const member = new Member([issue("limit", "a")], { redetectMs: () => 60 * MINUTE });
   expect([member.after(59), member.after(1)]).toEqual([["limit:a"], []]);
 });
 

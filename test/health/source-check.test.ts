@@ -24,18 +24,18 @@ function issuesOf(hasSourceAlerts: boolean, isDown: boolean) {
   };
   const check = new SourceCheck(deps, { hasSourceAlerts, lastingMs: 0 });
   const sent = check.check(0);
-  for (const { message } of [...sent, ...check.optInIssues]) expect(message).toContain("(a, b)");
+  for (const { message } of [...sent, ...check.degradedIssues]) expect(message).toContain("(a, b)");
   const short = (issues) => issues.map(({ level, name }) => [name, level]);
-  return { sent: short(sent), optIn: short(check.optInIssues) };
+  return { down: short(sent), degraded: short(check.degradedIssues) };
 }
 
 test("an outage is one alert, which is critical only with source-alerts", () => {
-  expect(issuesOf(true, true)).toEqual({ sent: [["logs", CRITICAL]], optIn: [] });
-  expect(issuesOf(false, true)).toEqual({ sent: [["logs", WARNING]], optIn: [] });
+  expect(issuesOf(true, true)).toEqual({ down: [["logs", CRITICAL]], degraded: [] });
+  expect(issuesOf(false, true)).toEqual({ down: [["logs", WARNING]], degraded: [] });
 });
 
-test("partial results and late periods have one alert each, which an upgrade does not send", () => {
+test("partial results and late periods have one alert each", () => {
   const periods = ["logs:periods", WARNING];
-  expect(issuesOf(true, false)).toEqual({ sent: [["logs", CRITICAL], periods], optIn: [] });
-  expect(issuesOf(false, false)).toEqual({ sent: [], optIn: [["logs", WARNING], periods] });
+  expect(issuesOf(true, false)).toEqual({ down: [], degraded: [["logs", CRITICAL], periods] });
+  expect(issuesOf(false, false)).toEqual({ down: [], degraded: [["logs", WARNING], periods] });
 });

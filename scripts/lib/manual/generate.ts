@@ -10,6 +10,7 @@ import { commandPages } from "./commands.ts";
 import { configurationTables } from "./configuration.ts";
 import { functionTable, influxqlTable } from "./functions.ts";
 import { handlerIndex, handlerTable } from "./handlers.ts";
+import { healthAlertTable } from "./health-alerts.ts";
 import { eventExample, templateExamples } from "./messages.ts";
 import { nodeTable } from "./nodes.ts";
 import { headlineFigures, pageTable, quickStart } from "./overview.ts";
@@ -30,6 +31,7 @@ const GENERATORS: Readonly<Record<string, (name: string) => string | undefined>>
   functions: functionTable,
   handler: handlerTable,
   handlers: handlerIndex,
+  "health-alerts": healthAlertTable,
   influxql: influxqlTable,
   node: nodeTable,
   pages: pageTable,

@@ -126,9 +126,8 @@ function openAlerts(
 
 /** What the sources of alerts other than tasks use: posted alerts and health checks. */
 export function sourcePortOf(alerts: AlertService): ReceivedAlertsDeps["alerts"] & WatchedAlerts {
-  const { nodes, reports, topics } = alerts;
+  const { nodes, topics } = alerts;
   return {
-    reports,
     publish: (event, scope) => nodes.publish(event, scope),
     settled: () => nodes.settled(),
     revise: (topic, revision) => nodes.revise(topic, revision),

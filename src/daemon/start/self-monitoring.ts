@@ -9,7 +9,6 @@ import { milliseconds } from "#config/cluster-settings.ts";
 import { byteSize } from "#config/sections/shared.ts";
 import type { ExceededLimit } from "#engine/status/rule-status.ts";
 import type { ClickListeners } from "#handlers/chat/click-listeners.ts";
-import { noisyTasks } from "#health/alert-rates.ts";
 import { inBackground } from "#health/background-check.ts";
 import { chatButtonIssues } from "#health/checks/chat-buttons.ts";
 import { evictionIssues, idleGroupIssues } from "#health/checks/evictions.ts";
@@ -21,9 +20,11 @@ import { InputCheck } from "#health/checks/inputs.ts";
 import { LimitCheck } from "#health/checks/limits.ts";
 import { MachineCheck } from "#health/checks/machine.ts";
 import { memberIssues, peerIssues } from "#health/checks/members.ts";
+import { noisyTasks } from "#health/checks/noisy-tasks.ts";
 import { OverloadCheck } from "#health/checks/overload.ts";
 import { combiningIssues, partitionIssues, splitIssues } from "#health/checks/partitions.ts";
-import { omissionIssues, receiverIssues } from "#health/checks/receivers.ts";
+import { failingHandlerIssues, omissionIssues, receiverIssues } from "#health/checks/receivers.ts";
+import { HEALTH_CHECKS, type HealthCheckName } from "#health/checks/registry.ts";
 import type { RejectedWrites } from "#health/checks/rejected-writes.ts";
 import type { RotaCheckDeps } from "#health/checks/rotas.ts";
 import { RotaCheck } from "#health/checks/rotas.ts";
@@ -31,18 +32,20 @@ import { silentMemberIssues } from "#health/checks/silent-member.ts";
 import { skippedWorkIssues } from "#health/checks/skipped-work.ts";
 import { SourceCheck } from "#health/checks/sources.ts";
 import { TaskCheck } from "#health/checks/tasks.ts";
+import { summaryIntervalMs } from "#health/checks/unreached.ts";
 import { type HandlerSubject, handlerSubject } from "#health/handler-subject.ts";
-import { ISSUES_MAX } from "#health/health-issue.ts";
+import { backgroundIntervalMs, type FindIssues } from "#health/health-check.ts";
+import { type FoundIssue, ISSUES_MAX } from "#health/health-issue.ts";
 import { CHECK_INTERVAL_MS } from "#health/health-reporter.ts";
 import { Heartbeat, type HeartbeatDeps } from "#health/heartbeat.ts";
 import { idleSubjects } from "#health/idle-subjects.ts";
 import type { InputWatch } from "#health/inputs/input-watch.ts";
 import { RecoveredSubjects } from "#health/recovered-subjects.ts";
-import { redetectsIn, SelfMonitoring, type SelfMonitoringDeps } from "#health/self-monitoring.ts";
+import { SelfMonitoring, type SelfMonitoringDeps } from "#health/self-monitoring.ts";
 import { countUnreachable } from "#health/unreachable-alerts.ts";
 import type { PointInputs } from "#ingest/inputs/point-inputs.ts";
 import type { Closers } from "#lib/closers.ts";
-import { HOUR_MS, MINUTE_MS } from "#lib/time-units.ts";
+import { MINUTE_MS } from "#lib/time-units.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
 import { CombiningTasks } from "#tasks/combining-tasks.ts";
@@ -90,7 +93,6 @@ export function openSelfMonitoring(parts: MonitoredComponents, closers: Closers)
   const limits = limitCheck(parts);
   const lateMs = milliseconds(alert["late-after"]);
   const members = { watch: parts.health.watch, view: () => cluster.membership.view() };
-  const lastingMs = milliseconds(alert["trouble-after"]);
   const subjectOf = handlerSubject({
     people: () => parts.oncall.people(),
     serviceEntry: (id) =>
@@ -98,66 +100,63 @@ export function openSelfMonitoring(parts: MonitoredComponents, closers: Closers)
         parts.routes.config?.handlers.find(({ spec }) => spec.id === id)?.spec.options ?? {},
       ),
   });
+  const { engine } = parts.engine;
+  const { reports } = alerting.alerts;
+  const self = () => localMember(cluster);
+  const silentMember = () => silentMemberIssues(parts.tasks.catchUp.silentInputs(), self());
+  // The alert of a member that gets no points names the cause, so it replaces these symptoms.
+  const unlessSilentMember = (issues: readonly FoundIssue[]) =>
+    issues.length > 0 && silentMember().length > 0 ? [] : issues;
+  const finders: Record<HealthCheckName, FindIssues> = {
+    brokenInputs: (nowMs) => unlessSilentMember(inputs.check(nowMs)),
+    chatButtons: () => chatButtonIssues(parts.clicks.problems(), self().name),
+    combiningRules: combiningCheck(parts),
+    dailySummary: summaryCheck(parts),
+    degradedSources: () => sources.degradedIssues,
+    downPartitions: () => partitionIssues(members.view()),
+    downSources: (nowMs) => sources.check(nowMs),
+    evictions: () => evictionIssues(engine.evictions(), self()),
+    exceededLimits: () => exceededLimitIssues(reportedLimits(parts)),
+    failingHandlers: () =>
+      failingHandlerIssues(reports.handlerIssues(lateMs), run.clock.now().ms, subjectOf),
+    failingSeries: failingSeriesCheck(parts, tasks),
+    failingTasks: (nowMs) => tasks.check(nowMs),
+    files: () => fileIssues(parts.load, self().name),
+    fullQueues: (nowMs) => limits.check(nowMs),
+    futurePoints: (nowMs) => futurePointIssues(engine.futurePoint(), nowMs),
+    idleGroups: () => idleGroupIssues(engine.keptIdleGroups(), self()),
+    incompleteNotifications: () => omissionIssues(reports, "detail", run.clock.now().ms, subjectOf),
+    lostInputs: () => ruleInputs().lost,
+    machine: () => machine.check(),
+    members: () => memberIssues(members, milliseconds(alert["clock-difference-max"])),
+    missedRecipients: () => omissionIssues(reports, "recipient", run.clock.now().ms, subjectOf),
+    noisyRules: () => noisyTasks(alerting.rates, alert["alerts-per-hour-max"]),
+    overload: overloadCheck(parts),
+    rejectedAlerts: (nowMs) => parts.rejectedAlerts.check(nowMs),
+    rejectedWrites: rejectedWriteCheck(parts),
+    rotas: (nowMs) => rotas.check(nowMs),
+    silentInputs: () => unlessSilentMember(ruleInputs().silent),
+    silentMember,
+    skippedWork: () => skippedWorkIssues(engine.skippedWork()),
+    splitSenders: splitCheck(parts),
+    unconfiguredHandlers: receiverCheck(parts, subjectOf),
+    unjoinedPeers: () =>
+      peerIssues(
+        (run.alertmanager && cluster.membership.autoJoin?.lastPoll.unjoined) ?? [],
+        members.view(),
+      ),
+  };
   const watch = new SelfMonitoring({
-    subjectOf,
     clock: run.clock,
     alerts: sourcePortOf(alerting.alerts),
-    settings: {
-      lateMs,
-      lastingMs,
-      notifiesAll: alert["notify-all-health-alerts"],
-      reportsUnreached: alert["report-unreached"],
-      reportsLostInput: alert["report-lost-input"],
-    },
+    checks: Object.entries(HEALTH_CHECKS).map(([name, check]) => ({
+      ...check,
+      find: finders[name as HealthCheckName],
+    })),
+    troubleAfterMs: troubleAfterMs(base),
     restarts: restartSettings(parts),
-    canListOnly: () => unsupported(cluster, ["listed health alerts"]) === undefined,
-    lasting: [
-      (nowMs) => tasks.check(nowMs),
-      // Not opt-in, because it stands in for the alerts that the work limit suppresses.
-      redetectsIn(HOUR_MS, () => skippedWorkIssues(parts.engine.engine.skippedWork())),
-      (nowMs) => {
-        const symptoms = [...inputs.check(nowMs), ...ruleInputs().silent];
-        const cause = silentMemberIssues(parts.tasks.catchUp.silentInputs(), localMember(cluster));
-        return cause.length > 0 ? cause : symptoms;
-      },
-      redetectsIn(lastingMs, receiverCheck(parts, subjectOf)),
-      () => omissionIssues(alerting.alerts.reports, "recipient", run.clock.now().ms, subjectOf),
-      (nowMs) => sources.check(nowMs),
-      redetectsIn(lastingMs, () =>
-        memberIssues(members, milliseconds(alert["clock-difference-max"])),
-      ),
-      () =>
-        peerIssues(
-          (run.alertmanager && cluster.membership.autoJoin?.lastPoll.unjoined) ?? [],
-          members.view(),
-        ),
-      redetectsIn(lastingMs, () => partitionIssues(members.view())),
-      redetectsIn(lastingMs, combiningCheck(parts)),
-      redetectsIn(0, () => fileIssues(parts.load, localMember(cluster).name)),
-    ],
-    immediate: [
-      // It stands in for the alerts that a rule's limit suppresses, so it must not wait.
-      redetectsIn(HOUR_MS, () => exceededLimitIssues(reportedLimits(parts))),
-      redetectsIn(lastingMs, () => machine.check()),
-      redetectsIn(HOUR_MS, () =>
-        evictionIssues(parts.engine.engine.evictions(), localMember(cluster)),
-      ),
-      redetectsIn(HOUR_MS, (nowMs) => limits.check(nowMs)),
-      redetectsIn(lastingMs, (nowMs) => rotas.check(nowMs)),
-      redetectsIn(HOUR_MS, () => noisyTasks(alerting.rates, alert["alerts-per-hour-max"])),
-    ],
-    optIn: [
-      () => omissionIssues(alerting.alerts.reports, "detail", run.clock.now().ms, subjectOf),
-      redetectsIn(HOUR_MS, (nowMs) => futurePointIssues(parts.engine.engine.futurePoint(), nowMs)),
-      () => idleGroupIssues(parts.engine.engine.keptIdleGroups(), localMember(cluster)),
-      rejectedWriteCheck(parts),
-      () => sources.optInIssues,
-      () => chatButtonIssues(parts.clicks.problems(), localMember(cluster).name),
-      failingSeriesCheck(parts, tasks),
-      redetectsIn(lastingMs, overloadCheck(parts)),
-    ],
-    unreached: [(nowMs) => parts.rejectedAlerts.check(nowMs), summaryCheck(parts)],
-    lostInput: [redetectsIn(2 * MINUTE_MS, () => ruleInputs().lost), splitCheck(parts)],
+    isSet: (key) => alert[key],
+    isKnownToAll: (capability) => unsupported(cluster, [capability]) === undefined,
   });
   parts.health.reporter.start(watch);
   closers.push(() => parts.health.reporter.close());
@@ -198,11 +197,7 @@ function restartSettings({
 
 function summaryCheck(parts: MonitoredComponents) {
   const unreached = unreachedCheck(parts, parts.base.run.clock);
-  const intervalMs = 10 * backgroundIntervalMs(parts.base);
-  return redetectsIn(
-    3 * intervalMs,
-    inBackground(intervalMs, () => unreached.check()),
-  );
+  return inBackground(summaryIntervalMs(troubleAfterMs(parts.base)), () => unreached.check());
 }
 
 /** Each member reports the contact methods for which its own sends fail. */
@@ -239,12 +234,9 @@ function limitCheck({ alerting, cluster, delivery }: MonitoredComponents): Limit
   });
 }
 
-/** An older member would raise the alert, but never resolve it. */
 function overloadCheck({ cluster, engine: { engine } }: MonitoredComponents) {
   const check = new OverloadCheck({
-    isOverloaded: () =>
-      engine.overloadedMs() !== undefined &&
-      unsupported(cluster, ["overload alerts"]) === undefined,
+    isOverloaded: () => engine.overloadedMs() !== undefined,
     refused: () => engine.overload.refused,
     backlogAgeMs: () => engine.backlogAgeMs(),
     costs: () => engine.costs(),
@@ -321,9 +313,8 @@ function taskCheck({ base, engine, tasks }: MonitoredComponents): TaskCheck {
   );
 }
 
-/** Checks with I/O run twice within `trouble-after`, so that a single result raises no alert. */
-function backgroundIntervalMs({ config }: Base): number {
-  return milliseconds(config.alert["trouble-after"]) / 2;
+function troubleAfterMs({ config }: Base): number {
+  return milliseconds(config.alert["trouble-after"]);
 }
 
 function startInputWatch(
@@ -345,13 +336,13 @@ function startInputWatch(
 
 function combiningCheck({ base, tasks }: MonitoredComponents) {
   const combining = new CombiningTasks(tasks.tasks, tasks.services);
-  return inBackground(backgroundIntervalMs(base), async () =>
+  return inBackground(backgroundIntervalMs(troubleAfterMs(base)), async () =>
     combiningIssues(await combining.find()),
   );
 }
 
 function splitCheck({ base, cluster, tasks }: MonitoredComponents) {
-  const intervalMs = backgroundIntervalMs(base);
+  const intervalMs = backgroundIntervalMs(troubleAfterMs(base));
   // Rounds are at least one health check apart, and a sample should cover most of that time.
   const periodMs = Math.max(intervalMs, 0.8 * CHECK_INTERVAL_MS);
   return inBackground(intervalMs, async () =>
@@ -363,7 +354,7 @@ function splitCheck({ base, cluster, tasks }: MonitoredComponents) {
 }
 
 function failingSeriesCheck({ alerting, base, engine }: MonitoredComponents, tasks: TaskCheck) {
-  return inBackground(backgroundIntervalMs(base), () =>
+  return inBackground(backgroundIntervalMs(troubleAfterMs(base)), () =>
     failingSeriesIssues(
       engine.engine.rules.lastingFaults(),
       (task) => tasks.problemOf(task) !== "",
@@ -377,7 +368,7 @@ function receiverCheck(
   { base, alerting, cluster }: MonitoredComponents,
   subjectOf: HandlerSubject,
 ) {
-  return inBackground(backgroundIntervalMs(base), () =>
+  return inBackground(backgroundIntervalMs(troubleAfterMs(base)), () =>
     receiverIssues(alerting.alerts.reports, localMember(cluster).name, subjectOf),
   );
 }

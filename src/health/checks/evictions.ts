@@ -3,7 +3,35 @@
 import { WARNING } from "#alert/level.ts";
 import type { Evictions } from "#engine/groups/idle-groups.ts";
 import { IDLE_GROUPS_MAX } from "#engine/limits.ts";
+import { HOUR_MS } from "#lib/time-units.ts";
+import type { HealthCheck } from "../health-check.ts";
 import type { HealthIssue } from "../health-issue.ts";
+
+export const evictions: HealthCheck = {
+  alerts: [
+    {
+      id: "memory:MEMBER:evictions",
+      fires:
+        "Memory was short, so the state of [idle groups](operations.md#idle-groups) was evicted.",
+      advice: "give it more memory, or set [task] groups-max",
+    },
+  ],
+  sentWith: "always",
+  delay: "none",
+  redetectMs: () => HOUR_MS,
+};
+
+export const idleGroups: HealthCheck = {
+  alerts: [
+    {
+      id: "memory:MEMBER:idle-groups",
+      fires: "Rules keep the state of too many [idle groups](operations.md#idle-groups).",
+      advice: "give it more memory, or set [task] groups-max",
+    },
+  ],
+  sentWith: ["notify-all-health-alerts"],
+  delay: "trouble-after",
+};
 
 export function idleGroupIssues(
   kept: number,

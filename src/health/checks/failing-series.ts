@@ -5,7 +5,20 @@ import type { LastingFault } from "#engine/status/rule-status.ts";
 import { hash52 } from "#lib/hash.ts";
 import type { TimeSlice } from "#lib/yield.ts";
 import { few } from "../doctor/few.ts";
+import type { HealthCheck } from "../health-check.ts";
 import { type HealthIssue, ISSUES_MAX, issueId } from "../health-issue.ts";
+
+export const failingSeries: HealthCheck = {
+  alerts: [
+    {
+      id: "rule:MEASUREMENT:STATE:HASH",
+      fires: "Rules keep failing to evaluate some series, for example because a field is missing.",
+      advice: "see its errors: kapacitor show, kapacitor watch",
+    },
+  ],
+  sentWith: ["notify-all-health-alerts"],
+  delay: "trouble-after",
+};
 
 /**
  * Series and tasks with the same cause share one issue. `isReported` is true for a task that has a

@@ -2,7 +2,21 @@
 
 import { CRITICAL, INFO, WARNING } from "#alert/level.ts";
 import type { LoadStatus } from "#apply/load/load-directory.ts";
+import type { HealthCheck } from "../health-check.ts";
 import type { HealthIssue } from "../health-issue.ts";
+
+export const files: HealthCheck = {
+  alerts: [
+    {
+      id: "file:PATH",
+      fires: "A file in the load directory was rejected or skipped.",
+      advice: "check the load directory with kapacitor vet, correct the file, and send SIGHUP",
+    },
+  ],
+  sentWith: "always",
+  delay: "trouble-after",
+  redetectMs: () => 0,
+};
 
 /** One mistake can affect all files. The log lists the others. */
 const FILES_MAX = 20;

@@ -2,7 +2,20 @@
 
 import { WARNING } from "#alert/level.ts";
 import type { IngressCount } from "#engine/ports.ts";
+import type { HealthCheck } from "../health-check.ts";
 import type { HealthIssue } from "../health-issue.ts";
+
+export const brokenInputs: HealthCheck = {
+  alerts: [
+    {
+      id: "input:NAME",
+      fires: "A subscription, listener or broker fails or lags behind.",
+      advice: "check the sender and the log",
+    },
+  ],
+  sentWith: "always",
+  delay: "trouble-after",
+};
 
 /** A source that does not work, and why. */
 export interface BrokenSource {

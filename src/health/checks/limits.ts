@@ -2,7 +2,23 @@
 
 import { CRITICAL, type Level, WARNING } from "#alert/level.ts";
 import { HOUR_MS } from "#lib/time-units.ts";
+import type { HealthCheck } from "../health-check.ts";
 import type { HealthIssue } from "../health-issue.ts";
+
+export const fullQueues: HealthCheck = {
+  alerts: [
+    {
+      id: "limit:MEMBER:QUEUE",
+      fires:
+        "A queue of notifications or history entries was [full](limits.md#notifications-and-escalation), and dropped some.",
+      advice:
+        "look for a failing receiver, a slow disk or a flood of alerts in the log; see kapacitor help limits",
+    },
+  ],
+  sentWith: "always",
+  delay: "none",
+  redetectMs: () => HOUR_MS,
+};
 
 /** How long the alert keeps firing after the last drop. */
 const REPORTED_MS = HOUR_MS;

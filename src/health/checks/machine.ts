@@ -3,7 +3,26 @@
 import { statfs } from "node:fs/promises";
 import { CRITICAL } from "#alert/level.ts";
 import { freeMemory } from "../free-memory.ts";
+import type { HealthCheck } from "../health-check.ts";
 import type { HealthIssue } from "../health-issue.ts";
+
+export const machine: HealthCheck = {
+  alerts: [
+    {
+      id: "disk:MEMBER",
+      fires: "Free disk space is below `disk-free-min`.",
+      advice: "free up disk space: alerts and acknowledgements cannot be stored on a full disk",
+    },
+    {
+      id: "memory:MEMBER",
+      fires: "Free memory is below `memory-free-min`.",
+      advice: "give it more memory, or set [task] groups-max",
+    },
+  ],
+  sentWith: "always",
+  delay: "none",
+  redetectMs: (troubleAfterMs) => troubleAfterMs,
+};
 
 const MIB = 1024 * 1024;
 

@@ -6,8 +6,39 @@
 import { CRITICAL, WARNING } from "#alert/level.ts";
 import type { UnjoinedPeer } from "#cluster/auto-join/auto-join.ts";
 import type { ClusterView, MemberId } from "#cluster/ports.ts";
+import type { HealthCheck } from "../health-check.ts";
 import type { HealthIssue } from "../health-issue.ts";
 import type { MemberWatch } from "../member-watch.ts";
+
+export const members: HealthCheck = {
+  alerts: [
+    {
+      id: "member:ID",
+      fires: "A member is down, or two members cannot reach each other.",
+      advice: null,
+    },
+    {
+      id: "clock:MEMBER",
+      fires: "A member's clock is off by more than `clock-difference-max`.",
+      advice: null,
+    },
+  ],
+  sentWith: "always",
+  delay: "trouble-after",
+  redetectMs: (troubleAfterMs) => troubleAfterMs,
+};
+
+export const unjoinedPeers: HealthCheck = {
+  alerts: [
+    {
+      id: "member:ID,peers",
+      fires: "A member cannot join its `--cluster.peer` addresses.",
+      advice: null,
+    },
+  ],
+  sentWith: "always",
+  delay: "trouble-after",
+};
 
 export interface MemberCheckDeps {
   readonly watch: Pick<MemberWatch, "missing" | "cutPairs" | "clocks">;

@@ -2,7 +2,23 @@
 
 import { WARNING } from "#alert/level.ts";
 import type { TaskCost } from "#engine/ports.ts";
+import type { HealthCheck } from "../health-check.ts";
 import type { HealthIssue } from "../health-issue.ts";
+
+export const overload: HealthCheck = {
+  alerts: [
+    {
+      id: "overload:MEMBER",
+      fires: "A member is [overloaded](performance.md#overload).",
+      advice:
+        "give it more CPU, or simplify the rules that it names; see kapacitor help performance",
+    },
+  ],
+  sentWith: ["notify-all-health-alerts"],
+  delay: "trouble-after",
+  redetectMs: (troubleAfterMs) => troubleAfterMs,
+  capability: "overload alerts",
+};
 
 const NAMED_RULES = 3;
 

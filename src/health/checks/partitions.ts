@@ -4,7 +4,48 @@ import { CRITICAL, WARNING } from "#alert/level.ts";
 import { isAway } from "#cluster/placement/task-placement.ts";
 import type { ClusterView, MemberView } from "#cluster/ports.ts";
 import { few } from "../doctor/few.ts";
+import type { HealthCheck } from "../health-check.ts";
 import { type HealthIssue, ISSUES_MAX } from "../health-issue.ts";
+
+export const downPartitions: HealthCheck = {
+  alerts: [
+    {
+      id: "input:partition:NAME",
+      fires: "All members of a [partition](partitions.md) are down.",
+      advice: "start a member of the partition",
+    },
+  ],
+  sentWith: "always",
+  delay: "trouble-after",
+  redetectMs: (troubleAfterMs) => troubleAfterMs,
+};
+
+export const combiningRules: HealthCheck = {
+  alerts: [
+    {
+      id: "task:ID:partitions",
+      fires:
+        "A rule combines series from several [partitions](partitions.md), and can give wrong results.",
+      advice: "see kapacitor help partitions",
+    },
+  ],
+  sentWith: "always",
+  delay: "trouble-after",
+  redetectMs: (troubleAfterMs) => troubleAfterMs,
+};
+
+export const splitSenders: HealthCheck = {
+  alerts: [
+    {
+      id: "input:split",
+      fires: "Members receive different series, although they are not in different partitions.",
+      advice:
+        "send all points to each member, or declare partitions; see kapacitor help partitions",
+    },
+  ],
+  sentWith: ["report-lost-input"],
+  delay: "trouble-after",
+};
 
 /** Reports the partitions whose members are all down. */
 export function partitionIssues({ members, forgotten = [] }: ClusterView): readonly HealthIssue[] {

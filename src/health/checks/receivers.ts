@@ -5,7 +5,78 @@ import type { PartKind } from "#alert/optional-parts.ts";
 import type { DeliveryReports, HandlerIssue } from "#delivery/ports.ts";
 import { HOUR_MS } from "#lib/time-units.ts";
 import type { HandlerSubject } from "../handler-subject.ts";
+import type { HealthCheck } from "../health-check.ts";
 import type { FoundIssue, HealthIssue } from "../health-issue.ts";
+
+export const failingHandlers: HealthCheck = {
+  alerts: [
+    {
+      id: "handler:TOPIC:ID",
+      fires:
+        "A receiver rejects notifications or does not respond, or a notification has been pending for longer than `late-after`.",
+      advice:
+        "fix its receiver or its service's configuration; test it with kapacitor service-tests",
+    },
+  ],
+  sentWith: "always",
+  delay: "trouble-after",
+};
+
+export const unconfiguredHandlers: HealthCheck = {
+  alerts: [
+    {
+      id: "handler:TOPIC:ID",
+      fires: "A handler's service is not configured.",
+      advice:
+        "fix its receiver or its service's configuration; test it with kapacitor service-tests",
+    },
+  ],
+  sentWith: "always",
+  delay: "trouble-after",
+  redetectMs: (troubleAfterMs) => troubleAfterMs,
+};
+
+export const missedRecipients: HealthCheck = {
+  alerts: [
+    {
+      id: "handler:TOPIC:ID:recipients",
+      fires: "A handler reaches only some of its recipients.",
+      advice:
+        "fix its receiver or its service's configuration; test it with kapacitor service-tests",
+    },
+  ],
+  sentWith: "always",
+  delay: "trouble-after",
+};
+
+export const incompleteNotifications: HealthCheck = {
+  alerts: [
+    {
+      id: "handler:TOPIC:ID:incomplete",
+      fires: "A handler has sent an [incomplete notification](notifications.md#invalid-parts).",
+      advice:
+        "fix its receiver or its service's configuration; test it with kapacitor service-tests",
+    },
+  ],
+  sentWith: ["notify-all-health-alerts"],
+  delay: "trouble-after",
+};
+
+export function failingHandlerIssues(
+  failing: Iterable<HandlerIssue>,
+  seenMs: number,
+  subjectOf: HandlerSubject,
+): readonly FoundIssue[] {
+  return Array.from(failing, ({ topic, id, reason, waitedMs }) => {
+    const why =
+      reason === ""
+        ? `has had a notification pending for ${Math.floor(waitedMs / 60_000)} minutes`
+        : `cannot send alerts: ${reason}`;
+    const message = `${subjectOf({ topic, id })} ${why}`;
+    const recovery = { by: "send", owner: topic, part: id } as const;
+    return { kind: "handler", name: `${topic}:${id}`, level: WARNING, message, recovery, seenMs };
+  });
+}
 
 /** Reports a handler before any alert needs it. */
 export async function receiverIssues(

@@ -2,7 +2,32 @@
 
 import { WARNING } from "#alert/level.ts";
 import { HOUR_MS } from "#lib/time-units.ts";
+import type { HealthCheck } from "../health-check.ts";
 import type { FoundIssue } from "../health-issue.ts";
+
+export const rejectedWrites: HealthCheck = {
+  alerts: [
+    {
+      id: "input:rejected:CAUSE",
+      fires: "A sender's writes keep being rejected.",
+      advice: "check the sender and the log",
+    },
+  ],
+  sentWith: ["notify-all-health-alerts"],
+  delay: "trouble-after",
+};
+
+export const rejectedAlerts: HealthCheck = {
+  alerts: [
+    {
+      id: "input:rejected-alerts:CAUSE",
+      fires: "[Alerts or check-ins from other tools](alert-sources.md) keep being rejected.",
+      advice: "check the sender and the log",
+    },
+  ],
+  sentWith: ["report-unreached"],
+  delay: "trouble-after",
+};
 
 const CAUSES = {
   invalid: "because of invalid data",

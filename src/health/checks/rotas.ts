@@ -6,7 +6,26 @@
 import { CRITICAL, WARNING } from "#alert/level.ts";
 import { DAY_MS } from "#lib/time-units.ts";
 import { type CoverageGap, formatGap } from "#oncall/coverage-gaps.ts";
+import type { HealthCheck } from "../health-check.ts";
 import type { HealthIssue } from "../health-issue.ts";
+
+export const rotas: HealthCheck = {
+  alerts: [
+    {
+      id: "rota:ID",
+      fires: "A rota has nobody on call at some time in the next week, or does not exist.",
+      advice: null,
+    },
+    {
+      id: "person:ID",
+      fires: "A person in a rota has no working [contact method](on-call.md#add-people).",
+      advice: null,
+    },
+  ],
+  sentWith: "always",
+  delay: "none",
+  redetectMs: (troubleAfterMs) => troubleAfterMs,
+};
 
 /** Interval for recomputing shifts, in ms. They are also recomputed after every edit. */
 const COUNT_MS = 60_000;

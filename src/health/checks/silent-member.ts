@@ -1,7 +1,20 @@
 /** Reports that this member has stopped getting data that the other members still get. */
 
 import { WARNING } from "#alert/level.ts";
+import type { HealthCheck } from "../health-check.ts";
 import type { HealthIssue } from "../health-issue.ts";
+
+export const silentMember: HealthCheck = {
+  alerts: [
+    {
+      id: "input:MEMBER",
+      fires: "A member has stopped getting points that the other members still get.",
+      advice: "check the sender and the log",
+    },
+  ],
+  sentWith: "always",
+  delay: "trouble-after",
+};
 
 const NAMED_INPUTS_MAX = 3;
 

@@ -5,7 +5,44 @@ import type { QueryProblem } from "#engine/batches/query-report.ts";
 import type { SourceName } from "#engine/io-ports.ts";
 import { Debouncer } from "../debounce.ts";
 import { few } from "../doctor/few.ts";
+import type { HealthCheck } from "../health-check.ts";
 import type { FoundIssue, HealthIssue } from "../health-issue.ts";
+
+export const downSources: HealthCheck = {
+  alerts: [
+    {
+      id: "input:NAME",
+      fires:
+        "A data source is [down](migrate-from-prometheus.md#when-prometheus-is-down), or a Prometheus has stopped sending alerts.",
+      advice: "check the sender and the log",
+    },
+  ],
+  sentWith: "always",
+  delay: "trouble-after",
+};
+
+export const degradedSources: HealthCheck = {
+  alerts: [
+    {
+      id: "input:NAME",
+      fires: "A data source returns partial results.",
+      advice: "check the sender and the log",
+    },
+    {
+      id: "input:NAME:busy",
+      fires: "A data source [cannot keep up](#busy-sources) with its rules.",
+      advice: "speed up the queries, or lengthen their intervals",
+    },
+    {
+      id: "input:NAME:periods",
+      fires:
+        "Rules [skip periods](data-sources.md#missed-periods) of a data source, or read them late.",
+      advice: "speed up the queries, or lengthen their intervals",
+    },
+  ],
+  sentWith: ["source-alerts", "notify-all-health-alerts"],
+  delay: "trouble-after",
+};
 
 export interface SourceCheckDeps {
   /** The `[[prometheus]]` entries. */
@@ -33,8 +70,8 @@ export class SourceCheck {
   readonly #debouncer = new Debouncer();
   /** The number of sources whose issue had lasted for `lastingMs` at the last check. */
   downCount = 0;
-  /** The issues of the last check that releases before 1.5 did not have, and so must not page. */
-  optInIssues: readonly HealthIssue[] = [];
+  /** The issues of `degradedSources` at the last check. */
+  degradedIssues: readonly HealthIssue[] = [];
 
   constructor(deps: SourceCheckDeps, settings: SourceCheckSettings) {
     this.#deps = deps;
@@ -43,7 +80,7 @@ export class SourceCheck {
 
   /** Returns one issue per source, however many rules depend on it. */
   check(nowMs: number): readonly HealthIssue[] {
-    const { hasSourceAlerts, lastingMs } = this.#settings;
+    const { lastingMs } = this.#settings;
     const problems = [...this.#deps.problems()];
     const rules = Map.groupBy(problems, ({ source }) => source?.id);
     const issues = new Map(this.#senderIssues().map((issue) => [issue.name, issue]));
@@ -56,8 +93,8 @@ export class SourceCheck {
       issues.has(id) ? [] : [...this.#partialIssue(some), ...periodIssue(some)],
     );
     added.push(...this.#deps.busy().map(({ source, waitedMs }) => busyIssue(source, waitedMs)));
-    this.optInIssues = hasSourceAlerts ? [] : added;
-    return [...issues.values(), ...(hasSourceAlerts ? added : [])];
+    this.degradedIssues = added;
+    return [...issues.values()];
   }
 
   #senderIssues(): readonly HealthIssue[] {

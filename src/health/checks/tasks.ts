@@ -7,7 +7,21 @@
 import { CRITICAL, WARNING } from "#alert/level.ts";
 import type { TaskWork } from "#engine/ports.ts";
 import { truncate } from "#lib/formats/truncate.ts";
+import type { HealthCheck } from "../health-check.ts";
 import type { FoundIssue, HealthIssue, Recovery } from "../health-issue.ts";
+
+export const failingTasks: HealthCheck = {
+  alerts: [
+    {
+      id: "task:ID",
+      fires:
+        "A rule is not running, fails on every point, or cannot query its database or write its output.",
+      advice: "see its errors: kapacitor show, kapacitor watch",
+    },
+  ],
+  sentWith: "always",
+  delay: "trouble-after",
+};
 
 const ERROR_LENGTH_MAX = 300;
 const VISITS_MAX = 2_000;

@@ -12,8 +12,28 @@ import { DAY_MS } from "#lib/time-units.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import type { AlertTarget } from "#tasks/alert-targets.ts";
 import { NEVER, type StoredTask } from "#tasks/task-store.ts";
+import { backgroundIntervalMs, type HealthCheck } from "../health-check.ts";
 import { type HealthIssue, ITEMS_MAX } from "../health-issue.ts";
 import type { WatchedAlerts } from "../self-monitoring.ts";
+
+export const dailySummary: HealthCheck = {
+  alerts: [
+    {
+      id: "rule:unreached:summary",
+      fires:
+        "Critical alerts have [reached nobody](#alerts-that-reach-nobody), or a rule stays disabled.",
+      advice:
+        "remove the cause, or leave the alerts out of the summary; see kapacitor help self-monitoring",
+    },
+  ],
+  sentWith: ["report-unreached"],
+  delay: "trouble-after",
+  redetectMs: (troubleAfterMs) => 3 * summaryIntervalMs(troubleAfterMs),
+};
+
+export function summaryIntervalMs(troubleAfterMs: number): number {
+  return 10 * backgroundIntervalMs(troubleAfterMs);
+}
 
 /** Scripts are slow to evaluate, so a check looks at this many disabled rules at most. */
 const DISABLED_MAX = 1_000;

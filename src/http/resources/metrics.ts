@@ -4,7 +4,7 @@ import { INFO } from "#alert/level.ts";
 import { isListedOnly } from "#alert/listed-only.ts";
 import { HEALTH_TOPIC } from "#alert/topic-table.ts";
 import { SERIES_STATES } from "#engine/status/rule-status.ts";
-import { issueKindOf } from "#health/health-issue.ts";
+import { issueKindOf } from "#health/checks/registry.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import {
   type AlertmanagerMetricsDeps,

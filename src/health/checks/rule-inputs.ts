@@ -1,0 +1,34 @@
+/** The health checks for rules without data. `health/inputs/input-watch.ts` finds their issues. */
+
+import { MINUTE_MS } from "#lib/time-units.ts";
+import type { HealthCheck } from "../health-check.ts";
+
+export const silentInputs: HealthCheck = {
+  alerts: [
+    {
+      id: "task:ID",
+      fires: "A rule gets no points.",
+      advice: "see its errors: kapacitor show, kapacitor watch",
+    },
+    {
+      id: "input:NAME",
+      fires: "A database gets no points.",
+      advice: "check the sender and the log",
+    },
+  ],
+  sentWith: "always",
+  delay: "trouble-after",
+};
+
+export const lostInputs: HealthCheck = {
+  alerts: [
+    {
+      id: "input:lost:CAUSE",
+      fires: "Rules have [lost their data](#rules-without-data).",
+      advice: "check the sender and the log",
+    },
+  ],
+  sentWith: ["report-lost-input"],
+  delay: "trouble-after",
+  redetectMs: () => 2 * MINUTE_MS,
+};
