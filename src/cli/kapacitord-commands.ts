@@ -64,6 +64,10 @@ export const INIT_ARGS = {
   routes: boolean(
     "With -starter, also write DIRECTORY/alertmanager.yml, which routes all alerts to the receiver of -notify. Alerts are sent once you apply the directory.",
   ),
+  heartbeat: string(
+    "URL",
+    "The ping URL of a dead man's switch service, such as Healthchecks.io, which notifies you when this server is down.",
+  ),
   network: boolean("Accept connections from other hosts."),
   config: string(
     "PATH",
@@ -71,7 +75,7 @@ export const INIT_ARGS = {
     "file",
   ),
   force: boolean("Replace an existing configuration, and keep it as PATH.old."),
-  "no-test": boolean("Do not send a test notification."),
+  "no-test": boolean("Do not send a test notification or a test heartbeat."),
   "no-start": boolean("Only write the configuration."),
 };
 

@@ -89,7 +89,7 @@ export class Heartbeat {
     const address = status.status === "ok" ? url : failUrl;
     if (address === "") return;
     try {
-      await call(address, JSON.stringify(status));
+      await sendHeartbeat(address, JSON.stringify(status));
       this.#problem = "";
     } catch (error) {
       this.#warn(new URL(address).host, errorMessage(error));
@@ -135,7 +135,7 @@ export class Heartbeat {
 }
 
 /** Rejects with an error that does not contain the URL. */
-async function call(address: string, body: string): Promise<void> {
+export async function sendHeartbeat(address: string, body: string): Promise<void> {
   const response = await httpRequest(address, {
     method: "POST",
     body,

@@ -17,6 +17,7 @@ import type { INIT_ARGS } from "../kapacitord-commands.ts";
 import { printMessage } from "../output/messages.ts";
 import type { Environment } from "../process/runtime-environment.ts";
 import { type ConfigTarget, findConfigTarget, writeConfig } from "./config-target.ts";
+import { heartbeatUrlOf, testHeartbeat } from "./heartbeat.ts";
 import { type InitialSettings, initialConfig } from "./initial-config.ts";
 import { prometheusOf, surveyPrometheus } from "./prometheus.ts";
 import {
@@ -74,6 +75,10 @@ async function run(args: Parsed<typeof INIT_ARGS>, shell: InitShell): Promise<nu
   if (args.routes && (!args.starter || args.alertmanager))
     throw new InitError("-routes needs -starter DIRECTORY, and cannot be used with -alertmanager");
   const { text, config, routesFile } = await resolveConfig(args, target, shell);
+  if (args.heartbeat !== undefined && !args["no-test"]) {
+    await testHeartbeat(config.heartbeat.url);
+    await printStatus(shell, "success", "the heartbeat service accepted a test request");
+  }
   const isSurveyed = args.prometheus && (args.starter || !args["no-test"]);
   const survey = isSurveyed ? await surveyPrometheus(config) : undefined;
   if (survey !== undefined) await printStatus(shell, "success", survey.summary);
@@ -129,6 +134,7 @@ async function resolveConfig(
 ): Promise<ResolvedConfig> {
   const { ask } = shell;
   const prometheus = args.prometheus && prometheusOf(args.prometheus);
+  const heartbeatUrl = args.heartbeat === undefined ? undefined : heartbeatUrlOf(args.heartbeat);
   const alertmanager = args.alertmanager && (await readAlertmanager(args.alertmanager, shell));
   // The file has the receivers, so there is no need to ask for one.
   let given = answersFromFlags(alertmanager ? { ...args, notify: args.notify ?? "" } : args);
@@ -143,6 +149,7 @@ async function resolveConfig(
       isRouted: routesFile !== undefined,
       ...(alertmanager && { alertmanager }),
       ...(prometheus && { prometheus }),
+      ...(heartbeatUrl && { heartbeatUrl }),
     });
     const config = configOf(target.path, text, shell.environment);
     const failure = args["no-test"] ? undefined : await testReceiver(answers, config, shell);

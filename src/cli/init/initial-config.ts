@@ -27,6 +27,7 @@ export interface InitialSettings {
   readonly database?: string;
   readonly recordings?: string;
   readonly receiver?: Receiver;
+  readonly heartbeatUrl?: string;
   /** Routes send alerts to the receiver, so it is not global. */
   readonly isRouted?: boolean;
   /** The path of `alertmanager.yml`, and the directories of the files that its receivers read. */
@@ -61,7 +62,7 @@ ${dataPaths(answers)}${http(answers)}${recommendedHttp(answers)}
 [logging]
   level = "INFO"
 
-${influxdb(answers)}${prometheus(answers)}${load(dataDir, answers)}${recommended(answers)}${receiver(answers)}`;
+${influxdb(answers)}${prometheus(answers)}${load(dataDir, answers)}${heartbeat(answers)}${recommended(answers)}${receiver(answers)}`;
 }
 
 type Answers = Omit<InitialSettings, "dataDir">;
@@ -118,6 +119,15 @@ function load(dataDir: string, { alertmanager }: Answers): string {
   dir = ${quoted(`${dataDir}/load`)}
   # Routes and receivers. The file is read again on SIGHUP and on POST /-/reload.
   alertmanager-file = ${quoted(alertmanager.file)}
+`;
+}
+
+function heartbeat({ heartbeatUrl }: Answers): string {
+  if (heartbeatUrl === undefined) return "";
+  return `
+[heartbeat]
+  # Gets a request every minute while this server is healthy. Give each member its own URL.
+  url = ${quoted(heartbeatUrl)}
 `;
 }
 

@@ -182,6 +182,35 @@ describe("the file", () => {
     ]);
   });
 
+  test("has the heartbeat's URL, once its service has accepted a request", async () => {
+    const paths: string[] = [];
+    using server = Bun.serve({
+      hostname: "127.0.0.1",
+      port: 0,
+      fetch({ url }) {
+        paths.push(new URL(url).pathname);
+        return new Response("", { status: url.endsWith("/right") ? 200 : 404 });
+      },
+    });
+    const run = async (url) => {
+      let said = "";
+      const say = (text) => (said += text);
+      const flags = parse(
+        ["-no-start", "-config", join(home, "k.conf"), "-heartbeat", url],
+        INIT_ARGS,
+      );
+      return [await initialise(flags, { environment: { HOME: home }, out: say, err: say }), said];
+    };
+    for (const url of ["", "hc.example/x", "ftp://hc.example/x"])
+      expect(await run(url)).toEqual([1, expect.stringContaining("-heartbeat needs the http")]);
+    const [code, said] = await run(`${server.url}SECRET`);
+    expect([code, said]).toEqual([1, expect.stringContaining("HTTP status 404")]);
+    expect([said.includes("SECRET"), readdirSync(home)]).toEqual([false, []]);
+    expect(await run(` ${server.url}right\n`)).toEqual([0, expect.any(String)]);
+    expect(read(join(home, "k.conf")).heartbeat.url).toBe(`${server.url}right`);
+    expect(paths).toEqual(["/SECRET", "/right"]);
+  });
+
   test("points at a valid alertmanager.yml, and allows the files that its receivers read", async () => {
     const file = join(home, "am.yml");
     writeFileSync(file, "route: {receiver: a}\n");
