@@ -26,10 +26,19 @@ export type HealthKind = (typeof HEALTH_KINDS)[number];
 
 /** The daily summary. Older members resolve only the kinds that they know, so it has none of its own. */
 export const SUMMARY = { kind: "rule", name: "unreached:summary" } as const;
-const SUMMARY_ID = `${SUMMARY.kind}:${SUMMARY.name}`;
+export const SUMMARY_ID = `${SUMMARY.kind}:${SUMMARY.name}`;
 
+/** In the ID of a follow-up alert, this and a key follow the ID of the first alert. */
+export const FOLLOW_UP_INFIX = ":new-";
+const FOLLOW_UP_SUFFIX = new RegExp(`${FOLLOW_UP_INFIX}[0-9a-z]+$`);
+
+export function firstAlertId(id: string): string {
+  return id.replace(FOLLOW_UP_SUFFIX, "");
+}
+
+/** True for the summary and its follow-ups. */
 export function isDailySummary(topic: string, id: string): boolean {
-  return topic === HEALTH_TOPIC && id === SUMMARY_ID;
+  return topic === HEALTH_TOPIC && firstAlertId(id) === SUMMARY_ID;
 }
 
 export function healthEvent(

@@ -69,6 +69,10 @@ const SINCE_1_6: Sections = {
   fail-skipped-routes = true
   # A result that exceeds its rule's limit pages at once, at the level of the alerts that are ignored.
   report-exceeded-limits = true
+  # When a firing health alert gains a rule or a sender, a follow-up alert names it.
+  follow-up-health-alerts = true
+  # The daily summary includes alerts that have ended, and leaves out those that are muted on purpose.
+  summarize-whole-day = true
 `,
 };
 

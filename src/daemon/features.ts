@@ -56,7 +56,7 @@ export function openFeatures(base: Base, ports: MemberPorts, closers: Closers) {
     routes: openRoutes(member, alerting, delivery),
     silencing: openSilences(member, alerting, delivery),
     history: openHistory(member, alerting, delivery),
-    health: openHealth(member, delivery),
+    health: openHealth(base, member, delivery),
   };
   member.registry.openAll();
   // The member leaves after its tasks have stopped, and while it can still deliver.

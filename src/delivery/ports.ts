@@ -75,6 +75,11 @@ export interface Reach {
   hasReached(event: RaisedEvent): boolean;
   /** False if a silence, or all routes of the alert, keep it out of the daily summary. */
   isSummarized(event: RaisedEvent): boolean;
+  /**
+   * True if the alert is muted by a maintenance window, by a silence that is shorter than a day or
+   * began after `startMs`, or by an alert that reaches somebody.
+   */
+  isMutedOnPurpose(event: RaisedEvent, startMs?: number): boolean;
 }
 
 /** This member's delivery outcomes and handler statistics, for the API. */

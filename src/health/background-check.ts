@@ -5,7 +5,7 @@ import type { HealthIssue } from "./health-issue.ts";
 export function inBackground(
   intervalMs: number,
   check: () => Promise<readonly HealthIssue[]>,
-): (nowMs: number) => readonly HealthIssue[] {
+): (nowMs: number, isOutdated?: boolean) => readonly HealthIssue[] {
   let issues: readonly HealthIssue[] = [];
   let dueMs = Number.NEGATIVE_INFINITY;
   const refresh = async (nowMs: number): Promise<void> => {
@@ -14,8 +14,8 @@ export function inBackground(
     issues = await check().catch(() => issues);
     dueMs = nowMs + intervalMs;
   };
-  return (nowMs) => {
-    if (nowMs >= dueMs) void refresh(nowMs);
+  return (nowMs, isOutdated = false) => {
+    if (nowMs >= dueMs || (isOutdated && Number.isFinite(dueMs))) void refresh(nowMs);
     return issues;
   };
 }

@@ -7,12 +7,13 @@
  * about a member's own machine stays until that member returns or is removed.
  */
 
-import { isDailySummary } from "#alert/health-alerts.ts";
+import { isDailySummary, SUMMARY_ID } from "#alert/health-alerts.ts";
 import { type Level, OK } from "#alert/level.ts";
 import { HEALTH_TOPIC } from "#alert/topic-table.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import { DAY_MS, MINUTE_MS } from "#lib/time-units.ts";
-import { type HealthIssue, issueId } from "./health-issue.ts";
+import type { FollowUps } from "./follow-ups.ts";
+import { type HealthIssue, issueId, subjectsOf } from "./health-issue.ts";
 
 /**
  * An alert resolves when its issue has not been reported for this long, in ms. That is three
@@ -43,6 +44,8 @@ export interface HealthChange {
   readonly id: string;
   readonly level: Level;
   readonly issue?: HealthIssue;
+  /** Only the text of a firing alert changes, which notifies nobody. */
+  readonly isRevision?: true;
 }
 
 interface Report {
@@ -56,7 +59,14 @@ export class HealthAggregator {
   readonly #seen = new Map<string, number>();
   /** Alerts raised so recently that the topic may not have them yet. */
   readonly #raised = new Map<string, { readonly level: Level; readonly atMs: number }>();
+  /** The subjects that the text of each firing alert describes. */
+  #described = new Map<string, readonly string[]>();
+  readonly #followUps: FollowUps | undefined;
   #sinceMs: number | undefined;
+
+  constructor(followUps?: FollowUps) {
+    this.#followUps = followUps;
+  }
 
   report(member: MemberId, issues: readonly HealthIssue[], nowMs: number): void {
     this.#reports.set(member, { atMs: nowMs, issues });
@@ -67,6 +77,8 @@ export class HealthAggregator {
     this.#reports.clear();
     this.#seen.clear();
     this.#raised.clear();
+    this.#described.clear();
+    this.#followUps?.clear();
     this.#sinceMs = undefined;
   }
 
@@ -80,16 +92,29 @@ export class HealthAggregator {
     nowMs: number,
   ): readonly HealthChange[] {
     this.#sinceMs ??= nowMs;
-    const now = this.#current(members, nowMs);
+    const reported = this.#current(members, nowMs);
     const known = new Map(raised.map((one) => [one.id, one]));
+    // A follow-up has the whole summary, so it counts as that day's.
+    const isSummaryDue = (ids: Iterable<string>): boolean =>
+      [...ids]
+        .filter((id) => isDailySummary(HEALTH_TOPIC, id))
+        .every((id) => (known.get(id)?.ageMs ?? 0) >= DAY_MS && !this.#raised.has(id));
+    const isDayOver = isSummaryDue([SUMMARY_ID, ...known.keys()]);
+    this.#followUps?.update(reported, known, isDayOver);
+    const now = new Map(this.#withFollowUps(reported.values()).map((one) => [issueId(one), one]));
+    const repeatsSummary = isDayOver && isSummaryDue(now.keys());
     const changes: HealthChange[] = [];
+    const described = new Map<string, readonly string[]>();
     for (const [id, issue] of now) {
       this.#seen.set(id, nowMs);
-      const { ageMs = 0, level = OK } = known.get(id) ?? {};
-      const isDue = isDailySummary(HEALTH_TOPIC, id) && ageMs >= DAY_MS && !this.#raised.has(id);
-      if (this.#levelOf(id, level, nowMs) === issue.level && !isDue) continue;
-      changes.push({ id, level: issue.level, issue });
+      const { level, subjects } = issue;
+      const isRaised = this.#levelOf(id, known.get(id)?.level ?? OK, nowMs) === level;
+      if (!isRaised || (id === SUMMARY_ID && repeatsSummary)) changes.push({ id, level, issue });
+      else if (!Bun.deepEquals(subjects, this.#described.get(id)))
+        changes.push({ id, level, issue, isRevision: true });
+      if (subjects !== undefined) described.set(id, subjects);
     }
+    this.#described = described;
     const undecided = this.#undecided(members, nowMs);
     for (const { id, level, member } of raised) {
       if (now.has(id) || this.#levelOf(id, level, nowMs) === OK) continue;
@@ -99,7 +124,8 @@ export class HealthAggregator {
       changes.push({ id, level: OK });
       this.#seen.delete(id);
     }
-    for (const { id, level } of changes) this.#raised.set(id, { level, atMs: nowMs });
+    for (const { id, isRevision, level } of changes)
+      if (!isRevision) this.#raised.set(id, { level, atMs: nowMs });
     return changes;
   }
 
@@ -113,7 +139,7 @@ export class HealthAggregator {
     const reported = new Set(
       members.flatMap(({ id }) => {
         const { atMs = 0, issues = [] } = this.#reports.get(id) ?? {};
-        return nowMs - atMs < RESTART_MS ? issues.map(issueId) : [];
+        return nowMs - atMs < RESTART_MS ? this.#withFollowUps(issues).map(issueId) : [];
       }),
     );
     return (id) => reported.has(id) || (lacksReport && !this.#seen.has(id));
@@ -131,10 +157,17 @@ export class HealthAggregator {
         const other = all.get(id);
         const worst = issue.level > (other?.level ?? OK) ? issue : other;
         const items = other?.items && [...new Set([...other.items, ...(issue.items ?? [])])];
-        if (worst !== undefined) all.set(id, items ? { ...worst, items } : worst);
+        const names = [...(other?.subjects ?? []), ...(issue.subjects ?? [])];
+        const subjects = names.length > 0 && subjectsOf(names);
+        if (worst)
+          all.set(id, { ...worst, ...(items && { items }), ...(subjects && { subjects }) });
       }
     }
     return all;
+  }
+
+  #withFollowUps(issues: Iterable<HealthIssue>): readonly HealthIssue[] {
+    return [...issues].flatMap((issue) => [issue, ...(this.#followUps?.of(issue) ?? [])]);
   }
 
   #levelOf(id: string, known: Level, nowMs: number): Level {

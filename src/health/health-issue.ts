@@ -4,7 +4,7 @@ import { type Static, Type } from "@sinclair/typebox";
 import type { Level } from "#alert/level.ts";
 import { Count, convert, listOf, oneOf, Text } from "#lib/decoder.ts";
 
-/** Maximum items of one issue, and how many of them its alert names. */
+/** Maximum items and subjects of one issue, and how many of them its alert names. */
 export const ITEMS_MAX = 1_000;
 const NAMED_ITEMS_MAX = 20;
 
@@ -16,6 +16,10 @@ export const HealthIssue = Type.Object({
   message: Text,
   /** A list that follows the message. The lists of all members are merged. */
   items: Type.Optional(listOf(Text, ITEMS_MAX)),
+  /** The rules or senders that share the issue. A new one is announced. See `follow-ups.ts`. */
+  subjects: Type.Optional(listOf(Text, ITEMS_MAX)),
+  /** The labels of a rule for whose alerts the issue stands in, so that it takes their routes. */
+  labels: Type.Optional(Type.Record(Text, Text)),
   /** The member whose machine is affected. Only that member can resolve the issue. */
   member: Type.Optional(Text),
   /** The alert is listed, but sent to nobody. */
@@ -48,7 +52,16 @@ export function issueId({ kind, name }: Pick<HealthIssue, "kind" | "name">): str
 }
 
 export function issueText({ items = [], message }: HealthIssue): string {
-  if (items.length === 0) return message;
+  return items.length === 0 ? message : `${message}: ${listText(items, "; ")}`;
+}
+
+export function listText(items: readonly string[], separator: string): string {
   const more = items.length - NAMED_ITEMS_MAX;
-  return `${message}: ${items.slice(0, NAMED_ITEMS_MAX).join("; ")}${more > 0 ? `; and ${more} more` : ""}`;
+  const named = items.slice(0, NAMED_ITEMS_MAX);
+  return (more > 0 ? [...named, `and ${more} more`] : named).join(separator);
+}
+
+/** Returns the subjects of an issue: sorted, distinct and limited in number. */
+export function subjectsOf(names: Iterable<string>): string[] {
+  return [...new Set(names)].sort().slice(0, ITEMS_MAX);
 }

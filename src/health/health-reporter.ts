@@ -11,6 +11,7 @@ import { isUnknownCall } from "#cluster/rpc/rpc-error.ts";
 import { callPeer, serve } from "#cluster/rpc/typed-calls.ts";
 import { type Cancel, type Clock, everyAligned } from "#lib/clock.ts";
 import { reportHealthIssues } from "./calls/report-troubles.ts";
+import type { FollowUps } from "./follow-ups.ts";
 import { type FiringIssue, HealthAggregator, type HealthChange } from "./health-aggregator.ts";
 import { type HealthIssue, ISSUES_MAX } from "./health-issue.ts";
 
@@ -38,6 +39,7 @@ export interface HealthReporterDeps {
   readonly membership: { view(): ClusterView };
   /** The members in ownership order for the health topic. */
   readonly ranking: () => readonly MemberId[];
+  readonly followUps: FollowUps;
 }
 
 /** This member's health checks and alerts. Provided once the rest of the daemon has started. */
@@ -50,7 +52,7 @@ export interface HealthSource {
 
 export class HealthReporter {
   readonly #deps: HealthReporterDeps;
-  readonly #aggregator = new HealthAggregator();
+  readonly #aggregator: HealthAggregator;
   /**
    * Members on an older release that do not support reports, and when to probe them again, in
    * monotonic ms.
@@ -67,6 +69,7 @@ export class HealthReporter {
 
   constructor(deps: HealthReporterDeps) {
     this.#deps = deps;
+    this.#aggregator = new HealthAggregator(deps.followUps);
   }
 
   /** Registers the RPC handler. Call it before RPC accepts connections. */

@@ -7,7 +7,7 @@
 
 import { Type } from "@sinclair/typebox";
 import { jsonCodec, put, remove, type Store, type TableCodec } from "#storage/store.ts";
-import { type FoundIssue, HealthIssue, issueId, Recovery } from "./health-issue.ts";
+import { type FoundIssue, HealthIssue, issueId, Recovery, subjectsOf } from "./health-issue.ts";
 
 export const healthIssueKind: TableCodec<FoundIssue> = jsonCodec(
   "health_issues",
@@ -37,6 +37,8 @@ export class InheritedIssues {
   readonly #deps: InheritedIssuesDeps;
   /** Each with the monotonic time since which the checks could have found it. */
   readonly #inherited = new Map<string, { readonly issue: FoundIssue; sinceMs: number }>();
+  /** The inherited issues that a check has found again, perhaps with only some of their subjects. */
+  readonly #refound = new Map<string, FoundIssue>();
   #stored: ReadonlyMap<string, FoundIssue>;
   readonly #startMs: number;
 
@@ -54,16 +56,31 @@ export class InheritedIssues {
 
   /** Returns the issues that the checks have found with the inherited ones, and stores them all. */
   addTo(found: readonly FoundIssue[], nowMs: number): readonly FoundIssue[] {
-    const all = [...found, ...this.#undecided(found, nowMs)];
+    const undecided = this.#undecided(found, nowMs);
+    const all = [...this.#withInheritedSubjects(found, nowMs), ...undecided];
     this.#store(new Map(all.map((issue) => [issueId(issue), issue])));
     return all;
+  }
+
+  #withInheritedSubjects(found: readonly FoundIssue[], nowMs: number): readonly FoundIssue[] {
+    for (const [id, { redetectMs = this.#deps.redetectMs }] of this.#refound)
+      if (nowMs - this.#startMs >= redetectMs) this.#refound.delete(id);
+    return found.map((issue) => {
+      const before = this.#refound.get(issueId(issue))?.subjects;
+      if (before === undefined) return issue;
+      return { ...issue, subjects: subjectsOf([...before, ...(issue.subjects ?? [])]) };
+    });
   }
 
   #undecided(found: readonly FoundIssue[], nowMs: number): readonly FoundIssue[] {
     if (this.#inherited.size === 0) return [];
     const { awaitMs, idleSubjects, isResolved, recoveredSubjects, redetectMs } = this.#deps;
     const issues = () => [...this.#inherited.values()].map(({ issue }) => issue);
-    for (const issue of found) this.#inherited.delete(issueId(issue));
+    for (const id of found.map(issueId)) {
+      const before = this.#inherited.get(id)?.issue;
+      if (before?.subjects !== undefined) this.#refound.set(id, before);
+      this.#inherited.delete(id);
+    }
     const isIdle = nowMs - this.#startMs < awaitMs ? idleSubjects(issues()) : () => false;
     const hasRecovered = recoveredSubjects();
     for (const [id, one] of this.#inherited) {
@@ -96,6 +113,7 @@ function isStored(issue: FoundIssue, stored: FoundIssue | undefined): boolean {
   return (
     stored?.level === issue.level &&
     stored.seenMs === issue.seenMs &&
+    Bun.deepEquals(stored.subjects, issue.subjects) &&
     Bun.deepEquals(stored.recovery, issue.recovery)
   );
 }

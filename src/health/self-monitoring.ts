@@ -9,7 +9,8 @@
 import type { EventState, RaisedEvent } from "#alert/event.ts";
 import { healthEvent } from "#alert/health-alerts.ts";
 import { INFO, type Level, OK } from "#alert/level.ts";
-import { isListedOnly, LISTED_ONLY_TAG } from "#alert/listed-only.ts";
+import { LISTED_ONLY_TAG } from "#alert/listed-only.ts";
+import type { Revision } from "#alert/revision.ts";
 import { HEALTH_TOPIC } from "#alert/topic-table.ts";
 import type { Clock } from "#lib/clock.ts";
 import { timeToNanos } from "#lib/time.ts";
@@ -27,6 +28,7 @@ export interface WatchedAlerts {
   events(topic: string, minLevel: Level): readonly EventState[] | undefined;
   event(topic: string, id: string): EventState | undefined;
   publish(event: RaisedEvent, scope: "cluster"): void;
+  revise(topic: string, revision: Revision): void;
 }
 
 export interface SelfMonitoringDeps {
@@ -35,6 +37,8 @@ export interface SelfMonitoringDeps {
   readonly checks: readonly RunningCheck[];
   readonly troubleAfterMs: number;
   readonly restarts: Omit<InheritedIssuesDeps, "isResolved">;
+  /** True if a route takes the event to somebody, or would but for a silence. */
+  isRoutable(event: RaisedEvent): boolean;
   isSet(key: SendKey): boolean;
   isKnownToAll(capability: string): boolean;
 }
@@ -77,30 +81,29 @@ export class SelfMonitoring implements HealthSource {
       }));
   }
 
-  raise({ id, level, issue }: HealthChange): void {
-    const { alerts, clock } = this.#deps;
+  raise({ id, level, issue, isRevision }: HealthChange): void {
+    const { alerts, clock, isRoutable } = this.#deps;
     const before = alerts.event(HEALTH_TOPIC, id);
-    const time = clock.now();
     const message = issue ? issueText(issue) : `Over: ${before?.message ?? id}`;
-    const kind = issue?.kind ?? before?.tags?.["kind"] ?? "";
-    const member = issue?.member ?? before?.tags?.["member"];
-    const isListed = issue === undefined ? isListedOnly(before?.tags) : issue.isListedOnly;
+    const details = `<p>${Bun.escapeHTML(message)}</p>`;
+    if (isRevision) {
+      if (message !== before?.message)
+        alerts.revise(HEALTH_TOPIC, { id, level, message, details, fields: {} });
+      return;
+    }
+    const time = clock.now();
     const lasted =
       before === undefined || before.level === OK
         ? 0n
         : timeToNanos(time.ms, time.ns) - timeToNanos(before.time.ms, before.time.ns);
-    const tags = {
-      kind,
-      ...(member === undefined ? {} : { member }),
-      ...(isListed ? { [LISTED_ONLY_TAG]: "true" } : {}),
-    };
-    alerts.publish(
-      healthEvent(
-        { id, time, level, message, tags, duration: Number(lasted) },
-        `<p>${Bun.escapeHTML(message)}</p>`,
-      ),
-      "cluster",
+    const tags = issue ? tagsOf(issue) : (before?.tags ?? {});
+    const event = healthEvent(
+      { id, time, level, message, tags, duration: Number(lasted) },
+      details,
     );
+    const labelled = issue?.labels && { ...event, tags: { ...issue.labels, ...tags } };
+    // The routes of a rule may drop a health alert, for example if they match the rule's name.
+    alerts.publish(labelled && isRoutable(labelled) ? labelled : event, "cluster");
   }
 
   #issuesOf(check: RunningCheck, nowMs: number): readonly FoundIssue[] {
@@ -117,4 +120,12 @@ export class SelfMonitoring implements HealthSource {
     // A listed alert has the level INFO, so setting the key changes its level, which sends it.
     return issues.map((issue) => ({ ...issue, level: INFO, isListedOnly: true }));
   }
+}
+
+function tagsOf({ isListedOnly, kind, member }: HealthIssue): RaisedEvent["tags"] {
+  return {
+    kind,
+    ...(member === undefined ? {} : { member }),
+    ...(isListedOnly ? { [LISTED_ONLY_TAG]: "true" } : {}),
+  };
 }

@@ -6,7 +6,7 @@ import { evictionIssues, idleGroupIssues } from "#health/checks/evictions.ts";
 import { exceededLimitIssues } from "#health/checks/exceeded-limits.ts";
 import { failingSeriesIssues } from "#health/checks/failing-series.ts";
 import { fileIssues } from "#health/checks/files.ts";
-import { futurePointIssues } from "#health/checks/future-points.ts";
+import { FuturePointCheck } from "#health/checks/future-points.ts";
 import { InputCheck } from "#health/checks/inputs.ts";
 import { LimitCheck } from "#health/checks/limits.ts";
 import { MachineCheck } from "#health/checks/machine.ts";
@@ -86,7 +86,7 @@ export const PROBLEMS = {
   fullQueues: () => new LimitCheck({ dropped: () => ({ events: 1 }), member }).check(0),
   futurePoints() {
     const series = { db: "d", name: "cpu", tagKeys: [], tagValues: [] };
-    return futurePointIssues({ series, arrivedMs: 0, timeMs: 9e12 }, 0);
+    return new FuturePointCheck().check({ series, arrivedMs: 0, timeMs: 9e12 }, 0);
   },
   idleGroups: () => idleGroupIssues(1e9, SELF),
   incompleteNotifications: () => omissions("detail"),

@@ -1,6 +1,7 @@
 /** Self-monitoring of one member on virtual time. Its topic and its table survive a restart. */
 
 import { levelName } from "#alert/level.ts";
+import { FollowUps } from "#health/follow-ups.ts";
 import { HealthReporter } from "#health/health-reporter.ts";
 import { SelfMonitoring } from "#health/self-monitoring.ts";
 import { VirtualClock } from "#lib/clock.ts";
@@ -18,6 +19,7 @@ export class MonitoredMember {
   states = new Map();
   #events = [];
   #rows = new Map();
+  #announced = new Map();
   #check;
   #reporter;
 
@@ -44,6 +46,8 @@ export class MonitoredMember {
       alerts: {
         event: (_, id) => states.get(id),
         events: (_, minLevel) => [...states.values()].filter(({ level }) => level >= minLevel),
+        revise: (_, revision) =>
+          states.set(revision.id, { ...states.get(revision.id), ...revision }),
         publish: (event) => {
           states.set(event.id, event);
           this.#events.push(event);
@@ -52,12 +56,26 @@ export class MonitoredMember {
       checks: [{ ...this.#check, find: () => this.issues }],
       troubleAfterMs: TROUBLE_AFTER_MS,
       restarts: { store, redetectMs: REDETECT_MS, awaitMs: 0, recoveredSubjects: never },
+      isRoutable: () => true,
       isSet: (key) => this.keys.has(key),
       isKnownToAll: (capability) => !this.missingCapabilities.has(capability),
     });
     const view = () => ({ localId: "a", members: [{ id: "a", status: "alive" }] });
+    const table = {
+      get: (id) => this.#announced.get(id),
+      list: () => [...this.#announced.values()],
+      put: async (record) => this.#announced.set(record.id, record),
+      delete: async (id) => this.#announced.delete(id),
+    };
+    const isEnabled = () => this.keys.has("follow-up-health-alerts");
+    const followUps = new FollowUps({ clock, table, troubleAfterMs: TROUBLE_AFTER_MS, isEnabled });
     this.#reporter?.close();
-    this.#reporter = new HealthReporter({ clock, membership: { view }, ranking: () => ["a"] });
+    this.#reporter = new HealthReporter({
+      clock,
+      membership: { view },
+      ranking: () => ["a"],
+      followUps,
+    });
     this.#reporter.start(watch);
   }
 

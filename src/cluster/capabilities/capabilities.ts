@@ -104,6 +104,7 @@ export const CAPABILITIES: readonly (string | readonly string[])[] = [
   ["node queryProm.alignAt", "node queryProm.header", "node queryProm.tenant"],
   ["node queryProm.noCatchUp", "node querySQL.noCatchUp"],
   "vmalert templates",
+  "follow-up health alerts",
 ];
 
 /**

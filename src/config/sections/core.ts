@@ -90,6 +90,12 @@ export const alert = defineSection({
     "report-exceeded-limits": flag(false, {
       doc: "Send a health alert at once when a result exceeds a rule's `limit`, at the level of the ignored alerts. Otherwise the rule is reported like any other that fails.",
     }),
+    "follow-up-health-alerts": flag(false, {
+      doc: "Raise a follow-up alert when a firing health alert gains a rule or a sender. Otherwise only its message changes.",
+    }),
+    "summarize-whole-day": flag(false, {
+      doc: "The daily summary of `report-unreached` includes alerts that have ended, and leaves out those that are muted on purpose.",
+    }),
     "disk-free-min": text("256m", {
       numbers: true,
       doc: "Raise a health alert when free disk space falls below this size. Give bytes, or a number with the suffix k, m or g.",

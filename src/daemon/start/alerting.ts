@@ -1,8 +1,10 @@
 /** Opens the alert service with its handlers and this member's history. */
 
 import { claimOf } from "#alert/acks/ack-url.ts";
+import type { OwnedEvent } from "#alert/event.ts";
 import type { HandlerKind, HandlerServices } from "#alert/handler.ts";
 import { AlertHistory } from "#alert/history/alert-history.ts";
+import type { Level } from "#alert/level.ts";
 import type { ChartSource } from "#alert/message/chart.ts";
 import { StoredHistory } from "#alert/tables/stored-history.ts";
 import { AlertmanagerStats } from "#alertmanager/stats.ts";
@@ -29,6 +31,8 @@ export interface AlertPorts {
   readonly deliveryLimits: DeliveryLimits;
 }
 
+type EventListener = (event: OwnedEvent, previousLevel: Level) => void;
+
 export interface Alerting {
   readonly alerts: AlertService;
   readonly history: AlertHistory;
@@ -37,6 +41,8 @@ export interface Alerting {
   readonly ackLinks: AckLinks;
   /** The number of alerts that each task raises. */
   readonly rates: AlertRates;
+  /** Each is called once for each event, before its handlers are selected. */
+  readonly eventListeners: EventListener[];
   readonly alertmanagerStats: AlertmanagerStats;
   /** The source of charts needs the tasks, so it is set later. */
   readonly charts: { source?: ChartSource };
@@ -62,11 +68,12 @@ export function openAlerting(base: Base, ports: AlertPorts, closers: Closers): A
   closers.push(() => history.close());
   closers.push(() => endPrograms(clock));
   const rates = new AlertRates(clock);
-  const alerts = openAlerts(base, services, { history, rates }, ports);
+  const eventListeners: EventListener[] = [(event, level) => rates.record(event, level)];
+  const alerts = openAlerts(base, services, { history, eventListeners }, ports);
   closers.push(() => alerts.close());
   alerts.handlers.global.sync();
   base.overrides.onCurrent((sections) => alerts.handlers.configured(sections));
-  return { alerts, history, services, rates, ackLinks, alertmanagerStats, charts };
+  return { alerts, history, services, rates, eventListeners, ackLinks, alertmanagerStats, charts };
 }
 
 function alertServicesOf({ config, run, log: root, server, overrides }: Base): AlertServices {
@@ -102,7 +109,7 @@ function openLocalHistory(
 function openAlerts(
   { config, run, store }: Base,
   services: AlertServices,
-  { history, rates }: { readonly history: AlertHistory; readonly rates: AlertRates },
+  { history, eventListeners }: Pick<Alerting, "eventListeners" | "history">,
   ports: AlertPorts,
 ): AlertService {
   const { clock, random, disabledHandlers } = run;
@@ -115,7 +122,7 @@ function openAlerts(
     history: history.recorder,
     raised: (event, previousLevel) => {
       run.raised?.();
-      rates.record(event, previousLevel);
+      for (const listener of eventListeners) listener(event, previousLevel);
     },
     clock,
     random,

@@ -15,7 +15,7 @@ import { evictionIssues, idleGroupIssues } from "#health/checks/evictions.ts";
 import { exceededLimitIssues } from "#health/checks/exceeded-limits.ts";
 import { failingSeriesIssues } from "#health/checks/failing-series.ts";
 import { fileIssues } from "#health/checks/files.ts";
-import { futurePointIssues } from "#health/checks/future-points.ts";
+import { FuturePointCheck } from "#health/checks/future-points.ts";
 import { InputCheck } from "#health/checks/inputs.ts";
 import { LimitCheck } from "#health/checks/limits.ts";
 import { MachineCheck } from "#health/checks/machine.ts";
@@ -32,7 +32,7 @@ import { silentMemberIssues } from "#health/checks/silent-member.ts";
 import { skippedWorkIssues } from "#health/checks/skipped-work.ts";
 import { SourceCheck } from "#health/checks/sources.ts";
 import { TaskCheck } from "#health/checks/tasks.ts";
-import { summaryIntervalMs } from "#health/checks/unreached.ts";
+import { summaryIntervalMs, withResolved } from "#health/checks/unreached.ts";
 import { type HandlerSubject, handlerSubject } from "#health/handler-subject.ts";
 import { backgroundIntervalMs, type FindIssues } from "#health/health-check.ts";
 import { type FoundIssue, ISSUES_MAX } from "#health/health-issue.ts";
@@ -48,6 +48,7 @@ import type { Closers } from "#lib/closers.ts";
 import { MINUTE_MS } from "#lib/time-units.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
+import { type AlertTarget, alertTargets } from "#tasks/alert-targets.ts";
 import { CombiningTasks } from "#tasks/combining-tasks.ts";
 import type { OpenCluster } from "../cluster/open-cluster.ts";
 import type { Features } from "../features.ts";
@@ -55,7 +56,7 @@ import { unsupported } from "../member.ts";
 import { sourcePortOf } from "./alerting.ts";
 import type { Base } from "./base.ts";
 import type { Subscribing } from "./subscriptions.ts";
-import { unreachedCheck } from "./unreached-check.ts";
+import { unreachedCheck, watchResolvedAlerts } from "./unreached-check.ts";
 
 export interface MonitoredComponents extends Features {
   readonly base: Base;
@@ -102,6 +103,8 @@ export function openSelfMonitoring(parts: MonitoredComponents, closers: Closers)
   });
   const { engine } = parts.engine;
   const { reports } = alerting.alerts;
+  const futurePoints = new FuturePointCheck();
+  const labelsOf = ruleLabels(parts);
   const self = () => localMember(cluster);
   const silentMember = () => silentMemberIssues(parts.tasks.catchUp.silentInputs(), self());
   // The alert of a member that gets no points names the cause, so it replaces these symptoms.
@@ -116,14 +119,14 @@ export function openSelfMonitoring(parts: MonitoredComponents, closers: Closers)
     downPartitions: () => partitionIssues(members.view()),
     downSources: (nowMs) => sources.check(nowMs),
     evictions: () => evictionIssues(engine.evictions(), self()),
-    exceededLimits: () => exceededLimitIssues(reportedLimits(parts)),
+    exceededLimits: () => exceededLimitIssues(reportedLimits(parts), labelsOf),
     failingHandlers: () =>
       failingHandlerIssues(reports.handlerIssues(lateMs), run.clock.now().ms, subjectOf),
     failingSeries: failingSeriesCheck(parts, tasks),
     failingTasks: (nowMs) => tasks.check(nowMs),
     files: () => fileIssues(parts.load, self().name),
     fullQueues: (nowMs) => limits.check(nowMs),
-    futurePoints: (nowMs) => futurePointIssues(engine.futurePoint(), nowMs),
+    futurePoints: (nowMs) => futurePoints.check(engine.futurePoint(), nowMs),
     idleGroups: () => idleGroupIssues(engine.keptIdleGroups(), self()),
     incompleteNotifications: () => omissionIssues(reports, "detail", run.clock.now().ms, subjectOf),
     lostInputs: () => ruleInputs().lost,
@@ -155,6 +158,11 @@ export function openSelfMonitoring(parts: MonitoredComponents, closers: Closers)
     })),
     troubleAfterMs: troubleAfterMs(base),
     restarts: restartSettings(parts),
+    isRoutable: (event) =>
+      reports
+        .reach()
+        .obstacles(event)
+        .every(({ cause }) => cause === "silence"),
     isSet: (key) => alert[key],
     isKnownToAll: (capability) => unsupported(cluster, [capability]) === undefined,
   });
@@ -195,9 +203,43 @@ function restartSettings({
   };
 }
 
-function summaryCheck(parts: MonitoredComponents) {
-  const unreached = unreachedCheck(parts, parts.base.run.clock);
-  return inBackground(summaryIntervalMs(troubleAfterMs(parts.base)), () => unreached.check());
+function summaryCheck(parts: MonitoredComponents): FindIssues {
+  const { base } = parts;
+  const { clock } = base.run;
+  const coversDay = base.config.alert["summarize-whole-day"];
+  const unreached = unreachedCheck(parts, clock, coversDay);
+  const watch = coversDay ? watchResolvedAlerts(parts, clock, troubleAfterMs(base)) : undefined;
+  let hasResolved = false;
+  const firing = inBackground(summaryIntervalMs(troubleAfterMs(base)), () =>
+    unreached.check(hasResolved),
+  );
+  return (nowMs) => {
+    const resolved = watch?.list() ?? [];
+    const hadResolved = hasResolved;
+    hasResolved = resolved.length > 0;
+    return withResolved(firing(nowMs, hasResolved !== hadResolved), resolved);
+  };
+}
+
+/** Returns the labels that all alerts of a task have. Scripts are slow to evaluate, so it caches them. */
+function ruleLabels({ tasks }: MonitoredComponents): (task: string) => Record<string, string> {
+  const cache = new Map<string, { modified: string; labels: Record<string, string> }>();
+  return (id) => {
+    const task = tasks.tasks.get(id);
+    if (task === undefined) return {};
+    const { modified } = task;
+    const known = cache.get(id);
+    if (known?.modified === modified) return known.labels;
+    const labels = sharedTags(alertTargets(task, tasks.services));
+    cache.set(id, { modified, labels });
+    return labels;
+  };
+}
+
+function sharedTags(targets: readonly Pick<AlertTarget, "tags">[]): Record<string, string> {
+  const isShared = ([name, value]: [string, string]): boolean =>
+    targets.every(({ tags }) => tags[name] === value);
+  return Object.fromEntries(Object.entries(targets[0]?.tags ?? {}).filter(isShared));
 }
 
 /** Each member reports the contact methods for which its own sends fail. */

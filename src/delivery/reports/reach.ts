@@ -1,9 +1,11 @@
 /** Tells whether an alert has reached anybody, whether it can, and what is in its way. */
 
-import type { RaisedEvent } from "#alert/event.ts";
+import { eventOf, type RaisedEvent, RULES_TOPIC } from "#alert/event.ts";
 import { describeSamples, sampleHealthEvents } from "#alert/health-alerts.ts";
 import type { Obstacle } from "#alert/recipient.ts";
 import type { Time } from "#lib/time.ts";
+import { DAY_MS } from "#lib/time-units.ts";
+import { recurringSilenceOf } from "#silences/recurring-silence.ts";
 import type { DeliveryContext } from "../context.ts";
 import { unlessMuted } from "../decision/due.ts";
 import { explain, inhibited } from "../decision/explain.ts";
@@ -18,9 +20,12 @@ const NO_HANDLER: Obstacle = { cause: "no-handler", text: "no route or handler t
 /** A silence with this in its comment keeps its alerts out of the daily summary. */
 const NO_SUMMARY = /\[no-summary\]/i;
 
+/** An inhibiting alert can itself be inhibited. */
+const INHIBITOR_DEPTH_MAX = 5;
+
 export function reachOf(context: DeliveryContext): Reach {
   const byTask = scriptHandlers(context);
-  return {
+  const reach: Reach = {
     obstacles: (event) => obstaclesOf(context, event, pathsOf(context, event, byTask)),
     hasReached: (event) =>
       isInLog(context, event, event.topic) ||
@@ -28,7 +33,50 @@ export function reachOf(context: DeliveryContext): Reach {
         ({ event: { topic } }) => topic !== event.topic && isInLog(context, event, topic),
       ),
     isSummarized: (event) => isSummarized(context, event),
+    isMutedOnPurpose(event, startMs = Number.POSITIVE_INFINITY) {
+      let alert: RaisedEvent | undefined = event;
+      for (let depth = 0; alert !== undefined && depth < INHIBITOR_DEPTH_MAX; depth++) {
+        if (hasPlannedSilence(context, alert, startMs)) return true;
+        alert = inhibitorOf(context, alert);
+        if (alert && (reach.hasReached(alert) || reach.obstacles(alert).length === 0)) return true;
+      }
+      return false;
+    },
   };
+  return reach;
+}
+
+function hasPlannedSilence(
+  { clock, silences }: DeliveryContext,
+  event: RaisedEvent,
+  startMs: number,
+): boolean {
+  return silences.matching(event, clock.now()).some((id) => {
+    const silence = silences.get(id);
+    if (silence === undefined) return false;
+    const { ends, starts } = silence;
+    return (
+      recurringSilenceOf(id) !== undefined || ends.ms - starts.ms < DAY_MS || starts.ms > startMs
+    );
+  });
+}
+
+function inhibitorOf(
+  { routing, topics }: DeliveryContext,
+  event: RaisedEvent,
+): RaisedEvent | undefined {
+  const id = routing.isRouted(event.topic) ? routing.inhibitorOf(event.topic, event) : undefined;
+  if (id === undefined) return undefined;
+  // See `routedId`. Both a topic and an ID can contain slashes.
+  const splits = Array.from(id.matchAll(/\//g), ({ index }) => [
+    id.slice(0, index),
+    id.slice(index + 1),
+  ]);
+  for (const [topic = "", own = ""] of [[RULES_TOPIC, id], ...splits]) {
+    const state = topics.event(topic, own);
+    if (state !== undefined) return eventOf(topic, state);
+  }
+  return undefined;
 }
 
 function obstaclesOf(

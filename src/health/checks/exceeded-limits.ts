@@ -12,7 +12,7 @@ export const exceededLimits: HealthCheck = {
     {
       id: "task:ID:limit",
       fires:
-        "A rule's result is ignored, because it has more alerts than the rule's `limit`. The health alert is critical if any of them is. Without `report-exceeded-limits`, the rule raises `task:ID` instead.",
+        "A rule's result is ignored, because it has more alerts than the rule's `limit`. The health alert is critical if any of them is. It has the rule's fixed labels, such as `team`, unless no route would then send it. Its `alertname` is `kapacitor-task`. Without `report-exceeded-limits`, the rule raises `task:ID` instead.",
       advice: "look at the rule's result, and raise its limit if so many alerts are expected",
     },
   ],
@@ -21,13 +21,23 @@ export const exceededLimits: HealthCheck = {
   redetectMs: () => HOUR_MS,
 };
 
-/** An issue stands in for the ignored alerts, so it has their level. */
-export function exceededLimitIssues(limits: Iterable<ExceededLimit>): FoundIssue[] {
-  return Array.from(limits, ({ level, node, reason, task }) => ({
-    kind: "task",
-    name: `${task}:limit`,
-    level: Math.max(level, WARNING) as Level,
-    message: `The task ${task} cannot raise or resolve alerts: ${reason}`,
-    recovery: { by: "node", owner: task, part: node },
-  }));
+/** These labels identify a health alert. Inhibition rules would mistake it for one of the rule's. */
+export const OWN_LABELS: ReadonlySet<string> = new Set(["alertname", "kind", "member"]);
+
+/** An issue stands in for the ignored alerts, so it has their level and their rule's labels. */
+export function exceededLimitIssues(
+  limits: Iterable<ExceededLimit>,
+  labelsOf: (task: string) => Readonly<Record<string, string>> = () => ({}),
+): FoundIssue[] {
+  return Array.from(limits, ({ level, node, reason, task }) => {
+    const labels = Object.entries(labelsOf(task)).filter(([name]) => !OWN_LABELS.has(name));
+    return {
+      kind: "task",
+      name: `${task}:limit`,
+      level: Math.max(level, WARNING) as Level,
+      message: `The task ${task} cannot raise or resolve alerts: ${reason}`,
+      recovery: { by: "node", owner: task, part: node },
+      ...(labels.length > 0 && { labels: Object.fromEntries(labels) }),
+    };
+  });
 }

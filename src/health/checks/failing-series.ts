@@ -6,7 +6,7 @@ import { hash52 } from "#lib/hash.ts";
 import type { TimeSlice } from "#lib/yield.ts";
 import { few } from "../doctor/few.ts";
 import type { HealthCheck } from "../health-check.ts";
-import { type HealthIssue, ISSUES_MAX, issueId } from "../health-issue.ts";
+import { type HealthIssue, ISSUES_MAX, issueId, subjectsOf } from "../health-issue.ts";
 
 export const failingSeries: HealthCheck = {
   alerts: [
@@ -54,7 +54,7 @@ export async function failingSeriesIssues(
     const advice = state === "no-data" ? ". Check the field's name, or set .missingData()" : "";
     const what = `${count} series of ${JSON.stringify(measurement)}${which}`;
     const message = `The ${who} ${few(tasks)} cannot evaluate ${what}: ${reason}${advice}`;
-    return { kind: "rule", name, level: WARNING, message };
+    return { kind: "rule", name, level: WARNING, message, subjects: subjectsOf(tasks) };
   });
 }
 

@@ -6,7 +6,7 @@ import type { DeliveryReports, HandlerIssue } from "#delivery/ports.ts";
 import { HOUR_MS } from "#lib/time-units.ts";
 import type { HandlerSubject } from "../handler-subject.ts";
 import type { HealthCheck } from "../health-check.ts";
-import type { FoundIssue, HealthIssue } from "../health-issue.ts";
+import { type FoundIssue, type HealthIssue, subjectsOf } from "../health-issue.ts";
 
 export const failingHandlers: HealthCheck = {
   alerts: [
@@ -131,6 +131,7 @@ function issuesByCause<Found extends Omit<HandlerIssue, "waitedMs">>(
       name: `${topic}:${id}`,
       level: WARNING,
       message,
+      subjects: subjectsOf(handlers.map((one) => subjectOf(one))),
       ...detailsOf(first),
     };
   });

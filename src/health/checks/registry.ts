@@ -1,6 +1,7 @@
 /** All health checks. `daemon/start/self-monitoring.ts` connects each to what it watches. */
 
 import type { EventState } from "#alert/event.ts";
+import { firstAlertId } from "#alert/health-alerts.ts";
 import type { HealthAlertType } from "../health-check.ts";
 import { chatButtons } from "./chat-buttons.ts";
 import { evictions, idleGroups } from "./evictions.ts";
@@ -83,7 +84,7 @@ const PATTERNS = Object.values(HEALTH_CHECKS)
 const KINDS = new Set(PATTERNS.map(({ type }) => type.id.split(":", 1)[0]));
 
 export function alertTypeOf(id: string): HealthAlertType | undefined {
-  return PATTERNS.find(({ pattern }) => pattern.test(id))?.type;
+  return PATTERNS.find(({ pattern }) => pattern.test(firstAlertId(id)))?.type;
 }
 
 /** The kind of an alert of the health topic, or `undefined` if a user's task published it there. */

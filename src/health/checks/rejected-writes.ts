@@ -3,7 +3,7 @@
 import { WARNING } from "#alert/level.ts";
 import { HOUR_MS } from "#lib/time-units.ts";
 import type { HealthCheck } from "../health-check.ts";
-import type { FoundIssue } from "../health-issue.ts";
+import { type FoundIssue, subjectsOf } from "../health-issue.ts";
 
 export const rejectedWrites: HealthCheck = {
   alerts: [
@@ -124,7 +124,15 @@ export class RejectedWrites {
       const message = `${noun} from ${who} are rejected ${CAUSES[cause]}: ${latest[1].reason}`;
       // A slow sender needs three more intervals to be reported again.
       const redetectMs = 2 * Math.max(...reported.map(([, one]) => this.#retentionMs(one)));
-      yield { kind: "input", name: `${name}:${cause}`, level: WARNING, message, redetectMs };
+      const subjects = subjectsOf(reported.map(([sender]) => sender));
+      yield {
+        kind: "input",
+        name: `${name}:${cause}`,
+        level: WARNING,
+        message,
+        redetectMs,
+        subjects,
+      };
     }
   }
 

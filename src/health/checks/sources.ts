@@ -6,7 +6,7 @@ import type { SourceName } from "#engine/io-ports.ts";
 import { Debouncer } from "../debounce.ts";
 import { few } from "../doctor/few.ts";
 import type { HealthCheck } from "../health-check.ts";
-import type { FoundIssue, HealthIssue } from "../health-issue.ts";
+import { type FoundIssue, type HealthIssue, subjectsOf } from "../health-issue.ts";
 
 export const downSources: HealthCheck = {
   alerts: [
@@ -146,5 +146,6 @@ function periodIssue(problems: readonly QueryProblem[]): readonly HealthIssue[] 
   if (first?.source === undefined) return [];
   const { periodProblem, source, task } = first;
   const message = `Rules${namesOf(affected)} of the ${source.title} do not read all periods in time. The task ${task} ${periodProblem}`;
-  return [{ kind: "input", name: `${source.id}:periods`, level: WARNING, message }];
+  const subjects = subjectsOf(affected.map(({ task }) => task));
+  return [{ kind: "input", name: `${source.id}:periods`, level: WARNING, message, subjects }];
 }

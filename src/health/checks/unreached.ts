@@ -13,7 +13,8 @@ import { TimeSlice } from "#lib/yield.ts";
 import type { AlertTarget } from "#tasks/alert-targets.ts";
 import { NEVER, type StoredTask } from "#tasks/task-store.ts";
 import { backgroundIntervalMs, type HealthCheck } from "../health-check.ts";
-import { type HealthIssue, ITEMS_MAX } from "../health-issue.ts";
+import { type HealthIssue, ITEMS_MAX, subjectsOf } from "../health-issue.ts";
+import type { UnreachedRule } from "../resolved-unreached.ts";
 import type { WatchedAlerts } from "../self-monitoring.ts";
 
 export const dailySummary: HealthCheck = {
@@ -40,19 +41,47 @@ const DISABLED_MAX = 1_000;
 /** The number of firing series of one task that are checked for `.inhibit()`. */
 const SERIES_MAX = 1_000;
 
-const MESSAGE = "Daily summary of what has notified nobody for a day";
+const MESSAGE = "Daily summary of what has notified nobody";
 
 export interface UnreachedCheckDeps {
   readonly clock: Clock;
   readonly alerts: Pick<WatchedAlerts, "event" | "events">;
   readonly reports: Pick<DeliveryReports, "reach">;
   readonly rules: Pick<RuleStatuses, "query">;
+  /** `[alert] summarize-whole-day`. */
+  readonly coversDay: boolean;
   /** The topics with a critical alert, of which this member has the notification log. */
   topics(): readonly string[];
   tasks(): Iterable<readonly StoredTask[]>;
   targetsOf(task: StoredTask): readonly AlertTarget[];
   /** True if the task has handlers that only the members which run it know. */
   hasUnknownHandlers(task: string): boolean;
+}
+
+interface Unsent {
+  readonly event: RaisedEvent;
+  readonly startMs: number;
+}
+
+/** Adds the rules whose alerts have ended to the summary of the firing ones. */
+export function withResolved(
+  [firing]: readonly HealthIssue[],
+  resolved: readonly UnreachedRule[],
+): readonly HealthIssue[] {
+  const ended = resolved.filter(({ rule }) => !firing?.subjects?.includes(rule));
+  return summaryOf(
+    [
+      ...(firing?.items ?? []),
+      ...ended.map(({ rule, why }) => `${rule} had a critical alert that has ended: ${why}`),
+    ],
+    [...(firing?.subjects ?? []), ...ended.map(({ rule }) => rule)],
+  );
+}
+
+function summaryOf(all: readonly string[], rules: readonly string[]): readonly HealthIssue[] {
+  if (all.length === 0) return [];
+  const items = all.slice(0, ITEMS_MAX);
+  return [{ ...SUMMARY, level: WARNING, message: MESSAGE, items, subjects: subjectsOf(rules) }];
 }
 
 export class UnreachedCheck {
@@ -64,49 +93,61 @@ export class UnreachedCheck {
     this.#deps = deps;
   }
 
-  async check(): Promise<readonly HealthIssue[]> {
-    const { clock, reports } = this.#deps;
+  /** Alerts of less than a day are listed only beside older or resolved ones. */
+  async check(hasResolved = false): Promise<readonly HealthIssue[]> {
+    const { clock, coversDay, reports } = this.#deps;
     const reach = reports.reach();
     const slice = new TimeSlice(clock);
     const beforeMs = clock.now().ms - DAY_MS;
     const { disabled, unpublished } = await this.#readTasks(reach, beforeMs, slice);
-    const unsent = [...(await this.#unsent(reach, beforeMs, slice)), ...unpublished];
+    const unsent = [
+      ...(await this.#unsent(reach, coversDay ? Number.POSITIVE_INFINITY : beforeMs, slice)),
+      ...unpublished.map((event) => ({ event, startMs: beforeMs })),
+    ];
     const found: { readonly id: string; readonly rule: string; readonly why: string }[] = [];
-    await slice.each(unsent, (event) => {
+    let isNeeded = hasResolved || disabled.length > 0;
+    await slice.each(unsent, ({ event, startMs }) => {
       if (!reach.isSummarized(event)) return;
+      const isOld = startMs <= beforeMs;
+      if (coversDay && reach.isMutedOnPurpose(event, isOld ? undefined : startMs)) return;
       const why = reach.obstacles(event).map(({ text }) => text);
-      if (why.length > 0)
-        found.push({ id: event.id, rule: ruleOf(event.topic, event), why: why.join(", and ") });
+      if (why.length === 0) return;
+      isNeeded ||= isOld;
+      found.push({ id: event.id, rule: ruleOf(event.topic, event), why: why.join(", and ") });
     });
+    if (!isNeeded) return [];
     // The inhibiting alert can differ for each alert, so a rule's first cause stands for the rest.
     const ofAlerts = [...Map.groupBy(found, ({ rule }) => rule)].map(([rule, own]) => {
       const { why } = own.reduce((a, b) => (a.id <= b.id ? a : b));
       return `${rule} has ${own.length} critical alert${own.length === 1 ? "" : "s"}: ${why}`;
     });
-    const items = [...ofAlerts, ...disabled.map((id) => `${id} is disabled`)].slice(0, ITEMS_MAX);
-    return items.length === 0 ? [] : [{ ...SUMMARY, level: WARNING, message: MESSAGE, items }];
+    return summaryOf(
+      [...ofAlerts, ...disabled.map((id) => `${id} is disabled`)],
+      [...found.map(({ rule }) => rule), ...disabled],
+    );
   }
 
   /** Returns the critical alerts that began before this time, and that no receiver has got. */
-  async #unsent(reach: Reach, beforeMs: number, slice: TimeSlice): Promise<readonly RaisedEvent[]> {
+  async #unsent(reach: Reach, beforeMs: number, slice: TimeSlice): Promise<readonly Unsent[]> {
     const { alerts, hasUnknownHandlers, topics } = this.#deps;
     const reached = new Set<string>();
-    const unsent: RaisedEvent[] = [];
+    const unsent: Unsent[] = [];
     for (const topic of topics()) {
       await slice.each(alerts.events(topic, CRITICAL) ?? [], (state) => {
         // The copy in the script's named topic stands for both.
         if (isInlineTopicId(topic) && state.shownIn !== undefined) return;
         const key = JSON.stringify([topic, state.id, firingSince(state).ms]);
         const event = eventOf(topic, state);
+        const startMs = startOf(state).ms;
         if (this.#reached.has(key) || reach.hasReached(event)) reached.add(key);
-        else if (startOf(state).ms <= beforeMs) unsent.push(event);
+        else if (startMs <= beforeMs) unsent.push({ event, startMs });
       });
     }
     this.#reached = reached;
-    const tasks = [...new Set(unsent.map(({ taskName }) => taskName))];
+    const tasks = [...new Set(unsent.map(({ event }) => event.taskName))];
     const unknown = new Set<string>();
     await slice.each(tasks, (task) => void (hasUnknownHandlers(task) && unknown.add(task)));
-    return unsent.filter(({ taskName }) => !unknown.has(taskName));
+    return unsent.filter(({ event }) => !unknown.has(event.taskName));
   }
 
   async #readTasks(reach: Reach, beforeMs: number, slice: TimeSlice) {

@@ -1,0 +1,155 @@
+/** What receivers get about alerts that reached nobody and ended, and about a later problem. */
+
+import { afterEach, expect, test } from "bun:test";
+import { HOUR_MS, MINUTE_MS } from "#lib/time-units.ts";
+import { repeats } from "#test/support/tier.ts";
+import { Chain, RULES } from "./chain.ts";
+
+const { fetch } = globalThis;
+afterEach(() => {
+  globalThis.fetch = fetch;
+});
+
+function start(members = 1, { kind = "stream", settings = "", hasHealthRoute = true } = {}) {
+  const chain = new Chain({ kind, members, seed: 1, hasHealthRoute, settings });
+  globalThis.fetch = (url, init) => chain.respond(url, init);
+  chain.start();
+  return chain;
+}
+
+function incident(chain, meanwhile = () => {}) {
+  chain.fleet.hasIncident = true;
+  chain.run(1);
+  meanwhile();
+  chain.run(1);
+  chain.fleet.hasIncident = false;
+  chain.run(3);
+}
+
+function silence(chain, hours) {
+  chain.call(({ clock, silences }) => {
+    const matchers = [{ name: "topic", value: "kapacitor", isEqual: false, isRegex: false }];
+    const [starts, ends] = [0, hours * HOUR_MS].map((ms) => ({ ms: clock.now().ms + ms, ns: 0 }));
+    return silences.create({ matchers, starts, ends, startsNow: true, author: "a", comment: "" });
+  });
+  chain.run(0.5);
+}
+
+const summaries = ({ story }) => story.filter((line) => /firing .*Daily summary/.test(line));
+const ENDED = "rule had a critical alert that has ended:";
+
+test.each(repeats([1, 3]))(
+  "with %d members, an alert that ends in a null receiver is in one summary, despite a kill",
+  (members) => {
+    const chain = start(members);
+    chain.route('receiver: "null"');
+    chain.fleet.hasIncident = true;
+    chain.run(1);
+    chain.fleet.hasIncident = false;
+    chain.run(0.5);
+    chain.restart(0, true, MINUTE_MS);
+    chain.run(5);
+    const expected = [expect.stringContaining(`${ENDED} the receiver null notifies nobody`)];
+    expect([summaries(chain), chain.recoveries]).toEqual([expected, []]);
+    for (const member of chain.sim.members) member.wallOffsetMs += 23 * HOUR_MS;
+    chain.run(6);
+    expect(chain.recoveries).toEqual([expect.stringContaining(ENDED)]);
+    expect(summaries(chain)).toEqual(expected);
+  },
+);
+
+const inhibit = (source) => (chain) => {
+  const rules =
+    "inhibit_rules: [{source_matchers: [role = cause], target_matchers: [alertname = rule]}]";
+  chain.route("receiver: pager", rules);
+  chain.postOnce({ alertname: source, role: "cause" });
+};
+
+test.each([
+  ["a forgotten silence", (chain) => silence(chain, 720), "muted by silence"],
+  ["an alert that reached nobody", inhibit("Watchdog"), "inhibited by"],
+])("an alert that ends under %s is reported", (_, mute, why) => {
+  const chain = start();
+  mute(chain);
+  incident(chain);
+  expect(summaries(chain)).toEqual([expect.stringContaining(`${ENDED} ${why}`)]);
+});
+
+test.each([
+  ["a short silence", (chain) => silence(chain, 23)],
+  ["an alert that reached somebody", inhibit("Down")],
+  ["a time interval", (chain) => chain.route("receiver: pager, mute_time_intervals: [always]")],
+  ["a route that opts out", (chain) => chain.route('receiver: "null", daily_summary: false')],
+  ["a silence that followed its page", () => {}, (chain) => silence(chain, 720)],
+])("an alert that ends under %s is left out", (_, mute, later = () => {}) => {
+  const chain = start();
+  mute(chain);
+  incident(chain, () => later(chain));
+  expect(summaries(chain)).toEqual([]);
+});
+
+test("an alert that has fired for less than a day is listed only beside one that has ended", () => {
+  const chain = start();
+  chain.route('receiver: "null"');
+  chain.postOnce({ alertname: "Young", severity: "critical" });
+  chain.run(7);
+  expect(summaries(chain)).toEqual([]);
+  incident(chain);
+  expect(summaries(chain)).toEqual([expect.stringMatching(/Young has 1 critical .*; rule had/)]);
+});
+
+test("without summarize-whole-day, an alert that has ended is left out", () => {
+  const chain = start(1, { settings: "summarize-whole-day = false" });
+  chain.route('receiver: "null"');
+  incident(chain);
+  expect(summaries(chain)).toEqual([]);
+});
+
+test.each([
+  ["takes its rule's route", "receiver: pager, matchers: [team = db]", "db"],
+  [
+    "keeps its own route if the rule's drops it",
+    'receiver: "null", matchers: [team = db]}, {receiver: chat',
+    undefined,
+  ],
+])("the alert of an exceeded limit %s", (_, route, team) => {
+  const chain = start(1, { kind: "promql", hasHealthRoute: false });
+  chain.route(route);
+  const script = RULES.promql.rule.replace(".every", ".label('team', 'db').every");
+  chain.edit({ script: `${script}.limit(2)` });
+  chain.fleet.valueOf = () => 99;
+  chain.run(3);
+  const pages = () => [...chain.pages.values()].map((one) => [one.labels["team"], one.isFiring]);
+  expect(pages()).toEqual([[team, true]]);
+  delete chain.fleet.valueOf;
+  chain.run(3);
+  expect(pages()).toEqual([[team, false]]);
+});
+
+test.each(repeats([1, 3]))(
+  "with %d members, a sender that is rejected later is announced once, despite kills",
+  (members) => {
+    const chain = start(members, { kind: "posted" });
+    const reject = (minutes, ...senders) => {
+      for (let i = 0; i < 3 * minutes; i++) {
+        for (const sender of senders)
+          chain.call(async ({ clock, monitoring }) =>
+            monitoring.rejectedAlerts.record("denied", sender, "no token", clock.monoMs()),
+          );
+        chain.run(1 / 3);
+      }
+    };
+    reject(7, "staging");
+    reject(3, "staging", "prod");
+    for (let index = 0; index < members; index++) {
+      chain.restart(index, true, 30_000);
+      chain.run(1);
+      reject(2, "staging", "prod");
+    }
+    expect([...chain.pages.values()].map(({ text }) => text)).toEqual([
+      expect.stringContaining("from staging are rejected"),
+      expect.stringContaining("Newly affected: prod."),
+    ]);
+    expect(chain.recoveries).toEqual([]);
+  },
+);
