@@ -10,6 +10,7 @@ import { HealthAggregator } from "#health/health-aggregator.ts";
 import { SelfMonitoring } from "#health/self-monitoring.ts";
 import { countUnreachable } from "#health/unreachable-alerts.ts";
 import { mutedHealthWarnings } from "#silences/health-warning.ts";
+import { silencesOf } from "#silences/recurring-silence.ts";
 import { RoutedCluster } from "#test/delivery/routes/routed-cluster.ts";
 
 const DAY_MS = 86_400_000;
@@ -50,10 +51,10 @@ const dayLater = (clock) => ({
 });
 
 /** The items of the summary, if nothing changes for a day. */
-function summary(site, { member = 0, clockOf = dayLater } = {}) {
+function summary(site, { member = 0, clockOf = dayLater, coversDay = false } = {}) {
   site.sim.run(3_000);
   return site.call(async ({ clock, cluster }) => {
-    const issues = await unreachedCheck(cluster, clockOf(clock)).check();
+    const issues = await unreachedCheck(cluster, clockOf(clock), coversDay).check();
     return issues.flatMap(({ items }) => items).sort();
   }, member);
 }
@@ -108,6 +109,30 @@ describe("the daily summary", () => {
     site.at(2).acknowledge("db", "h1");
     expect(summary(site)).toEqual([
       "Wanted has 1 critical alert: the receiver null notifies nobody",
+    ]);
+  });
+
+  test("of the whole day omits a long maintenance window, and what a sent alert inhibits", () => {
+    const site = start();
+    const plan = {
+      id: "weekend",
+      zone: "UTC",
+      hours: "mon-sun 00:00-24:00",
+      author: "a",
+      comment: "",
+    };
+    site.call(({ clock, silences }) => {
+      const { ms } = clock.now();
+      const [window] = silencesOf({ ...plan, matchers: [matcher("tag:host", "a")] }, ms, ms + 1);
+      const ends = { ms: ms + 3 * DAY_MS, ns: 0 };
+      return silences.plan({ ...window, ends, plannedEnds: ends });
+    });
+    const id = silence(site, [matcher("tag:host", "b")]);
+    const muted = [critical("Planned", { host: "a" }), critical("Forgotten", { host: "b" })];
+    site.fireAll([critical("Down"), critical("Slow"), ...muted]);
+    expect(summary(site)).toHaveLength(3);
+    expect(summary(site, { coversDay: true })).toEqual([
+      `Forgotten has 1 critical alert: muted by silence ${id}`,
     ]);
   });
 
@@ -183,8 +208,8 @@ describe("health alerts", () => {
         matchersOf: (id) => silences.get(id)?.matchers ?? [],
       }),
     );
-  const raise = (site, id) => {
-    const own = { id, level: WARNING, message: id, duration: 0, tags: { kind: "task" } };
+  const raise = (site, id, labels = {}) => {
+    const own = { id, level: WARNING, message: id, duration: 0, tags: { kind: "task", ...labels } };
     site.call(async ({ alerts, clock }) =>
       alerts.nodes.publish(healthEvent({ ...own, time: clock.now() }), "cluster"),
     );
@@ -213,6 +238,13 @@ describe("health alerts", () => {
     expect(unreachable(site)).toBe(0);
     raise(site, "task:new");
     expect(unreachable(site)).toBe(1);
+  });
+
+  test("do not fail the heartbeat under a silence of their rule's label", () => {
+    const site = start();
+    silence(site, [matcher("tag:team", "db")]);
+    raise(site, "task:a:limit", { team: "db" });
+    expect([site.received, unreachable(site)]).toEqual([[], 0]);
   });
 
   test("are named in a warning about a silence that matches them", () => {
