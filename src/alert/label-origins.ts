@@ -59,7 +59,7 @@ function isRuleId(id: string, tags: LabelOrigin["tags"]): boolean {
   return "alertname" in own && groupIdOfTags(own) === list;
 }
 
-function hasSameTags(a: LabelOrigin["tags"], b: LabelOrigin["tags"]): boolean {
+export function hasSameTags(a: LabelOrigin["tags"], b: LabelOrigin["tags"]): boolean {
   if (a === b) return true;
   const names = Object.keys(a);
   return names.length === Object.keys(b).length && names.every((name) => a[name] === b[name]);

@@ -9,6 +9,7 @@
 
 import { type EventState, startOf } from "#alert/event.ts";
 import type { Labels } from "#alert/group-notification.ts";
+import { hasSameTags } from "#alert/label-origins.ts";
 import { GROUP_LINGER_MS } from "#alertmanager/limits.ts";
 import { labelValue } from "#alertmanager/matchers.ts";
 import type { RoutedTopics } from "#alertmanager/routed-topics.ts";
@@ -35,6 +36,8 @@ interface LastFiring {
 export interface GroupedAlert extends AlertInstance {
   readonly hash: number;
   isFiring: boolean;
+  /** False if this member has seen only the recovery, whose labels nobody may have been sent. */
+  hasFired: boolean;
   /** When this member saw the alert fire or resolve. */
   changedMs: number;
   lastFiring: LastFiring | undefined;
@@ -92,6 +95,8 @@ export interface AlertGroupsDeps extends Pick<DeliveryContext, "buffer" | "clock
   flush(group: AlertGroup): void;
   /** Called when an alert leaves a group without a recovery. */
   moved(alert: GroupedAlert, group: AlertGroup): void;
+  /** Called before an alert gets other labels within a group. */
+  relabeled(alert: GroupedAlert, group: AlertGroup): void;
   /** True if one of the group's receivers may show the alert as firing. */
   isOpen(alert: GroupedAlert, group: AlertGroup): boolean;
 }
@@ -158,6 +163,7 @@ export class AlertGroups {
       level,
       hash: hashOf(key),
       isFiring,
+      hasFired: false,
       changedMs: 0,
       lastFiring: this.#storedFirings.get(key),
       groups,
@@ -171,7 +177,11 @@ export class AlertGroups {
     if (isFiring && state.noRecoveries) alert.lastFiring = { state, sinceMs: alert.changedMs };
     this.#storedFirings.delete(key);
     if (!isFiring) this.#saveLastFiring(alert);
+    if (level !== undefined && alert.hasFired && !hasSameTags(alert.labels, tags))
+      for (const group of alert.groups)
+        if (!formerLabels?.has(group)) this.#deps.relabeled(alert, group);
     alert.isFiring = isFiring;
+    alert.hasFired ||= isFiring;
     alert.labels = tags;
     alert.formerLabels = formerLabels;
     alert.groups = groups.length === 1 ? first.only : groups;

@@ -7,6 +7,8 @@
  */
 
 import { Type } from "@sinclair/typebox";
+import type { Labels } from "#alert/group-notification.ts";
+import { fingerprintOf } from "#alertmanager/fingerprint.ts";
 import { digestOf } from "#cluster/placement/ranking.ts";
 import { convert, mapOf, Text } from "#lib/decoder.ts";
 import { CROSSED_REQUEST_WINDOW_MS } from "../limits.ts";
@@ -34,6 +36,21 @@ export interface GroupEntry {
   readonly ackMs?: number | undefined;
   /** See `Sent`. */
   readonly messageId?: string | undefined;
+  /** In a cluster, the fingerprints of the recoveries in the last message. See stray-labels.ts. */
+  readonly resolved?: readonly string[] | undefined;
+  readonly strays?: readonly Stray[] | undefined;
+}
+
+/** A further set of labels with which the receiver has got an alert. */
+export interface Stray {
+  readonly hash: number;
+  readonly labels: Labels;
+}
+
+export function unionOf(a: GroupEntry["strays"], b: GroupEntry["strays"]): GroupEntry["strays"] {
+  if (a === undefined || b === undefined) return a ?? b;
+  const keyOf = ({ hash, labels }: Stray): string => `${hash} ${fingerprintOf(labels)}`;
+  return [...new Map([...a, ...b].map((stray) => [keyOf(stray), stray])).values()];
 }
 
 export function emptyEntry(): GroupEntry {
@@ -79,7 +96,8 @@ export function mergeEntries(own: GroupEntry, other: GroupEntry): GroupEntry {
   }
   // Taking the other entry as it is lets its successors follow without a conflict.
   const same = isAhead ? other : own;
-  if (areEqual(alerts, same.alerts)) return same;
+  const strays = unionOf(own.strays, other.strays);
+  if (areEqual(alerts, same.alerts) && strays?.length === same.strays?.length) return same;
   const versions = { ...own.versions };
   for (const [member, version] of Object.entries(other.versions)) {
     versions[member] = Math.max(version, versions[member] ?? 0);
@@ -89,7 +107,7 @@ export function mergeEntries(own: GroupEntry, other: GroupEntry): GroupEntry {
   const [older, newer] = own.sentMs < other.sentMs ? [own, other] : [other, own];
   const messageId = newer.messageId ?? older.messageId;
   const endedMs = Math.max(own.endedMs, other.endedMs);
-  return { versions, alerts, sentMs, endedMs, ackMs, messageId };
+  return { versions, alerts, sentMs, endedMs, ackMs, messageId, strays };
 }
 
 function hasNewer(a: GroupEntry, b: GroupEntry): boolean {
@@ -113,11 +131,11 @@ function areEqual(a: GroupEntry["alerts"], b: GroupEntry["alerts"]): boolean {
 }
 
 export function encodeEntry(entry: GroupEntry): unknown {
-  const { versions, alerts, sentMs, endedMs, ackMs, messageId } = entry;
+  const { alerts } = entry;
   const bytes = Buffer.alloc(8 * alerts.size);
   let at = 0;
   for (const [hash, flags] of alerts) at = bytes.writeDoubleLE(hash * FLAG_VALUES + flags, at);
-  return { versions, alerts: bytes.toString("base64"), sentMs, endedMs, ackMs, messageId };
+  return { ...entry, alerts: bytes.toString("base64") };
 }
 
 function decodeAlerts(text: string): GroupEntry["alerts"] {
@@ -137,4 +155,6 @@ export const GroupEntrySchema = Type.Object({
   endedMs: Type.Number(),
   ackMs: Type.Optional(Type.Number()),
   messageId: Type.Optional(Text),
+  resolved: Type.Optional(Type.Array(Text)),
+  strays: Type.Optional(Type.Array(Type.Object({ hash: Type.Number(), labels: mapOf(Text) }))),
 });

@@ -27,6 +27,8 @@ import type { PlannedAlert } from "./group-plan.ts";
 
 export interface MessageAlert extends Pick<PlannedAlert, "state" | "isNews"> {
   readonly alert: Pick<PlannedAlert["alert"], "topic" | "level" | "isFiring" | "formerLabels">;
+  /** Further sets of labels with which the alert is listed, unless they are its own. */
+  readonly strays?: readonly Labels[];
 }
 
 export interface MessageDeps {
@@ -66,7 +68,7 @@ function groupMessage(
     groupLabels: labels,
     externalURL: externalUrl,
     timeoutMs: Math.min(route.groupIntervalMs, GROUP_REQUEST_TIMEOUT_MS),
-    alerts: alerts.map((alert) => notifiedAlert(alert, source, publicUrl)).sort(compareAlerts),
+    alerts: alerts.flatMap((alert) => notifiedAlerts(alert, source, publicUrl)).sort(compareAlerts),
     reason,
   };
   const groupNotification = { ...group, routeLabels: routeLabels(route, group) };
@@ -106,6 +108,20 @@ function annotationsOf({ alert, state }: MessageAlert): Labels {
   if (isFromPrometheus(alert.topic, state)) return textsOf(state.fields ?? {});
   const { annotations, severity } = alertView(alert.topic, state);
   return alert.level === undefined && severity !== "" ? { severity, ...annotations } : annotations;
+}
+
+function notifiedAlerts(
+  planned: MessageAlert,
+  group: AlertGroup,
+  publicUrl: string,
+): readonly NotifiedAlert[] {
+  const alert = notifiedAlert(planned, group, publicUrl);
+  const all = new Map([[alert.fingerprint, alert]]);
+  for (const labels of planned.strays ?? []) {
+    const fingerprint = fingerprintOf(labels);
+    if (!all.has(fingerprint)) all.set(fingerprint, { ...alert, labels, fingerprint });
+  }
+  return [...all.values()];
 }
 
 function notifiedAlert(planned: MessageAlert, group: AlertGroup, publicUrl: string): NotifiedAlert {

@@ -16,6 +16,7 @@ import { groupDelivery, type MessageDeps } from "./group-message.ts";
 import { alertsAfter, alertsInDoubt, type GroupPlan, planOf, unknownHashes } from "./group-plan.ts";
 import type { GroupRecord } from "./group-records.ts";
 import type { RouteGroups } from "./route-groups.ts";
+import { resolvedIn, straysAfter, withStrays } from "./stray-labels.ts";
 import { turnResult } from "./turn-events.ts";
 
 export interface GroupSendDeps extends Pick<MessageDeps, "routeLabels"> {
@@ -38,6 +39,7 @@ export class GroupSend implements Notification {
   #plannedMs = 0;
   /** The record's alerts if the plan succeeds. */
   #alerts: GroupEntry["alerts"] | undefined;
+  #resolved: GroupEntry["resolved"];
   #isPostponed = false;
 
   constructor(deps: GroupSendDeps, turn: LateEvent, record: GroupRecord) {
@@ -88,13 +90,17 @@ export class GroupSend implements Notification {
     this.#isPostponed = unknown.length > 0 && !sent.some(({ alert }) => alert.isFiring);
     if (this.#isPostponed) return undefined;
     this.#plan = plan;
+    this.#resolved = undefined;
     this.#plannedMs = context.clock.now().ms;
     this.#alerts = plan.isDue ? alertsAfter(plan, record.entry) : undefined;
     for (const hash of unknown) this.#alerts?.set(hash, UNSURE);
     if (reason === undefined || sent.length === 0) return undefined;
 
     this.#handler = target.handler;
-    const delivery = groupDelivery(target.group, sent, reason, { ...this.#deps, addresses });
+    const listed = withStrays(sent, record.entry);
+    const delivery = groupDelivery(target.group, listed, reason, { ...this.#deps, addresses });
+    if (!context.ownership.isAlone())
+      this.#resolved = resolvedIn(sent, delivery.event.groupNotification);
     if (plan.ack !== undefined)
       return { event: { ...delivery.event, takenBy: plan.ack.who }, previousLevel: OK };
     const isOngoing = record.entry.alerts.values().some(isOpen);
@@ -152,6 +158,7 @@ export class GroupSend implements Notification {
     } else if (outcome === "sent") {
       const before = result ? { ...result, sentMs: this.#plannedMs } : record.entry;
       result = this.#alerts && this.#changed(before, this.#alerts);
+      if (result) result = { ...result, resolved: this.#resolved };
       if (result && reopens) result = { ...result, ackMs: undefined };
       if (result && messageId !== undefined)
         result = { ...result, messageId: mergeMessageIds(result.messageId, messageId) };
@@ -168,7 +175,8 @@ export class GroupSend implements Notification {
   }
 
   #changed(entry: GroupEntry, alerts: GroupEntry["alerts"]): GroupEntry {
-    return { ...entry, alerts, versions: nextVersions(entry, this.#deps.self(), this.#plannedMs) };
+    const versions = nextVersions(entry, this.#deps.self(), this.#plannedMs);
+    return { ...entry, alerts, versions, resolved: undefined, strays: straysAfter(entry, alerts) };
   }
 
   #trace(outcome: Outcome, why: EndReason): void {

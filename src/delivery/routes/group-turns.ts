@@ -30,6 +30,7 @@ import { GroupReports } from "./group-reports.ts";
 import { GroupSend, type GroupSendDeps } from "./group-send.ts";
 import { exportRecoveries, importCompletion, importRecords } from "./legacy-records.ts";
 import { RouteGroups, type RouteGroupsDeps, tracedEvent } from "./route-groups.ts";
+import { findStrays, reopenStrays } from "./stray-labels.ts";
 import { decodeReport, type EntryReport, groupIdOf, TURN_PREFIX } from "./turn-events.ts";
 
 export interface GroupTurnsDeps
@@ -249,9 +250,16 @@ export class GroupTurns {
     record.learnedAt = clock.monoMs();
     record.coveredMs = Math.max(record.coveredMs, Math.min(sentMs, clock.now().ms));
     this.routeGroups.learned(record);
-    if (target === undefined || sentMs <= before.sentMs) return;
-    this.#flusher.succeeded(record);
-    this.#traceSentElsewhere(target, before, entry);
+    if (target === undefined) return;
+    if (sentMs > before.sentMs) {
+      this.#flusher.succeeded(record);
+      this.#traceSentElsewhere(target, before, entry);
+    }
+    const strays = findStrays(target.group, before, entry);
+    if (strays.length === 0) return;
+    reopenStrays(record, strays, this.#deps.self());
+    this.routeGroups.records.save(record, "now");
+    this.#flusher.retry(record, 0);
   }
 
   #traceSentElsewhere(

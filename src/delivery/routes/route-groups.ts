@@ -11,6 +11,7 @@ import { FIRING_LEVELS, OK } from "#alert/level.ts";
 import { RECOVERED_KEPT_MS } from "#alert/limits.ts";
 import type { OpenIntegration } from "#alert/tables/deleted-alerts.ts";
 import type { TracedEvent } from "#alert/trace.ts";
+import { labelsOf } from "#alertmanager/labels.ts";
 import type { Routable } from "#alertmanager/routed-topics.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { DeliveryContext } from "../context.ts";
@@ -27,10 +28,13 @@ import { type AlertInstance, instanceOf } from "./alert-instances.ts";
 import { DROPPED, FIRING, hashOf, isOpen, mergeEntries, UNSURE } from "./group-entry.ts";
 import { type GroupTarget, type PlannedAlert, unknownHashes } from "./group-plan.ts";
 import { type GroupRecord, GroupRecords } from "./group-records.ts";
+import { addStrays, hasOverdueStrays } from "./stray-labels.ts";
 import { TURN_PREFIX } from "./turn-events.ts";
 
 export interface RouteGroupsDeps
   extends Pick<AlertGroupsDeps, "flush" | "routedTopics" | "routesOf" | "scheduled"> {
+  /** Returns this member's ID. */
+  self(): string;
   /** Returns the routed topics that exist. */
   topicIds(): Iterable<string>;
   /** Returns the integrations of a slot. */
@@ -57,6 +61,7 @@ export class RouteGroups {
       buffer,
       clock,
       moved: (alert, group) => this.#drop(alert, group),
+      relabeled: (alert, group) => this.#keepLabels(alert, group),
       isOpen: ({ hash }, group) =>
         this.targetsOf(group).some(({ record }) =>
           isOpen((record.inFlight ?? record.entry).alerts.get(hash)),
@@ -187,7 +192,7 @@ export class RouteGroups {
     }
   }
 
-  /** Counts the groups that a receiver shows as firing, and that no alert is left to resolve. */
+  /** Counts the groups that a receiver shows as firing, although no such alert is left to resolve them. */
   countStranded(): number {
     const { ownership, registry } = this.#context;
     if (!ownership.isOwner(RULES_TOPIC)) return 0;
@@ -197,8 +202,8 @@ export class RouteGroups {
       .filter(
         (record) =>
           registry.find(RULES_TOPIC, record.handler) !== undefined &&
-          this.targetOf(record) === undefined &&
-          unknownHashes(record, undefined).size > 0,
+          (hasOverdueStrays(record.entry) ||
+            (this.targetOf(record) === undefined && unknownHashes(record, undefined).size > 0)),
       ).length;
   }
 
@@ -290,6 +295,15 @@ export class RouteGroups {
       if (!isOpen(record.entry.alerts.get(hash))) continue;
       record.entry.alerts.set(hash, DROPPED);
       this.records.save(record);
+    }
+  }
+
+  #keepLabels({ formerLabels, hash, labels }: GroupedAlert, group: AlertGroup): void {
+    const stray = { hash, labels: labelsOf(formerLabels?.get(group) ?? labels) };
+    for (const { record } of this.targetsOf(group)) {
+      if (!isOpen((record.inFlight ?? record.entry).alerts.get(hash))) continue;
+      addStrays(record, [stray], this.#deps.self());
+      this.records.save(record, "now");
     }
   }
 

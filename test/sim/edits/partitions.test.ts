@@ -15,8 +15,6 @@ const SECOND_NODE = `data|alert().id('b').crit(lambda: "code" > 0).stateChangesO
 const NEW_LABEL = "task: adding a label that the ID lacks";
 const ALL_EDITS = {
   ...EDITS,
-  // A known limit, which has its own test below.
-  [NEW_LABEL]: { ...EDITS[NEW_LABEL], staysOpen: ["route"] },
   "task: removing an alert node that has a topic": {
     prepare: (site) => site.createTask({ script: `${SCRIPT}\n${SECOND_NODE}` }),
     edit: (site) => site.task({ script: SCRIPT }),
@@ -117,9 +115,10 @@ test("a stand-in stops a task once it has resolved the alert under its old ID", 
   expect(running).toEqual([false, true, true]);
 });
 
-test("a group that got one alert with two sets of labels is resolved with one of them", () => {
+test("a group that got one alert with two sets of labels is resolved with both", () => {
   const { route } = play(NEW_LABEL, ORDERS.after, 1, 0, 0).histories();
-  expect(route.split(" ").sort()).toEqual(["+", "+-"]);
+  // The second recovery lists both sets, because the first one's sender knew only its own.
+  expect(route.split(" ").sort()).toEqual(["+-", "+--"]);
 });
 
 test.each(
