@@ -119,6 +119,32 @@ describe.skipIf(missingProgram("helm") !== undefined)("the chart", () => {
     expect(() => render({ ingress: { host: "a" } })).toThrow("host");
   });
 
+  test("deploys the manual's partitions as one cluster, and keeps the first StatefulSet", () => {
+    const [, example] = /```yaml\n(replicas[^`]*)/.exec(readFileSync("docs/kubernetes.md", "utf8"));
+    const manifests = render(parse(example));
+    const sets = manifests.filter(({ kind }) => kind === "StatefulSet");
+    const text = named(manifests, "ConfigMap", "kapacitor").data["kapacitor.conf"];
+    const members = sets.map(({ metadata, spec }) => {
+      const environment = {
+        ...environmentOf(spec.template.spec.containers[0], `${metadata.name}-0`),
+        KAPACITOR_CLUSTER_JOIN_SECRET_FILE: file("join", SECRET),
+      };
+      const { config } = loadConfig({ file: { path: "kapacitor.conf", text }, environment });
+      const { partition, autoJoin } = clusterSettings(config);
+      return [metadata.name, spec.replicas, partition, autoJoin.initialMembers];
+    });
+    const tags = ["host"];
+    expect(members).toEqual([
+      ["kapacitor", 2, { name: "one", tags }, 4],
+      ["kapacitor-two", 2, { name: "two", tags }, 4],
+    ]);
+    const before = named(render({}), "StatefulSet", "kapacitor");
+    expect(sets[0].spec.selector).toEqual(before.spec.selector);
+    const { selector } = named(manifests, "Service", "kapacitor-members").spec;
+    for (const { spec } of sets) expect(spec.template.metadata.labels).toMatchObject(selector);
+    expect(() => render({ partitions: ["one"] })).toThrow("config.cluster.partitioned-by");
+  });
+
   test("selects no defaults when it cannot see whether the installation is new", () => {
     expect(JSON.stringify(render({}))).not.toMatch(/KAPACITOR_DEFAULTS|defaults =/);
   });

@@ -1,5 +1,8 @@
 # The number of members. To scale down, remove the members first: see docs/kubernetes.md.
 replicas: 3
+# The names of partitions, such as [one, two], which need config.cluster.partitioned-by. Each has
+# `replicas` members. The first keeps the pods and volumes of an installation without partitions.
+partitions: []
 
 # The image from `./scripts/package oci`, pushed to a registry of your own.
 image:

@@ -1,10 +1,23 @@
 {{- $name := include "kapacitor.name" . }}
 {{- $folders := include "kapacitor.folders" . | splitList " " }}
 {{- $scheme := ternary "HTTP" "HTTPS" (empty .Values.tlsSecret) }}
+{{- $partitions := .Values.partitions | default (list "") }}
+{{- if and .Values.partitions (not (dig "cluster" "partitioned-by" "" .Values.config)) }}
+{{- fail "partitions needs config.cluster.partitioned-by, the tags that senders split by, such as [host]" }}
+{{- end }}
+{{- range $position, $partition := $partitions }}
+{{- with $ }}
+{{- $set := ternary $name (printf "%s-%s" $name $partition) (eq $position 0) }}
+{{- if gt (len $set) 52 }}
+{{- fail (printf "partitions: the name %s must have at most 52 characters" $set) }}
+{{- end }}
+{{- $own := include "kapacitor.selector" . | fromYaml }}
+{{- if $partition }}{{ $_ := set $own "kapacitor/partition" $partition }}{{ end }}
+---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: {{ $name }}
+  name: {{ $set }}
   labels: {{- include "kapacitor.labels" . | nindent 4 }}
 spec:
   replicas: {{ .Values.replicas }}
@@ -13,10 +26,11 @@ spec:
   podManagementPolicy: Parallel
   minReadySeconds: 10
   selector:
-    matchLabels: {{- include "kapacitor.selector" . | nindent 6 }}
+    {{- /* A selector cannot change, so that of the first partition does not name it. */}}
+    matchLabels: {{- ternary (include "kapacitor.selector" .) (toYaml $own) (eq $position 0) | nindent 6 }}
   template:
     metadata:
-      labels: {{- merge (include "kapacitor.selector" . | fromYaml) (.Values.podLabels | default dict) | toYaml | nindent 8 }}
+      labels: {{- merge (deepCopy $own) (.Values.podLabels | default dict) | toYaml | nindent 8 }}
       annotations:
         checksum/config: {{ toToml .Values.config | sha256sum | quote }}
         {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
@@ -42,7 +56,7 @@ spec:
               podAffinityTerm:
                 topologyKey: kubernetes.io/hostname
                 labelSelector:
-                  matchLabels: {{- include "kapacitor.selector" . | nindent 20 }}
+                  matchLabels: {{- toYaml $own | nindent 20 }}
       {{- end }}
       containers:
         - name: kapacitor
@@ -62,7 +76,10 @@ spec:
             - {name: KAPACITOR_LOAD_ENABLED, value: "true"}
             - {name: KAPACITOR_LOAD_DIR, value: /etc/kapacitor/load}
             - {name: KAPACITOR_CLUSTER_JOIN_0, value: {{ include "kapacitor.members" . }}}
-            - {name: KAPACITOR_CLUSTER_INITIAL_MEMBERS, value: {{ .Values.replicas | quote }}}
+            - {name: KAPACITOR_CLUSTER_INITIAL_MEMBERS, value: {{ mul .Values.replicas (len $partitions) | quote }}}
+            {{- with $partition }}
+            - {name: KAPACITOR_CLUSTER_PARTITION, value: {{ quote . }}}
+            {{- end }}
             - {name: KAPACITOR_CLUSTER_JOIN_SECRET_FILE, value: /etc/kapacitor/join/join-secret}
             {{- if .Values.tlsSecret }}
             - {name: KAPACITOR_HTTP_HTTPS_ENABLED, value: "true"}
@@ -137,3 +154,5 @@ spec:
         resources:
           requests:
             storage: {{ .Values.persistence.size }}
+{{- end }}
+{{- end }}
