@@ -84,6 +84,9 @@ export const KAFKA_COMMIT_MS = 250;
 /** Maximum rewind marks per Kafka partition. Beyond it, every other mark is dropped. */
 export const KAFKA_MARKS_MAX = 10_000;
 
+/** A Kafka partition without a committed offset counts as new while no record is older than this. */
+export const KAFKA_NEW_PARTITION_MS = 5 * 60_000;
+
 /**
  * How long writes are deduplicated after a subscription is replaced. InfluxDB may buffer writes for
  * this long.

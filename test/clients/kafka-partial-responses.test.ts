@@ -6,6 +6,7 @@ import { PartialResponses } from "#clients/kafka/partial-responses.ts";
 import { VirtualClock } from "#lib/clock.ts";
 
 const TYPES: Readonly<Record<number, string>> = {
+  1: "OFFSET_OUT_OF_RANGE",
   3: "UNKNOWN_TOPIC_OR_PARTITION",
   5: "LEADER_NOT_AVAILABLE",
   6: "NOT_LEADER_FOR_PARTITION",
@@ -37,6 +38,7 @@ function guarded(decode = async (answer: unknown) => answer) {
     onError: (topic, partition, problem = "over") =>
       told.push(`${topic} ${partition ?? "all"}: ${problem}`),
     onUnreadable: ({ topic, partition }) => told.push(`${topic} ${partition} is left alone`),
+    onOutOfRange: ({ topic, partition }) => told.push(`${topic} ${partition} is out of range`),
   });
   const lookup = () => (asked: unknown) => ({ asked, response: { decode, parse } });
   const brokerPool = { createBroker: (_: object) => ({ lookupRequest: lookup }) };
@@ -98,6 +100,8 @@ test("a partition that may not be read is left alone, and the records of others 
   const { response } = ask(FETCH);
   expect(await response.parse(answer(part(0, 0), part(1, 29)))).toEqual(answer(part(0, 0)));
   expect(told).toEqual(["t 1: TOPIC_AUTHORIZATION_FAILED: no", "t 1 is left alone"]);
+  expect(await response.parse(answer(part(0, 0), part(2, 1)))).toEqual(answer(part(0, 0)));
+  expect(told.at(-1)).toBe("t 2 is out of range");
   // Errors that the library handles by itself are left to it.
   expect(response.parse(answer(part(0, 0), part(1, 6)))).rejects.toThrow("no");
 });

@@ -26,6 +26,13 @@ function batch(from: number, texts: readonly string[]): KafkaBatch {
   };
 }
 
+/** A partition without a committed offset, whose records are one second apart from `firstMs` on. */
+function range(start: number, end: number, firstMs = 0) {
+  const offsetAt = async (ms) =>
+    Math.min(end, start + Math.max(0, Math.ceil((ms - firstMs) / 1_000)));
+  return { ...place, committed: undefined, note: "", start, end, offsetAt };
+}
+
 /** Bodies that were written, and commits, in order. */
 class World {
   readonly clock = new VirtualClock();
@@ -33,7 +40,7 @@ class World {
   note = "";
   outcome: (body: string) => Promise<WriteOutcome> = (body) =>
     Promise.resolve({ kind: "written", points: body.trim().split("\n").length });
-  readonly reader = new PartitionReader({
+  readonly options = {
     db: "d",
     rp: "r",
     format: { kind: "influx" },
@@ -57,7 +64,8 @@ class World {
         this.note = note;
       }
     },
-  });
+  };
+  readonly reader = new PartitionReader(this.options);
 
   /** Lets a second pass, with all that comes of it. */
   async second(): Promise<void> {
@@ -68,15 +76,15 @@ class World {
     await Bun.sleep(0);
   }
 
-  begin(committed?: number, note = ""): number {
-    return this.reader.begin({ ...place, committed, note, start: 10, end: 100 });
+  begin(committed?: number, note = ""): Promise<number> {
+    return this.reader.begin({ ...range(10, 100), committed, note });
   }
 }
 
 describe("a partition", () => {
   test("is committed when its points are processed and their alerts are safe, not before", async () => {
     const world = new World();
-    expect(world.begin(40)).toBe(40);
+    expect(await world.begin(40)).toBe(40);
     const safe = Promise.withResolvers<WriteOutcome>();
     world.outcome = () => safe.promise;
     const taking = world.reader.take(batch(40, ["a v=1", "b v=1"]));
@@ -91,7 +99,7 @@ describe("a partition", () => {
 
   test("is not committed when an alert could not be written to disk", async () => {
     const world = new World();
-    world.begin(40);
+    await world.begin(40);
     world.outcome = () => Promise.reject(new Error("disk is full"));
     expect(world.reader.take(batch(40, ["a v=1"]))).rejects.toThrow("disk is full");
     await world.second();
@@ -101,20 +109,20 @@ describe("a partition", () => {
 
   test("begins where records are, and that is committed, so that who takes over begins there, too", async () => {
     const world = new World();
-    expect(world.begin()).toBe(10);
+    expect(await world.begin()).toBe(10);
     await world.second();
     expect(world.events).toEqual(["commit 10"]);
-    expect(world.begin(5)).toBe(10);
+    expect(await world.begin(5)).toBe(10);
   });
 
   test("is read again by who takes it over, for as long as its tasks remember", async () => {
     const first = new World();
-    first.begin(40);
+    await first.begin(40);
     await first.reader.take(batch(40, ["a v=1", "b v=1", "c v=1", "d v=1", "e v=1"]));
     await first.second();
     expect(first.note).toBe('{"from":42}');
     const next = new World();
-    expect(next.begin(45, first.note)).toBe(42);
+    expect(await next.begin(45, first.note)).toBe(42);
     await next.reader.take(batch(42, ["c v=1", "d v=1"]));
     await next.second();
     await next.reader.take(batch(44, ["e v=1", "f v=1"]));
@@ -128,19 +136,54 @@ describe("a partition", () => {
     expect(next.note).toBe('{"from":43}');
   });
 
-  test("is forgotten by the engine when others read it, and read from where records are when some are gone", () => {
+  test("is forgotten by the engine when others read it, and read from where records are when some are gone", async () => {
     const world = new World();
-    expect(world.begin(40, '{"from":3}')).toBe(10);
+    expect(await world.begin(40, '{"from":3}')).toBe(10);
     world.reader.lost(place);
     expect(world.events).toEqual(["forget"]);
-    expect(world.begin(40, "another program's")).toBe(40);
+    expect(await world.begin(40, "another program's")).toBe(40);
     // The topic was made anew.
-    expect(world.begin(4_000, '{"from":3900}')).toBe(10);
+    expect(await world.begin(4_000, '{"from":3900}')).toBe(10);
+  });
+
+  test("with begin = newest is read whole only if it was created after the member began to consume", async () => {
+    const { clock, options } = new World();
+    const reader = new PartitionReader({ ...options, begin: "newest" });
+    clock.advance(3_600_000);
+    const openedMs = clock.now().ms;
+    reader.open();
+    clock.advance(10_000);
+    expect(await reader.begin(range(0, 8, openedMs - 1_000))).toBe(8);
+    expect(await reader.begin(range(0, 8, openedMs + 1_000))).toBe(0);
+    clock.advance(3_600_000);
+    expect(await reader.begin(range(0, 8, openedMs + 1_000))).toBe(8);
+  });
+
+  test("counts the records that retention deleted before they were read, but not before a replay", async () => {
+    const world = new World();
+    await world.begin(40, '{"from":3}');
+    expect(await world.reader.skipTo(range(20, 100))).toBe(20);
+    expect(world.reader.counters.messages_missed).toBe(0);
+    expect(await world.reader.skipTo(range(45, 100))).toBe(45);
+    expect(world.reader.counters.messages_missed).toBe(5);
+    await world.begin(7);
+    expect(world.reader.counters.messages_missed).toBe(8);
+  });
+
+  test("continues at the time of its last record when the topic is recreated or truncated", async () => {
+    const world = new World();
+    await world.begin(40);
+    await world.reader.take(batch(40, ["a v=1", "b v=1"]));
+    expect(await world.reader.skipTo(range(0, 30, 20_000))).toBe(21);
+    expect(await world.reader.skipTo(range(0, 2, 50_000))).toBe(0);
+    await world.reader.take(batch(0, ["c v=1"]));
+    await world.second();
+    expect(world.events).toEqual(["write a v=1 | b v=1", "write c v=1", "commit 1"]);
   });
 
   test("waits while the engine is behind, and its records are not taken twice", async () => {
     const world = new World();
-    world.begin(40);
+    await world.begin(40);
     let refusals = 3;
     world.outcome = async () =>
       refusals-- > 0 ? { kind: "overloaded" } : { kind: "written", points: 1 };
@@ -166,7 +209,7 @@ describe("a partition", () => {
       commit: () => Promise.resolve(),
       log: logTo(({ fields }) => told.push(`${fields["offset"]}: ${fields["err"]}`)),
     });
-    reader.begin({ ...place, committed: 40, note: "", start: 10, end: 100 });
+    await reader.begin({ ...range(10, 100), committed: 40 });
     const texts = ["a v=1", 'b v=1\nbad "open=\nc v=1', "d v=1", "worse", "e v=1"];
     await reader.take(batch(40, texts));
     expect(
@@ -175,7 +218,7 @@ describe("a partition", () => {
         .map(({ measurement }) => measurement)
         .join(""),
     ).toBe("abcde");
-    expect(reader.counters).toEqual({ messages: 5, messages_refused: 2, points_tx: 5 });
+    expect(reader.counters).toEqual({ messages: 5, messages_missed: 0, messages_refused: 2, points_tx: 5 });
     expect(told).toEqual([expect.stringContaining("41: unable to parse 'bad")]);
   });
 });

@@ -30,7 +30,9 @@ export interface KafkaConsumerOptions {
   /** The group's session timeout. */
   readonly sessionMs: number;
   /** Called when a partition is assigned. Returns the offset to start from. */
-  onAssigned(partition: AssignedPartition): number;
+  onAssigned(partition: AssignedPartition): Promise<number>;
+  /** Called when the partition does not contain the next offset. Returns where to continue. */
+  onOutOfRange(partition: AssignedPartition): Promise<number>;
   /** Returns the offset at which to resume a partition that stays assigned after a rebalance. */
   position(partition: TopicPartition): number;
   /** Called when a partition is revoked. */
@@ -74,6 +76,7 @@ const GROUP_RETRY = { retries: 8, initialRetryTime: 100, maxRetryTime: 2_000 };
 
 interface Assignment extends TopicPartition {
   isPositioned: boolean;
+  isOutOfRange?: boolean;
 }
 
 export class KafkaConsumer {
@@ -100,6 +103,7 @@ export class KafkaConsumer {
       clock: options.clock,
       onError: (topic, partition, problem) => options.onPartitionError(topic, partition, problem),
       onUnreadable: (partition) => this.#pauseTemporarily(partition),
+      onOutOfRange: (partition) => this.#reposition(partition),
     });
   }
 
@@ -254,6 +258,13 @@ export class KafkaConsumer {
     }
   }
 
+  #reposition(partition: TopicPartition): void {
+    const assigned = this.#assigned.get(keyOf(partition));
+    if (assigned?.isPositioned !== true) return;
+    assigned.isOutOfRange = true;
+    this.#position([assigned]);
+  }
+
   #pause(one: Assignment): void {
     one.isPositioned = false;
     this.#consumer?.pause([{ topic: one.topic, partitions: [one.partition] }]);
@@ -263,13 +274,20 @@ export class KafkaConsumer {
     const [consumer, cluster] = [this.#consumer, this.#cluster];
     if (consumer === undefined || cluster === undefined) return;
     const numbers = partitions.map(({ partition }) => partition);
+    const isCurrent = (one: Assignment): boolean =>
+      this.#isAssigned(one) && !one.isPositioned && this.#consumer === consumer;
     try {
       const offsets = await fetchOffsets(cluster, this.#options.group, topic, numbers);
       for (const [i, offset] of offsets.entries()) {
         const one = partitions[i];
-        if (one === undefined || !this.#isAssigned(one) || this.#consumer !== consumer) continue;
-        this.#seek(one, this.#options.onAssigned(offset));
+        if (one === undefined || !isCurrent(one)) continue;
+        const next = await (one.isOutOfRange
+          ? this.#options.onOutOfRange(offset)
+          : this.#options.onAssigned(offset));
+        if (!isCurrent(one)) continue;
+        this.#seek(one, next);
         one.isPositioned = true;
+        one.isOutOfRange = false;
         consumer.resume([{ topic, partitions: [one.partition] }]);
       }
       if (this.#consumer === consumer) this.#options.onStatus(undefined);
@@ -282,7 +300,7 @@ export class KafkaConsumer {
   #positionLater(partitions: readonly Assignment[]): void {
     const consumer = this.#consumer;
     this.#options.clock.after(RETRY_MS, () => {
-      const left = partitions.filter((one) => this.#isAssigned(one));
+      const left = partitions.filter((one) => this.#isAssigned(one) && !one.isPositioned);
       if (this.#consumer === consumer && !this.#isClosing) this.#position(left);
     });
   }

@@ -12,6 +12,8 @@ export interface AssignedPartition extends TopicPartition {
   /** The offset of the first available record, and the offset after the last one. */
   readonly start: number;
   readonly end: number;
+  /** Looks up the first record whose timestamp is at least `timeMs`. Without one, returns `end`. */
+  offsetAt(timeMs: number): Promise<number>;
 }
 
 /** Fetches the offsets for partitions of one topic. Rejects if any lookup fails. */
@@ -33,13 +35,20 @@ export async function fetchOffsets(
   return partitions.map((partition) => {
     const own = result.find((one) => one.partition === partition);
     const offset = Number(own?.offset ?? -1);
+    const end = ends.get(partition) ?? 0;
     return {
       topic,
       partition,
       committed: offset < 0 ? undefined : offset,
       note: own?.metadata ?? "",
       start: starts.get(partition) ?? 0,
-      end: ends.get(partition) ?? 0,
+      end,
+      offsetAt: async (fromTimestamp) => {
+        const request = { topic, partitions: [{ partition }], fromTimestamp };
+        const [response] = await cluster.fetchTopicsOffset([request]);
+        const found = Number(response?.partitions[0]?.offset ?? -1);
+        return found < 0 ? end : Math.min(found, end);
+      },
     };
   });
 }

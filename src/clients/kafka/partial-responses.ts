@@ -20,6 +20,8 @@ export interface PartialResponsesDeps {
   onError(topic: string, partition: number | undefined, problem: string | undefined): void;
   /** Called when a partition cannot be fetched and should be paused. */
   onUnreadable(partition: TopicPartition): void;
+  /** Called when a partition does not contain the offset that was fetched. */
+  onOutOfRange(partition: TopicPartition): void;
 }
 
 const API = { fetch: 1, metadata: 3, offsetCommit: 8 };
@@ -33,7 +35,6 @@ const LEADER_WAIT_MS = 5_000;
 
 /** Errors that kafkajs recovers from by itself. */
 const HANDLED = new Set([
-  "OFFSET_OUT_OF_RANGE",
   "UNKNOWN_TOPIC_OR_PARTITION",
   "LEADER_NOT_AVAILABLE",
   "NOT_LEADER_FOR_PARTITION",
@@ -225,7 +226,11 @@ export class PartialResponses {
     const errors = await this.#errorsIn(codec, body);
     const handled = errors.find(({ error }) => HANDLED.has(typeOf(error)));
     if (handled !== undefined) throw handled.error;
-    for (const { error, ...partition } of errors) this.#markUnreadable(partition, error);
+    for (const { error, ...partition } of errors) {
+      // kafkajs would silently commit the partition's start.
+      if (typeOf(error) === "OFFSET_OUT_OF_RANGE") this.#deps.onOutOfRange(partition);
+      else this.#markUnreadable(partition, error);
+    }
     const responses = (body.responses ?? []).map((one) => {
       const partitions = one.partitions.filter(({ errorCode }) => errorCode === 0);
       for (const { partition } of partitions) this.#report(nameOf(one), partition, undefined);

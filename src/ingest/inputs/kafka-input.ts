@@ -117,6 +117,7 @@ export class KafkaInput {
   #join(): void {
     const { group, topics } = this.#section;
     const reader = this.#reader;
+    reader.open();
     const consumer = new KafkaConsumer({
       group,
       topics,
@@ -124,6 +125,7 @@ export class KafkaInput {
       cluster: this.#cluster,
       sessionMs: milliseconds(this.#section["session-timeout"]),
       onAssigned: (partition) => reader.begin(partition),
+      onOutOfRange: (partition) => reader.skipTo(partition),
       position: (partition) => reader.position(partition),
       onRevoked: (partition) => reader.lost(partition),
       onRebalance: () => void reader.commit().catch(() => {}),

@@ -17,7 +17,7 @@ import { keyOf, type TopicPartition } from "#clients/kafka/sticky-assigner.ts";
 import type { PartitionedEngine } from "#engine/ports.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
-import { KAFKA_COMMIT_MS, KAFKA_WRITE_BYTES, OVERLOAD_PAUSE_MS } from "../limits.ts";
+import { KAFKA_COMMIT_MS, KAFKA_NEW_PARTITION_MS, KAFKA_WRITE_BYTES, OVERLOAD_PAUSE_MS } from "../limits.ts";
 import {
   type MessageFormat,
   type MessageWriter,
@@ -48,9 +48,9 @@ export interface PartitionProgress extends TopicPartition {
 interface Partition extends TopicPartition {
   /** The partition's ID in the engine. */
   readonly part: number;
-  readonly marks: RewindMarks;
+  marks: RewindMarks;
   /** Records before this offset are replayed: they were already processed once. */
-  readonly repeatedTo: number;
+  repeatedTo: number;
   /** Offset of the first unprocessed record. */
   next: number;
   /** The last committed offset, or −1. */
@@ -69,11 +69,13 @@ interface Origin {
 }
 
 export class PartitionReader {
-  readonly counters = { messages: 0, messages_refused: 0, points_tx: 0 };
+  readonly counters = { messages: 0, messages_missed: 0, messages_refused: 0, points_tx: 0 };
   readonly #options: PartitionReaderOptions;
   readonly #writeMessages: MessageWriter;
   readonly #partitions = new Map<string, Partition>();
   #cancelCommit: Cancel | undefined;
+  /** When this member last began to consume, in Unix ms. */
+  #openedMs = Number.POSITIVE_INFINITY;
   /** Allocates partition IDs that are unique within the process. */
   static #parts = 0;
 
@@ -82,30 +84,79 @@ export class PartitionReader {
     this.#writeMessages = messageWriter(options.engine, options.format);
   }
 
+  /** Call it before joining the group. */
+  open(): void {
+    this.#openedMs = this.#options.clock.now().ms;
+  }
+
   /** Registers a newly assigned partition and returns the offset to start from. */
-  begin({ topic, partition, committed, note, start, end }: AssignedPartition): number {
-    const first = this.#options.begin === "newest" ? end : start;
+  async begin(assigned: AssignedPartition): Promise<number> {
+    const { topic, partition, committed, note, start, end } = assigned;
+    this.lost(assigned);
     // A committed offset beyond the end means that the topic was recreated, so read it from the
     // start.
     const goOn = committed !== undefined && committed > end ? start : committed;
-    const repeatedTo = Math.max(start, goOn ?? first);
-    const next = Math.min(repeatedTo, Math.max(start, decodeMetadata(note) ?? repeatedTo));
-    this.lost({ topic, partition });
-    this.#partitions.set(keyOf({ topic, partition }), {
+    if (goOn !== undefined) this.#reportMissed(assigned, goOn);
+    const repeatedTo = Math.max(start, goOn ?? end);
+    const held: Partition = {
       part: ++PartitionReader.#parts,
       marks: new RewindMarks(),
       repeatedTo,
       topic,
       partition,
-      next,
+      next: Math.min(repeatedTo, Math.max(start, decodeMetadata(note) ?? repeatedTo)),
       end,
       lastMs: this.#options.clock.now().ms,
-      // Without a committed offset, commit the start soon, so that a member that takes over starts
-      // there too.
-      committed: committed ?? -1,
-    });
+      // Nothing is committed until the start is known.
+      committed: committed ?? repeatedTo,
+    };
+    this.#partitions.set(keyOf(assigned), held);
+    if (committed === undefined) {
+      if (await this.#readsWhole(assigned)) held.next = held.repeatedTo = start;
+      // Commit the start soon, so that a member that takes over starts there too.
+      held.committed = -1;
+    }
     this.#commitSoon();
-    return next;
+    return held.next;
+  }
+
+  /**
+   * `newest` skips the records from before the member began to consume. A partition or topic that
+   * was created later has none, and its first records arrive before the group notices it.
+   */
+  async #readsWhole({ start, end, offsetAt }: AssignedPartition): Promise<boolean> {
+    const { begin, clock } = this.#options;
+    if (begin === "oldest" || start === end) return true;
+    const sinceMs = Math.max(this.#openedMs, clock.now().ms - KAFKA_NEW_PARTITION_MS);
+    return Number.isFinite(sinceMs) && (await offsetAt(sinceMs)) === start;
+  }
+
+  /** Returns where to continue in a partition that does not contain the next offset. */
+  async skipTo(range: AssignedPartition): Promise<number> {
+    const held = this.#partitions.get(keyOf(range));
+    if (held === undefined) return this.begin(range);
+    if (held.next > range.end) {
+      // The topic was recreated or truncated, so offsets do not show what has been read.
+      held.next = held.repeatedTo = await range.offsetAt(held.lastMs);
+      held.marks = new RewindMarks();
+    } else {
+      this.#reportMissed(range, Math.max(held.next, held.repeatedTo));
+      held.next = Math.max(held.next, range.start);
+    }
+    held.end = range.end;
+    this.#commitSoon();
+    return held.next;
+  }
+
+  #reportMissed({ topic, partition, start }: AssignedPartition, unread: number): void {
+    if (unread >= start) return;
+    const records = start - unread;
+    this.counters.messages_missed += records;
+    this.#options.log.warn("Kafka deleted records before they were read; raise retention.ms", {
+      topic,
+      partition,
+      records,
+    });
   }
 
   position(partition: TopicPartition): number {
