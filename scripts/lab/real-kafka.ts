@@ -49,7 +49,8 @@ export class RealKafka {
     const brokers: Broker[] = [];
     for (let id = 0; id < options.brokers; id++) {
       const addresses: Record<string, string> = {};
-      for (const name of Object.keys(protocols)) addresses[name] = `${HOST}:${await freePort(HOST)}`;
+      for (const name of Object.keys(protocols))
+        addresses[name] = `${HOST}:${await freePort(HOST)}`;
       brokers.push({ process: new RealProcess(SERVER), addresses });
     }
     const kafka = new RealKafka(brokers);

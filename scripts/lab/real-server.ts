@@ -25,9 +25,10 @@ export const MYSQL_BIN = join(UNPACKED, "mysql/bin");
 
 /** Finds a program. Debian installs some servers in directories that are only on root's PATH. */
 export function programPath(program: string): string | null {
-  return Bun.which(program, {
-    PATH: `${process.env["PATH"] ?? ""}:/usr/sbin:/usr/bin:/usr/lib/postgresql/15/bin:${UNPACKED}/usr/bin:${UNPACKED}/conda/bin`,
-  });
+  const PATH = `${process.env["PATH"] ?? ""}:/usr/sbin:/usr/bin:/usr/lib/postgresql/15/bin:${UNPACKED}/usr/bin:${UNPACKED}/conda/bin`;
+  // Debian renames Alertmanager. One with its own name is usually newer.
+  const own = program === "prometheus-alertmanager" ? Bun.which("alertmanager", { PATH }) : null;
+  return own ?? Bun.which(program, { PATH });
 }
 
 export interface RealServer {

@@ -110,12 +110,18 @@ export const endpoints = {
     id: "adviseOnScript",
     access: "team",
     summary: "Checks a script against the data that this member has received.",
+    query: query({
+      queries: flag("Has the databases check the script's queries. Needs the permission `api`."),
+    }),
     body: object({
       script: string(),
       vars: optional(GivenVars),
       dbrps: optional(list(Dbrp, "Used if the script declares none. Default: all.")),
     }),
-    response: object({ advisories: list(object({ line: integer(), message: string() })) }),
+    response: object({
+      advisories: list(object({ line: integer(), message: string() })),
+      "query-error": optional(string("Why a database rejects one of the queries.")),
+    }),
     errors: [400],
   },
   "POST /scripts/vet": {

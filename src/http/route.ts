@@ -113,6 +113,7 @@ export function routesUsing<Uses extends Partial<HttpServices> = Services>(): De
 
 /** Clients of InfluxDB 2 write here. */
 export const V2_WRITE = "/api/v2/write";
+export const V3_WRITE = "/api/v3/write_lp";
 
 /** Every path under which an endpoint's `path` is served. */
 export function pathsOf(

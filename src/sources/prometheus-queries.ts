@@ -9,6 +9,7 @@ import {
   postRemoteWrite,
   queryPrometheus,
   readAlertingConfig,
+  rejectionOf,
 } from "#clients/prometheus/prometheus.ts";
 import { queryVictoriaLogs } from "#clients/prometheus/victoria-logs.ts";
 import { tlsOf } from "#clients/tls-of.ts";
@@ -24,6 +25,7 @@ import type {
   PromSpec,
   PromTarget,
   QueryStatus,
+  Retryable,
   TakeSeries,
   WriteAlerts,
 } from "#engine/io-ports.ts";
@@ -52,6 +54,8 @@ interface PrometheusSource extends Source {
   readonly element: PrometheusConfig;
 }
 
+type Login = Pick<PromSpec, "headers" | "tenant">;
+
 const TITLES: Readonly<Record<string, string>> = {
   prometheus: "Prometheus",
   loki: "Loki",
@@ -74,6 +78,8 @@ export class PrometheusQueries {
   readonly #writeErrors = new Map<string, string>();
   readonly #options: PrometheusOptions;
   readonly #runner: SourceRunner;
+  /** The headers and tenant of each entry's last successful query, or else of its first query. */
+  readonly #logins = new Map<string, Login>();
   /** After a database fails to respond to a query check, it is skipped until this time. */
   readonly #silentUntilMs = new Map<string, number>();
 
@@ -96,14 +102,18 @@ export class PrometheusQueries {
     const client = this.#runner.open(find, spec.schedule);
     const first = find().element;
     this.choice.recordUse(first);
+    if (!this.#logins.has(first.name)) this.#logins.set(first.name, spec);
     return {
       source: client.source,
       readsPeriods: isLogStore(first.type),
       run: async (range, take, stop) => {
         const status = await client.run(
           ({ element }) =>
-            (taken, signal) =>
-              runQuery(element, { spec, range }, taken, { clock, signal }),
+            async (taken, signal) => {
+              const result = await runQuery(element, { spec, range }, taken, { clock, signal });
+              this.#logins.set(element.name, spec);
+              return result;
+            },
           take,
           stop,
         );
@@ -149,7 +159,7 @@ export class PrometheusQueries {
   }
 
   #sourceOf(element: PrometheusConfig): PrometheusSource {
-    const { clock, config } = this.#options;
+    const { config } = this.#options;
     return {
       element,
       section: "prometheus",
@@ -158,8 +168,21 @@ export class PrometheusQueries {
       connections: config().task["batch-query-concurrency"],
       timeoutMs: milliseconds(element.timeout),
       warmUpMs: milliseconds(element["warm-up"]),
-      probe: async (signal) => void (await probe(element, clock, signal)),
+      probe: (signal) => this.#probe(element, signal),
     };
+  }
+
+  /** A store may reject the entry's own requests, if only the rules name their tenants. */
+  async #probe(element: PrometheusConfig, signal: AbortSignal): Promise<void> {
+    const { clock } = this.#options;
+    try {
+      await probe(element, clock, signal);
+    } catch (error) {
+      const { headers = [], tenant } = this.#logins.get(element.name) ?? {};
+      if ((error as Retryable).retryable || (headers.length === 0 && tenant === undefined))
+        throw error;
+      await probe(element, clock, signal, { headers, ...(tenant && { tenant }) });
+    }
   }
 
   /** See `BatchSource`. */
@@ -245,28 +268,20 @@ export class PrometheusQueries {
    * Has the database validate a query. Returns `undefined` if the query is valid or the check times
    * out.
    */
-  async validate({ text, cluster }: PromSpec): Promise<string | undefined> {
+  async validate(spec: PromSpec): Promise<string | undefined> {
     const { clock } = this.#options;
-    const element = this.choice.get(cluster, text);
+    const element = this.choice.get(spec.cluster, spec.text);
     if (clock.monoMs() < (this.#silentUntilMs.get(element.name) ?? 0)) return undefined;
-    const { signal } = new AbortController();
+    const quick = { ...element, timeout: PROM_CHECK_MS * 1e6 };
+    const context = { clock, signal: NEVER_ABORTED };
     try {
-      if (!isLogStore(element.type)) {
-        const access = { ...(await accessOf(element)), timeoutMs: PROM_CHECK_MS };
-        return await findQueryError(access, text, { clock, signal });
-      }
-      // The query runs for a time at which there are no logs.
-      const query = {
-        spec: { text, cluster, schedule: { every: 1e9, cron: "", align: false } },
-        range: { time: { ms: DAY_MS, ns: 0 } },
-      };
-      const quick = { ...element, timeout: PROM_CHECK_MS * 1e6 };
-      await runQuery(quick, query, () => Promise.resolve(), { clock, signal });
-      return undefined;
+      return isLogStore(element.type)
+        ? await findLogQueryError(quick, spec, context)
+        : await findQueryError(await accessOf(quick, spec), spec.text, context);
     } catch (error) {
-      const [, invalid] = /\b4(?:00|22): (.*(?:parse|syntax).*)/s.exec(errorMessage(error)) ?? [];
-      if (invalid !== undefined) return invalid;
-      this.#silentUntilMs.set(element.name, clock.monoMs() + PROM_CHECK_PAUSE_MS);
+      // A database that has responded can still check the other queries.
+      if ((error as Retryable).retryable)
+        this.#silentUntilMs.set(element.name, clock.monoMs() + PROM_CHECK_PAUSE_MS);
       return undefined;
     }
   }
@@ -341,10 +356,7 @@ function identityOf(
 }
 
 /** Rejects when a TLS file cannot be read. */
-async function accessOf(
-  element: PrometheusConfig,
-  query: Pick<PromSpec, "headers" | "tenant"> = {},
-): Promise<PrometheusAccess> {
+async function accessOf(element: PrometheusConfig, query: Login = {}): Promise<PrometheusAccess> {
   const { url, token, username, password, headers, timeout } = element;
   const basic = Buffer.from(`${username}:${password}`).toString("base64");
   const login = token !== "" ? `Bearer ${token}` : username !== "" ? `Basic ${basic}` : "";
@@ -378,6 +390,23 @@ async function runQuery(
     : send({ ...requestOf(spec.text, range), extra: spec.params }, take);
 }
 
+/** Log stores cannot parse a query without running it, so it runs for a time without logs. */
+async function findLogQueryError(
+  element: PrometheusConfig,
+  written: PromSpec,
+  context: { readonly clock: Clock; readonly signal: AbortSignal },
+): Promise<string | undefined> {
+  const spec = { ...written, schedule: { every: 1e9, cron: "", align: false } };
+  const rejectionAt = (time: Time): Promise<string | undefined> =>
+    runQuery(element, { spec, range: { time } }, () => Promise.resolve(), context).then(
+      () => undefined,
+      (error: unknown) => rejectionOf(error) ?? Promise.reject(error),
+    );
+  const rejection = await rejectionAt({ ms: DAY_MS, ns: 0 });
+  // A store may reject only that time, which is beyond its retention.
+  return rejection && (await rejectionAt(context.clock.now()));
+}
+
 function requestOf(
   query: string,
   { time, steps }: PromRange,
@@ -403,6 +432,7 @@ async function probe(
   element: PrometheusConfig,
   clock: Clock,
   signal: AbortSignal,
+  login: Login = {},
 ): Promise<number> {
   const text = element.type === "victorialogs" ? "_time:1s | stats count() AS lines" : "vector(1)";
   let points = 0;
@@ -410,8 +440,8 @@ async function probe(
     points += series.size;
     return Promise.resolve();
   };
-  const query = { spec: { text, cluster: element.name }, range: { time: clock.now() } };
-  await runQuery(element, query, take, { clock, signal });
+  const spec = { ...login, text, cluster: element.name };
+  await runQuery(element, { spec, range: { time: clock.now() } }, take, { clock, signal });
   return points;
 }
 

@@ -16,6 +16,7 @@ export interface TaskFeature extends Pick<TaskServices, "shared" | "sharesByDefa
     "members" | "showOf" | "endpointOf" | "runsEverywhere" | "isDivided" | "ruleStatus"
   >;
   readonly language: Language;
+  readonly queryError?: TaskServices["queryError"];
   /** Advisories about the choice of a task's sources. */
   sourceAdvice?(task: StoredTask): readonly string[];
   /** Advises of the time zones and delays with which the tasks' queries miss rows. */

@@ -3,7 +3,7 @@
  * receivers.
  */
 
-import { chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { PrometheusMock } from "#scripts/lab/prometheus-mock.ts";
@@ -76,6 +76,8 @@ interface RunOptions {
   readonly environment?: Readonly<Record<string, string>>;
   /** A real server to use instead of the mock. */
   readonly prometheusUrl?: string;
+  /** Runs the Telegraf on the PATH instead of the stand-in. */
+  readonly hasTelegraf?: boolean;
   /** The page's server keeps running until the receivers have got these. */
   readonly notifications?: readonly RegExp[];
 }
@@ -87,17 +89,16 @@ const AWAIT_NOTIFICATIONS = "\n```console\n$ curl https://hooks.slack.com/await\
 export async function runs(
   path: string,
   text: string,
-  { environment, prometheusUrl, notifications = [] }: RunOptions = {},
+  { environment, hasTelegraf, prometheusUrl, notifications = [] }: RunOptions = {},
 ) {
   const directory = mkdtempSync(join(tmpdir(), "kapacitor-page-"));
   const bin = join(directory, "bin");
   mkdirSync(bin);
   for (const name of ["kapacitor", "kapacitord", "kapacitorctl"])
     symlinkSync(BINARY, join(bin, name));
-  await Bun.write(join(bin, "telegraf"), TELEGRAF);
+  if (!hasTelegraf) writeFileSync(join(bin, "telegraf"), TELEGRAF, { mode: 0o755 });
   // As in a terminal, where curl shows no progress.
   await Bun.write(join(directory, ".curlrc"), "silent\nshow-error\n");
-  chmodSync(join(bin, "telegraf"), 0o755);
   const { told, mail, chat, twilio, prometheus, close } = await receivers(notifications);
   const startsOwn = /^ *\$ kapacitord (?:-config|init|2>)/m.test(text);
   const needsPublicUrl = text.includes('public-url = "https://kapacitor.example.com"');

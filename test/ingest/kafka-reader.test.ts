@@ -218,7 +218,12 @@ describe("a partition", () => {
         .map(({ measurement }) => measurement)
         .join(""),
     ).toBe("abcde");
-    expect(reader.counters).toEqual({ messages: 5, messages_missed: 0, messages_refused: 2, points_tx: 5 });
+    expect(reader.counters).toEqual({
+      messages: 5,
+      messages_missed: 0,
+      messages_refused: 2,
+      points_tx: 5,
+    });
     expect(told).toEqual([expect.stringContaining("41: unable to parse 'bad")]);
   });
 });

@@ -12,7 +12,7 @@ const ARGS = {
     "A user-defined function that the scripts call. NAME=stream or NAME=batch names its output, if that differs from its input.",
   ),
   ask: boolean(
-    "Fetch the user-defined functions from the server, and check their options. Check scripts against the data that it has received. For a directory, also check which rotas and services the server has.",
+    "Fetch the user-defined functions from the server, and check their options. Check scripts against the data that it has received, and have its databases check their queries. For a directory, also check which rotas and services the server has.",
   ),
   strict: boolean("Also fail if there is a warning. Advisories do not count."),
   "strict-all": boolean("Also fail if there is a warning or an advisory."),

@@ -28,11 +28,13 @@ export interface VetDirectoryOptions {
   /** Given with `-ask`. */
   readonly api?: ApiClient | undefined;
   vetScript(name: string, script: string): Promise<Findings>;
+  /** Returns the errors that the server's databases find in the queries of a script. */
+  vetQueries?(name: string, script: string): Promise<readonly FileDiagnostic[]>;
 }
 
 export async function vetDirectory(
   directory: string,
-  { api, language, nowMs, vetScript }: VetDirectoryOptions,
+  { api, language, nowMs, vetQueries, vetScript }: VetDirectoryOptions,
 ): Promise<Findings> {
   const { emptyServer, invalidDefinitions, offlineReferenceWarnings, offlineRouteAdvisories } =
     await import("#daemon/offline/offline-definitions.ts");
@@ -54,6 +56,10 @@ export async function vetDirectory(
       ? await offlineQueryWarnings(language, text(body, "script"))
       : [])
       warnings.push(`${at(path).replace(/\.tick$/, "")}: ${message}`);
+    if (text(body, "script").includes("queryProm")) {
+      const name = rule ? at(path).replace(/\.tick$/, "") : at(path);
+      diagnostics.push(...((await vetQueries?.(name, text(body, "script"))) ?? []));
+    }
     if (!/^[^:]+\.tick$/i.test(path)) continue;
     const found = await vetScript(at(path), text(body, "script"));
     diagnostics.push(...found.diagnostics);

@@ -37,10 +37,10 @@ export async function vetFiles(args: VetArgs, context: CommandContext): Promise<
   const findings: Findings[] = [];
   if (paths.length > 0 || args.rest.length === 0)
     for await (const file of scriptFiles(paths, environment))
-      findings.push({
-        ...(await vetFile(file, language)),
-        advisories: args.ask ? await serverAdvisories(file, context) : [],
-      });
+      findings.push(
+        await vetFile(file, language),
+        ...(args.ask ? [await askServer(file, context)] : []),
+      );
   for (const directory of [...routings, ...directories]) {
     const { vetDirectory } = await import("./vet-directory.ts");
     const vetScript = (name: string, text: string): Promise<Findings> =>
@@ -51,6 +51,8 @@ export async function vetFiles(args: VetArgs, context: CommandContext): Promise<
         nowMs: environment.nowMs(),
         vetScript,
         api: args.ask ? context.api : undefined,
+        vetQueries: async (name, text) =>
+          args.ask ? (await askServer({ kind: "script", name, text }, context)).diagnostics : [],
       }),
     );
   }
@@ -96,17 +98,21 @@ async function vetFile(file: ScriptFile, language: TickEnvironment): Promise<Fin
   return { diagnostics, warnings: isValid ? await warningsIn(file, language) : [] };
 }
 
-async function serverAdvisories(
-  file: ScriptFile,
-  { api }: CommandContext,
-): Promise<readonly string[]> {
-  if (file.kind !== "script") return [];
+async function askServer(file: ScriptFile, { api }: CommandContext): Promise<Findings> {
+  const nothing: Findings = { diagnostics: [], warnings: [] };
+  if (file.kind !== "script") return nothing;
+  const { name, text: script } = file;
   try {
-    const { advisories } = await api.call("POST /scripts/advise", { body: { script: file.text } });
-    return advisories.map(({ line, message }) => `${file.name}:${line}: ${message}`);
+    const request = { body: { script }, query: { queries: true } };
+    const { advisories, "query-error": error } = await api.call("POST /scripts/advise", request);
+    return {
+      diagnostics: error === undefined ? [] : [{ file: name, message: `${name}: ${error}` }],
+      warnings: [],
+      advisories: advisories.map(({ line, message }) => `${name}:${line}: ${message}`),
+    };
   } catch (error) {
     // Older servers lack the route, and read-only users may only fetch the functions.
-    if (error instanceof ApiError && [403, 404].includes(error.status)) return [];
+    if (error instanceof ApiError && [403, 404].includes(error.status)) return nothing;
     throw error;
   }
 }

@@ -187,11 +187,7 @@ async function send<T>(
     const pending = httpRequest(url, { ...request, signal: limit.signal, redirect: "manual", tls });
     const response = await limit.wait(pending);
     const { status } = response;
-    if (!response.ok)
-      throw new ResponseError(
-        await limit.wait(errorTextOf(response)),
-        status === 429 || status >= 500,
-      );
+    if (!response.ok) throw new ResponseError(await limit.wait(errorTextOf(response)), status);
     return await read(response, limit);
   } catch (error) {
     const { aborted, reason } = limit.signal;
@@ -210,11 +206,20 @@ async function send<T>(
 class ResponseError extends Error implements Retryable {
   override name = "ResponseError";
   readonly retryable: boolean;
+  readonly status: number;
 
-  constructor(message: string, retryable = false) {
+  constructor(message: string, status = 200) {
     super(message);
-    this.retryable = retryable;
+    this.retryable = status === 429 || status >= 500;
+    this.status = status;
   }
+}
+
+/** The server's reason, if the error of a request says that its query is invalid. */
+export function rejectionOf(error: unknown): string | undefined {
+  const cause = error instanceof Error ? error.cause : undefined;
+  if (!(cause instanceof ResponseError) || ![400, 422].includes(cause.status)) return undefined;
+  return cause.message.slice(`${cause.status}: `.length);
 }
 
 async function readResponse(

@@ -32,7 +32,8 @@ export function seriesOf(json: string): ResultSeries {
   let name = NAMELESS;
   for (const [label, value] of textsAt(input, "metric")) {
     if (label === NAME) name = value;
-    else tags[label] = value;
+    // Log stores return empty labels, which Prometheus and their own rulers treat as absent.
+    else if (value !== "") tags[label] = value;
   }
   const single = propertyAt(input, "value");
   const histogram = propertyAt(input, "histogram");
@@ -62,6 +63,16 @@ export function singleOf(response: unknown): ResultSeries | undefined {
   return new SampledSeries(NAMELESS, {}, [
     { ...timeOf(time), shape: TEXT, values: [String(text)] },
   ]);
+}
+
+/** A series with the field `value`. */
+export function floatSeries(
+  name: string,
+  tags: Readonly<Record<string, string>>,
+  samples: readonly (readonly [time: Time, value: number])[],
+): ResultSeries {
+  const points = samples.map(([time, value]) => ({ ...time, shape: VALUE, values: [value] }));
+  return new SampledSeries(name, tags, points);
 }
 
 class SampledSeries implements ResultSeries {
@@ -119,6 +130,8 @@ function timeOf(seconds: unknown): Time {
 
 const SPECIAL_VALUES: ReadonlyMap<unknown, number> = new Map([
   ["NaN", Number.NaN],
+  // VictoriaLogs returns this for statistics such as max() if there are no lines.
+  ["", Number.NaN],
   ["+Inf", Number.POSITIVE_INFINITY],
   ["Inf", Number.POSITIVE_INFINITY],
   ["-Inf", Number.NEGATIVE_INFINITY],

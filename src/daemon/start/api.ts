@@ -23,7 +23,7 @@ import type { Statistic } from "#lib/statistic.ts";
 import type { BacktestService } from "#replay/backtest/backtest-service.ts";
 import type { RecordingService } from "#replay/recordings/recording-service.ts";
 import type { ReplayService } from "#replay/replays/replay-service.ts";
-import { sourceAdvisories } from "#rules/lint/query-hints.ts";
+import { queryError, sourceAdvisories } from "#rules/lint/query-hints.ts";
 import { sourceSettingAdvisories } from "#rules/lint/source-settings.ts";
 import { taskHints } from "#rules/lint/task-hints.ts";
 import { ruleSettingsOf } from "#rules/prometheus/rule-settings.ts";
@@ -149,6 +149,7 @@ function apiServices(parts: ApiDeps): HttpServices {
     sourceAdvice: (task) =>
       sourceAdvisories(engine.options.environment, task, engine.outside.prometheus),
     queryAdvice: tasks.queryAdvice,
+    queryError: (task) => queryError(engine.options.environment, task, engine.outside.prometheus),
     advice: (task) => taskHints(task, config, engine.options.environment, engine.outside),
     ...parts.history,
     ...parts.silencing,

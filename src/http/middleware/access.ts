@@ -4,7 +4,7 @@ import type { AccessRule } from "#api/access.ts";
 import { isIngestion } from "#api/access.ts";
 import { administrator, isAllowed, type Principal } from "#auth/permissions.ts";
 import { ApiError, asCoded } from "../errors.ts";
-import { V2_WRITE } from "../route.ts";
+import { V2_WRITE, V3_WRITE } from "../route.ts";
 import type { Services } from "../services.ts";
 import { authenticate, authorize, basicOfToken } from "./authenticate.ts";
 import { proxyUser } from "./forwarded.ts";
@@ -78,7 +78,7 @@ export async function checkAccess(
   const isV2 = path === V2_WRITE;
   const isWrite = isIngestion(access);
   const offered = {
-    authorization: isV2 ? basicOfToken(authorization) : authorization,
+    authorization: isV2 || path === V3_WRITE ? basicOfToken(authorization) : authorization,
     query,
   };
   const isLocal = (): boolean => peer.isLocal && isDirectToLoopback(request);

@@ -75,11 +75,11 @@ export async function authenticate(
 }
 
 /**
- * Converts `Token user:password`, which InfluxDB 2 clients send, to Basic authentication. Other
- * headers are returned unchanged.
+ * Converts `user:password` to Basic authentication. InfluxDB 2 clients send it as `Token`, and those
+ * of InfluxDB 3 as `Bearer`. A JWT has no colon. Other headers are returned unchanged.
  */
 export function basicOfToken(authorization: string | null): string | null {
-  const token = /^Token ([^ ]*:[^ ]*)$/.exec(authorization ?? "")?.[1];
+  const token = /^(?:Token|Bearer) ([^ :]*:.*)$/.exec(authorization ?? "")?.[1];
   return token === undefined ? authorization : `Basic ${Buffer.from(token).toString("base64")}`;
 }
 

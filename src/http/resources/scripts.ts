@@ -1,6 +1,7 @@
 /** `/scripts`: diagnostics, formatting and completions for TICKscript editors. An extension. */
 
 import { effectsOfScript } from "#apply/advice/effects.ts";
+import { isAllowed } from "#auth/permissions.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { dataAdvisories } from "#rules/lint/data-advisories.ts";
 import { SeenData } from "#rules/lint/seen-data.ts";
@@ -41,8 +42,14 @@ export const scripts = [
       ...(advisories.length > 0 && { advisories }),
     };
   }),
-  route("POST /scripts/advise", ({ body }, { engine, language }) => ({
-    advisories: dataAdvisories({ vars: {}, dbrps: [], ...body }, new SeenData(engine), language),
-  })),
+  route("POST /scripts/advise", async ({ body, query, user }, { engine, language, queryError }) => {
+    const task = { vars: {}, dbrps: [], ...body };
+    // A team may not query every source.
+    const error = query.queries && isAllowed(user, "api") ? await queryError?.(task) : undefined;
+    return {
+      advisories: dataAdvisories(task, new SeenData(engine), language),
+      ...(error && { "query-error": error }),
+    };
+  }),
   route("GET /scripts/words", (_call, { language }) => compactJsonResponse(language.words())),
 ];

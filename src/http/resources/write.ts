@@ -19,7 +19,7 @@ import { ApiError, asCoded, badRequest } from "../errors.ts";
 import { asInfluxV1 } from "../middleware/write-errors.ts";
 import { handleWrite, type WriteTarget } from "../middleware/write-handler.ts";
 import { isTelegraf } from "../middleware/write-sender.ts";
-import { routesUsing, V2_WRITE } from "../route.ts";
+import { routesUsing, V2_WRITE, V3_WRITE } from "../route.ts";
 import type { Services } from "../services.ts";
 
 const route = routesUsing<Services<"subscriptions" | "tasks">>();
@@ -72,7 +72,7 @@ const v3: WriteHandler = (call, services) =>
   });
 
 /** By path, for the direct path. The routes serve the URLs that are too long for it. */
-export const LINE_WRITES = { "/write": v1, [V2_WRITE]: v2, "/api/v3/write_lp": v3 };
+export const LINE_WRITES = { "/write": v1, [V2_WRITE]: v2, [V3_WRITE]: v3 };
 export const write = [
   route("POST /write", v1),
   route("POST /api/v2/write", v2),

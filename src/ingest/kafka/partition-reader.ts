@@ -17,7 +17,12 @@ import { keyOf, type TopicPartition } from "#clients/kafka/sticky-assigner.ts";
 import type { PartitionedEngine } from "#engine/ports.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
-import { KAFKA_COMMIT_MS, KAFKA_NEW_PARTITION_MS, KAFKA_WRITE_BYTES, OVERLOAD_PAUSE_MS } from "../limits.ts";
+import {
+  KAFKA_COMMIT_MS,
+  KAFKA_NEW_PARTITION_MS,
+  KAFKA_WRITE_BYTES,
+  OVERLOAD_PAUSE_MS,
+} from "../limits.ts";
 import {
   type MessageFormat,
   type MessageWriter,

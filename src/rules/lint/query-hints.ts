@@ -116,7 +116,7 @@ export function sourceAdvisories(
     const source = database.ambiguousChoice(query);
     if (source === undefined) return [];
     const advice = query.isRule
-      ? "add type: loki to its group for Loki, or a metric name to its selector for Prometheus"
+      ? 'add |= "" after its selector for Loki, or a metric name to it for Prometheus'
       : "name its source with .cluster()";
     return `task ${task.id}, line ${query.line}: the query is valid in both PromQL and LogQL, and goes to the ${source}; to choose, ${advice}`;
   });

@@ -92,7 +92,7 @@ test("each file passes vet, queries its own store, fires and resolves", async ()
     expect.stringContaining(`${vlogs.url}/select/vmui/#/?query=level`),
   ]);
   const { params } = vlogs.questions.at(-1);
-  expect(Date.parse(params.get("end")) - Date.parse(params.get("start"))).toBe(1000);
+  expect(Date.parse(params.get("end")) - Date.parse(params.get("start"))).toBe(999);
   isFiring = false;
   await until("the recoveries", async () => (await firing()).length === 0);
 });

@@ -125,6 +125,17 @@ describe("users through the API", () => {
     },
   );
 
+  test.each([
+    ["bob:p", 403],
+    ["root:wrong", 401],
+    ["root:secret", 204],
+  ])("the 3.x write API accepts them as a bearer token: %s is %d", async (token, status) => {
+    const headers = { Authorization: `Bearer ${token}` };
+    const init = { method: "POST", headers, body: "cpu usage=1" };
+    const response = await app.handle(new Request("http://localhost/api/v3/write_lp?db=d", init));
+    expect(response.status).toBe(status);
+  });
+
   test("tokens of that form are accepted only there", async () => {
     const request = new Request("http://localhost/write?db=d", {
       method: "POST",
