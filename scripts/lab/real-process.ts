@@ -12,6 +12,8 @@ export interface Launch {
   readonly env?: Readonly<Record<string, string>>;
   /** Returns `true` once the program is ready. A rejection means that it is not ready yet. */
   readonly isUp: () => unknown;
+  /** For a program that takes longer to start than the usual timeout of a wait. */
+  readonly boundMs?: number;
 }
 
 export class RealProcess {
@@ -59,7 +61,7 @@ export class RealProcess {
     });
     closeSync(log);
     this.#child = child;
-    await until(`${this.#program} is up`, async () => {
+    const isUp = async (): Promise<unknown> => {
       if (child.exitCode !== null) {
         const tail = this.log().slice(-2_000);
         throw new Error(`${this.#program} exited with code ${child.exitCode}:\n${tail}`);
@@ -69,7 +71,8 @@ export class RealProcess {
       } catch (error) {
         return error;
       }
-    });
+    };
+    await until(`${this.#program} is up`, isUp, launch.boundMs);
   }
 
   async stop(signal: "SIGKILL" | "SIGTERM" = "SIGKILL"): Promise<void> {
