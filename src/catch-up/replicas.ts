@@ -178,6 +178,8 @@ export class Replicas {
     }
     return items.map(({ replica, alert, search, event }) => {
       if (replica === undefined) return null;
+      // The log has points that the task has yet to evaluate, so it is no evidence against an event.
+      if (event !== undefined && replica.task.pipeline.holdsPoints) return null;
       this.refresh(replica);
       const { task, status, lacksState } = replica;
       const evidence = alert &&

@@ -19,6 +19,7 @@ import type { SourceError } from "./io-ports.ts";
 import { OVERLOAD_WAIT_MS } from "./limits.ts";
 import { Admission } from "./overload/admission.ts";
 import { OverloadRecord } from "./overload/overload-record.ts";
+import { SenderBacklogs } from "./overload/sender-backlogs.ts";
 import type {
   EngineHost,
   EngineServices,
@@ -84,13 +85,20 @@ export class InProcessEngine implements EngineHost, PartitionedEngine {
     const engine = { master: () => this.#master, writes: () => this.#writes };
     const alerts = engineAlerts(services.alerts, engine, options.isReplay === true);
     this.#skips = new SkippedWork(services.clock, (id) => this.#master.get(id)?.definition);
-    const overload = new OverloadRecord(services.clock);
+    const backlogs = new SenderBacklogs({
+      clock: services.clock,
+      log: services.log,
+      series: () => table.series(),
+      fellBehind: (lateMs) => this.overload.recordLateness(lateMs),
+    });
+    const overload = new OverloadRecord(services.clock, (id) => backlogs.recordRefusal(id));
     this.overload = overload;
     this.admission = new Admission(services.clock, overload);
     this.#services = {
       isOffline: options.isReplay === true,
       ...services,
       alerts,
+      backlogs: (services.isOffline ?? options.isReplay) ? undefined : backlogs,
       withheldMs: () => overload.withheldMs,
       skippedWork: (task) => this.#skips.record(task),
     };
@@ -165,15 +173,19 @@ export class InProcessEngine implements EngineHost, PartitionedEngine {
     return this.#writes.accept(chunk, chunk.size);
   }
 
-  /** How long the oldest write has waited for its processing to begin, in ms. */
+  /** How long the oldest write has waited for its processing to begin, here or at its sender, in ms. */
   backlogAgeMs(): number {
+    return Math.max(this.#queuedMs, this.overload.lateMs);
+  }
+
+  get #queuedMs(): number {
     return Math.max(this.#writes.ageMs, this.admission.ageMs);
   }
 
   /** How long writes have kept waiting or being refused, in ms, or `undefined` if they do not. */
   overloadedMs(): number | undefined {
     // A queue that is stuck begins no write, so it records no delay itself.
-    if (this.backlogAgeMs() >= OVERLOAD_WAIT_MS) this.overload.recordDelay();
+    if (this.#queuedMs >= OVERLOAD_WAIT_MS) this.overload.recordDelay();
     return this.overload.lastedMs;
   }
 
@@ -378,6 +390,7 @@ export class InProcessEngine implements EngineHost, PartitionedEngine {
     this.#cleanup.close();
     this.#writes.close();
     await this.#master.suspendAll();
+    this.#services.backlogs?.close();
     this.#master.fork.close();
     this.#master.inputs.close();
     await this.#settled();

@@ -71,6 +71,18 @@ export const RESEND_MS = 30_000;
 /** Once writes have been refused for this long, silence counts again. */
 export const SILENCE_HOLD_MS_MAX = 15 * 60_000;
 
+/** How long rules over several hosts wait for backlogs. See overload/sender-backlogs.ts. */
+export const BACKLOG_WAIT_MS_MAX = 15 * 60_000;
+/** The shortest time between two computations of the watermark during that wait. */
+export const BACKLOG_CHECK_MS = 100;
+/** Maximum points that wait in one task. Beyond that, the oldest are evaluated. */
+export const SORTED_POINTS_MAX = 500_000;
+/** A host that writes less often than this is not awaited. */
+export const HOST_INTERVAL_MS_MAX = 2 * 60_000;
+/** Maximum hosts whose progress is known, and that a task's snapshot lists for a restart. */
+export const TRACKED_HOSTS_MAX = 50_000;
+export const SAVED_HOSTS_MAX = 1_000;
+
 /**
  * Maximum characters kept to deduplicate retries of failed writes, as on a full disk. Beyond that,
  * the oldest lines are dropped, and a retry processes their points again.

@@ -19,6 +19,7 @@ import type { PropertyCall, TaskType, TickValue } from "#tick/environment.ts";
 import type { IoPorts, PeriodMarks } from "./io-ports.ts";
 import type { Admission, Ticket } from "./overload/admission.ts";
 import type { OverloadRecord } from "./overload/overload-record.ts";
+import type { SenderBacklogs } from "./overload/sender-backlogs.ts";
 import type { Proposal } from "./replication/ports.ts";
 import type { ForkTarget } from "./runtime/fork.ts";
 import type { TaskSnapshot } from "./snapshots/snapshot.ts";
@@ -63,7 +64,7 @@ export interface WriteDestination {
    * Set for the writes of agents that retry. `begin` is called at the write's turn. If it returns
    * false, the write is skipped as `overloaded`.
    */
-  readonly ticket?: Pick<Ticket, "begin" | "goesFirst"> | undefined;
+  readonly ticket?: Pick<Ticket, "arrivedMs" | "begin" | "goesFirst" | "senderId"> | undefined;
 }
 
 /** A body of line protocol. The caller must not modify the bytes until the write completes. */
@@ -365,6 +366,8 @@ export interface EngineServices extends IoPorts {
   taskStarting?(): void;
   /** See `OverloadRecord.withheldMs`. */
   withheldMs?(): number;
+  /** Absent in replays, whose points arrive in order. */
+  readonly backlogs?: SenderBacklogs | undefined;
   /** Called with the size of each accepted write. */
   written?(bytes: number): void;
 }

@@ -103,7 +103,8 @@ function starved(scale: number): Promise<Figures> {
   const hosts = STARVED_HOSTS;
   const intervals = Math.ceil(STARVED * Math.min(1, scale));
   return withSite(hosts, async (site) => {
-    const { daemon, fleet, cpu } = site;
+    const { daemon, fleet, cpu, levels } = site;
+    await daemon.define("shared", levels.sharedRule(hosts));
     daemon.resetPeak();
     const needed = await neededShare(site);
     const usualMiB = daemon.memoryMiB("peak");

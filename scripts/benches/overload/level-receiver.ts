@@ -1,9 +1,12 @@
-/** Three rules whose right notifications are known, and a receiver that compares what it gets with them. */
+/** Rules whose right notifications are known, and a receiver that compares what it gets with them. */
 
 import { until } from "../../lab/until.ts";
-import { isHigh } from "../fleet/agents.ts";
+import { FLUSH_SECONDS, isHigh } from "../fleet/agents.ts";
 
 const OUTAGE_MS_MAX = 240_000;
+const SHARED_SECONDS = 30;
+/** The last agents of one flush interval and the first of the next can swap places at any time. */
+const SHARED_TOLERANCE = 0.05;
 const SOURCE = "stream|from().measurement('mem').groupBy('host')";
 const LEVELS = `.id('{{ .TaskName }} {{ index .Tags "host" }}').details('').stateChangesOnly()`;
 
@@ -28,6 +31,18 @@ export class LevelReceiver implements Disposable {
       missing: `${SOURCE}|alert().crit(lambda: "used_percent" < 0).missingData('fire', 30s)${post}`,
       silent: `${SOURCE}|deadman(0.0, 30s)${post}`,
     };
+  }
+
+  /**
+   * A rule over all hosts that must never fire. Its windows lack points, or have those of other
+   * windows, if one agent's backlog closes them.
+   */
+  sharedRule(hosts: number): string {
+    const expected = (SHARED_SECONDS / FLUSH_SECONDS) * hosts;
+    return `stream|from().measurement('mem')
+      |window().period(${SHARED_SECONDS}s).every(${SHARED_SECONDS}s).align()|count('used_percent')
+      |alert().crit(lambda: abs(float("count") / ${expected}.0 - 1.0) > ${SHARED_TOLERANCE})
+      ${LEVELS}.post('${this.#server.url}')`;
   }
 
   /** Waits until `silent` has fired for all hosts. From then on, it must resolve once for each. */

@@ -5,6 +5,7 @@
  * Each group has a wall-clock timer from its first message. With `idle`, a barrier is emitted after
  * each idle interval, at the last point's time plus the idle time. With `period`, a barrier with
  * the wall-clock time is emitted periodically. Messages older than the last barrier are dropped.
+ * So no barrier passes the watermark of the backlogs that agents still have after a stall.
  * With `delete`, each barrier also deletes the group here and in all later nodes.
  */
 
@@ -21,6 +22,8 @@ import { method, value } from "../properties.ts";
 import { type BatchBegin, ForwardingNode } from "../receiver.ts";
 import { savedNumber, savedTuple } from "../snapshots/snapshot.ts";
 import { stepTo, type Timeline } from "../time/timeline.ts";
+
+const BACKLOG_RETRY_MS = 1_000;
 
 interface Options {
   readonly idle: DurationNs;
@@ -210,7 +213,8 @@ class Barrier extends ForwardingNode {
     if (idle === 0) {
       const now = clock.now();
       this.#arm(group, watch, waitMs);
-      this.#emit(group, watch, now.ms, now.ns);
+      const watermarkMs = this.#context.watermarkMs();
+      if (now.ms < watermarkMs) this.#emit(group, watch, now.ms, now.ns);
       return;
     }
     const restMs = watch.touchedMs + waitMs - clock.monoMs();
@@ -219,6 +223,10 @@ class Barrier extends ForwardingNode {
       return;
     }
     const time = addDuration(watch.lastMs, watch.lastNs, idle);
+    if (time.ms >= this.#context.watermarkMs()) {
+      this.#arm(group, watch, Math.min(waitMs, BACKLOG_RETRY_MS));
+      return;
+    }
     watch.lastMs = time.ms;
     watch.lastNs = time.ns;
     watch.touchedMs = clock.monoMs();

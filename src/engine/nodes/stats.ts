@@ -200,6 +200,7 @@ class Stats {
     const wasLate = this.#wasLate;
     const toleratedMs = Math.max(DEADMAN_LATE_MS_MIN, timerMs(interval) / 3);
     this.#wasLate = lateMs > toleratedMs;
+    if (this.#context.holdsPoints) return true;
     if ((this.#context.services.withheldMs?.() ?? 0) > toleratedMs) return true;
     return (wasLate || this.#wasLate) && this.#skipped < DEADMAN_SKIPS_MAX;
   }

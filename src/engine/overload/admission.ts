@@ -28,6 +28,8 @@ export interface Sender {
 
 /** One write's place in the queue. */
 export interface Ticket {
+  readonly senderId: string;
+  readonly arrivedMs: number;
   /** Set if the write must wait before it is decompressed. Resolves to false if it is refused. */
   readonly admitted: Promise<boolean> | undefined;
   /** True if the write goes before those of other agents, because a few of them fill the queue. */
@@ -83,7 +85,7 @@ export class Admission {
     if (!this.#isSaturated) return false;
     this.#advance();
     if (this.#waitingBytes < ADMITTED_BYTES_MIN || this.#isCrowdedOut(sender)) return false;
-    this.#refuse();
+    this.#refuse(sender);
     return true;
   }
 
@@ -123,7 +125,7 @@ export class Admission {
       hasPlace = false;
       makeRoom();
     };
-    return { admitted, goesFirst, begin, close };
+    return { senderId: sender.id, arrivedMs: entry.arrivedMs, admitted, goesFirst, begin, close };
   }
 
   /**
@@ -156,7 +158,7 @@ export class Admission {
       this.#secondStartMs = nowMs;
     }
     if (isAbandoned(entry, nowMs, RETRIED_WAIT_MS_MAX)) {
-      this.#refuse();
+      this.#refuse(entry.sender);
       return false;
     }
     this.#begunBytes += entry.size;
@@ -173,16 +175,16 @@ export class Admission {
       if (!isRefused && !this.#hasRoom()) return;
       this.#waiting.delete(entry);
       this.#waitingBytes -= entry.size;
-      if (isRefused) this.#refuse();
+      if (isRefused) this.#refuse(entry.sender);
       else this.#admittedBytes += entry.size;
       entry.decide?.(!isRefused);
     }
     if (this.#hasRoom() && nowMs - this.#refusedMs >= SECOND_MS) this.#isSaturated = false;
   }
 
-  #refuse(): void {
+  #refuse({ id }: Sender): void {
     this.#refusedMs = this.#clock.monoMs();
-    this.#overload.recordRefusal();
+    this.#overload.recordRefusal(id);
   }
 }
 

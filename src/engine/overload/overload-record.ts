@@ -29,9 +29,24 @@ export class OverloadRecord {
   readonly #clock: Clock;
   readonly #delays = new Episode(OVERLOAD_GAP_MS);
   readonly #refusals = new Episode(RESEND_MS);
+  readonly #onRefusal: ((sender: string) => void) | undefined;
+  #behind = { lateMs: 0, atMs: Number.NEGATIVE_INFINITY };
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, onRefusal?: (sender: string) => void) {
     this.#clock = clock;
+    this.#onRefusal = onRefusal;
+  }
+
+  /** Records that a sender's points are this old on arrival, because the server is too slow. */
+  recordLateness(lateMs: number): void {
+    this.#behind = { lateMs, atMs: this.#clock.monoMs() };
+    this.recordDelay();
+  }
+
+  /** How long points are waiting at a sender whose writes are not refused, in ms. */
+  get lateMs(): number {
+    const { lateMs, atMs } = this.#behind;
+    return this.#clock.monoMs() - atMs > OVERLOAD_GAP_MS ? 0 : lateMs;
   }
 
   /** Records that a write has waited for long, or was spooled. */
@@ -39,7 +54,9 @@ export class OverloadRecord {
     this.#delays.record(this.#clock.monoMs());
   }
 
-  recordRefusal(): void {
+  /** `sender` is the `Sender.id` of an agent that retries. */
+  recordRefusal(sender = ""): void {
+    this.#onRefusal?.(sender);
     const nowMs = this.#clock.monoMs();
     this.refused++;
     this.#delays.record(nowMs);

@@ -29,6 +29,7 @@ import {
   LONG_RUN_MS,
   LOOPBACK_ROUNDS_AWAITED,
   OVERLOAD_WAIT_MS,
+  RETRIED_WAIT_MS_MAX,
   RUN_POINTS_MAX,
   SLICE_CHECK_LINES,
   SLICE_MS,
@@ -71,6 +72,8 @@ interface Job extends QueuedWrite {
   /** Also used to parse deferred fields while the points are pushed. */
   cursor: PointCursor | undefined;
   /** Set when the whole body has been read. */
+  written: readonly Point[] | undefined;
+  /** The written points, and then those of each loopback round. */
   points: readonly Point[] | undefined;
   next: number;
   /** The outcome to report when all points are processed. */
@@ -152,7 +155,10 @@ export class WriteQueue {
     const nowMs = this.#services.clock.monoMs();
     const ageOf = (lane: Lane): number =>
       nowMs - (lane.find((job) => job.cursor === undefined)?.queuedMs ?? nowMs);
-    return Math.max(ageOf(this.#lanes.agents), ageOf(this.#lanes.others));
+    // One slow write of an agent holds up its later ones, which wait on the agent's side.
+    const agentMs = nowMs - (this.#lanes.agents.first?.queuedMs ?? nowMs);
+    const heldUpMs = agentMs > RETRIED_WAIT_MS_MAX ? agentMs : 0;
+    return Math.max(ageOf(this.#lanes.agents), ageOf(this.#lanes.others), heldUpMs);
   }
 
   /** Schedules a time slice, for work that did not come with a write. */
@@ -196,7 +202,7 @@ export class WriteQueue {
   accept(chunk: SentChunk | WriteChunk, size: number): Promise<WriteOutcome> {
     const waiting = this.#lanes.size;
     const full = waiting >= this.#writesMax || (waiting > 0 && this.#bytes + size > this.#bytesMax);
-    if (full) this.#overload.recordRefusal();
+    if (full) this.#overload.recordRefusal(chunk.ticket?.senderId);
     if (this.#closed || full) return Promise.resolve({ kind: "overloaded" });
     this.#services.written?.(size);
     return new Promise((resolve, fail) => {
@@ -213,6 +219,7 @@ export class WriteQueue {
         resolve,
         fail,
         cursor: undefined,
+        written: undefined,
         points: undefined,
         next: 0,
         outcome: undefined,
@@ -373,12 +380,13 @@ export class WriteQueue {
   #read(job: Job): boolean {
     const { chunk, lane } = job;
     if (job.cursor === undefined) {
-      if (this.#services.clock.monoMs() - job.queuedMs >= OVERLOAD_WAIT_MS)
-        this.#overload.recordDelay();
+      const nowMs = this.#services.clock.monoMs();
+      if (nowMs - job.queuedMs >= OVERLOAD_WAIT_MS) this.#overload.recordDelay();
       job.eventsBefore = this.events;
       job.heldBefore = this.held;
       this.#begun++;
       if (chunk.ticket?.begin() === false) return this.#reject(job, { kind: "overloaded" });
+      this.#services.backlogs?.refresh(nowMs);
       job.cursor = this.#open(chunk);
     }
     const { cursor } = job;
@@ -397,6 +405,7 @@ export class WriteQueue {
       lane.joined ??= new JoinedWrites();
       lane.joined.add(job, cursor);
     }
+    job.written = points;
     job.points = points;
     job.outcome =
       recoded === 0 && bad === 0
@@ -445,9 +454,19 @@ export class WriteQueue {
     }
   }
 
+  /** The backlog of a partitioned source stays in its broker, which has its own metric. */
+  #recordProgress({ chunk, written: points, queuedMs }: Job): void {
+    if (points === undefined || chunk.part !== undefined) return;
+    const { mayWait, ticket } = chunk;
+    // A periodic sender is idle between its writes, however long they are gathered.
+    const sinceMs = mayWait === true ? undefined : (ticket?.arrivedMs ?? queuedMs);
+    this.#services.backlogs?.recordWrite(points, ticket?.senderId ?? "", sinceMs);
+  }
+
   #finish(job: Job): void {
     const { outcome = { kind: "written", points: 0 } } = job;
     this.#bytes -= job.size;
+    this.#recordProgress(job);
     // The lines of a skipped retry stay known, because they come again.
     const isRepeated = job.chunk !== job.sent && outcome.kind !== "overloaded";
     const hasRaised = isRepeated || this.events !== job.eventsBefore;

@@ -101,9 +101,9 @@ export async function handleWrite(
   const arrivedMs = sender.retries ? services.clock.monoMs() : 0;
   try {
     if (sender.retries && engine.admission.refusesAtOnce(sender)) return REFUSED;
-    checkCapacity(active, services);
+    checkCapacity(active, sender, services);
     const arrived = await readBody(call.request, WRITE_BODY_BYTES_MAX);
-    checkCapacity(active, services);
+    checkCapacity(active, sender, services);
     bytes = WRITE_OVERHEAD_BYTES + arrived.length;
     active.bytes += bytes;
     sent = arrived;
@@ -190,9 +190,9 @@ function activeWrites(services: Uses): ActiveWrites {
 }
 
 /** Throws 503 if the concurrency limit is reached. */
-function checkCapacity(active: { readonly bytes: number }, { engine }: Uses): void {
+function checkCapacity(active: ActiveWrites, sender: WriteSender, { engine }: Uses): void {
   if (active.bytes < WRITES_IN_FLIGHT_BYTES_MAX) return;
-  engine.overload.recordRefusal();
+  engine.overload.recordRefusal(sender.id);
   throw overloaded(`too many concurrent writes, the limit is ${WRITES_IN_FLIGHT_BYTES_MAX} bytes`);
 }
 

@@ -180,3 +180,14 @@ test("deadman reports neither the agents that overtake a backlog nor the hosts t
   await report(10);
   expect(events()).toEqual([]);
 });
+
+test("one long write is overload if an agent waits for it, but not if a backfill does", async () => {
+  const { run, send, t, write } = start();
+  void write("old v=1\n".repeat(9_000));
+  await run(8_000);
+  expect(t.engine.overloadedMs()).toBeUndefined();
+  await run(2_000);
+  void send("relay", "m v=1\n".repeat(9_000));
+  await run(8_000);
+  expect(t.engine.overloadedMs()).toBeDefined();
+});

@@ -211,7 +211,7 @@ export function backlogPlan(seed: number, members: number): Plan {
 
 /**
  * Agents offer some or all members three times their capacity, and afterwards half of it. No host
- * stops, so the rules about silence must stay quiet.
+ * stops, so the rules about silence must stay quiet. Three rules combine all hosts.
  */
 export function overloadPlan(seed: number, members: number): Plan {
   const plan = backlogPlan(seed, members);
@@ -228,12 +228,26 @@ export function overloadPlan(seed: number, members: number): Plan {
     { id: "deadman", script: `${STREAM}|deadman(0.0, 10s)` },
     { id: "missing", script: `${STREAM}|alert().crit(lambda: "v" < 0).missingData('fire', 10s)` },
   ];
+  // The other hosts have the value 0, and a backlog of one host alone would exceed the thresholds.
+  const all = "stream|from().measurement('m')";
+  const period = 3 + random.below(8);
+  const scaled = `|eval(lambda: "v" * 3.0).as('v')${THRESHOLDS}`;
+  const shared = Object.entries({
+    mean: `${all}|window().period(${period}s).every(${period}s).align()|mean('v').as('v')${scaled}`,
+    slidingMean: `${all}|window().period(${3 * period}s).every(4s).align()|mean('v').as('v')${scaled}`,
+    total: `${all}|sum('v').as('v')|eval(lambda: "v" / 9.0).as('v')${scaled}`,
+  }).map(([id, script]) => ({ id, script }));
   return {
     ...plan,
     seconds: 130,
     faults,
     agents,
-    tasks: [...plan.tasks.slice(1), { id: "threshold", script: STREAM + THRESHOLDS }, ...silence],
+    tasks: [
+      ...plan.tasks.slice(1),
+      { id: "threshold", script: STREAM + THRESHOLDS },
+      ...silence,
+      ...shared,
+    ],
     valueAt: (host, second) =>
       HOSTS.includes(host) ? (plan.valueAt(host, Math.min(second, 100)) ?? 1) : 0,
   };

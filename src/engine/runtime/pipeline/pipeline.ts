@@ -22,6 +22,7 @@ import { GroupTable } from "../../groups/group-table.ts";
 import { IDLE_SWEEPS_SOON } from "../../limits.ts";
 import type { AnyNodeSpec, Expiring, GroupKeeper } from "../../node.ts";
 import { NodeError } from "../../node-error.ts";
+import { BacklogSorter } from "../../overload/backlog-sorter.ts";
 import type { CostMeter } from "../../overload/cost-meter.ts";
 import type { EngineServices, RunningTask } from "../../ports.ts";
 import type { NodeInput } from "../../receiver.ts";
@@ -72,6 +73,7 @@ export interface PipelineOwner {
   readonly definition: RunningTask;
   /** Points, or batches of a batch task, that entered the task. */
   readonly received: number;
+  readonly measurements: ReadonlySet<string>;
   /** A timer of a node threw; the task has to be stopped. */
   failed(error: NodeError): void;
 }
@@ -421,6 +423,21 @@ export class Pipeline implements NodeDeps {
     this.deps.afterBacklog((wasOvertaken) =>
       this.defer(() => this.run(node, () => run(wasOvertaken))),
     );
+  }
+
+  watermarkMs(): number {
+    const { backlogs } = this.deps.services;
+    if (backlogs === undefined || this.task.type === "batch") return Number.POSITIVE_INFINITY;
+    backlogs.refresh();
+    return Math.min(backlogs.watermarkMs(this.#owner.measurements), this.#oldestHeldMs);
+  }
+
+  get holdsPoints(): boolean {
+    return Number.isFinite(this.#oldestHeldMs);
+  }
+
+  get #oldestHeldMs(): number {
+    return this.source instanceof BacklogSorter ? this.source.oldestMs : Number.POSITIVE_INFINITY;
   }
 
   run(node: RunningNode, run: () => void): void {

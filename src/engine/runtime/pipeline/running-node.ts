@@ -70,6 +70,8 @@ export interface NodeDeps {
   isFresh(group: Group): boolean;
   after(node: RunningNode, delayMs: number, run: () => void): Cancel;
   afterBacklog(node: RunningNode, run: (wasOvertaken: boolean) => void): void;
+  watermarkMs(): number;
+  readonly holdsPoints: boolean;
   run(node: RunningNode, run: () => void): void;
   watchedBy(definition: NodeDefinition): GroupCounts;
   onStart(definition: NodeDefinition, run: () => void): void;
@@ -406,6 +408,14 @@ export class RunningNode implements NodeContext {
   afterBacklog(run: (wasOvertaken: boolean) => void): void {
     if (this.task.type === "batch") run(false);
     else this.#host.afterBacklog(this, run);
+  }
+
+  watermarkMs(): number {
+    return this.#host.watermarkMs();
+  }
+
+  get holdsPoints(): boolean {
+    return this.#host.holdsPoints;
   }
 
   onStop(run: () => void | Promise<void>): void {

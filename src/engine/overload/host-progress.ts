@@ -1,0 +1,140 @@
+/** How far the points of one host have arrived, and how promptly they usually do. */
+
+import type { Point } from "#model/point.ts";
+import type { Series } from "#model/series.ts";
+import {
+  CLOCK_TOLERANCE_MS,
+  HOST_INTERVAL_MS_MAX,
+  OVERLOAD_WAIT_MS,
+  RESEND_MS,
+  RETRIED_WAIT_MS_MAX,
+} from "../limits.ts";
+import { seriesIdOf } from "../replication/series-tallies.ts";
+
+/** The tags by which Telegraf and Prometheus name the origin of a series. */
+export const HOST_TAGS = ["host", "instance"] as const;
+
+/** A series without one of `HOST_TAGS` is a host of its own. */
+export type HostKey = string | number;
+
+export function hostOf(series: Series): HostKey {
+  return series.tag(HOST_TAGS[0]) ?? series.tag(HOST_TAGS[1]) ?? seriesIdOf(series);
+}
+
+/** Calls `visit` with the newest timestamp of each run of points from one host. */
+export function forEachHost(
+  points: readonly Point[],
+  visit: (host: HostKey, timeMs: number) => void,
+): void {
+  let host: HostKey | undefined;
+  let newestMs = 0;
+  for (const { series, timeMs } of points) {
+    const next = hostOf(series);
+    if (next !== host && host !== undefined) visit(host, newestMs);
+    newestMs = next === host ? Math.max(newestMs, timeMs) : timeMs;
+    host = next;
+  }
+  if (host !== undefined) visit(host, newestMs);
+}
+
+/** When a write was processed. */
+export interface Arrival {
+  readonly monoMs: number;
+  readonly wallMs: number;
+  /** The total time that senders have spent waiting for responses so far. */
+  readonly waitedMs: number;
+}
+
+const INTERVAL_MS_MIN = 1_000;
+/** The usual lag follows a larger one over about this many writes. */
+const LAG_SMOOTHING = 8;
+/** A sender that waits for responses for this share of its time cannot send any faster. */
+const WAITING_SHARE_MIN = 0.5;
+
+export class HostProgress {
+  latestMs: number;
+  /** The usual age of the host's newest point on arrival. It includes the offset of its clock. */
+  lagMs: number;
+  /** The usual time between writes. 0 until the timestamps have been seen to follow the clock. */
+  intervalMs = 0;
+  /** The `Sender.id` of the last write, if it is known. */
+  sender: string | undefined = undefined;
+  /** The last time at which the server may have failed to take a write, until the host has caught up. */
+  disturbedMs: number | undefined = undefined;
+  /** Unset if they are unknown. */
+  measurements: Set<string> | undefined = undefined;
+  #arrival: Arrival;
+  /** How much lag the host has gained while it waited for the server, and since when that is much. */
+  #behindMs = 0;
+  #behindSinceMs: number | undefined = undefined;
+
+  constructor(timeMs: number, arrival: Arrival) {
+    this.latestMs = timeMs;
+    this.lagMs = arrival.wallMs - timeMs;
+    this.#arrival = arrival;
+  }
+
+  /** What to add to the host's timestamps to correct a wrong clock. */
+  get skewMs(): number {
+    return Math.abs(this.lagMs) > CLOCK_TOLERANCE_MS ? this.lagMs : 0;
+  }
+
+  get arrivedMs(): number {
+    return this.#arrival.monoMs;
+  }
+
+  /** True if the host would usually have sent newer points by now. */
+  isOverdue(wallMs: number): boolean {
+    return wallMs - this.latestMs > this.lagMs + this.intervalMs;
+  }
+
+  /** False for a host that does not write regularly, or had already stopped at that time. */
+  wasActive(monoMs: number): boolean {
+    if (this.disturbedMs !== undefined) return true;
+    const silentMsMax = 2 * this.intervalMs + RETRIED_WAIT_MS_MAX;
+    return this.intervalMs > 0 && monoMs - this.arrivedMs <= silentMsMax;
+  }
+
+  /** True if the host has not retried in time after the last disturbance. */
+  hasStopped(monoMs: number): boolean {
+    return monoMs - Math.max(this.arrivedMs, this.disturbedMs ?? 0) > RESEND_MS + this.intervalMs;
+  }
+
+  /** Records a newer timestamp. Returns true if the host is behind because the server is too slow. */
+  advance(timeMs: number, arrival: Arrival): boolean {
+    const gapMs = arrival.monoMs - this.arrivedMs;
+    const stepMs = timeMs - this.latestMs;
+    const hasWaited = arrival.waitedMs - this.#arrival.waitedMs >= WAITING_SHARE_MIN * gapMs;
+    this.latestMs = timeMs;
+    this.#arrival = arrival;
+    const isBehind = this.#followBacklog(gapMs, stepMs, hasWaited);
+    if (this.disturbedMs === undefined) this.#learn(gapMs, stepMs);
+    else if (!this.isOverdue(arrival.wallMs)) this.disturbedMs = undefined;
+    return isBehind;
+  }
+
+  /** A backfill, or the backlog of a network outage, begins old, and does not get any older. */
+  #followBacklog(gapMs: number, stepMs: number, hasWaited: boolean): boolean {
+    const gainedMs = gapMs - stepMs;
+    const changeMs = hasWaited ? gainedMs : Math.min(gainedMs, -gapMs / LAG_SMOOTHING);
+    this.#behindMs = Math.max(0, this.#behindMs + changeMs);
+    if (this.#behindMs <= OVERLOAD_WAIT_MS + this.intervalMs) {
+      this.#behindSinceMs = undefined;
+      return false;
+    }
+    // The first batch of a long flush is old too, but the next ones make up for it at once.
+    this.#behindSinceMs ??= this.arrivedMs;
+    return hasWaited && this.arrivedMs - this.#behindSinceMs >= OVERLOAD_WAIT_MS;
+  }
+
+  #learn(gapMs: number, stepMs: number): void {
+    const excessMs = this.#arrival.wallMs - this.latestMs - this.lagMs;
+    if (excessMs < 0) this.lagMs += excessMs;
+    else if (this.#behindMs < INTERVAL_MS_MIN) this.lagMs += excessMs / LAG_SMOOTHING;
+    // The timestamps of a backfill advance much faster than the clock, or much more slowly.
+    if (gapMs < stepMs / 2 || stepMs < gapMs / 2 || gapMs > HOST_INTERVAL_MS_MAX) return;
+    // One pause must not pass for the interval.
+    const seenMs = Math.min(gapMs, 2 * this.intervalMs || gapMs);
+    this.intervalMs = Math.max(INTERVAL_MS_MIN, seenMs, 0.9 * this.intervalMs);
+  }
+}

@@ -1,0 +1,268 @@
+/**
+ * Knows which hosts have points waiting on their side because of this server.
+ *
+ * Normally, only the last point of each write is looked at. A stall, a restart, or a slow or refused
+ * write disturbs the hosts that were writing regularly. Each of them is then awaited until it has caught
+ * up, or has failed to retry. The watermark is the time up to which all of them have delivered.
+ */
+
+import { type Static, Type } from "@sinclair/typebox";
+import { type Cancel, type Clock, everyAligned } from "#lib/clock.ts";
+import { decoder, Text } from "#lib/decoder.ts";
+import type { Log } from "#lib/log.ts";
+import type { Point } from "#model/point.ts";
+import type { Series } from "#model/series.ts";
+import {
+  BACKLOG_CHECK_MS,
+  BACKLOG_WAIT_MS_MAX,
+  HOST_INTERVAL_MS_MAX,
+  OVERLOAD_WAIT_MS,
+  RESEND_MS,
+  SAVED_HOSTS_MAX,
+  TRACKED_HOSTS_MAX,
+} from "../limits.ts";
+import { type Arrival, forEachHost, type HostKey, HostProgress, hostOf } from "./host-progress.ts";
+
+const TICK_MS = 1_000;
+const SAVE_SCAN_MS = 10 * 60_000;
+const NEVER = Number.NEGATIVE_INFINITY;
+const NO_LIMIT = Number.POSITIVE_INFINITY;
+/** The key of the watermark of the hosts whose measurements are unknown. */
+const UNKNOWN = "\n";
+
+/** Host, latest timestamp, lag and interval. */
+const SavedHosts = Type.Array(
+  Type.Tuple([Type.Union([Text, Type.Number()]), Type.Number(), Type.Number(), Type.Number()]),
+);
+const readHosts = decoder<Static<typeof SavedHosts>>(SavedHosts);
+
+export interface SenderBacklogsDeps {
+  readonly clock: Clock;
+  readonly log: Log;
+  series(): Iterable<Series>;
+  /** Called while the server cannot keep up with a sender that waits for each response. */
+  fellBehind(lateMs: number): void;
+}
+
+export class SenderBacklogs {
+  readonly #deps: SenderBacklogsDeps;
+  readonly #startedMs: number;
+  readonly #hosts = new Map<HostKey, HostProgress>();
+  /** By measurement. The key "" has the lowest of all. */
+  readonly #watermarks = new Map<string, number>();
+  /** The senders that were refused since the last review. */
+  readonly #refused = new Set<string>();
+  /** True if an agent has missed a flush since the last review, because its write took so long. */
+  #wasSlow = false;
+  /** Set while any host is disturbed. */
+  #sinceMs: number | undefined = undefined;
+  /** After a wait that took too long, no other begins until the disturbances have ended. */
+  #blockedUntilMs = NEVER;
+  #waitedMs = 0;
+  #awakeMs = 0;
+  #reviewedMs = NEVER;
+  #sweptMs = 0;
+  #scannedMs = NEVER;
+  #cancelTick: Cancel | undefined = undefined;
+
+  constructor(deps: SenderBacklogsDeps) {
+    this.#deps = deps;
+    this.#startedMs = deps.clock.monoMs();
+  }
+
+  get hasHosts(): boolean {
+    return this.#hosts.size > 0;
+  }
+
+  /** As of the last `refresh`. */
+  get isWaiting(): boolean {
+    return this.#watermarks.size > 0;
+  }
+
+  /** Later points of these measurements may overtake a backlog. "" stands for all measurements. */
+  watermarkMs(measurements: Iterable<string>): number {
+    let ms = this.#watermarks.get(UNKNOWN) ?? NO_LIMIT;
+    for (const name of measurements) ms = Math.min(ms, this.#watermarks.get(name) ?? NO_LIMIT);
+    return ms;
+  }
+
+  /** A point's time on the scale of the watermark. */
+  timeOf({ series, timeMs }: Point): number {
+    return timeMs + (this.#hosts.get(hostOf(series))?.skewMs ?? 0);
+  }
+
+  recordRefusal(sender: string): void {
+    if (this.hasHosts) this.#refused.add(sender);
+  }
+
+  /** Call it once the tasks have the points. The sender has been held up since `sinceMs`. */
+  recordWrite(points: readonly Point[], sender: string, sinceMs: number | undefined): void {
+    const nowMs = this.#deps.clock.monoMs();
+    const waitedMs = nowMs - (sinceMs ?? nowMs);
+    this.#waitedMs += waitedMs;
+    const last = points.at(-1);
+    if (last === undefined) return;
+    const arrival = this.#arrival(nowMs);
+    const lastHost = hostOf(last.series);
+    // An agent that has missed a flush sends two at once, and overtakes those that are still queued.
+    const intervalMs = sender === "" ? 0 : (this.#hosts.get(lastHost)?.intervalMs ?? 0);
+    if (intervalMs > 0 && waitedMs >= intervalMs) this.#wasSlow = true;
+    if (this.#sinceMs === undefined) this.#record(lastHost, last.timeMs, sender, arrival);
+    else forEachHost(points, (key, timeMs) => this.#record(key, timeMs, sender, arrival));
+  }
+
+  /** Updates the watermarks. After a stall, writes and timers can run before the next tick. */
+  refresh(nowMs = this.#deps.clock.monoMs()): void {
+    if (!this.hasHosts) return;
+    const stalledMs = nowMs - this.#awakeMs >= OVERLOAD_WAIT_MS ? this.#awakeMs : undefined;
+    this.#awakeMs = nowMs;
+    // A review visits every host, so a large fleet gets fewer of them.
+    const pauseMs = Math.min(TICK_MS, Math.max(BACKLOG_CHECK_MS, this.#hosts.size));
+    const isDue = nowMs - this.#reviewedMs >= pauseMs;
+    const isDisturbed = this.#wasSlow || this.#refused.size > 0 || this.#sinceMs !== undefined;
+    if (stalledMs !== undefined || (isDisturbed && isDue)) this.#review(nowMs, stalledMs);
+  }
+
+  /** Returns the hosts to await after a restart, those that are furthest behind first. */
+  save(measurements: ReadonlySet<string>): Static<typeof SavedHosts> {
+    const nowMs = this.#deps.clock.monoMs();
+    this.#scanMeasurements(nowMs, SAVE_SCAN_MS);
+    const isRead = ({ measurements: own }: HostProgress): boolean =>
+      own === undefined || measurements.has("") || !own.isDisjointFrom(measurements);
+    return [...this.#hosts]
+      .filter(([, host]) => host.wasActive(nowMs) && isRead(host))
+      .sort(([, a], [, b]) => a.latestMs - b.latestMs)
+      .slice(0, SAVED_HOSTS_MAX)
+      .map(([key, host]) => [key, host.latestMs, Math.round(host.lagMs), host.intervalMs | 0]);
+  }
+
+  /**
+   * Awaits the saved hosts, if the process is too young to know them itself. `savedMs` is the wall
+   * time of the snapshot, or `undefined` if hosts were already awaited then.
+   */
+  load(saved: unknown, savedMs: number | undefined): void {
+    const arrival = this.#arrival(this.#deps.clock.monoMs());
+    if (arrival.monoMs - this.#startedMs > HOST_INTERVAL_MS_MAX) return;
+    // No sender has noticed an interruption that is shorter than a stall.
+    if (savedMs !== undefined && arrival.wallMs - savedMs < OVERLOAD_WAIT_MS) return;
+    for (const [key, latestMs, lagMs, intervalMs] of readHosts(saved)) {
+      if (this.#hosts.has(key)) continue;
+      const host = Object.assign(this.#add(key, latestMs, arrival), { lagMs, intervalMs });
+      this.#disturb(host, arrival.monoMs);
+    }
+    this.#review(arrival.monoMs, undefined);
+  }
+
+  close(): void {
+    this.#cancelTick?.();
+    this.#cancelTick = undefined;
+  }
+
+  #arrival(monoMs: number): Arrival {
+    return { monoMs, wallMs: this.#deps.clock.now().ms, waitedMs: this.#waitedMs };
+  }
+
+  #record(key: HostKey, timeMs: number, sender: string, arrival: Arrival): void {
+    const host = this.#hosts.get(key);
+    if (host === undefined) {
+      if (this.#hosts.size < TRACKED_HOSTS_MAX) this.#add(key, timeMs, arrival).sender = sender;
+      return;
+    }
+    if (timeMs <= host.latestMs || timeMs > arrival.wallMs + BACKLOG_WAIT_MS_MAX) return;
+    host.sender = sender;
+    if (!host.advance(timeMs, arrival)) return;
+    // A host that was never up to date may be a slow backfill, which must not delay any rule.
+    if (host.skewMs < BACKLOG_WAIT_MS_MAX) this.#deps.fellBehind(arrival.wallMs - timeMs);
+    if (host.skewMs === 0) this.#disturb(host, arrival.monoMs);
+  }
+
+  #add(key: HostKey, timeMs: number, arrival: Arrival): HostProgress {
+    const host = new HostProgress(timeMs, arrival);
+    if (!this.hasHosts) this.#awakeMs = arrival.monoMs;
+    this.#cancelTick ??= everyAligned(this.#deps.clock, TICK_MS, () => this.#tick());
+    this.#hosts.set(key, host);
+    return host;
+  }
+
+  #tick(): void {
+    this.refresh();
+    const nowMs = this.#awakeMs;
+    if (nowMs - this.#sweptMs < RESEND_MS) return;
+    this.#sweptMs = nowMs;
+    for (const [key, { arrivedMs, disturbedMs }] of this.#hosts) {
+      const isGone = disturbedMs === undefined && nowMs - arrivedMs > 2 * HOST_INTERVAL_MS_MAX;
+      if (isGone) this.#hosts.delete(key);
+    }
+    if (!this.hasHosts) this.close();
+  }
+
+  #disturb(host: HostProgress, nowMs: number): void {
+    if (nowMs < this.#blockedUntilMs) this.#blockedUntilMs = nowMs + RESEND_MS;
+    else {
+      host.disturbedMs = nowMs;
+      this.#sinceMs ??= nowMs;
+    }
+  }
+
+  /** `stalledMs` is the last time at which the process ran before a stall. */
+  #review(nowMs: number, stalledMs: number | undefined): void {
+    this.#reviewedMs = nowMs;
+    const refused = this.#refused;
+    const awaited = new Map<HostKey, HostProgress>();
+    const stopped: HostKey[] = [];
+    for (const [key, host] of this.#hosts) {
+      const wasRefused = host.sender === undefined ? refused.size > 0 : refused.has(host.sender);
+      // Slow responses do not explain why a host stays silent, so they do not extend its time.
+      const isSlowed = this.#wasSlow && host.disturbedMs === undefined;
+      if ((stalledMs !== undefined || wasRefused || isSlowed) && host.wasActive(stalledMs ?? nowMs))
+        this.#disturb(host, nowMs);
+      if (host.disturbedMs === undefined) continue;
+      if (host.hasStopped(nowMs)) stopped.push(key);
+      else awaited.set(key, host);
+    }
+    refused.clear();
+    this.#wasSlow = false;
+    this.#giveUp(stopped, "they have not resumed writing");
+    if (awaited.size > 0 && nowMs - (this.#sinceMs ?? nowMs) >= BACKLOG_WAIT_MS_MAX) {
+      this.#giveUp([...awaited.keys()], "they are still behind after the longest wait");
+      this.#blockedUntilMs = nowMs + RESEND_MS;
+      awaited.clear();
+    }
+    if (awaited.size === 0) this.#sinceMs = undefined;
+    this.#setWatermarks([...awaited.values()], nowMs);
+  }
+
+  #giveUp(keys: readonly HostKey[], reason: string): void {
+    if (keys.length === 0) return;
+    for (const key of keys) (this.#hosts.get(key) as HostProgress).disturbedMs = undefined;
+    this.#deps.log.warn("rules over several hosts continue without the points of some hosts", {
+      reason,
+      hosts: keys.length,
+      example: keys.find((key) => typeof key === "string") ?? "",
+    });
+  }
+
+  #setWatermarks(awaited: readonly HostProgress[], nowMs: number): void {
+    const wallMs = this.#deps.clock.now().ms;
+    const overdue = awaited.filter((host) => host.isOverdue(wallMs));
+    const watermarks = this.#watermarks;
+    watermarks.clear();
+    if (overdue.length > 0) this.#scanMeasurements(nowMs, RESEND_MS);
+    for (const { latestMs, measurements = [UNKNOWN], skewMs } of overdue) {
+      for (const name of ["", ...measurements])
+        watermarks.set(name, Math.min(watermarks.get(name) ?? NO_LIMIT, latestMs + skewMs));
+    }
+  }
+
+  /** Finds out what the hosts send, so that a rule waits only for those that it reads. */
+  #scanMeasurements(nowMs: number, ageMsMax: number): void {
+    if (nowMs - this.#scannedMs < ageMsMax) return;
+    this.#scannedMs = nowMs;
+    for (const series of this.#deps.series()) {
+      const host = this.#hosts.get(hostOf(series));
+      if (host === undefined) continue;
+      host.measurements ??= new Set();
+      host.measurements.add(series.name);
+    }
+  }
+}

@@ -1,0 +1,264 @@
+/** Rules over several hosts get the backlogs of agents in the order of their timestamps. */
+
+import { describe, expect, test } from "bun:test";
+import { levelName } from "#alert/level.ts";
+import {
+  BACKLOG_WAIT_MS_MAX,
+  INLINE_POINTS_MAX,
+  RESEND_MS,
+  SORTED_POINTS_MAX,
+} from "#engine/limits.ts";
+import { VirtualClock } from "#lib/clock.ts";
+import { StoredSnapshots } from "#tasks/snapshots/stored-snapshots.ts";
+import { TestEngine } from "#test/support/engine.ts";
+import { MemoryStore } from "#test/support/memory-store.ts";
+
+const START_MS = 1_700_000_000_000;
+const from = (tag, name = "cpu") => `stream|from().measurement('${name}').groupBy('${tag}')`;
+const SERVICE = from("service");
+const MEAN = "|window().period(4s).every(4s).align()|mean('v').as('v')";
+const alert = (condition = '"v" > 60', more = "") =>
+  `|alert().crit(lambda: ${condition})${more}.stateChangesOnly().topic('x')`;
+
+/** Hosts that collect a point each second, and keep it until the server takes it. */
+class Site {
+  second = 0;
+  /** The hosts that collect points, and the offsets of their clocks in seconds. */
+  readonly skews = { a: 0, b: 0, c: 0, d: 0 };
+  valueOf = (host) => (host === "a" ? 100 : 20);
+  nameOf = (_host) => "cpu";
+  t: TestEngine;
+  readonly #script: string;
+  readonly #timers = new VirtualClock();
+  readonly #snapshots = new StoredSnapshots(new MemoryStore());
+  readonly #buffers = { a: [], b: [], c: [], d: [] };
+  #frozenMs = 0;
+
+  constructor(script) {
+    this.#script = script;
+    this.start();
+  }
+
+  start() {
+    const monoMs = () => this.#timers.monoMs() + this.#frozenMs;
+    const otherClock = {
+      monoMs,
+      now: () => ({ ms: START_MS + monoMs(), ns: 0 }),
+      after: (ms, run) => this.#timers.after(ms, run),
+    };
+    this.t = new TestEngine({ otherClock, snapshots: this.#snapshots });
+    expect(this.t.start("t", this.#script)).toEqual({ kind: "started" });
+  }
+
+  /** Only the `sending` hosts deliver their buffers. Returns the new events. */
+  async run(seconds, sending = "abcd", each = () => {}) {
+    for (let i = 0; i < seconds; i++) {
+      this.#collect();
+      each();
+      for (const host of sending) await this.#flush(host);
+      this.#timers.advance(1_000);
+    }
+    return this.t.alerts.events
+      .splice(0)
+      .map(({ level, time }) => `${levelName(level)} ${(time.ms - START_MS) / 1_000}`);
+  }
+
+  stall(seconds) {
+    for (let i = 0; i < seconds; i++) this.#collect();
+    this.#frozenMs += 1_000 * seconds;
+  }
+
+  refuse = (host) => () => this.t.engine.overload.recordRefusal(host);
+
+  #collect() {
+    for (const [host, skew] of Object.entries(this.skews)) {
+      const ms = START_MS + 1_000 * (this.second + skew);
+      const series = `${this.nameOf(host)},host=${host},service=shop`;
+      this.#buffers[host].push(`${series} v=${this.valueOf(host)} ${ms}\n`);
+    }
+    this.second++;
+  }
+
+  async #flush(senderId) {
+    const body = Buffer.from(this.#buffers[senderId].splice(0).join(""));
+    const arrivedMs = this.#timers.monoMs() + this.#frozenMs;
+    const ticket = { senderId, arrivedMs, goesFirst: false, begin: () => true };
+    const written = this.t.engine.write({ db: "db", rp: "rp", precision: "ms", body, ticket });
+    this.#timers.advance(0);
+    await written;
+  }
+}
+
+async function running(script = SERVICE + MEAN + alert(), prepare = (_site) => {}) {
+  const site = new Site(script);
+  prepare(site);
+  expect(await site.run(12)).toEqual([]);
+  return site;
+}
+
+/** The hosts return one after another, two seconds apart. */
+async function comeBack(site) {
+  const events = [];
+  for (const hosts of ["a", "ab", "abc", "abcd"]) events.push(...(await site.run(2, hosts)));
+  return [...events, ...(await site.run(10))];
+}
+
+const ONLY = (host) => `${SERVICE}.where(lambda: "host" == '${host}')`;
+
+describe.each([
+  ["a tumbling window", SERVICE + MEAN + alert()],
+  ["a sliding window", `${SERVICE}|window().period(6s).every(2s)|mean('v').as('v')${alert()}`],
+  ["an ungrouped window", `stream|from().measurement('cpu')${MEAN}${alert()}`],
+  ["a mean of means", `${from("host")}${MEAN}|groupBy('service')${MEAN}${alert()}`],
+  ["a sum per timestamp", `${SERVICE}|sum('v').as('v')${alert('"v" != 160')}`],
+  [
+    "a join",
+    `var b = ${ONLY("b")}\n${ONLY("a")}|join(b).as('a', 'b').fill(0.0)${alert('"b.v" < 1')}`,
+  ],
+  ["flatten", `${SERVICE}|flatten().on('host')${alert('!isPresent("d.v")')}`],
+  ["a duration", `${SERVICE}|stateDuration(lambda: "v" > 60)${alert('"state_duration" > 3')}`],
+  ["for", SERVICE + alert('"v" > 60', ".for(3s)")],
+  ["an idle barrier", `${SERVICE}|barrier().idle(3s)${MEAN}${alert('"v" != 40')}`],
+  ["a periodic barrier", `${SERVICE}|barrier().period(4500ms)${MEAN}${alert()}`],
+])("%s", (_name, script) => {
+  test("raises no alert after a stall, nor after a second one", async () => {
+    const site = await running(script);
+    for (const seconds of [18, 9]) {
+      site.stall(seconds);
+      expect(await comeBack(site)).toEqual([]);
+    }
+  });
+
+  test("raises no alert while the writes of some hosts are refused", async () => {
+    const site = await running(script);
+    const refuse = () => ["b", "c", "d"].map((host) => site.refuse(host)());
+    expect([...(await site.run(90, "a", refuse)), ...(await comeBack(site))]).toEqual([]);
+  });
+});
+
+test("an incident within a stall is reported with its own times", async () => {
+  const site = await running();
+  site.valueOf = () => (site.second >= 16 && site.second < 24 ? 90 : 20);
+  site.stall(18);
+  expect(await comeBack(site)).toEqual(["CRITICAL 20", "OK 28"]);
+});
+
+test("a host whose clock is behind counts as it usually does", async () => {
+  const site = await running(SERVICE + MEAN + alert('"v" != 40'), ({ skews }) =>
+    Object.assign(skews, { b: -300 }),
+  );
+  site.stall(18);
+  expect(await comeBack(site)).toEqual([]);
+});
+
+test("a deadman in the same task does not take waiting points for silence", async () => {
+  const script = `var all = ${SERVICE}\nall${MEAN}${alert()}\nall|deadman(0.0, 5s).topic('x')`;
+  const site = await running(script);
+  site.stall(3);
+  expect([...(await site.run(25, "a")), ...(await comeBack(site))]).toEqual([]);
+});
+
+const COUNT = `${SERVICE}|window().period(4s).every(4s).align()|count('v')`;
+const burst = (points) =>
+  `cpu,host=a,service=shop v=1 ${(START_MS + 20_000) * 1e6}\n`.repeat(points);
+
+test("beyond the limit of waiting points, the oldest are evaluated and an error is logged", async () => {
+  const site = await running(COUNT + alert('"count" < 16'));
+  site.stall(18);
+  expect(await site.run(1, "a")).toEqual([]);
+  let isDone = false;
+  void site.t.write(burst(SORTED_POINTS_MAX)).then(() => (isDone = true));
+  const events = [];
+  while (!isDone) events.push(...(await site.run(1, "a")));
+  expect(events).toEqual(["CRITICAL 16"]);
+  expect(site.t.errors()).toEqual([expect.stringContaining("too many points wait")]);
+});
+
+describe("a restart", () => {
+  test("keeps more waiting points than a snapshot holds inline", async () => {
+    const site = await running(COUNT + alert(`"count" == ${2 * INLINE_POINTS_MAX + 16}`));
+    site.stall(18);
+    const written = site.t.write(burst(2 * INLINE_POINTS_MAX));
+    await site.run(1, "");
+    await written;
+    await site.t.engine.close();
+    site.start();
+    await site.run(1, "");
+    expect(await comeBack(site)).toEqual(["CRITICAL 24", "OK 28"]);
+  });
+
+  test("during the wait keeps the waiting points", async () => {
+    const site = await running();
+    site.valueOf = (host) => (host === "a" ? (site.second < 20 ? 200 : 100) : 20);
+    site.stall(18);
+    expect(await site.run(2, "a")).toEqual([]);
+    await site.t.engine.close();
+    site.stall(5);
+    site.start();
+    expect(await comeBack(site)).toEqual(["CRITICAL 16", "OK 24"]);
+  });
+
+  test("is followed by a wait for the hosts that wrote before it", async () => {
+    const site = await running();
+    await site.t.engine.close();
+    site.stall(60);
+    site.start();
+    expect(await comeBack(site)).toEqual([]);
+  });
+});
+
+describe("a page for the hosts that are left", () => {
+  async function afterStall(site, sending) {
+    site.valueOf = () => 90;
+    site.stall(18);
+    return site.run(2, sending);
+  }
+
+  test("waits until a host that died during the stall has failed to retry", async () => {
+    const site = await running();
+    expect(await afterStall(site, "abc")).toEqual([]);
+    expect(await site.run(RESEND_MS / 1_000 + 1, "abc")).toEqual(["CRITICAL 16"]);
+    expect(site.t.log.filter(({ level }) => level === "warn")).toMatchObject([
+      { fields: { hosts: 1, example: "d" } },
+    ]);
+  });
+
+  test("does not wait for a host that died before the stall", async () => {
+    const site = await running();
+    await site.run(12, "abc");
+    expect(await afterStall(site, "abc")).toEqual(["CRITICAL 28"]);
+  });
+
+  test("does not wait for a host that sends another measurement", async () => {
+    const site = await running(undefined, (one) => {
+      one.nameOf = (host) => (host === "d" ? "disk" : "cpu");
+    });
+    expect(await afterStall(site, "abc")).toEqual(["CRITICAL 16"]);
+  });
+
+  test.each([
+    ["one host", from("host") + MEAN + alert('"v" == 90'), 3],
+    ["single points", SERVICE + alert('"v" == 90'), 1],
+  ])("does not wait in a rule over %s", async (_name, script, events) => {
+    expect(await afterStall(await running(script), "abc")).toHaveLength(events);
+  });
+
+  test.each([
+    ["without a stall", undefined],
+    ["while only a backfill is refused", ""],
+  ])("does not wait for a dead host %s", async (_name, refused) => {
+    const site = await running();
+    site.valueOf = () => 90;
+    const each = refused === undefined ? undefined : site.refuse(refused);
+    expect(await site.run(5, "abc", each)).toEqual(["CRITICAL 16"]);
+  });
+
+  test("waits at most 15 minutes for a host that is always refused", async () => {
+    const site = await running();
+    site.valueOf = () => 90;
+    expect(await site.run(BACKLOG_WAIT_MS_MAX / 1_000 - 1, "abc", site.refuse("d"))).toEqual([]);
+    expect(await site.run(3, "abc", site.refuse("d"))).toEqual(["CRITICAL 16"]);
+    site.valueOf = () => 0;
+    expect(await site.run(8, "abc", site.refuse("d"))).toHaveLength(1);
+  });
+});
