@@ -7,14 +7,19 @@ export function partitionTags({ members }: ClusterView): readonly string[] {
   return [...new Set(members.flatMap(({ partition }) => partition?.tags ?? []))].sort();
 }
 
+/** The name of this member's partition. */
+export function ownPartition({ localId, members }: ClusterView): string | undefined {
+  return members.find(({ id }) => id === localId)?.partition?.name;
+}
+
 /**
  * True if a member is meant to get other series than this one. A member without a partition may get
  * the same series as any other, as it does while partitions are being introduced.
  */
-export function isInOtherPartition({ localId, members }: ClusterView, member: string): boolean {
-  const own = members.find(({ id }) => id === localId)?.partition?.name;
+export function isInOtherPartition(view: ClusterView, member: string): boolean {
+  const own = ownPartition(view);
   if (own === undefined) return false;
-  const other = members.find(({ id }) => id === member)?.partition?.name;
+  const other = view.members.find(({ id }) => id === member)?.partition?.name;
   return other !== undefined && other !== own;
 }
 

@@ -105,6 +105,7 @@ export class InProcessEngine implements EngineHost, PartitionedEngine {
     this.#master = new TaskMaster(
       {
         ...this.#services,
+        isDivided: (task) => this.isDivided(task),
         taskFailed: (task, error) => {
           this.#meters.delete(task);
           services.taskFailed(task, error);

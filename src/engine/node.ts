@@ -8,7 +8,7 @@
  */
 
 import type { Cancel } from "#lib/clock.ts";
-import type { Group, GroupId } from "#model/group.ts";
+import type { Group } from "#model/group.ts";
 import type { Point } from "#model/point.ts";
 import type { Result, Row } from "#model/result.ts";
 import type {
@@ -31,6 +31,7 @@ import type { PointFilter } from "./filters/point-filters.ts";
 import type { GroupCounts } from "./groups/group-counts.ts";
 import type { GroupState } from "./groups/group-state.ts";
 import type { GroupTable } from "./groups/group-table.ts";
+import type { LastPoints } from "./points/last-points.ts";
 import type { EngineServices, RunningTask } from "./ports.ts";
 import type { NodeInput } from "./receiver.ts";
 import type { ReplicatedAlerts } from "./replication/ports.ts";
@@ -201,10 +202,10 @@ export interface NodeContext {
    * other nodes.
    */
   watched(): GroupCounts;
-  /** Makes an `eval` above this node keep the last input of each group. Call it during `start`. */
-  recordInputsOf(node: NodeDefinition): ReadonlyMap<GroupId, Point>;
-  /** Set if a later node has called `recordInputsOf` for this node. */
-  readonly lastInputs: Map<GroupId, Point> | undefined;
+  /** Makes a node above this one keep the last point of each group. Call it during `start`. */
+  recordPointsOf(node: NodeDefinition): LastPoints;
+  /** Set if a later node has called `recordPointsOf` for this node. */
+  readonly lastPoints: LastPoints | undefined;
   /**
    * Writes a point back into the engine, for `kapacitorLoopback`. Returns false if the queue is
    * full.

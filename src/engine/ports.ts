@@ -344,8 +344,10 @@ export interface EngineServices extends IoPorts {
   readonly isOffline?: boolean;
   /** `[alert] task-topics`. */
   readonly hasTaskTopics?: boolean;
-  /** True if senders can move here from another `[cluster] partition`. */
-  hasOtherPartitions?(): boolean;
+  /** True with `[cluster] partition`. Senders can then move here, also from a removed partition. */
+  isInPartition?(): boolean;
+  /** True if the task reads from Kafka, whose partitions move between members. */
+  isDivided?(task: Pick<RunningTask, "dbrps">): boolean;
   /** `[task] compare-hosts`. */
   readonly comparesHosts?: boolean;
   /** `[alert] source-alerts`. */

@@ -81,3 +81,22 @@ test("a member that takes over rereads the total length of the chained windows",
   await world.engine.stop("short");
   expect(world.engine.memoryMs({ db: "db", rp: "rp" })).toBe(0);
 });
+
+test("an alert keeps firing when its duration began before the points that are reread", async () => {
+  const world = new TestEngine({ partitioned: PARTITIONED });
+  const script = ALERT.replace("|alert", `|stateDuration(lambda: "v" > 1.0)|alert`);
+  world.start(
+    "task",
+    script.replace('crit(lambda: "v" > 1.0)', 'crit(lambda: "state_duration" >= 600)'),
+  );
+  const at = (second, value) => `m,host=a v=${value} ${2_000_000_000 + second}`;
+  await write(world, `${at(0, 5)}\n${at(600, 5)}`, { part: 1 });
+  world.engine.forget(1);
+  await write(world, `${at(590, 5)}\n${at(600, 5)}`, { part: 1, isRepeated: true });
+  await write(world, `${at(610, 5)}\n${at(620, 0)}`, { part: 1 });
+  const events = world.alerts.events.map(({ level, time }) => [level, time.ms / 1_000 - 2e9]);
+  expect(events).toEqual([
+    [3, 600],
+    [0, 620],
+  ]);
+});

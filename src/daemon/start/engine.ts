@@ -3,7 +3,7 @@
  * UDFs.
  */
 
-import { hasOtherPartitions } from "#cluster/partitions.ts";
+import { ownPartition } from "#cluster/partitions.ts";
 import { milliseconds } from "#config/cluster-settings.ts";
 import type { DaemonConfig } from "#config/daemon-config.ts";
 import { byteSize } from "#config/sections/shared.ts";
@@ -112,7 +112,7 @@ export function openEngine(
     alerts: alerts.nodes,
     server,
     hasTaskTopics: config.alert["task-topics"],
-    hasOtherPartitions: () => hasOtherPartitions(member.membership.view()),
+    isInPartition: () => ownPartition(member.membership.view()) !== undefined,
     comparesHosts: config.task["compare-hosts"],
     holdsDeadman: config.alert["source-alerts"],
     ...outside,

@@ -1,30 +1,39 @@
 /**
  * Computes what an alert node's input would be if a restarted `stateDuration` or `stateCount` had
- * run for a very long time. It follows their fields through `eval`, joins and aggregates.
+ * run for a very long time.
+ *
+ * It follows their fields through the nodes whose result it can compute again, such as `eval`. Any
+ * other node, such as `sum` or `groupBy`, is *opaque*: its result is in doubt for as long as the
+ * restart changes a value that reaches it. So is the result of a `where` that the restart changes.
  */
 
-import type { Group } from "#model/group.ts";
+import type { Group, GroupId } from "#model/group.ts";
 import type { Point } from "#model/point.ts";
 import type { FieldValue } from "#model/shape.ts";
 import type { NodeDefinition } from "#tick/environment.ts";
 import { compileLambda } from "#tick/lambda/lambda.ts";
+import { referencesOf } from "#tick/syntax/inspect.ts";
 import { argument, Calls, lambdas, strings } from "../calls.ts";
 import { lambdaServices } from "../groups/group-lambdas.ts";
 import type { NodeContext } from "../node.ts";
 import { fieldTypeOf } from "../points/eval-scope.ts";
 import { FieldWriter } from "../points/field-writer.ts";
+import { FeedingGroups } from "./feeding-groups.ts";
 import { ancestorsOf, trackedFieldOf } from "./stateful-ancestors.ts";
 
 /** A field is either a duration or count under any name, or a value computed from one. */
-type Bound = { readonly tracked: string } | { readonly value: FieldValue };
+type Bound =
+  | { readonly tracked: string }
+  | { readonly value: FieldValue; readonly differs: boolean };
 type Bounds = ReadonlyMap<string, Bound>;
 
 interface Query {
-  readonly group: Group;
+  readonly group: GroupId;
   /** The fields of the durations and counts whose start is unknown. */
   readonly restarted: readonly string[];
   /** Collects the fields of `restarted` whose condition is still true. */
   readonly running: Set<string>;
+  isInDoubt: boolean;
 }
 
 /** Derives the bounds of a node's output from those of its parents. */
@@ -34,16 +43,63 @@ const NONE: Bounds = new Map();
 /** Small enough that a script can convert it to a duration without an overflow. */
 const COUNT_MAX = 2 ** 31;
 
+/** Their result is one of the values of a field, or lies between them. */
+const SELECTORS = new Set([
+  "first",
+  "last",
+  "max",
+  "mean",
+  "median",
+  "min",
+  "mode",
+  "movingAverage",
+  "percentile",
+]);
+/** They pass the values of a group's points on. */
+const PASSING = new Set([
+  "alert",
+  "barrier",
+  "changeDetect",
+  "default",
+  "delete",
+  "httpOut",
+  "httpPost",
+  "log",
+  "sample",
+  "shift",
+  "sideload",
+  "union",
+  "window",
+]);
+
 export class DurationBounds {
+  readonly hasOpaqueNode: boolean;
+  /** True if `isInDoubt` can be true. */
+  readonly canDoubt: boolean;
   /** The durations, counts and nodes below them, by ID. Parents come before their children. */
   readonly #nodes = new Map<number, { readonly parents: readonly number[]; readonly step: Step }>();
+  readonly #feeding: FeedingGroups | undefined;
 
   constructor(context: NodeContext) {
+    const below = new Set<NodeDefinition>();
     for (const node of ancestorsOf(context.definition)) {
-      const parents = node.parents.map(({ id }) => id);
-      if (trackedFieldOf(node) !== undefined || parents.some((id) => this.#nodes.has(id)))
-        this.#nodes.set(node.id, { parents, step: stepOf(node, context) });
+      if (trackedFieldOf(node) !== undefined || node.parents.some((one) => below.has(one)))
+        below.add(node);
     }
+    const nodes = [...below];
+    const trackers = nodes.filter((node) => trackedFieldOf(node) !== undefined);
+    this.hasOpaqueNode = nodes.some(isOpaque);
+    this.canDoubt = this.hasOpaqueNode || nodes.some(({ type }) => type.method === "where");
+    // The alert's own point shows whether a single duration runs, so it need not record its points.
+    const records = this.canDoubt || trackers.length > 1;
+    for (const node of nodes) {
+      const step = isOpaque(node)
+        ? opaqueStepOf(node, [...nodes, context.definition])
+        : stepOf(node, context, records);
+      this.#nodes.set(node.id, { parents: node.parents.map(({ id }) => id), step });
+    }
+    if (this.hasOpaqueNode)
+      this.#feeding = new FeedingGroups(trackers.map((one) => context.recordPointsOf(one).inputs));
   }
 
   /** Returns `point` with the longest durations, and the fields of `restarted` that have not ended. */
@@ -52,7 +108,21 @@ export class DurationBounds {
     point: Point,
     restarted: readonly string[],
   ): { readonly point: Point; readonly running: readonly string[] } {
-    const query: Query = { group, restarted, running: new Set() };
+    const query: Query = { group: group.id, restarted, running: new Set(), isInDoubt: false };
+    return { point: withBounds(point, this.#run(query), query), running: [...query.running] };
+  }
+
+  /** Groups whose last point is older than `sinceMs` have stopped, and cause no doubt. */
+  isInDoubt(group: Group, restarted: readonly string[], sinceMs: number): boolean {
+    if (!this.canDoubt || restarted.length === 0) return false;
+    return (this.#feeding?.of(group, sinceMs) ?? [group.id]).some((id) => {
+      const query: Query = { group: id, restarted, running: new Set(), isInDoubt: false };
+      this.#run(query);
+      return query.isInDoubt;
+    });
+  }
+
+  #run(query: Query): Bounds {
     const outputs = new Map<number, Bounds>();
     let bounds = NONE;
     for (const [id, { parents, step }] of this.#nodes) {
@@ -60,73 +130,142 @@ export class DurationBounds {
       bounds = step(inputs, query);
       outputs.set(id, bounds);
     }
-    return { point: withBounds(point, bounds, query), running: [...query.running] };
+    return bounds;
   }
 }
 
-function stepOf(node: NodeDefinition, context: NodeContext): Step {
+function isOpaque(node: NodeDefinition): boolean {
+  const { method } = node.type;
+  if (trackedFieldOf(node) !== undefined || SELECTORS.has(method)) return false;
+  if (method === "delete") return new Calls(node.calls).last("tag") !== undefined;
+  return !PASSING.has(method) && !["eval", "join", "where"].includes(method);
+}
+
+function stepOf(node: NodeDefinition, context: NodeContext, records: boolean): Step {
   const tracked = trackedFieldOf(node);
+  if (tracked !== undefined && records) return trackerStepOf(node, tracked, context);
   if (tracked !== undefined) return (parents) => merge(parents).set(tracked, { tracked });
   const { method } = node.type;
   const calls = new Calls(node.calls);
-  switch (method) {
-    case "eval":
-      return evalStepOf(node, context);
-    case "join": {
-      const delimiter = calls.string("delimiter") ?? ".";
-      const prefixes = strings(calls.last("as") ?? []).map((name) => name + delimiter);
-      return (parents) =>
-        new Map(
-          parents.flatMap((bounds, i) =>
-            [...bounds].map(([name, bound]) => [prefixes[i] + name, bound] as const),
-          ),
-        );
-    }
-    case "first":
-    case "last":
-    case "max":
-    case "mean":
-    case "median":
-    case "min":
-    case "mode":
-    case "movingAverage":
-    case "percentile": {
-      const field = argument(node.args, 0, "string").value;
-      const as = calls.string("as") ?? method;
-      return (parents) => {
-        const bounds = merge(parents);
-        const bound = bounds.get(field);
-        return bound === undefined ? bounds : bounds.set(as, bound);
-      };
-    }
-    default:
-      return merge;
+  if (method === "eval") return evalStepOf(node, context);
+  if (method === "where") return whereStepOf(node, context);
+  if (method === "join") {
+    const delimiter = calls.string("delimiter") ?? ".";
+    const prefixes = strings(calls.last("as") ?? []).map((name) => name + delimiter);
+    return (parents) =>
+      new Map(
+        parents.flatMap((bounds, i) =>
+          [...bounds].map(([name, bound]) => [prefixes[i] + name, bound] as const),
+        ),
+      );
   }
+  if (!SELECTORS.has(method)) return merge;
+  const field = argument(node.args, 0, "string").value;
+  const as = calls.string("as") ?? method;
+  return (parents) => {
+    const bounds = merge(parents);
+    const bound = bounds.get(field);
+    return bound === undefined ? bounds : bounds.set(as, bound);
+  };
+}
+
+/** A changed value matters only if this node or a later one reads its field. */
+function opaqueStepOf(node: NodeDefinition, all: readonly NodeDefinition[]): Step {
+  const read = all
+    .filter((one) => one === node || ancestorsOf(one).includes(node))
+    .flatMap(fieldsReadBy);
+  return (parents, query) => {
+    for (const [name, bound] of merge(parents)) {
+      // A later `join` or `flatten` gives the field a prefix.
+      if ("differs" in bound && bound.differs && read.some((one) => one.endsWith(name)))
+        query.isInDoubt = true;
+    }
+    return NONE;
+  };
+}
+
+function fieldsReadBy({ args, calls }: NodeDefinition): readonly string[] {
+  const conditions = [...args, ...calls.flatMap((call) => call.args)].flatMap((arg) =>
+    arg.kind === "lambda" ? [...referencesOf(arg.value)] : [],
+  );
+  return [...conditions, ...args.flatMap((arg) => (arg.kind === "string" ? arg.value : []))];
+}
+
+/** A duration also runs if its condition would be true with the longest durations above it. */
+function trackerStepOf(node: NodeDefinition, field: string, context: NodeContext): Step {
+  const { inputs, outputs } = context.recordPointsOf(node);
+  const test = conditionOf(node, context);
+  const value = node.type.method === "stateCount" ? COUNT_MAX : Number.MAX_SAFE_INTEGER;
+  return (parents, query) => {
+    const bounds = merge(parents);
+    const input = inputs.get(query.group);
+    const runs =
+      Number(outputs.get(query.group)?.field(field)) >= 0 ||
+      (input !== undefined && test(withBounds(input, bounds, query)));
+    bounds.delete(field);
+    if (!runs || !query.restarted.includes(field)) return bounds;
+    query.running.add(field);
+    return bounds.set(field, { value, differs: true });
+  };
+}
+
+function whereStepOf(node: NodeDefinition, context: NodeContext): Step {
+  const { inputs } = context.recordPointsOf(node);
+  const test = conditionOf(node, context);
+  return (parents, query) => {
+    const bounds = merge(parents);
+    const input = inputs.get(query.group);
+    if (input !== undefined && test(input) !== test(withBounds(input, bounds, query)))
+      query.isInDoubt = true;
+    return bounds;
+  };
+}
+
+/** A condition that fails, or that depends on earlier points, counts as false. */
+function conditionOf(node: NodeDefinition, { services }: NodeContext): (point: Point) => boolean {
+  const lambda = compileLambda(argument(node.args, 0, "lambda").value);
+  return (point) => {
+    if (lambda.isStateful) return false;
+    try {
+      return lambda.evaluate(point, lambda.newState(lambdaServices(services))) === true;
+    } catch {
+      return false;
+    }
+  };
 }
 
 /** Evaluates the node's last input again, because its output may lack the duration. */
 function evalStepOf(node: NodeDefinition, context: NodeContext): Step {
-  const inputs = context.recordInputsOf(node);
+  const { inputs } = context.recordPointsOf(node);
   const names = strings(new Calls(node.calls).last("as") ?? []);
   const expressions = lambdas(node.args).map((expression) => compileLambda(expression));
-  return (parents, query) => {
-    const bounds = merge(parents);
-    const input = inputs.get(query.group.id);
-    if (input === undefined) return bounds;
-    let scope = withBounds(input, bounds, query);
-    for (const [i, lambda] of expressions.entries()) {
+  const evaluate = (input: Point): readonly (FieldValue | undefined)[] => {
+    let scope = input;
+    return expressions.map((lambda, i) => {
       const name = names[i] ?? "";
       const state = lambda.newState(lambdaServices(context.services));
-      const isBounded = !lambda.isStateful && lambda.references.some((one) => bounds.has(one));
-      bounds.delete(name);
       try {
         const value = lambda.evaluate(scope, state) as FieldValue;
-        if (isBounded) bounds.set(name, { value });
         if ((input.field(name) ?? input.series.tag(name)) === undefined)
           scope = new FieldWriter(name, fieldTypeOf(state.resultType)).write(scope, value);
+        return value;
       } catch {
         // The expression fails for such a long duration, so its actual result counts.
+        return undefined;
       }
+    });
+  };
+  return (parents, query) => {
+    const bounds = merge(parents);
+    const input = inputs.get(query.group);
+    if (input === undefined) return bounds;
+    const [actual, longest] = [evaluate(input), evaluate(withBounds(input, bounds, query))];
+    for (const [i, lambda] of expressions.entries()) {
+      const [name = "", value] = [names[i], longest[i]];
+      const isBounded = !lambda.isStateful && lambda.references.some((one) => bounds.has(one));
+      bounds.delete(name);
+      if (isBounded && value !== undefined)
+        bounds.set(name, { value, differs: value !== actual[i] });
     }
     return bounds;
   };

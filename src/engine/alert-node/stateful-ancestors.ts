@@ -10,7 +10,7 @@ import { inputType } from "../node.ts";
 import { msOf } from "../runtime/task-memory.ts";
 
 /** A length of data time, followed by a number of results. */
-interface Span {
+export interface Span {
   readonly periodMs: number;
   readonly results: number;
 }
@@ -65,16 +65,34 @@ export class StatefulAncestors {
     return new StatefulAncestors(ancestors, filters);
   }
 
+  /** How long the results of a duration or count affect those of the nodes below it. */
+  get afterDurations(): Span {
+    const trackers = this.#ancestors.flatMap(({ field, name }) => (field ? name : []));
+    const below = this.#ancestors.filter(({ above }) =>
+      above.some((one) => trackers.includes(one)),
+    );
+    return {
+      periodMs: below.reduce((sum, { lasting }) => sum + lasting.periodMs, 0),
+      results: below.reduce((sum, { lasting }) => sum + lasting.results, 0),
+    };
+  }
+
   /** Returns `undefined` if all results are reliable. By default, all nodes are empty. */
   refill(emptied?: ReadonlySet<string>): Refill | undefined {
     const partial = new Map<string, Span>();
+    const restarted = new Set<string>();
     const fields: string[] = [];
     for (const { above, field, filling, lasting, name } of this.#ancestors) {
       const input = longest(above.map((one) => partial.get(one) ?? NONE));
-      if (isEmpty(input) && emptied?.has(name) === false) continue;
+      const isKept = isEmpty(input) && emptied?.has(name) === false;
+      // A duration that has kept its state still ends if its condition reads a restarted one.
+      if (field !== undefined && (!isKept || above.some((one) => restarted.has(one)))) {
+        restarted.add(name);
+        fields.push(field);
+      }
+      if (isKept) continue;
       const { periodMs, results } = isEmpty(input) ? filling : lasting;
       partial.set(name, { periodMs: input.periodMs + periodMs, results: input.results + results });
-      if (field !== undefined) fields.push(field);
     }
     const span = longest([...partial.values()]);
     return isEmpty(span) && fields.length === 0 ? undefined : { ...span, fields };

@@ -1,6 +1,7 @@
 /**
- * Keeps an alert firing while the nodes above it rebuild their state, as after an edit. An empty
- * window or a duration that has just restarted says nothing about whether the alert is resolved.
+ * Keeps an alert firing while the nodes above it rebuild their state, after an edit or after its
+ * data has come here without that state. An empty window or a duration that has just restarted says
+ * nothing about whether the alert is resolved.
  */
 
 import { dataTimeOf, type EventState } from "#alert/event.ts";
@@ -12,24 +13,31 @@ import { isBeyond } from "../time/timeline.ts";
 import type { AlertGroup } from "./alert-history.ts";
 import { DurationBounds } from "./duration-bounds.ts";
 import type { LevelEvaluator } from "./level-evaluator.ts";
-import { type Refill, StatefulAncestors } from "./stateful-ancestors.ts";
+import { type Refill, type Span, StatefulAncestors } from "./stateful-ancestors.ts";
 
 /** What remains of a `Refill`: first the time, then the results, and then the fields. */
 interface Progress {
-  readonly periodMs: number;
+  periodMs: number;
   /** The data time from which `periodMs` counts. */
   sinceMs: number | undefined;
   results: number;
   fields: readonly string[];
   /** The last point, if its level was overruled and no other point may follow. */
   overruled: Point | undefined;
+  /** True once the results have had a lower level than the alert. */
+  hasDropped?: boolean;
 }
+
+/** A group without a point for this long has stopped, and its restarted duration does not matter. */
+const STOPPED_AFTER_MS = 15 * 60_000;
 
 export class WarmUp {
   readonly #ancestors: StatefulAncestors;
   readonly #bounds: DurationBounds;
   readonly #evaluator: LevelEvaluator;
-  readonly #services: NodeContext["services"];
+  readonly #context: NodeContext;
+  /** How long results stay unreliable after `DurationBounds.isInDoubt`. */
+  readonly #afterDoubt: Span;
   readonly #groups = new Map<AlertGroup, Progress>();
 
   private constructor(
@@ -39,7 +47,10 @@ export class WarmUp {
   ) {
     this.#ancestors = ancestors;
     this.#bounds = new DurationBounds(context);
-    this.#services = context.services;
+    this.#context = context;
+    const { periodMs, results } = ancestors.afterDurations;
+    // An aggregate of a stream gives a timestamp's result only when the next one arrives.
+    this.#afterDoubt = { periodMs, results: results + Number(this.#bounds.hasOpaqueNode) };
     this.#evaluator = evaluator;
   }
 
@@ -59,22 +70,27 @@ export class WarmUp {
     const refill = this.#ancestors.refill(emptied);
     if (refill === undefined) return;
     const earlier: Refill = this.#groups.get(known) ?? refill;
-    this.#groups.set(known, {
+    const progress: Progress = {
       periodMs: Math.max(earlier.periodMs, refill.periodMs),
       sinceMs: undefined,
       results: Math.max(earlier.results, refill.results),
       fields: [...new Set([...earlier.fields, ...refill.fields])],
       overruled: this.#groups.get(known)?.overruled,
-    });
+    };
+    this.#groups.set(known, progress);
+    // The doubt may be over before the first result.
+    if (this.#bounds.canDoubt && refill.fields.length > 0) extend(progress, this.#afterDoubt);
   }
 
   /**
    * Call it when a group takes over a state at the data time `atMs`. If the state is older, its data
-   * may have gone to another partition.
+   * may have gone to another partition. Kafka repeats some of that data, but maybe not all of it.
    */
   beginIfMoved(known: AlertGroup, state: EventState, atMs: number): void {
-    if (state.level === OK || dataTimeOf(state).ms >= atMs) return;
-    if (this.#services.hasOtherPartitions?.() === true) this.begin(known);
+    if (state.level === OK) return;
+    const { services, task } = this.#context;
+    const mayHaveMoved = services.isInPartition?.() === true && dataTimeOf(state).ms < atMs;
+    if (mayHaveMoved || services.isDivided?.(task) === true) this.begin(known);
   }
 
   /** Returns the level that counts instead of `evaluated`, which is the level of `point`. */
@@ -83,8 +99,11 @@ export class WarmUp {
     if (progress === undefined) return evaluated;
     const current = known.evaluated;
     progress.overruled = undefined;
-    const isFilling = current !== OK && isPartial(progress, timeMs);
+    // The restarted durations have grown long enough to give the alert's level again.
+    if (evaluated >= current && progress.hasDropped && this.#bounds.canDoubt) progress.fields = [];
+    const isFilling = current !== OK && this.#isUnreliable(known, progress, timeMs);
     if (evaluated < current) {
+      progress.hasDropped = true;
       const held = isFilling ? current : this.#possibleLevel(known, progress, point);
       if (held > evaluated) {
         if (this.#ancestors.dropsRepeats) progress.overruled = point;
@@ -98,11 +117,20 @@ export class WarmUp {
   /** Counts a result that was dropped. Returns the overruled point once reliable data repeats it. */
   skip(known: AlertGroup, timeMs: number): Point | undefined {
     const progress = this.#groups.get(known);
-    if (progress === undefined || isPartial(progress, timeMs)) return undefined;
+    if (progress === undefined || this.#isUnreliable(known, progress, timeMs)) return undefined;
     const { overruled } = progress;
     if (overruled === undefined) return undefined;
     const isHeld = this.#possibleLevel(known, progress, overruled) === known.evaluated;
     return isHeld ? undefined : overruled;
+  }
+
+  /** Counts a result, and returns true if its level says nothing. */
+  #isUnreliable({ group }: AlertGroup, progress: Progress, timeMs: number): boolean {
+    const isFilling = isPartial(progress, timeMs);
+    const sinceMs = timeMs - this.#afterDoubt.periodMs - STOPPED_AFTER_MS;
+    if (!this.#bounds.isInDoubt(group, progress.fields, sinceMs)) return isFilling;
+    extend(progress, this.#afterDoubt, timeMs);
+    return true;
   }
 
   /** Returns the highest level, up to the current one, that the true durations and counts allow. */
@@ -139,6 +167,14 @@ export class WarmUp {
       overruled: point ? from.point(JSON.parse(point)) : undefined,
     });
   }
+}
+
+/** Makes the results unreliable for at least `span`, from the next one on. */
+function extend(progress: Progress, span: Span, timeMs = 0): void {
+  const leftMs = progress.periodMs - (timeMs - (progress.sinceMs ?? timeMs));
+  progress.periodMs = Math.max(leftMs, span.periodMs);
+  progress.sinceMs = undefined;
+  progress.results = Math.max(progress.results, span.results);
 }
 
 /** Counts a result, and returns true if it may come from a window that was not full. */

@@ -6,7 +6,7 @@
  * an expression fails.
  */
 
-import type { Group, GroupId } from "#model/group.ts";
+import type { Group } from "#model/group.ts";
 import { Point } from "#model/point.ts";
 import type { Series } from "#model/series.ts";
 import { type FieldType, type FieldValue, internShape, type Shape } from "#model/shape.ts";
@@ -20,6 +20,7 @@ import { SeriesMemo } from "../groups/series-memo.ts";
 import { DERIVED_SERIES_MAX } from "../limits.ts";
 import { defineNode, type NodeContext, QUIET } from "../node.ts";
 import { EvalScope } from "../points/eval-scope.ts";
+import type { LastPoints } from "../points/last-points.ts";
 import { ShapeMemo } from "../points/shape-memo.ts";
 import { list } from "../properties.ts";
 import { ImmediateNode } from "../receiver.ts";
@@ -99,7 +100,7 @@ class Eval extends ImmediateNode {
   readonly #context: NodeContext;
   readonly #scope: EvalScope;
   readonly #faults: InputFaults;
-  readonly #lastInputs: Map<GroupId, Point> | undefined;
+  readonly #last: LastPoints | undefined;
   readonly #tagged: SeriesMemo<Map<string, Series>>;
   readonly #groups: GroupTable;
   /** Names that the output may take from the scope, in output order, with their scope index. */
@@ -113,7 +114,7 @@ class Eval extends ImmediateNode {
     const kept = Array.isArray(options.keep) ? options.keep : [];
     this.#scope = new EvalScope(options.lambdas, options.as, kept, context);
     this.#faults = new InputFaults(context);
-    this.#lastInputs = context.lastInputs;
+    this.#last = context.lastPoints;
     this.#tagged = new SeriesMemo(context.seriesSlot());
     this.#groups = context.groupTable("passed on");
     const { as, tags, keep } = options;
@@ -143,7 +144,7 @@ class Eval extends ImmediateNode {
   }
 
   override deleteGroup(group: Group): void {
-    this.#lastInputs?.delete(group.id);
+    this.#last?.delete(group);
     if (this.#scope.delete(group)) this.out.deleteGroup(group);
   }
 
@@ -152,7 +153,7 @@ class Eval extends ImmediateNode {
   }
 
   #evaluate(group: Group, point: Point): Point | undefined {
-    this.#lastInputs?.set(group.id, point);
+    this.#last?.inputs.set(group.id, point);
     let result: Point;
     try {
       this.#scope.evaluate(group, point);

@@ -9,6 +9,7 @@ import type { Expression } from "#tick/syntax/ast.ts";
 import { argument } from "../calls.ts";
 import { GroupLambda } from "../groups/group-lambdas.ts";
 import { defineNode, type NodeContext, QUIET } from "../node.ts";
+import type { LastPoints } from "../points/last-points.ts";
 import { ImmediateNode, sendRun } from "../receiver.ts";
 import { withReferences } from "../runtime/projection.ts";
 import { InputFaults } from "../status/input-faults.ts";
@@ -34,6 +35,7 @@ class Where extends ImmediateNode {
   readonly #predicate: GroupLambda;
   readonly #sendsProgress: boolean;
   readonly #faults: InputFaults;
+  readonly #last: LastPoints | undefined;
   /** Set after the first error. Points are then evaluated one by one, to follow their series. */
   #hasFailed = false;
   readonly #failed = (error: unknown): void => {
@@ -46,7 +48,12 @@ class Where extends ImmediateNode {
     this.#context = context;
     this.#predicate = new GroupLambda(expression, context);
     this.#faults = new InputFaults(context);
+    this.#last = context.lastPoints;
     this.#sendsProgress = this.wantsProgress;
+  }
+
+  get #needsEachPoint(): boolean {
+    return this.#sendsProgress || this.#hasFailed || this.#last !== undefined;
   }
 
   override point(group: Group, point: Point): void {
@@ -55,7 +62,7 @@ class Where extends ImmediateNode {
   }
 
   override points(groups: Group[], points: Point[], count: number): void {
-    if (this.#sendsProgress || this.#hasFailed) {
+    if (this.#needsEachPoint) {
       this.#predicate.prepare(points, count);
       super.points(groups, points, count);
       return;
@@ -65,7 +72,7 @@ class Where extends ImmediateNode {
   }
 
   override run(group: Group, points: readonly Point[], count: number): void {
-    if (this.#sendsProgress || this.#hasFailed) {
+    if (this.#needsEachPoint) {
       this.#predicate.prepare(points, count);
       super.run(group, points, count);
       return;
@@ -84,10 +91,12 @@ class Where extends ImmediateNode {
   }
 
   override deleteGroup(group: Group): void {
+    this.#last?.delete(group);
     if (this.#predicate.delete(group)) this.out.deleteGroup(group);
   }
 
   #holds(group: Group, point: Point): boolean {
+    this.#last?.inputs.set(group.id, point);
     let holds: boolean;
     try {
       holds = this.#predicate.test(group, point);

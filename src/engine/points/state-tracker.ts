@@ -19,6 +19,7 @@ import { type StateCodec, savedList, savedNumber, savedText } from "../snapshots
 import { InputFaults } from "../status/input-faults.ts";
 import { faultOf } from "../status/series-faults.ts";
 import { FieldWriter } from "./field-writer.ts";
+import type { LastPoints } from "./last-points.ts";
 import { detached, SeriesLines } from "./series-lines.ts";
 
 export interface StateTrackerOptions<S> {
@@ -64,6 +65,7 @@ export class StateTracker<S> extends ImmediateNode {
   readonly #predicate: GroupLambda;
   readonly #writer: FieldWriter;
   readonly #faults: InputFaults;
+  readonly #last: LastPoints | undefined;
   /** Set if the predicate uses `isPresent`, which does not fail on a line without the field. */
   readonly #lines: GroupState<GuardedLines> | undefined;
 
@@ -77,6 +79,7 @@ export class StateTracker<S> extends ImmediateNode {
     });
     this.#predicate = new GroupLambda(options.predicate, context);
     this.#writer = new FieldWriter(options.as, options.type);
+    this.#last = context.lastPoints;
     this.#faults = new InputFaults(context);
     if (expressionKey(options.predicate).includes("isPresent"))
       this.#lines = context.groupState(LINES_CODEC);
@@ -110,6 +113,7 @@ export class StateTracker<S> extends ImmediateNode {
     this.#states.delete(group);
     this.#predicate.delete(group);
     this.#lines?.delete(group);
+    this.#last?.delete(group);
     this.out.deleteGroup(group);
   }
 
@@ -153,6 +157,9 @@ export class StateTracker<S> extends ImmediateNode {
     }
     this.#faults.recordSuccess(group, point);
     const state = this.#states.get(group) ?? this.#states.set(group, this.#options.fresh());
-    return this.#writer.write(point, this.#options.track(state, inState, point));
+    const tracked = this.#writer.write(point, this.#options.track(state, inState, point));
+    this.#last?.inputs.set(group.id, point);
+    this.#last?.outputs.set(group.id, tracked);
+    return tracked;
   }
 }

@@ -69,10 +69,12 @@ export function planRestore(saved: TaskSnapshot, sources: SnapshotSources): Rest
     return { ...state, groups, parts };
   };
   const isComplete = (i: number): boolean => {
-    const { aggregate, reads } = layouts[mapping[i]?.index ?? -1] ?? {};
+    const { aggregate, dimensions, reads } = layouts[mapping[i]?.index ?? -1] ?? {};
     const isLost = aggregate !== undefined && aggregate !== current[i]?.aggregate;
     const lacksField = current[i]?.reads?.some((field) => reads?.includes(field) === false);
-    return mapping[i]?.keepsState === true && !isLost && lacksField !== true;
+    // The old groups keep their state, but the points now go to new ones.
+    const isRegrouped = dimensions !== current[i]?.dimensions;
+    return mapping[i]?.keepsState === true && !isLost && !isRegrouped && lacksField !== true;
   };
   const moveOf = ({ grouper }: NodeLayout, i: number): GroupMove | undefined => {
     const old = layouts[mapping[i]?.index ?? -1]?.grouper ?? -1;

@@ -153,6 +153,7 @@ const reading = (script, nodes, condition) =>
   below(script, nodes).replace(/crit\(.*/, `crit(lambda: ${condition})`);
 const MINUTES = `|eval(lambda: "state_duration" / 60.0).as('minutes')`;
 const FLAG = `|eval(lambda: "state_duration" >= 60 AND "code" < 5).as('bad')`;
+const ONE = `|eval(lambda: if("state_duration" >= 60, 1, 0)).as('one')`;
 const JOIN = "|join(data).as('a', 'b')";
 const SHORT_WINDOW = "|window().period(4s).every(2s)";
 
@@ -168,6 +169,19 @@ describe.each([
   [
     "several expressions",
     reading(DURATION, `${MINUTES}|eval(lambda: 1, lambda: "minutes" >= "n").as('n', 'b')`, '"b"'),
+  ],
+  [
+    "a count",
+    reading(DURATION, `|stateCount(lambda: "state_duration" >= 50)`, '"state_count" >= 5'),
+  ],
+  [
+    "a duration of the same name",
+    reading(DURATION, `|stateDuration(lambda: "state_duration" >= 30)`, '"state_duration" >= 30'),
+  ],
+  ["a sum", reading(DURATION, `${ONE}${SHORT_WINDOW}|sum('one')`, '"sum" >= 1')],
+  [
+    "a sum of durations",
+    reading(DURATION, `${SHORT_WINDOW}|sum('state_duration')`, '"sum" >= 120'),
   ],
   ["a join", reading(DURATION, JOIN, '"a.state_duration" >= 60')],
   ["eval and a join", reading(DURATION, FLAG + JOIN, '"a.bad"')],
@@ -216,4 +230,60 @@ test("the points that changeDetect drops send nothing while a duration is rebuil
   site.feed(30);
   expect(before).not.toContain("-");
   expect(site.histories().plain).toBe(before);
+});
+
+const overHosts = (nodes) =>
+  reading(DURATION, nodes, '"hosts" >= 2').replace('{{ index .Tags "host" }}', "all");
+
+describe.each([
+  ["a sum", overHosts(`${ONE}.keep()|groupBy()|sum('one').as('hosts')`)],
+  [
+    "a window",
+    overHosts(`${ONE}|groupBy()|window().period(10s).every(10s)|sum('one')
+      |eval(lambda: "sum" / 5).as('hosts')`),
+  ],
+  [
+    "a filter",
+    overHosts(`|where(lambda: "state_duration" >= 60 OR "host" == 'ok')|groupBy()|count('code')
+      |eval(lambda: "count" - 1).as('hosts')`),
+  ],
+])("an alert that counts the hosts with a restarted duration through %s", (_, script) => {
+  function siteWith(codes) {
+    const site = new Site(1);
+    site.codes = { ...codes, ok: 0 };
+    site.createTask({ script });
+    site.feed(90);
+    site.task({ script: withUnion(script) });
+    site.feed(10);
+    return site;
+  }
+  const histories = (site) => [...site.received.get("plain").values()].map((one) => one.join(""));
+
+  test("keeps firing when one of three hosts recovers", () => {
+    const site = siteWith({ a: 1, b: 1, c: 1 });
+    site.codes.c = 0;
+    site.restart();
+    site.feed(90);
+    expect(histories(site)).toEqual(["+"]);
+    site.codes.b = 0;
+    site.feed(40);
+    expect(histories(site)).toEqual(["+-"]);
+  });
+
+  test("keeps firing when the durations are grouped by one more tag", () => {
+    const site = new Site(1);
+    site.codes = { a: 1, b: 1, ok: 0 };
+    site.createTask({ script });
+    site.feed(90);
+    site.task({ script: script.replace("'host')", "'host', 'result')") });
+    site.feed(90);
+    expect(histories(site)).toEqual(["+"]);
+  });
+
+  test("resolves when one of two hosts recovers, although the other duration never ends", () => {
+    const site = siteWith({ a: 1, b: 1 });
+    site.codes.b = 0;
+    site.feed(90);
+    expect(histories(site)).toEqual(["+-"]);
+  });
 });

@@ -10,7 +10,7 @@ import type { Cancel } from "#lib/clock.ts";
 import { assert } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 import { WorkLimitError } from "#lib/work-meter.ts";
-import type { Group, GroupId } from "#model/group.ts";
+import type { Group } from "#model/group.ts";
 import type { Point } from "#model/point.ts";
 import type { Result, Row } from "#model/result.ts";
 import { releaseSlot, takeSlot } from "#model/series.ts";
@@ -38,6 +38,7 @@ import {
   inputType,
   type NodeContext,
 } from "../../node.ts";
+import { LastPoints } from "../../points/last-points.ts";
 import type { EngineServices, RunningTask } from "../../ports.ts";
 import { FanOut, NOWHERE, type NodeInput } from "../../receiver.ts";
 import type { ReplicatedAlerts } from "../../replication/ports.ts";
@@ -112,7 +113,7 @@ export class RunningNode implements NodeContext {
   status: AlertStatus | undefined = undefined;
   /** Set for a query node. */
   query: QueryReport | undefined = undefined;
-  lastInputs: Map<GroupId, Point> | undefined = undefined;
+  lastPoints: LastPoints | undefined = undefined;
   readonly #host: NodeDeps;
   #timer: NodeTimer | undefined = undefined;
   #journal: NodeJournal | undefined = undefined;
@@ -455,11 +456,11 @@ export class RunningNode implements NodeContext {
     return this.#host.watchedBy(this.definition);
   }
 
-  recordInputsOf(definition: NodeDefinition): ReadonlyMap<GroupId, Point> {
+  recordPointsOf(definition: NodeDefinition): LastPoints {
     const node = this.#host.nodes.find((one) => one.definition === definition);
-    assert(node !== undefined, "inputs are requested when a node starts");
-    node.lastInputs ??= new Map();
-    return node.lastInputs;
+    assert(node !== undefined, "points are requested when a node starts");
+    node.lastPoints ??= new LastPoints();
+    return node.lastPoints;
   }
 
   writeBack(point: Point): boolean {
