@@ -22,13 +22,22 @@ const INTEGRATION_KINDS: Readonly<Record<string, string>> = {
   webhook: "post",
 };
 
+/** The integrations whose service has no kind of handler. */
+const INTEGRATION_NAMES: ReadonlyMap<string, string> = new Map([
+  ["incidentio", "incident.io"],
+  ["jira", "Jira"],
+  ["rocketchat", "Rocket.Chat"],
+  ["wechat", "WeChat"],
+]);
+
 /** Names a service or a contact method, such as `Slack` or `SMS`. */
 export function methodName(
   { kind, options = {} }: { readonly kind: string; readonly options?: object | undefined },
   isIntegration = false,
 ): string {
   if (kind === "twilio") return Object(options).call ? "phone call" : "SMS";
-  return kindName(isIntegration ? (INTEGRATION_KINDS[kind] ?? kind) : kind);
+  if (!isIntegration) return kindName(kind);
+  return INTEGRATION_NAMES.get(kind) ?? kindName(INTEGRATION_KINDS[kind] ?? kind);
 }
 
 /** The ID of a handler in a script is its kind and position. */

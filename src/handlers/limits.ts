@@ -106,6 +106,9 @@ export const TELEGRAM_EDITS_PER_MINUTE = 8;
 /** Slack echoes a reply, and only the whole response says whether it is in the thread. */
 export const SLACK_REPLY_BYTES_MAX = 262_144;
 
+/** Jira's searches and lists of transitions are needed whole. */
+export const JIRA_RESPONSE_BYTES_MAX = 1_048_576;
+
 /** The backoff after a failed connection that receives clicks. It doubles up to the maximum. */
 export const CLICKS_BACKOFF_MS = 1_000;
 export const CLICKS_BACKOFF_MAX_MS = 30_000;

@@ -186,7 +186,7 @@ describe("receivers", () => {
   });
 
   test.each([
-    ["wechat_configs: []", "3: receivers[0].wechat_configs: unsupported receiver"],
+    ["hipchat_configs: []", "3: receivers[0].hipchat_configs: unsupported key"],
     [
       "slack_configs:\n  - chanel: a",
       '4: receivers[0].slack_configs[0].chanel: unsupported key; did you mean "channel"?',

@@ -210,6 +210,11 @@ export const INTEGRATIONS = {
     { to: "ops@example.com", from: "k@example.com", smarthost: "$SMTP", require_tls: false },
     { html: OWN, text: OWN, headers: { Subject: OWN }, threading: { enabled: true } },
   ],
+  incidentio: [{ url: "$URL/incident" }, { alert_source_token: "t", max_alerts: 1 }],
+  jira: [
+    { api_url: "$URL/rest/api/2", project: "OPS", issue_type: "Bug" },
+    { summary: OWN, description: OWN, labels: ["a"], fields: { a: OWN } },
+  ],
   mattermost: [
     { webhook_url: "$URL/hooks" },
     { channel: "db", text: OWN, icon_url: LINK, priority: { priority: "urgent" } },
@@ -233,6 +238,10 @@ export const INTEGRATIONS = {
   pushover: [
     { user_key: "u", token: "t" },
     { title: OWN, message: OWN, url: LINK, priority: "1", sound: "siren", ttl: "1h" },
+  ],
+  rocketchat: [
+    { api_url: "$URL", token: "t", token_id: "i", channel: "#ops" },
+    { title: OWN, text: OWN, image_url: LINK, actions: [{ text: OWN, url: LINK }] },
   ],
   slack: [
     { api_url: "$URL/slack" },
@@ -259,6 +268,10 @@ export const INTEGRATIONS = {
     { message: OWN },
   ],
   webhook: [{ url: "$URL/hook" }, { payload: { text: OWN } }],
+  wechat: [
+    { api_url: "$URL/", api_secret: "s", corp_id: "c", agent_id: "1", to_user: "anna" },
+    { message: OWN, message_type: "markdown" },
+  ],
 };
 
 export function alertOn(host, more = {}) {

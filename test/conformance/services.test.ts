@@ -34,6 +34,9 @@ function rejecting(pattern, error = { message: "invalid request" }) {
         ? new Response(error, { status: 400 })
         : Response.json(error, { status: 400 });
     }
+    // These requests of WeChat and Jira only prepare a notification.
+    if (path.includes("/gettoken")) return Response.json({ access_token: "t" });
+    if (path.endsWith("/search")) return Response.json({ issues: [{ key: "OPS-1" }] });
     accepted.push(`${path} ${text}`);
     return Response.json({ ok: true, channel: "C1", ts: "1.2" });
   };
@@ -129,12 +132,15 @@ const INVALID_OPTIONS = {
 const INVALID_KEYS = {
   discord: [{ avatar_url: "BAD" }],
   email: [{ to: "anna@example.com, BAD.example.com, BAD@example.com" }],
+  incidentio: null,
+  jira: [{ priority: "BAD" }, { errors: { priority: "unknown name" } }],
   mattermost: [{ priority: { priority: "BAD" } }],
   msteams: null,
   msteamsv2: null,
   opsgenie: [{ priority: "BAD" }],
   pagerduty: [{ images: [{ src: "BAD" }] }],
   pushover: [{ priority: "BAD" }],
+  rocketchat: [{ image_url: "BAD" }],
   slack: [{ image_url: "BAD" }],
   sns: [{ attributes: { BAD: "x" } }, SNS_ERROR],
   telegram: [
@@ -145,6 +151,7 @@ const INVALID_KEYS = {
   victorops: [{ custom_fields: { a: "BAD" } }],
   webex: null,
   webhook: null,
+  wechat: null,
 };
 
 test("every service and integration has a case", () => {

@@ -78,7 +78,7 @@ export function readReceivers(
   const templates = new NotificationTemplates(context.templates ?? []);
   const shared: Shared = { global, templates, directory: context.directory, warnings: [] };
   for (const value of root.list("receivers")) {
-    const map = receiverMap(value);
+    const map = value.map(RECEIVER_KEYS);
     const name = map.require("name").text();
     const other = receivers.get(name);
     if (other !== undefined) map.fail(`the receiver on line ${other.line} has this name`, "name");
@@ -99,18 +99,6 @@ export function readReceivers(
     resolveTimeoutMs: global.durationMs("resolve_timeout"),
     warnings: shared.warnings,
   };
-}
-
-/** Alertmanager's types of integration that have no counterpart here. */
-const UNSUPPORTED = /^(hipchat|incidentio|jira|rocketchat|wechat)_configs$/;
-
-function receiverMap(value: ConfigValue): ConfigMap {
-  for (const [key, entries] of value.entries()) {
-    if (!UNSUPPORTED.test(key)) continue;
-    const supported = Object.keys(RECEIVER_TYPES).join(", ");
-    entries.fail(`unsupported receiver; the supported ones are ${supported}`);
-  }
-  return value.map(RECEIVER_KEYS);
 }
 
 function readIntegration(

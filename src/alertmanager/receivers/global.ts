@@ -28,10 +28,11 @@ export const GLOBAL = shape({
   victorops_api_url: url(),
   webex_api_url: url(),
   mattermost_webhook_url: secretUrl,
-  // `amtool config show` prints these defaults, so many files have them. They apply only to
-  // unsupported receivers, which are reported where they are used.
   jira_api_url: url(),
   rocketchat_api_url: url(),
-
+  rocketchat_token: secret,
+  rocketchat_token_id: secret,
   wechat_api_url: url(),
+  wechat_api_secret: secret,
+  wechat_api_corp_id: text(),
 });

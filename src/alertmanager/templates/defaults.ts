@@ -65,6 +65,11 @@ const DEFINITIONS: Readonly<Record<string, string>> = {
   "discord.default.message": MARKDOWN,
   "email.default.subject": SUBJECT,
   "email.default.html": EMAIL,
+  "jira.default.summary": SUBJECT,
+  "jira.default.description": TEXT,
+  "jira.default.priority":
+    '{{ $all := "" }}{{ range or .Alerts.Firing .Alerts.Resolved }}{{ $all = print $all "<" .Labels.severity ">" }}{{ end }}' +
+    '{{ if match "<critical>" $all }}High{{ else if match "<warning>" $all }}Medium{{ else if match "<info>" $all }}Low{{ end }}',
   "mattermost.default.username": PRODUCT,
   "mattermost.default.color": COLOR,
   "mattermost.default.title": SUBJECT,
@@ -86,6 +91,12 @@ const DEFINITIONS: Readonly<Record<string, string>> = {
   "pushover.default.title": SUBJECT,
   "pushover.default.message": TEXT,
   "pushover.default.url": LINK,
+  "rocketchat.default.alias": PRODUCT,
+  "rocketchat.default.title": SUBJECT,
+  "rocketchat.default.titlelink": LINK,
+  "rocketchat.default.emoji": "",
+  "rocketchat.default.iconurl": "",
+  "rocketchat.default.text": MARKDOWN,
   "slack.default.title": SUBJECT,
   "slack.default.username": PRODUCT,
   "slack.default.fallback": call("slack.default.title"),
@@ -104,6 +115,11 @@ const DEFINITIONS: Readonly<Record<string, string>> = {
   "victorops.default.entity_display_name": SUBJECT,
   "victorops.default.monitoring_tool": PRODUCT,
   "webex.default.message": MARKDOWN,
+  "wechat.default.message": `${SUBJECT}\n${TEXT}`,
+  "wechat.default.agent_id": "",
+  "wechat.default.to_user": "",
+  "wechat.default.to_party": "",
+  "wechat.default.to_tag": "",
 };
 
 export const DEFAULT_TEMPLATES: string = Object.entries(DEFINITIONS)

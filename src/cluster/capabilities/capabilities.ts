@@ -105,6 +105,19 @@ export const CAPABILITIES: readonly (string | readonly string[])[] = [
   ["node queryProm.noCatchUp", "node querySQL.noCatchUp"],
   "vmalert templates",
   "follow-up health alerts",
+  [
+    "route-key global.rocketchat_token",
+    "route-key global.rocketchat_token_file",
+    "route-key global.rocketchat_token_id",
+    "route-key global.rocketchat_token_id_file",
+    "route-key global.wechat_api_corp_id",
+    "route-key global.wechat_api_secret",
+    "route-key global.wechat_api_secret_file",
+    "route-key receivers.incidentio_configs",
+    "route-key receivers.jira_configs",
+    "route-key receivers.rocketchat_configs",
+    "route-key receivers.wechat_configs",
+  ],
 ];
 
 /**

@@ -25,12 +25,16 @@ import { sha256 } from "../text/short-key.ts";
 import { Attempt, groupOf } from "./attempt.ts";
 import { discord, teams, telegram, webex } from "./chat.ts";
 import { email } from "./email.ts";
+import { incidentio } from "./incidentio.ts";
+import { jira } from "./jira.ts";
 import { mattermost } from "./mattermost.ts";
 import { opsgenie, pagerduty, pushover, sns, victorops } from "./paging.ts";
+import { rocketchat } from "./rocketchat.ts";
 import { SecretFiles } from "./secret-files.ts";
 import type { Sender } from "./sender.ts";
 import { slack } from "./slack.ts";
 import { webhook } from "./webhook.ts";
+import { wechat } from "./wechat.ts";
 
 type Options = Partial<IntegrationOptions>;
 
@@ -39,18 +43,22 @@ const SENDERS: {
 } = {
   discord,
   email,
+  incidentio,
+  jira,
   mattermost,
   msteams: teams,
   msteamsv2: teams,
   opsgenie,
   pagerduty,
   pushover,
+  rocketchat,
   slack,
   sns,
   telegram,
   victorops,
   webex,
   webhook,
+  wechat,
 };
 
 /** The marks of all types together. Where two types have the same key, a secret wins. */

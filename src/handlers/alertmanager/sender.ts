@@ -13,6 +13,7 @@ import { mapFollowUps } from "../http/follow-ups.ts";
 import type { ResponseRules } from "../http/http-outcome.ts";
 import type { HttpRequest } from "../http/http-request.ts";
 import { JSON_HEADERS, sendHttp, sendInOrder } from "../http/http-sender.ts";
+import type { ReceiverResponse } from "../http/response.ts";
 import { secretsOfHeaders } from "../options/secrets.ts";
 import type { Built, Contract, ServiceRequest } from "../service-handler.ts";
 import { sha256 } from "../text/short-key.ts";
@@ -46,10 +47,17 @@ export interface OpenSender {
   close?(): Promise<void>;
 }
 
+/** A request of a notification that needs the response before it can go on. */
+export interface Step extends ServiceRequest {
+  /** Called after a success. Returns the next request, an error, or `undefined` when all is sent. */
+  next?(response: ReceiverResponse): Step | Outcome | undefined;
+  fallback?(response: ReceiverResponse): Step | undefined;
+}
+
 export interface HttpIntegration extends Omit<Sender, "open"> {
   readonly rules: ResponseRules &
     Pick<Contract, "rendersMessage" | "editsPerMinute" | "embedsChart">;
-  build(attempt: Attempt, services: HandlerServices, chart?: ChartImage): Built;
+  build(attempt: Attempt, services: HandlerServices, chart?: ChartImage): Built | Step;
 }
 
 export function httpSender(
@@ -66,7 +74,7 @@ export function httpSender(
     const authorizer = new Authorizer(http, services);
 
     const sendOne = async (
-      built: ServiceRequest,
+      built: Step,
       attempt: Attempt,
       signal: AbortSignal,
       isLast = false,
@@ -77,7 +85,8 @@ export function httpSender(
         ...(Authorization && { Authorization }),
       };
       let isRefused = false;
-      const complete = ({ fallback, onSuccess, ...own }: ServiceRequest): HttpRequest => ({
+      let proceed: (() => Step | Outcome | undefined) | undefined;
+      const complete = ({ fallback, next, onSuccess, ...own }: Step): HttpRequest => ({
         checksBody: true,
         ...rules,
         ...own,
@@ -88,14 +97,21 @@ export function httpSender(
         secrets: () => [...attempt.secrets, ...secretsOfHeaders(headers), ...secretsOf(own)],
         fallback(response) {
           isRefused = response.status === 401;
-          const next = fallback?.(response);
-          return next && complete(next);
+          const simpler = fallback?.(response);
+          return simpler && complete(simpler);
         },
-        ...(onSuccess && { onSuccess: (response) => mapFollowUps(onSuccess(response), complete) }),
+        ...((onSuccess ?? next) && {
+          onSuccess(response) {
+            proceed = next && (() => next(response));
+            return mapFollowUps(onSuccess?.(response) ?? [], complete);
+          },
+        }),
       });
       const outcome = await sendHttp(services, complete(built), signal, attempt.delivery.onOmitted);
       const hasNewToken = isRefused && authorizer.invalidate() && !isLast;
-      return hasNewToken ? sendOne(built, attempt, signal, true) : outcome;
+      if (hasNewToken) return sendOne(built, attempt, signal, true);
+      const following = proceed?.() ?? outcome;
+      return "kind" in following ? following : sendOne(following, attempt, signal);
     };
 
     const sendAll = async (
@@ -128,6 +144,11 @@ export function httpSender(
 
 function secretsOf({ secrets = [] }: Pick<ServiceRequest, "secrets">): readonly string[] {
   return typeof secrets === "function" ? secrets() : secrets;
+}
+
+/** Appends a path to the URL of an API, with or without its final slash. */
+export function urlBelow(base: string, path: string): string {
+  return `${base.replace(/\/+$/, "")}/${path}`;
 }
 
 /** Returns a URL from a secret. The error does not quote it. Throws `SendError`. */

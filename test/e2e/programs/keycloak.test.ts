@@ -119,7 +119,11 @@ sre = ["admin"]
   ])("%s signs in with the permissions of a group (administrator: %p)", async (name, isAdmin) => {
     const page = await signIn(name);
     expect(await page.locator(".who summary").textContent()).toBe(`oidc:${name}`);
-    const status = (path) => page.evaluate(async (url) => (await fetch(url)).status, path);
+    const status = (path) =>
+      page.evaluate(
+        async (url) => (await fetch(url, { headers: { "X-Kapacitor-Page": "1" } })).status,
+        path,
+      );
     expect(await status("/kapacitor/v1/alerts/topics")).toBe(200);
     expect(await status("/kapacitor/v1/users")).toBe(isAdmin ? 200 : 403);
   });

@@ -1,0 +1,61 @@
+/** Posts an alert group to a Rocket.Chat channel. */
+
+import type { ConfigOf } from "#alertmanager/receivers/registry.ts";
+import { encodeJson } from "#lib/formats/json.ts";
+import { truncate } from "#lib/formats/truncate.ts";
+import type { ReceiverError } from "../http/http-outcome.ts";
+import { type ReceiverResponse, textAt, valueAt } from "../http/response.ts";
+import { withoutEmpty } from "../service-handler.ts";
+import { httpSender, type Sender, urlBelow } from "./sender.ts";
+
+const TITLE_LENGTH = 1_024;
+
+const OPTIONAL_FIELDS = [
+  "avatar",
+  "emoji",
+  ...["title_link", "image_url", "thumb_url", "actions"].map((key) => `attachments.0.${key}`),
+];
+
+function parseError({ status, value }: ReceiverResponse): ReceiverError | undefined {
+  if (status !== 200 || valueAt(value, "success") !== false) return undefined;
+  return { kind: "rejected", reason: textAt(value, "error") || "no reason given" };
+}
+
+export function rocketchat(config: ConfigOf<"rocketchat">): Sender {
+  return httpSender(config, {
+    kind: "rocketchat",
+    account: [config.api_url, config.token_id],
+    destination: [config.channel],
+    rules: { service: "Rocket.Chat", optionalFields: OPTIONAL_FIELDS, parseError },
+    build(attempt) {
+      const attachment = withoutEmpty({
+        title: truncate(attempt.text(config.title), TITLE_LENGTH),
+        ...attempt.pick(config, "title_link", "text", "image_url", "thumb_url", "color"),
+        fields: config.fields.map((field) => ({
+          short: field.short ?? config.short_fields,
+          ...withoutEmpty(attempt.pick(field, "title", "value")),
+        })),
+        actions: config.actions.map((action) => ({
+          type: "button",
+          ...withoutEmpty(attempt.pick(action, "text", "url", "msg")),
+          is_webview: false,
+          msg_in_chat_window: false,
+        })),
+      });
+      const message = withoutEmpty({
+        channel: attempt.strictText(config.channel),
+        emoji: attempt.text(config.emoji),
+        avatar: attempt.text(config.icon_url),
+        attachments: [attachment],
+      });
+      return {
+        url: urlBelow(config.api_url, "api/v1/chat.postMessage"),
+        headers: {
+          "X-Auth-Token": attempt.secret(config.token),
+          "X-User-Id": attempt.secret(config.token_id),
+        },
+        body: encodeJson(message),
+      };
+    },
+  });
+}

@@ -1,0 +1,225 @@
+/** Jira, incident.io, Rocket.Chat and WeChat. `e2e/programs/` compares their requests with Alertmanager's. */
+
+import { afterEach, beforeEach, describe, expect, test } from "bun:test";
+import { VirtualClock } from "#lib/clock.ts";
+import { delivery } from "../alert/support.ts";
+import { FIRING, fileOf, group, openFirst, RESOLVED } from "../alertmanager/receiver-support.ts";
+import { JiraMock } from "../support/jira-mock.ts";
+import { HttpReceiver, services } from "./support.ts";
+
+const SENT = { kind: "sent" };
+
+let http: HttpReceiver;
+let clock: VirtualClock;
+let omitted: string[];
+beforeEach(() => {
+  [http, clock, omitted] = [new HttpReceiver(), new VirtualClock(), []];
+});
+afterEach(() => http.close());
+
+function open(type, config) {
+  const handler = openFirst(fileOf(type, config), services({}, clock));
+  return (...alerts) =>
+    handler.send(
+      {
+        ...delivery({ kind: "route-group", groupNotification: group(alerts) }),
+        onOmitted: (text) => omitted.push(text),
+      },
+      new AbortController().signal,
+    );
+}
+
+describe("Jira", () => {
+  let jira: JiraMock;
+  beforeEach(() => {
+    jira = new JiraMock();
+    http.answer = (request) => jira.respond(request);
+  });
+  const openJira = (more = {}) =>
+    open("jira", {
+      api_url: `${http.url}/rest/api/2`,
+      project: "OPS",
+      issue_type: "Bug",
+      resolve_transition: "Done",
+      ...more,
+    });
+  const statuses = () => jira.issues.map(({ status }) => status);
+  const REOPENS = { reopen_transition: "Reopen", reopen_duration: "1h" };
+
+  test.each([
+    ["creates another issue", {}, ["done", "new"]],
+    ["reopens the issue", REOPENS, ["new"]],
+  ])("keeps one issue for an incident, closes it, and %s for the next", async (_, keys, last) => {
+    const notify = openJira(keys);
+    for (const [alert, expected] of [
+      [RESOLVED, []],
+      [FIRING, ["new"]],
+      [FIRING, ["new"]],
+      [RESOLVED, ["done"]],
+      [RESOLVED, ["done"]],
+      [FIRING, last],
+    ]) {
+      expect(await notify(alert)).toEqual(SENT);
+      expect(statuses()).toEqual(expected);
+    }
+  });
+
+  test.each([1, 2, 3, 4])(
+    "a recovery whose request %i fails is retried, and closes the issue",
+    async (nth) => {
+      const notify = openJira();
+      await notify(FIRING);
+      let requests = 0;
+      http.answer = (request) =>
+        ++requests === nth ? new Response("", { status: 503 }) : jira.respond(request);
+      expect((await notify(RESOLVED)).kind).toBe("retry");
+      expect(await notify(RESOLVED)).toEqual(SENT);
+      expect(statuses()).toEqual(["done"]);
+    },
+  );
+
+  test("a field that the project lacks is left out and reported", async () => {
+    jira.hidden.add("priority").add("customfield_1");
+    const fields = { customfield_1: "a", customfield_2: { value: "{{ .Status }}" } };
+    expect(await openJira({ priority: "High", fields })(FIRING)).toEqual(SENT);
+    expect(jira.issues[0].fields).toMatchObject({ customfield_2: { value: "firing" } });
+    expect(omitted.join()).toMatch(/customfield_1 left out.*priority left out/);
+  });
+
+  test("an issue that cannot be edited is still reopened", async () => {
+    jira.isEditableWhenDone = false;
+    const notify = openJira(REOPENS);
+    for (const alert of [FIRING, RESOLVED, FIRING]) expect(await notify(alert)).toEqual(SENT);
+    expect(statuses()).toEqual(["new"]);
+  });
+
+  test("a summary of several lines and a label with spaces are made valid", async () => {
+    expect(await openJira({ summary: "a\n b", labels: ["c d", ""] })(FIRING)).toEqual(SENT);
+    expect(jira.issues[0].fields).toMatchObject({
+      summary: "a b",
+      labels: [expect.any(String), "c_d"],
+    });
+  });
+
+  test("a field with enable_update: false keeps what people have written", async () => {
+    const notify = openJira({
+      summary: { template: "{{ .Status }}", enable_update: false },
+      description: "{{ .Status }}",
+    });
+    await notify(FIRING);
+    await notify(RESOLVED);
+    expect(jira.issues[0].fields).toMatchObject({ summary: "firing", description: "resolved" });
+  });
+
+  test.each([
+    [["info", "critical"], { name: "High" }],
+    [["warning", "info"], { name: "Medium" }],
+    [["not-critical"], undefined],
+  ])("the severities %p have the priority %p", async (severities, priority) => {
+    await openJira()(...severities.map((severity) => ({ ...FIRING, labels: { severity } })));
+    expect(jira.issues[0].fields.priority).toEqual(priority);
+  });
+
+  test("version 3 of the API gets plain text as a document", async () => {
+    await openJira({ api_url: `${http.url}/rest/api/3/`, description: "text" })(FIRING);
+    expect(jira.issues[0].fields.description.content).toEqual([
+      { type: "paragraph", content: [{ type: "text", text: "text" }] },
+    ]);
+  });
+
+  test("an unknown transition is rejected with the names that exist", async () => {
+    const notify = openJira({ resolve_transition: "Close" });
+    await notify(FIRING);
+    expect(await notify(RESOLVED)).toEqual({
+      kind: "rejected",
+      error: 'the Jira issue OPS-1 has no transition "Close"; it has "Done"',
+    });
+  });
+
+  test("a search response without issues does not count as a sent recovery", async () => {
+    http.answer = () => Response.json({});
+    expect((await openJira()(RESOLVED)).kind).toBe("rejected");
+  });
+});
+
+describe("WeChat", () => {
+  let [token, error] = [];
+  beforeEach(() => {
+    [token, error] = ["first", {}];
+    http.answer = ({ path }) => {
+      if (path.includes("gettoken"))
+        return Response.json({ errcode: 0, access_token: token, expires_in: 7200 });
+      const isValid = path.endsWith(`=${token}`);
+      return Response.json(
+        isValid ? { errcode: 0, ...error } : { errcode: 42001, errmsg: "expired" },
+      );
+    };
+  });
+  const openWeChat = (more) =>
+    open("wechat", {
+      api_url: `${http.url}/`,
+      api_secret: "hunter2",
+      corp_id: "c",
+      to_user: "a|b",
+      ...more,
+    });
+  const paths = () => http.received.splice(0).map(({ path }) => path.replace(/\?corp.*/, ""));
+
+  test("keeps its token until it expires or is rejected", async () => {
+    const notify = openWeChat();
+    await notify(FIRING);
+    await notify(FIRING);
+    const message = "/message/send?access_token=";
+    expect(paths()).toEqual(["/gettoken", `${message}first`, `${message}first`]);
+    token = "second";
+    expect(await notify(FIRING)).toEqual(SENT);
+    expect(paths()).toEqual([`${message}first`, "/gettoken", `${message}second`]);
+    clock.advance(7_200_000);
+    await notify(FIRING);
+    expect(paths()).toEqual(["/gettoken", `${message}second`]);
+  });
+
+  test.each([
+    [-1, "retry"],
+    [45009, "slower"],
+    [81013, "rejected"],
+  ])("the error %i with status 200 is %s, and shows no secret", async (errcode, kind) => {
+    error = { errcode, errmsg: "hunter2 first" };
+    const outcome = await openWeChat()(FIRING);
+    expect(outcome.kind).toBe(kind);
+    expect(outcome.error).not.toMatch(/hunter2|first/);
+  });
+
+  test("reports unknown recipients, and cuts a text to 2,048 bytes", async () => {
+    error = { invaliduser: "b" };
+    expect(await openWeChat({ message: "磁".repeat(1_000) })(FIRING)).toEqual(SENT);
+    expect(omitted).toEqual(["b left out, because WeChat rejects them"]);
+    const { content } = JSON.parse(http.received[1].body).text;
+    expect(Buffer.byteLength(content)).toBeWithin(2_040, 2_049);
+  });
+});
+
+test("incident.io gets every alert of a group that exceeds its size limit", async () => {
+  const alerts = Array.from({ length: 300 }, (_, i) => ({
+    ...FIRING,
+    fingerprint: String(i),
+    annotations: { text: String(i).padEnd(i < 20 ? 60_000 : 100, "x") },
+  }));
+  expect(await open("incidentio", { url: http.url, alert_source_token: "t" })(...alerts)).toEqual(
+    SENT,
+  );
+  for (const { body } of http.received) expect(body.length).toBeLessThanOrEqual(512 * 1024);
+  const sent = http.received.flatMap(({ body }) => JSON.parse(body).alerts);
+  expect(sent.map(({ fingerprint }) => fingerprint)).toEqual(alerts.map((one) => one.fingerprint));
+});
+
+test("Rocket.Chat's error with status 200 is a rejection", async () => {
+  http.answer = () => Response.json({ success: false });
+  const notify = open("rocketchat", {
+    api_url: http.url,
+    token: "t",
+    token_id: "i",
+    channel: "#a",
+  });
+  expect((await notify(FIRING)).kind).toBe("rejected");
+});
