@@ -31,6 +31,7 @@ const SLOW: readonly string[] = [
   "test/handlers/mqtt.test.ts",
   "test/handlers/real-services.test.ts",
   "test/health/inputs/healthy-week.test.ts",
+  "test/health/inputs/probe-cost.test.ts",
   "test/sim/bugs/detection.test.ts",
   "test/sim/edits/partitions.test.ts",
   "test/sim/edits/three-members.test.ts",

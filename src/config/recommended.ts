@@ -73,6 +73,8 @@ const SINCE_1_6: Sections = {
   follow-up-health-alerts = true
   # The daily summary includes alerts that have ended, and leaves out those that are muted on purpose.
   summarize-whole-day = true
+  # A rule that cannot use its data, for example after a label was renamed, sends a health alert.
+  report-unusable-input = true
 `,
 };
 

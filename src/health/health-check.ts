@@ -8,6 +8,7 @@ export type SendKey =
   | "notify-all-health-alerts"
   | "report-lost-input"
   | "report-unreached"
+  | "report-unusable-input"
   | "source-alerts";
 
 export interface HealthAlertType {

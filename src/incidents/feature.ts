@@ -18,6 +18,11 @@ export interface AlertFeature {
   /** Finds and resolves firing alerts. */
   readonly openAlerts: Pick<OpenAlerts, "isOver" | "of" | "whole" | "end" | "deletedState">;
   readonly orphans: Pick<OrphanedAlerts, "why" | "learn">;
+  /** Makes a lost input the new normal, so that its health alert stays resolved. */
+  readonly acceptedLosses?: {
+    canAccept(id: string): boolean;
+    accept(id: string): Promise<void>;
+  };
   /** Creates and verifies acknowledgement links. */
   readonly ackLinks: Pick<AckLinks, "identityOf" | "open" | "urlOf">;
 }

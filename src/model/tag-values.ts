@@ -33,6 +33,12 @@ export class TagValues {
     return Object.fromEntries([...this.#values].map(([key, values]) => [key, values.size]));
   }
 
+  /** The values of a tag, newest first, or `undefined` if there are too many to know them all. */
+  valuesOf(tag: string): readonly string[] | undefined {
+    const values = this.#values.get(tag);
+    return values && values.size < TAG_VALUES_MAX ? [...values].reverse() : undefined;
+  }
+
   /** The tags that are named like a status, and have had one value at a time. */
   suspectedStatusTags(): readonly string[] {
     return [...this.#suspects.keys()];

@@ -3,14 +3,15 @@
 import type { BacktestBody } from "#api/backtests.ts";
 import type { RuleSettings } from "#api/prometheus.ts";
 import type { StoredTask } from "#tasks/task-store.ts";
+import type { QueryAdvice } from "./promql/advisories.ts";
 import type { SuggestionCache } from "./suggestions/suggestion-cache.ts";
 
 export interface RuleFeature {
   readonly ruleSettings: RuleSettings;
   /** Lint warnings for a task on this member. */
   readonly advice: (task: StoredTask) => Promise<readonly string[]>;
-  /** Advisories about the PromQL of these tasks, such as selectors that match no series. */
-  readonly queryAdvice: (tasks: readonly StoredTask[]) => Promise<readonly string[]>;
+  /** Compares the PromQL and InfluxQL of these tasks with the data of their sources. */
+  readonly queryAdvice: (tasks: readonly StoredTask[]) => Promise<QueryAdvice>;
   readonly suggestions: SuggestionCache;
 }
 

@@ -46,3 +46,12 @@ export const PROBE_QUERIES_MAX = 10;
 /** How long `apply` waits for one probe query, and for all of one kind, in ms. */
 export const PROBE_NOW_MS = 2_000;
 export const PROBES_NOW_MS = 10_000;
+
+/** The timeout for listing the names or tag values of an InfluxDB measurement, in ms. */
+export const SCHEMA_QUERY_MS = 2_000;
+
+/** A tag with this many values is not compared with a rule's filter. */
+export const SCHEMA_VALUES_MAX = 1_000;
+
+/** The number of such lists that are cached. */
+export const SCHEMA_LISTS_MAX = 1_000;

@@ -1,9 +1,11 @@
 /**
- * Counts the series that PromQL selectors match. Equal selectors are probed once, many share one
- * query, and the number of queries is bounded, so thousands of rules add little load.
+ * Counts the series of PromQL expressions. Equal expressions are probed once, many share one query,
+ * and large numbers are spread over their interval, so thousands of rules add little load.
  */
 
+import { isRetryable } from "#engine/batches/query-report.ts";
 import type { BatchSource, PromSpec, ResultSeries } from "#engine/io-ports.ts";
+import type { ProbeSpec, SeriesCount } from "#engine/status/query-needs.ts";
 import type { Clock } from "#lib/clock.ts";
 import { HOUR_MS } from "#lib/time-units.ts";
 import { makeSeries } from "#model/series.ts";
@@ -20,20 +22,18 @@ export interface ProbeSource extends Omit<PromSpec, "text"> {
   readonly offsetMs: number;
 }
 
-export interface SeriesCount {
-  readonly count: number;
-  /** In monotonic ms. */
-  readonly atMs: number;
-}
-
 interface Probe {
   readonly source: ProbeSource;
-  readonly selector: string;
+  readonly spec: ProbeSpec;
+  /** An expression for one series that the last result had. See `ProbeSpec.narrowTo`. */
+  witness: string | undefined;
+  /** True if a caller needs a newer result, whatever the interval. */
+  isWanted: boolean;
   result: SeriesCount | undefined;
   triedMs: number;
   /** The shortest interval that was asked for since the last `probeDue`. */
   intervalMs: number;
-  /** Halved by each failure, which isolates a selector that the server rejects. */
+  /** Halved by each failure, which isolates an expression that the server rejects. */
   batchSize: number;
 }
 
@@ -60,41 +60,49 @@ export class SelectorProbes {
     this.#stop.abort(new Error("the server is shutting down"));
   }
 
-  /** Returns the latest count, or `undefined` if it is unknown, and asks `probeDue` to renew it. */
-  countOf(source: ProbeSource, selector: string, intervalMs: number): SeriesCount | undefined {
-    const probe = this.#probeOf(source, selector);
+  /**
+   * Returns the latest count, and asks `probeDue` to renew it. Returns `undefined` if it is unknown
+   * or from before `notBeforeMs`.
+   */
+  countOf(
+    source: ProbeSource,
+    spec: ProbeSpec,
+    intervalMs: number,
+    notBeforeMs = -Infinity,
+  ): SeriesCount | undefined {
+    const probe = this.#probeOf(source, spec);
     probe.intervalMs = Math.min(probe.intervalMs, intervalMs);
-    return probe.result;
+    if (probe.result === undefined || probe.result.atMs >= notBeforeMs) return probe.result;
+    probe.isWanted = true;
+    return undefined;
   }
 
-  /** Sends the most overdue probes in the background. */
-  probeDue(): void {
+  /** Sends the most overdue probes in the background. `roundMs` is the time between calls. */
+  probeDue(roundMs: number): void {
     const nowMs = this.#clock.monoMs();
-    const due: Probe[] = [];
-    for (const [key, probe] of this.#probes) {
-      const ageMs = nowMs - probe.triedMs;
-      if (probe.intervalMs === Infinity && ageMs > HOUR_MS) this.#probes.delete(key);
-      else if (ageMs >= DUE_SHARE * probe.intervalMs) due.push(probe);
-      probe.intervalMs = Infinity;
-    }
-    due.sort((a, b) => (a.triedMs === b.triedMs ? 0 : a.triedMs - b.triedMs));
-    for (const [cluster, probes] of Map.groupBy(due, ({ source }) => source.cluster)) {
-      if (this.#busy.has(cluster)) continue;
+    for (const [key, { intervalMs, triedMs }] of this.#probes)
+      if (intervalMs === Infinity && nowMs - triedMs > HOUR_MS) this.#probes.delete(key);
+    const asked = this.#probes.values().filter(({ intervalMs }) => intervalMs < Infinity);
+    for (const [cluster, probes] of Map.groupBy(asked, ({ source }) => source.cluster)) {
+      const due = dueAmong(probes, nowMs, roundMs);
+      for (const probe of probes) Object.assign(probe, { intervalMs: Infinity, isWanted: false });
+      if (due.length === 0 || this.#busy.has(cluster)) continue;
       this.#busy.add(cluster);
-      void this.#sendAll(batchesOf(probes).slice(0, PROBE_QUERIES_MAX), this.#stop.signal).finally(
+      void this.#sendAll(batchesOf(due).slice(0, PROBE_QUERIES_MAX), this.#stop.signal).finally(
         () => this.#busy.delete(cluster),
       );
     }
   }
 
-  /** Counts the series of expressions for a user who waits. Those without a result are left out. */
+  /** Counts series for a user who waits. Expressions without a result are left out. */
   async countNow(
     source: ProbeSource,
-    expressions: readonly string[],
+    specs: readonly ProbeSpec[],
   ): Promise<ReadonlyMap<string, number>> {
     const startMs = this.#clock.monoMs();
-    const probes = [...new Set(expressions)].map((one) => this.#probeOf(source, one));
-    for (const batch of batchesOf(probes)) {
+    const probes = [...new Set(specs.map((one) => this.#probeOf(source, one)))];
+    const batches = [...batchesOf(probes)];
+    for (let batch = batches.shift(); batch !== undefined; batch = batches.shift()) {
       const nowMs = this.#clock.monoMs();
       const isSlow = nowMs < (this.#slowUntilMs.get(source.cluster) ?? -Infinity);
       if (isSlow || nowMs - startMs > PROBES_NOW_MS) break;
@@ -103,23 +111,26 @@ export class SelectorProbes {
         this.#slowUntilMs.set(source.cluster, this.#clock.monoMs() + PROM_CHECK_PAUSE_MS);
         late.abort(new Error("timed out"));
       });
-      const hasWorked = await this.#send(batch, late.signal);
+      const outcome = await this.#send(batch, late.signal);
       cancel();
-      if (!hasWorked) break;
+      if (outcome === "unavailable") break;
+      const isSplit = outcome === "rejected" && batch.length > 1;
+      batches.push(...batchesOf(batch.filter(({ isWanted }) => isSplit || isWanted)));
     }
     return new Map(
-      probes.flatMap(({ selector, result }) =>
-        result !== undefined && result.atMs >= startMs ? [[selector, result.count]] : [],
+      probes.flatMap(({ spec, result }) =>
+        result !== undefined && result.atMs >= startMs ? [[spec.text, result.count]] : [],
       ),
     );
   }
 
-  #probeOf(source: ProbeSource, selector: string): Probe {
-    const key = `${keyOf(source)}${selector}`;
+  #probeOf(source: ProbeSource, spec: ProbeSpec): Probe {
+    const key = `${keyOf(source)}${spec.narrowTo === undefined ? "" : "any "}${spec.text}`;
     let probe = this.#probes.get(key);
     if (probe === undefined) {
-      const unknown = { result: undefined, triedMs: -Infinity, intervalMs: Infinity };
-      probe = { source, selector, ...unknown, batchSize: SELECTORS_PER_PROBE };
+      const unknown = { result: undefined, witness: undefined, triedMs: -Infinity };
+      const unasked = { intervalMs: Infinity, isWanted: false };
+      probe = { source, spec, ...unknown, ...unasked, batchSize: SELECTORS_PER_PROBE };
       this.#probes.set(key, probe);
     }
     return probe;
@@ -129,21 +140,22 @@ export class SelectorProbes {
     for (const batch of batches) if (!signal.aborted) await this.#send(batch, signal);
   }
 
-  /** Returns false if the query failed. */
-  async #send(batch: readonly Probe[], signal: AbortSignal): Promise<boolean> {
+  async #send(
+    batch: readonly Probe[],
+    signal: AbortSignal,
+  ): Promise<"answered" | "rejected" | "unavailable"> {
     const { cluster, params = [], headers = [], tenant, offsetMs } = (batch[0] as Probe).source;
     const atMs = this.#clock.monoMs();
     const text = batch
-      .map(
-        ({ selector }, i) => `label_replace(count(${selector}), "${INDEX_LABEL}", "${i}", "", "")`,
-      )
+      .map((probe, i) => `label_replace(${queryOf(probe)}, "${INDEX_LABEL}", "${i}", "", "")`)
       .join(" or ");
-    const counts = new Map<string | undefined, number>();
+    const found = new Map<string | undefined, Found>();
     const take = async (series: ResultSeries): Promise<void> => {
       const point = series.points(makeSeries("", "", series.name, series.tags)).next();
-      counts.set(series.tags[INDEX_LABEL], Number(point?.field("value")));
+      const { [INDEX_LABEL]: index, __name__: _, ...labels } = series.tags;
+      found.set(index, { value: Number(point?.field("value")), labels });
     };
-    for (const probe of batch) probe.triedMs = atMs;
+    for (const probe of batch) Object.assign(probe, { triedMs: atMs, isWanted: false });
     try {
       const time = { ms: this.#clock.now().ms - Math.round(offsetMs), ns: 0 };
       const status = await this.#queries
@@ -151,21 +163,55 @@ export class SelectorProbes {
         .run({ time }, take, signal);
       // A partial result, or one that is not the answer to this query, proves no absence.
       const isWhole =
-        status?.isWhole === true && status.isWarmingUp !== true && !counts.has(undefined);
-      batch.forEach((probe, i) => {
-        const count = counts.get(String(i)) ?? (isWhole ? 0 : undefined);
-        probe.result = count === undefined ? undefined : { count, atMs };
-        probe.batchSize = SELECTORS_PER_PROBE;
-      });
-      return true;
-    } catch {
-      for (const probe of signal.aborted ? [] : batch) {
+        status?.isWhole === true && status.isWarmingUp !== true && !found.has(undefined);
+      for (const [i, probe] of batch.entries()) record(probe, found.get(String(i)), isWhole, atMs);
+      return "answered";
+    } catch (error) {
+      if (signal.aborted) return "unavailable";
+      const isRejected = !isRetryable(error);
+      for (const probe of batch) {
         probe.result = undefined;
         probe.batchSize = Math.ceil(batch.length / 2);
+        // The others need not wait for their interval because of the one that was rejected.
+        if (isRejected && batch.length > 1) probe.triedMs = -Infinity;
       }
-      return false;
+      return isRejected ? "rejected" : "unavailable";
     }
   }
+}
+
+interface Found {
+  readonly value: number;
+  readonly labels: Readonly<Record<string, string>>;
+}
+
+function queryOf({ spec, witness }: Probe): string {
+  return spec.narrowTo === undefined ? `count(${spec.text})` : `topk(1, ${witness ?? spec.text})`;
+}
+
+function record(probe: Probe, found: Found | undefined, isWhole: boolean, atMs: number): void {
+  const { spec, witness, result } = probe;
+  probe.batchSize = SELECTORS_PER_PROBE;
+  probe.witness = found && spec.narrowTo?.(found.labels);
+  if (found === undefined && witness !== undefined) {
+    // Only this one series is gone.
+    Object.assign(probe, { isWanted: true, triedMs: -Infinity });
+  } else if (found === undefined && !isWhole) probe.result = undefined;
+  else {
+    const count = found === undefined ? 0 : spec.narrowTo === undefined ? found.value : 1;
+    const isUnchanged = result !== undefined && result.count > 0 === count > 0;
+    probe.result = { count, atMs, sinceMs: isUnchanged ? result.sinceMs : atMs };
+  }
+}
+
+/** Beyond what one round can send, each round gets its share, so that a start causes no burst. */
+function dueAmong(probes: readonly Probe[], nowMs: number, roundMs: number): readonly Probe[] {
+  const due = probes
+    .filter((one) => one.isWanted || nowMs - one.triedMs >= DUE_SHARE * one.intervalMs)
+    .sort((a, b) => Number(b.isWanted) - Number(a.isWanted) || a.triedMs - b.triedMs || 0);
+  if (probes.length <= SELECTORS_PER_PROBE * PROBE_QUERIES_MAX) return due;
+  const share = probes.reduce((sum, { intervalMs }) => sum + roundMs / intervalMs, 0);
+  return due.slice(0, Math.ceil(share));
 }
 
 function keyOf({ cluster, params = [], headers = [], tenant, offsetMs }: ProbeSource): string {

@@ -123,5 +123,9 @@ export const PROBLEMS = {
   splitSenders: () => splitIssues([{ member: PEER, tasks: ["cpu"] }], SELF.name),
   unconfiguredHandlers: () =>
     receiverIssues({ unconfiguredHandlers: async () => [HANDLER] }, SELF.name, subjectOf),
+  unusableInputs: () => [
+    recorded("input", "unusable:cpu"),
+    recorded("clock", "stalled-timestamps"),
+  ],
   unjoinedPeers: () => peerIssues([{ address: "b:9094" }], { members: [SELF], localId: "a" }),
 };

@@ -1,6 +1,8 @@
 import { expect, test } from "bun:test";
 import { VirtualClock } from "#lib/clock.ts";
 import { SelectorProbes } from "#sources/selector-probes.ts";
+import { seriesOf } from "#test/support/fake-ports.ts";
+import { probesIn } from "#test/support/prometheus/probes.ts";
 
 const SOURCE = { cluster: "", offsetMs: 0 };
 const INTERVAL_MS = 240_000;
@@ -17,25 +19,54 @@ function prober(isWhole = true) {
   });
   const probes = new SelectorProbes({ prom }, clock);
   const counts = (all: string[]) =>
-    all.map((one) => probes.countOf(SOURCE, one, INTERVAL_MS)?.count);
+    all.map((one) => probes.countOf(SOURCE, { text: one }, INTERVAL_MS)?.count);
   const round = async (selectors: string[], ms = 30_000) => {
     counts(selectors);
-    probes.probeDue();
+    probes.probeDue(30_000);
     await new Promise(setImmediate);
     clock.advance(ms);
     return counts(selectors);
   };
-  return { asked, round };
+  return { asked, probes, round };
 }
 
-test("equal selectors are probed once, in a bounded number of queries, until they are due again", async () => {
+test("equal selectors are probed once, and many are spread over their interval", async () => {
   const { asked, round } = prober();
-  const selectors = Array.from({ length: 1_200 }, (_, i) => `m${i % 600}`);
+  const selectors = Array.from({ length: 1_600 }, (_, i) => `m${i % 800}`);
   expect(new Set(await round(selectors))).toEqual(new Set([0, undefined]));
-  expect(asked).toHaveLength(10);
-  await round(selectors);
+  expect(asked).toHaveLength(2);
+  for (let i = 0; i < 6; i++) await round(selectors);
   expect(new Set(await round(selectors))).toEqual(new Set([0]));
-  expect(asked).toHaveLength(12);
+  expect(asked).toHaveLength(16);
+});
+
+test("a rejected selector does not hide the others from a user who waits", async () => {
+  const specs = ["a", "bad", "c", "d"].map((text) => ({ text }));
+  expect([...(await prober().probes.countNow(SOURCE, specs)).keys()]).toEqual(["a", "c", "d"]);
+});
+
+test("a probe that selects more than its rule keeps to one series while that exists", async () => {
+  const clock = new VirtualClock();
+  const asked: string[] = [];
+  let hosts = ["a", "b"];
+  const prom = ({ text }) => ({
+    async run(_range, take) {
+      const [{ expression, labels }] = probesIn(text);
+      asked.push(expression);
+      const host = hosts.find((one) => expression === "m" || expression === `m ${one}`);
+      const values = [[new Date(0).toISOString(), 0]];
+      const series = { name: "m", tags: { ...labels, host }, columns: ["time", "value"], values };
+      if (host !== undefined) await take(seriesOf(series));
+      return { isWhole: true, remarks: [] };
+    },
+  });
+  const probes = new SelectorProbes({ prom }, clock);
+  const spec = { text: "m", narrowTo: ({ host }) => `m ${host}` };
+  const counts = [];
+  for (hosts of [["a", "b"], ["a", "b"], ["b"], []])
+    counts.push((await probes.countNow(SOURCE, [spec])).get("m"));
+  expect(counts).toEqual([1, 1, 1, 0]);
+  expect(asked).toEqual(["m", "m a", "m a", "m", "m b", "m"]);
 });
 
 test("a selector that the server rejects does not keep the others unknown", async () => {
@@ -58,8 +89,11 @@ test("a server that hangs delays only the first of several rules that are saved 
     return new Promise((_, reject) => signal.addEventListener("abort", reject));
   };
   const probes = new SelectorProbes({ prom: () => ({ run }) }, clock);
-  const first = probes.countNow(SOURCE, ["a"]);
+  const first = probes.countNow(SOURCE, [{ text: "a" }]);
   clock.advance(2_000);
-  expect([await first, await probes.countNow(SOURCE, ["b"])]).toEqual([new Map(), new Map()]);
+  expect([await first, await probes.countNow(SOURCE, [{ text: "b" }])]).toEqual([
+    new Map(),
+    new Map(),
+  ]);
   expect(asked).toBe(1);
 });

@@ -9,7 +9,6 @@ import type { AlertFeature } from "#incidents/feature.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Runtime } from "#lib/runtime.ts";
 import { TimeSlice } from "#lib/yield.ts";
-import type { RuleFeature } from "#rules/feature.ts";
 import { dataAdvisories } from "#rules/lint/data-advisories.ts";
 import { SeenData } from "#rules/lint/seen-data.ts";
 import type { TaskFeature } from "#tasks/feature.ts";
@@ -22,7 +21,6 @@ import { senderAdvisories } from "./sender-advisories.ts";
 export type AdvisorServices = Runtime &
   AlertFeature &
   Pick<DefinitionServices, "routes"> &
-  Pick<RuleFeature, "queryAdvice"> &
   TaskFeature;
 
 /** What one request saves or plans. Tasks have the script of their template. */
@@ -51,8 +49,6 @@ const checkAgainstData: Advisor = async ({ tasks }, { clock, engine, language })
   return found;
 };
 
-const checkQueries: Advisor = ({ tasks }, { queryAdvice }) => queryAdvice(tasks);
-
 const checkSources: Advisor = async ({ tasks }, { clock, sourceAdvice }) => {
   const found: string[] = [];
   await new TimeSlice(clock).each(
@@ -69,7 +65,6 @@ const ADVISORS: readonly Advisor[] = [
   silenceAdvisories,
   silentHostAdvisories,
   checkSources,
-  checkQueries,
   ({ tasks }, { sourceSettingAdvice }) => sourceSettingAdvice?.(tasks) ?? [],
 ];
 

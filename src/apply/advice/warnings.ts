@@ -5,11 +5,15 @@
 
 import type { HandlerSpec } from "#alert/handler.ts";
 import { dropsRecoveries, matchHint } from "#alert/match.ts";
+import { unknownMetricHintIn } from "#domain/languages/promql.ts";
 import type { AlertFeature } from "#incidents/feature.ts";
+import { errorMessage } from "#lib/errors.ts";
 import type { Runtime } from "#lib/runtime.ts";
 import type { RuleFeature } from "#rules/feature.ts";
+import { describeBlindRules } from "#rules/promql/advisories.ts";
 import { alertTargets } from "#tasks/alert-targets.ts";
 import type { TaskFeature } from "#tasks/feature.ts";
+import { inGroups } from "#tasks/task-batch.ts";
 import type { StoredTask } from "#tasks/task-store.ts";
 import type { DefinitionServices } from "../ports.ts";
 import { misspeltTopicHints, type TopicHint } from "./topic-hint.ts";
@@ -18,13 +22,46 @@ type Uses = Runtime & AlertFeature & Pick<DefinitionServices, "routes"> & TaskFe
 
 type ServiceUser = Parameters<AlertFeature["delivery"]["disabledServices"]>[0];
 
-/** The warnings about a saved task, or "". */
-export async function taskWarning(task: StoredTask, services: Uses): Promise<string> {
-  return warningOf(
-    { task: `main:${task.id}` },
-    [...(await services.advice(task)), ...unroutedHints(task, services)],
-    services,
+export interface TaskAdvice {
+  /** At most one for each task, and one for all rules without data. */
+  readonly warnings: readonly string[];
+  readonly advisories: readonly string[];
+}
+
+/**
+ * The warnings about saved tasks, and the advisories about their queries. Rules without data share
+ * one message. It is a warning only if it replaces one, so that `-strict` fails for the same files.
+ */
+export async function taskAdvice(
+  tasks: readonly StoredTask[],
+  services: Uses,
+): Promise<TaskAdvice> {
+  const { blind, advisories } = await services.queryAdvice(tasks).catch((error: unknown) => ({
+    blind: [],
+    // The request may already have saved its changes, so it must not fail.
+    advisories: [`a check could not be completed: ${errorMessage(error)}`],
+  }));
+  const blindTasks = new Set(blind.map(({ task }) => task));
+  const unknownMetrics = new Map<string, string>();
+  const ofTasks = new Map<string, string>();
+  await inGroups(tasks, async (task) => {
+    const hints: string[] = [];
+    for (const hint of await services.advice(task)) {
+      const cause = blindTasks.has(task.id) ? unknownMetricHintIn(hint) : undefined;
+      if (cause === undefined) hints.push(hint);
+      else unknownMetrics.set(task.id, cause);
+    }
+    hints.push(...unroutedHints(task, services));
+    ofTasks.set(task.id, warningOf({ task: `main:${task.id}` }, hints, services));
+  });
+  const warnings = tasks.flatMap(({ id }) => ofTasks.get(id) || []);
+  if (blind.length === 0) return { warnings, advisories };
+  const summary = describeBlindRules(
+    blind.map(({ task, cause }) => ({ task, cause: unknownMetrics.get(task) ?? cause })),
   );
+  return unknownMetrics.size > 0
+    ? { warnings: [...warnings, summary], advisories }
+    : { warnings, advisories: [summary, ...advisories] };
 }
 
 function unroutedHints(task: StoredTask, services: Uses): readonly string[] {

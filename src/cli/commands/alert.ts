@@ -113,7 +113,7 @@ marks: {"marks": [as mark]}`,
     ),
     note: verb("Adds a note to an acknowledged alert.", NOTE_ARGS, addNote),
     end: verb(
-      "Resolves orphaned alerts, whose task was deleted, disabled or changed. Handlers that sent the alert also send the recovery. Both IDs can be patterns.",
+      "Resolves orphaned alerts, whose task was deleted, disabled or changed, and accepts a lost input as the new normal. Handlers that sent the alert also send the recovery. Both IDs can be patterns.",
       RESOLVE_ARGS,
       resolveAlerts,
     ),

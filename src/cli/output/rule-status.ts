@@ -10,12 +10,12 @@ import {
 import { formatLocalTime } from "./output.ts";
 import { tableLines } from "./table.ts";
 
-/** Empty if the state is unknown, as on an older server. */
+/** Empty if the server reports neither a state nor a reason, as an older one does. */
 export function ruleStateLines(rule: RuleStatus | undefined, timeZone?: string): string[] {
-  if (rule?.state === undefined) return [];
+  if (rule === undefined || (rule.state === undefined && !rule.reason)) return [];
   const { state, reason, "last-input": last } = rule;
   return [
-    `State: ${RULE_STATE_LABELS[state]}${reason ? ` (${reason})` : ""}`,
+    `State: ${state === undefined ? "unknown" : RULE_STATE_LABELS[state]}${reason ? ` (${reason})` : ""}`,
     ...(last === undefined ? [] : [`Last input: ${formatLocalTime(last, timeZone)}`]),
   ];
 }

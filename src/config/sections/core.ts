@@ -84,6 +84,9 @@ export const alert = defineSection({
     "silent-after-min": duration(15 * MINUTE, {
       doc: "A rule has lost its data after three of its usual pauses, but no sooner than this. If `silent-after` is set, this key counts as 0, and that time applies instead.",
     }),
+    "report-unusable-input": flag(false, {
+      doc: "Send a health alert when a rule cannot use its data, for example because labels stop matching or timestamps do not advance. Otherwise it is only listed.",
+    }),
     "report-lost-input": flag(false, {
       doc: "Send a health alert when a rule loses its data. Otherwise it is only listed.",
     }),

@@ -16,6 +16,7 @@ import type {
   UdfSource,
 } from "#engine/io-ports.ts";
 import { InfluxClients, type SourceOptions } from "#sources/influx-clients.ts";
+import { InfluxSchemas } from "#sources/influx-schemas.ts";
 import { type PrometheusOptions, PrometheusQueries } from "#sources/prometheus-queries.ts";
 import { Queries } from "#sources/queries.ts";
 import type { SourceAgesDeps } from "#sources/source-ages.ts";
@@ -43,6 +44,7 @@ export class EngineAdapters implements IoPorts {
   readonly runner: SourceRunner;
   readonly prometheus: PrometheusQueries;
   readonly sql: SqlQueries;
+  readonly influxSchemas: InfluxSchemas;
   readonly points: PointWriter;
   readonly posts: HttpPoster;
   readonly sideloads: SideloadSources;
@@ -60,6 +62,7 @@ export class EngineAdapters implements IoPorts {
     this.prometheus = new PrometheusQueries(options, this.runner);
     this.sql = new SqlQueries(options, this.runner);
     this.queries = new Queries(options, clients, this);
+    this.influxSchemas = new InfluxSchemas((cluster) => clients.get(cluster), clock);
     this.points = new InfluxWriters(options, clients);
     const posts = new HttpPosts({ clock, guard, endpoints: () => options.config().httppost });
     this.posts = posts;

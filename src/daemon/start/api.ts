@@ -156,6 +156,7 @@ function apiServices(parts: ApiDeps): HttpServices {
     acks: parts.acks,
     openAlerts: tasks.openAlerts,
     orphans: tasks.orphans,
+    acceptedLosses: tasks.acceptedLosses,
     ruleSettings: ruleSettingsOf(config),
     receivedAlerts: tasks.receivedAlerts,
     checkIns: tasks.checkIns,

@@ -3,11 +3,14 @@
 import { isInOtherPartition } from "#cluster/partitions.ts";
 import { milliseconds } from "#config/cluster-settings.ts";
 import type { PromSpec } from "#engine/io-ports.ts";
+import { AcceptedLosses, acceptedLoss } from "#health/inputs/accepted-losses.ts";
+import { diagnoseInput } from "#health/inputs/diagnose-input.ts";
 import { InputWatch } from "#health/inputs/input-watch.ts";
 import type { Closers } from "#lib/closers.ts";
 import type { RuleFeature } from "#rules/feature.ts";
+import { influxqlAdvisories } from "#rules/lint/influxql-advisories.ts";
 import { promqlAdvisories } from "#rules/promql/advisories.ts";
-import { loadSelectorNeeds } from "#rules/promql/selectors.ts";
+import { loadQueryNeeds } from "#rules/promql/needs.ts";
 import { SelectorProbes } from "#sources/selector-probes.ts";
 import type { SharedTasks } from "#tasks/cluster/shared-tasks.ts";
 import type { TaskService } from "#tasks/task-service.ts";
@@ -17,24 +20,38 @@ import type { Engine } from "./engine.ts";
 
 export interface RuleInputs extends Pick<RuleFeature, "queryAdvice"> {
   readonly inputWatch: InputWatch;
+  readonly acceptedLosses: AcceptedLosses;
 }
 
 interface RuleInputsDeps extends Pick<Member, "membership"> {
   readonly engine: Engine;
   readonly tasks: TaskService;
   readonly shared: SharedTasks;
+  readonly records: Member["shared"];
 }
 
 export function openRuleInputs(
   { run: { clock }, store, config }: Base,
-  { engine: { engine, services, options, outside }, membership, tasks, shared }: RuleInputsDeps,
+  {
+    engine: { engine, services, options, outside },
+    membership,
+    tasks,
+    shared,
+    records,
+  }: RuleInputsDeps,
   closers: Closers,
 ): RuleInputs {
   const { alert } = config;
   const probes = new SelectorProbes(services.queries, clock);
   const isLogQuery = ({ cluster, text }: PromSpec): boolean =>
     outside.prometheus.choice.isForLogs(cluster, text);
+  const acceptedLosses = new AcceptedLosses(records.of(acceptedLoss), clock);
+  const { influxSchemas } = outside;
+  // Without the setting, an upgrade sends InfluxDB no further queries.
+  const schemas = alert["report-unusable-input"] ? influxSchemas : undefined;
   const inputWatch = new InputWatch({
+    accepted: acceptedLosses,
+    diagnose: (sample, input) => diagnoseInput(sample, input, { engine, schemas }),
     clock,
     store,
     probes,
@@ -44,11 +61,12 @@ export function openRuleInputs(
       silentMs: milliseconds(alert["silent-after"]),
       minMs: milliseconds(alert["silent-after-min"]),
       reportsLoss: alert["report-lost-input"],
+      reportsUnusable: alert["report-unusable-input"],
       reportsFaults: alert["notify-all-health-alerts"],
       misdirectedMs: 10 * milliseconds(alert["trouble-after"]),
       ownDatabase: config.stats.database,
     },
-    loadNeeds: () => loadSelectorNeeds(isLogQuery),
+    loadNeeds: () => loadQueryNeeds(isLogQuery),
     ingress: () => engine.ingress(),
     task: (id) => tasks.get(id),
     askMembers: async (ids) =>
@@ -61,6 +79,13 @@ export function openRuleInputs(
   closers.push(() => inputWatch.close());
   return {
     inputWatch,
-    queryAdvice: (saved) => promqlAdvisories(saved, { ...options, clock, probes, isLogQuery }),
+    acceptedLosses,
+    async queryAdvice(saved) {
+      const [prom, influx] = await Promise.all([
+        promqlAdvisories(saved, { ...options, clock, probes, isLogQuery }),
+        influxqlAdvisories(saved, { ...options, clock, schemas: influxSchemas }),
+      ]);
+      return { blind: prom.blind, advisories: [...prom.advisories, ...influx] };
+    },
   };
 }

@@ -143,6 +143,7 @@ export function openSelfMonitoring(parts: MonitoredComponents, closers: Closers)
     skippedWork: () => skippedWorkIssues(engine.skippedWork()),
     splitSenders: splitCheck(parts),
     unconfiguredHandlers: receiverCheck(parts, subjectOf),
+    unusableInputs: () => ruleInputs().unusable,
     unjoinedPeers: () =>
       peerIssues(
         (run.alertmanager && cluster.membership.autoJoin?.lastPoll.unjoined) ?? [],
@@ -151,7 +152,7 @@ export function openSelfMonitoring(parts: MonitoredComponents, closers: Closers)
   };
   const watch = new SelfMonitoring({
     clock: run.clock,
-    alerts: sourcePortOf(alerting.alerts),
+    alerts: parts.tasks.acceptedLosses.guard(sourcePortOf(alerting.alerts)),
     checks: Object.entries(HEALTH_CHECKS).map(([name, check]) => ({
       ...check,
       find: finders[name as HealthCheckName],
@@ -373,7 +374,9 @@ function startInputWatch(
     },
   });
   return () =>
-    cluster.suspension.isSuspended ? { silent: [], lost: [] } : tasks.inputWatch.issues;
+    cluster.suspension.isSuspended
+      ? { silent: [], lost: [], unusable: [] }
+      : tasks.inputWatch.issues;
 }
 
 function combiningCheck({ base, tasks }: MonitoredComponents) {

@@ -166,7 +166,7 @@ export function openTasks(
   );
   const ruleInputs = openRuleInputs(
     base,
-    { engine: features.engine, membership, tasks, shared },
+    { engine: features.engine, membership, tasks, shared, records: member.shared },
     closers,
   );
   const clusterTasks = new ClusterTasks({

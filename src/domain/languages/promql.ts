@@ -34,6 +34,11 @@ export function unknownMetricHint(
   return `the metric ${missing} has no recent samples${intended ? `; did you mean ${intended}?` : ""}`;
 }
 
+/** Finds the result of `unknownMetricHint` at the end of a warning. */
+export function unknownMetricHintIn(warning: string): string | undefined {
+  return /the metric \S+ has no recent samples(?:; did you mean \S+)?$/.exec(warning)?.[0];
+}
+
 export interface Comparison {
   /** The query without its condition. */
   readonly query: string;

@@ -84,6 +84,11 @@ export class AlertStatus {
     }
   }
 
+  *pending(): Generator<Pick<AlertGroup, "lastPoint">> {
+    for (const known of this.#deps.groups.allocated)
+      if (known.level === OK && known.evaluated !== OK) yield known;
+  }
+
   describe(group: Group, state: SeriesState, fault?: SeriesFault): SeriesStatus {
     const { context, events, groups, options, topics } = this.#deps;
     const known = groups.has(group) ? groups.get(group) : undefined;

@@ -91,6 +91,8 @@ export class Task implements AgingTask, ForkTarget, PipelineOwner {
   peerState: PeerState | undefined = undefined;
   /** The points to skip, because the state that the task has taken over includes them. */
   seen: SeenPoints | undefined = undefined;
+  /** The last point of the latest run. See `stalled-time.ts`. */
+  lastPoint: Point | undefined = undefined;
   readonly #deps: TaskDeps;
   readonly #entry: NodeInput;
   readonly #needs: readonly SourceNeeds[];
@@ -223,6 +225,7 @@ export class Task implements AgingTask, ForkTarget, PipelineOwner {
       return;
     }
     this.#received += count;
+    if (this.inputs[0]?.needsTime === true) this.lastPoint = points[count - 1];
     const root = this.state.root;
     const { costs } = this.#deps;
     const isTimed = costs.start(count);

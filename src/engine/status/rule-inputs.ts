@@ -5,6 +5,7 @@
 
 import type { NodeDefinition } from "#tick/environment.ts";
 import type { Expression } from "#tick/syntax/ast.ts";
+import { formatExpression } from "#tick/syntax/format.ts";
 import { children } from "#tick/syntax/inspect.ts";
 import { argument, Calls } from "../calls.ts";
 import type { PromSpec } from "../io-ports.ts";
@@ -13,10 +14,21 @@ import { querySourceOf } from "../prometheus/query-source.ts";
 import type { RunningNode } from "../runtime/pipeline/running-node.ts";
 import { msOf } from "../runtime/task-memory.ts";
 import { SharedValues } from "../shared-values.ts";
+import {
+  isAboutTrouble,
+  isErrorName,
+  isOutcomeName,
+  OUTCOMES,
+  type TagTest,
+  tagTestsOf,
+} from "./filters.ts";
 
 export interface RuleInput {
-  /** `stream` is all points of the task. An empty result of `rows` says nothing about its source. */
-  readonly kind: "stream" | "from" | "query" | "prom" | "rows" | "condition";
+  /**
+   * `stream` is all points of the task, and `tags` are those that pass the tag comparisons of a
+   * selective filter. An empty result of `rows` says nothing about its source.
+   */
+  readonly kind: "stream" | "tags" | "from" | "query" | "prom" | "rows" | "condition";
   /** The node's index in the pipeline. */
   readonly node: number;
   /** The measurement of a `from`, or else the node's name. */
@@ -28,12 +40,19 @@ export interface RuleInput {
   /** The longest interval of the windows and queries up to here. */
   readonly everyMs: number;
   readonly prom?: PromSpec & { readonly offsetMs: number };
+  readonly query?: { readonly text: string; readonly cluster: string; readonly isFlux: boolean };
+  /** The `where` conditions up to here, as long as they see the points as they were written. */
+  readonly filter?: StreamFilter;
+  /** For `stream`: true if a window or a delay waits for timestamps to advance. */
+  readonly needsTime?: boolean;
 }
 
-/** Names of tags and labels whose values come and go with trouble, such as `code="500"`. */
-const OUTCOMES =
-  "(?:\\w+_)?(?:code|status|reason|phase|state|result|outcome|level|severity|error|exception)";
-const OUTCOME_NAME = new RegExp(`^${OUTCOMES}$`, "i");
+export interface StreamFilter {
+  readonly measurement: string;
+  readonly text: string;
+  readonly tests: readonly TagTest[];
+}
+
 /** In InfluxQL or Flux: a comparison with a number, except for `time`, or with an outcome. */
 const SELECTIVE_QUERY = new RegExp(
   `(?<!\\btime"?\\s*)(?<![|=])(?:[<>]=?|!=)\\s*-?[\\d.]|\\b${OUTCOMES}"?\\]?\\s*(?:[=!]~|[=!]?=)`,
@@ -47,10 +66,6 @@ const QUERY_KINDS: Readonly<Record<string, RuleInput["kind"]>> = {
 };
 
 const shared = new SharedValues<readonly RuleInput[]>(SHARED_VALUES_MAX);
-
-export function isOutcomeName(name: string): boolean {
-  return OUTCOME_NAME.test(name);
-}
 
 /** True if a `queryProm` has the annotation with which a Prometheus rule opts out. */
 export function hasOptionalInput(query: Calls): boolean {
@@ -73,20 +88,34 @@ export function ruleInputsOf(nodes: readonly RunningNode[]): readonly RuleInput[
     const path = pathTo(definition, paths);
     paths.set(definition, { ...path, isSelective: path.isSelective || status !== undefined });
     const { isSelective, everyMs } = path;
+    const filter = path.where.length === 0 ? {} : { filter: filterOf(path) };
     const isNeeded = needed.has(definition);
     const input = { node, name: definition.name, isSelective, isNeeded, everyMs };
     const queryKind = QUERY_KINDS[method];
-    if (method === "stream") inputs.push({ ...input, kind: "stream" });
-    else if (!hasAlert) return;
+    if (isSelective && isNeeded && !hasBranches && startsSelecting(definition, paths)) {
+      const { measurement, tests } = filterOf(path);
+      const text = tests.map(formatTest).join(" AND ");
+      const tags = { name: measurement, isSelective: false, filter: { measurement, text, tests } };
+      if (tests.length > 0 && !tests.some(isAboutTrouble))
+        inputs.push({ ...input, ...tags, kind: "tags" });
+    }
+    if (method === "stream") {
+      const needsTime = nodes.some((one) => needed.has(one.definition) && waitsForTime(one));
+      inputs.push({ ...input, kind: "stream", needsTime });
+    } else if (!hasAlert) return;
     else if (method === "from" && (hasBranches || calls.last("where") !== undefined))
-      inputs.push({ ...input, kind: "from", name: calls.string("measurement") ?? "" });
+      inputs.push({ ...input, ...filter, kind: "from", name: path.measurement });
     else if (queryKind === "prom") {
       const isOptional = hasOptionalInput(calls);
       const prom = promOf(definition, calls);
       inputs.push({ ...input, kind: "prom", isNeeded: isNeeded && !isOptional, prom });
+    } else if (queryKind === "query") {
+      const text = argument(definition.args, 0, "string").value;
+      const query = { text, cluster: calls.string("cluster") ?? "", isFlux: method !== "query" };
+      inputs.push({ ...input, kind: "query", query });
     } else if (queryKind !== undefined) inputs.push({ ...input, kind: queryKind });
     else if (status !== undefined && !path.omitsHealthy)
-      inputs.push({ ...input, kind: "condition" });
+      inputs.push({ ...input, ...filter, kind: "condition" });
   });
   return shared.of(JSON.stringify(inputs), () => inputs);
 }
@@ -94,6 +123,42 @@ export function ruleInputsOf(nodes: readonly RunningNode[]): readonly RuleInput[
 interface Path extends Pick<RuleInput, "isSelective" | "everyMs"> {
   /** Data does not reach the node while all is well, or reaches it also without any input. */
   readonly omitsHealthy: boolean;
+  readonly measurement: string;
+  readonly where: readonly Expression[];
+  /** True while the points have the tags and fields with which they were written. */
+  readonly isUnchanged: boolean;
+}
+
+const KEEPS_POINTS = new Set(["stream", "from", "where", "groupBy", "window", "log"]);
+
+function filterOf({ measurement, where }: Path): StreamFilter {
+  const text = where.map((one) => formatExpression(one.kind === "lambda" ? one.body : one));
+  return { measurement, text: text.join(" AND ").replace(/\s+/g, " "), tests: tagTestsOf(where) };
+}
+
+function formatTest({ tag, values, pattern }: TagTest): string {
+  const test = pattern === undefined ? `== '${values.join("' or '")}'` : `=~ /${pattern}/`;
+  return `${JSON.stringify(tag)} ${test}`;
+}
+
+function startsSelecting({ parents }: NodeDefinition, paths: ReadonlyMap<NodeDefinition, Path>) {
+  return parents.every((one) => paths.get(one)?.isUnchanged && !paths.get(one)?.isSelective);
+}
+
+function waitsForTime({ definition: { type, calls }, status }: RunningNode): boolean {
+  const isTimedWindow = type.method === "window" && msOf(calls, "every") > 0;
+  return isTimedWindow || type.method === "stateDuration" || status?.hasDelay === true;
+}
+
+/** The conditions of a `from` or `where` node. */
+export function conditionsOf({
+  type: { method },
+  args,
+  calls,
+}: NodeDefinition): readonly Expression[] {
+  const filters =
+    method === "where" ? [args] : method === "from" ? new Calls(calls).all("where") : [];
+  return filters.map((filter) => argument(filter, 0, "lambda").value);
 }
 
 function pathTo(node: NodeDefinition, paths: ReadonlyMap<NodeDefinition, Path>): Path {
@@ -101,7 +166,16 @@ function pathTo(node: NodeDefinition, paths: ReadonlyMap<NodeDefinition, Path>):
   const above = node.parents.flatMap((parent) => paths.get(parent) ?? []);
   const kind = QUERY_KINDS[method];
   const everyMs = kind !== undefined || method === "window" ? msOf(node.calls, "every") : 0;
+  const [parent] = above;
+  const isUnchanged = KEEPS_POINTS.has(method) && above.every((path) => path.isUnchanged);
+  const measurement = method === "from" ? new Calls(node.calls).string("measurement") : undefined;
   return {
+    isUnchanged,
+    measurement: measurement ?? parent?.measurement ?? "",
+    where:
+      above.length > 1
+        ? []
+        : [...(parent?.where ?? []), ...(isUnchanged ? conditionsOf(node) : [])],
     isSelective: above.some((path) => path.isSelective) || selects(node),
     everyMs: Math.max(everyMs, ...above.map((path) => path.everyMs)),
     omitsHealthy:
@@ -112,19 +186,16 @@ function pathTo(node: NodeDefinition, paths: ReadonlyMap<NodeDefinition, Path>):
   };
 }
 
-function selects({ type: { method }, args, calls }: NodeDefinition): boolean {
+function selects(node: NodeDefinition): boolean {
+  const { method } = node.type;
   if (QUERY_KINDS[method] === "query")
-    return SELECTIVE_QUERY.test(argument(args, 0, "string").value);
-  const filters =
-    method === "where" ? [args] : method === "from" ? new Calls(calls).all("where") : [];
-  return (
-    method === "changeDetect" ||
-    filters.some((filter) => testsOutcome(argument(filter, 0, "lambda").value))
-  );
+    return SELECTIVE_QUERY.test(argument(node.args, 0, "string").value);
+  return method === "changeDetect" || conditionsOf(node).some(testsOutcome);
 }
 
 function testsOutcome(node: Expression): boolean {
   if (node.kind === "reference") return isOutcomeName(node.name);
+  if (node.kind === "string") return isErrorName(node.value);
   const operands = children(node);
   const hasValue =
     node.kind === "binary" &&
@@ -154,7 +225,13 @@ function promOf(node: NodeDefinition, calls: Calls): NonNullable<RuleInput["prom
 }
 
 /** The number of points or batches that have passed the input since the task started. */
-export function countAt({ kind, node }: RuleInput, nodes: readonly RunningNode[]): number {
+export function countAt(
+  { kind, node }: RuleInput,
+  nodes: readonly RunningNode[],
+  given: number,
+): number {
+  // The tag index gives a task only the points that pass its tag comparisons.
+  if (kind === "tags") return given;
   const running = nodes[node] as RunningNode;
   if (kind === "stream" || kind === "condition") return running.collected;
   if (kind === "from") return running.emitted;

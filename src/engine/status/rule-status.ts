@@ -8,6 +8,7 @@ import type { Level } from "#alert/level.ts";
 import { Count, listOf, mapOf, oneOf, Text } from "#lib/decoder.ts";
 import type { TaskWork } from "../ports.ts";
 import type { RuleInput } from "./rule-inputs.ts";
+import type { Stall } from "./stalled-time.ts";
 
 /** In the order in which examples are listed. */
 export const SERIES_STATES = ["failing", "no-data", "pending", "firing", "ok"] as const;
@@ -126,6 +127,8 @@ export interface InputSample
   /** The current failure of a node, such as a query, or "". */
   readonly failure: string;
   readonly hasLastingFault: boolean;
+  /** Set only if the task waits for timestamps to advance. */
+  readonly stall?: Stall | undefined;
   /** The number of series that are OK, and that are pending or firing. */
   readonly ok: number;
   readonly active: number;

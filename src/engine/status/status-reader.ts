@@ -28,6 +28,7 @@ import {
 import { SeriesCensus, seriesKey } from "./series-census.ts";
 import { type SeriesFault, STOPPED } from "./series-faults.ts";
 import { type AgedTask, SilentGroups } from "./silent-groups.ts";
+import { type Stall, StalledTime } from "./stalled-time.ts";
 
 /** A fault is over if it has not recurred for this long, beyond the script's own durations. */
 const FAULT_STALE_MS = 15 * 60_000;
@@ -43,6 +44,7 @@ export class StatusReader implements RuleStatuses, InputSamples {
   readonly #tasks: StatusTasks;
   readonly #clock: Clock;
   readonly #silent = new WeakMap<AgedTask, SilentGroups>();
+  readonly #stalled = new StalledTime();
 
   constructor(tasks: StatusTasks, clock: Clock) {
     this.#tasks = tasks;
@@ -108,16 +110,31 @@ export class StatusReader implements RuleStatuses, InputSamples {
       isOptional: alerts.length > 0 && alerts.every((status) => status.hasOptionalInput),
       failure: failureOf(task),
       hasLastingFault: hasFaults && lastingFaultsOf(task, this.#clock.now().ms).length > 0,
+      stall: inputs[0]?.needsTime === true ? this.#stallOf(task) : undefined,
       ok: size - active,
       active,
       inputs,
-      counts: inputs.map((input, i) => censuses[i]?.results ?? countAt(input, nodes)),
+      counts: inputs.map((input, i) => censuses[i]?.results ?? countAt(input, nodes, task.given)),
       uses: inputs.map(({ kind, node }, i) =>
         kind === "condition"
           ? this.#useOf(task, nodes[node] as RunningNode)
           : queryUse(censuses[i]),
       ),
     };
+  }
+
+  /** One sender among many shows only once its alert is pending. */
+  #stallOf(task: Task): Stall | undefined {
+    const monoMs = this.#clock.monoMs();
+    let worst = this.#stalled.observe(task, task.lastPoint, monoMs);
+    for (const { status } of task.pipeline.nodes) {
+      for (const known of status?.hasDelay === true ? status.pending() : []) {
+        const stall = this.#stalled.observe(known, known.lastPoint, monoMs);
+        const score = (one?: Stall): number => (one ? one.stalledMs - one.idleMs : -Infinity);
+        if (score(stall) > score(worst)) worst = stall;
+      }
+    }
+    return worst;
   }
 
   /** Where some series are unusable, those that have stopped do not count as usable. */

@@ -24,7 +24,7 @@ import {
 } from "./receivers.ts";
 import { rejectedAlerts, rejectedWrites } from "./rejected-writes.ts";
 import { rotas } from "./rotas.ts";
-import { lostInputs, silentInputs } from "./rule-inputs.ts";
+import { lostInputs, silentInputs, unusableInputs } from "./rule-inputs.ts";
 import { silentMember } from "./silent-member.ts";
 import { skippedWork } from "./skipped-work.ts";
 import { degradedSources, downSources } from "./sources.ts";
@@ -63,6 +63,7 @@ export const HEALTH_CHECKS = {
   overload,
   rejectedAlerts,
   dailySummary,
+  unusableInputs,
   lostInputs,
   splitSenders,
 };

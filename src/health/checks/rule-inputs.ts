@@ -20,6 +20,25 @@ export const silentInputs: HealthCheck = {
   delay: "trouble-after",
 };
 
+export const unusableInputs: HealthCheck = {
+  alerts: [
+    {
+      id: "input:unusable:CAUSE",
+      fires:
+        "Rules [cannot use their data](#rules-without-data), for example because a label was renamed.",
+      advice: "see the reasons: kapacitor list rules",
+    },
+    {
+      id: "clock:stalled-timestamps",
+      fires: "Timestamps do not advance, so that a rule's `.for()` or window never ends.",
+      advice: "check the clock and the timestamp precision of the sender",
+    },
+  ],
+  sentWith: ["report-unusable-input"],
+  delay: "trouble-after",
+  redetectMs: () => 4 * MINUTE_MS,
+};
+
 export const lostInputs: HealthCheck = {
   alerts: [
     {

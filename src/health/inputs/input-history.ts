@@ -5,7 +5,7 @@
  */
 
 import { type Static, Type } from "@sinclair/typebox";
-import { listOf, Text } from "#lib/decoder.ts";
+import { listOf, mapOf, Text } from "#lib/decoder.ts";
 import { HOUR_MS, MINUTE_MS } from "#lib/time-units.ts";
 import { jsonCodec } from "#storage/store.ts";
 
@@ -32,14 +32,27 @@ export const InputHistory = Type.Object({
   /** How many series had the fields that it reads and how many lacked them, when all was well. */
   usable: Ms,
   unusable: Ms,
-  /** Which fields series have lost since the last usable data. A restart forgets those series. */
+  /** Why there has been no usable data since. A restart forgets the series that show it. */
   reason: Type.Optional(Text),
+  /** Says which measurement or tag does not exist, or is "". */
+  missing: Type.Optional(Text),
+  /** True if the rule had waited for its first data, as it does for a rare event. */
+  beganLate: Type.Optional(Type.Boolean()),
+  /** When someone last accepted the loss of the input. */
+  acceptedMs: Type.Optional(Ms),
+  /** See `Evidence`. */
+  unusedCounters: Type.Optional(mapOf(Type.Boolean())),
   /** The name of the health alert that reports the loss, or "". */
   cause: Text,
 });
 export type InputHistory = Static<typeof InputHistory>;
 
-export const RuleHistory = Type.Object({ stateId: Text, inputs: listOf(InputHistory) });
+export const RuleHistory = Type.Object({
+  stateId: Text,
+  inputs: listOf(InputHistory),
+  /** For how long the timestamps of its points have stood still. */
+  stalledMs: Type.Optional(Ms),
+});
 export type RuleHistory = Static<typeof RuleHistory>;
 
 export const ruleHistories = jsonCodec("rule_inputs", RuleHistory);
@@ -105,6 +118,8 @@ export function recordArrival(history: InputHistory, arrival: Arrival, waits: Wa
   const isFirst = history.lastMs === 0;
   const gapMs = isFirst ? 0 : history.quietMs;
   if (isFirst && waits.minMs > 0 && history.quietMs > waits.minMs) history.lateStartMs = nowMs;
+  if (isFirst && history.quietMs > Math.min(DEFAULT_MIN_MS, shortestWaitMs(waits)))
+    history.beganLate = true;
   recordPause(history, gapMs, nowMs);
   if (gapMs >= BREAK_MIN_MS) {
     const isAlike = Math.abs(gapMs - history.breakMs) <= BREAK_TOLERANCE * gapMs;
@@ -122,6 +137,28 @@ export function recordArrival(history: InputHistory, arrival: Arrival, waits: Wa
   history.quietMs = 0;
   history.cause = "";
   history.reason = "";
+  if (history.missing) history.missing = "";
+}
+
+/** True if the input has been absent on a healthy system, and now comes without a break. */
+export function isIntermittent({
+  beganLate,
+  lateStartMs,
+  pauseMs,
+  quietMs,
+}: InputHistory): boolean {
+  const hasResumed = pauseMs > RUN_GAP_MAX_MS && quietMs <= RUN_GAP_MAX_MS;
+  return beganLate === true || lateStartMs > 0 || hasResumed;
+}
+
+/** Makes the present the new normal: what still arrives must become steady before it can be lost. */
+export function acceptLoss(history: InputHistory, atMs: number): void {
+  const unsteady = { isSteady: false, okMs: 0, repeats: 0, usable: 0, unusable: 0 };
+  Object.assign(history, unsteady, { acceptedMs: atMs, cause: "" });
+}
+
+export function isAccepted({ acceptedMs = -1, lastMs }: InputHistory): boolean {
+  return acceptedMs >= lastMs;
 }
 
 /** A pause that does not recur was an outage, and is forgotten. */
@@ -145,7 +182,7 @@ export function waitMsOf(history: InputHistory, everyMs: number, waits: Waits): 
     PAUSES_UNTIL_LOST * Math.max(pauseMs, everyMs),
     pauseMs >= NIGHT_MS ? WEEKEND_MS : 0,
     // It may be the first run of a nightly job.
-    lateStartMs + LONG_DAY_MS - lastMs,
+    lateStartMs > 0 ? lateStartMs + LONG_DAY_MS - lastMs : 0,
   );
 }
 
@@ -155,13 +192,17 @@ export function mergeHistory(
   other: InputHistory,
   { nowMs, waitMs }: { readonly nowMs: number; readonly waitMs: number },
 ): void {
+  const { acceptedMs = 0 } = other;
+  // What a member had learned before a loss was accepted is void.
+  if (acceptedMs > (own.acceptedMs ?? 0)) acceptLoss(own, acceptedMs);
+  else if (acceptedMs < (own.acceptedMs ?? 0) && other.lastMs <= (own.acceptedMs ?? 0)) return;
   const isSameSilence = own.lastMs > 0 && Math.abs(other.lastMs - own.lastMs) < waitMs / 3;
   const causes = isSameSilence ? [own.cause, other.cause] : [];
   const isSteady = own.isSteady || other.isSteady;
   if (other.lastMs > own.lastMs) {
     // The other member stops counting silence when it stops running the task.
     const quietMs = Math.max(other.quietMs, Math.min(own.quietMs, nowMs - other.lastMs));
-    Object.assign(own, other, { quietMs });
+    Object.assign(own, other, { quietMs }, own.acceptedMs && { acceptedMs: own.acceptedMs });
   } else if (other.isSteady && !own.isSteady) {
     const { pauseMs, pausedAtMs, lateStartMs } = other;
     if (pauseMs > own.pauseMs) Object.assign(own, { pauseMs, pausedAtMs });

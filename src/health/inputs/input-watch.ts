@@ -7,6 +7,8 @@
  */
 
 import type { IngressCount } from "#engine/ports.ts";
+import type { FilterProblem } from "#engine/status/filters.ts";
+import type { NeedsOf } from "#engine/status/query-needs.ts";
 import type { RuleInput } from "#engine/status/rule-inputs.ts";
 import type {
   InputSample,
@@ -24,6 +26,7 @@ import { TimeSlice } from "#lib/yield.ts";
 import { formatDbrp } from "#model/dbrp.ts";
 import { put, remove, type Store, type Write } from "#storage/store.ts";
 import { type HealthIssue, ISSUES_MAX } from "../health-issue.ts";
+import type { AcceptedLosses } from "./accepted-losses.ts";
 import {
   mergeHistory,
   RuleHistory,
@@ -32,15 +35,27 @@ import {
   type Waits,
   waitMsOf,
 } from "./input-history.ts";
-import { type InputSettings, lostInputIssues, NEARLY_LOST } from "./lost-inputs.ts";
+import { applyAccepted, type InputSettings, lostInputIssues, NEARLY_LOST } from "./lost-inputs.ts";
+import { stateOf } from "./rule-state.ts";
 import { type StarvedDeps, starvedIssues } from "./starved-tasks.ts";
-import { type Moment, type NeedsOf, type SelectorCounts, WatchedRule } from "./watched-rule.ts";
+import {
+  type Moment,
+  type SelectorCounts,
+  type WatchedInput,
+  WatchedRule,
+} from "./watched-rule.ts";
 
 const ROUND_MIN_MS = 1_000;
 const ROUND_MAX_MS = 30_000;
 /** A kill loses at most this much of a history. See also `needsSave`. */
 const SAVE_MS = 10 * MINUTE_MS;
 const RULES_PER_STEP = 500;
+/**
+ * With this many rules in PromQL, each is probed only once in this many evaluations. A probe reads
+ * about as much as its rule, so probes add less than a tenth. Fewer rules are probed more often.
+ */
+const MANY_RULES = 4_000;
+const EVALUATIONS_PER_PROBE = 12;
 
 const readHistories = jsonReader(mapOf(RuleHistory));
 
@@ -57,7 +72,10 @@ export interface InputWatchDeps {
   readonly store: Store;
   readonly settings: InputSettings;
   readonly rules: Pick<RuleStatuses, "query"> & InputSamples;
-  readonly probes: SelectorCounts & { probeDue(): void };
+  readonly probes: SelectorCounts & { probeDue(roundMs: number): void };
+  readonly accepted: Pick<AcceptedLosses, "current">;
+  /** Why a filter or query finds nothing, if its data shows it. Rejects while that is unknown. */
+  diagnose(sample: InputSample, input: RuleInput): Promise<FilterProblem | undefined>;
   /** Called once, when the first rule in PromQL is seen. */
   loadNeeds(): Promise<NeedsOf>;
   ingress(): readonly IngressCount[];
@@ -78,10 +96,12 @@ export interface InputIssues {
   readonly silent: readonly HealthIssue[];
   /** Issues that are sent only with `[alert] report-lost-input`. */
   readonly lost: readonly HealthIssue[];
+  /** Issues that are sent only with `[alert] report-unusable-input`. */
+  readonly unusable: readonly HealthIssue[];
 }
 
 export class InputWatch implements Pick<RuleStatuses, "query"> {
-  issues: InputIssues = { silent: [], lost: [] };
+  issues: InputIssues = { silent: [], lost: [], unusable: [] };
   readonly #deps: InputWatchDeps;
   readonly #waits: Waits;
   readonly #roundMs: number;
@@ -90,6 +110,7 @@ export class InputWatch implements Pick<RuleStatuses, "query"> {
   #hooks: InputWatchHooks | undefined;
   #needsOf: NeedsOf | undefined;
   #loading: Promise<void> | undefined;
+  #promRules = 0;
   #isBusy = false;
   #isClosed = false;
   #sweptMs = Number.NEGATIVE_INFINITY;
@@ -143,7 +164,7 @@ export class InputWatch implements Pick<RuleStatuses, "query"> {
   }
 
   #statusOf(rule: WatchedRule): InputStatus {
-    return rule.status(this.#waits, this.#hooks?.problemOf(rule.sample.id) ?? "");
+    return stateOf(rule, this.#waits, this.#hooks?.problemOf(rule.sample.id) ?? "");
   }
 
   /** Leaves out rules that have only just begun to wait for points. */
@@ -163,7 +184,10 @@ export class InputWatch implements Pick<RuleStatuses, "query"> {
     const { clock, rules, probes, settings, ingress } = this.#deps;
     const slice = new TimeSlice(clock);
     const tasks: WatchedRule[] = [];
-    for (const id of rules.running()) {
+    const running = rules.running();
+    // Until the first count, any task may be such a rule.
+    this.#promRules ||= running.length;
+    for (const id of running) {
       let sample = rules.sample(id);
       if (this.#needsOf === undefined && sample?.inputs.some(({ prom }) => prom)) {
         await this.#loadNeeds();
@@ -174,14 +198,43 @@ export class InputWatch implements Pick<RuleStatuses, "query"> {
       if (slice.isDue) await slice.yieldIfDue();
     }
     if (this.#isClosed) return;
-    probes.probeDue();
+    probes.probeDue(this.#roundMs);
+    this.#promRules = tasks.filter(({ inputs }) => inputs.some(({ need }) => need)).length;
+    await slice.each(tasks, (rule) => {
+      for (const input of rule.inputs) this.#examine(rule, input);
+    });
     const databases = this.#observeDatabases(tasks);
     const all = [...tasks, ...databases.values()];
     await this.#compareWithMembers(all);
-    const { silent, lost } = lostInputIssues(tasks, databases, settings, clock.monoMs());
+    applyAccepted(this.#deps.accepted.current(), all, settings);
+    const { silent, ...others } = lostInputIssues(tasks, databases, settings, clock.monoMs());
     const starved = await starvedIssues(tasks, ingress, settings, hooks);
-    this.issues = { silent: [...silent, ...starved], lost };
+    this.issues = { silent: [...silent, ...starved], ...others };
     await this.#save(all, slice);
+  }
+
+  /** Looks up in the background why an input has no data. */
+  #examine(rule: WatchedRule, input: WatchedInput): void {
+    const { clock, diagnose } = this.#deps;
+    const { spec, history } = input;
+    const hasSubject = spec.query !== undefined || (spec.filter !== undefined && !spec.isSelective);
+    const intervalMs = shortestWaitMs(this.#waits) / 4;
+    // A query must have had its turn.
+    const isQuiet = history.quietMs > Math.max(2 * spec.everyMs, history.pauseMs);
+    if (!hasSubject || !spec.isNeeded || !isQuiet) return;
+    if (clock.monoMs() - input.examinedMs < intervalMs) return;
+    input.examinedMs = clock.monoMs();
+    const { lastMs } = history;
+    const record = (problem: FilterProblem | undefined): void => {
+      if (history.lastMs !== lastMs) return;
+      input.problem = problem;
+      // The measurement of a rare event is created by its first point, so it gets as long as a stream's.
+      const hasWaited = history.quietMs >= this.#waits.silentMs || Boolean(history.missing);
+      const isMissing = problem?.missing === "tag" || (problem?.missing !== undefined && hasWaited);
+      history.missing = isMissing ? problem.reason : "";
+    };
+    // A source that fails has a health alert of its own.
+    diagnose(rule.sample, spec).then(record, () => {});
   }
 
   #loadNeeds(): Promise<void> {
@@ -201,6 +254,8 @@ export class InputWatch implements Pick<RuleStatuses, "query"> {
       waits: this.#waits,
       roundMs: this.#roundMs,
       probes,
+      evaluationsPerProbe: EVALUATIONS_PER_PROBE * Math.min(1, this.#promRules / MANY_RULES),
+      countsFiring: this.#deps.settings.reportsUnusable,
     };
     let rule = this.#watched.get(id);
     if (rule?.sample.startedMs !== startedMs || rule.sample.inputs !== inputs) {

@@ -8,16 +8,25 @@
 
 import { WARNING } from "#alert/level.ts";
 import { hash52 } from "#lib/hash.ts";
-import { HOUR_MS, MINUTE_MS } from "#lib/time-units.ts";
 import { formatDbrp } from "#model/dbrp.ts";
 import { few } from "../doctor/few.ts";
-import type { HealthIssue } from "../health-issue.ts";
-import { type InputHistory, type Waits, waitMsOf } from "./input-history.ts";
+import { type HealthIssue, subjectsOf } from "../health-issue.ts";
+import type { AcceptedLoss } from "./accepted-losses.ts";
+import {
+  acceptLoss,
+  type InputHistory,
+  isAccepted,
+  type Waits,
+  waitMsOf,
+} from "./input-history.ts";
+import { describeStall, explain, formatSilence } from "./rule-state.ts";
 import type { WatchedInput, WatchedRule } from "./watched-rule.ts";
 
 export interface InputSettings extends Waits {
   /** `[alert] report-lost-input`. */
   readonly reportsLoss: boolean;
+  /** `[alert] report-unusable-input`. */
+  readonly reportsUnusable: boolean;
   /** `[alert] notify-all-health-alerts`, with which missing fields have an alert of their own. */
   readonly reportsFaults: boolean;
   /** How long a task may miss points that go to another database. */
@@ -28,6 +37,9 @@ export interface InputSettings extends Waits {
 
 /** The share of its wait after which an input joins the loss of another input of its source. */
 export const NEARLY_LOST = 2 / 3;
+
+/** Starts the cause of a loss in which data still arrives, but not in a form that the rule can use. */
+const UNUSABLE = "unusable:";
 
 interface Loss {
   readonly rule: WatchedRule;
@@ -42,7 +54,7 @@ export function lostInputIssues(
   databases: ReadonlyMap<string, WatchedRule>,
   settings: InputSettings,
   monoMs: number,
-): Record<"silent" | "lost", readonly HealthIssue[]> {
+): Record<"silent" | "lost" | "unusable", readonly HealthIssue[]> {
   const ofDatabase = new Map<WatchedRule, string[]>();
   const unnamed: Loss[] = [];
   const losses: Loss[] = [];
@@ -51,6 +63,9 @@ export function lostInputIssues(
     if (input === undefined) continue;
     const loss = { rule, input };
     losses.push(loss);
+    // An alert that is only listed must not keep a later loss from being sent.
+    if (!settings.reportsUnusable && input.history.cause.startsWith(UNUSABLE) && isGone(loss))
+      input.history.cause = "";
     if (input.history.cause !== "" || isReportedOtherwise(loss, settings)) continue;
     const read = settings.reportsLoss ? databasesOf(rule, databases) : [];
     const waitMs = waitMsOf(input.history, input.spec.everyMs, settings);
@@ -66,20 +81,61 @@ export function lostInputIssues(
     } else if (!read.some((one) => monoMs - (blamedMs.get(one) ?? -Infinity) < waitMs / 2))
       unnamed.push(loss);
   }
-  for (const together of Map.groupBy(unnamed, sourceOf).values()) nameCause(together, settings);
+  for (const together of Map.groupBy(unnamed, (one) => `${isGone(one)} ${sourceOf(one)}`).values())
+    nameCause(together, settings);
   const byCause = Map.groupBy(losses, ({ input }) => input.history.cause);
   byCause.delete("");
+  const issues = [...byCause].map(([cause, some]) => lossIssue(cause, some));
+  const isUnusable = ({ name }: HealthIssue): boolean => name.startsWith(UNUSABLE);
   return {
     silent: [...databases.values()].flatMap((database) =>
       databaseIssue(database, ofDatabase.get(database) ?? [], settings),
     ),
-    lost: [...byCause].map(([cause, some]) => lossIssue(cause, some)),
+    lost: issues.filter((issue) => !isUnusable(issue)),
+    unusable: [...issues.filter(isUnusable), ...stallIssues(tasks, settings)],
   };
+}
+
+/** Applies `alert end` to the inputs that its alert was about. `all` includes the databases. */
+export function applyAccepted(
+  accepted: readonly AcceptedLoss[],
+  all: readonly WatchedRule[],
+  waits: Waits,
+): void {
+  if (accepted.length === 0) return;
+  const times = new Map(accepted.map(({ id, atMs }) => [id, atMs]));
+  for (const rule of all) {
+    const { id, dbrps, measurements } = rule.sample;
+    const names = [
+      ...rule.inputs.flatMap(({ history: { cause } }) => (cause === "" ? [] : issueName(cause))),
+      ...(measurements.size > 0 ? dbrps.map(formatDbrp) : [id]),
+    ];
+    const atMs = Math.max(0, ...names.map((name) => times.get(`input:${name}`) ?? 0));
+    for (const { history, spec } of atMs > 0 ? rule.inputs : []) {
+      const isSilent = history.quietMs >= waitMsOf(history, spec.everyMs, waits) / 3;
+      const isAffected = history.lastMs < atMs && (isSilent || history.cause !== "");
+      if (!isAffected || (history.acceptedMs ?? 0) >= atMs) continue;
+      acceptLoss(history, atMs);
+      rule.mustSave = true;
+    }
+  }
+}
+
+/** False if the data still arrives, or has never existed under the name that the rule uses. */
+function isGone({ input: { history, spec, verdict } }: Loss): boolean {
+  if (verdict !== undefined) return verdict.kind === "empty" && verdict.selector !== undefined;
+  return history.isSteady && spec.kind !== "tags";
+}
+
+function issueName(cause: string): string {
+  return cause.startsWith(UNUSABLE) ? cause : `lost:${cause}`;
 }
 
 function isReportedOtherwise({ rule, input }: Loss, settings: InputSettings): boolean {
   const { failure, hasLastingFault, runsMs } = rule.sample;
-  if (failure !== "") return true;
+  // After a restart, the probes must first show what kind of loss it is.
+  if (failure !== "" || (input.verdict !== undefined && input.verdict.kind !== "empty"))
+    return true;
   if (input.spec.kind !== "condition" || !settings.reportsFaults) return false;
   // A loss that was overdue before the start had such a fault, which needs data to show again.
   const waitMs = waitMsOf(input.history, input.spec.everyMs, settings);
@@ -104,7 +160,8 @@ function sourceOf({ rule: { sample }, input }: Loss): string {
 
 function nameCause(losses: readonly Loss[], waits: Waits): void {
   if (!losses.some(({ rule }) => rule.lostInput(waits) !== undefined)) return;
-  const cause = losses.map(nameOf).reduce((a, b) => (b < a ? b : a));
+  const name = losses.map(nameOf).reduce((a, b) => (b < a ? b : a));
+  const cause = losses.every(isGone) ? name : UNUSABLE + name;
   for (const { rule, input } of losses) {
     input.history.cause = cause;
     rule.mustSave = true;
@@ -112,8 +169,8 @@ function nameCause(losses: readonly Loss[], waits: Waits): void {
 }
 
 /** Different inputs have different names, so that an old loss does not hide a new one. */
-function nameOf({ rule: { sample }, input: { spec, need } }: Loss): string {
-  const [selector] = need?.selectors ?? [];
+function nameOf({ rule: { sample }, input: { spec, verdict } }: Loss): string {
+  const selector = verdict?.kind === "empty" ? verdict.selector : undefined;
   if (selector !== undefined) {
     const [metric = ""] = /^[\w:]*/.exec(selector) ?? [];
     const name = `${spec.prom?.cluster}${selector}`;
@@ -126,11 +183,51 @@ function nameOf({ rule: { sample }, input: { spec, need } }: Loss): string {
 
 function lossIssue(cause: string, losses: readonly Loss[]): HealthIssue {
   const ids = losses.map(({ rule }) => rule.sample.id).sort();
-  const reasons = [...new Set(losses.map(({ rule, input }) => rule.explain(input)))].sort();
+  const reasons = [...new Set(losses.map(({ rule, input }) => explain(rule, input)))].sort();
   const quietMs = losses.reduce((most, { input }) => Math.max(most, input.history.quietMs), 0);
   const who = ids.length === 1 ? `rule ${few(ids)} has` : `rules ${few(ids)} have`;
-  const message = `The ${who} had no usable data for ${formatSilence(quietMs)}: ${few(reasons)}`;
-  return { kind: "input", name: `lost:${cause}`, level: WARNING, message };
+  const name = issueName(cause);
+  const [advice = "check the sender, or correct the rule if the data was renamed"] = losses.flatMap(
+    ({ input: { verdict } }) => (verdict?.kind === "empty" && verdict.advice) || [],
+  );
+  const optOuts = losses.map(({ input }) =>
+    input.need === undefined
+      ? ".optionalInput() to the alert"
+      : "the annotation kapacitor_input: optional",
+  );
+  const message =
+    `The ${who} had no usable data for ${formatSilence(quietMs)}: ${sentence(few(reasons))} ` +
+    `To fix it, ${advice}. ${howToAccept(`input:${name}`)}. ` +
+    `If the data may come and go, add ${[...new Set(optOuts)].join(" or ")}`;
+  return { kind: "input", name, level: WARNING, message, subjects: subjectsOf(ids) };
+}
+
+export function howToAccept(id: string): string {
+  return `To accept the loss, run: kapacitor alert end kapacitor '${id.replaceAll("'", "'\\''")}'`;
+}
+
+export function sentence(text: string): string {
+  return text.endsWith("?") ? text : `${text}.`;
+}
+
+/** All rules share one alert, because one sender affects many. */
+function stallIssues(tasks: readonly WatchedRule[], waits: Waits): readonly HealthIssue[] {
+  const stalled = waits.silentMs === 0 ? [] : tasks.filter((rule) => describeStall(rule, waits));
+  const [first] = stalled;
+  if (first === undefined) return [];
+  const ids = stalled.map(({ sample }) => sample.id).sort();
+  const message =
+    `The ${ids.length === 1 ? "rule" : "rules"} ${few(ids)} cannot fire: ${describeStall(first, waits)}. ` +
+    "Check the clock and the timestamp precision of the sender. If this is expected, add .optionalInput() to the alert";
+  return [
+    {
+      kind: "clock",
+      name: "stalled-timestamps",
+      level: WARNING,
+      message,
+      subjects: subjectsOf(ids),
+    },
+  ];
 }
 
 function databaseIssue(
@@ -144,17 +241,13 @@ function databaseIssue(
   const isSilent =
     silentMs > 0 &&
     history.lastMs > 0 &&
+    !isAccepted(history) &&
     history.quietMs >= silentMs &&
     (!followsRhythm || database.lostInput(settings) !== undefined);
   if (!isSilent && blindRules.length === 0) return [];
   const name = database.sample.id;
   const rules =
     blindRules.length === 0 ? "" : `. Rules without data: ${few(blindRules.toSorted())}`;
-  const message = `No points received for ${name} in the last ${formatSilence(history.quietMs)}${rules}`;
+  const message = `No points received for ${name} in the last ${formatSilence(history.quietMs)}${rules}. Check that its senders run and can reach this server. ${howToAccept(`input:${name}`)}`;
   return [{ kind: "input", name, level: WARNING, message }];
-}
-
-function formatSilence(ms: number): string {
-  if (ms >= HOUR_MS) return `${Math.floor(ms / HOUR_MS)} h`;
-  return ms >= MINUTE_MS ? `${Math.floor(ms / MINUTE_MS)} min` : `${Math.floor(ms / 1000)} s`;
 }

@@ -16,8 +16,15 @@ import {
 } from "#engine/runtime/no-data-diagnosis.ts";
 import { type Dbrp, formatDbrp } from "#model/dbrp.ts";
 import { few } from "../doctor/few.ts";
-import { type FoundIssue, type HealthIssue, ISSUES_MAX, issueId } from "../health-issue.ts";
-import type { InputSettings } from "./lost-inputs.ts";
+import {
+  type FoundIssue,
+  type HealthIssue,
+  ISSUES_MAX,
+  issueId,
+  subjectsOf,
+} from "../health-issue.ts";
+import { isAccepted } from "./input-history.ts";
+import { howToAccept, type InputSettings, sentence } from "./lost-inputs.ts";
 import type { WatchedRule } from "./watched-rule.ts";
 
 /** The number of distinct inputs that one check examines. */
@@ -40,7 +47,11 @@ export async function starvedIssues(
   deps: StarvedDeps,
 ): Promise<readonly HealthIssue[]> {
   const waiting = all.filter(
-    ({ sample }) => sample.measurements.size > 0 && sample.received === 0 && sample.failure === "",
+    ({ sample, inputs: [all] }) =>
+      sample.measurements.size > 0 &&
+      sample.received === 0 &&
+      sample.failure === "" &&
+      !(all !== undefined && isAccepted(all.history)),
   );
   if (waiting.length === 0) return [];
   const ingress = ingressOf();
@@ -90,7 +101,7 @@ function inputIssues(
     const { cause = NO_SENDER, isOwn = false } = deps.subscription(dbrp) ?? {};
     if (isFed && !isOwn) return [];
     const name = formatDbrp(dbrp);
-    const message = `No points received for ${name}, which the task ${sample.id} reads: ${cause}`;
+    const message = `No points received for ${name}, which the task ${sample.id} reads: ${cause}. ${howToAccept(`input:${name}`)}`;
     return { kind: "input", name, level: WARNING, message };
   });
 }
@@ -98,8 +109,15 @@ function inputIssues(
 function taskIssue(ids: readonly string[], cause: string): FoundIssue {
   const [name = ""] = ids;
   const who = ids.length === 1 ? `task ${name} receives` : `tasks ${few(ids)} receive`;
-  const message = `The ${who} no data: ${cause}`;
-  return { kind: "task", name, level: WARNING, message, recovery: { by: "points", owner: name } };
+  const message = `The ${who} no data: ${sentence(cause)} Correct the script or the sender. If no data is expected, add .optionalInput() to the alert`;
+  return {
+    kind: "task",
+    name,
+    level: WARNING,
+    message,
+    subjects: subjectsOf(ids),
+    recovery: { by: "points", owner: name },
+  };
 }
 
 /** A restart does not start the wait again for a task that has never had a point. */

@@ -1,46 +1,58 @@
-/** Follows the inputs of one running task from sample to sample, and derives the rule's state. */
+/** Follows the inputs of one running task from sample to sample. */
 
 import type { PromSpec } from "#engine/io-ports.ts";
+import type { FilterProblem } from "#engine/status/filters.ts";
+import type {
+  NeedsOf,
+  ProbeSpec,
+  QueryNeed,
+  SeriesCount,
+  Verdict,
+} from "#engine/status/query-needs.ts";
 import type { RuleInput } from "#engine/status/rule-inputs.ts";
-import type { InputSample, InputStatus, SeriesUse } from "#engine/status/rule-status.ts";
+import type { InputSample, SeriesUse } from "#engine/status/rule-status.ts";
 import { MINUTE_MS } from "#lib/time-units.ts";
 import {
   emptyHistory,
   type InputHistory,
+  isAccepted,
+  isIntermittent,
   type RuleHistory,
   recordArrival,
   shortestWaitMs,
   type Waits,
   waitMsOf,
 } from "./input-history.ts";
-
-/** Selectors of which at least one must match a series, or else the query can return nothing. */
-export interface SelectorNeed {
-  readonly selectors: readonly string[];
-  /** True if each series has an alert of its own, so that further series are OK. */
-  readonly isPerSeries: boolean;
-}
+import { describeUse } from "./rule-state.ts";
 
 export interface SelectorCounts {
-  /** The latest count of a selector's series, which is kept up to date while it is asked for. */
+  /** The latest count of an expression's series, which is kept up to date while it is asked for. */
   countOf(
     source: Omit<PromSpec, "text"> & { readonly offsetMs: number },
-    selector: string,
+    probe: ProbeSpec,
     intervalMs: number,
-  ): { readonly count: number; readonly atMs: number } | undefined;
+    notBeforeMs: number,
+  ): SeriesCount | undefined;
 }
-
-/** Returns `undefined` for a query that is not PromQL. */
-export type NeedsOf = (query: PromSpec) => readonly SelectorNeed[] | undefined;
 
 export interface WatchedInput {
   readonly spec: RuleInput;
-  readonly need: SelectorNeed | undefined;
+  /** The index of `spec` in the sample. */
+  readonly index: number;
+  readonly need: QueryNeed | undefined;
   history: InputHistory;
-  /** The counter at the last sample. For selectors, the time of the last probe, or -1 without one. */
+  /** The counter at the last sample. */
   mark: number;
-  /** For selectors, the lowest weight since the last probe that found series, or -1 without one. */
+  /** For a need: what the probes last showed, and when the last one that found series was sent. */
+  verdict: Verdict | undefined;
+  foundMs: number;
+  /** For a need, the lowest weight since the last probe that found series, or -1 without one. */
   weight: number;
+  /** For how long it has been unknown whether the input has data. */
+  uncheckedMs: number;
+  /** Why the input's filter or query finds nothing, and when that was last examined. */
+  problem: FilterProblem | undefined;
+  examinedMs: number;
 }
 
 export interface Moment {
@@ -50,6 +62,10 @@ export interface Moment {
   /** The time between regular samples. */
   readonly roundMs: number;
   readonly probes: SelectorCounts;
+  /** How many evaluations of a rule pass at least between two of its probes. */
+  readonly evaluationsPerProbe: number;
+  /** True if data can become steady while the rule is firing. */
+  readonly countsFiring: boolean;
 }
 
 /** Input that may exist only during trouble is steady after a day instead of ten minutes. */
@@ -57,6 +73,7 @@ const WEAK = 1 / 144;
 /** A slower rule is probed only as often as it is evaluated. */
 const SLOW_RULE_MS = 5 * MINUTE_MS;
 const EVALUATION_MARGIN_MS = 500;
+const PROBING_ROUNDS = 4;
 const SAVES_PER_WAIT = 15;
 
 export class WatchedRule {
@@ -67,6 +84,9 @@ export class WatchedRule {
   askedMs = Number.NEGATIVE_INFINITY;
   /** True if a change must not wait for the next regular save. */
   mustSave = false;
+  /** For how long the timestamps have stood still, including the time before the task's start. */
+  stalledMs = 0;
+  #earlierStallMs = 0;
   #sampledMs: number;
 
   /** `before` is the history of the task's previous run, which may have had another script. */
@@ -79,85 +99,120 @@ export class WatchedRule {
     this.sample = sample;
     this.savedMs = monoMs;
     this.#sampledMs = monoMs - Math.min(sample.runsMs, roundMs);
-    this.inputs = sample.inputs.flatMap((spec) => watchedInputs(spec, sample, needsOf));
+    this.inputs = sample.inputs.flatMap((_, index) => watchedInputs(sample, index, needsOf));
     if (before?.stateId === sample.stateId) inherit(this.inputs, before.inputs);
+    this.#earlierStallMs = before?.stalledMs ?? 0;
   }
 
   get history(): RuleHistory {
-    return { stateId: this.sample.stateId, inputs: this.inputs.map(({ history }) => history) };
+    const { stalledMs, sample } = this;
+    const inputs = this.inputs.map(({ history }) => history);
+    return { stateId: sample.stateId, inputs, ...(stalledMs > 0 && { stalledMs }) };
   }
 
   observe(sample: InputSample, moment: Moment): void {
     const elapsedMs = moment.monoMs - this.#sampledMs;
     this.#sampledMs = moment.monoMs;
     this.sample = sample;
+    // A stall shows only between two samples with points.
+    if (sample.stall === undefined && sample.runsMs > 4 * moment.roundMs) this.#earlierStallMs = 0;
+    this.stalledMs = this.#earlierStallMs + (sample.stall?.stalledMs ?? 0);
     for (const input of this.inputs) {
       const { history } = input;
-      const { isSteady, cause, lastMs } = history;
+      const { isSteady, cause, lastMs, unusedCounters } = history;
+      const count = sample.counts[input.index] ?? 0;
+      const hasGrown = count > input.mark;
+      input.mark = count;
       const hasData =
         input.need === undefined
-          ? this.#observeCounter(input, elapsedMs, moment)
-          : this.#observeSelectors(input, input.need, moment);
-      if (hasData === false && sample.failure === "") history.quietMs += elapsedMs;
+          ? this.#observeCounter(input, hasGrown, elapsedMs, moment)
+          : this.#observeNeed(input, input.need, hasGrown, moment);
+      // The rounds in which an empty operand was taken apart count as silence too.
+      const probingMs = Math.min(input.uncheckedMs, PROBING_ROUNDS * moment.roundMs);
+      if (hasData === false && sample.failure === "") history.quietMs += elapsedMs + probingMs;
+      input.uncheckedMs = hasData === undefined ? input.uncheckedMs + elapsedMs : 0;
+      if (hasData === true) input.problem = undefined;
       this.mustSave ||=
         isSteady !== history.isSteady ||
         cause !== history.cause ||
+        unusedCounters !== history.unusedCounters ||
         (lastMs === 0 && history.lastMs > 0);
     }
   }
 
-  #observeCounter(input: WatchedInput, elapsedMs: number, moment: Moment): boolean {
+  #observeCounter(input: WatchedInput, hasGrown: boolean, elapsedMs: number, moment: Moment) {
     const { spec, history } = input;
-    const { counts, inputs, ok, active, uses, runsMs } = this.sample;
-    const at = inputs.findIndex(({ node }) => node === spec.node);
-    const count = counts[at] ?? 0;
-    const hasGrown = count > input.mark;
-    input.mark = count;
-    const use = uses[at];
+    const { ok, active, uses, runsMs } = this.sample;
+    const use = uses[input.index];
     const isSettled =
       spec.kind === "query" || runsMs > waitMsOf(history, spec.everyMs, moment.waits);
     if (!hasGrown || (use !== undefined && !isUsable(history, use, isSettled))) {
       if (use !== undefined && use.unusable > history.unusable) history.reason = describeUse(use);
       return false;
     }
-    const weight = spec.isSelective ? (active === 0 ? WEAK : 0) : active === 0 || ok > 0 ? 1 : 0;
+    const whileFiring = !moment.countsFiring ? 0 : isIntermittent(history) ? WEAK : 1;
+    const hasOkSeries = active === 0 || ok > 0;
+    const weight = spec.isSelective ? (active === 0 ? WEAK : 0) : hasOkSeries ? 1 : whileFiring;
     const spanMs = history.lastMs === 0 ? moment.roundMs : elapsedMs;
     recordArrival(history, { nowMs: moment.nowMs, spanMs, weight, neededMs: 0 }, moment.waits);
     return true;
   }
 
-  /** Returns `undefined` while it is unknown whether the selectors match. */
-  #observeSelectors(input: WatchedInput, need: SelectorNeed, moment: Moment): boolean | undefined {
-    const { prom, everyMs } = input.spec;
-    const { active, counts, failure, inputs } = this.sample;
-    // A result proves that the selectors have matched, even if only between two probes.
-    if (input.history.lastMs === 0 && (counts[inputs.indexOf(input.spec)] ?? 0) > 0) {
-      const arrival = { nowMs: moment.nowMs, spanMs: 0, weight: 0, neededMs: 0 };
-      recordArrival(input.history, arrival, moment.waits);
-    }
-    if (prom === undefined || failure !== "") return undefined;
-    const intervalMs = everyMs > SLOW_RULE_MS ? everyMs : shortestWaitMs(moment.waits) / 4;
-    const probes = need.selectors.map((one) => moment.probes.countOf(prom, one, intervalMs));
-    const found = probes.find((probe) => probe !== undefined && probe.count > 0);
-    if (found === undefined) {
-      const isKnown = !probes.includes(undefined);
-      input.mark = isKnown ? 0 : -1;
+  /** Returns `undefined` while it is unknown whether the operand has series. */
+  #observeNeed(input: WatchedInput, need: QueryNeed, hasResult: boolean, moment: Moment) {
+    const { history, spec } = input;
+    const { active, failure } = this.sample;
+    const verdict = failure === "" ? this.#check(input, need, moment) : undefined;
+    if (verdict !== undefined && (verdict.kind !== "unknown" || input.verdict?.kind !== "empty"))
+      input.verdict = verdict;
+    if (verdict?.kind !== "data") {
       input.weight = -1;
-      return isKnown ? false : undefined;
+      if (hasResult) {
+        // A result proves that the operand has had series, even if only between two probes.
+        recordArrival(
+          history,
+          { nowMs: moment.nowMs, spanMs: 0, weight: 0, neededMs: 0 },
+          moment.waits,
+        );
+        return true;
+      }
+      if (verdict?.kind !== "empty") return undefined;
+      history.reason = verdict.reason;
+      return false;
     }
-    const hasOkSeries = found.count > active;
-    const weight = active === 0 ? 1 : hasOkSeries ? (need.isPerSeries ? 1 : WEAK) : 0;
+    const { count, atMs } = verdict.found;
+    const weight = active === 0 ? 1 : count > active ? (need.isPerSeries ? 1 : WEAK) : 0;
     const isContinued = input.weight >= 0;
     input.weight = isContinued ? Math.min(input.weight, weight) : weight;
-    if (found.atMs === input.mark) return true;
+    if (atMs === input.foundMs) return true;
     // A series that has just appeared is OK only because the rule has not been evaluated since.
-    const neededMs = everyMs + EVALUATION_MARGIN_MS;
-    const spanMs = isContinued ? Math.max(0, found.atMs - input.mark) : 0;
-    const nowMs = moment.nowMs - Math.round(moment.monoMs - found.atMs);
-    recordArrival(input.history, { nowMs, spanMs, weight: input.weight, neededMs }, moment.waits);
-    input.mark = found.atMs;
+    const neededMs = spec.everyMs + EVALUATION_MARGIN_MS;
+    const spanMs = isContinued ? Math.max(0, atMs - input.foundMs) : 0;
+    const nowMs = moment.nowMs - Math.round(moment.monoMs - atMs);
+    recordArrival(history, { nowMs, spanMs, weight: input.weight, neededMs }, moment.waits);
+    input.foundMs = atMs;
     input.weight = weight;
     return true;
+  }
+
+  #check({ history, spec }: WatchedInput, need: QueryNeed, moment: Moment): Verdict | undefined {
+    const { prom, everyMs } = spec;
+    if (prom === undefined) return undefined;
+    const usualMs = everyMs > SLOW_RULE_MS ? everyMs : shortestWaitMs(moment.waits) / 4;
+    // A loss is confirmed at the usual pace, so that a short gap raises no health alert.
+    const isInDoubt = history.isSteady && history.quietMs > 0 && history.cause === "";
+    const intervalMs = Math.max(usualMs, isInDoubt ? 0 : moment.evaluationsPerProbe * everyMs);
+    const unusedCounters = { ...history.unusedCounters };
+    const verdict = need.check({
+      unusedCounters,
+      count: (probe, notBeforeMs) => moment.probes.countOf(prom, probe, intervalMs, notBeforeMs),
+    });
+    const size = (counters = {}): number => Object.keys(counters).length;
+    if (verdict.kind === "data") {
+      if (size(history.unusedCounters) > 0) history.unusedCounters = {};
+    } else if (size(unusedCounters) > size(history.unusedCounters))
+      history.unusedCounters = unusedCounters;
+    return verdict;
   }
 
   /** A silence is stored as it grows, so that a kill hardly postpones its health alert. */
@@ -168,7 +223,10 @@ export class WatchedRule {
       const isUnusual = quietMs > pauseMs && quietMs < 2 * waitMs && isJudged(input);
       return isUnusual && Math.min(quietMs, monoMs - this.savedMs) >= waitMs / SAVES_PER_WAIT;
     };
-    return this.mustSave || this.inputs.some(hasGrown);
+    const stepMs = shortestWaitMs(waits) / SAVES_PER_WAIT;
+    const isStalling = this.stalledMs >= stepMs && this.stalledMs < 2 * shortestWaitMs(waits);
+    const isStallDue = isStalling && monoMs - this.savedMs >= stepMs;
+    return this.mustSave || isStallDue || this.inputs.some(hasGrown);
   }
 
   /** The first input that is reported as lost, or has been silent for `share` of its wait. */
@@ -181,88 +239,37 @@ export class WatchedRule {
       )
     );
   }
-
-  /** Says why an input has no data, as a clause about the rule. */
-  explain({ spec, need, history, mark }: WatchedInput): string {
-    const { inputs, uses, measurements } = this.sample;
-    const isNew = history.lastMs === 0;
-    if (need !== undefined) return `no series matches ${need.selectors.join(" or ")}`;
-    const names = (spec.kind === "from" ? [spec.name] : [...measurements]).filter(Boolean);
-    const points = ["no points", names.map((name) => JSON.stringify(name)).join(" or ")]
-      .filter(Boolean)
-      .join(" of ");
-    if (spec.kind === "stream") return `${points} ${isNew ? "have arrived" : "arrive"}`;
-    if (spec.kind === "from") return `${points} pass from()`;
-    if (mark === 0 && history.reason) return history.reason;
-    const use = uses[inputs.indexOf(spec)];
-    const lacksFields = use !== undefined && use.unusable > history.unusable;
-    if (spec.kind !== "condition" && !lacksFields) return `${spec.name} returns no data`;
-    if (use === undefined || use.unusable === 0) return `no data reaches ${spec.name}`;
-    return describeUse(use);
-  }
-
-  /** `problem` is what the check of tasks has found, or "". */
-  status(waits: Waits, problem: string): InputStatus {
-    const { failure, uses } = this.sample;
-    const conditions = this.inputs.filter(({ spec }) => spec.kind === "condition");
-    const lost = this.lostInput(waits);
-    const shown = lost ? [lost] : conditions.length > 0 ? conditions : this.inputs;
-    const lastMs = Math.max(0, ...shown.map(({ history }) => history.lastMs));
-    const last = lastMs > 0 ? { lastMs } : {};
-    const broken = uses.find((use) => use?.isFailing === true && use.usable === 0);
-    const error = failure || problem || broken?.reason;
-    if (error) return { state: "failing", reason: error, ...last };
-    if (lost !== undefined) return { state: "lost-data", reason: this.explain(lost), ...last };
-    const empty = this.#emptyInput();
-    if (empty?.mark === -1) return { reason: "its selectors have not been checked yet" };
-    if (empty !== undefined) return { state: "never-had-data", reason: this.explain(empty) };
-    return { state: "working", reason: this.#hasNoRows(waits) ? "no rows" : "", ...last };
-  }
-
-  /** The input that explains why no condition has ever had data. */
-  #emptyInput(): WatchedInput | undefined {
-    const expected = this.inputs.filter(
-      ({ spec }) => spec.kind !== "rows" && !spec.isSelective && (spec.isNeeded || spec.node === 0),
-    );
-    const isFed = ({ history }: WatchedInput): boolean => history.lastMs > 0;
-    if (this.inputs.some((input) => input.spec.kind === "condition" && isFed(input)))
-      return undefined;
-    return expected.find((input) => !isFed(input));
-  }
-
-  /** True if the rule has only queries whose empty result may be healthy, and these are empty. */
-  #hasNoRows(waits: Waits): boolean {
-    const queries = this.inputs.filter(({ spec }) => spec.kind !== "condition");
-    const isEmpty = ({ spec, history }: WatchedInput): boolean =>
-      (spec.kind === "rows" || (spec.kind === "query" && (spec.isSelective || !spec.isNeeded))) &&
-      (history.lastMs === 0 || history.quietMs > (2 * spec.everyMs || shortestWaitMs(waits)));
-    return queries.length > 0 && queries.every(isEmpty);
-  }
 }
 
-function describeUse({ reason, unusable, usable }: SeriesUse): string {
-  return `${reason} in ${unusable} of ${unusable + usable} series`;
+/** True if silence raises a health alert: the data was steady, or its name does not exist. */
+function isJudged({ spec, history, verdict }: WatchedInput): boolean {
+  if (!spec.isNeeded || spec.kind === "rows" || verdict?.kind === "unused") return false;
+  return history.isSteady || (Boolean(history.missing) && !isAccepted(history));
 }
 
-function isJudged({ spec, history }: WatchedInput): boolean {
-  return spec.isNeeded && spec.kind !== "rows" && history.isSteady;
-}
-
-function watchedInputs(spec: RuleInput, sample: InputSample, needsOf: NeedsOf): WatchedInput[] {
+function watchedInputs(sample: InputSample, index: number, needsOf: NeedsOf): WatchedInput[] {
+  const spec = sample.inputs[index] as RuleInput;
+  const watched = (own: RuleInput, key: string, need?: QueryNeed): WatchedInput => ({
+    spec: own,
+    index,
+    need,
+    history: emptyHistory(key),
+    mark: 0,
+    verdict: need && { kind: "unknown" },
+    foundMs: -1,
+    weight: -1,
+    uncheckedMs: 0,
+    problem: undefined,
+    examinedMs: Number.NEGATIVE_INFINITY,
+  });
   const needs = spec.prom && needsOf(spec.prom);
-  if (needs !== undefined) {
-    return (spec.isNeeded ? needs : []).map((need) => {
-      const history = emptyHistory(`prom:${need.selectors.join(" or ")}`);
-      return { spec, need, history, mark: -1, weight: -1 };
-    });
-  }
+  if (needs !== undefined) return needs.map((need) => watched(spec, `prom:${need.key}`, need));
   const kind = spec.kind === "prom" ? "rows" : spec.kind;
   const name =
     kind === "stream" ? [...sample.measurements].join() : kind === "from" ? spec.name : "";
   // An input that an edit makes selective must not inherit its steadiness.
-  const history = emptyHistory(`${kind}${spec.isSelective ? "?" : ""}:${name}`);
-  const own = kind === spec.kind ? spec : { ...spec, kind };
-  return [{ spec: own, need: undefined, history, mark: 0, weight: -1 }];
+  const key = `${kind}${spec.isSelective ? "?" : ""}:${name}`;
+  return [watched(kind === spec.kind ? spec : { ...spec, kind }, key)];
 }
 
 /** An input that an edit has changed continues the one that it replaces, so a typo is a loss. */

@@ -5,7 +5,7 @@ import { HandlerBody } from "#api/handlers.ts";
 import { advisoriesOf, type Subjects } from "#apply/advice/advisories.ts";
 import { type Effects, effectsOf } from "#apply/advice/effects.ts";
 import { misspeltTopicHints } from "#apply/advice/topic-hint.ts";
-import { handlerWarning, taskWarning } from "#apply/advice/warnings.ts";
+import { handlerWarning, type TaskAdvice, taskAdvice } from "#apply/advice/warnings.ts";
 import { applyState, checkedSteps, planState } from "#apply/apply.ts";
 import { readCurrent } from "#apply/current.ts";
 import { specOf } from "#apply/definition-bodies.ts";
@@ -16,7 +16,6 @@ import { DESCRIPTORS, KINDS } from "#definitions/kinds/registry.ts";
 import { type Change, changedFiles, plannedChange } from "#definitions/plan.ts";
 import { rowsOf } from "#tasks/definition-set.ts";
 import { checked } from "#tasks/request-body.ts";
-import { inGroups } from "#tasks/task-batch.ts";
 import { authorizeChanges, authorizeTeam } from "#teams/access.ts";
 import { DESIRED_STATE_BYTES_MAX } from "../limits.ts";
 import { audit } from "../middleware/audit.ts";
@@ -73,14 +72,14 @@ export const definitions = [
       const { advise, check } = call.query;
       if (check) await checkedSteps(changes, services);
       const subjects = await subjectsOf(check || advise ? declared : [], all);
-      const advisories = check || advise ? await advisoriesOf(subjects, all) : [];
+      const advice = check || advise ? await adviceOf(subjects, all) : NO_ADVICE;
       const report = await effectsOf({ changes, declared }, all);
       return {
         changes: changes.map(plannedChange),
         files: changes.flatMap(changedFiles),
-        warnings: [...warnings, ...(check ? await warningsOf(subjects, all) : [])],
+        warnings: [...warnings, ...(check ? advice.warnings : [])],
         ...(notes.length > 0 && { notes }),
-        ...reportJson(report, [...skipped, ...advisories], errors),
+        ...reportJson(report, [...skipped, ...advice.advisories], errors),
         ...(report.notified.length > 0 && { notified: report.notified }),
       };
     },
@@ -119,12 +118,12 @@ export const definitions = [
       }
       const saved = changes.flatMap(({ after }) => after ?? []);
       const subjects = await subjectsOf(saved, services);
-      const advisories = await advisoriesOf(subjects, services);
+      const advice = await adviceOf(subjects, services);
       return {
         changes: changes.map(plannedChange),
-        warnings: [...warnings, ...(await warningsOf(subjects, services))],
+        warnings: [...warnings, ...advice.warnings],
         ...(notes.length > 0 && { notes }),
-        ...reportJson(report, [...skipped, ...advisories], errors),
+        ...reportJson(report, [...skipped, ...advice.advisories], errors),
       };
     },
     DESIRED_STATE,
@@ -192,19 +191,15 @@ async function subjectsOf(definitions: readonly Definition[], services: Uses): P
   return { tasks, handlers, definitions };
 }
 
-/** The warnings that saving each handler and task on its own would give. */
-async function warningsOf(
-  { handlers, tasks }: Subjects,
-  services: Uses,
-): Promise<readonly string[]> {
+const NO_ADVICE: TaskAdvice = { warnings: [], advisories: [] };
+
+/** The warnings that saving each handler and task on its own would give, and all advisories. */
+async function adviceOf(subjects: Subjects, services: Uses): Promise<TaskAdvice> {
   const topicHint = misspeltTopicHints(services);
-  const warnings = handlers.map((spec) => handlerWarning(spec, services, topicHint));
-  const ofTasks = new Map<string, string>();
-  await inGroups(
-    tasks,
-    async (task) => void ofTasks.set(task.id, await taskWarning(task, services)),
-  );
-  return [...new Set([...warnings, ...tasks.map(({ id }) => ofTasks.get(id) ?? "")])].filter(
-    Boolean,
-  );
+  const ofHandlers = subjects.handlers.map((spec) => handlerWarning(spec, services, topicHint));
+  const ofTasks = await taskAdvice(subjects.tasks, services);
+  return {
+    warnings: [...new Set([...ofHandlers, ...ofTasks.warnings])].filter(Boolean),
+    advisories: [...new Set([...(await advisoriesOf(subjects, services)), ...ofTasks.advisories])],
+  };
 }

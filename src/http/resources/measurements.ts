@@ -17,7 +17,7 @@ export const measurements = [
     return fieldValues({ db, rp, measurement, field }, services, query.filter);
   }),
   route("GET /measurements", (_call, { engine }) => {
-    const rows = engine.measurements().map(({ suspectedStatusTags, ...seen }) => {
+    const rows = engine.measurements().map(({ suspectedStatusTags, tagValues: _, ...seen }) => {
       const { db, rp, measurement, points, fields, tags, "tag-values": values } = seen;
       const statusTags = statusTagsOf(seen, suspectedStatusTags);
       const row = { db, rp, measurement, points, fields, tags, "tag-values": values };

@@ -1,5 +1,6 @@
-/** `/alerts/ends`: manually resolves orphaned alerts. An extension. */
+/** `/alerts/ends`: manually resolves orphaned alerts, and accepts lost inputs. An extension. */
 
+import { HEALTH_TOPIC } from "#alert/topic-table.ts";
 import type { ResolveBody } from "#api/acks.ts";
 import { authorOf } from "#auth/author.ts";
 import type { OpenAlert } from "#orphans/open-alerts.ts";
@@ -16,17 +17,20 @@ export const resolutions = [
   route(
     "POST /alerts/ends",
     async (call, services) => {
-      const { openAlerts, settings, orphans } = services;
+      const { acceptedLosses, openAlerts, settings, orphans } = services;
       const { force = false, user = "" } = call.body;
       const wanted = await selectAlerts(call.body, services);
       await orphans.learn(wanted);
+      const isLoss = ({ topic, state }: OpenAlert): boolean =>
+        topic === HEALTH_TOPIC && acceptedLosses?.canAccept(state.id) === true;
       const canResolve = (alert: OpenAlert): boolean =>
-        force || openAlerts.isOver(alert) || orphans.why(alert) !== "";
+        force || isLoss(alert) || openAlerts.isOver(alert) || orphans.why(alert) !== "";
       // A changed task may also have newer alerts. Leave those for the task to resolve.
       const resolvable = call.body.task === undefined ? [] : wanted.filter(canResolve);
       const alerts = resolvable.length > 0 ? resolvable : wanted;
       for (const alert of alerts) if (!canResolve(alert)) rejectIfTaskRuns(alert);
       const who = settings.authEnabled ? authorOf(call.user, services) : user;
+      for (const { state } of alerts.filter(isLoss)) await acceptedLosses?.accept(state.id);
       await openAlerts.end(alerts, `${who || "Someone"} resolved this alert manually.`);
       const ended = alerts.map(({ topic, state }) => ({ topic, event: state.id }));
       return { ended };

@@ -8,7 +8,7 @@
 
 import type { Task, TaskOutput, Vars } from "#api/tasks.ts";
 import { advisoriesOf } from "#apply/advice/advisories.ts";
-import { taskWarning } from "#apply/advice/warnings.ts";
+import { taskAdvice } from "#apply/advice/warnings.ts";
 import type { Principal } from "#auth/permissions.ts";
 import { isPlainNumber, sorted } from "#lib/formats/json.ts";
 import type { RunningReplay } from "#replay/replays/replay-service.ts";
@@ -141,7 +141,8 @@ async function savedResponse(
 ): Promise<JsonResponse<Task>> {
   const view: View = { user, dotView: "attributes", format: "formatted" };
   const response = await clusterAwareResponse(task, services, view);
-  warn(await taskWarning(task, services), ...(await advisoriesOf({ tasks: [task] }, services)));
+  const { warnings, advisories } = await taskAdvice([task], services);
+  warn(warnings.join("; "), ...(await advisoriesOf({ tasks: [task] }, services)), ...advisories);
   return response;
 }
 

@@ -4,6 +4,8 @@
  */
 
 import { Calls } from "#engine/calls.ts";
+import { excludedValues, seenValues, tagTestsOf } from "#engine/status/filters.ts";
+import { conditionsOf } from "#engine/status/rule-inputs.ts";
 import type { Dbrp } from "#model/dbrp.ts";
 import type { Language } from "#tasks/ports.ts";
 import type { StoredTask } from "#tasks/task-store.ts";
@@ -37,7 +39,8 @@ export function dataAdvisories(
   } catch {
     return [];
   }
-  const check = new DataCheck(seen, evaluated.dbrps.length > 0 ? evaluated.dbrps : dbrps);
+  const read = evaluated.dbrps.length > 0 ? evaluated.dbrps : dbrps;
+  const check = new DataCheck(seen, read, script.includes(".optionalInput()"));
   for (const node of evaluated.nodes) check.visit(node);
   return check.advisories();
 }
@@ -48,12 +51,14 @@ const ANY_TYPE = new Set(["count", "distinct", "first", "last", "elapsed", "chan
 class DataCheck {
   readonly #seen: SeenData;
   readonly #dbrps: readonly Dbrp[];
+  readonly #isOptional: boolean;
   /** The output of each node, if it is known. */
   readonly #schemas = new Map<NodeDefinition, PointSchema | undefined>();
   /** The first advisory about each subject. */
   readonly #found = new Map<string, ScriptWarning>();
 
-  constructor(seen: SeenData, dbrps: readonly Dbrp[]) {
+  constructor(seen: SeenData, dbrps: readonly Dbrp[], isOptional: boolean) {
+    this.#isOptional = isOptional;
     this.#seen = seen;
     this.#dbrps = dbrps;
   }
@@ -76,6 +81,7 @@ class DataCheck {
       for (const { value } of args.filter((arg) => arg.kind === "lambda"))
         this.#checkLambda(value, scope, method !== "eval", position?.line ?? 1);
     this.#checkGrouping(node, input);
+    if (!this.#isOptional) this.#checkFilter(node, input);
     if (FIELD_ARGUMENTS.has(method)) this.#checkFieldArgument(node, input);
     if (method === "alert") this.#checkAlert(node, input);
   }
@@ -111,6 +117,19 @@ class DataCheck {
     if (found === undefined) return;
     const types = found.references.map((name) => describe(name, schema)).join(" and ");
     this.#report(line, `${types}, so this expression fails: ${found.problem}`);
+  }
+
+  #checkFilter(node: NodeDefinition, { measurement, seen = [], types, tags }: PointSchema): void {
+    const tests = tagTestsOf(conditionsOf(node)).filter(
+      ({ tag }) => tags.has(tag) && types.get(tag),
+    );
+    const problem = excludedValues(tests, (tag) => seenValues(seen, tag));
+    if (problem === undefined) return;
+    const { position } = node.calls.find(({ name }) => name === "where") ?? node;
+    this.#report(
+      position?.line ?? 1,
+      `no point of ${measurement} has passed the filter, because ${problem.reason}; if that is expected, add .optionalInput() to the alert`,
+    );
   }
 
   #checkGrouping(node: NodeDefinition, schema: PointSchema): void {

@@ -16,6 +16,8 @@ export interface PointSchema {
   readonly types: ReadonlyMap<string, LambdaType | undefined>;
   readonly tags: ReadonlySet<string>;
   readonly statusTags: readonly string[];
+  /** The data whose tag values the points have. Absent once a node may have set a tag. */
+  readonly seen?: readonly KnownMeasurement[] | undefined;
   /** The status tags among the current dimensions, and the line that groups by them. */
   readonly statusGrouping?: { readonly tags: readonly string[]; readonly line: number };
 }
@@ -39,7 +41,7 @@ export function schemaOf(measurement: string, seen: readonly KnownMeasurement[])
     types.set(name, types.has(name) && types.get(name) !== type ? undefined : type);
   }
   const statusTags = seen.flatMap((one) => statusTagsOf(one, one.suspectedStatusTags));
-  return { measurement, types, tags, statusTags: [...new Set(statusTags)] };
+  return { measurement, types, tags, seen, statusTags: [...new Set(statusTags)] };
 }
 
 /** The `groupBy` of a node, as a property of `from` or as a node of its own. */
@@ -101,7 +103,9 @@ export function schemaAfter(node: NodeDefinition, input: PointSchema): PointSche
   if (names === undefined) return undefined;
   const computed = names.map((name) => [name, undefined] as const);
   const output =
-    names.length === 0 ? input : { ...input, types: new Map([...input.types, ...computed]) };
+    names.length === 0
+      ? input
+      : { ...input, types: new Map([...input.types, ...computed]), seen: undefined };
   const grouping = groupingOf(node);
   if (grouping === undefined) return output;
   const { dimensions, excluded, line } = grouping;
@@ -124,6 +128,7 @@ export function joinedSchema(node: NodeDefinition, inputs: readonly PointSchema[
   );
   return {
     ...inputs[0],
+    seen: undefined,
     measurement: [...new Set(inputs.map(({ measurement }) => measurement))].join(" and "),
     types: new Map(types),
     tags: new Set(inputs.flatMap(({ tags }) => [...tags])),

@@ -36,6 +36,10 @@ export function labelMismatch(expression: PromExpression): string | undefined {
   return undefined;
 }
 
+export function isScalar(expression: PromExpression): boolean {
+  return labelsOf(expression) === undefined;
+}
+
 /** Returns `undefined` for a scalar. */
 function labelsOf(expression: PromExpression): Labels | undefined {
   switch (expression.kind) {

@@ -9,7 +9,15 @@ export interface Matcher {
   readonly text: string;
 }
 
-export interface Selector {
+interface Located {
+  /** The indexes in the query, without surrounding parentheses, ranges and modifiers. */
+  readonly start: number;
+  readonly end: number;
+  /** The subqueries around it, from the inside out, such as `[1h:1m] offset 5m`. */
+  readonly subqueries?: readonly string[];
+}
+
+export interface Selector extends Located {
   readonly kind: "selector";
   /** Empty if the name is among the matchers. */
   readonly metric: string;
@@ -17,8 +25,6 @@ export interface Selector {
   /** As written, such as `5m`. Empty if there is none. */
   readonly range: string;
   readonly offset: string;
-  /** The index in the query at which its name and matchers end. */
-  readonly end: number;
 }
 
 export interface LabelList {
@@ -27,7 +33,7 @@ export interface LabelList {
   readonly labels: readonly string[];
 }
 
-export interface Binary {
+export interface Binary extends Located {
   readonly kind: "binary";
   /** In lower case. */
   readonly operator: string;
@@ -36,9 +42,11 @@ export interface Binary {
   readonly matching: LabelList;
   /** True with `group_left` or `group_right`. */
   readonly isGrouped: boolean;
+  /** For a comparison without `bool`, which drops series: the index at which its operator ends. */
+  readonly filtersAt: number | undefined;
 }
 
-export interface Call {
+export interface Call extends Located {
   readonly kind: "call" | "aggregate";
   readonly name: string;
   readonly args: readonly PromExpression[];
@@ -84,8 +92,12 @@ export function formatSelector({ metric, matchers, range, offset }: Selector): s
   return `${metric}${labels}${range && `[${range}]`}${offset && ` offset ${offset}`}`;
 }
 
+export function instantText(selector: Selector): string {
+  return formatSelector({ ...selector, range: "" });
+}
+
 /** Returns `undefined` without a range, or if the range is an expression. */
-export function rangeMsOf({ range }: Selector): number | undefined {
+export function rangeMsOf({ range }: Pick<Selector, "range">): number | undefined {
   const duration = parsePrometheusDuration(range);
   return duration === undefined || range === "" ? undefined : Number(duration) / 1e6;
 }
@@ -105,23 +117,37 @@ function read(node: Node, query: string): PromExpression {
   const last = parts.at(-1) ?? node;
   const text = (one: Node): string => query.slice(one.from, one.to);
   const part = (name: string): Node | undefined => parts.find((one) => one.name === name);
+  const located = { start: node.from, end: node.to };
   switch (node.name) {
     case "VectorSelector": {
       const metric = first.name === "Identifier" ? text(first) : "";
       const matchers = childrenOf(part("LabelMatchers")).map((one) => matcherOf(one, query));
-      return { kind: "selector", metric, matchers, range: "", offset: "", end: node.to };
+      return { kind: "selector", metric, matchers, range: "", offset: "", ...located };
+    }
+    case "SubqueryExpr": {
+      const inner = read(first, query);
+      if (inner.kind === "literal") return inner;
+      const written = query.slice(first.to, node.to).trim();
+      return { ...inner, subqueries: [...(inner.subqueries ?? []), written] };
     }
     case "MatrixSelector":
     case "OffsetExpr": {
       const inner = read(first, query);
+      if (inner.kind !== "literal" && inner.subqueries !== undefined) {
+        const shifted = `${inner.subqueries.at(-1)}${query.slice(first.to, node.to)}`;
+        return { ...inner, subqueries: inner.subqueries.with(-1, shifted) };
+      }
       const key = node.name === "OffsetExpr" ? "offset" : "range";
       const written = query.slice(first.to, node.to).replace(/^\s*(?:offset|\[)|\]$/gi, "");
       return inner.kind === "selector" ? { ...inner, [key]: written.trim() } : inner;
     }
     case "BinaryExpr": {
       const modifier = childrenOf(part("MatchingModifierClause"));
+      const filters = COMPARISON.test(text(second)) && part("BoolModifier") === undefined;
       return {
         kind: "binary",
+        ...located,
+        filtersAt: filters ? second.to : undefined,
         operator: text(second).toLowerCase(),
         left: read(first, query),
         right: read(last, query),
@@ -133,6 +159,7 @@ function read(node: Node, query: string): PromExpression {
     case "AggregateExpr":
       return {
         kind: node.name === "FunctionCall" ? "call" : "aggregate",
+        ...located,
         name: text(first).toLowerCase(),
         args: childrenOf(part("FunctionCallBody")).map((arg) => read(arg, query)),
         grouping: labelListOf(childrenOf(part("AggregateModifier")), query) ?? NO_LABELS,
@@ -140,11 +167,12 @@ function read(node: Node, query: string): PromExpression {
     case "UnaryExpr":
       return read(last, query);
     default:
-      // Parentheses, subqueries and modifiers select what their first part selects.
+      // Parentheses and modifiers select what their first part selects.
       return parts.length === 0 ? { kind: "literal" } : read(first, query);
   }
 }
 
+const COMPARISON = /^(?:[<>]=?|[=!]=)$/;
 const NO_LABELS: LabelList = { keeps: true, labels: [] };
 
 function childrenOf(node: Node | undefined): readonly Node[] {

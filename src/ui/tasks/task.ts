@@ -58,7 +58,7 @@ export function clusterStateOf(
   if (state.icon === "success" && failed.length === 0 && rule !== undefined) {
     if (rule.state !== undefined)
       return { icon: RULE_ICONS[rule.state], statusText: RULE_STATE_LABELS[rule.state] };
-    if (rule.reason !== undefined) return { icon: "waiting", statusText: "checking" };
+    if (rule.reason !== undefined) return { icon: "waiting", statusText: "unknown" };
   }
   // A task without input would otherwise look healthy.
   const isEmpty = on.length > 0 && points === 0 && silent.length === 0;

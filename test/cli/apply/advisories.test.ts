@@ -77,3 +77,18 @@ test.each([
   const advisory = "advisory: handler night: it pages once per alert";
   expect([code, err.includes(advisory)], err).toEqual([0, isFlood]);
 });
+
+test.each([
+  ["warning", ["task a, line 1: the metric lod has no recent samples; did you mean load?"], 1],
+  ["advisory", [], 0],
+])("rules without data are named once, in one %s", async (_, hints, strictCode) => {
+  await using world = worldWithData();
+  const blind = ["a", "b"].map((task) => ({ task, cause: "no series matches lod" }));
+  world.services.queryAdvice = async () => ({ blind, advisories: [] });
+  world.services.advice = async ({ id }) => (id === "a" ? hints : []);
+  world.write({ "tasks/a.tick": script("usage"), "tasks/b.tick": script("usage") });
+  expect(Math.sign((await world.run("apply -dry-run -strict DIR")).code)).toBe(strictCode);
+  const { err } = await world.run("apply DIR");
+  expect(err.trim().split("\n")).toEqual([expect.stringContaining("2 rules have no data")]);
+  expect(err.includes("did you mean load?")).toBe(hints.length > 0);
+});

@@ -63,10 +63,11 @@ real(
     }));
     const url = `http://127.0.0.1:${proxy.port}`;
     const { daemon } = await ruleSite({ url, rules: JSON.stringify({ groups }), undo });
-    // Probes are sent at their highest rate until every selector has had one.
     for (const evaluations of [1, 2, 3, 4].map((n) => (n * RULES) / 2))
       await until(`${evaluations} evaluations`, () => sent.rules >= evaluations || sent);
-    expect(probed.size).toBeGreaterThanOrEqual(1_000);
+    // Each probe reads as many samples as its rule.
+    expect(probed.size).toBeGreaterThanOrEqual(RULES / 10);
+    expect(probed.size).toBeLessThanOrEqual(sent.rules / 10 + RULES / 20);
     expect(sent.probes).toBeLessThanOrEqual(sent.rules / 10);
     expect(await statesOf(daemon.url, "test.g0.R0", "test.g0.R1")).toBe("never-had-data,working");
   },
@@ -78,7 +79,8 @@ real(
     const prometheus = await scraping();
     const rules = Object.entries({
       Load: "node_load1 > 1e9",
-      Cpu: 'sum(rate(node_cpu_seconds_total{mode="idle"}[1m])) < 0',
+      Cpu: 'sum(node_cpu_seconds_total{mode="idle"}) < 0',
+      Daily: "max_over_time(node_load5[1d]) > 1e9",
       Up: "up > 1",
     }).map(([alert, expr]) => ({ alert, expr }));
     const { daemon } = await ruleSite({
@@ -105,8 +107,17 @@ real(
     expect(await lost()).toEqual([
       expect.stringMatching(/^WARNING The rules test.g.Cpu, test.g.Load have had no/),
     ]);
-    expect(await statesOf(daemon.url, "test.g.Cpu", "test.g.Load", "test.g.Up")).toBe(
-      "lost-data,lost-data,working",
+    expect(
+      await statesOf(daemon.url, "test.g.Cpu", "test.g.Load", "test.g.Daily", "test.g.Up"),
+    ).toBe("lost-data,lost-data,working,working");
+    const { events } = await (await fetch(`${api}/alerts/topics/kapacitor/events`)).json();
+    const alerts = events.map(({ id }) => ({ topic: "kapacitor", event: id }));
+    const body = JSON.stringify({ alerts });
+    expect((await fetch(`${api}/alerts/ends`, { method: "POST", body })).status).toBe(200);
+    await until(
+      "the loss is accepted",
+      async () => (await statesOf(daemon.url, "test.g.Load")) === "",
     );
+    expect(await lost()).toEqual([expect.stringMatching(/^OK /)]);
   },
 );

@@ -17,14 +17,49 @@ describe.each([
     streamRule("cpu", "", `.where(lambda: "dc" == 'x')`),
     CPU,
     { lines: ["cpu,host=a,dc=y v=1"] },
-    'no points of "cpu" pass from()',
+    `no points of "cpu" pass the filter "dc" == 'x'`,
   ],
   [
     "tag value behind where()",
     streamRule("cpu").replace("|alert", `|where(lambda: "dc" == 'x')|alert`),
     CPU,
     { lines: ["cpu,host=a,dc=y v=1"] },
-    "no data reaches alert3",
+    `no data reaches alert3 through the filter "dc" == 'x'`,
+  ],
+  [
+    "tag value, in a filter that passes only high values",
+    streamRule("cpu", "", `.where(lambda: "dc" == 'x' AND "v" > 50)`),
+    CPU,
+    { lines: ["cpu,host=a,dc=y v=1"] },
+    `no points of "cpu" pass the filter "dc" == 'x'`,
+  ],
+  [
+    "measurement, while its only series has been firing from the start",
+    streamRule("cpu"),
+    { lines: [...hosts("v=99", "a"), OTHER] },
+    NO_CPU,
+    'no points of "cpu" arrive',
+  ],
+  [
+    "matching labels",
+    promRule("used / size > 0.9"),
+    { series: { "(used) and (size)": 1 } },
+    { series: { used: 1, size: 1 } },
+    "no labels of used match those of size",
+  ],
+  [
+    "second sample in the range",
+    promRule("rate(hits[1m]) > 9"),
+    { series: { "rate(hits[1m])": 1 } },
+    { series: { hits: 1 } },
+    "hits has fewer in 1m",
+  ],
+  [
+    "status label",
+    promRule('hits{status="500"} > 9'),
+    { series: { 'hits{status!=""}': 1 } },
+    { series: { hits: 1 } },
+    "no series of hits has the label status",
   ],
   [
     "field, except on one host, while another fires",
@@ -48,7 +83,7 @@ describe.each([
     queryRule("query", INFLUXQL),
     { series: { [INFLUXQL]: 2 } },
     {},
-    "query1 returns no data",
+    `the query ${INFLUXQL} returns no data`,
   ],
   [
     "InfluxQL field, except on one host",
@@ -73,10 +108,11 @@ describe.each([
     site.restart(2 * HOUR);
     await site.run(14 * MINUTE, after);
     expect(site.reported.size).toBe(0);
-    await site.run(5 * MINUTE, after);
+    await site.run(6 * MINUTE, after);
     const { issues } = site;
     expect(Object.values(issues)).toEqual([expect.stringMatching(/^The rule r has had no usable/)]);
     expect(Object.values(issues)[0]).toContain(reason);
+    expect(Object.values(issues)[0]).toContain(`alert end kapacitor '${Object.keys(issues)[0]}'`);
     expect(site.status("r")).toMatchObject({ state: "lost-data", lastMs: expect.any(Number) });
     site.restart();
     await site.run(MINUTE, after);
@@ -84,6 +120,25 @@ describe.each([
     expect(Object.values(site.issues)[0]).toContain(reason);
     await site.run(5 * MINUTE, before);
     expect([site.issues, site.status("r").state]).toEqual([{}, "working"]);
+  });
+
+  test("stays quiet on all members once the loss is accepted, until it recurs", async () => {
+    const site = new Site({ r: script }, {}, 2);
+    await site.run(20 * MINUTE, before);
+    await site.run(23 * MINUTE, after);
+    const ids = Object.keys(site.issues);
+    expect(ids).toHaveLength(1);
+    site.accept(ids[0]);
+    await site.run(MINUTE, after);
+    site.accepted.length = 0;
+    site.reported.clear();
+    site.restart();
+    await site.run(30 * MINUTE, after);
+    expect([...site.reported]).toEqual([]);
+    const lines = before.lines?.map((line) => line.replace("v=99", "v=1"));
+    await site.run(20 * MINUTE, { ...before, lines });
+    await site.run(3 * HOUR, after);
+    expect(Object.keys(site.issues)).toEqual(ids);
   });
 });
 
@@ -119,7 +174,10 @@ test("the rules of a silent database share its alert, and none follows when it r
   await site.run(10 * MINUTE, CPU);
   expect(site.issues).toEqual({});
   expect([...site.reported]).toEqual([
-    ['input:"db"."rp"', expect.stringMatching(/^No points received .* Rules without data: a, b$/)],
+    [
+      'input:"db"."rp"',
+      expect.stringMatching(/^No points received .* Rules without data: a, b\. /),
+    ],
   ]);
 });
 
@@ -178,9 +236,10 @@ test("a selector that never matched, and empty results, show in the status and r
   expect(site.reported.size).toBe(0);
   expect(["raid", "sql", "logs"].map((id) => site.status(id))).toMatchObject([
     { state: "never-had-data", reason: "no series matches raid" },
-    { state: "working", reason: "no rows" },
+    { reason: "no rows" },
     { state: "working", reason: "no rows" },
   ]);
+  expect(site.status("sql").state).toBeUndefined();
   const unfed = site.members[0].watch.query({ neverHadData: true, examples: 0 });
   expect(unfed.map(({ task }) => task)).toEqual(["raid"]);
 });
@@ -208,7 +267,15 @@ describe("without report-lost-input", () => {
     await site.run(29 * MINUTE, {});
     expect(sent(site)).toEqual([]);
     await site.run(MINUTE, {});
-    expect(sent(site)).toEqual(['No points received for "db"."rp" in the last 30 min']);
+    expect(sent(site)).toEqual([
+      expect.stringContaining('No points received for "db"."rp" in the last 30 min. Check'),
+    ]);
+    site.accept('input:"db"."rp"');
+    await site.run(MINUTE, {});
+    site.accepted.length = 0;
+    site.restart();
+    await site.run(40 * MINUTE, {});
+    expect(sent(site)).toEqual([]);
   });
 
   test("tasks whose measurement never arrives are reported with the cause", async () => {
@@ -223,8 +290,10 @@ describe("without report-lost-input", () => {
     site.restart();
     await site.run(MINUTE, CPU);
     expect(sent(site)).toEqual([
-      'The tasks a, b receive no data: no points of "cpuu" have come; did you mean "cpu"?',
-      'The task c receives no data: no points of "mem" have come',
+      expect.stringContaining(
+        'tasks a, b receive no data: no points of "cpuu" have come; did you mean "cpu"? Correct',
+      ),
+      expect.stringContaining('task c receives no data: no points of "mem" have come. Correct'),
     ]);
   });
 
@@ -235,7 +304,7 @@ describe("without report-lost-input", () => {
     expect(site.reported.size).toBe(0);
     site.subscription.isOwn = true;
     await site.run(MINUTE, CPU, [site.members[1]]);
-    expect(sent(site)).toEqual([expect.stringMatching(/reads: unreachable$/)]);
+    expect(sent(site)).toEqual([expect.stringMatching(/reads: unreachable\. /)]);
   });
 });
 

@@ -1,12 +1,14 @@
 /** Members with an engine and an input watch on virtual time, and the sources that they query. */
 
+import { diagnoseInput } from "#health/inputs/diagnose-input.ts";
 import { InputWatch } from "#health/inputs/input-watch.ts";
 import { logTo } from "#lib/log.ts";
-import { loadSelectorNeeds } from "#rules/promql/selectors.ts";
+import { loadQueryNeeds } from "#rules/promql/needs.ts";
 import { SelectorProbes } from "#sources/selector-probes.ts";
 import { TestEngine, taskOf } from "#test/support/engine.ts";
 import { seriesOf } from "#test/support/fake-ports.ts";
 import { MemoryStore } from "#test/support/memory-store.ts";
+import { probesIn } from "#test/support/prometheus/probes.ts";
 
 export const MINUTE = 60_000;
 export const HOUR = 60 * MINUTE;
@@ -16,11 +18,12 @@ const SETTINGS = {
   silentMs: 24 * HOUR,
   minMs: 15 * MINUTE,
   reportsLoss: true,
+  reportsUnusable: true,
   reportsFaults: false,
   misdirectedMs: 10 * MINUTE,
   ownDatabase: "_kapacitor",
 };
-const needsOf = await loadSelectorNeeds(({ cluster }) => cluster === "loki");
+const needsOf = await loadQueryNeeds(({ cluster }) => cluster === "loki");
 
 /** What the sources have at one moment. */
 export interface Data {
@@ -40,6 +43,12 @@ export class Site {
   /** Every message that any member has reported so far, by alert ID. */
   readonly reported = new Map<string, string>();
   subscription;
+  /** The alerts that `alert end` has accepted. */
+  readonly accepted: { id: string; atMs: number }[] = [];
+  /** What InfluxDB's lists of names show about each query. */
+  readonly schemaProblems: Record<string, object> = {};
+  /** Is called with each query that a source gets. */
+  onQuery = (_text: string): void => {};
   data: Data = {};
   /** Puts each member in a partition of its own, which gets these lines. */
   linesOf: ((member: number) => readonly string[]) | undefined;
@@ -66,8 +75,12 @@ export class Site {
   }
 
   get issues(): Record<string, string> {
-    const all = this.members.flatMap(({ watch: { issues } }) => [...issues.silent, ...issues.lost]);
+    const all = this.members.flatMap(({ watch: { issues } }) => Object.values(issues).flat());
     return Object.fromEntries(all.map(({ kind, name, message }) => [`${kind}:${name}`, message]));
+  }
+
+  accept(id: string): void {
+    this.accepted.push({ id, atMs: this.nowMs });
   }
 
   status(task: string, member = this.members[0]) {
@@ -103,7 +116,10 @@ class Member {
     const open = ({ text }) => ({
       sources: [],
       countSeries: async () => site.data.totals?.[text] ?? site.data.series?.[text] ?? 0,
-      run: (_range, take) => answer(text, site.data, clock.now().ms, take),
+      run(_range, take) {
+        site.onQuery(text);
+        return answer(text, site.data, clock.now().ms, take);
+      },
     });
     Object.assign(outside.queries, { query: open, flux: open, prom: open, sql: open });
     for (const id of site.scripts.keys()) this.startTask(id);
@@ -115,6 +131,12 @@ class Member {
       settings: site.settings,
       rules: engine.rules,
       probes: new SelectorProbes(outside.queries, clock),
+      accepted: { current: () => site.accepted },
+      diagnose: (sample, input) =>
+        diagnoseInput(sample, input, {
+          engine,
+          schemas: { diagnose: async ({ text }) => site.schemaProblems[text] },
+        }),
       loadNeeds: async () => needsOf,
       ingress: () => engine.ingress(),
       task: (id) => (site.scripts.has(id) ? {} : undefined),
@@ -152,9 +174,8 @@ async function answer(text: string, { series = {}, isDown }: Data, ms: number, t
         values: [[new Date(ms).toISOString(), value]],
       }),
     );
-  const probes = [...text.matchAll(/count\((.*?)\), "(\w+)", "(\d+)"/g)];
-  for (const [, selector, label, index] of probes)
-    if (series[selector]) await one({ [label]: index }, series[selector]);
+  for (const { expression, labels } of probesIn(text))
+    if (series[expression]) await one(labels, series[expression]);
   for (let i = 0; i < (series[text] ?? 0); i++) await one({ host: `h${i}` }, 92);
   return { isWhole: true, remarks: [] };
 }

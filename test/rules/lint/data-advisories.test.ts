@@ -40,6 +40,14 @@ test.each([
     `${CPU}.where(lambda: "hots" == 'a')`,
     '1: no field or tag "hots" has been seen in cpu; did you mean "host"?',
   ],
+  [
+    `${CPU}.where(lambda: "usage" > 1 AND ("host" == 'c' OR "host" == 'd'))`,
+    `1: no point of cpu has passed the filter, because the tag "host" has not had the value 'c' or 'd', only 'b', 'a'; if that is expected, add .optionalInput() to the alert`,
+  ],
+  [
+    `${CPU}\n|where(lambda: "cpu" =~ /^total/)`,
+    `2: no point of cpu has passed the filter, because the tag "cpu" has not had the value /^total/, only 'cpu0'; if that is expected, add .optionalInput() to the alert`,
+  ],
   [`${CPU}.groupBy('hots')`, '1: no tag "hots" has been seen in cpu; did you mean "host"?'],
   [`${CPU}|groupBy('state')`, '1: "state" is a string field, and groupBy needs a tag'],
   [`${CPU}|window().period(1m).every(1m)|mean('load')`, '1: no field "load" has been seen in cpu'],
@@ -118,4 +126,13 @@ test.each([
   expect(await advise(script, writes)).toEqual(
     expected ? [expect.stringContaining(`1: the ${expected} with the status`)] : [],
   );
+});
+
+test.each([
+  `${CPU}.where(lambda: "host" == 'c' OR "host" == 'a')`,
+  `${CPU}.where(lambda: "host" != 'c' AND "state" == 'down')`,
+  `${CPU}.where(lambda: "host" == 'c')|alert().optionalInput()`,
+  `${CPU}|default().tag('cpu', 'none')|where(lambda: "cpu" == 'none')`,
+])("the filter of %s gets no advisory", async (script) => {
+  expect(await advise(script)).toEqual([]);
 });

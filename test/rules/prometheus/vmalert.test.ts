@@ -83,7 +83,9 @@ test.each(["", "/", "/select/0/prometheus"])(
     const query = queryOf('tenant: "12:3", headers: ["x-org: b:c"]');
     mock.questions.length = 0;
     await run(queries, query);
-    await new SelectorProbes({ prom: (spec) => queries.open(spec) }, clock).countNow(query, ["up"]);
+    await new SelectorProbes({ prom: (spec) => queries.open(spec) }, clock).countNow(query, [
+      { text: "up" },
+    ]);
     await run(queries, queryOf("limit: 0"));
     const tenant = ["/select/12:3/prometheus/api/v1/query", "b:c", "k"];
     expect(

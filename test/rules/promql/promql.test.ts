@@ -1,34 +1,89 @@
 import { expect, test } from "bun:test";
 import { makeTickEnvironment } from "#engine/tick-environment.ts";
 import { VirtualClock } from "#lib/clock.ts";
-import { promqlAdvisories } from "#rules/promql/advisories.ts";
+import { describeBlindRules, promqlAdvisories } from "#rules/promql/advisories.ts";
 import { labelMismatch } from "#rules/promql/label-matching.ts";
-import { loadSelectorNeeds } from "#rules/promql/selectors.ts";
+import { loadQueryNeeds } from "#rules/promql/needs.ts";
 import { loadPromParser } from "#rules/promql/syntax.ts";
 
 const parse = await loadPromParser();
-const needsOf = await loadSelectorNeeds(() => false);
+const needsOf = await loadQueryNeeds(() => false);
+
+/** Checks a query against a source in which `has` says which expressions have series. */
+function check(text: string, has: (probe: string) => boolean) {
+  const probes = new Set<string>();
+  const count = (probe) => {
+    probes.add(probe.text);
+    return { count: Number(has(probe.text)), atMs: 0, sinceMs: 0 };
+  };
+  const needs = needsOf({ text, cluster: "" });
+  const verdicts = needs?.map((need) => need.check({ count, unusedCounters: {} }));
+  return { probes: needs && [...probes], verdicts };
+}
 
 test.each([
-  ['rate(a{z="1", job = "x"}[5m]) / on(job) b > 1', [['a{job="x",z="1"}'], ["b"]]],
-  ["a > 1 unless b", [["a"]]],
-  [
-    "a > 1 or b > 1 and c",
-    [
-      ["a", "b"],
-      ["a", "c"],
-    ],
-  ],
-  ["absent(a) and on() b", [["b"]]],
+  ['sum(rate(a{z="1", job = "x"}[5m])) * 8 > 1', ['rate(a{job="x",z="1"}[5m])']],
+  ["a / on(job) group_left b > 1", ["(a) and on(job) (b)"]],
+  ["a != ignoring(x) b", ["(a) and ignoring(x) (b)"]],
+  ["(a > 5) * on(i) group_left(name) info", ["(a > bool  5) and on(i) (info)"]],
+  ["a * on(i) (b * on(i) (c == 1)) > 1", ["a", "(b) and on(i) (c == bool  1)"]],
+  ["count(up == 0) > 2", ["up"]],
+  ["a > 1 unless b", ["a"]],
+  ["a > 1 and b > 1", ["a", "b"]],
+  ["(a and b) / c > 1", ["a", "b", "c"]],
+  ["a > 1 or b > 1", ["a"]],
+  ["a / scalar(b) > time()", ["a", "b"]],
+  ["absent(a) and on() b", ["b"]],
   ["a == 0 or absent_over_time(a[5m])", []],
   ["(sum(a) OR vector(0)) < 1", []],
-  ["max_over_time((-a offset 1h)[1h:1m] @ end())", [["a offset 1h"]]],
-  ['sum(rate(a{code=~"5.."}[5m])) / sum(rate(a[5m]))', [["a"]]],
-  ['{"a.b", x!=""} # comment', [['{"a.b",x!=""}']]],
+  ['increase(a{x="[9h]"}[1d]) > 1', ['rate(a{x="[9h]"}[5m])']],
+  ['{"a.b", x!=""} # comment', ['{"a.b",x!=""}']],
   ["count(ALERTS) > 1 and pod_waiting_reason", []],
   ['rate({app="a"} |= "error" [5m])', undefined],
-])("%s needs the series of %j", (text, expected) => {
-  expect(needsOf({ text, cluster: "" })?.map(({ selectors }) => selectors)).toEqual(expected);
+])("a healthy %s takes the probes %j", (text, expected) => {
+  expect(check(text, () => true).probes).toEqual(expected);
+});
+
+test.each([
+  ["last_over_time(a[1d]) == 0", ["last_over_time(a[1d])"]],
+  ["increase(a[1d] offset 1h) > 1", ["rate(a[1d] offset 1h)"]],
+  ["max_over_time((-a)[1d:1m] offset 1h) > 1", ["last_over_time((a)[1d:1m] offset 1h)"]],
+  ["max_over_time((a / b)[1d:]) > 1", ["last_over_time(((a) and (b))[1d:])"]],
+  ["a > 1 or b > 1", ["b"]],
+  ['sum(a{code=~"5.."}) / sum(a) > 0.1', ['a{code!=""}', "a"]],
+  ['a{error_type="io"} > 1', ["a"]],
+  ['a{ready="False"} > 0', ['a{ready!=""}']],
+])("%s has data if only %j have series", (text, present) => {
+  const { verdicts } = check(text, (probe) => present.includes(probe));
+  expect(new Set(verdicts.map(({ kind }) => kind))).toEqual(new Set(["data"]));
+});
+
+test.each([
+  ["rate(a_total[5m]) > 1", "unused"],
+  ["1 < sum(increase(a[5m]))", "unused"],
+  ["rate(a_total[5m]) < 1", "empty"],
+  ["rate(a_total[5m]) == 0", "empty"],
+  ["1 / rate(a_total[5m]) > 1", "empty"],
+  ["a > 1", "empty"],
+])("after a rarely used series of %s has gone, the operand is %s", (text, kind) => {
+  expect(check(text, (probe) => probe.includes("unless")).verdicts[0].kind).toBe(kind);
+});
+
+test("a ratio whose counter has never been used can still lose its other side", () => {
+  const kinds = (has) => check("e_total / b > 1", has).verdicts.map(({ kind }) => kind);
+  expect(kinds((probe) => probe === "b")).toEqual(["empty", "data"]);
+  expect(kinds(() => false)).toEqual(["empty", "empty"]);
+});
+
+test("sides that have come back since the last probe are not said to mismatch", () => {
+  const [need] = needsOf({ text: "a / b > 1", cluster: "" });
+  const count = ({ text }, notBeforeMs) => {
+    const result = text.includes("and")
+      ? { count: 0, atMs: 1, sinceMs: 1 }
+      : { count: 1, atMs: 2, sinceMs: 2 };
+    return result.atMs >= notBeforeMs ? result : undefined;
+  };
+  expect(need.check({ count, unusedCounters: {} })).toEqual({ kind: "unknown" });
 });
 
 test.each([
@@ -48,20 +103,22 @@ test.each([
   expect(labelMismatch(parse(text))?.match(/no label (\w+)/)[1]).toBe(label);
 });
 
-test("one advisory lists the rules without data, and others name short ranges and $value", async () => {
+test("one advisory lists the rules without data with their causes, and another names $value", async () => {
   const rules = {
     copied: `'up{env="p", job="other"} == 0')`,
     copiedToo: `'up{job="other"} > 1')`,
     raid: "'raid > 1')",
     optional: "'raid > 1').annotation('kapacitor_input', 'optional')",
     short: "'rate(up[1m]) > 1')",
+    renamed: `'up{status="500"} > 1')`,
     valued: "'up > 1').label('level', '{{ $value }}')",
   };
   const tasks = Object.entries(rules).map(([id, rest]) => {
     return { id, vars: {}, script: `batch|queryProm(${rest}.every(1m)|alert().crit(lambda: TRUE)` };
   });
-  const present = ["up", 'up{env="p"}', "count_over_time(up[15m]) >= 3"];
-  const countNow = async (_, texts) => new Map(texts.map((one) => [one, +present.includes(one)]));
+  const present = ["up", 'up{env="p"}'];
+  const countNow = async (_, specs) =>
+    new Map(specs.map(({ text }) => [text, Number(present.includes(text))]));
   const environment = makeTickEnvironment({ handlers: [] });
   const deps = {
     clock: new VirtualClock(),
@@ -69,9 +126,17 @@ test("one advisory lists the rules without data, and others name short ranges an
     probes: { countNow },
     isLogQuery: () => false,
   };
-  expect(await promqlAdvisories(tasks, deps)).toEqual([
-    '3 rules have no data and cannot fire: copied, copiedToo (job="other" excludes every series); raid (there is no metric raid)',
+  const { blind, advisories } = await promqlAdvisories(tasks, deps);
+  expect(describeBlindRules(blind).split("; ")).toEqual([
+    '5 rules have no data and cannot fire: copied (no series matches up{env="p",job="other"}, because job="other" excludes every series)',
+    'copiedToo (no series matches up{job="other"}, because job="other" excludes every series)',
+    "raid (no series matches raid)",
+    "short (rate() needs two samples, and up has fewer in 1m: use a range of at least four scrape intervals)",
+    expect.stringMatching(
+      /^renamed \(no series of up has the label status: .*kapacitor_input: optional$/,
+    ),
+  ]);
+  expect(advisories).toEqual([
     expect.stringMatching(/^task valued, line 1: the label level uses \$value/),
-    expect.stringMatching(/^task short, line 1: rate\(\) needs two samples/),
   ]);
 });

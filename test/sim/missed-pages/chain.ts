@@ -7,13 +7,13 @@ import { ApiError } from "#http/errors.ts";
 import { recordRejection } from "#http/middleware/write-errors.ts";
 import { logTo } from "#lib/log.ts";
 import { DAY_MS, MINUTE_MS } from "#lib/time-units.ts";
-import { loadSelectorNeeds } from "#rules/promql/selectors.ts";
+import { loadQueryNeeds } from "#rules/promql/needs.ts";
 import { configOf } from "#test/support/wired-member.ts";
 import { SimCluster, serverOf } from "../histories/sim-cluster.ts";
 import { Fleet, reply, VICTIM } from "./sources.ts";
 
 // The simulator cannot wait for a module to load.
-await Promise.all([import("#clients/sql/sql-client.ts"), loadSelectorNeeds(() => false)]);
+await Promise.all([import("#clients/sql/sql-client.ts"), loadQueryNeeds(() => false)]);
 
 const STEP_MS = 20_000;
 const DBRP = { db: "db", rp: "rp" };
@@ -25,6 +25,9 @@ export const RULES = {
   stream: {
     rule: `stream|from().measurement('cpu').where(lambda: "dc" == 'eu').groupBy('host')|alert().crit(lambda: "v" > 90)`,
   },
+  delayed: {
+    rule: `stream|from().measurement('cpu').where(lambda: "dc" == 'eu').groupBy('host')|alert().crit(lambda: "v" > 90).for(1m)`,
+  },
   influxql: {
     rule: `batch|query('''SELECT last(v) AS value FROM db.rp.cpu WHERE dc = 'eu' ''').period(1m).every(1m).groupBy('host')${ALERT}`,
   },
@@ -32,6 +35,9 @@ export const RULES = {
     rule: `batch|queryFlux('from(bucket: "db") |> range(start: -1m) |> filter(fn: (r) => r._measurement == "cpu" and r._field == "v" and r.dc == "eu") |> last()').every(1m)|alert().crit(lambda: "_value" > 90)`,
   },
   promql: { rule: `batch|queryProm('cpu{dc="eu"} > 90').cluster('prom')${ANY_SERIES}` },
+  ratio: {
+    rule: `batch|queryProm('rate(cpu{dc="eu",status="500"}[1m]) / rate(cpu{dc="eu"}[1m]) > 90').cluster('prom')${ANY_SERIES}`,
+  },
   sql: {
     rule: `batch|querySQL('''SELECT host, max(v) AS value FROM cpu WHERE dc = 'eu' AND t >= $start GROUP BY host''').period(1m).every(1m).tags('host')${ALERT}`,
     watch: `batch|querySQL('''SELECT count(*) AS value FROM cpu WHERE dc = 'eu' AND t >= $start''').period(1m).every(1m)|alert().crit(lambda: "value" == 0.0)`,
@@ -218,7 +224,7 @@ ${more}`;
   #feed({ clock, engine, monitoring, tasks }): void {
     const { fleet, nowMs, setup } = this;
     if (fleet.server === "down") return;
-    if (setup.kind === "stream") {
+    if (setup.kind === "stream" || setup.kind === "delayed") {
       const body = new TextEncoder().encode(fleet.lines(nowMs));
       void engine.write({ ...DBRP, db: fleet.database, precision: "ms", body }).catch(() => {});
     } else if (setup.kind === "posted" && fleet.server === "denies") {

@@ -11,9 +11,13 @@ export interface Fault {
   /** In minutes, or a day for the daily summary. */
   readonly within: number | "day";
   inject(chain: Chain): void;
+  /** Set for the faults of the data and its source. */
+  readonly change?: Partial<Fleet>;
 }
 
-const ALL = Object.keys(RULES) as Kind[];
+/** These differ from `stream` and `promql` only in the faults that name them. */
+const VARIANTS: Kind[] = ["delayed", "ratio"];
+const ALL = (Object.keys(RULES) as Kind[]).filter((kind) => !VARIANTS.includes(kind));
 const TASKS = ALL.filter((kind) => kind !== "posted");
 const QUERIES = TASKS.filter((kind) => kind !== "stream");
 const INFLUX: Kind[] = ["stream", "influxql", "flux"];
@@ -35,8 +39,10 @@ const fault = (name, kinds, within, cause, inject: Fault["inject"]): Fault => ({
   within,
   cause,
   inject,
+  change: inject.change,
 });
-const fleet = (change: Partial<Fleet>) => (chain: Chain) => void Object.assign(chain.fleet, change);
+const fleet = (change: Partial<Fleet>) =>
+  Object.assign((chain: Chain) => void Object.assign(chain.fleet, change), { change });
 const receivers = (change: object) => (chain: Chain) => void Object.assign(chain.receivers, change);
 const edit = (from: string | RegExp, to: string) => (chain: Chain) =>
   chain.edit({ script: RULES[chain.setup.kind].rule.replace(from, to) });
@@ -97,7 +103,23 @@ export const FAULTS: readonly Fault[] = [
     /no usable data|Unknown table/,
     fleet({ name: "proc" }),
   ),
-  fault("a tag value is renamed", TASKS, LOSS, NO_DATA, fleet({ dc: "europe" })),
+  fault("the agents send seconds", ["delayed"], LOSS, /timestamps/, fleet({ sendsSeconds: true })),
+  fault("the sides stop matching", ["ratio"], LOSS + 3, /no labels/, fleet({ sidesMatch: false })),
+  fault(
+    "scrapes become rare",
+    ["ratio"],
+    LOSS + 3,
+    /two samples/,
+    fleet({ isScrapedOften: false }),
+  ),
+  fault(
+    "the status label is renamed",
+    ["ratio"],
+    LOSS + 3,
+    /label status/,
+    fleet({ statusLabel: "code" }),
+  ),
+  fault("a tag value is renamed", [...TASKS, ...VARIANTS], LOSS, NO_DATA, fleet({ dc: "europe" })),
   fault(
     "the field is renamed",
     [...INFLUX, "sql"],

@@ -1,6 +1,10 @@
-/** After any one fault, the alert arrives, a health alert names the cause, or the heartbeat fails. */
+/**
+ * After any fault, the alert arrives, a health alert names the cause, or the heartbeat fails. No rule
+ * is shown as working while it cannot fire.
+ */
 
 import { expect, test } from "bun:test";
+import { SeededRandom } from "#lib/random.ts";
 import { repeats } from "#test/support/tier.ts";
 import { type Kind, RULES } from "./chain.ts";
 import { FAULTS } from "./faults.ts";
@@ -14,6 +18,8 @@ const PAIRS = FAULTS.flatMap((fault) => fault.kinds.map((kind) => [kind, fault.n
 /** One pair of each kind of rule, which the default tier runs. */
 const SAMPLE = [
   ["stream", "the field is renamed"],
+  ["delayed", "the agents send seconds"],
+  ["ratio", "the sides stop matching"],
   ["influxql", "all hosts but one rename the field"],
   ["flux", "the route has no integration"],
   ["promql", "the data comes an hour late"],
@@ -26,6 +32,29 @@ const OTHERS = PAIRS.filter((pair) => !SAMPLE.some((one) => Bun.deepEquals(one, 
 test.each(repeats([...SAMPLE, ...OTHERS], SAMPLE.length))(
   "one member with a %s rule does not stay silent when %s",
   (kind, name) => expect(play(planOf(kind, faultNamed(name), 1, SEED))).toEqual([]),
+);
+
+const DATA_PAIRS = PAIRS.filter(([kind, name]) => kind !== "posted" && faultNamed(name).change);
+
+test.each(repeats(DATA_PAIRS.toReversed(), 3))(
+  "a %s rule is not shown as working if from its start %s",
+  (kind, name) =>
+    expect(play({ ...planOf(kind, faultNamed(name), 1, SEED), isFromStart: true })).toEqual([]),
+);
+
+/** Each fault of the data comes first once, and is followed by another that the seed picks. */
+const random = new SeededRandom(SEED);
+const SEQUENCES = DATA_PAIRS.map(([kind, first], i) => {
+  const others = DATA_PAIRS.filter((pair) => pair[0] === kind && pair[1] !== first);
+  return [kind, first, i % 3 === 1, others[random.below(others.length)][1]] as const;
+}).toReversed();
+
+test.each(repeats(SEQUENCES, 3))(
+  "a %s rule hides nothing when %s (from its start: %p), and then %s",
+  (kind, first, isFromStart, second) => {
+    const plan = planOf(kind, faultNamed(second), 1, SEED);
+    expect(play({ ...plan, earlier: faultNamed(first), isFromStart })).toEqual([]);
+  },
 );
 
 /** Three members cost much more, so each fault gets one kind of rule. */
@@ -46,6 +75,8 @@ test.each(
     [
       ["report-lost-input", "promql", "the measurement is renamed"],
       ["report-unreached", "stream", "a silence is forgotten"],
+      ["report-unusable-input", "ratio", "the status label is renamed"],
+      ["report-unusable-input", "delayed", "the agents send seconds"],
       ["report-lost-input", "influxql", "all hosts but one rename the field"],
       ["report-unreached", "sql", "a silence matches everything"],
       [

@@ -1,5 +1,7 @@
 /** Four hosts, and the databases that serve their data over the real wire formats. */
 
+import { probesIn } from "#test/support/prometheus/probes.ts";
+
 export const HOSTS = ["a", "b", "c", "d"];
 /** The host that has the incident. */
 export const VICTIM = "d";
@@ -14,11 +16,18 @@ export class Fleet {
   hosts = HOSTS;
   sendsStrings = false;
   lagMs = 0;
+  /** The agents send seconds where milliseconds are expected. */
+  sendsSeconds = false;
+  /** Whether the two sides of a ratio have the same labels, and a range has two samples. */
+  sidesMatch = true;
+  isScrapedOften = true;
+  statusLabel = "status";
   hasIncident = false;
+  victims = [VICTIM];
   server: "up" | "down" | "hangs" | "denies" | "login-page" | "overloaded" | "partial" = "up";
 
   valueOf(host: string): number {
-    return this.hasIncident && host === VICTIM ? 99 : 1;
+    return this.hasIncident && this.victims.includes(host) ? 99 : 1;
   }
 
   lines(nowMs: number): string {
@@ -26,7 +35,8 @@ export class Fleet {
       .map((host) => {
         const field = this.renamed.includes(host) ? "usage" : "v";
         const value = this.sendsStrings ? `"${this.valueOf(host)}"` : this.valueOf(host);
-        return `${this.name},dc=${this.dc},host=${host} ${field}=${value} ${nowMs - this.lagMs}`;
+        const time = Math.floor((nowMs - this.lagMs) / (this.sendsSeconds ? 1000 : 1));
+        return `${this.name},dc=${this.dc},host=${host} ${field}=${value} ${time}`;
       })
       .join("\n");
   }
@@ -44,6 +54,8 @@ export class Fleet {
     const text = typeof body === "string" ? body : new TextDecoder().decode(body ?? undefined);
     const time = new Date(nowMs - 5_000).toISOString();
     if (url.pathname === "/ping") return reply("", 200, { "X-Influxdb-Version": "1.8.10" });
+    if (url.searchParams.get("q")?.startsWith("SHOW"))
+      return this.#schema(url.searchParams.get("q"));
     if (url.pathname === "/query") return this.#influxql(url.searchParams.get("q") ?? "", time);
     if (url.pathname === "/api/v2/query") return this.#flux(JSON.parse(text).query, time);
     if (url.hostname === "sql.test") return this.#sql(url.searchParams.get("query") ?? "");
@@ -78,6 +90,19 @@ export class Fleet {
     return reply(JSON.stringify({ results: [{ statement_id: 0, series }] }));
   }
 
+  #schema(query: string): Response {
+    const [column, names] = {
+      FIELD: ["fieldKey", this.renamed.length < HOSTS.length ? ["v"] : ["usage"]],
+      MEASUREMENTS: ["name", [this.name]],
+      TAG: query.includes("VALUES") ? ["value", [this.dc]] : ["tagKey", ["dc", "host"]],
+    }[query.split(" ")[1]];
+    const exists = !query.includes("FROM") || new RegExp(`\\b${this.name}\\b`).test(query);
+    const series = exists
+      ? [{ name: "", columns: [column], values: names.map((one) => [one]) }]
+      : [];
+    return reply(JSON.stringify({ results: [{ statement_id: 0, series }] }));
+  }
+
   #flux(query: string, time: string): Response {
     const rows = this.#withField(query).map(
       (host, i) => `,,${i},${time},${this.valueOf(host)},v,${this.name},${host}`,
@@ -100,19 +125,31 @@ export class Fleet {
     return reply(rows.map((row) => `${JSON.stringify(row)}\n`).join(""));
   }
 
+  /** The hosts that an expression returns, before its comparison. */
+  #matched(query: string): readonly string[] {
+    const isEmpty =
+      (/\) (?:and|\/) /.test(query) && !this.sidesMatch) ||
+      (query.includes("rate(cpu") && !this.isScrapedOften) ||
+      (query.includes("status") && this.statusLabel !== "status") ||
+      (query.includes('status="500"') && !this.hasIncident) ||
+      // The counter is busy, so no restart can explain its absence.
+      query.includes(" unless ");
+    return isEmpty ? [] : this.#selected(query);
+  }
+
   #promql(query: string, time: number): Response {
     const sample = (metric: object, value: number) => ({ metric, value: [time, String(value)] });
-    const hosts = this.#selected(query);
-    const probes = [...query.matchAll(/count\((.*?)\), "(\w+)", "(\d+)"/g)];
+    const hosts = this.#matched(query);
+    const probes = probesIn(query);
     let result = hosts
       .filter((host) => this.valueOf(host) > 90)
       .map((host) => sample({ host }, this.valueOf(host)));
     if (query === "vector(1)") result = [sample({}, 1)];
     else if (query.startsWith("absent")) result = hosts.length === 0 ? [sample({}, 1)] : [];
     else if (probes.length > 0)
-      result = probes.flatMap(([, selector, label, index]) => {
-        const { length } = this.#selected(selector);
-        return length === 0 ? [] : sample({ [label]: index }, length);
+      result = probes.flatMap(({ expression, labels }) => {
+        const { length } = this.#matched(expression);
+        return length === 0 ? [] : sample({ dc: this.dc, ...labels }, length);
       });
     const isPartial = this.server === "partial" && query !== "vector(1)";
     const data = { resultType: "vector", result: isPartial ? [] : result };

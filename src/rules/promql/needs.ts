@@ -1,0 +1,257 @@
+/**
+ * Decides whether the operands of a PromQL query have data. A healthy operand takes one probe, which
+ * reads no more than its rule. Only an empty one is taken apart, to find the cause.
+ */
+
+import type { PromSpec } from "#engine/io-ports.ts";
+import { SharedValues } from "#engine/shared-values.ts";
+import type {
+  EmptyVerdict,
+  Evidence,
+  NeedsOf,
+  QueryNeed,
+  SeriesCount,
+  Verdict,
+} from "#engine/status/query-needs.ts";
+import {
+  type MatchOperand,
+  type Operand,
+  operandsOf,
+  type RangeOperand,
+  type SelectorOperand,
+  selectorsOf,
+} from "./operands.ts";
+import { outcomeLabels, unusedCounterProbe, withoutOutcomes } from "./outcomes.ts";
+import {
+  instantText,
+  loadPromParser,
+  type Matcher,
+  type PromExpression,
+  partsOf,
+  type Selector,
+} from "./syntax.ts";
+
+const CACHED_QUERIES_MAX = 1_000;
+const UNKNOWN: Verdict = { kind: "unknown" };
+
+export async function loadQueryNeeds(isLogQuery: (query: PromSpec) => boolean): Promise<NeedsOf> {
+  const parse = await loadPromParser();
+  const known = new SharedValues<readonly QueryNeed[] | undefined>(CACHED_QUERIES_MAX);
+  const read = (text: string): readonly QueryNeed[] | undefined => {
+    const expression = parse(text);
+    return expression && needsOf(expression, text);
+  };
+  return (query) => (isLogQuery(query) ? undefined : known.of(query.text, () => read(query.text)));
+}
+
+export function needsOf(expression: PromExpression, query: string): readonly QueryNeed[] {
+  const operands = operandsOf(expression, query);
+  const selectors = operands.flatMap((operand) => [...selectorsOf(operand)]);
+  const isPerSeries =
+    operands.length === 1 &&
+    !partsOf(expression).some(({ kind }) => kind === "aggregate") &&
+    !selectors.some(hasOutcomes);
+  const distinct = new Map(operands.map((operand) => [JSON.stringify(textsOf(operand)), operand]));
+  return [...distinct.values()].flatMap((operand): QueryNeed[] => {
+    const check = (evidence: Evidence): Verdict => verdictOf(operand, evidence, -Infinity);
+    return [{ key: keyOf(operand), isPerSeries, check }, ...steadyParts(operand, check)];
+  });
+}
+
+function textsOf(operand: Operand): unknown {
+  return "text" in operand ? operand.text : [operand.kind, ...operand.parts.map(textsOf)];
+}
+
+/** A ratio whose counter has never been used has no data, but can still lose its other side. */
+function steadyParts(operand: Operand, whole: QueryNeed["check"]): readonly QueryNeed[] {
+  const mayBeUnused = (one: Operand): boolean => selectorsOf(one).some((part) => part.mayBeUnused);
+  if (operand.kind !== "match" || !mayBeUnused(operand)) return [];
+  return operand.parts
+    .filter((part) => !mayBeUnused(part))
+    .map((part) => ({
+      key: keyOf(part),
+      isPerSeries: false,
+      check(evidence) {
+        const verdict = whole(evidence);
+        return verdict.kind === "data" ? verdict : verdictOf(part, evidence, -Infinity);
+      },
+    }));
+}
+
+function keyOf(operand: Operand): string {
+  const texts = selectorsOf(operand).map(({ selector }) => instantText(withoutOutcomes(selector)));
+  const suffix = operand.kind === "match" ? " matched" : "";
+  return [...new Set(texts)].sort().join(" or ") + suffix;
+}
+
+function hasOutcomes({ selector }: SelectorOperand): boolean {
+  return withoutOutcomes(selector).matchers.length < selector.matchers.length;
+}
+
+/** Results from before `notBeforeMs` cannot explain why a larger operand has become empty. */
+function verdictOf(operand: Operand, evidence: Evidence, notBeforeMs: number): Verdict {
+  switch (operand.kind) {
+    case "all":
+      return worstOf(operand.parts.map((part) => verdictOf(part, evidence, notBeforeMs)));
+    case "any":
+      return anyOf(operand.parts, evidence, notBeforeMs);
+    case "selector":
+      return selectorVerdict(operand, evidence, notBeforeMs);
+    default:
+      return compoundVerdict(operand, evidence, notBeforeMs);
+  }
+}
+
+function worstOf(verdicts: readonly Verdict[]): Verdict {
+  const first = (kind: Verdict["kind"]) => verdicts.find((one) => one.kind === kind);
+  return (
+    verdicts.find((one) => one.kind === "empty" && one.selector !== undefined) ??
+    first("empty") ??
+    first("unknown") ??
+    first("unused") ??
+    verdicts.find((one) => one.kind === "data" && one.isQuiet) ??
+    (verdicts[0] as Verdict)
+  );
+}
+
+function anyOf(parts: readonly Operand[], evidence: Evidence, notBeforeMs: number): Verdict {
+  const verdicts: Verdict[] = [];
+  for (const part of parts) {
+    const verdict = verdictOf(part, evidence, notBeforeMs);
+    if (verdict.kind === "data") return verdict;
+    verdicts.push(verdict);
+  }
+  const open = verdicts.find(({ kind }) => kind !== "empty");
+  if (open !== undefined) return open;
+  const all = verdicts as EmptyVerdict[];
+  const reason = [...new Set(all.map((one) => one.reason))].join(", and ");
+  return {
+    ...(all.find(({ selector }) => selector === undefined) ?? all[0]),
+    kind: "empty",
+    reason,
+  };
+}
+
+function countOf(
+  { text, recentText }: Pick<SelectorOperand, "text" | "recentText">,
+  evidence: Evidence,
+  notBeforeMs: number,
+): SeriesCount | undefined {
+  const recent = evidence.count({ text: recentText }, notBeforeMs);
+  if (recent?.count !== 0 || text === recentText) return recent;
+  return evidence.count({ text }, Math.max(notBeforeMs, recent.sinceMs));
+}
+
+function compoundVerdict(
+  operand: MatchOperand | RangeOperand,
+  evidence: Evidence,
+  notBeforeMs: number,
+): Verdict {
+  const ofParts = (sinceMs: number): readonly Verdict[] =>
+    operand.parts.map((part) => verdictOf(part, evidence, sinceMs));
+  // Without errors the whole is empty anyway, so its other side need not be read twice.
+  for (const part of selectorsOf(operand).filter(hasOutcomes)) {
+    const errors = countOf(part, evidence, notBeforeMs);
+    if (errors === undefined) return UNKNOWN;
+    if (errors.count === 0) return worstOf(ofParts(notBeforeMs));
+  }
+  const whole = countOf(operand, evidence, notBeforeMs);
+  if (whole === undefined) return UNKNOWN;
+  if (whole.count > 0) return { kind: "data", found: whole, isQuiet: false };
+  const verdicts = ofParts(Math.max(notBeforeMs, whole.sinceMs));
+  const worst = worstOf(verdicts);
+  if (worst.kind !== "data" || worst.isQuiet) return worst;
+  // The parts may have come back since the whole was probed.
+  const backMs = Math.max(...verdicts.map((one) => (one.kind === "data" ? one.found.sinceMs : 0)));
+  if (countOf(operand, evidence, backMs) === undefined) return UNKNOWN;
+  if (operand.kind === "match") {
+    const [left, right] = operand.sides;
+    return {
+      kind: "empty",
+      reason: `both sides of "${operand.operator}" have series, but no labels of ${left} match those of ${right}`,
+      advice: "use on() or ignoring() for the labels that differ",
+    };
+  }
+  const { metric, range } = operand.parts[0].selector;
+  return {
+    kind: "empty",
+    reason: `${operand.name}() needs two samples, and ${metric} has fewer in ${range}`,
+    advice: "use a range of at least four scrape intervals",
+  };
+}
+
+function selectorVerdict(
+  operand: SelectorOperand,
+  evidence: Evidence,
+  notBeforeMs: number,
+): Verdict {
+  const exact = countOf(operand, evidence, notBeforeMs);
+  if (exact === undefined) return UNKNOWN;
+  if (exact.count > 0) return { kind: "data", found: exact, isQuiet: false };
+  const any = (selector: Selector): SeriesCount | undefined => {
+    const narrowTo = (labels: Readonly<Record<string, string>>): string =>
+      operand.withHistory({
+        ...selector,
+        matchers: [...selector.matchers, ...Object.entries(labels).map(equalTo)],
+      });
+    const probe = { text: operand.withHistory(selector), narrowTo };
+    return evidence.count(probe, Math.max(notBeforeMs, exact.sinceMs));
+  };
+  const base = withoutOutcomes(operand.selector);
+  if (hasOutcomes(operand)) {
+    const labels = outcomeLabels(operand.selector);
+    const labelled = any({ ...base, matchers: [...base.matchers, ...labels.map(isSet)] });
+    if (labelled === undefined) return UNKNOWN;
+    if (labelled.count > 0) return { kind: "data", found: labelled, isQuiet: true };
+    const others = labels.length === 0 ? labelled : any(base);
+    if (others === undefined) return UNKNOWN;
+    if (others.count > 0) {
+      const reason = `no series of ${instantText(base)} has the label ${labels.join(" together with ")}`;
+      return { kind: "empty", reason, advice: "check whether the label has been renamed" };
+    }
+  }
+  const selector = instantText(base);
+  if (operand.mayBeUnused) {
+    const isUnused = awaitsFirstUse(base, evidence, exact.sinceMs);
+    if (isUnused === undefined) return UNKNOWN;
+    if (isUnused)
+      return {
+        kind: "unused",
+        reason: `the counter ${selector} is missing, probably until its next use`,
+      };
+  }
+  return { kind: "empty", selector, reason: `no series matches ${selector}${causeOf(base, any)}` };
+}
+
+function awaitsFirstUse(counter: Selector, evidence: Evidence, sinceMs: number) {
+  const { unusedCounters } = evidence;
+  const key = instantText(counter);
+  if (!Object.hasOwn(unusedCounters, key)) {
+    const found = evidence.count({ text: unusedCounterProbe(counter) }, sinceMs);
+    if (found === undefined) return undefined;
+    unusedCounters[key] = found.count > 0;
+  }
+  return unusedCounters[key];
+}
+
+/** Says whether the metric or one matcher is at fault. Returns "" until that is known. */
+function causeOf(selector: Selector, any: (one: Selector) => SeriesCount | undefined): string {
+  const { metric, matchers } = selector;
+  if (metric === "" || matchers.length === 0) return "";
+  const ofMetric = any({ ...selector, matchers: [] });
+  if (ofMetric === undefined) return "";
+  if (ofMetric.count === 0) return `, because there is no metric ${metric}`;
+  const isEmpty = (one: Matcher): boolean =>
+    matchers.length === 1 || any({ ...selector, matchers: [one] })?.count === 0;
+  const [matcher] = matchers.filter(isEmpty);
+  return matcher === undefined ? "" : `, because ${matcher.text} excludes every series`;
+}
+
+function equalTo([label, value]: readonly [string, string]): Matcher {
+  const name = /^[A-Za-z_]\w*$/.test(label) ? label : JSON.stringify(label);
+  return { label, operator: "=", text: `${name}=${JSON.stringify(value)}` };
+}
+
+function isSet(label: string): Matcher {
+  return { label, operator: "!=", text: `${label}!=""` };
+}

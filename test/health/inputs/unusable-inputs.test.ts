@@ -1,0 +1,118 @@
+/** Rules that get data, but cannot use it, and rules whose data has never been steady. */
+
+import { expect, test } from "bun:test";
+import { unusedCounterProbe } from "#rules/promql/outcomes.ts";
+import { loadPromParser } from "#rules/promql/syntax.ts";
+import { HOUR, MINUTE, promRule, queryRule, Site, streamRule } from "./site.ts";
+
+const QUERY = 'SELECT max("v") AS value FROM "db"."rp"."cpu"';
+const WINDOWED = streamRule("cpu").replace(
+  "|alert",
+  "|window().period(1m).every(1m)|max('v').as('v')|alert",
+);
+
+test.each([
+  ["seconds as nanoseconds", (ms) => Math.floor(ms / 1000)],
+  ["microseconds as nanoseconds", (ms) => ms * 1000],
+  ["one time for ever", () => "1767614400000000000"],
+])("a sender of %s is reported for the rules that wait for time", async (_, timeOf) => {
+  const scripts = { delayed: streamRule("cpu", ".for(5m)"), windowed: WINDOWED };
+  const site = new Site({ ...scripts, plain: streamRule("cpu") });
+  await site.run(17 * MINUTE, (now) => ({ lines: [`cpu,host=a v=1 ${timeOf(+now)}`] }));
+  expect(site.issues).toEqual({
+    "clock:stalled-timestamps": expect.stringMatching(
+      /rules delayed, windowed .* cpu,host=a stay at/,
+    ),
+  });
+  expect(["delayed", "plain"].map((id) => site.status(id).state)).toEqual(["failing", "working"]);
+  await site.run(3 * MINUTE, { lines: ["cpu,host=a v=1"] });
+  expect(site.issues).toEqual({});
+});
+
+test("one such sender among others is reported once its alert is pending, and a late one is not", async () => {
+  const site = new Site({ r: streamRule("cpu", ".for(1h)") });
+  const lines = (timeOf) => (now) => ({
+    lines: [`cpu,host=a v=99 ${timeOf(+now)}`, "cpu,host=b v=1"],
+  });
+  await site.run(
+    20 * MINUTE,
+    lines((ms) => `${ms - 5 * HOUR}000000`),
+  );
+  expect(site.reported.size).toBe(0);
+  await site.run(
+    17 * MINUTE,
+    lines((ms) => Math.floor(ms / 1000)),
+  );
+  expect(Object.values(site.issues)).toEqual([expect.stringContaining("cpu,host=a stay at 1970")]);
+});
+
+test("a filter that has never passed shows the values that arrive, and raises nothing", async () => {
+  const site = new Site({
+    typo: streamRule("cpu", "", `.where(lambda: "env" == 'prod')`),
+    selective: streamRule("cpu", "", `.where(lambda: "env" == 'prod' AND "v" > 50)`),
+    rare: streamRule("cpu", "", `.where(lambda: "level" == 'error')`),
+  });
+  await site.run(30 * MINUTE, { lines: ["cpu,env=production,host=a,level=info v=1"] });
+  const reason = `no points of "cpu" pass the filter "env" == 'prod', because the tag "env" has not had the value 'prod', only 'production'`;
+  expect(site.status("typo")).toEqual({ state: "never-had-data", reason });
+  expect(site.status("selective")).toEqual({ state: "never-had-data", reason });
+  expect([site.status("rare").state, site.reported.size]).toEqual(["working", 0]);
+});
+
+test.each([
+  ["tag", 16 * MINUTE],
+  ["measurement", 45 * MINUTE],
+])("a query for a %s that does not exist is reported until it is accepted", async (missing, ms) => {
+  const site = new Site({ r: queryRule("query", QUERY) });
+  site.settings.silentMs = 40 * MINUTE;
+  site.schemaProblems[QUERY] = { missing, reason: `it has no such ${missing}` };
+  await site.run(ms - 6 * MINUTE, {});
+  expect(site.reported.size).toBe(0);
+  await site.run(6 * MINUTE, {});
+  const issues = {
+    "input:unusable:task:r": expect.stringContaining(`because it has no such ${missing}`),
+  };
+  expect([site.issues, site.status("r").state]).toEqual([issues, "never-had-data"]);
+  site.restart();
+  await site.run(MINUTE, {});
+  expect(site.issues).toEqual(issues);
+  site.accept("input:unusable:task:r");
+  await site.run(20 * MINUTE, {});
+  expect(site.issues).toEqual({});
+});
+
+test("data that stops before it is steady raises nothing, and the rule is not shown as working", async () => {
+  const site = new Site({ r: streamRule("cpu"), optional: streamRule("cpu", ".optionalInput()") });
+  await site.run(2 * MINUTE, { lines: ["cpu,host=a v=1"] });
+  await site.run(16 * MINUTE, { lines: ["other v=1"] });
+  expect([site.status("r"), site.status("optional"), site.reported.size]).toEqual([
+    { reason: expect.stringMatching(/has not been steady$/), lastMs: expect.any(Number) },
+    { reason: expect.stringMatching(/is optional$/), lastMs: expect.any(Number) },
+    0,
+  ]);
+});
+
+test("a counter that a deployment removes until its next use is not lost, also after a restart", async () => {
+  const unused = unusedCounterProbe((await loadPromParser())("errors_total[5m]"));
+  const site = new Site({ r: promRule("rate(errors_total[5m]) > 9") });
+  const used = { series: { "rate(errors_total[5m])": 1 } };
+  await site.run(20 * MINUTE, used);
+  await site.run(10 * MINUTE, { series: { [unused]: 1 } });
+  site.restart();
+  await site.run(HOUR, {});
+  expect([site.reported.size, site.status("r").state]).toEqual([0, undefined]);
+  await site.run(10 * MINUTE, used);
+  await site.run(25 * MINUTE, {});
+  expect(Object.keys(site.issues)).toEqual(["input:lost:errors_total"]);
+});
+
+test("without report-unusable-input, only the losses that every release reports are sent", async () => {
+  const scripts = { ratio: promRule("a / b > 1"), firing: streamRule("cpu") };
+  const site = new Site(scripts, { reportsUnusable: false });
+  const sent = () => site.members[0].watch.issues.lost.map(({ name }) => name);
+  await site.run(20 * MINUTE, { lines: ["cpu,host=a v=99"], series: { "(a) and (b)": 1 } });
+  await site.run(25 * MINUTE, { lines: ["other v=1"], series: { a: 1, b: 1 } });
+  expect([sent(), Object.keys(site.issues)]).toEqual([[], ["input:unusable:task:ratio"]]);
+  await site.run(6 * MINUTE, { lines: ["other v=1"], series: { a: 1 } });
+  expect(sent()).toEqual(["lost:b"]);
+});

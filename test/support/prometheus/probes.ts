@@ -1,0 +1,11 @@
+/** Takes a probe query apart, for fake sources. */
+
+const PROBE = /label_replace\((?:count\(|topk\(1, )(.*?)\), "(kapacitor_probe)", "(\d+)"/g;
+
+/** Returns each probed expression, with the labels that its result must have. */
+export function probesIn(query: string) {
+  return [...query.matchAll(PROBE)].map(([, expression, label, index]) => ({
+    expression,
+    labels: { [label]: index },
+  }));
+}
