@@ -3,7 +3,7 @@
 import type { Static } from "@sinclair/typebox";
 import { type Endpoints, PAGING, query } from "./endpoint.ts";
 import { boolean, integer, number, oneOf, string, time } from "./scalars.ts";
-import { Link, list, maybe, named, object, optionals } from "./schema.ts";
+import { Link, list, maybe, named, object, optional, optionals } from "./schema.ts";
 import { TaskStats, TaskType } from "./tasks.ts";
 
 const identity = { link: Link, id: string() };
@@ -23,12 +23,19 @@ const replay = {
   ...job,
 };
 
-export const Recording = named("Recording", { ...identity, ...recording });
+const PARTITION = "The only partition of the cluster whose points the recording has.";
+
+export const Recording = named("Recording", {
+  ...identity,
+  ...recording,
+  partition: optional(string(PARTITION)),
+});
 export type Recording = Static<typeof Recording>;
 
 export const ListedRecording = named("ListedRecording", {
   ...identity,
   ...optionals({ ...recording, started: onRequest, task: onRequest }),
+  partition: optional(string(`${PARTITION} Returned only if \`fields\` names it.`)),
 });
 export type ListedRecording = Static<typeof ListedRecording>;
 

@@ -154,7 +154,10 @@ export const endpoints = {
     id: "listMeasurements",
     access: "read",
     summary: "Lists the measurements that this member has received, with their fields and tags.",
-    response: object({ measurements: list(Measurement) }),
+    response: object({
+      measurements: list(Measurement),
+      partition: optional(string("Set if the cluster has other partitions, which are not listed.")),
+    }),
   },
   "GET /measurements/values": {
     id: "listFieldValues",

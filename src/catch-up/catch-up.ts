@@ -6,6 +6,7 @@
 import type { EventState } from "#alert/event.ts";
 import { firstMissingCapability } from "#cluster/capabilities/peer-capabilities.ts";
 import { isAway } from "#cluster/placement/task-placement.ts";
+import type { MemberId } from "#cluster/ports.ts";
 import { serve } from "#cluster/rpc/typed-calls.ts";
 import type { InProcessEngine } from "#engine/engine-host.ts";
 import type { Proposal, TaskObserver } from "#engine/replication/ports.ts";
@@ -15,7 +16,7 @@ import { type Cancel, everyAligned } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Series } from "#model/series.ts";
 import { heldStage, type StageResult } from "#ownership/event-stages.ts";
-import { checkTasks } from "./calls/check-tasks.ts";
+import { type Check, type CheckResult, checkTasks } from "./calls/check-tasks.ts";
 import { fetchTaskState } from "./calls/fetch-task-state.ts";
 import { reportOverruled } from "./calls/report-overruled.ts";
 import { sampleInputs } from "./calls/sample-inputs.ts";
@@ -38,6 +39,7 @@ import { OverruledEvents } from "./overruled-events.ts";
 import { Peers, type PeersDeps } from "./peers.ts";
 import { GAP_REASONS, type GapReason, isBehind, type Replica } from "./replica.ts";
 import { Replicas } from "./replicas.ts";
+import { Senders, type SendersDeps } from "./senders/senders.ts";
 import { SplitWatch } from "./split-watch.ts";
 import { StateTransfer, type StateTransferDeps } from "./state-transfer.ts";
 import { storedProposal } from "./stored-proposal.ts";
@@ -45,6 +47,7 @@ import { storedProposal } from "./stored-proposal.ts";
 export interface CatchUpDeps
   extends PeersDeps,
     HeldJournalDeps,
+    SendersDeps,
     Pick<HeldEventsDeps, "superseded" | "topics">,
     Pick<StateTransferDeps, "log" | "relaunch">,
     Pick<GapRepairDeps, "syncTopics"> {
@@ -58,12 +61,12 @@ export interface CatchUpDeps
 export class CatchUp implements TaskObserver {
   readonly overruled = new OverruledEvents();
   readonly splits: SplitWatch;
+  readonly senders: Senders;
   readonly #deps: CatchUpDeps;
   readonly #peers: Peers;
   readonly #replicas: Replicas;
   readonly #journal: HeldJournal;
   readonly #held: HeldEvents;
-  readonly #moved: MovedSenders;
   readonly #transfer: StateTransfer;
   readonly #repair: GapRepair;
   /** Tasks whose alerts have changed since the last tick. */
@@ -93,11 +96,11 @@ export class CatchUp implements TaskObserver {
     this.#peers = peers;
     this.#replicas = replicas;
     this.splits = new SplitWatch({ ...deps, replicas, fork: deps.engine.fork });
+    this.senders = new Senders(deps, replicas);
     this.#journal = new HeldJournal(deps);
-    this.#moved = new MovedSenders(peers);
     this.#held = new HeldEvents({
       ...deps,
-      moved: this.#moved,
+      moved: new MovedSenders(peers),
       peers,
       replicas,
       journal: this.#journal,
@@ -119,10 +122,11 @@ export class CatchUp implements TaskObserver {
     const { eventsSettled, membership, rpc } = this.#deps;
     serve(rpc, sampleInputs, (from, { periodMs }) => this.#replicas.sample(from, periodMs));
     this.splits.open();
+    this.senders.open();
     serve(rpc, fetchTaskState, (from, request) => this.#transfer.read(from, request));
     serve(rpc, checkTasks, async (from, checks) => {
       this.#detectPause();
-      const results = this.#replicas.check(from, checks);
+      const results = this.#check(from, checks);
       this.#peers.recordCheck(from, results);
       // A caller of release 1.2.0 may drop its events in favour of this member's.
       if (results.some((result, i) => result?.hasPoint && checks[i]?.alert))
@@ -177,6 +181,7 @@ export class CatchUp implements TaskObserver {
 
   /** Held events first get their verdict, because those that are left are decided without peers. */
   async close(): Promise<void> {
+    await this.#deps.engine.gate?.released();
     await this.#held.drain();
     this.#isClosed = true;
     this.#deactivate();
@@ -226,6 +231,7 @@ export class CatchUp implements TaskObserver {
     const toMs = Math.max(task.startedMs, this.#joinedMs);
 
     this.#replicas.add(task, { fromMs: Math.min(savedMs, toMs), toMs });
+    this.senders.add(this.#replicas.get(task.id) as Replica);
     this.#peers.taskStarted();
     if (!this.#peers.isSampling) this.#sample();
     this.#schedule(RECHECK_MS);
@@ -251,6 +257,7 @@ export class CatchUp implements TaskObserver {
   admit(proposal: Proposal, isFromPoint: boolean): StageResult {
     const replica = this.#replicas.get(proposal.event.taskName);
     if (replica === undefined) return "pass";
+    if (this.senders.isAway(replica, proposal.event.tags)) return "drop";
     if (replica.input === undefined) this.#peers.contact.recordTraffic(this.#deps.clock.monoMs());
     this.#detectPause();
     this.#replicas.refresh(replica);
@@ -271,6 +278,18 @@ export class CatchUp implements TaskObserver {
 
   settled(): Promise<void> | undefined {
     return this.#journal.settled();
+  }
+
+  /** A sender that this member has given up must not keep another partition from reporting it. */
+  #check(from: MemberId, checks: readonly Check[]): (CheckResult | null)[] {
+    return this.#replicas.check(from, checks).map((result, i) => {
+      const { alert, task = "" } = checks[i] ?? {};
+      const replica = result?.sender && this.#replicas.get(task);
+      if (!result || !replica || !alert || !this.senders.hasGivenUp(replica, alert.tags))
+        return result;
+      const { sender: _sender, ...rest } = result;
+      return rest;
+    });
   }
 
   /**
@@ -319,7 +338,9 @@ export class CatchUp implements TaskObserver {
     if (!isNeeded || clusterId !== this.#clusterId) this.#deactivate();
     if (clusterId !== this.#clusterId) this.#joinedMs = clock.monoMs();
     this.#clusterId = clusterId;
-    if (!isNeeded || this.#isClosed || engine.observer !== undefined) return;
+    if (!isNeeded || this.#isClosed) return;
+    this.senders.followMembership();
+    if (engine.observer !== undefined) return;
     engine.observer = this;
     this.#tickMs = clock.monoMs();
     this.#cancelTick = everyAligned(clock, COMPARE_INTERVAL_MS, () => this.#tick());
@@ -327,6 +348,7 @@ export class CatchUp implements TaskObserver {
   }
 
   #deactivate(): void {
+    this.senders.stop();
     // A task without an observer does not record up to when its last snapshot is complete.
     if (!this.#isClosed) this.#deps.engine.observer = undefined;
     this.#cancelTick();
@@ -346,7 +368,7 @@ export class CatchUp implements TaskObserver {
     if (!this.#peers.areSlow) this.#saveChanged();
     this.#replicas.review();
     this.splits.probes.review();
-    void this.#moved.check(this.#replicas.all(), this.#tickMs);
+    this.senders.tick();
     this.#sample();
     this.#schedule(0);
   }

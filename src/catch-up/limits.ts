@@ -14,8 +14,27 @@ export const SAMPLED_INPUTS_MAX = 1_000;
 /** After this many comparisons in a row without a common point, a peer has other data. */
 export const MISMATCHES_MAX = 3;
 
-/** Other partitions are asked at this interval about the alerts whose senders have stopped here. */
+/** Other partitions are asked at this interval about the senders that have stopped here. */
 export const MOVED_CHECK_MS = 10_000;
+
+/** The points of a sender that has moved here wait for its state for at most this long. */
+export const HAND_OVER_MS_MAX = 10_000;
+
+/** The old partition keeps a sender's state this long, so that each new member can copy it. */
+export const HANDED_OVER_KEEP_MS = 30_000;
+
+/** This many senders are claimed together. While this many points wait, so do all writes. */
+export const ARRIVING_SENDERS_PER_ROUND = 200;
+export const ARRIVING_POINTS_MAX = 100_000;
+
+/** Maximum characters of one task's state for one sender. They fit an RPC frame in any encoding. */
+export const SENDER_STATE_LENGTH_MAX = 8 * 1024 * 1024;
+
+/** A sender writes to two partitions if this many comparisons in a row find new points in both. */
+export const OVERLAPS_MIN = 3;
+
+/** Taking snapshots blocks the engine, so further tasks are left to the next request. */
+export const SNAPSHOT_SLICE_MS = 50;
 
 /** An input that no task reads here is sampled from this many of its points. */
 export const PROBED_POINTS_MAX = 1_024;

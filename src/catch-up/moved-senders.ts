@@ -1,18 +1,17 @@
 /**
  * Decides whether data that is missing in this partition arrives in another one.
  *
- * A sender is the series with the same values of the `partitioned-by` tags. It belongs to the
- * partition that has had its last point, so no other partition may report it as missing.
+ * A sender belongs to the partition that has had its last point, so no other partition may report it
+ * as missing. This covers the moves that `senders/` has not seen, such as to a member of release 1.5.0.
  */
 
 import { OK } from "#alert/level.ts";
 import type { AlertKey } from "#engine/replication/ports.ts";
-import type { Tally } from "#engine/replication/series-tallies.ts";
 import type { Task } from "#engine/runtime/task.ts";
 import type { Group } from "#model/group.ts";
+import { SenderKeys, tagsOfSender } from "#model/sender.ts";
 import type { SenderActivity } from "./calls/check-tasks.ts";
 import type { HeldEvent } from "./held-event.ts";
-import { CHECKS_PER_CALL_MAX, MOVED_CHECK_MS } from "./limits.ts";
 import type { Peers } from "./peers.ts";
 import type { PeerReplica, Replica } from "./replica.ts";
 
@@ -25,8 +24,9 @@ export function senderActivity(
   tags: Tags,
   nowMs: number,
 ): SenderActivity | undefined {
-  if (!tagNames.every((name) => tags[name])) return undefined;
-  const tallies = input?.log.tallies.ofGroup(tagNames, tags) ?? [];
+  const key = new SenderKeys(tagNames).of((name) => tags[name]);
+  if (key === undefined) return undefined;
+  const tallies = input?.log.tallies.ofGroup(Object.keys(tagsOfSender(key)), tags) ?? [];
   if (tallies.length === 0) return undefined;
   const last = tallies.reduce((a, b) => (b.arrivedMs > a.arrivedMs ? b : a));
   const time = tallies.reduce((most, { received }) => Math.max(most, received), 0);
@@ -56,7 +56,6 @@ export class MovedSenders {
   readonly #peers: Peers;
   /** One pass over a task's groups frees all of its senders. */
   readonly #byTask = new Map<Task, Set<string>>();
-  #checkedMs = 0;
 
   constructor(peers: Peers) {
     this.#peers = peers;
@@ -71,35 +70,12 @@ export class MovedSenders {
     return this.#recordIfMoved(others, replica, event.tags);
   }
 
-  /** Finds the moved senders of firing and pending alerts, which raise no further event here. */
-  async check(replicas: Iterable<Replica>, nowMs: number): Promise<void> {
-    if (nowMs - this.#checkedMs < MOVED_CHECK_MS) return;
-    this.#checkedMs = nowMs;
-    if (!this.#peers.hasOtherPartitions) return;
-    const tagNames = this.#peers.partitionTags();
-    const stopped = [...replicas].flatMap((replica) =>
-      stoppedAlerts(replica, tagNames, nowMs).map((tags) => ({ replica, tags })),
-    );
-    for (let first = 0; first < stopped.length; first += CHECKS_PER_CALL_MAX) {
-      const page = stopped.slice(first, first + CHECKS_PER_CALL_MAX);
-      const responses = await this.#peers.check(
-        page.map(({ replica, tags }) => ({
-          task: replica.task.id,
-          alert: { topic: "", id: "", name: "", tags },
-        })),
-      );
-      for (const [i, { replica, tags }] of page.entries())
-        this.#recordIfMoved(responses[i] ?? [], replica, tags);
-      this.forget();
-    }
-  }
-
   /** Deletes the groups of the senders that were found to have moved. */
   forget(): void {
     for (const [task, senders] of this.#byTask) {
-      const names = this.#peers.partitionTags();
+      const keys = new SenderKeys(this.#peers.partitionTags());
       const hasMoved = ({ dimensions, tagValues }: Group): boolean =>
-        senders.has(names.map((name) => tagValues[dimensions.tagNames.indexOf(name)]).join("\0"));
+        senders.has(keys.of((name) => tagValues[dimensions.tagNames.indexOf(name)]) ?? "");
       if (task.isRunning) task.betweenMessages(() => task.pipeline.forgetGroups(hasMoved));
     }
     this.#byTask.clear();
@@ -109,22 +85,9 @@ export class MovedSenders {
     if (others.length === 0) return false;
     const tagNames = this.#peers.partitionTags();
     if (!others.some((peer) => hasNewerData(peer, replica, tagNames, tags))) return false;
+    const key = new SenderKeys(tagNames).of((name) => tags[name]);
     const senders = this.#byTask.get(replica.task) ?? new Set<string>();
-    this.#byTask.set(replica.task, senders.add(tagNames.map((name) => tags[name]).join("\0")));
+    if (key !== undefined) this.#byTask.set(replica.task, senders.add(key));
     return true;
   }
-}
-
-/** Returns the tags of the firing and pending groups whose sender is overdue. */
-function stoppedAlerts(
-  { input, memoryMs, task }: Replica,
-  tagNames: readonly string[],
-  nowMs: number,
-): readonly Tags[] {
-  if (input === undefined) return [];
-  const isOverdue = ({ arrivedMs, step }: Tally): boolean =>
-    nowMs - arrivedMs > Math.min(2 * step, memoryMs);
-  return task.pipeline.nodes
-    .flatMap(({ status }) => Array.from(status?.active() ?? [], ([{ series }]) => series.tags()))
-    .filter((tags) => input.log.tallies.ofGroup(tagNames, tags).every(isOverdue));
 }

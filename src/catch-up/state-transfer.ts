@@ -28,6 +28,7 @@ import {
   CHECKS_PER_CALL_MAX,
   COMPARE_INTERVAL_MS,
   SKIP_SEEN_MS,
+  SNAPSHOT_SLICE_MS,
   TRANSFER_BACKOFF,
   TRANSFER_PAUSE_MS_MAX,
   TRANSFER_TIMEOUT_MS,
@@ -47,9 +48,6 @@ const Transfer = Type.Object({
 });
 type Transfer = Static<typeof Transfer>;
 const readTransfer = decoder(Transfer);
-
-/** Taking snapshots blocks the engine, so further tasks are left to the next transfer. */
-const SNAPSHOT_SLICE_MS = 50;
 
 export interface StateTransferDeps {
   readonly clock: Clock;

@@ -1,15 +1,14 @@
 /** What follows from the partitions of the data that members declare. */
 
-import type { ClusterView } from "./ports.ts";
+import type { ClusterView, Partition } from "./ports.ts";
 
 /** The tags by which senders choose their partition. Empty if no member declares a partition. */
 export function partitionTags({ members }: ClusterView): readonly string[] {
   return [...new Set(members.flatMap(({ partition }) => partition?.tags ?? []))].sort();
 }
 
-/** The name of this member's partition. */
-export function ownPartition({ localId, members }: ClusterView): string | undefined {
-  return members.find(({ id }) => id === localId)?.partition?.name;
+export function ownPartition({ localId, members }: ClusterView): Partition | undefined {
+  return members.find(({ id }) => id === localId)?.partition;
 }
 
 /**
@@ -17,10 +16,15 @@ export function ownPartition({ localId, members }: ClusterView): string | undefi
  * the same series as any other, as it does while partitions are being introduced.
  */
 export function isInOtherPartition(view: ClusterView, member: string): boolean {
-  const own = ownPartition(view);
+  const own = ownPartition(view)?.name;
   if (own === undefined) return false;
   const other = view.members.find(({ id }) => id === member)?.partition?.name;
   return other !== undefined && other !== own;
+}
+
+/** The name of this member's partition, if the member lacks the points of another one. */
+export function partialScope(view: ClusterView): string | undefined {
+  return hasOtherPartitions(view) ? ownPartition(view)?.name : undefined;
 }
 
 export function hasOtherPartitions(view: ClusterView): boolean {

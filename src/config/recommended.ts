@@ -75,6 +75,8 @@ const SINCE_1_6: Sections = {
   summarize-whole-day = true
   # A rule that cannot use its data, for example after a label was renamed, sends a health alert.
   report-unusable-input = true
+  # A sender that keeps writing to two partitions raises a health alert.
+  report-doubled-senders = true
 `,
 };
 

@@ -442,7 +442,10 @@ export class InProcessEngine implements EngineHost, PartitionedEngine {
   }
 
   /** The running tasks, for `catch-up/`. */
-  get replicas(): Pick<TaskMaster, "fork" | "inputs" | "isPartitioned" | "observer" | "tasks"> {
+  get replicas(): Pick<
+    TaskMaster,
+    "fork" | "gate" | "inputs" | "isPartitioned" | "observer" | "push" | "tasks" | "wake"
+  > {
     return this.#master;
   }
 

@@ -344,8 +344,8 @@ export interface EngineServices extends IoPorts {
   readonly isOffline?: boolean;
   /** `[alert] task-topics`. */
   readonly hasTaskTopics?: boolean;
-  /** True with `[cluster] partition`. Senders can then move here, also from a removed partition. */
-  isInPartition?(): boolean;
+  /** This member's `[cluster] partitioned-by`. Senders can move here, also from a removed partition. */
+  partitionedBy?(): readonly string[] | undefined;
   /** True if the task reads from Kafka, whose partitions move between members. */
   isDivided?(task: Pick<RunningTask, "dbrps">): boolean;
   /** `[task] compare-hosts`. */

@@ -6,6 +6,7 @@ import type { FoundIssue } from "./health-issue.ts";
 /** The keys of `[alert]` that make health alerts notify. */
 export type SendKey =
   | "notify-all-health-alerts"
+  | "report-doubled-senders"
   | "report-lost-input"
   | "report-unreached"
   | "report-unusable-input"

@@ -459,7 +459,7 @@ describe("values that contradict each other", () => {
     [
       "two tags in one string",
       `[cluster]\npartition = "a"\npartitioned-by = ["host,dc"]`,
-      "cluster: partition and partitioned-by must have names without commas and white space",
+      'cluster: partition and partitioned-by must have names without commas and white space, such as "host" or "host or instance"',
     ],
     [
       "long partition",

@@ -13,7 +13,12 @@ import { MachineCheck } from "#health/checks/machine.ts";
 import { memberIssues, peerIssues } from "#health/checks/members.ts";
 import { noisyTasks } from "#health/checks/noisy-tasks.ts";
 import { OverloadCheck } from "#health/checks/overload.ts";
-import { combiningIssues, partitionIssues, splitIssues } from "#health/checks/partitions.ts";
+import {
+  combiningIssues,
+  doubledIssues,
+  partitionIssues,
+  splitIssues,
+} from "#health/checks/partitions.ts";
 import { failingHandlerIssues, omissionIssues, receiverIssues } from "#health/checks/receivers.ts";
 import { RejectedWrites } from "#health/checks/rejected-writes.ts";
 import { RotaCheck } from "#health/checks/rotas.ts";
@@ -69,6 +74,7 @@ export const PROBLEMS = {
     check.check(0);
     return check.degradedIssues;
   },
+  doubledSenders: () => doubledIssues([{ key: "host\0a", partition: "two" }], "one"),
   downPartitions: () => partitionIssues({ members: [PEER] }),
   downSources: () => sourceCheck({ down: () => [{ source: SOURCE, problem: "refused" }] }).check(0),
   evictions: () => evictionIssues({ groups: 5, task: "cpu" }, SELF),

@@ -15,6 +15,7 @@ import type { Command, CommandContext } from "../command.ts";
 import { command } from "../command.ts";
 import { UsageError } from "../errors.ts";
 import { report } from "../output/output.ts";
+import { warnOfPartition } from "../output/partition-warning.ts";
 import { tableLines } from "../output/table.ts";
 
 const ARGS = {
@@ -86,8 +87,21 @@ async function runBacktestCommand(
   }
   const found = reports.reduce(joined);
   report(context, found, linesOf(found));
+  if (!isOffline)
+    await warnOfPartition(environment, "The recording", await partitionOf(args, context));
   if (reports.some(({ alerts }) => alerts.length === 0))
     throw new Error("some rules could not be backtested");
+}
+
+/** A user who may run a backtest need not be allowed to read recordings. */
+async function partitionOf(
+  { recording: id }: Parsed<typeof ARGS>,
+  context: CommandContext,
+): Promise<string | undefined> {
+  if (id === undefined) return undefined;
+  const { api } = context;
+  const found = await api.call("GET /recordings/:id", { params: { id } }).catch(() => undefined);
+  return found?.partition;
 }
 
 /** The scripts that `apply` makes of the selected rules. */

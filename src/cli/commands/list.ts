@@ -33,6 +33,7 @@ import {
   report,
   right,
 } from "../output/output.ts";
+import { warnOfPartition } from "../output/partition-warning.ts";
 import { ruleTableLines } from "../output/rule-status.ts";
 import { formatSize } from "../output/size.ts";
 import { tableLines } from "../output/table.ts";
@@ -468,10 +469,12 @@ async function listServiceTests(patterns: readonly string[], { api }: CommandCon
 
 async function listMeasurements(
   patterns: readonly string[],
-  { api }: CommandContext,
+  { api, environment }: CommandContext,
 ): Promise<Listing> {
   const globs = patterns.map(compileGlob);
-  const rows = (await api.call("GET /measurements")).measurements.filter(
+  const { measurements, partition } = await api.call("GET /measurements");
+  await warnOfPartition(environment, "This list", partition);
+  const rows = measurements.filter(
     (row) => globs.length === 0 || globs.some((glob) => glob(row.measurement)),
   );
   const headers = ["Database", "Measurement", "Points", "Tags", "Fields"];

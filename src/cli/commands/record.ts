@@ -15,6 +15,7 @@ import { TASK_TYPES } from "../arguments/type-flag.ts";
 import type { Command, CommandContext } from "../command.ts";
 import { command, verb } from "../command.ts";
 import { UsageError } from "../errors.ts";
+import { warnOfPartition } from "../output/partition-warning.ts";
 
 const COMMON = {
   "recording-id": string("ID", "ID of the recording. Default: random."),
@@ -76,12 +77,9 @@ async function recordStream(
   }
   const stop = readDeadline(duration, context);
   const body = { id: args["recording-id"] ?? "", task, stop };
-  await finishJob(
-    "Recording",
-    await context.api.call("POST /recordings/stream", { body }),
-    args,
-    context,
-  );
+  const recording = await context.api.call("POST /recordings/stream", { body });
+  await warnOfPartition(context.environment, "The recording", recording.partition);
+  await finishJob("Recording", recording, args, context);
 }
 
 async function recordBatch(

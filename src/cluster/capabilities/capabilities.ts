@@ -118,6 +118,7 @@ export const CAPABILITIES: readonly (string | readonly string[])[] = [
     "route-key receivers.rocketchat_configs",
     "route-key receivers.wechat_configs",
   ],
+  "sender hand-over",
 ];
 
 /**

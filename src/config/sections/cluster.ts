@@ -25,7 +25,7 @@ const clusterFields = {
     doc: "Name of the partition whose senders write to this member. Stream tasks run in every partition.",
   }),
   "partitioned-by": texts([], {
-    doc: "Tags by which senders choose their partition, such as `host`. Required with `partition`. Stream tasks must group by them.",
+    doc: "Tags by which senders choose their partition, such as `host`. An entry such as `host or instance` stands for the first of these tags that a series has. Required with `partition`. Stream tasks must group by them.",
   }),
   "share-by-default": flag(false, {
     doc: "Make new tasks, new templates and configuration changes through the API cluster-wide. Set it on all members. `kapacitord init` sets it.",
@@ -121,8 +121,9 @@ function* partitionProblems(element: {
   if (tags.length === 0)
     yield 'partition needs partitioned-by, the tags that senders split by, such as ["host"]';
   const names = [partition, ...tags];
-  if (names.some((name) => !/^[^\s,\p{Cc}]+$/u.test(name)))
-    yield "partition and partitioned-by must have names without commas and white space";
+  const words = [partition, ...tags.flatMap((entry) => entry.split(" or "))];
+  if (words.some((name) => !/^[^\s,\p{Cc}]+$/u.test(name)))
+    yield 'partition and partitioned-by must have names without commas and white space, such as "host" or "host or instance"';
   if (Buffer.byteLength(names.join("")) > PARTITION_BYTES_MAX)
     yield `partition and partitioned-by must be at most ${PARTITION_BYTES_MAX} bytes together`;
 }

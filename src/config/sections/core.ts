@@ -99,6 +99,9 @@ export const alert = defineSection({
     "summarize-whole-day": flag(false, {
       doc: "The daily summary of `report-unreached` includes alerts that have ended, and leaves out those that are muted on purpose.",
     }),
+    "report-doubled-senders": flag(false, {
+      doc: "Send a health alert when a sender keeps writing to two partitions. Otherwise it is only listed.",
+    }),
     "disk-free-min": text("256m", {
       numbers: true,
       doc: "Raise a health alert when free disk space falls below this size. Give bytes, or a number with the suffix k, m or g.",

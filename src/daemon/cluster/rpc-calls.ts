@@ -7,7 +7,10 @@ import { pushMarks } from "#alert/replication/calls/push-marks.ts";
 import { readHistory } from "#alert/replication/calls/read-history.ts";
 import { syncMarks } from "#alert/replication/calls/sync-marks.ts";
 import { checkTasks } from "#catch-up/calls/check-tasks.ts";
+import { claimSenders } from "#catch-up/calls/claim-senders.ts";
+import { fetchSenderState } from "#catch-up/calls/fetch-sender-state.ts";
 import { fetchTaskState } from "#catch-up/calls/fetch-task-state.ts";
+import { readSourceTimes } from "#catch-up/calls/read-source-times.ts";
 import { reportOverruled } from "#catch-up/calls/report-overruled.ts";
 import { sampleInputs } from "#catch-up/calls/sample-inputs.ts";
 import { sampleSeries } from "#catch-up/calls/sample-series.ts";
@@ -88,4 +91,7 @@ export const CALLS: readonly Call[] = [
   sharePeriods, // 39
   sampleSeries, // 40
   readHandlerStates, // 41
+  claimSenders, // 42
+  fetchSenderState, // 43
+  readSourceTimes, // 44
 ];

@@ -16,6 +16,7 @@ interface Deps
     Pick<MemberPorts, "canConnect"> {
   readonly alerts: AlertService;
   readonly engine: InProcessEngine;
+  readonly ownDatabase: string;
   readonly runners: TaskRunners;
   readonly tasks: TaskService;
 }

@@ -112,7 +112,7 @@ export function openEngine(
     alerts: alerts.nodes,
     server,
     hasTaskTopics: config.alert["task-topics"],
-    isInPartition: () => ownPartition(member.membership.view()) !== undefined,
+    partitionedBy: () => ownPartition(member.membership.view())?.tags,
     comparesHosts: config.task["compare-hosts"],
     holdsDeadman: config.alert["source-alerts"],
     ...outside,

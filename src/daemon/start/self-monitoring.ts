@@ -5,6 +5,7 @@ import { OK } from "#alert/level.ts";
 import { HEALTH_TOPIC } from "#alert/topic-table.ts";
 import { serviceEntryOf } from "#alertmanager/integration.ts";
 import type { LoadStatus } from "#apply/load/load-directory.ts";
+import { ownPartition } from "#cluster/partitions.ts";
 import { milliseconds } from "#config/cluster-settings.ts";
 import { byteSize } from "#config/sections/shared.ts";
 import type { ExceededLimit } from "#engine/status/rule-status.ts";
@@ -22,7 +23,12 @@ import { MachineCheck } from "#health/checks/machine.ts";
 import { memberIssues, peerIssues } from "#health/checks/members.ts";
 import { noisyTasks } from "#health/checks/noisy-tasks.ts";
 import { OverloadCheck } from "#health/checks/overload.ts";
-import { combiningIssues, partitionIssues, splitIssues } from "#health/checks/partitions.ts";
+import {
+  combiningIssues,
+  doubledIssues,
+  partitionIssues,
+  splitIssues,
+} from "#health/checks/partitions.ts";
 import { failingHandlerIssues, omissionIssues, receiverIssues } from "#health/checks/receivers.ts";
 import { HEALTH_CHECKS, type HealthCheckName } from "#health/checks/registry.ts";
 import type { RejectedWrites } from "#health/checks/rejected-writes.ts";
@@ -116,6 +122,8 @@ export function openSelfMonitoring(parts: MonitoredComponents, closers: Closers)
     combiningRules: combiningCheck(parts),
     dailySummary: summaryCheck(parts),
     degradedSources: () => sources.degradedIssues,
+    doubledSenders: () =>
+      doubledIssues(parts.tasks.catchUp.senders.doubled, ownPartition(members.view())?.name ?? ""),
     downPartitions: () => partitionIssues(members.view()),
     downSources: (nowMs) => sources.check(nowMs),
     evictions: () => evictionIssues(engine.evictions(), self()),

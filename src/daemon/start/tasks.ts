@@ -161,6 +161,7 @@ export function openTasks(
       engine,
       tasks,
       canConnect: ports.canConnect,
+      ownDatabase: config.stats.database,
     },
     closers,
   );

@@ -161,20 +161,8 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
         const [earlierNames = [], , periods = [], warming = [], split = [], single = []] = parts
           .slice(names.length + 1)
           .map((all) => savedList(all).map((one) => savedList(one).map(savedText)));
-        const restore = (rows: string[][], load: (known: AlertGroup, row: string[]) => void) => {
-          for (const [group = "", ...row] of rows) {
-            const restored = from.findGroup(Number(group));
-            const known = restored && this.#states.get(restored);
-            if (known && !isShared(known)) load(known, row);
-          }
-        };
-        restore(periods, (known, row) => this.#inhibiting?.loadPeriods(known, row));
-        restore(warming, (known, row) => this.#warmUp?.load(known, row, from));
-        for (const known of loaded) if (!known.isInherited) known.lines = AlertLines.single();
-        for (const [group, ...row] of split)
-          this.#restoreLines(from.findGroup(Number(group)), AlertLines.load(row, from));
-        for (const [group, ...row] of single)
-          this.#restoreLines(from.findGroup(Number(group)), AlertLines.single(row));
+        this.#restoreRows(periods, from, (known, row) => this.#inhibiting?.loadPeriods(known, row));
+        this.#restoreDetails(loaded, [warming, split, single], from);
         this.#earlier.take([...earlierNames, before], names);
         const isUnchanged = names.every((name, i) => name === before[i]);
         if (isUnchanged) this.#saveNames = undefined;
@@ -190,6 +178,20 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
           this.#markRenamed(known, [...(earlier.get(known.group) ?? []), ...topics]);
         }
         this.#orphaned = loaded.filter(({ group }) => !this.#hasCurrentGrouping(group));
+      },
+      moving: {
+        save: (out) => {
+          const { split, single } = this.#saveLines(out);
+          const lists = [this.#warmUp?.save(out), split, single, this.#stopped?.save(out)];
+          return lists.map((rows = []) => rows.filter(([group]) => Number(group) >= 0));
+        },
+        load: (saved, from) => {
+          const lists = savedList(saved).map((all) =>
+            savedList(all).map((one) => savedList(one).map(savedText)),
+          );
+          this.#restoreDetails(this.#loaded.splice(0), lists, from);
+          this.#restoreRows(lists[3] ?? [], from, (known, row) => this.#stopped?.load(known, row));
+        },
       },
       alert: {
         names,
@@ -211,6 +213,32 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
         finishEdit: (own, from) => this.#finishEdit(own, from),
       },
     };
+  }
+
+  /** Each row begins with the number of its group. */
+  #restoreRows(
+    rows: readonly string[][],
+    from: SnapshotReader,
+    load: (known: AlertGroup, row: string[]) => void,
+  ): void {
+    for (const [group = "", ...row] of rows) {
+      const restored = from.findGroup(Number(group));
+      const known = restored && this.#states.get(restored);
+      if (known && !isShared(known)) load(known, row);
+    }
+  }
+
+  #restoreDetails(
+    firing: readonly AlertGroup[],
+    [warming = [], split = [], single = []]: readonly string[][][],
+    from: SnapshotReader,
+  ): void {
+    this.#restoreRows(warming, from, (known, row) => this.#warmUp?.load(known, row, from));
+    for (const known of firing) if (!known.isInherited) known.lines = AlertLines.single();
+    for (const [group, ...row] of split)
+      this.#restoreLines(from.findGroup(Number(group)), AlertLines.load(row, from));
+    for (const [group, ...row] of single)
+      this.#restoreLines(from.findGroup(Number(group)), AlertLines.single(row));
   }
 
   get size(): number {
@@ -459,8 +487,9 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
   }
 
   /** Restores the saved state, unless the topic has a newer event. */
-  load(saved: unknown, group: Group): AlertGroup {
+  load(saved: unknown, group: Group, from?: SnapshotReader): AlertGroup {
     this.#register(group);
+    if (from?.isMove) this.delete(group);
     if (saved === 0) return UNCHECKED;
     this.#unopened?.add(group);
     const parts = savedList(saved);
@@ -478,7 +507,7 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
       known.id = this.#events.idIn(group, group.series.tags());
     }
     const alertId = known.id || this.#expectedId(known);
-    this.#inhibiting?.loaded(known, alertId);
+    if (from?.isMove !== true) this.#inhibiting?.loaded(known, alertId);
     const state = alertId === "" ? undefined : this.#events.savedState(alertId);
     if (state !== undefined) this.#inhibiting?.resumed(known, state);
     if (state !== undefined && isLater(state, known)) {

@@ -76,9 +76,12 @@ export class AlertStatus {
     return this.#deps.options.forRule !== undefined;
   }
 
-  /** The firing and pending groups. */
+  /** The firing and pending groups. An event that other members have not accepted does not count. */
   *active(): Generator<readonly [Group, "firing" | "pending"]> {
-    for (const { group, level, evaluated } of this.#deps.groups.allocated) {
+    const { groups, topics } = this.#deps;
+    for (const { group, level, evaluated, heldEvents, id, isOverruled } of groups.allocated) {
+      const isUnpublished = isOverruled || heldEvents > 0;
+      if (level !== OK && isUnpublished && (topics.followedState(id)?.level ?? OK) === OK) continue;
       if (level !== OK) yield [group, "firing"];
       else if (evaluated !== OK) yield [group, "pending"];
     }

@@ -13,7 +13,7 @@ import type { Group } from "#model/group.ts";
 import type { Series } from "#model/series.ts";
 import type { NodeContext } from "../node.ts";
 import type { BatchBegin } from "../receiver.ts";
-import type { AlertKey, AlertView, ReplicatedAlerts } from "../replication/ports.ts";
+import type { AlertKey, AlertView, ReplicatedAlerts, SourceTimes } from "../replication/ports.ts";
 import type { AbsentSeries } from "./absent-series.ts";
 import type { AlertEvents } from "./alert-events.ts";
 import { type AlertGroups, FRESH } from "./alert-groups.ts";
@@ -30,6 +30,7 @@ interface ClusterLevelDeps {
   readonly groups: AlertGroups;
   readonly absent: AbsentSeries | undefined;
   readonly warmUp: WarmUp | undefined;
+  readonly sources: SourceTimes | undefined;
   readonly context: Pick<NodeContext, "services" | "task">;
 }
 
@@ -43,6 +44,10 @@ export class ClusterLevel implements ReplicatedAlerts {
   get isStateful(): boolean {
     const { forRule, flapping, noRecoveries, resets, startWhen } = this.#deps.options;
     return noRecoveries || [forRule, flapping, startWhen, ...resets].some(Boolean);
+  }
+
+  get sources(): SourceTimes | undefined {
+    return this.#deps.sources;
   }
 
   get hasOutdatedAlerts(): boolean {

@@ -8,9 +8,11 @@
  *
  * A source that is not one host can consist of many agents. They have their own clocks and send their
  * backlogs one after another, so such a source must also have been arriving for the duration.
+ * Its points count in whichever partition of the cluster they arrive.
  */
 
 import type { NodeContext } from "../node.ts";
+import type { SnapshotWriter } from "../snapshots/snapshot.ts";
 import type { AlertGroup } from "./alert-history.ts";
 
 const SOURCE_TAG = "host";
@@ -62,6 +64,8 @@ interface Source {
   readonly arrival: Progress | undefined;
   /** How far the timestamps have gone on since the last check. */
   uncheckedMs: number;
+  /** The timestamp of the last point on this member. */
+  lastMs: number | undefined;
 }
 
 /** The group has had data since the last check. */
@@ -110,6 +114,7 @@ export class StoppedSeries {
         // Arrival is read only at checks, and a check that comes a little early must count too.
         arrival: isShared ? new Progress(stepMs / 2, this.#afterMs) : undefined,
         uncheckedMs: 0,
+        lastMs: undefined,
       };
       this.#sources.set(name, source);
     }
@@ -126,6 +131,39 @@ export class StoppedSeries {
   /** Records data of a group, and returns the groups of its source that are missing by now. */
   recordData(known: AlertGroup, ms: number): readonly AlertGroup[] {
     const source = this.track(known);
+    source.lastMs = ms;
+    return this.#advance(source, ms, known);
+  }
+
+  /** Like `recordData`, for a point that a source has sent to another partition. */
+  recordElsewhere(name: string, ms: number): readonly AlertGroup[] {
+    const source = this.#sources.get(name);
+    return source?.arrival === undefined ? NONE : this.#advance(source, ms);
+  }
+
+  /** The sources that are not one host, and the timestamp of their last point on this member. */
+  shared(): readonly (readonly [name: string, lastMs: number | undefined])[] {
+    return [NO_HOST, ALL_HOSTS].flatMap((name) => {
+      const source = this.#sources.get(name);
+      return source === undefined ? [] : [[name, source.lastMs] as const];
+    });
+  }
+
+  /** Saves how long each group has been absent, so that its wait continues in another partition. */
+  save(out: SnapshotWriter): readonly (readonly string[])[] {
+    return [...this.#sources.values()].flatMap(({ absences }) =>
+      [...absences].flatMap(([{ group }, { arrivalMs, dataMs }]) =>
+        dataMs > 0 ? [[out.group(group), dataMs, arrivalMs].map(String)] : [],
+      ),
+    );
+  }
+
+  /** Takes a row of `save` without its group. */
+  load(known: AlertGroup, [dataMs, arrivalMs]: readonly string[]): void {
+    this.track(known).absences.set(known, { dataMs: Number(dataMs), arrivalMs: Number(arrivalMs) });
+  }
+
+  #advance(source: Source, ms: number, known?: AlertGroup): readonly AlertGroup[] {
     const { absences, data, arrival } = source;
     if (!data.hasBegun) arrival?.step(this.#clock.nowMs(ms));
     const stepMs = data.step(ms);

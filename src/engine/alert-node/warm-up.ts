@@ -89,7 +89,7 @@ export class WarmUp {
   beginIfMoved(known: AlertGroup, state: EventState, atMs: number): void {
     if (state.level === OK) return;
     const { services, task } = this.#context;
-    const mayHaveMoved = services.isInPartition?.() === true && dataTimeOf(state).ms < atMs;
+    const mayHaveMoved = services.partitionedBy?.() !== undefined && dataTimeOf(state).ms < atMs;
     if (mayHaveMoved || services.isDivided?.(task) === true) this.begin(known);
   }
 

@@ -115,6 +115,10 @@ export class JoinGroups implements GroupKeeper {
     context.saved({
       save: (out) => this.#save(out),
       load: (saved, from) => this.#load(saved, from),
+      moving: {
+        save: (out) => this.#save(out, (group) => out.group(group.out) >= 0),
+        load: (saved, from) => this.#loadMoved(saved, from),
+      },
       suspend: () => {
         this.#isSuspended = true;
       },
@@ -422,13 +426,15 @@ export class JoinGroups implements GroupKeeper {
     }
   }
 
-  #save(out: SnapshotWriter): unknown {
-    const scopes = [...this.#scopes.values()].map(({ key, heads, matches }) => [
+  #save(out: SnapshotWriter, isSaved?: (group: JoinGroup) => boolean): unknown {
+    const saved = [...this.#groups].filter(([, group]) => isSaved?.(group) !== false);
+    const own = isSaved ? new Set(saved.map(([, { scope }]) => scope)) : this.#scopes.values();
+    const scopes = [...own].map(({ key, heads, matches }) => [
       key,
       heads.map((head) => (head === undefined ? null : { ms: head.ms, ns: head.ns })),
       out.queue(matches, MATCH_ITEMS),
     ]);
-    const groups = [...this.#groups].map(([key, { out: group, scope, moments }]) => [
+    const groups = saved.map(([key, { out: group, scope, moments }]) => [
       key,
       out.group(group),
       scope.key,
@@ -441,6 +447,16 @@ export class JoinGroups implements GroupKeeper {
     const [scopes, groups] = savedTuple(saved, 2);
     for (const scope of savedList(scopes)) this.#loadScope(savedTuple(scope, 3), from);
     for (const group of savedList(groups)) this.#loadGroup(savedTuple(group, 4), from);
+  }
+
+  #loadMoved(saved: unknown, from: SnapshotReader): void {
+    const [scopes = [], all = []] = savedTuple(saved, 2).map((rows) =>
+      savedList(rows).map(savedList),
+    );
+    const groups = all.filter(([, number]) => from.findGroup(number) !== undefined);
+    for (const [, number] of groups) this.delete(0, from.group(number));
+    const keys = new Set(groups.map(([, , scope]) => scope));
+    this.#load([scopes.filter(([key]) => keys.has(key)), groups], from);
   }
 
   #loadScope([savedKey, heads, matches]: readonly unknown[], from: SnapshotReader): void {

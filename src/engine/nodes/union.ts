@@ -122,6 +122,15 @@ class Union {
           out.queue(waiting, this.#codec),
         ]),
       load: (saved, from) => this.#load(saved, from),
+      moving: {
+        save: (out) =>
+          this.#sources.map(({ waiting }) =>
+            waiting
+              .all()
+              .flatMap((one) => (out.group(one.group) < 0 ? [] : [saveMessage(one, out)])),
+          ),
+        load: (saved, from) => this.#loadMoved(saved, from),
+      },
       suspend: () => {
         this.#isSuspended = true;
       },
@@ -293,6 +302,18 @@ class Union {
           this.#budget.add(sizeOf(message));
         },
       });
+    });
+  }
+
+  #loadMoved(saved: unknown, from: SnapshotReader): void {
+    const sources = savedTuple(saved, this.#sources.length);
+    this.#sources.forEach(({ waiting }, i) => {
+      const moved = savedList(sources[i]).flatMap((one) => this.#codec.load(one, from) ?? []);
+      if (moved.length === 0) return;
+      this.#buffered += moved.length;
+      for (const message of moved) this.#budget.add(sizeOf(message));
+      const all = [...moved, ...waiting.remove(() => true)];
+      for (const one of all.sort((a, b) => compareTime(a.ms, a.ns, b.ms, b.ns))) waiting.push(one);
     });
   }
 

@@ -60,11 +60,34 @@ export interface ReplicatedAlerts {
   readonly isStateful: boolean;
   /** True if an alert waits for the node's next evaluation to be renamed or resolved. */
   readonly hasOutdatedAlerts: boolean;
+  /** Set if `.missingData()` has a duration. */
+  readonly sources: SourceTimes | undefined;
   hasTopic(topic: string): boolean;
   /** Returns `undefined` if the node has no group that raises this alert. */
   view(key: AlertKey): AlertView | undefined;
   /** Tells the node about a state that may come from another member. */
   stateChanged(key: AlertKey, state: EventState): void;
+}
+
+/** The sources of stopped-series.ts that consist of many senders, and so can span partitions. */
+export interface SourceTimes {
+  /** True if the node has such a source. */
+  isShared(): boolean;
+  /** The timestamp of each source's last point on this member. */
+  times(): readonly (readonly [source: string, ms: number])[];
+  /** Records a point that the source has sent to another partition. */
+  follow(source: string, ms: number): void;
+}
+
+/** Keeps points from the tasks until the state that they continue is on this member. */
+export interface PointGate {
+  /** True while no further points should be pushed. */
+  readonly isFull: boolean;
+  passes(point: Point): boolean;
+  /** Takes a point that does not pass, with all its fields, and pushes it in its turn. */
+  take(point: Point): void;
+  /** Resolves when the points taken so far are pushed. */
+  released(): Promise<void> | undefined;
 }
 
 export interface TaskObserver {

@@ -163,15 +163,16 @@ export class Fork {
    * Pushes the point into every task that reads it. Tasks without a tag condition get it in start
    * order.
    */
-  push(point: Point): void {
-    const { targets, tagged } = this.#routeOf(point.series);
+  push(point: Point, isWanted?: (target: ForkTarget) => boolean): void {
+    const { targets: all, tagged } = this.#routeOf(point.series);
+    const targets = isWanted ? all.filter(isWanted) : all;
     for (let i = 0; i < targets.length; i++) targets[i]?.push(point);
     if (tagged === undefined) return;
     const busy = this.#busyTagged;
     tagged.deal(point, busy);
     for (const bucket of busy) {
       bucket.count = 0;
-      for (const target of bucket.targets) target.push(point);
+      for (const target of bucket.targets) if (isWanted?.(target) !== false) target.push(point);
     }
     busy.length = 0;
   }

@@ -6,6 +6,7 @@
  * and give the same results wherever reading starts.
  */
 
+import { alternativesOf } from "#model/sender.ts";
 import type { NodeDefinition, ScriptResult, TickValue } from "#tick/environment.ts";
 import { statefulFunctions } from "#tick/functions/stateful.ts";
 import type { Expression } from "#tick/syntax/ast.ts";
@@ -76,18 +77,46 @@ export function partitionError(
   tags: readonly string[],
 ): string | undefined {
   if (type !== "stream") return undefined;
-  for (const tag of tags) {
-    const separations = new Map<NodeDefinition, Separation>();
+  for (const entry of tags) {
+    const separations = alternativesOf(entry).map(
+      (tag) => [tag, separationsOf(nodes, tag)] as const,
+    );
     for (const node of nodes) {
-      const above = node.parents.flatMap((parent) => separations.get(parent) ?? []);
-      const separation = separationOf(node, tag, above);
-      separations.set(node, separation);
-      const why = combinationOf(node, tag, separation);
-      if (why !== undefined)
-        return `${node.name} ${why}, so it would combine the cluster's partitions, and each member gets only one of them. To combine them, use a query in a batch task`;
+      const whys = separations.map(([tag, all]) => combinationOf(node, tag, all.get(node)));
+      if (whys.every((why) => why !== undefined))
+        return `${node.name} ${whys[0]} ${entry}, so it would combine the cluster's partitions, and each member gets only one of them. Add the tag, or use a query in a batch task`;
     }
   }
   return undefined;
+}
+
+/** Returns the tags of which all branches of a script select the same single value. */
+export function selectedTags(
+  nodes: readonly NodeDefinition[],
+  partitionedBy: readonly string[],
+): Readonly<Record<string, string>> | undefined {
+  // The ungrouped count of a `stats` node is that of the whole partition.
+  if (nodes.some(({ type }) => type.method === "stats")) return undefined;
+  const parents = new Set(nodes.flatMap((node) => node.parents));
+  const selected = partitionedBy.flatMap(alternativesOf).flatMap((tag) => {
+    const separations = separationsOf(nodes, tag);
+    const leaves = nodes.filter((node) => !parents.has(node));
+    const [only, ...others] = new Set(leaves.map((node) => separations.get(node)?.only));
+    return only === undefined || others.length > 0 ? [] : [[tag, only] as const];
+  });
+  return selected.length === 0 ? undefined : Object.fromEntries(selected);
+}
+
+function separationsOf(
+  nodes: readonly NodeDefinition[],
+  tag: string,
+): ReadonlyMap<NodeDefinition, Separation> {
+  const separations = new Map<NodeDefinition, Separation>();
+  for (const node of nodes) {
+    const above = node.parents.flatMap((parent) => separations.get(parent) ?? []);
+    separations.set(node, separationOf(node, tag, above));
+  }
+  return separations;
 }
 
 /** Whether a node's groups keep the values of a tag apart, and its only value if a filter selects one. */
@@ -126,14 +155,14 @@ function requiredValues(node: Expression, tag: string): readonly string[] {
   return sides.flatMap((side) => (side.kind === "string" ? side.value : []));
 }
 
-function combinationOf(node: NodeDefinition, tag: string, own: Separation): string | undefined {
+function combinationOf(node: NodeDefinition, tag: string, own?: Separation): string | undefined {
   const { method } = node.type;
   const values = [...node.args, ...node.calls.flatMap((call) => call.args)];
   const combines = !STATELESS.has(method) || method === "flatten" || values.some(remembers);
-  if (combines && !own.isGrouped && own.only === undefined) return `does not group by ${tag}`;
+  if (combines && !own?.isGrouped && own?.only === undefined) return "does not group by";
   const inhibits = method === "alert" ? new Calls(node.calls).all("inhibit") : [];
   return inhibits.some((args) => !strings(args).slice(1).includes(tag))
-    ? `inhibits alerts with another ${tag}`
+    ? "inhibits alerts with another"
     : undefined;
 }
 

@@ -19,7 +19,7 @@ import type { AnyNodeSpec } from "../node.ts";
 import type { NodeError } from "../node-error.ts";
 import { CostMeter } from "../overload/cost-meter.ts";
 import type { EngineServices, RunningTask, StartOutcome, TaskDefinition } from "../ports.ts";
-import type { PeerState, Proposal, TaskObserver } from "../replication/ports.ts";
+import type { PeerState, PointGate, Proposal, TaskObserver } from "../replication/ports.ts";
 import { SnapshotKeeper } from "../snapshots/snapshot-keeper.ts";
 import type { Snapshots } from "../snapshots/task-state.ts";
 import { Fork, type ForkTarget } from "./fork.ts";
@@ -80,6 +80,10 @@ export class TaskMaster {
   readonly inputs = new Fork();
   /** Set while other members may run the same tasks. */
   observer: TaskObserver | undefined = undefined;
+  /** Set while the cluster has other partitions. */
+  gate: PointGate | undefined = undefined;
+  /** The number of points that the gate has taken. */
+  gated = 0;
   /** What the tasks are processing right now. A replay repeats points for a peer's state. */
   #source: "points" | "replay" | "other" = "other";
   /** Set while a task starts from a peer's state. */
@@ -311,9 +315,14 @@ export class TaskMaster {
     return true;
   }
 
-  /** True while no further points should be pushed, because too many wait for `replace`. */
+  /** True while no further points should be pushed, because too many wait for `replace` or the gate. */
   get isBufferFull(): boolean {
-    return this.#buffered >= REPLACEMENT_POINTS_MAX;
+    return this.#buffered >= REPLACEMENT_POINTS_MAX || this.gate?.isFull === true;
+  }
+
+  /** Lets the queued writes continue. */
+  wake(): void {
+    this.#events.wake();
   }
 
   /** The task leaves the fork meanwhile, so that the tag index counts its points correctly. */
@@ -359,12 +368,13 @@ export class TaskMaster {
     return this.#tasks.values();
   }
 
-  /** Runs one point through all tasks that want it. Never throws. */
-  push(point: Point): void {
+  /** Runs one point through all tasks that want it, except those with these IDs. Never throws. */
+  push(point: Point, except?: ReadonlySet<string>): void {
     this.#timer.next();
     this.#source = "points";
     if (this.observer !== undefined) this.inputs.push(point);
-    this.fork.push(point);
+    if (except === undefined) this.fork.push(point);
+    else this.fork.push(point, (target) => !(target instanceof Task && except.has(target.id)));
     this.#source = "other";
     this.#timer.done();
   }
@@ -375,6 +385,20 @@ export class TaskMaster {
    * fields on demand.
    */
   pushRun(points: readonly Point[], from: number, end: number, cursor?: ParsedPoints): void {
+    const { gate } = this;
+    let first = from;
+    for (let i = from; gate !== undefined && i < end; i++) {
+      const point = points[i] as Point;
+      if (gate.passes(point)) continue;
+      if (first < i) this.#pushRun(points, first, i, cursor);
+      first = i + 1;
+      this.gated++;
+      gate.take(cursor?.whole?.(i) ?? point);
+    }
+    if (first < end) this.#pushRun(points, first, end, cursor);
+  }
+
+  #pushRun(points: readonly Point[], from: number, end: number, cursor?: ParsedPoints): void {
     let first = from;
     this.#run.begin(cursor, first);
     if (this.#timer.isDue(end - from)) {

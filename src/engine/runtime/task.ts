@@ -28,6 +28,7 @@ import { SharedValues } from "../shared-values.ts";
 import { type Snapshots, TaskState } from "../snapshots/task-state.ts";
 import { type RuleInput, ruleInputsOf } from "../status/rule-inputs.ts";
 import { type ForkTarget, hasOneRoute } from "./fork.ts";
+import { selectedTags } from "./partition-lint.ts";
 import type { Pipeline, PipelineDeps, PipelineOwner } from "./pipeline/pipeline.ts";
 import type { RunningNode } from "./pipeline/running-node.ts";
 import {
@@ -80,6 +81,8 @@ export class Task implements AgingTask, ForkTarget, PipelineOwner {
   readonly keepsRuns: boolean;
   readonly needsLineOrder: boolean;
   readonly condition: TaskCondition | undefined;
+  /** In a partition: the tags of the only sender that the task selects, and need not group by. */
+  readonly selectedTags: Readonly<Record<string, string>> | undefined;
   /** How much history the task needs to rebuild its state. See task-memory.ts. */
   readonly memory: TaskMemory;
   /** Set when a node has failed. */
@@ -127,6 +130,8 @@ export class Task implements AgingTask, ForkTarget, PipelineOwner {
     this.measurements = measurementsOf(script.nodes);
     this.inputs = ruleInputsOf(this.pipeline.nodes);
     this.keepsRuns = this.#entry.takesRuns === true && hasOneRoute(this);
+    const partitionedBy = deps.services.partitionedBy?.();
+    this.selectedTags = partitionedBy && selectedTags(script.nodes, partitionedBy);
     this.memory = memoryOf(script.nodes);
     this.#needs = sourceNeeds(
       script.nodes,

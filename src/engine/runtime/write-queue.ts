@@ -84,6 +84,7 @@ interface Job extends QueuedWrite {
   /** The numbers of published and held events when the job began. It waits only for later ones. */
   eventsBefore: number;
   heldBefore: number;
+  gatedBefore: number;
 }
 
 type Lane = WriteLane<Job>;
@@ -227,6 +228,7 @@ export class WriteQueue {
         slices: 0,
         eventsBefore: 0,
         heldBefore: 0,
+        gatedBefore: 0,
       };
       this.#lanes.append(lane, job, chunk.ticket?.goesFirst);
       if (chunk.mayWait === true && this.#bytes < GATHER_BYTES) this.#gather();
@@ -384,6 +386,7 @@ export class WriteQueue {
       if (nowMs - job.queuedMs >= OVERLOAD_WAIT_MS) this.#overload.recordDelay();
       job.eventsBefore = this.events;
       job.heldBefore = this.held;
+      job.gatedBefore = this.#master.gated;
       this.#begun++;
       if (chunk.ticket?.begin() === false) return this.#reject(job, { kind: "overloaded" });
       this.#services.backlogs?.refresh(nowMs);
@@ -445,6 +448,13 @@ export class WriteQueue {
     return points.length > 0;
   }
 
+  /** Resolves when the job's held events are stored. Its gated points have yet to raise theirs. */
+  #whenStored({ gatedBefore, heldBefore }: Job): Promise<void> | undefined {
+    const { gate, gated, observer } = this.#master;
+    if (gated === gatedBefore) return this.held === heldBefore ? undefined : observer?.settled();
+    return Promise.resolve(gate?.released()).then(() => this.#services.alerts.settled());
+  }
+
   #runFollowers(): void {
     const { agents, others } = this.#lanes;
     for (let next = this.#followers[0]; next !== undefined; next = this.#followers[0]) {
@@ -470,7 +480,7 @@ export class WriteQueue {
     // The lines of a skipped retry stay known, because they come again.
     const isRepeated = job.chunk !== job.sent && outcome.kind !== "overloaded";
     const hasRaised = isRepeated || this.events !== job.eventsBefore;
-    const stored = this.held === job.heldBefore ? undefined : this.#master.observer?.settled();
+    const stored = this.#whenStored(job);
     const behind = this.#services.udfs.caughtUp();
     job.lane.recordFinish();
     this.#runFollowers();

@@ -103,6 +103,8 @@ export interface SavedPart {
   readonly loadsAllParts?: boolean;
   /** True if the part never holds any state. */
   readonly isBlank?: boolean;
+  /** Saves and adds only what belongs to the snapshot's groups. See moved-groups.ts. */
+  readonly moving?: Pick<SavedPart, "load" | "save">;
   /** Set on the last part of an alert node. That part is restored even if no other state is. */
   readonly alert?: AlertIdentity;
 }
@@ -150,8 +152,10 @@ export interface SnapshotOptions {
   /** Takes the other items. Without it, they are left out. */
   readonly log?: QueueLog;
   /** Selects groups by their index in a complete snapshot. */
-  readonly hasGroup?: (index: number) => boolean;
+  readonly hasGroup?: (index: number, group: Group) => boolean;
 }
+
+export type GroupTest = (group: Pick<Group, "dimensions" | "tagValues">) => boolean;
 
 export function takeSnapshot(sources: SnapshotSources, options: SnapshotOptions): TaskSnapshot {
   const writer = new SnapshotWriter(sources, options);
@@ -171,7 +175,7 @@ export function takeFiringGroups(sources: SnapshotSources, complete: TaskSnapsho
   return takeSnapshot(withoutParts(sources), { inlineMax: ROLLBACK_POINTS_MAX, hasGroup });
 }
 
-const OMITTED_PART: SavedPart = { save: () => null, load: () => {} };
+export const OMITTED_PART: SavedPart = { save: () => null, load: () => {} };
 
 /** Parts can refer to any group, so only those with the names of alerts remain. */
 function withoutParts(sources: SnapshotSources): SnapshotSources {
@@ -250,7 +254,7 @@ export class SnapshotWriter extends PointWriter {
     let index = loose.length;
     for (const table of tables)
       for (const group of table.groups())
-        if (options.hasGroup?.(index++) !== false) this.#all.push(group);
+        if (options.hasGroup?.(index++, group) !== false) this.#all.push(group);
     for (const group of loose) this.#add(group, LOOSE);
     this.#nodes = nodes.map(({ version, groups }) => ({
       version,
@@ -353,6 +357,8 @@ export class SnapshotWriter extends PointWriter {
 }
 
 export class SnapshotReader extends PointReader {
+  /** True if the groups join a running task. */
+  readonly isMove: boolean;
   readonly #saved: TaskSnapshot;
   readonly #sources: SnapshotSources;
   /** `null` stands for a group that is not restored. */
@@ -369,21 +375,27 @@ export class SnapshotReader extends PointReader {
     saved: TaskSnapshot,
     sources: SnapshotSources,
     queues: QueueReader,
-    scope: "all" | "new groups" = "all",
+    scope: "all" | "new groups" | GroupTest = "all",
   ) {
     super(saved);
     const { loose, tables } = sources;
     this.#skipped =
-      scope === "all"
+      scope !== "new groups"
         ? undefined
         : new Set([...loose, ...tables.flatMap((table) => [...table.groups()])]);
     this.#saved = saved;
-    this.#isKept = saved.isDeleted ? feedsFiringAlert(saved) : undefined;
+    this.isMove = typeof scope === "function";
+    if (typeof scope === "function") {
+      this.#isKept = (index) => {
+        const [, , at, tagValues] = itemAt(saved.groups, index, "group");
+        return scope({ dimensions: itemAt(this.#dimensions, at, "dimensions"), tagValues });
+      };
+    } else this.#isKept = saved.isDeleted ? feedsFiringAlert(saved) : undefined;
     this.#queues = queues;
     this.#sources = sources;
   }
 
-  read({ moves, states, tables }: RestorePlan): void {
+  read({ moves, states, tables }: Pick<RestorePlan, "moves" | "states" | "tables">): void {
     try {
       this.#readTables(tables);
       this.#sources.nodes.forEach((node, i) => {

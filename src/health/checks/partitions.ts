@@ -3,9 +3,10 @@
 import { CRITICAL, WARNING } from "#alert/level.ts";
 import { isAway } from "#cluster/placement/task-placement.ts";
 import type { ClusterView, MemberView } from "#cluster/ports.ts";
+import { tagsOfSender } from "#model/sender.ts";
 import { few } from "../doctor/few.ts";
 import type { HealthCheck } from "../health-check.ts";
-import { type HealthIssue, ISSUES_MAX } from "../health-issue.ts";
+import { type HealthIssue, ISSUES_MAX, ITEMS_MAX } from "../health-issue.ts";
 
 export const downPartitions: HealthCheck = {
   alerts: [
@@ -47,6 +48,19 @@ export const splitSenders: HealthCheck = {
   delay: "trouble-after",
 };
 
+export const doubledSenders: HealthCheck = {
+  alerts: [
+    {
+      id: "input:two-partitions",
+      fires: "A sender keeps writing to two [partitions](partitions.md).",
+      advice:
+        "let each sender write to the members of one partition; see kapacitor help partitions",
+    },
+  ],
+  sentWith: ["report-doubled-senders"],
+  delay: "trouble-after",
+};
+
 /** Reports the partitions whose members are all down. */
 export function partitionIssues({ members, forgotten = [] }: ClusterView): readonly HealthIssue[] {
   const byName = Map.groupBy([...members, ...forgotten], ({ partition }) => partition?.name);
@@ -66,6 +80,23 @@ export function combiningIssues(errors: ReadonlyMap<string, string>): readonly H
     level: WARNING,
     message: `The task ${task} can give wrong results: ${error}`,
   }));
+}
+
+/** Both partitions describe a sender in the same words, so their lists merge into one item. */
+export function doubledIssues(
+  senders: readonly { readonly key: string; readonly partition: string }[],
+  own: string,
+): readonly HealthIssue[] {
+  if (senders.length === 0) return [];
+  const message =
+    "Senders write to two partitions, so their alerts can be wrong or be sent twice. Let each " +
+    "sender write to one partition";
+  const items = senders.map(({ key, partition }) => {
+    const tags = Object.entries(tagsOfSender(key)).map(([name, value]) => `${name}=${value}`);
+    return `${tags.join(",")} writes to ${[own, partition].sort().join(" and ")}`;
+  });
+  const listed = [...new Set(items)].sort().slice(0, ITEMS_MAX);
+  return [{ kind: "input", name: "two-partitions", level: WARNING, message, items: listed }];
 }
 
 /** All members give the issue the same name, and their lists are merged. */

@@ -15,7 +15,7 @@ import { machine } from "./machine.ts";
 import { members, unjoinedPeers } from "./members.ts";
 import { noisyRules } from "./noisy-tasks.ts";
 import { overload } from "./overload.ts";
-import { combiningRules, downPartitions, splitSenders } from "./partitions.ts";
+import { combiningRules, doubledSenders, downPartitions, splitSenders } from "./partitions.ts";
 import {
   failingHandlers,
   incompleteNotifications,
@@ -66,6 +66,7 @@ export const HEALTH_CHECKS = {
   unusableInputs,
   lostInputs,
   splitSenders,
+  doubledSenders,
 };
 
 export type HealthCheckName = keyof typeof HEALTH_CHECKS;

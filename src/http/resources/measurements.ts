@@ -3,12 +3,13 @@
  * extension.
  */
 
+import { partialScope } from "#cluster/partitions.ts";
 import { compareBytes } from "#lib/formats/json.ts";
 import { statusTagsOf } from "#rules/threshold/known-inputs.ts";
 import { routesUsing } from "../route.ts";
 import type { Services } from "../services.ts";
 
-const route = routesUsing<Services<"recordings" | "tasks">>();
+const route = routesUsing<Services<"cluster" | "recordings" | "tasks">>();
 
 export const measurements = [
   route("GET /measurements/values", async ({ query }, services) => {
@@ -16,7 +17,7 @@ export const measurements = [
     const { fieldValues } = await import("#rules/threshold/field-values.ts");
     return fieldValues({ db, rp, measurement, field }, services, query.filter);
   }),
-  route("GET /measurements", (_call, { engine }) => {
+  route("GET /measurements", (_call, { engine, membership }) => {
     const rows = engine.measurements().map(({ suspectedStatusTags, tagValues: _, ...seen }) => {
       const { db, rp, measurement, points, fields, tags, "tag-values": values } = seen;
       const statusTags = statusTagsOf(seen, suspectedStatusTags);
@@ -29,6 +30,7 @@ export const measurements = [
         compareBytes(a.rp, b.rp) ||
         compareBytes(a.measurement, b.measurement),
     );
-    return { measurements: ordered };
+    const partition = partialScope(membership.view());
+    return { measurements: ordered, ...(partition && { partition }) };
   }),
 ];

@@ -1,6 +1,7 @@
 /** `/recordings`: make recordings of streams and queries, show, list and delete them. */
 
 import type { ListedRecording, Recording } from "#api/recordings.ts";
+import { partialScope } from "#cluster/partitions.ts";
 import {
   parseBatchRequest,
   parseQueryRequest,
@@ -13,17 +14,18 @@ import { jsonResponse, link, pathPart } from "../response.ts";
 import { routesUsing } from "../route.ts";
 import type { Services } from "../services.ts";
 
-const route = routesUsing<Services<"recordings">>();
+const route = routesUsing<Services<"cluster" | "recordings">>();
 
 export const recordings = [
   route("GET /recordings", ({ query }, { recordings }) => {
     const params = listParams(query);
-    const item = projection(params, LIST_FIELDS, ["id", "link"], ["started", "task"]);
+    const item = projection(params, LIST_FIELDS, ["id", "link"], ["partition", "started", "task"]);
     return { recordings: recordings.list(params).map(item) };
   }),
-  route("POST /recordings/stream", async ({ body }, { recordings }) =>
-    recordingJson(await recordings.recordStream(parseStreamRequest(body))),
-  ),
+  route("POST /recordings/stream", async ({ body }, { membership, recordings }) => {
+    const partition = partialScope(membership.view());
+    return recordingJson(await recordings.recordStream({ ...parseStreamRequest(body), partition }));
+  }),
   route("POST /recordings/batch", async ({ body }, { recordings, clock }) =>
     recordingJson(await recordings.recordBatch(parseBatchRequest(body, clock.now()))),
   ),
@@ -40,9 +42,12 @@ export const recordings = [
   }),
 ];
 
-const recordingJson = (row: StoredRecording): Recording => itemOf(row, FIELDS);
+const recordingJson = (row: StoredRecording): Recording => ({
+  ...itemOf(row, FIELDS),
+  ...(row.partition && { partition: row.partition }),
+});
 
-const FIELDS: Fields<StoredRecording, Recording> = {
+const FIELDS: Fields<StoredRecording, Omit<Recording, "partition">> = {
   link: (row) => link(`/recordings/${pathPart(row.id)}`),
   id: (row) => row.id,
   type: (row) => row.type,
@@ -58,4 +63,5 @@ const LIST_FIELDS: Fields<StoredRecording, Required<ListedRecording>> = {
   ...FIELDS,
   started: (row) => row.started ?? "",
   task: (row) => row.task ?? "",
+  partition: (row) => row.partition ?? "",
 };

@@ -30,7 +30,6 @@ import { RecordingFiles } from "./recording-files.ts";
 import {
   allRecordings,
   pageByDate,
-  type RecordingType,
   recordingKind,
   SHUTDOWN_ERROR,
   type StoredRecording,
@@ -61,6 +60,8 @@ export interface StreamRequest {
   readonly id: string;
   readonly task: string;
   readonly stop: Time;
+  /** See `StoredRecording`. */
+  readonly partition?: string | undefined;
 }
 
 export interface BatchRequest {
@@ -128,11 +129,12 @@ export class RecordingService {
   }
 
   /** Records what a stream task would get. Rejects with `RequestError`, `StorageError`. */
-  recordStream({ id, task: taskId, stop }: StreamRequest): Promise<StoredRecording> {
+  recordStream({ id, task: taskId, stop, partition }: StreamRequest): Promise<StoredRecording> {
     if (id !== "") checkId("recording", id);
     const task = this.#task(taskId);
-    return this.#begin({ id, type: "stream", task: taskId }, (path, signal) =>
-      this.#recordStream(task, { stop, path, signal }),
+    return this.#begin(
+      { id, type: "stream", task: taskId, ...(partition && { partition }) },
+      (path, signal) => this.#recordStream(task, { stop, path, signal }),
     );
   }
 
@@ -191,7 +193,7 @@ export class RecordingService {
 
   /** Stores the recording as running and starts `work`, before the returned promise resolves. */
   async #begin(
-    request: { readonly id: string; readonly type: RecordingType; readonly task?: string },
+    request: Pick<StoredRecording, "id" | "partition" | "task" | "type">,
     work: (path: string, signal: AbortSignal) => Promise<void>,
   ): Promise<StoredRecording> {
     const { store, clock, random } = this.#deps;

@@ -43,6 +43,8 @@ const RecordingSchema = Type.Object({
    * releases.
    */
   task: Type.Optional(Text),
+  /** Set if the recording lacks the points of the cluster's other partitions. */
+  partition: Type.Optional(Text),
 });
 export type StoredRecording = Readonly<Static<typeof RecordingSchema>>;
 

@@ -7,7 +7,7 @@ import { formatDuration } from "../components/format.ts";
 import type { StatusIconName } from "../components/level-icon.tsx";
 
 const JOB_FIELDS = ["status", "error", "date", "started", "task"] as const;
-const RECORDING_FIELDS = [...JOB_FIELDS, "type", "size"] as const;
+const RECORDING_FIELDS = [...JOB_FIELDS, "type", "size", "partition"] as const;
 const REPLAY_FIELDS = [...JOB_FIELDS, "recording"] as const;
 
 type Job = Required<Pick<ListedRecording, "id" | (typeof JOB_FIELDS)[number]>>;

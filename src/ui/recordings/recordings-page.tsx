@@ -156,6 +156,7 @@ function RecordingLine({ one, tasks, now, refresh, onDelete }: RecordingProps) {
         <small>
           <Name>{one.id}</Name>
         </small>
+        {one.partition !== "" && <small>Only partition {escapeHidden(one.partition)}</small>}
         {one.error !== "" && <small class="failure">{escapeHidden(one.error)}</small>}
       </div>
       <span class="counts">

@@ -57,6 +57,12 @@ test("a cluster grows to two partitions, and alerts once while a member dies and
     await raise("moves", "OK", 2, [c, d]);
     const { rules } = await cluster.tryRead(c, "rule-status?task=high");
     expect(rules[0].series).toMatchObject({ ok: 2, firing: 1 });
+    const ask = (...args) => cli("kapacitor", "-url", c.process.url, ...args).stderr;
+    expect(ask("list", "measurements")).toContain("This list covers only the partition two.");
+    const record = ["record", "stream", "-task", "high", "-duration", "1m", "-no-wait"];
+    expect(ask(...record)).toContain("The recording covers only the partition two.");
+    const { recordings } = await cluster.tryRead(c, "recordings?fields=partition");
+    expect(recordings).toMatchObject([{ partition: "two" }]);
 
     await a.process.kill("SIGKILL");
     await until("a health alert about the partition", async () => {

@@ -1,6 +1,7 @@
 /** Warnings about nodes that do not work well with a partitioned source. */
 
 import { expect, test } from "bun:test";
+import { readdirSync, readFileSync } from "node:fs";
 import { partitionError, partitionWarnings } from "#engine/runtime/partition-lint.ts";
 import { makeTickEnvironment } from "#engine/tick-environment.ts";
 import { evaluateScript } from "#tick/evaluate.ts";
@@ -85,4 +86,22 @@ test.each([
   [`stream|from().groupBy('dc', 'host')${ALERT}.inhibit('disk', 'dc')`, "alert2 inhibits"],
 ])("this combines partitions: %s", (script, node) => {
   expect(errorOf(script)).toStartWith(node);
+});
+
+const errorWithEither = (script: string): string | undefined =>
+  partitionError(evaluateScript(script, { environment }), ["host or instance"]);
+
+test("with alternatives, a rule may group by either tag, and the error names both", () => {
+  expect(errorWithEither(`stream|from().groupBy('host')${ALERT}`)).toBeUndefined();
+  expect(errorWithEither(`stream|from().groupBy('job', 'instance')${ALERT}`)).toBeUndefined();
+  expect(errorWithEither(`stream|from().groupBy('server')${ALERT}`)).toStartWith(
+    "alert2 does not group by host or instance, so",
+  );
+});
+
+test("with host or instance, only the recipes that combine hosts are rejected", () => {
+  const rejected = readdirSync("docs/recipes")
+    .filter((name) => name.endsWith(".tick"))
+    .filter((name) => errorWithEither(readFileSync(`docs/recipes/${name}`, "utf8")));
+  expect(rejected.sort()).toEqual(["one-per-rack.tick", "yesterday.tick"]);
 });

@@ -25,8 +25,11 @@ const SENDER_FAULT_KINDS = ["resend", "overtake", "lost host"] as const;
  */
 type Overload = "starve" | "trickle" | "overload";
 
+/** A member that is `remove`d is killed first. */
+type Membership = "join" | "remove";
+
 export interface Fault {
-  readonly kind: (typeof FAULT_KINDS | typeof SENDER_FAULT_KINDS)[number] | "join" | Overload;
+  readonly kind: (typeof FAULT_KINDS | typeof SENDER_FAULT_KINDS)[number] | Membership | Overload;
   readonly member: number;
   readonly atMs: number;
   readonly forMs: number;

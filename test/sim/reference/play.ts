@@ -189,6 +189,9 @@ export class Play {
         const define = () => clock.after(0, () => member.run(() => void this.#define(member)));
         return () => members[0].run(() => void this.server(0).membership.add(member).then(define));
       }
+      case "remove":
+        member.crash(false);
+        return () => members[0].run(() => void this.server(0).membership.remove(member));
       case "no data":
       case "lost write":
         this.#unfed.add(index);

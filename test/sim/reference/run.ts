@@ -6,6 +6,7 @@
 
 import { parseArgs } from "node:util";
 import { compare } from "./compare.ts";
+import { movesPlan } from "./moves-plan.ts";
 import { ORDER_PLANS } from "./order-plans.ts";
 import { partitionPlan } from "./partition-plan.ts";
 import { backlogPlan, fleetPlan, overloadPlan, randomPlan } from "./plan.ts";
@@ -33,6 +34,7 @@ const plans = {
   fleet: fleetPlan,
   backlog: backlogPlan,
   partitions: partitionPlan,
+  moves: movesPlan,
   overload: overloadPlan,
   ...ORDER_PLANS,
 };

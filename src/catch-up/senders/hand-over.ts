@@ -1,0 +1,218 @@
+/**
+ * Moves a sender's state from its old partition to the one that gets its points now.
+ *
+ * Each member of the new partition claims the sender, and copies the state from the member with the
+ * newest point. The old members keep that state for a while, but raise no more events for it.
+ */
+
+import type { MemberId, Rpc } from "#cluster/ports.ts";
+import { callPeer } from "#cluster/rpc/typed-calls.ts";
+import { CLOCK_TOLERANCE_MS } from "#engine/limits.ts";
+import type { Task } from "#engine/runtime/task.ts";
+import { replaceGroups, saveGroups } from "#engine/snapshots/moved-groups.ts";
+import type { TaskSnapshot } from "#engine/snapshots/snapshot.ts";
+import type { Clock } from "#lib/clock.ts";
+import { errorMessage } from "#lib/errors.ts";
+import type { Log } from "#lib/log.ts";
+import { TimeSlice } from "#lib/yield.ts";
+import type { Claim, SenderReport } from "../calls/claim-senders.ts";
+import {
+  fetchSenderState,
+  type SenderState,
+  type SenderStateRequest,
+} from "../calls/fetch-sender-state.ts";
+import type { ComparedInput } from "../compared-input.ts";
+import {
+  CHECKS_PER_CALL_MAX,
+  HAND_OVER_MS_MAX,
+  SENDER_STATE_LENGTH_MAX,
+  SNAPSHOT_SLICE_MS,
+} from "../limits.ts";
+import type { Arrival } from "./arrivals.ts";
+import type { OtherPartitions, Report } from "./other-partitions.ts";
+import type { Sender, SenderTable } from "./sender-table.ts";
+
+interface HandOverDeps {
+  readonly clock: Clock;
+  readonly log: Log;
+  readonly rpc: Rpc;
+  readonly table: SenderTable;
+  readonly others: OtherPartitions;
+  isWaiting(sender: Sender): boolean;
+}
+
+/** An arrival whose state another member has. */
+interface Move extends Arrival, Report {}
+
+export class HandOver {
+  readonly #deps: HandOverDeps;
+
+  constructor(deps: HandOverDeps) {
+    this.#deps = deps;
+  }
+
+  /** Never rejects. A sender whose state is not available starts without it. */
+  async claim(arrivals: readonly Arrival[]): Promise<void> {
+    const { clock, log, others, table } = this.#deps;
+    const untilMs = clock.monoMs() + HAND_OVER_MS_MAX;
+    table.scan();
+    const reports = await others.ask(
+      arrivals.map(({ sender, lastTime }) => ({ ...claimOf(sender), time: lastTime })),
+    );
+    const moves: Move[] = [];
+    const outdated: Sender[] = [];
+    for (const [i, arrival] of arrivals.entries()) {
+      const { sender } = arrival;
+      const known = reports[i] ?? [];
+      sender.isContested ||= known.length > 0;
+      const [best] = known.toSorted((a, b) => (b.last?.time ?? 0) - (a.last?.time ?? 0));
+      const isMove = best !== undefined && isNewer(best, sender);
+      if (isMove) moves.push({ ...arrival, ...best });
+      if (isMove ? sender.status !== "unknown" : hasMissedPoints(arrival)) outdated.push(sender);
+    }
+    table.forget(outdated);
+    for (const [member, all] of Map.groupBy(moves, ({ member }) => member)) {
+      try {
+        for (const [input, own] of Map.groupBy(all, ({ sender }) => sender.input))
+          await this.#fetch(member, input, own, table.tasksOf(input), untilMs);
+      } catch (error) {
+        log.warn("failed to fetch the state of senders that have moved here", {
+          member,
+          err: errorMessage(error),
+        });
+      }
+    }
+  }
+
+  /** Responds to `claim-senders`. */
+  report(claims: readonly Claim[]): (SenderReport | null)[] {
+    const { clock, isWaiting, table } = this.#deps;
+    const nowMs = clock.monoMs();
+    table.scan();
+    return claims.map(({ input, sender: key, time }) => {
+      const sender = table.get(table.input(input), key);
+      if (sender === undefined || sender.status === "unknown") return null;
+      const { last, sinceTime, status } = sender;
+      if (time !== undefined) {
+        sender.isContested = true;
+        if (time > (last?.time ?? 0) && !isWaiting(sender)) sender.leave(nowMs);
+      }
+      return {
+        ...(last && { last: { time: last.time, idleMs: nowMs - last.arrivedMs } }),
+        ...(time !== undefined && { series: seriesTimesOf(sender) }),
+        sinceTime,
+        isAway: status === "away",
+      };
+    });
+  }
+
+  /** Responds to `fetch-sender-state`. */
+  read({ input: key, senders, tasks: wanted }: SenderStateRequest): SenderState {
+    const { clock, table } = this.#deps;
+    const input = table.input(key);
+    const running = new Map((input ? table.tasksOf(input) : []).map((task) => [task.id, task]));
+    const [keys, slice] = [new Set(senders), new TimeSlice(clock, SNAPSHOT_SLICE_MS)];
+    const tasks: SenderState["tasks"][number][] = [];
+    let length = 0;
+    for (const { id, version } of wanted) {
+      const task = running.get(id);
+      if (task?.version !== version || task.pipeline.isBusy) {
+        tasks.push({ outcome: "unavailable" });
+        continue;
+      }
+      const snapshot = saveGroups(task, table.selects(task, keys));
+      const own = JSON.stringify(snapshot).length;
+      if (length > 0 && length + own > SENDER_STATE_LENGTH_MAX) break;
+      length += own;
+      const fits = own <= SENDER_STATE_LENGTH_MAX;
+      tasks.push(fits ? { outcome: "saved", snapshot } : { outcome: "too large" });
+      if (slice.isDue) break;
+    }
+    const known = senders.flatMap((one) => table.get(input, one) ?? []);
+    return { tasks, series: known.flatMap(seriesTimesOf) };
+  }
+
+  async #fetch(
+    member: MemberId,
+    input: ComparedInput,
+    moves: readonly Move[],
+    tasks: readonly Task[],
+    untilMs: number,
+  ): Promise<void> {
+    const { clock, log, rpc } = this.#deps;
+    const senders = moves.map(({ sender }) => sender.key);
+    const large: Task[] = [];
+    for (let first = 0; first < tasks.length; ) {
+      const page = tasks.slice(first, first + CHECKS_PER_CALL_MAX);
+      const timeoutMs = untilMs - clock.monoMs();
+      if (timeoutMs <= 0) throw new Error("timed out");
+      const wanted = page.map(({ id, version }) => ({ id, version }));
+      const payload = { input: input.key, senders, tasks: wanted };
+      const state = await callPeer(rpc, fetchSenderState, member, { payload, timeoutMs });
+      // A member of this partition may have given newer state meanwhile.
+      const current = moves.filter((move) => isNewer(move, move.sender));
+      const lastTimes = new Map(state.series);
+      for (const [i, task] of page.entries()) {
+        const { outcome, snapshot } = state.tasks[i] ?? {};
+        if (outcome === "too large") large.push(task);
+        if (outcome === "saved") this.#load(task, snapshot as TaskSnapshot, current, lastTimes);
+      }
+      first += Math.max(1, state.tasks.length);
+    }
+    if (large.length === 0) return;
+    if (moves.length === 1) {
+      log.warn("the state of a sender is too large to move", { task: large[0]?.id, member });
+      return;
+    }
+    const half = Math.ceil(moves.length / 2);
+    for (const part of [moves.slice(0, half), moves.slice(half)])
+      await this.#fetch(member, input, part, large, untilMs);
+  }
+
+  #load(
+    asked: Task,
+    snapshot: TaskSnapshot,
+    moves: readonly Move[],
+    lastTimes: ReadonlyMap<number, number>,
+  ): void {
+    const { clock, table } = this.#deps;
+    const task = table.task(asked.id);
+    if (task?.version !== asked.version || task.pipeline.isBusy) return;
+    const keys = new Set(moves.map(({ sender }) => sender.key));
+    replaceGroups(task, snapshot, table.selects(task, keys));
+    for (const { firstTime, sender, series = [], sinceTime } of moves) {
+      const untilTime = series.reduce((most, [id]) => Math.max(most, lastTimes.get(id) ?? 0), 0);
+      // A wrong timestamp does not show that the points before it were evaluated.
+      if (untilTime < firstTime || untilTime > clock.now().ms + CLOCK_TOLERANCE_MS) continue;
+      sender.included ??= { sinceTime, untilTime, tasks: new Map() };
+      sender.included.untilTime = untilTime;
+      sender.included.tasks.set(task.id, lastTimes);
+    }
+  }
+}
+
+export function claimOf({ input, key }: Sender): Claim {
+  return { input: input.key, sender: key };
+}
+
+function seriesTimesOf({ tallies }: Sender): [number, number][] {
+  return tallies.map(({ id, newest }) => [id, newest]);
+}
+
+/** A state that this member has copied within its partition counts as its own. */
+function isNewer({ last, series = [] }: SenderReport, sender: Sender): boolean {
+  const { tallies } = sender.input.log;
+  const ownTime = series.reduce(
+    (most, [id]) => Math.max(most, tallies.get(id)?.newest ?? most),
+    sender.last?.time ?? Number.NEGATIVE_INFINITY,
+  );
+  if (last !== undefined && last.time !== ownTime) return last.time > ownTime;
+  return sender.status === "unknown";
+}
+
+/** True if the sender returns from a partition that has evaluated some of its points. */
+function hasMissedPoints({ sender, firstTime }: Arrival): boolean {
+  if (sender.status !== "away") return false;
+  const { last } = sender;
+  return last === undefined || firstTime - last.time > 1.5 * last.stepMs;
+}

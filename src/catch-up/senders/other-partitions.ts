@@ -1,0 +1,48 @@
+/** Asks the members of the other partitions about senders. */
+
+import { isInOtherPartition } from "#cluster/partitions.ts";
+import { isAway } from "#cluster/placement/task-placement.ts";
+import type { MemberId, MemberView } from "#cluster/ports.ts";
+import { callPeer } from "#cluster/rpc/typed-calls.ts";
+import { type Claim, claimSenders, type SenderReport } from "../calls/claim-senders.ts";
+import { CHECKS_PER_CALL_MAX, RESPONSE_WAIT_MS } from "../limits.ts";
+import type { PeersDeps } from "../peers.ts";
+
+export interface Report extends SenderReport {
+  readonly member: MemberId;
+  readonly partition: string;
+}
+
+export class OtherPartitions {
+  readonly #deps: Pick<PeersDeps, "links" | "membership" | "rpc">;
+
+  constructor(deps: Pick<PeersDeps, "links" | "membership" | "rpc">) {
+    this.#deps = deps;
+  }
+
+  /** A member without a link yet counts, because this member may have just started. */
+  members(): readonly MemberView[] {
+    const { links, membership } = this.#deps;
+    const view = membership.view();
+    return view.members.filter(({ id, status }) => {
+      const link = links.get(id) ?? (isAway(status) ? "lost" : "up");
+      return link === "up" && isInOtherPartition(view, id);
+    });
+  }
+
+  /** Returns, for each claim, the reports of the members that know its sender. Never rejects. */
+  async ask(claims: readonly Claim[]): Promise<readonly (readonly Report[])[]> {
+    const reports = claims.map((): Report[] => []);
+    const askOne = async ({ id: member, partition }: MemberView): Promise<void> => {
+      for (let first = 0; first < claims.length; first += CHECKS_PER_CALL_MAX) {
+        const payload = claims.slice(first, first + CHECKS_PER_CALL_MAX);
+        const options = { payload, timeoutMs: RESPONSE_WAIT_MS };
+        const page = await callPeer(this.#deps.rpc, claimSenders, member, options);
+        for (const [i, one] of page.entries())
+          if (one) reports[first + i]?.push({ ...one, member, partition: partition?.name ?? "" });
+      }
+    };
+    await Promise.allSettled(this.members().map(askOne));
+    return reports;
+  }
+}

@@ -1,0 +1,134 @@
+/** Makes partitions alert like one server while senders move between them. */
+
+import { firstMissingCapability } from "#cluster/capabilities/peer-capabilities.ts";
+import { hasOtherPartitions, partitionTags } from "#cluster/partitions.ts";
+import { isAway } from "#cluster/placement/task-placement.ts";
+import { serve } from "#cluster/rpc/typed-calls.ts";
+import type { InProcessEngine } from "#engine/engine-host.ts";
+import type { AlertKey } from "#engine/replication/ports.ts";
+import type { Log } from "#lib/log.ts";
+import { claimSenders } from "../calls/claim-senders.ts";
+import { fetchSenderState } from "../calls/fetch-sender-state.ts";
+import { readSourceTimes } from "../calls/read-source-times.ts";
+import type { PeersDeps } from "../peers.ts";
+import type { Replica } from "../replica.ts";
+import type { Replicas } from "../replicas.ts";
+import { Arrivals } from "./arrivals.ts";
+import { HandOver } from "./hand-over.ts";
+import { OtherPartitions } from "./other-partitions.ts";
+import { type DoubledSender, SenderReview } from "./sender-review.ts";
+import { type Sender, SenderTable } from "./sender-table.ts";
+import { SharedSources } from "./shared-sources.ts";
+
+export interface SendersDeps extends Pick<PeersDeps, "clock" | "links" | "membership" | "rpc"> {
+  readonly engine: InProcessEngine["replicas"];
+  readonly log: Log;
+  /** `[stats] database`. */
+  readonly ownDatabase: string;
+}
+
+/** These exist only while the cluster has other partitions. */
+interface Parts {
+  readonly partitionedBy: string;
+  readonly table: SenderTable;
+  readonly arrivals: Arrivals;
+  readonly handOver: HandOver;
+  readonly review: SenderReview;
+  readonly sources: SharedSources;
+}
+
+export class Senders {
+  readonly #deps: SendersDeps;
+  readonly #replicas: Replicas;
+  #parts: Parts | undefined;
+
+  constructor(deps: SendersDeps, replicas: Replicas) {
+    this.#deps = deps;
+    this.#replicas = replicas;
+  }
+
+  open(): void {
+    const { rpc } = this.#deps;
+    serve(rpc, claimSenders, (_from, claims) => this.#parts?.handOver.report(claims) ?? []);
+    serve(
+      rpc,
+      fetchSenderState,
+      (_from, request) => this.#parts?.handOver.read(request) ?? { tasks: [], series: [] },
+    );
+    serve(rpc, readSourceTimes, (_from, tasks) => this.#parts?.sources.read(tasks) ?? []);
+    rpc.onConnectionChange((_member, state) => {
+      if (state === "up" && this.#parts !== undefined) this.#parts.review.asksAboutAll = true;
+    });
+  }
+
+  /** The senders that keep writing both to this partition and to another. */
+  get doubled(): readonly DoubledSender[] {
+    return this.#parts?.review.doubled ?? [];
+  }
+
+  followMembership(): void {
+    const view = this.#deps.membership.view();
+    const tags = partitionTags(view);
+    const isNeeded =
+      hasOtherPartitions(view) &&
+      view.members.every(
+        (one) => isAway(one.status) || !firstMissingCapability(one, ["sender hand-over"]),
+      );
+    if (!isNeeded || this.#parts?.partitionedBy !== tags.join()) this.stop();
+    if (isNeeded) this.#parts ??= this.#start(tags);
+  }
+
+  /** Waiting points are evaluated. Nothing would free the state that has moved, so it is deleted now. */
+  stop(): void {
+    if (this.#parts === undefined) return;
+    const { arrivals, table } = this.#parts;
+    this.#parts = undefined;
+    this.#deps.engine.gate = undefined;
+    table.forget([...table.all()].filter(({ status }) => status === "away"));
+    table.close();
+    arrivals.close();
+  }
+
+  add(replica: Replica): void {
+    this.#parts?.table.add(replica);
+    this.#parts?.sources.add(replica);
+  }
+
+  tick(): void {
+    void this.#parts?.review.tick();
+    this.#parts?.sources.tick();
+  }
+
+  /** True if the alert's sender has moved to another partition, which raises its events now. */
+  isAway(replica: Replica, tags: AlertKey["tags"]): boolean {
+    return this.#parts?.table.ofAlert(replica, tags)?.status === "away";
+  }
+
+  /** True if this member would not report the alert's sender as missing. */
+  hasGivenUp(replica: Replica, tags: AlertKey["tags"]): boolean {
+    const status = this.#parts?.table.ofAlert(replica, tags)?.status;
+    return status === "away" || status === "unknown";
+  }
+
+  #start(tags: readonly string[]): Parts {
+    const { engine, ownDatabase } = this.#deps;
+    const replicas = this.#replicas;
+    const deps = {
+      ...this.#deps,
+      replicas,
+      table: new SenderTable(tags, replicas, ownDatabase),
+      others: new OtherPartitions(this.#deps),
+      isWaiting: (sender: Sender): boolean => arrivals.isWaiting(sender),
+    };
+    const handOver = new HandOver(deps);
+    const arrivals = new Arrivals({
+      ...deps,
+      claim: (some) => handOver.claim(some),
+      push: (point, except) => engine.push(point, except),
+      released: () => engine.wake(),
+    });
+    engine.gate = arrivals;
+    const [review, sources] = [new SenderReview(deps), new SharedSources(deps)];
+    return { partitionedBy: tags.join(), table: deps.table, arrivals, handOver, review, sources };
+  }
+}

@@ -1,0 +1,56 @@
+/** Copies the state of some groups from one running task to an equal one on another member. */
+
+import type { Group } from "#model/group.ts";
+import type { Task } from "../runtime/task.ts";
+import { QueueReader } from "./queue-reader.ts";
+import {
+  type GroupTest,
+  OMITTED_PART,
+  SnapshotReader,
+  type SnapshotSources,
+  type TaskSnapshot,
+  takeSnapshot,
+} from "./snapshot.ts";
+
+export function* groupsOf({ pipeline }: Task): Generator<Group> {
+  for (const { tables } of pipeline.nodes) for (const table of tables) yield* table.groups();
+}
+
+/** Call it between messages. */
+export function saveGroups(task: Task, isMoved: GroupTest): TaskSnapshot {
+  return takeSnapshot(movingSources(task), {
+    inlineMax: Number.POSITIVE_INFINITY,
+    hasGroup: (_index, group) => isMoved(group),
+  });
+}
+
+/** Replaces the groups that `isMoved` selects. Call it between messages. Throws `SnapshotError`. */
+export function replaceGroups(task: Task, saved: TaskSnapshot, isMoved: GroupTest): void {
+  const { pipeline } = task;
+  const sources = movingSources(task);
+  pipeline.forgetGroups(isMoved);
+  pipeline.wake();
+  // Another release may build the same script differently.
+  const layouts = sources.nodes.map(({ layout }) => layout);
+  if (JSON.stringify(saved.layouts) !== JSON.stringify(layouts)) return;
+  try {
+    new SnapshotReader(saved, sources, new QueueReader(undefined), isMoved).read({
+      moves: [],
+      states: saved.states,
+      tables: sources.tables,
+    });
+  } catch (error) {
+    pipeline.forgetGroups(isMoved);
+    throw error;
+  }
+  pipeline.saveSoon();
+}
+
+function movingSources({ pipeline }: Task): SnapshotSources {
+  const sources = pipeline.snapshotSources([]);
+  const nodes = sources.nodes.map((node) => ({
+    ...node,
+    parts: node.parts.map(({ moving }) => moving ?? OMITTED_PART),
+  }));
+  return { ...sources, nodes };
+}

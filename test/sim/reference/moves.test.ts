@@ -1,0 +1,210 @@
+/** Hosts move between partitions, and their alerts are those of one server. */
+
+import { expect, test } from "bun:test";
+import { levelName } from "#alert/level.ts";
+import { seeds } from "#test/support/seeds.ts";
+import { repeats } from "#test/support/tier.ts";
+import { differences } from "./compare.ts";
+import { movesPlan } from "./moves-plan.ts";
+import { type Plan, STREAM, THRESHOLDS } from "./plan.ts";
+import { EPOCH_MS, Play } from "./play.ts";
+
+test.each(repeats(seeds(3, 30), 0))("hosts move at random with seed %i", (seed) => {
+  expect(differences(movesPlan(seed, 1))).toEqual([]);
+});
+
+test.each(repeats(seeds(1, 6), 0))(
+  "hosts move between partitions whose members fail with seed %i",
+  (seed) => {
+    expect(differences(movesPlan(seed, 2))).toEqual([]);
+  },
+);
+
+const [LEFT, RIGHT, BOTH] = [[0], [1], [0, 1]];
+
+/** Host `b` stays in the right partition. `homeAt` gives the partitions of host `a`. */
+function planOf(scripts: Record<string, string>, homeAt, more: Partial<Plan> = {}, size = 1): Plan {
+  return {
+    ...movesPlan(1, size),
+    seconds: 60,
+    faults: [],
+    tasks: Object.entries(scripts).map(([id, script]) => ({ id, script })),
+    agents: [["a"], ["b"]],
+    gets: (member, host, second) => (host === "a" ? homeAt(second) : RIGHT).includes(member % 2),
+    valueAt: (host) => (host === "a" ? 2 : 0),
+    ...more,
+  };
+}
+
+/** The notifications that a task's topic sends about host `a`, with the second of their data. */
+function sent(plan: Plan, task: string): string[] {
+  const history = new Play(plan).runUntil(plan.seconds).histories().get(`${task} a`) ?? [];
+  return history.map(({ level, tick }) => `${levelName(level)} ${tick - EPOCH_MS / 1_000}`);
+}
+const levels = (plan, task) => sent(plan, task).map((one) => one.split(" ")[0]);
+
+const movesAt = (at) => (second) => (second < at ? LEFT : RIGHT);
+const COUNT = `${STREAM}|stateCount(lambda: "v" > 1)|alert().crit(lambda: "state_count" >= 30)`;
+const AVERAGE = `${STREAM}|movingAverage('v', 5).as('v')|alert().crit(lambda: "v" > 1.5)`;
+const MISSING = `${STREAM}|alert().crit(lambda: "v" > 5).missingData('fire', 6s)`;
+
+test.each(repeats([1, 2]))(
+  "a pending count fires on time after a move, with %i members",
+  (size) => {
+    expect(sent(planOf({ count: COUNT }, movesAt(20), {}, size), "count")).toEqual(["CRITICAL 29"]);
+  },
+);
+
+test("a rule that selects one host, and does not group, takes its state along", () => {
+  const selected = COUNT.replace(".groupBy('host')", `.where(lambda: "host" == 'a')`);
+  expect(sent(planOf({ selected }, movesAt(20)), "selected")).toEqual(["CRITICAL 29"]);
+});
+
+test.each([
+  ["join", "|sum('v')", `|join(late).as('m', 'n')|eval(lambda: "m.v").as('v')`],
+  [
+    "union",
+    "|window().period(8s).every(8s)|sum('v')",
+    `|union(late)|where(lambda: isPresent("v"))`,
+  ],
+])("points that wait in a %s move with their host", (_, delay, nodes) => {
+  const count = `var late = ${STREAM}${delay}\n${COUNT.replace("|stateCount", `${nodes}|stateCount`)}`;
+  expect(sent(planOf({ count }, movesAt(20), { agents: [["a"]] }), "count")).toEqual([
+    "CRITICAL 29",
+  ]);
+});
+
+test("a series that stops while its host goes on is missed in time, although the host moves", () => {
+  const gone = `${STREAM}|eval(lambda: if("v" > 1, 'job', 'web')).as('name').tags('name').keep()
+    |groupBy('host', 'name')|alert().crit(lambda: "v" > 5).missingData('fire', 20s)`;
+  const valueAt = (host, second) => (host === "a" && second < 5 ? 2 : 0);
+  const plan = planOf({ gone }, movesAt(22), { valueAt, seconds: 42 });
+  expect(levels(plan, "gone")).toEqual(["CRITICAL"]);
+});
+
+test("points that a host sends again to its new partition count once", () => {
+  const sends = (host, second) =>
+    (second === 20 ? [17, 18, 19, 20] : [second]).map((time) => ({
+      time,
+      value: host === "a" ? 2 : 0,
+    }));
+  expect(sent(planOf({ count: COUNT }, movesAt(20), { sends }), "count")).toEqual(["CRITICAL 29"]);
+});
+
+test("the timers of a host's old partition raise no alert", () => {
+  const idle = `${STREAM}|barrier().idle(5s)|window().period(3s).every(3s)|count('v')
+    |alert().crit(lambda: "count" == 0)`;
+  expect(sent(planOf({ idle }, movesAt(20), { seconds: 40 }), "idle")).toEqual([]);
+});
+
+test("the old partition frees the state of a host that has moved", () => {
+  const play = new Play(planOf({ count: COUNT }, movesAt(5)));
+  const groupsAt = (second) =>
+    [...play.runUntil(second).server(0).engine.replicas.tasks()].map(({ groups }) => groups);
+  expect([groupsAt(10), groupsAt(50)]).toEqual([[1], [0]]);
+});
+
+test("the alert of a removed partition's host keeps firing until its data clears it", () => {
+  const faults = [{ kind: "remove", member: 1, atMs: 35_000, forMs: 3_000 }] as const;
+  const homeAt = (second) => (second < 42 ? RIGHT : LEFT);
+  const valueAt = (_host, second) => (second < 55 ? 2 : 0);
+  const plan = planOf({ count: COUNT }, homeAt, { faults, valueAt });
+  expect(sent(plan, "count")).toEqual(["CRITICAL 29", "OK 55"]);
+});
+
+const risesAt = (at) => (host, second) => (host === "a" && second >= at ? 2 : 0);
+const visits = (from, to) => (second) => (from <= second && second < to ? RIGHT : LEFT);
+
+test("a host that returns from a partition that has just failed is not judged by its old values", () => {
+  const faults = [{ kind: "kill", member: 1, atMs: 25_000, forMs: 60_000 }] as const;
+  const plan = planOf({ average: AVERAGE }, visits(10, 25), { faults, valueAt: risesAt(10) });
+  expect(sent(plan, "average")).toEqual(["CRITICAL 13"]);
+});
+
+test("a member that was down when a host left takes the newer state when the host returns", () => {
+  const faults = [{ kind: "restart", member: 0, atMs: 9_000, forMs: 15_000 }] as const;
+  const plan = planOf({ average: AVERAGE }, visits(10, 25), { faults, valueAt: risesAt(10) });
+  // The average starts empty in the right partition, so it needs five points.
+  expect(sent(plan, "average")).toEqual(["CRITICAL 14"]);
+});
+
+test("a host that leaves during a network cut is not judged by its old values later", () => {
+  const faults = [{ kind: "partition", member: 0, atMs: 5_000, forMs: 10_000 }] as const;
+  const plan = planOf({ average: AVERAGE }, visits(12, 30), { faults, valueAt: risesAt(20) });
+  expect(sent(plan, "average")).toEqual(["CRITICAL 23"]);
+});
+
+test.each(repeats([1, 2]))("the only host of a partition of %i is paged for once", (size) => {
+  const valueAt = (host, second) => (host === "a" && second > 15 && second < 45 ? undefined : 0);
+  const plan = planOf({ missing: MISSING }, () => LEFT, { valueAt }, size);
+  expect(levels(plan, "missing")).toEqual(["CRITICAL", "OK"]);
+});
+
+test("nobody is paged when all hosts stop, as with one server", () => {
+  const valueAt = (_host, second) => (second > 15 ? undefined : 0);
+  expect(
+    sent(
+      planOf({ missing: MISSING }, () => LEFT, { valueAt }),
+      "missing",
+    ),
+  ).toEqual([]);
+});
+
+test("a member that gets no points does not report the hosts that its peer gets", () => {
+  const faults = [{ kind: "no data", member: 0, atMs: 10_000, forMs: 25_000 }] as const;
+  const plan = planOf({ missing: MISSING }, () => LEFT, { faults, seconds: 40 }, 2);
+  expect(sent(plan, "missing")).toEqual([]);
+});
+
+const doubledOf = (play: Play, second: number) =>
+  [0, 1].map((member) => play.runUntil(second).server(member).tasks.catchUp.senders.doubled);
+
+test("a host that writes to two partitions is reported until it stops, and alerts as before", () => {
+  const mean = `${STREAM}|window().period(8s).every(8s)|mean('v').as('v')|alert().crit(lambda: "v" > 1.2)`;
+  const valueAt = (_host, second) => 2 * (Math.floor((second + 4) / 8) % 2);
+  const homeAt = (second) => (second < 4 || second > 70 ? LEFT : BOTH);
+  const play = new Play(planOf({ mean }, homeAt, { valueAt }));
+  expect(doubledOf(play, 60)).toEqual([
+    [{ key: "host\0a", partition: "right" }],
+    [{ key: "host\0a", partition: "left" }],
+  ]);
+  expect(doubledOf(play, 125)).toEqual([[], []]);
+  expect(play.histories().get("mean a")).toBeUndefined();
+});
+
+test("a host whose agents write different measurements to different partitions is missed in each", () => {
+  const deadman = `${STREAM}|deadman(0.0, 5s)`;
+  const other = deadman.replace("'m'", "'other'");
+  const play = new Play(planOf({ deadman, other }, (second) => (second < 50 ? LEFT : [])));
+  for (let second = 1; second < 65; second++)
+    void play.runUntil(second).write(1, `other,host=a v=1 ${EPOCH_MS + 1_000 * second}\n`);
+  expect(doubledOf(play, 65)).toEqual([[], []]);
+  expect([...play.histories().keys()].filter((key) => key.endsWith(" a")).sort()).toEqual([
+    "deadman a",
+    "deadman-inline a",
+  ]);
+});
+
+test("a host that moves there and back is not reported as writing to two partitions", () => {
+  const play = new Play(planOf({ high: STREAM + THRESHOLDS }, visits(15, 32)));
+  for (let second = 10; second <= 70; second += 10)
+    expect(doubledOf(play, second)).toEqual([[], []]);
+});
+
+test("a deadman shows no firing series for a partition that has none of its hosts", () => {
+  const play = new Play(planOf({ deadman: `${STREAM}|deadman(0.0, 5s)` }, () => RIGHT));
+  const [{ counts }] = play
+    .runUntil(22)
+    .sim.call(({ tasks }) => tasks.clusterTasks.ruleStatus({ tasks: ["deadman"], examples: 5 }));
+  expect(counts).toMatchObject({ firing: 0, pending: 0 });
+});
+
+test("the first write of a host is acknowledged only after its points were evaluated", () => {
+  const play = new Play(planOf({ high: STREAM + THRESHOLDS }, () => RIGHT)).runUntil(5);
+  const levelsAtAck = [];
+  void play
+    .write(0, `m,host=new v=2 ${EPOCH_MS + 5_000}\n`)
+    .then(() => levelsAtAck.push(play.server(0).alerts.topics.event("high", "new")?.level));
+  play.runUntil(7);
+  expect(levelsAtAck.map(levelName)).toEqual(["CRITICAL"]);
+});
