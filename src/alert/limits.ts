@@ -118,6 +118,15 @@ export const HISTORY_PART_LENGTH = 64 * 1024;
 /** The number of history parts that are read before yielding, which takes about 2 ms. */
 export const HISTORY_STEP_PARTS = 4;
 
+/** Pages and failed pages that are recorded for one level of an alert, apart from reassignments. */
+export const HISTORY_PAGES_MAX = 200;
+
+/** How often a member copies the history entries that it lacks from each other member. */
+export const HISTORY_PULL_MS = 15_000;
+
+/** How often expired acknowledgements are recorded in the history. */
+export const ACK_LAPSES_MS = 10_000;
+
 /** How often expired history parts are deleted. */
 export const HISTORY_SWEEP_MS = 10 * 60 * 1000;
 

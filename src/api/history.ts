@@ -66,7 +66,13 @@ export const HistorySummary = named("HistorySummary", {
 });
 export type HistorySummary = Static<typeof HistorySummary>;
 
-export const Mark = named("Mark", { id: string(), time: time(), text: string(), user: string() });
+export const Mark = named("Mark", {
+  id: string(),
+  time: time(),
+  text: string(),
+  user: string(),
+  note: optional(boolean("True for a note on an incident.")),
+});
 export type Mark = Static<typeof Mark>;
 
 const filter = {

@@ -2,7 +2,7 @@
 
 import type { Static } from "@sinclair/typebox";
 import { type Endpoints, flag, query } from "./endpoint.ts";
-import { integer, string, time } from "./scalars.ts";
+import { integer, number, oneOf, string, time } from "./scalars.ts";
 import { Level, list, named, nullable, object, optional } from "./schema.ts";
 
 export const NightAlert = named("NightAlert", {
@@ -50,6 +50,32 @@ export const RulePages = named("RulePages", {
 });
 export type RulePages = Static<typeof RulePages>;
 
+const spread = (counted: string) =>
+  object({
+    count: integer(counted),
+    median: nullable(number("Seconds.")),
+    p90: nullable(number("The 90th percentile, in seconds.")),
+  });
+
+const responseTimes = {
+  incidents: integer("The number of incidents that paged."),
+  acknowledge: spread("How many were acknowledged. The time counts from the first page."),
+  resolve: spread("How many are resolved. The time counts from the start of the incident."),
+};
+
+export const ResponseTimes = named("ResponseTimes", responseTimes);
+export type ResponseTimes = Static<typeof ResponseTimes>;
+
+export const ResponseReview = named("ResponseReview", {
+  total: ResponseTimes,
+  rotas: list(object({ id: string(), ...responseTimes })),
+  people: list(
+    object({ id: string(), name: string(), ...responseTimes }),
+    "Only a person's own pages and acknowledgements count.",
+  ),
+});
+export type ResponseReview = Static<typeof ResponseReview>;
+
 export const Night = named("Night", {
   from: integer("The local hour at which the night starts."),
   until: integer("The hour of the next day at which it ends."),
@@ -74,6 +100,9 @@ export const NightReport = named("NightReport", {
   pages: optional(
     list(RulePages, "The rules that paged in this period, most unacknowledged first."),
   ),
+  response: optional(ResponseReview),
+  gaps: optional(list(string(), "Sentences that say which part of the period may be missing.")),
+  csv: optional(string("The table that the csv parameter selects.")),
 });
 export type NightReport = Static<typeof NightReport>;
 
@@ -86,6 +115,7 @@ export const endpoints = {
       rota: string("A rota ID. Default: all rotas."),
       from: string("RFC 3339, or a duration before now. Default: one day before until."),
       until: string("In the same format as from. Default: now."),
+      csv: oneOf(["incidents", "times"], "Adds the incidents or the response times as CSV."),
       tried: flag("Backtests other thresholds if a delay would not help. Takes a few seconds."),
     }),
     response: NightReport,

@@ -16,7 +16,7 @@ import { openDelivery } from "./start/delivery.ts";
 import type { EnginePorts } from "./start/engine.ts";
 import { openEngine } from "./start/engine.ts";
 import { openHealth } from "./start/health.ts";
-import { openHistory } from "./start/history.ts";
+import { describeActions, openHistory } from "./start/history.ts";
 import { openOncall } from "./start/oncall.ts";
 import { openRoutes } from "./start/routes.ts";
 import { openSilences } from "./start/silences.ts";
@@ -45,19 +45,21 @@ export function openFeatures(base: Base, ports: MemberPorts, closers: Closers) {
   const alerting = openAlerting(base, ports, closers);
   followSuspension(ports, alerting.alerts);
   const delivery = openDelivery(member, alerting, ports.startupWaitMs);
+  const history = openHistory(member, alerting, delivery);
   const replicated = {
     member,
     alerting,
     delivery,
     placement: openPlacement(member, delivery, ports.suspension),
     auth: openAuthTables(member),
-    acks: openAcks(member, alerting, delivery),
+    acks: openAcks(member, alerting, delivery, history),
     oncall: openOncall(member, alerting, delivery),
     routes: openRoutes(member, alerting, delivery),
-    silencing: openSilences(member, alerting, delivery),
-    history: openHistory(member, alerting, delivery),
+    silencing: openSilences(member, alerting, delivery, history),
+    history,
     health: openHealth(base, member, delivery),
   };
+  describeActions(alerting, member, replicated);
   member.registry.openAll();
   // The member leaves after its tasks have stopped, and while it can still deliver.
   closers.push(() => ports.leave());

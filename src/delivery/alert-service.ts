@@ -48,6 +48,7 @@ import type { DeliveryLimits } from "./limits.ts";
 import { DELIVERY_LIMITS, EARLY_EVENTS_MAX } from "./limits.ts";
 import { LogMaintenance } from "./log/log-maintenance.ts";
 import { NotificationLog } from "./log/notification-log.ts";
+import { PageRecorder } from "./oncall/page-recorder.ts";
 import { PeopleHandlers } from "./oncall/people-handlers.ts";
 import { OwnedEvents } from "./owned-events.ts";
 import { KindCounts } from "./reports/kind-counts.ts";
@@ -124,6 +125,7 @@ export class AlertService {
   readonly #acks: Acknowledgements;
 
   readonly #recovered: RecoveredEvents;
+  readonly #pages: PageRecorder | undefined;
   readonly #moved: TopicMigration;
   #others: OtherTopics | undefined;
   #ownership = UNCONNECTED;
@@ -191,7 +193,12 @@ export class AlertService {
       pending: (topic) => this.#ownership.pending(topic),
       publish: (event, scope) => this.publish(event, scope),
     });
-    this.#trace = new Trace({ onStep: (event, step) => options.history?.step(event, step) });
+    this.#trace = new Trace({
+      onStep: (event, step) => {
+        options.history?.step(event, step);
+        this.#pages?.recordStep(event, step);
+      },
+    });
     this.#levels = new PreviousLevels(this.#topics, this.#trace);
     const isShared = (topic: string): boolean => this.#ownership.isShared(topic);
     this.#aggregated = new AggregateBuffer({ buffer, isShared });
@@ -239,6 +246,7 @@ export class AlertService {
       confirmation: ALL_CONFIRMED,
       routing: NO_ROUTING,
     };
+    this.#pages = options.history && new PageRecorder(this.#context, options.history);
     this.#messageUpdates = new MessageUpdates(this.#context);
     this.#components = createComponents(this.#context);
     this.deleted = new DeletedAlerts(this.#context, this.#components.reconciler);
@@ -280,6 +288,7 @@ export class AlertService {
     this.sink = new OwnedEvents(this.#context, {
       ...shared,
       processor,
+      pages: this.#pages,
       background: [this.#aggregated, this.#recovered, this.people, this.#messageUpdates],
     });
     this.reports = new Reports(this.#context, {

@@ -11,6 +11,7 @@ import type { EventProcessor } from "./accept/event-processor.ts";
 import type { DeliveryComponents } from "./components.ts";
 import type { DeliveryContext } from "./context.ts";
 import type { LogMaintenance } from "./log/log-maintenance.ts";
+import type { PageRecorder } from "./oncall/page-recorder.ts";
 import { isGroupTurn } from "./routes/turn-events.ts";
 
 interface OwnedEventsDeps {
@@ -18,6 +19,7 @@ interface OwnedEventsDeps {
   readonly maintenance: LogMaintenance;
   readonly processor: EventProcessor;
   readonly history: HistoryRecorder | undefined;
+  readonly pages: PageRecorder | undefined;
   /** These start once the stored events have been resumed. */
   readonly background: readonly { open(): void }[];
 }
@@ -86,6 +88,7 @@ export class OwnedEvents implements EventSink {
       this.#context.routing.turns?.ended(event, handlerId, end);
       return;
     }
+    if (end === "done") this.#deps.pages?.recordSent(event, handlerId);
     const { dispatcher, ordered, reconciler } = this.#deps.components;
     const log = this.#context.records.logOf(event.topic, handlerId)?.current;
     const handler = log?.handler ?? log?.previous;

@@ -16,5 +16,9 @@ export const ACK_RESOLVED_MS = DAY_MS;
 /** The longest silence that the acknowledgement page can create, counted from its first silence. */
 export const ACK_SILENCE_MS = 2 * HOUR_MS;
 
+/** Characters in a note that is written through a link, and such notes in one incident. */
+export const LINK_NOTE_LENGTH_MAX = 280;
+export const LINK_NOTES_MAX = 20;
+
 /** The alerts that an incident lists. Further ones are only counted. */
 export const INCIDENT_ALERTS_MAX = 1_000;

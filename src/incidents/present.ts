@@ -2,7 +2,8 @@
 
 import { alertTitle } from "#alert/alert-title.ts";
 import { alertView } from "#alert/alert-view.ts";
-import { assigneesOf, outcomeOf } from "#alert/history/entry.ts";
+import type { ActionDetails } from "#alert/history/action.ts";
+import { assigneesIn, recordOf } from "#alert/history/firing-record.ts";
 import { type AlertFiring, noteFinder } from "#alert/history/firings.ts";
 import type { HistoryFeature } from "#alert/history/ports.ts";
 import { levelName, OK } from "#alert/level.ts";
@@ -85,16 +86,18 @@ export function presentTimeline(
 
 function responseOf(firings: readonly [AlertFiring, ...AlertFiring[]], people: People): string {
   const byTime = (a: { atMs: number }, b: { atMs: number }): number => a.atMs - b.atMs;
-  const [page] = firings
-    .flatMap(({ events }) => events.flatMap(({ ends, level }) => (level === OK ? [] : ends)))
-    .filter((end) => outcomeOf(end) === "told" && people.has(contactOf(end.handler)?.who ?? ""))
+  const records = firings.map(recordOf);
+  const isOfPerson = ({ handler = "", method }: ActionDetails): boolean =>
+    method !== undefined || people.has(contactOf(handler)?.who ?? "");
+  const [page] = records
+    .flat()
+    .filter(({ details, level, verb }) => verb === "paged" && level !== OK && isOfPerson(details))
     .sort(byTime);
-  const chains = firings.map(({ events }) =>
-    assigneesOf(events.flatMap(({ assignees = [] }) => assignees)),
-  );
+  const chains = records.map(assigneesIn);
   const [assignee] = chains.flat().sort(byTime);
   const successors = chains.flatMap((chain) => chain.slice(1));
-  const sinceMs = page?.atMs ?? firings[0].beganMs;
+  const isPagedFirst = page !== undefined && page.atMs <= (assignee?.atMs ?? page.atMs);
+  const sinceMs = isPagedFirst ? page.atMs : firings[0].beganMs;
   const text = formatResponse({ ...(assignee && { assignee }), successors }, sinceMs, people);
   return text.charAt(0).toUpperCase() + text.slice(1);
 }

@@ -1,11 +1,12 @@
 /** Finds the alerts of one incident in the cluster's history. */
 
+import type { AlertSource } from "#alert/alert-view.ts";
 import { type EventState, eventOf, startOf } from "#alert/event.ts";
-import { fieldsOf, type HistoryEvent } from "#alert/history/entry.ts";
+import { comparePositions, fieldsOf, type HistoryEvent, historyKey } from "#alert/history/entry.ts";
 import { type AlertFiring, alertKey, firingsOf } from "#alert/history/firings.ts";
 import type { HistoryFeature, HistoryQuery } from "#alert/history/ports.ts";
 import { type IncidentGroupOf, splitIntoIncidents } from "#alert/incident-groups.ts";
-import { OK } from "#alert/level.ts";
+import { INFO, OK } from "#alert/level.ts";
 import { HISTORY_READ_MAX } from "#alert/limits.ts";
 import type { RouteReads } from "#alertmanager/incident-group.ts";
 import { incidentGroupOf, isGroupedByRoute } from "#alertmanager/incident-group.ts";
@@ -23,7 +24,7 @@ interface AlertAt {
   readonly at?: string | null | undefined;
 }
 
-/** Other alerts of the incident are looked for this long before and after the given alert began. */
+/** Other alerts are looked for this long before and after those that are known to belong to it. */
 const REACH_MS = DAY_MS;
 /** A filter with more IDs is slower than reading their topics. */
 const FILTER_IDS_MAX = 20;
@@ -72,7 +73,10 @@ export async function readRecentFirings(
   const query = { ...WHOLE_HISTORY, topics: [topic], ids: [id], limit: TIMELINE_EVENTS_MAX };
   const { events } = await services.history.read(query);
   const state = events.length === 0 ? await services.topicReads.event(topic, id) : undefined;
-  return firingsOf(state ? [startEvent(topic, state)] : events, grouping(services));
+  const known = state ? [startEvent(topic, state)] : events;
+  const sinceMs = known.at(-1)?.time.ms ?? Number.POSITIVE_INFINITY;
+  const actions = await services.actions.read({ topics: [topic], ids: [id], sinceMs });
+  return firingsOf(known, grouping(services), actions);
 }
 
 /** An alert can fire for longer than the history is kept. */
@@ -90,39 +94,87 @@ function startEvent(topic: string, state: EventState): HistoryEvent {
   };
 }
 
+type Incident = readonly [AlertFiring, ...AlertFiring[]];
+
 /** Returns the firings of the incident that `own` belongs to, oldest first. */
-export async function readIncident(
-  own: AlertFiring,
-  services: Uses,
-): Promise<readonly [AlertFiring, ...AlertFiring[]]> {
-  const groupOf = grouping(services);
-  const isOwn = ({ topic, id, beganMs }: AlertFiring): boolean =>
-    topic === own.topic && id === own.id && beganMs === own.beganMs;
-  // However late an alert joins a route's group, it is sent together with those that still fire.
-  const joinWithinMs = isGroupedByRoute(own.topic, own.worst, services)
-    ? Number.POSITIVE_INFINITY
-    : undefined;
-  const incidentIn = (events: readonly HistoryEvent[]) =>
-    splitIntoIncidents(
-      [own, ...firingsOf(events, groupOf).filter((one) => !isOwn(one))],
-      joinWithinMs,
-    ).find((firings) => firings.includes(own)) ?? ([own] as const);
+export async function readIncident(own: AlertFiring, services: Uses): Promise<Incident> {
   const isRouted = services.routes.routedLabels(own.topic, own.worst) !== undefined;
-  const untilMs = own.beganMs + REACH_MS;
-  const near = await readAll(
-    { topics: isRouted ? [] : [own.topic], sinceMs: own.beganMs - REACH_MS, untilMs },
-    services,
+  const topics = isRouted ? [] : [own.topic];
+  // However late an alert joins a route's group, it is sent together with those that still fire.
+  const isUnbounded = isGroupedByRoute(own.topic, own.worst, services);
+  const nowMs = services.clock.now().ms;
+  let events: readonly HistoryEvent[] = [];
+  let incident: Incident = [own];
+  let [sinceMs, untilMs] = [own.beganMs, own.beganMs];
+  for (;;) {
+    const firstMs = incident[0].beganMs;
+    const lastMs = incident.reduce(
+      (ms, one) => Math.max(ms, isUnbounded ? (one.overMs ?? nowMs) : one.beganMs),
+      firstMs,
+    );
+    // Nothing joins an incident across a gap of half the reach.
+    if (sinceMs <= firstMs - REACH_MS / 2 && untilMs >= lastMs + REACH_MS / 2) return incident;
+    const [fromMs, toMs] = [Math.min(sinceMs, firstMs - REACH_MS), lastMs + REACH_MS];
+    events = [
+      ...(await readAll({ topics, sinceMs: untilMs, untilMs: toMs }, services)),
+      ...events,
+      ...(await readAll({ topics, sinceMs: fromMs, untilMs: sinceMs }, services)),
+    ];
+    [sinceMs, untilMs] = [fromMs, Math.max(untilMs, toMs)];
+    const whole = await withWholeFirings(own, events, { sinceMs, untilMs }, services);
+    const oldestMs = whole.at(-1)?.time.ms ?? sinceMs;
+    const actions = await services.actions.read({ topics, ids: [], sinceMs: oldestMs });
+    const firings = firingsOf(whole, grouping(services), actions);
+    const isOwn = ({ topic, id, beganMs }: AlertFiring): boolean =>
+      topic === own.topic && id === own.id && beganMs === own.beganMs;
+    const joinWithinMs = isUnbounded ? Number.POSITIVE_INFINITY : undefined;
+    incident = splitIntoIncidents(firings, joinWithinMs).find((one) => one.some(isOwn)) ?? [own];
+  }
+}
+
+/**
+ * Adds the events outside the time range for `own`, and for the alerts of its group that fire across
+ * one of its ends.
+ */
+async function withWholeFirings(
+  own: AlertFiring,
+  events: readonly HistoryEvent[],
+  { sinceMs, untilMs }: Pick<HistoryQuery, "sinceMs" | "untilMs">,
+  services: Uses,
+): Promise<readonly HistoryEvent[]> {
+  const groupOf = grouping(services);
+  const isOfGroup = ({ topic, ...alert }: AlertSource & { readonly topic: string }): boolean =>
+    groupOf(topic, alert).key === own.group.key;
+  const byAlert = [...Map.groupBy(events, alertKey).values()];
+  const firingNow = services.topics
+    .list("", INFO)
+    .flatMap(({ id: topic }) =>
+      (services.topics.events(topic, INFO) ?? [])
+        .filter((state) => startOf(state).ms < sinceMs)
+        .map((state) => ({ ...state, topic })),
+    );
+  const begun = byAlert.flatMap((some) => some.slice(-1)).filter((one) => one.previousLevel !== OK);
+  const open = byAlert.flatMap((some) => some.slice(0, 1)).filter((one) => one.level !== OK);
+  const readOf = (
+    alerts: readonly (AlertSource & { topic: string })[],
+    range: Partial<HistoryQuery>,
+  ) => {
+    const keys = new Set(alerts.map(alertKey));
+    const topics = [...new Set(alerts.map(({ topic }) => topic))];
+    const ids = keys.size > FILTER_IDS_MAX ? [] : alerts.map(({ id }) => id);
+    const isWanted = (event: HistoryEvent): boolean => keys.has(alertKey(event));
+    return keys.size === 0 ? [] : readAll({ topics, ids, ...range }, services, isWanted);
+  };
+  const isPast = untilMs <= services.clock.now().ms;
+  const all = [
+    ...(await readOf(isPast ? open.filter(isOfGroup) : [], { sinceMs: untilMs })),
+    ...events,
+    ...(await readOf([...begun, ...firingNow].filter(isOfGroup), { untilMs: sinceMs })),
+    ...own.events,
+  ];
+  return [...new Map(all.map((event) => [historyKey(event), event])).values()].sort(
+    comparePositions,
   );
-  const incident = incidentIn(near);
-  const open = incident.filter((one) => one !== own && one.overMs === undefined);
-  if (open.length === 0 || untilMs > services.clock.now().ms) return incident;
-  const keys = new Set(open.map(alertKey));
-  const topics = [...new Set(open.map(({ topic }) => topic))];
-  const ids = open.length > FILTER_IDS_MAX ? [] : open.map(({ id }) => id);
-  const later = await readAll({ topics, ids, sinceMs: untilMs }, services, (event) =>
-    keys.has(alertKey(event)),
-  );
-  return incidentIn([...later, ...near]);
 }
 
 async function readAll(
@@ -132,6 +184,7 @@ async function readAll(
 ): Promise<readonly HistoryEvent[]> {
   let query: HistoryQuery = { ...WHOLE_HISTORY, ...filter };
   const events: HistoryEvent[] = [];
+  if (query.sinceMs >= query.untilMs) return events;
   for (;;) {
     const page = await history.read(query);
     events.push(...page.events.filter(isWanted));

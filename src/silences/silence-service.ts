@@ -28,6 +28,7 @@ import {
   silenceStatus,
   textsOf,
 } from "./silence.ts";
+import type { SilenceUpdate } from "./silence-actions.ts";
 
 export interface SilenceServiceDeps {
   /** The in-memory table that delivery reads. */
@@ -40,6 +41,8 @@ export interface SilenceServiceDeps {
   self(): string;
   /** Returns an error if a member's release rejects texts above `LEGACY_TEXT_LENGTH`. */
   longTextError?(): string | undefined;
+  /** Called when a user on any member has changed a silence. */
+  onUpdate?(update: SilenceUpdate): void;
 }
 
 const LEGACY_TEXT_LENGTH = 1_000;
@@ -180,7 +183,7 @@ export class SilenceService implements SilenceDefinitions {
       const { silences, clock, store } = this.#deps;
       if (!silences.wants(change, clock.now())) return false;
       await store.put(change);
-      silences.put(change);
+      this.#put(change, false);
       return true;
     });
   }
@@ -221,8 +224,16 @@ export class SilenceService implements SilenceDefinitions {
     const { silences, store, self } = this.#deps;
     const change = { silence, version: { counter: silences.counter + 1, member: self() } };
     await store.put(change);
-    silences.put(change);
+    this.#put(change, true);
     return change;
+  }
+
+  #put(change: SilenceChange, isOwn: boolean): void {
+    const { onUpdate, silences } = this.#deps;
+    const { silence } = change;
+    const before = silences.get(silence.id);
+    silences.put(change);
+    onUpdate?.({ before, silence, isOwn });
   }
 
   /**

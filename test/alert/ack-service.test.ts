@@ -2,6 +2,8 @@ import { expect, test } from "bun:test";
 import { AckService, acknowledgements } from "#alert/acks/ack-service.ts";
 import { CRITICAL, WARNING } from "#alert/level.ts";
 import { silentLog } from "#lib/log.ts";
+import { SeededRandom } from "#lib/random.ts";
+import { NO_ACTIONS } from "./history/support.ts";
 import { MemoryTable } from "./shared-table.ts";
 import { bench, event } from "./support.ts";
 
@@ -10,6 +12,8 @@ test("a second acknowledgement at a lower level still covers the higher one", as
   const acks = new AckService({
     clock,
     log: silentLog,
+    random: new SeededRandom(1),
+    actions: NO_ACTIONS,
     acks: service.acks,
     table: new MemoryTable(acknowledgements),
     stateOf: async ({ topic, id }) => service.topics.event(topic, id),

@@ -92,6 +92,7 @@ test("an alert is listed with its notifications, its acknowledgement and its rec
   );
   expect(wakes).toEqual([
     {
+      notes: ["old backups"],
       topic: "disk",
       id: "db1",
       taskName: "disk_full",
@@ -105,7 +106,7 @@ test("an alert is listed with its notifications, its acknowledgement and its rec
         { who: "anna", way: 0, atMs: NIGHT + 2 * MINUTE },
         { who: "anna", way: 1, atMs: NIGHT + 5 * MINUTE },
       ],
-      assignee: { who: "anna", comment: "old backups", atMs: NIGHT + 11 * MINUTE },
+      assignee: { who: "anna", comment: "", atMs: NIGHT + 11 * MINUTE },
     },
   ]);
   expect(others).toEqual([NIGHT + 40 * MINUTE]);
@@ -114,7 +115,11 @@ It was acknowledged within 9 min. Ben slept.
 
 Tue 16 March, 01:02  CRITICAL  db1 is full
   notified Anna; acknowledged by Anna after 9 min; resolved after 30 min
-  “old backups”`);
+  “old backups”
+
+Response times, as median (90th percentile):
+Everyone: 1 incident, 1 acknowledged in 9 min (9 min), 1 resolved in 30 min (30 min)
+Anna: 1 incident, 1 acknowledged in 9 min (9 min), 1 resolved in 30 min (30 min)`);
 });
 
 test("night is determined in the notified person's time zone", () => {

@@ -6,11 +6,12 @@
  */
 
 import { Type } from "@sinclair/typebox";
-import { type Cancel, type Clock, everyFrom } from "#lib/clock.ts";
+import { type Cancel, type Clock, every, everyFrom } from "#lib/clock.ts";
 import { Flag, Integer, listOf, nanoTime, Text } from "#lib/decoder.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Read } from "#lib/input/validation.ts";
 import type { Log } from "#lib/log.ts";
+import type { Random } from "#lib/random.ts";
 import {
   type SharedChange,
   SharedRecordError,
@@ -18,16 +19,27 @@ import {
   sharedRecord,
 } from "#lib/shared-records.ts";
 import { nanosText, type Time } from "#lib/time.ts";
-import type { EventState } from "../event.ts";
+import type { EventState, OwnedEvent } from "../event.ts";
+import type { ActionLog } from "../history/ports.ts";
+import { isLater } from "../incident.ts";
 import { type Level, OK } from "../level.ts";
 import {
   ACK_CALLS_MAX,
   ACK_KEPT_MS,
+  ACK_LAPSES_MS,
   ACKS_MAX,
   ACKS_SWEEP_MS,
   FIRST_CLEANUP_MS,
 } from "../limits.ts";
 import { LevelSchema } from "../schemas.ts";
+import { PAGES_TOPIC } from "../topic-table.ts";
+import {
+  type AckAction,
+  acknowledgedAction,
+  keptAction,
+  lapseAction,
+  textOf,
+} from "./ack-actions.ts";
 import {
   type AckEnd,
   type Acknowledgement,
@@ -49,6 +61,8 @@ export type AckDraft = Pick<
 > & {
   /** The ID of the phone call, if the alert was acknowledged with a key press. */
   readonly call?: string;
+  /** The comment was written through a link. */
+  readonly viaLink?: true;
 };
 
 export type AckEdit =
@@ -75,12 +89,14 @@ export interface AckDefinitions {
   last(alert: AlertName): Acknowledgement | undefined;
   take(alert: AlertName, draft: AckDraft): Promise<AckEdit>;
   /** Unacknowledges the alert. Succeeds if the alert is already unacknowledged. */
-  unacknowledge(alert: AlertName): Promise<AckEdit>;
+  unacknowledge(alert: AlertName, who: string): Promise<AckEdit>;
   /**
    * Reassigns the alert by notifying a handler or a person. The current assignee, or else the
-   * caller, keeps the alert until another person acknowledges it.
+   * caller, keeps the alert until another person acknowledges it. The comment goes with the page.
    */
   reassign(alert: AlertName, target: string, draft: AckDraft): Promise<AckEdit>;
+  /** Returns a handler for each step of an on-call handler's escalation, in order. */
+  escalationOf(topic: string, state: EventState, handler: string): readonly string[];
   /** Appends a line to the comment without changing the assignee. */
   note(alert: AlertName, draft: AckDraft): Promise<AckEdit>;
 }
@@ -88,7 +104,9 @@ export interface AckDefinitions {
 export interface AckServiceDeps {
   readonly clock: Clock;
   readonly log: Log;
+  readonly random: Random;
   readonly acks: Acknowledgements;
+  readonly actions: Pick<ActionLog, "isEnabled" | "record">;
   readonly table: SharedTable<Acknowledgement>;
   /** Reads the state of an alert from the owners of its topic. */
   stateOf(alert: AlertName): Promise<EventState | undefined>;
@@ -98,6 +116,7 @@ export interface AckServiceDeps {
   handlers(topic: string): readonly string[];
   /** Returns the ID of the handler that starts to page a person, or why none can. */
   handlerOf(person: string, topic: string, state: EventState): Read<string> | undefined;
+  escalationOf: AckDefinitions["escalationOf"];
   /** Returns the shortest `ack-timeout` of the handlers that match the alert, in ms. */
   timeoutMs(topic: string, state: EventState): number | undefined;
   /** Makes a handler send the alert once, even if several owners call this. */
@@ -111,6 +130,9 @@ export interface AckServiceDeps {
 export class AckService implements AckDefinitions {
   readonly #deps: AckServiceDeps;
   #cancelSweep: Cancel = () => {};
+  #cancelLapses: Cancel = () => {};
+  /** The acknowledgements whose lapse is in the history. */
+  readonly #lapsed = new WeakSet<Acknowledgement>();
 
   constructor(deps: AckServiceDeps) {
     this.#deps = deps;
@@ -122,17 +144,20 @@ export class AckService implements AckDefinitions {
 
   /** Starts the periodic cleanup. */
   open(): void {
-    const { clock } = this.#deps;
+    const { acks, clock } = this.#deps;
     this.#cancelSweep = everyFrom(
       clock,
       clock.monoMs() + FIRST_CLEANUP_MS,
       ACKS_SWEEP_MS,
       () => void this.#sweep(),
     );
+    if (this.#deps.actions.isEnabled)
+      this.#cancelLapses = every(clock, ACK_LAPSES_MS, () => this.#recordLapses(acks.all()));
   }
 
   close(): void {
     this.#cancelSweep();
+    this.#cancelLapses();
   }
 
   list(): readonly Acknowledgement[] {
@@ -157,24 +182,55 @@ export class AckService implements AckDefinitions {
   async take(alert: AlertName, draft: AckDraft): Promise<AckEdit> {
     const state = await this.#deps.stateOf(alert);
     if (state === undefined || state.level === OK) return notOpen(alert);
-    return this.#save(this.#acknowledged(alert, state, draft));
+    const ack = this.#acknowledged(alert, state, draft);
+    return this.#save(ack, state, [acknowledgedAction(ack, this.of(alert, state))]);
   }
 
-  async unacknowledge(alert: AlertName): Promise<AckEdit> {
+  async unacknowledge(alert: AlertName, who: string): Promise<AckEdit> {
     const state = await this.#deps.stateOf(alert);
     const ack = this.of(alert, state);
     if (ack === undefined) return notOpen(alert, "nobody has the alert");
-    const endedAtMs = Math.max(ack.at.ms, this.#deps.clock.now().ms);
-    return this.#save({ ...ack, ended: "given back", endedAtMs });
+    const atMs = Math.max(ack.at.ms, this.#deps.clock.now().ms);
+    return this.#save({ ...ack, ended: "given back", endedAtMs: atMs }, state, [
+      { verb: "unacknowledged", atMs, details: { who } },
+    ]);
   }
 
   async reassign(alert: AlertName, target: string, draft: AckDraft): Promise<AckEdit> {
     const state = await this.#deps.stateOf(alert);
     if (state === undefined || state.level === OK) return notOpen(alert);
-    const handler = this.#handlerOf(target, alert.topic, state);
-    if (!handler.ok) return { kind: "refused", reason: "invalid", error: handler.error };
-    const ack = this.of(alert, state) ?? this.#acknowledged(alert, state, draft);
-    return this.#save({ ...ack, asked: { handler: handler.value, at: this.#deps.clock.now() } });
+    const found = this.#handlerOf(target, alert.topic, state);
+    if (!found.ok) return { kind: "refused", reason: "invalid", error: found.error };
+    const { comment, viaLink, who } = draft;
+    const held = this.of(alert, state);
+    const ack = held ?? this.#acknowledged(alert, state, draft);
+    const [handler, at, note] = [found.value, this.#deps.clock.now(), textOf(comment)];
+    const error = ackTextError({ who: who || ack.who, comment });
+    if (error !== undefined) return { kind: "refused", reason: "invalid", error };
+    const asked = { handler, at, ...(who && { by: who }), ...(note.text && { note: comment }) };
+    const details = { who, handler, ...note, ...(viaLink && note.text && { viaLink }) };
+    // Whoever pages someone by hand has not responded to anything.
+    const isResponse = held === undefined && alert.topic !== PAGES_TOPIC;
+    return this.#save({ ...ack, asked }, state, [
+      ...(isResponse ? [acknowledgedAction({ ...ack, comment: "" })] : []),
+      { verb: "reassigned", atMs: at.ms, details },
+    ]);
+  }
+
+  /** Call it for each event that a topic has accepted. */
+  eventAccepted(event: OwnedEvent, previousLevel: Level): void {
+    if (previousLevel !== OK || event.level === OK || event.kind === "late") return;
+    const { acks, actions } = this.#deps;
+    const ack = acks.last(event.topic, event.id);
+    if (ack === undefined || !isLater(event.time, ack.seen)) return;
+    // The topic's state is updated after this call.
+    queueMicrotask(() => {
+      if (acks.of(event.topic, event.id) === ack) void actions.record([keptAction(ack, event)]);
+    });
+  }
+
+  escalationOf(topic: string, state: EventState, handler: string): readonly string[] {
+    return this.#deps.escalationOf(topic, state, handler);
   }
 
   /** A handler's ID takes precedence over a person's. */
@@ -192,16 +248,20 @@ export class AckService implements AckDefinitions {
       const error = "a note needs a comment and the name of who wrote it";
       return { kind: "refused", reason: "invalid", error };
     }
-    const ack = this.of(alert, await this.#deps.stateOf(alert));
+    const state = await this.#deps.stateOf(alert);
+    const ack = this.of(alert, state);
     if (ack === undefined) return notOpen(alert, "nobody has the alert");
     const line = who === ack.who ? comment : `${who}: ${comment}`;
-    return this.#save({ ...ack, comment: ack.comment === "" ? line : `${ack.comment}\n${line}` });
+    const lines = ack.comment === "" ? line : `${ack.comment}\n${line}`;
+    return this.#save({ ...ack, comment: lines }, state, [
+      { verb: "noted", atMs: this.#deps.clock.now().ms, details: { who, text: comment } },
+    ]);
   }
 
   #acknowledged(
     { topic, id }: AlertName,
     state: EventState,
-    { call, ...draft }: AckDraft,
+    { call, viaLink: _, ...draft }: AckDraft,
   ): Acknowledgement {
     const { time } = state;
     // A second acknowledgement must not end sooner than the first would.
@@ -229,12 +289,23 @@ export class AckService implements AckDefinitions {
     };
   }
 
-  async #save(ack: Acknowledgement): Promise<AckEdit> {
+  async #save(
+    ack: Acknowledgement,
+    state: EventState | undefined,
+    actions: readonly AckAction[],
+  ): Promise<AckEdit> {
     const problem = ackTextError(ack);
     if (problem !== undefined) return { kind: "refused", reason: "invalid", error: problem };
+    const { id, level, seen: time, topic } = ack;
+    const last = this.last(ack);
+    if (last !== undefined) this.#recordLapses([last]);
     try {
       const saved = await this.#deps.table.put(ack);
-      const missing = await saved.everywhere();
+      const drafts = actions.map((action) => {
+        const key = Buffer.from(this.#deps.random.bytes(9)).toString("base64url");
+        return { ...action, key, topic, state: state ?? { id, level, time } };
+      });
+      const [missing] = await Promise.all([saved.everywhere(), this.#deps.actions.record(drafts)]);
       const unreached = this.#deps
         .owners(ack.topic)
         .filter(({ apiAddress, isThere }) => !isThere || missing.includes(apiAddress))
@@ -268,10 +339,24 @@ export class AckService implements AckDefinitions {
   #ended(ack: Acknowledgement): void {
     const { log, table } = this.#deps;
     const known = table.get(idOf(ack));
+    this.#recordLapses([ack]);
     if (known === undefined || known.at.ms !== ack.at.ms || known.ended !== undefined) return;
     table.put(ack).catch((error: unknown) => {
       log.error("failed to store the end of an acknowledgement", { err: errorMessage(error) });
     });
+  }
+
+  /** Records the acknowledgements that have ended by themselves. */
+  #recordLapses(some: readonly Acknowledgement[]): void {
+    const { acks, actions } = this.#deps;
+    const drafts = some.flatMap((ack) => {
+      if (ack.ended === "given back" || this.#lapsed.has(ack)) return [];
+      const { atMs } = acks.lapsed(ack.topic, ack.id) ?? {};
+      if (atMs === undefined) return [];
+      this.#lapsed.add(ack);
+      return lapseAction(ack, atMs);
+    });
+    void actions.record(drafts);
   }
 
   /** Deletes the acknowledgements of alerts that were resolved more than a day ago. */
@@ -318,10 +403,10 @@ export const acknowledgements = sharedRecord<Acknowledgement>({
   countMax: ACKS_MAX,
   encode: ({ seen, at, until, asked, ...plain }) => ({
     ...plain,
-    seen: textOf(seen),
-    at: textOf(at),
-    ...(until === undefined ? {} : { until: textOf(until) }),
-    ...(asked === undefined ? {} : { asked: { handler: asked.handler, at: textOf(asked.at) } }),
+    seen: nanosOf(seen),
+    at: nanosOf(at),
+    ...(until === undefined ? {} : { until: nanosOf(until) }),
+    ...(asked === undefined ? {} : { asked: { ...asked, at: nanosOf(asked.at) } }),
   }),
   schema: Type.Object({
     topic: Text,
@@ -337,11 +422,18 @@ export const acknowledgements = sharedRecord<Acknowledgement>({
     via: Type.Optional(Text),
     browser: Type.Optional(Text),
     calls: Type.Optional(listOf(Text)),
-    asked: Type.Optional(Type.Object({ handler: Text, at: nanoTime(20) })),
+    asked: Type.Optional(
+      Type.Object({
+        handler: Text,
+        at: nanoTime(20),
+        by: Type.Optional(Text),
+        note: Type.Optional(Text),
+      }),
+    ),
     // An unknown reason from a newer release still ends the acknowledgement.
     ended: Type.Optional(Type.Unsafe<AckEnd>(Text)),
     endedAtMs: Type.Optional(Integer),
   }),
 });
 
-const textOf = ({ ms, ns }: Time): string => nanosText(ms, ns);
+const nanosOf = ({ ms, ns }: Time): string => nanosText(ms, ns);

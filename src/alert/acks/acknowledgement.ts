@@ -54,6 +54,9 @@ export interface Reassignment {
   /** The ID of the handler that the alert was reassigned to. */
   readonly handler: string;
   readonly at: Time;
+  /** Who reassigned the alert, and their note. Releases before 1.6.0 keep neither. */
+  readonly by?: string;
+  readonly note?: string;
 }
 
 export type AckEnd = "given back" | "worse";

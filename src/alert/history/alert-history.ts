@@ -16,19 +16,29 @@ import {
   HISTORY_STEP_PARTS,
 } from "../limits.ts";
 import { compileEventMatch, type EventMatch } from "../match.ts";
+import type { Action } from "./action.ts";
 import {
   comparePositions,
   decodeEntry,
   type EndOf,
+  endKey,
   type HistoryAssignee,
   type HistoryEntry,
   type HistoryEvent,
   historyKey,
+  isActionLine,
   mergeAssignees,
 } from "./entry.ts";
-import { HistoryLog, type ReadablePart } from "./history-log.ts";
+import { HistoryLog, type LogBatch, type LogCursor, type ReadablePart } from "./history-log.ts";
 import { LastAttempts } from "./last-attempts.ts";
-import type { HistoryPage, HistoryQuery, HistoryReads, HistoryStore } from "./ports.ts";
+import { headOfLine, type LineHead, withTime } from "./line-head.ts";
+import type {
+  ActionQuery,
+  HistoryPage,
+  HistoryQuery,
+  HistoryReads,
+  HistoryStore,
+} from "./ports.ts";
 import { HistoryRecorder } from "./recorder.ts";
 
 export interface AlertHistoryDeps {
@@ -51,6 +61,8 @@ export class AlertHistory implements HistoryReads {
    * For each query filter, the parts known to have no match. The web UI repeats the same queries.
    */
   readonly #without = new Map<string, Set<number>>();
+  /** Maximum size on disk, in characters. */
+  readonly lengthMax: number;
   readonly recorder: HistoryRecorder;
   readonly lastAttempts: LastAttempts;
 
@@ -58,6 +70,7 @@ export class AlertHistory implements HistoryReads {
   constructor(deps: AlertHistoryDeps) {
     this.#clock = deps.clock;
     this.#retentionMs = deps.retentionMs;
+    this.lengthMax = deps.lengthMax;
     this.#log = new HistoryLog(deps);
     this.recorder = new HistoryRecorder({
       clock: deps.clock,
@@ -65,7 +78,7 @@ export class AlertHistory implements HistoryReads {
       add: (entry) => this.#log.add(entry),
     });
     this.lastAttempts = new LastAttempts({
-      parts: () => this.#log.parts(() => this.#pause()),
+      parts: () => this.#log.parts(),
       pause: () => this.#pause(),
       self: () => deps.self(),
     });
@@ -77,6 +90,69 @@ export class AlertHistory implements HistoryReads {
 
   close(): Promise<void> {
     return this.#log.close();
+  }
+
+  get isEnabled(): boolean {
+    return this.#retentionMs > 0;
+  }
+
+  /** See `HistoryLog`. */
+  flush(): Promise<void> {
+    return this.#log.flush();
+  }
+
+  /** See `HistoryLog`. */
+  linesAfter(cursor: LogCursor): Promise<LogBatch> {
+    return this.#log.linesAfter(cursor);
+  }
+
+  /** Adds another member's line, unless it has expired here. That member's clock is `aheadMs` ahead. */
+  copy(line: string, head: LineHead, aheadMs: number): void {
+    const atMs = head.atMs - aheadMs;
+    if (atMs < this.#oldestMs) return;
+    const own = aheadMs === 0 ? line : withTime(line, head, atMs);
+    this.#log.add({ kind: "copy", line: own, timeMs: head.timeMs, atMs });
+  }
+
+  /** Returns the wall-clock time of the oldest entry, in ms. */
+  async sinceMs(): Promise<number | undefined> {
+    const parts = await this.#log.parts();
+    // Copies can put the oldest entry into any part, but its data is usually the oldest too.
+    const [byWriting] = parts.toSorted((a, b) => a.writtenMs - b.writtenMs);
+    const [byData] = parts.toSorted((a, b) => a.fromMs - b.fromMs);
+    const lines = [byWriting, byData].flatMap((part) => part?.lines() ?? []);
+    const times = lines.flatMap((line) => headOfLine(line)?.atMs ?? []);
+    return times.length === 0 ? undefined : Math.max(this.#oldestMs, Math.min(...times));
+  }
+
+  /** Returns this member's actions, oldest first. */
+  async readActions({ ids, sinceMs, topics }: ActionQuery): Promise<readonly Action[]> {
+    const needles = needlesOf({ ids, topics });
+    const without = this.#partsWithout(`actions ${needles.join("")}`);
+    const parts = (await this.#log.parts()).filter(
+      ({ id, toMs }) => toMs >= sinceMs && (id === undefined || !without?.has(id)),
+    );
+    const [ofTopics, ofIds, oldestMs] = [new Set(topics), new Set(ids), this.#oldestMs];
+    const found = new Map<string, Action>();
+    for (const [i, part] of parts.entries()) {
+      if (i > 0 && i % HISTORY_STEP_PARTS === 0) await this.#pause();
+      const lines = part.lines().filter((line) => isActionLine(line) && isNear(line, needles));
+      if (lines.length === 0 && part.id !== undefined) without?.add(part.id);
+      for (const entry of lines.map(entryIn)) {
+        if (entry?.kind !== "action") continue;
+        const { atMs, id, key, time, topic } = entry.action;
+        if (time.ms < sinceMs || atMs < oldestMs) continue;
+        if ((topics.length > 0 && !ofTopics.has(topic)) || (ids.length > 0 && !ofIds.has(id)))
+          continue;
+        const name = JSON.stringify([topic, id, key]);
+        if (!found.has(name)) found.set(name, entry.action);
+      }
+    }
+    return [...found.values()].sort((a, b) => a.atMs - b.atMs);
+  }
+
+  get #oldestMs(): number {
+    return this.#clock.now().ms - this.#retentionMs;
   }
 
   /** See `HistoryLog`. */
@@ -113,7 +189,7 @@ export class AlertHistory implements HistoryReads {
   async read(query: HistoryQuery): Promise<HistoryPage> {
     const { limit } = query;
     const untilMs = Math.min(query.untilMs, (query.after?.time.ms ?? Number.MAX_VALUE) + 1);
-    const parts = (await this.#log.parts(() => this.#pause()))
+    const parts = (await this.#log.parts())
       .filter(({ fromMs, toMs }) => toMs >= query.sinceMs && fromMs <= untilMs)
       .sort((a, b) => b.toMs - a.toMs);
     const found = new Found(query, this.#clock, this.#retentionMs);
@@ -163,8 +239,7 @@ class Found {
   constructor(query: HistoryQuery, clock: Clock, retentionMs: number) {
     this.#query = query;
     this.#matches = matcherOf(query, clock);
-    const { ids, topics } = query;
-    this.#needles = (ids.length > 0 ? ids : topics).map((text) => JSON.stringify(text));
+    this.#needles = needlesOf(query);
     this.#oldestMs = clock.now().ms - retentionMs;
   }
 
@@ -177,7 +252,7 @@ class Found {
   take(part: ReadablePart): boolean {
     let hasAny = false;
     for (const line of part.lines()) {
-      if (!this.#isNear(line)) continue;
+      if (isActionLine(line) || !isNear(line, this.#needles)) continue;
       hasAny = true;
       const entry = entryIn(line);
       if (entry?.kind === "event") this.#takeEvent(entry.event);
@@ -185,7 +260,7 @@ class Found {
         const { who, comment, atMs } = entry.assignee;
         const key = historyKey(entry.assignee);
         this.#assignees.set(key, [...(this.#assignees.get(key) ?? []), { who, comment, atMs }]);
-      } else if (entry !== undefined) {
+      } else if (entry?.kind === "end") {
         const { end } = entry;
         this.#takeEnd(end);
         if (end.inlineTopic !== undefined) this.#takeEnd({ ...end, topic: end.inlineTopic });
@@ -213,10 +288,6 @@ class Found {
       .sort(comparePositions);
   }
 
-  #isNear(line: string): boolean {
-    return this.#needles.length === 0 || this.#needles.some((needle) => line.includes(needle));
-  }
-
   #takeEvent(event: HistoryEvent): void {
     const { sinceMs, untilMs, after } = this.#query;
     const { time, atMs } = event;
@@ -237,12 +308,26 @@ class Found {
 
   #endsOf(key: string): HistoryEvent["ends"] {
     const ends = this.#ends.get(key) ?? [];
+    // A member can copy an outcome just before it records the same one itself.
+    const isCopy = (end: EndOf, i: number): boolean => {
+      const before = ends.findLast(({ handler }, at) => at < i && handler === end.handler);
+      return before !== undefined && endKey(before) === endKey(end);
+    };
     return ends
       .sort((a, b) => a.atMs - b.atMs)
+      .filter((end, i) => !isCopy(end, i))
       .map(({ stage, handler, verdict, reason, atMs, by }) => {
         return { stage, handler, verdict, reason, atMs, by };
       });
   }
+}
+
+function needlesOf({ ids, topics }: Pick<HistoryQuery, "ids" | "topics">): readonly string[] {
+  return (ids.length > 0 ? ids : topics).map((text) => JSON.stringify(text));
+}
+
+function isNear(line: string, needles: readonly string[]): boolean {
+  return needles.length === 0 || needles.some((needle) => line.includes(needle));
 }
 
 /** An event may be recorded again after a restart. The first record wins. */

@@ -1,5 +1,5 @@
 /**
- * History entries: level changes, notification outcomes and acknowledgements.
+ * History entries: level changes, notification outcomes, acknowledgements and actions.
  *
  * Each entry is a JSON array on one line, starting with its kind. An incompatible format needs a
  * new kind, and readers skip unknown kinds. An outcome is written after its event, and refers to it
@@ -15,6 +15,7 @@ import type { Level } from "../level.ts";
 import { HISTORY_FIELDS_MAX, HISTORY_TAGS_MAX, HISTORY_TEXT_MAX } from "../limits.ts";
 import type { StageName, TraceStep } from "../trace.ts";
 import { reasonCode } from "../trace-reasons.ts";
+import { type Action, decodeDetails, isVerb } from "./action.ts";
 
 /** The outcome of an event at one handler: sent, failed, or stopped by an earlier stage. */
 export interface HistoryEnd extends Omit<TraceStep, "at" | "by"> {
@@ -48,6 +49,10 @@ export interface HistoryEvent
 /** A person who acknowledged an alert. */
 export interface HistoryAssignee {
   readonly who: string;
+  /** The person's name at that time, if an action has recorded it. */
+  readonly name?: string;
+  /** The acknowledgement is that of the previous firing, which ended a moment before. */
+  readonly isKept?: true;
   /** The latest comment. */
   readonly comment: string;
   /** Wall-clock time, ms. */
@@ -78,22 +83,26 @@ export interface AssigneeOf extends HistoryAssignee, OfEvent {}
 export type HistoryEntry =
   | { readonly kind: "event"; readonly event: HistoryEvent }
   | { readonly kind: "end"; readonly end: EndOf }
-  | { readonly kind: "assignee"; readonly assignee: AssigneeOf };
+  | { readonly kind: "assignee"; readonly assignee: AssigneeOf }
+  | { readonly kind: "action"; readonly action: Action };
 
-/** The event that an entry is about. */
-export function eventOf(entry: HistoryEntry): OfEvent {
+/** Returns an entry's position in the history, and its wall-clock time. */
+export function timesOf(entry: HistoryEntry): Pick<Action, "atMs" | "time"> {
   if (entry.kind === "event") return entry.event;
+  if (entry.kind === "action") return entry.action;
   return entry.kind === "end" ? entry.end : entry.assignee;
 }
 
 const EVENT = "e";
 const END = "d";
 const ASSIGNEE = "h";
+const ACTION = "a";
 
 /** Encodes an entry as a line without a newline. Long texts are truncated. */
 export function encodeEntry(entry: HistoryEntry): string {
   if (entry.kind === "end") return encodeEnd(entry.end);
   if (entry.kind === "assignee") return encodeAssignee(entry.assignee);
+  if (entry.kind === "action") return encodeAction(entry.action);
   const { event } = entry;
   const { topic, id, time, dataTime, atMs, level, previousLevel, duration, name, taskName } = event;
   const tags = JSON.stringify(event.tags).length > HISTORY_TAGS_MAX ? {} : event.tags;
@@ -129,6 +138,15 @@ function encodeEnd(end: EndOf): string {
 function encodeAssignee(assignee: AssigneeOf): string {
   return JSON.stringify([...headOf(ASSIGNEE, assignee), assignee.who, cut(assignee.comment)]);
 }
+
+function encodeAction({ atMs, details, id, key, level, time, topic, verb }: Action): string {
+  const kept = details.text === undefined ? details : { ...details, text: cut(details.text) };
+  return JSON.stringify([ACTION, topic, id, nanosOf(time), 0, atMs, level, key, verb, kept]);
+}
+
+const ACTION_START = `["${ACTION}"`;
+
+export const isActionLine = (line: string): boolean => line.startsWith(ACTION_START);
 
 const END_START = `["${END}"`;
 
@@ -182,7 +200,7 @@ export function decodeEntry(line: string): HistoryEntry | undefined {
   const row: unknown = JSON.parse(line);
   if (!Array.isArray(row)) return undefined;
   const [kind] = row;
-  if (kind !== EVENT && kind !== END && kind !== ASSIGNEE) return undefined;
+  if (kind !== EVENT && kind !== END && kind !== ASSIGNEE && kind !== ACTION) return undefined;
   const time = timeIn(row, 3);
   const dataTime = row[4] === 0 ? time : timeIn(row, 4);
   const atMs: unknown = row[5];
@@ -203,6 +221,11 @@ export function decodeEntry(line: string): HistoryEntry | undefined {
   }
   if (kind === ASSIGNEE) {
     return { kind: "assignee", assignee: { ...of, who: textIn(row, 7), comment: textIn(row, 8) } };
+  }
+  if (kind === ACTION) {
+    const [key, verb] = [textIn(row, 7), textIn(row, 8)];
+    if (!isVerb(verb)) return undefined;
+    return { kind: "action", action: { ...of, key, verb, details: decodeDetails(row[9]) } };
   }
   const length = textIn(row, 8);
   return {
@@ -284,6 +307,11 @@ export function assigneesOf(all: readonly HistoryAssignee[]): readonly HistoryAs
 export function historyKey(of: Pick<EndOf, "topic" | "id" | "level" | "dataTime">): string {
   const { topic, id, level, dataTime } = of;
   return `${dataTime.ms}.${dataTime.ns} ${level} ${topic.length} ${topic}${id}`;
+}
+
+/** Identifies an outcome among those of one event. It is equal on all members. */
+export function endKey({ stage, handler, verdict, reason, by }: HistoryEnd): string {
+  return JSON.stringify([stage, handler, verdict, verdict === "sent" ? "" : reason, by]);
 }
 
 /** A position in the history, which is valid on all members. */

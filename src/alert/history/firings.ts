@@ -1,8 +1,11 @@
 /** Splits the history into firings: the events of one alert from OK to OK. */
 
 import { hash52 } from "#lib/hash.ts";
-import type { Firing, IncidentGroupOf } from "../incident-groups.ts";
+import { compareTime } from "#lib/time.ts";
+import { isLater } from "../incident.ts";
+import type { Firing, IncidentGroup, IncidentGroupOf } from "../incident-groups.ts";
 import { OK } from "../level.ts";
+import type { Action } from "./action.ts";
 import type { HistoryEvent } from "./entry.ts";
 import type { Mark } from "./mark.ts";
 
@@ -13,6 +16,7 @@ export interface AlertFiring extends Firing {
   readonly worst: HistoryEvent;
   /** Oldest first, including the recovery. */
   readonly events: readonly HistoryEvent[];
+  readonly actions: readonly Action[];
 }
 
 export const alertKey = ({ topic, id }: { readonly topic: string; readonly id: string }): string =>
@@ -22,6 +26,7 @@ export const alertKey = ({ topic, id }: { readonly topic: string; readonly id: s
 export function firingsOf(
   events: readonly HistoryEvent[],
   groupOf: IncidentGroupOf,
+  actions: readonly Action[] = [],
 ): readonly AlertFiring[] {
   const all: HistoryEvent[][] = [];
   const open = new Map<string, HistoryEvent[]>();
@@ -38,20 +43,42 @@ export function firingsOf(
       open.set(key, begun);
     }
   }
-  return all.map((own) => {
-    const worst = own.reduce((a, b) => (b.level > a.level ? b : a));
-    const [first = worst, last = worst] = [own[0], own.at(-1)];
-    const { id, topic } = worst;
-    const firing = {
-      topic,
-      id,
-      worst,
-      events: own,
-      group: groupOf(topic, worst),
-      beganMs: first.dataTime.ms,
-    };
-    return last.level === OK ? { ...firing, overMs: last.dataTime.ms } : firing;
-  });
+  const takeActions = actionTaker(actions);
+  return all
+    .toReversed()
+    .map((own) => {
+      const worst = own.reduce((a, b) => (b.level > a.level ? b : a));
+      const [first = worst, last = worst] = [own[0], own.at(-1)];
+      const { id, topic } = worst;
+      const taken = takeActions(first);
+      const isOver = last.level === OK;
+      const group = (isOver ? recordedGroup(taken) : undefined) ?? groupOf(topic, worst);
+      const beganMs = first.dataTime.ms;
+      const firing = { topic, id, worst, events: own, actions: taken, group, beganMs };
+      return isOver ? { ...firing, overMs: last.dataTime.ms } : firing;
+    })
+    .reverse();
+}
+
+/**
+ * Returns a function that takes the actions of the firing that begins with an event. Call it for
+ * the newest firing of an alert first.
+ */
+export function actionTaker(all: readonly Action[]): (first: HistoryEvent) => readonly Action[] {
+  const byAlert = Map.groupBy(all, alertKey);
+  for (const own of byAlert.values())
+    own.sort(({ time: a }, { time: b }) => compareTime(a.ms, a.ns, b.ms, b.ns));
+  return (first) => {
+    const left = byAlert.get(alertKey(first)) ?? [];
+    const before = left.findLastIndex(({ time }) => isLater(first.time, time));
+    return left.splice(before + 1).sort((a, b) => a.atMs - b.atMs);
+  };
+}
+
+/** A resolved alert stays in the group of its most severe page, even if the routes change. */
+export function recordedGroup(actions: readonly Action[]): IncidentGroup | undefined {
+  const grouped = actions.filter(({ details }) => details.group !== undefined);
+  return grouped.toSorted((a, b) => b.level - a.level)[0]?.details.group;
 }
 
 /** Names an alert in a note. Alert IDs can be far longer than a mark may be. */

@@ -1,23 +1,27 @@
 /**
  * Stores the history on disk in blocks of many entries, called parts.
  *
- * Entries are buffered and written in the background once a second, as a small part. Once enough
+ * Entries are buffered and written in the background once a second, and actions at
+ * once, as a small part. Once enough
  * have accumulated, one full part replaces the small ones. Each part has a head with its time
- * range, so that a read can skip the part without loading it. Parts are deleted by age and by total
- * size.
+ * range, so that a read can skip the part without loading it. Parts are deleted by age. At the size
+ * limit, old parts first lose the lines of the alerts that paged nobody.
  */
 
 import { type Cancel, type Clock, every } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
+import { yieldToEventLoop } from "#lib/yield.ts";
 import {
   HISTORY_DELAY_MS,
   HISTORY_PART_LENGTH,
   HISTORY_STEP_ENTRIES,
+  HISTORY_STEP_PARTS,
   HISTORY_SWEEP_MS,
   HISTORY_WAITING_MAX,
 } from "../limits.ts";
-import { encodeEntry, eventOf, type HistoryEntry } from "./entry.ts";
+import { encodeEntry, type HistoryEntry, timesOf } from "./entry.ts";
+import { findPagedFirings } from "./paged-firings.ts";
 import type { HistoryHead, HistoryPart, HistoryStore } from "./ports.ts";
 
 export interface HistoryLogDeps {
@@ -32,6 +36,9 @@ export interface HistoryLogDeps {
 
 /** The entries that were added since the last full part. */
 interface Growing {
+  /** The ID that the full part will have. */
+  readonly id: number;
+  writtenMs: number;
   readonly lines: string[];
   length: number;
   fromMs: number;
@@ -47,6 +54,26 @@ interface FullPart {
   readonly small: readonly number[];
 }
 
+/** A line that another member has written. */
+export interface CopiedLine {
+  readonly kind: "copy";
+  readonly line: string;
+  readonly timeMs: number;
+  readonly atMs: number;
+}
+
+/** A position in the order of writing: a part's ID, and the number of its lines before it. */
+export interface LogCursor {
+  readonly part: number;
+  readonly line: number;
+}
+
+export interface LogBatch {
+  readonly lines: readonly string[];
+  readonly next: LogCursor;
+  readonly isLast: boolean;
+}
+
 /** A part as readers see it. */
 export interface ReadablePart {
   /** Absent for the part that is still growing. */
@@ -54,6 +81,8 @@ export interface ReadablePart {
   /** The time range of the part's entries, in ms. */
   readonly fromMs: number;
   readonly toMs: number;
+  /** See `HistoryHead`. */
+  readonly writtenMs: number;
   /** Returns no lines if the part has been deleted in the meantime. */
   lines(): readonly string[];
 }
@@ -64,8 +93,13 @@ export class HistoryLog {
   readonly #heads = new Map<number, HistoryHead>();
   #length = 0;
   #nextId = 1;
-  #growing = nothing();
-  #waiting: HistoryEntry[] = [];
+  #growing: Growing;
+  #waiting: (HistoryEntry | CopiedLine)[] = [];
+  /** The parts that have lost lines since the start, so that cursors into them are wrong. */
+  readonly #thinned = new Set<number>();
+  #isEvicting = false;
+  /** An action is waiting to be written. */
+  #isUrgent = false;
   /** Full parts that are not written yet. */
   #fullParts: readonly FullPart[] = [];
   #cancel: Cancel | undefined;
@@ -87,6 +121,7 @@ export class HistoryLog {
       this.#length += head.length;
       this.#nextId = Math.max(this.#nextId, head.id + 1);
     }
+    this.#growing = emptyPart(this.#nextId++);
   }
 
   open(): void {
@@ -98,38 +133,71 @@ export class HistoryLog {
   async close(): Promise<void> {
     this.#cancelSweep();
     this.#cancel?.();
+    this.#isClosed = true;
+    await this.flush();
+  }
+
+  /** Resolves when the buffered entries are on disk, or writing them has failed. */
+  async flush(): Promise<void> {
     while (this.#waiting.length > 0) this.#encode();
     this.#write();
-    this.#isClosed = true;
     await this.#writing;
   }
 
   /** Buffers an entry without waiting for the disk. */
-  add(entry: HistoryEntry): void {
-    if (this.#deps.retentionMs === 0) return;
+  add(entry: HistoryEntry | CopiedLine): void {
+    if (this.#deps.retentionMs === 0 || this.#isClosed) return;
     if (this.#waiting.length >= HISTORY_WAITING_MAX) {
       this.#lost++;
       this.overflows++;
       return;
     }
     this.#waiting.push(entry);
+    // A page is not sent again after a crash, so its record must not wait.
+    if (entry.kind === "action" && !this.#isUrgent) {
+      this.#isUrgent = true;
+      this.#cancel?.();
+      this.#cancel = this.#deps.clock.after(0, () => this.#step());
+    }
     this.#cancel ??= this.#deps.clock.after(HISTORY_DELAY_MS, () => this.#step());
   }
 
-  /** Returns all parts, including buffered entries. `pause` yields to the event loop. */
-  async parts(pause: () => Promise<void>): Promise<readonly ReadablePart[]> {
-    while (this.#waiting.length > 0) {
-      this.#encode();
-      if (this.#waiting.length > 0) await pause();
-    }
-    const { fromMs, toMs, lines } = this.#growing;
+  /** Returns all parts, including buffered entries. */
+  async parts(): Promise<readonly ReadablePart[]> {
+    await this.#encodeAll();
+    const { fromMs, toMs, writtenMs, lines } = this.#growing;
     const whole = [...this.#heads.values()].map((head) => ({
-      id: head.id,
-      fromMs: head.fromMs,
-      toMs: head.toMs,
+      ...head,
       lines: () => this.#lines(head.id),
     }));
-    return lines.length === 0 ? whole : [...whole, { fromMs, toMs, lines: () => lines }];
+    const growing = { fromMs, toMs, writtenMs, lines: () => lines };
+    return lines.length === 0 ? whole : [...whole, growing];
+  }
+
+  /** Returns the next few parts' worth of lines. Some may have been returned before. */
+  async linesAfter(cursor: LogCursor): Promise<LogBatch> {
+    await this.#encodeAll();
+    const skipped = (id: number): number =>
+      id === cursor.part && !this.#thinned.has(id) ? cursor.line : 0;
+    const growing = this.#growing;
+    let lines: readonly string[] = [];
+    let length = 0;
+    for (const head of cursor.part === growing.id ? [] : this.#heads.values()) {
+      if (head.id < cursor.part) continue;
+      lines = lines.concat(this.#lines(head.id).slice(skipped(head.id)));
+      length += head.length;
+      if (length >= HISTORY_STEP_PARTS * HISTORY_PART_LENGTH)
+        return { lines, next: { part: head.id + 1, line: 0 }, isLast: false };
+    }
+    lines = lines.concat(growing.lines.slice(skipped(growing.id)));
+    return { lines, next: { part: growing.id, line: growing.lines.length }, isLast: true };
+  }
+
+  async #encodeAll(): Promise<void> {
+    while (this.#waiting.length > 0) {
+      this.#encode();
+      if (this.#waiting.length > 0) await yieldToEventLoop(this.#deps.clock);
+    }
   }
 
   #lines(id: number): readonly string[] {
@@ -153,6 +221,7 @@ export class HistoryLog {
 
   #step(): void {
     this.#cancel = undefined;
+    this.#isUrgent = false;
     this.#encode();
     this.#write();
     if (this.#waiting.length === 0) return;
@@ -164,30 +233,32 @@ export class HistoryLog {
     const some = this.#waiting.slice(0, HISTORY_STEP_ENTRIES);
     this.#waiting = this.#waiting.slice(some.length);
     for (const entry of some) {
-      const { time } = eventOf(entry);
-      const line = encodeEntry(entry);
+      const { atMs, line, timeMs } = entry.kind === "copy" ? entry : lineOf(entry);
       const growing = this.#growing;
       growing.lines.push(line);
       growing.length += line.length + 1;
-      growing.fromMs = Math.min(growing.fromMs, time.ms);
-      growing.toMs = Math.max(growing.toMs, time.ms);
+      growing.fromMs = Math.min(growing.fromMs, timeMs);
+      growing.toMs = Math.max(growing.toMs, timeMs);
+      growing.writtenMs = Math.max(growing.writtenMs, atMs);
       if (growing.length >= HISTORY_PART_LENGTH) this.#complete();
     }
   }
 
   #complete(): void {
-    const { lines, small } = this.#growing;
-    const head = this.#headOf(this.#growing, this.#nextId++);
+    const { id, lines, small } = this.#growing;
+    const head = this.#headOf(this.#growing, id);
     this.#fullParts = [...this.#fullParts, { part: { head, text: lines.join("\n") }, small }];
     this.#heads.set(head.id, head);
     this.#length += head.length;
-    this.#growing = nothing();
+    this.#growing = emptyPart(this.#nextId++);
   }
 
-  #write(): void {
+  #write(evicted: readonly number[] = []): void {
+    if (this.#length > this.#deps.lengthMax && !this.#isEvicting && !this.#isClosed)
+      this.#startEviction();
     const whole = this.#fullParts;
     const parts: HistoryPart[] = whole.map(({ part }) => part);
-    const gone = [...this.#takeSurplus(), ...whole.flatMap(({ small }) => small)];
+    const gone = [...evicted, ...whole.flatMap(({ small }) => small)];
     const growing = this.#growing;
     const { written } = growing;
     const news = growing.lines.slice(written);
@@ -216,15 +287,75 @@ export class HistoryLog {
     });
   }
 
-  /** Removes the oldest parts until the size limit is met, and returns their IDs. */
-  #takeSurplus(): readonly number[] {
-    const gone: number[] = [];
-    for (const { id, length } of this.#heads.values()) {
-      if (this.#length <= this.#deps.lengthMax) break;
-      this.#forget(id, length);
-      gone.push(id);
+  #startEviction(): void {
+    this.#isEvicting = true;
+    void this.#evict().then(
+      () => {
+        this.#isEvicting = false;
+        // More may have been written in the meantime.
+        if (!this.#isClosed) this.#write();
+      },
+      (error: unknown) => {
+        this.#isEvicting = false;
+        this.#deps.log.error("failed to delete old alert history", { err: errorMessage(error) });
+      },
+    );
+  }
+
+  /** Scans the whole history, so it frees a share of the space and does not run for each part. */
+  async #evict(): Promise<void> {
+    const { lengthMax } = this.#deps;
+    // Copies from other members can be older than the parts that were written before them.
+    const heads = [...this.#heads.values()].sort((a, b) => a.writtenMs - b.writtenMs);
+    const isPaged = await findPagedFirings(async (visit) => {
+      for (const [i, part] of (await this.parts()).entries()) {
+        await this.#pauseAt(i);
+        part.lines().forEach(visit);
+      }
+    });
+    const isFull = (): boolean => !this.#isClosed && this.#length > lengthMax * FULL_SHARE;
+    let newer = heads.reduce((sum, { length }) => sum + length, 0);
+    for (const [i, { id, length }] of heads.entries()) {
+      await this.#pauseAt(i);
+      if (!isFull() || newer <= lengthMax * RECENT_SHARE) break;
+      newer -= length;
+      this.#thin(id, isPaged);
     }
-    return gone;
+    // What was written during the scan is left to the next one.
+    let left = heads.reduce((sum, { id }) => sum + (this.#heads.get(id)?.length ?? 0), 0);
+    for (const [i, { id }] of heads.entries()) {
+      await this.#pauseAt(i);
+      if (this.#isClosed || left <= lengthMax * FULL_SHARE) break;
+      left -= this.#heads.get(id)?.length ?? 0;
+      this.#thin(id, () => false);
+    }
+  }
+
+  async #pauseAt(part: number): Promise<void> {
+    if (part % HISTORY_STEP_PARTS === 0) await yieldToEventLoop(this.#deps.clock);
+  }
+
+  /** Rewrites a part with the lines that are kept, or deletes it. */
+  #thin(id: number, isKept: (line: string) => boolean): void {
+    const old = this.#heads.get(id);
+    if (old === undefined) return;
+    const lines = this.#lines(id);
+    const kept = lines.filter(isKept);
+    if (kept.length === lines.length && kept.length > 0) return;
+    const small = this.#fullParts.find(({ part }) => part.head.id === id)?.small ?? [];
+    if (kept.length === 0) {
+      this.#forget(id, old.length);
+      this.#write([id, ...small]);
+      return;
+    }
+    const text = kept.join("\n");
+    const head = { ...old, length: text.length + 1 };
+    const others = this.#fullParts.filter(({ part }) => part.head.id !== id);
+    this.#fullParts = [...others, { part: { head, text }, small }];
+    this.#heads.set(id, head);
+    this.#thinned.add(id);
+    this.#length += head.length - old.length;
+    this.#write();
   }
 
   #sweep(): void {
@@ -242,20 +373,35 @@ export class HistoryLog {
 
   #forget(id: number, length: number): void {
     this.#heads.delete(id);
+    this.#thinned.delete(id);
     this.#length -= length;
     this.#fullParts = this.#fullParts.filter(({ part }) => part.head.id !== id);
   }
 
-  #headOf({ length, fromMs, toMs }: Growing, id: number): HistoryHead {
-    return { id, length, fromMs, toMs, writtenMs: this.#deps.clock.now().ms };
+  #headOf({ length, fromMs, toMs, writtenMs }: Growing, id: number): HistoryHead {
+    // An entry from a clock that was far ahead must not keep its part forever.
+    const nowMs = this.#deps.clock.now().ms;
+    return { id, length, fromMs, toMs, writtenMs: Math.min(writtenMs, nowMs) };
   }
+}
+
+/** An eviction ends at this share of the size limit. */
+const FULL_SHARE = 0.9;
+/** The newest parts keep all their lines, because their alerts may still page someone. */
+const RECENT_SHARE = 0.25;
+
+function lineOf(entry: HistoryEntry): Omit<CopiedLine, "kind"> {
+  const { atMs, time } = timesOf(entry);
+  return { line: encodeEntry(entry), timeMs: time.ms, atMs };
 }
 
 /** Maximum full parts kept in memory while the disk rejects writes. */
 const UNWRITTEN_PARTS_KEPT = 16;
 
-function nothing(): Growing {
+function emptyPart(id: number): Growing {
   return {
+    id,
+    writtenMs: 0,
     lines: [],
     length: 0,
     written: 0,

@@ -27,7 +27,7 @@ export interface LastAttemptsDeps {
 export class LastAttempts {
   readonly #deps: LastAttemptsDeps;
   readonly #known = new Map<string, Attempts>();
-  /** Full parts never change, so each is read once. */
+  /** Full parts never gain lines, so each is read once. */
   #lastPartId = 0;
   #scan: Promise<void> | undefined;
 
@@ -64,8 +64,10 @@ export class LastAttempts {
     const key = attemptsKey(inlineTopic, handler);
     const known = this.#known.get(key) ?? { sentMs: 0, failedMs: 0 };
     this.#known.set(key, known);
-    if (outcome === "failed") known.failedMs = Math.max(known.failedMs, atMs);
-    else if (by === this.#deps.self()) known.sentMs = Math.max(known.sentMs, atMs);
-    else if (atMs > (known.elsewhere?.ms ?? 0)) known.elsewhere = { by, ms: atMs };
+    const isOwn = by === this.#deps.self();
+    if (isOwn && outcome === "failed") known.failedMs = Math.max(known.failedMs, atMs);
+    else if (isOwn) known.sentMs = Math.max(known.sentMs, atMs);
+    else if (outcome === "told" && atMs > (known.elsewhere?.ms ?? 0))
+      known.elsewhere = { by, ms: atMs };
   }
 }

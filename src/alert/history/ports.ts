@@ -1,6 +1,8 @@
 /** The interfaces between the alert history, its storage and the API. */
 
+import type { EventState } from "../event.ts";
 import type { Level } from "../level.ts";
+import type { Action } from "./action.ts";
 import type { HistoryEvent, HistoryPosition } from "./entry.ts";
 import type { Mark, MarkDraft } from "./mark.ts";
 
@@ -29,7 +31,7 @@ export interface HistoryHead {
   /** The time range of the part's entries, in ms. */
   readonly fromMs: number;
   readonly toMs: number;
-  /** When the part's last entry was written, in wall-clock ms. */
+  /** The wall-clock time of the part's newest entry, in ms. */
   readonly writtenMs: number;
 }
 
@@ -75,7 +77,34 @@ export interface HistoryReads {
   read(query: HistoryQuery): Promise<HistoryPage>;
 }
 
+export type ActionQuery = Pick<HistoryQuery, "topics" | "ids" | "sinceMs">;
+
+/** An action about the firing that `state` belongs to. */
+export interface ActionDraft extends Pick<Action, "atMs" | "details" | "key" | "topic" | "verb"> {
+  readonly state: Pick<EventState, "dataTime" | "id" | "level" | "time">;
+}
+
+/** The actions of all members. */
+export interface ActionLog {
+  /** False if the history is turned off. */
+  readonly isEnabled: boolean;
+  /** Returns the actions oldest first. */
+  read(query: ActionQuery): Promise<readonly Action[]>;
+  /** Resolves when the actions are on disk, and on the members that respond. Never rejects. */
+  record(drafts: readonly ActionDraft[]): Promise<void>;
+  coverage(): Promise<Coverage>;
+}
+
+/** What the history may lack. */
+export interface Coverage {
+  /** The wall-clock time of the oldest entry. Absent if there is none. */
+  readonly sinceMs?: number;
+  /** The API addresses of the members whose latest entries this member could not copy. */
+  readonly unreachable: readonly string[];
+}
+
 export interface HistoryFeature {
+  readonly actions: ActionLog;
   /** Reads the history of all members. */
   readonly history: HistoryReads;
   readonly marks: MarkDefinitions;

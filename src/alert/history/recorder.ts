@@ -1,6 +1,6 @@
 /**
- * Decides what is recorded in the history: level changes, new notification outcomes and
- * acknowledgements.
+ * Decides what is recorded in the history: level changes, new notification outcomes,
+ * acknowledgements and actions.
  *
  * A task may raise an event for every point while an alert stays critical. These repeats are not
  * recorded, but their outcomes can be, such as the first success after a failure. Outcomes and
@@ -17,10 +17,13 @@ import { HOUR_MS } from "#lib/time-units.ts";
 import type { Acknowledgement } from "../acks/acknowledgement.ts";
 import type { AlertEvent, OwnedEvent } from "../event.ts";
 import { isLater } from "../incident.ts";
+import type { IncidentGroupOf } from "../incident-groups.ts";
 import { type Level, OK } from "../level.ts";
-import { HISTORY_RECOVERED_MAX } from "../limits.ts";
+import { HISTORY_PAGES_MAX, HISTORY_RECOVERED_MAX } from "../limits.ts";
+import { contactOf } from "../receiver-name.ts";
 import type { TracedEvent, TraceStep } from "../trace.ts";
 import { effectiveTime, fieldsOf, type HistoryEntry, outcomeOf } from "./entry.ts";
+import type { ActionDraft } from "./ports.ts";
 
 export interface RecorderDeps {
   readonly clock: Clock;
@@ -42,6 +45,8 @@ class Change {
   readonly atMs: number;
   /** Alternating handler IDs and outcomes. A `Map` for every alert would use twice the memory. */
   #outcomes = NO_OUTCOMES;
+  /** The pages and failed pages that were recorded, not counting those of reassignments. */
+  pages = 0;
 
   constructor(level: Level, event: TracedEvent, atMs: number, previous?: Change) {
     const time = effectiveTime(event);
@@ -72,6 +77,9 @@ class Change {
 }
 
 export class HistoryRecorder {
+  /** Returns a person's name. People and routes open later, so these two are set then. */
+  nameOf: (person: string) => string | undefined = () => undefined;
+  groupOf: IncidentGroupOf | undefined;
   readonly #deps: RecorderDeps;
   /** By topic and event ID. */
   readonly #changes = new Map<string, Map<string, Change>>();
@@ -181,6 +189,34 @@ export class HistoryRecorder {
       kind: "assignee",
       assignee: { ...of, who, comment, atMs: Math.round(at.ms) },
     });
+  }
+
+  /** Records an action, with the current names of its people. */
+  recordAction({ atMs, details, key, state, topic, verb }: ActionDraft): void {
+    const { id, level } = state;
+    const own = effectiveTime(state);
+    const change = this.#find(topic, id);
+    // The firing's first event may have been moved behind the previous recovery.
+    const time = change?.level === level && isLater(change.time, own) ? change.time : own;
+    const name = this.nameOf(details.who ?? "");
+    const to = this.nameOf(contactOf(details.handler ?? "")?.who ?? "");
+    const named = { ...details, ...(name && { name }), ...(to && { to }) };
+    const action = { topic, id, level, time, atMs: Math.floor(atMs), key, verb, details: named };
+    this.#deps.add({ kind: "action", action });
+  }
+
+  /** Records a page or its failure, up to a limit. */
+  recordPage(draft: ActionDraft): void {
+    const { details, key, state, topic, verb } = draft;
+    const change = this.#find(topic, state.id);
+    const slot = `${verb} ${details.handler}`;
+    // A failing page is retried until it is sent.
+    if (verb !== "paged") {
+      if (change?.outcomeOf(slot) === key) return;
+      change?.setOutcome(slot, key);
+    }
+    if (change && details.cause === undefined && ++change.pages > HISTORY_PAGES_MAX) return;
+    this.recordAction(draft);
   }
 
   forgetAlert(topic: string, id: string): void {

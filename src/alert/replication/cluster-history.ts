@@ -1,6 +1,6 @@
 /**
- * Merges the alert history of all members for the API. Every owner of a topic keeps its history,
- * and each may have entries that the others missed.
+ * Merges the alert history of all members for the API. Members copy each other's entries, but
+ * only every few seconds, and releases before 1.6.0 do not take part.
  *
  * The serving member reads its own page and requests the same page from the others. In the usual
  * case the pages are equal, and peers respond with just a flag. Members that are down, slow or too
@@ -16,6 +16,7 @@ import { serve } from "#cluster/rpc/typed-calls.ts";
 import type { Clock } from "#lib/clock.ts";
 import {
   comparePositions,
+  endKey,
   type HistoryAssignee,
   type HistoryEnd,
   type HistoryEvent,
@@ -120,7 +121,8 @@ function addEnd(ends: Map<string, HistoryEnd>, end: HistoryEnd, member: MemberId
   if (!ends.has(key) || end.by === member) ends.set(key, end);
 }
 
-function endKey({ stage, handler, verdict, reason, by }: HistoryEnd): string {
+/** Released versions compute the same checksum, so this must not change. */
+function exactKey({ stage, handler, verdict, reason, by }: HistoryEnd): string {
   return JSON.stringify([stage, handler, verdict, reason, by]);
 }
 
@@ -130,7 +132,7 @@ function digestOfPage({ events, isWhole }: HistoryPage): string {
   for (const event of events) {
     const assignees =
       event.assignees?.map(({ who, comment }) => JSON.stringify([who, comment])) ?? [];
-    digest ^= digestOf(historyKey(event), ...event.ends.map(endKey).sort(), ...assignees.sort());
+    digest ^= digestOf(historyKey(event), ...event.ends.map(exactKey).sort(), ...assignees.sort());
   }
   return digest.toString(16);
 }

@@ -21,10 +21,12 @@ export const ACK_ARGS = {
   for: string("DURATION", "Let the acknowledgement expire after this time, such as 4h."),
   ...AUTHOR_ARGS,
 };
+export const UNACK_ARGS = { ...ALERT_ARGS, user: USER_FLAG };
 export const REASSIGN_ARGS = {
   ...ALERT_ARGS,
   handler: positional("PERSON_OR_HANDLER_ID"),
   ...AUTHOR_ARGS,
+  comment: string("TEXT", "A note that is sent with the page."),
 };
 export const NOTE_ARGS = { ...ALERT_ARGS, note: positional("TEXT"), user: USER_FLAG };
 
@@ -38,10 +40,11 @@ export async function acknowledgeAlerts(
 
 /** `give back` and `hand` are the only names of these actions that released servers know. */
 export async function unacknowledgeAlerts(
-  { rest }: Parsed,
+  { rest, user }: Parsed & { readonly user?: string | undefined },
   context: CommandContext,
 ): Promise<void> {
-  await postAck(rest, { action: "give back" }, context, () => "unacknowledged");
+  const body = { action: "give back", user: user ?? userName(context.environment) } as const;
+  await postAck(rest, body, context, () => "unacknowledged");
 }
 
 export async function reassignAlert(

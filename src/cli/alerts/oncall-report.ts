@@ -5,11 +5,15 @@ import type { Parsed } from "../arguments/definitions.ts";
 import { positional, string } from "../arguments/definitions.ts";
 import type { CommandContext } from "../command.ts";
 import { UsageError } from "../errors.ts";
+import { printMessage } from "../output/messages.ts";
 import { report } from "../output/output.ts";
+
+const CSV_TABLES = ["incidents", "times"] as const;
 
 export const REPORT_ARGS = {
   rota: positional("[ROTA]", "rotas"),
   past: string("DURATION", "Period that the report covers. Default: 1d."),
+  csv: string("TABLE", "Print a table as CSV: incidents or times."),
 };
 
 export async function showOncallReport(
@@ -22,7 +26,13 @@ export async function showOncallReport(
   if (Number(parseInfluxDuration(past) ?? 0n) <= 0) {
     throw new UsageError(`invalid -past ${past}: expected a duration such as 1d or 12h`);
   }
-  const query = { from: past, tried: true, rota };
+  const csv = CSV_TABLES.find((table) => table === args.csv);
+  if (csv !== args.csv)
+    throw new UsageError(`invalid -csv ${args.csv}: expected incidents or times`);
+  const query = { from: past, tried: csv === undefined || undefined, rota, csv };
   const response = await context.api.call("GET /oncall/report", { query });
-  report(context, response, response.text.split("\n"));
+  if (csv === undefined) return report(context, response, response.text.split("\n"));
+  if (response.csv === undefined) throw new Error("-csv needs a server of version 1.6.0 or later");
+  context.environment.out(response.csv);
+  for (const gap of response.gaps ?? []) await printMessage(context.environment, "warn", gap);
 }

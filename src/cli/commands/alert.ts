@@ -13,6 +13,7 @@ import {
   NOTE_ARGS,
   REASSIGN_ARGS,
   reassignAlert,
+  UNACK_ARGS,
   unacknowledgeAlerts,
 } from "../alerts/acks.ts";
 import { HISTORY_ARGS, showHistory } from "../alerts/history.ts";
@@ -105,7 +106,7 @@ marks: {"marks": [as mark]}`,
       ACK_ARGS,
       acknowledgeAlerts,
     ),
-    unack: verb("Unacknowledges alerts.", ALERT_ARGS, unacknowledgeAlerts),
+    unack: verb("Unacknowledges alerts.", UNACK_ARGS, unacknowledgeAlerts),
     hand: verb(
       "Reassigns an alert to a person, or to another handler of the topic, who is notified now. You remain the assignee until someone else acknowledges the alert.",
       REASSIGN_ARGS,

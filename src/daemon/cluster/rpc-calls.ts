@@ -3,6 +3,8 @@
  * never be reused.
  */
 
+import { announceHistory } from "#alert/replication/calls/announce-history.ts";
+import { pullHistory } from "#alert/replication/calls/pull-history.ts";
 import { pushMarks } from "#alert/replication/calls/push-marks.ts";
 import { readHistory } from "#alert/replication/calls/read-history.ts";
 import { syncMarks } from "#alert/replication/calls/sync-marks.ts";
@@ -94,4 +96,6 @@ export const CALLS: readonly Call[] = [
   claimSenders, // 42
   fetchSenderState, // 43
   readSourceTimes, // 44
+  pullHistory, // 45
+  announceHistory, // 46
 ];

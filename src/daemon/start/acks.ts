@@ -10,11 +10,13 @@ import type { Member } from "../member.ts";
 import { unsupported } from "../member.ts";
 import type { Alerting } from "./alerting.ts";
 import type { Delivery } from "./delivery.ts";
+import type { History } from "./history.ts";
 
 export function openAcks(
   member: Member,
-  { ackLinks, alerts, history }: Alerting,
+  { ackLinks, alerts, eventListeners, history }: Alerting,
   { ownership, topicReads }: Delivery,
+  { actions }: History,
 ): AckService {
   const { registry, shared } = member;
   ackLinks.share(shared.of(ackKeys));
@@ -22,6 +24,7 @@ export function openAcks(
   ackLinks.canShorten = () => unsupported(member, ["short links"]) === undefined;
   const acks = new AckService({
     ...member,
+    actions,
     acks: alerts.acks,
     table: shared.of(acknowledgements),
     stateOf: ({ topic, id }) => topicReads.event(topic, id),
@@ -33,11 +36,13 @@ export function openAcks(
       const error = isByName ? unsupported(member, ["paging by name"]) : undefined;
       return error === undefined ? handler : { ok: false, error };
     },
+    escalationOf: (...about) => alerts.handlers.onCall.escalationOf(...about),
     timeoutMs: (topic, state) => alerts.handlers.onCall.ackTimeoutMs(topic, state),
     ask: ({ topic, id }, handler) => alerts.ask(topic, id, handler),
     taken: (ack) => alerts.taken(ack),
     held: (ack) => history.recorder.recordAck(ack),
   });
+  eventListeners.push((event, previousLevel) => acks.eventAccepted(event, previousLevel));
   return registry.add(acks);
 }
 

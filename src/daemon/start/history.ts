@@ -3,8 +3,11 @@
 import { MarkService } from "#alert/history/mark-service.ts";
 import { ClusterHistory } from "#alert/replication/cluster-history.ts";
 import { MARKS } from "#alert/replication/record-codecs.ts";
+import { SharedHistory } from "#alert/replication/shared-history.ts";
 import { marks as markKind } from "#alert/tables/marks.ts";
+import { incidentGroupOf, type RouteReads } from "#alertmanager/incident-group.ts";
 import { RecordReplication } from "#cluster/replication/record-replication.ts";
+import { people } from "#oncall/records.ts";
 import { StoredRecords } from "#storage/stored-records.ts";
 import type { Member } from "../member.ts";
 import type { Alerting } from "./alerting.ts";
@@ -12,7 +15,19 @@ import type { Delivery } from "./delivery.ts";
 
 export interface History {
   readonly history: ClusterHistory;
+  readonly actions: SharedHistory;
   readonly marks: MarkService;
+}
+
+/** Lets actions record the names and groups of their time. */
+export function describeActions(
+  { history: { recorder } }: Alerting,
+  { shared }: Member,
+  routes: RouteReads,
+): void {
+  const table = shared.of(people);
+  recorder.nameOf = (id) => table.get(id)?.definition.name;
+  recorder.groupOf = (topic, alert) => incidentGroupOf(topic, alert, routes);
 }
 
 export function openHistory(
@@ -31,5 +46,9 @@ export function openHistory(
   handlers.onSynced((peer) => void replication.sync(peer));
   registry.count("marks", () => replication.counters());
   registry.count("alert_history", () => history.counters());
-  return { marks, history: registry.add(new ClusterHistory({ ...member, history })) };
+  // A restored backup can repeat a boot number.
+  const epoch = `${member.membership.boot} ${member.clock.now().ms}`;
+  const actions = registry.add(new SharedHistory({ ...member, history, epoch, compression: Bun }));
+  handlers.onSynced((peer) => void actions.pullFrom(peer));
+  return { actions, marks, history: registry.add(new ClusterHistory({ ...member, history })) };
 }

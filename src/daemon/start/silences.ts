@@ -4,6 +4,7 @@ import { RecordReplication } from "#cluster/replication/record-replication.ts";
 import { silencePlans } from "#silences/recurring-silence.ts";
 import { RecurringSilenceService } from "#silences/recurring-silence-service.ts";
 import { SILENCES } from "#silences/replication.ts";
+import { silenceActions } from "#silences/silence-actions.ts";
 import { SilenceService } from "#silences/silence-service.ts";
 import { silences as silenceKind } from "#silences/table.ts";
 import { StoredRecords } from "#storage/stored-records.ts";
@@ -11,6 +12,7 @@ import type { Member } from "../member.ts";
 import { unsupported } from "../member.ts";
 import type { Alerting } from "./alerting.ts";
 import type { Delivery } from "./delivery.ts";
+import type { History } from "./history.ts";
 
 export interface Silencing {
   readonly silences: SilenceService;
@@ -23,14 +25,19 @@ export function openSilences(
   member: Member,
   { alerts, services }: Alerting,
   { handlers }: Delivery,
+  { actions }: History,
 ): Silencing {
-  const { membership, registry, shared, store } = member;
+  const { clock, membership, registry, shared, store } = member;
   const silences = new SilenceService({
     ...member,
     silences: alerts.silences,
     store: new StoredRecords(store, silenceKind),
     log: services.log,
     longTextError: () => unsupported(member, ["long silences"]),
+    onUpdate(update) {
+      if (actions.isEnabled)
+        void actions.record(silenceActions(update, alerts.topics, clock.now()));
+    },
     self: () => membership.view().localId,
   });
   registry.add(silences);

@@ -243,6 +243,7 @@ export class Dispatcher {
       return;
     }
     const position = this.#recordSent(send, outcome.messageId);
+    if (!isReminder(send.event)) record.failedSend = why === "failed" ? record.sent : undefined;
     this.#rememberRequest(send);
     // Only an entry names the receiver, which an edit may have changed here or beyond a partition.
     const { formers, ownership } = this.#context;

@@ -122,7 +122,7 @@ export function passedOver(
     const records = methods.map(({ handler }) =>
       context.records.logOf(topic, handler)?.records.get(id),
     );
-    const wasReached = records.some((one) => one !== undefined && round.counts(one));
+    const wasReached = records.some((one) => one && round.counts(one) && !one.hasSendFailed);
     const wasDue = !isStandby && methods.some((method) => isForLevel(method, latest.level));
     return person !== undefined && (wasReached || wasDue) ? { person, wasReached } : [];
   });

@@ -99,6 +99,9 @@ export class LogRecord {
   /** For receivers that expire alerts: the event that they hold, and when to send it again. */
   refresh: { readonly event: OriginalEvent; readonly atMs: number } | undefined = undefined;
 
+  /** The value of `sent` after an attempt that failed, but must not be repeated. It is not stored. */
+  failedSend: Sent | undefined = undefined;
+
   /** These two are only kept in a cluster. See `crossed-requests.ts`. */
   inFlight: RequestInFlight | undefined = undefined;
   ownRequest: OwnRequest | undefined = undefined;
@@ -138,6 +141,11 @@ export class LogRecord {
   /** True if the receiver was notified of the alert, and the escalation has not restarted since. */
   get isNotified(): boolean {
     return this.sentLevel !== OK && this.escalation?.isRestarted !== true;
+  }
+
+  /** True if this member's last notification counts as sent, although it failed. */
+  get hasSendFailed(): boolean {
+    return this.failedSend !== undefined && this.failedSend.atMs === this.sent?.atMs;
   }
 
   /** The receiver certainly has this level, and the alert has had no other since. */

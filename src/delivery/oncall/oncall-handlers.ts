@@ -27,6 +27,7 @@ import type { Read } from "#lib/input/validation.ts";
 import type { ContactMethod, Directory, Person, RotaUse } from "#oncall/directory.ts";
 import type { Routing } from "../context.ts";
 import { notificationOf } from "../dispatch/notification.ts";
+import { isForLevel } from "../escalation/plan.ts";
 import type { Attaching } from "../handlers/handler-manager.ts";
 import type { NotificationLog } from "../log/notification-log.ts";
 import { Bundles } from "./bundles.ts";
@@ -178,6 +179,15 @@ export class OnCallHandlers {
     const reaching = handlers.filter(({ chain, onCall }) => onCall && chain.contactOf(id));
     const [handler = BY_NAME] = reaching.map(({ spec }) => spec.id).sort();
     return { ok: true, value: partId(handler, id, at) };
+  }
+
+  /** See `AckDefinitions.escalationOf`. */
+  escalationOf(topic: string, state: EventState, handler: string): readonly string[] {
+    this.#deps.routing().attachRotas(topic, state);
+    const chain = this.#topics.get(topic)?.get(handler)?.chain;
+    return (chain?.orderAt(this.#deps.clock.now().ms).steps ?? []).flatMap(
+      ({ methods }) => methods.find((one) => isForLevel(one, state.level))?.handler ?? [],
+    );
   }
 
   /** Attaches the handler that an alert was reassigned to, if it belongs to `BY_NAME`. */

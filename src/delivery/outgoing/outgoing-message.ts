@@ -107,16 +107,20 @@ function alertOf(
 }
 
 function responseTo(
-  { id, level, topic, shownIn = topic }: Delivery["event"],
+  event: Delivery["event"],
   { acks, person }: MessageFacts,
 ): Partial<MessageAlert> {
+  const { id, level, topic, shownIn = topic } = event;
   const ack = acks.ofIncident(shownIn, id);
   if (ack === undefined) return {};
   const nameOf = (who: string): string => person(who)?.name ?? who;
   const { asked, who, firstBy = who } = ack;
   if (level !== OK && acks.of(topic, id) === undefined)
     return { remark: `the acknowledgement by ${nameOf(who)} has ended` };
-  if (level !== OK && asked !== undefined) return { remark: `${nameOf(who)} asks you to respond` };
+  if (needsAnswer(event) && asked !== undefined) {
+    const note = asked.note === undefined ? "" : `: “${asked.note.replace(/\s+/g, " ")}”`;
+    return { remark: `${nameOf(asked.by ?? who)} asks you to respond${note}` };
+  }
   return { acknowledgedBy: [...new Set([firstBy, who])].map(nameOf).join(", then ") };
 }
 

@@ -82,7 +82,8 @@ class StatusReader {
     for (const handler of registry.of(topic)) {
       const { checked, escalation, log, passesTo, sendsRouteGroups } = handler;
       if (sendsRouteGroups) continue;
-      if (checked?.kind.onCall !== undefined) {
+      // The fallback of a rota has the same kind, but a place in its escalation.
+      if (checked?.kind.onCall !== undefined && escalation?.onCall === undefined) {
         rotas.push(handler);
         continue;
       }
@@ -258,6 +259,7 @@ function mismatch(handler: ActiveHandler | undefined, why?: string): Status {
 }
 
 function methodOf({ checked, identity: { kind }, sendsRouteGroups }: ActiveHandler): string {
+  if (checked?.kind.onCall !== undefined) return "";
   const options: Readonly<Record<string, unknown>> = Object(checked?.options);
   const service = sendsRouteGroups ? serviceEntryOf(options) : { kind, options };
   return service ? methodName(service) : methodName({ kind: String(options["type"]) }, true);

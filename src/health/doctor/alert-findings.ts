@@ -1,5 +1,6 @@
 /** Adds orphaned alerts and firing health alerts to the doctor's report. */
 
+import { PAGES_TOPIC } from "#alert/topic-table.ts";
 import { HEALTH_LOSS_ADVICE } from "#delivery/reports/reach.ts";
 import type { OpenAlert, OpenAlerts } from "#orphans/open-alerts.ts";
 import type { OrphanedAlerts } from "#orphans/orphaned-alerts.ts";
@@ -67,7 +68,9 @@ export async function orphanFindings(
   orphans: AlertFindingsDeps["orphans"],
 ): Promise<readonly Problem[]> {
   await orphans.learn(open);
-  const byReason = Map.groupBy(open, (alert) => orphans.why(alert));
+  // A manual page is resolved by hand, but is not left over from anything.
+  const raised = open.filter(({ state, topic }) => topic !== PAGES_TOPIC || state.task);
+  const byReason = Map.groupBy(raised, (alert) => orphans.why(alert));
   byReason.delete("");
   return [...byReason].map(([why, alerts]) => ({
     from: "all",

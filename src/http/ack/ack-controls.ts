@@ -2,10 +2,10 @@
 
 import type { AckClaim } from "#alert/acks/ack-url.ts";
 import { ANONYMOUS_USER } from "#alert/acks/acknowledgement.ts";
-import { receiverNames } from "#alert/receiver-name.ts";
-import { type Upcoming, upcoming, wasSent } from "#api/notification-text.ts";
+import { contactOf } from "#alert/receiver-name.ts";
+import { sparedNames, type Upcoming, upcoming, wasSent } from "#api/notification-text.ts";
 import type { AlertNotifications } from "#api/notifications.ts";
-import { ACK_SILENCE_MS } from "#incidents/limits.ts";
+import { ACK_SILENCE_MS, LINK_NOTE_LENGTH_MAX } from "#incidents/limits.ts";
 import {
   type FiringAlert,
   isAssignee,
@@ -42,7 +42,11 @@ export interface ControlsContext {
   readonly browser: string;
   /** The result of the button that was pressed; absent when none was. */
   readonly changed?: ActionResult;
+  /** False if the history, which keeps the notes, is turned off. */
+  readonly canNote: boolean;
   silenceOf(alert: Located): SilenceOptions;
+  /** See `reassignTargets`. */
+  targetsOf(alerts: readonly FiringAlert[]): readonly string[];
 }
 
 export function renderControls(view: OpenView, context: ControlsContext): string {
@@ -54,6 +58,10 @@ export function renderControls(view: OpenView, context: ControlsContext): string
       ? ["Some cluster members were not reached and may still send notifications."]
       : []),
   ].map((note) => `<p class="note" role="alert">${note}</p>`);
+  if (changed?.hasAddedNote)
+    notes.push(
+      '<p role="status" tabindex="-1" data-answer>Your note was added to the incident.</p>',
+    );
   const hidden = Object.entries({ seen: seenText(all), shown: shownText(all, now.ms), browser })
     .map(([name, value]) => `<input type="hidden" name="${name}" value="${value}">`)
     .join("");
@@ -64,9 +72,13 @@ export function renderControls(view: OpenView, context: ControlsContext): string
     claim.person === undefined ? "" : `This link belongs to ${text(names(claim.person))}.`;
   const foot = yours.length > 0 ? button("give back", "Unacknowledge", "link") : whose;
   const form = `<form method="post">${hidden}${mainControl(view, yours, context)}${secondaryActions(view, context)}<p class="foot">${foot}</p></form>`;
+  // The text fields have forms of their own, so that Enter does not press Acknowledge. In the form
+  // of a reassignment, it presses the disabled button and so chooses nobody.
+  const choiceForms = `<form method="post" id="note-form" hidden>${hidden}</form><form method="post" id="hand-form" hidden>${hidden}</form>`;
   // The notes go above the form, so that an accidental second tap lands on the status text and not
   // on another control.
-  return footer(notes.join("") + (isNameless ? nameForm(hidden) : "") + form) + waiting(context);
+  const forms = `${isNameless ? nameForm(hidden) : ""}${form}${choiceForms}`;
+  return footer(notes.join("") + forms) + waiting(context);
 }
 
 /** The Acknowledge button, or else who has acknowledged. */
@@ -126,7 +138,7 @@ function outlook(
   const sentences = [
     yours.length > 0 && `You acknowledged ${yours.length} of ${all.length} alerts.`,
     handed?.asked &&
-      `${nameOf(handed, names)} has reassigned this to ${nameFor(handed.asked.handler, names)}.`,
+      `${nameOf({ ...handed, who: handed.asked.by ?? handed.who }, names)} has reassigned this to ${nameFor(handed.asked.handler, names)}.`,
     step &&
       `${text(step.name)} will ${yours.length > 0 ? "still " : ""}be notified ${dueText(step.next, now)}.`,
   ].filter(Boolean);
@@ -145,17 +157,14 @@ function nextStep({
   );
 }
 
-/** The people whom the escalation would reach next, each once, without the link's own person. */
-function nextPeople(alerts: readonly FiringAlert[], { person }: AckClaim): readonly string[] {
-  const handlers = [...new Set(alerts.flatMap(({ next }) => next.map((step) => step.handler)))];
-  const byName = Map.groupBy(handlers, (handler) => receiverNames([handler])[0]);
-  byName.delete(person);
-  return [...byName.values()].flatMap((own) => own.slice(0, 1));
-}
-
 /** Call it only if every alert of the incident is acknowledged. */
-function stoppedText(alerts: readonly FiringAlert[], { claim, names }: ControlsContext): string {
-  const spared = nextPeople(alerts, claim).map((handler) => nameFor(handler, names));
+function stoppedText(alerts: readonly FiringAlert[], context: ControlsContext): string {
+  const { answers, claim } = context;
+  const others = answers.map((answer) => ({
+    ...answer,
+    recipients: answer.recipients.filter((one) => !one.person || one.person !== claim.person),
+  }));
+  const spared = sparedNames(others).map((name) => text(name));
   const acks = alerts.map(({ ack }) => ack);
   if (spared.length === 0 || acks.some((ack) => ack?.until)) return pauseText(acks);
   const unless = alerts.length > 1 ? ", unless another alert fires" : "";
@@ -173,16 +182,45 @@ ${button("name", "Save")}</form>`;
 type Control = readonly [button: string, choices?: string];
 
 function secondaryActions(view: OpenView, context: ControlsContext): string {
-  const { claim, names } = context;
-  const alerts = reassignable(view.all, claim, context).filter(({ ack }) => !ack?.asked);
-  const people = nextPeople(alerts, claim).map(
-    (handler) =>
-      `<button class="act large" name="hand" value="${text(handler)}">${nameFor(handler, names)}</button>`,
-  );
-  const controls = [silenceControl(view, context), menu("hand", "Reassign…", people)];
+  const controls = [
+    silenceControl(view, context),
+    reassignControl(view, context),
+    noteControl(context),
+  ];
   const buttons = controls.map(([first]) => first).join("");
   const choices = controls.map(([, second = ""]) => second).join("");
-  return buttons === "" ? "" : `<div class="pair">${buttons}</div>${choices}`;
+  return buttons === "" ? "" : `<div class="pair actions">${buttons}</div>${choices}`;
+}
+
+function noteField(form: string, name: string, label: string, more = ""): string {
+  return `<input class="field wide" form="${form}" name="${name}" aria-label="${label}" placeholder="${label}" maxlength="${LINK_NOTE_LENGTH_MAX}" autocomplete="off"${more}>`;
+}
+
+function noteControl({ canNote }: ControlsContext): Control {
+  if (!canNote) return [""];
+  return menu("note", "Note…", [
+    noteField("note-form", "note", "Note for the timeline", " required"),
+    '<button class="act large wide" form="note-form" name="do" value="note">Add note</button>',
+  ]);
+}
+
+function reassignControl({ all }: OpenView, context: ControlsContext): Control {
+  const { claim, names, targetsOf } = context;
+  const targets = targetsOf(reassignable(all, claim, context).filter(({ ack }) => !ack?.asked));
+  if (targets.length === 0) return [""];
+  const byName = Map.groupBy(targets, (handler) => nameFor(handler, names));
+  const buttons = [...byName].flatMap(([name, same]) =>
+    same.map((handler) => {
+      const label =
+        same.length === 1 ? name : `${name} (${text(contactOf(handler)?.who ?? handler)})`;
+      return `<button class="act large" form="hand-form" name="hand" value="${text(handler)}">${label}</button>`;
+    }),
+  );
+  return menu("hand", "Reassign…", [
+    '<input type="submit" form="hand-form" disabled hidden>',
+    noteField("hand-form", "handover", "Note to send with the page (optional)"),
+    ...buttons,
+  ]);
 }
 
 function silenceControl(

@@ -15,8 +15,13 @@ import {
   REPLY_PATH,
   STATUS_PATH,
 } from "#domain/http/ack-path.ts";
-import { loadAckView, notificationsOf, type Visitor } from "#incidents/links/ack-view.ts";
-import { type ActionResult, applyAction } from "#incidents/links/changes.ts";
+import {
+  type FiringAlert,
+  loadAckView,
+  notificationsOf,
+  type Visitor,
+} from "#incidents/links/ack-view.ts";
+import { type ActionResult, applyAction, reassignTargets } from "#incidents/links/changes.ts";
 import { openToken } from "#incidents/links/open-token.ts";
 import { silenceOptions } from "#incidents/links/silencing.ts";
 import { notFound } from "../errors.ts";
@@ -121,6 +126,8 @@ async function respondToClaim(
     now: services.clock.now(),
     browser: visitor.browser,
     silenceOf: silenceOptions(services),
+    targetsOf: (alerts: readonly FiringAlert[]) => reassignTargets(alerts, claim, services),
+    canNote: services.actions.isEnabled,
     answers: view.kind === "open" ? await notificationsOf(view.all, services) : [],
     ...(changed && { changed }),
   };

@@ -4,7 +4,7 @@
  */
 
 import { ANONYMOUS_USER } from "#alert/acks/acknowledgement.ts";
-import { outcomeOf } from "#alert/history/entry.ts";
+import { assigneesIn, recordOf } from "#alert/history/firing-record.ts";
 import { type Level, levelName, OK } from "#alert/level.ts";
 import { nextSteps, obstacleStatements, pastStatements } from "#api/notification-text.ts";
 import type { AlertNotifications } from "#api/notifications.ts";
@@ -95,31 +95,36 @@ export function firingTimeline(
 export async function resolvedTimeline(
   { alerts, over }: ResolvedView,
   names: Names,
-  { history }: Services<"history">,
+  { actions, history }: Services<"history">,
 ): Promise<string> {
   const start = startItem(alerts);
   const some = alerts.slice(0, HISTORY_ALERTS_MAX);
-  const { events } = await history.read({
+  const query = {
     topics: [...new Set(some.map(({ topic }) => topic))],
     ids: some.map(({ state }) => state.id),
+    sinceMs: Math.floor(start.time.ms),
+  };
+  const { events } = await history.read({
+    ...query,
     levels: [],
     match: "",
     limit: HISTORY_EVENTS_MAX,
-    sinceMs: Math.floor(start.time.ms),
     untilMs: over.ms + 1,
   });
-  const past = events
-    .filter(({ level }) => level !== OK)
-    .flatMap(({ assignees = [], ends }) => [
-      ...ends
-        .filter((end) => outcomeOf(end) === "told")
-        .map(({ atMs, handler }) =>
-          item({ ms: atMs, ns: 0 }, "success", nameFor(handler, names), "was notified"),
-        ),
-      ...assignees.map(({ atMs, who }) =>
-        ackItem(who === ANONYMOUS_USER ? "Someone" : text(names(who)), { ms: atMs, ns: 0 }),
+  const record = recordOf({
+    events: events.toReversed(),
+    actions: (await actions.read(query)).filter(({ time }) => time.ms <= over.ms),
+  });
+  const past = [
+    ...record
+      .filter(({ level, verb }) => verb === "paged" && level !== OK)
+      .map(({ atMs, details: { handler = "" } }) =>
+        item({ ms: atMs, ns: 0 }, "success", nameFor(handler, names), "was notified"),
       ),
-    ]);
+    ...assigneesIn(record).map(({ atMs, who }) =>
+      ackItem(who === ANONYMOUS_USER ? "Someone" : text(names(who)), { ms: atMs, ns: 0 }),
+    ),
+  ];
   return section([start, ...earliest(past), changeItem(OK, over)]);
 }
 

@@ -32,7 +32,7 @@ export function auditedServices<S extends Uses>(
   return overriding<Uses>(services, {
     acks: overriding(acks, {
       take: (alert, draft) => logged(acks.take(alert, draft), "ack", pathOf(alert), draft.who),
-      unacknowledge: (alert) => logged(acks.unacknowledge(alert), "unack", pathOf(alert)),
+      unacknowledge: (alert, who) => logged(acks.unacknowledge(alert, who), "unack", pathOf(alert)),
       reassign: (alert, target, draft) =>
         logged(acks.reassign(alert, target, draft), "reassign", pathOf(alert), draft.who),
       note: (alert, draft) => logged(acks.note(alert, draft), "note", pathOf(alert), draft.who),

@@ -50,7 +50,8 @@ function changeOf(
   acks: AckDefinitions,
   draft: AckDraft,
 ): (alert: AlertName) => Promise<AckEdit> {
-  if (action === "unack" || action === "give back") return (alert) => acks.unacknowledge(alert);
+  if (action === "unack" || action === "give back")
+    return (alert) => acks.unacknowledge(alert, draft.who);
   if (action === "note") return (alert) => acks.note(alert, draft);
   if (action === "ack" || action === "take") return (alert) => acks.take(alert, draft);
   if (!handler)

@@ -55,6 +55,6 @@ function timeOf(given: string): Time | undefined {
   return time;
 }
 
-export function markJson({ id, time, text, user }: Mark): MarkJson {
-  return { id, time: formatTime(time.ms, time.ns), text, user };
+export function markJson({ about, id, time, text, user }: Mark): MarkJson {
+  return { id, time: formatTime(time.ms, time.ns), text, user, ...(about && { note: true }) };
 }

@@ -9,9 +9,11 @@ import { formatTime } from "#lib/time.ts";
 import { timeParam } from "#lib/time-parameter.ts";
 import { DAY_MS, MINUTE_MS } from "#lib/time-units.ts";
 import type { PersonDefinition } from "#oncall/person.ts";
+import { incidentsCsv, responseTimesCsv } from "#oncall/report/csv.ts";
 import {
   commentOf,
   formatOutcome,
+  gapsOf,
   nameOf,
   type Report,
   reportText,
@@ -25,6 +27,7 @@ import {
 } from "#oncall/report/interruptions.ts";
 import { NIGHT, type People, wokenBy } from "#oncall/report/night-hours.ts";
 import { readInterruptions } from "#oncall/report/read-interruptions.ts";
+import { reviewOf } from "#oncall/report/response-times.ts";
 import { pagesByRule } from "#oncall/report/rule-pages.ts";
 import { type NoisyRule, noisyRules } from "#rules/suggestions/noisy-rules.ts";
 import { badRequest, unknown } from "../errors.ts";
@@ -50,8 +53,8 @@ export const oncallReport = [
     const zone = rotas[0]?.zone ?? "UTC";
     // Rules are evaluated over at least a month, even if the report covers less.
     const sinceMs = Math.min(fromMs, untilMs - MONTH_MS);
-    const ids = new Set(rotas.map(({ id }) => id));
-    const { wakes, others } = await readInterruptions(services, { fromMs: sinceMs, untilMs }, ids);
+    const range = { fromMs: sinceMs, untilMs };
+    const { wakes, others } = await readInterruptions(services, range, wanted);
     const atNight = wakes.filter((wake) => wokenBy(wake, people, zone).length > 0);
     const [last] = atNight;
     const report: Report = {
@@ -61,6 +64,7 @@ export const oncallReport = [
       people,
       members: [...new Set(rotas.flatMap((rota) => rota.people))],
       wakes: wakes.filter((wake) => firstOf(wake) >= fromMs),
+      coverage: await services.actions.coverage(),
       others: others.filter((ms) => ms >= fromMs).length,
       ...(last === undefined ? {} : { lastMs: firstOf(last) }),
     };
@@ -68,6 +72,7 @@ export const oncallReport = [
     const month = atNight.filter((wake) => firstOf(wake) >= untilMs - MONTH_MS);
     const rules = await noisyRules(month, { canBacktest, zone }, services, request.signal);
     const described = rules.map((rule) => ({ ...rule, says: formatSuggestion(rule) }));
+    const response = reviewOf(report.wakes, people);
     return {
       from: timeText(fromMs),
       until: timeText(untilMs),
@@ -82,6 +87,10 @@ export const oncallReport = [
         .map((incident) => incidentJson(incident, report, services.oncall.people())),
       rules: rules.map(ruleJson),
       pages: pagesByRule(report.wakes).slice(0, REPORT_ALERTS_MAX),
+      response,
+      gaps: gapsOf(report),
+      ...(query.csv === "incidents" && { csv: incidentsCsv(report) }),
+      ...(query.csv === "times" && { csv: responseTimesCsv(response) }),
     };
   }),
   route("GET /oncall/night", () => NIGHT),
@@ -95,8 +104,8 @@ function alertJson(
   definitions: readonly PersonDefinition[],
 ): NightAlert {
   const { assignee, id, level, message, notices, overMs, taskName, title, topic } = wake;
-  const kindOf = ({ who, way }: PersonNotification): string =>
-    definitions.find((one) => one.id === who)?.ways[way]?.kind ?? "";
+  const kindOf = ({ kind, who, way }: PersonNotification): string =>
+    kind ?? definitions.find((one) => one.id === who)?.ways[way]?.kind ?? "";
   const [had, over] = formatOutcome(wake, people);
   return {
     topic,
@@ -109,7 +118,7 @@ function alertJson(
     woke: wokenBy(wake, people, zone),
     notified: notices.map((notice) => ({
       who: notice.who,
-      name: nameOf(notice.who, people),
+      name: notice.name ?? nameOf(notice.who, people),
       kind: kindOf(notice),
       time: timeText(notice.atMs),
     })),

@@ -10,7 +10,7 @@ import { bodyOf } from "../middleware/validate.ts";
 import { routesUsing } from "../route.ts";
 import type { Services } from "../services.ts";
 
-type Uses = Services<"alerts" | "oncall">;
+type Uses = Services<"alerts" | "history" | "oncall">;
 const route = routesUsing<Uses>();
 
 export const resolutions = [
@@ -31,7 +31,14 @@ export const resolutions = [
       for (const alert of alerts) if (!canResolve(alert)) rejectIfTaskRuns(alert);
       const who = settings.authEnabled ? authorOf(call.user, services) : user;
       for (const { state } of alerts.filter(isLoss)) await acceptedLosses?.accept(state.id);
+      const atMs = services.clock.now().ms;
       await openAlerts.end(alerts, `${who || "Someone"} resolved this alert manually.`);
+      await services.actions.record(
+        alerts.map(({ state, topic }) => {
+          const key = `resolved ${state.time.ms}`;
+          return { topic, state, key, atMs, verb: "resolved", details: { who } };
+        }),
+      );
       const ended = alerts.map(({ topic, state }) => ({ topic, event: state.id }));
       return { ended };
     },

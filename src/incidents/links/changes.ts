@@ -8,7 +8,8 @@
 import type { AckDraft, AckEdit, AlertName } from "#alert/acks/ack-service.ts";
 import type { AckClaim } from "#alert/acks/ack-url.ts";
 import { ANONYMOUS_USER } from "#alert/acks/acknowledgement.ts";
-import { receiverNames } from "#alert/receiver-name.ts";
+import type { HistoryFeature } from "#alert/history/ports.ts";
+import { contactOf } from "#alert/receiver-name.ts";
 import type { RouteReads } from "#alertmanager/incident-group.ts";
 import type { Runtime } from "#lib/runtime.ts";
 import type { SilenceFeature } from "#silences/feature.ts";
@@ -21,15 +22,17 @@ import {
   type OpenView,
   type Visitor,
 } from "./ack-view.ts";
+import { addLinkNote, withinNoteLimits } from "./notes.ts";
 import { silenceAlerts, silenceOptions } from "./silencing.ts";
 
-type Uses = Runtime & AlertFeature & RouteReads & SilenceFeature;
+type Uses = Runtime & AlertFeature & HistoryFeature & RouteReads & SilenceFeature;
 
 export interface ActionResult {
   /** The error message. Empty on success, or if there was nothing to change. */
   readonly problem: string;
   /** Some owners of the topic have not received the change. */
   readonly isPartial: boolean;
+  readonly hasAddedNote?: boolean;
 }
 
 const DONE: ActionResult = { problem: "", isPartial: false };
@@ -53,7 +56,7 @@ export async function applyAction(
   visitor: Visitor,
   services: Uses,
 ): Promise<ActionResult> {
-  const { acks } = services;
+  const { acks, clock } = services;
   const shownMs = Number(form.get("shown")) || Number.POSITIVE_INFINITY;
   const all = view.all.filter((alert) => beganAt(alert).ms < shownMs);
   // Only a visitor who has seen the page knows of the alerts that the group's message did not list.
@@ -63,6 +66,10 @@ export async function applyAction(
   const take = (alert: FiringAlert) => acks.take(nameOf(alert), draftOf(claim, alert, visitor));
   const handler = form.get("hand") ?? "";
   const action = handler === "" ? form.get("do") : "hand";
+  const { who } = draftOf(claim, { ack: undefined }, visitor);
+  const text = (form.get(action === "hand" ? "handover" : "note") ?? "")
+    .replace(/\s+/g, " ")
+    .trim();
   switch (action) {
     case "take":
     case "take all": {
@@ -76,20 +83,36 @@ export async function applyAction(
     case "name":
       return resultOf(yours.map(take));
     case "give back":
-      return resultOf(yours.map((alert) => acks.unacknowledge(nameOf(alert))));
+      return resultOf(yours.map((alert) => acks.unacknowledge(nameOf(alert), who)));
     case "hand": {
-      const [wanted] = receiverNames([handler]);
-      const edits = reassignable(all, claim, visitor).flatMap((alert) => {
-        const step = alert.next.find((one) => receiverNames([one.handler])[0] === wanted);
-        return step
-          ? acks.reassign(nameOf(alert), step.handler, draftOf(claim, alert, visitor))
-          : [];
-      });
-      return resultOf(edits);
+      const alerts = reassignable(all, claim, visitor);
+      const reassign = (): Promise<ActionResult> =>
+        resultOf(
+          alerts.flatMap((alert) => {
+            const targets = reassignTargets([alert], claim, services);
+            const target = targets.find((one) => recipientOf(one) === recipientOf(handler));
+            // The page's script repeats a request whose response was lost.
+            const { asked } = alert.ack ?? {};
+            const isRepeat = asked?.handler === target && (asked?.at.ms ?? 0) >= shownMs;
+            if (target === undefined || isRepeat) return [];
+            const draft = { ...draftOf(claim, alert, visitor), comment: text };
+            return acks.reassign(nameOf(alert), target, { ...draft, viaLink: true });
+          }),
+        );
+      const result = await (text ? withinNoteLimits(text, all, services, reassign) : reassign());
+      return typeof result === "string" ? { ...DONE, problem: result } : result;
+    }
+    case "note": {
+      const note = {
+        who,
+        text,
+        request: `${visitor.browser} ${form.get("shown") ?? clock.now().ms}`,
+      };
+      const problem = await addLinkNote(note, [...view.own, ...view.all], services);
+      return { ...DONE, problem, hasAddedNote: problem === "" };
     }
     case "silence":
     case "silence all": {
-      const { who } = draftOf(claim, { ack: undefined }, visitor);
       const result = await silenceAlerts(claim, action === "silence" ? own : all, who, services);
       return result.kind === "refused" ? { ...DONE, problem: result.error } : DONE;
     }
@@ -111,6 +134,38 @@ export function reassignable(
 ): readonly FiringAlert[] {
   const yours = alerts.filter(({ ack }) => isAssignee(ack, claim, visitor));
   return yours.length > 0 ? yours : alerts.filter(({ ack }) => ack === undefined);
+}
+
+/** A person's contact methods, and the fallbacks of several rotas, each have one recipient. */
+const recipientOf = (handler: string): string => contactOf(handler)?.who ?? handler;
+
+/**
+ * Returns a handler for everyone in the alerts' escalations, whether or not they have been paged,
+ * without the link's own person. Those who would be paged next come first.
+ */
+export function reassignTargets(
+  alerts: readonly FiringAlert[],
+  { person }: AckClaim,
+  { acks }: Pick<AlertFeature, "acks">,
+): readonly string[] {
+  const next = new Set<string>();
+  const rest = new Set<string>();
+  const seen = new Set<string>();
+  for (const { next: steps, state, timeline, topic } of alerts) {
+    for (const { handler } of steps) next.add(handler);
+    const involved = [...timeline.handlers.filter((one) => one.outcome !== "unwanted"), ...steps];
+    for (const rota of new Set(involved.map(({ handler }) => handler.replace(/:.*/, "")))) {
+      const key = `${topic} ${rota} ${state.level}`;
+      if (!seen.has(key)) for (const one of acks.escalationOf(topic, state, rota)) rest.add(one);
+      seen.add(key);
+    }
+  }
+  const byRecipient = Map.groupBy([...next, ...rest], recipientOf);
+  byRecipient.delete(person ?? "");
+  // A reassignment goes through a person's contact methods from the given one on.
+  return [...byRecipient.values()].flatMap(
+    (own) => own.find((one) => rest.has(one)) ?? own.slice(0, 1),
+  );
 }
 
 export const nameOf = ({ topic, state }: FiringAlert): AlertName => ({ topic, id: state.id });

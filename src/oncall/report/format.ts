@@ -1,11 +1,15 @@
 /** Formats the on-call report as text for a terminal or a chat. */
 
+import type { HistoryAssignee } from "#alert/history/entry.ts";
+import type { Coverage } from "#alert/history/ports.ts";
 import { levelName } from "#alert/level.ts";
+import type { ResponseReview, ResponseTimes } from "#api/oncall-report.ts";
 import { MINUTE_MS } from "#lib/time-units.ts";
 import { formatLocalTime } from "#lib/zones/wall-time.ts";
 import { incidentsOf, incidentTitle } from "./incidents.ts";
 import { firstOf, type Interruption } from "./interruptions.ts";
 import { type People, wokenBy } from "./night-hours.ts";
+import { reviewOf } from "./response-times.ts";
 import { pagesByRule } from "./rule-pages.ts";
 
 export interface Report {
@@ -22,6 +26,7 @@ export interface Report {
   readonly others: number;
   /** When someone was last woken, in ms, even before this period. Absent if not within a month. */
   readonly lastMs?: number;
+  readonly coverage?: Coverage;
 }
 
 export interface Summary {
@@ -53,6 +58,38 @@ export function summaryOf(report: Report): Summary {
   };
 }
 
+/** Says which part of its period the report may lack. */
+export function gapsOf({ coverage, fromMs, zone }: Report): readonly string[] {
+  if (coverage === undefined) return [];
+  const { sinceMs, unreachable } = coverage;
+  const start =
+    sinceMs === undefined
+      ? "The history is empty or turned off."
+      : sinceMs > fromMs &&
+        `The history begins on ${formatLocalTime(zone, sinceMs)}, so earlier pages are not included.`;
+  const members =
+    unreachable.length > 0 &&
+    `The latest history of ${listed(unreachable)} could not be copied, so pages may be missing.`;
+  return [start, members].filter((text) => text !== false);
+}
+
+function responseLines({ people, rotas, total }: ResponseReview): readonly string[] {
+  const spread = (verb: string, { count, median, p90 }: ResponseTimes["resolve"]): string =>
+    median === null || p90 === null
+      ? `none ${verb}`
+      : `${count} ${verb} in ${lengthText(median * 1000)} (${lengthText(p90 * 1000)})`;
+  const line = (name: string, { acknowledge, incidents, resolve }: ResponseTimes): string =>
+    `${oneLine(name)}: ${many(incidents, "incident")}, ${spread("acknowledged", acknowledge)}, ${spread("resolved", resolve)}`;
+  if (total.incidents === 0) return [];
+  return [
+    "",
+    "Response times, as median (90th percentile):",
+    line("Everyone", total),
+    ...rotas.map((one) => line(`Rota ${one.id}`, one)),
+    ...people.map((one) => line(one.name, one)),
+  ];
+}
+
 /** Such as `3 alerts` or `2 incidents with 254 alerts`. */
 function countText(alerts: readonly Interruption[]): string {
   const { length } = incidentsOf(alerts);
@@ -82,19 +119,21 @@ export function formatResponse(
   people: People,
 ): string {
   if (assignee === undefined) return "not acknowledged";
-  const names = new Set(
-    successors.toSorted((a, b) => a.atMs - b.atMs).map(({ who }) => nameOf(who, people)),
-  );
+  const shown = ({ name, who }: HistoryAssignee): string => name ?? nameOf(who, people);
+  const names = new Set(successors.toSorted((a, b) => a.atMs - b.atMs).map(shown));
   // In a group, the first assignee may also take over the alerts of others.
-  names.delete(nameOf(assignee.who, people));
+  names.delete(shown(assignee));
   const handover = names.size === 0 ? "" : `, handed over to ${[...names].join(", then ")}`;
-  return `acknowledged by ${nameOf(assignee.who, people)} after ${lengthText(assignee.atMs - pagedMs)}${handover}`;
+  if (assignee.isKept) return `still acknowledged by ${shown(assignee)}${handover}`;
+  return `acknowledged by ${shown(assignee)} after ${lengthText(assignee.atMs - pagedMs)}${handover}`;
 }
 
 /** Returns the comments of all assignees and the notes, one per line. */
 export function commentOf({ assignee, notes = [], successors = [] }: Interruption): string {
-  const comments = [assignee, ...successors].flatMap((one) => one?.comment.split("\n") ?? []);
-  return [...new Set([...comments, ...notes])].filter(Boolean).join("\n");
+  const comments = [assignee, ...successors].flatMap((one) => one?.comment ?? []);
+  return [...new Set([...notes, ...comments].flatMap((text) => text.split("\n")))]
+    .filter(Boolean)
+    .join("\n");
 }
 
 /** Describes who acknowledged an alert and when it resolved. */
@@ -127,7 +166,7 @@ export function reportText(report: Report, rules: readonly NoisyRule[]): string 
     .toReversed()
     .flatMap((interruption) => {
       const { level, notices } = interruption;
-      const who = [...new Set(notices.map((notice) => nameOf(notice.who, people)))];
+      const who = [...new Set(notices.map((notice) => notice.name ?? nameOf(notice.who, people)))];
       const comment = commentOf(interruption);
       return [
         `${formatLocalTime(zone, firstOf(interruption))}  ${levelName(level)}  ${oneLine(interruption.title ?? incidentTitle(interruption))}`,
@@ -145,7 +184,9 @@ export function reportText(report: Report, rules: readonly NoisyRule[]): string 
   return [
     title,
     ...(lead === "" ? [] : [lead]),
+    ...gapsOf(report),
     ...(happened.length === 0 ? [] : ["", ...happened]),
+    ...responseLines(reviewOf(wakes, people)),
     ...(unanswered.length === 0 ? [] : ["", "Pages that nobody acknowledged:", ...unanswered]),
     ...(noisy.length === 0 ? [] : ["", "Changes that would let people sleep:", ...noisy]),
   ].join("\n");

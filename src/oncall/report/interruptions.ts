@@ -8,12 +8,10 @@
 
 import { distinctTitle } from "#alert/alert-title.ts";
 import { ruleOf } from "#alert/alert-view.ts";
-import {
-  assigneesOf,
-  type HistoryAssignee,
-  type HistoryEvent,
-  outcomeOf,
-} from "#alert/history/entry.ts";
+import type { Action } from "#alert/history/action.ts";
+import type { HistoryAssignee, HistoryEvent } from "#alert/history/entry.ts";
+import { assigneesIn, type RecordEntry, recordOf } from "#alert/history/firing-record.ts";
+import { actionTaker, recordedGroup } from "#alert/history/firings.ts";
 import type { IncidentGroup, IncidentGroupOf } from "#alert/incident-groups.ts";
 import { type Level, OK } from "#alert/level.ts";
 
@@ -23,6 +21,11 @@ export interface PersonNotification {
   readonly who: string;
   /** The 0-based index of the contact method. */
   readonly way: number;
+  /** The person's name and the method's kind at that time, if they were recorded. */
+  readonly name?: string;
+  readonly kind?: string;
+  /** Absent if the person was paged by name. */
+  readonly rota?: string;
   /** Wall-clock time, ms. */
   readonly atMs: number;
 }
@@ -55,38 +58,34 @@ export interface Interruption {
 }
 
 /**
- * Returns the person and contact method behind a handler, or `undefined` if it is not an on-call
- * handler.
+ * Returns the person and contact method behind a page, or `undefined` if the report does not cover
+ * it.
  */
 export type PersonOf = (
   topic: string,
   handler: string,
+  details: RecordEntry["details"],
 ) => Omit<PersonNotification, "atMs"> | undefined;
 
 /** An alert whose beginning has not been read yet. */
 interface Track {
   overMs?: number;
-  level: Level;
-  message: string;
   taskName: string;
-  beganMs: number;
-  /** The earliest event that notified someone, which decides the rule and the group. */
-  notified?: HistoryEvent;
-  readonly notices: PersonNotification[];
-  readonly assignees: NonNullable<HistoryEvent["assignees"]>[number][];
-  /** At least one handler has sent it. */
-  wasSent: boolean;
+  /** Newest first, without the recovery. */
+  readonly events: HistoryEvent[];
 }
 
 export class InterruptionReader {
   readonly #personOf: PersonOf;
   readonly #groupOf: IncidentGroupOf;
-  readonly #tracks = new Map<string, Track & Pick<Interruption, "topic" | "id">>();
+  readonly #tracks = new Map<string, Track>();
+  readonly #takeActions: (first: HistoryEvent) => readonly Action[];
   readonly #interruptions: Interruption[] = [];
   /** The start times of alerts that went only to other handlers, in ms. */
   readonly #others: number[] = [];
 
-  constructor(personOf: PersonOf, groupOf: IncidentGroupOf) {
+  constructor(personOf: PersonOf, groupOf: IncidentGroupOf, actions: readonly Action[] = []) {
+    this.#takeActions = actionTaker(actions);
     this.#groupOf = groupOf;
     this.#personOf = personOf;
   }
@@ -96,33 +95,15 @@ export class InterruptionReader {
     // An inhibited event has changed nothing.
     if (event.ends.some(({ stage, handler }) => stage === "inhibit" && handler === "")) return;
     const key = JSON.stringify([topic, id]);
-    const begun: Track & Pick<Interruption, "topic" | "id"> = {
-      topic,
-      id,
-      level: OK,
-      message: "",
-      taskName,
-      beganMs: dataTime.ms,
-      notices: [],
-      assignees: [],
-      wasSent: false,
-    };
     if (level === OK) {
       this.#end(key);
-      this.#tracks.set(key, { ...begun, overMs: dataTime.ms });
+      this.#tracks.set(key, { taskName, events: [], overMs: dataTime.ms });
       return;
     }
-    const track = this.#tracks.get(key) ?? begun;
+    const track = this.#tracks.get(key) ?? { taskName, events: [] };
     this.#tracks.set(key, track);
-    track.beganMs = dataTime.ms;
-    if (level > track.level) track.level = level;
+    track.events.push(event);
     if (taskName !== "") track.taskName = taskName;
-    const notices = this.#notificationsOf(event);
-    track.notices.push(...notices);
-    if (notices.length > 0) track.notified = event;
-    track.assignees.push(...(event.assignees ?? []));
-    track.wasSent ||= event.ends.some((end) => outcomeOf(end) === "told");
-    if (notices.length > 0 || track.message === "") track.message = event.message;
     if (previousLevel === OK) this.#end(key);
   }
 
@@ -136,37 +117,52 @@ export class InterruptionReader {
     return { wakes, others: this.#others };
   }
 
-  #notificationsOf({ topic, ends }: HistoryEvent): readonly PersonNotification[] {
-    return ends.flatMap((end) => {
-      const person = outcomeOf(end) === "told" ? this.#personOf(topic, end.handler) : undefined;
-      return person === undefined ? [] : [{ ...person, atMs: end.atMs }];
-    });
-  }
-
   #end(key: string): void {
     const track = this.#tracks.get(key);
     this.#tracks.delete(key);
-    if (track === undefined) return;
-    const { notices, assignees, wasSent, notified, ...known } = track;
-    const sorted = notices.toSorted((a, b) => a.atMs - b.atMs);
-    const [first] = sorted;
-    if (first === undefined || notified === undefined) {
-      if (wasSent) this.#others.push(track.beganMs);
+    const events = track?.events.toReversed() ?? [];
+    const [start] = events;
+    if (track === undefined || start === undefined) return;
+    const { id, topic, dataTime } = start;
+    const actions = this.#takeActions(start);
+    const record = recordOf({ events, actions });
+    const sent = record.filter(({ verb }) => verb === "paged");
+    const pages = sent.flatMap(({ atMs, details, level }) => {
+      const person = this.#personOf(topic, details.handler ?? "", details);
+      return person === undefined ? [] : { level, notice: { ...person, atMs } };
+    });
+    const [first] = pages;
+    if (first === undefined) {
+      if (sent.length > 0) this.#others.push(dataTime.ms);
       return;
     }
-    const [assignee, ...successors] = assigneesOf(assignees).filter(
-      ({ atMs }) => atMs >= first.atMs,
+    // The first event that paged someone decides the rule and the group.
+    const notified = events.find(({ level }) => level === first.level) ?? start;
+    const [assignee, ...successors] = assigneesIn(
+      record.filter(({ atMs, details }) => atMs >= first.notice.atMs || details.cause === "kept"),
     );
-    const rule = ruleOf(notified.topic, notified);
+    const { overMs, taskName } = track;
+    const rule = ruleOf(topic, notified);
     const title = distinctTitle({ ...notified, rule });
+    const recorded = overMs === undefined ? undefined : recordedGroup(actions);
+    const notes = record.flatMap(({ details, verb }) =>
+      verb === "not-reached" ? [] : (details.text ?? []),
+    );
     this.#interruptions.push({
-      ...known,
+      topic,
+      id,
+      taskName,
       rule,
+      level: events.reduce((worst: Level, { level }) => (level > worst ? level : worst), OK),
+      message: notified.message,
+      beganMs: dataTime.ms,
+      ...(overMs !== undefined && { overMs }),
       ...(title !== undefined && { title }),
-      group: this.#groupOf(notified.topic, notified),
-      notices: sorted,
-      ...(assignee === undefined ? {} : { assignee }),
+      group: recorded ?? this.#groupOf(topic, notified),
+      notices: pages.map(({ notice }) => notice),
+      ...(assignee && { assignee }),
       ...(successors.length > 0 && { successors }),
+      ...(notes.length > 0 && { notes }),
     });
   }
 }

@@ -5,6 +5,7 @@ import type { HistoryPosition } from "#alert/history/entry.ts";
 import { noteFinder } from "#alert/history/firings.ts";
 import type { HistoryFeature } from "#alert/history/ports.ts";
 import { HISTORY_READ_MAX } from "#alert/limits.ts";
+import { contactOf } from "#alert/receiver-name.ts";
 import { incidentGroupOf } from "#alertmanager/incident-group.ts";
 import { isOfRoute } from "#domain/service-names.ts";
 import { DAY_MS } from "#lib/time-units.ts";
@@ -21,27 +22,35 @@ export interface Interruptions {
 /** How long before its first notification an alert may have started. */
 const LOOKBACK_MS = DAY_MS;
 
-/** Considers only the handlers of `rotas`. Also reads past `untilMs`, to find recoveries. */
+/** Considers only the pages of `rota`, if given. Also reads past `untilMs`, to find recoveries. */
 export async function readInterruptions(
   services: OncallDeps & HistoryFeature,
   { fromMs, untilMs }: { readonly fromMs: number; readonly untilMs: number },
-  rotas: ReadonlySet<string>,
+  rota: string | undefined,
 ): Promise<Interruptions> {
   const { clock, handlers, history, oncall, routes } = services;
   const specs = handlers
     .topics()
     .flatMap((topic) => handlers.list(topic))
     .concat(routes.config?.handlers.map(({ spec }) => spec) ?? [])
-    .filter(({ kind, options }) => kind === "oncall" && rotas.has(String(options?.["rota"])));
-  if (specs.length === 0) return { wakes: [], others: [] };
+    .filter((spec) => spec.kind === "oncall" && (rota === undefined || rotaOf(spec) === rota));
+  const sinceMs = fromMs - LOOKBACK_MS;
+  const actions = await services.actions.read({ topics: [], ids: [], sinceMs });
+  const pages = actions.filter(
+    ({ atMs, details, verb }) =>
+      verb === "paged" && atMs >= fromMs && (rota === undefined || details.rota === rota),
+  );
+  if (specs.length === 0 && pages.length === 0) return { wakes: [], others: [] };
   const people = new Set(oncall.people().map(({ id }) => id));
-  const reader = new InterruptionReader(personsOf(specs, people), (topic, alert) =>
-    incidentGroupOf(topic, alert, services),
+  const reader = new InterruptionReader(
+    personsOf(specs, people, rota),
+    (topic, alert) => incidentGroupOf(topic, alert, services),
+    actions,
   );
   // A route can page for the alerts of any topic.
   const topics = specs.some(({ id }) => isOfRoute(id))
     ? []
-    : [...new Set(specs.map(({ topic }) => topic))];
+    : [...new Set([...specs, ...pages].map(({ topic }) => topic))];
   let after: HistoryPosition | undefined;
   do {
     const page = await history.read({
@@ -49,7 +58,7 @@ export async function readInterruptions(
       ids: [],
       levels: [],
       match: "",
-      sinceMs: fromMs - LOOKBACK_MS,
+      sinceMs,
       untilMs: clock.now().ms + 1,
       limit: HISTORY_READ_MAX,
       ...(after === undefined ? {} : { after }),
@@ -63,22 +72,36 @@ export async function readInterruptions(
   return {
     wakes: wakes
       .filter(({ notices }) => isInRange(notices[0]?.atMs))
-      .map((wake) => ({ ...wake, notes: notesOf(wake).map(({ text }) => text) })),
+      .map((wake) => ({
+        ...wake,
+        notes: [...(wake.notes ?? []), ...notesOf(wake).map(({ text }) => text)],
+      })),
     others: others.filter((ms) => isInRange(ms)),
   };
 }
 
+const rotaOf = ({ options }: HandlerSpec): string => String(options?.["rota"]);
+
 /**
- * Maps handler IDs to people: `night:anna` is Anna's first contact method, and `night:anna:2` her
- * second.
+ * Maps pages to people: `night:anna` is Anna's first contact method, and `night:anna:2` her second.
+ * A page from a release before 1.6.0 has only this ID, so today's handlers and people decide.
  */
-function personsOf(specs: readonly HandlerSpec[], people: ReadonlySet<string>): PersonOf {
+function personsOf(
+  specs: readonly HandlerSpec[],
+  people: ReadonlySet<string>,
+  wanted: string | undefined,
+): PersonOf {
   const keyOf = (topic: string, id: string): string =>
     isOfRoute(id) ? id : JSON.stringify([topic, id]);
-  const known = new Set(specs.map(({ topic, id }) => keyOf(topic, id)));
-  return (topic, handler) => {
-    const [, id = "", who = "", way = "1"] = /^(.+?):([^:]+)(?::(\d+))?$/.exec(handler) ?? [];
-    if (!people.has(who) || !known.has(keyOf(topic, id))) return undefined;
-    return { who, way: Number(way) - 1 };
+  const rotas = new Map(specs.map((spec) => [keyOf(spec.topic, spec.id), rotaOf(spec)]));
+  return (topic, handler, { kind, rota: recorded, to: name }) => {
+    const contact = contactOf(handler);
+    if (contact === undefined) return undefined;
+    if (kind !== undefined) {
+      if (wanted !== undefined && recorded !== wanted) return undefined;
+      return { ...contact, kind, ...(name && { name }), ...(recorded && { rota: recorded }) };
+    }
+    const rota = rotas.get(keyOf(topic, handler.replace(/:.*/, "")));
+    return rota !== undefined && people.has(contact.who) ? { ...contact, rota } : undefined;
   };
 }

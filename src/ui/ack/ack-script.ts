@@ -97,7 +97,7 @@ export function ackScript(): void {
       if (choices === null) continue;
       choices.hidden = choices.id !== id || !choices.hidden;
       opener.setAttribute("aria-expanded", String(!choices.hidden));
-      if (!choices.hidden) choices.querySelector("button")?.focus();
+      if (!choices.hidden) choices.querySelector<HTMLElement>("[required], button")?.focus();
     }
   });
   // The page is stale after the phone was locked, so reload it.

@@ -12,13 +12,21 @@ interface Props {
   readonly alerts: readonly Alert[];
   readonly health: readonly HandlerHealth[];
   readonly now: number;
-  readonly hand: (handler: string) => void;
+  readonly hand: (handler: string, note: string) => void;
+}
+
+const NOTE_LENGTH_MAX = 500;
+
+/** Adds the ID if another person has the same name. */
+function personLabel({ id, name = id }: Person, all: readonly Person[]): string {
+  return all.some((one) => one.id !== id && one.name === name) ? `${name} (${id})` : name;
 }
 
 /** Renders the button and its collapsible list of handlers inside a row of buttons. */
 export function ReassignButton({ alerts, health, now, hand }: Props) {
   const [isOpen, setOpen] = useState(false);
   const [people, setPeople] = useState<readonly Person[]>([]);
+  const [note, setNote] = useState("");
   const id = useId();
   const button = useRef<HTMLButtonElement>(null);
   const list = useRef<HTMLFieldSetElement>(null);
@@ -34,6 +42,11 @@ export function ReassignButton({ alerts, health, now, hand }: Props) {
   const close = (): void => {
     setOpen(false);
     button.current?.focus();
+  };
+  const choose = (handler: string): void => {
+    close();
+    hand(handler, note.trim());
+    setNote("");
   };
   const receivers = isOpen ? reassignTargets(alerts, health, now) : [];
   const listed = receivers.map(({ handler, person }) => person ?? handler);
@@ -58,16 +71,18 @@ export function ReassignButton({ alerts, health, now, hand }: Props) {
         aria-label="Reassign to"
         onKeyDown={({ key }) => key === "Escape" && close()}
       >
+        {receivers.length + others.length > 0 && (
+          <input
+            class="field handover-note"
+            aria-label="Note to send with the page"
+            placeholder="Note to send with the page (optional)"
+            maxLength={NOTE_LENGTH_MAX}
+            value={note}
+            onInput={({ currentTarget }) => setNote(currentTarget.value)}
+          />
+        )}
         {receivers.map(({ handler, hint, name }: ReassignTarget) => (
-          <button
-            key={handler}
-            type="button"
-            class="act"
-            onClick={() => {
-              close();
-              hand(handler);
-            }}
-          >
+          <button key={handler} type="button" class="act" onClick={() => choose(handler)}>
             <Name>{name}</Name> {hint !== "" && <small>{hint}</small>}
           </button>
         ))}
@@ -76,15 +91,12 @@ export function ReassignButton({ alerts, health, now, hand }: Props) {
             class="field"
             aria-label="Reassign to someone else"
             value=""
-            onChange={({ currentTarget: { value } }) => {
-              close();
-              hand(value);
-            }}
+            onChange={({ currentTarget: { value } }) => choose(value)}
           >
             <option value="">Someone else…</option>
             {others.map((person) => (
               <option key={person.id} value={person.id}>
-                {person.name ?? person.id}
+                {personLabel(person, people)}
               </option>
             ))}
           </select>

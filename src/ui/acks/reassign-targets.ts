@@ -38,7 +38,7 @@ export function reassignTargets(
   const byRecipient = Map.groupBy(targets, ({ handler, person }) =>
     person === undefined ? `handler ${handler}` : person,
   );
-  return [...byRecipient.values()].flatMap(([first, ...others]) => {
+  const distinct = [...byRecipient.values()].flatMap(([first, ...others]) => {
     if (first === undefined) return [];
     const { hint, name, person } = first;
     const handler = others.reduce(
@@ -47,6 +47,12 @@ export function reassignTargets(
     );
     return { handler, name, person, hint };
   });
+  const byName = Map.groupBy(distinct, ({ name }) => name);
+  return distinct.map((one) =>
+    byName.get(one.name)?.length === 1
+      ? one
+      : { ...one, name: `${one.name} (${one.person ?? one.handler})` },
+  );
 }
 
 function hintOf(

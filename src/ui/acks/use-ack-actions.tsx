@@ -20,7 +20,8 @@ export interface AckActions {
   /** Acknowledges alerts that have to be loaded first. */
   readonly acknowledgeAll: (load: () => Promise<readonly Alert[]>) => void;
   readonly unacknowledge: (alerts: readonly Alert[]) => void;
-  readonly reassign: (alerts: readonly Alert[], handler: string) => void;
+  /** The note is sent with the page. */
+  readonly reassign: (alerts: readonly Alert[], handler: string, note: string) => void;
   readonly addNote: (alert: Alert, comment: string) => void;
   /** Errors, warnings about unreachable members, and the name prompt. The page must render it. */
   readonly feedback: ComponentChildren;
@@ -70,17 +71,26 @@ export function useAckActions(refresh: () => void): AckActions {
         ),
       ),
     unacknowledge: (alerts) =>
-      change(`Could not unacknowledge ${all(alerts)}`, alerts, { action: "give back" }),
-    reassign: (alerts, handler) =>
+      change(`Could not unacknowledge ${all(alerts)}`, alerts, { action: "give back", user: name }),
+    reassign: (alerts, handler, comment) =>
       run((user) =>
         change(`Could not reassign ${all(alerts)}`, alerts, {
           action: "hand",
           user,
           handler,
+          comment,
         }),
       ),
     addNote: (alert, comment) =>
-      run((user) => change("Could not add the note", [alert], { action: "note", user, comment })),
+      run((user) => {
+        const { acknowledged, id, topic } = alert;
+        const errorPrefix = "Could not add the note";
+        if (acknowledged !== null) change(errorPrefix, [alert], { action: "note", user, comment });
+        else
+          void runAction(errorPrefix, () =>
+            call("POST /alerts/incident/notes", { body: { topic, id, text: comment, user } }),
+          );
+      }),
     feedback: (
       <>
         <ErrorMessage text={errorText} />

@@ -9,6 +9,7 @@ import { isRuleFileText } from "#domain/languages/rule-file-text.ts";
 import { type ApiError, call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { ErrorMessage } from "../components/action-runner.tsx";
+import { download } from "../components/download.ts";
 import { pluralize } from "../components/format.ts";
 import { escapeHidden } from "../components/name.tsx";
 import { linkTo, type Route } from "../components/route.ts";
@@ -292,15 +293,6 @@ function savedScriptOf(opened: SavedTask | undefined, ruleId?: string): SavedTas
 async function saveCase(request: BacktestRequest | undefined, script?: string): Promise<void> {
   if (request !== undefined && script !== undefined)
     download(`${request.id}.case`, await fetchTestCase({ ...request, script }));
-}
-
-function download(name: string, text: string): void {
-  const address = URL.createObjectURL(new Blob([text], { type: "text/plain" }));
-  const link = document.createElement("a");
-  link.href = address;
-  link.download = name.replaceAll("/", "-");
-  link.click();
-  URL.revokeObjectURL(address);
 }
 
 function useSaveKey(save: () => void): void {

@@ -53,7 +53,7 @@ export function AckPanel({ data, now, ackActions, children }: Props) {
           )}
           <ReassignButton
             {...{ alerts: [alert], health, now }}
-            hand={(handler) => ackActions.reassign([alert], handler)}
+            hand={(handler, note) => ackActions.reassign([alert], handler, note)}
           />
           {children}
           {isMine && (

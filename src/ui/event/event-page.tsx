@@ -10,6 +10,7 @@ import { useAckActions } from "../acks/use-ack-actions.tsx";
 import type { Alert } from "../alerts/alert.ts";
 import type { ApiError } from "../api/api.ts";
 import { type Polled, usePolled } from "../api/polled.ts";
+import { useCanRespond } from "../api/user.ts";
 import { StaleWarning } from "../components/loading.tsx";
 import { escapeHidden } from "../components/name.tsx";
 import { linkTo, type Route } from "../components/route.ts";
@@ -82,6 +83,7 @@ function AlertDetails({ data, past, polled: { at: now, refresh } }: AlertDetails
   const { alert, details, silence } = data;
   const { topic, id, notifications } = alert;
   const ackActions = useAckActions(refresh);
+  const canRespond = useCanRespond();
   const found = useRouting({ topic, id });
   const isInhibited = notifications.recipients.some(({ state }) => state === "inhibited");
   const causes = {
@@ -122,7 +124,9 @@ function AlertDetails({ data, past, polled: { at: now, refresh } }: AlertDetails
       </div>
       <div>
         <AlertTimeline {...{ data, past, now }} />
-        {alert.acknowledged !== null && <Note add={(text) => ackActions.addNote(alert, text)} />}
+        {canRespond && (alert.level !== "OK" || data.timeline.entries.length > 0) && (
+          <Note add={(text) => ackActions.addNote(alert, text)} />
+        )}
       </div>
       <Facts {...{ alert, details, past }} />
     </div>

@@ -6,6 +6,7 @@ import type { EventQuery } from "#api/topics.ts";
 import { silencesOf } from "#matchers/by-id.ts";
 import { formatMatcher } from "#matchers/syntax.ts";
 import { isUnacknowledged } from "../acks/ack-format.ts";
+import { ReassignButton } from "../acks/reassign-button.tsx";
 import { useAckActions } from "../acks/use-ack-actions.tsx";
 import { type Alert, alertOf } from "../alerts/alert.ts";
 import { call } from "../api/api.ts";
@@ -78,7 +79,7 @@ export function IncidentResponse({ incident, startsSilence, refresh }: Props) {
           </p>
         )}
         <Notified answers={answers} />
-        <Actions {...{ group, startsSilence, changed }} />
+        <Actions {...{ group, now, startsSilence, changed }} />
       </section>
       <NextSteps {...{ answers, now }} />
     </>
@@ -87,16 +88,19 @@ export function IncidentResponse({ incident, startsSilence, refresh }: Props) {
 
 interface ActionsProps extends Pick<Props, "startsSilence"> {
   readonly group: Group;
+  readonly now: number;
   readonly changed: () => void;
 }
 
-function Actions({ group: { all, proposed }, startsSilence, changed }: ActionsProps) {
+function Actions({ group: { all, proposed }, now, startsSilence, changed }: ActionsProps) {
   const actions = useAckActions(changed);
   const [isSilencing, setSilencing] = useState(startsSilence);
   const [edited, choose] = useState<ReadonlySet<string>>();
+  const health = usePolled("health", (signal) => call("GET /alerts/health", { signal }), EVERY_MS);
   const [first] = all;
   if (first === undefined) return null;
   const open = all.filter(isUnacknowledged);
+  const others = all.filter(({ acknowledged: ack }) => ack?.user !== actions.name || ack.asked);
   const chosen = edited ?? proposed;
   const onCancel = (): void => setSilencing(false);
   const onDone = (): void => {
@@ -111,6 +115,17 @@ function Actions({ group: { all, proposed }, startsSilence, changed }: ActionsPr
             {open.length === 1 ? "Acknowledge" : `Acknowledge all ${open.length}`}
           </button>
         )}
+        {open.length === 0 && others.length > 0 && (
+          <button type="button" class="act" onClick={() => actions.acknowledge(others)}>
+            Assign to me
+          </button>
+        )}
+        <ReassignButton
+          alerts={all}
+          health={health.data?.handlers ?? []}
+          now={now}
+          hand={(handler, note) => actions.reassign(all, handler, note)}
+        />
         {all.every(({ silence }) => silence !== "") ? (
           <a class="link" href="#silences">
             Silenced

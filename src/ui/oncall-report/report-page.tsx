@@ -6,7 +6,9 @@ import { kindName } from "#domain/service-names.ts";
 import { withoutLevel } from "../alerts/alert.ts";
 import { call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
+import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
 import { CopyButton } from "../components/copy-button.tsx";
+import { download } from "../components/download.ts";
 import { formatTime } from "../components/format.ts";
 import type { Span } from "../components/last-night.ts";
 import { LevelIcon } from "../components/level-icon.tsx";
@@ -21,6 +23,7 @@ import { NightLanes } from "./night-lanes.tsx";
 import { NoisyRules } from "./noisy-rules.tsx";
 import { PagesByRule } from "./pages-by-rule.tsx";
 import { parseRange, REPORT_RANGES, spanOf } from "./ranges.ts";
+import { ResponseTimes } from "./response-times.tsx";
 
 const EVERY_MS = 60_000;
 
@@ -36,6 +39,13 @@ export function OnCallReportPage({ route }: { route: Route }) {
     setTitle("On-call report");
   }, []);
   const rules = useSuggestions(data?.rules, rota);
+  const { errorText, runAction } = useActionRunner(() => {});
+  const saveCsv = (csv: "incidents" | "times") =>
+    runAction("Could not export the report", async () => {
+      const report = await loadReport(spanOf(past, night, Date.now()), { rota, csv });
+      // Without the byte order mark, Excel does not read the file as UTF-8.
+      download(`on-call-${csv}.csv`, `\uFEFF${report.csv}`, "text/csv");
+    });
   if (data === undefined) return <Loading what="the on-call report" loadError={polled.loadError} />;
   const { incidents: alerts = data.alerts, lead, text, title } = data;
   const isQuiet = alerts.every(({ woke }) => woke.length === 0);
@@ -74,12 +84,29 @@ export function OnCallReportPage({ route }: { route: Route }) {
           </div>
         </div>
         {lead !== "" && <p class="lead">{escapeHidden(lead)}</p>}
+        {data.gaps?.map((gap) => (
+          <p key={gap} role="note">
+            {escapeHidden(gap)}
+          </p>
+        ))}
         <p class="faint">
           A page from <NightText /> in the person's time zone counts as waking them.
         </p>
         {past === "night" && !isQuiet && (
           <NightLanes alerts={alerts} night={spanOf(past, night, at)} now={at} />
         )}
+        <ResponseTimes review={data.response} />
+        {data.response !== undefined && alerts.length > 0 && (
+          <div class="go">
+            <button type="button" class="act" onClick={() => saveCsv("times")}>
+              Export times as CSV
+            </button>
+            <button type="button" class="act" onClick={() => saveCsv("incidents")}>
+              Export incidents as CSV
+            </button>
+          </div>
+        )}
+        <ErrorMessage text={errorText} />
         <PagesByRule rules={data.pages ?? []} />
         <NoisyRules rules={rules} refresh={polled.refresh} />
         {alerts.length > 0 && <NightAlertList alerts={alerts} />}
@@ -90,13 +117,13 @@ export function OnCallReportPage({ route }: { route: Route }) {
 
 function loadReport(
   span: Span,
-  { rota, tried }: { readonly rota: string; readonly tried?: true },
-  signal: AbortSignal,
+  { rota, ...more }: { rota: string; tried?: true; csv?: "incidents" | "times" },
+  signal?: AbortSignal,
 ): Promise<NightReport> {
   const [from, until] = [span.from, span.until].map((at) => new Date(at).toISOString());
   return call("GET /oncall/report", {
-    query: { from, until, rota: rota || undefined, tried },
-    signal,
+    query: { from, until, rota: rota || undefined, ...more },
+    ...(signal && { signal }),
   });
 }
 

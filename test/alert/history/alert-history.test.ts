@@ -16,7 +16,7 @@ import { StorageError, type Table, type TableCodec, type Write } from "#storage/
 import fc from "#test/support/fc.ts";
 import { MemoryStore } from "#test/support/memory-store.ts";
 import { event, quiet } from "../support.ts";
-import { DAY_MS, openHistory, passing, read } from "./support.ts";
+import { DAY_MS, openHistory, passing, read, settle } from "./support.ts";
 
 const NOW_MS = 1_600_000_000_000;
 const clockAt = (): VirtualClock => new VirtualClock({ ms: NOW_MS, ns: 0 });
@@ -154,7 +154,7 @@ describe("bounds", () => {
     const store = new MemoryStore();
     const history = openHistory(clock, { store, lengthMax: 4 * HISTORY_PART_LENGTH });
     for (let i = 0; i < 3_000; i++) add(history, NOW_MS + i, { id: `e${i}` });
-    clock.advance(2_000);
+    await settle(clock);
     const { events } = await read(history, clock);
     expect(events[0]?.id).toBe("e2999");
     const length = store

@@ -1,7 +1,7 @@
 /** A history on a virtual clock and a store in memory, and reads of it. */
 
 import { AlertHistory } from "#alert/history/alert-history.ts";
-import type { HistoryPage, HistoryQuery, HistoryReads } from "#alert/history/ports.ts";
+import type { ActionLog, HistoryPage, HistoryQuery, HistoryReads } from "#alert/history/ports.ts";
 import { StoredHistory } from "#alert/tables/stored-history.ts";
 import type { VirtualClock } from "#lib/clock.ts";
 import { silentLog } from "#lib/log.ts";
@@ -31,6 +31,13 @@ export function openHistory(
   history.open();
   return history;
 }
+
+export const NO_ACTIONS: ActionLog = {
+  isEnabled: false,
+  read: async () => [],
+  record: async () => {},
+  coverage: async () => ({ sinceMs: 0, unreachable: [] }),
+};
 
 export const EVERYTHING: HistoryQuery = {
   topics: [],
@@ -62,4 +69,12 @@ export async function passing<T>(work: Promise<T>, clock: VirtualClock): Promise
     clock.advance(0);
   }
   return done;
+}
+
+/** Lets buffered entries be written, and an eviction finish. */
+export async function settle(clock: VirtualClock): Promise<void> {
+  for (let step = 0; step < 200; step++) {
+    clock.advance(10);
+    for (let i = 0; i < 20; i++) await Promise.resolve();
+  }
 }

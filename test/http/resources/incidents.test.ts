@@ -3,6 +3,7 @@
 import { expect, test } from "bun:test";
 import { CRITICAL, OK } from "#alert/level.ts";
 import { readFiring, readIncident } from "#incidents/read-incident.ts";
+import { NO_ACTIONS } from "../../alert/history/support.ts";
 import { event } from "../../alert/support.ts";
 
 const HOUR = 3_600_000;
@@ -11,7 +12,12 @@ const HOUR = 3_600_000;
 async function incidentOf(alerts, id, hour, routes = { routedLabels() {} }) {
   const change = (id, hours, level) => {
     const time = { ms: hours * HOUR, ns: 0 };
-    return { ...event({ id, level, time }), dataTime: time, ends: [] };
+    return {
+      ...event({ id, level, time }),
+      previousLevel: level === OK ? CRITICAL : OK,
+      dataTime: time,
+      ends: [],
+    };
   };
   const all = alerts
     .flatMap(([id, from, to]) => [change(id, from, CRITICAL), change(id, to, OK)])
@@ -27,6 +33,8 @@ async function incidentOf(alerts, id, hour, routes = { routedLabels() {} }) {
   };
   const services = {
     history: { read },
+    actions: NO_ACTIONS,
+    topics: { list: () => [] },
     routes,
     clock: { now: () => ({ ms: 500 * HOUR }) },
   };
@@ -70,4 +78,18 @@ test("an alert that joins a firing group hours later is in its incident only if 
   expect(await incidentOf(alerts, "a", 1, routes)).toEqual(alerts.slice(0, 2));
   expect(await incidentOf(alerts, "b", 4, routes)).toEqual(alerts.slice(0, 2));
   expect(await incidentOf(alerts, "a", 1)).toEqual(alerts.slice(0, 1));
+});
+
+test("an incident of a route has the alerts that began days before and after the linked one", async () => {
+  const alerts = [
+    ["a", 1, 110],
+    ["b", 100, 300],
+    ["c", 290, 310],
+    ["d", 320, 321],
+  ];
+  const route = { key: "{}", receiver: "ops", groupBy: ["alertname"], matchers: [], routes: [] };
+  const config = { route, rotas: new Map([["ops", ["primary"]]]), receivers: new Map() };
+  const routes = { config, routedLabels: () => ({ alertname: "disk" }) };
+  for (const [id, hour] of alerts.slice(0, 3))
+    expect(await incidentOf(alerts, id, hour, routes)).toEqual(alerts.slice(0, 3));
 });

@@ -4,8 +4,9 @@ import { AckService, acknowledgements } from "#alert/acks/ack-service.ts";
 import { claimOf } from "#alert/acks/ack-url.ts";
 import { deliveryFailures } from "#alert/acks/delivery-failures.ts";
 import type { HandlerKind } from "#alert/handler.ts";
-import type { HistoryReads } from "#alert/history/ports.ts";
+import type { ActionLog, HistoryReads } from "#alert/history/ports.ts";
 import type { HistoryRecorder } from "#alert/history/recorder.ts";
+import { SharedHistory } from "#alert/replication/shared-history.ts";
 import { AckLinks, ackKeys } from "#auth/ack-links.ts";
 import type { TokenActionServices } from "#http/ack/token-actions.ts";
 import type { Paging } from "#oncall/feature.ts";
@@ -14,6 +15,7 @@ import { SilenceService } from "#silences/silence-service.ts";
 import { silences as silenceKind } from "#silences/table.ts";
 import { StoredRecords } from "#storage/stored-records.ts";
 import { MemoryTable } from "#test/alert/shared-table.ts";
+import { FakeNetwork } from "#test/cluster/rpc/fake-network.ts";
 import { tablesOf, WELL } from "#test/oncall/oncall-site.ts";
 import { openHistory } from "../../alert/history/support.ts";
 import { bench, FakeKind } from "../../alert/support.ts";
@@ -47,6 +49,7 @@ export function alertWorld(publicUrl = "", more: MoreHandlers = {}): AlertWorld 
   const fakes = fakeServices();
   let { history }: { history: HistoryReads } = fakes;
   let recorder: HistoryRecorder | undefined;
+  let { actions }: { actions: ActionLog } = fakes;
   const ackLinks = new AckLinks({ ...fakes, publicUrl });
   ackLinks.share(new MemoryTable(ackKeys));
   const alerts = bench([fake.kind(), ...(more.kinds ?? [])], {
@@ -56,6 +59,15 @@ export function alertWorld(publicUrl = "", more: MoreHandlers = {}): AlertWorld 
     history: (clock) => {
       const opened = openHistory(clock, { store: fakes.store, self: fakes.identity.serverId });
       history = opened;
+      const alone = new FakeNetwork().add(1);
+      actions = new SharedHistory({
+        clock,
+        history: opened,
+        epoch: "1",
+        compression: Bun,
+        rpc: alone,
+        membership: alone,
+      });
       ({ recorder } = opened);
       return opened;
     },
@@ -72,6 +84,8 @@ export function alertWorld(publicUrl = "", more: MoreHandlers = {}): AlertWorld 
   const acks = new AckService({
     ...fakes,
     clock,
+    actions,
+    escalationOf: (...about) => service.handlers.onCall.escalationOf(...about),
     acks: service.acks,
     table: new MemoryTable(acknowledgements),
     stateOf: async ({ topic, id }) => service.topics.event(topic, id),
@@ -113,6 +127,7 @@ export function alertWorld(publicUrl = "", more: MoreHandlers = {}): AlertWorld 
     oncall,
     paging,
     history,
+    actions,
     settings: { ...fakes.settings, publicUrl },
   };
   return {

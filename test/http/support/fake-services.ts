@@ -39,6 +39,7 @@ import { SeriesTable } from "#model/series-table.ts";
 import { OncallService } from "#oncall/oncall-service.ts";
 import { TaskService } from "#tasks/task-service.ts";
 import { TemplateService } from "#tasks/template-service.ts";
+import { NO_ACTIONS } from "#test/alert/history/support.ts";
 import { MemoryTable } from "#test/alert/shared-table.ts";
 import { readChunk } from "#test/ingest/support/sent-points.ts";
 import { tablesOf, WELL } from "#test/oncall/oncall-site.ts";
@@ -382,8 +383,12 @@ export function fakeServices(settings: Partial<HttpServices["settings"]> = {}): 
     ...loneParts({ ...taskServices, tasks, membership }),
     engine,
     ackLinks: new AckLinks({ clock, random, log, publicUrl: "" }),
+    actions: NO_ACTIONS,
     acks: new AckService({
       clock,
+      random,
+      actions: NO_ACTIONS,
+      escalationOf: () => [],
       log,
       table: new MemoryTable(acknowledgements),
       acks: new Acknowledgements({

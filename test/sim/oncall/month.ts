@@ -228,7 +228,7 @@ class Month {
       this.#call(({ cluster }) => cluster.acks.reassign(alert, who, draft));
     } else if (action.kind === "unack" && ack !== undefined) {
       Object.assign(ack, { until: nowMs, isKnownEnd: ack.who === onCall });
-      this.#call(({ cluster }) => cluster.acks.unacknowledge(alert));
+      this.#call(({ cluster }) => cluster.acks.unacknowledge(alert, "manager"));
     } else if (action.kind === "silence") this.#silence(host, nowMs + action.forMs);
     else if (action.kind === "time off" && isThere) this.#takeTimeOff(who, action);
     else if (action.kind === "delete" && isThere) this.#deletePerson(who);

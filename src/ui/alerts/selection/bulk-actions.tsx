@@ -64,8 +64,8 @@ export function BulkActions({ selection, ackActions, health, now, onDone }: Prop
       )}
       <ReassignButton
         {...{ alerts, health, now }}
-        hand={(handler) => {
-          ackActions.reassign(alerts, handler);
+        hand={(handler, note) => {
+          ackActions.reassign(alerts, handler, note);
           done();
         }}
       />

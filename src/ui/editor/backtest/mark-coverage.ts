@@ -11,7 +11,10 @@ export interface Mark {
 
 export async function marksBetween(start: string, stop: string): Promise<readonly Mark[]> {
   const { marks } = await call("GET /alerts/marks", { query: { since: start, until: stop } });
-  return marks.map(({ id, time, text }) => ({ id, text, at: Date.parse(time) }));
+  // A note says something about one incident, and not that there was an outage.
+  return marks
+    .filter(({ note }) => !note)
+    .map(({ id, time, text }) => ({ id, text, at: Date.parse(time) }));
 }
 
 /** A notification counts as a detection up to this long after the mark. */

@@ -1,0 +1,79 @@
+/**
+ * Actions: who was paged about an alert, and what people did about it. Each is recorded once, when
+ * it happens, with the names of that time.
+ */
+
+import { type Static, Type } from "@sinclair/typebox";
+import { decoder, Integer, Marker, mapOf, Text } from "#lib/decoder.ts";
+import type { Time } from "#lib/time.ts";
+import type { Level } from "../level.ts";
+
+const VERBS = [
+  "paged",
+  "not-reached",
+  "acknowledged",
+  "unacknowledged",
+  "lapsed",
+  "reassigned",
+  "noted",
+  "silenced",
+  "unsilenced",
+  "resolved",
+] as const;
+export type Verb = (typeof VERBS)[number];
+
+/** These names are stored. A new property must be optional. */
+const ActionDetails = Type.Object({
+  /** The person's ID or the username of whoever acted, and the person's name. */
+  who: Type.Optional(Text),
+  name: Type.Optional(Text),
+  /** The handler that paged, or that the alert was reassigned to, and its person's name. */
+  handler: Type.Optional(Text),
+  to: Type.Optional(Text),
+  /** The handler's kind, and the name of its contact method. */
+  kind: Type.Optional(Text),
+  method: Type.Optional(Text),
+  rota: Type.Optional(Text),
+  /** The step of the escalation, from 1. People who are paged together have the same step. */
+  step: Type.Optional(Integer),
+  /** How often the escalation had started over. Absent in its first pass. */
+  loop: Type.Optional(Integer),
+  /**
+   * `reassigned` for a page. `named` or `kept` for an acknowledgement, and `worse`, `expired` or
+   * `unavailable` for a lapsed one.
+   */
+  cause: Type.Optional(Text),
+  /** A note, a comment, or the receiver's error. */
+  text: Type.Optional(Text),
+  /** When an acknowledgement or a silence was planned to end. */
+  untilMs: Type.Optional(Integer),
+  /** The text was written through a link, without a login. */
+  viaLink: Marker,
+  /** The incident's group when the page was sent. */
+  group: Type.Optional(Type.Object({ key: Text, labels: mapOf(Text) })),
+});
+export type ActionDetails = Static<typeof ActionDetails>;
+
+export const decodeDetails = decoder(ActionDetails);
+
+export interface Action {
+  readonly topic: string;
+  readonly id: string;
+  readonly level: Level;
+  /** A position in the history within the firing that the action belongs to. */
+  readonly time: Time;
+  /** Wall-clock time, ms. */
+  readonly atMs: number;
+  /** Unique within the alert. Members that record the same action use the same key. */
+  readonly key: string;
+  readonly verb: Verb;
+  readonly details: ActionDetails;
+}
+
+/**
+ * Other members learn of a permanent failure as a page. Its sender records that page again with this
+ * suffix in its key, which withdraws both.
+ */
+export const FAILED_SUFFIX = "!";
+
+export const isVerb = (text: string): text is Verb => VERBS.includes(text as Verb);

@@ -1,0 +1,120 @@
+/** The record of one firing, which the timeline, the on-call report and the post-mortem all read. */
+
+import { MINUTE_MS } from "#lib/time-units.ts";
+import { ANONYMOUS_USER } from "../acks/acknowledgement.ts";
+import { OK } from "../level.ts";
+import { contactOf } from "../receiver-name.ts";
+import { PAGES_TOPIC } from "../topic-table.ts";
+import { decodeReason } from "../trace-reasons.ts";
+import { type Action, FAILED_SUFFIX, type Verb } from "./action.ts";
+import { assigneesOf, type HistoryAssignee, type HistoryEvent, outcomeOf } from "./entry.ts";
+
+export interface Recorded {
+  /** Oldest first. */
+  readonly events: readonly HistoryEvent[];
+  readonly actions: readonly Action[];
+}
+
+export type RecordEntry = Pick<Action, "atMs" | "details" | "level" | "verb">;
+
+/** Members record the same fact at slightly different times. */
+const SAME_FACT_MS = MINUTE_MS;
+
+/**
+ * Returns the firing's actions, oldest first. Notifications to channels have no actions, and neither
+ * has anything that a release before 1.6.0 did, so those come from the events' outcomes.
+ */
+export function recordOf(firing: Recorded): readonly RecordEntry[] {
+  const failed = firing.actions.filter(({ key }) => key.endsWith(FAILED_SUFFIX));
+  const withdrawn = new Set(
+    failed.flatMap(({ key }) => [key, key.slice(0, -FAILED_SUFFIX.length)]),
+  );
+  const actions = firing.actions.filter(({ key }) => !withdrawn.has(key));
+  const all = [...otherSends(firing), ...actions, ...otherAcks(firing)];
+  return withNamesEntered(all.sort((a, b) => a.atMs - b.atMs));
+}
+
+/**
+ * True for a time outside the firing. A member that has missed events attaches outcomes to the wrong
+ * firing, whose actions then tell the truth.
+ */
+function isOutside({ actions, events }: Recorded, atMs: number): boolean {
+  const [first, last] = [events[0], events.at(-1)];
+  if (actions.length === 0 || first === undefined) return false;
+  return atMs < Math.min(first.atMs, first.dataTime.ms) || (last?.level === OK && atMs > last.atMs);
+}
+
+function* otherSends(firing: Recorded): Generator<RecordEntry> {
+  const { actions, events } = firing;
+  for (const { ends, level } of events) {
+    for (const end of ends) {
+      const { atMs, handler, reason } = end;
+      const outcome = outcomeOf(end);
+      if (outcome !== "told" && outcome !== "failed") continue;
+      const verb: Verb = outcome === "told" ? "paged" : "not-reached";
+      const isRecorded = (one: Action): boolean =>
+        one.details.handler === handler && one.verb === verb && one.atMs < atMs + SAME_FACT_MS;
+      const isStray = contactOf(handler) !== undefined && isOutside(firing, atMs);
+      if (level !== OK && (isStray || actions.some(isRecorded))) continue;
+      const error = outcome === "failed" && { text: decodeReason(reason).detail || reason };
+      yield { verb, atMs, level, details: { handler, ...error } };
+    }
+  }
+}
+
+function* otherAcks(firing: Recorded): Generator<RecordEntry> {
+  const { actions, events } = firing;
+  // Whoever pages someone by hand is the assignee, without having acknowledged anything.
+  const own = actions.filter(
+    ({ topic, verb }) =>
+      verb === "acknowledged" || (verb === "reassigned" && topic === PAGES_TOPIC),
+  );
+  // An acknowledgement's comment collects the notes, and moves to the next assignee.
+  const known = new Set(
+    actions.flatMap(({ details: { text, who } }) =>
+      text === undefined ? [] : `${text}\n${who}: ${text}`.split("\n"),
+    ),
+  ).add("");
+  const level = events.find(({ assignees }) => assignees)?.level ?? OK;
+  const all = events.flatMap(({ assignees = [] }) => assignees);
+  const inside = all.filter(({ atMs }) => !isOutside(firing, atMs));
+  for (const { atMs, comment, who } of assigneesOf(inside)) {
+    const isRecorded = own.some((one) => one.details.who === who && one.atMs < atMs + SAME_FACT_MS);
+    const isRenamed = own.some((one) => one.details.who === ANONYMOUS_USER && one.atMs === atMs);
+    if (!isRecorded && !isRenamed) yield { verb: "acknowledged", atMs, level, details: { who } };
+    for (const text of comment.split("\n")) {
+      if (!known.has(text)) yield { verb: "noted", atMs, level, details: { text } };
+      known.add(text);
+    }
+  }
+}
+
+/** A visitor acknowledges with one tap and enters a name afterwards, which is one action. */
+function withNamesEntered(entries: readonly RecordEntry[]): readonly RecordEntry[] {
+  const merged: RecordEntry[] = [];
+  for (const entry of entries) {
+    const isNaming = entry.verb === "acknowledged" && entry.details.cause === "named";
+    const at = isNaming ? merged.findLastIndex(({ verb }) => verb === "acknowledged") : -1;
+    const earlier = merged[at];
+    if (earlier === undefined) merged.push(entry);
+    else merged[at] = { ...entry, atMs: earlier.atMs };
+  }
+  return merged;
+}
+
+/** Returns each person's first acknowledgement, in order. */
+export function assigneesIn(record: readonly RecordEntry[]): readonly HistoryAssignee[] {
+  const first = new Map<string, HistoryAssignee>();
+  for (const { atMs, details, verb } of record) {
+    const { cause, name, text: comment = "", who = "" } = details;
+    if (verb === "acknowledged" && !first.has(who))
+      first.set(who, {
+        who,
+        comment,
+        atMs,
+        ...(name !== undefined && { name }),
+        ...(cause === "kept" && { isKept: true }),
+      });
+  }
+  return [...first.values()];
+}

@@ -1,0 +1,50 @@
+/**
+ * Reads the leading elements that all history lines share. Replication and eviction look at every
+ * line, and this is several times faster than decoding it.
+ */
+
+const STRING = String.raw`"[^"\\]*(?:\\.[^"\\]*)*"`;
+const HEAD = new RegExp(
+  String.raw`^\["(\w)",(${STRING},${STRING}),"(-?\d+)",(?:0|"(-?\d+)"),(-?\d+),(\d),`,
+);
+const FIRST_STRING = new RegExp(`^${STRING}`);
+/** The stage and the handler of a successful send, its reason, and the member. */
+const SENT = new RegExp(`^("send",${STRING},"sent",)${STRING}(.*)$`, "s");
+
+export interface LineHead {
+  readonly kind: string;
+  /** The topic and the ID, as JSON. */
+  readonly alert: string;
+  readonly timeMs: number;
+  readonly dataNanos: string;
+  readonly atMs: number;
+  readonly level: number;
+  /** The remaining elements, as JSON. */
+  readonly rest: string;
+}
+
+/** Returns `undefined` for a corrupt line. */
+export function headOfLine(line: string): LineHead | undefined {
+  const found = HEAD.exec(line);
+  if (found === null) return undefined;
+  const [head, kind = "", alert = "", nanos = "", dataNanos = nanos, atMs, level] = found;
+  const timeMs = nanos.startsWith("-")
+    ? Math.floor(Number(nanos) / 1e6)
+    : Number(nanos.slice(0, -6));
+  const rest = line.slice(head.length);
+  return { kind, alert, timeMs, dataNanos, atMs: Number(atMs), level: Number(level), rest };
+}
+
+/** Returns a text that is equal for the lines that different members write about the same fact. */
+export function identityOf({ alert, dataNanos, kind, level, rest }: LineHead): string {
+  if (kind === "a") return kind + alert + FIRST_STRING.exec(rest)?.[0];
+  const event = kind + alert + dataNanos + level;
+  // Only the sender knows the receiver's response.
+  return kind === "e" ? event : event + rest.replace(SENT, "$1$2");
+}
+
+/** Returns the line with another wall-clock time. */
+export function withTime(line: string, { atMs, level, rest }: LineHead, newMs: number): string {
+  const tail = `,${level},${rest}`;
+  return line.slice(0, -`${atMs}${tail}`.length) + newMs + tail;
+}

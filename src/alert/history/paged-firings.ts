@@ -1,0 +1,59 @@
+/** Finds the lines of the firings that involved a person, which the history evicts last. */
+
+import { OK } from "../level.ts";
+import { headOfLine, type LineHead } from "./line-head.ts";
+
+/** Releases without actions recorded a page only as the outcome of a person's handler. */
+const SENT_TO_PERSON = /^"send","(?!global:|former:)[^":]+:[^"]+","sent"/;
+/** One silence can cover thousands of alerts that nobody has looked at. */
+const SILENCED = /^"[^"]*","(un)?silenced"/;
+
+function involvesPerson({ kind, rest }: LineHead): boolean {
+  if (kind === "a") return !SILENCED.test(rest);
+  return kind === "h" || (kind === "d" && SENT_TO_PERSON.test(rest));
+}
+
+/** Calls `visit` with each line of the history. */
+export type LineScan = (visit: (line: string) => void) => Promise<void>;
+
+/** Returns a predicate for the lines of these firings. */
+export async function findPagedFirings(scan: LineScan): Promise<(line: string) => boolean> {
+  const alerts = new Map<string, { pages: Set<number>; recoveries: number[] }>();
+  await scan((line) => {
+    const head = line.startsWith('["e"') ? undefined : headOfLine(line);
+    if (head === undefined || !involvesPerson(head)) return;
+    const known = alerts.get(head.alert) ?? { pages: new Set(), recoveries: [] };
+    known.pages.add(head.timeMs);
+    // A substring would keep its whole part in memory.
+    if (!alerts.has(head.alert)) alerts.set(structuredClone(head.alert), known);
+  });
+  if (alerts.size === 0) return () => false;
+  await scan((line) => {
+    const head = line.startsWith('["e"') ? headOfLine(line) : undefined;
+    if (head?.level === OK) alerts.get(head.alert)?.recoveries.push(head.timeMs);
+  });
+  // A firing is identified by the number of recoveries before it.
+  const firings = new Map(
+    [...alerts].map(([alert, { pages, recoveries }]) => {
+      recoveries.sort((a, b) => a - b);
+      const paged = new Set([...pages].map((ms) => countBelow(recoveries, ms)));
+      return [alert, { paged, recoveries }];
+    }),
+  );
+  return (line) => {
+    const head = headOfLine(line);
+    const known = head && firings.get(head.alert);
+    if (head === undefined || known === undefined) return false;
+    return known.paged.has(countBelow(known.recoveries, head.timeMs));
+  };
+}
+
+function countBelow(sorted: readonly number[], limit: number): number {
+  let [low, high] = [0, sorted.length];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if ((sorted[middle] ?? limit) < limit) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}

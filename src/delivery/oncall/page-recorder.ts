@@ -1,0 +1,109 @@
+/**
+ * Records in the history who was paged, how and why, and who could not be reached.
+ *
+ * Every owner records a page under the key of its notification, so that the record survives the
+ * sender and has each page once.
+ */
+
+import type { SingleEvent } from "#alert/event.ts";
+import { type ActionDetails, FAILED_SUFFIX } from "#alert/history/action.ts";
+import { outcomeOf } from "#alert/history/entry.ts";
+import type { HistoryRecorder } from "#alert/history/recorder.ts";
+import { isLater } from "#alert/incident.ts";
+import { OK } from "#alert/level.ts";
+import { methodName } from "#alert/receiver-name.ts";
+import type { TracedEvent, TraceStep } from "#alert/trace.ts";
+import { decodeReason } from "#alert/trace-reasons.ts";
+import { hash52 } from "#lib/hash.ts";
+import type { Sent } from "#ownership/contract.ts";
+import type { DeliveryContext } from "../context.ts";
+
+type Alert = Pick<TracedEvent, "id" | "topic">;
+
+export class PageRecorder {
+  readonly #context: DeliveryContext;
+  readonly #history: HistoryRecorder;
+
+  constructor(context: DeliveryContext, history: HistoryRecorder) {
+    this.#context = context;
+    this.#history = history;
+  }
+
+  /**
+   * Call it when the turn for `event` is done, on this member or another. The log says what was sent,
+   * because even the turn of a forwarded acknowledgement can end in a page.
+   */
+  recordSent(event: SingleEvent, handler: string): void {
+    const details = this.#detailsOf(event, handler);
+    const sent = details && this.#lastSent(event, handler);
+    // An earlier key means that this turn has paged nobody.
+    if (!details || !sent || sent.level === OK || isLater(event.time, sent.key)) return;
+    const { id, shownIn: topic = event.topic } = event;
+    const key = keyOf(handler, sent.key);
+    const record = this.#context.records.logOf(event.topic, handler)?.records.get(id);
+    const group = this.#history.groupOf?.(topic, event);
+    this.#history.recordPage({
+      topic,
+      state: { id, level: sent.level, time: sent.time, dataTime: event.dataTime ?? sent.time },
+      atMs: sent.atMs,
+      key: record?.hasSendFailed ? key + FAILED_SUFFIX : key,
+      verb: "paged",
+      details: { ...details, ...(group && { group }) },
+    });
+  }
+
+  /** Records a trace step if it is the failure of a page. */
+  recordStep(event: TracedEvent, step: TraceStep): void {
+    if (step.verdict !== "failed" || event.level === OK || outcomeOf(step) !== "failed") return;
+    if (event.kind === "late" && event.carries !== "raised") return;
+    const { acks, topics } = this.#context;
+    const { at, handler, reason } = step;
+    const details = this.#detailsOf(event, handler);
+    const state = topics.shownEvent(event.topic, event.id);
+    if (details === undefined || state === undefined || state.level === OK) return;
+    const text = decodeReason(reason).detail || reason;
+    // The retries of one page share all of this, on every member.
+    const ack = acks.last(event.topic, event.id);
+    const round = [state.incident?.since ?? state.time, state.level, ack?.at.ms, ack?.asked?.at.ms];
+    this.#history.recordPage({
+      topic: state.shownIn ?? event.topic,
+      state,
+      atMs: at.ms,
+      key: keyOf(handler, round, this.#lastSent(event, handler)?.key, text),
+      verb: "not-reached",
+      details: { ...details, text },
+    });
+  }
+
+  /** Returns `undefined` for a handler that only notifies a channel. */
+  #detailsOf({ id, topic }: Alert, handlerId: string): ActionDetails | undefined {
+    const { acks, clock, registry } = this.#context;
+    const handler = registry.find(topic, handlerId);
+    const position = handler?.escalation?.onCall;
+    const asked = acks.of(topic, id)?.asked;
+    if (handler === undefined || (position === undefined && asked?.handler !== handlerId))
+      return undefined;
+    const { kind, spec } = handler.identity;
+    const rota = position && registry.find(topic, position.id)?.identity.spec?.options?.["rota"];
+    const steps = position?.chain.orderAt(clock.now().ms).steps ?? [];
+    const step = 1 + steps.findIndex((one) => one.methods.some((it) => it.handler === handlerId));
+    const method = methodName({ kind, options: spec?.options ?? undefined });
+    return {
+      handler: handlerId,
+      ...(position?.person !== undefined && { kind, method }),
+      ...(typeof rota === "string" && { rota }),
+      ...(asked ? { cause: "reassigned" } : step > 0 && { step }),
+    };
+  }
+
+  #lastSent(alert: Alert, handler: string): Sent | undefined {
+    const { ownership, records } = this.#context;
+    const own = records.logOf(alert.topic, handler)?.records.get(alert.id)?.sent;
+    const reported = ownership.lastSent(alert, handler)?.entry?.sent;
+    return own === undefined || (reported && isLater(reported.key, own.key)) ? reported : own;
+  }
+}
+
+function keyOf(...parts: readonly unknown[]): string {
+  return hash52(JSON.stringify(parts)).toString(36);
+}

@@ -1,0 +1,147 @@
+/** Turns the record of a firing into the sentences of its timeline. */
+
+import type { ActionDetails } from "#alert/history/action.ts";
+import { type RecordEntry, recordOf } from "#alert/history/firing-record.ts";
+import type { AlertFiring } from "#alert/history/firings.ts";
+import { type Level, OK } from "#alert/level.ts";
+import { PAGES_TOPIC } from "#alert/topic-table.ts";
+import type { IncidentEntry } from "#api/incidents.ts";
+import { lengthText, nameOf } from "#oncall/report/format.ts";
+import type { People } from "#oncall/report/night-hours.ts";
+import type { Named } from "./names.ts";
+
+export interface Sentence extends Pick<IncidentEntry, "kind" | "text"> {
+  readonly atMs: number;
+  readonly level: Level;
+}
+
+type Words = Pick<Sentence, "kind" | "text">;
+
+export function actionSentences(
+  firing: AlertFiring,
+  people: People,
+  named: (handler: string) => Named,
+): readonly Sentence[] {
+  const narrator = new Narrator(firing.topic === PAGES_TOPIC, people, named);
+  const { overMs = Number.POSITIVE_INFINITY } = firing;
+  // An acknowledgement can expire after the recovery.
+  const record = recordOf(firing).filter(({ atMs, verb }) => verb !== "lapsed" || atMs <= overMs);
+  return record.flatMap((entry) =>
+    narrator.describe(entry).map((words) => ({ ...words, atMs: entry.atMs, level: entry.level })),
+  );
+}
+
+const LAPSES: Readonly<Record<string, string>> = {
+  worse: "ended because the level rose",
+  expired: "expired",
+  unavailable: "ended because they are no longer available",
+};
+
+/** Call `describe` in order, because a sentence depends on what came before. */
+class Narrator {
+  readonly #isManualPage: boolean;
+  readonly #people: People;
+  readonly #named: (handler: string) => Named;
+  #assignee: string | undefined;
+  /** Each handler's last page since the last acknowledgement. */
+  readonly #pages = new Map<string, RecordEntry>();
+
+  constructor(isManualPage: boolean, people: People, named: (handler: string) => Named) {
+    this.#isManualPage = isManualPage;
+    this.#people = people;
+    this.#named = named;
+  }
+
+  describe(entry: RecordEntry): readonly Words[] {
+    const { atMs, details, verb } = entry;
+    const { cause = "", text = "", untilMs } = details;
+    const actor = this.#actorOf(details) || "Someone";
+    const length = untilMs === undefined ? "" : ` for ${lengthText(untilMs - atMs)}`;
+    switch (verb) {
+      case "paged":
+        return [{ kind: "notified", text: this.#page(entry) }];
+      case "not-reached": {
+        const { name, via } = this.#recipientOf(details);
+        return [{ kind: "failed", text: `${name} was not reached${via}: ${text}` }];
+      }
+      case "acknowledged": {
+        const previous = this.#assignee;
+        this.#assign(actor);
+        if (cause === "kept")
+          return [{ kind: "acknowledged", text: `The acknowledgement by ${actor} still applies` }];
+        const words: Words =
+          previous === undefined || previous === actor
+            ? { kind: "acknowledged", text: `${actor} acknowledged${length}` }
+            : { kind: "handover", text: `${actor} took over from ${previous}${length}` };
+        return [words, ...this.#note(details)];
+      }
+      case "reassigned": {
+        const { name } = this.#recipientOf(details);
+        const what = this.#isManualPage ? "asked for a page to" : "reassigned it to";
+        return [{ kind: "handover", text: `${actor} ${what} ${name}` }, ...this.#note(details)];
+      }
+      case "unacknowledged":
+        this.#assign(undefined);
+        return [{ kind: "handover", text: `${actor} unacknowledged` }];
+      case "lapsed":
+        this.#assign(undefined);
+        return [
+          { kind: "handover", text: `The acknowledgement by ${actor} ${LAPSES[cause] ?? "ended"}` },
+        ];
+      case "noted":
+        return this.#note(details);
+      case "silenced":
+        return [{ kind: "muted", text: `${actor} silenced it${length}` }];
+      case "unsilenced":
+        return [{ kind: "muted", text: "The silence was ended early" }];
+      case "resolved":
+        return [{ kind: "acknowledged", text: `${actor} resolved it manually` }];
+    }
+  }
+
+  #assign(name: string | undefined): void {
+    this.#assignee = name;
+    this.#pages.clear();
+  }
+
+  #page(entry: RecordEntry): string {
+    const { details, level } = entry;
+    const { isPerson, name, via } = this.#recipientOf(details);
+    if (level === OK) return `${name} got the recovery${via}`;
+    const why = this.#reasonOf(entry);
+    this.#pages.set(details.handler ?? "", entry);
+    return `${name} ${isPerson ? "was paged" : "was notified"}${via}${why && `: ${why}`}`;
+  }
+
+  #reasonOf({ details, level }: RecordEntry): string {
+    const { cause, handler = "", loop, rota, step } = details;
+    if (cause === "reassigned") return this.#isManualPage ? "manual page" : "reassigned";
+    if (step === undefined) return "";
+    const last = this.#pages.get(handler);
+    if (last?.details.step === step && last.details.loop === loop)
+      return level > last.level ? "the level rose" : "still unacknowledged";
+    const pass = loop === undefined ? "" : `, loop ${loop}`;
+    if (step > 1 || loop !== undefined || rota === undefined)
+      return `escalation step ${step}${pass}`;
+    return `on call for ${rota}`;
+  }
+
+  #note(details: ActionDetails): readonly Words[] {
+    const { text, viaLink } = details;
+    if (text === undefined) return [];
+    const author = `${this.#actorOf(details)}${viaLink ? " (through a link)" : ""}`;
+    return [{ kind: "note", text: author === "" ? text : `${author}: ${text}` }];
+  }
+
+  #actorOf({ name, who = "" }: ActionDetails): string {
+    return name ?? nameOf(who, this.#people);
+  }
+
+  /** Today's names fill in for outcomes, which have only the handler's ID. */
+  #recipientOf({ handler = "", method, to }: ActionDetails) {
+    const today = this.#named(handler);
+    const how = method ?? today.method;
+    const isPerson = method !== undefined || today.person !== undefined;
+    return { name: to ?? today.name, via: how && ` via ${how}`, isPerson };
+  }
+}

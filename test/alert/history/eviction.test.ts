@@ -1,0 +1,58 @@
+/** What the history keeps at its size limit. */
+
+import { expect, test } from "bun:test";
+import { CRITICAL, OK } from "#alert/level.ts";
+import { HISTORY_PART_LENGTH } from "#alert/limits.ts";
+import { VirtualClock } from "#lib/clock.ts";
+import { MemoryStore } from "#test/support/memory-store.ts";
+import { event } from "../support.ts";
+import { EVERYTHING, openHistory, passing, read, settle } from "./support.ts";
+
+const lengthMax = 4 * HISTORY_PART_LENGTH;
+
+function opened() {
+  const clock = new VirtualClock({ ms: 1_600_000_000_000, ns: 0 });
+  const store = new MemoryStore();
+  const history = openHistory(clock, { store, lengthMax });
+  const fire = (id, isPaged) => {
+    clock.advance(1);
+    const state = event({ id, level: CRITICAL, time: clock.now() });
+    history.recorder.recordEvent(state, OK);
+    const page = { topic: "t", state, key: "k", verb: "paged", details: {} };
+    if (isPaged) history.recorder.recordAction({ ...page, atMs: clock.now().ms });
+    clock.advance(1);
+    history.recorder.recordEvent(event({ id, level: OK, time: clock.now() }), CRITICAL);
+  };
+  return { clock, store, history, fire };
+}
+
+test("a storm that pages nobody does not evict an older firing that did, also after a restart", async () => {
+  const { clock, store, history, fire } = opened();
+  fire("db", false);
+  fire("db", true);
+  fire("db", false);
+  for (let i = 0; i < 4_000; i++) fire(`storm${i}`, false);
+  await settle(clock);
+  expect(history.counters().length).toBeLessThan(lengthMax + HISTORY_PART_LENGTH);
+  await history.close();
+  const again = openHistory(clock, { store, lengthMax });
+  const { events } = await read(again, clock, { ids: ["db"] });
+  expect(events.map(({ time, level }) => [time.ms % 10, level])).toEqual([
+    [4, OK],
+    [3, CRITICAL],
+  ]);
+  expect(await passing(again.readActions(EVERYTHING), clock)).toHaveLength(1);
+  expect((await read(again, clock, { ids: ["storm0"] })).events).toEqual([]);
+  expect((await read(again, clock, { ids: ["storm3999"] })).events).toHaveLength(2);
+});
+
+test("the size limit also holds if every alert has paged", async () => {
+  const { clock, history, fire } = opened();
+  for (let i = 0; i < 3_000; i++) fire(`a${i}`, true);
+  await settle(clock);
+  expect(history.counters().length).toBeLessThan(lengthMax + HISTORY_PART_LENGTH);
+  expect((await read(history, clock, { ids: ["a0", "a2999"] })).events).toMatchObject([
+    { id: "a2999" },
+    { id: "a2999" },
+  ]);
+});

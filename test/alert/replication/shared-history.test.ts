@@ -1,0 +1,73 @@
+/** Members copy the history lines that they lack. */
+
+import { expect, test } from "bun:test";
+import { OK } from "#alert/level.ts";
+import { SharedHistory } from "#alert/replication/shared-history.ts";
+import { VirtualClock } from "#lib/clock.ts";
+import { EVERYTHING, openHistory, passing, read } from "#test/alert/history/support.ts";
+import { event } from "#test/alert/support.ts";
+import { FakeNetwork } from "#test/cluster/rpc/fake-network.ts";
+
+const NOW_MS = 1_600_000_000_000;
+
+function members() {
+  const network = new FakeNetwork();
+  const clock = new VirtualClock({ ms: NOW_MS, ns: 0 });
+  const sites = [1, 2, 3].map((n) => {
+    const member = network.add(n);
+    const history = openHistory(clock, { self: member.id });
+    const shared = new SharedHistory({
+      clock,
+      history,
+      rpc: member,
+      membership: member,
+      epoch: "1",
+      compression: Bun,
+    });
+    shared.open();
+    const fire = (id) => history.recorder.recordEvent(event({ id, time: clock.now() }), OK);
+    const pull = (from) => passing(shared.pullFrom(from.member.id), clock);
+    const count = async () => (await read(history, clock, { limit: 10_000 })).events.length;
+    return { member, history, shared, fire, pull, count };
+  });
+  for (const { member } of sites) member.join("cluster", [1, 2, 3]);
+  return { clock, sites };
+}
+
+test("a long history is passed on by a member that has only copied it", async () => {
+  const [a, b, c] = members().sites;
+  for (let i = 0; i < 5_000; i++) a.fire(`"quoted\\ ${i}`);
+  await b.pull(a);
+  a.member.reachable = false;
+  await c.pull(b);
+  expect(await c.count()).toBe(5_000);
+});
+
+test("a line that both members have written is not copied", async () => {
+  const [a, b] = members().sites;
+  for (const site of [a, b]) site.fire("both");
+  a.fire("only");
+  for (let round = 0; round < 2; round++) await Promise.all([b.pull(a), a.pull(b)]);
+  for (const { history } of [a, b])
+    expect((await history.linesAfter({ part: 0, line: 0 })).lines).toHaveLength(2);
+});
+
+test("an action is on the other members when its request ends, and a missing member is named", async () => {
+  const { clock, sites } = members();
+  const [a, b, c] = sites;
+  c.member.reachable = false;
+  const state = event({ time: clock.now() });
+  const note = { topic: "t", state, key: "k", verb: "noted", atMs: NOW_MS, details: { text: "x" } };
+  await passing(a.shared.record([note]), clock);
+  expect(await b.history.readActions(EVERYTHING)).toMatchObject([{ details: { text: "x" } }]);
+  await passing(b.shared.read(EVERYTHING), clock);
+  const { sinceMs, unreachable } = await b.shared.coverage();
+  expect([sinceMs, unreachable.length]).toEqual([NOW_MS, 1]);
+});
+
+test("a member of an earlier release leaves no gap, because reads ask it directly", async () => {
+  const { clock, sites } = members();
+  sites[1].member.lacks.add("pull-history");
+  await passing(sites[0].shared.read(EVERYTHING), clock);
+  expect((await sites[0].shared.coverage()).unreachable).toEqual([]);
+});

@@ -1,0 +1,63 @@
+/** The report's response times, its gaps and its CSV. */
+
+import { expect, test } from "bun:test";
+import { incidentsCsv, responseTimesCsv } from "#oncall/report/csv.ts";
+import { gapsOf } from "#oncall/report/format.ts";
+import { reviewOf } from "#oncall/report/response-times.ts";
+
+const people = new Map([["anna", { name: "Anna", zone: "UTC" }]]);
+const page = (who, rota, s) => ({ who, rota, way: 0, atMs: s * 1000 });
+const ack = (who, s) => ({ who, comment: "", atMs: s * 1000 });
+const wake = (id, more) => ({
+  topic: "t",
+  id,
+  rule: id,
+  message: id,
+  level: 3,
+  beganMs: 0,
+  group: { key: id, labels: {} },
+  notices: [page("anna", "db", 10)],
+  ...more,
+});
+
+test("each rota and person is timed from their own first page", () => {
+  const review = reviewOf(
+    [
+      wake("a", { assignee: ack("anna", 20), overMs: 100_000 }),
+      wake("b", { assignee: ack("anna", 40), overMs: 300_000 }),
+      wake("c", {
+        notices: [page("anna", "db", 10), page("ben", "leads", 600)],
+        assignee: ack("ben", 610),
+      }),
+      wake("d"),
+    ],
+    people,
+  );
+  expect(responseTimesCsv(review).split("\r\n").slice(1, -1)).toEqual([
+    "period,,4,3,30,486,2,200,280",
+    "rota,db,4,3,30,486,2,200,280",
+    "rota,leads,1,1,10,10,0,,",
+    "person,Anna,4,2,20,28,2,200,280",
+    "person,ben,1,1,10,10,0,,",
+  ]);
+});
+
+test.each([
+  ["=1+1", "'=1+1"],
+  [" @SUM(A1)", "' @SUM(A1)"],
+  ["\t-2", "' -2"],
+  ["a;+1", '"a;\'+1"'],
+  ['say "hi", then\n=go', '"say ""hi"", then\n\'=go"'],
+  ["disk-full = 5", "disk-full = 5"],
+])("the note %j stays text in CSV", (note, cell) => {
+  const csv = incidentsCsv({ people, wakes: [wake("a", { notes: [note] })] });
+  expect(csv).toEndWith(`,${cell}\r\n`);
+});
+
+test("a report says so only if its period begins before the history", () => {
+  const gaps = (sinceMs) =>
+    gapsOf({ fromMs: 5, zone: "UTC", coverage: { sinceMs, unreachable: [] } });
+  expect(gaps(5)).toEqual([]);
+  expect(gaps(6)).toEqual([expect.stringContaining("The history begins on")]);
+  expect(gaps(undefined)).toEqual(["The history is empty or turned off."]);
+});

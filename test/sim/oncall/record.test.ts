@@ -1,0 +1,164 @@
+/** Random actions on three members: every member's timeline must say what really happened. */
+
+import { expect, test } from "bun:test";
+import { defineHandler } from "#alert/handler.ts";
+import { firingsOf } from "#alert/history/firings.ts";
+import { CRITICAL, OK } from "#alert/level.ts";
+import { INCIDENT_RETURNS_MS } from "#alert/limits.ts";
+import { option, optionsSchema } from "#alert/option-schema.ts";
+import { SENT } from "#alert/outcome.ts";
+import { timelineOf } from "#incidents/timeline.ts";
+import { silentLog } from "#lib/log.ts";
+import { EVERYTHING } from "#test/alert/history/support.ts";
+import { event } from "#test/alert/support.ts";
+import { seeds } from "#test/support/seeds.ts";
+import { repeats } from "#test/support/tier.ts";
+import { configOf } from "#test/support/wired-member.ts";
+import { SimCluster, serverOf } from "../histories/sim-cluster.ts";
+import type { SimMember } from "../world/sim-member.ts";
+
+const TEAM = ["anna", "ben", "chris"];
+const HOSTS = ["db1", "db2"];
+const TOPIC = "disk";
+const START_MS = Date.parse("2025-03-05T12:00:00Z");
+const config = configOf(`alert = { delay-per-member = "5s" }`);
+
+function play(seed) {
+  const happened = new Map(HOSTS.map((host) => [host, []]));
+  const phone = defineHandler({
+    kind: "phone",
+    doc: "A simulated contact method.",
+    options: optionsSchema({ to: option.text("The person.") }),
+    external: true,
+    open: ({ to }) => ({
+      async send({ event: { id, level, takenBy, topic } }) {
+        if (topic === TOPIC && level !== OK && !takenBy) happened.get(id).push(`${to} was paged`);
+        return SENT;
+      },
+    }),
+  });
+  const cluster = new SimCluster(seed, 3, () => ({
+    config,
+    log: silentLog,
+    receivers: { kindFor: () => phone },
+    onStorageOperation() {},
+  }));
+  const { members, random } = cluster;
+  const pick = (all) => all[random.below(all.length)];
+  const call = (work) => cluster.call(work, pick(cluster.ready()));
+  for (const member of members) member.wallOffsetMs = START_MS;
+  cluster.form(members.slice(0, 1 + random.below(2)));
+  cluster.call(async ({ cluster: { oncall }, tasks: { handlers } }) => {
+    for (const id of TEAM)
+      await oncall.savePerson({ id, zone: "UTC", ways: [{ kind: "phone", options: { to: id } }] });
+    await oncall.saveRota({ id: "main", zone: "UTC", people: TEAM, turn: "weekly" });
+    const options = { rota: "main", next: "1m" };
+    await handlers.create({ id: "page", topic: TOPIC, kind: "oncall", match: "", options }, true);
+  });
+  cluster.run(5_000);
+
+  const firing = new Set();
+  const assignees = new Map();
+  const resolvedAt = new Map();
+  const act = (host, n) => {
+    const [who, other] = [pick(TEAM), pick(TEAM)];
+    const alert = { topic: TOPIC, id: host };
+    const draft = { who, isVerified: true, comment: "" };
+    const held = assignees.get(host);
+    const expectNext = (...texts) => happened.get(host).push(...texts);
+    const kind = firing.has(host)
+      ? pick(["ack", "unack", "reassign", "reassign", "note", "wait", "level"])
+      : "level";
+    if (kind === "level") {
+      const level = firing.delete(host) ? OK : CRITICAL;
+      if (level === CRITICAL) firing.add(host);
+      expectNext(level === OK ? "Resolved" : "Critical");
+      if (level === OK) resolvedAt.set(host, cluster.clock.now);
+      else if (held && cluster.clock.now - resolvedAt.get(host) < INCIDENT_RETURNS_MS)
+        expectNext(`The acknowledgement by ${held} still applies`);
+      else assignees.delete(host);
+      call(({ alerts, clock }) => {
+        alerts.publish(event({ ...alert, level, time: clock.now() }), "cluster");
+        return alerts.settled();
+      });
+    } else if (kind === "ack") {
+      expectNext(held && held !== who ? `${who} took over from ${held}` : `${who} acknowledged`);
+      assignees.set(host, who);
+      call(({ cluster: { acks } }) => acks.take(alert, draft));
+    } else if (kind === "reassign") {
+      expectNext(...(held ? [] : [`${who} acknowledged`]), `${who} reassigned it to ${other}`);
+      expectNext(`${who}: handover ${n}`);
+      assignees.set(host, held ?? who);
+      const comment = `handover ${n}`;
+      call(({ cluster: { acks } }) => acks.reassign(alert, other, { ...draft, comment }));
+    } else if (kind === "unack" && held) {
+      expectNext(`${who} unacknowledged`);
+      assignees.delete(host);
+      call(({ cluster: { acks } }) => acks.unacknowledge(alert, who));
+    } else if (kind === "note" && held) {
+      expectNext(`${who}: note ${n}`);
+      call(({ cluster: { acks } }) => acks.note(alert, { ...draft, comment: `note ${n}` }));
+    }
+  };
+
+  const start = (member) => {
+    member.start();
+    cluster.runUntil(() => serverOf(member)?.isReady === true);
+  };
+  let down: SimMember | undefined;
+  for (let n = 0; n < 30; n++) {
+    if (n === 8) {
+      for (const late of members.filter((one) => !cluster.ready().includes(one))) {
+        start(late);
+        cluster.call(({ membership }) => membership.add(late));
+      }
+      cluster.run(10_000);
+    } else if (down !== undefined && random.below(3) === 0) {
+      start(down);
+      down = undefined;
+      cluster.run(10_000);
+    } else if (n > 8 && down === undefined && random.below(3) === 0) {
+      down = pick(members);
+      down.crash(false);
+      cluster.run(10_000);
+    }
+    act(pick(HOSTS), n);
+    // A member is killed only between actions, so that no page is sent twice.
+    cluster.run(7_000 + random.below(20_000));
+  }
+  for (const host of firing) {
+    happened.get(host).push("Resolved");
+    call(({ alerts, clock }) => {
+      alerts.publish(event({ topic: TOPIC, id: host, level: OK, time: clock.now() }), "cluster");
+      return alerts.settled();
+    });
+  }
+  if (down !== undefined) start(down);
+  cluster.run(30_000);
+
+  const timelines = (member) =>
+    cluster.call(async ({ cluster: { alerting } }) => {
+      // Only this member's own copy is read, as if the others had failed.
+      const { events } = await alerting.history.read(EVERYTHING);
+      const actions = await alerting.history.readActions(EVERYTHING);
+      const firings = firingsOf(events, () => ({ key: "", labels: {} }), actions);
+      const people = new Map(TEAM.map((id) => [id, { id, name: id, ways: [] }]));
+      const textsOf = (host) =>
+        firings
+          .filter(({ id }) => id === host)
+          .flatMap((one) => timelineOf([one], () => [], people, true))
+          .filter(({ text }) => !text.includes("got the recovery"))
+          .map(({ text }) => text.replace(/ via .*/, ""));
+      return new Map(HOSTS.map((host) => [host, textsOf(host)]));
+    }, member);
+  return { happened, timelines: members.map(timelines) };
+}
+
+test.each(repeats(seeds(6)))(
+  "with restarts and a late join, each member's timeline has every page and action in order (seed %d)",
+  (seed) => {
+    const { happened, timelines } = play(seed);
+    expect([...happened.values()].flat().length).toBeGreaterThan(15);
+    for (const timeline of timelines) expect(timeline).toEqual(happened);
+  },
+);
