@@ -26,10 +26,12 @@ export const MYSQL_BIN = join(UNPACKED, "mysql/bin");
 /** Finds a program. Debian installs some servers in directories that are only on root's PATH. */
 export function programPath(program: string): string | null {
   const PATH = `${process.env["PATH"] ?? ""}:/usr/sbin:/usr/bin:/usr/lib/postgresql/15/bin:${UNPACKED}/usr/bin:${UNPACKED}/conda/bin`;
-  // Debian renames Alertmanager. One with its own name is usually newer.
-  const own = program === "prometheus-alertmanager" ? Bun.which("alertmanager", { PATH }) : null;
-  return own ?? Bun.which(program, { PATH });
+  return Bun.which(program, { PATH });
 }
+
+/** Debian renames Alertmanager. One with its own name is usually newer. */
+export const ALERTMANAGER =
+  programPath("alertmanager") === null ? "prometheus-alertmanager" : "alertmanager";
 
 export interface RealServer {
   readonly directory: string;

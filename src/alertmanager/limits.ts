@@ -6,7 +6,7 @@ export const CONFIG_LENGTH_MAX = 2 * 1024 * 1024;
 /** Maximum handlers that the receivers expand to. Every alert passes each of them. */
 export const ROUTED_HANDLERS_MAX = 5_000;
 
-/** An empty group keeps its schedule this long, as Alertmanager does until its next cleanup. */
+/** An empty group keeps its schedule this long, as in Alertmanager before 0.32. */
 export const GROUP_LINGER_MS = 30_000;
 
 /** How long a member waits for the state of an alert that another member has sent. */

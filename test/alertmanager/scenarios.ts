@@ -12,7 +12,7 @@ import { SeededRandom } from "#lib/random.ts";
 export const SLOT_MS = 2_000;
 /** The whole scenario ends before Alertmanager's first cleanup of empty groups, after 30 seconds. */
 export const SLOTS = 12;
-const FLUSH_MS = 800;
+export const FLUSH_MS = 800;
 
 type Labels = Record<string, string>;
 

@@ -5,7 +5,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { BINARY, freePort, until } from "#scripts/lab/lab.ts";
-import { missingProgram, startServer } from "#scripts/lab/real-server.ts";
+import { ALERTMANAGER, missingProgram, startServer } from "#scripts/lab/real-server.ts";
 import { matchesPage, runPage, stepsOf } from "./session.ts";
 
 const PAGE = readFileSync("docs/migrate-from-alertmanager.md", "utf8");
@@ -34,7 +34,7 @@ $ until kapacitor alert trace prometheus alertname=Down,severity=critical | grep
 const address = async () => `127.0.0.1:${await freePort("127.0.0.1")}`;
 const isReady = async (at: string) =>
   (await fetch(`http://${at}/-/ready`).catch(() => undefined))?.ok === true;
-const PROGRAMS = ["prometheus", "prometheus-alertmanager", "amtool"];
+const PROGRAMS = ["prometheus", ALERTMANAGER, "amtool"];
 
 test.skipIf(PROGRAMS.some((program) => missingProgram(program) !== undefined))(
   "the guide moves the alerts and the silences, and Kapacitor notifies only after the switch",
@@ -76,7 +76,7 @@ test.skipIf(PROGRAMS.some((program) => missingProgram(program) !== undefined))(
     const text = addresses.reduce((all, [from, to]) => all.replaceAll(from, to), config.text);
     writeFileSync(join(directory, "alertmanager.yml"), text);
     const alertmanager = await startServer(
-      "prometheus-alertmanager",
+      ALERTMANAGER,
       (data) => [
         `--config.file=${join(directory, "alertmanager.yml")}`,
         `--storage.path=${data}`,

@@ -8,7 +8,7 @@ import { dataJson } from "#alertmanager/templates/data.ts";
 import { parseTime } from "#lib/time.ts";
 import { point, sharing, TestCluster } from "#scripts/lab/cluster-lab.ts";
 import { freePort, until } from "#scripts/lab/lab.ts";
-import { missingProgram, startServer } from "#scripts/lab/real-server.ts";
+import { ALERTMANAGER, missingProgram, startServer } from "#scripts/lab/real-server.ts";
 import { FIRING, group, read } from "../alertmanager/receiver-support.ts";
 import { FILE, HTML_CASES, TEXT_CASES } from "../alertmanager/template-cases.ts";
 import { HttpReceiver, open, send, services } from "../handlers/support.ts";
@@ -169,7 +169,7 @@ function suite() {
     const handlers = integrations.map(({ kind, options }) => open(kind, options, services()));
     const address = `127.0.0.1:${await freePort("127.0.0.1")}`;
     const server = await startServer(
-      "prometheus-alertmanager",
+      ALERTMANAGER,
       (directory) => [
         `--config.file=${saved("config.yml", yaml)}`,
         `--storage.path=${directory}`,
@@ -207,14 +207,16 @@ function suite() {
           10_000,
         );
         const theirs = take();
-        const { fingerprint } = theirs.requests.at(-1).fields.alerts[0];
+        // Routes supply the reason and the labels, which older versions of Alertmanager lack.
+        const { alerts, notification_reason: reason, routeLabels } = theirs.requests.at(-1).fields;
+        const [{ fingerprint }] = alerts;
         const alert = {
           ...FIRING,
           status,
           fingerprint,
           ...(endsAt && { endsAt: parseTime(endsAt) }),
         };
-        const groupNotification = { ...group([alert]), receiver: "team.db" };
+        const groupNotification = { ...group([alert]), receiver: "team.db", reason, routeLabels };
         for (const handler of handlers)
           expect(await send(handler, { kind: "route-group", groupNotification })).toEqual({
             kind: "sent",
@@ -230,7 +232,7 @@ function suite() {
   });
 }
 
-const missing = missingProgram("prometheus-alertmanager");
+const missing = missingProgram(ALERTMANAGER);
 describe.skipIf(missing !== undefined)(`Alertmanager ${missing ?? ""}`, suite);
 
 test("an integration that is defined on one member survives a restart of all three", async () => {

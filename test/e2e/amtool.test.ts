@@ -5,7 +5,12 @@ import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { TestCluster } from "#scripts/lab/cluster-lab.ts";
 import { BINARY, freePort, until } from "#scripts/lab/lab.ts";
-import { missingProgram, type RealServer, startServer } from "#scripts/lab/real-server.ts";
+import {
+  ALERTMANAGER,
+  missingProgram,
+  type RealServer,
+  startServer,
+} from "#scripts/lab/real-server.ts";
 
 async function amtool(url: string, words: string, input = ""): Promise<string> {
   const command = ["amtool", `--alertmanager.url=${url}`, ...words.split(" ")];
@@ -30,7 +35,7 @@ function suite(): void {
     const address = `127.0.0.1:${await freePort("127.0.0.1")}`;
     real = `http://${address}`;
     server = await startServer(
-      "prometheus-alertmanager",
+      ALERTMANAGER,
       (directory) => {
         const config = join(directory, "config.yml");
         writeFileSync(config, "route: {receiver: nobody}\nreceivers: [{name: nobody}]\n");
@@ -160,5 +165,5 @@ receivers: [{name: nobody}, {name: ops, webhook_configs: [{url: "${hooks.url}hun
   });
 }
 
-const missing = missingProgram("prometheus-alertmanager");
+const missing = missingProgram(ALERTMANAGER);
 describe.skipIf(missing !== undefined)(`amtool ${missing ?? ""}`, suite);

@@ -5,7 +5,12 @@ import { chownSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync }
 import { join } from "node:path";
 import type { AlertEvent } from "#alert/event.ts";
 import { CRITICAL, OK, WARNING } from "#alert/level.ts";
-import { missingProgram, type RealServer, startServer } from "#scripts/lab/real-server.ts";
+import {
+  ALERTMANAGER,
+  missingProgram,
+  type RealServer,
+  startServer,
+} from "#scripts/lab/real-server.ts";
 import { freePort } from "../../scripts/lab/lab.ts";
 import { delivery } from "../alert/support.ts";
 import { EVENTS } from "../conformance/events.ts";
@@ -17,7 +22,7 @@ afterEach(async () => {
   for (const step of undo.splice(0).reverse()) await step();
 });
 
-const noAlertmanager = missingProgram("prometheus-alertmanager");
+const noAlertmanager = missingProgram(ALERTMANAGER);
 describe.skipIf(noAlertmanager !== undefined)(`Alertmanager ${noAlertmanager ?? ""}`, () => {
   let server: RealServer;
   let url = "";
@@ -25,7 +30,7 @@ describe.skipIf(noAlertmanager !== undefined)(`Alertmanager ${noAlertmanager ?? 
     const port = await freePort("127.0.0.1");
     url = `http://127.0.0.1:${port}`;
     server = await startServer(
-      "prometheus-alertmanager",
+      ALERTMANAGER,
       (directory) => {
         const config = join(directory, "config.yml");
         writeFileSync(config, "route:\n  receiver: nobody\nreceivers:\n  - name: nobody\n");

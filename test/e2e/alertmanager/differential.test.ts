@@ -1,5 +1,5 @@
 /**
- * Runs Debian's Alertmanager beside the daemon, with the same file and the same requests. `SEEDS=1,2`
+ * Runs a real Alertmanager beside the daemon, with the same file and the same requests. `SEEDS=1,2`
  * selects seeds. After a change of the scenarios, `UPDATE_RECORDING=1` rewrites the recording.
  */
 
@@ -12,6 +12,7 @@ import { startLone } from "#scripts/lab/lone-daemon.ts";
 import { missingProgram, startServer } from "#scripts/lab/real-server.ts";
 import {
   configOf,
+  FLUSH_MS,
   RECORDING,
   recordedLine,
   type Scenario,
@@ -116,8 +117,21 @@ async function play(url: string, scenarios: readonly Scenario[], startMs: number
   }
 }
 
-async function runBoth(seeds: readonly number[]): Promise<{ ours: Sent; theirs: Sent }> {
-  const scenarios = seeds.map(scenarioOf);
+/**
+ * Since 0.32, Alertmanager starts a group that has been empty with `group_wait`, instead of keeping
+ * its schedule. Both come to the same if every group is flushed in every slot. Since 0.30, it tracks
+ * only one source alert of an inhibition rule, and so misses inhibitions that it documents.
+ */
+function forCurrentVersion(scenario: Scenario): Scenario {
+  const timers = { group_wait: `${FLUSH_MS}ms`, group_interval: `${SLOT_MS}ms` };
+  const route = JSON.parse(JSON.stringify(scenario.route), (key, value) => timers[key] ?? value);
+  return { ...scenario, route, inhibitRules: [] };
+}
+
+async function runBoth(
+  program: string,
+  scenarios: readonly Scenario[],
+): Promise<{ ours: Sent; theirs: Sent }> {
   let startMs = 0;
   const [ours, theirs] = [openReceiver(() => startMs), openReceiver(() => startMs)];
   await using stack = new AsyncDisposableStack();
@@ -135,7 +149,7 @@ async function runBoth(seeds: readonly number[]): Promise<{ ours: Sent; theirs: 
   expect(daemon.log()).not.toContain("failed to load");
   const address = `127.0.0.1:${await freePort("127.0.0.1")}`;
   const real = await startServer(
-    "prometheus-alertmanager",
+    program,
     (own) => [
       `--config.file=${writeFiles(own, scenarios, theirs.url)}`,
       `--storage.path=${own}`,
@@ -153,35 +167,44 @@ async function runBoth(seeds: readonly number[]): Promise<{ ours: Sent; theirs: 
 const linesOf = (sent: Sent, seed: number) =>
   (sent.get(seed) ?? []).map(({ whole }) => whole).sort();
 
-test.skipIf(missingProgram("prometheus-alertmanager") !== undefined)(
-  "both send the same notifications for random routes, inhibitions, silences and alerts",
-  async () => {
-    let left = SEEDS;
-    let compared = 0;
-    const recording: string[] = [];
-    for (let attempt = 1; left.length > 0; attempt++) {
-      const differing: number[] = [];
-      for (let i = 0; i < left.length; i += SEEDS_AT_ONCE) {
-        const seeds = left.slice(i, i + SEEDS_AT_ONCE);
-        const { ours, theirs } = await runBoth(seeds);
-        for (const seed of seeds) {
-          const [got, wanted] = [linesOf(ours, seed), linesOf(theirs, seed)];
-          if (attempt === ATTEMPTS) expect({ seed, sent: got }).toEqual({ seed, sent: wanted });
-          if (!Bun.deepEquals(got, wanted)) {
-            differing.push(seed);
-            continue;
-          }
-          compared += got.length;
-          if (seed < RECORDING.seeds)
-            recording.push(...(theirs.get(seed) ?? []).flatMap(({ recorded }) => recorded ?? []));
+/** Returns the lines of the recording. */
+async function compare(program: string, scenarioFor: (seed: number) => Scenario) {
+  let left = SEEDS;
+  let compared = 0;
+  const recording: string[] = [];
+  for (let attempt = 1; left.length > 0; attempt++) {
+    const differing: number[] = [];
+    for (let i = 0; i < left.length; i += SEEDS_AT_ONCE) {
+      const seeds = left.slice(i, i + SEEDS_AT_ONCE);
+      const { ours, theirs } = await runBoth(program, seeds.map(scenarioFor));
+      for (const seed of seeds) {
+        const [got, wanted] = [linesOf(ours, seed), linesOf(theirs, seed)];
+        if (attempt === ATTEMPTS) expect({ seed, sent: got }).toEqual({ seed, sent: wanted });
+        if (!Bun.deepEquals(got, wanted)) {
+          differing.push(seed);
+          continue;
         }
+        compared += got.length;
+        if (seed < RECORDING.seeds)
+          recording.push(...(theirs.get(seed) ?? []).flatMap(({ recorded }) => recorded ?? []));
       }
-      console.log(
-        `attempt ${attempt}: ${compared} equal notifications, other seeds: [${differing}]`,
-      );
-      left = differing;
     }
-    expect(compared).toBeGreaterThan(SEEDS.length);
+    console.log(`attempt ${attempt}: ${compared} equal notifications, other seeds: [${differing}]`);
+    left = differing;
+  }
+  expect(compared).toBeGreaterThan(SEEDS.length);
+  return recording;
+}
+
+test.skipIf(missingProgram("alertmanager") !== undefined)(
+  "a current Alertmanager sends the same notifications for random routes, silences and alerts",
+  async () => void (await compare("alertmanager", (seed) => forCurrentVersion(scenarioOf(seed)))),
+);
+
+test.skipIf(missingProgram("prometheus-alertmanager") !== undefined)(
+  "Debian's Alertmanager does so with random timers and inhibition rules too",
+  async () => {
+    const recording = await compare("prometheus-alertmanager", scenarioOf);
     if (process.env["SEEDS"] !== undefined) return;
     const text = `${recording.sort().join("\n")}\n`;
     if (process.env["UPDATE_RECORDING"] === "1") writeFileSync(RECORDING.path, text);

@@ -5,9 +5,9 @@ import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "n
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { BINARY, freePort, until } from "#scripts/lab/lab.ts";
-import { missingProgram, startServer } from "#scripts/lab/real-server.ts";
+import { ALERTMANAGER, missingProgram, startServer } from "#scripts/lab/real-server.ts";
 
-const REAL = "prometheus-alertmanager";
+const REAL = ALERTMANAGER;
 const isMissing = [REAL, "prometheus"].some((one) => missingProgram(one) !== undefined);
 const address = async () => `127.0.0.1:${await freePort("127.0.0.1")}`;
 const get = (at, path) => fetch(`http://${at}${path}`);
