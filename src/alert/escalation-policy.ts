@@ -29,24 +29,43 @@ export interface OnCallPosition {
 export interface EscalationChain {
   orderAt(nowMs: number): EscalationOrder;
   /**
-   * Returns the steps for an alert that `assignee` has reassigned to `handler`. They are empty if
+   * Returns the people for an alert that `assignee` has reassigned to `handler`. There are none if
    * that handler is not part of this chain.
    */
   reassignedTo(handler: string, assignee: string, nowMs: number): readonly EscalationStep[];
 }
 
 export interface EscalationOrder {
-  /** The person on call, the rest of the rota, and then the fallback. */
+  /** One for each step of each loop, and then one for the fallback. */
+  readonly stages: readonly EscalationStage[];
+  /** Everybody in `stages`, in their order and without the loops. */
   readonly steps: readonly EscalationStep[];
+  /**
+   * True if a person is paged in each of their stages, so that pages record their stage. It is false
+   * for the short form, which releases before 1.6.0 also run.
+   */
+  readonly isCounted: boolean;
   /** The last handoff, or 0 if there was none. */
   readonly sinceMs: number;
   /** When the steps can next change. */
   readonly untilMs: number;
 }
 
+export interface EscalationStage {
+  /** The number of its step, from 1, and how often that step has run before. */
+  readonly step: number;
+  readonly loop: number;
+  /** One for each rota or named person. The lanes run in parallel. */
+  readonly lanes: readonly (readonly EscalationStep[])[];
+  /** The time until the next stage, in ms. Without it, the stage ends with its longest lane. */
+  readonly waitMs?: number | undefined;
+}
+
 /** One person, or a fallback handler. */
 export interface EscalationStep {
   readonly person?: string;
+  /** The rota through which the escalation reaches the person. */
+  readonly rota?: string | undefined;
   readonly methods: readonly StepMethod[];
   /** The time to respond before the next step begins, in ms. May be `Infinity`. */
   readonly nextMs: number;

@@ -7,6 +7,7 @@
  */
 
 import type { TSchema } from "@sinclair/typebox";
+import type { StepDefinition } from "#domain/escalation-steps.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
 import type { Time } from "#lib/time.ts";
@@ -58,9 +59,11 @@ export function sendingOf(definition: Sending): Sending {
 
 /** The options of an `oncall` handler. */
 export interface OnCall {
-  readonly rota: string;
-  /** The escalation delay from one person to the next, in ms. `undefined` disables escalation. */
-  readonly nextMs: number | undefined;
+  readonly steps: readonly StepDefinition[];
+  /** How often the steps are repeated. */
+  readonly loops: number;
+  /** True for `rota` without loops, which pages nobody twice in a round. */
+  readonly isShortForm: boolean;
   /** The ID of a fallback handler on the same topic, used when nobody is left. May be empty. */
   readonly otherwise: string;
   /** How long an acknowledgement lasts, in ms. `undefined` means until the alert resolves. */

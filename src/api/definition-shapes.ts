@@ -66,6 +66,8 @@ const rota = {
   ),
   turn: hinted(string("The shift length and the handoff time."), "turn: weekly, monday 09:00"),
   start: hinted(maybe(string("A day of the first person's shift.")), "start: 2027-03-01"),
+  from: hinted(maybe(string("The first day or time at which it applies.")), "from: 2027-03-01"),
+  until: hinted(maybe(string("Its last day, or the time of its end.")), "until: 2027-06-30"),
   hours: maybe(hours("When the rota applies. Default: around the clock.")),
   rest: hinted(maybe(string("The ID of the off-hours rota.")), "rest: web"),
   announce: hinted(
@@ -74,8 +76,15 @@ const rota = {
   ),
 };
 const ROTA = "{id: storage, zone: Europe/Berlin, people: [anna, ben], turn: weekly, monday 09:00}";
+const nobody = boolean("Instead of `who`: nobody is on call.");
+const swap = closed({
+  who: optional(string()),
+  nobody: optional(nobody),
+  from: time(),
+  until: time(),
+});
 const swaps = hinted(
-  list(closed({ who: string(), from: time(), until: time() }), "Swaps to create if missing.", {
+  list(swap, "Swaps to create if missing.", {
     maxItems: FILE_SWAPS_MAX,
   }),
   "swaps: [{who: ben, from: 2027-07-26T09:00:00Z, until: 2027-08-02T09:00:00Z}]",

@@ -41,6 +41,8 @@ export const Rota = named("Rota", {
   people: list(string(), "Person IDs in rotation order."),
   turn: string("The shift length and the handoff time."),
   start: optional(string("A day on which the first person's shift begins.")),
+  from: optional(string("The first day or time at which the rota applies.")),
+  until: optional(string("The rota's last day, or the time of its end.")),
   hours: optional(string("When the rota applies. Default: around the clock.")),
   rest: optional(string("The ID of the off-hours rota.")),
   announce: optional(
@@ -54,7 +56,11 @@ export type Rota = Static<typeof Rota>;
 
 export const ExportedRota = named("ExportedRota", {
   ...Rota.properties,
-  swaps: optional(list(object({ who: string(), from: time(), until: time() }))),
+  swaps: optional(
+    list(
+      object({ who: optional(string()), nobody: optional(boolean()), from: time(), until: time() }),
+    ),
+  ),
 });
 export type ExportedRota = Static<typeof ExportedRota>;
 
@@ -75,7 +81,7 @@ const span = { from: time(), until: time() };
 export const Swap = named("Swap", {
   id: string(),
   rota: string(),
-  who: string(),
+  who: string("Empty if the swap puts nobody on call."),
   ...span,
   by: string(),
   asked: boolean("The swap has been requested but not accepted yet."),
@@ -103,7 +109,8 @@ export type PageBody = Static<typeof PageBody>;
 
 export const SwapBody = named("SwapBody", {
   rota: string(),
-  who: string("ID of the person who covers the shift."),
+  who: optional(string("ID of the person who covers the shift. Required without `nobody`.")),
+  nobody: maybe(boolean("Puts nobody on call, for example on a public holiday.")),
   from: maybe(time("Default: now.")),
   until: maybe(time("Default: the end of the shift.")),
   duration: maybe(duration()),

@@ -4,6 +4,7 @@ import type { HandlerSpec } from "#alert/handler.ts";
 import type { AlertmanagerConfig } from "#alertmanager/config/config.ts";
 import { ConfigSource } from "#alertmanager/source.ts";
 import type { Definition } from "#definitions/definition.ts";
+import { stepsIn, targetsOf } from "#domain/escalation-steps.ts";
 import { isRecord } from "#lib/is-record.ts";
 import type { OncallService } from "#oncall/oncall-service.ts";
 import { checked } from "#tasks/request-body.ts";
@@ -56,6 +57,12 @@ export function optionValues({ options }: Sender, wanted: string): readonly unkn
   return options.filter(([name]) => name === wanted).map(([, value]) => value);
 }
 
+/** Returns the rotas and people that an on-call handler names. */
+export function pagedBy({ kind, options }: Sender): ReturnType<typeof targetsOf> {
+  const all = kind === "oncall" ? options : [];
+  return targetsOf(all.flatMap(([name, value]) => stepsIn({ [name]: value })));
+}
+
 export async function referenceWarnings(
   declared: readonly Declared[],
   hasRota: (id: string) => boolean,
@@ -66,7 +73,7 @@ export async function referenceWarnings(
   const missing = new Map<string, Set<string>>();
   for (const definition of declared) {
     for (const sender of await sendersOf(definition)) {
-      const rotas = sender.kind === "oncall" ? optionValues(sender, "rota").map(String) : [];
+      const rotas = pagedBy(sender).rotas;
       for (const rota of rotas.filter((id) => !hasRota(id)))
         missing.set(rota, (missing.get(rota) ?? new Set<string>()).add(sender.where));
     }
@@ -92,7 +99,7 @@ async function fallbackWarnings({ body }: Declared): Promise<readonly string[]> 
     const id = spec.kind === "oncall" ? spec.options?.["otherwise"] : undefined;
     if (typeof id !== "string" || ids.has(id)) return [];
     if (source.team === undefined && id.split("/").length !== 2) return [];
-    return `${source.file}:${line}: the fallback ${id} does not exist, or no route uses its receiver`;
+    return `${source.file}:${line}: the fallback ${id} does not exist`;
   });
 }
 

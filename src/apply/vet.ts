@@ -62,7 +62,7 @@ export async function invalidDefinitions(
 function peopleIn(rotas: readonly JsonRecord[]) {
   const ids = rotas.flatMap(({ people = [], swaps = [] }) => [
     people,
-    ...[swaps].flat().map((swap): unknown => Object(swap).who),
+    ...[swaps].flat().flatMap((swap): unknown => Object(swap).who ?? []),
   ]);
   const ways = [{ kind: "log", options: { path: "/dev/null" } }];
   return [...new Set(ids.flat())].map((id) => ({ id: String(id), zone: "UTC", ways }));

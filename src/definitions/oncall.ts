@@ -40,6 +40,8 @@ const KEY_ORDER = [
   "people",
   "turn",
   "start",
+  "from",
+  "until",
   "hours",
   "rest",
   "announce",

@@ -2,14 +2,15 @@
  * Finds upcoming coverage gaps in a rota: nobody is on call, someone has time off during their
  * shift, or someone cannot be notified.
  *
- * Hours that a rota excludes without an off-hours rota are intentional. Reporting them would cause
- * a permanent warning that hides real gaps.
+ * Hours that a rota excludes without an off-hours rota are intentional, as are the time before it
+ * begins and swaps to nobody. Reporting them would cause a permanent warning that hides real gaps.
  */
 
 import { DAY_MS } from "#lib/time-units.ts";
 import { formatLocalTime } from "#lib/zones/wall-time.ts";
 import type { PersonDefinition, Span } from "./person.ts";
 import type { Rota } from "./rota.ts";
+import { NOBODY_BY_SWAP } from "./schedule.ts";
 import { isLeftOut, type Shift } from "./shifts.ts";
 
 export interface CoverageGap extends Span {
@@ -124,7 +125,8 @@ function gapOf(rota: string, shift: Shift): CoverageGap | undefined {
   const isOwn = shift.rota === rota;
   if (who === undefined) {
     const isOfOther = !isOwn && turnOf !== undefined;
-    if (isOfOther || isLeftOut(rota, shift)) return undefined;
+    const isIntended = gap === NOBODY_BY_SWAP || (isLeftOut(rota, shift) && !shift.hasEnded);
+    if (isOfOther || isIntended) return undefined;
     return { ...span, kind: "gap", says: `Nobody is on call for ${rota}: ${gap}` };
   }
   if (!isOwn || missing === undefined) return undefined;

@@ -136,6 +136,12 @@ export class DirectoryService implements Directory, ScheduleRecords {
     return duty;
   }
 
+  dutyOfPerson(id: string, atMs: number): CurrentDuty {
+    const revisions = this.person(id);
+    const { until, why } = presence(revisions, Math.max(atMs, revisions[0]?.since ?? 0));
+    return { line: why === undefined ? [id] : [], since: 0, until };
+  }
+
   /** Returns the escalation order at any time, including the past. */
   line(rota: string, atMs: number): readonly string[] {
     return dutyAt(this, rota, atMs).line;

@@ -53,6 +53,8 @@ export interface Directory {
   channels(): readonly Person[];
   has(rota: string): boolean;
   duty(rota: string, atMs: number): CurrentDuty;
+  /** Treats a person as a rota without handoffs, which is empty during their time off. */
+  dutyOfPerson(id: string, atMs: number): CurrentDuty;
   /** See `AvailableUntil`. */
   availableUntil(who: string, sinceMs: number): number;
   /** Registers a listener for changes to people, rotas or swaps. */

@@ -54,9 +54,9 @@ import {
 import { type Rota, readRota } from "./rota.ts";
 import { type KnownDefinitions, rotaError, startOf } from "./rota-edits.ts";
 import { type ExportedRota, exportedRota, type RotaFile, readRotaFile } from "./rota-files.ts";
-import type { ScheduleRecords } from "./schedule.ts";
+import { NOBODY, type ScheduleRecords } from "./schedule.ts";
 import { type Shift, shiftsBetween, withYields } from "./shifts.ts";
-import { Swaps } from "./swaps.ts";
+import { SWAPS_TO_NOBODY, Swaps } from "./swaps.ts";
 
 export interface OncallDeps extends OncallTables {
   readonly clock: Clock;
@@ -71,6 +71,8 @@ export interface OncallDeps extends OncallTables {
   send: TestNotifierDeps["send"];
   /** Lists the on-call handlers of all topics. */
   uses(): readonly RotaUse[];
+  /** Lists the on-call handlers whose steps name the person. */
+  naming?(person: string): readonly Omit<RotaUse, "rota">[];
   /** Returns an error that names a member which lacks the capability, or `undefined`. */
   unsupported(capabilities: readonly string[]): string | undefined;
 }
@@ -294,7 +296,20 @@ export class OncallService {
   /** Sends test notifications for a rota. Returns `undefined` if the rota does not exist. */
   async sendTestNotifications(id: string): Promise<readonly TestResult[] | undefined> {
     const rota = this.rotas().find((one) => one.id === id);
-    return rota && this.#testNotifier.sendTests(rota, this.people());
+    if (rota === undefined) return undefined;
+    const people = new Set(this.withOffHoursRotas([rota]).flatMap((one) => one.people));
+    return this.#testNotifier.sendTests({ id, people: [...people] }, this.people());
+  }
+
+  /** Adds the off-hours rotas that these rotas refer to, recursively. */
+  withOffHoursRotas(rotas: readonly Rota[]): readonly Rota[] {
+    const all = new Map(this.rotas().map((rota) => [rota.id, rota]));
+    const wanted = new Set(rotas);
+    for (const { rest = "" } of wanted) {
+      const other = all.get(rest);
+      if (other !== undefined) wanted.add(other);
+    }
+    return [...wanted];
   }
 
   deletePerson(id: string): Promise<EditResult<string>> {
@@ -304,6 +319,9 @@ export class OncallService {
       if (known === undefined || known.isGone) return unknown("person", id);
       const uses = this.rotas().filter((rota) => rota.people.includes(id));
       if (uses.length > 0) return inUse(`${id} is a member of`, uses);
+      const steps = [...new Set(this.#deps.naming?.(id).map(handlerText))].join(", ");
+      if (steps !== "")
+        return refused("in use", `${id} is in a step of ${steps}; change that first`);
       const gone = { ...known, ...personEdit(known, nowMs), isGone: true };
       return saving(id, people.put(gone));
     });
@@ -357,12 +375,15 @@ export class OncallService {
     const nowMs = this.#deps.clock.now().ms;
     const people = new Set(swaps.length === 0 ? [] : known.people().map(({ id }) => id));
     for (const [i, { until, who }] of swaps.entries()) {
-      if (until > nowMs && !people.has(who)) return `swaps[${i}].who: there is no person ${who}`;
+      if (until > nowMs && who !== NOBODY && !people.has(who))
+        return `swaps[${i}].who: there is no person ${who}`;
       if (until <= nowMs + SWAP_AHEAD_MAX_MS) continue;
       return `swaps[${i}]: it ends in more than ${SWAP_AHEAD_MAX_MS / DAY_MS} days`;
     }
     const capabilities = [
       ...(isDailyOrWeekly(turn) ? [] : ["shifts in hours, days or months"]),
+      ...((rota.from ?? rota.until) === undefined ? [] : ["dates of rotas"]),
+      ...(swaps.some(({ who }) => who === NOBODY) ? [SWAPS_TO_NOBODY] : []),
       ...(announce === undefined ? [] : ["handoff announcements"]),
     ];
     return rotaError(rota, known) ?? this.#deps.unsupported(capabilities);
@@ -438,7 +459,7 @@ function isSame<T>(
   return encodeJson(known.definition) === encodeJson(definition);
 }
 
-function handlerText({ handler, topic }: RotaUse): string {
+function handlerText({ handler, topic }: Omit<RotaUse, "rota">): string {
   // A route's rota is attached to many topics.
   if (isOfRoute(handler)) return `the receiver ${handler.slice(0, handler.lastIndexOf("/"))}`;
   return `the handler ${handler} of topic ${topic}`;

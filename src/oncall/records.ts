@@ -25,8 +25,10 @@ import type { PersonState, RotaState, Swapped } from "./schedule.ts";
 import {
   restoredMethods,
   restoredTurn,
+  StoredDates,
   StoredLevels,
   StoredShift,
+  storedDates,
   storedMethods,
   storedTurn,
 } from "./stored-forms.ts";
@@ -97,6 +99,7 @@ function storedEdits<T>(past: Schema<T>) {
     since: Integer,
     value: Type.Optional(nullable(past)),
     shift: Type.Optional(StoredShift),
+    dates: Type.Optional(StoredDates),
   });
   return { since: Integer, isGone: Flag, past: withDefault(listOf(revision), []) };
 }
@@ -116,6 +119,7 @@ const StoredRota = Type.Object({
   ...anchoredRota,
   ambiguousHours: Type.Optional(Text),
   shift: Type.Optional(StoredShift),
+  dates: Type.Optional(StoredDates),
   ...storedEdits(Type.Object(anchoredRota)),
 });
 
@@ -152,18 +156,22 @@ export const rotas = sharedRecord<RotaRecord>({
   countMax: ROTAS_MAX,
   lengthMax: ROTA_LENGTH_MAX,
   encode: ({ definition, start, past, ...edited }) => ({
-    ...definition,
+    ...storedDates(definition).rota,
+    dates: storedDates(definition).dates,
     ...storedTurn(definition.turn),
     ...start,
     ...edited,
     past: past.map(({ since, value }) => {
       if (value === undefined) return { since };
       const { shift, turn } = storedTurn(value.turn);
-      return { since, value: { ...value, turn }, shift };
+      const { dates, rota } = storedDates(value);
+      return { since, value: { ...rota, turn }, shift, dates };
     }),
   }),
   schema: convert(StoredRota, (row) => {
-    const { day, place, shift, since, isGone, past, start, ambiguousHours, ...stored } = row;
+    const { day, place, shift, since, isGone, past, start, ambiguousHours, dates, ...undated } =
+      row;
+    const stored = { ...dates, ...undated };
     const read = (rota: typeof stored, length: typeof shift, more?: object) =>
       readRota({
         ...rota,
@@ -185,7 +193,7 @@ export const rotas = sharedRecord<RotaRecord>({
       past: past.map((revision) => {
         if (revision.value == null) return { since: revision.since };
         const { day: first, place: at, ...rota } = revision.value;
-        const { id: _, ...before } = accepted(read(rota, revision.shift));
+        const { id: _, ...before } = accepted(read({ ...revision.dates, ...rota }, revision.shift));
         return { since: revision.since, value: { ...before, day: first, place: at } };
       }),
     };

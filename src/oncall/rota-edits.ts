@@ -42,13 +42,16 @@ export function rotaError(rota: Rota, known: KnownDefinitions): string | undefin
 
 /**
  * Returns the anchor of an edited rota's rotation. Unless the rota has `start`, the person on call
- * keeps the current shift, or the next person gets it if they were removed.
+ * keeps the current shift, or the next person gets it if they were removed. A rota that has not
+ * begun yet begins with its first person.
  */
-export function startOf(rota: Rota, known: RotaRecord | undefined, nowMs: number): RotaStart {
+export function startOf(rota: Rota, known: RotaRecord | undefined, editMs: number): RotaStart {
   const rule = ruleOf(rota);
-  if (rota.start !== undefined) return anchorOf(rota.start, rule, nowMs);
+  if (rota.start !== undefined) return anchorOf(rota.start, rule, editMs);
   const { people, turn, zone } = rule;
-  const before = known === undefined ? undefined : revisionAt(rotaRevisions(known), nowMs).value;
+  const nowMs = Math.max(editMs, rule.period.from);
+  const stored = known === undefined ? undefined : revisionAt(rotaRevisions(known), editMs).value;
+  const before = stored !== undefined && stored.period.from <= editMs ? stored : undefined;
   const slot = before && slotAt(before.turn, before.zone, before.day, nowMs);
   const order = before && slot ? orderAt(before, slot) : people;
   const place = order.map((id) => people.indexOf(id)).find((one) => one >= 0) ?? 0;

@@ -16,6 +16,7 @@ import type { Span } from "./person.ts";
 import type { RotaRecord, Swap } from "./records.ts";
 import { type Rota, readRota, ruleOf } from "./rota.ts";
 import { formatStart } from "./rota-start.ts";
+import { NOBODY } from "./schedule.ts";
 
 export interface FileSwap extends Span {
   readonly who: string;
@@ -27,7 +28,10 @@ export interface RotaFile extends Pick<RotaRecord, "ambiguousHours"> {
 }
 
 /** With RFC 3339 times. */
-type WrittenSwap = Readonly<Record<keyof FileSwap, string>>;
+interface WrittenSwap extends Readonly<Record<keyof Span, string>> {
+  readonly who?: string;
+  readonly nobody?: boolean;
+}
 
 export interface ExportedRota extends Rota {
   /** In the order in which they were made. */
@@ -54,7 +58,10 @@ export function exportedRota(
 ): ExportedRota {
   const start = definition.start ?? formatStart({ ...ruleOf(definition), ...anchor });
   const own = swaps
-    .filter(({ isAsked, rota, who }) => rota === definition.id && !isAsked && about.isPerson(who))
+    .filter(
+      ({ isAsked, rota, who }) =>
+        rota === definition.id && !isAsked && (who === NOBODY || about.isPerson(who)),
+    )
     .filter(({ from, until }) => until > Math.max(from, about.nowMs))
     .toSorted((a, b) => a.at - b.at)
     .map(writtenSwap);
@@ -63,7 +70,8 @@ export function exportedRota(
 }
 
 export function writtenSwap({ who, from, until }: FileSwap): WrittenSwap {
-  return { who, from: formatTime(from, 0), until: formatTime(until, 0) };
+  const span = { from: formatTime(from, 0), until: formatTime(until, 0) };
+  return who === NOBODY ? { nobody: true, ...span } : { who, ...span };
 }
 
 function readSwap(swap: WrittenSwap, i: number): FileSwap {
@@ -75,5 +83,8 @@ function readSwap(swap: WrittenSwap, i: number): FileSwap {
   };
   const [from, until] = [timeOf("from"), timeOf("until")];
   if (until <= from) throw new ValidationError(`swaps[${i}]: it ends before it begins`);
+  if (swap.nobody === true && swap.who !== undefined)
+    throw new ValidationError(`swaps[${i}]: it has both who and nobody; remove one of them`);
+  if (swap.nobody === true) return { who: NOBODY, from, until };
   return { who: readId(`swaps[${i}].who`, swap.who, "ben"), from, until };
 }

@@ -12,7 +12,8 @@ import {
 import { normalizeHours, parseWeeklyHours, type WeeklyHours } from "#lib/input/weekly-hours.ts";
 import { readZone } from "#lib/input/zone.ts";
 import { type HandoffRule, readHandoffRule } from "./handoff-rule.ts";
-import type { ContactMethodDefinition } from "./person.ts";
+import type { ContactMethodDefinition, Span } from "./person.ts";
+import { periodOf } from "./rota-dates.ts";
 import { daysWithHours } from "./rota-hours.ts";
 import { readStart } from "./rota-start.ts";
 
@@ -26,9 +27,13 @@ export interface Rota {
   readonly turn: string;
   /** A day on which the first person's shift begins. If absent, edits keep the person on call. */
   readonly start?: string;
+  /** The first day or time at which the rota applies. */
+  readonly from?: string;
+  /** The last day on which it applies, or the time of its end. */
+  readonly until?: string;
   /** If absent, the rota applies around the clock. */
   readonly hours?: string;
-  /** The ID of the off-hours rota. */
+  /** The ID of the off-hours rota, which also applies before `from` and after `until`. */
   readonly rest?: string;
   /** The channel in which each handoff is announced. */
   readonly announce?: Pick<ContactMethodDefinition, "kind" | "options">;
@@ -38,6 +43,7 @@ export interface RotaRule {
   readonly zone: string;
   readonly people: readonly string[];
   readonly turn: HandoffRule;
+  readonly period: Span;
   readonly hours: WeeklyHours | undefined;
   readonly rest: string | undefined;
   /**
@@ -49,13 +55,18 @@ export interface RotaRule {
 
 export function readRota(given: unknown): Read<Rota> {
   return validating(() => {
-    const { id, zone, people, turn, start, hours, rest, announce } = readShape(RotaDraft, given);
+    const { id, zone, people, turn, start, from, until, hours, rest, announce } = readShape(
+      RotaDraft,
+      given,
+    );
     const rota = {
       id: readId("id", id, "storage"),
       zone: readZone(zone),
       people: people.map(readPersonId),
       turn: turn.trim(),
       ...(start == null ? {} : { start: start.trim() }),
+      ...(from == null ? {} : { from: from.trim() }),
+      ...(until == null ? {} : { until: until.trim() }),
       ...(hours == null ? {} : { hours: normalizeHours(hours) }),
       ...(rest == null ? {} : { rest: readId("rest", rest, "web") }),
       ...(announce == null
@@ -69,8 +80,9 @@ export function readRota(given: unknown): Read<Rota> {
     };
     const rule = readHandoffRule(turn);
     if (start != null) readStart(start, rule, rota.zone);
+    periodOf(rota, rota.zone);
     if (rest == null) return rota;
-    if (hours == null) {
+    if ((hours ?? from ?? until) == null) {
       throw new ValidationError(
         "rest: an off-hours rota needs hours; also write hours: mon-fri 08:00-18:00",
       );
@@ -86,7 +98,8 @@ export function ruleOf(rota: Omit<Rota, "id">): RotaRule {
   const hours = rota.hours === undefined ? undefined : parseWeeklyHours(rota.hours);
   const countedDays =
     hours === undefined ? Array<boolean>(7).fill(true) : daysWithHours(hours, turn);
-  return { zone: rota.zone, people: rota.people, turn, hours, rest: rota.rest, countedDays };
+  const { people, rest, zone } = rota;
+  return { zone, people, turn, period: periodOf(rota, zone), hours, rest, countedDays };
 }
 
 function readPersonId(id: string, i: number, people: readonly string[]): string {

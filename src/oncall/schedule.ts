@@ -28,8 +28,13 @@ export interface PersonState {
 /** A period in which someone covers another person's shift. */
 export interface Swapped extends Span {
   readonly id: string;
+  /** `NOBODY` for a period without anybody on call, such as a public holiday. */
   readonly who: string;
 }
+
+export const NOBODY = "";
+
+export const NOBODY_BY_SWAP = "a swap has put nobody on call";
 
 export interface ScheduleRecords {
   rota(id: string): Revisions<RotaState>;
@@ -54,6 +59,8 @@ export interface Duty {
   readonly missing?: Missing;
   /** The reason why nobody is on call; absent when somebody is. */
   readonly gap?: string;
+  /** Set if the gap is there because the rota has ended. */
+  readonly hasEnded?: true;
 }
 
 export interface Missing {
@@ -73,18 +80,16 @@ function findDuty(
 ): Duty {
   const { value: state, until } = revisionAt(records.rota(rota), ms);
   if (state === undefined) return { line: [], until, rota, gap: `there is no rota ${rota}` };
-  const { hours, rest, zone } = state;
-  const open = hours === undefined ? { isOpen: true, until } : hoursAt(hours, zone, ms);
+  const { period, rest } = state;
+  const open = appliesAt(state, ms);
   const ends = Math.min(until, open.until);
   if (open.isOpen) return inHours(records, { id: rota, state, ends }, ms);
   const visited = [...before, rota];
   if (rest === undefined) {
-    return {
-      line: [],
-      until: ends,
-      rota,
-      gap: `${rota} does not cover these hours and has no off-hours rota`,
-    };
+    const empty = { line: [], until: ends, rota };
+    if (ms >= period.until) return { ...empty, gap: `${rota} has ended`, hasEnded: true };
+    if (ms < period.from) return { ...empty, gap: `${rota} has not begun yet` };
+    return { ...empty, gap: `${rota} does not cover these hours and has no off-hours rota` };
   }
   // Concurrent edits can create a cycle of off-hours rotas.
   if (visited.includes(rest)) {
@@ -93,6 +98,14 @@ function findDuty(
   }
   const other = findDuty(records, rest, ms, visited);
   return { ...other, until: Math.min(ends, other.until) };
+}
+
+function appliesAt({ hours, period, zone }: RotaRule, ms: number): ReturnType<typeof hoursAt> {
+  if (ms < period.from) return { isOpen: false, until: period.from };
+  if (ms >= period.until) return { isOpen: false, until: Number.POSITIVE_INFINITY };
+  const open =
+    hours === undefined ? { isOpen: true, until: period.until } : hoursAt(hours, zone, ms);
+  return { isOpen: open.isOpen, until: Math.min(open.until, period.until) };
 }
 
 function inHours(
@@ -112,6 +125,8 @@ function inHours(
       until = Math.min(until, one.until);
     }
   }
+  if (swap?.who === NOBODY)
+    return { line: [], until, rota: id, turnOf, swap: swap.id, gap: NOBODY_BY_SWAP };
   const wanted = swap === undefined ? order : [swap.who, ...order.slice(1), turnOf];
   const line: string[] = [];
   const missing: Missing[] = [];

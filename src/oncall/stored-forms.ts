@@ -10,6 +10,7 @@ import { Integer, listOf, Text, withDefault } from "#lib/decoder.ts";
 import { encodeJson, sorted } from "#lib/formats/json.ts";
 import { formatMinute, isDailyOrWeekly, readHandoffRule } from "./handoff-rule.ts";
 import type { ContactMethodDefinition } from "./person.ts";
+import type { Rota } from "./rota.ts";
 
 /** Contact methods without their levels, which release 1.0.0 then uses for all levels. */
 export function storedMethods(methods: readonly ContactMethodDefinition[]) {
@@ -44,6 +45,21 @@ export function storedTurn(turn: string) {
   const daily = `daily ${formatMinute(readHandoffRule(turn).minute)}`;
   return { turn: daily, shift: { of: daily, turn } };
 }
+
+/** Releases before 1.6.0 cannot read a rota's dates, or `rest` without `hours`. */
+export function storedDates<T extends Pick<Rota, "from" | "until" | "hours" | "rest">>(rota: T) {
+  const { from, until, rest, ...others } = rota;
+  if ((from ?? until) === undefined) return { rota, dates: undefined };
+  return rota.hours === undefined
+    ? { rota: others, dates: { from, until, rest } }
+    : { rota: { ...others, rest }, dates: { from, until } };
+}
+
+export const StoredDates = Type.Object({
+  from: Type.Optional(Text),
+  until: Type.Optional(Text),
+  rest: Type.Optional(Text),
+});
 
 export const StoredShift = Type.Object({ of: Text, turn: Text });
 

@@ -16,12 +16,12 @@ import { SWAP_AHEAD_MAX_MS } from "./limits.ts";
 import type { Swap } from "./records.ts";
 import { revisionAt } from "./revisions.ts";
 import type { FileSwap } from "./rota-files.ts";
-import { presence, type ScheduleRecords } from "./schedule.ts";
+import { NOBODY, presence, type ScheduleRecords } from "./schedule.ts";
 import { shiftsBetween } from "./shifts.ts";
 
 export interface SwapDraft {
   readonly rota: string;
-  /** The ID of the person who covers the shift. */
+  /** The ID of the person who covers the shift, or `NOBODY`. */
   readonly who: string;
   /** The start, in ms. Defaults to now. */
   readonly from?: number;
@@ -37,7 +37,11 @@ export interface SwapsDeps {
   readonly table: SharedTable<Swap>;
   readonly records: ScheduleRecords;
   readonly edits: Edits;
+  /** Returns an error that names a member which lacks the capability, or `undefined`. */
+  unsupported(capabilities: readonly string[]): string | undefined;
 }
+
+export const SWAPS_TO_NOBODY = "swaps to nobody";
 
 export class Swaps {
   readonly #deps: SwapsDeps;
@@ -56,20 +60,22 @@ export class Swaps {
   }
 
   make(draft: SwapDraft): Promise<EditResult<Swap>> {
-    const { edits, random, records, table } = this.#deps;
+    const { edits, random, records, table, unsupported } = this.#deps;
     return edits.edit({ ok: true, value: draft }, ({ rota, who, by, ...span }, nowMs) => {
       if (revisionAt(records.rota(rota), nowMs).value === undefined) {
         return refused("unknown", `there is no rota ${rota}`);
       }
-      if (revisionAt(records.person(who), nowMs).value === undefined) {
+      if (who !== NOBODY && revisionAt(records.person(who), nowMs).value === undefined) {
         const advice = who === by ? "; say who you are, or define that person" : "";
         return refused("unknown", `there is no person ${who}${advice}`);
       }
+      const tooOld = who === NOBODY ? unsupported([SWAPS_TO_NOBODY]) : undefined;
+      if (tooOld !== undefined) return refused("invalid", tooOld);
       const from = Math.max(nowMs, span.from ?? nowMs);
       const until = span.until ?? this.#endOfShift(rota, from);
       const problem = this.#problemOf(rota, { from, until }, nowMs);
       if (problem !== undefined) return problem;
-      const isAsked = from === nowMs && by !== who;
+      const isAsked = from === nowMs && by !== who && who !== NOBODY;
       const swap: Swap = {
         id: uuid4(random),
         rota,

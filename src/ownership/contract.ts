@@ -129,6 +129,14 @@ export interface Sent {
   readonly follows?: Time;
   /** Names the incident's message in a chat, in a form that only the sender understands. */
   readonly messageId?: string;
+  /** For a person in an escalation with steps or loops. Reminders and the recovery keep it. */
+  readonly attempt?: StageAttempt;
+}
+
+/** The stage of an escalation in which a person was last paged, and when that was first tried. */
+export interface StageAttempt {
+  readonly stage: number;
+  readonly atMs: number;
 }
 
 /** The part of a notification log record that members exchange. */

@@ -69,6 +69,7 @@ export function begin(
       until: Number.POSITIVE_INFINITY,
     }),
     channels: () => [],
+    dutyOfPerson: (id: string) => ({ line: [id], since: 0, until: Number.POSITIVE_INFINITY }),
     availableUntil: () => Number.POSITIVE_INFINITY,
     onChange: (listener) => void listeners.push(listener),
   };

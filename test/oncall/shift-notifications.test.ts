@@ -189,6 +189,7 @@ describe("delivery", () => {
       has: () => true,
       duty: () => ({ line: [], since: 0, until: Number.POSITIVE_INFINITY }),
       channels: () => [],
+      dutyOfPerson: (id: string) => ({ line: [id], since: 0, until: Number.POSITIVE_INFINITY }),
       availableUntil: () => Number.POSITIVE_INFINITY,
       onChange() {},
     });

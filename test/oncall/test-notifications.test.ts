@@ -107,6 +107,7 @@ test("thousands of handlers are attached in slices, and one that is needed immed
     has: () => true,
     duty: () => ({ line: [], since: 0, until: Number.POSITIVE_INFINITY }),
     channels: () => [],
+    dutyOfPerson: (id: string) => ({ line: [id], since: 0, until: Number.POSITIVE_INFINITY }),
     availableUntil: () => Number.POSITIVE_INFINITY,
     onChange() {},
   });

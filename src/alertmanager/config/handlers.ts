@@ -1,4 +1,4 @@
-/** Expands the receivers that routes use into handlers of the topic `prometheus`. */
+/** Expands the receivers that routes use, and their fallbacks, into handlers of the topic `prometheus`. */
 
 import type { HandlerSpec } from "#alert/handler.ts";
 import type { Routed } from "#alert/handler-kinds.ts";
@@ -28,7 +28,7 @@ export function handlersOf(
   const lanes = new Map<string, number>();
   for (const { lane, receiver } of allRoutes(root))
     lanes.set(receiver, Math.max(lanes.get(receiver) ?? 0, lane + 1));
-  return [...lanes].flatMap(([receiver, count]) => {
+  const expand = (receiver: string, count: number): readonly RoutedSpec[] => {
     const specOf = (name: string, lane: number) => ({
       topic: RULES_TOPIC,
       // A colon separates the person in the IDs of on-call handlers.
@@ -67,7 +67,18 @@ export function handlersOf(
       };
     });
     return [...grouped, ...people];
-  });
+  };
+  const used = new Set([...lanes].flatMap(([receiver, count]) => expand(receiver, count)));
+  const unrouted = [...receivers.keys()].filter((receiver) => !lanes.has(receiver));
+  const spare = new Map<unknown, RoutedSpec>(
+    unrouted.flatMap((receiver) => expand(receiver, 1)).map((one) => [one.spec.id, one]),
+  );
+  // The loop also visits the fallbacks that it adds.
+  for (const { spec } of used) {
+    const fallback = spare.get(spec.options?.["otherwise"]);
+    if (fallback !== undefined) used.add(fallback);
+  }
+  return [...used];
 }
 
 /** The integrations and services whose incidents or alarms can be acknowledged. */

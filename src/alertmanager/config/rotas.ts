@@ -1,7 +1,9 @@
 /** Reads `rota_configs`, an extension of receivers that pages the person on call. */
 
 import type { HandlerSpec } from "#alert/handler.ts";
-import type { ConfigValue } from "./reader.ts";
+import { loopsError, readStep, readSteps, STEP_KEYS } from "#domain/escalation-steps.ts";
+import { validating } from "#lib/input/validation.ts";
+import type { ConfigJson, ConfigValue } from "./reader.ts";
 
 /** One entry, as the definition of an `oncall` handler. */
 export interface RotaTarget extends Pick<HandlerSpec, "kind" | "options" | "after" | "repeat"> {
@@ -14,6 +16,8 @@ export interface RotaTarget extends Pick<HandlerSpec, "kind" | "options" | "afte
 export const KEYS = [
   "rota",
   "next",
+  "steps",
+  "loops",
   "otherwise",
   "ack_timeout",
   "after",
@@ -41,18 +45,35 @@ function readRota(value: ConfigValue, index: number): RotaTarget {
     return ms === undefined ? {} : { [name]: `${ms}ms` };
   };
   const otherwise = map.text("otherwise");
+  const [steps, loops] = [map.get("steps"), map.integer("loops")];
+  for (const key of steps === undefined ? [] : (["rota", "next"] as const))
+    map.get(key)?.fail("with steps, this key belongs into a step");
+  const error = loopsError(loops ?? 0);
+  if (error !== undefined) map.fail(error, "loops");
   return {
     name: `rota-${index}`,
     line: value.line,
     isGrouped: map.flag("group"),
     kind: "oncall",
     options: {
-      rota: map.require("rota").text(),
+      ...(steps === undefined ? { rota: map.require("rota").text() } : { steps: stepsOf(steps) }),
       ...duration("next"),
+      ...(loops ? { loops } : {}),
       ...duration("ack_timeout", "ack-timeout"),
       ...(otherwise ? { otherwise } : {}),
     },
     ...duration("after"),
     ...duration("repeat"),
   };
+}
+
+/** Validates each step on its own first, so that its error has its line. */
+function stepsOf(steps: ConfigValue): ConfigJson {
+  const check = (value: ConfigValue, read: (given: unknown) => unknown): void => {
+    const result = validating(() => read(value.toJson()));
+    if (!result.ok) value.fail(result.error.replace(/^steps: /, ""));
+  };
+  for (const step of steps.list()) check(step.map(STEP_KEYS).value, readStep);
+  check(steps, readSteps);
+  return steps.toJson();
 }

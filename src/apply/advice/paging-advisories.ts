@@ -2,6 +2,7 @@
 
 import { allRoutes } from "#alertmanager/routes.ts";
 import type { Definition } from "#definitions/definition.ts";
+import { formatTargets } from "#domain/escalation-steps.ts";
 import { sendersOf, validConfigOf } from "../references.ts";
 import type { Subjects } from "./advisories.ts";
 
@@ -30,6 +31,6 @@ async function routeAdvisories({ body }: Definition): Promise<readonly string[]>
     .filter(({ isGrouped }) => isGrouped === undefined)
     .map(
       ({ line, options }) =>
-        `${config.source.file}:${line}: the rota ${options?.["rota"]} is paged ${FLOOD}; add group: true, or turn this warning off with group: false`,
+        `${config.source.file}:${line}: the rota ${formatTargets(options)} is paged ${FLOOD}; add group: true, or turn this warning off with group: false`,
     );
 }

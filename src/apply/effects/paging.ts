@@ -13,6 +13,7 @@ import { type Definition, idOf } from "#definitions/definition.ts";
 import { record, text } from "#definitions/json.ts";
 import { routesKeyOf } from "#definitions/kinds/alertmanager.ts";
 import type { Kind } from "#definitions/kinds/registry.ts";
+import { stepsIn, targetsOf } from "#domain/escalation-steps.ts";
 import { type AlertTarget, alertTargets } from "#tasks/alert-targets.ts";
 import type { DefinitionServices } from "../ports.ts";
 
@@ -26,6 +27,8 @@ export interface SampleAlert {
   /** Empty for a posted alert. */
   readonly task: string;
 }
+
+type Target = Pick<Destination, "rota" | "isMissing"> & { readonly via: string };
 
 /** One integration or rota of a receiver, or one handler. */
 export interface Destination {
@@ -113,7 +116,7 @@ export class Paging {
     const named = (source: Destination["source"], name: string) => ({ key: name, name, source });
     const destinations = [
       ...routes.flatMap((route) => this.destinationsOf(route)),
-      ...(this.#handlers.get(alert.topic) ?? []).map((one) => this.#ofHandler(one, alert)),
+      ...(this.#handlers.get(alert.topic) ?? []).flatMap((one) => this.#ofHandler(one, alert)),
       ...(target?.handlers ?? []).map((name) => named("script", `.${name}() in the script`)),
       ...globals.map((kind) => named("global", `global ${kind}`)),
     ];
@@ -130,7 +133,7 @@ export class Paging {
       ...integrations.map(({ options }) => ({
         via: serviceEntryOf(options)?.kind ?? options.type,
       })),
-      ...(this.config?.rotas.get(name) ?? []).map((one) => this.#viaOf(one)),
+      ...(this.config?.rotas.get(name) ?? []).flatMap((one) => this.#viaOf(one)),
     ];
     const definedBy = idOf({ kind: "alertmanager", key: routesKeyOf(team) });
     const counts = new Map<string, number>();
@@ -143,20 +146,16 @@ export class Paging {
     return all;
   }
 
-  #ofHandler(handler: Definition, alert: SampleAlert): Destination {
+  #ofHandler(handler: Definition, alert: SampleAlert): readonly Destination[] {
     const { body } = handler;
     const match = text(body, "match");
-    const target = this.#viaOf({ kind: text(body, "kind"), options: Object(body["options"]) });
-    const [name, via] = [`handler ${handler.name}`, target.via + (match && `, if ${match}`)];
-    return {
-      ...target,
-      key: `${name} ${via}`,
-      name,
-      via,
-      source: "handler",
-      definedBy: idOf(handler),
-      isRejected: match !== "" && this.#rejects(match, alert),
-    };
+    const targets = this.#viaOf({ kind: text(body, "kind"), options: Object(body["options"]) });
+    const isRejected = match !== "" && this.#rejects(match, alert);
+    return targets.map((target) => {
+      const [name, via] = [`handler ${handler.name}`, target.via + (match && `, if ${match}`)];
+      const key = `${name} ${via}`;
+      return { ...target, key, name, via, source: "handler", definedBy: idOf(handler), isRejected };
+    });
   }
 
   /** An expression that needs what the sample lacks, such as a field, may be true. */
@@ -173,10 +172,17 @@ export class Paging {
     }
   }
 
-  #viaOf({ kind, options }: Pick<HandlerSpec, "kind" | "options">) {
-    if (kind !== "oncall") return { via: kind };
-    const rota = String(options?.["rota"]);
-    return { via: `rota ${rota}`, rota, isMissing: this.get("rota", rota) === undefined };
+  #viaOf({ kind, options }: Pick<HandlerSpec, "kind" | "options">): readonly Target[] {
+    if (kind !== "oncall") return [{ via: kind }];
+    const { people, rotas } = targetsOf(stepsIn(options));
+    return [
+      ...rotas.map((rota) => ({
+        via: `rota ${rota}`,
+        rota,
+        isMissing: this.get("rota", rota) === undefined,
+      })),
+      ...people.map((person) => ({ via: `person ${person}` })),
+    ];
   }
 }
 

@@ -125,6 +125,7 @@ const STEPS: {
   "POST /rotas/:id/calendar": rotaStep("create the calendar URL of"),
   "DELETE /rotas/:id/calendar": rotaStep("revoke the calendar URL of"),
   "POST /oncall/swaps": async ({ body: { rota, who } }, call) => {
+    if (who === undefined) return `put nobody on call for rota ${rota}`;
     await call("GET /people/:id", { params: { id: who } });
     return `assign a shift of rota ${rota} to ${who}`;
   },

@@ -60,7 +60,7 @@ The exit code of rehearse is 1 if a test notification failed.`,
     "kapacitor oncall report storage -past 1d",
   ],
   json: `no arguments, swaps: the response of GET /kapacitor/v1/oncall
-take, give: {"id", "rota", "who", "from", "until", "by", "asked", "warning", "alerts"}
+take, give, pause: {"id", "rota", "who", "from", "until", "by", "asked", "warning", "alerts"}
 page: {"topic", "event"}
 calendar: {"path", "url"}
 report: the response of GET /kapacitor/v1/oncall/report
@@ -83,6 +83,11 @@ rehearse: {"sent": [{"who", "way", "kind", "error"}]}`,
       { ...SWAP_ARGS, person: positional("PERSON", "people") },
       giveShift,
     ),
+    pause: verb(
+      "Puts nobody on call, for example on a public holiday. Alerts go to the next escalation step or the fallback.",
+      SWAP_ARGS,
+      pauseRota,
+    ),
     page: verb(
       "Pages a person through all of their contact methods, until they acknowledge.",
       PAGE_ARGS,
@@ -95,7 +100,7 @@ rehearse: {"sent": [{"who", "way", "kind", "error"}]}`,
       showCalendar,
     ),
     rehearse: verb(
-      "Sends test notifications to every contact method of everyone in the rota, and shows the results.",
+      "Sends test notifications to every contact method of everyone in the rota and its off-hours rotas, and shows the results.",
       ROTA,
       sendTestNotifications,
     ),
@@ -197,6 +202,13 @@ async function giveShift(args: Parsed<typeof SWAP_ARGS>, context: CommandContext
   await swap({ rota, who, user }, await rotaOf(rota, context), args, context);
 }
 
+async function pauseRota(args: Parsed<typeof SWAP_ARGS>, context: CommandContext): Promise<void> {
+  const [rota, ...more] = args.rest;
+  if (rota === undefined || more.length > 0) throw new UsageError("Must provide a rota ID.");
+  const user = args.user ?? userName(context.environment);
+  await swap({ rota, nobody: true, user }, await rotaOf(rota, context), args, context);
+}
+
 async function rotaOf(rota: string, { api }: CommandContext): Promise<RotaSchedule> {
   const [known] = (await api.call("GET /oncall", { query: { rota } })).rotas;
   if (known === undefined) throw new Error(`unknown rota ${rota}`);
@@ -228,7 +240,7 @@ function reportSwap(created: SwapResult, context: CommandContext): void {
   const [from, until] = [created.from, created.until].map((time) =>
     formatLocalTime(time, timeZone),
   );
-  const [user, rota] = [created.who, created.rota];
+  const [user, rota] = [created.who || "nobody", created.rota];
   const line =
     created.asked === true
       ? `${user} has been asked to cover ${rota} until ${until}, and can accept with: kapacitor oncall take ${rota}`
@@ -257,7 +269,7 @@ async function listSwaps({ rest }: Parsed, context: CommandContext): Promise<voi
   const rows = swaps.map((one) => [
     one.id,
     one.rota,
-    one.who,
+    one.who || "nobody",
     ...[one.from, one.until].map((time) => formatLocalTime(time, timeZone)),
     one.asked === true ? "not accepted yet" : "",
   ]);

@@ -133,6 +133,8 @@ export class Reconciler {
     if (isLater(record.sent?.key ?? BEFORE_ALL, before)) {
       this.retries.recordSuccess(record);
       if (record.knownProgress) Object.assign(record.progress, { idleRounds: 0, notBefore: 0 });
+      // The sender's stage may have begun earlier than this member has planned.
+      if (record.sent?.attempt) for (const other of lineOf(this.#context, record)) this.wake(other);
     }
     this.#wakeUnlessIdle(record);
   }

@@ -210,7 +210,7 @@ export class RecordSituation implements Situation {
   }
 
   get isRestarted(): boolean {
-    return this.plan.isRestarted;
+    return this.plan.isRestarted || this.plan.againAtMs <= this.nowMs;
   }
 
   get isBackForAssignee(): boolean {
@@ -219,7 +219,9 @@ export class RecordSituation implements Situation {
   }
 
   get escalateAtMs(): number {
-    return this.#isDueAtPeer() ? 0 : this.plan.escalateAtMs;
+    const { againAtMs, escalateAtMs } = this.plan;
+    if (againAtMs === NEVER) return this.#isDueAtPeer() ? 0 : escalateAtMs;
+    return this.plan.isRestarted ? Math.min(againAtMs, escalateAtMs) : againAtMs;
   }
 
   get reassignAtMs(): number {
@@ -228,7 +230,9 @@ export class RecordSituation implements Situation {
 
   get changesAtMs(): number {
     const { ack } = this;
-    return Math.min(this.plan.changesAtMs, ack ? this.context.acks.expiresAtMs(ack) : NEVER);
+    const { againAtMs, changesAtMs } = this.plan;
+    const nextTurnMs = againAtMs > this.nowMs ? againAtMs : NEVER;
+    return Math.min(changesAtMs, nextTurnMs, ack ? this.context.acks.expiresAtMs(ack) : NEVER);
   }
 
   get repeatAtMs(): number {

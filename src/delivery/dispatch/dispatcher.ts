@@ -410,7 +410,9 @@ export class Dispatcher {
         groupLevel === undefined
           ? { key: lastKey, time, level, worst, atMs, receiver }
           : { key: lastKey, time, level, worst, atMs, receiver, groupLevel };
-      const ordered = follows === undefined ? accepted : { ...accepted, follows };
+      const ordered = record.withAttempt(
+        follows === undefined ? accepted : { ...accepted, follows },
+      );
       const messageId = level === OK ? undefined : mergeMessageIds(sent?.messageId, keptId);
       record.accept(messageId === undefined ? ordered : { ...ordered, messageId });
     }

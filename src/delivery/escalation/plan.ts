@@ -8,51 +8,45 @@
  * the plan follows from the schedule, the acknowledgement and the records of the notification log.
  */
 
-import type { EscalationStep, OnCallPosition, StepMethod } from "#alert/escalation-policy.ts";
+import type { EscalationOrder, EscalationStep, OnCallPosition } from "#alert/escalation-policy.ts";
 import type { PassedPerson } from "#alert/handler.ts";
-import { OK } from "#alert/level.ts";
-import { CLOCK_JUMP_MS } from "#alert/limits.ts";
-import type { DeliveryContext } from "../context.ts";
+import type { StageAttempt } from "#ownership/contract.ts";
 import type { ActiveHandler } from "../handlers/active-handler.ts";
-import { CLOCK_SKEW_MS, CONTACT_FAILING_MS, UNDELIVERED_RETRY_MS } from "../limits.ts";
+import { CLOCK_SKEW_MS } from "../limits.ts";
 import { AT_ONCE, type LogRecord } from "../log/record.ts";
+import { isForLevel, type PlanContext, Round } from "./round.ts";
 
 const NEVER = Number.POSITIVE_INFINITY;
-
-/** The part of `DeliveryContext` that a plan reads. A forecast has its own clock and records. */
-export interface PlanContext extends Pick<DeliveryContext, "failures"> {
-  readonly acks: Pick<DeliveryContext["acks"], "of" | "last" | "lapsed">;
-  readonly clock: Pick<DeliveryContext["clock"], "now">;
-  readonly records: {
-    logOf(
-      topic: string,
-      handler: string,
-    ): { readonly records: Pick<Map<string, LogRecord>, "get"> } | undefined;
-  };
-}
 
 /** See `Situation` for the fields. */
 export interface Plan {
   readonly isRestarted: boolean;
   readonly escalateAtMs: number;
+  /** When a later step or loop pages a person who was already paged in this round. */
+  readonly againAtMs: number;
   readonly reassignAtMs: number;
   readonly changesAtMs: number;
   /** When the escalation order can next change. */
   readonly handoffAtMs: number;
 }
 
-export function planOf(context: PlanContext, record: LogRecord, handler: ActiveHandler): Plan {
-  const { escalation, event } = record;
-  const { escalation: policy } = handler;
-  const nowMs = context.clock.now().ms;
+/** Returns when the record's escalation begins. */
+function startOf({ escalation, event }: LogRecord, handler: ActiveHandler, nowMs: number): number {
   const sinceMs = escalation?.isSuspended === true ? nowMs : escalation?.sinceMs;
-  const isRunning = sinceMs !== undefined && event !== undefined && policy !== undefined;
-  const startMs = !isRunning ? NEVER : sinceMs === AT_ONCE ? AT_ONCE : sinceMs + policy.afterMs();
+  if (sinceMs === undefined || event === undefined || handler.escalation === undefined)
+    return NEVER;
+  return sinceMs === AT_ONCE ? AT_ONCE : sinceMs + handler.escalation.afterMs();
+}
+
+export function planOf(context: PlanContext, record: LogRecord, handler: ActiveHandler): Plan {
+  const { escalation: policy } = handler;
+  const startMs = startOf(record, handler, context.clock.now().ms);
   if (policy?.onCall !== undefined) return onCallPlan(context, record, policy.onCall, startMs);
   const round = new Round(context, record, 0);
   return {
     isRestarted: round.isRestarted,
     escalateAtMs: round.withRetry(startMs, startMs),
+    againAtMs: NEVER,
     reassignAtMs: NEVER,
     changesAtMs: NEVER,
     handoffAtMs: NEVER,
@@ -66,28 +60,60 @@ function onCallPlan(
   startMs: number,
 ): Plan {
   const { acks, clock } = context;
-  const { escalation, id, topic } = record;
+  const { id, topic } = record;
   const nowMs = clock.now().ms;
-  const { steps, untilMs } = position.chain.orderAt(nowMs);
+  const order = position.chain.orderAt(nowMs);
+  const { untilMs } = order;
   const round = new Round(context, record, roundStartMs(context, record, position));
-  const isAssigneeFirst =
-    startMs === AT_ONCE &&
-    escalation?.isRestarted === true &&
-    isAssigneeOnDuty(context, record, position);
-  const escalateAtMs = isAssigneeFirst ? AT_ONCE : round.dueAtMs(steps, startMs);
+  const turns = round.turnsOf(order, startMs);
+  const unsent = turns.some(({ isSent }) => isSent) ? turns.filter(({ isSent }) => !isSent) : [];
   const { asked, who = "" } = acks.of(topic, id) ?? {};
   const reassignment = asked && new Round(context, record, unlessFuture(asked.at.ms, nowMs));
-  const reassignAtMs =
-    asked === undefined || reassignment === undefined || reassignment.counts(record)
-      ? NEVER
-      : reassignment.dueAtMs(position.chain.reassignedTo(asked.handler, who, nowMs), 0);
+  let reassignAtMs = NEVER;
+  if (asked !== undefined && reassignment !== undefined && !reassignment.counts(record)) {
+    const stages = [{ lanes: [position.chain.reassignedTo(asked.handler, who, nowMs)] }];
+    reassignAtMs = reassignment.firstDueMs(
+      reassignment.turnsOf({ stages, isCounted: false }, 0),
+      0,
+    );
+  }
   return {
     isRestarted: round.isRestarted,
-    escalateAtMs,
+    escalateAtMs: isAssigneeFirst(context, record, position)
+      ? AT_ONCE
+      : round.firstDueMs(turns, startMs),
+    againAtMs: Math.min(...unsent.map(({ atMs }) => atMs)),
     reassignAtMs,
     changesAtMs: Math.min(untilMs, round.changesAtMs, reassignment?.changesAtMs ?? NEVER),
     handoffAtMs: untilMs,
   };
+}
+
+/**
+ * Returns what the record notes about its stage if a notification is attempted at `atMs`. One page
+ * serves all turns that are due, and a page outside of a turn changes nothing.
+ */
+export function stageAttempt(
+  context: PlanContext,
+  record: LogRecord,
+  atMs: number,
+): StageAttempt | undefined {
+  const { id, log, topic } = record;
+  const position = log.handler?.escalation?.onCall;
+  const nowMs = context.clock.now().ms;
+  const order = position?.chain.orderAt(nowMs);
+  if (log.handler === undefined || position === undefined || !order?.isCounted) return undefined;
+  const round = new Round(context, record, roundStartMs(context, record, position));
+  const known = round.attemptOf(record);
+  if (context.acks.of(topic, id) !== undefined) return known;
+  const turns = round.turnsOf(order, startOf(record, log.handler, nowMs));
+  // The first page can be ahead of this member's plan, if it was due on another member.
+  const isFirst =
+    !turns.some(({ isSent }) => isSent) && !isAssigneeFirst(context, record, position);
+  const turn = turns.findLast((one) => one.atMs <= atMs) ?? (isFirst ? turns[0] : undefined);
+  return turn === undefined || turn.stage <= (known?.stage ?? -1)
+    ? known
+    : { stage: turn.stage, atMs };
 }
 
 /** Returns the later of the last handoff and the end of the last acknowledgement, or 0. */
@@ -115,10 +141,10 @@ export function passedOver(
   position: OnCallPosition,
 ): readonly PassedPerson[] {
   const { id, latest, log, topic } = record;
-  const { steps } = position.chain.orderAt(context.clock.now().ms);
+  const order = position.chain.orderAt(context.clock.now().ms);
   const round = new Round(context, record, roundStartMs(context, record, position));
-  const own = steps.findIndex(({ methods }) => methods.some(({ handler }) => handler === log.id));
-  const ahead = steps.slice(0, Math.max(0, own)).flatMap(({ isStandby, methods, person }) => {
+  const steps = placeOf(order, log.id, round.attemptOf(record)?.stage)?.ahead ?? [];
+  const passed = steps.flatMap(({ isStandby, methods, person }) => {
     const records = methods.map(({ handler }) =>
       context.records.logOf(topic, handler)?.records.get(id),
     );
@@ -126,10 +152,32 @@ export function passedOver(
     const wasDue = !isStandby && methods.some((method) => isForLevel(method, latest.level));
     return person !== undefined && (wasReached || wasDue) ? { person, wasReached } : [];
   });
+  const byPerson = new Map(passed.map((one) => [one.person, one]));
+  const ahead = [...byPerson.values()].filter(({ person }) => person !== position.person);
   // Whoever has acknowledged gets an alert first when it returns, whatever their place.
   return record.escalation?.sinceMs === AT_ONCE && isAssigneeOnDuty(context, record, position)
     ? ahead.filter(({ wasReached }) => wasReached)
     : ahead;
+}
+
+/** Finds a contact method's first place in the stages from `fromStage` on. */
+export function placeOf({ stages }: EscalationOrder, handler: string, fromStage = 0) {
+  const isOwn = ({ methods }: EscalationStep) => methods.some((one) => one.handler === handler);
+  const at = stages.findIndex(({ lanes }, i) => i >= fromStage && lanes.flat().some(isOwn));
+  const stage = stages[at];
+  const lane = stage?.lanes.find((one) => one.some(isOwn));
+  if (stage === undefined || lane === undefined) return undefined;
+  const earlier = stages.slice(0, at).flatMap(({ lanes }) => lanes.flat());
+  // Those who are paged at the same time in another lane are not ahead.
+  const ahead = [...earlier, ...lane.slice(0, lane.findIndex(isOwn))];
+  return { ahead, loop: stage.loop, rota: lane[0]?.rota, step: stage.step };
+}
+
+/** True if a rising level has ended the acknowledgement of the record's person. */
+function isAssigneeFirst(context: PlanContext, record: LogRecord, at: OnCallPosition): boolean {
+  const { isRestarted = false, isSuspended = false, sinceMs } = record.escalation ?? {};
+  const isAtOnce = sinceMs === AT_ONCE && !isSuspended && record.event !== undefined;
+  return isAtOnce && isRestarted && isAssigneeOnDuty(context, record, at);
 }
 
 /** True if the person is in the escalation, and has acknowledged the alert since the last handoff. */
@@ -146,114 +194,4 @@ function isAssigneeOnDuty(
 /** Ignores a time from before the clock was set back, which would delay the round. */
 function unlessFuture(atMs: number, nowMs: number): number {
   return atMs > nowMs + CLOCK_SKEW_MS ? 0 : atMs;
-}
-
-/** True if the receiver has reported that the record's last notification did not arrive. */
-export function isUndelivered({ failures }: PlanContext, record: LogRecord): boolean {
-  const { event, id, log, sent, tags } = record;
-  if (sent === undefined || sent.level === OK) return false;
-  const topic = event?.shownIn ?? log.topic;
-  const alert = { topic, id, tags, level: sent.level, task: event?.taskName ?? "" };
-  return failures.about({ ...alert, handler: log.id, atMs: sent.atMs }) !== undefined;
-}
-
-/** One round of an alert's escalation, from the point of view of one record. */
-class Round {
-  /** When a failing contact method that `dueAtMs` has seen will be passed over. */
-  changesAtMs = NEVER;
-  readonly #context: PlanContext;
-  readonly #record: LogRecord;
-  readonly #sinceMs: number;
-  readonly #nowMs: number;
-
-  constructor(context: PlanContext, record: LogRecord, sinceMs: number) {
-    this.#context = context;
-    this.#record = record;
-    this.#sinceMs = sinceMs;
-    this.#nowMs = context.clock.now().ms;
-  }
-
-  get isRestarted(): boolean {
-    const record = this.#record;
-    return record.escalation?.isRestarted === true || (record.isNotified && !this.counts(record));
-  }
-
-  /** True if the record's receiver was notified in this round. */
-  counts(record: LogRecord): boolean {
-    return this.#wasSent(record) && !isUndelivered(this.#context, record);
-  }
-
-  /**
-   * Walks the steps up to the record's contact method, and returns when that is due. Escalation,
-   * reassignment and the fallback differ only in their steps.
-   *
-   * A method that cannot work passes its turn to the next method, and the last one to the next
-   * step. A step that begins late, for example after a silence, delays the later ones by as much,
-   * so that everyone has time to respond.
-   */
-  dueAtMs(steps: readonly EscalationStep[], earliestMs: number): number {
-    const { id, latest, log, topic } = this.#record;
-    const startMs = Math.max(earliestMs, this.#sinceMs);
-    let stepMs = startMs;
-    let canWork = false;
-    for (const { isStandby = false, methods, nextMs } of steps) {
-      if (stepMs === NEVER) break;
-      if (isStandby && canWork) continue;
-      let atMs = stepMs;
-      let isPassedOn = false;
-      canWork = false;
-      for (const method of methods) {
-        atMs = isPassedOn ? Math.min(atMs, stepMs + method.afterMs) : stepMs + method.afterMs;
-        const isWanted = isForLevel(method, latest.level);
-        if (method.handler === log.id) return isWanted ? this.withRetry(atMs, startMs) : NEVER;
-        const other = this.#context.records.logOf(topic, method.handler)?.records.get(id);
-        isPassedOn = !isWanted || (other !== undefined && this.#hasFailed(other, atMs));
-        if (isPassedOn || canWork) continue;
-        canWork = true;
-        if (other !== undefined) stepMs += this.#lateMs(other, atMs);
-      }
-      stepMs = canWork ? stepMs + nextMs : atMs;
-    }
-    return NEVER;
-  }
-
-  /** An undelivered notification is sent again, with a delay that doubles each time. */
-  withRetry(atMs: number, startMs: number): number {
-    const record = this.#record;
-    if (!this.#wasSent(record) || !isUndelivered(this.#context, record)) return atMs;
-    const sentAtMs = record.sent?.atMs ?? 0;
-    const delayMs = Math.max(UNDELIVERED_RETRY_MS, startMs === AT_ONCE ? 0 : sentAtMs - startMs);
-    const repeatMs = record.log.handler?.escalation?.repeatMs ?? NEVER;
-    return atMs === NEVER ? NEVER : sentAtMs + Math.min(delayMs, repeatMs);
-  }
-
-  #wasSent(record: LogRecord): boolean {
-    return record.isNotified && (record.sent?.atMs ?? 0) >= this.#sinceMs;
-  }
-
-  #hasFailed(record: LogRecord, dueMs: number): boolean {
-    if (this.#wasSent(record)) return isUndelivered(this.#context, record);
-    const retry = record.knownProgress?.retry;
-    if (retry === undefined) return false;
-    const begunMs = record.escalation?.begunMs ?? 0;
-    const failedAtMs = Math.max(dueMs, begunMs) + CONTACT_FAILING_MS;
-    // A refusal in an earlier round says nothing about this one.
-    if ((retry.isRefused && begunMs >= this.#sinceMs) || failedAtMs <= this.#nowMs) return true;
-    this.changesAtMs = Math.min(this.changesAtMs, failedAtMs);
-    return false;
-  }
-
-  /** Returns how late the record's first attempt was, or how overdue it is by now. */
-  #lateMs(record: LogRecord, dueMs: number): number {
-    const { escalation, event, sent } = record;
-    if (escalation === undefined || event?.level !== this.#record.event?.level) return 0;
-    const { begunMs = -1 } = escalation;
-    const sentAtMs = this.#wasSent(record) ? sent?.atMs : undefined;
-    const lateMs = (begunMs >= this.#sinceMs ? begunMs : (sentAtMs ?? this.#nowMs)) - dueMs;
-    return lateMs < CLOCK_JUMP_MS ? 0 : lateMs;
-  }
-}
-
-export function isForLevel({ levels }: StepMethod, level: LogRecord["latest"]["level"]): boolean {
-  return levels?.includes(level) !== false;
 }

@@ -11,7 +11,8 @@ import type { TraceStep } from "#alert/trace.ts";
 import type { DeliveryComponents } from "../components.ts";
 import type { DeliveryContext } from "../context.ts";
 import type { LogRecord } from "../log/record.ts";
-import { isUndelivered, planOf } from "./plan.ts";
+import { planOf } from "./plan.ts";
+import { isUndelivered } from "./round.ts";
 import { lineOf } from "./timers.ts";
 
 export class Responses {

@@ -13,7 +13,7 @@ import type { DeliveryContext } from "../context.ts";
 import type { ActiveHandler } from "../handlers/active-handler.ts";
 import { AT_ONCE, type LogRecord } from "../log/record.ts";
 import { headStartMs } from "./head-start.ts";
-import { roundStartMs } from "./plan.ts";
+import { roundStartMs, stageAttempt } from "./plan.ts";
 
 /**
  * The delay counts from the start of the incident, as far as the data shows it. `receivedMs` is when
@@ -39,6 +39,7 @@ export function startEscalation(
     isRestarted: sent !== undefined && sent.level !== OK && !isSentInIncident,
     // A flapping alert does not give the same person more time to respond.
     begunMs: isSentInIncident && sent.level === OK ? sinceMs : undefined,
+    attempt: isSentInIncident && sent.level === OK ? sent.attempt : undefined,
     isSuspended: false,
   };
 }
@@ -53,7 +54,12 @@ export function restartEscalations(
     const record = log.records.get(event.id);
     if (record?.escalation === undefined || record.hasSent(event.level, event.time)) continue;
     const sinceMs = log.id === first ? AT_ONCE : clock.now().ms;
-    Object.assign(record.escalation, { sinceMs, isRestarted: true, begunMs: undefined });
+    Object.assign(record.escalation, {
+      sinceMs,
+      isRestarted: true,
+      begunMs: undefined,
+      attempt: undefined,
+    });
     records.save(record, "now");
   }
 }
@@ -85,11 +91,12 @@ export function suspendWhileSilenced(
   return true;
 }
 
-/** Records the first attempt of a round to notify a person, which starts their time to respond. */
+/** Records the first attempt of a round or stage to notify a person, which starts their time to respond. */
 export function noteAttempt(context: DeliveryContext, record: LogRecord): void {
   const { escalation, log, sent } = record;
   const position = log.handler?.escalation?.onCall;
   if (escalation === undefined || position === undefined) return;
+  escalation.attempt = stageAttempt(context, record, context.clock.now().ms);
   const roundMs = roundStartMs(context, record, position);
   if ((escalation.begunMs ?? -1) >= roundMs) return;
   // This may be a reminder, if another member or an older release made the first attempt.
@@ -125,7 +132,13 @@ export function followClock(record: LogRecord, nowMs: number, backMs: number): b
   if (escalation?.begunMs !== undefined) {
     escalation.begunMs = Math.min(nowMs, escalation.begunMs - backMs);
   }
-  if (sent !== undefined) record.sent = { ...sent, atMs: Math.min(nowMs, sent.atMs - backMs) };
+  const moved = <T extends { readonly atMs: number }>(one: T): T => ({
+    ...one,
+    atMs: Math.min(nowMs, one.atMs - backMs),
+  });
+  if (escalation?.attempt !== undefined) escalation.attempt = moved(escalation.attempt);
+  if (sent !== undefined)
+    record.sent = { ...moved(sent), ...(sent.attempt && { attempt: moved(sent.attempt) }) };
   if (refresh !== undefined) record.refresh = { ...refresh, atMs: refresh.atMs - backMs };
   return true;
 }

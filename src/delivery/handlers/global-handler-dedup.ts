@@ -101,8 +101,12 @@ export class GlobalHandlerDedup {
   ): boolean {
     if (match(event, previousLevel).kind !== "matches") return false;
     if (steps?.onCall === undefined) return (steps?.afterMs() ?? 0) <= 0;
-    const [first] = steps.onCall.chain.orderAt(this.#context.clock.now().ms).steps;
-    const method = first?.methods.find(({ handler }) => handler === identity.id);
+    const [first] = steps.onCall.chain
+      .orderAt(this.#context.clock.now().ms)
+      .stages.filter(({ lanes }) => lanes.length > 0);
+    const method = first?.lanes
+      .flatMap(([step]) => step?.methods ?? [])
+      .find(({ handler }) => handler === identity.id);
     return method !== undefined && method.afterMs + steps.afterMs() <= 0;
   }
 }

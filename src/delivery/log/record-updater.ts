@@ -98,7 +98,9 @@ export class RecordUpdater {
     if (wasNotified) record.forgetSent();
     if (wasAcknowledged || wasNotified) startEscalation(this.#context, record, event);
     // The time to respond counts from the first page, so that the next person is not put off.
-    if (!wasAcknowledged && record.escalation) record.escalation.begunMs = escalation.begunMs;
+    const { attempt, begunMs } = escalation;
+    if (!wasAcknowledged && record.escalation)
+      Object.assign(record.escalation, { attempt, begunMs });
     records.save(record, "soon");
   }
 

@@ -7,7 +7,7 @@ import { CRITICAL, type Level, OK } from "#alert/level.ts";
 import type { EventPosition } from "#alert/ports.ts";
 import type { Time } from "#lib/time.ts";
 import type { HeapTimer } from "#lib/timer-heap.ts";
-import type { LogEntry, Sent } from "#ownership/contract.ts";
+import type { LogEntry, Sent, StageAttempt } from "#ownership/contract.ts";
 import type { Decision, Situation } from "../decision/due.ts";
 import type { Retry } from "../retry/receiver-backoff.ts";
 import type { OwnRequest, RequestInFlight } from "./crossed-requests.ts";
@@ -22,6 +22,8 @@ export interface Escalation {
   isRestarted: boolean;
   /** When a person's first notification of the latest round was attempted, by the wall clock. */
   begunMs: number | undefined;
+  /** Like `begunMs`, for the person's latest stage. It is stored only as a part of `sent`. */
+  attempt?: StageAttempt | undefined;
   /** True while a silence prevents the on-call timers from starting. */
   isSuspended: boolean;
 }
@@ -267,6 +269,14 @@ export class LogRecord {
     const isNew = level === OK || !this.isNotified || this.isUnsure;
     const worst = this.sent?.worst ?? OK;
     return isNew || level > worst ? level : worst;
+  }
+
+  /** Adds the stage of the escalation to a notification of this member. */
+  withAttempt(sent: Sent): Sent {
+    const own = this.escalation?.attempt;
+    const earlier = this.isNotified ? this.sent?.attempt : undefined;
+    const attempt = own === undefined || (earlier?.atMs ?? 0) > own.atMs ? earlier : own;
+    return attempt === undefined ? sent : { ...sent, attempt };
   }
 
   /** The receiver has accepted a notification, from any member. */

@@ -1,8 +1,14 @@
 /** Builds the escalation steps of an on-call handler from the schedule. */
 
-import type { EscalationChain, EscalationOrder, EscalationStep } from "#alert/escalation-policy.ts";
+import type {
+  EscalationChain,
+  EscalationOrder,
+  EscalationStage,
+  EscalationStep,
+} from "#alert/escalation-policy.ts";
 import type { OnCall } from "#alert/handler.ts";
-import type { CurrentDuty } from "#oncall/directory.ts";
+import type { StepDefinition } from "#domain/escalation-steps.ts";
+import type { CurrentDuty, Directory } from "#oncall/directory.ts";
 import { FALLBACK_AFTER_MS } from "#oncall/fallback-delay.ts";
 
 const NEVER = Number.POSITIVE_INFINITY;
@@ -12,24 +18,26 @@ const KNOWN_ORDERS_MAX = 32;
 export type Contact = Omit<EscalationStep, "nextMs">;
 
 export interface ChainDefinition {
-  /** The handler's rota, and then those of the on-call handlers that it falls back to. */
-  readonly rotas: readonly Pick<OnCall, "rota" | "nextMs">[];
+  /** The handler itself, and then the on-call handlers that it falls back to. */
+  readonly policies: readonly Pick<OnCall, "steps" | "loops" | "isShortForm">[];
   /** Keyed by person ID. */
   readonly people: ReadonlyMap<string, Contact>;
   readonly fallback: Contact | undefined;
 }
 
+type Schedules = Pick<Directory, "duty" | "dutyOfPerson">;
+
 export class Chain implements EscalationChain {
   readonly #id: string;
-  readonly #dutyOf: (rota: string, atMs: number) => CurrentDuty;
-  #definition: ChainDefinition = { rotas: [], people: new Map(), fallback: undefined };
+  readonly #directory: () => Schedules;
+  #definition: ChainDefinition = { policies: [], people: new Map(), fallback: undefined };
   /** Several orders are cached, because a forecast asks for later shifts for every alert. */
   #known: readonly (EscalationOrder & { readonly fromMs: number })[] = [];
 
   /** `id` is the ID of the on-call handler. */
-  constructor(id: string, dutyOf: (rota: string, atMs: number) => CurrentDuty) {
+  constructor(id: string, directory: () => Schedules) {
     this.#id = id;
-    this.#dutyOf = dutyOf;
+    this.#directory = directory;
   }
 
   /** Call it whenever the handlers or the schedule change. */
@@ -72,25 +80,58 @@ export class Chain implements EscalationChain {
   }
 
   #compute(nowMs: number): EscalationOrder {
-    const { fallback, people, rotas } = this.#definition;
+    const { fallback, policies } = this.#definition;
+    const directory = this.#directory();
+    const stages: EscalationStage[] = [];
     const steps: EscalationStep[] = [];
-    let [sinceMs, untilMs] = [0, NEVER];
-    for (const [i, { rota, nextMs }] of rotas.entries()) {
-      const { line, since, until } = this.#dutyOf(rota, nowMs);
-      // A handoff in a fallback rota starts a round only while that rota is first in line.
-      if (steps.length === 0) sinceMs = Math.max(sinceMs, since);
-      untilMs = Math.min(untilMs, until);
-      const hasFallback = fallback !== undefined || i < rotas.length - 1;
-      const contacts = line
-        .filter((person) => !steps.some((step) => step.person === person && !step.isStandby))
-        .map((person) => people.get(person) ?? { person, methods: [] });
-      // Without `next`, an alert that is not answered goes straight to the fallback.
-      const waitMs = nextMs ?? (hasFallback ? FALLBACK_AFTER_MS : NEVER);
-      for (const [at, contact] of contacts.entries()) {
-        steps.push({ ...contact, nextMs: waitMs, isStandby: nextMs === undefined && at > 0 });
-      }
+    let [sinceMs, untilMs, stepCount] = [0, NEVER, 0];
+    for (const { isShortForm, loops, steps: definitions } of policies) {
+      const isSkipped = (person: string): boolean =>
+        isShortForm && steps.some((step) => step.person === person && !step.isStandby);
+      const pass = definitions.map((step) => {
+        const duties = [
+          ...step.rotas.map((rota) => directory.duty(rota, nowMs)),
+          ...step.people.map((person) => directory.dutyOfPerson(person, nowMs)),
+        ];
+        // A handoff in a later step starts a round only while that step is first in line.
+        if (steps.length === 0) sinceMs = Math.max(sinceMs, ...duties.map(({ since }) => since));
+        untilMs = Math.min(untilMs, ...duties.map(({ until }) => until));
+        const lanes = this.#lanesOf(step, duties, isSkipped);
+        steps.push(...lanes.flat());
+        return { step: ++stepCount, lanes, waitMs: step.waitMs };
+      });
+      for (let loop = 0; loop <= loops; loop++)
+        stages.push(...pass.map((one) => ({ ...one, loop })));
     }
-    if (fallback !== undefined) steps.push({ ...fallback, nextMs: NEVER });
-    return { steps, sinceMs, untilMs };
+    if (fallback !== undefined) {
+      const last = { ...fallback, nextMs: NEVER };
+      steps.push(last);
+      stages.push({ step: stepCount + 1, loop: 0, lanes: [[last]] });
+    }
+    const isCounted = policies.some(({ isShortForm }) => !isShortForm);
+    return { stages, steps, isCounted, sinceMs, untilMs };
+  }
+
+  /** Somebody who is paged at the start of the step does not get another turn in it. */
+  #lanesOf(
+    { nextMs, rotas }: StepDefinition,
+    duties: readonly CurrentDuty[],
+    isSkipped: (person: string) => boolean,
+  ): EscalationStage["lanes"] {
+    const { people } = this.#definition;
+    const firsts = new Set(duties.map(({ line }) => line[0]));
+    const lanes = duties.map(({ line }, i) => {
+      const ownNextMs = i < rotas.length ? nextMs : undefined;
+      return line
+        .filter((person, at) => !isSkipped(person) && (at === 0 || !firsts.has(person)))
+        .map((person, at) => ({
+          ...(people.get(person) ?? { person, methods: [] }),
+          rota: rotas[i],
+          // Without `next`, an alert that is not answered goes straight to whatever follows.
+          nextMs: ownNextMs ?? FALLBACK_AFTER_MS,
+          isStandby: ownNextMs === undefined && at > 0,
+        }));
+    });
+    return lanes.filter((lane) => lane.length > 0);
   }
 }

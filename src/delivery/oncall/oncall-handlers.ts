@@ -21,13 +21,14 @@ import type { Checked, CheckedHandler } from "#alert/handler-kinds.ts";
 import { type Level, levelName, OK } from "#alert/level.ts";
 import type { EventMatch, MatchVerdict } from "#alert/match.ts";
 import { type Outcome, SENT } from "#alert/outcome.ts";
+import { targetsOf } from "#domain/escalation-steps.ts";
 import { isOfRoute } from "#domain/service-names.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import type { Read } from "#lib/input/validation.ts";
 import type { ContactMethod, Directory, Person, RotaUse } from "#oncall/directory.ts";
 import type { Routing } from "../context.ts";
 import { notificationOf } from "../dispatch/notification.ts";
-import { isForLevel } from "../escalation/plan.ts";
+import { isForLevel } from "../escalation/round.ts";
 import type { Attaching } from "../handlers/handler-manager.ts";
 import type { NotificationLog } from "../log/notification-log.ts";
 import { Bundles } from "./bundles.ts";
@@ -135,9 +136,17 @@ export class OnCallHandlers {
   uses(): readonly RotaUse[] {
     return [...this.#topics.values()].flatMap((handlers) =>
       [...handlers.values()].flatMap(({ onCall, spec: { id, topic } }) =>
-        onCall === undefined ? [] : [{ rota: onCall.rota, topic, handler: id }],
+        targetsOf(onCall?.steps ?? []).rotas.map((rota) => ({ rota, topic, handler: id })),
       ),
     );
+  }
+
+  /** Lists the handlers whose steps name the person. */
+  naming(person: string): readonly Omit<RotaUse, "rota">[] {
+    return [...this.#topics.values()]
+      .flatMap((handlers) => [...handlers.values()])
+      .filter(({ onCall }) => onCall?.steps.some(({ people }) => people.includes(person)))
+      .map(({ spec: { id, topic } }) => ({ topic, handler: id }));
   }
 
   /** The listener is called when `uses` may have changed. */
@@ -145,11 +154,21 @@ export class OnCallHandlers {
     this.#listeners.push(listener);
   }
 
-  /** Returns a warning if the handler refers to a rota that does not exist. */
+  /** Returns a warning for each rota or person of the handler that does not exist. */
   missingRota({ id, topic }: HandlerSpec): readonly string[] {
-    const rota = this.#topics.get(topic)?.get(id)?.onCall?.rota;
-    if (rota === undefined || this.#directory.has(rota)) return [];
-    return [`there is no rota ${rota}, so nobody is on call; define the rota, or correct its name`];
+    const { people, rotas } = targetsOf(this.#topics.get(topic)?.get(id)?.onCall?.steps ?? []);
+    const known = new Set(people.length === 0 ? [] : this.#directory.people().map((one) => one.id));
+    return [
+      ...rotas
+        .filter((rota) => !this.#directory.has(rota))
+        .map(
+          (rota) =>
+            `there is no rota ${rota}, so nobody is on call; define the rota, or correct its name`,
+        ),
+      ...people
+        .filter((person) => !known.has(person))
+        .map((person) => `there is no person ${person}; define the person, or correct the ID`),
+    ];
   }
 
   /** See `AckServiceDeps.timeoutMs`. */
@@ -185,9 +204,10 @@ export class OnCallHandlers {
   escalationOf(topic: string, state: EventState, handler: string): readonly string[] {
     this.#deps.routing().attachRotas(topic, state);
     const chain = this.#topics.get(topic)?.get(handler)?.chain;
-    return (chain?.orderAt(this.#deps.clock.now().ms).steps ?? []).flatMap(
+    const handlers = (chain?.orderAt(this.#deps.clock.now().ms).steps ?? []).flatMap(
       ({ methods }) => methods.find((one) => isForLevel(one, state.level))?.handler ?? [],
     );
+    return [...new Set(handlers)];
   }
 
   /** Attaches the handler that an alert was reassigned to, if it belongs to `BY_NAME`. */
@@ -204,7 +224,7 @@ export class OnCallHandlers {
 
   #add(given: Omit<Defined, "chain" | "fallsBackTo" | "partMatch" | "parts">): Defined {
     const { id, topic } = given.spec;
-    const chain = new Chain(id, (rota, atMs) => this.#directory.duty(rota, atMs));
+    const chain = new Chain(id, () => this.#directory);
     const partMatch = withRecoveries((event, before) => this.#match(defined, event, before));
     const defined: Defined = { ...given, chain, partMatch, parts: new Map(), fallsBackTo: [] };
     this.#topics.set(topic, (this.#topics.get(topic) ?? new Map()).set(id, defined));
@@ -257,7 +277,7 @@ export class OnCallHandlers {
     const last = this.#fallback(defined, otherwise);
     if (last !== undefined) parts.set(last.spec.id, last);
     const fallback = last && { methods: [{ handler: last.spec.id, afterMs: 0 }] };
-    defined.chain.define({ rotas, people, fallback });
+    defined.chain.define({ policies: rotas, people, fallback });
     const before = defined.parts;
     defined.parts = parts;
     for (const [id, part] of before) if (parts.get(id) !== part) detach(topic, id);
@@ -283,7 +303,12 @@ export class OnCallHandlers {
     rotas: readonly OnCall[],
     named?: string,
   ): readonly Person[] {
-    if (onCall !== undefined) return rotas.flatMap(({ rota }) => this.#directory.people(rota));
+    if (onCall !== undefined) {
+      const { people, rotas: ids } = targetsOf(rotas.flatMap(({ steps }) => steps));
+      const all = people.length === 0 ? [] : this.#directory.people();
+      const ofRotas = ids.flatMap((rota) => this.#directory.people(rota));
+      return [...ofRotas, ...all.filter(({ id }) => people.includes(id))];
+    }
     const logs = [...this.#deps.records.of(spec.topic)].filter(({ records }) => records.size > 0);
     const wanted = new Set([named, ...logs.map(({ id }) => personByName(id))]);
     return this.#directory.people().filter(({ id }) => wanted.has(id));
@@ -414,6 +439,7 @@ const NOBODY: Directory = {
   channels: () => [],
   has: () => false,
   duty: () => ({ line: [], since: 0, until: Number.POSITIVE_INFINITY }),
+  dutyOfPerson: () => ({ line: [], since: 0, until: Number.POSITIVE_INFINITY }),
   availableUntil: () => Number.POSITIVE_INFINITY,
   onChange() {},
 };

@@ -5,6 +5,7 @@
  * sender and has each page once.
  */
 
+import type { OnCallPosition } from "#alert/escalation-policy.ts";
 import type { SingleEvent } from "#alert/event.ts";
 import { type ActionDetails, FAILED_SUFFIX } from "#alert/history/action.ts";
 import { outcomeOf } from "#alert/history/entry.ts";
@@ -17,6 +18,7 @@ import { decodeReason } from "#alert/trace-reasons.ts";
 import { hash52 } from "#lib/hash.ts";
 import type { Sent } from "#ownership/contract.ts";
 import type { DeliveryContext } from "../context.ts";
+import { placeOf } from "../escalation/plan.ts";
 
 type Alert = Pick<TracedEvent, "id" | "topic">;
 
@@ -77,23 +79,43 @@ export class PageRecorder {
 
   /** Returns `undefined` for a handler that only notifies a channel. */
   #detailsOf({ id, topic }: Alert, handlerId: string): ActionDetails | undefined {
-    const { acks, clock, registry } = this.#context;
+    const { acks, registry } = this.#context;
     const handler = registry.find(topic, handlerId);
     const position = handler?.escalation?.onCall;
     const asked = acks.of(topic, id)?.asked;
     if (handler === undefined || (position === undefined && asked?.handler !== handlerId))
       return undefined;
     const { kind, spec } = handler.identity;
-    const rota = position && registry.find(topic, position.id)?.identity.spec?.options?.["rota"];
-    const steps = position?.chain.orderAt(clock.now().ms).steps ?? [];
-    const step = 1 + steps.findIndex((one) => one.methods.some((it) => it.handler === handlerId));
+    const { rota, ...place } = position ? this.#placeOf({ id, topic }, handlerId, position) : {};
     const method = methodName({ kind, options: spec?.options ?? undefined });
     return {
       handler: handlerId,
       ...(position?.person !== undefined && { kind, method }),
       ...(typeof rota === "string" && { rota }),
-      ...(asked ? { cause: "reassigned" } : step > 0 && { step }),
+      ...(asked ? { cause: "reassigned" } : place),
     };
+  }
+
+  /** In the short form, each person of the rota counts as a step. */
+  #placeOf(
+    alert: Alert,
+    handler: string,
+    { chain, id }: OnCallPosition,
+  ): { readonly rota?: unknown; readonly step?: number; readonly loop?: number } {
+    const { clock, records, registry } = this.#context;
+    const order = chain.orderAt(clock.now().ms);
+    if (!order.isCounted) {
+      const step =
+        1 + order.steps.findIndex((one) => one.methods.some((it) => it.handler === handler));
+      const rota = registry.find(alert.topic, id)?.identity.spec?.options?.["rota"];
+      return { rota, ...(step > 0 && { step }) };
+    }
+    const tried = records.logOf(alert.topic, handler)?.records.get(alert.id)?.escalation?.attempt;
+    const sent = this.#lastSent(alert, handler)?.attempt;
+    const attempt = (sent?.atMs ?? 0) > (tried?.atMs ?? 0) ? sent : tried;
+    const place = placeOf(order, handler, attempt?.stage);
+    if (place === undefined) return {};
+    return { rota: place.rota, step: place.step, ...(place.loop > 0 && { loop: place.loop }) };
   }
 
   #lastSent(alert: Alert, handler: string): Sent | undefined {

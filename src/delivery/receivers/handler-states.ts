@@ -3,6 +3,7 @@
 import type { HandlerReport } from "#alert/handler-report.ts";
 import { type Attempts, attemptsKey } from "#alert/history/last-attempts.ts";
 import { isInlineTopicId } from "#alert/topic-table.ts";
+import { formatTargets } from "#domain/escalation-steps.ts";
 import { isOfRoute } from "#domain/service-names.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
 import type { DeliveryContext } from "../context.ts";
@@ -49,11 +50,12 @@ export function handlerStatesOf(
 }
 
 /** These options never hold a secret, unlike a URL. */
-const DESTINATIONS = ["rota", "channel", "to"];
+const DESTINATIONS = ["channel", "to"];
 
-/** Returns the rota, the channel or the recipients that the options name, except in templates. */
+/** Returns the steps, the channel or the recipients that the options name, except in templates. */
 export function destinationOf(options: unknown): string {
-  return DESTINATIONS.flatMap((name) => Object(options)[name] || [])
+  return [formatTargets(options), ...DESTINATIONS.map((name) => Object(options)[name])]
+    .flatMap((value) => value || [])
     .filter((value) => typeof value === "string" && !value.includes("{{"))
     .join(", ");
 }

@@ -15,7 +15,8 @@ import { silenceStatus } from "#silences/silence.ts";
 import type { DeliveryContext } from "../context.ts";
 import { due } from "../decision/due.ts";
 import { RecordSituation } from "../decision/situation.ts";
-import { type Plan, type PlanContext, planOf, roundStartMs } from "../escalation/plan.ts";
+import { type Plan, planOf, roundStartMs, stageAttempt } from "../escalation/plan.ts";
+import type { PlanContext } from "../escalation/round.ts";
 import { lineOf, suspendWhileSilenced } from "../escalation/timers.ts";
 import type { ActiveHandler } from "../handlers/active-handler.ts";
 import { LogRecord } from "../log/record.ts";
@@ -69,6 +70,7 @@ export function forecast(
       else isPutOff = true;
     }
     if (endMs === NEVER || (!isPutOff && endMs > nowMs + LOOKAHEAD_MS)) break;
+    future.assumeLoopsUntil(endMs);
     future.startMs = endMs;
   }
   return pages;
@@ -160,6 +162,12 @@ class Future {
     return Math.min(silenceMs, ...this.situations.map((one) => one.beginPeriod()));
   }
 
+  /** Sends the period's pages of later steps and loops, which would otherwise be overdue after it. */
+  assumeLoopsUntil(endMs: number): void {
+    for (let isSent = !this.isSilenced; isSent; )
+      isSent = this.situations.filter((one) => one.assumeSentAgain(endMs)).length > 0;
+  }
+
   /** Returns when one of the alert's silences next begins or ends. */
   #followSilences(event: SingleEvent): number {
     const { clock, silences } = this.#context;
@@ -235,6 +243,16 @@ class FutureSituation extends RecordSituation {
     this.#queuedMs = this.#atMs < endMs && leavesAtMs !== NEVER ? leavesAtMs : 0;
   }
 
+  /** Returns true if the record has advanced to a later stage before `endMs`. */
+  assumeSentAgain(endMs: number): boolean {
+    const stage = this.record.sent?.attempt?.stage ?? -1;
+    this.#plan = undefined;
+    if (this.plan.againAtMs >= endMs || this.isOffHours || this.isInhibited) return false;
+    this.#atMs = Math.max(this.#future.startMs, this.plan.againAtMs);
+    this.assumeSent(this.#atMs);
+    return (this.record.sent?.attempt?.stage ?? -1) > stage;
+  }
+
   assumeSent(atMs: number): void {
     const { level, record } = this;
     const { escalation } = record;
@@ -247,15 +265,17 @@ class FutureSituation extends RecordSituation {
       (this.isRestarted || !record.isNotified)
     )
       escalation.begunMs = this.#atMs;
+    if (escalation) escalation.attempt = stageAttempt(this.#future.planContext, record, this.#atMs);
     this.#queuedMs = 0;
-    record.accept({
+    const sent = {
       key: record.latest.time,
       receiver: "",
       time: record.latest.time,
       level,
       worst: record.worstWith(level),
       atMs,
-    });
+    };
+    record.accept(record.withAttempt(sent));
   }
 
   protected override get plan(): Plan {

@@ -14,7 +14,7 @@ import type { DeliveryContext } from "../context.ts";
 import { type Decision, due, isPostponed, unlessMuted } from "../decision/due.ts";
 import { type Explanation, explain } from "../decision/explain.ts";
 import { RecordSituation } from "../decision/situation.ts";
-import { isUndelivered } from "../escalation/plan.ts";
+import { isUndelivered } from "../escalation/round.ts";
 import type { ActiveHandler } from "../handlers/active-handler.ts";
 import type { LogRecord } from "../log/record.ts";
 import type { GroupOutlook } from "../routes/group-reports.ts";

@@ -5,11 +5,15 @@
 
 import { defineHandler } from "#alert/handler.ts";
 import { option, optionsSchema } from "#alert/option-schema.ts";
+import { loopsError, readSteps } from "#domain/escalation-steps.ts";
+import { validating } from "#lib/input/validation.ts";
 import type { DurationNs } from "#lib/int64.ts";
 
 interface OnCallOptions {
   readonly rota?: string;
   readonly next?: DurationNs;
+  readonly steps?: unknown;
+  readonly loops?: number;
   readonly otherwise?: string;
   readonly "ack-timeout"?: DurationNs;
 }
@@ -22,6 +26,11 @@ export const oncall = defineHandler<OnCallOptions>({
     next: option.duration(
       "How long to wait for an acknowledgement before escalating to the next person.",
     ),
+    steps: option.any(
+      "Escalation steps, instead of rota and next. Each has rota or people, and optionally next and wait.",
+      { isDestination: true },
+    ),
+    loops: option.integer("How often the escalation is repeated before the fallback, from 0 to 9."),
     otherwise: option.text(
       "Fallback handler on the same topic. It is notified when nobody is on call, or nobody is left to escalate to.",
     ),
@@ -30,19 +39,35 @@ export const oncall = defineHandler<OnCallOptions>({
     ),
   }),
   external: true,
-  check({ rota = "", next = 0, "ack-timeout": ackTimeout }) {
-    if (rota === "") return "oncall: a rota is required, for example rota: storage";
+  check({ rota = "", next, steps, loops = 0, "ack-timeout": ackTimeout }) {
+    if (steps === undefined && rota === "")
+      return "oncall: a rota is required, for example rota: storage";
+    if (steps !== undefined && (rota !== "" || next !== undefined))
+      return "oncall: with steps, rota and next belong into a step";
+    const read = steps === undefined ? undefined : validating(() => readSteps(steps));
+    const error = read?.ok === false ? read.error : loopsError(loops);
+    if (error !== undefined) return `oncall: ${error}`;
     if (ackTimeout !== undefined && Number(ackTimeout) <= 0) {
       return "oncall: ack-timeout must be positive; use a value such as ack-timeout: 4h";
     }
-    return Number(next) < 0
+    return Number(next ?? 0) < 0
       ? "oncall: next must not be negative; use a value such as next: 15m"
       : undefined;
   },
-  onCall: ({ rota = "", next, otherwise = "", "ack-timeout": ackTimeout }) => ({
-    rota,
+  onCall: ({ rota = "", next, steps, loops = 0, otherwise = "", "ack-timeout": ackTimeout }) => ({
+    steps:
+      steps === undefined
+        ? [
+            {
+              rotas: [rota],
+              people: [],
+              nextMs: next === undefined ? undefined : Number(next) / 1e6,
+            },
+          ]
+        : readSteps(steps),
+    loops,
+    isShortForm: steps === undefined && loops === 0,
     otherwise,
-    nextMs: next === undefined ? undefined : Number(next) / 1e6,
     ackTimeoutMs: ackTimeout === undefined ? undefined : Math.ceil(Number(ackTimeout) / 1e6),
   }),
   // Each person is notified by a generated handler, so this one never sends.

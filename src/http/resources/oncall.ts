@@ -21,6 +21,7 @@ import type { OncallService } from "#oncall/oncall-service.ts";
 import type { Span } from "#oncall/person.ts";
 import type { Swap } from "#oncall/records.ts";
 import type { Rota } from "#oncall/rota.ts";
+import { NOBODY } from "#oncall/schedule.ts";
 import { nowAndNext, type Shift, shiftsBetween, withYields } from "#oncall/shifts.ts";
 import { moveAlerts } from "#oncall/takeover.ts";
 import { asViewerOf, teamOf } from "#teams/access.ts";
@@ -47,7 +48,7 @@ export const oncall = [
       throw unknown(`there is no rota ${wanted}`, "unknown-rota");
     const finder = service.gapFinder(await services.topicReads.health());
     const [shown, problems]: [Sent<RotaSchedule>[], CoverageGap[]] = [[], []];
-    for await (const rota of withYields(withOffHoursRotas(service, selected), clock)) {
+    for await (const rota of withYields(service.withOffHoursRotas(selected), clock)) {
       const turns = shiftsBetween(service.directory, rota.id, span);
       problems.push(...finder.find(rota, turns, nowMs));
       if (selected.includes(rota))
@@ -64,7 +65,9 @@ export const oncall = [
   route(
     "POST /oncall/swaps",
     async (call, services) => {
-      const { rota, who, user } = call.body;
+      const { rota, who = NOBODY, nobody, user } = call.body;
+      if ((nobody === true) !== (who === NOBODY))
+        throw badRequest("who: name the person who covers the shift, or set only nobody: true");
       const by = services.settings.authEnabled ? authorOf(call.user, services) : (user ?? "");
       const times = timesOf(call.body, services.clock.now().ms);
       const swap = unwrapEdit(await services.oncall.swaps.make({ rota, who, by, ...times }));
@@ -118,17 +121,6 @@ export function redacted<T extends Rota>(
   const viewer = asViewerOf(teamOf({ kind: "rota", key: rota.id }, services), user);
   const options = optionsFor(viewer, announce.kind, announce.options);
   return { ...rota, announce: { ...announce, options } };
-}
-
-/** Adds the off-hours rotas that these rotas refer to, recursively. */
-function withOffHoursRotas(service: OncallService, rotas: readonly Rota[]): readonly Rota[] {
-  const all = new Map(service.rotas().map((rota) => [rota.id, rota]));
-  const wanted = new Set(rotas);
-  for (const { rest = "" } of wanted) {
-    const other = all.get(rest);
-    if (other !== undefined) wanted.add(other);
-  }
-  return [...wanted];
 }
 
 function rotaJson(

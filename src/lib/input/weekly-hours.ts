@@ -2,7 +2,8 @@
  * Weekly hours of rotas and recurring silences: `mon-fri 08:00-12:00, 13:00-17:00, sat,sun
  * 10am-2pm`.
  *
- * A list of days applies to all the ranges that follow it. Ranges before any day apply every day.
+ * A list of days applies to all the ranges that follow it. Ranges before any day apply every day. A
+ * period of several days, `mon 09:00-fri 17:00`, is split into ranges.
  *
  * Earlier releases read only one day or span of days per range, and take a range without days to
  * mean every day. Hours are stored in that form, so that all members of a cluster agree.
@@ -30,11 +31,16 @@ const EVERY_DAY: readonly boolean[] = WEEKDAYS.map(() => true);
 export function parseWeeklyHours(given: string): WeeklyHours {
   if (given.length > LENGTH_MAX) throw invalid(`the text is longer than ${LENGTH_MAX} characters`);
   const ranges: HourRange[] = [];
-  let days = EVERY_DAY;
+  let days: readonly boolean[] | undefined = EVERY_DAY;
   let listed: readonly boolean[] | undefined;
   for (const item of itemsOf(given)) {
-    if (/^\d/.test(item)) {
+    if (item.includes("@")) {
+      if (listed !== undefined) throw invalid("a period of several days has only one first day");
+      ranges.push(...parsePeriod(item));
+      days = undefined;
+    } else if (/^\d/.test(item)) {
       days = listed ?? days;
+      if (days === undefined) throw invalid(`${quoteValue(item)} needs days`);
       listed = undefined;
       ranges.push({ days, ...parseRange(item) });
     } else {
@@ -131,12 +137,15 @@ function storedRanges(text: string): readonly StoredRange[] | undefined {
   return ranges;
 }
 
-/** Splits the text into days, spans of days and ranges of hours. */
+const PERIOD = /(?<![a-z-])([a-z]+\.?) (\d[\d:]*(?:[ap]m)?)-([a-z]+\.?) (\d[\d:]*(?:[ap]m)?)/g;
+
+/** Splits the text into days, spans of days, ranges of hours, and periods as `mon@9-fri@17`. */
 function itemsOf(text: string): readonly string[] {
   return plainText(text)
     .toLowerCase()
     .replace(/ ?- ?| to /g, "-")
     .replace(/(?<=\d) (?=[ap]m\b)/g, "")
+    .replace(PERIOD, "$1@$2-$3@$4")
     .split(/\band\b|[ ,;&]|(?<=[a-z]):/)
     .filter((item) => item !== "");
 }
@@ -149,6 +158,36 @@ function parseDays(item: string): readonly boolean[] {
     throw invalid(`${quoteValue(item)} is not a weekday or a range of weekdays`);
   }
   return WEEKDAYS.map((_, day) => remainder(day - a, 7) <= remainder(b - a, 7));
+}
+
+function parsePeriod(item: string): readonly HourRange[] {
+  const [from, end, ...more] = item.split("-").map((part) => {
+    const [name = "", time = ""] = part.split("@");
+    const [day, minute] = [parseWeekday(name), minuteOf(time)];
+    return day === undefined || minute === undefined ? undefined : day * DAY_MINUTES + minute;
+  });
+  const quoted = quoteValue(item.replaceAll("@", " "));
+  if (from === undefined || end === undefined || more.length > 0)
+    throw invalid(`${quoted} is not a period such as mon 09:00-fri 17:00`);
+  if (/@[1-9](?::\d\d)?$/.test(item))
+    throw invalid(`${quoted} is ambiguous: use two-digit 24-hour times, or am and pm`);
+  const until = from + (remainder(end - from, 7 * DAY_MINUTES) || 7 * DAY_MINUTES);
+  const ranges: HourRange[] = [];
+  for (let day = Math.floor(from / DAY_MINUTES); day * DAY_MINUTES < until; day++) {
+    const midnight = day * DAY_MINUTES;
+    const range = {
+      from: Math.max(0, from - midnight),
+      until: Math.min(DAY_MINUTES, until - midnight),
+    };
+    // Whole days share one range, because the number of ranges is limited.
+    const last = ranges.at(-1);
+    const same = last?.from === range.from && last.until === range.until ? ranges.pop() : undefined;
+    ranges.push({
+      days: WEEKDAYS.map((_, i) => i === day % 7 || same?.days[i] === true),
+      ...range,
+    });
+  }
+  return ranges;
 }
 
 function parseRange(item: string): Pick<HourRange, "from" | "until"> {

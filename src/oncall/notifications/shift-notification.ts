@@ -12,7 +12,7 @@ import { formatLocalTime } from "#lib/zones/wall-time.ts";
 import { MOVED_SHIFTS_MS, SWAP_NOTIFICATION_MS } from "../limits.ts";
 import type { Span } from "../person.ts";
 import type { Swap } from "../records.ts";
-import type { ScheduleRecords } from "../schedule.ts";
+import { NOBODY, type ScheduleRecords } from "../schedule.ts";
 import { isLeftOut, nowAndNext, type Stint, shiftsBetween, stintsFrom } from "../shifts.ts";
 import { channelId, ONCALL_PAGE } from "./shift-notification-event.ts";
 
@@ -98,13 +98,13 @@ export function swapNotifications(
 ): readonly ShiftNotification[] {
   const { id, rota, who, by, isAsked, undone } = swap;
   const { at, until } = undone ?? swap;
-  const isAccepted = undone === undefined && swap.from === swap.at && by !== who;
+  const isAccepted = undone === undefined && who !== NOBODY && swap.from === swap.at && by !== who;
   const others = isAsked === true ? [] : othersOf(records, swap);
   const textFor = (person: string): string => swapText(swap, person, lookup);
   const editor = undone?.by ?? (isAccepted && isAsked !== true ? who : by);
   const concerned = undone === undefined && isAsked === true ? [who] : [who, by, ...others];
   return [...new Set(concerned)]
-    .filter((person) => person !== editor)
+    .filter((person) => person !== editor && person !== NOBODY)
     .map((person) => ({
       id: `swap:${id}:${at}:${person}`,
       rota,
@@ -121,6 +121,11 @@ export function swapNotifications(
 function swapText(swap: Swap, person: string, { nameOf, zoneOf }: PersonLookup): string {
   const { rota, who, by, isAsked, undone } = swap;
   const times = timesText(undone ?? swap, zoneOf(person));
+  if (who === NOBODY) {
+    return undone === undefined
+      ? `Nobody is on call for ${rota} ${times}: a swap has cancelled your shift for that time.`
+      : `The regular schedule of ${rota} applies again ${times}: the swap to nobody was undone.`;
+  }
   if (undone !== undefined) {
     return `${nameOf(who)} no longer covers ${rota} ${times}: the swap was undone. The regular schedule applies.`;
   }

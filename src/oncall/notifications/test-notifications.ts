@@ -42,7 +42,7 @@ export class TestNotifier {
   }
 
   sendTests(
-    { id, people }: Rota,
+    { id, people }: Pick<Rota, "id" | "people">,
     definitions: readonly PersonDefinition[],
   ): Promise<readonly TestResult[]> {
     const running = this.#running.get(id);

@@ -7,6 +7,7 @@ import type { HistoryFeature } from "#alert/history/ports.ts";
 import { HISTORY_READ_MAX } from "#alert/limits.ts";
 import { contactOf } from "#alert/receiver-name.ts";
 import { incidentGroupOf } from "#alertmanager/incident-group.ts";
+import { stepsIn, targetsOf } from "#domain/escalation-steps.ts";
 import { isOfRoute } from "#domain/service-names.ts";
 import { DAY_MS } from "#lib/time-units.ts";
 import type { OncallDeps } from "../feature.ts";
@@ -33,7 +34,9 @@ export async function readInterruptions(
     .topics()
     .flatMap((topic) => handlers.list(topic))
     .concat(routes.config?.handlers.map(({ spec }) => spec) ?? [])
-    .filter((spec) => spec.kind === "oncall" && (rota === undefined || rotaOf(spec) === rota));
+    .filter(
+      (spec) => spec.kind === "oncall" && (rota === undefined || rotasOf(spec).includes(rota)),
+    );
   const sinceMs = fromMs - LOOKBACK_MS;
   const actions = await services.actions.read({ topics: [], ids: [], sinceMs });
   const pages = actions.filter(
@@ -80,7 +83,7 @@ export async function readInterruptions(
   };
 }
 
-const rotaOf = ({ options }: HandlerSpec): string => String(options?.["rota"]);
+const rotasOf = ({ options }: HandlerSpec): readonly string[] => targetsOf(stepsIn(options)).rotas;
 
 /**
  * Maps pages to people: `night:anna` is Anna's first contact method, and `night:anna:2` her second.
@@ -93,7 +96,9 @@ function personsOf(
 ): PersonOf {
   const keyOf = (topic: string, id: string): string =>
     isOfRoute(id) ? id : JSON.stringify([topic, id]);
-  const rotas = new Map(specs.map((spec) => [keyOf(spec.topic, spec.id), rotaOf(spec)]));
+  const rotas = new Map(
+    specs.map((spec) => [keyOf(spec.topic, spec.id), wanted ?? rotasOf(spec)[0]]),
+  );
   return (topic, handler, { kind, rota: recorded, to: name }) => {
     const contact = contactOf(handler);
     if (contact === undefined) return undefined;

@@ -15,12 +15,12 @@ const ITEMS_MAX = 16;
 
 /**
  * Encodes an entry as `[decided]` or `[decided, key, event, atMs, receiver, groupLevel?, follows?,
- * messageId?]`. The level field of `key` carries the worst level.
+ * messageId?, attempt?]`. The level field of `key` carries the worst level.
  */
 export function encodeLogEntry({ decided, sent }: LogEntry): Wire<typeof LogEntrySchema> {
   const first = stampAt(decided.time, decided.level);
   if (sent === undefined) return [first];
-  const { groupLevel, follows, key, level, messageId, receiver, time, worst } = sent;
+  const { attempt, groupLevel, follows, key, level, messageId, receiver, time, worst } = sent;
   const atMs = Math.max(0, Math.round(sent.atMs));
   const items: Wire<typeof WithSent>[number][] = [
     first,
@@ -30,9 +30,10 @@ export function encodeLogEntry({ decided, sent }: LogEntry): Wire<typeof LogEntr
     receiver,
   ];
   // Older releases reject null in place of `follows`, and `BEFORE_ALL` means the same to them.
-  if (messageId !== undefined)
-    items.push(groupLevel ?? null, stampAt(follows ?? BEFORE_ALL, OK), messageId);
-  else if (follows !== undefined) items.push(groupLevel ?? null, stampAt(follows, OK));
+  if (messageId !== undefined || attempt !== undefined) {
+    items.push(groupLevel ?? null, stampAt(follows ?? BEFORE_ALL, OK), messageId ?? "");
+    if (attempt !== undefined) items.push([attempt.stage, Math.max(0, Math.round(attempt.atMs))]);
+  } else if (follows !== undefined) items.push(groupLevel ?? null, stampAt(follows, OK));
   else if (groupLevel !== undefined) items.push(groupLevel);
   return items;
 }
@@ -54,10 +55,11 @@ const WithSent = convert(
       groupLevel: Type.Optional(nullable(LevelSchema)),
       follows: Type.Optional(PositionSchema),
       messageId: Type.Optional(Text),
+      attempt: Type.Optional(tuple({ stage: Count, atMs: Count })),
     },
     ITEMS_MAX,
   ),
-  ({ decided, key, event, groupLevel, follows, messageId, ...rest }): LogEntry => ({
+  ({ decided, key, event, groupLevel, follows, messageId, attempt, ...rest }): LogEntry => ({
     decided,
     sent: {
       ...event,
@@ -68,7 +70,8 @@ const WithSent = convert(
       ...(follows === undefined || follows.time.ms === BEFORE_ALL.ms
         ? {}
         : { follows: follows.time }),
-      ...(messageId === undefined ? {} : { messageId }),
+      ...(messageId ? { messageId } : {}),
+      ...(attempt && { attempt }),
     },
   }),
 );

@@ -19,6 +19,7 @@ import { applyState, checkedSteps, planState } from "#apply/apply.ts";
 import type { DefinitionFeature } from "#apply/feature.ts";
 import type { Principal } from "#auth/permissions.ts";
 import { routesKeyOf } from "#definitions/kinds/alertmanager.ts";
+import { stepsIn, targetsOf } from "#domain/escalation-steps.ts";
 import { withinTeam } from "#domain/teams.ts";
 import type { AlertFeature } from "#incidents/feature.ts";
 import { findAlerts } from "#incidents/list/find-alerts.ts";
@@ -194,14 +195,17 @@ export async function testReceiver(
       match: "",
     }),
   }));
-  const paged = (config?.rotas.get(name) ?? []).map(async ({ options }) => {
-    const rota = String(options?.["rota"]);
-    const [person] = oncall.directory.duty(rota, clock.now().ms).line;
-    if (person === undefined) return { target: rota, error: "nobody is on call" };
-    return {
-      target: person,
-      error: (await delivery.test(PEOPLE_TOPIC, person)) ?? "no contact method",
-    };
-  });
+  const steps = (config?.rotas.get(name) ?? []).flatMap(({ options }) => stepsIn(options));
+  const { people, rotas } = targetsOf(steps);
+  const onCall = rotas.map((rota) => oncall.directory.duty(rota, clock.now().ms).line[0]);
+  const paged = [
+    ...rotas.flatMap((target, i) => (onCall[i] ? [] : { target, error: "nobody is on call" })),
+    ...[...new Set([...onCall.flatMap((person) => person ?? []), ...people])].map(
+      async (person) => ({
+        target: person,
+        error: (await delivery.test(PEOPLE_TOPIC, person)) ?? "no contact method",
+      }),
+    ),
+  ];
   return { results: await Promise.all([...sent, ...paged]) };
 }

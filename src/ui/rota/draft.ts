@@ -22,6 +22,9 @@ export interface Draft {
   readonly start: string;
   /** The handoff time, such as "09:00". */
   readonly time: string;
+  /** The first and the last day or time, or empty strings. */
+  readonly from: string;
+  readonly until: string;
   /** The active hours. Empty for 24/7. */
   readonly hours: string;
   /** The off-hours rota, or an empty string. */
@@ -38,8 +41,8 @@ export function draftOf(known: Rota | undefined, handoff = WEEKLY): Draft {
   const days = { weekday: unit === "weeks" ? day : 0, monthDay: unit === "months" ? day : 1 };
   const shifts = { unit, count, ...days, time };
   const { id = "", zone = browserZone(), people = [], turn = formatHandoff(shifts) } = known ?? {};
-  const { start = "", hours = "", rest = "" } = known ?? {};
-  return { id, zone, people, turn, ...shifts, start, hours, rest };
+  const { start = "", from = "", until = "", hours = "", rest = "" } = known ?? {};
+  return { id, zone, people, turn, ...shifts, start, from, until, hours, rest };
 }
 
 export function edited(draft: Draft, changes: Partial<Draft>): Draft {
@@ -63,15 +66,17 @@ function formatHandoff({ count, monthDay, time, unit, weekday }: Shifts): string
 
 /** Builds the definition to save. It keeps the channel of `known`. */
 export function definitionOf(draft: Draft, known?: Rota): Rota {
-  const { id, zone, people, turn, start, hours, rest } = draft;
+  const { id, zone, people, turn, start, from, until, hours, rest } = draft;
   return {
     id,
     zone,
     people,
     turn,
     ...(start === "" ? {} : { start }),
+    ...(from === "" ? {} : { from }),
+    ...(until === "" ? {} : { until }),
     ...(hours === "" ? {} : { hours }),
-    ...(hours === "" || rest === "" ? {} : { rest }),
+    ...(hours + from + until === "" || rest === "" ? {} : { rest }),
     ...(known?.announce === undefined ? {} : { announce: known.announce }),
   };
 }

@@ -20,6 +20,7 @@ test("the acknowledgement URL identifies the person notified", async () => {
     has: () => true,
     duty: () => ({ line: ["anna"], since: 0, until: Number.POSITIVE_INFINITY }),
     channels: () => [],
+    dutyOfPerson: (id: string) => ({ line: [id], since: 0, until: Number.POSITIVE_INFINITY }),
     availableUntil: () => Number.POSITIVE_INFINITY,
     onChange() {},
   });

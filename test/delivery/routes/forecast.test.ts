@@ -6,16 +6,21 @@ import { CRITICAL } from "#alert/level.ts";
 import { RoutedCluster } from "./routed-cluster.ts";
 
 const MINUTE = 60_000;
+const SHORT_FORM = "rota: ops, next: 4m";
+const STEPS = `loops: 1, otherwise: last/webhook-0,
+  steps: [{rota: ops, next: 1m, wait: 2m}, {people: [anna, chris], wait: 3m}]`;
 const routes = (
-  group,
+  entry,
   muted = "{years: ['1999']}",
 ) => `route: {receiver: pager, group_wait: 10s, group_interval: 10s, repeat_interval: 20m, routes: [{mute_time_intervals: [quiet]}]}
-receivers: [{name: pager, rota_configs: [{rota: ops, next: 4m, group: ${group}}]}]
+receivers: [{name: pager, rota_configs: [{${entry}}]},
+  {name: last, webhook_configs: [{url: "http://hooks.test/last"}]}]
 time_intervals: [{name: quiet, time_intervals: [${muted}]}]`;
 
 /** The times are minutes from now. */
-function start(group, { handoff, silence, interval }) {
-  const site = new RoutedCluster(1, routes(group), 1, 0, ["*"]);
+function start(group, { handoff, silence, interval }, form = SHORT_FORM) {
+  const entry = `${form}, group: ${group}`;
+  const site = new RoutedCluster(1, routes(entry), 1, 0, ["*"]);
   site.rota(["anna", "ben", "chris"]);
   const nowMs = site.call(async ({ clock }) => clock.now().ms);
   const at = (minutes) => ({ ms: nowMs + minutes * MINUTE, ns: 0 });
@@ -40,7 +45,7 @@ function start(group, { handoff, silence, interval }) {
     const [from, to] = interval.map((minutes) =>
       new Date(at(minutes).ms).toISOString().slice(11, 16),
     );
-    site.load(routes(group, `{times: [{start_time: "${from}", end_time: "${to}"}]}`));
+    site.load(routes(entry, `{times: [{start_time: "${from}", end_time: "${to}"}]}`));
   }
   return site;
 }
@@ -72,24 +77,30 @@ const CASES = [
 
 test.each(
   CASES.flatMap((one) => [
-    [one, false],
-    [one, true],
+    [one, false, "a rota", 30],
+    [one, true, "a rota", 30],
+    [one, false, "steps and loops", 30],
+    [one, true, "steps and loops", 30],
+    [one, false, "steps and loops", 330],
   ]),
-)("with %j and group: %p, each page is sent when it was announced", (changes, group) => {
-  const site = start(group, changes);
-  site.at(5).raise("db", "h1", CRITICAL);
-  const announced = site
-    .at(30)
-    .call(async ({ alerts, clock }) =>
-      alerts.reports
-        .timeline("db", "h1")
-        .next.map(({ at, handler }) => [
-          handler.split(":")[1],
-          30 + (at.ms - clock.now().ms) / 1000,
-        ]),
-    );
-  expect(Object.fromEntries(announced)).toEqual(sentAfter(site, 30));
-});
+)(
+  "with %j, group: %p and %s, each page is sent as announced at %i s",
+  (changes, group, form, second) => {
+    const site = start(group, changes, form === "a rota" ? SHORT_FORM : STEPS);
+    site.at(5).raise("db", "h1", CRITICAL);
+    const announced = site
+      .at(second)
+      .call(async ({ alerts, clock }) =>
+        alerts.reports
+          .timeline("db", "h1")
+          .next.map(({ at, handler }) => [
+            handler.split(":")[1].replace(/\/.*/, ""),
+            second + (at.ms - clock.now().ms) / 1000,
+          ]),
+      );
+    expect(Object.fromEntries(announced)).toEqual(sentAfter(site, second));
+  },
+);
 
 test.each([false, true])(
   "with group: %p, the recipients of a future alert follow a handoff",
