@@ -21,6 +21,8 @@ interface Step extends Sentence {
   readonly firing: AlertFiring;
   /** The event of a level change. */
   readonly event?: HistoryEvent;
+  /** True for an outcome that all handlers of the alert report. */
+  readonly isShared?: true;
 }
 
 /** The same step of several alerts within a minute is one entry. */
@@ -67,7 +69,7 @@ function merged(steps: readonly Step[]): readonly (readonly [Step, ...Step[]])[]
     if (isRecent && !open.firings.has(step.firing)) {
       open.same.push(step);
       open.firings.add(step.firing);
-    } else if (!isRecent || step.kind !== "muted") {
+    } else if (!isRecent || !step.isShared) {
       const same: [Step] = [step];
       entries.push(same);
       latest.set(step.text, { same, firings: new Set([step.firing]) });
@@ -86,6 +88,6 @@ function* eventSteps(event: HistoryEvent): Generator<Omit<Step, "firing">> {
     const outcome = outcomeOf(end);
     if (outcome !== "silenced" && outcome !== "inhibited") continue;
     const text = `Notifications were ${outcomeText({ outcome, reason: end.reason })}`;
-    yield { kind: "muted", text, atMs: end.atMs, level };
+    yield { kind: "muted", text, atMs: end.atMs, level, isShared: true };
   }
 }

@@ -2,6 +2,8 @@
 
 import { useState } from "preact/hooks";
 import type { Incident } from "#api/incidents.ts";
+import { formatList } from "#api/notification-text.ts";
+import type { AlertNotifications } from "#api/notifications.ts";
 import type { EventQuery } from "#api/topics.ts";
 import { silencesOf } from "#matchers/by-id.ts";
 import { formatMatcher } from "#matchers/syntax.ts";
@@ -78,12 +80,28 @@ export function IncidentResponse({ incident, startsSilence, refresh }: Props) {
             {open} of {answers.length} alerts {open === 1 ? "is" : "are"} unacknowledged.
           </p>
         )}
+        <CurrentAssignee {...{ incident, answers }} />
         <Notified answers={answers} />
         <Actions {...{ group, now, startsSilence, changed }} />
       </section>
       <NextSteps {...{ answers, now }} />
     </>
   );
+}
+
+/** The headline names everyone who has acknowledged, and so not always who has the incident now. */
+function CurrentAssignee({
+  incident,
+  answers,
+}: {
+  incident: Incident;
+  answers: readonly AlertNotifications[];
+}) {
+  const hasChanged = incident.timeline.some(({ kind }) => kind === "handover");
+  if (!hasChanged || answers.length === 0) return null;
+  const names = [...new Set(answers.flatMap(({ assignee }) => assignee?.name ?? []))];
+  const text = names.length === 0 ? "Now unacknowledged." : `Now assigned to ${formatList(names)}.`;
+  return <p>{escapeHidden(text)}</p>;
 }
 
 interface ActionsProps extends Pick<Props, "startsSilence"> {
