@@ -106,6 +106,9 @@ export const HISTORY_RECOVERED_MAX = 10_000;
 /** How long history entries are buffered, and therefore the most that a crash can lose. */
 export const HISTORY_DELAY_MS = 1_000;
 
+/** Actions are written at once, but during a storm only this often. */
+export const HISTORY_ACTION_DELAY_MS = 100;
+
 /** The number of history entries that are encoded before yielding to the event loop. */
 export const HISTORY_STEP_ENTRIES = 1_000;
 
@@ -121,7 +124,7 @@ export const HISTORY_STEP_PARTS = 4;
 /** Pages and failed pages that are recorded for one level of an alert, apart from reassignments. */
 export const HISTORY_PAGES_MAX = 200;
 
-/** How often a member copies the history entries that it lacks from each other member. */
+/** How often a member compares its history with that of each other member. */
 export const HISTORY_PULL_MS = 15_000;
 
 /** How often expired acknowledgements are recorded in the history. */

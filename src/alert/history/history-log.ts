@@ -13,6 +13,7 @@ import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 import { yieldToEventLoop } from "#lib/yield.ts";
 import {
+  HISTORY_ACTION_DELAY_MS,
   HISTORY_DELAY_MS,
   HISTORY_PART_LENGTH,
   HISTORY_STEP_ENTRIES,
@@ -100,6 +101,8 @@ export class HistoryLog {
   #isEvicting = false;
   /** An action is waiting to be written. */
   #isUrgent = false;
+  /** When actions were last written, or will be. Monotonic, ms. */
+  #urgentAt = Number.NEGATIVE_INFINITY;
   /** Full parts that are not written yet. */
   #fullParts: readonly FullPart[] = [];
   #cancel: Cancel | undefined;
@@ -157,7 +160,10 @@ export class HistoryLog {
     if (entry.kind === "action" && !this.#isUrgent) {
       this.#isUrgent = true;
       this.#cancel?.();
-      this.#cancel = this.#deps.clock.after(0, () => this.#step());
+      const { clock } = this.#deps;
+      const waitMs = Math.max(0, this.#urgentAt + HISTORY_ACTION_DELAY_MS - clock.monoMs());
+      this.#urgentAt = clock.monoMs() + waitMs;
+      this.#cancel = clock.after(waitMs, () => this.#step());
     }
     this.#cancel ??= this.#deps.clock.after(HISTORY_DELAY_MS, () => this.#step());
   }

@@ -10,6 +10,8 @@ const HEAD = new RegExp(
 const FIRST_STRING = new RegExp(`^${STRING}`);
 /** The stage and the handler of a successful send, its reason, and the member. */
 const SENT = new RegExp(`^("send",${STRING},"sent",)${STRING}(.*)$`, "s");
+/** An outcome that every owner records under its own name, such as waiting for a later step. */
+const PASSED = new RegExp(`^(${STRING},${STRING},"passed",${STRING},)${STRING}(.*)$`, "s");
 
 export interface LineHead {
   readonly kind: string;
@@ -40,7 +42,7 @@ export function identityOf({ alert, dataNanos, kind, level, rest }: LineHead): s
   if (kind === "a") return kind + alert + FIRST_STRING.exec(rest)?.[0];
   const event = kind + alert + dataNanos + level;
   // Only the sender knows the receiver's response.
-  return kind === "e" ? event : event + rest.replace(SENT, "$1$2");
+  return kind === "e" ? event : event + rest.replace(SENT, "$1$2").replace(PASSED, "$1$2");
 }
 
 /** Returns the line with another wall-clock time. */

@@ -47,12 +47,16 @@ interface Peer {
   cursor: LogCursor & { readonly epoch: string };
   /** The last pull has copied everything, or the member's release has nothing to pull. */
   isComplete: boolean;
+  /** The periodic comparisons that have failed in a row. */
+  mismatches: number;
   readonly pull: () => Promise<void>;
 }
 
 const START: LogCursor = { part: 0, line: 0 };
 /** A member's first response after a start has to wait until it has read its whole history. */
 const PULL_TIMEOUT_MS = 10_000;
+/** While alerts are changing, members differ only because some are ahead. */
+const MISMATCHES_TOLERATED = 2;
 /** Shorter than any real line, so that the hashes are rebuilt only after much has been evicted. */
 const LINE_LENGTH_MIN = 64;
 
@@ -85,6 +89,7 @@ export class SharedHistory implements ActionLog {
       const own = { epoch, now: clock.now().ms };
       if (wanted === undefined && checksum === this.#checksum)
         return { ...own, ...this.#indexed, last: true };
+      if (request.probe) return { ...own, ...START, last: false };
       const batch = await this.#deps.history.linesAfter(request.epoch === epoch ? request : START);
       const next = { ...own, ...batch.next, last: batch.isLast };
       const hashes = batch.lines.map(hashOf);
@@ -97,7 +102,7 @@ export class SharedHistory implements ActionLog {
       await this.pullFrom(from);
       return {};
     });
-    if (this.isEnabled) this.#cancel = every(clock, HISTORY_PULL_MS, () => void this.#pullAll());
+    if (this.isEnabled) this.#cancel = every(clock, HISTORY_PULL_MS, () => this.#compareAll());
   }
 
   close(): void {
@@ -126,16 +131,45 @@ export class SharedHistory implements ActionLog {
 
   /** Never rejects. */
   async pullFrom(member: MemberId): Promise<void> {
-    if (!this.isEnabled) return;
+    if (this.isEnabled) await this.#peerOf(member).pull();
+  }
+
+  #peerOf(member: MemberId): Peer {
     const peer: Peer = this.#peers.get(member) ?? {
       cursor: { ...START, epoch: "" },
       isComplete: false,
+      mismatches: 0,
       pull: coalesced(async () => {
         peer.isComplete = await this.#copyMissing(member, peer).catch(isUnknownCall);
       }),
     };
     this.#peers.set(member, peer);
-    await peer.pull();
+    return peer;
+  }
+
+  #compareAll(): void {
+    for (const { id, status } of this.#others()) {
+      // The next comparison tries again.
+      if (!isAway(status)) this.#compare(id).catch(() => {});
+    }
+  }
+
+  /** Pulls only if a difference lasts, because listing the hashes of a storm is expensive. */
+  async #compare(member: MemberId): Promise<void> {
+    const peer = this.#peerOf(member);
+    await this.#index();
+    const payload = { ...peer.cursor, checksum: this.#checksum, probe: true };
+    const options = { payload, timeoutMs: PULL_TIMEOUT_MS };
+    const { epoch, last, line, part } = await callPeer(
+      this.#deps.rpc,
+      pullHistory,
+      member,
+      options,
+    );
+    if (last) peer.cursor = { epoch, part, line };
+    else if (++peer.mismatches <= MISMATCHES_TOLERATED) return;
+    else await peer.pull();
+    peer.mismatches = 0;
   }
 
   #others(): ClusterView["members"] {

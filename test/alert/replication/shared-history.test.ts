@@ -45,11 +45,16 @@ test("a long history is passed on by a member that has only copied it", async ()
 
 test("a line that both members have written is not copied", async () => {
   const [a, b] = members().sites;
-  for (const site of [a, b]) site.fire("both");
+  const at = { ms: NOW_MS, ns: 0 };
+  const waiting = { stage: "answer", handler: "h", verdict: "passed", reason: "waiting", at };
+  for (const site of [a, b]) {
+    site.fire("both");
+    site.history.recorder.step(event({ id: "both", time: at }), waiting);
+  }
   a.fire("only");
   for (let round = 0; round < 2; round++) await Promise.all([b.pull(a), a.pull(b)]);
   for (const { history } of [a, b])
-    expect((await history.linesAfter({ part: 0, line: 0 })).lines).toHaveLength(2);
+    expect((await history.linesAfter({ part: 0, line: 0 })).lines).toHaveLength(3);
 });
 
 test("an action is on the other members when its request ends, and a missing member is named", async () => {

@@ -134,7 +134,7 @@ function play(seed) {
     });
   }
   if (down !== undefined) start(down);
-  cluster.run(30_000);
+  cluster.run(60_000);
 
   const timelines = (member) =>
     cluster.call(async ({ cluster: { alerting } }) => {

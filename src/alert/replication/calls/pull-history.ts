@@ -19,6 +19,8 @@ export const pullHistory = defineCall({
     ...cursor,
     /** The checksum of the caller's lines. If the callee has the same, it lists nothing. */
     checksum: Count,
+    /** Only compares the checksums. If they differ, `last` is false and the cursor means nothing. */
+    probe: Type.Optional(Type.Boolean()),
     wanted: Type.Optional(Text),
   }),
   response: Type.Object({
