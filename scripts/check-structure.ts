@@ -92,7 +92,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "tick alert engine clients storage tasks rules ownership delivery definitions apply api",
   ),
   alert: above("template tick api/definition-shapes.ts"),
-  "posted-alerts": above("alert storage cluster delivery orphans"),
+  "posted-alerts": above("alert engine storage cluster delivery orphans"),
   orphans: above("tick alert engine clients storage tasks delivery"),
   silences: above("tick alert storage cluster api/definition-shapes.ts"),
   alertmanager: above("template tick alert"),
@@ -105,9 +105,9 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   ),
   definitions: above("tick type:api"),
   apply: above(
-    "tick alert silences alertmanager oncall delivery incidents engine storage cluster tasks rules definitions api",
+    "tick alert posted-alerts silences alertmanager oncall delivery incidents engine storage cluster tasks rules definitions api",
   ),
-  teams: above("tick alert alertmanager handlers tasks definitions apply auth api"),
+  teams: above("tick alert posted-alerts alertmanager handlers tasks definitions apply auth api"),
   routes: above(
     "alert silences posted-alerts alertmanager oncall delivery handlers incidents tasks definitions apply teams auth api",
   ),

@@ -2,7 +2,7 @@
 
 import { type Static, Type } from "@sinclair/typebox";
 import { type Endpoints, query } from "./endpoint.ts";
-import { duration, integer, oneOf, string, time } from "./scalars.ts";
+import { boolean, duration, integer, oneOf, string, time } from "./scalars.ts";
 import { ErrorBody, list, map, maybe, named, object, optional } from "./schema.ts";
 
 const status = oneOf(["firing", "resolved"]);
@@ -62,7 +62,9 @@ const submission = { access: "post_alerts", errors: [400, 503], textErrors: [503
 
 const instance = string("Tells apart the hosts that run the same job.");
 export const CheckInQuery = query({
-  every: duration("The time between runs, such as 1d. Required without schedule."),
+  every: duration(
+    "The time between runs, such as 1d. Required without schedule, unless the job is declared in a file.",
+  ),
   schedule: string("The job's cron schedule, such as 0 2 * * 1-5."),
   zone: string("The time zone of the schedule. Default: UTC."),
   grace: duration(
@@ -86,8 +88,22 @@ export const CheckInJob = named("CheckInJob", {
   every: optional(string("The time between runs, if the job has no cron schedule.")),
   schedule: optional(string("The cron schedule.")),
   zone: optional(string("The time zone of the cron schedule.")),
+  awaited: optional(boolean("True if the job has never run. `last` is then when it was declared.")),
 });
 export type CheckInJob = Static<typeof CheckInJob>;
+
+export const CheckInDeclaration = Type.Object(
+  {
+    job: Type.String({ minLength: 1, maxLength: 400 }),
+    instance: optional(Type.String({ maxLength: 400 })),
+    every: optional(string()),
+    schedule: optional(string()),
+    zone: optional(string()),
+    grace: optional(string()),
+    labels: optional(map(string())),
+  },
+  { additionalProperties: false },
+);
 
 export const endpoints = {
   "POST /alerts/webhook": {
@@ -119,6 +135,7 @@ export const endpoints = {
     summary: "Lists the periodic jobs with their schedule, last run and state.",
     response: object({
       jobs: list(CheckInJob),
+      declared: optional(list(CheckInDeclaration, "The jobs that were applied from files.")),
     }),
   },
   "DELETE /check-ins/:job": {

@@ -4,7 +4,7 @@ import type { Static } from "@sinclair/typebox";
 import { PersonBody, RecurringSilenceBody, RotaBody } from "./definition-shapes.ts";
 import { type Endpoints, flag, query } from "./endpoint.ts";
 import { HandlerBody } from "./handlers.ts";
-import { boolean, oneOf, string } from "./scalars.ts";
+import { boolean, integer, oneOf, string } from "./scalars.ts";
 import { list, map, named, nullable, object, optional, options, unchecked } from "./schema.ts";
 import { SilenceBody } from "./silences.ts";
 import { TaskBody, TemplateBody } from "./tasks.ts";
@@ -102,6 +102,26 @@ export const DefinitionOwner = named("DefinitionOwner", {
 });
 export type DefinitionOwner = Static<typeof DefinitionOwner>;
 
+export const AppliedVersion = named("AppliedVersion", {
+  definition: string("`KIND KEY`."),
+  file: optional(string("The checksum of the applied file. A deletion has none.")),
+  changed: boolean("True if the definition was changed or deleted on the server since."),
+  earlier: list(string(), "The checksums of earlier versions."),
+  directory: optional(string("The working copy that was applied.")),
+  at: integer("The time of the apply, in Unix milliseconds."),
+  "known-for-ms": integer("The time since the first recorded apply, in milliseconds."),
+});
+export type AppliedVersion = Static<typeof AppliedVersion>;
+
+export const AppliedVersions = named("AppliedVersions", {
+  cluster: string("The ID of the cluster."),
+  member: string("The ID of this member."),
+  "fail-conflicts": boolean("True if `fail-export-conflicts` is set."),
+  existing: list(string(), "The definitions of all owners. Each is `KIND KEY`."),
+  applied: list(AppliedVersion),
+});
+export type AppliedVersions = Static<typeof AppliedVersions>;
+
 const notes = optional(list(string(), "Those of the warnings that need no correction."));
 const advisories = optional(
   list(string(), "Further warnings, which fail `-strict-all` but not `-strict`."),
@@ -123,6 +143,9 @@ export const Plan = named("Plan", {
   advisories,
   errors,
   effects,
+  undeclared: optional(
+    list(string(), "Definitions from the web UI that have no file and stay. Each is `KIND NAME`."),
+  ),
   notified: optional(
     list(
       NotifiedChange,
@@ -164,6 +187,13 @@ export const endpoints = {
     summary: "Lists the definitions that were saved in the web UI since they were last applied.",
     response: object({ definitions: list(string(), "Each is `KIND KEY`.") }),
   },
+  "GET /definitions/applied": {
+    id: "listAppliedVersions",
+    access: "read",
+    summary: "Lists the version of each definition that was last applied, for `kapacitor export`.",
+    query: query({ team: string("The team whose versions the caller may see.") }),
+    response: AppliedVersions,
+  },
   "GET /teams": {
     id: "listTeams",
     access: "read",
@@ -186,6 +216,7 @@ export const endpoints = {
     query: query({
       check: flag("Also validates the changes, and lists the warnings of all definitions."),
       advise: flag("Lists the advisories of all definitions, which `check` also does."),
+      changed: flag("Leaves out the warnings and advisories of definitions that do not change."),
     }),
     body: DesiredState,
     response: Plan,
@@ -195,6 +226,7 @@ export const endpoints = {
     id: "applyDefinitions",
     access: "team",
     summary: "Makes all changes that a desired state needs, or none, like `kapacitor apply`.",
+    query: query({ directory: string("Identifies the working copy, for its next export.") }),
     body: DesiredState,
     response: Applied,
     errors: [400, 409, 500],

@@ -120,7 +120,6 @@ export const endpoints = {
         ),
       ),
       "known-for-ms": optional(integer("How far back `known` reaches, in milliseconds.")),
-      "fail-skipped": optional(boolean("True if `fail-skipped-routes` is set.")),
     }),
     statuses: { 404: "There is no such file, or a member loads it." },
   },

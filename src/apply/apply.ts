@@ -2,7 +2,7 @@
 
 import { ConfigSource } from "#alertmanager/source.ts";
 import type { DesiredState } from "#api/definitions.ts";
-import type { Definition } from "#definitions/definition.ts";
+import { type Definition, idOf } from "#definitions/definition.ts";
 import { type DesiredDefinition, Duplicates, desiredOf } from "#definitions/desired.ts";
 import { errorIn } from "#definitions/directory-source.ts";
 import { KINDS, type Kind } from "#definitions/kinds/registry.ts";
@@ -31,6 +31,8 @@ export interface StatePlan {
   readonly changes: readonly Change[];
   /** All declared definitions, including those that do not change. */
   readonly declared: readonly Definition[];
+  /** The same, before the server has completed them. */
+  readonly desired: readonly DesiredDefinition[];
   readonly warnings: readonly string[];
   /** Those of the warnings that need no correction. */
   readonly notes: readonly string[];
@@ -78,7 +80,21 @@ export async function planState(
       services.oncall,
     )),
   ];
-  return { changes, declared, warnings: [...warnings, ...notes], notes };
+  return { changes, declared, desired, warnings: [...warnings, ...notes], notes };
+}
+
+/** The definitions that were saved in the web UI, have no file, and are not pruned. */
+export async function undeclaredEdits(
+  { changes, declared }: StatePlan,
+  team: string | undefined,
+  services: DefinitionServices,
+): Promise<readonly Definition[]> {
+  const covered = new Set([...declared, ...changes].map(idOf));
+  const edited = services.owners.uiEdits.edited().flatMap((id) => {
+    const kind = KINDS.find((one) => id.startsWith(`${one} `));
+    return kind === undefined || covered.has(id) ? [] : { kind, key: id.slice(kind.length + 1) };
+  });
+  return (await readCurrent(services, selectionOf(edited))).filter((one) => one.team === team);
 }
 
 function willHaveRota(

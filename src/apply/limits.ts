@@ -51,3 +51,6 @@ export const TOPIC_HINT_TASKS_MAX = 2_000;
 
 /** Unknown topics of one request that are checked for typos. Each is compared with all others. */
 export const TOPIC_HINTS_MAX = 100;
+
+/** Maximum definitions whose last applied version is remembered for `export`. */
+export const APPLIED_VERSIONS_MAX = 50_000;

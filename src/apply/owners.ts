@@ -77,7 +77,18 @@ export class Owners {
 
   /** Names a member whose release has no teams, if there is one. */
   get unsupported(): string | undefined {
-    return missingCapabilityError(this.#deps.membership.view().members, () => ["teams"]);
+    return this.missing("teams");
+  }
+
+  /** Names a member whose release lacks the capability, if there is one. */
+  missing(capability: string): string | undefined {
+    return missingCapabilityError(this.#deps.membership.view().members, () => [capability]);
+  }
+
+  /** The IDs of the cluster and the member that hold the definitions. */
+  get identity(): { readonly cluster: string; readonly member: string } {
+    const { clusterId, localId } = this.#deps.membership.view();
+    return { cluster: clusterId, member: localId };
   }
 
   teams(): readonly string[] {

@@ -4,6 +4,7 @@ import type { SharedRecords } from "#cluster/replication/shared/shared-records.t
 import type { HandlerDefinitions } from "#delivery/ports.ts";
 import type { RouteService } from "#delivery/routes/route-service.ts";
 import type { OncallService } from "#oncall/oncall-service.ts";
+import type { PostedAlertFeature } from "#posted-alerts/feature.ts";
 import type { SilenceDefinitions } from "#silences/feature.ts";
 import type { RecurringSilenceService } from "#silences/recurring-silence-service.ts";
 import type { SetDeps } from "#tasks/definition-set.ts";
@@ -24,6 +25,8 @@ export interface DefinitionServices
   readonly hasTaskTopics?: boolean;
   /** `[alert] fail-skipped-routes`. */
   readonly failsSkippedRoutes?: boolean;
+  /** `[alert] fail-export-conflicts`. */
+  readonly failsExportConflicts?: boolean;
   /** The kinds of the receivers with `global = true`. */
   globalKinds?(): readonly string[];
   readonly tasks: TaskService;
@@ -32,6 +35,7 @@ export interface DefinitionServices
   readonly silences: SilenceDefinitions;
   readonly plans: Pick<RecurringSilenceService, "list" | "save" | "delete" | "check">;
   readonly oncall: OncallService;
+  readonly checkIns: PostedAlertFeature["checkIns"];
   readonly routes: Pick<
     RouteService,
     | "source"
@@ -47,6 +51,8 @@ export interface DefinitionServices
 }
 
 export interface ValidationDeps extends SetDeps {
+  /** Absent without a server. */
+  readonly owners?: Pick<Owners, "missing">;
   readonly handlers: Pick<DefinitionServices["handlers"], "get" | "check">;
   readonly plans: Pick<DefinitionServices["plans"], "check">;
   readonly oncall: Pick<DefinitionServices["oncall"], "check">;

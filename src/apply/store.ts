@@ -60,7 +60,8 @@ export function errorOfEdit(edit: EditResult<unknown>): string | undefined {
 /** The ID by which a `DefinitionError` names the body at an index of its kind. */
 export function reportedId(kind: Kind, body: JsonRecord, index: number): string {
   if (kind === "silence") return String(index);
-  const { id, topic }: JsonRecord = Object(body);
+  const { id, instance, job, topic }: JsonRecord = Object(body);
+  if (kind === "check-in") return [job, instance].filter(Boolean).join("/");
   return kind === "handler" ? `${topic ?? ""}/${id ?? ""}` : String(id ?? "");
 }
 

@@ -31,8 +31,8 @@ export interface KindDescriptor {
   /** The key of a definition of the same kind that must be saved first. */
   dependency?(body: JsonRecord): string;
   warning?(body: JsonRecord): string | undefined;
-  /** True if `export` also writes what `complete` takes from the server. */
-  readonly exportsServerState?: boolean;
+  /** Removes what `complete` would take from the server, but an exported file must have itself. */
+  forExport?(actual: Definition): Definition;
 }
 
 export interface Folder {

@@ -120,7 +120,7 @@ function inDependencyOrder(changes: readonly Change[]): readonly Change[] {
  * Silences can share a key. Duplicates are sorted by their text, so that both sides pair them up
  * the same way.
  */
-function byKey<T extends Pick<DesiredDefinition, "kind" | "key">>(
+export function byKey<T extends Pick<DesiredDefinition, "kind" | "key">>(
   all: readonly T[],
   textOf: (one: T) => string,
 ): ReadonlyMap<string, T> {

@@ -15,6 +15,7 @@ import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 import { type SharedTable, sharedRecord } from "#lib/shared-records.ts";
 import { formatTime } from "#lib/time.ts";
+import { type Schedule, timeAllowedMs } from "./check-in-schedule.ts";
 import { CHECK_IN_STARTUP_MS, CHECK_IN_SWEEP_MS, CHECK_INS_MAX } from "./limits.ts";
 import { idOf, type PostedAlert } from "./posted-alert.ts";
 
@@ -30,6 +31,8 @@ const CheckIn = Type.Object({
   schedule: Type.Optional(Text),
   zone: Type.Optional(Text),
   exitCode: Type.Number(),
+  /** True for a declared job that has never run. `atMs` is then when it was declared. */
+  isAwaited: Type.Optional(Type.Boolean()),
   /** When the job checked in, and when its next run counts as missed, in Unix ms. */
   atMs: Type.Number(),
   dueMs: Type.Number(),
@@ -39,7 +42,8 @@ export type CheckIn = Static<typeof CheckIn>;
 type JobName = Pick<CheckIn, "job" | "instance">;
 
 /** Older releases ignore the record of an instance, because its key is not the name of its job. */
-const keyOf = ({ job, instance }: JobName): string => (instance ? `${job}\n${instance}` : job);
+export const keyOf = ({ job, instance }: JobName): string =>
+  instance ? `${job}\n${instance}` : job;
 
 const EARLIER_LABELS_KEPT = 8;
 const ALTERNATING =
@@ -54,6 +58,30 @@ export const checkInRecords = sharedRecord<CheckIn>({
   countMax: CHECK_INS_MAX,
 });
 
+const Declaration = Type.Object({
+  job: Text,
+  instance: Type.Optional(Text),
+  every: Type.Optional(Text),
+  schedule: Type.Optional(Text),
+  zone: Type.Optional(Text),
+  grace: Type.Optional(Text),
+  labels: Type.Optional(mapOf(Text)),
+});
+export type Declaration = Static<typeof Declaration>;
+
+/** A kind of its own, so that a run cannot overwrite a concurrent apply. */
+export const declarationRecords = sharedRecord<Declaration>({
+  name: "declared-check-in",
+  idOf: keyOf,
+  schema: Declaration,
+  countMax: CHECK_INS_MAX,
+});
+
+/** The part of a schedule that is stored with a run. */
+export function scheduleOf({ every, schedule = "", zone }: Schedule): Schedule {
+  return every ? { every } : { schedule, zone: zone || "UTC" };
+}
+
 /** A job that failed and then missed a run counts as missed. */
 export function stateOfJob(
   { dueMs, exitCode }: CheckIn,
@@ -67,6 +95,7 @@ export interface CheckInsDeps {
   readonly clock: Clock;
   readonly log: Log;
   readonly table: SharedTable<CheckIn>;
+  readonly declarations: SharedTable<Declaration>;
   /** See `ReceivedAlertsDeps`. */
   deletedState?(id: string): EventState | undefined;
   readonly reads: Pick<TopicReads, "event">;
@@ -108,6 +137,57 @@ export class CheckIns {
     return this.#deps.table.list();
   }
 
+  declarations(): readonly Declaration[] {
+    return this.#deps.declarations.list();
+  }
+
+  declarationOf(name: JobName): Declaration | undefined {
+    return this.#deps.declarations.get(keyOf(name));
+  }
+
+  /**
+   * Starts to watch a job, or changes its schedule. Rejects with `SharedRecordError` or
+   * `StorageError`.
+   */
+  async declare(declaration: Declaration): Promise<void> {
+    const { clock, declarations, table } = this.#deps;
+    const { job, instance, labels = {} } = declaration;
+    const [before, nowMs] = [table.get(keyOf(declaration)), clock.now().ms];
+    const {
+      every: _,
+      schedule: _schedule,
+      zone: _zone,
+      ...last
+    } = before ?? ({} as Partial<CheckIn>);
+    const atMs = before?.atMs ?? nowMs;
+    const dueMs = atMs + timeAllowedMs(declaration, atMs);
+    const state = before ? stateOfJob(before, nowMs) : "ok";
+    const own = Object.entries(before?.labels ?? {}).filter(
+      ([name]) => this.declarationOf(declaration)?.labels?.[name] === undefined,
+    );
+    // The job's record comes first, so that a kill cannot leave a declared job unwatched.
+    await table.put({
+      exitCode: 0,
+      ...(before ? last : { job, ...(instance && { instance }), isAwaited: true }),
+      ...scheduleOf(declaration),
+      job,
+      // New labels would resolve a firing alert, so they wait for the next run.
+      labels: before && state !== "ok" ? before.labels : { ...Object.fromEntries(own), ...labels },
+      atMs,
+      // Only a run resolves JobMissed, and a new alert must be later than the last recovery.
+      dueMs: before && state === "missed" ? before.dueMs : Math.max(dueMs, nowMs + 1),
+    });
+    await declarations.put(declaration);
+  }
+
+  /** Stops watching a declared job. With `keepsRuns`, a job that has run stays watched. */
+  async undeclare(key: string, { keepsRuns }: { readonly keepsRuns: boolean }): Promise<void> {
+    const { declarations, table } = this.#deps;
+    const checkIn = table.get(key);
+    if (checkIn && (checkIn.isAwaited || !keepsRuns)) await this.#remove(checkIn);
+    else if (declarations.get(key) !== undefined) await declarations.delete(key);
+  }
+
   /**
    * The next run is missed after `withinMs`. Returns a warning or "". Rejects with
    * `SharedRecordError` or `StorageError`.
@@ -130,7 +210,8 @@ export class CheckIns {
     // Cron jobs rarely show the response.
     if (warning !== "" && warning !== before?.warning)
       log.warn("suspicious check-in", { job: run.job, warning });
-    const checkIn = { ...run, earlierLabels, warning, atMs, dueMs: clock.now().ms + withinMs };
+    const dueMs = clock.now().ms + withinMs;
+    const checkIn = { ...run, earlierLabels, warning, atMs, dueMs };
     await (await table.put(checkIn)).everywhere();
     if (before && previous !== current) await this.#resolveAll(before);
     await this.#evaluate(checkIn, false);
@@ -145,13 +226,15 @@ export class CheckIns {
     const { table } = this.#deps;
     const own = table.get(keyOf({ job, instance }));
     const all = own ? [own] : table.list().filter((one) => instance === "" && one.job === job);
-    await Promise.all(
-      all.map(async (checkIn) => {
-        await (await table.delete(keyOf(checkIn))).everywhere();
-        await this.#resolveAll(checkIn);
-      }),
-    );
+    await Promise.all(all.map((checkIn) => this.#remove(checkIn)));
     return all.length > 0;
+  }
+
+  async #remove(checkIn: CheckIn): Promise<void> {
+    const { declarations, table } = this.#deps;
+    if (this.declarationOf(checkIn) !== undefined) await declarations.delete(keyOf(checkIn));
+    await (await table.delete(keyOf(checkIn))).everywhere();
+    await this.#resolveAll(checkIn);
   }
 
   async #sweep(): Promise<void> {
@@ -199,7 +282,7 @@ export class CheckIns {
 }
 
 function conditionsOf(
-  { atMs, dueMs, exitCode, instance, job: name }: CheckIn,
+  { atMs, dueMs, exitCode, instance, isAwaited, job: name }: CheckIn,
   isOverdue: boolean,
 ): readonly Condition[] {
   const job = instance ? `${name} on ${instance}` : name;
@@ -214,7 +297,7 @@ function conditionsOf(
       alertname: "JobMissed",
       isFiring: isOverdue,
       atMs: dueMs,
-      summary: `${job} has not checked in since ${formatTime(atMs - (atMs % 1000), 0)}`,
+      summary: `${job} has not checked in since ${isAwaited ? "it was declared at " : ""}${formatTime(atMs - (atMs % 1000), 0)}`,
     },
   ];
 }

@@ -9,5 +9,8 @@ export interface PostedAlertFeature {
     ReceivedAlerts,
     "hasCapacity" | "take" | "endsMs" | "levelOf" | "isUnconfirmed"
   >;
-  readonly checkIns: Pick<CheckIns, "record" | "delete" | "list">;
+  readonly checkIns: Pick<
+    CheckIns,
+    "record" | "delete" | "list" | "declare" | "undeclare" | "declarations" | "declarationOf"
+  >;
 }

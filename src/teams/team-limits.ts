@@ -15,8 +15,9 @@ import type { Definition } from "#definitions/definition.ts";
 import { text } from "#definitions/json.ts";
 import type { Kind } from "#definitions/kinds/registry.ts";
 import type { Change } from "#definitions/plan.ts";
-import { teamTopicError } from "#domain/teams.ts";
+import { TEAM_LABEL, teamTopicError } from "#domain/teams.ts";
 import { TimeSlice } from "#lib/yield.ts";
+import { keyOf } from "#posted-alerts/check-ins.ts";
 import { rowsOf, tasksOfTemplates } from "#tasks/definition-set.ts";
 import type { NodeDefinition, TeamGrants } from "#tick/environment.ts";
 
@@ -48,6 +49,12 @@ export async function teamLimitErrors(
       errors.push(...at(sender.where, senderLimitError(sender, kind, kinds)));
     if (kind === "handler")
       errors.push(...at(`handler ${name}`, teamTopicError(text(body, "topic"), team)));
+    const job =
+      kind === "check-in" && services.checkIns.list().find((one) => keyOf(one) === definition.key);
+    if (job && job.labels[TEAM_LABEL] !== team)
+      errors.push(
+        `check-in ${name}: the job already checks in without the label ${TEAM_LABEL}=${team}`,
+      );
     for (const [used, key] of oncallReferences(definition, senders))
       if (!mayUse(used, key))
         errors.push(

@@ -70,6 +70,25 @@ describe.each(repeats([1, 3]))("%d members behind a load balancer", (members) =>
     expect(sent(site)).toEqual([`+${name}`, `+${name}`]);
   });
 
+  test("a declared job that never runs is missed, and only its first run resolves that", () => {
+    const site = new RoutedCluster(members, FILE);
+    const declare = (every, member) =>
+      site.call(
+        ({ tasks }) => tasks.checkIns.declare({ job: "backup", every, grace: "1s" }),
+        member,
+      );
+    declare("2m", 0);
+    killAll(site.at(20));
+    expect(sent(site.at(110))).toEqual([]);
+    expect(sent(site.at(200))).toEqual(["+JobMissed"]);
+    declare("1d", 1);
+    expect(sent(site.at(300))).toEqual(["+JobMissed"]);
+    const run = { job: "backup", labels: {}, exitCode: 0 };
+    site.call(({ tasks }) => tasks.checkIns.record(run, 86_400_000), 2);
+    expect(sent(site.at(400))).toEqual(["+JobMissed", "-JobMissed"]);
+    site.call(async ({ tasks }) => expect(tasks.checkIns.list()[0].isAwaited).toBeUndefined(), 0);
+  });
+
   test("one instance's success does not resolve the failure of another, also after a kill", () => {
     const site = new RoutedCluster(members, FILE);
     const run = (instance, exitCode, member) =>

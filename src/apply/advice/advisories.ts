@@ -16,10 +16,12 @@ import type { StoredTask } from "#tasks/task-store.ts";
 import type { DefinitionServices } from "../ports.ts";
 import { silenceAdvisories, silentHostAdvisories } from "./missed-page-advisories.ts";
 import { pagingAdvisories } from "./paging-advisories.ts";
+import { rotaStartAdvisories } from "./rota-advisories.ts";
 import { senderAdvisories } from "./sender-advisories.ts";
 
 export type AdvisorServices = Runtime &
   AlertFeature &
+  Partial<Pick<DefinitionServices, "oncall">> &
   Pick<DefinitionServices, "routes"> &
   TaskFeature;
 
@@ -62,6 +64,7 @@ const ADVISORS: readonly Advisor[] = [
   checkAgainstData,
   senderAdvisories,
   pagingAdvisories,
+  rotaStartAdvisories,
   silenceAdvisories,
   silentHostAdvisories,
   checkSources,

@@ -3,6 +3,7 @@
 import type { Kind } from "#definitions/kinds/registry.ts";
 import type { DefinitionStore } from "../store.ts";
 import { alertmanager } from "./alertmanager.ts";
+import { checkIn } from "./check-ins.ts";
 import { handler } from "./handler.ts";
 import { person, rota } from "./oncall.ts";
 import { plan, silence } from "./silences.ts";
@@ -17,4 +18,5 @@ export const STORES: Readonly<Record<Kind, DefinitionStore>> = {
   person,
   rota,
   alertmanager,
+  "check-in": checkIn,
 };

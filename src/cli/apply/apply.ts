@@ -23,6 +23,7 @@ import { sourceOf } from "./from-files.ts";
 
 export interface ApplyOptions extends StateOptions {
   readonly skipConfirmation: boolean;
+  readonly changed?: boolean | undefined;
   readonly strict?: boolean | undefined;
   readonly "strict-all"?: boolean | undefined;
 }
@@ -39,7 +40,7 @@ export async function applyOnce(
   let read = await readState(directory, context, options);
   const strictFlag = options["strict-all"] ? "-strict-all" : options.strict && "-strict";
   if (context.dryRun !== undefined || strictFlag) {
-    const plan = await requestPlan(read, context, true);
+    const plan = await requestPlan(read, context, true, options.changed);
     const warningCount = read.warningCount + plan.warnings.length - (plan.notes?.length ?? 0);
     const advisoryCount = options["strict-all"] ? (plan.advisories?.length ?? 0) : 0;
     const fails = strictFlag && warningCount + advisoryCount > 0;

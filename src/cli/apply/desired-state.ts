@@ -15,6 +15,7 @@ import { ApiError } from "../api-client/api.ts";
 import type { CommandContext } from "../command.ts";
 import { printAdvisory, printMessage, printWarning } from "../output/messages.ts";
 import { userName } from "../user-name.ts";
+import { directoryId } from "./export-record.ts";
 import {
   checkIsNoFolder,
   emptyDirectoryWarnings,
@@ -35,6 +36,8 @@ export interface StateOptions {
 }
 
 export interface DirectoryState {
+  /** Identifies the working copy. */
+  readonly id: string;
   readonly state: DesiredState;
   /** The definitions of `state`, normalized. */
   readonly desired: readonly DesiredDefinition[];
@@ -73,7 +76,8 @@ export async function readState(
   const warningCount =
     files.findings.filter(({ severity }) => severity !== "note").length +
     emptyDirectoryWarnings(directory, files).length;
-  return { state, warningCount, desired: files.entries.map(({ desired }) => desired) };
+  const desired = files.entries.map((entry) => entry.desired);
+  return { id: directoryId(directory), state, warningCount, desired };
 }
 
 /** With `check`, throws an `Error` that lists the changes that the server would reject. */
@@ -81,10 +85,12 @@ export async function requestPlan(
   directory: DirectoryState,
   context: CommandContext,
   check: boolean,
+  changed = false,
 ): Promise<Plan> {
   const { api } = context;
   try {
-    return await api.call("POST /definitions/plan", { body: directory.state, query: { check } });
+    const query = { check, ...(changed && { changed }) };
+    return await api.call("POST /definitions/plan", { body: directory.state, query });
   } catch (error) {
     // Older servers lack the route, and read-only users may only fetch the definitions.
     if (
@@ -103,7 +109,10 @@ export async function requestApply(
   context: CommandContext,
 ): Promise<Applied> {
   const { api, environment } = context;
-  const applied = await api.find("POST /definitions/apply", { body: directory.state });
+  const applied = await api.find("POST /definitions/apply", {
+    body: directory.state,
+    query: { directory: directory.id },
+  });
   if (applied !== undefined) return applied;
   const { changes, warnings } = await planLocally(directory, context, true);
   await executePlan(api, changes, environment.nowMs());

@@ -1,13 +1,13 @@
 /**
- * The file in which `export` records the version of each file that it wrote or found current. A file
- * that still has that version is unedited, on any server and in any clone.
+ * The file in which `export` records the version of each definition that it wrote or found current.
+ * A file that still has that version is unedited, on any server and in any clone.
  */
 
-import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, realpathSync, renameSync, writeFileSync } from "node:fs";
+import { hostname } from "node:os";
 import { join } from "node:path";
-import { Type } from "@sinclair/typebox";
+import { type Static, Type } from "@sinclair/typebox";
 import { Value } from "@sinclair/typebox/value";
-import { versionOf } from "#definitions/exported-routes.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { readUserText } from "#lib/formats/user-text.ts";
 import { fileCall } from "../environment.ts";
@@ -15,16 +15,24 @@ import { fileCall } from "../environment.ts";
 export const RECORD_FILE = ".kapacitor-export";
 const FORMAT = 1;
 
+const Exported = Type.Object({
+  /** The versions on both sides. A definition that `export` has removed has neither. */
+  file: Type.Optional(Type.String()),
+  server: Type.Optional(Type.String()),
+  /** The cluster or member that had the definition. */
+  source: Type.Optional(Type.String()),
+  /** The last apply of the definition before the export. */
+  applied: Type.Optional(Type.Number()),
+});
+export type Exported = Static<typeof Exported>;
+
 const Stored = Type.Object({
   format: Type.Literal(FORMAT),
-  files: Type.Record(Type.String(), Type.Object({ version: Type.String() })),
+  definitions: Type.Record(Type.String(), Exported),
 });
 
-/** By relative path. The entries and fields of later releases are kept. */
-export type ExportRecord = ReadonlyMap<string, { readonly version: string }>;
-
-/** Git may convert line endings, which is not an edit. */
-export const recordedVersionOf = (text: string): string => versionOf(text.replaceAll("\r\n", "\n"));
+/** By the ID of the definition. */
+export type ExportRecord = ReadonlyMap<string, Exported>;
 
 /** Returns `undefined` if there is no record. Throws `Error` if the record is invalid. */
 export function readRecord(directory: string): ExportRecord | undefined {
@@ -34,7 +42,7 @@ export function readRecord(directory: string): ExportRecord | undefined {
   try {
     const stored: unknown = JSON.parse(text);
     if (!Value.Check(Stored, stored)) throw new Error(`expected format ${FORMAT}`);
-    return new Map(Object.entries(stored.files));
+    return new Map(Object.entries(stored.definitions));
   } catch (error) {
     throw new Error(
       `${path} is damaged or from a later release (${errorMessage(error)}); restore it from Git, or delete it`,
@@ -42,19 +50,32 @@ export function readRecord(directory: string): ExportRecord | undefined {
   }
 }
 
-/** Records the texts by path, unless the record has their versions already. Throws `FileError`. */
-export function updateRecord(directory: string, texts: ReadonlyMap<string, string>): void {
-  if (texts.size === 0) return;
-  const record = new Map(readRecord(directory));
-  const changed = [...texts]
-    .map(([name, text]) => [name, { version: recordedVersionOf(text) }] as const)
-    .filter(([name, { version }]) => record.get(name)?.version !== version);
-  if (changed.length === 0) return;
-  for (const [name, entry] of changed) record.set(name, { ...record.get(name), ...entry });
-  const files = Object.fromEntries([...record].sort(([a], [b]) => (a < b ? -1 : 1)));
+/** An `undefined` entry is deleted. Writes only if something changes. Throws `FileError`. */
+export function updateRecord(
+  directory: string,
+  entries: ReadonlyMap<string, Exported | undefined>,
+): void {
+  const old = readRecord(directory) ?? new Map<string, Exported>();
+  const text = recordText(new Map([...old, ...entries]));
+  if (text === recordText(old)) return;
   const path = join(directory, RECORD_FILE);
   fileCall(path, () => {
-    writeFileSync(`${path}.new`, `${JSON.stringify({ format: FORMAT, files }, null, 2)}\n`);
+    writeFileSync(`${path}.new`, text);
     renameSync(`${path}.new`, path);
   });
+}
+
+/** Blank lines let Git merge changes to neighbouring entries. */
+function recordText(record: ReadonlyMap<string, Exported | undefined>): string {
+  const lines = [...record]
+    .filter(([, entry]) => entry !== undefined)
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .map(([id, entry]) => `  ${JSON.stringify(id)}: ${JSON.stringify(entry)}`);
+  return `{"format": ${FORMAT}, "definitions": {\n${lines.join(",\n\n")}\n}}\n`;
+}
+
+/** Tells this working copy from all others, without revealing its path. */
+export function directoryId(directory: string): string {
+  const path = existsSync(directory) ? realpathSync(directory) : directory;
+  return Bun.SHA256.hash(`${hostname()}\n${path}`, "hex").slice(0, 12);
 }

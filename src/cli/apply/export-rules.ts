@@ -5,9 +5,10 @@ import type { Definition } from "#definitions/definition.ts";
 import { type DirectorySource, SETTINGS } from "#definitions/directory-source.ts";
 import { text } from "#definitions/json.ts";
 import type { TextFile } from "#definitions/kind.ts";
-import type { Change } from "#definitions/plan.ts";
 import { RULES_FOLDER, ruleFileOf } from "#definitions/rule-origin.ts";
 import type { ApiClient } from "../api-client/api.ts";
+import type { Pair } from "./export-definitions.ts";
+import type { FileChanges } from "./write-files.ts";
 
 /** The rule files with a rule that was saved in the web UI since its last apply. */
 export async function editedRuleFiles(
@@ -20,34 +21,30 @@ export async function editedRuleFiles(
   return rules.filter(({ key }) => edited.has(`task ${key}`)).map((one) => ruleFileOf(one));
 }
 
-/**
- * Returns the new texts of the rule files with these names, and the differences that they settle.
- * In each difference, `before` is the server's version and `after` is the local one.
- */
+/** Gives the rule files the server's side of these pairs, and returns those for which that worked. */
 export async function planRuleFiles(
-  differences: readonly Change[],
-  names: readonly string[],
+  pairs: readonly Pair[],
   source: DirectorySource | undefined,
   api: ApiClient | undefined,
-): Promise<{ readonly texts: Map<string, string>; readonly settled: ReadonlySet<Change> }> {
-  const [texts, settled, wanted] = [new Map<string, string>(), new Set<Change>(), new Set(names)];
-  const tasks = differences.flatMap((change) => {
-    const { before: server, after: local, isRule, key: id } = change;
-    const isOwnScript = local !== undefined && isRule !== true;
-    if (!server || isOwnScript || !wanted.has(ruleFileOf(server)) || hasSettings(server)) return [];
-    const before = local && text(local.body, "script");
-    return { id, script: text(server.body, "script"), before, change, file: ruleFileOf(server) };
-  });
-  if (tasks.length === 0) return { texts, settled };
-  const { offlineRuleContext, writeTasks } = await import("#daemon/offline/offline-rules.ts");
+): Promise<{ readonly changes: FileChanges; readonly settled: ReadonlySet<Pair> }> {
+  const [changes, settled] = [new Map<string, string | undefined>(), new Set<Pair>()];
+  const possible = pairs.filter(({ actual }) => actual === undefined || !hasSettings(actual));
+  if (possible.length === 0) return { changes, settled };
+  const { offlineRuleContext, updateRuleFile } = await import("#daemon/offline/offline-rules.ts");
   const context = offlineRuleContext(await api?.find("GET /prometheus/rule-settings", {}));
-  for (const [stem, own] of Map.groupBy(tasks, ({ file }) => file)) {
+  for (const [stem, own] of Map.groupBy(possible, ({ ruleFile }) => ruleFile)) {
     const file = localFile(stem, source);
-    const { text, written } = writeTasks(file, own, context);
-    if (written.length > 0) texts.set(file.path, text);
-    for (const { change } of written) settled.add(change);
+    const rules = own.map((pair) => ({
+      pair,
+      id: (pair.actual ?? pair.local)?.key ?? "",
+      before: pair.local?.rule?.script,
+      script: pair.actual && text(pair.actual.body, "script"),
+    }));
+    const { text: content, written } = updateRuleFile(file, rules, context);
+    if (written.length > 0 && content !== file.content) changes.set(file.path, content);
+    for (const { pair } of written) settled.add(pair);
   }
-  return { texts, settled };
+  return { changes, settled };
 }
 
 /** A rule file cannot say that a task is disabled or local, or has vars. */

@@ -4,7 +4,7 @@ import type { Plan, PlannedChange } from "#api/definitions.ts";
 import { diffLines } from "#lib/diff-lines.ts";
 import { MASK } from "#lib/http/redact-url.ts";
 import type { CommandContext } from "../command.ts";
-import type { Colour } from "../output/messages.ts";
+import { type Colour, printMessage } from "../output/messages.ts";
 import { report } from "../output/output.ts";
 
 /** Prints a line diff for each file. It has no secrets, because it often ends up in CI logs. */
@@ -48,4 +48,20 @@ export function summaryOf(changes: readonly PlannedChange[]): string {
     return count === 0 ? [] : [`${count} to ${verb}`];
   });
   return counts.join(", ");
+}
+
+/** Further names in the note are only counted. */
+const LISTED_NAMES_MAX = 10;
+
+/** `apply` leaves these alone, so they are not differences, but Git does not have them. */
+export async function noteUndeclared(
+  { environment }: CommandContext,
+  { undeclared = [] }: Plan,
+): Promise<void> {
+  if (undeclared.length === 0) return;
+  const more = undeclared.length - LISTED_NAMES_MAX;
+  const names =
+    undeclared.slice(0, LISTED_NAMES_MAX).join(", ") + (more > 0 ? ` and ${more} more` : "");
+  const text = `saved in the web UI, and not in this directory: ${names}; kapacitor export writes the files`;
+  await printMessage(environment, "info", text, "note: ");
 }

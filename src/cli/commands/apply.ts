@@ -16,6 +16,9 @@ const ARGS = {
   ...TEAM_ARGS,
   strict: boolean("Change nothing and fail if there is a warning. Advisories do not count."),
   "strict-all": boolean("Change nothing and fail if there is a warning or an advisory."),
+  changed: boolean(
+    "With -strict, -strict-all or -dry-run, check only the definitions that change against the server's data.",
+  ),
   watch: boolean("Apply again whenever files change, until interrupted."),
   yes: boolean("Do not ask for confirmation."),
 };
@@ -35,10 +38,11 @@ tasks keep running.
   rules/NAME.yml        Prometheus alerting rules. Each becomes a cluster task, NAME.GROUP.RULE.
   people/ID.yaml        A person who can be on call: zone; optional name, ways, away.
   rotas/ID.yaml         A rota (on-call schedule): zone, people, turn; optional hours, rest.
+  check-ins/JOB.yaml    A periodic job: every or schedule; optional job, instance, zone, grace, labels.
   kapacitor-team.yaml   The team that owns these definitions, as team: NAME.
   alertmanager.yml      Alertmanager's configuration, with its templates. It can also be given instead of DIRECTORY.
 
-kapacitor export writes these files, except rules, and kapacitor diff shows the differences.`,
+kapacitor export writes these files, and kapacitor diff shows the differences.`,
   examples: [
     "kapacitor export alerts && kapacitor diff alerts",
     "kapacitor -url http://member1:9092 apply alerts -cluster -prune -yes",

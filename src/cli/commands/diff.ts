@@ -29,11 +29,12 @@ Exit codes: 0 no differences, 2 differences, 1 errors. kapacitor help apply list
       throw new UsageError("Must provide one directory.");
     }
     const { printWarnings, readState, requestPlan } = await import("../apply/desired-state.ts");
-    const { reportPlan } = await import("../apply/format-plan.ts");
+    const { noteUndeclared, reportPlan } = await import("../apply/format-plan.ts");
     const options = { ...args, prune: args.prune === true, cluster: args.cluster };
     const plan = await requestPlan(await readState(directory, context, options), context, false);
     await printWarnings(context, plan);
     await reportPlan(context, plan);
+    await noteUndeclared(context, plan);
     if (plan.changes.length > 0) throw new DifferencesFound();
   },
 });

@@ -9,9 +9,9 @@ export function checkInLines(jobs: readonly CheckInJob[], timeZone?: string): re
   const rows = jobs.map((one) => [
     one.job,
     one.instance ?? "",
-    one.state ?? "unknown",
+    one.state === "ok" && one.awaited ? "waiting" : (one.state ?? "unknown"),
     scheduleText(one),
-    formatLocalTime(one.last, timeZone),
+    one.awaited ? "never" : formatLocalTime(one.last, timeZone),
     formatLocalTime(one.due, timeZone),
     [one.exit !== 0 && `exit code ${one.exit}`, one.warning].filter(Boolean).join("; "),
   ]);

@@ -119,6 +119,7 @@ export const CAPABILITIES: readonly (string | readonly string[])[] = [
     "route-key receivers.wechat_configs",
   ],
   "sender hand-over",
+  "declared check-ins",
 ];
 
 /**

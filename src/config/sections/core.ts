@@ -58,7 +58,10 @@ export const alert = defineSection({
       doc: "Publish the alerts of a script that has no topic and no handlers to the topic `task.ID`, so that routes can get them.",
     }),
     "fail-skipped-routes": flag(false, {
-      doc: "Make `apply` and `export` fail whenever they skip the routes. Otherwise only `apply` fails, and only if this cluster has no routes of its own.",
+      doc: "Make `apply` fail whenever it skips the routes. Otherwise it fails only if this cluster has no routes of its own.",
+    }),
+    "fail-export-conflicts": flag(false, {
+      doc: "Make `export` fail if a definition has changed both in its file and on the server. Otherwise it only warns.",
     }),
     "hold-posted-alerts": duration(24 * HOUR, {
       doc: "How long the alerts of a Prometheus that has stopped posting keep firing past their `endsAt`. 0 resolves them at `endsAt`, as Alertmanager does.",

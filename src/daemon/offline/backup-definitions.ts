@@ -8,6 +8,7 @@
 import { copyFileSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { alertmanagerConfigs, type ConfigSource, teamConfigs } from "#alertmanager/source.ts";
 import { sharedRecords } from "#cluster/replication/tables.ts";
 import type { ApiDefinitions } from "#definitions/actual.ts";
 import { handlerDefinitions } from "#delivery/replication/tables.ts";
@@ -16,6 +17,8 @@ import { silentLog } from "#lib/log.ts";
 import type { SharedRecord } from "#lib/shared-records.ts";
 import { people, rotas, swaps } from "#oncall/records.ts";
 import { exportedRota } from "#oncall/rota-files.ts";
+import { declarationRecords } from "#posted-alerts/check-ins.ts";
+import { exportKeys, hasSecrets } from "#routes/editor/stored-secrets.ts";
 import { silencePlans } from "#silences/recurring-silence.ts";
 import { SqliteStore } from "#storage/sqlite.ts";
 import type { Store } from "#storage/store.ts";
@@ -24,11 +27,20 @@ import { systemClock } from "../process/system.ts";
 import { STORED_KINDS } from "../start/base.ts";
 import { checkReadable } from "./restore.ts";
 
+export interface BackupContents {
+  readonly definitions: ApiDefinitions;
+  /** The main `alertmanager.yml`. `origin` is the cluster's mark for exported routes. */
+  readonly routes:
+    | (ConfigSource & { readonly origin: string; readonly hasSecrets: boolean })
+    | undefined;
+  readonly teamsWithRoutes: readonly string[];
+}
+
 /**
  * Reads a copy, as opening a database may write to it. Throws `Error` with one line for the
  * operator.
  */
-export async function readBackup(backup: string): Promise<ApiDefinitions> {
+export async function readBackup(backup: string): Promise<BackupContents> {
   checkReadable(backup);
   const directory = mkdtempSync(join(tmpdir(), "kapacitor-backup-"));
   try {
@@ -47,7 +59,7 @@ export async function readBackup(backup: string): Promise<ApiDefinitions> {
   }
 }
 
-function definitionsIn(store: Store): ApiDefinitions {
+function definitionsIn(store: Store): BackupContents {
   const rows = store.table(sharedRecords).entries();
   const shared = <T extends object>(kind: SharedRecord<T>): readonly T[] =>
     rows.flatMap(([key, { value }]) =>
@@ -59,7 +71,7 @@ function definitionsIn(store: Store): ApiDefinitions {
   const [persons, allSwaps] = [defined(shared(people)), shared(swaps)];
   const isPerson = (id: string): boolean => persons.some((person) => person.id === id);
   const nowMs = systemClock.now().ms;
-  return {
+  const definitions = {
     template: store
       .table(templateKind)
       .entries()
@@ -77,9 +89,17 @@ function definitionsIn(store: Store): ApiDefinitions {
       .entries()
       .flatMap(([, { value }]) => (value === null ? [] : [{ ...value }])),
     plan: shared(silencePlans).map((plan) => ({ ...plan })),
+    "check-in": shared(declarationRecords).map((one) => ({ ...one })),
     person: persons.map((person) => ({ ...person })),
     rota: shared(rotas)
       .filter(({ isGone }) => !isGone)
       .map((record) => ({ ...exportedRota(record, allSwaps, { nowMs, isPerson }) })),
+  };
+  const [main] = shared(alertmanagerConfigs);
+  const origin = shared(exportKeys)[0]?.id ?? "backup";
+  return {
+    definitions,
+    routes: main && { ...main, origin, hasSecrets: hasSecrets(main) },
+    teamsWithRoutes: shared(teamConfigs).flatMap(({ team }) => team ?? []),
   };
 }

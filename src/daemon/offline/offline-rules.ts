@@ -7,7 +7,7 @@ import { evaluateScript } from "#tick/evaluate.ts";
 import { offlineEnvironment } from "./offline.ts";
 
 export { convertGrafanaFiles } from "#rules/grafana/grafana-file.ts";
-export { writeTasks } from "#rules/prometheus/rule-editing.ts";
+export { updateRuleFile } from "#rules/prometheus/rule-editing.ts";
 export { ruleTasksOf } from "#rules/prometheus/rule-tasks.ts";
 
 export function offlineRuleContext(settings: RuleSettings = DEFAULT_RULE_SETTINGS): RuleContext {

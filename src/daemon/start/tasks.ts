@@ -23,7 +23,7 @@ import { OpenAlerts } from "#orphans/open-alerts.ts";
 import { OrphanedAlerts } from "#orphans/orphaned-alerts.ts";
 import { withResolveOnDelete } from "#orphans/resolve-on-handler-delete.ts";
 import { PeerLeases } from "#posted-alerts/calls/read-leases.ts";
-import { CheckIns, checkInRecords } from "#posted-alerts/check-ins.ts";
+import { CheckIns, checkInRecords, declarationRecords } from "#posted-alerts/check-ins.ts";
 import { ReceivedAlerts } from "#posted-alerts/received-alerts.ts";
 import { queryError } from "#rules/lint/query-hints.ts";
 import { ruleSettingsOf } from "#rules/prometheus/rule-settings.ts";
@@ -237,6 +237,7 @@ export function openTasks(
     clock,
     log,
     table: member.shared.of(checkInRecords),
+    declarations: member.shared.of(declarationRecords),
     reads: delivery.topicReads,
     deletedState,
     post: (posted) => receivedAlerts.take(posted),
@@ -297,9 +298,11 @@ export function openTasks(
     plans,
     oncall,
     routes,
+    checkIns,
     records: member.shared,
     owners,
     hasTaskTopics: config.alert["task-topics"],
+    failsExportConflicts: config.alert["fail-export-conflicts"],
     failsSkippedRoutes: config.alert["fail-skipped-routes"],
     globalKinds: () => alerts.nodes.globals([]).kinds,
   };

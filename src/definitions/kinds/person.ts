@@ -14,7 +14,7 @@ export const person: KindDescriptor = {
     const file = oncallOf("person", body);
     return { key: file.key, complete: (actual) => withNewNumbers(personOf(file, actual), actual) };
   },
-  exportsServerState: true,
+  forExport: ({ kept: _, ...actual }) => ({ ...actual, body: { ...actual.body, away: undefined } }),
 };
 
 /** Adds the time off that was entered on the server to a person's file. */

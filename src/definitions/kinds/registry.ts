@@ -2,6 +2,7 @@
 
 import type { Folder, KindDescriptor } from "../kind.ts";
 import { alertmanager } from "./alertmanager.ts";
+import { checkIn } from "./check-in.ts";
 import { handler } from "./handler.ts";
 import { person } from "./person.ts";
 import { rota } from "./rota.ts";
@@ -11,7 +12,17 @@ import { task } from "./task.ts";
 import { template } from "./template.ts";
 
 /** Each kind follows those that it depends on. The names are stored and part of the API. */
-export const DESCRIPTORS = { silence, plan, template, person, rota, handler, alertmanager, task };
+export const DESCRIPTORS = {
+  silence,
+  plan,
+  template,
+  person,
+  rota,
+  handler,
+  alertmanager,
+  task,
+  "check-in": checkIn,
+};
 
 export type Kind = keyof typeof DESCRIPTORS;
 export const KINDS = Object.keys(DESCRIPTORS) as readonly Kind[];

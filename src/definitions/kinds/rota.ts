@@ -19,7 +19,7 @@ export const rota: KindDescriptor = {
   },
   dependency: (body) => text(body, "rest"),
   warning: ({ hours }) => ambiguousHoursWarning(hours),
-  exportsServerState: true,
+  forExport: ({ kept: _, ...actual }) => ({ ...actual, body: { ...actual.body, swaps: [] } }),
 };
 
 /**

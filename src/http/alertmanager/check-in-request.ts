@@ -1,12 +1,9 @@
 /** Reads the parameters of a check-in from its query and its form body. */
 
 import { CheckInQuery } from "#api/alert-sources.ts";
-import { parseCron } from "#engine/batches/cron-times.ts";
 import { suggest } from "#lib/did-you-mean.ts";
-import { parsePrometheusDuration } from "#lib/duration.ts";
 import { errorMessage } from "#lib/errors.ts";
-import { readZone } from "#lib/input/zone.ts";
-import { HOUR_MS, MINUTE_MS } from "#lib/time-units.ts";
+import { timeAllowedMs } from "#posted-alerts/check-in-schedule.ts";
 import { CHECK_IN_FORM_BYTES_MAX } from "#posted-alerts/limits.ts";
 import { badRequest } from "../errors.ts";
 import { readBody } from "../middleware/body.ts";
@@ -16,8 +13,6 @@ import type { RouteRequest } from "../route.ts";
 const NAMES = Object.keys(CheckInQuery.properties);
 const readQuery = queryReader(CheckInQuery);
 
-/** A quick job on a host whose clock is ahead checks in just before its scheduled time. */
-const EARLY_MS = 30_000;
 const WARNING_LENGTH_MAX = 200;
 
 /** The query takes precedence over the body. Throws 400. */
@@ -78,35 +73,6 @@ async function formOf(request: Request): Promise<readonly [string, string][]> {
   } catch {
     return [];
   }
-}
-
-/** Returns the time after which the next run counts as missed. Throws 400. */
-export function timeAllowedMs(
-  { every, grace, schedule, zone }: CheckInQuery,
-  nowMs: number,
-): number {
-  const graceMs = grace ? durationMs("grace", grace) : undefined;
-  if (schedule && !every)
-    return nextRunMs(schedule, zone || "UTC", nowMs) - nowMs + (graceMs ?? HOUR_MS);
-  const everyMs = durationMs("every", every ?? "");
-  if (everyMs === 0) throw badRequest("every must be greater than zero");
-  return everyMs + (graceMs ?? Math.max(MINUTE_MS, Math.ceil(everyMs / 10)));
-}
-
-function nextRunMs(schedule: string, zone: string, nowMs: number): number {
-  try {
-    const next = parseCron(schedule, schedule, readZone(zone)).nextRun(new Date(nowMs + EARLY_MS));
-    if (next === null) throw new Error("the schedule has no next run");
-    return next.getTime();
-  } catch (error) {
-    throw badRequest(errorMessage(error));
-  }
-}
-
-function durationMs(name: string, text: string): number {
-  const duration = parsePrometheusDuration(text);
-  if (duration === undefined) throw badRequest(`${name} must be a duration such as 15m or 1d`);
-  return Math.round(Number(duration) / 1e6);
 }
 
 /** Reads the parameter `label`. Throws 400. */

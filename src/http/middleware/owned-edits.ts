@@ -22,6 +22,8 @@ const EDITS: Readonly<Record<Kind, readonly EndpointKey[]>> = {
   plan: ["PUT /silences/plans/:id", "DELETE /silences/plans/:id"],
   silence: ["DELETE /alerts/silences/:id", "DELETE /api/v2/silence/:id"],
   alertmanager: ["DELETE /alerts/routes"],
+  // One request can delete several instances, and most jobs are not definitions.
+  "check-in": [],
 };
 
 export function kindEditedBy(endpoint: EndpointKey): Kind | undefined {

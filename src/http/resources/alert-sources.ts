@@ -2,8 +2,9 @@
 
 import { SharedRecordError } from "#lib/shared-records.ts";
 import { formatTime } from "#lib/time.ts";
-import { stateOfJob } from "#posted-alerts/check-ins.ts";
-import { labelsOf, readCheckIn, timeAllowedMs } from "../alertmanager/check-in-request.ts";
+import { timeAllowedMs } from "#posted-alerts/check-in-schedule.ts";
+import { scheduleOf, stateOfJob } from "#posted-alerts/check-ins.ts";
+import { labelsOf, readCheckIn } from "../alertmanager/check-in-request.ts";
 import { admitSender, submitAlerts } from "../alertmanager/submit.ts";
 import { webhookAlerts } from "../alertmanager/webhook-alerts.ts";
 import { badRequest, unknown } from "../errors.ts";
@@ -33,17 +34,14 @@ export const alertSources = [
       // A line break separates the job from the instance in the key of a check-in.
       if (call.params.job.includes("\n")) throw badRequest("a job's name cannot have a line break");
       const given = await readCheckIn(call, clock.now().ms);
-      const { exit: exitCode = 0, every, instance, label, schedule = "", warning, zone } = given;
-      const run = {
-        job: call.params.job,
-        ...(instance && { instance }),
-        labels: labelsOf(label),
-        ...(every ? { every } : { schedule, zone: zone || "UTC" }),
-        exitCode,
-        warning,
-      };
+      const { exit: exitCode = 0, instance, label, warning } = given;
+      const name = { job: call.params.job, ...(instance && { instance }) };
+      const declared = checkIns.declarationOf(name);
+      const timing = declared ?? given;
+      const labels = { ...labelsOf(label), ...declared?.labels };
+      const run = { ...name, labels, ...scheduleOf(timing), exitCode, warning };
       try {
-        call.warn(await checkIns.record(run, timeAllowedMs(given, clock.now().ms)));
+        call.warn(await checkIns.record(run, timeAllowedMs(timing, clock.now().ms)));
       } catch (error) {
         throw error instanceof SharedRecordError ? badRequest(error.message) : error;
       }
@@ -71,7 +69,9 @@ export const alertSources = [
       every: one.every,
       schedule: one.schedule,
       zone: one.zone,
+      awaited: one.isAwaited,
     })),
+    ...(checkIns.declarations().length > 0 && { declared: [...checkIns.declarations()] }),
   })),
   route("DELETE /check-ins/:job", async ({ params: { job }, query }, { checkIns }) => {
     if (!(await checkIns.delete(job, query.instance)))

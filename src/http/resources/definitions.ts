@@ -6,24 +6,32 @@ import { advisoriesOf, type Subjects } from "#apply/advice/advisories.ts";
 import { type Effects, effectsOf } from "#apply/advice/effects.ts";
 import { misspeltTopicHints } from "#apply/advice/topic-hint.ts";
 import { handlerWarning, type TaskAdvice, taskAdvice } from "#apply/advice/warnings.ts";
-import { applyState, checkedSteps, planState } from "#apply/apply.ts";
+import { appliedVersions, rememberApplied } from "#apply/applied-versions.ts";
+import {
+  applyState,
+  checkedSteps,
+  planState,
+  type StatePlan,
+  undeclaredEdits,
+} from "#apply/apply.ts";
 import { readCurrent } from "#apply/current.ts";
 import { specOf } from "#apply/definition-bodies.ts";
 import { definitionErrors } from "#apply/validate.ts";
-import type { Definition } from "#definitions/definition.ts";
+import { type Definition, idOf } from "#definitions/definition.ts";
 import { record, text } from "#definitions/json.ts";
 import { DESCRIPTORS, KINDS } from "#definitions/kinds/registry.ts";
 import { type Change, changedFiles, plannedChange } from "#definitions/plan.ts";
 import { rowsOf } from "#tasks/definition-set.ts";
 import { checked } from "#tasks/request-body.ts";
 import { authorizeChanges, authorizeTeam } from "#teams/access.ts";
+import { visibleVersions } from "#teams/visible-versions.ts";
 import { DESIRED_STATE_BYTES_MAX } from "../limits.ts";
 import { audit } from "../middleware/audit.ts";
 import { isFromBrowser } from "../middleware/owned-edits.ts";
 import { routesUsing } from "../route.ts";
 import type { Services } from "../services.ts";
 
-type Uses = Services<"alerts" | "definitions" | "history" | "routes" | "tasks">;
+type Uses = Services<"alerts" | "definitions" | "history" | "oncall" | "routes" | "tasks">;
 const route = routesUsing<Uses>();
 
 const DESIRED_STATE = { exactKeys: true, bytesMax: DESIRED_STATE_BYTES_MAX } as const;
@@ -56,6 +64,9 @@ export const definitions = [
   route("GET /definitions/edits", (_, { transactions }) => ({
     definitions: transactions.services.owners.uiEdits.edited(),
   })),
+  route("GET /definitions/applied", ({ query, user }, { transactions: { services } }) =>
+    appliedVersions(visibleVersions(user, query.team, services), services),
+  ),
   route("GET /teams", (_, { transactions }) => ({ teams: transactions.services.owners.teams() })),
   route("POST /definitions/check", async ({ body, query }, { transactions: { services } }) => ({
     problems: await definitionErrors(body, services, query.force),
@@ -67,11 +78,14 @@ export const definitions = [
       call.keepOpen();
       authorizeTeam(call.user, call.body);
       const { state, skipped, errors } = await withStoredSecrets(call.body, all);
-      const { changes, declared, notes, warnings } = await planState(state, services);
+      const plan = await planState(state, services);
+      const { changes, declared, notes, warnings } = plan;
       await authorizeChanges(call.user, call.body, changes, services);
-      const { advise, check } = call.query;
+      const { advise, changed, check } = call.query;
       if (check) await checkedSteps(changes, services);
-      const subjects = await subjectsOf(check || advise ? declared : [], all);
+      const examined = changed ? affectedBy(plan) : declared;
+      const subjects = await subjectsOf(check || advise ? examined : [], all);
+      const undeclared = await undeclaredEdits(plan, state.team, services);
       const advice = check || advise ? await adviceOf(subjects, all) : NO_ADVICE;
       const report = await effectsOf({ changes, declared }, all);
       return {
@@ -80,6 +94,9 @@ export const definitions = [
         warnings: [...warnings, ...(check ? advice.warnings : [])],
         ...(notes.length > 0 && { notes }),
         ...reportJson(report, [...skipped, ...advice.advisories], errors),
+        ...(undeclared.length > 0 && {
+          undeclared: undeclared.map(({ kind, name }) => `${kind} ${name}`),
+        }),
         ...(report.notified.length > 0 && { notified: report.notified }),
       };
     },
@@ -95,7 +112,7 @@ export const definitions = [
       // The web UI saves the definitions of teams with an apply.
       const isEdit = isFromBrowser(call.request);
       let report: Effects | undefined;
-      const { changes, declared, notes, warnings } = await applyState(state, transactions, {
+      const applied = await applyState(state, transactions, {
         async authorize(plan) {
           await authorizeChanges(call.user, call.body, plan.changes, transactions.services);
           report = await effectsOf({ ...plan, isEdit }, services);
@@ -105,6 +122,9 @@ export const definitions = [
         },
         origin: { user: call.user.name, address: call.sender() },
       });
+      const { changes, declared, notes, warnings } = applied;
+      if (!isEdit)
+        await rememberApplied(call.body, applied, call.query.directory, transactions.services);
       const { uiEdits } = transactions.services.owners;
       // The changes are saved, so a failure to forget must not fail the request.
       if (!isEdit) await uiEdits.forget([...declared, ...changes]).catch(() => {});
@@ -129,6 +149,14 @@ export const definitions = [
     DESIRED_STATE,
   ),
 ];
+
+/** The declared definitions that change, and the tasks of templates that do. */
+function affectedBy({ changes, declared }: StatePlan): readonly Definition[] {
+  const changed = new Set(changes.map(idOf));
+  return declared.filter(
+    (one) => changed.has(idOf(one)) || changed.has(`template ${text(one.body, "template-id")}`),
+  );
+}
 
 function reportJson(
   report: Effects | undefined,

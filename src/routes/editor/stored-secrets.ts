@@ -33,7 +33,7 @@ interface ExportKey {
 }
 
 /** Members that export during a partition each create one, and all stay valid. */
-const exportKeys = sharedRecord<ExportKey>({
+export const exportKeys = sharedRecord<ExportKey>({
   name: "export-key",
   idOf: ({ id }) => id,
   schema: Type.Object({ id: Type.String(), key: Type.String() }),
@@ -47,7 +47,7 @@ function idOf(secret: string, { id, key }: ExportKey): string {
 
 /** Throws `not-found`. */
 export async function exportFile(team: string | undefined, services: Uses) {
-  const { failsSkippedRoutes, owners, records } = services.transactions.services;
+  const { owners, records } = services.transactions.services;
   const source = services.routes.sources.find((one) => one.team === team);
   if (source === undefined || owners.fileOf({ kind: "alertmanager", key: routesKeyOf(team) }))
     throw notFound("there are no routes, or they are loaded from a file");
@@ -64,9 +64,12 @@ export async function exportFile(team: string | undefined, services: Uses) {
     digest: Bun.SHA256.hash(source.text, "hex"),
     known: versions,
     "known-for-ms": Math.max(0, services.clock.now().ms - sinceMs),
-    "fail-skipped": failsSkippedRoutes === true,
     ...(referencesIn(text).length === 0 && { origin: key.id }),
   };
+}
+
+export function hasSecrets(source: ConfigSource): boolean {
+  return exportedText(source, { id: "", key: "" }) !== withoutOrigin(source.text);
 }
 
 /** Call it before the routes are replaced. An older release may have exported them without a record. */

@@ -1,6 +1,8 @@
 /** The YAML of a valid rule file, for edits that keep its comments, order and quotes. */
 
 import type { Document, Node, YAMLMap, YAMLSeq } from "yaml";
+import { parseJson } from "#lib/formats/json.ts";
+import { patchYaml } from "#lib/formats/yaml-patch.ts";
 import { parseYamlSyntax, yamlLibrary } from "#lib/formats/yaml-syntax.ts";
 import { isRecord } from "#lib/is-record.ts";
 import type { WrittenRule } from "./written-rule.ts";
@@ -70,7 +72,25 @@ export class RuleDocument {
     this.#listAt(map, "rules").add(this.#node(keys));
   }
 
+  /** Call it last, because it changes the positions. A group without rules is removed too. */
+  remove(indexes: readonly number[]): void {
+    for (const index of indexes.toSorted((a, b) => b - a)) {
+      const found = this.#rules[index];
+      found?.list.items.splice(found.at, 1);
+      const at = this.#groupList?.items.indexOf(found?.group) ?? -1;
+      if (found?.list.items.length === 0 && at >= 0) this.#groupList?.items.splice(at, 1);
+    }
+  }
+
+  /** Only the lines that have changed differ from the source, unless its layout cannot be kept. */
   toString(): string {
+    const printed = this.#print();
+    const patched = patchYaml(this.#text, printed) ?? printed;
+    const text = this.#isJson && !parseJson(patched).ok ? printed : patched;
+    return this.#source.includes("\r\n") ? text.replaceAll("\n", "\r\n") : text;
+  }
+
+  #print(): string {
     const [first] = this.#documents;
     const numbers = (key: string, value: unknown) =>
       key === "limit" && typeof value === "string" && /^\d+$/.test(value) ? Number(value) : value;
@@ -83,8 +103,7 @@ export class RuleDocument {
     const texts = this.#documents.map((document) => document.toString(options));
     // A file that has only comments has no document to hold them.
     const head = /^\s*[^\s#]/m.test(this.#text) || texts[0]?.startsWith("#") ? "" : this.#text;
-    const text = head.replace(/[^\n]$/, "$&\n") + texts.join("");
-    return this.#source.includes("\r\n") ? text.replaceAll("\n", "\r\n") : text;
+    return head.replace(/[^\n]$/, "$&\n") + texts.join("");
   }
 
   get #isJson(): boolean {
@@ -135,7 +154,9 @@ export class RuleDocument {
     const old: unknown = map.get(key, true);
     const node = this.#node(value, key);
     if (this.#yaml.isScalar(old) && this.#yaml.isScalar(node)) {
-      old.value = node.value;
+      // A script has the expression without the line break that ends a block.
+      const end = key === "expr" && String(old.value).endsWith("\n") ? "\n" : "";
+      old.value = end === "" ? node.value : String(node.value).trimEnd() + end;
       if (node.type !== undefined) old.type = node.type;
     } else if (map.has(key)) map.set(key, node);
     else {

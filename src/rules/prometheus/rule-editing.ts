@@ -89,6 +89,70 @@ export function writeTasks<T extends RuleChange>(
   return { text, written };
 }
 
+export interface RuleUpdate extends Omit<RuleChange, "script"> {
+  /** Absent if the rule is to be removed. */
+  readonly script?: string | undefined;
+}
+
+/** Like `writeTasks`, and also removes rules. A file that has no rules left has no `text`. */
+export function updateRuleFile<T extends RuleUpdate>(
+  file: TextFile,
+  updates: readonly T[],
+  context: RuleContext,
+): { readonly text: string | undefined; readonly written: readonly T[] } {
+  const removals = new Set(updates.filter(({ script }) => script === undefined));
+  const ruleOf = (script = ""): WrittenRule | undefined => writtenRuleOf(script, context);
+  const unpaired = new Map([...removals].map((one) => [one, ruleOf(one.before)]));
+  const changes = updates.flatMap((update) => {
+    const { id, script, before } = update;
+    if (script === undefined) return [];
+    // A renamed rule keeps its place and its comments.
+    const rule = before === undefined && unpaired.size > 0 ? ruleOf(script) : undefined;
+    const [renamed] =
+      [...unpaired].find(
+        ([, old]) =>
+          rule && old?.group.name === rule.group.name && old.keys.expr === rule.keys.expr,
+      ) ?? [];
+    if (renamed !== undefined) unpaired.delete(renamed);
+    return { id, script, before: before ?? renamed?.before, update, renamed };
+  });
+  const { text, written: changed } = writeTasks(file, changes, context);
+  for (const { renamed } of changed) if (renamed !== undefined) removals.delete(renamed);
+  const written = changed.flatMap(({ update, renamed }) =>
+    renamed ? [update, renamed] : [update],
+  );
+  const rest =
+    removals.size > 0 && withoutRules({ ...file, content: text }, [...removals], context);
+  return rest ? { text: rest.text, written: [...written, ...removals] } : { text, written };
+}
+
+/** Returns `undefined` unless the other rules are unchanged. */
+function withoutRules(
+  file: TextFile,
+  removals: readonly RuleUpdate[],
+  { settings }: RuleContext,
+): { readonly text: string | undefined } | undefined {
+  try {
+    const { tasks, recorded } = ruleTasksOf(file, settings);
+    const left: (RuleTask | undefined)[] = [...tasks];
+    const indexes = removals.map(({ before }) => {
+      const index = left.findIndex((task) => task?.script === before);
+      left[index] = undefined;
+      return index;
+    });
+    const others = left.flatMap((task) => task ?? []);
+    if (others.length + recorded.length === 0) return { text: undefined };
+    const document = new RuleDocument(file.content);
+    document.remove(indexes);
+    const text = document.toString();
+    const edited = ruleTasksOf({ ...file, content: text }, settings).tasks;
+    return haveSameScripts(edited, others) ? { text } : undefined;
+  } catch {
+    // For example, another rule refers to an anchor in the removed one.
+    return undefined;
+  }
+}
+
 /** The tasks whose settings differ from those of most rules in their group. */
 function outvoted<T>(rules: ReadonlyMap<T, WrittenRule>): readonly T[] {
   return [...Map.groupBy(rules, ([, { group }]) => group.name).values()].flatMap((members) =>

@@ -87,14 +87,15 @@ interface RowProps {
 
 function JobRow({ one, now, remove }: RowProps) {
   const { state = "unknown", exit, labels, warning } = one;
-  const icon = state === "ok" ? "success" : state === "unknown" ? "waiting" : "failure";
+  const isWaiting = state === "unknown" || (state === "ok" && one.awaited);
+  const icon = isWaiting ? "waiting" : state === "ok" ? "success" : "failure";
   const [last, due] = [Date.parse(one.last), Date.parse(one.due)];
   const canRespond = useCanRespond();
   return (
     <li>
       <span class={`status-label ${icon}`}>
         <StatusIcon name={icon} />
-        {state === "ok" ? "on time" : state}
+        {state === "ok" ? (one.awaited ? "waiting" : "on time") : state}
       </span>
       <div>
         <span class="chips">
@@ -119,7 +120,8 @@ function JobRow({ one, now, remove }: RowProps) {
         </small>
       </span>
       <span class="pale">
-        Last run <Time at={last} text={`${formatRoughDuration(Math.max(0, now - last))} ago`} />
+        {one.awaited ? "Never ran, declared" : "Last run"}{" "}
+        <Time at={last} text={`${formatRoughDuration(Math.max(0, now - last))} ago`} />
         {exit !== 0 && <small class="failure">Exit code {exit}</small>}
       </span>
       {canRespond && (

@@ -92,3 +92,17 @@ test.each([
   expect(err.trim().split("\n")).toEqual([expect.stringContaining("2 rules have no data")]);
   expect(err.includes("did you mean load?")).toBe(hints.length > 0);
 });
+
+test("with -changed, an applied rule without data does not fail the change of another", async () => {
+  await using world = worldWithData();
+  world.write({ "tasks/old.tick": script("usgae") });
+  await world.run("apply DIR");
+  world.write({ "tasks/new.tick": script("usage") });
+  expect((await world.run("apply -strict-all DIR")).code).toBe(3);
+  expect(await world.run("apply -strict-all -changed DIR")).toMatchObject({ code: 0, err: "" });
+  world.write({ "tasks/new.tick": script("usgae") });
+  expect(await world.run("apply -strict-all -changed DIR")).toMatchObject({
+    code: 3,
+    err: expect.stringMatching(/^advisory: task new, [^\n]*\nError/),
+  });
+});

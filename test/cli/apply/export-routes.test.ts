@@ -212,13 +212,16 @@ test.each([
   writeAt(world, { "other/people/eva.yaml": "zone: UTC", [`git/${path}`]: text });
   await world.run("apply DIR/other");
   expect(await world.edit(ADD_ROUTE)).toBe("");
+  const isConflict = path === "alertmanager.yml";
   for (const flags of ["", " -only *"])
     expect(await world.run(`export DIR/git${flags}`)).toMatchObject({
       code: 0,
-      err: expect.stringContaining(`changes in ${path} were never applied`),
+      ...(isConflict
+        ? { err: expect.stringContaining(`conflict: ${path} was changed here`) }
+        : { out: expect.stringContaining(`kept ${path}: it has changes`) }),
     });
   expect(textOf(world, `git/${path}`)).toBe(text);
-  expect(textOf(world, "git/alertmanager.yml")).not.toContain("postgres");
+  expect(textOf(world, "git/alertmanager.yml").includes("postgres")).toBe(!isConflict);
   expect(textOf(world, "git/people/eva.yaml")).toContain("UTC");
 });
 
@@ -346,7 +349,7 @@ test("an unapplied change is kept however long ago it was made, if the server ke
   writeAt(world, { "git/alertmanager.yml": UNAPPLIED });
   world.services.clock.advance(DAY_MS);
   await applyOther(world);
-  expect((await world.run("export DIR/git")).err).toContain("never applied");
+  expect((await world.run("export DIR/git")).out).toContain("never applied");
   expect(textOf(world, "git/alertmanager.yml")).toBe(UNAPPLIED);
 });
 
@@ -358,7 +361,7 @@ test("the versions of release 1.5.0 protect only the files that were modified af
   writeAt(world, { "out/alertmanager.yml": secretless("older") }, 2_000);
   writeAt(world, { "git/alertmanager.yml": UNAPPLIED }, 500);
   await expectCurrentExport(world);
-  expect((await world.run("export DIR/git")).err).toContain("never applied");
+  expect((await world.run("export DIR/git")).out).toContain("never applied");
 });
 
 test.each([
@@ -419,8 +422,11 @@ test("files that are found current are recorded once, and not by a dry run", asy
   await world.run("export -dry-run DIR/git");
   expect(readdirSync(`${world.directory}/git`)).not.toContain(RECORD);
   await world.run("export DIR/git");
-  const { files } = JSON.parse(readFileSync(path, "utf8"));
-  expect(Object.keys(files)).toEqual(["alertmanager.yml", "texts/a.tmpl"]);
+  const { definitions } = JSON.parse(readFileSync(path, "utf8"));
+  expect(Object.keys(definitions)).toEqual([
+    "alertmanager config",
+    "alertmanager config: texts/a.tmpl",
+  ]);
   utimesSync(path, 0, 0);
   await world.run("export DIR/git");
   expect(statSync(path).mtimeMs).toBe(0);
@@ -444,13 +450,15 @@ test("an unapplied change in an exported file is kept, however old the file is",
   expect(world.read()).toBe(edited);
 });
 
-test("with fail-skipped-routes, an export that skips the routes fails", async () => {
+test("after route clear, export removes the routes and their templates, unless they are edited", async () => {
   await using world = await exported();
-  world.services.transactions.services.failsSkippedRoutes = true;
-  writeAt(world, { "git/alertmanager.yml": UNAPPLIED });
-  expect(await world.run("export DIR/git")).toMatchObject({
-    code: 3,
-    err: expect.stringContaining("the routes are not exported"),
-  });
+  world.write({ "git/alertmanager.yml": UNAPPLIED });
+  expect((await world.run("route clear")).code).toBe(0);
+  expect((await world.run("export DIR/out")).out).toStartWith(
+    "removed texts/a.tmpl\nremoved alertmanager.yml\n",
+  );
+  expect((await world.run("export DIR/git")).err).toContain(
+    "changed here and deleted on the server",
+  );
   expect(textOf(world, "git/alertmanager.yml")).toBe(UNAPPLIED);
 });

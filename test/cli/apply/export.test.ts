@@ -154,9 +154,9 @@ test("after an export there is no diff, and applying it restores an empty server
         code: 0,
       });
       expect(
-        readdirSync(world.directory).every(
-          (folder) => readdirSync(join(world.directory, folder)).length > 0,
-        ),
+        readdirSync(world.directory)
+          .filter((name) => !name.startsWith("."))
+          .every((folder) => readdirSync(join(world.directory, folder)).length > 0),
       ).toBe(true);
     }),
     {

@@ -35,12 +35,10 @@ test("apply creates people first, then rotas in dependency order; a second run c
   world.write(FILES);
   expect(await world.run("apply DIR")).toEqual({
     out: "created person anna\ncreated person ben\ncreated rota web\ncreated rota storage\n",
-    err: NO_SMTP,
+    err: `${NO_SMTP}advisory: rota storage: it has no start, so a server that is rebuilt from these files can put another person on call; add "start: 2026-11-16" to its file\n`,
     code: 0,
   });
   expect((await world.run("diff DIR")).out).toBe("no differences\n");
-  // The first export adds the start date to each rota.
-  expect((await world.run("export DIR")).out).toEndWith("4 definitions, 2 files written\n");
   expect((await world.run("export DIR")).out).toBe("4 definitions, 0 files written\n");
   expect((await world.run("diff DIR")).out).toBe("no differences\n");
 });

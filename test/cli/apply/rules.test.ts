@@ -54,12 +54,12 @@ warning: a rule was removed from its file, but its task keeps running without -p
   expect(world.services.tasks.get("own")).toBeDefined();
 });
 
-test("export writes no file for a rule whose task was changed on the server", async () => {
+test("export keeps a rule whose task was changed beyond what a rule file can say", async () => {
   await using world = await DefinitionWorld.clustered();
   world.write({ "rules/node.yml": fileOf(rule("Down")) });
   await run(world, "apply DIR");
   const { tasks, language } = world.services;
-  const edited = tasks.get("node.Down")?.script.replace("up == 0", "up < 1");
+  const edited = tasks.get("node.Down")?.script.replace("|alert()", "|log()\n    |alert()");
   await tasks.update("node.Down", parseTaskChange({ script: edited }, language));
   await world.services.settle();
   expect(await run(world, "export DIR")).toStartWith(
@@ -123,13 +123,13 @@ test("export writes rules as scripts, and with -rules as a rule file that change
   expect(await run(world, "diff DIR/files -prune")).toBe("no differences\n0");
 });
 
-test("export replaces a rule that differs from its task only with -rules", async () => {
+test("export replaces an unapplied edit of a rule only if -only names its file", async () => {
   await using world = await DefinitionWorld.clustered();
   const applied = `# Hosts\n${fileOf(rule("Slow", "    for: 5m # patient\n"), rule("Down"))}`;
   world.write({ "rules/node.yml": applied });
   await run(world, "apply DIR");
   world.write({ "rules/node.yml": applied.replace("5m", "9m") });
-  expect(await run(world, "export DIR")).toContain("task differs from the rule");
-  await run(world, "export DIR -rules");
+  expect(await run(world, "export DIR -rules")).toContain("changes that were never applied");
+  await run(world, "export DIR -only rules/node.yml");
   expect(await Bun.file(`${world.directory}/rules/node.yml`).text()).toBe(applied);
 });

@@ -18,6 +18,8 @@ const FILES = {
     "template-id: limit\ndbrps:\n- {db: t, rp: a}\nvars:\n  m: {type: string, value: cpu}\nstatus: disabled",
   "handlers/disk.ops.yaml":
     "topic: disk\nid: ops\nkind: post\noptions: {url: 'http://127.0.0.1:1/'}\ngroup: {wait: 1m}",
+  "check-ins/backup.yaml": "every: 1d",
+  "alertmanager.yml": "route: {receiver: ops}\nreceivers: [{name: ops}]",
   "people/ann.yaml": "id: ann\nzone: UTC\nways:\n- {kind: log, options: {path: /tmp/ann.log}}",
   "rotas/night.yaml": `id: night\nzone: UTC\npeople: [ann]\nturn: ${DISTANT_HANDOFF}`,
   "silence-plans/nights.yaml":
@@ -33,6 +35,7 @@ beforeAll(async () => {
   const files = join(scratch, "files");
   for (const [path, text] of Object.entries(FILES)) await Bun.write(join(files, path), `${text}\n`);
   run("apply", files);
+  run("export", join(scratch, "first"));
   run("backup", backup);
 });
 afterAll(async () => {
@@ -42,7 +45,7 @@ afterAll(async () => {
 
 function textsBelow(directory: string): Readonly<Record<string, string>> {
   const paths = readdirSync(directory, { recursive: true, encoding: "utf8" });
-  const files = paths.filter((path) => /\.\w+$/.test(path)).toSorted();
+  const files = paths.filter((path) => /\w\.\w+$/.test(path)).toSorted();
   return Object.fromEntries(
     files.map((path) => [path, readFileSync(join(directory, path), "utf8")]),
   );

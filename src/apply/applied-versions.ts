@@ -1,0 +1,171 @@
+/**
+ * Remembers the version of each definition that was last applied, so that `export` can tell an edit
+ * of its file from an edit on the server. A pipeline that applies cannot write that into Git.
+ */
+
+import { type Static, Type } from "@sinclair/typebox";
+import type { AppliedVersions, DesiredState } from "#api/definitions.ts";
+import { type Definition, idOf } from "#definitions/definition.ts";
+import { type DesiredDefinition, desiredOf } from "#definitions/desired.ts";
+import { asDeclared, versionsOf } from "#definitions/versions.ts";
+import { errorMessage } from "#lib/errors.ts";
+import { type SharedTable, sharedRecord } from "#lib/shared-records.ts";
+import { TimeSlice } from "#lib/yield.ts";
+import { inGroups } from "#tasks/task-batch.ts";
+import type { StatePlan } from "./apply.ts";
+import { readCurrent, selectionOf } from "./current.ts";
+import { APPLIED_VERSIONS_MAX } from "./limits.ts";
+import type { DefinitionServices } from "./ports.ts";
+
+const Applied = Type.Object({
+  definition: Type.String(),
+  /** The versions of the file and of the server after the apply. A deletion has neither. */
+  file: Type.Optional(Type.String()),
+  server: Type.Optional(Type.String()),
+  earlier: Type.Array(Type.String()),
+  directory: Type.Optional(Type.String()),
+  /** Set for a task or template that only this member has. */
+  member: Type.Optional(Type.String()),
+  atMs: Type.Number(),
+  sinceMs: Type.Number(),
+});
+type Applied = Static<typeof Applied>;
+
+/** The ID of a definition can be longer than that of a record. */
+const keyOf = (definition: string): string => Bun.SHA256.hash(definition, "base64url").slice(0, 22);
+
+const appliedRecords = sharedRecord<Applied>({
+  name: "applied-version",
+  idOf: ({ definition }) => keyOf(definition),
+  schema: Applied,
+  countMax: APPLIED_VERSIONS_MAX,
+});
+
+const EARLIER_KEPT = 10;
+
+const DIRECTORY_LENGTH_MAX = 64;
+
+/** `sent` is the request. Never rejects, because the definitions are already saved. */
+export async function rememberApplied(
+  sent: DesiredState,
+  { changes, desired }: StatePlan,
+  directory: string | undefined,
+  services: DefinitionServices,
+): Promise<void> {
+  const { clock, log, owners, records } = services;
+  try {
+    const table = records.of(appliedRecords);
+    const files = await filesOf(sent, desired, services);
+    const named = selectionOf(files);
+    const current = await readCurrent(services, (kind) =>
+      kind === "silence" && named(kind).size > 0 ? "all" : named(kind),
+    );
+    const replaced = changes.flatMap(({ before }) => before ?? []);
+    const [inFiles, before, after] = [
+      await versionMap(files, services),
+      await versionMap(replaced, services),
+      await versionMap(current, services),
+    ];
+    const changed = new Set(changes.map(idOf));
+    const local = new Set([...current, ...replaced].filter(isLocalIn(services)).map(idOf));
+    const nowMs = clock.now().ms;
+    const updates = [...new Set([...inFiles.keys(), ...before.keys()])].flatMap((definition) => {
+      const [file, server] = [inFiles.get(definition), after.get(definition)];
+      const old = table.get(keyOf(definition));
+      if (old?.file === file && old?.server === server && !changed.has(definition)) return [];
+      const earlier = [before.get(definition), old?.file, old?.server, ...(old?.earlier ?? [])];
+      return {
+        definition,
+        ...(file && { file }),
+        ...(server && { server }),
+        earlier: [...new Set(earlier.flatMap((one) => one ?? []))].slice(0, EARLIER_KEPT),
+        ...(directory && { directory: directory.slice(0, DIRECTORY_LENGTH_MAX) }),
+        ...(local.has(definition) && { member: owners.identity.member }),
+        // The time also identifies the apply.
+        atMs: Math.max(nowMs, (old?.atMs ?? 0) + 1),
+        sinceMs: old?.sinceMs ?? nowMs,
+      };
+    });
+    await makeRoom(table, updates);
+    await inGroups(updates, async (update) => void (await table.put(update)));
+  } catch (error) {
+    log.warn("failed to record the applied versions", { err: errorMessage(error) });
+  }
+}
+
+/** The definitions as their files state them, and the routes with their references to secrets. */
+async function filesOf(
+  { definitions, team }: DesiredState,
+  desired: readonly DesiredDefinition[],
+  { clock }: DefinitionServices,
+): Promise<readonly Definition[]> {
+  const sent = definitions.find(({ kind }) => kind === "alertmanager");
+  const routes = sent && desiredOf(sent, clock.now().ms, team);
+  const files: Definition[] = [];
+  await new TimeSlice(clock).each(desired, (one) => {
+    files.push(asDeclared(one.kind === "alertmanager" ? (routes ?? one) : one));
+  });
+  return files;
+}
+
+function isLocalIn({ templates }: DefinitionServices): (definition: Definition) => boolean {
+  return ({ kind, key, body }) =>
+    kind === "task"
+      ? body["cluster"] !== true
+      : kind === "template" && templates.get(key)?.cluster !== true;
+}
+
+async function versionMap(
+  definitions: readonly Definition[],
+  { clock }: DefinitionServices,
+): Promise<ReadonlyMap<string, string>> {
+  const versions = new Map<string, string>();
+  await new TimeSlice(clock).each(definitions, (one) => {
+    for (const [id, version] of versionsOf(one)) versions.set(id, version);
+  });
+  return versions;
+}
+
+/** Forgets deletions first, and then the oldest applies. */
+async function makeRoom(table: SharedTable<Applied>, updates: readonly Applied[]): Promise<void> {
+  const added = updates.filter(({ definition }) => table.get(keyOf(definition)) === undefined);
+  const excess = table.size + added.length - APPLIED_VERSIONS_MAX;
+  if (excess <= 0) return;
+  const updated = new Set(updates.map(({ definition }) => definition));
+  const oldest = table
+    .list()
+    .filter(({ definition }) => !updated.has(definition))
+    .sort((a, b) => Number("file" in a) - Number("file" in b) || a.atMs - b.atMs)
+    .slice(0, excess);
+  await inGroups(oldest, async ({ definition }) => void (await table.delete(keyOf(definition))));
+}
+
+/** `isVisible` selects definitions by their ID. */
+export async function appliedVersions(
+  isVisible: (definition: string) => boolean,
+  services: DefinitionServices,
+): Promise<AppliedVersions> {
+  const { clock, failsExportConflicts, owners, records } = services;
+  const current = await versionMap(await readCurrent(services, () => "all"), services);
+  const { cluster, member } = owners.identity;
+  const nowMs = clock.now().ms;
+  return {
+    cluster,
+    member,
+    "fail-conflicts": failsExportConflicts === true,
+    existing: [...current.keys()],
+    applied: records
+      .of(appliedRecords)
+      .list()
+      .filter((one) => (one.member ?? member) === member && isVisible(one.definition))
+      .map(({ definition, file, server, earlier, directory, atMs, sinceMs }) => ({
+        definition,
+        ...(file && { file }),
+        changed: current.get(definition) !== server,
+        earlier,
+        ...(directory && { directory }),
+        at: atMs,
+        "known-for-ms": Math.max(0, nowMs - sinceMs),
+      })),
+  };
+}

@@ -1,0 +1,97 @@
+/**
+ * The one rule of `export`, for every kind: compare both sides with the version that was last
+ * applied or exported. Write what changed on the server, and keep what changed in the file.
+ */
+
+import type { AppliedVersion } from "#api/definitions.ts";
+import type { Exported } from "./export-record.ts";
+
+/** One definition, or one file of the routes. */
+export interface Sides {
+  readonly id: string;
+  /** The versions, on the sides that have the definition. */
+  readonly file: string | undefined;
+  readonly server: string | undefined;
+  /** True if the file says what the server has, although the versions may differ. */
+  readonly isCurrent: boolean;
+  /** True if the user has asked for the server's version of this file. */
+  readonly isNamed: boolean;
+  /** False if a missing file does not ask for a deletion, as after emptying the directory. */
+  readonly isPrunable: boolean;
+  /** How long ago the file was modified. */
+  ageMs(): number;
+}
+
+export interface History {
+  /** The entry in the directory's record. */
+  readonly exported: Exported | undefined;
+  readonly hasRecord: boolean;
+  /** What the server remembers. */
+  readonly applied: AppliedVersion | undefined;
+  readonly directory: string;
+  /** The cluster or member that is exported, unless it is a backup or an older release. */
+  readonly source: string | undefined;
+  /** True if the server has the definition, even if it belongs to another team. */
+  readonly exists: boolean;
+}
+
+/**
+ * `write`, `remove`: the server has changed. `overwrite`: there is no version to compare with.
+ * `keep`: the file has changed. `conflict`: both have. `unknown`: this server never had it.
+ */
+export type Verdict =
+  | "current"
+  | "write"
+  | "overwrite"
+  | "remove"
+  | "keep"
+  | "conflict"
+  | "unknown";
+
+export function verdictOf(sides: Sides, history: History): Verdict {
+  const { file, server, isCurrent, isNamed, isPrunable } = sides;
+  if (isCurrent) return "current";
+  const base = baseOf(sides, history);
+  if (server === undefined) {
+    if (!base?.isOfThisServer || !base.isServerChanged || history.exists) return "unknown";
+    return file === base.file || isNamed ? "remove" : "conflict";
+  }
+  if (isNamed || (file === undefined && !isPrunable)) return "write";
+  if (base === undefined) return "overwrite";
+  if (file === base.file) return "write";
+  return base.isServerChanged ? "conflict" : "keep";
+}
+
+interface Base {
+  readonly file: string | undefined;
+  readonly isServerChanged: boolean;
+  readonly isOfThisServer: boolean;
+}
+
+/** The later of the last export and the last apply, as far as this directory descends from it. */
+function baseOf(sides: Sides, history: History): Base | undefined {
+  const { applied, directory, exported, hasRecord, source } = history;
+  const { file, server } = sides;
+  const ofExport = exported && {
+    file: exported.file,
+    isServerChanged: exported.server !== server,
+    // A server that was restored from an older backup has forgotten the apply.
+    isOfThisServer:
+      source !== undefined &&
+      exported.source === source &&
+      (exported.applied ?? 0) <= (applied?.at ?? 0),
+  };
+  if (applied === undefined || (exported && exported.applied === applied.at)) return ofExport;
+  const ofApply = {
+    file: applied.file,
+    isServerChanged: applied.changed,
+    isOfThisServer: applied.file !== undefined,
+  };
+  if (applied.directory === directory || file === applied.file) return ofApply;
+  // The apply came from elsewhere, and this directory may be a copy that has never seen it.
+  if (file === undefined || file === exported?.file) return ofExport;
+  const isOldCopy =
+    (exported === undefined && applied.earlier.includes(file)) ||
+    (!hasRecord && sides.ageMs() > applied["known-for-ms"]);
+  return isOldCopy ? undefined : ofApply;
+}

@@ -1,0 +1,182 @@
+/** Decides what `export` does with each file of a directory. */
+
+import { existsSync } from "node:fs";
+import type { AppliedVersions } from "#api/definitions.ts";
+import type { Definition } from "#definitions/definition.ts";
+import { settingsText } from "#definitions/settings-text.ts";
+import { TEAM_FILE } from "#definitions/team-file.ts";
+import { compileGlob } from "#lib/glob.ts";
+import type { ApiClient } from "../api-client/api.ts";
+import {
+  fileChangesOf,
+  type Pair,
+  type PairOptions,
+  pairDefinitions,
+} from "./export-definitions.ts";
+import { type History, type Sides, type Verdict, verdictOf } from "./export-merge.ts";
+import { directoryId, type Exported, readRecord } from "./export-record.ts";
+import { type ExportedRoutes, routeFiles, withKnownRoutes } from "./export-routes.ts";
+import { editedRuleFiles, planRuleFiles } from "./export-rules.ts";
+import { sourceOf, teamOf } from "./from-files.ts";
+import type { FileChanges } from "./write-files.ts";
+
+/** What a server or backup has. */
+export interface ExportSource {
+  readonly definitions: readonly Definition[];
+  readonly routes: ExportedRoutes | undefined;
+  /** Absent for a backup, and for a server before release 1.6.0. */
+  readonly versions?: AppliedVersions | undefined;
+  readonly api?: ApiClient;
+}
+
+export interface ExportOptions {
+  readonly team: string | undefined;
+  readonly nowMs: number;
+  readonly only: string | undefined;
+  /** Writes the tasks of all Prometheus rules to rule files. */
+  readonly rules: boolean;
+}
+
+/** `differs`: a rule file does not get its task's version. `held`: another of its rules conflicts. */
+export type Outcome = Verdict | "differs" | "held";
+
+export interface Decision {
+  readonly path: string;
+  /** The value of `-only` that selects the file. */
+  readonly name: string;
+  readonly sides: Sides;
+  readonly history: History;
+  outcome: Outcome;
+}
+
+export interface ExportPlan {
+  readonly changes: FileChanges;
+  readonly decisions: readonly Decision[];
+  /** The number of selected definitions that the source has. */
+  readonly count: number;
+}
+
+/** Throws `Error` if an existing file is invalid. */
+export async function planExport(
+  directory: string,
+  from: ExportSource,
+  { nowMs, only, rules, team }: ExportOptions,
+): Promise<ExportPlan> {
+  const { api, definitions, routes } = from;
+  const named = only?.replace(/\.(tick|ya?ml)$/, "");
+  const isSelected = named === undefined ? () => true : compileGlob(named);
+  const { historyOf, knownIds } = readHistories(directory, from);
+  const source = existsSync(directory) ? await sourceOf(directory, api) : undefined;
+  const options = { nowMs, source, team };
+
+  const decided = new Map<Pair, Decision>();
+  for (const pair of await pairDefinitions(directory, definitions, options)) {
+    const { names, id, actual, label: path } = pair;
+    if (!names.some((name) => isSelected(name))) continue;
+    const sides = { ...pair, isNamed: named !== undefined && names.includes(named) };
+    const history = historyOf(id, actual);
+    const [name = path] = names;
+    decided.set(pair, { path, name, sides, history, outcome: verdictOf(sides, history) });
+  }
+  const wanted = rules
+    ? [...decided.keys()].map(({ ruleFile }) => ruleFile)
+    : api
+      ? await editedRuleFiles(definitions, api)
+      : [];
+  const changes = await definitionChanges(directory, decided, new Set(wanted), { ...options, api });
+  if (team !== undefined && (await teamOf(directory)) === undefined)
+    changes.set(TEAM_FILE, settingsText({ team }));
+
+  const decisions = [...decided.values()];
+  let count = decisions.filter(({ sides }) => sides.server !== undefined).length;
+  if (!isSelected("alertmanager")) return { changes, decisions, count };
+  const isNamed = /^alertmanager/.test(named ?? "");
+  for (const file of routeFiles(directory, routes, { isNamed, knownIds, nowMs, team })) {
+    const known = historyOf(file.id);
+    const history = { ...known, applied: withKnownRoutes(file, known.applied, routes) };
+    const outcome = verdictOf(file, history);
+    if (isTaken(outcome)) changes.set(file.path, file.text);
+    // The routes may be hidden from this user, or loaded from a file.
+    if (outcome !== "unknown" || !known.exists)
+      decisions.push({ path: file.path, name: "alertmanager", sides: file, history, outcome });
+  }
+  if (routes !== undefined) count++;
+  return { changes, decisions, count };
+}
+
+const isTaken = (outcome: Outcome): boolean => ["write", "overwrite", "remove"].includes(outcome);
+
+function readHistories(path: string, { versions }: ExportSource) {
+  const [record, directory] = [readRecord(path), directoryId(path)];
+  const applied = new Map(versions?.applied.map((one) => [one.definition, one]));
+  const existing = new Set(versions?.existing);
+  const [cluster, member] = [versions?.cluster.slice(0, 8), versions?.member.slice(0, 8)];
+  const historyOf = (id: string, actual?: Definition): History => {
+    const exported = record?.get(id);
+    // Another member of the cluster may never have had the task or template.
+    const isLocal = actual
+      ? actual.kind === "template" || (actual.kind === "task" && actual.body["cluster"] !== true)
+      : exported?.source === member;
+    return {
+      exported,
+      hasRecord: record !== undefined,
+      applied: applied.get(id),
+      directory,
+      source: isLocal ? member : cluster,
+      exists: versions === undefined || existing.has(id),
+    };
+  };
+  return { historyOf, knownIds: [...(record?.keys() ?? []), ...applied.keys()] };
+}
+
+/**
+ * A new task of a rule goes into its rule file if that exists or is `wanted`, and otherwise into a
+ * script. Corrects the outcomes of the rules that are not written.
+ */
+async function definitionChanges(
+  directory: string,
+  decided: ReadonlyMap<Pair, Decision>,
+  wanted: ReadonlySet<string>,
+  options: PairOptions & { readonly api: ApiClient | undefined },
+): Promise<Map<string, string | undefined>> {
+  const all = [...decided];
+  const existing = new Set(all.flatMap(([{ local, ruleFile }]) => (local?.isRule ? ruleFile : [])));
+  const isInRuleFile = ({ ruleFile }: Pair): boolean =>
+    ruleFile !== "" && (existing.has(ruleFile) || wanted.has(ruleFile));
+  const conflicting = new Set(
+    all.flatMap(([pair, { outcome }]) => (outcome === "conflict" ? pair.ruleFile : [])),
+  );
+  for (const [pair, decision] of all) {
+    if (!isTaken(decision.outcome) || !isInRuleFile(pair)) continue;
+    // Half of a rename would page twice.
+    if (conflicting.has(pair.ruleFile)) decision.outcome = "held";
+    // Earlier releases did not overwrite such a rule either.
+    else if (decision.outcome === "overwrite" && pair.local && !wanted.has(pair.ruleFile))
+      decision.outcome = "differs";
+  }
+  const taken = all.filter(([, { outcome }]) => isTaken(outcome));
+  const rules = taken.map(([pair]) => pair).filter(isInRuleFile);
+  const { changes: ofRules, settled } = await planRuleFiles(rules, options.source, options.api);
+  const changes = new Map(ofRules);
+  for (const [pair, decision] of taken) {
+    if (settled.has(pair)) continue;
+    if (pair.local?.isRule) decision.outcome = "differs";
+    else
+      for (const [path, text] of fileChangesOf(directory, pair, options)) changes.set(path, text);
+  }
+  return changes;
+}
+
+/** The entries of the directory's record, once the plan is carried out. */
+export function recordOf({ decisions }: ExportPlan): ReadonlyMap<string, Exported | undefined> {
+  const settled = decisions.filter(({ outcome }) => outcome === "current" || isTaken(outcome));
+  return new Map<string, Exported | undefined>(
+    settled.map(({ outcome, sides: { id, file, server }, history: { applied, source } }) => {
+      const last = applied && { applied: applied.at };
+      // A file that is added again after its removal must not be taken for the applied one.
+      if (server === undefined) return [id, last];
+      const own = outcome === "current" ? (file ?? server) : server;
+      return [id, { file: own, server, ...(source && { source }), ...last }];
+    }),
+  );
+}

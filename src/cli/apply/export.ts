@@ -1,0 +1,140 @@
+/** Runs `export`: reads a server or backup, writes the files, and reports what it has kept. */
+
+import { definitionsOf } from "#definitions/actual.ts";
+import { withoutOrigin } from "#definitions/exported-routes.ts";
+import { compileGlob } from "#lib/glob.ts";
+import type { CommandContext } from "../command.ts";
+import { UsageError } from "../errors.ts";
+import { printWarning } from "../output/messages.ts";
+import { report } from "../output/output.ts";
+import {
+  type Decision,
+  type ExportSource,
+  type Outcome,
+  planExport,
+  recordOf,
+} from "./export-plan.ts";
+import { updateRecord } from "./export-record.ts";
+import { readRoutes } from "./export-routes.ts";
+import { teamOf } from "./from-files.ts";
+import { readOwners, readServer } from "./from-server.ts";
+import { writeFiles } from "./write-files.ts";
+
+export interface ExportArgs {
+  readonly backup?: string | undefined;
+  readonly team?: string | undefined;
+  readonly rules?: boolean | undefined;
+  readonly only?: string | undefined;
+}
+
+/** With `fail-export-conflicts`, a conflict throws an `Error` after the other files are written. */
+export async function exportTo(
+  directory: string,
+  context: CommandContext,
+  { backup, only, ...args }: ExportArgs,
+): Promise<void> {
+  const { api, environment, dryRun } = context;
+  const nowMs = environment.nowMs();
+  const team = await teamOf(directory, args.team);
+  if (backup !== undefined && team !== undefined)
+    throw new UsageError(
+      "A backup cannot be exported by team. Use -only, and a directory without a team.",
+    );
+  const from = await (backup === undefined
+    ? fromServer(context, team)
+    : fromBackup(context, backup, only));
+  const source = backup === undefined ? "the server" : "the backup";
+  const plan = await planExport(directory, from, { nowMs, only, rules: args.rules === true, team });
+  const isIdle = plan.decisions.every(({ outcome }) => outcome === "unknown");
+  if (isIdle && from.definitions.length > 0)
+    throw new Error(`nothing in ${source} matches ${only}; omit -only to export everything`);
+
+  const [written = [], removed = []] = [true, false].map((hasText) =>
+    [...plan.changes].flatMap(([path, text]) => ((text !== undefined) === hasText ? path : [])),
+  );
+  for (const path of written) dryRun?.would(`write ${path}`);
+  for (const path of removed) dryRun?.would(`remove ${path}`);
+  const copies = dryRun === undefined ? writeFiles(directory, plan.changes) : [];
+  // A file that is restored from a backup is an edit, until it is applied.
+  if (dryRun === undefined && backup === undefined) updateRecord(directory, recordOf(plan));
+
+  const having = (wanted: Outcome) => plan.decisions.filter(({ outcome }) => outcome === wanted);
+  const paths = (wanted: Outcome) => having(wanted).map(({ path }) => path);
+  const conflicts = having("conflict").map((one) => conflictText(one, source));
+  const fails = conflicts.length > 0 && from.versions?.["fail-conflicts"] === true;
+  for (const text of fails ? [] : conflicts) await printWarning(environment, text);
+  const owners = backup === undefined && team === undefined ? await readOwners(api) : [];
+  const teams = new Set(owners.flatMap((one) => one.team ?? []));
+  const left = paths("unknown");
+  report(
+    context,
+    { written, removed, left, unapplied: paths("keep"), conflicts: paths("conflict") },
+    [
+      ...written.map((path) => `wrote ${path}`),
+      ...removed.map((path) => `removed ${path}`),
+      ...copies.map((path) => `saved the previous version as ${path}`),
+      ...left.map((path) => `kept ${path}: not found in ${source}`),
+      ...having("keep").map(({ path, name, sides }) =>
+        sides.file === undefined
+          ? `skipped ${path}: it was deleted here; delete it on the server with apply -prune, or restore it with -only ${name}`
+          : `kept ${path}: it has changes that were never applied`,
+      ),
+      ...paths("differs").map((path) => `kept ${path}: ${source}'s task differs from the rule`),
+      ...paths("held").map((path) => `skipped ${path}: its rule file has a conflict`),
+      ...[...teams].sort().map((name) => `skipped team ${name}: export it with -team ${name}`),
+      `${counted(plan.count, "definition")}, ${counted(written.length, "file")} written`,
+    ],
+  );
+  if (fails) throw new Error(conflicts.join("\n"));
+}
+
+function conflictText({ path, name, sides }: Decision, source: string): string {
+  const [here, there] = [sides.file, sides.server].map((one) => (one ? "changed" : "deleted"));
+  return `conflict: ${path} was ${here} here and ${there} on ${source}, so it is not exported; compare with kapacitor diff, and then apply it, or take ${source}'s version with -only ${name}`;
+}
+
+async function fromServer(
+  { api, environment }: CommandContext,
+  team: string | undefined,
+): Promise<ExportSource> {
+  const definitions = await readServer(api, environment.nowMs(), team);
+  const routes = await readRoutes(api, team);
+  const query = team === undefined ? {} : { team };
+  return {
+    api,
+    definitions,
+    routes,
+    versions: await api.find("GET /definitions/applied", { query }),
+  };
+}
+
+async function fromBackup(
+  { environment }: CommandContext,
+  path: string,
+  only = "*",
+): Promise<ExportSource> {
+  const { readBackup } = await import("#daemon/offline/backup-definitions.ts");
+  const { definitions, routes, teamsWithRoutes } = await readBackup(path);
+  // References would be useless if the cluster is lost, and secrets must not reach Git unasked.
+  const isWithheld = routes?.hasSecrets === true && !/^alertmanager/.test(only);
+  if (compileGlob(only.replace(/\.ya?ml$/, ""))("alertmanager")) {
+    if (isWithheld)
+      await printWarning(
+        environment,
+        "the routes are not exported, because they have secrets; to write them with their secrets, use -only alertmanager",
+      );
+    for (const team of teamsWithRoutes)
+      await printWarning(
+        environment,
+        `the routes of team ${team} cannot be exported from a backup`,
+      );
+  }
+  return {
+    definitions: definitionsOf(definitions, environment.nowMs()),
+    routes: isWithheld || !routes ? undefined : { ...routes, text: withoutOrigin(routes.text) },
+  };
+}
+
+function counted(number: number, what: string): string {
+  return `${number} ${what}${number === 1 ? "" : "s"}`;
+}

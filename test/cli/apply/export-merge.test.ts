@@ -1,0 +1,190 @@
+/** What `export` keeps, writes and removes, in the directory that is applied and in its copies. */
+
+import { expect, test } from "bun:test";
+import { cpSync, existsSync, readFileSync, rmSync } from "node:fs";
+import { createApp } from "#http/app.ts";
+import { ruleTasksOf } from "#rules/prometheus/rule-tasks.ts";
+import { DefinitionWorld } from "./world.ts";
+
+const person = (name) => `# Team lead\nzone:   UTC\nname: ${name}  # as on the badge\n`;
+const RULES = `groups:
+- name: r
+  rules:
+  # Agreed with the database team.
+  - alert: Load
+    expr: node_load1 > 5
+
+  # Noisy.
+  - alert: Errors
+    expr: |
+        errors
+          > 0.05
+    labels: { severity: critical }
+  - record: job:up:sum
+    expr: sum(up)
+`;
+
+async function applied(files) {
+  const world = await DefinitionWorld.clustered();
+  const at = (path) => `${world.directory}/${path}`;
+  world.write(
+    Object.fromEntries(Object.entries(files).map(([path, text]) => [`git/${path}`, text])),
+  );
+  expect((await world.run("apply DIR/git")).code).toBe(0);
+  await world.services.settle();
+  return Object.assign(world, {
+    at,
+    read: (path) => (existsSync(at(path)) ? readFileSync(at(path), "utf8") : undefined),
+    rename: (name) => world.services.oncall.savePerson({ id: "eva", zone: "UTC", name }),
+    /** Saves a rule file as the web UI does. */
+    async saveRules(stem, content) {
+      const { tasks } = ruleTasksOf({ path: `${stem}.yml`, stem, content });
+      const definitions = tasks.map((body) => ({
+        kind: "task",
+        path: `rules/${stem}.yml: ${body.id}.tick`,
+        rule: true,
+        body: { ...body, cluster: true },
+      }));
+      const response = await createApp(world.services).handle(
+        new Request("http://localhost/kapacitor/v1/definitions/apply", {
+          method: "POST",
+          headers: { origin: "http://localhost", host: "localhost", "x-kapacitor-page": "1" },
+          body: JSON.stringify({
+            definitions,
+            delete: [`task ${stem}.Load`, `task ${stem}.Errors`],
+          }),
+        }),
+      );
+      expect(response.status).toBe(200);
+      await world.services.settle();
+    },
+  });
+}
+
+const PEOPLE = { "people/eva.yaml": person("Eva"), "people/ben.yaml": "zone: UTC\n" };
+
+test("an edit on the server changes one value of a file, and keeps its comments", async () => {
+  await using world = await applied(PEOPLE);
+  await world.rename("Eve");
+  await world.run("export DIR/git");
+  expect(world.read("git/people/eva.yaml")).toBe(person("Eve"));
+});
+
+test("a conflict keeps its file, writes the others, and fails only with fail-export-conflicts", async () => {
+  await using world = await applied(PEOPLE);
+  await world.rename("Eve");
+  await world.services.oncall.savePerson({ id: "new", zone: "UTC" });
+  world.write({ "git/people/eva.yaml": person("Evi") });
+  const err = expect.stringContaining(
+    "conflict: people/eva was changed here and changed on the server",
+  );
+  expect(await world.run("export DIR/git")).toMatchObject({ code: 0, err });
+  world.services.transactions.services.failsExportConflicts = true;
+  expect(await world.run("export DIR/git")).toMatchObject({ code: 3, err });
+  expect(world.read("git/people/eva.yaml")).toBe(person("Evi"));
+  expect(world.read("git/people/new.yaml")).toContain("UTC");
+  expect(await world.run("export DIR/git -only people/eva")).toMatchObject({ code: 0, err: "" });
+  expect(world.read("git/people/eva.yaml")).toBe(person("Eve"));
+});
+
+test("an edit in a clone is kept, although a pipeline has applied the files", async () => {
+  await using world = await applied(PEOPLE);
+  cpSync(world.at("git"), world.at("clone"), { recursive: true });
+  await world.run("export DIR/clone -only people/ben");
+  world.write({ "clone/people/eva.yaml": person("Evi") });
+  expect((await world.run("export DIR/clone")).out).toContain("kept people/eva: it has changes");
+  expect(world.read("clone/people/eva.yaml")).toBe(person("Evi"));
+});
+
+test("a nightly copy follows applies and deletions, also if it is emptied before each export", async () => {
+  await using world = await applied(PEOPLE);
+  await world.run("export DIR/night");
+  world.write({ "git/people/eva.yaml": person("Evi") });
+  world.remove("git/people/ben.yaml");
+  await world.run("apply DIR/git -prune -yes");
+  await world.run("export DIR/night");
+  expect(world.read("night/people/eva.yaml")).toContain("Evi");
+  expect(world.read("night/people/ben.yaml")).toBeUndefined();
+  rmSync(world.at("night/people"), { recursive: true });
+  await world.run("export DIR/night");
+  expect(world.read("night/people/eva.yaml")).toContain("Evi");
+});
+
+test("an export from another cluster removes nothing, and keeps a copy of what it overwrites", async () => {
+  await using world = await applied(PEOPLE);
+  await world.run("export DIR/git");
+  await using other = DefinitionWorld.lone();
+  Object.defineProperty(other.services.owners, "identity", {
+    value: { cluster: "c2", member: "m2" },
+  });
+  await other.services.oncall.savePerson({ id: "eva", zone: "UTC", name: "Other" });
+  const { out } = await other.run(`export ${world.at("git")}`);
+  expect(out).toContain("kept people/ben: not found in the server");
+  expect(world.read(`git/${/\.replaced\S+/.exec(out)[0]}`)).toBe(person("Eva"));
+});
+
+test.each([
+  ["a threshold", "> 5", "> 7"],
+  ["a threshold in a block", "> 0.05", "> 0.1"],
+  ["a label in braces", "critical", "warning"],
+  ["a new name", "alert: Load", "alert: HighLoad"],
+  ["a removal", / {2}# Noisy.*critical }\n/s, ""],
+])("%s from the web UI changes only its own lines of the rule file", async (_, from, to) => {
+  await using world = await applied({ "rules/r.yml": RULES });
+  await world.saveRules("r", RULES.replace(from, to));
+  await world.run("export DIR/git");
+  expect(world.read("git/rules/r.yml")).toBe(RULES.replace(from, to));
+  expect((await world.run("diff DIR/git -prune")).out).toBe("no differences\n");
+});
+
+test("edits of two rules of one file are merged, and a conflict keeps the whole file", async () => {
+  await using world = await applied({ "rules/r.yml": RULES });
+  world.write({ "git/rules/r.yml": RULES.replace("> 5", "> 6") });
+  await world.saveRules("r", RULES.replace("0.05", "0.1"));
+  await world.run("export DIR/git");
+  const merged = RULES.replace("> 5", "> 6").replace("0.05", "0.1");
+  expect(world.read("git/rules/r.yml")).toBe(merged);
+  await world.saveRules("r", RULES.replace("0.05", "0.1").replace("Load", "HighLoad"));
+  expect((await world.run("export DIR/git")).err).toContain("r.Load was changed here and deleted");
+  expect(world.read("git/rules/r.yml")).toBe(merged);
+});
+
+test("diff mentions a rule that was made in the web UI, and still exits with 0", async () => {
+  await using world = await applied(PEOPLE);
+  await world.saveRules("custom", "groups: [{name: custom, rules: [{alert: Up, expr: up}]}]");
+  expect(await world.run("diff DIR/git")).toEqual({
+    code: 0,
+    out: "no differences\n",
+    err: expect.stringContaining("not in this directory: task custom.Up;"),
+  });
+  await world.run("export DIR/git");
+  expect((await world.run("diff DIR/git")).err).toBe("");
+});
+
+test("export, diff and -prune leave a job alone that has only checked in", async () => {
+  await using world = await applied({ "check-ins/backup.yaml": "every: 1d\n" });
+  const { checkIns } = world.services;
+  await checkIns.record({ job: "other", labels: {}, every: "1h", exitCode: 0 }, 3_600_000);
+  expect((await world.run("list check-ins")).out).toMatch(/backup +waiting +every 1d +never/);
+  expect((await world.run("export DIR/copy")).out).toStartWith(
+    "wrote check-ins/backup.yaml\n1 def",
+  );
+  expect((await world.run("diff DIR/git -prune")).out).toBe("no differences\n");
+  world.remove("git/check-ins/backup.yaml");
+  expect((await world.run("apply DIR/git -prune -yes")).out).toBe("deleted check-in backup\n");
+  expect(checkIns.list().map(({ job }) => job)).toEqual(["other"]);
+});
+
+test.each([
+  ["grace: 1h", "set either every or schedule"],
+  ["every: often", "every must be a duration"],
+  ["evry: 1d", "evry"],
+  ["schedule: 0 2 * * *\nzone: Berlin", "Berlin"],
+])("the check-in %j is rejected by vet and apply", async (text, error) => {
+  await using world = DefinitionWorld.lone();
+  world.write({ "check-ins/backup.yaml": text });
+  for (const command of ["vet", "apply"]) {
+    const { code, err, out } = await world.run(`${command} DIR`);
+    expect([code > 0, out + err]).toEqual([true, expect.stringContaining(error)]);
+  }
+});
