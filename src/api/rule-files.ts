@@ -1,7 +1,7 @@
 /** Support for editors of Prometheus rule files. `POST /definitions/apply` saves their rules. */
 
 import type { Static } from "@sinclair/typebox";
-import { type Endpoints, query } from "./endpoint.ts";
+import { type Endpoints, flag, query } from "./endpoint.ts";
 import { FormValues, RuleForm } from "./rule-form.ts";
 import { integer, number, oneOf, string } from "./scalars.ts";
 import { list, map, named, object, optional, optionals } from "./schema.ts";
@@ -88,6 +88,19 @@ export const endpoints = {
     summary: "Rebuilds the Prometheus rule file of a task from the tasks of that file.",
     query: query({ task: string("The ID of a task.") }),
     response: object({ file: optional(SavedRuleFile) }),
+  },
+  "GET /rule-conditions": {
+    id: "listRuleConditions",
+    access: "read",
+    summary: "Describes when each task alerts. Tasks that this member does not have are left out.",
+    query: query({
+      task: list(string(), "Task IDs, at most 200."),
+      yaml: flag("Also returns each Prometheus rule as a rule file."),
+    }),
+    response: object({
+      rules: list(object({ task: string(), condition: string(), yaml: optional(string()) })),
+    }),
+    errors: [400],
   },
   "POST /rule-files/vet": {
     id: "vetRuleFile",

@@ -62,6 +62,29 @@ export const RecurringSilence = named("RecurringSilence", {
 });
 export type RecurringSilence = Static<typeof RecurringSilence>;
 
+export const SilencePreview = object({
+  alerts: integer("The number of matching alerts that fire, or fired during the last week."),
+  series: integer("The number of series that match all matchers on tags of the data."),
+  hints: list(string(), "Explains each matcher that matches nothing."),
+  examples: optional(
+    list(
+      object({ topic: string(), id: string(), rule: string(), labels: string() }),
+      "Up to 10 of those alerts.",
+    ),
+  ),
+  "rule-count": optional(integer("The number of enabled tasks whose alerts can match.")),
+  rules: optional(
+    list(
+      object({
+        task: string(),
+        only: list(string(), "The matchers that select only some of its alerts."),
+      }),
+      "Up to 10 of those tasks.",
+    ),
+  ),
+});
+export type SilencePreview = Static<typeof SilencePreview>;
+
 export const endpoints = {
   "GET /alerts/silences": {
     id: "listSilences",
@@ -78,11 +101,7 @@ export const endpoints = {
     summary:
       "Checks matchers against recent alerts and against the series that have been received.",
     body: object({ matchers: list(string(), "Each is written like `tag:host=~db.*`.") }),
-    response: object({
-      alerts: integer("The number of matching alerts that fire, or fired during the last week."),
-      series: integer("The number of series that match all matchers on tags of the data."),
-      hints: list(string(), "Explains each matcher that matches nothing."),
-    }),
+    response: SilencePreview,
     errors: [400],
   },
   "POST /alerts/silences": {

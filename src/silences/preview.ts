@@ -25,7 +25,12 @@ export interface KnownNames {
   /** All stored tasks, in slices. */
   tasks(): Iterable<readonly { readonly id: string; readonly script: string }[]>;
   teams(): readonly string[];
+  /** For each enabled task, one alert per alert node and level, with the tags that its script sets. */
+  rules(): Iterable<readonly RecentAlert[]>;
 }
+
+/** Further alerts and rules are only counted. */
+const LISTED_MAX = 10;
 
 type RecentAlert = Pick<AlertEvent, "topic" | "id" | "level" | "tags"> & { readonly task: string };
 
@@ -47,12 +52,12 @@ export async function previewSilence(terms: readonly string[], known: KnownNames
   const checks = terms.map((term) => new Check(term));
   const covers = coverageOf({ matchers: checks.map(({ matcher }) => matcher) });
   const slice = new TimeSlice(clock);
-  const alerts = new Set<string>();
+  const alerts = new Map<string, RecentAlert>();
   await slice.each(await known.alerts(), (alert) => {
     const { labels } = alertView(alert.topic, { ...alert, message: "" });
     const own: Record<string, string> = { topic: alert.topic, id: alert.id };
     for (const one of checks) one.see(own[one.matcher.name] ?? labels[one.label]);
-    if (covers(alert)) alerts.add(`${alert.topic} ${alert.id}`);
+    if (covers(alert)) alerts.set(`${alert.topic} ${alert.id}`, alert);
   });
   const rules = HEALTH_KINDS.map((kind) => ruleOf(HEALTH_TOPIC, { tags: { kind } }));
   const topics = [...known.topics()];
@@ -80,13 +85,75 @@ export async function previewSilence(terms: readonly string[], known: KnownNames
     if (results.every(Boolean)) series++;
     if (slice.isDue) await slice.yieldIfDue();
   }
-  return { alerts: alerts.size, series, hints: checks.flatMap((one) => one.hint() ?? []) };
+  const muted = await mutedRules(checks, known, slice);
+  const seen = new Set([...alerts.values()].map(({ task }) => task));
+  const rank = ({ task, only }: MutedRule): number =>
+    only.length === 0 ? 0 : seen.has(task) ? 1 : 2;
+  return {
+    alerts: alerts.size,
+    series,
+    hints: checks.flatMap((one) => one.hint() ?? []),
+    // Firing alerts come last in the list of recent ones.
+    ...(alerts.size > 0 && {
+      examples: [...alerts.values()].slice(-LISTED_MAX).reverse().map(exampleOf),
+    }),
+    ...(muted.length > 0 && {
+      "rule-count": muted.length,
+      rules: muted.sort((a, b) => rank(a) - rank(b)).slice(0, LISTED_MAX),
+    }),
+  };
+}
+
+function exampleOf(alert: RecentAlert) {
+  const { topic, id, tags = {} } = alert;
+  const labels = Object.entries(tags)
+    .flatMap(([name, value]) => (name === "alertname" ? [] : `${name}=${value}`))
+    .join(" ");
+  return { topic, id, rule: ruleOf(topic, alert), labels };
+}
+
+interface MutedRule {
+  readonly task: string;
+  readonly only: readonly string[];
+}
+
+/** A matcher on a label that comes from the data may match some alerts of any rule. */
+async function mutedRules(
+  checks: readonly Check[],
+  known: KnownNames,
+  slice: TimeSlice,
+): Promise<MutedRule[]> {
+  const tests = checks.map((check) => ({
+    check,
+    covers: coverageOf({ matchers: [check.matcher] }),
+  }));
+  const muted: MutedRule[] = [];
+  for (const samples of known.rules()) {
+    if (slice.isDue) await slice.yieldIfDue();
+    const isOpen = ({ label, matcher: { name } }: Check, { tags = {} }: RecentAlert): boolean =>
+      name === "id" ||
+      (name.startsWith("tag:") &&
+        label !== "alertname" &&
+        label !== "severity" &&
+        !(label in tags));
+    const possible = samples.filter((one) =>
+      tests.every(({ check, covers }) => isOpen(check, one) || covers(one)),
+    );
+    const [first] = possible;
+    if (first === undefined) continue;
+    const only = tests.filter(({ check, covers }) =>
+      samples.some((one) => isOpen(check, one) || !covers(one)),
+    );
+    muted.push({ task: first.task, only: only.map(({ check }) => check.term) });
+  }
+  return muted;
 }
 
 /** One matcher, and the values that it has been tried on. */
 class Check {
   readonly matcher: Matcher;
   readonly label: string;
+  readonly term: string;
   readonly #test: (value: string) => boolean;
   readonly #values = new Set<string>();
   #hasMatched = false;
@@ -96,6 +163,7 @@ class Check {
     const problem = matcher ? matcherProblem(matcher) : `invalid matcher: ${term}`;
     if (matcher === undefined || problem !== undefined) throw invalid(problem ?? "");
     this.matcher = matcher;
+    this.term = term.replace(/^tag:/, "");
     this.label = matcher.name.startsWith("tag:") ? labelOf(matcher.name) : matcher.name;
     this.#test = compileMatcher({ ...matcher, isEqual: true }, compileRegex);
   }

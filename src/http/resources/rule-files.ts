@@ -1,14 +1,20 @@
 /** `/rule-files`: reads and writes Prometheus rule files for editors. An extension. */
 
 import { errorMessage } from "#lib/errors.ts";
+import { TimeSlice } from "#lib/yield.ts";
 import type { RuleContext } from "#rules/prometheus/written-rule.ts";
+import { ScriptCache } from "#tasks/script-cache.ts";
 import { mayEdit } from "#teams/access.ts";
 import { badRequest } from "../errors.ts";
+import { TASK_RUNS_MAX } from "../limits.ts";
+import { scriptFor, varsFor } from "../middleware/redact.ts";
 import { routesUsing } from "../route.ts";
 import type { Services } from "../services.ts";
 
 type Uses = Services<"routes" | "tasks">;
 const route = routesUsing<Uses>();
+
+const conditions = new ScriptCache<string>();
 
 export const ruleFiles = [
   route("GET /rule-files", async ({ query, user }, services) => {
@@ -18,6 +24,34 @@ export const ruleFiles = [
     const { savedRuleFileOf } = await import("#rules/prometheus/saved-rule-file.ts");
     const file = savedRuleFileOf(task, services.tasks, contextOf(services));
     return file === undefined ? {} : { file };
+  }),
+  route("GET /rule-conditions", async ({ query, user }, services) => {
+    const { task: ids = [] } = query;
+    if (ids.length > TASK_RUNS_MAX)
+      throw badRequest(`too many tasks: the limit is ${TASK_RUNS_MAX}`);
+    const { conditionOf } = await import("#rules/rule-condition.ts");
+    const { ruleTextOf } = await import("#rules/prometheus/saved-rule-file.ts");
+    const { clock, language, tasks } = services;
+    const rules: { task: string; condition: string; yaml?: string }[] = [];
+    await new TimeSlice(clock).each(
+      ids.flatMap((id) => tasks.get(id) ?? []),
+      (stored) => {
+        // Both are derived from what the user may see, so they reveal no secret.
+        const vars = varsFor(user, stored.vars, stored.script) as typeof stored.vars;
+        const task = { ...stored, script: scriptFor(user, stored.script), vars };
+        const condition = conditions.get(task, () => {
+          try {
+            return conditionOf(language.evaluate(task.script, language.parseVars(vars)).nodes);
+          } catch {
+            // The task's own error explains an invalid script.
+            return "";
+          }
+        });
+        const yaml = query.yaml ? ruleTextOf(task, contextOf(services)) : undefined;
+        rules.push({ task: task.id, condition, ...(yaml && { yaml }) });
+      },
+    );
+    return { rules };
   }),
   route("POST /rule-files/vet", async ({ body, query }, services) => {
     const { vetRuleFile } = await import("#rules/prometheus/rule-vetting.ts");

@@ -14,6 +14,8 @@ import { mutedHealthWarnings } from "#silences/health-warning.ts";
 import type { KnownNames } from "#silences/preview.ts";
 import { recurringSilenceOf } from "#silences/recurring-silence.ts";
 import { type Silence, silenceStatus } from "#silences/silence.ts";
+import { type AlertTarget, alertTargets } from "#tasks/alert-targets.ts";
+import { ScriptCache } from "#tasks/script-cache.ts";
 import { ApiError, badRequest, unknown } from "../errors.ts";
 import { bodyOf } from "../middleware/validate.ts";
 import { link, type Sent } from "../response.ts";
@@ -22,9 +24,12 @@ import type { Services } from "../services.ts";
 
 const route = routesUsing<Services<"alerts" | "history" | "oncall" | "silences" | "tasks">>();
 
+const targets = new ScriptCache<readonly AlertTarget[]>();
+
 export const silences = [
   route("POST /alerts/silences/preview", async ({ body }, services) => {
     const { previewSilence } = await import("#silences/preview.ts");
+    const { alertsOf } = await import("#apply/effects/paging.ts");
     const known: KnownNames = {
       alerts: () => recentAlerts(services),
       series: () => services.engine.series(),
@@ -35,6 +40,13 @@ export const silences = [
         ),
       ],
       tasks: () => services.tasks.slices({ pattern: "", offset: 0, limit: -1 }),
+      *rules() {
+        for (const tasks of services.tasks.slices({ pattern: "", offset: 0, limit: -1 }))
+          for (const task of tasks.filter(({ status }) => status === "enabled"))
+            yield targets
+              .get(task, () => alertTargets(task, services))
+              .flatMap((one) => alertsOf(task.id, one));
+      },
       teams: () => [...services.tasks.teams().values()],
     };
     return previewSilence(body.matchers, known, services.clock);

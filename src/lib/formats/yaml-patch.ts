@@ -155,17 +155,23 @@ class Patcher {
       this.#endOf(value ?? key, text),
     ];
     const parts: Edits[] = [];
-    let previous = old.items[0];
+    let previous: Entry | undefined;
     for (const [key, entry] of news) {
       const own = olds.get(key);
       previous = own ?? previous;
       if (isEqual(was[key], this.#valueOf(entry.value))) continue;
       const inner = own && this.node(own.value, was[key], entry.value, old.flow === true);
       if (inner) parts.push(inner);
-      else if (old.flow || wanted.flow || previous === undefined) return undefined;
+      else if (old.flow || wanted.flow) return undefined;
       else {
-        const place = spanOf(previous, this.#source);
-        parts.push(this.#put(spanOf(entry, this.#target), place, own ? "replace" : "after"));
+        const place = spanOf(previous ?? (old.items[0] as Entry), this.#source);
+        parts.push(
+          this.#put(
+            spanOf(entry, this.#target),
+            place,
+            own ? "replace" : previous ? "after" : "before",
+          ),
+        );
       }
     }
     for (const [key, entry] of olds)
@@ -227,6 +233,8 @@ class Patcher {
     const column = columnOf(this.#source, from);
     const text = this.#moved(entry, column);
     if (where === "replace") return [[from, to, text]];
+    const isAfterDash = this.#source.slice(from - column, from).trim() !== "";
+    if (where === "before" && isAfterDash) return [[from, from, `${text}\n${" ".repeat(column)}`]];
     const at = where === "after" ? lineEnd(this.#source, to) : lineStart(this.#source, from);
     return [[at, at, `${" ".repeat(column)}${text}\n`]];
   }

@@ -23,3 +23,11 @@ export function savedRuleFileOf(
   if (!written.some(({ id }) => id === task.id)) return undefined;
   return { name, text, tasks: written.map(({ id, script, status }) => ({ id, script, status })) };
 }
+
+/** The rule file with only this rule. Returns `undefined` if no such file gives the task's script. */
+export function ruleTextOf(task: StoredTask, context: RuleContext): string | undefined {
+  const name = task.ruleFile ?? writtenRuleOf(task.script, context)?.file ?? "";
+  if (name === "") return undefined;
+  const { text, written } = writeTasks(ruleFileNamed(name, ""), [task], context);
+  return written.length > 0 ? text : undefined;
+}

@@ -1,10 +1,9 @@
 /** The form for a threshold rule. It writes a Prometheus rule file where it can, and else a script. */
 
-import { useEffect, useState } from "preact/hooks";
+import { useState } from "preact/hooks";
 import type { RuleFormBody } from "#api/rule-files.ts";
 import type { FormValues } from "#api/rule-form.ts";
 import { ANY_RESULT, EACH_SERIES, numericFields } from "#api/rule-terms.ts";
-import type { Measurement } from "#api/scripts.ts";
 import { type ApiError, call } from "../api/api.ts";
 import { ErrorMessage } from "../components/action-runner.tsx";
 import { escapeHidden } from "../components/name.tsx";
@@ -20,6 +19,7 @@ import {
   withMeasurement,
   withoutSource,
 } from "./form/use-form-values.ts";
+import { useServerData } from "./form/use-server-data.ts";
 import {
   INITIAL_NOTIFICATION,
   NotificationFields,
@@ -30,11 +30,6 @@ import { PromqlField } from "./script/promql-field.tsx";
 import { ScriptAdvisories } from "./script-advisories.tsx";
 import { ScriptRecipients } from "./script-recipients.tsx";
 import { type Lookup, lookUpMetrics, useMetrics } from "./use-metrics.ts";
-
-async function sources(): Promise<readonly Measurement[]> {
-  const { measurements } = await call("GET /measurements");
-  return measurements.filter(({ db }) => db !== "_internal" && db !== "_kapacitor");
-}
 
 /** A field name in a lambda cannot end with a backslash. */
 const NAMED = String.raw`.*[^\\]`;
@@ -65,13 +60,14 @@ export function StarterWizard({ opened, onWrite, onCancel, ...choice }: Props) {
     key("values"),
     opened?.form.values ?? {},
   );
-  const [isProm, setProm, forgetProm] = useKept(key("source"), opened?.form.isProm ?? false);
+  const [chosenSource, setProm, forgetProm] = useKept(key("source"), opened?.form.isProm);
   const [name, setName, forgetName] = useKept(key("name"), opened?.form.name ?? "");
   const [notification, setNotification, forgetNotification] = useKept(
     key("notification"),
     opened?.form.notification ?? INITIAL_NOTIFICATION,
   );
-  const known = useKnown();
+  const { known, hasOnlyMetrics } = useServerData();
+  const isProm = chosenSource ?? (hasOnlyMetrics && chosen.measurement === undefined);
   const first = isProm ? "" : known.find((one) => numericFields(one).length > 0)?.measurement;
   const measurement = chosen.measurement ?? first;
   const from = isProm ? undefined : known.find((one) => one.measurement === measurement);
@@ -153,7 +149,10 @@ export function StarterWizard({ opened, onWrite, onCancel, ...choice }: Props) {
       {isProm && (
         <PromqlField
           initial={chosen.measurement ?? ""}
-          onChange={(text) => change({ measurement: text })}
+          onChange={(text) => {
+            setProm(true);
+            change({ measurement: text });
+          }}
         />
       )}
       <p class="failure name-warning" role="status">
@@ -299,15 +298,6 @@ function Select<T extends string>({ label, options, value, onChange }: SelectPro
       </select>
     </label>
   );
-}
-
-/** Loads the measurements once. */
-function useKnown(): readonly Measurement[] {
-  const [known, setKnown] = useState<readonly Measurement[]>([]);
-  useEffect(() => {
-    sources().then(setKnown, () => {});
-  }, []);
-  return known;
 }
 
 function Suggestions({ id, names }: { id: string; names: readonly string[] }) {

@@ -9,6 +9,7 @@ import { call } from "../api/api.ts";
 import { useDebounced } from "../api/debounced.ts";
 import { pluralize } from "../components/format.ts";
 import { parseMatchers } from "./matchers.ts";
+import { MutedList } from "./muted-list.tsx";
 import { RecurringSilenceForm } from "./recurring-silence-form.tsx";
 import { SilenceForm } from "./silence-form.tsx";
 import { useMatchCount } from "./use-match-count.ts";
@@ -63,6 +64,7 @@ export function ManualSilenceForm({ plan, proposed, close, refresh }: Props) {
       <p id="matchers-problem" class="failure covers" hidden={problem === ""}>
         {problem}
       </p>
+      <MutedList preview={known} />
       {plan === undefined && (
         <fieldset class="choice">
           <legend>Repeat</legend>

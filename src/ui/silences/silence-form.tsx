@@ -106,8 +106,13 @@ export function SilenceForm(props: Props) {
           class="primary"
           disabled={isEmpty || isSending || length.end(begin) <= begin}
         >
-          {covered === 0 ? "Silence" : `Silence ${pluralize(covered, "alert")}`} until{" "}
-          {formatFutureTime(length.end(begin))}
+          {/* The alerts that fire now say nothing about a later start. */}
+          {later !== undefined && later > Date.now()
+            ? `Silence from ${formatFutureTime(later)}`
+            : covered === 0
+              ? "Silence"
+              : `Silence ${pluralize(covered, "alert")}`}{" "}
+          until {formatFutureTime(length.end(begin))}
         </button>
         <button type="button" class="link" onClick={onCancel}>
           Cancel

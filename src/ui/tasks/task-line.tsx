@@ -1,4 +1,4 @@
-/** A row of the task list, with the task's status, members and counters. */
+/** A row of the task list, with the rule's condition and state. */
 
 import type { RuleStatus } from "#api/rule-status.ts";
 import { pluralize } from "../components/format.ts";
@@ -13,9 +13,10 @@ interface TaskLineProps {
   readonly task: Task;
   readonly all: ClusterSummary;
   readonly rule: RuleStatus | undefined;
+  readonly condition: string;
 }
 
-export function TaskLine({ task, all, rule }: TaskLineProps) {
+export function TaskLine({ task, all, rule, condition }: TaskLineProps) {
   const { icon, statusText } = clusterStateOf(task, all, rule);
   const errorText = task.error || all.failed[0]?.error || "";
   return (
@@ -28,49 +29,54 @@ export function TaskLine({ task, all, rule }: TaskLineProps) {
         <a class="plain" href={linkTo("task", { id: task.id })}>
           <Name>{task.id}</Name>
         </a>
+        {task.team && <span class="pale"> team {task.team}</span>}
+        <small class="condition">
+          {condition === "" ? <Source task={task} /> : <Name>{condition}</Name>}
+        </small>
         {errorText === "" ? (
-          <small>
-            <Source task={task} />
-            {task.team && `, team ${task.team}`}
-          </small>
+          <RuleReason rule={rule} />
         ) : (
           <small class="failure">{escapeHidden(errorText)}</small>
         )}
-        {errorText === "" && <RuleReason rule={rule} />}
-        <Where all={all} />
+        <MemberProblem all={all} />
+        <details class="rule-details">
+          <summary>Details</summary>
+          <RunDetails {...{ task, all, rule }} />
+        </details>
       </div>
       <span class="counts">
-        {all.on.length > 0 && pluralize(all.points, "point")}
-        {all.alerts > 0 && `, ${pluralize(all.alerts, "event")}`}
-        {rule !== undefined && (
-          <small>
-            <SeriesCounts rule={rule} />
-          </small>
-        )}
-        <RuleCost rule={rule} />
+        {rule !== undefined && <SeriesCounts rule={rule} />}
         {all.errors > 0 && <small class="failure">{pluralize(all.errors, "error")}</small>}
       </span>
     </li>
   );
 }
 
-export function Source({ task: { dbrps, type } }: { task: Pick<Task, "dbrps" | "type"> }) {
+function Source({ task: { dbrps, type } }: { task: Pick<Task, "dbrps" | "type"> }) {
   const sources = (dbrps ?? []).map(({ db, rp }) => `${db}.${rp}`).join(", ");
   const verb = type === "stream" ? "Streams from" : "Queries";
   return <Name>{sources === "" ? "Runs a query" : `${verb} ${sources}`}</Name>;
 }
 
-/**
- * Names the members only if there are several, if one did not respond, or if there is no failover.
- */
-export function Where({ all: { on, onlyOn, unresponsive } }: { all: ClusterSummary }) {
-  const unknown = unresponsive.length === 0 ? "" : `no response from ${unresponsive.join(", ")}`;
+/** The input, counters, CPU usage and members of a task. */
+export function RunDetails({ task, all, rule }: Omit<TaskLineProps, "condition">) {
+  return (
+    <>
+      <small>
+        <Source task={task} />
+        {all.on.length > 0 && `: ${pluralize(all.points, "point")}`}
+        {all.alerts > 0 && `, ${pluralize(all.alerts, "event")}`}
+      </small>
+      <RuleCost rule={rule} />
+      {all.on.length > 1 && <small>Runs on {all.on.join(", ")}</small>}
+    </>
+  );
+}
+
+/** Says if there is no failover, or if a member did not respond. */
+export function MemberProblem({ all: { onlyOn, unresponsive } }: { all: ClusterSummary }) {
   if (onlyOn !== undefined)
     return <small class="failure">Runs only on {onlyOn}, without failover</small>;
-  if (on.length < 2 && unknown === "") return null;
-  return (
-    <small>
-      {[on.length > 0 && `Runs on ${on.join(", ")}`, unknown].filter(Boolean).join("; ")}
-    </small>
-  );
+  if (unresponsive.length === 0) return null;
+  return <small>No response from {unresponsive.join(", ")}</small>;
 }

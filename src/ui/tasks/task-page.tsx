@@ -20,23 +20,26 @@ import { setStatusForTeam } from "../teams/apply.ts";
 import { PipelineGraph } from "./pipeline-graph.tsx";
 import { endpointsOf, Results } from "./results.tsx";
 import { type ClusterSummary, loadRuns, summarizeRuns } from "./runs.ts";
-import { RuleCost, RuleReason, SeriesSection, useRuleStatus } from "./series-status.tsx";
+import { RuleReason, SeriesSection, useRuleStatus } from "./series-status.tsx";
 import { clusterStateOf } from "./task.ts";
-import { Source, Where } from "./task-line.tsx";
+import { MemberProblem, RunDetails } from "./task-line.tsx";
 
 const EVERY_MS = 2000;
 
 interface Loaded {
   readonly task: Task;
   readonly members: readonly MemberTasks[];
+  /** Set for a Prometheus rule. */
+  readonly yaml: string | undefined;
 }
 
 async function load(id: string, signal: AbortSignal): Promise<Loaded> {
-  const [task, members] = await Promise.all([
+  const [task, members, { rules }] = await Promise.all([
     call("GET /tasks/:id", { params: { id }, signal }),
     loadRuns([id], signal),
+    call("GET /rule-conditions", { query: { task: [id], yaml: true }, signal }),
   ]);
-  return { task, members };
+  return { task, members, yaml: rules[0]?.yaml };
 }
 
 export function TaskPage({ route }: { route: Route }) {
@@ -51,7 +54,7 @@ export function TaskPage({ route }: { route: Route }) {
     setTitle(escapeHidden(id));
   }, [id]);
   if (data === undefined) return <Missing loadError={loadError} />;
-  const { task, members } = data;
+  const { task, members, yaml } = data;
   const all = summarizeRuns(id, members);
   return (
     <section class="now">
@@ -67,21 +70,38 @@ export function TaskPage({ route }: { route: Route }) {
         ))}
       {all.errors > 0 && <LastErrors id={task.id} count={all.errors} />}
       {task.status === "enabled" && <Notes id={task.id} isEmpty={all.points === 0} />}
-      {members.length > 1 && <OnMembers id={id} members={members} />}
       {task.status === "enabled" && <SeriesSection rule={rule} />}
-      <div class="task">
-        <section class="script" aria-label="Script">
-          <pre>{escapeHidden(task.script)}</pre>
+      {yaml === undefined ? (
+        <Script task={task} />
+      ) : (
+        <section class="script rule-yaml" aria-label="Rule">
+          <pre>{escapeHidden(yaml)}</pre>
         </section>
-        <PipelineGraph dot={task.dot} />
-      </div>
+      )}
       <Vars vars={task.vars} />
       {task.status === "enabled" &&
         endpointsOf(task.script).map((endpoint) => (
           <Results key={endpoint} task={task.id} endpoint={endpoint} />
         ))}
+      <details class="rule-details">
+        <summary>Details</summary>
+        <RunDetails {...{ task, all, rule }} />
+        {members.length > 1 && <OnMembers id={id} members={members} />}
+        {yaml !== undefined && <Script task={task} />}
+      </details>
       <CliHint task={task} />
     </section>
+  );
+}
+
+function Script({ task }: { task: Task }) {
+  return (
+    <div class="task">
+      <section class="script" aria-label="Script">
+        <pre>{escapeHidden(task.script)}</pre>
+      </section>
+      <PipelineGraph dot={task.dot} />
+    </div>
   );
 }
 
@@ -135,8 +155,8 @@ function Head({ task, all, rule, refresh }: HeadProps) {
           {statusText}
         </p>
         <p class="aside">
-          <Source task={task} />
-          {task.team && `, team ${task.team}`}, modified <Time at={Date.parse(task.modified)} />
+          {task.team ? `Team ${task.team}, modified` : "Modified"}{" "}
+          <Time at={Date.parse(task.modified)} />
         </p>
         <p class="go">
           <a class="act" href={linkTo("editor", { id: task.id })}>
@@ -165,10 +185,7 @@ function Head({ task, all, rule, refresh }: HeadProps) {
         </p>
       </div>
       <p class="aside">
-        <Where all={all} />
-      </p>
-      <p class="aside">
-        <RuleCost rule={rule} />
+        <MemberProblem all={all} />
       </p>
       <ErrorMessage text={errorText} />
     </>

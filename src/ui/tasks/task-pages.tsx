@@ -3,39 +3,36 @@
 import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import type { RequestQuery } from "#api/endpoints.ts";
-import type { RuleStatus } from "#api/rule-status.ts";
 import { call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { useLazyRender } from "../components/lazy-render.ts";
 import { StaleWarning } from "../components/loading.tsx";
-import { type ClusterSummary, loadRuns, summarizeRuns } from "./runs.ts";
+import { loadRuns, summarizeRuns } from "./runs.ts";
 import { listTasks, type Task } from "./task.ts";
+import { TaskLine } from "./task-line.tsx";
 
 const PAGE_TASKS = 100;
 const EVERY_MS = 5000;
+const CONDITIONS_EVERY_MS = 15_000;
 
 interface Props {
   /** The query parameters that select the tasks. */
   readonly query: RequestQuery<"GET /tasks">;
-  /** Renders the row of a task. */
-  readonly children: (
-    task: Task,
-    everywhere: ClusterSummary,
-    rule?: RuleStatus,
-  ) => ComponentChildren;
+  /** Selects the tasks of a page that are shown. */
+  readonly isShown: (task: Task) => boolean;
   /** Shown if the list is empty. */
   readonly nothing?: ComponentChildren;
 }
 
 /** Callers must change the `key` when the query changes, to reset the pagination. */
-export function TaskPages({ query, children, nothing }: Props) {
+export function TaskPages({ query, isShown, nothing }: Props) {
   const [pages, setPages] = useState(1);
   return (
     <>
       {Array.from({ length: pages }, (_, page) => (
         <TaskPage
           key={page}
-          {...{ query, page, children }}
+          {...{ query, page, isShown }}
           nothing={page === 0 ? nothing : undefined}
           onFull={() => setPages((known) => Math.max(known, page + 2))}
         />
@@ -66,7 +63,7 @@ interface RowsProps extends PageProps {
   readonly onLoaded: (isLoaded: boolean) => void;
 }
 
-function Rows({ query, page, children, nothing, onFull, onLoaded }: RowsProps) {
+function Rows({ query, page, isShown, nothing, onFull, onLoaded }: RowsProps) {
   const paged = { ...query, limit: PAGE_TASKS, offset: page * PAGE_TASKS };
   const polled = usePolled(
     `tasks ${JSON.stringify(paged)}`,
@@ -90,6 +87,15 @@ function Rows({ query, page, children, nothing, onFull, onLoaded }: RowsProps) {
     EVERY_MS,
   );
   const rules = new Map(status.data?.map((rule) => [rule.task, rule]));
+  const described = usePolled(
+    `rule conditions ${JSON.stringify(ids)}`,
+    async (signal) =>
+      ids.length === 0
+        ? []
+        : (await call("GET /rule-conditions", { query: { task: ids }, signal })).rules,
+    CONDITIONS_EVERY_MS,
+  );
+  const conditions = new Map(described.data?.map(({ task, condition }) => [task, condition]));
   const isFull = tasks?.length === PAGE_TASKS;
   useEffect(() => {
     if (isFull) onFull();
@@ -104,9 +110,15 @@ function Rows({ query, page, children, nothing, onFull, onLoaded }: RowsProps) {
     <>
       {page === 0 && <StaleWarning polled={polled} />}
       <ol class="lines tasks">
-        {tasks?.map((task) =>
-          children(task, summarizeRuns(task.id, runs.data ?? []), rules.get(task.id)),
-        )}
+        {tasks?.filter(isShown).map((task) => (
+          <TaskLine
+            key={task.id}
+            task={task}
+            all={summarizeRuns(task.id, runs.data ?? [])}
+            rule={rules.get(task.id)}
+            condition={conditions.get(task.id) ?? ""}
+          />
+        ))}
       </ol>
     </>
   );

@@ -14,7 +14,6 @@ import { TeamFilter, teamIn } from "../teams/team-filter.tsx";
 import { loadRuns, tasksOnOtherMembers } from "./runs.ts";
 import type { Task, TaskCounts } from "./task.ts";
 import { listTasks } from "./task.ts";
-import { TaskLine } from "./task-line.tsx";
 import { TaskPages } from "./task-pages.tsx";
 
 const EVERY_MS = 5000;
@@ -89,20 +88,17 @@ export function TasksPage({ route }: { route: Route }) {
               onInput={({ currentTarget }) => updateRoute(route, { q: currentTarget.value })}
             />
           </label>
-          <TaskPages key={`failed ${team} ${pattern}`} query={{ ...query, failed: true }}>
-            {(task, all, rule) =>
-              isFailing(task) && <TaskLine key={task.id} {...{ task, all, rule }} />
-            }
-          </TaskPages>
+          <TaskPages
+            key={`failed ${team} ${pattern}`}
+            query={{ ...query, failed: true }}
+            isShown={isFailing}
+          />
           <TaskPages
             key={`all ${team} ${pattern}`}
             query={query}
             nothing={counts && <p class="none">No rules match your search.</p>}
-          >
-            {(task, all, rule) =>
-              !isFailing(task) && <TaskLine key={task.id} {...{ task, all, rule }} />
-            }
-          </TaskPages>
+            isShown={(task) => !isFailing(task)}
+          />
         </>
       )}
       {team === "" && <OtherMembersTasks filter={filter} />}

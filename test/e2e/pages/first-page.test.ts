@@ -121,7 +121,7 @@ describe.skipIf(browserMissing() !== undefined)("a new user", () => {
       await see(/Anna (immediately|after 1 s)/);
       await page.keyboard.press("Control+s");
       await press("Create rule");
-      await see("Streams from");
+      await see("Modified");
 
       await follow("Silences");
       await press("New silence");

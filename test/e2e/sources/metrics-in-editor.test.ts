@@ -48,9 +48,7 @@ describe.skipIf(missing !== undefined)(`a metric of Prometheus ${missing ?? ""}`
     const { page, faults } = await openPage(browser, daemon.url);
     await page.goto(`${daemon.url}/#editor`);
     const choice = page.getByLabel("Prometheus metrics");
-    await choice.waitFor();
-    expect(mock.questions).toEqual([]);
-    await choice.check();
+    await until("the form starts from the only data of the server", () => choice.isChecked());
     const offered = (list: string) => page.locator(`#${list} option`).evaluateAll(valuesOf);
     await page.getByRole("textbox", { name: "Metric or PromQL expression" }).click();
     await page.keyboard.type("disk_use");
