@@ -125,7 +125,7 @@ export const alert = defineSection({
     }),
     "history-max-size": text("64m", {
       numbers: true,
-      doc: "Maximum disk space for alert history. Give bytes, or a number with the suffix k, m or g. The oldest entries are deleted first.",
+      doc: "Maximum disk space for alert history. Give bytes, or a number with the suffix k, m or g. Old alerts that paged nobody are deleted first.",
     }),
     charts: flag(false, {
       doc: "Add a chart of the last hour to the notifications of services that accept images.",
