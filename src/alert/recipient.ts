@@ -14,6 +14,8 @@ export interface Recipient {
   readonly afterMs: number;
   /** The escalation of an on-call handler, including its fallback. */
   readonly people: readonly { readonly person: string; readonly afterMs: number }[];
+  /** Describes the handler's steps and loops, if it has any. */
+  readonly steps?: readonly string[];
 }
 
 /** One reason why a firing alert does not get to a receiver. */

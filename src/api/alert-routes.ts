@@ -13,6 +13,7 @@ export const AlertRoute = named("AlertRoute", {
   matchers: list(string()),
   receiver: string(),
   integrations: list(string(), "Such as slack-0 for the first entry of slack_configs."),
+  pages: optional(list(string(), "The rotas and people of each entry of rota_configs, by step.")),
   continue: boolean(),
   "group-by": list(string()),
   "group-wait": duration(),
@@ -50,6 +51,7 @@ export const AlertRecipient = named("AlertRecipient", {
     }),
     "The escalation of a rota.",
   ),
+  steps: optional(list(string(), "One line for each step and for the loops, if there are any.")),
 });
 export type AlertRecipient = Static<typeof AlertRecipient>;
 

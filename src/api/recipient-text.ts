@@ -10,8 +10,10 @@ export function recipientOutcome(
   if (notified === false) return "not notified";
   const when = (delay: string): string =>
     delay === "0s" ? "immediately" : `after ${format(delay)}`;
-  const steps =
-    people.map((one) => `${one.person} ${when(one.after)}`).join(", then ") || when(after);
+  const pages = [...Map.groupBy(people, (one) => one.after)].map(
+    ([delay, same]) => `${same.map(({ person }) => person).join(" and ")} ${when(delay)}`,
+  );
+  const steps = pages.join(", then ") || when(after);
   return notified === null ? `${steps}, if the condition holds` : steps;
 }
 

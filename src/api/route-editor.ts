@@ -29,7 +29,7 @@ export const IntegrationForm = named("IntegrationForm", {
     object({
       key: string(),
       label: string(),
-      kind: oneOf(["text", "secret", "flag"]),
+      kind: oneOf(["text", "secret", "flag", "steps"], "The value of `steps` is a JSON list."),
       example: optional(string()),
     }),
   ),
@@ -47,7 +47,13 @@ export const RouteFile = named("RouteFile", {
   "loaded-from": optional(string("The path, if a member loads the file. It is then read-only.")),
   revision: optional(string("Present if the caller can edit the file.")),
   routes: list(object({ path, settings: RouteSettings }), "Without inherited settings."),
-  receivers: list(object({ name: string(), used: boolean(), integrations: list(FileIntegration) })),
+  receivers: list(
+    object({
+      name: string(),
+      used: boolean("A route or a fallback names it."),
+      integrations: list(FileIntegration),
+    }),
+  ),
   "time-intervals": list(string()),
   forms: list(IntegrationForm),
 });

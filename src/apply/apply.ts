@@ -76,7 +76,7 @@ export async function planState(
     ),
     ...(await referenceWarnings(
       declared,
-      (id) => willHaveRota(id, changes, services),
+      (kind, id) => willExist(kind, id, changes, services),
       services.oncall,
     )),
   ];
@@ -97,13 +97,15 @@ export async function undeclaredEdits(
   return (await readCurrent(services, selectionOf(edited))).filter((one) => one.team === team);
 }
 
-function willHaveRota(
+function willExist(
+  wanted: "rota" | "person",
   id: string,
   changes: readonly Change[],
   { oncall }: DefinitionServices,
 ): boolean {
-  const change = changes.find(({ kind, key }) => kind === "rota" && key === id);
-  return change ? change.after !== undefined : oncall.rotas().some((rota) => rota.id === id);
+  const change = changes.find(({ kind, key }) => kind === wanted && key === id);
+  if (change !== undefined) return change.after !== undefined;
+  return (wanted === "rota" ? oncall.rotas() : oncall.people()).some((one) => one.id === id);
 }
 
 function checkOwners(

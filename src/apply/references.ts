@@ -65,7 +65,7 @@ export function pagedBy({ kind, options }: Sender): ReturnType<typeof targetsOf>
 
 export async function referenceWarnings(
   declared: readonly Declared[],
-  hasRota: (id: string) => boolean,
+  exists: (kind: "rota" | "person", id: string) => boolean,
   oncall: Pick<OncallService, "unconfiguredMethods">,
 ): Promise<readonly string[]> {
   const warnings: string[] = [];
@@ -73,8 +73,10 @@ export async function referenceWarnings(
   const missing = new Map<string, Set<string>>();
   for (const definition of declared) {
     for (const sender of await sendersOf(definition)) {
-      const rotas = pagedBy(sender).rotas;
-      for (const rota of rotas.filter((id) => !hasRota(id)))
+      const { people, rotas } = pagedBy(sender);
+      for (const person of people.filter((id) => !exists("person", id)))
+        warnings.push(`${sender.where}: there is no person ${person}, so they are not paged`);
+      for (const rota of rotas.filter((id) => !exists("rota", id)))
         missing.set(rota, (missing.get(rota) ?? new Set<string>()).add(sender.where));
     }
     if (definition.kind === "alertmanager") warnings.push(...(await fallbackWarnings(definition)));

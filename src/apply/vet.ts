@@ -73,15 +73,13 @@ export function offlineReferenceWarnings({
   entries,
   kinds,
 }: DirectoryContents): Promise<readonly string[]> {
-  const rotas = new Set(
-    entries.flatMap(({ desired }) => (desired.kind === "rota" ? desired.key : [])),
-  );
+  const keys = new Set(entries.map(({ desired }) => `${desired.kind} ${desired.key}`));
   const all = entries.map(({ declared: { body, path }, desired: { kind } }) => ({
     kind,
     name: path,
     body,
   }));
-  return referenceWarnings(all, (id) => !kinds.has("rota") || rotas.has(id), {
+  return referenceWarnings(all, (kind, id) => !kinds.has(kind) || keys.has(`${kind} ${id}`), {
     unconfiguredMethods: () => [],
   });
 }

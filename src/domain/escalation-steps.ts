@@ -102,13 +102,19 @@ export function formatTargets(options: unknown): string {
     .join(", then ");
 }
 
-/** Returns a text such as `rota primary (next person every 5m) + maria, wait 10m`. */
-export function formatStep({ nextMs, people, rotas, waitMs }: StepDefinition): string {
+/** Returns lines such as `Step 1: rota primary (next person every 5m) + maria, wait 10m`. */
+export function formatSteps(steps: readonly StepDefinition[], loops: number): readonly string[] {
+  const lines = steps.map((step, i) => `Step ${i + 1}: ${formatStep(step)}`);
+  if (loops === 0) return lines;
+  return [...lines, `Then again from step 1, ${loops === 1 ? "once" : `${loops} times`}`];
+}
+
+function formatStep({ nextMs, people, rotas, waitMs }: StepDefinition): string {
   const next = nextMs === undefined ? "" : ` (next person every ${formatDelay(nextMs)})`;
   const targets = [...rotas.map((rota) => `rota ${rota}${next}`), ...people].join(" + ");
   return waitMs === undefined ? targets : `${targets}, wait ${formatDelay(waitMs)}`;
 }
 
-export function formatDelay(ms: number): string {
+function formatDelay(ms: number): string {
   return formatTickDuration(ms * MILLISECOND);
 }

@@ -15,6 +15,7 @@ import { groupLabelsOf, matchRoutes, type Route } from "#alertmanager/routes.ts"
 import { mutingIntervals } from "#alertmanager/time-intervals.ts";
 import type { AlertRecipient, AlertRoute, AlertRoutes, RoutesQuery } from "#api/alert-routes.ts";
 import type { ScriptAlert } from "#api/scripts.ts";
+import { formatTargets } from "#domain/escalation-steps.ts";
 import { kindName } from "#domain/service-names.ts";
 import { TEAM_LABEL } from "#domain/teams.ts";
 import type { AlertFeature } from "#incidents/feature.ts";
@@ -202,6 +203,7 @@ function resultsOf(root: Route, labels: Labels) {
 function routeJson({ receivers, rotas }: AlertmanagerConfig, route: Route, nowMs: number) {
   const { groupBy, line, receiver } = route;
   const targets = [receivers.get(receiver)?.integrations ?? [], rotas.get(receiver) ?? []].flat();
+  const pages = rotas.get(receiver)?.map(({ options }) => formatTargets(options)) ?? [];
 
   return {
     line,
@@ -209,6 +211,7 @@ function routeJson({ receivers, rotas }: AlertmanagerConfig, route: Route, nowMs
     matchers: route.matchers.map(String),
     receiver,
     integrations: targets.map(({ name }) => name),
+    ...(pages.length > 0 && { pages }),
     continue: route.continues,
     "group-by": groupBy === "all" ? ["..."] : groupBy,
     "group-wait": duration(route.groupWaitMs),

@@ -111,3 +111,12 @@ test("only the nodes that reach outside the server are closed to teams", () => {
     "ec2Autoscale httpPost influxDBOut k8sAutoscale kapacitorLoopback log queryFlux sideload swarmAutoscale",
   );
 });
+
+test.each([
+  ["{rota: db}", "the rota db"],
+  ["{people: [shared, db]}", "the person db"],
+])("the escalation step %s cannot page another team", async (step, name) => {
+  expect(
+    await errorsOf(receiver(`rota_configs: [{steps: [{people: shared}, ${step}]}]`)),
+  ).toEndWith(`${name} does not exist, or belongs to another team`);
+});

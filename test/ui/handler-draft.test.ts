@@ -79,17 +79,32 @@ test.each([
     ["0 Anna (push)", "3 Anna (email)", "10 Ben (email)", "20 Fallback: ops"],
   ],
   [{ options: { otherwise: "ops" } }, ["0 Anna (push)", "3 Anna (email)", "15 Fallback: ops"]],
+  [
+    {
+      options: {
+        rota: "",
+        steps: [
+          { people: "ben", wait: "2m" },
+          { rota: "a", next: "5m", wait: "5m" },
+        ],
+        loops: 2,
+        otherwise: "ops",
+      },
+    },
+    ["0 Ben (email)", "2 Anna (push)", "5 Anna (email)", "7 Repeats 2 times", "21 Fallback: ops"],
+  ],
 ])(
   "the timeline of an on-call handler with %j says who is notified in which minute",
   (more, expected) => {
     const order = [
       { name: "Anna", ways: [{ kind: "ntfy" }, { kind: "smtp", after: "3m" }] },
-      { name: "Ben", ways: [{ kind: "smtp" }] },
+      { id: "ben", name: "Ben", ways: [{ kind: "smtp" }] },
     ];
     expect(
-      notificationSteps({ kind: "oncall", ...more }, { order, fallbackMs: 15 * 60_000 }).map(
-        ({ at, word }) => `${at / 60_000} ${word}`,
-      ),
+      notificationSteps(
+        { kind: "oncall", ...more, options: { rota: "a", ...more.options } },
+        { orders: new Map([["a", order]]), people: order, fallbackMs: 15 * 60_000 },
+      ).map(({ at, word }) => `${at / 60_000} ${word}`),
     ).toEqual(expected);
   },
 );

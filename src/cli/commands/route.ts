@@ -111,7 +111,8 @@ function recipientLines({ recipients = [] }: AlertRoutes): string[] {
         ? `Rota ${one.handler}`
         : `Handler ${one.handler} of ${one.topic} (${one.kind})`;
       const reason = recipientReason(one);
-      return [`${name}: ${recipientOutcome(one)}`, ...(reason === "" ? [] : [`  ${reason}`])];
+      const details = [...(reason === "" ? [] : [reason]), ...(one.steps ?? [])];
+      return [`${name}: ${recipientOutcome(one)}`, ...details.map((line) => `  ${line}`)];
     });
 }
 

@@ -6,6 +6,7 @@ import { type MatchVerdict, matchValues } from "#alert/match.ts";
 import { receiverName } from "#alert/receiver-name.ts";
 import type { Recipient } from "#alert/recipient.ts";
 import { isInlineTopicId, RULES_TOPIC } from "#alert/topic-table.ts";
+import { formatSteps } from "#domain/escalation-steps.ts";
 import type { DeliveryContext } from "../context.ts";
 import { startEscalation } from "../escalation/timers.ts";
 import type { ActiveHandler } from "../handlers/active-handler.ts";
@@ -98,6 +99,7 @@ function recipientOf(
     ? ({ kind: "matches" } as const)
     : (acting?.match(event, OK) ?? NOBODY);
   const verdict = matched.kind === "matches" && isOnCall && people.length === 0 ? NOBODY : matched;
+  const onCall = handler.checked?.kind.onCall?.(handler.checked.options);
   const condition = spec?.match ?? "";
   return {
     topic,
@@ -110,6 +112,7 @@ function recipientOf(
     values: matchValues(condition, event),
     afterMs,
     people: verdict.kind === "differs" ? [] : people,
+    ...(onCall?.isShortForm === false && { steps: formatSteps(onCall.steps, onCall.loops) }),
   };
 }
 

@@ -14,10 +14,13 @@ import {
   YAMLSeq,
 } from "yaml";
 import { TOO_LONG } from "#alertmanager/config/config.ts";
-import { ConfigError, parseConfig } from "#alertmanager/config/reader.ts";
+import { ConfigError, configFromJson, parseConfig } from "#alertmanager/config/reader.ts";
 import { CONFIG_LENGTH_MAX } from "#alertmanager/limits.ts";
 import type { RouteEdit, RouteSettings } from "#api/route-editor.ts";
+import { readSteps } from "#domain/escalation-steps.ts";
+import { parseJson } from "#lib/formats/json.ts";
 import { parseYamlSyntax } from "#lib/formats/yaml-syntax.ts";
+import { validating } from "#lib/input/validation.ts";
 import { YAML_NODES_MAX } from "#lib/limits.ts";
 import { invalid } from "#lib/request-error.ts";
 import { fieldsOf, isListOption, serviceOf } from "./forms.ts";
@@ -132,8 +135,23 @@ class Editor {
     const list = this.#list(parent, key);
     const entry = action === "add-integration" ? this.#insert(list) : this.#map(list, index);
     if (action === "delete-integration") this.#remove(parent, key, index);
-    else if (service === undefined) this.#set(entry, values);
+    else if (service === undefined) this.#setIntegration(entry, values);
     else this.#setService(entry, service, values);
+  }
+
+  /** Writes each escalation step on a line of its own, unless the entry is on one line. */
+  #setIntegration(entry: YAMLMap, values: Readonly<Record<string, string>>): void {
+    this.#set(entry, values);
+    if (!values["steps"]) return;
+    const steps = parseJson(values["steps"]);
+    if (!steps.ok || !Array.isArray(steps.value)) throw invalid("steps: expected a JSON list");
+    const read = validating(() => readSteps(steps.value));
+    if (!read.ok) throw invalid(read.error);
+    const list = new YAMLSeq(this.#document.schema);
+    list.items = configFromJson("steps", steps.value)
+      .list()
+      .map((step) => Object.assign(this.#node(step.toJson()), { flow: true }));
+    entry.set("steps", list);
   }
 
   #setService(entry: YAMLMap, kind: string, values: Readonly<Record<string, string>>): void {

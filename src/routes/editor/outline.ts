@@ -1,5 +1,6 @@
 /** Presents a file's routes as they are written, and its receivers without secrets. */
 
+import { recipientName } from "#alert/receiver-name.ts";
 import { configOf, readRoot } from "#alertmanager/config/config.ts";
 import { readMatchers } from "#alertmanager/config/matchers.ts";
 import { type ConfigValue, configFromJson } from "#alertmanager/config/reader.ts";
@@ -36,6 +37,7 @@ function readOutline(source: ConfigSource): Outline {
   const root = readRoot(source.file, source.text);
   const config = configOf(source);
   const used = new Set([...allRoutes(config.route)].map(({ receiver }) => receiver));
+  for (const { spec } of config.handlers) used.add(recipientName(spec.id, new Map()));
   const nameOf = (value: ConfigValue): string => value.entries().get("name")?.text() ?? "";
   return {
     routes: routesOf(root.require("route"), []),
@@ -99,6 +101,7 @@ function valuesOf(type: string, entry: ConfigValue): FileIntegration["values"] {
     fieldsOf(type).flatMap(({ key, kind }) => {
       const value = entries.get(key);
       if (kind === "secret" || value === undefined || value.isEmpty) return [];
+      if (kind === "steps") return [[key, JSON.stringify(value.toJson())]];
       return [[key, kind === "flag" ? String(value.flag()) : stringsIn(value.toJson()).join(", ")]];
     }),
   );

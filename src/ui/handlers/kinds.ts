@@ -40,7 +40,8 @@ export function readOption(takes: string, typed: string): unknown {
   if (text === "") return undefined;
   if (takes === "list of texts" && !text.startsWith("["))
     return text.split(",").map((one) => one.trim());
-  const isText = takes === "text" || takes === "duration" || takes === "value";
+  const isList = /^\[\s*\{/.test(text);
+  const isText = takes === "text" || takes === "duration" || (takes === "value" && !isList);
   return isText ? typed : JSON.parse(text);
 }
 

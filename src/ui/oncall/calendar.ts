@@ -93,6 +93,11 @@ export function isLeftOut(id: string, { who, rota, instead }: Shift): boolean {
   return who === "" && rota === id && instead === "";
 }
 
+/** True if a swap has put nobody on call. */
+export function isPaused({ missing, swap, who }: Shift): boolean {
+  return who === "" && swap !== "" && missing === undefined;
+}
+
 /** Returns one lane for the rota's own hours, and one for each off-hours rota. */
 export function lanesOf({
   id,

@@ -5,7 +5,7 @@ import type { Person, SwapResult } from "#api/oncall.ts";
 import { StatusIcon } from "../components/level-icon.tsx";
 import { escapeHidden, Name } from "../components/name.tsx";
 import { linkTo } from "../components/route.ts";
-import { type Bar, type Calendar, isLeftOut, lanesOf } from "./calendar.ts";
+import { type Bar, type Calendar, isLeftOut, isPaused, lanesOf } from "./calendar.ts";
 import type { Schedule } from "./schedule.ts";
 import { nameOf } from "./schedule.ts";
 import type { Self } from "./self.tsx";
@@ -56,7 +56,7 @@ export function RotaRow(props: Props) {
   return (
     <li class="rota">
       <a class="first" href={linkTo("rota", { id })}>
-        <b class={now.who !== "" ? "" : isLeftOut(id, now) ? "closed" : "hole"}>
+        <b class={now.who !== "" ? "" : isLeftOut(id, now) || isPaused(now) ? "closed" : "hole"}>
           {escapeHidden(nameOrNobody(people, now.who))}
         </b>
         <small>
@@ -107,7 +107,7 @@ export function RotaRow(props: Props) {
             <b>
               {made.who === self.person?.id
                 ? "You are on call for"
-                : `${escapeHidden(nameOf(people, made.who))} is on call for`}{" "}
+                : `${escapeHidden(made.who === "" ? "Nobody" : nameOf(people, made.who))} is on call for`}{" "}
               <Name>{made.rota}</Name>
             </b>{" "}
             {Date.parse(made.from) > calendar.now &&

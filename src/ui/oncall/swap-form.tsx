@@ -184,6 +184,11 @@ export function SwapForm(props: Props) {
           </select>
         )}
         {other !== "" && button(other, `Assign to ${nameOf(people, other)}`, false)}
+        {bar.who !== "" && (
+          <button type="button" class="link" disabled={isSending} onClick={() => assign("")}>
+            Put nobody on call
+          </button>
+        )}
         {bar.swap !== "" && bar.instead !== "" && (
           <button type="button" class="link" onClick={() => onUndo(bar.swap)}>
             Return to {escapeHidden(nameOf(people, bar.instead))}

@@ -2,6 +2,7 @@
 
 import type { Ack } from "#api/acks.ts";
 import type { Person, Swap } from "#api/oncall.ts";
+import { stepsIn, targetsOf } from "#domain/escalation-steps.ts";
 import { DAY_MS, HOUR_MS } from "#lib/time-units.ts";
 import { call } from "../api/api.ts";
 import type { Definition } from "../components/commands.ts";
@@ -58,6 +59,7 @@ export function swapPeriods(bar: Bar, calendar: Calendar): readonly SwapPeriod[]
 
 export interface SwapRequest {
   readonly rota: string;
+  /** Empty to put nobody on call. */
   readonly who: string;
   /** The ID or name of the requester. Empty if unknown. */
   readonly user: string;
@@ -75,7 +77,7 @@ export async function createSwap(given: SwapRequest): Promise<Swap> {
   const made = await call("POST /oncall/swaps", {
     body: {
       rota,
-      who,
+      ...(who === "" ? { nobody: true } : { who }),
       user,
       ...(keepsAlerts ? { "keep-alerts": true } : {}),
       ...(isNow ? {} : { from: new Date(from).toISOString() }),
@@ -100,7 +102,7 @@ export async function loadAckedAlerts(person: Person, rota: string): Promise<rea
   // Include rotas that use this one as their off-hours rota.
   const called = new Set(rotas.flatMap(({ id, rest }) => (id === rota || rest === rota ? id : [])));
   const isOf = ({ kind, options }: Definition): boolean =>
-    kind === "oncall" && called.has(String(options?.["rota"]));
+    kind === "oncall" && targetsOf(stepsIn(options)).rotas.some((id) => called.has(id));
   const topics = new Set(handlers.filter(isOf).map(({ topic }) => topic));
   return acks.filter(({ user, topic }) => names.has(user.toLowerCase()) && topics.has(topic));
 }

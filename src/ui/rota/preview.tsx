@@ -6,7 +6,7 @@ import { withNames } from "#domain/gap-text.ts";
 import { pluralize } from "../components/format.ts";
 import { StatusIcon } from "../components/level-icon.tsx";
 import { escapeHidden } from "../components/name.tsx";
-import { type Calendar, isLeftOut, lanesOf } from "../oncall/calendar.ts";
+import { type Calendar, isLeftOut, isPaused, lanesOf } from "../oncall/calendar.ts";
 import { Legend } from "../oncall/legend.tsx";
 import type { Schedule, Shift } from "../oncall/schedule.ts";
 import { nameOf } from "../oncall/schedule.ts";
@@ -85,7 +85,7 @@ interface GapsProps {
 
 function Gaps({ id, turns, definition, people, calendar: { zone, now } }: GapsProps) {
   const coming = turns.filter(({ who, until }) => who === "" && until > now);
-  const gaps = coming.filter((shift) => !isLeftOut(id, shift));
+  const gaps = coming.filter((shift) => !isLeftOut(id, shift) && !isPaused(shift));
   const [first] = gaps;
   return (
     <>
@@ -93,8 +93,9 @@ function Gaps({ id, turns, definition, people, calendar: { zone, now } }: GapsPr
         <p class="error-message" role="status">
           <StatusIcon name="muted" />
           <span>
-            <strong>Nobody is on call outside these hours.</strong> Choose an off-hours rota, or
-            give the receiver a fallback such as <code>otherwise: ops</code>.
+            <strong>Nobody is on call outside these {definition.hours ? "hours" : "dates"}.</strong>{" "}
+            Choose an off-hours rota, or give the receiver a fallback such as{" "}
+            <code>otherwise: ops/slack-0</code>.
           </span>
         </p>
       )}

@@ -1,6 +1,7 @@
 /** Lists the receivers and handlers that page a rota, with their escalation settings. */
 
 import type { Rota } from "#api/oncall.ts";
+import { formatSteps, stepsIn, targetsOf } from "#domain/escalation-steps.ts";
 import { isOfRoute } from "#domain/service-names.ts";
 import { formatTickDuration, MILLISECOND } from "#lib/duration.ts";
 import { call } from "../api/api.ts";
@@ -39,7 +40,7 @@ interface Props {
 export function ReferringHandlers({ rota, rotas, team, canEdit }: Props) {
   const all = useOnCallHandlers();
   if (all === undefined) return null;
-  const own = all.filter((one) => optionOf(one, "rota") === rota);
+  const own = all.filter((one) => targetsOf(stepsIn(one.options)).rotas.includes(rota));
   const covered = rotas.flatMap(({ id, rest }) => (rest === rota ? id : []));
   return (
     <>
@@ -93,10 +94,17 @@ function formatHandler(one: Definition): string {
   const [next, otherwise] = [optionOf(one, "next"), optionOf(one, "otherwise")];
   const timeout = optionOf(one, "ack-timeout");
   const steps = formatEscalation(one);
+  const loops = Number(one.options?.["loops"] ?? 0);
+  const escalation = one.options?.["steps"]
+    ? [`Escalates in steps ${steps}`.trim(), ...formatSteps(stepsIn(one.options), loops)]
+    : [
+        `Notifies the person on call ${steps}`.trim(),
+        next === "" ? "no escalation" : `escalates to the next person every ${next}`,
+        ...(loops === 0 ? [] : [`loops ${loops === 1 ? "once" : `${loops} times`}`]),
+      ];
   return (
     [
-      `Notifies the person on call ${steps}`.trim(),
-      next === "" ? "no escalation" : `escalates to the next person every ${next}`,
+      ...escalation,
       ...(otherwise === "" ? [] : [`falls back to ${otherwise}`]),
       ...(timeout === "" ? [] : [`acknowledgements expire after ${timeout}`]),
     ]

@@ -59,7 +59,18 @@ export function RotaFields(props: Props) {
             />
           </label>
         )}
-        {draft.hours !== "" && (
+        {(["from", "until"] as const).map((key) => (
+          <label key={key}>
+            {key === "from" ? "Applies from" : "Applies until"}{" "}
+            <input
+              class="field"
+              placeholder="YYYY-MM-DD"
+              value={draft[key]}
+              onInput={({ currentTarget }) => change({ [key]: currentTarget.value })}
+            />
+          </label>
+        ))}
+        {draft.hours + draft.from + draft.until !== "" && (
           <label>
             Off-hours rota{" "}
             <select
@@ -76,7 +87,7 @@ export function RotaFields(props: Props) {
             </select>
           </label>
         )}
-        <FieldError validationError={validationError} of={["hours", "rest"]} />
+        <FieldError validationError={validationError} of={["hours", "from", "until", "rest"]} />
       </div>
     </div>
   );

@@ -6,6 +6,7 @@ import { useKept } from "../components/use-kept.ts";
 import { ServiceNotice } from "../handlers/service-notice.tsx";
 import { changesOf, EditForm, type EditSession } from "./edit-form.tsx";
 import { FlagField, SelectField, TextField } from "./fields.tsx";
+import { AddStep, StepsField, stepsText } from "./steps-field.tsx";
 
 type Values = FileIntegration["values"];
 
@@ -39,6 +40,9 @@ export function ReceiverForm({ session, rotas, receiver, integration }: Props) {
   const edit: RouteEdit = integration
     ? { ...target, action: "change-integration", index: integration.index }
     : { ...target, action: receiver === undefined ? "add-receiver" : "add-integration" };
+  const { next = "", rota = "", steps } = values;
+  const addStep = (): void =>
+    setTyped({ ...typed, rota: "", next: "", steps: stepsText([{ rota, next }, {}]) });
   const isFirst = routes.length === 0;
   const types = forms.map((one) => [one.type, one.title] as const);
   return (
@@ -61,7 +65,8 @@ export function ReceiverForm({ session, rotas, receiver, integration }: Props) {
           ? {
               action: "add-receiver",
               receiver: target.receiver,
-              ...(values["rota"] && { type, values: { rota: values["rota"], group: "true" } }),
+              ...(rota && { type, values: { rota, group: "true" } }),
+              ...(steps && { type, values: { steps, group: "true" } }),
             }
           : undefined
       }
@@ -81,21 +86,26 @@ export function ReceiverForm({ session, rotas, receiver, integration }: Props) {
             label="Type"
             value={type}
             options={receiver === undefined ? [...types, ["", "None (discards alerts)"]] : types}
-            onChange={(next) => {
-              setType(next);
+            onChange={(chosen) => {
+              setType(chosen);
               setTyped({});
             }}
           />
         )}
-        {form?.fields.map((field) => (
-          <Field
-            key={field.key}
-            {...{ field, rotas }}
-            isNew={integration === undefined}
-            value={values[field.key] ?? ""}
-            onChange={(value) => setTyped((known) => ({ ...known, [field.key]: value }))}
-          />
-        ))}
+        {form?.fields.map((field) => {
+          const { key, kind } = field;
+          if (steps && (key === "rota" || key === "next")) return null;
+          if (kind === "steps" && !steps) return <AddStep key={key} onClick={addStep} />;
+          return (
+            <Field
+              key={key}
+              {...{ field, rotas }}
+              isNew={integration === undefined}
+              value={values[key] ?? ""}
+              onChange={(value) => setTyped((known) => ({ ...known, [key]: value }))}
+            />
+          );
+        })}
       </div>
       {type.startsWith("service:") && (
         <ServiceNotice key={type} kind={type.slice("service:".length)} />
@@ -118,6 +128,7 @@ function Field({
   value,
   onChange,
 }: FieldProps) {
+  if (kind === "steps") return <StepsField {...{ value, onChange }} />;
   if (kind === "flag")
     return (
       <FlagField

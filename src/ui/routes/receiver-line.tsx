@@ -1,6 +1,7 @@
 /** A receiver with its integrations, and the result of its test. */
 
 import type { FileIntegration, RouteEdit, RouteFile } from "#api/route-editor.ts";
+import { formatTargets } from "#domain/escalation-steps.ts";
 import { useCanEdit } from "../api/user.ts";
 import { escapeHidden, Name } from "../components/name.tsx";
 import { useTest } from "../receivers/use-test.tsx";
@@ -35,6 +36,7 @@ export function ReceiverLine({ receiver: { name, used, integrations }, editor, r
     const text = [
       form?.title ?? type,
       values["rota"],
+      values["steps"] && formatTargets({ steps: JSON.parse(values["steps"]) }),
       values["channel"],
       values["to"],
       values["topic"],

@@ -34,6 +34,11 @@ export function RecipientList({ recipients }: { recipients: readonly AlertRecipi
                 .filter(Boolean)
                 .join(": "),
             )}
+            {one.steps?.map((line) => (
+              <small key={line} class="escalation-step">
+                {escapeHidden(line)}
+              </small>
+            ))}
           </p>
         </li>
       ))}

@@ -62,7 +62,8 @@ function RouteLine({ one, at, depth, editor, route }: Props) {
   // "service" says nothing about where notifications go. The list of receivers names the service.
   const kinds = one.integrations
     .map((name) => name.replace(/-\d+$/, ""))
-    .filter((kind) => kind !== "service");
+    .filter((kind) => kind !== "service" && kind !== "rota")
+    .concat(one.pages?.map((targets) => `pages ${targets}`) ?? []);
   const receiver = session.team === "" ? one.receiver : one.receiver.slice(team.length + 1);
   const [icon, word] = result === undefined ? [] : RESULTS[result];
   const target = route?.path.length === 0 ? "Default route" : matchers.join(", ") || "All alerts";
@@ -81,7 +82,7 @@ function RouteLine({ one, at, depth, editor, route }: Props) {
         </b>{" "}
         <span class="aside">
           → <Name>{receiver}</Name>
-          {kinds.length > 0 && ` (${kinds.join(", ")})`}
+          {kinds.length > 0 && escapeHidden(` (${kinds.join(one.pages ? "; " : ", ")})`)}
           {one.integrations.length === 0 && " (sends nothing)"}
           {one.continue && ", continue"}
           {route?.settings.teams === "also" && ", also for teams"}

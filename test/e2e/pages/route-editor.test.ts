@@ -167,6 +167,41 @@ describe.skipIf(browserMissing() !== undefined)("the route editor", () => {
     expect(unexpected(ui.faults)).toEqual([]);
   });
 
+  test("a user turns a rota into escalation steps, and later changes one of them", async () => {
+    await using ui = await open({ sections: AS_INIT });
+    const { api, check, fill, go, got, hook, page, press, see } = ui;
+    for (const id of ["anna", "ben", "chris"]) {
+      const ways = [{ kind: "post", options: { url: hook(id) } }];
+      await api(`PUT /people/${id}`, { zone: "UTC", ways });
+    }
+    await api("PUT /rotas/storage", { zone: "UTC", people: ["anna"], turn: "daily 09:00" });
+    const fillStep = (step, label, value) =>
+      page
+        .getByRole("group", { name: `Step ${step}` })
+        .getByLabel(label)
+        .fill(value);
+    await go("routes");
+    await press("New receiver");
+    await fill("Name", "pager");
+    await press("Add escalation step");
+    await fillStep(1, "Next step after", "10m");
+    await fillStep(2, "People", "ben, chris");
+    await fill("Times to repeat the escalation", "2");
+    await check("No firing alerts would move", "steps-form");
+    await press("Save");
+    await press("Edit On-call rota storage, then ben + chris of pager");
+    await fillStep(2, "Next step after", "30m");
+    await press("Save");
+    await press("Send test to pager");
+    await got("chris", "Nothing is wrong");
+    await go("routes?labels=alertname%3DDown");
+    await see("Step 2: ben + chris, wait 30m");
+    await check("pages storage, then ben + chris", "steps-routes");
+    await go("rota?id=storage");
+    await check("Then again from step 1, 2 times", "steps-rota");
+    expect(unexpected(ui.faults)).toEqual([]);
+  });
+
   test("a user who is limited to a team does the same for that team, and lists filter by it", async () => {
     await using ui = await open({
       sections: `${AS_INIT}[auth]\nenabled = true`,
