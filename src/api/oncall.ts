@@ -162,6 +162,7 @@ export const TestNotification = named("TestNotification", {
   way: integer("The number of the contact method from 1, or 0 if the person has none."),
   kind: string(),
   error: optional(string()),
+  steps: optional(list(string(), "The escalation steps that can page the person.")),
 });
 export type TestNotification = Static<typeof TestNotification>;
 
@@ -289,7 +290,8 @@ export const endpoints = {
   "POST /rotas/:id/rehearse": {
     id: "testRota",
     access: "team",
-    summary: "Sends a test notification to every contact method of everyone in a rota.",
+    summary:
+      "Sends a test notification to everyone in a rota, its off-hours rotas and its escalation steps.",
     response: object({ sent: list(TestNotification) }),
     errors: [404],
   },

@@ -76,8 +76,11 @@ export async function referenceWarnings(
       const { people, rotas } = pagedBy(sender);
       for (const person of people.filter((id) => !exists("person", id)))
         warnings.push(`${sender.where}: there is no person ${person}, so they are not paged`);
-      for (const rota of rotas.filter((id) => !exists("rota", id)))
-        missing.set(rota, (missing.get(rota) ?? new Set<string>()).add(sender.where));
+      for (const rota of rotas.filter((id) => !exists("rota", id))) {
+        if (people.length + rotas.length > 1)
+          warnings.push(`${sender.where}: there is no rota ${rota}, so it is not paged`);
+        else missing.set(rota, (missing.get(rota) ?? new Set<string>()).add(sender.where));
+      }
     }
     if (definition.kind === "alertmanager") warnings.push(...(await fallbackWarnings(definition)));
     for (const why of definition.kind === "person"

@@ -5,6 +5,7 @@
  */
 
 import type { Level } from "#alert/level.ts";
+import type { StepDefinition } from "#domain/escalation-steps.ts";
 
 /**
  * A contact method: a handler kind with its options, used if the alert is still unacknowledged
@@ -33,6 +34,11 @@ export interface RotaUse {
   readonly rota: string;
   readonly topic: string;
   readonly handler: string;
+}
+
+/** An on-call handler with escalation steps. */
+export interface PolicyUse extends Omit<RotaUse, "rota"> {
+  readonly steps: readonly StepDefinition[];
 }
 
 /** A rota's escalation order. Times are wall-clock ms. */

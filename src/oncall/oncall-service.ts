@@ -6,7 +6,9 @@
 import type { HandlerSpec } from "#alert/handler.ts";
 import { FIRST_CLEANUP_MS } from "#alert/limits.ts";
 import type { HandlerHealth } from "#alert/ports.ts";
+import { recipientName } from "#alert/receiver-name.ts";
 import { handlerCapabilities } from "#alert/required-capabilities.ts";
+import type { StepDefinition } from "#domain/escalation-steps.ts";
 import { withNames } from "#domain/gap-text.ts";
 import { isOfRoute } from "#domain/service-names.ts";
 import { type Cancel, type Clock, everyFrom } from "#lib/clock.ts";
@@ -20,7 +22,7 @@ import type { Random } from "#lib/random.ts";
 import type { SharedTable } from "#lib/shared-records.ts";
 import { DAY_MS } from "#lib/time-units.ts";
 import { type CoverageGap, CoverageGapFinder, withRealEnds } from "./coverage-gaps.ts";
-import type { RotaUse } from "./directory.ts";
+import type { PolicyUse, RotaUse } from "./directory.ts";
 import { DirectoryService, type OncallTables } from "./directory-service.ts";
 import { isDailyOrWeekly } from "./handoff-rule.ts";
 import { type CalendarLink, CalendarLinks } from "./ical/calendar-links.ts";
@@ -71,8 +73,7 @@ export interface OncallDeps extends OncallTables {
   send: TestNotifierDeps["send"];
   /** Lists the on-call handlers of all topics. */
   uses(): readonly RotaUse[];
-  /** Lists the on-call handlers whose steps name the person. */
-  naming?(person: string): readonly Omit<RotaUse, "rota">[];
+  policies?(): readonly PolicyUse[];
   /** Returns an error that names a member which lacks the capability, or `undefined`. */
   unsupported(capabilities: readonly string[]): string | undefined;
 }
@@ -280,12 +281,15 @@ export class OncallService {
   /** Returns one gap for each rota that handlers name but that does not exist. */
   missingRotas(span: Span): readonly CoverageGap[] {
     const missing = this.uses().filter(({ rota }) => !this.directory.has(rota));
+    const stepped = missing.length === 0 ? [] : this.#policiesWith(() => true).map(handlerText);
+    const textOf = (use: RotaUse): string =>
+      stepped.includes(handlerText(use)) ? `it in a step of ${handlerText(use)}` : handlerText(use);
     return [...Map.groupBy(missing, ({ rota }) => rota)].map(([rota, uses]) => ({
       ...span,
       rota,
       kind: "gap",
       isMissing: true,
-      says: `There is no rota ${rota}, so nobody is on call for ${[...new Set(uses.map(handlerText))].join(", ")}`,
+      says: `There is no rota ${rota}, so nobody is on call for ${[...new Set(uses.map(textOf))].join(", ")}`,
     }));
   }
 
@@ -293,12 +297,37 @@ export class OncallService {
     return this.#deps.uses();
   }
 
-  /** Sends test notifications for a rota. Returns `undefined` if the rota does not exist. */
+  /**
+   * Sends test notifications for a rota, and for all escalation steps of the handlers that page it.
+   * Returns `undefined` if the rota does not exist.
+   */
   async sendTestNotifications(id: string): Promise<readonly TestResult[] | undefined> {
-    const rota = this.rotas().find((one) => one.id === id);
-    if (rota === undefined) return undefined;
-    const people = new Set(this.withOffHoursRotas([rota]).flatMap((one) => one.people));
-    return this.#testNotifier.sendTests({ id, people: [...people] }, this.people());
+    if (!this.directory.has(id)) return undefined;
+    const peopleOf = (wanted: string): readonly string[] =>
+      this.withOffHoursRotas(this.rotas().filter((rota) => rota.id === wanted)).flatMap(
+        ({ people }) => people,
+      );
+    const places = new Map(peopleOf(id).map((who) => [who, new Set<string>()]));
+    const add = (who: string, place: string) =>
+      places.set(who, (places.get(who) ?? new Set<string>()).add(place));
+    for (const { handler, steps } of this.#policiesWith(({ rotas }) => rotas.includes(id))) {
+      for (const [i, { people, rotas }] of steps.entries()) {
+        const step = `${recipientName(handler, new Map())} step ${i + 1}`;
+        for (const rota of rotas) for (const who of peopleOf(rota)) add(who, `${step} (${rota})`);
+        for (const who of people) add(who, step);
+      }
+    }
+    const tested = { id, people: [...places.keys()] };
+    return (await this.#testNotifier.sendTests(tested, this.people())).map((result) => {
+      const steps = [...(places.get(result.who) ?? [])];
+      return steps.length === 0 ? result : { ...result, steps };
+    });
+  }
+
+  /** A route's handler is attached to many topics, and is listed once. */
+  #policiesWith(isWanted: (step: StepDefinition) => boolean): readonly PolicyUse[] {
+    const found = this.#deps.policies?.().filter(({ steps }) => steps.some(isWanted)) ?? [];
+    return [...new Map(found.map((one) => [handlerText(one), one])).values()];
   }
 
   /** Adds the off-hours rotas that these rotas refer to, recursively. */
@@ -319,7 +348,8 @@ export class OncallService {
       if (known === undefined || known.isGone) return unknown("person", id);
       const uses = this.rotas().filter((rota) => rota.people.includes(id));
       if (uses.length > 0) return inUse(`${id} is a member of`, uses);
-      const steps = [...new Set(this.#deps.naming?.(id).map(handlerText))].join(", ");
+      const naming = this.#policiesWith((step) => step.people.includes(id));
+      const steps = [...new Set(naming.map(handlerText))].join(", ");
       if (steps !== "")
         return refused("in use", `${id} is in a step of ${steps}; change that first`);
       const gone = { ...known, ...personEdit(known, nowMs), isGone: true };

@@ -9,12 +9,13 @@ import type { HandlerKind } from "#alert/handler.ts";
 import { propertiesOf } from "#alert/option-schema.ts";
 import { INTEGRATION_KIND, serviceEntryOf } from "#alertmanager/integration.ts";
 import type { DefinitionServices } from "#apply/ports.ts";
-import { optionValues, type Sender, sendersOf } from "#apply/references.ts";
+import { optionValues, pagedBy, type Sender, sendersOf } from "#apply/references.ts";
 import { stepsOf, taskSetOf } from "#apply/steps.ts";
 import type { Definition } from "#definitions/definition.ts";
 import { text } from "#definitions/json.ts";
 import type { Kind } from "#definitions/kinds/registry.ts";
 import type { Change } from "#definitions/plan.ts";
+import { targetsOf } from "#domain/escalation-steps.ts";
 import { TEAM_LABEL, teamTopicError } from "#domain/teams.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import { keyOf } from "#posted-alerts/check-ins.ts";
@@ -71,13 +72,15 @@ function oncallReferences(
   { kind, body }: Definition,
   senders: readonly Sender[],
 ): readonly (readonly [Kind, string])[] {
-  const paging = senders.filter((one) => one.kind === "oncall");
-  const rotas = paging.flatMap((one) => optionValues(one, "rota"));
+  const paged = targetsOf(senders.map(pagedBy));
   const { people = [], rest, swaps = [] } = kind === "rota" ? body : ({} as Definition["body"]);
   const covering = [swaps].flat().map((swap): unknown => Object(swap).who);
   const named = (of: Kind, ids: readonly unknown[]) =>
     ids.filter(Boolean).map((id) => [of, String(id)] as const);
-  return [...named("rota", [...rotas, rest]), ...named("person", [people, covering].flat())];
+  return [
+    ...named("rota", [...paged.rotas, rest]),
+    ...named("person", [paged.people, people, covering].flat()),
+  ];
 }
 
 /** `owner` is the kind of the definition that has the sender. */

@@ -86,3 +86,22 @@ test("test notifications also go to the people of the off-hours rota", async () 
   const results = await service.sendTestNotifications("a");
   expect(results.map(({ who }) => who)).toEqual(["anna", "ben", "chris"]);
 });
+
+test("test notifications go to all steps of a receiver that pages the rota, whose people cannot be deleted", async () => {
+  const steps = [
+    { rotas: ["a"], people: [] },
+    { rotas: ["base"], people: ["dora"] },
+  ];
+  const policies = () => ["t", "u"].map((topic) => ({ topic, handler: "shop/rota-0", steps }));
+  const { service } = await siteOf({ people: ["anna"] }, { policies });
+  await service.savePerson({ id: "dora", zone, ways: [{ kind: "ntfy" }] });
+  const results = await service.sendTestNotifications("a");
+  expect(results.map(({ who, steps }) => `${who}: ${steps}`)).toEqual([
+    "anna: shop step 1 (a)",
+    "chris: shop step 2 (base)",
+    "dora: shop step 2",
+  ]);
+  expect((await service.deletePerson("dora")).error).toBe(
+    "dora is in a step of the receiver shop; change that first",
+  );
+});

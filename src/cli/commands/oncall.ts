@@ -64,7 +64,7 @@ take, give, pause: {"id", "rota", "who", "from", "until", "by", "asked", "warnin
 page: {"topic", "event"}
 calendar: {"path", "url"}
 report: the response of GET /kapacitor/v1/oncall/report
-rehearse: {"sent": [{"who", "way", "kind", "error"}]}`,
+rehearse: {"sent": [{"who", "way", "kind", "error", "steps"}]}`,
   changes: true,
   default: "list",
   verbs: {
@@ -100,7 +100,7 @@ rehearse: {"sent": [{"who", "way", "kind", "error"}]}`,
       showCalendar,
     ),
     rehearse: verb(
-      "Sends test notifications to every contact method of everyone in the rota and its off-hours rotas, and shows the results.",
+      "Sends test notifications to every contact method of everyone in the rota, its off-hours rotas and the escalation steps that include it, and shows the results.",
       ROTA,
       sendTestNotifications,
     ),
@@ -286,8 +286,15 @@ async function sendTestNotifications({ rest }: Parsed, context: CommandContext):
   if (rota === undefined || more.length > 0) throw new UsageError("Must provide a rota ID.");
   const response = await context.api.call("POST /rotas/:id/rehearse", { params: { id: rota } });
   const results = response.sent;
-  const rows = results.map((result) => [result.who, result.kind, result.error || "sent"]);
-  report(context, response, tableLines(["Person", "Contact method", "Result"], rows));
+  const stepsColumn = (text = "") => (results.some(({ steps }) => steps) ? [text] : []);
+  const rows = results.map(({ error, kind, steps, who }) => [
+    who,
+    kind,
+    ...stepsColumn(steps?.join(", ")),
+    error || "sent",
+  ]);
+  const headings = ["Person", "Contact method", ...stepsColumn("Escalation steps"), "Result"];
+  report(context, response, tableLines(headings, rows));
   if (results.some((result) => result.error)) throw new ProblemsFound();
 }
 

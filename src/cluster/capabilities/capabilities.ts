@@ -120,6 +120,14 @@ export const CAPABILITIES: readonly (string | readonly string[])[] = [
   ],
   "sender hand-over",
   "declared check-ins",
+  [
+    "dates of rotas",
+    "handler oncall loops",
+    "handler oncall steps",
+    "route-key receivers.rota_configs.loops",
+    "route-key receivers.rota_configs.steps",
+    "swaps to nobody",
+  ],
 ];
 
 /**

@@ -26,7 +26,7 @@ export function openOncall(
     check: (handler) => alerts.handlers.check(handler),
     send: (...args) => alerts.people.try(...args),
     uses: () => alerts.handlers.onCall.uses(),
-    naming: (person) => alerts.handlers.onCall.naming(person),
+    policies: () => alerts.handlers.onCall.policies(),
     // A release without on-call handlers stores people and rotas without reading them.
     unsupported: (capabilities) => unsupported(member, capabilities, "handler oncall"),
     whyMute(spec) {

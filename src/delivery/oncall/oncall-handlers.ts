@@ -25,7 +25,7 @@ import { targetsOf } from "#domain/escalation-steps.ts";
 import { isOfRoute } from "#domain/service-names.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import type { Read } from "#lib/input/validation.ts";
-import type { ContactMethod, Directory, Person, RotaUse } from "#oncall/directory.ts";
+import type { ContactMethod, Directory, Person, PolicyUse, RotaUse } from "#oncall/directory.ts";
 import type { Routing } from "../context.ts";
 import { notificationOf } from "../dispatch/notification.ts";
 import { isForLevel } from "../escalation/round.ts";
@@ -141,12 +141,13 @@ export class OnCallHandlers {
     );
   }
 
-  /** Lists the handlers whose steps name the person. */
-  naming(person: string): readonly Omit<RotaUse, "rota">[] {
-    return [...this.#topics.values()]
-      .flatMap((handlers) => [...handlers.values()])
-      .filter(({ onCall }) => onCall?.steps.some(({ people }) => people.includes(person)))
-      .map(({ spec: { id, topic } }) => ({ topic, handler: id }));
+  /** Lists the handlers that have steps or loops. */
+  policies(): readonly PolicyUse[] {
+    return [...this.#topics.values()].flatMap((handlers) =>
+      [...handlers.values()].flatMap(({ onCall, spec: { id, topic } }) =>
+        onCall?.isShortForm === false ? { topic, handler: id, steps: onCall.steps } : [],
+      ),
+    );
   }
 
   /** The listener is called when `uses` may have changed. */

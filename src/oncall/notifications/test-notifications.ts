@@ -19,6 +19,8 @@ export interface TestResult {
   readonly kind: string;
   /** The reason why the receiver did not accept the message; absent when it did. */
   readonly error?: string;
+  /** The escalation steps that can page the person, such as `shop step 2 (secondary)`. */
+  readonly steps?: readonly string[];
 }
 
 export interface TestNotifierDeps {

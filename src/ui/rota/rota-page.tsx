@@ -194,12 +194,7 @@ function RotaForm({ saved, onCreated, data: { people, rotas }, at, refresh }: Pr
       </div>
       <ErrorMessage text={errorText} />
       {isTesting && base !== undefined && (
-        <TestNotifications
-          rota={id}
-          personIds={base.people}
-          people={people}
-          close={() => setTesting(false)}
-        />
+        <TestNotifications rota={id} people={people} close={() => setTesting(false)} />
       )}
       <FieldError validationError={validationError} of={["", "id"]} />
       {saving.conflicting !== undefined && (

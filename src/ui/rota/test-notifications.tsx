@@ -14,13 +14,11 @@ import { nameOf } from "../oncall/schedule.ts";
 
 interface Props {
   readonly rota: string;
-  /** The IDs of the people in the saved rota. */
-  readonly personIds: readonly string[];
   readonly people: readonly Person[];
   readonly close: () => void;
 }
 
-export function TestNotifications({ rota, personIds, people, close }: Props) {
+export function TestNotifications({ rota, people, close }: Props) {
   const [sent, setSent] = useState<readonly TestNotification[]>();
   const [isBusy, setBusy] = useState(false);
   const [errorText, setErrorText] = useState("");
@@ -50,8 +48,9 @@ export function TestNotifications({ rota, personIds, people, close }: Props) {
           "Sending tests…"
         ) : sent === undefined ? (
           <>
-            This sends a test notification to {pluralize(personIds.length, "person", "people")}{" "}
-            through every contact method, including phone calls.
+            This sends a test notification through every contact method, including phone calls. It
+            goes to everybody in this rota, its off-hours rotas, and the other escalation steps of
+            its receivers.
           </>
         ) : failed.length === 0 ? (
           <b>All test notifications were sent.</b>
@@ -62,7 +61,7 @@ export function TestNotifications({ rota, personIds, people, close }: Props) {
       <ErrorMessage text={errorText} />
       {sent !== undefined && (
         <ul class="lines test-results">
-          {sent.map(({ who, way, kind, error }) => {
+          {sent.map(({ who, way, kind, error, steps }) => {
             const known = people.find(({ id }) => id === who)?.ways[way - 1];
             return (
               <li key={`${who} ${way}`}>
@@ -71,6 +70,7 @@ export function TestNotifications({ rota, personIds, people, close }: Props) {
                 </a>
                 <span>
                   {way === 0 ? "No contact method" : escapeHidden(methodTitle(known ?? { kind }))}
+                  {steps && escapeHidden(`, for ${steps.join(", ")}`)}
                 </span>
                 <span class={`status-label ${error === undefined ? "success" : "failure"}`}>
                   <StatusIcon name={error === undefined ? "success" : "failure"} />

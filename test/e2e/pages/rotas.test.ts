@@ -132,7 +132,7 @@ describe.skipIf(missing !== undefined)(`rotas ${missing ?? ""}`, () => {
     const { page, faults } = await openPage(browser, url);
     await page.goto(`${url}/#rota?id=storage`);
     await page.getByRole("button", { name: "Send test notifications" }).click();
-    await page.getByText("a test notification to 3 people").waitFor();
+    await page.getByText("It goes to everybody in this rota").waitFor();
     await page.getByRole("button", { name: "Send now" }).click();
     await page.getByText("1 test failed.").waitFor();
     expect(await page.locator(".test-results li").count()).toBe(4);
