@@ -2,7 +2,7 @@
 
 import { existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { readUserText } from "#lib/formats/user-text.ts";
+import { encodeUserText, readUserText, readWithForm } from "#lib/formats/user-text.ts";
 import { fileCall } from "../environment.ts";
 
 /** The new texts by relative path. `undefined` removes a file. */
@@ -34,10 +34,16 @@ export function writeFiles(directory: string, changes: FileChanges): readonly st
     fileCall(file, () => {
       if (text === undefined) return rmSync(file);
       mkdirSync(dirname(file), { recursive: true });
-      writeFileSync(file, text);
+      writeFileSync(file, existsSync(file) ? inFormOf(file, text) : text);
     });
   }
   return copies;
+}
+
+/** Keeps the encoding and the line endings of a file. */
+function inFormOf(file: string, text: string): Uint8Array {
+  const { form } = readWithForm(readFileSync(file), file);
+  return encodeUserText(form.lineEnd === "\n" ? text : text.replaceAll("\r\n", "\n"), form);
 }
 
 /** Copies may have secrets, so they are hidden from Git and other users. */

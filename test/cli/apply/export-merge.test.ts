@@ -137,6 +137,14 @@ test.each([
   expect((await world.run("diff DIR/git -prune")).out).toBe("no differences\n");
 });
 
+test("a file that was saved on Windows keeps its line endings and byte order mark", async () => {
+  const saved = `\ufeff${RULES.replaceAll("\n", "\r\n")}`;
+  await using world = await applied({ "rules/r.yml": saved });
+  await world.saveRules("r", RULES.replace("> 5", "> 7"));
+  await world.run("export DIR/git");
+  expect(world.read("git/rules/r.yml")).toBe(saved.replace("> 5", "> 7"));
+});
+
 test("edits of two rules of one file are merged, and a conflict keeps the whole file", async () => {
   await using world = await applied({ "rules/r.yml": RULES });
   world.write({ "git/rules/r.yml": RULES.replace("> 5", "> 6") });
