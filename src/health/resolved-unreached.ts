@@ -10,6 +10,7 @@ import type { DeliveryReports, Reach } from "#delivery/ports.ts";
 import type { Clock } from "#lib/clock.ts";
 import { Text } from "#lib/decoder.ts";
 import { truncate } from "#lib/formats/truncate.ts";
+import { hash52 } from "#lib/hash.ts";
 import { type SharedTable, sharedRecord } from "#lib/shared-records.ts";
 import { DAY_MS, HOUR_MS, MINUTE_MS } from "#lib/time-units.ts";
 import { ITEMS_MAX } from "./health-issue.ts";
@@ -23,14 +24,21 @@ const KEPT_MAX_MS = 7 * DAY_MS;
 const WRITE_INTERVAL_MS = MINUTE_MS;
 /** The time in which a stored rule gets to the member that raises the summary. */
 const REPORT_MS = 15_000;
+/** A cause can name the alert that inhibits, so a rule may have very many. */
+const CAUSES_PER_RULE = 8;
 const TEXT_LENGTH_MAX = 900;
 
 const UnreachedRule = Type.Object({ rule: Text, why: Text, endedMs: Type.Number() });
 export type UnreachedRule = Static<typeof UnreachedRule>;
 
-export const unreachedRules = sharedRecord({
+/** A harmless cause, such as the null receiver of staging, must not hide another one. */
+function idOf({ rule, why }: Pick<UnreachedRule, "rule" | "why">): string {
+  return `${rule}:${hash52(why)}`;
+}
+
+export const unreachedRules = sharedRecord<UnreachedRule>({
   name: "unreached-rule",
-  idOf: ({ rule }: UnreachedRule) => rule,
+  idOf,
   countMax: ITEMS_MAX,
   schema: UnreachedRule,
 });
@@ -63,13 +71,16 @@ export class ResolvedUnreached {
     const { clock, table } = this.#deps;
     const rule = truncate(ruleOf(event.topic, event), TEXT_LENGTH_MAX);
     const endedMs = clock.now().ms;
-    const isRecent = Math.abs(endedMs - (table.get(rule)?.endedMs ?? 0)) < WRITE_INTERVAL_MS;
-    if (isRecent || this.#writing.has(rule)) return;
     const why = truncate(this.#whyUnreached({ ...event, level: CRITICAL }), TEXT_LENGTH_MAX);
     if (why === "") return;
-    this.#writing.add(rule);
+    const id = idOf({ rule, why });
+    const isRecent = Math.abs(endedMs - (table.get(id)?.endedMs ?? 0)) < WRITE_INTERVAL_MS;
+    if (isRecent || this.#writing.has(id)) return;
+    const isNew = table.get(id) === undefined;
+    if (isNew && table.list().filter((one) => one.rule === rule).length >= CAUSES_PER_RULE) return;
+    this.#writing.add(id);
     // A full disk has a health alert of its own, and a full table is a documented limit.
-    const finish = (): void => void this.#writing.delete(rule);
+    const finish = (): void => void this.#writing.delete(id);
     table.put({ rule, why, endedMs }).then(finish, finish);
   }
 
@@ -83,9 +94,9 @@ export class ResolvedUnreached {
     );
     const coveredMs =
       Math.max(...summaries.map(({ time }) => time.ms)) - Math.min(REPORT_MS, troubleAfterMs);
-    return table.list().filter(({ endedMs, rule }) => {
+    return table.list().filter(({ endedMs, ...cause }) => {
       const isKept = clock.now().ms - endedMs < (endedMs <= coveredMs ? LISTED_MS : KEPT_MAX_MS);
-      if (!isKept) table.delete(rule).catch(() => {});
+      if (!isKept) table.delete(idOf(cause)).catch(() => {});
       return isKept;
     });
   }

@@ -7,14 +7,14 @@ import { probesIn } from "#test/support/prometheus/probes.ts";
 const SOURCE = { cluster: "", offsetMs: 0 };
 const INTERVAL_MS = 240_000;
 
-function prober(isWhole = true) {
+function prober(isWhole = true, isWarmingUp = false) {
   const clock = new VirtualClock();
   const asked: string[] = [];
   const prom = ({ text }) => ({
     async run() {
       asked.push(text);
       if (text.includes("count(bad)")) throw new Error("too many samples");
-      return { isWhole, remarks: [] };
+      return { isWhole, isWarmingUp, remarks: [] };
     },
   });
   const probes = new SelectorProbes({ prom }, clock);
@@ -79,6 +79,10 @@ test("a selector that the server rejects does not keep the others unknown", asyn
 
 test("a partial result does not prove that a selector is empty", async () => {
   expect(await prober(false).round(["a"])).toEqual([undefined]);
+});
+
+test("nor does the result of a server that is warming up", async () => {
+  expect(await prober(true, true).round(["a"])).toEqual([undefined]);
 });
 
 test("a server that hangs delays only the first of several rules that are saved in a row", async () => {

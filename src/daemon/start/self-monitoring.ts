@@ -8,7 +8,7 @@ import type { LoadStatus } from "#apply/load/load-directory.ts";
 import { ownPartition } from "#cluster/partitions.ts";
 import { milliseconds } from "#config/cluster-settings.ts";
 import { byteSize } from "#config/sections/shared.ts";
-import type { ExceededLimit } from "#engine/status/rule-status.ts";
+import type { ExceededLimit, LastingFault } from "#engine/status/rule-status.ts";
 import type { ClickListeners } from "#handlers/chat/click-listeners.ts";
 import { inBackground } from "#health/background-check.ts";
 import { chatButtonIssues } from "#health/checks/chat-buttons.ts";
@@ -406,10 +406,12 @@ function splitCheck({ base, cluster, tasks }: MonitoredComponents) {
   );
 }
 
-function failingSeriesCheck({ alerting, base, engine }: MonitoredComponents, tasks: TaskCheck) {
+function failingSeriesCheck(parts: MonitoredComponents, tasks: TaskCheck) {
+  const { alerting, base, engine } = parts;
+  const isNew = (fault: LastingFault): boolean => !parts.tasks.inputWatch.isAccepted(fault);
   return inBackground(backgroundIntervalMs(troubleAfterMs(base)), () =>
     failingSeriesIssues(
-      engine.engine.rules.lastingFaults(),
+      Iterator.from(engine.engine.rules.lastingFaults()).map((faults) => faults.filter(isNew)),
       (task) => tasks.problemOf(task) !== "",
       new TimeSlice(base.run.clock),
       (id) => (alerting.alerts.topics.event(HEALTH_TOPIC, id)?.level ?? OK) !== OK,

@@ -12,6 +12,7 @@ import type { AlertGroups } from "./alert-groups.ts";
 import type { AlertGroup } from "./alert-history.ts";
 import type { AlertOptions } from "./alert-options.ts";
 import type { AlertTopics } from "./alert-topics.ts";
+import type { AbsentField } from "./compared-fields.ts";
 import type { LevelEvaluator } from "./level-evaluator.ts";
 import { withTeamLabel } from "./team-alerts.ts";
 
@@ -70,6 +71,10 @@ export class AlertStatus {
   /** True if the node's query returns only the series that have a problem. */
   get isSilenceHealthy(): boolean {
     return this.#deps.absent?.meansHealthy === true;
+  }
+
+  absentField(monoMs: number): AbsentField | undefined {
+    return this.firesOnMissingData ? undefined : this.#deps.evaluator.compared.sample(monoMs);
   }
 
   get hasDelay(): boolean {

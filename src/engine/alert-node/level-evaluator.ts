@@ -20,6 +20,7 @@ import { ShapeMemo } from "../points/shape-memo.ts";
 import { loadLambdas, saveLambda } from "../snapshots/saved-lambdas.ts";
 import { type SavedPart, savedList } from "../snapshots/snapshot.ts";
 import { type Fault, faultOf } from "../status/series-faults.ts";
+import { ComparedFields } from "./compared-fields.ts";
 import { assumedResult, keepsLevel, type MissingData, RESET, START } from "./missing-data.ts";
 
 /** Expressions by level number; index 0 (OK) is never set. */
@@ -69,6 +70,7 @@ export class LevelEvaluator {
   fault: Fault | undefined = undefined;
   /** True if the last level is not backed by the point, but by an assumed or earlier result. */
   isAssumed = false;
+  readonly compared: ComparedFields;
   /** The conditions, at the indexes that missing-data.ts describes. */
   readonly #filters: readonly (PointFilter | undefined)[];
   readonly #missingData: MissingData | undefined;
@@ -82,6 +84,7 @@ export class LevelEvaluator {
   constructor({ levels, resets, startWhen, missingData }: LevelConditions, context: NodeContext) {
     this.#context = context;
     this.#missingData = missingData;
+    this.compared = new ComparedFields(levels.filter((one) => one !== undefined));
     const all: PointFilter[] = [];
     const compile = (expression: Expression | undefined): PointFilter | undefined => {
       if (expression === undefined) return undefined;
@@ -101,6 +104,7 @@ export class LevelEvaluator {
    * Counts the leading points, among the first `count`, that match no level. Returns 0 if unknown.
    */
   leadingOk(points: readonly Point[], count: number): number {
+    this.compared.noteAll(points, count);
     let leadingOk = count;
     for (let level = 3; level >= 1; level--) {
       const filter = this.#filters[level];
@@ -115,6 +119,7 @@ export class LevelEvaluator {
    * ends. Returns `undefined` if there are several conditions or the points are not part of a run.
    */
   results(points: readonly Point[], count: number): Uint8Array | undefined {
+    this.compared.noteAll(points, count);
     return this.#sole?.results(points, count);
   }
 
@@ -137,12 +142,14 @@ export class LevelEvaluator {
   }
 
   levelOf(point: Point, current: Level): Level {
+    this.compared.note(point);
     this.#begin();
     return this.#decide(point, current, undefined);
   }
 
   /** Evaluates the conditions that one of several lines can answer. The others keep their result. */
   levelOfLine(point: Point, current: Level, results: Results): Level {
+    this.compared.note(point);
     this.#begin();
     const { touched } = this.#coverageOf(point.shape);
     const lacking = this.lacking(point);

@@ -6,6 +6,7 @@
 import { type Static, Type } from "@sinclair/typebox";
 import type { Level } from "#alert/level.ts";
 import { Count, listOf, mapOf, oneOf, Text } from "#lib/decoder.ts";
+import type { AbsentField } from "../alert-node/compared-fields.ts";
 import type { TaskWork } from "../ports.ts";
 import type { RuleInput } from "./rule-inputs.ts";
 import type { Stall } from "./stalled-time.ts";
@@ -126,7 +127,9 @@ export interface InputSample
   readonly isOptional: boolean;
   /** The current failure of a node, such as a query, or "". */
   readonly failure: string;
-  readonly hasLastingFault: boolean;
+  readonly lastingFaults: readonly LastingFault[];
+  /** Set if every alert node lacks a field that its conditions compare. */
+  readonly absentField?: AbsentField | undefined;
   /** Set only if the task waits for timestamps to advance. */
   readonly stall?: Stall | undefined;
   /** The number of series that are OK, and that are pending or firing. */

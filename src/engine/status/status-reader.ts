@@ -95,6 +95,7 @@ export class StatusReader implements RuleStatuses, InputSamples {
       size += status.size;
       for (const _ of status.active()) active++;
     }
+    const absent = alerts.map((status) => status.absentField(this.#clock.monoMs()));
     const censuses = inputs.map(({ isNeeded, isSelective, node }) =>
       isNeeded && !isSelective ? nodes[node]?.query?.census?.read() : undefined,
     );
@@ -109,7 +110,8 @@ export class StatusReader implements RuleStatuses, InputSamples {
       isRule: alerts.length > 0,
       isOptional: alerts.length > 0 && alerts.every((status) => status.hasOptionalInput),
       failure: failureOf(task),
-      hasLastingFault: hasFaults && lastingFaultsOf(task, this.#clock.now().ms).length > 0,
+      lastingFaults: hasFaults ? lastingFaultsOf(task, this.#clock.now().ms) : [],
+      absentField: absent.includes(undefined) ? undefined : absent[0],
       stall: inputs[0]?.needsTime === true ? this.#stallOf(task) : undefined,
       ok: size - active,
       active,

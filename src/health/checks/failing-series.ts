@@ -7,6 +7,7 @@ import type { TimeSlice } from "#lib/yield.ts";
 import { few } from "../doctor/few.ts";
 import type { HealthCheck } from "../health-check.ts";
 import { type HealthIssue, ISSUES_MAX, issueId, subjectsOf } from "../health-issue.ts";
+import { howToAccept } from "../inputs/lost-inputs.ts";
 
 export const failingSeries: HealthCheck = {
   alerts: [
@@ -51,7 +52,10 @@ export async function failingSeriesIssues(
     );
     const who = tasks.length === 1 ? "task" : "tasks";
     const which = example === "" ? "" : `, such as ${example.replace("\n", " ")}`;
-    const advice = state === "no-data" ? ". Check the field's name, or set .missingData()" : "";
+    const advice =
+      state === "no-data"
+        ? `. Check the field's name, or set .missingData(). ${howToAccept(`rule:${name}`)}`
+        : "";
     const what = `${count} series of ${JSON.stringify(measurement)}${which}`;
     const message = `The ${who} ${few(tasks)} cannot evaluate ${what}: ${reason}${advice}`;
     return { kind: "rule", name, level: WARNING, message, subjects: subjectsOf(tasks) };
@@ -59,7 +63,7 @@ export async function failingSeriesIssues(
 }
 
 /** An error can quote the value that caused it, which must not make it another cause. */
-function causeOf({ state, measurement, reason }: LastingFault): string {
+export function causeOf({ state, measurement, reason }: LastingFault): string {
   const kind = state === "no-data" ? reason : reason.replace(/"[^"]*"|'[^']*'|[\d.]+/g, "");
   return `${measurement}:${state}:${hash52(kind).toString(36).slice(-6)}`;
 }

@@ -68,7 +68,9 @@ export function withResolved(
   [firing]: readonly HealthIssue[],
   resolved: readonly UnreachedRule[],
 ): readonly HealthIssue[] {
-  const ended = resolved.filter(({ rule }) => !firing?.subjects?.includes(rule));
+  const ended = resolved.filter(
+    ({ rule, why }) => !firing?.items?.some((item) => item.includes(rule) && item.includes(why)),
+  );
   return summaryOf(
     [
       ...(firing?.items ?? []),

@@ -21,8 +21,8 @@ export const acceptedLoss = sharedRecord<AcceptedLoss>({
   schema: AcceptedLoss,
 });
 
-/** The health alerts about lost or unusable inputs, and about silent databases. */
-const LOSS_ID = /^input:(?:lost:|unusable:|".*"\.".*"$)/s;
+/** The health alerts about lost or unusable inputs, silent databases and missing fields. */
+const LOSS_ID = /^input:(?:lost:|unusable:|".*"\.".*"$)|^rule:.*:no-data:\w+$/s;
 const VALID_MS = HOUR_MS;
 /** Members may report the issue for this long, until each has had its next round. */
 const IN_TRANSIT_MS = MINUTE_MS;

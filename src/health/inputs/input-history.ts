@@ -40,6 +40,8 @@ export const InputHistory = Type.Object({
   beganLate: Type.Optional(Type.Boolean()),
   /** When someone last accepted the loss of the input. */
   acceptedMs: Type.Optional(Ms),
+  /** How many series may lack a field, by the ID of its health alert. See `accepted-faults.ts`. */
+  acceptedFaults: Type.Optional(mapOf(Type.Object({ count: Ms, atMs: Ms }))),
   /** See `Evidence`. */
   unusedCounters: Type.Optional(mapOf(Type.Boolean())),
   /** The name of the health alert that reports the loss, or "". */
@@ -193,6 +195,7 @@ export function mergeHistory(
   { nowMs, waitMs }: { readonly nowMs: number; readonly waitMs: number },
 ): void {
   const { acceptedMs = 0 } = other;
+  if (own.lastMs === 0 && other.acceptedFaults) own.acceptedFaults ??= other.acceptedFaults;
   // What a member had learned before a loss was accepted is void.
   if (acceptedMs > (own.acceptedMs ?? 0)) acceptLoss(own, acceptedMs);
   else if (acceptedMs < (own.acceptedMs ?? 0) && other.lastMs <= (own.acceptedMs ?? 0)) return;

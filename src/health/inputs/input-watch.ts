@@ -14,6 +14,7 @@ import type {
   InputSample,
   InputSamples,
   InputStatus,
+  LastingFault,
   RuleStatus,
   RuleStatuses,
   StatusQuery,
@@ -26,6 +27,7 @@ import { TimeSlice } from "#lib/yield.ts";
 import { formatDbrp } from "#model/dbrp.ts";
 import { put, remove, type Store, type Write } from "#storage/store.ts";
 import { type HealthIssue, ISSUES_MAX } from "../health-issue.ts";
+import { acceptFaults, isAcceptedFault } from "./accepted-faults.ts";
 import type { AcceptedLosses } from "./accepted-losses.ts";
 import {
   mergeHistory,
@@ -36,7 +38,7 @@ import {
   waitMsOf,
 } from "./input-history.ts";
 import { applyAccepted, type InputSettings, lostInputIssues, NEARLY_LOST } from "./lost-inputs.ts";
-import { stateOf } from "./rule-state.ts";
+import { awaitsTrouble, stateOf } from "./rule-state.ts";
 import { type StarvedDeps, starvedIssues } from "./starved-tasks.ts";
 import {
   type Moment,
@@ -206,18 +208,28 @@ export class InputWatch implements Pick<RuleStatuses, "query"> {
     const databases = this.#observeDatabases(tasks);
     const all = [...tasks, ...databases.values()];
     await this.#compareWithMembers(all);
-    applyAccepted(this.#deps.accepted.current(), all, settings);
+    const accepted = this.#deps.accepted.current();
+    applyAccepted(accepted, all, settings);
+    for (const rule of tasks) acceptFaults(accepted, rule, settings);
     const { silent, ...others } = lostInputIssues(tasks, databases, settings, clock.monoMs());
     const starved = await starvedIssues(tasks, ingress, settings, hooks);
     this.issues = { silent: [...silent, ...starved], ...others };
     await this.#save(all, slice);
   }
 
+  /** True if `alert end` has accepted that these series lack their field. */
+  isAccepted(fault: LastingFault): boolean {
+    const rule = this.#watched.get(fault.task);
+    return rule !== undefined && isAcceptedFault(rule, fault);
+  }
+
   /** Looks up in the background why an input has no data. */
   #examine(rule: WatchedRule, input: WatchedInput): void {
     const { clock, diagnose } = this.#deps;
     const { spec, history } = input;
-    const hasSubject = spec.query !== undefined || (spec.filter !== undefined && !spec.isSelective);
+    const hasSubject =
+      spec.query !== undefined ||
+      (spec.filter !== undefined && (!spec.isSelective || awaitsTrouble(spec)));
     const intervalMs = shortestWaitMs(this.#waits) / 4;
     // A query must have had its turn.
     const isQuiet = history.quietMs > Math.max(2 * spec.everyMs, history.pauseMs);
@@ -400,7 +412,7 @@ const DATABASE: Omit<InputSample, "id" | "counts" | "runsMs"> = {
   isRule: false,
   isOptional: false,
   failure: "",
-  hasLastingFault: false,
+  lastingFaults: [],
   ok: 0,
   active: 0,
   inputs: [DATABASE_INPUT],

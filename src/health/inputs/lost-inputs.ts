@@ -132,14 +132,16 @@ function issueName(cause: string): string {
 }
 
 function isReportedOtherwise({ rule, input }: Loss, settings: InputSettings): boolean {
-  const { failure, hasLastingFault, runsMs } = rule.sample;
+  const { failure, lastingFaults, runsMs } = rule.sample;
   // After a restart, the probes must first show what kind of loss it is.
   if (failure !== "" || (input.verdict !== undefined && input.verdict.kind !== "empty"))
     return true;
   if (input.spec.kind !== "condition" || !settings.reportsFaults) return false;
   // A loss that was overdue before the start had such a fault, which needs data to show again.
   const waitMs = waitMsOf(input.history, input.spec.everyMs, settings);
-  return hasLastingFault || (runsMs < waitMs / 3 && input.history.quietMs - runsMs > waitMs);
+  return (
+    lastingFaults.length > 0 || (runsMs < waitMs / 3 && input.history.quietMs - runsMs > waitMs)
+  );
 }
 
 function historyOf({ inputs }: WatchedRule): InputHistory {
@@ -217,7 +219,7 @@ function stallIssues(tasks: readonly WatchedRule[], waits: Waits): readonly Heal
   if (first === undefined) return [];
   const ids = stalled.map(({ sample }) => sample.id).sort();
   const message =
-    `The ${ids.length === 1 ? "rule" : "rules"} ${few(ids)} cannot fire: ${describeStall(first, waits)}. ` +
+    `The ${ids.length === 1 ? "rule" : "rules"} ${few(ids)} cannot fire for at least one series: ${describeStall(first, waits)}. ` +
     "Check the clock and the timestamp precision of the sender. If this is expected, add .optionalInput() to the alert";
   return [
     {

@@ -3,6 +3,8 @@
  * evaluated on data. Everything else here explains why it has not.
  */
 
+import { isAboutTrouble } from "#engine/status/filters.ts";
+import type { RuleInput } from "#engine/status/rule-inputs.ts";
 import type { InputStatus, SeriesUse } from "#engine/status/rule-status.ts";
 import { formatTime } from "#lib/time.ts";
 import { HOUR_MS, MINUTE_MS } from "#lib/time-units.ts";
@@ -22,8 +24,11 @@ export function stateOf(rule: WatchedRule, waits: Waits, problem: string): Input
   if (error) return { state: "failing", reason: error, ...last };
   const isFed = lost === undefined && conditions.some((input) => isRecent(input, waits));
   const unfed = lost ?? (isFed ? undefined : rule.inputs.find((one) => isUnfed(rule, one, waits)));
-  if (unfed === undefined)
+  if (unfed === undefined) {
+    const absent = describeAbsentField(rule, conditions, waits);
+    if (absent !== "") return { reason: absent, ...last };
     return { state: "working", reason: hasNoRows(rule, waits) ? "no rows" : "", ...last };
+  }
   const { history, verdict, spec } = unfed;
   if (unfed !== lost && verdict !== undefined && verdict.kind !== "empty") {
     const reason = verdict.kind === "unused" ? verdict.reason : "its data has not been checked yet";
@@ -31,6 +36,8 @@ export function stateOf(rule: WatchedRule, waits: Waits, problem: string): Input
   }
   if (spec.kind === "rows") return { reason: "no rows", ...last };
   const reason = explain(rule, unfed);
+  if (unfed !== lost && spec.isSelective && awaitsTrouble(spec))
+    return { reason: `${reason}; that is normal for a rare event`, ...last };
   if (history.lastMs === 0 && (spec.isNeeded || spec.node === 0))
     return { state: "never-had-data", reason };
   if (unfed === lost) return { state: "lost-data", reason, ...last };
@@ -59,10 +66,28 @@ function isUnfed({ sample }: WatchedRule, input: WatchedInput, waits: Waits): bo
   if (isRecent(input, waits)) return false;
   // No rows may be healthy, but hardly for a query that used to return them all the time.
   if (spec.kind === "rows") return history.isSteady;
-  if (spec.isSelective) return problem !== undefined && problem.mayBeRare !== true;
+  if (spec.isSelective)
+    return awaitsTrouble(spec) || (problem !== undefined && problem.mayBeRare !== true);
   if (spec.isNeeded || need !== undefined) return true;
   // A `deadman` evaluates silence, and `.missingData('resolve')` expects it.
   return spec.node === 0 && (history.lastMs === 0 || sample.isOptional);
+}
+
+/** True for a filter such as `"level" == 'error'`. A rare event looks the same as a wrong value. */
+export function awaitsTrouble({ filter }: RuleInput): boolean {
+  return filter?.tests.some(isAboutTrouble) === true;
+}
+
+function describeAbsentField(
+  { sample: { absentField } }: WatchedRule,
+  conditions: readonly WatchedInput[],
+  waits: Waits,
+): string {
+  if (absentField === undefined) return "";
+  // The condition has points, so its input has no wait of its own for this.
+  const waitMs = Math.max(...conditions.map(({ history }) => 3 * history.pauseMs));
+  if (absentField.absentMs < Math.max(waitMs, shortestWaitMs(waits))) return "";
+  return `no recent point has the field ${JSON.stringify(absentField.name)}, which its condition needs`;
 }
 
 /** True if the rule has only queries whose empty result may be healthy, and these are empty. */

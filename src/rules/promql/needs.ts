@@ -14,6 +14,7 @@ import type {
   Verdict,
 } from "#engine/status/query-needs.ts";
 import {
+  type BucketsOperand,
   type MatchOperand,
   type Operand,
   operandsOf,
@@ -143,7 +144,7 @@ function countOf(
 }
 
 function compoundVerdict(
-  operand: MatchOperand | RangeOperand,
+  operand: BucketsOperand | MatchOperand | RangeOperand,
   evidence: Evidence,
   notBeforeMs: number,
 ): Verdict {
@@ -172,6 +173,12 @@ function compoundVerdict(
       advice: "use on() or ignoring() for the labels that differ",
     };
   }
+  if (operand.kind === "buckets")
+    return {
+      kind: "empty",
+      reason: `${operand.name}() gets series, but none has the label le`,
+      advice: "keep le in the aggregation, as in sum by (le)",
+    };
   const { metric, range } = operand.parts[0].selector;
   return {
     kind: "empty",

@@ -16,7 +16,7 @@ import {
   type Selector,
 } from "./syntax.ts";
 
-export type Operand = SelectorOperand | RangeOperand | MatchOperand | OperandList;
+export type Operand = SelectorOperand | RangeOperand | MatchOperand | BucketsOperand | OperandList;
 
 interface Probed {
   /** The expression, with the history that the rule reads. */
@@ -49,6 +49,13 @@ export interface MatchOperand extends Probed {
   readonly parts: readonly Operand[];
 }
 
+/** A function of a histogram, which ignores float series that lack the label `le`. */
+export interface BucketsOperand extends Probed {
+  readonly kind: "buckets";
+  readonly name: string;
+  readonly parts: readonly Operand[];
+}
+
 export interface OperandList {
   readonly kind: "all" | "any";
   readonly parts: readonly Operand[];
@@ -65,6 +72,7 @@ interface Context {
 /** Metrics that exist only during trouble: alerts, and reasons such as why a pod is waiting. */
 const TROUBLE_METRIC = /^ALERTS(?:_FOR_STATE)?$|_reason$/;
 const NEEDS_TWO_SAMPLES = /^(?:i?rate|increase|i?delta|deriv|predict_linear)$/;
+const READS_BUCKETS = /^histogram_(?:quantile|fraction)$/;
 const READS_COUNTER = /^(?:i?rate|increase)$/;
 
 /**
@@ -110,6 +118,8 @@ function operandsOfCall(call: Call, context: Context): readonly Operand[] {
   const { name, args } = call;
   if (name.startsWith("absent")) return [];
   const parts = args.flatMap((arg) => operandsIn(arg, context));
+  if (READS_BUCKETS.test(name) && parts.length > 0 && canUnfilter(call))
+    return [{ kind: "buckets", name, ...probed(unfiltered(call, context), context), parts }];
   const [part] = parts;
   const readsRange = args[0]?.kind === "selector" && args[0].range !== "";
   if (!NEEDS_TWO_SAMPLES.test(name) || !readsRange || part?.kind !== "selector") return parts;

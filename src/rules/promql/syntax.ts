@@ -111,7 +111,18 @@ export function* partsOf(expression: PromExpression): Generator<PromExpression> 
   } else if ("args" in expression) for (const arg of expression.args) yield* partsOf(arg);
 }
 
-function read(node: Node, query: string): PromExpression {
+type Modifier = (expression: PromExpression) => PromExpression;
+
+/**
+ * The grammar attaches `offset` or a subquery to all of `a / b`, but PromQL applies it to `b`. So
+ * `modify`, whose text ends at `end`, is passed down to the last operand.
+ */
+function read(
+  node: Node,
+  query: string,
+  modify: Modifier = (expression) => expression,
+  end = node.to,
+): PromExpression {
   const parts = childrenOf(node);
   const [first = node, second = node] = parts;
   const last = parts.at(-1) ?? node;
@@ -122,54 +133,59 @@ function read(node: Node, query: string): PromExpression {
     case "VectorSelector": {
       const metric = first.name === "Identifier" ? text(first) : "";
       const matchers = childrenOf(part("LabelMatchers")).map((one) => matcherOf(one, query));
-      return { kind: "selector", metric, matchers, range: "", offset: "", ...located };
+      return modify({ kind: "selector", metric, matchers, range: "", offset: "", ...located });
     }
-    case "SubqueryExpr": {
-      const inner = read(first, query);
-      if (inner.kind === "literal") return inner;
-      const written = query.slice(first.to, node.to).trim();
-      return { ...inner, subqueries: [...(inner.subqueries ?? []), written] };
-    }
+    case "SubqueryExpr":
     case "MatrixSelector":
     case "OffsetExpr": {
-      const inner = read(first, query);
-      if (inner.kind !== "literal" && inner.subqueries !== undefined) {
-        const shifted = `${inner.subqueries.at(-1)}${query.slice(first.to, node.to)}`;
-        return { ...inner, subqueries: inner.subqueries.with(-1, shifted) };
-      }
-      const key = node.name === "OffsetExpr" ? "offset" : "range";
-      const written = query.slice(first.to, node.to).replace(/^\s*(?:offset|\[)|\]$/gi, "");
-      return inner.kind === "selector" ? { ...inner, [key]: written.trim() } : inner;
+      const written = query.slice(first.to, node.to);
+      return read(first, query, (inner) => modify(modified(inner, node.name, written)), end);
     }
+    case "StepInvariantExpr":
+      return read(first, query, modify, end);
     case "BinaryExpr": {
       const modifier = childrenOf(part("MatchingModifierClause"));
       const filters = COMPARISON.test(text(second)) && part("BoolModifier") === undefined;
       return {
         kind: "binary",
-        ...located,
+        start: node.from,
+        end,
         filtersAt: filters ? second.to : undefined,
         operator: text(second).toLowerCase(),
         left: read(first, query),
-        right: read(last, query),
+        right: read(last, query, modify, end),
         matching: labelListOf(modifier, query) ?? { keeps: false, labels: [] },
         isGrouped: modifier.length > 2,
       };
     }
     case "FunctionCall":
     case "AggregateExpr":
-      return {
+      return modify({
         kind: node.name === "FunctionCall" ? "call" : "aggregate",
         ...located,
         name: text(first).toLowerCase(),
         args: childrenOf(part("FunctionCallBody")).map((arg) => read(arg, query)),
         grouping: labelListOf(childrenOf(part("AggregateModifier")), query) ?? NO_LABELS,
-      };
+      });
     case "UnaryExpr":
-      return read(last, query);
+      return read(last, query, modify, end);
     default:
-      // Parentheses and modifiers select what their first part selects.
-      return parts.length === 0 ? { kind: "literal" } : read(first, query);
+      // Parentheses select what their content selects.
+      return parts.length === 0 ? { kind: "literal" } : modify(read(first, query));
   }
+}
+
+/** Applies a range, an offset or a subquery, as it is written after the expression. */
+function modified(inner: PromExpression, modifier: string, written: string): PromExpression {
+  if (inner.kind === "literal") return inner;
+  const { subqueries } = inner;
+  if (modifier === "SubqueryExpr")
+    return { ...inner, subqueries: [...(subqueries ?? []), written.trim()] };
+  if (subqueries !== undefined)
+    return { ...inner, subqueries: subqueries.with(-1, `${subqueries.at(-1)}${written}`) };
+  const key = modifier === "OffsetExpr" ? "offset" : "range";
+  const value = written.replace(/^\s*(?:offset|\[)|\]$/gi, "").trim();
+  return inner.kind === "selector" ? { ...inner, [key]: value } : inner;
 }
 
 const COMPARISON = /^(?:[<>]=?|[=!]=)$/;

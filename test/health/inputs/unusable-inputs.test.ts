@@ -1,6 +1,9 @@
 /** Rules that get data, but cannot use it, and rules whose data has never been steady. */
 
 import { expect, test } from "bun:test";
+import { causeOf } from "#health/checks/failing-series.ts";
+import { AcceptedLosses } from "#health/inputs/accepted-losses.ts";
+import { VirtualClock } from "#lib/clock.ts";
 import { unusedCounterProbe } from "#rules/promql/outcomes.ts";
 import { loadPromParser } from "#rules/promql/syntax.ts";
 import { HOUR, MINUTE, promRule, queryRule, Site, streamRule } from "./site.ts";
@@ -56,7 +59,72 @@ test("a filter that has never passed shows the values that arrive, and raises no
   const reason = `no points of "cpu" pass the filter "env" == 'prod', because the tag "env" has not had the value 'prod', only 'production'`;
   expect(site.status("typo")).toEqual({ state: "never-had-data", reason });
   expect(site.status("selective")).toEqual({ state: "never-had-data", reason });
-  expect([site.status("rare").state, site.reported.size]).toEqual(["working", 0]);
+  expect([site.status("rare"), site.reported.size]).toEqual([
+    { reason: expect.stringMatching(/only 'info'; that is normal for a rare event$/) },
+    0,
+  ]);
+});
+
+test("a filter for errors that were steady and have stopped is not shown as working", async () => {
+  const site = new Site({ r: streamRule("cpu", "", `.where(lambda: "level" == 'error')`) });
+  await site.run(20 * MINUTE, { lines: ["cpu,host=a,level=error v=1"] });
+  expect(site.status("r").state).toBe("working");
+  await site.run(20 * MINUTE, { lines: ["cpu,host=a,level=ERROR v=99"] });
+  expect([site.status("r").state, site.reported.size]).toEqual([undefined, 0]);
+});
+
+test.each([
+  ['isPresent("w") AND "w" > 5', undefined],
+  ['"v" > 90 AND "w" > 5', undefined],
+  ['"v" > 90 OR (isPresent("w") AND "w" > 5)', "working"],
+])("once no point has w, a rule for %s has the state %p", async (condition, state) => {
+  const site = new Site({ r: streamRule("cpu").replace('"v" > 90', condition) });
+  await site.run(20 * MINUTE, { lines: ["cpu,host=a other=1", "cpu,host=a v=1,w=1"] });
+  expect(site.status("r").state).toBe("working");
+  await site.run(20 * MINUTE, { lines: ["cpu,host=a v=1"] });
+  expect([site.status("r").state, site.reported.size]).toEqual([state, 0]);
+  await site.run(2 * MINUTE, { lines: ["cpu,host=a v=1,w=1"] });
+  expect(site.status("r").state).toBe("working");
+});
+
+test("a missing field stays accepted through a restart, until another series loses it", async () => {
+  const site = new Site({ r: streamRule("cpu") }, { reportsFaults: true });
+  const accepted = () => {
+    const { t, watch } = site.members[0];
+    return [...t.engine.rules.lastingFaults()].flat().map((fault) => watch.isAccepted(fault));
+  };
+  const lines = (...fields) => ({ lines: fields.map((field, i) => `cpu,host=h${i} ${field}=1`) });
+  await site.run(20 * MINUTE, lines("v", "v", "v"));
+  await site.run(5 * MINUTE, lines("w", "v", "v"));
+  expect(accepted()).toEqual([false]);
+  const [[fault]] = site.members[0].t.engine.rules.lastingFaults();
+  site.accept(`rule:${causeOf(fault)}`);
+  await site.run(MINUTE, lines("w", "v", "v"));
+  site.restart();
+  await site.run(20 * MINUTE, lines("w", "v", "v"));
+  expect(accepted()).toEqual([true]);
+  await site.run(5 * MINUTE, lines("w", "w", "v"));
+  expect(accepted()).toEqual([false]);
+  site.accepted.length = 0;
+  await site.run(20 * MINUTE, lines("v", "v", "v"));
+  await site.run(5 * MINUTE, lines("w", "v", "v"));
+  expect(accepted()).toEqual([false]);
+});
+
+test("a sender with standing timestamps is no longer reported once it has stopped", async () => {
+  const site = new Site({ r: streamRule("cpu", ".for(1h)") });
+  await site.run(20 * MINUTE, { lines: ["cpu,host=a v=99 1767614400000000000", "cpu,host=b v=1"] });
+  expect(Object.keys(site.issues)).toEqual(["clock:stalled-timestamps"]);
+  await site.run(20 * MINUTE, { lines: ["cpu,host=b v=1"] });
+  expect(site.issues).toEqual({});
+});
+
+test("alert end on a follow-up accepts the loss of its first alert", async () => {
+  const records = new Map();
+  const put = async (record) => records.set(record.id, record) && { everywhere: async () => {} };
+  const losses = new AcceptedLosses({ list: () => [...records.values()], put }, new VirtualClock());
+  await losses.accept("input:lost:cpu:new-abc123");
+  expect(losses.current().map(({ id }) => id)).toEqual(["input:lost:cpu"]);
 });
 
 test.each([

@@ -24,6 +24,9 @@ function check(text: string, has: (probe: string) => boolean) {
 test.each([
   ['sum(rate(a{z="1", job = "x"}[5m])) * 8 > 1', ['rate(a{job="x",z="1"}[5m])']],
   ["a / on(job) group_left b > 1", ["(a) and on(job) (b)"]],
+  ["a / b offset 30d > 2", ["(a) and (b offset 30d)"]],
+  ["(a - b offset 1h) / c > 2", ["(a - b offset 1h) and (c)"]],
+  ["histogram_quantile(0.9, sum(a)) > 1", ["histogram_quantile(0.9, sum(a))"]],
   ["a != ignoring(x) b", ["(a) and ignoring(x) (b)"]],
   ["(a > 5) * on(i) group_left(name) info", ["(a > bool  5) and on(i) (info)"]],
   ["a * on(i) (b * on(i) (c == 1)) > 1", ["a", "(b) and on(i) (c == bool  1)"]],
@@ -67,6 +70,11 @@ test.each([
   ["a > 1", "empty"],
 ])("after a rarely used series of %s has gone, the operand is %s", (text, kind) => {
   expect(check(text, (probe) => probe.includes("unless")).verdicts[0].kind).toBe(kind);
+});
+
+test("a quantile of series without le is empty, and says so", () => {
+  const [verdict] = check("histogram_quantile(0.9, sum(a)) > 1", (probe) => probe === "a").verdicts;
+  expect(verdict.reason).toBe("histogram_quantile() gets series, but none has the label le");
 });
 
 test("a ratio whose counter has never been used can still lose its other side", () => {

@@ -75,6 +75,26 @@ test.each([
   expect(summaries(chain)).toEqual([expect.stringContaining(`${ENDED} ${why}`)]);
 });
 
+test("two alerts of a rule that end for different reasons are both reported", () => {
+  const chain = start();
+  chain.route('receiver: "null"');
+  incident(chain);
+  chain.route("receiver: pager");
+  silence(chain, 720);
+  incident(chain);
+  for (const member of chain.sim.members) member.wallOffsetMs += 24 * HOUR_MS;
+  chain.run(6);
+  expect(summaries(chain).join()).toMatch(/notifies nobody.*muted by silence/s);
+});
+
+test("a critical alert that drops to a warning is reported", () => {
+  const chain = start();
+  chain.route('receiver: "null"');
+  chain.edit({ script: `${RULES.stream.rule}.warn(lambda: TRUE)` });
+  incident(chain);
+  expect(summaries(chain)).toEqual([expect.stringContaining(ENDED)]);
+});
+
 test.each([
   ["a short silence", (chain) => silence(chain, 23)],
   ["an alert that reached somebody", inhibit("Down")],
