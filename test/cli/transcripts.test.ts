@@ -14,7 +14,16 @@
  */
 
 import { afterAll, describe, expect, test } from "bun:test";
-import { readdirSync, readFileSync, utimesSync, writeFileSync } from "node:fs";
+import {
+  cpSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  utimesSync,
+  writeFileSync,
+} from "node:fs";
+import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { UserService } from "#auth/user-service.ts";
@@ -31,7 +40,10 @@ import { type Ran, runCli } from "./support.ts";
 
 const updating = process.env["UPDATE_TRANSCRIPTS"] === "1";
 const folder = join(import.meta.dir, "transcripts");
-const files = join(import.meta.dir, "files");
+// A copy, because `export` writes its record into the directory.
+const files = mkdtempSync(join(tmpdir(), "kapacitor-cli-files-"));
+cpSync(join(import.meta.dir, "files"), files, { recursive: true, preserveTimestamps: true });
+afterAll(() => rmSync(files, { recursive: true }));
 
 async function run(line: string, url: string): Promise<Ran> {
   const words = line.match(/'[^']*'|(?:"(?:\\.|[^"])*"|\S)+/g) ?? [];
