@@ -114,3 +114,18 @@ test("a handoff in the first step begins the loops again", async () => {
   expect(site.heard()).toEqual(["chris-0 3"]);
   expect(await pages(site, 6, 4)).toEqual(["5 chris", "7 ops"]);
 });
+
+test("after a handoff, a later step that was already paged gets its whole wait again", async () => {
+  const steps = [
+    { rota: "storage", wait: "2m" },
+    { people: "chris", wait: "3m" },
+  ];
+  const site = await firing({ steps, otherwise: "ops" }, ["ben"]);
+  expect(await pages(site, 3)).toEqual(["0 ben", "2 chris"]);
+  await site.pass(0.5);
+  Object.assign(site.directory, { line: ["anna"], since: site.clock.now().ms });
+  site.change();
+  await site.pass(0.5);
+  expect(site.heard()).toEqual(["anna-0 3"]);
+  expect(await pages(site, 6, 4)).toEqual(["5 chris", "6 anna-1", "8 ops"]);
+});

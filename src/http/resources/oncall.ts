@@ -66,8 +66,9 @@ export const oncall = [
     "POST /oncall/swaps",
     async (call, services) => {
       const { rota, who = NOBODY, nobody, user } = call.body;
-      if ((nobody === true) !== (who === NOBODY))
-        throw badRequest("who: name the person who covers the shift, or set only nobody: true");
+      if (!nobody && who === NOBODY) throw badRequest("invalid swap json: who is missing");
+      if (nobody && who !== NOBODY)
+        throw badRequest("invalid swap json: it has both who and nobody");
       const by = services.settings.authEnabled ? authorOf(call.user, services) : (user ?? "");
       const times = timesOf(call.body, services.clock.now().ms);
       const swap = unwrapEdit(await services.oncall.swaps.make({ rota, who, by, ...times }));

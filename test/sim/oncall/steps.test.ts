@@ -119,3 +119,14 @@ test("an acknowledgement in the second loop stops the escalation on all members"
     .filter((second) => second > 135);
   expect(later).toEqual([]);
 });
+
+test("a person with time off is left out of a step that names them", () => {
+  const site = new RoutedCluster(1, routes(false));
+  site.rota(["anna", "ben", "chris"]);
+  site.call(({ clock, cluster: { oncall } }) => {
+    const today = new Date(clock.now().ms).toISOString().slice(0, 10);
+    return oncall.savePerson({ ...oncall.people().at(-1), away: [`${today}/${today}`] });
+  });
+  site.at(60).fire(ALERT);
+  expect(Object.keys(pagesOf(site))).toEqual(["anna", "ben", "fallback"]);
+});
