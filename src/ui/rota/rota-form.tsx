@@ -60,11 +60,12 @@ export function RotaFields(props: Props) {
           </label>
         )}
         {(["from", "until"] as const).map((key) => (
-          <label key={key}>
+          <label key={key} class="rota-date">
             {key === "from" ? "Applies from" : "Applies until"}{" "}
             <input
               class="field"
               placeholder="YYYY-MM-DD"
+              size={14}
               value={draft[key]}
               onInput={({ currentTarget }) => change({ [key]: currentTarget.value })}
             />
