@@ -257,7 +257,7 @@ export class CatchUp implements TaskObserver {
   admit(proposal: Proposal, isFromPoint: boolean): StageResult {
     const replica = this.#replicas.get(proposal.event.taskName);
     if (replica === undefined) return "pass";
-    if (this.senders.isAway(replica, proposal.event.tags)) return "drop";
+    if (this.senders.isDecidedElsewhere(replica, proposal)) return "drop";
     if (replica.input === undefined) this.#peers.contact.recordTraffic(this.#deps.clock.monoMs());
     this.#detectPause();
     this.#replicas.refresh(replica);

@@ -181,6 +181,7 @@ export class HandOver {
     const keys = new Set(moves.map(({ sender }) => sender.key));
     replaceGroups(task, snapshot, table.selects(task, keys));
     for (const { firstTime, sender, series = [], sinceTime } of moves) {
+      if (sinceTime <= clock.now().ms) sender.copiedSinceTime = sinceTime;
       const untilTime = series.reduce((most, [id]) => Math.max(most, lastTimes.get(id) ?? 0), 0);
       // A wrong timestamp does not show that the points before it were evaluated.
       if (untilTime < firstTime || untilTime > clock.now().ms + CLOCK_TOLERANCE_MS) continue;

@@ -43,6 +43,8 @@ export class Sender {
   awayMs = 0;
   /** The timestamp of the first point since the sender has come here. */
   sinceTime = 0;
+  /** The timestamp from which the partition whose state was copied has got the sender's points. */
+  copiedSinceTime = Number.NEGATIVE_INFINITY;
   included: Included | undefined = undefined;
   overlap: Overlap | undefined = undefined;
   /** True if another partition may get the sender's points too. */

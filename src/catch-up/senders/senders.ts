@@ -1,11 +1,12 @@
 /** Makes partitions alert like one server while senders move between them. */
 
+import { dataTimeOf } from "#alert/event.ts";
 import { firstMissingCapability } from "#cluster/capabilities/peer-capabilities.ts";
 import { hasOtherPartitions, partitionTags } from "#cluster/partitions.ts";
 import { isAway } from "#cluster/placement/task-placement.ts";
 import { serve } from "#cluster/rpc/typed-calls.ts";
 import type { InProcessEngine } from "#engine/engine-host.ts";
-import type { AlertKey } from "#engine/replication/ports.ts";
+import type { AlertKey, Proposal } from "#engine/replication/ports.ts";
 import type { Log } from "#lib/log.ts";
 import { claimSenders } from "../calls/claim-senders.ts";
 import { fetchSenderState } from "../calls/fetch-sender-state.ts";
@@ -99,9 +100,15 @@ export class Senders {
     this.#parts?.sources.tick();
   }
 
-  /** True if the alert's sender has moved to another partition, which raises its events now. */
-  isAway(replica: Replica, tags: AlertKey["tags"]): boolean {
-    return this.#parts?.table.ofAlert(replica, tags)?.status === "away";
+  /**
+   * True if another partition has decided the alert's level. Either the sender has moved there, or a
+   * point from before a move would lower the level, although newer points were evaluated there.
+   */
+  isDecidedElsewhere(replica: Replica, { event, previousLevel }: Proposal): boolean {
+    const sender = this.#parts?.table.ofAlert(replica, event.tags);
+    if (sender === undefined) return false;
+    if (sender.status === "away") return true;
+    return event.level < previousLevel && dataTimeOf(event).ms < sender.copiedSinceTime;
   }
 
   /** True if this member would not report the alert's sender as missing. */

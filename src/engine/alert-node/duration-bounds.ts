@@ -1,6 +1,6 @@
 /**
  * Computes what an alert node's input would be if a restarted `stateDuration` or `stateCount` had
- * run for a very long time.
+ * run for longer.
  *
  * It follows their fields through the nodes whose result it can compute again, such as `eval`. Any
  * other node, such as `sum` or `groupBy`, is *opaque*: its result is in doubt for as long as the
@@ -31,6 +31,8 @@ interface Query {
   readonly group: GroupId;
   /** The fields of the durations and counts whose start is unknown. */
   readonly restarted: readonly string[];
+  /** The value that they are assumed to have at least. */
+  readonly assumed: number;
   /** Collects the fields of `restarted` whose condition is still true. */
   readonly running: Set<string>;
   isInDoubt: boolean;
@@ -42,6 +44,9 @@ type Step = (parents: readonly Bounds[], query: Query) => Bounds;
 const NONE: Bounds = new Map();
 /** Small enough that a script can convert it to a duration without an overflow. */
 const COUNT_MAX = 2 ** 31;
+export const LONGEST = Number.MAX_SAFE_INTEGER;
+/** Values from 0.1 to over a million, 10 % apart, for conditions that have an upper bound. */
+export const SHORTER: readonly number[] = Array.from({ length: 171 }, (_, i) => 0.1 * 1.1 ** i);
 
 /** Their result is one of the values of a field, or lies between them. */
 const SELECTORS = new Set([
@@ -102,13 +107,14 @@ export class DurationBounds {
       this.#feeding = new FeedingGroups(trackers.map((one) => context.recordPointsOf(one).inputs));
   }
 
-  /** Returns `point` with the longest durations, and the fields of `restarted` that have not ended. */
-  longest(
+  /** Returns `point` with the assumed durations, and the fields of `restarted` that have not ended. */
+  assume(
     group: Group,
     point: Point,
     restarted: readonly string[],
+    assumed: number,
   ): { readonly point: Point; readonly running: readonly string[] } {
-    const query: Query = { group: group.id, restarted, running: new Set(), isInDoubt: false };
+    const query = newQuery(group.id, restarted, assumed);
     return { point: withBounds(point, this.#run(query), query), running: [...query.running] };
   }
 
@@ -116,7 +122,7 @@ export class DurationBounds {
   isInDoubt(group: Group, restarted: readonly string[], sinceMs: number): boolean {
     if (!this.canDoubt || restarted.length === 0) return false;
     return (this.#feeding?.of(group, sinceMs) ?? [group.id]).some((id) => {
-      const query: Query = { group: id, restarted, running: new Set(), isInDoubt: false };
+      const query = newQuery(id, restarted, LONGEST);
       this.#run(query);
       return query.isInDoubt;
     });
@@ -132,6 +138,14 @@ export class DurationBounds {
     }
     return bounds;
   }
+}
+
+function newQuery(group: GroupId, restarted: readonly string[], assumed: number): Query {
+  return { group, restarted, assumed, running: new Set(), isInDoubt: false };
+}
+
+function assumedValue({ assumed }: Query, actual: number, isCount: boolean): number {
+  return Math.max(actual, isCount ? Math.min(Math.ceil(assumed), COUNT_MAX) : assumed);
 }
 
 function isOpaque(node: NodeDefinition): boolean {
@@ -195,17 +209,16 @@ function fieldsReadBy({ args, calls }: NodeDefinition): readonly string[] {
 function trackerStepOf(node: NodeDefinition, field: string, context: NodeContext): Step {
   const { inputs, outputs } = context.recordPointsOf(node);
   const test = conditionOf(node, context);
-  const value = node.type.method === "stateCount" ? COUNT_MAX : Number.MAX_SAFE_INTEGER;
+  const isCount = node.type.method === "stateCount";
   return (parents, query) => {
     const bounds = merge(parents);
     const input = inputs.get(query.group);
-    const runs =
-      Number(outputs.get(query.group)?.field(field)) >= 0 ||
-      (input !== undefined && test(withBounds(input, bounds, query)));
+    const actual = Number(outputs.get(query.group)?.field(field) ?? -1);
+    const runs = actual >= 0 || (input !== undefined && test(withBounds(input, bounds, query)));
     bounds.delete(field);
     if (!runs || !query.restarted.includes(field)) return bounds;
     query.running.add(field);
-    return bounds.set(field, { value, differs: true });
+    return bounds.set(field, { value: assumedValue(query, actual, isCount), differs: true });
   };
 }
 
@@ -275,7 +288,8 @@ function merge(parents: readonly Bounds[]): Map<string, Bound> {
   return new Map(parents.flatMap((bounds) => [...bounds]));
 }
 
-function withBounds(actual: Point, bounds: Bounds, { restarted, running }: Query): Point {
+function withBounds(actual: Point, bounds: Bounds, query: Query): Point {
+  const { restarted, running } = query;
   let point = actual;
   for (const [name, bound] of bounds) {
     const type = actual.fieldType(name);
@@ -284,7 +298,7 @@ function withBounds(actual: Point, bounds: Bounds, { restarted, running }: Query
     if ("value" in bound) point = writer.write(point, bound.value);
     else if (restarted.includes(bound.tracked) && Number(actual.field(name)) >= 0) {
       running.add(bound.tracked);
-      point = writer.write(point, type === "int" ? COUNT_MAX : Number.MAX_SAFE_INTEGER);
+      point = writer.write(point, assumedValue(query, Number(actual.field(name)), type === "int"));
     }
   }
   return point;

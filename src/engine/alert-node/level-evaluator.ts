@@ -123,6 +123,10 @@ export class LevelEvaluator {
     return this.#sole?.results(points, count);
   }
 
+  get isStateful(): boolean {
+    return this.#filters.some((filter) => filter?.lambda.isStateful);
+  }
+
   /** The fields and tags that the conditions refer to. */
   get references(): readonly string[] {
     return [...new Set(this.#filters.flatMap((filter) => filter?.lambda.references ?? []))];

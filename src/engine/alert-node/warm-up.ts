@@ -11,7 +11,7 @@ import type { NodeContext } from "../node.ts";
 import type { SnapshotReader, SnapshotWriter } from "../snapshots/snapshot.ts";
 import { isBeyond } from "../time/timeline.ts";
 import type { AlertGroup } from "./alert-history.ts";
-import { DurationBounds } from "./duration-bounds.ts";
+import { DurationBounds, LONGEST, SHORTER } from "./duration-bounds.ts";
 import type { LevelEvaluator } from "./level-evaluator.ts";
 import { type Refill, type Span, StatefulAncestors } from "./stateful-ancestors.ts";
 
@@ -135,11 +135,17 @@ export class WarmUp {
 
   /** Returns the highest level, up to the current one, that the true durations and counts allow. */
   #possibleLevel(known: AlertGroup, progress: Progress, actual: Point): Level {
-    const { point, running } = this.#bounds.longest(known.group, actual, progress.fields);
+    const { evaluated: current, group } = known;
+    const { point, running } = this.#bounds.assume(group, actual, progress.fields, LONGEST);
     progress.fields = running;
     if (running.length === 0) return OK;
-    const current = known.evaluated;
-    const level = this.#evaluator.levelOf(point, current);
+    let level = this.#evaluator.levelOf(point, current);
+    // Each evaluation changes the state of a function such as `count`.
+    for (const assumed of this.#evaluator.isStateful ? [] : SHORTER) {
+      if (level >= current) break;
+      const other = this.#bounds.assume(group, actual, running, assumed).point;
+      level = Math.max(level, this.#evaluator.levelOf(other, current)) as Level;
+    }
     return level < current ? level : current;
   }
 

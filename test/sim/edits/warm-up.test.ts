@@ -184,6 +184,13 @@ describe.each([
     reading(DURATION, `${SHORT_WINDOW}|sum('state_duration')`, '"sum" >= 120'),
   ],
   ["a join", reading(DURATION, JOIN, '"a.state_duration" >= 60')],
+  [
+    "a join with a delimiter",
+    reading(DURATION, `${JOIN}.delimiter('_')`, '"a_state_duration" >= 60'),
+  ],
+  ["a range", reading(DURATION, "", '"state_duration" >= 60 AND "state_duration" < 200')],
+  ["a range of minutes", reading(DURATION, MINUTES, '"minutes" >= 1 AND "minutes" < 4')],
+  ["a range of counts", reading(COUNT, "", '"state_count" >= 30 AND "state_count" < 100')],
   ["eval and a join", reading(DURATION, FLAG + JOIN, '"a.bad"')],
   ["an aggregate", reading(DURATION, `${SHORT_WINDOW}|max('state_duration')`, '"max" >= 60')],
   [

@@ -128,6 +128,22 @@ test("a member that was down when a host left takes the newer state when the hos
   expect(sent(plan, "average")).toEqual(["CRITICAL 14"]);
 });
 
+test.each([
+  ["alone", [13, 14, 15], 29],
+  ["with new points", [13, 14, 15, 28], 60],
+])("points left in the buffer for a restarted partition resolve nothing, %s", (_, times, until) => {
+  const script = `${STREAM}|stateDuration(lambda: "v" > 1)|alert().crit(lambda: "state_duration" > 4)`;
+  const faults = [{ kind: "restart", member: 0, atMs: 12_500, forMs: 10_000 }] as const;
+  const sends = (host, second) => {
+    if (host === "b") return [{ time: second, value: 0 }];
+    if (second >= 13 && second < 16) return [];
+    return (second === 28 ? times : [second]).map((time) => ({ time, value: second < 45 ? 2 : 0 }));
+  };
+  const homeAt = (second) => (second < 13 || (second >= 28 && second < until) ? LEFT : RIGHT);
+  const plan = planOf({ script }, homeAt, { faults, sends });
+  expect(sent(plan, "script")).toEqual(["CRITICAL 5", "OK 45"]);
+});
+
 test("a host that leaves during a network cut is not judged by its old values later", () => {
   const faults = [{ kind: "partition", member: 0, atMs: 5_000, forMs: 10_000 }] as const;
   const plan = planOf({ average: AVERAGE }, visits(12, 30), { faults, valueAt: risesAt(20) });
