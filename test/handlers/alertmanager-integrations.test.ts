@@ -1,6 +1,7 @@
 /** Jira, incident.io, Rocket.Chat and WeChat. `e2e/programs/` compares their requests with Alertmanager's. */
 
 import { afterEach, beforeEach, describe, expect, test } from "bun:test";
+import { searchUrl } from "#handlers/alertmanager/jira.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { delivery } from "../alert/support.ts";
 import { FIRING, fileOf, group, openFirst, RESOLVED } from "../alertmanager/receiver-support.ts";
@@ -101,6 +102,21 @@ describe("Jira", () => {
     });
   });
 
+  test("a long summary is cut to Jira's limit", async () => {
+    await openJira({ summary: "x".repeat(300) })(FIRING);
+    expect(jira.issues[0].fields.summary).toHaveLength(255);
+  });
+
+  test.each([
+    ["auto", "example.atlassian.net", "3/search/jql"],
+    ["auto", "jira.example", "2/search"],
+    ["cloud", "jira.example", "3/search/jql"],
+    ["datacenter", "example.atlassian.net", "2/search"],
+  ])("api_type %s at %s searches with %s", (api_type, host, path) => {
+    const base = `https://${host}/rest/api`;
+    expect(searchUrl({ api_type, api_url: `${base}/2` })).toBe(`${base}/${path}`);
+  });
+
   test("a field with enable_update: false keeps what people have written", async () => {
     const notify = openJira({
       summary: { template: "{{ .Status }}", enable_update: false },
@@ -143,15 +159,15 @@ describe("Jira", () => {
 });
 
 describe("WeChat", () => {
-  let [token, error] = [];
+  let [token, error, tokenError] = [];
   beforeEach(() => {
-    [token, error] = ["first", {}];
+    [token, error, tokenError] = ["first", {}, 42001];
     http.answer = ({ path }) => {
       if (path.includes("gettoken"))
         return Response.json({ errcode: 0, access_token: token, expires_in: 7200 });
       const isValid = path.endsWith(`=${token}`);
       return Response.json(
-        isValid ? { errcode: 0, ...error } : { errcode: 42001, errmsg: "expired" },
+        isValid ? { errcode: 0, ...error } : { errcode: tokenError, errmsg: "expired" },
       );
     };
   });
@@ -165,7 +181,23 @@ describe("WeChat", () => {
     });
   const paths = () => http.received.splice(0).map(({ path }) => path.replace(/\?corp.*/, ""));
 
-  test("keeps its token until it expires or is rejected", async () => {
+  test("groups with different logins do not share a token", async () => {
+    const notify = openWeChat({ corp_id: "{{ .CommonLabels.instance }}" });
+    await notify(FIRING);
+    await notify(RESOLVED);
+    expect(paths().filter((path) => path === "/gettoken")).toHaveLength(2);
+  });
+
+  test("an empty message_type means text", async () => {
+    await openWeChat({ message_type: "", message: "a" })(FIRING);
+    expect(JSON.parse(http.received[1].body)).toMatchObject({
+      msgtype: "text",
+      text: { content: "a" },
+    });
+  });
+
+  test.each([40014, 42001])("keeps its token until it expires or gets error %i", async (code) => {
+    tokenError = code;
     const notify = openWeChat();
     await notify(FIRING);
     await notify(FIRING);
@@ -199,18 +231,54 @@ describe("WeChat", () => {
   });
 });
 
-test("incident.io gets every alert of a group that exceeds its size limit", async () => {
+describe("incident.io", () => {
   const alerts = Array.from({ length: 300 }, (_, i) => ({
     ...FIRING,
     fingerprint: String(i),
-    annotations: { text: String(i).padEnd(i < 20 ? 60_000 : 100, "x") },
+    annotations: { text: String(i).padEnd(i < 20 ? 20_000 : 100, "磁") },
   }));
-  expect(await open("incidentio", { url: http.url, alert_source_token: "t" })(...alerts)).toEqual(
-    SENT,
-  );
-  for (const { body } of http.received) expect(body.length).toBeLessThanOrEqual(512 * 1024);
-  const sent = http.received.flatMap(({ body }) => JSON.parse(body).alerts);
-  expect(sent.map(({ fingerprint }) => fingerprint)).toEqual(alerts.map((one) => one.fingerprint));
+  const fingerprintsOf = (some) => some.map(({ fingerprint }) => fingerprint);
+  const openSource = (more) =>
+    open("incidentio", { url: http.url, alert_source_token: "t", ...more });
+  const bodies = () => http.received.map(({ body }) => JSON.parse(body));
+
+  test("gets every alert of a group that exceeds its size limit", async () => {
+    expect(await openSource()(...alerts)).toEqual(SENT);
+    for (const { body } of http.received)
+      expect(Buffer.byteLength(body)).toBeLessThanOrEqual(512 * 1024);
+    expect(fingerprintsOf(bodies().flatMap((one) => one.alerts))).toEqual(fingerprintsOf(alerts));
+  });
+
+  test("each part has the status of the whole group", async () => {
+    const resolved = alerts.map((one) => ({ ...one, status: "resolved" }));
+    await openSource()(...resolved, FIRING);
+    expect(new Set(bodies().map(({ status }) => status))).toEqual(new Set(["firing"]));
+  });
+
+  test("gets every alert once if it accepts one request per attempt, and again in a reminder", async () => {
+    const notify = openSource();
+    const accepted = [];
+    let isAllowed = false;
+    http.answer = ({ body }) => {
+      if (!isAllowed) return new Response("", { status: 429 });
+      isAllowed = false;
+      accepted.push(...fingerprintsOf(JSON.parse(body).alerts));
+      return Response.json({}, { status: 202 });
+    };
+    for (let notification = 0; notification < 2; notification++) {
+      let outcome = { kind: "retry" };
+      for (let attempt = 0; attempt < 20 && outcome.kind !== "sent"; attempt++) {
+        isAllowed = true;
+        outcome = await notify(...alerts);
+      }
+      expect(accepted.splice(0)).toEqual(fingerprintsOf(alerts));
+    }
+  });
+
+  test("is told how many alerts max_alerts has left out", async () => {
+    await openSource({ max_alerts: 1 })(FIRING, RESOLVED);
+    expect(bodies()).toMatchObject([{ truncatedAlerts: 1, alerts: [{ status: "firing" }] }]);
+  });
 });
 
 test("Rocket.Chat's error with status 200 is a rejection", async () => {

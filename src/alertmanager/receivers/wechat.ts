@@ -28,7 +28,7 @@ export const wechat = {
     to_party: templateOr("wechat.default.to_party"),
     to_tag: templateOr("wechat.default.to_tag"),
     message: templateOr("wechat.default.message"),
-    message_type: oneOf(["text", "markdown"], "text"),
+    message_type: oneOf(["text", "markdown", ""], "text"),
     http_config: nested(HTTP_CONFIG),
   }),
 };

@@ -21,6 +21,8 @@ function sections(list: string, heading: (text: string) => string): string {
 
 const ACK = "{{ with .AckURL }}Acknowledge: {{ . }}\n{{ end }}";
 const TEXT = sections("__text_alert_list", (text) => text) + ACK;
+/** For services that cut a long text, which would lose the link. */
+const TEXT_AFTER_ACK = ACK + sections("__text_alert_list", (text) => text);
 const MARKDOWN = sections("__text_alert_list_markdown", (text) => `**${text}**\n`) + ACK;
 
 const ALERT_NAME = '{{ or .Labels.alertname "Alert" }}';
@@ -66,7 +68,7 @@ const DEFINITIONS: Readonly<Record<string, string>> = {
   "email.default.subject": SUBJECT,
   "email.default.html": EMAIL,
   "jira.default.summary": SUBJECT,
-  "jira.default.description": TEXT,
+  "jira.default.description": TEXT_AFTER_ACK,
   "jira.default.priority":
     '{{ $all := "" }}{{ range or .Alerts.Firing .Alerts.Resolved }}{{ $all = print $all "<" .Labels.severity ">" }}{{ end }}' +
     '{{ if match "<critical>" $all }}High{{ else if match "<warning>" $all }}Medium{{ else if match "<info>" $all }}Low{{ end }}',
@@ -115,7 +117,7 @@ const DEFINITIONS: Readonly<Record<string, string>> = {
   "victorops.default.entity_display_name": SUBJECT,
   "victorops.default.monitoring_tool": PRODUCT,
   "webex.default.message": MARKDOWN,
-  "wechat.default.message": `${SUBJECT}\n${TEXT}`,
+  "wechat.default.message": `${SUBJECT}\n${TEXT_AFTER_ACK}`,
   "wechat.default.agent_id": "",
   "wechat.default.to_user": "",
   "wechat.default.to_party": "",

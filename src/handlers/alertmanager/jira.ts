@@ -71,7 +71,7 @@ function searchStep(config: Config, attempt: Attempt): Step {
 }
 
 /** Jira Cloud has removed `/search`, and Data Center lacks its successor. */
-function searchUrl({ api_type, api_url }: Config): string {
+export function searchUrl({ api_type, api_url }: Pick<Config, "api_type" | "api_url">): string {
   const isCloud =
     api_type === "cloud" ||
     (api_type === "auto" && new URL(api_url).host.endsWith("atlassian.net"));

@@ -72,16 +72,17 @@ export function wechat(config: Config): Sender {
 
 function messageStep(config: Config, attempt: Attempt, token: string): Step {
   const content = truncateToBytes(attempt.requiredText(config.message), CONTENT_BYTES);
+  const type = config.message_type || "text";
   const message = withoutEmpty({
     touser: attempt.strictText(config.to_user),
     toparty: attempt.strictText(config.to_party),
     totag: attempt.strictText(config.to_tag),
     agentid: attempt.strictText(config.agent_id),
     safe: "0",
-    msgtype: config.message_type,
+    msgtype: type,
     text: { content: "" },
     markdown: { content: "" },
-    [config.message_type]: { content },
+    [type]: { content },
   });
   attempt.secrets.push(token);
   return {
