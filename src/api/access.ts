@@ -3,12 +3,14 @@
  * and pings bypass the router.
  */
 
-/** The least permission that an endpoint needs, or one of the four rules described here. */
+/** The least permission that an endpoint needs, or one of the rules described here. */
 export type Access =
   /** Credentials are ignored. */
   | "public"
   /** Credentials are optional, so that anyone can sign in, see their session and sign out. */
   | "session"
+  /** The route checks an integration key, which each API expects in another place. */
+  | "integration"
   /** Any permission is enough. */
   | "any"
   /** Only administrators. */
@@ -41,4 +43,7 @@ export const PING_RULES = { GET: { access: "any" }, HEAD: { access: "public" } }
 
 /** True for the endpoints that agents send points or alerts to. */
 export const isIngestion = (access: Access): boolean =>
-  access === "write_points" || access === "post_alerts";
+  access === "write_points" || receivesAlerts(access);
+
+export const receivesAlerts = (access: Access): boolean =>
+  access === "post_alerts" || access === "integration";

@@ -14,6 +14,7 @@ import { endpoints as history } from "./history.ts";
 import { endpoints as incidents } from "./incidents.ts";
 import { endpoints as oncall } from "./oncall.ts";
 import { endpoints as oncallReport } from "./oncall-report.ts";
+import { endpoints as pagerApis } from "./pager-apis.ts";
 import { endpoints as prometheus } from "./prometheus.ts";
 import { endpoints as recordings } from "./recordings.ts";
 import { endpoints as routeEditor } from "./route-editor.ts";
@@ -48,7 +49,7 @@ export const SECTIONS = {
   "Recordings and replays": recordings,
   Prometheus: prometheus,
   Alertmanager: alertmanager,
-  "Alert sources": alertSources,
+  "Alert sources": { ...alertSources, ...pagerApis },
   Configuration: config,
   Users: users,
   Cluster: cluster,

@@ -11,7 +11,7 @@ import type { Random } from "#lib/random.ts";
 import type { Store } from "#storage/store.ts";
 import type { AuthCluster } from "./auth-cluster.ts";
 import { API_TOKENS_MAX } from "./limits.ts";
-import { isPermission, type Principal } from "./permissions.ts";
+import { isIntegrationPermission, isPermission, type Principal } from "./permissions.ts";
 import { apiTokenKind, type StoredToken } from "./records.ts";
 import { type Scope, type Scoped, ScopedTable } from "./scoped-table.ts";
 import { hashOf, randomToken } from "./secret-token.ts";
@@ -26,9 +26,16 @@ export function isApiToken(text: string): boolean {
   return TOKEN.test(text);
 }
 
+const USER_PREFIX = "token:";
+
 /** The name under which a token appears in logs and acknowledgements. No user has a colon. */
 export function tokenUserName({ name }: StoredToken): string {
-  return `token:${name}`;
+  return USER_PREFIX + name;
+}
+
+/** Returns the name of the token that `verify` has found. */
+export function tokenNameOf({ name }: Principal): string {
+  return name.slice(USER_PREFIX.length);
 }
 
 export interface TokenDraft {
@@ -76,6 +83,8 @@ export class ApiTokens {
     checkName(name, "token name");
     const permissions = readPermissions(words);
     if (permissions.length === 0) throw invalid("a token needs at least one permission");
+    if (words.some(isIntegrationPermission) && new Set(words).size > 1)
+      throw invalid("an integration key cannot have a second permission");
     if (expiresMs !== undefined && expiresMs <= createdMs)
       throw invalid("the expiry must be in the future");
     if (this.table.all().some(({ value }) => value.name === name))

@@ -9,6 +9,8 @@
  * - `config_api`: the configuration.
  * - `write_points`: writes to any database. `write_points:DB` (an extension) allows only one.
  * - `post_alerts` (an extension): only submits alerts and check-ins.
+ * - `integration`, `integration:TEAM` (an extension): makes an API token the key of a tool that sends
+ *   to the APIs of PagerDuty or Opsgenie. Older releases drop it.
  *
  * Each of them allows ping. Unlike in upstream, only administrators can manage users and API
  * tokens, which prevents privilege escalation.
@@ -26,6 +28,7 @@ export const PERMISSIONS = [
   "config_api",
   "write_points",
   "post_alerts",
+  "integration",
   "all",
 ] as const;
 
@@ -34,7 +37,23 @@ const WRITE_ONE = "write_points:";
 /** Permission to write to the database named after the colon. */
 export type DatabaseWrite = `${typeof WRITE_ONE}${string}`;
 
-export type Permission = (typeof PERMISSIONS)[number] | DatabaseWrite | `team:${string}`;
+const TEAM_INTEGRATION = "integration:";
+
+export type Permission =
+  | (typeof PERMISSIONS)[number]
+  | DatabaseWrite
+  | `team:${string}`
+  | `${typeof TEAM_INTEGRATION}${string}`;
+
+export function isIntegrationPermission(word: string): boolean {
+  return word === "integration" || integrationTeamOf(word) !== undefined;
+}
+
+/** Returns the team of `integration:TEAM`. */
+export function integrationTeamOf(word: string): string | undefined {
+  const team = word.slice(TEAM_INTEGRATION.length);
+  return word.startsWith(TEAM_INTEGRATION) && teamNameError(team) === undefined ? team : undefined;
+}
 
 export function isTeamPermission(word: string): boolean {
   return word.startsWith("team:") && teamNameError(word.slice("team:".length)) === undefined;
@@ -61,7 +80,10 @@ export interface Principal {
 
 export function isPermission(word: string): word is Permission {
   return (
-    PERMISSIONS.some((known) => known === word) || isDatabaseWrite(word) || isTeamPermission(word)
+    PERMISSIONS.some((known) => known === word) ||
+    isDatabaseWrite(word) ||
+    isTeamPermission(word) ||
+    isIntegrationPermission(word)
   );
 }
 
@@ -87,7 +109,8 @@ export function collapse(permissions: readonly Permission[]): readonly Permissio
   const parts = PERMISSIONS.filter((part) => part !== "none" && given.has(part));
   const databases = [...given].filter(isDatabaseWrite).sort(compareBytes);
   const teams = given.has("api") ? [] : [...given].filter(isTeamPermission).sort(compareBytes);
-  return [...parts, ...(given.has("write_points") ? [] : databases), ...teams];
+  const integrations = [...given].filter((word) => integrationTeamOf(word) !== undefined);
+  return [...parts, ...(given.has("write_points") ? [] : databases), ...teams, ...integrations];
 }
 
 /** True if the user may see the secrets in scripts and handler options. */

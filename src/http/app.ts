@@ -366,7 +366,7 @@ function withoutPassword({ path, query }: RequestPath): string {
   return query === "" ? path : hidePassword(`${path}?${query}`);
 }
 
-/** Redacts the password that old clients send as `p`, and the code of a single sign-on. */
+/** Redacts the password `p` of old clients, the code of a single sign-on, and Opsgenie's key. */
 function hidePassword(url: string): string {
-  return url.replace(/([?&](?:p|code))=[^&]*/g, "$1=[REDACTED]");
+  return url.replace(/([?&](?:p|code|apiKey))=[^&]*/g, "$1=[REDACTED]");
 }

@@ -4,6 +4,7 @@
  */
 
 import { Elysia, ParseError } from "elysia";
+import { receivesAlerts } from "#api/access.ts";
 import { type Operation, operationOf } from "#api/operations.ts";
 import { restoreSegments } from "#domain/http/query-segments.ts";
 import { headerText, WARNING_HEADER } from "#domain/http/warning-header.ts";
@@ -92,7 +93,7 @@ async function admit(
   if (visit.operation === operation) return;
   // Elysia gives HEAD requests to GET routes.
   if (request.method !== operation.method) throw notFound();
-  visit.postsAlerts = operation.access === "post_alerts";
+  visit.postsAlerts = receivesAlerts(operation.access);
   if (checksAccess(services)) visit.user = await checkAccess(visit, operation, services);
   visit.operation = operation;
 }

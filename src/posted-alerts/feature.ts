@@ -7,7 +7,7 @@ export interface PostedAlertFeature {
   /** Receives alerts from Alertmanager clients. */
   readonly receivedAlerts: Pick<
     ReceivedAlerts,
-    "hasCapacity" | "take" | "endsMs" | "levelOf" | "isUnconfirmed"
+    "hasCapacity" | "take" | "edit" | "endsMs" | "levelOf" | "isUnconfirmed"
   >;
   readonly checkIns: Pick<
     CheckIns,

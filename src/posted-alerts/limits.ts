@@ -50,6 +50,15 @@ export const POSTED_ANNOTATIONS_MAX = 1_000;
 
 export const POSTED_ANNOTATIONS_LENGTH_MAX = 64 * 1024;
 
+/** Maximum body of a request to the APIs of PagerDuty and Opsgenie. PagerDuty allows 512 KB. */
+export const PAGER_BODY_BYTES_MAX = 4 * 1024 * 1024;
+
+/** Maximum characters of a `dedup_key` or alias, as at Opsgenie. A longer one ends with a hash. */
+export const PAGER_KEY_LENGTH_MAX = 512;
+
+/** Maximum characters of a label that is taken from the body of such a request. */
+export const PAGER_LABEL_LENGTH_MAX = 250;
+
 /** A larger body of a check-in is the job's output, and is ignored. */
 export const CHECK_IN_FORM_BYTES_MAX = 64 * 1024;
 

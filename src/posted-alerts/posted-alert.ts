@@ -13,6 +13,8 @@ import { POSTED_URLS_LENGTH_MAX } from "./limits.ts";
 
 /** An alert as posted by its sender. */
 export interface PostedAlert {
+  /** Set if the sender identifies the alert by a key, rather than by its labels. */
+  readonly id?: string;
   readonly labels: Readonly<Record<string, string>>;
   readonly annotations: Readonly<Record<string, string>>;
   readonly starts?: Time | undefined;
@@ -28,8 +30,15 @@ export interface PostedAlert {
  * Builds the same ID as imported rule files do, so that it is stable when a rule moves from
  * Prometheus to a task.
  */
-export function idOf({ labels }: Pick<PostedAlert, "labels">): string {
-  return groupIdOfTags(labels);
+export function idOf({ id, labels }: Pick<PostedAlert, "id" | "labels">): string {
+  return id ?? groupIdOfTags(labels);
+}
+
+/** Returns the labels and texts that a firing alert was last posted with. */
+export function postedAlertOf({ fields = {}, tags = {} }: EventState): PostedAlert {
+  const texts = Object.entries(fields).map(([name, value]) => [name, String(value)] as const);
+  const { generatorURL = "", ...annotations } = Object.fromEntries(texts);
+  return { labels: tags, annotations, generatorUrl: generatorURL };
 }
 
 /** What the alerts of one rule have in common. They share these strings, which can be long. */

@@ -39,6 +39,7 @@ import {
   idOf,
   isPosted,
   type PostedAlert,
+  postedAlertOf,
   revisionOf,
   senderOf,
 } from "./posted-alert.ts";
@@ -189,8 +190,24 @@ export class ReceivedAlerts {
   /** Resolves when the resulting events are durable. */
   take(alerts: readonly PostedAlert[]): Promise<void> {
     this.#deps.posted?.(alerts.length);
+    return this.#enqueueRequest(() => this.#receive(alerts));
+  }
+
+  /** Changes the texts of those alerts that are firing. Nobody is notified. */
+  edit(ids: readonly string[], change: (alert: PostedAlert) => PostedAlert): Promise<void> {
+    return this.#enqueueRequest(() =>
+      inBatches(ids, async (id) => {
+        const last = await this.#read(id);
+        if (last === undefined || last.level === OK || !isPosted(last)) return;
+        const revision = revisionOf(id, last.level, change(postedAlertOf(last)));
+        this.#deps.alerts.revise(RULES_TOPIC, revision);
+      }),
+    );
+  }
+
+  #enqueueRequest(work: () => Promise<void>): Promise<void> {
     this.#waiting++;
-    return this.#enqueue(() => this.#receive(alerts)).finally(() => this.#waiting--);
+    return this.#enqueue(work).finally(() => this.#waiting--);
   }
 
   /** Work runs sequentially, because each step depends on the events of the previous one. */

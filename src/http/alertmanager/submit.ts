@@ -13,8 +13,12 @@ import type { Services } from "../services.ts";
 
 type Uses = Services<"prometheus">;
 
-export function admitSender({ user }: RouteRequest, { receivedAlerts }: Uses): void {
+export function admitSender({ user }: RouteRequest, services: Uses): void {
   if (!user.permissions.includes("post_alerts")) authorizeWrite(user, "prometheus");
+  checkCapacity(services);
+}
+
+export function checkCapacity({ receivedAlerts }: Uses): void {
   if (!receivedAlerts.hasCapacity()) throw overloaded("too many alerts are queued");
 }
 
@@ -59,7 +63,7 @@ function withCheckedLabels(alert: PostedAlert): PostedAlert | string {
 }
 
 /** Cuts the longest annotations, so that the summary and the links usually stay whole. */
-function withLimitedTexts(alert: PostedAlert): PostedAlert {
+export function withLimitedTexts(alert: PostedAlert): PostedAlert {
   const { annotations, generatorUrl } = alert;
   let [count, length] = [0, generatorUrl.length];
   for (const name in annotations) {
@@ -83,6 +87,6 @@ function withLimitedTexts(alert: PostedAlert): PostedAlert {
 }
 
 /** Returns a copy, because a substring would keep the whole request in memory. */
-function cut(text: string, max: number): string {
+export function cut(text: string, max: number): string {
   return Buffer.from(text.length <= max ? text : `${text.slice(0, max - 1)}…`).toString();
 }

@@ -66,8 +66,8 @@ export async function checkAccess(
   const { adminQuery } = rule;
   const isRaised = adminQuery !== undefined && query.getAll(adminQuery[0]).includes(adminQuery[1]);
   const { access, openFor }: AccessRule = isRaised ? { access: "admin" } : rule;
-  if (access === "public" || (openFor === "profiling" && services.settings.pprofEnabled))
-    return UNCHECKED;
+  if (access === "public" || access === "integration") return UNCHECKED;
+  if (openFor === "profiling" && services.settings.pprofEnabled) return UNCHECKED;
   if (!services.settings.authEnabled) return admitAnonymous({ ...rule, access });
   const authorization = request.headers.get("authorization");
   if (access === "session" && authorization === null) {

@@ -19,6 +19,8 @@ export interface BodyRules {
   readonly mismatch?: string | typeof schemaError;
   /** Keys in another case are unknown keys. By default they match, as in Go. */
   readonly exactKeys?: true;
+  /** The body contains a credential, so the error for invalid JSON does not quote it. */
+  readonly hasSecrets?: true;
   /** Default: `JSON_BODY_BYTES_MAX`. */
   readonly bytesMax?: number;
 }
@@ -41,9 +43,9 @@ function validator<Input>(read: (input: Input) => unknown) {
 }
 
 export function bodyValidator(schema: TSchema, rules: BodyRules) {
-  const { invalid = "invalid JSON: ", mismatch, exactKeys } = rules;
+  const { invalid = "invalid JSON: ", mismatch, exactKeys, hasSecrets } = rules;
   return validator((json: FirstJson) => {
-    if (!json.ok) throw badRequest(invalid + json.error);
+    if (!json.ok) throw badRequest(invalid + (hasSecrets ? "syntax error" : json.error));
     const body = exactKeys ? json.value : withSchemaNames(schema, json.value);
     if (matches(schema, body)) return body;
     const whole = typeof mismatch === "function" ? mismatch(schema, body) : mismatch;

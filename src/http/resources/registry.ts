@@ -29,6 +29,7 @@ import { oidc } from "./oidc.ts";
 import { oncall } from "./oncall.ts";
 import { oncallReport } from "./oncall-report.ts";
 import { openapi } from "./openapi.ts";
+import { pagerApis } from "./pager-apis.ts";
 import { people } from "./people.ts";
 import { ping } from "./ping.ts";
 import { pprof } from "./pprof.ts";
@@ -69,6 +70,7 @@ const listed = {
   alertRoutes,
   routeEditor,
   alertSources,
+  pagerApis,
   backtests,
   cluster,
   clusterDoctor,

@@ -66,6 +66,8 @@ export function formatPermissions({
       return `write to ${permission.slice(DATABASE_PREFIX.length)}`;
     if (permission.startsWith(TEAM_PREFIX))
       return `edit for team ${permission.slice(TEAM_PREFIX.length)}`;
+    if (permission.startsWith("integration"))
+      return permission.replace("integration", "send its own alerts").replace(":", " to team ");
     return PARTS.find(([known]) => known === permission)?.[1] ?? "";
   });
   const known = words.filter((word) => word !== "");

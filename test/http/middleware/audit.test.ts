@@ -114,6 +114,13 @@ test("only reads and data are exempt", () => {
     "POST /scripts/format",
     "POST /scripts/recipients",
     "POST /scripts/vet",
+    "POST /v2/alerts",
+    "POST /v2/alerts/:alias/acknowledge",
+    "POST /v2/alerts/:alias/close",
+    "POST /v2/alerts/:alias/notes",
+    "POST /v2/enqueue",
     "POST /write",
+    "PUT /v2/alerts/:alias/description",
+    "PUT /v2/alerts/:alias/message",
   ]);
 });

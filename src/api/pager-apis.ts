@@ -1,0 +1,114 @@
+/** The endpoints for tools that send to PagerDuty's Events API v2 or to Opsgenie's Alert API. */
+
+import { type Static, Type } from "@sinclair/typebox";
+import { type Endpoints, query } from "./endpoint.ts";
+import { oneOf, string } from "./scalars.ts";
+import { list, maybe, named, object, optional } from "./schema.ts";
+
+/** Senders differ in the types that they use, which is no reason to lose an alert. */
+const lenient = (description: string) => optional(Type.Unknown({ description }));
+const identifier = (description: string) =>
+  maybe(Type.Union([string(), Type.Number()], { description }));
+
+export const PagerDutyEvent = named("PagerDutyEvent", {
+  routing_key: lenient("The integration key, unless it is in the header X-Routing-Key."),
+  event_action: oneOf(["trigger", "acknowledge", "resolve"]),
+  dedup_key: identifier("Identifies the alert. A trigger without one gets a random one."),
+  payload: maybe(
+    object({
+      summary: lenient("Required for a trigger."),
+      severity: lenient("warning or info. Any other value means critical."),
+      source: lenient("A label."),
+      component: lenient("A label."),
+      group: lenient("A label."),
+      class: lenient("A label."),
+      custom_details: lenient("Annotations."),
+    }),
+  ),
+  client: lenient("The name of the sender."),
+  client_url: lenient("The alert's URL at the sender."),
+  links: lenient("A list of objects with href and text."),
+  images: lenient("A list of objects with src."),
+});
+export type PagerDutyEvent = Static<typeof PagerDutyEvent>;
+
+export const OpsgenieAlert = named("OpsgenieAlert", {
+  message: lenient("The summary. Required."),
+  alias: identifier("Identifies the alert. Default: the requestId of the response."),
+  description: lenient("An annotation."),
+  note: lenient("An annotation."),
+  details: lenient("Annotations."),
+  priority: lenient("P3 and P4 mean warning, and P5 info. Any other value means critical."),
+  source: lenient("A label."),
+  entity: lenient("A label."),
+  tags: lenient("A list, which becomes one label."),
+  responders: lenient("A list, whose names become one label."),
+});
+export type OpsgenieAlert = Static<typeof OpsgenieAlert>;
+
+const label = list(string(), "Additional labels, as NAME=VALUE.");
+const apiKey = string("The integration key, unless it is in the header Authorization: GenieKey.");
+
+const submission = {
+  access: "integration",
+  atRoot: true,
+  status: 202,
+  errors: [400, 401, 503],
+  textErrors: [503],
+} as const;
+
+const opsgenie = {
+  ...submission,
+  response: named("OpsgenieResult", { result: string(), took: Type.Number(), requestId: string() }),
+};
+const opsgenieAction = {
+  ...opsgenie,
+  query: query({ apiKey, identifierType: oneOf(["alias", "id"]) }),
+};
+
+export const endpoints = {
+  "POST /v2/enqueue": {
+    id: "postPagerDutyEvent",
+    ...submission,
+    summary: "Triggers, acknowledges or resolves an alert, like PagerDuty's Events API v2.",
+    query: query({ label }),
+    body: PagerDutyEvent,
+    response: object({ status: string(), message: string(), dedup_key: string() }),
+  },
+  "POST /v2/alerts": {
+    id: "createOpsgenieAlert",
+    ...opsgenie,
+    summary: "Creates an alert, like Opsgenie's Alert API. It fires until it is closed.",
+    query: query({ apiKey, label }),
+    body: OpsgenieAlert,
+  },
+  "POST /v2/alerts/:alias/acknowledge": {
+    id: "acknowledgeOpsgenieAlert",
+    ...opsgenieAction,
+    summary: "Acknowledges an alert of the integration key.",
+    body: object({ user: lenient("Who acknowledges."), note: lenient("A comment.") }),
+  },
+  "POST /v2/alerts/:alias/close": {
+    id: "closeOpsgenieAlert",
+    ...opsgenieAction,
+    summary: "Resolves an alert of the integration key.",
+  },
+  "POST /v2/alerts/:alias/notes": {
+    id: "setOpsgenieNote",
+    ...opsgenieAction,
+    summary: "Sets the annotation note of a firing alert.",
+    body: object({ note: string() }),
+  },
+  "PUT /v2/alerts/:alias/message": {
+    id: "setOpsgenieMessage",
+    ...opsgenieAction,
+    summary: "Sets the summary of a firing alert.",
+    body: object({ message: Type.String({ minLength: 1 }) }),
+  },
+  "PUT /v2/alerts/:alias/description": {
+    id: "setOpsgenieDescription",
+    ...opsgenieAction,
+    summary: "Sets the description of a firing alert.",
+    body: object({ description: maybe(string()) }),
+  },
+} satisfies Endpoints;

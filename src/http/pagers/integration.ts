@@ -1,0 +1,39 @@
+/** Checks the key of a tool that sends to the APIs of PagerDuty and Opsgenie. */
+
+import { isApiToken, tokenNameOf } from "#auth/api-tokens.ts";
+import { integrationTeamOf, isIntegrationPermission } from "#auth/permissions.ts";
+import { hashOf } from "#auth/secret-token.ts";
+import { unauthorized } from "../errors.ts";
+import type { Services } from "../services.ts";
+
+/** The holder of a key. */
+export interface Integration {
+  /** The token's name, so that a new token with this name takes over the alerts. */
+  readonly name: string;
+  readonly team?: string | undefined;
+}
+
+const KEY_HASH_LENGTH = 12;
+const HINT = "create one with: kapacitor token create NAME -permissions integration";
+
+/** Throws 401, with a message that never contains the key. `where` says where a key belongs. */
+export function integrationOf(
+  given: unknown,
+  where: string,
+  { settings, users }: Services<"users">,
+): Integration {
+  const key = typeof given === "string" ? given.trim() : "";
+  if (key === "") throw unauthorized(`the integration key is missing; send it in ${where}`);
+  // Without authentication, a key only keeps the alerts of senders apart.
+  if (!settings.authEnabled && (users === undefined || !isApiToken(key)))
+    return { name: `key-${hashOf(key).slice(0, KEY_HASH_LENGTH)}` };
+
+  const holder = users?.tokens.verify(key);
+  if (holder === "expired") throw unauthorized("the integration key has expired");
+  if (holder === undefined) throw unauthorized(`invalid integration key; ${HINT}`);
+  const name = tokenNameOf(holder);
+  const permission = holder.permissions.find(isIntegrationPermission);
+  if (permission === undefined)
+    throw unauthorized(`token ${name} is not an integration key; ${HINT}`);
+  return { name, team: integrationTeamOf(permission) };
+}

@@ -1,0 +1,163 @@
+/**
+ * What a sender can do with its own alerts, whichever pager's API it uses.
+ *
+ * The labels of a firing alert never change, because its receivers would miss the recovery. A higher
+ * severity is therefore a second alert, which is acknowledged and resolved with the first.
+ */
+
+import { dataTimeOf, type EventState } from "#alert/event.ts";
+import { OK } from "#alert/level.ts";
+import { ACK_TEXT_MAX, INCIDENT_RETURNS_MS } from "#alert/limits.ts";
+import { RULES_TOPIC } from "#alert/topic-table.ts";
+import { SEVERITIES } from "#api/alert-sources.ts";
+import { hashOf } from "#auth/secret-token.ts";
+import { TEAM_LABEL } from "#domain/teams.ts";
+import { PAGER_KEY_LENGTH_MAX, PAGER_LABEL_LENGTH_MAX } from "#posted-alerts/limits.ts";
+import type { PostedAlert } from "#posted-alerts/posted-alert.ts";
+import { checkCapacity, cut, submitAlerts, withLimitedTexts } from "../alertmanager/submit.ts";
+import { overloaded } from "../errors.ts";
+import type { Services } from "../services.ts";
+import type { Integration } from "./integration.ts";
+
+type Uses = Services<"alerts" | "prometheus">;
+type Severity = (typeof SEVERITIES)[number];
+type Texts = Readonly<Record<string, string>>;
+
+/** An alert's identity. */
+export interface PagerAlertName {
+  readonly integration: Integration;
+  /** PagerDuty's `dedup_key`, or Opsgenie's alias. */
+  readonly dedupKey: string;
+}
+
+/** Empty labels and annotations are left out. */
+export interface PagerAlert {
+  readonly summary: string;
+  readonly severity: Severity;
+  readonly labels: Texts;
+  readonly annotations: Texts;
+  readonly url: string;
+}
+
+/** `added` has the labels from the URL. */
+export async function triggerAlert(
+  name: PagerAlertName,
+  { annotations, labels, severity: stated, summary, url }: PagerAlert,
+  added: Texts,
+  services: Uses,
+): Promise<void> {
+  const given = SEVERITIES.find((one) => one === added["severity"]) ?? stated;
+  // A lower severity only repeats the alert.
+  const [higher] = await findFiring(name, SEVERITIES.slice(0, SEVERITIES.indexOf(given)), services);
+  const severity = higher?.severity ?? given;
+  const { team } = name.integration;
+  const id = idOf(name, severity);
+  const alertname = (await recentNameOf(id, services)) ?? summary.replace(/\s+/g, " ");
+  const described = Object.entries({ alertname, ...labels });
+  // The summary comes first, because surplus annotations are dropped from the end.
+  const texts = Object.entries(Object.assign({ summary }, annotations, { summary }));
+  const alert: PostedAlert = {
+    id,
+    status: "firing",
+    labels: {
+      ...Object.fromEntries(
+        described.map(([label, text]) => [label, cut(text, PAGER_LABEL_LENGTH_MAX)]),
+      ),
+      severity,
+      ...added,
+      ...(team && { [TEAM_LABEL]: team }),
+      ...identityLabels(name),
+    },
+    annotations: Object.fromEntries(texts.filter(([, text]) => text !== "")),
+    generatorUrl: url,
+  };
+  checkCapacity(services);
+  await submitAlerts([alert], services);
+}
+
+/** As at the pagers, it is no error if the alert is not firing. */
+export function resolveAlert(name: PagerAlertName, services: Uses): Promise<void> {
+  const recovery = { labels: identityLabels(name), annotations: {}, generatorUrl: "" };
+  checkCapacity(services);
+  return submitAlerts(
+    SEVERITIES.map((severity) => ({ ...recovery, id: idOf(name, severity), status: "resolved" })),
+    services,
+  );
+}
+
+/** Does nothing if the alert is not firing, and never takes it from whoever has acknowledged it. */
+export async function acknowledgeAlert(
+  name: PagerAlertName,
+  { user, note }: { readonly user: string; readonly note: string },
+  services: Uses,
+): Promise<void> {
+  const { acks } = services;
+  // The sender could name anybody, so the user is only mentioned in the comment.
+  const comment = cut([user, note].filter(Boolean).join(": "), ACK_TEXT_MAX);
+  const who = `integration:${name.integration.name}`;
+  for (const { state } of await findFiring(name, SEVERITIES, services)) {
+    const alert = { topic: RULES_TOPIC, id: state.id };
+    if (acks.of(alert, state) !== undefined) continue;
+    const edit = await acks.take(alert, { who, isVerified: false, comment });
+    if (edit.kind === "refused" && edit.reason !== "not open") throw overloaded(edit.error);
+  }
+}
+
+/** Sets one annotation of a firing alert, or removes it if the text is empty. */
+export function annotateAlert(
+  name: PagerAlertName,
+  annotation: string,
+  text: string,
+  services: Uses,
+): Promise<void> {
+  checkCapacity(services);
+  const ids = SEVERITIES.map((severity) => idOf(name, severity));
+  return services.receivedAlerts.edit(ids, (alert) => {
+    const { [annotation]: _, ...others } = alert.annotations;
+    const annotations = text === "" ? others : { ...alert.annotations, [annotation]: text };
+    return withLimitedTexts({ ...alert, annotations });
+  });
+}
+
+/** An alert that returns keeps its name, because its group may not have sent the recovery yet. */
+async function recentNameOf(
+  id: string,
+  { clock, topicReads, topics }: Uses,
+): Promise<string | undefined> {
+  const state = await (topicReads ?? topics).event(RULES_TOPIC, id);
+  const isRecent = state && clock.now().ms - dataTimeOf(state).ms < INCIDENT_RETURNS_MS;
+  return isRecent ? state.tags?.["alertname"] : undefined;
+}
+
+async function findFiring(
+  name: PagerAlertName,
+  severities: readonly Severity[],
+  { topicReads, topics }: Uses,
+): Promise<readonly { readonly severity: Severity; readonly state: EventState }[]> {
+  const found = await Promise.all(
+    severities.map(async (severity) => {
+      const state = await (topicReads ?? topics).event(RULES_TOPIC, idOf(name, severity));
+      return state === undefined || state.level === OK ? [] : [{ severity, state }];
+    }),
+  );
+  return found.flat();
+}
+
+function identityLabels({ integration, dedupKey }: PagerAlertName): Texts {
+  return { integration: integration.name, dedup_key: shortened(dedupKey) };
+}
+
+/** An integration's name has no comma, so no key can reach the alert of another integration. */
+function idOf({ integration, dedupKey }: PagerAlertName, severity: Severity): string {
+  return `integration=${integration.name},severity=${severity},dedup_key=${shortened(dedupKey)}`;
+}
+
+const HASH_LENGTH = 32;
+
+/** A key that is too long or unprintable ends with a hash, so that it stays distinct. */
+function shortened(key: string): string {
+  const printable = key.toWellFormed().replace(/\p{Cc}/gu, " ");
+  if (printable === key && key.length <= PAGER_KEY_LENGTH_MAX) return key;
+  const start = cut(printable, PAGER_KEY_LENGTH_MAX - HASH_LENGTH);
+  return start + hashOf(JSON.stringify(key)).slice(0, HASH_LENGTH);
+}

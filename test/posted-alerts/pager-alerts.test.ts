@@ -1,0 +1,137 @@
+import { describe, expect, test } from "bun:test";
+import {
+  acknowledgeAlert,
+  annotateAlert,
+  resolveAlert,
+  triggerAlert,
+} from "#http/pagers/pager-alerts.ts";
+import { fromOpsgenie } from "#http/pagers/pager-bodies.ts";
+import { RoutedCluster } from "#test/delivery/routes/routed-cluster.ts";
+import { repeats } from "#test/support/tier.ts";
+
+const FILE = `
+route:
+  receiver: chat
+  group_by: [alertname]
+  group_wait: 1s
+  group_interval: 5s
+  routes: [{matchers: [severity=critical], receiver: pager}]
+receivers:
+  - {name: chat, webhook_configs: [{url: "http://hooks.test/chat"}]}
+  - {name: pager, webhook_configs: [{url: "http://hooks.test/pager"}]}`;
+
+const ALERT = { topic: "prometheus", id: "integration=zabbix,severity=critical,dedup_key=db1" };
+const nameOf = (name = "zabbix") => ({ integration: { name }, dedupKey: "db1" });
+
+function open(members, file = FILE) {
+  const site = new RoutedCluster(members, file, 1, 2);
+  const call = (work, member) =>
+    site.call(
+      ({ clock, cluster, tasks }) =>
+        work({
+          clock,
+          acks: cluster.acks,
+          topicReads: cluster.topicReads,
+          receivedAlerts: tasks.receivedAlerts,
+          alertmanagerStats: { received: {} },
+        }),
+      member,
+    );
+  return {
+    site,
+    sent: (seconds) =>
+      site
+        .at(seconds)
+        .lines()
+        .map((line) => line.replace(/^\d+ /, "")),
+    trigger: (body, member) =>
+      call((uses) => triggerAlert(nameOf(), fromOpsgenie(body), {}, uses), member),
+    close: (member, key) => call((uses) => resolveAlert(nameOf(key), uses), member),
+    acknowledge: (member, key) =>
+      call((uses) => acknowledgeAlert(nameOf(key), { user: "bo", note: "on it" }, uses), member),
+    note: (text, member) => call((uses) => annotateAlert(nameOf(), "note", text, uses), member),
+    state: (member) => call(({ topicReads }) => topicReads.event(ALERT.topic, ALERT.id), member),
+    ack: () => call(async ({ acks }) => acks.of(ALERT)),
+  };
+}
+
+describe.each(repeats([3, 1]))("%d members behind a load balancer", (members) => {
+  test("an alert survives a kill of all members, and fires until its own key closes it", () => {
+    const { close, sent, site, trigger } = open(members);
+    trigger({ message: "Disk" }, 0);
+    for (const member of site.sim.members) member.crash();
+    for (const member of site.sim.members) member.start();
+    expect(sent(900)).toEqual(["pager +Disk"]);
+    for (const member of [0, 1, 2]) trigger({ message: `Disk at 9${member}%` }, member);
+    close(1, "other");
+    expect(sent(930)).toEqual(["pager +Disk"]);
+    close(2);
+    close(0);
+    expect(sent(960)).toEqual(["pager +Disk", "pager -Disk"]);
+    trigger({ message: "Disk" }, 1);
+    expect(sent(990)).toEqual(["pager +Disk", "pager -Disk", "pager +Disk"]);
+  });
+
+  test("a higher priority pages even if acknowledged, and a lower one resolves nothing", () => {
+    const { acknowledge, close, sent, trigger } = open(members);
+    trigger({ message: "Disk", priority: "P4" }, 0);
+    expect(sent(20)).toEqual(["chat +Disk"]);
+    acknowledge(0);
+    trigger({ message: "Full", priority: "P1" }, 1);
+    const raised = ["chat +Disk", "pager +Full"];
+    expect(sent(40)).toEqual(raised);
+    trigger({ message: "Disk", priority: "P5" }, 2);
+    expect(sent(60)).toEqual(raised);
+    close(0);
+    expect(sent(80).toSorted()).toEqual(["chat +Disk", "chat -Disk", "pager +Full", "pager -Full"]);
+  });
+
+  test("an alert that returns at once with another message leaves no group unresolved", () => {
+    const { close, sent, site, trigger } = open(members);
+    trigger({ message: "Disk" }, 0);
+    site.at(22);
+    close(1);
+    trigger({ message: "Again" }, 2);
+    site.at(60);
+    close(0);
+    site.at(400);
+    trigger({ message: "Later" }, 1);
+    expect(sent(420)).toEqual(["pager +Disk", "pager -Disk", "pager +Later"]);
+  });
+
+  test("a key acknowledges only its own firing alert, and does not take it from a person", () => {
+    const { ack, acknowledge, site, trigger } = open(members);
+    acknowledge(0);
+    trigger({ message: "Disk" }, 0);
+    acknowledge(1, "other");
+    expect(ack()).toBeUndefined();
+    acknowledge(2);
+    expect(ack()).toMatchObject({ who: "integration:zabbix", comment: "bo: on it" });
+    site.at(10).acknowledge(ALERT.topic, ALERT.id, "anna");
+    acknowledge(1);
+    expect(ack().who).toBe("anna");
+  });
+
+  test("a note changes a firing alert without a notification, and revives no closed one", () => {
+    const { close, note, sent, site, state, trigger } = open(members);
+    trigger({ message: "Disk" }, 0);
+    for (const member of [0, 1, 2]) {
+      note(`from ${member}`, member);
+      site.at(20 * (member + 1));
+      expect(state(site.sender()).fields).toEqual({ summary: "Disk", note: `from ${member}` });
+    }
+    close(0);
+    note("late", 1);
+    expect(sent(100)).toEqual(["pager +Disk", "pager -Disk"]);
+  });
+});
+
+test.each([0, 1, 2])("an alert pages and closes after member %d accepts it and dies", (index) => {
+  const { close, sent, site, trigger } = open(3);
+  trigger({ message: "Disk" }, index);
+  site.sim.members[index].crash();
+  expect(sent(600)).toEqual(["pager +Disk"]);
+  close(0);
+  site.sim.members[index].start();
+  expect(sent(900)).toEqual(["pager +Disk", "pager -Disk"]);
+});
