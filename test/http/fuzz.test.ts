@@ -81,6 +81,8 @@ const query = fc.oneof(
 const REFUSED_BY_FAKES =
   /^failed to|^error finding recording|does not start|not allowed|already exists|is on fire/;
 
+const INTEGRATION_KEY = { Authorization: "GenieKey k", "X-Routing-Key": "k" };
+
 test("random requests get responses in the API's format", async () => {
   const services = fakeServices();
   const app = createApp(services);
@@ -93,6 +95,7 @@ test("random requests get responses in the API's format", async () => {
       const response = await app.handle(
         new Request(`http://localhost${path}${search}`, {
           method,
+          headers: path.startsWith("/kapacitor/v1/v2/") ? INTEGRATION_KEY : {},
           ...(withBody ? { body: content } : {}),
         }),
       );
