@@ -106,11 +106,11 @@ export class ResolvedUnreached {
     const { alerts, knowsHandlers, reports } = this.#deps;
     this.#reach ??= reports.reach();
     const reach = this.#reach;
-    if (reach.hasReached(event)) return "";
+    const startMs = startOf(alerts.event(event.topic, event.id) ?? event).ms;
+    if (reach.hasReached(event, startMs)) return "";
     const obstacles = reach.obstacles(event);
     if (obstacles.length === 0 || obstacles.some(({ cause }) => cause === "time-interval"))
       return "";
-    const startMs = startOf(alerts.event(event.topic, event.id) ?? event).ms;
     if (!reach.isSummarized(event) || reach.isMutedOnPurpose(event, startMs)) return "";
     return knowsHandlers(event) ? obstacles.map(({ text }) => text).join(", and ") : "";
   }

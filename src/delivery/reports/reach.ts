@@ -1,6 +1,6 @@
 /** Tells whether an alert has reached anybody, whether it can, and what is in its way. */
 
-import { eventOf, type RaisedEvent, RULES_TOPIC } from "#alert/event.ts";
+import { eventOf, type RaisedEvent, RULES_TOPIC, startOf } from "#alert/event.ts";
 import { describeSamples, sampleHealthEvents } from "#alert/health-alerts.ts";
 import type { Obstacle } from "#alert/recipient.ts";
 import type { Time } from "#lib/time.ts";
@@ -27,10 +27,10 @@ export function reachOf(context: DeliveryContext): Reach {
   const byTask = scriptHandlers(context);
   const reach: Reach = {
     obstacles: (event) => obstaclesOf(context, event, pathsOf(context, event, byTask)),
-    hasReached: (event) =>
-      isInLog(context, event, event.topic) ||
+    hasReached: (event, startMs = startOf(event).ms) =>
+      isInLog(context, event, event.topic, startMs) ||
       pathsOf(context, event, byTask).some(
-        ({ event: { topic } }) => topic !== event.topic && isInLog(context, event, topic),
+        ({ event: { topic } }) => topic !== event.topic && isInLog(context, event, topic, startMs),
       ),
     isSummarized: (event) => isSummarized(context, event),
     isMutedOnPurpose(event, startMs = Number.POSITIVE_INFINITY) {
@@ -129,18 +129,20 @@ function mutingOn(context: DeliveryContext, { event, handler, via }: Path): Obst
   return { cause: decision.reason === "inhibited" ? "inhibition" : "time-interval", text };
 }
 
+/** The log keeps an earlier firing if its recovery was muted, so only newer entries count. */
 function isInLog(
   { acks, registry, routing }: DeliveryContext,
   { id, level }: RaisedEvent,
   topic: string,
+  sinceMs: number,
 ): boolean {
   const hasSent = ({ log, passesTo }: ActiveHandler): boolean => {
     const sent = passesTo.length === 0 ? log.records.get(id)?.sent : undefined;
-    return sent !== undefined && Math.max(sent.level, sent.worst) >= level;
+    return sent !== undefined && sent.atMs >= sinceMs && Math.max(sent.level, sent.worst) >= level;
   };
   return (
     acks.of(topic, id) !== undefined ||
-    routing.turns?.reports.hasSent(topic, id, level) === true ||
+    routing.turns?.reports.hasSent(topic, id, level, sinceMs) === true ||
     registry.of(topic).some(hasSent)
   );
 }

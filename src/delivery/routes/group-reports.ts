@@ -147,8 +147,8 @@ export class GroupReports {
     return unmutedFlushFrom(Math.max(acks.expiresAtMs(ack), isReopened ? 0 : repeatMs));
   }
 
-  /** True if the last message of any integration had the alert as firing at this level. */
-  hasSent(topic: string, id: string, wanted: Level): boolean {
+  /** True if the last message of any integration had the alert as firing at this level, since this time. */
+  hasSent(topic: string, id: string, wanted: Level, sinceMs: number): boolean {
     const { records } = this.#routeGroups;
     return this.#routeGroups
       .grouped(topic, id)
@@ -157,7 +157,7 @@ export class GroupReports {
           level >= wanted &&
           groups
             .flatMap((group) => records.of(group.id))
-            .some(({ entry }) => entry.alerts.get(hash) === FIRING),
+            .some(({ entry }) => entry.sentMs >= sinceMs && entry.alerts.get(hash) === FIRING),
       );
   }
 

@@ -75,6 +75,14 @@ test.each([
   expect(summaries(chain)).toEqual([expect.stringContaining(`${ENDED} ${why}`)]);
 });
 
+test("an alert that paged, was silenced and returns under that silence is reported", () => {
+  const chain = start();
+  incident(chain, () => silence(chain, 720));
+  expect(summaries(chain)).toEqual([]);
+  incident(chain);
+  expect(summaries(chain)).toEqual([expect.stringContaining(`${ENDED} muted by silence`)]);
+});
+
 test("two alerts of a rule that end for different reasons are both reported", () => {
   const chain = start();
   chain.route('receiver: "null"');
