@@ -88,7 +88,8 @@ export function ruleInputsOf(nodes: readonly RunningNode[]): readonly RuleInput[
     const path = pathTo(definition, paths);
     paths.set(definition, { ...path, isSelective: path.isSelective || status !== undefined });
     const { isSelective, everyMs } = path;
-    const filter = path.where.length === 0 ? {} : { filter: filterOf(path) };
+    // Describing the filter at every node would take quadratic time in a long chain.
+    const filter = () => (path.where.length === 0 ? {} : { filter: filterOf(path) });
     const isNeeded = needed.has(definition);
     const input = { node, name: definition.name, isSelective, isNeeded, everyMs };
     const queryKind = QUERY_KINDS[method];
@@ -104,7 +105,7 @@ export function ruleInputsOf(nodes: readonly RunningNode[]): readonly RuleInput[
       inputs.push({ ...input, kind: "stream", needsTime });
     } else if (!hasAlert) return;
     else if (method === "from" && (hasBranches || calls.last("where") !== undefined))
-      inputs.push({ ...input, ...filter, kind: "from", name: path.measurement });
+      inputs.push({ ...input, ...filter(), kind: "from", name: path.measurement });
     else if (queryKind === "prom") {
       const isOptional = hasOptionalInput(calls);
       const prom = promOf(definition, calls);
@@ -115,7 +116,7 @@ export function ruleInputsOf(nodes: readonly RunningNode[]): readonly RuleInput[
       inputs.push({ ...input, kind: "query", query });
     } else if (queryKind !== undefined) inputs.push({ ...input, kind: queryKind });
     else if (status !== undefined && !path.omitsHealthy)
-      inputs.push({ ...input, ...filter, kind: "condition" });
+      inputs.push({ ...input, ...filter(), kind: "condition" });
   });
   return shared.of(JSON.stringify(inputs), () => inputs);
 }
