@@ -88,8 +88,7 @@ export class InProcessEngine implements EngineHost, PartitionedEngine {
     const backlogs = new SenderBacklogs({
       clock: services.clock,
       log: services.log,
-      series: () => table.series(),
-      fellBehind: (lateMs) => this.overload.recordLateness(lateMs),
+      fellBehind: (host, lateMs) => this.overload.recordLateness(host, lateMs),
     });
     const overload = new OverloadRecord(services.clock, (id) => backlogs.recordRefusal(id));
     this.overload = overload;

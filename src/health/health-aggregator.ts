@@ -110,7 +110,7 @@ export class HealthAggregator {
       const { level, subjects } = issue;
       const isRaised = this.#levelOf(id, known.get(id)?.level ?? OK, nowMs) === level;
       if (!isRaised || (id === SUMMARY_ID && repeatsSummary)) changes.push({ id, level, issue });
-      else if (!Bun.deepEquals(subjects, this.#described.get(id)))
+      else if (issue.hasFigures || !Bun.deepEquals(subjects, this.#described.get(id)))
         changes.push({ id, level, issue, isRevision: true });
       if (subjects !== undefined) described.set(id, subjects);
     }

@@ -24,6 +24,8 @@ export const HealthIssue = Type.Object({
   member: Type.Optional(Text),
   /** The alert is listed, but sent to nobody. */
   isListedOnly: Type.Optional(Type.Boolean()),
+  /** The message has measurements, so the text of the firing alert follows each report. */
+  hasFigures: Type.Optional(Type.Boolean()),
 });
 export type HealthIssue = Static<typeof HealthIssue>;
 

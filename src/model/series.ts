@@ -45,6 +45,8 @@ export class Series {
   part = 0;
   /** The hash that identifies the series between members, or 0 until it is needed. */
   id = 0;
+  /** The engine's record of the host that sends the series, once a point has arrived. */
+  host: unknown = undefined;
 
   constructor(
     db: string,

@@ -2,6 +2,7 @@ import { expect, test } from "bun:test";
 import { OVERLOAD_GAP_MS } from "#engine/limits.ts";
 import { OverloadRecord } from "#engine/overload/overload-record.ts";
 import { OverloadCheck } from "#health/checks/overload.ts";
+import { HealthAggregator } from "#health/health-aggregator.ts";
 import { VirtualClock } from "#lib/clock.ts";
 
 test("overload is one issue that names the rules that are costly now, until it ends", () => {
@@ -34,4 +35,32 @@ test("overload is one issue that names the rules that are costly now, until it e
   ]);
   clock.advance(OVERLOAD_GAP_MS + 1);
   expect(check.check(clock.monoMs())).toEqual([]);
+});
+
+test("the text of the firing alert follows the delay, without another notification", () => {
+  let ageMs = 0;
+  const check = new OverloadCheck({
+    isOverloaded: () => true,
+    refused: () => 0,
+    backlogAgeMs: () => ageMs,
+    costs: () => [],
+    member: () => ({ id: "1", name: "a:9092" }),
+  });
+  const aggregator = new HealthAggregator();
+  const firing = [];
+  const changes = [6_800, 39_000, 74_000].flatMap((ms) => {
+    ageMs = ms;
+    aggregator.report("1", check.check(ms), ms);
+    const found = aggregator.changes(firing, [{ id: "1", isThere: true }], ms);
+    firing[0] ??= found[0];
+    return found.map(({ isRevision, issue }) => [
+      /wait for (\S+s)/.exec(issue.message)[1],
+      !isRevision,
+    ]);
+  });
+  expect(changes).toEqual([
+    ["6.8s", true],
+    ["39.0s", false],
+    ["74.0s", false],
+  ]);
 });

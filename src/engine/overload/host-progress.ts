@@ -1,6 +1,5 @@
 /** How far the points of one host have arrived, and how promptly they usually do. */
 
-import type { Point } from "#model/point.ts";
 import type { Series } from "#model/series.ts";
 import {
   CLOCK_TOLERANCE_MS,
@@ -21,22 +20,6 @@ export function hostOf(series: Series): HostKey {
   return series.tag(HOST_TAGS[0]) ?? series.tag(HOST_TAGS[1]) ?? seriesIdOf(series);
 }
 
-/** Calls `visit` with the newest timestamp of each run of points from one host. */
-export function forEachHost(
-  points: readonly Point[],
-  visit: (host: HostKey, timeMs: number) => void,
-): void {
-  let host: HostKey | undefined;
-  let newestMs = 0;
-  for (const { series, timeMs } of points) {
-    const next = hostOf(series);
-    if (next !== host && host !== undefined) visit(host, newestMs);
-    newestMs = next === host ? Math.max(newestMs, timeMs) : timeMs;
-    host = next;
-  }
-  if (host !== undefined) visit(host, newestMs);
-}
-
 /** When a write was processed. */
 export interface Arrival {
   readonly monoMs: number;
@@ -52,7 +35,12 @@ const LAG_SMOOTHING = 8;
 const WAITING_SHARE_MIN = 0.5;
 
 export class HostProgress {
+  readonly key: HostKey;
   latestMs: number;
+  /** Ahead of `latestMs` only while a write is being recorded. */
+  seenMs: number;
+  /** False once the host is forgotten. Its series may still refer to this object. */
+  isTracked = true;
   /** The usual age of the host's newest point on arrival. It includes the offset of its clock. */
   lagMs: number;
   /** The usual time between writes. 0 until the timestamps have been seen to follow the clock. */
@@ -61,15 +49,18 @@ export class HostProgress {
   sender: string | undefined = undefined;
   /** The last time at which the server may have failed to take a write, until the host has caught up. */
   disturbedMs: number | undefined = undefined;
-  /** Unset if they are unknown. */
-  measurements: Set<string> | undefined = undefined;
+  /** The measurements that the host has sent to any task. */
+  readonly measurements = new Set<string>();
   #arrival: Arrival;
   /** How much lag the host has gained while it waited for the server, and since when that is much. */
   #behindMs = 0;
   #behindSinceMs: number | undefined = undefined;
+  #isBehind = false;
 
-  constructor(timeMs: number, arrival: Arrival) {
+  constructor(key: HostKey, timeMs: number, arrival: Arrival) {
+    this.key = key;
     this.latestMs = timeMs;
+    this.seenMs = timeMs;
     this.lagMs = arrival.wallMs - timeMs;
     this.#arrival = arrival;
   }
@@ -100,7 +91,7 @@ export class HostProgress {
     return monoMs - Math.max(this.arrivedMs, this.disturbedMs ?? 0) > RESEND_MS + this.intervalMs;
   }
 
-  /** Records a newer timestamp. Returns true if the host is behind because the server is too slow. */
+  /** Records a newer timestamp. Returns true if the host is behind because the server was too slow. */
   advance(timeMs: number, arrival: Arrival): boolean {
     const gapMs = arrival.monoMs - this.arrivedMs;
     const stepMs = timeMs - this.latestMs;
@@ -120,11 +111,14 @@ export class HostProgress {
     this.#behindMs = Math.max(0, this.#behindMs + changeMs);
     if (this.#behindMs <= OVERLOAD_WAIT_MS + this.intervalMs) {
       this.#behindSinceMs = undefined;
+      this.#isBehind = false;
       return false;
     }
     // The first batch of a long flush is old too, but the next ones make up for it at once.
     this.#behindSinceMs ??= this.arrivedMs;
-    return hasWaited && this.arrivedMs - this.#behindSinceMs >= OVERLOAD_WAIT_MS;
+    // Alerts stay late until the backlog is gone, however fast the responses have become.
+    this.#isBehind ||= hasWaited && this.arrivedMs - this.#behindSinceMs >= OVERLOAD_WAIT_MS;
+    return this.#isBehind;
   }
 
   #learn(gapMs: number, stepMs: number): void {

@@ -2,6 +2,7 @@
 
 import type { Clock } from "#lib/clock.ts";
 import { OVERLOAD_GAP_MS, RESEND_MS, SILENCE_HOLD_MS_MAX } from "../limits.ts";
+import type { HostKey } from "./host-progress.ts";
 
 /** Occurrences that are at most `gapMs` apart. */
 class Episode {
@@ -30,16 +31,18 @@ export class OverloadRecord {
   readonly #delays = new Episode(OVERLOAD_GAP_MS);
   readonly #refusals = new Episode(RESEND_MS);
   readonly #onRefusal: ((sender: string) => void) | undefined;
-  #behind = { lateMs: 0, atMs: Number.NEGATIVE_INFINITY };
+  /** The host that is furthest behind. */
+  #behind = { host: "" as HostKey, lateMs: 0, atMs: Number.NEGATIVE_INFINITY };
 
   constructor(clock: Clock, onRefusal?: (sender: string) => void) {
     this.#clock = clock;
     this.#onRefusal = onRefusal;
   }
 
-  /** Records that a sender's points are this old on arrival, because the server is too slow. */
-  recordLateness(lateMs: number): void {
-    this.#behind = { lateMs, atMs: this.#clock.monoMs() };
+  /** Records that a host's points are this old on arrival, because the server was too slow. */
+  recordLateness(host: HostKey, lateMs: number): void {
+    if (host === this.#behind.host || lateMs >= this.lateMs)
+      this.#behind = { host, lateMs, atMs: this.#clock.monoMs() };
     this.recordDelay();
   }
 

@@ -1,17 +1,16 @@
 /**
  * Knows which hosts have points waiting on their side because of this server.
  *
- * Normally, only the last point of each write is looked at. A stall, a restart, or a slow or refused
- * write disturbs the hosts that were writing regularly. Each of them is then awaited until it has caught
- * up, or has failed to retry. The watermark is the time up to which all of them have delivered.
+ * A stall, a restart, or a slow or refused write disturbs the hosts that were writing regularly.
+ * Each of them is then awaited until it has caught up, or has failed to retry. The watermark is the
+ * time up to which all of them have delivered.
  */
 
 import { type Static, Type } from "@sinclair/typebox";
-import { type Cancel, type Clock, everyAligned } from "#lib/clock.ts";
+import { type Cancel, type Clock, untilBoundary } from "#lib/clock.ts";
 import { decoder, Text } from "#lib/decoder.ts";
 import type { Log } from "#lib/log.ts";
 import type { Point } from "#model/point.ts";
-import type { Series } from "#model/series.ts";
 import {
   BACKLOG_CHECK_MS,
   BACKLOG_WAIT_MS_MAX,
@@ -21,27 +20,31 @@ import {
   SAVED_HOSTS_MAX,
   TRACKED_HOSTS_MAX,
 } from "../limits.ts";
-import { type Arrival, forEachHost, type HostKey, HostProgress, hostOf } from "./host-progress.ts";
+import { type Arrival, type HostKey, HostProgress, hostOf } from "./host-progress.ts";
 
 const TICK_MS = 1_000;
-const SAVE_SCAN_MS = 10 * 60_000;
+/** A tick that is this late shows that the process was busy or had no CPU. */
+const LATE_TICK_MS = 100;
 const NEVER = Number.NEGATIVE_INFINITY;
 const NO_LIMIT = Number.POSITIVE_INFINITY;
-/** The key of the watermark of the hosts whose measurements are unknown. */
-const UNKNOWN = "\n";
 
-/** Host, latest timestamp, lag and interval. */
+/** Host, latest timestamp, lag, interval, and the measurements that the task reads from the host. */
 const SavedHosts = Type.Array(
-  Type.Tuple([Type.Union([Text, Type.Number()]), Type.Number(), Type.Number(), Type.Number()]),
+  Type.Tuple([
+    Type.Union([Text, Type.Number()]),
+    Type.Number(),
+    Type.Number(),
+    Type.Number(),
+    Type.Array(Text),
+  ]),
 );
 const readHosts = decoder<Static<typeof SavedHosts>>(SavedHosts);
 
 export interface SenderBacklogsDeps {
   readonly clock: Clock;
   readonly log: Log;
-  series(): Iterable<Series>;
-  /** Called while the server cannot keep up with a sender that waits for each response. */
-  fellBehind(lateMs: number): void;
+  /** Called while a host has a backlog because its sender had to wait for each response. */
+  fellBehind(host: HostKey, lateMs: number): void;
 }
 
 export class SenderBacklogs {
@@ -62,7 +65,6 @@ export class SenderBacklogs {
   #awakeMs = 0;
   #reviewedMs = NEVER;
   #sweptMs = 0;
-  #scannedMs = NEVER;
   #cancelTick: Cancel | undefined = undefined;
 
   constructor(deps: SenderBacklogsDeps) {
@@ -81,7 +83,7 @@ export class SenderBacklogs {
 
   /** Later points of these measurements may overtake a backlog. "" stands for all measurements. */
   watermarkMs(measurements: Iterable<string>): number {
-    let ms = this.#watermarks.get(UNKNOWN) ?? NO_LIMIT;
+    let ms = NO_LIMIT;
     for (const name of measurements) ms = Math.min(ms, this.#watermarks.get(name) ?? NO_LIMIT);
     return ms;
   }
@@ -103,12 +105,21 @@ export class SenderBacklogs {
     const last = points.at(-1);
     if (last === undefined) return;
     const arrival = this.#arrival(nowMs);
-    const lastHost = hostOf(last.series);
     // An agent that has missed a flush sends two at once, and overtakes those that are still queued.
-    const intervalMs = sender === "" ? 0 : (this.#hosts.get(lastHost)?.intervalMs ?? 0);
+    const intervalMs = sender === "" ? 0 : (this.#hostOf(last, arrival)?.intervalMs ?? 0);
     if (intervalMs > 0 && waitedMs >= intervalMs) this.#wasSlow = true;
-    if (this.#sinceMs === undefined) this.#record(lastHost, last.timeMs, sender, arrival);
-    else forEachHost(points, (key, timeMs) => this.#record(key, timeMs, sender, arrival));
+    // A relay mixes hosts and timestamps. Each host advances once, to its newest point.
+    const advanced: HostProgress[] = [];
+    const futureMs = arrival.wallMs + BACKLOG_WAIT_MS_MAX;
+    for (const point of points) {
+      const host = this.#hostOf(point, arrival);
+      if (host === undefined) continue;
+      host.sender ??= sender;
+      if (point.timeMs <= host.seenMs || point.timeMs > futureMs) continue;
+      if (host.seenMs === host.latestMs) advanced.push(host);
+      host.seenMs = point.timeMs;
+    }
+    for (const host of advanced) this.#advance(host, sender, arrival);
   }
 
   /** Updates the watermarks. After a stall, writes and timers can run before the next tick. */
@@ -126,14 +137,19 @@ export class SenderBacklogs {
   /** Returns the hosts to await after a restart, those that are furthest behind first. */
   save(measurements: ReadonlySet<string>): Static<typeof SavedHosts> {
     const nowMs = this.#deps.clock.monoMs();
-    this.#scanMeasurements(nowMs, SAVE_SCAN_MS);
-    const isRead = ({ measurements: own }: HostProgress): boolean =>
-      own === undefined || measurements.has("") || !own.isDisjointFrom(measurements);
-    return [...this.#hosts]
-      .filter(([, host]) => host.wasActive(nowMs) && isRead(host))
-      .sort(([, a], [, b]) => a.latestMs - b.latestMs)
+    const isRead = (host: HostProgress): boolean =>
+      measurements.has("") || !host.measurements.isDisjointFrom(measurements);
+    return [...this.#hosts.values()]
+      .filter((host) => host.wasActive(nowMs) && isRead(host))
+      .sort((a, b) => a.latestMs - b.latestMs)
       .slice(0, SAVED_HOSTS_MAX)
-      .map(([key, host]) => [key, host.latestMs, Math.round(host.lagMs), host.intervalMs | 0]);
+      .map((host) => [
+        host.key,
+        host.latestMs,
+        Math.round(host.lagMs),
+        host.intervalMs | 0,
+        [...host.measurements.intersection(measurements)],
+      ]);
   }
 
   /**
@@ -145,10 +161,13 @@ export class SenderBacklogs {
     if (arrival.monoMs - this.#startedMs > HOST_INTERVAL_MS_MAX) return;
     // No sender has noticed an interruption that is shorter than a stall.
     if (savedMs !== undefined && arrival.wallMs - savedMs < OVERLOAD_WAIT_MS) return;
-    for (const [key, latestMs, lagMs, intervalMs] of readHosts(saved)) {
-      if (this.#hosts.has(key)) continue;
-      const host = Object.assign(this.#add(key, latestMs, arrival), { lagMs, intervalMs });
-      this.#disturb(host, arrival.monoMs);
+    for (const [key, latestMs, lagMs, intervalMs, measurements] of readHosts(saved)) {
+      let host = this.#hosts.get(key);
+      if (host === undefined) {
+        host = Object.assign(this.#add(key, latestMs, arrival), { lagMs, intervalMs });
+        this.#disturb(host, arrival.monoMs);
+      }
+      for (const name of measurements) host.measurements.add(name);
     }
     this.#review(arrival.monoMs, undefined);
   }
@@ -162,26 +181,46 @@ export class SenderBacklogs {
     return { monoMs, wallMs: this.#deps.clock.now().ms, waitedMs: this.#waitedMs };
   }
 
-  #record(key: HostKey, timeMs: number, sender: string, arrival: Arrival): void {
-    const host = this.#hosts.get(key);
-    if (host === undefined) {
-      if (this.#hosts.size < TRACKED_HOSTS_MAX) this.#add(key, timeMs, arrival).sender = sender;
-      return;
-    }
-    if (timeMs <= host.latestMs || timeMs > arrival.wallMs + BACKLOG_WAIT_MS_MAX) return;
+  /** Looks the host up only once for each series. Returns `undefined` if there are too many hosts. */
+  #hostOf({ series, timeMs }: Point, arrival: Arrival): HostProgress | undefined {
+    const cached = series.host as HostProgress | undefined;
+    if (cached?.isTracked === true) return cached;
+    const key = hostOf(series);
+    // Series without a host tag can be countless, and must leave room for real hosts.
+    const hasRoom = this.#hosts.size < TRACKED_HOSTS_MAX / (typeof key === "string" ? 1 : 2);
+    const host = this.#hosts.get(key) ?? (hasRoom ? this.#add(key, timeMs, arrival) : undefined);
+    host?.measurements.add(series.name);
+    series.host = host;
+    return host;
+  }
+
+  #advance(host: HostProgress, sender: string, arrival: Arrival): void {
     host.sender = sender;
-    if (!host.advance(timeMs, arrival)) return;
+    if (!host.advance(host.seenMs, arrival)) return;
     // A host that was never up to date may be a slow backfill, which must not delay any rule.
-    if (host.skewMs < BACKLOG_WAIT_MS_MAX) this.#deps.fellBehind(arrival.wallMs - timeMs);
+    if (host.skewMs < BACKLOG_WAIT_MS_MAX)
+      this.#deps.fellBehind(host.key, arrival.wallMs - host.latestMs);
     if (host.skewMs === 0) this.#disturb(host, arrival.monoMs);
   }
 
   #add(key: HostKey, timeMs: number, arrival: Arrival): HostProgress {
-    const host = new HostProgress(timeMs, arrival);
+    const host = new HostProgress(key, timeMs, arrival);
     if (!this.hasHosts) this.#awakeMs = arrival.monoMs;
-    this.#cancelTick ??= everyAligned(this.#deps.clock, TICK_MS, () => this.#tick());
+    if (this.#cancelTick === undefined) this.#scheduleTick();
     this.#hosts.set(key, host);
     return host;
+  }
+
+  /** Writes also wait in the socket, where they cannot be timed. The ticks sample that time. */
+  #scheduleTick(): void {
+    const { clock } = this.#deps;
+    const [startMs, delayMs] = [clock.monoMs(), untilBoundary(clock, TICK_MS)];
+    this.#cancelTick = clock.after(delayMs, () => {
+      const elapsedMs = clock.monoMs() - startMs;
+      if (elapsedMs - delayMs >= LATE_TICK_MS) this.#waitedMs += elapsedMs;
+      this.#scheduleTick();
+      this.#tick();
+    });
   }
 
   #tick(): void {
@@ -189,9 +228,11 @@ export class SenderBacklogs {
     const nowMs = this.#awakeMs;
     if (nowMs - this.#sweptMs < RESEND_MS) return;
     this.#sweptMs = nowMs;
-    for (const [key, { arrivedMs, disturbedMs }] of this.#hosts) {
-      const isGone = disturbedMs === undefined && nowMs - arrivedMs > 2 * HOST_INTERVAL_MS_MAX;
-      if (isGone) this.#hosts.delete(key);
+    for (const host of this.#hosts.values()) {
+      if (host.disturbedMs !== undefined || nowMs - host.arrivedMs <= 2 * HOST_INTERVAL_MS_MAX)
+        continue;
+      host.isTracked = false;
+      this.#hosts.delete(host.key);
     }
     if (!this.hasHosts) this.close();
   }
@@ -229,7 +270,7 @@ export class SenderBacklogs {
       awaited.clear();
     }
     if (awaited.size === 0) this.#sinceMs = undefined;
-    this.#setWatermarks([...awaited.values()], nowMs);
+    this.#setWatermarks([...awaited.values()]);
   }
 
   #giveUp(keys: readonly HostKey[], reason: string): void {
@@ -242,27 +283,14 @@ export class SenderBacklogs {
     });
   }
 
-  #setWatermarks(awaited: readonly HostProgress[], nowMs: number): void {
+  #setWatermarks(awaited: readonly HostProgress[]): void {
     const wallMs = this.#deps.clock.now().ms;
     const overdue = awaited.filter((host) => host.isOverdue(wallMs));
     const watermarks = this.#watermarks;
     watermarks.clear();
-    if (overdue.length > 0) this.#scanMeasurements(nowMs, RESEND_MS);
-    for (const { latestMs, measurements = [UNKNOWN], skewMs } of overdue) {
+    for (const { latestMs, measurements, skewMs } of overdue) {
       for (const name of ["", ...measurements])
         watermarks.set(name, Math.min(watermarks.get(name) ?? NO_LIMIT, latestMs + skewMs));
-    }
-  }
-
-  /** Finds out what the hosts send, so that a rule waits only for those that it reads. */
-  #scanMeasurements(nowMs: number, ageMsMax: number): void {
-    if (nowMs - this.#scannedMs < ageMsMax) return;
-    this.#scannedMs = nowMs;
-    for (const series of this.#deps.series()) {
-      const host = this.#hosts.get(hostOf(series));
-      if (host === undefined) continue;
-      host.measurements ??= new Set();
-      host.measurements.add(series.name);
     }
   }
 }

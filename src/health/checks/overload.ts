@@ -64,7 +64,7 @@ export class OverloadCheck {
         ? `it has refused ${refused} writes`
         : `writes wait for ${(sources.backlogAgeMs() / 1_000).toFixed(1)}s`;
     const message = `${name} is overloaded, so alerts are late: ${symptom}${this.#causes(this.#baseline, nowMs)}`;
-    return [{ kind: "overload", name, level: WARNING, member: id, message }];
+    return [{ kind: "overload", name, level: WARNING, member: id, message, hasFigures: true }];
   }
 
   #causes(baseline: Baseline, nowMs: number): string {

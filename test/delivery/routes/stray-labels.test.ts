@@ -109,3 +109,23 @@ test("the audit counts a set of labels whose recovery the receiver has not got",
   cluster.at(400);
   expect([firing().length, stranded()]).toEqual([0, false]);
 });
+
+test("the labels of a request in flight are resolved if the member adopts others meanwhile", () => {
+  const { cluster, recover, statuses } = split(["timeout"]);
+  const [member] = cluster.sim.members;
+  cluster.onRequest.push(() =>
+    member.run(() => {
+      const { alerts, clock } = serverOf(member);
+      const origin = { level: CRITICAL, tags: { result: "refused" }, task: "site" };
+      const texts = { message: "", details: "", duration: 0 };
+      const state = { id: "shop", time: clock.now(), ...origin, ...texts, origins: [origin] };
+      alerts.nodes.remember("site", state);
+    }),
+  );
+  // Another alert of the group causes the request.
+  cluster.raise("site", "cart", CRITICAL, { result: "other" });
+  cluster.at(100);
+  recover();
+  cluster.at(160);
+  expect(statuses()["timeout"]).toEqual(["firing", "firing", "resolved"]);
+});

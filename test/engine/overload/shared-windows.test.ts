@@ -7,6 +7,7 @@ import {
   INLINE_POINTS_MAX,
   RESEND_MS,
   SORTED_POINTS_MAX,
+  TRACKED_HOSTS_MAX,
 } from "#engine/limits.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { StoredSnapshots } from "#tasks/snapshots/stored-snapshots.ts";
@@ -27,14 +28,19 @@ class Site {
   readonly skews = { a: 0, b: 0, c: 0, d: 0 };
   valueOf = (host) => (host === "a" ? 100 : 20);
   nameOf = (_host) => "cpu";
+  /** The series whose points a sender collects in this second. */
+  seriesOf = (host) => [`${this.nameOf(host)},host=${host}`];
+  /** Further tasks, by ID. */
+  readonly others = {};
   t: TestEngine;
   readonly #script: string;
   readonly #timers = new VirtualClock();
-  readonly #snapshots = new StoredSnapshots(new MemoryStore());
+  readonly #snapshots: StoredSnapshots | undefined;
   readonly #buffers = { a: [], b: [], c: [], d: [] };
   #frozenMs = 0;
 
-  constructor(script) {
+  constructor(script, { savesState = true } = {}) {
+    this.#snapshots = savesState ? new StoredSnapshots(new MemoryStore()) : undefined;
     this.#script = script;
     this.start();
   }
@@ -48,6 +54,7 @@ class Site {
     };
     this.t = new TestEngine({ otherClock, snapshots: this.#snapshots });
     expect(this.t.start("t", this.#script)).toEqual({ kind: "started" });
+    for (const [id, script] of Object.entries(this.others)) this.t.start(id, script);
   }
 
   /** Only the `sending` hosts deliver their buffers. Returns the new events. */
@@ -73,8 +80,8 @@ class Site {
   #collect() {
     for (const [host, skew] of Object.entries(this.skews)) {
       const ms = START_MS + 1_000 * (this.second + skew);
-      const series = `${this.nameOf(host)},host=${host},service=shop`;
-      this.#buffers[host].push(`${series} v=${this.valueOf(host)} ${ms}\n`);
+      for (const series of this.seriesOf(host))
+        this.#buffers[host].push(`${series},service=shop v=${this.valueOf(host)} ${ms}\n`);
     }
     this.second++;
   }
@@ -151,6 +158,76 @@ test("a host whose clock is behind counts as it usually does", async () => {
   expect(await comeBack(site)).toEqual([]);
 });
 
+test("hosts whose clocks are ahead are awaited", async () => {
+  const site = await running(undefined, ({ skews }) =>
+    Object.assign(skews, { a: 300, b: 300, c: 300, d: 300 }),
+  );
+  site.stall(18);
+  expect(await comeBack(site)).toEqual([]);
+});
+
+test("a host is awaited although it once sent a point from the far future", async () => {
+  const site = await running(SERVICE + MEAN + alert('"v" != 40'));
+  await site.t.write(`cpu,host=d,service=other v=40 ${(START_MS + 86_400_000) * 1e6}`);
+  expect(await site.run(2)).toEqual([]);
+  site.stall(18);
+  expect(await comeBack(site)).toEqual([]);
+});
+
+test("the backlog of a healthy host does not end keepFiringFor", async () => {
+  const site = await running(SERVICE + alert('"v" > 200', ".keepFiringFor(5s)"));
+  site.valueOf = (host) => (host === "d" ? 300 : 20);
+  expect(await site.run(2)).toEqual(["CRITICAL 12"]);
+  site.stall(18);
+  expect(await comeBack(site)).toEqual([]);
+});
+
+test("a task whose state is not saved evaluates the waiting points when it stops", async () => {
+  const site = new Site(SERVICE + MEAN + alert(), { savesState: false });
+  expect(await site.run(12)).toEqual([]);
+  site.valueOf = () => 90;
+  site.stall(18);
+  expect(await site.run(2, "abc")).toEqual([]);
+  await site.t.engine.stop("t");
+  expect(await site.run(1, "")).toEqual(["CRITICAL 16"]);
+});
+
+describe.each(["host", "instance", "server"])("relays that tell their hosts apart by %s", (tag) => {
+  /** Each write ends with another host. */
+  const relays = (site) => {
+    site.seriesOf = (relay) =>
+      Array.from({ length: 100 }, (_, i) => `cpu,${tag}=${relay}${(i + 7 * site.second) % 100}`);
+  };
+
+  test("raise no alert after a stall, nor after a second one", async () => {
+    const site = await running(SERVICE + MEAN + alert('"v" != 40'), relays);
+    for (const seconds of [12, 9]) {
+      site.stall(seconds);
+      expect([...(await site.run(10, "a")), ...(await comeBack(site))]).toEqual([]);
+    }
+  });
+
+  test("raise no alert after a restart", async () => {
+    const site = await running(SERVICE + MEAN + alert('"v" != 40'), relays);
+    await site.t.engine.close();
+    site.stall(20);
+    site.start();
+    expect(await comeBack(site)).toEqual([]);
+  });
+});
+
+test("hosts are awaited beside any number of series without a host tag", async () => {
+  const site = new Site(SERVICE + MEAN + alert());
+  const lines = Array.from({ length: TRACKED_HOSTS_MAX }, (_, i) => `requests,id=${i} v=1\n`);
+  site.t.start("requests", "stream|from().measurement('requests')|httpOut('o')");
+  const written = site.t.write(lines.join(""));
+  await site.run(1, "");
+  await written;
+  expect(await site.run(12)).toEqual([]);
+  site.stall(18);
+  expect(await comeBack(site)).toEqual([]);
+});
+
 test("a deadman in the same task does not take waiting points for silence", async () => {
   const script = `var all = ${SERVICE}\nall${MEAN}${alert()}\nall|deadman(0.0, 5s).topic('x')`;
   const site = await running(script);
@@ -198,6 +275,18 @@ describe("a restart", () => {
     expect(await comeBack(site)).toEqual(["CRITICAL 16", "OK 24"]);
   });
 
+  test("is followed by a wait in each rule that reads a host", async () => {
+    const site = await running(undefined, (one) => {
+      one.seriesOf = (host) => [`cpu,host=${host}`, `disk,host=${host}`];
+      one.others.disk = from("service", "disk") + MEAN + alert();
+      one.t.start("disk", one.others.disk);
+    });
+    await site.t.engine.close();
+    site.stall(20);
+    site.start();
+    expect(await comeBack(site)).toEqual([]);
+  });
+
   test("is followed by a wait for the hosts that wrote before it", async () => {
     const site = await running();
     await site.t.engine.close();
@@ -235,6 +324,27 @@ describe("a page for the hosts that are left", () => {
     });
     expect(await afterStall(site, "abc")).toEqual(["CRITICAL 16"]);
   });
+
+  test.each([
+    ["its measurement", from("service", "disk")],
+    ["all measurements", "stream|from().groupBy('service')"],
+  ])(
+    "does not wait after restarts for a host that only a rule on %s reads",
+    async (_name, source) => {
+      const site = await running(undefined, (one) => {
+        one.nameOf = (host) => (host === "d" ? "disk" : "cpu");
+        one.others.disk = source + MEAN + alert('"v" < 0');
+        one.t.start("disk", one.others.disk);
+      });
+      site.valueOf = () => 90;
+      for (let i = 0; i < 2; i++) {
+        await site.t.engine.close();
+        site.stall(9);
+        site.start();
+      }
+      expect(await site.run(2, "abc")).toEqual(["CRITICAL 16"]);
+    },
+  );
 
   test.each([
     ["one host", from("host") + MEAN + alert('"v" == 90'), 3],
