@@ -68,6 +68,11 @@ test("numbers and names of calls are unique, and never change", () => {
     "39 share-periods",
     "40 sample-series",
     "41 read-handler-states",
+    "42 claim-senders",
+    "43 fetch-sender-state",
+    "44 read-source-times",
+    "45 pull-history",
+    "46 announce-history",
   ]);
 });
 

@@ -111,7 +111,8 @@ export class Site {
       busy: () => this.#adapters[member.index].runner.busySources(),
       problems: () => serverOf(member).engine.queryProblems(),
     };
-    return new SourceCheck(deps, { lastingMs: 0, hasSourceAlerts: true }).check(0);
+    const check = new SourceCheck(deps, { lastingMs: 0, hasSourceAlerts: true });
+    return [...check.check(0), ...check.degradedIssues];
   }
 
   /** Changes the text of the query, and adds or removes a node. */
