@@ -60,7 +60,7 @@ describe("Jira", () => {
       [RESOLVED, ["done"]],
       [FIRING, last],
     ]) {
-      expect(await notify(alert)).toEqual(SENT);
+      expect(await notify(alert)).toMatchObject(SENT);
       expect(statuses()).toEqual(expected);
     }
   });
@@ -87,11 +87,28 @@ describe("Jira", () => {
     expect(omitted.join()).toMatch(/customfield_1 left out.*priority left out/);
   });
 
-  test("an issue that cannot be edited is still reopened", async () => {
-    jira.isEditableWhenDone = false;
-    const notify = openJira(REOPENS);
-    for (const alert of [FIRING, RESOLVED, FIRING]) expect(await notify(alert)).toEqual(SENT);
-    expect(statuses()).toEqual(["new"]);
+  test.each([
+    ["while it is closed", () => Object.assign(jira, { isEditableWhenDone: false })],
+    ["in one field", () => jira.fixed.add("customfield_1")],
+  ])("an issue that cannot be edited %s is reopened with the new text", async (_, restrict) => {
+    restrict();
+    const summary = "{{ .Status }} {{ .CommonLabels.instance }}";
+    const notify = openJira({ ...REOPENS, summary, fields: { customfield_1: "a" } });
+    for (const alert of [FIRING, RESOLVED, { ...FIRING, labels: { instance: "new" } }])
+      expect(await notify(alert)).toEqual(SENT);
+    expect(jira.issues).toMatchObject([{ status: "new", fields: { summary: "firing new" } }]);
+  });
+
+  test("an update that Jira forbids is a rejection, and does not close the issue", async () => {
+    const notify = openJira();
+    await notify(FIRING);
+    http.answer = (request) =>
+      request.method === "PUT" ? Response.json({}, { status: 403 }) : jira.respond(request);
+    expect([(await notify(RESOLVED)).kind, statuses()]).toEqual(["rejected", ["new"]]);
+  });
+
+  test("the trace of a recovery without an issue says so", async () => {
+    expect((await openJira()(RESOLVED)).note).toContain("no open issue");
   });
 
   test("a summary of several lines and a label with spaces are made valid", async () => {
@@ -188,6 +205,13 @@ describe("WeChat", () => {
     expect(paths().filter((path) => path === "/gettoken")).toHaveLength(2);
   });
 
+  test("an empty response to a message is retried", async () => {
+    const notify = openWeChat();
+    await notify(FIRING);
+    http.answer = () => new Response("");
+    expect((await notify(FIRING)).kind).toBe("retry");
+  });
+
   test("an empty message_type means text", async () => {
     await openWeChat({ message_type: "", message: "a" })(FIRING);
     expect(JSON.parse(http.received[1].body)).toMatchObject({
@@ -271,8 +295,38 @@ describe("incident.io", () => {
         isAllowed = true;
         outcome = await notify(...alerts);
       }
-      expect(accepted.splice(0)).toEqual(fingerprintsOf(alerts));
+      expect(accepted.splice(0).sort()).toEqual(fingerprintsOf(alerts).sort());
     }
+  });
+
+  const rejectPartOf = (fingerprint) => {
+    http.answer = ({ body }) => {
+      const isRejected = fingerprintsOf(JSON.parse(body).alerts).includes(fingerprint);
+      return Response.json({}, { status: isRejected ? 422 : 202 });
+    };
+  };
+
+  test("gets the other parts if it keeps rejecting the first", async () => {
+    rejectPartOf("0");
+    const notify = openSource();
+    for (let attempt = 0; attempt < 2; attempt++)
+      expect((await notify(...alerts)).kind).toBe("rejected");
+    expect(fingerprintsOf(bodies().flatMap((one) => one.alerts))).toContain("299");
+  });
+
+  test.each([
+    ["has resolved", { status: "resolved" }],
+    ["has begun again", { startsAt: RESOLVED.endsAt }],
+  ])("a retry sends an accepted alert only if it %s", async (_, change) => {
+    rejectPartOf("299");
+    const notify = openSource();
+    await notify(...alerts);
+    http.answer = () => Response.json({}, { status: 202 });
+    http.received.length = 0;
+    clock.advance(60_000);
+    await notify({ ...alerts[0], ...change }, ...alerts.slice(1));
+    const sent = fingerprintsOf(bodies().flatMap((one) => one.alerts));
+    expect([sent.includes("0"), sent.includes("1")]).toEqual([true, false]);
   });
 
   test("is told how many alerts max_alerts has left out", async () => {

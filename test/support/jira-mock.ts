@@ -8,6 +8,8 @@ export class JiraMock {
   readonly issues = [];
   /** Fields that are not on the project's screens. */
   readonly hidden = new Set();
+  /** Fields that can be set only when an issue is created. */
+  readonly fixed = new Set();
   isEditableWhenDone = true;
 
   respond({ method, path, body }): Response {
@@ -28,6 +30,8 @@ export class JiraMock {
       return invalid({ labels: "contains spaces" });
     if (method === "PUT") {
       if (issue.status === "done" && !this.isEditableWhenDone) return invalid({});
+      const fixed = Object.keys(fields).find((name) => this.fixed.has(name));
+      if (fixed) return invalid({ [fixed]: `Field '${fixed}' cannot be set.` });
       Object.assign(issue.fields, fields);
       return new Response(null, { status: 204 });
     }

@@ -19,6 +19,7 @@ interface Part {
 /** The alerts that incident.io has accepted of a notification that is not complete. */
 interface Progress {
   readonly atMs: number;
+  readonly attempts: number;
   readonly accepted: Set<string>;
 }
 
@@ -38,15 +39,17 @@ export function incidentio(config: ConfigOf<"incidentio">): Sender {
       const truncated = attempt.group.alerts.length - group.alerts.length;
       for (const [key, { atMs }] of unfinished)
         if (now.ms - atMs > RESUME_WITHIN_MS) unfinished.delete(key);
-      const before = unfinished.get(group.groupKey)?.accepted;
+      const { accepted: before, attempts = 0 } = unfinished.get(group.groupKey) ?? {};
       const accepted = new Set(
         before && group.alerts.map(stateOf).filter((one) => before.has(one)),
       );
       const rest = group.alerts.filter((alert) => !accepted.has(stateOf(alert)));
       const parts = partsOf(group, rest.length > 0 ? rest : group.alerts, truncated);
       if (before !== undefined || parts.length > 1)
-        unfinished.set(group.groupKey, { atMs: now.ms, accepted });
-      return parts.map(({ alerts, body }, i) => ({
+        unfinished.set(group.groupKey, { atMs: now.ms, attempts: attempts + 1, accepted });
+      // Each attempt begins with another part, so that a rejected one does not block the others.
+      const first = attempts % parts.length;
+      return [...parts.slice(first), ...parts.slice(0, first)].map(({ alerts, body }, i) => ({
         url,
         headers,
         body,

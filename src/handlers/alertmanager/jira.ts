@@ -8,7 +8,7 @@ import type { ConfigOf } from "#alertmanager/receivers/registry.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import { truncate } from "#lib/formats/truncate.ts";
 import { MINUTE_MS } from "#lib/time-units.ts";
-import { jsonOf, textAt, valueAt } from "../http/response.ts";
+import { jsonOf, type ReceiverResponse, textAt, valueAt } from "../http/response.ts";
 import { JIRA_RESPONSE_BYTES_MAX } from "../limits.ts";
 import { withoutEmpty } from "../service-handler.ts";
 import type { Attempt } from "./attempt.ts";
@@ -28,6 +28,11 @@ const READ = {
 const UNEXPECTED: Outcome = {
   kind: "rejected",
   error: "the response is not one of Jira's API; api_url must end in /rest/api/2 or /rest/api/3",
+};
+
+const NO_ISSUE: Outcome = {
+  kind: "sent",
+  note: "Jira has no open issue for this group, and none is created for a recovery",
 };
 
 export function jira(config: Config): Sender {
@@ -65,7 +70,7 @@ function searchStep(config: Config, attempt: Attempt): Step {
       const issues = valueAt(value, "issues");
       if (!Array.isArray(issues)) return UNEXPECTED;
       if (issues.length > 0) return updateStep(config, attempt, issues[0]);
-      return attempt.isFiring ? issueRequest(config, attempt, "") : undefined;
+      return attempt.isFiring ? issueRequest(config, attempt, "") : NO_ISSUE;
     },
   };
 }
@@ -85,17 +90,29 @@ function updateStep(config: Config, attempt: Attempt, issue: unknown): Step {
   const wanted = attempt.isFiring ? config.reopen_transition : config.resolve_transition;
   const update = issueRequest(config, attempt, key);
   if (wanted === "" || isDone !== attempt.isFiring) return update;
-  const transition = transitionStep(config, key, wanted);
   return {
     ...update,
-    next: () => transition,
+    next: () => transitionStep(config, key, wanted),
     // Workflows can forbid edits, for example of a closed issue. Its status must change anyway.
-    fallback: ({ status }) =>
-      status === 400 ? { ...transition, omits: "the update of the issue's fields" } : undefined,
+    fallback(response) {
+      if (response.status !== 400 || rejectsOnlyOptionalFields(update, response)) return undefined;
+      // A reopened issue can be edited again, and must not keep the text of its last incident.
+      if (attempt.isFiring) return transitionStep(config, key, wanted, update);
+      return { ...transitionStep(config, key, wanted), omits: "the update of the issue's fields" };
+    },
   };
 }
 
-function transitionStep({ api_url }: Config, key: string, name: string): Step {
+function rejectsOnlyOptionalFields(
+  { optionalFields = [] }: Step,
+  { value }: ReceiverResponse,
+): boolean {
+  const names = Object.keys(Object(valueAt(value, "errors")));
+  const optional = optionalFields.map((path) => path.at(-1));
+  return names.length > 0 && names.every((name) => optional.includes(name));
+}
+
+function transitionStep({ api_url }: Config, key: string, name: string, then?: Step): Step {
   const url = urlBelow(api_url, `issue/${encodeURIComponent(key)}/transitions`);
   return {
     ...READ,
@@ -106,8 +123,10 @@ function transitionStep({ api_url }: Config, key: string, name: string): Step {
       const transitions = valueAt(value, "transitions");
       if (!Array.isArray(transitions)) return UNEXPECTED;
       const found: unknown = transitions.find((one) => textAt(one, "name") === name);
-      if (found !== undefined)
-        return { ...READ, url, body: encodeJson({ transition: { id: textAt(found, "id") } }) };
+      if (found !== undefined) {
+        const body = encodeJson({ transition: { id: textAt(found, "id") } });
+        return { ...READ, url, body, next: () => then };
+      }
       const names = transitions.map((one) => JSON.stringify(textAt(one, "name"))).join(", ");
       const error = `the Jira issue ${key} has no transition ${JSON.stringify(name)}; it has ${names || "none"}`;
       return { kind: "rejected", error };

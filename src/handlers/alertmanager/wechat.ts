@@ -30,7 +30,9 @@ const ERROR_KINDS: ReadonlyMap<unknown, ReceiverError["kind"]> = new Map([
 ]);
 
 /** WeChat reports errors with status 200. */
-function parseError({ value }: ReceiverResponse): ReceiverError | undefined {
+function parseError({ status, value }: ReceiverResponse): ReceiverError | undefined {
+  if (status === 200 && typeof value !== "object")
+    return { kind: "retry", reason: "the response is not WeChat's JSON" };
   const code = valueAt(value, "errcode") ?? 0;
   if (code === 0) return undefined;
   const reason = `error ${String(code)}: ${textAt(value, "errmsg")}`;

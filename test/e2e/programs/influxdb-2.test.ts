@@ -92,7 +92,7 @@ describe.skipIf(missingProgram("influxd2") !== undefined)("a real InfluxDB 2", (
       await define(daemon, "rule", RULES[language](language) + ALERT + webhook.post);
       await webhook.gets("a CRITICAL");
       await influx.stop();
-      await logged(daemon, /connection refused/);
+      await logged(daemon, /ECONNREFUSED/);
       await influx.start();
       await write(`${language},host=b usage=99`);
       await webhook.gets("a CRITICAL", "b CRITICAL");
@@ -122,7 +122,7 @@ describe.skipIf(missingProgram("influxd2") !== undefined)("a real InfluxDB 2", (
 
     test("has a chart", async () => {
       const slack = new SlackMock();
-      undo.push(() => slack.close());
+      undo.push(() => slack[Symbol.dispose]());
       await using daemon = await daemonWith(`${section()}[alert]\ncharts = true
 [[slack]]\nenabled = true\ndefault = true\nurl = "${slack.url("any")}"\ntoken = "${BOT_TOKEN}"`);
       const name = `chart${language}`;
