@@ -43,11 +43,11 @@ const acknowledge = (site: Site) => site.call(({ cluster }) => cluster.acks.take
 
 /** Returns the response of `POST /alerts/ends`, or its error. */
 const end = (site: Site) =>
-  site.call(({ cluster, tasks }) =>
+  site.call(({ clock, cluster, tasks }) =>
     resolutions[0]
       .handler(
         { body: { alerts: [{ topic: "web", event: "a" }] } },
-        { ...cluster, ...tasks, settings: {} },
+        { ...cluster, ...tasks, actions: cluster.history.actions, clock, settings: {} },
       )
       .catch(({ message }) => message),
   );
