@@ -75,6 +75,7 @@ export interface ServiceRequest
     | "headers"
     | "body"
     | "secrets"
+    | "isPart"
     | "toleratedStatus"
     | "omits"
     | "optionalStep"

@@ -99,6 +99,19 @@ describe("Jira", () => {
     expect(jira.issues).toMatchObject([{ status: "new", fields: { summary: "firing new" } }]);
   });
 
+  test("an issue that can never be edited is reopened and closed", async () => {
+    jira.fixed.add("labels");
+    const notify = openJira(REOPENS);
+    for (const [alert, status] of [
+      [FIRING, "new"],
+      [RESOLVED, "done"],
+      [FIRING, "new"],
+      [RESOLVED, "done"],
+    ])
+      expect([await notify(alert), statuses()]).toEqual([SENT, [status]]);
+    expect(omitted).toHaveLength(3);
+  });
+
   test("an update that Jira forbids is a rejection, and does not close the issue", async () => {
     const notify = openJira();
     await notify(FIRING);
@@ -112,10 +125,10 @@ describe("Jira", () => {
   });
 
   test("a summary of several lines and a label with spaces are made valid", async () => {
-    expect(await openJira({ summary: "a\n b", labels: ["c d", ""] })(FIRING)).toEqual(SENT);
+    expect(await openJira({ summary: "a\n b", labels: ["c d e", ""] })(FIRING)).toEqual(SENT);
     expect(jira.issues[0].fields).toMatchObject({
       summary: "a b",
-      labels: [expect.any(String), "c_d"],
+      labels: [expect.any(String), "c_d_e"],
     });
   });
 
@@ -306,12 +319,14 @@ describe("incident.io", () => {
     };
   };
 
-  test("gets the other parts if it keeps rejecting the first", async () => {
+  test("gets all other alerts if it keeps rejecting one, and counts as partly notified", async () => {
     rejectPartOf("0");
     const notify = openSource();
-    for (let attempt = 0; attempt < 2; attempt++)
-      expect((await notify(...alerts)).kind).toBe("rejected");
-    expect(fingerprintsOf(bodies().flatMap((one) => one.alerts))).toContain("299");
+    for (let attempt = 0; attempt < 4; attempt++)
+      expect((await notify(...alerts)).kind).toBe("retry");
+    const parts = bodies().map((one) => fingerprintsOf(one.alerts));
+    const accepted = parts.filter((part) => !part.includes("0")).flat();
+    expect(accepted.sort()).toEqual(fingerprintsOf(alerts.slice(1)).sort());
   });
 
   test.each([
@@ -335,13 +350,17 @@ describe("incident.io", () => {
   });
 });
 
-test("Rocket.Chat's error with status 200 is a rejection", async () => {
-  http.answer = () => Response.json({ success: false });
+test.each([
+  ['{"success":false}', "rejected"],
+  ["{}", "retry"],
+  ["", "retry"],
+])("Rocket.Chat's response %p with status 200 is %s", async (body, kind) => {
+  http.answer = () => new Response(body);
   const notify = open("rocketchat", {
     api_url: http.url,
     token: "t",
     token_id: "i",
     channel: "#a",
   });
-  expect((await notify(FIRING)).kind).toBe("rejected");
+  expect((await notify(FIRING)).kind).toBe(kind);
 });

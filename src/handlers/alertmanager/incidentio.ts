@@ -11,6 +11,10 @@ const BODY_LIMIT = 512 * 1024;
 /** A notification without an attempt for this long was given up. Retries are at most a minute apart. */
 const RESUME_WITHIN_MS = 10 * 60_000;
 
+/** After these statuses, smaller parts isolate the alert that incident.io or a proxy rejects. */
+const INVALID_BODY: readonly number[] = [400, 413, 422];
+const PARTS_AFTER_REJECTION = 16;
+
 interface Part {
   readonly alerts: readonly NotifiedAlert[];
   readonly body: string;
@@ -19,8 +23,8 @@ interface Part {
 /** The alerts that incident.io has accepted of a notification that is not complete. */
 interface Progress {
   readonly atMs: number;
-  readonly attempts: number;
   readonly accepted: Set<string>;
+  hasInvalidPart: boolean;
 }
 
 export function incidentio(config: ConfigOf<"incidentio">): Sender {
@@ -37,26 +41,33 @@ export function incidentio(config: ConfigOf<"incidentio">): Sender {
       const token = attempt.secret(config.alert_source_token);
       const headers = token === "" ? {} : { Authorization: `Bearer ${token}` };
       const truncated = attempt.group.alerts.length - group.alerts.length;
-      for (const [key, { atMs }] of unfinished)
-        if (now.ms - atMs > RESUME_WITHIN_MS) unfinished.delete(key);
-      const { accepted: before, attempts = 0 } = unfinished.get(group.groupKey) ?? {};
-      const accepted = new Set(
-        before && group.alerts.map(stateOf).filter((one) => before.has(one)),
-      );
+      for (const [key, { atMs }] of unfinished) {
+        if (now.ms - atMs <= RESUME_WITHIN_MS) break;
+        unfinished.delete(key);
+      }
+      const before = unfinished.get(group.groupKey);
+      const accepted = new Set(before?.accepted.intersection(new Set(group.alerts.map(stateOf))));
       const rest = group.alerts.filter((alert) => !accepted.has(stateOf(alert)));
-      const parts = partsOf(group, rest.length > 0 ? rest : group.alerts, truncated);
-      if (before !== undefined || parts.length > 1)
-        unfinished.set(group.groupKey, { atMs: now.ms, attempts: attempts + 1, accepted });
-      // Each attempt begins with another part, so that a rejected one does not block the others.
-      const first = attempts % parts.length;
-      return [...parts.slice(first), ...parts.slice(0, first)].map(({ alerts, body }, i) => ({
+      const countMin = before?.hasInvalidPart ? PARTS_AFTER_REJECTION : 1;
+      const parts = partsOf(group, rest.length > 0 ? rest : group.alerts, truncated, countMin);
+      const progress: Progress = { atMs: now.ms, accepted, hasInvalidPart: false };
+      // Keeps the oldest entry first.
+      unfinished.delete(group.groupKey);
+      unfinished.set(group.groupKey, progress);
+      let left = parts.length;
+      return parts.map(({ alerts, body }) => ({
         url,
         headers,
         body,
+        isPart: parts.length > 1 || accepted.size > 0,
         onSuccess() {
-          if (i === parts.length - 1) unfinished.delete(group.groupKey);
+          if (--left === 0) unfinished.delete(group.groupKey);
           else for (const alert of alerts) accepted.add(stateOf(alert));
           return [];
+        },
+        fallback({ status }) {
+          progress.hasInvalidPart ||= INVALID_BODY.includes(status);
+          return undefined;
         },
       }));
     },
@@ -72,10 +83,12 @@ function partsOf(
   group: GroupNotification,
   alerts: readonly NotifiedAlert[],
   truncatedAlerts: number,
+  countMin = 1,
 ): readonly Part[] {
   const own = { status: statusOf(group), version: "1", groupKey: group.groupKey, truncatedAlerts };
   const body = `${encodePlainJson({ ...dataJson({ ...group, alerts }), ...own })}\n`;
-  const count = Math.min(alerts.length, Math.ceil(Buffer.byteLength(body) / BODY_LIMIT));
+  const needed = Math.max(countMin, Math.ceil(Buffer.byteLength(body) / BODY_LIMIT));
+  const count = Math.min(alerts.length, needed);
   if (count <= 1) return [{ alerts, body }];
   const size = Math.ceil(alerts.length / count);
   const parts: Part[] = [];

@@ -97,8 +97,10 @@ function updateStep(config: Config, attempt: Attempt, issue: unknown): Step {
     fallback(response) {
       if (response.status !== 400 || rejectsOnlyOptionalFields(update, response)) return undefined;
       // A reopened issue can be edited again, and must not keep the text of its last incident.
-      if (attempt.isFiring) return transitionStep(config, key, wanted, update);
-      return { ...transitionStep(config, key, wanted), omits: "the update of the issue's fields" };
+      const name = "the update of the issue's fields";
+      return attempt.isFiring
+        ? transitionStep(config, key, wanted, { ...update, optionalStep: name })
+        : { ...transitionStep(config, key, wanted), omits: name };
     },
   };
 }

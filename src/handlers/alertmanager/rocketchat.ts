@@ -17,7 +17,9 @@ const OPTIONAL_FIELDS = [
 ];
 
 function parseError({ status, value }: ReceiverResponse): ReceiverError | undefined {
-  if (status !== 200 || valueAt(value, "success") !== false) return undefined;
+  const success = valueAt(value, "success");
+  if (status !== 200 || success === true) return undefined;
+  if (success !== false) return { kind: "retry", reason: "the response is not Rocket.Chat's JSON" };
   return { kind: "rejected", reason: textAt(value, "error") || "no reason given" };
 }
 

@@ -111,7 +111,8 @@ export function httpSender(
       const hasNewToken = isRefused && authorizer.invalidate() && !isLast;
       if (hasNewToken) return sendOne(built, attempt, signal, true);
       const following = proceed?.() ?? outcome;
-      return "kind" in following ? following : sendOne(following, attempt, signal);
+      if ("kind" in following) return following;
+      return sendInOrder([following], (one) => sendOne(one, attempt, signal), attempt.delivery);
     };
 
     const sendAll = async (

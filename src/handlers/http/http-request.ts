@@ -37,6 +37,8 @@ export interface HttpRequest extends ResponseRules {
   readonly omits?: string;
   /** Set on a request that the notification can do without: its name when a rejection is reported. */
   readonly optionalStep?: string;
+  /** One of several requests that each deliver some alerts. A rejection does not stop the others. */
+  readonly isPart?: boolean;
   /** Called after a success. The results of the follow-up requests do not affect the outcome. */
   onSuccess?(received: ReceiverResponse): FollowUps<HttpRequest>;
 }

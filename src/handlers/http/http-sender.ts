@@ -46,19 +46,22 @@ function parseUrlCached(url: string): UrlParts {
 }
 
 /** Sends requests in order, until one fails that the notification needs. */
-export async function sendInOrder<Request extends Pick<HttpRequest, "optionalStep">>(
+export async function sendInOrder<Request extends Pick<HttpRequest, "isPart" | "optionalStep">>(
   requests: readonly Request[],
   send: (request: Request) => Promise<Outcome>,
   { onOmitted }: Delivery,
 ): Promise<Outcome> {
   let sent = SENT;
+  let rejection: string | undefined;
   for (const request of requests) {
     const outcome = await send(request);
     if (outcome.kind === "sent") sent = outcome;
+    else if (outcome.kind === "rejected" && request.isPart) rejection ??= outcome.error;
     else if (outcome.kind !== "rejected" || request.optionalStep === undefined) return outcome;
     else onOmitted?.(`${request.optionalStep} left out, because ${outcome.error}`);
   }
-  return sent;
+  // `rejected` would mean that nothing was delivered, so the other parts would get no recovery.
+  return rejection === undefined ? sent : { kind: "retry", error: rejection };
 }
 
 export async function sendHttp(

@@ -101,7 +101,7 @@ describe.skipIf(missingProgram("influxd2") !== undefined)("a real InfluxDB 2", (
     });
 
     test.each([
-      ["an unknown token", async () => "unknown", /401|unauthorized/],
+      ["an unknown token", async () => "unknown", /lvl=error.*unauthorized/i],
       [
         "a token that cannot read",
         () => tokenTo("write"),
