@@ -2,7 +2,7 @@
 
 import { type Static, Type } from "@sinclair/typebox";
 import { ruleOf } from "#alert/alert-view.ts";
-import { type OwnedEvent, type RaisedEvent, startOf } from "#alert/event.ts";
+import { dataTimeOf, type OwnedEvent, type RaisedEvent, startOf } from "#alert/event.ts";
 import { isDailySummary } from "#alert/health-alerts.ts";
 import { CRITICAL, INFO, type Level } from "#alert/level.ts";
 import { HEALTH_TOPIC } from "#alert/topic-table.ts";
@@ -103,10 +103,12 @@ export class ResolvedUnreached {
 
   /** Returns "" if the alert has reached somebody, could have, or was muted on purpose. */
   #whyUnreached(event: RaisedEvent): string {
-    const { alerts, knowsHandlers, reports } = this.#deps;
+    const { alerts, clock, knowsHandlers, reports } = this.#deps;
     this.#reach ??= reports.reach();
     const reach = this.#reach;
-    const startMs = startOf(alerts.event(event.topic, event.id) ?? event).ms;
+    // The start is compared with this server's times, and the sender's clock may be ahead.
+    const aheadMs = Math.max(0, dataTimeOf(event).ms - clock.now().ms);
+    const startMs = startOf(alerts.event(event.topic, event.id) ?? event).ms - aheadMs;
     if (reach.hasReached(event, startMs)) return "";
     const obstacles = reach.obstacles(event);
     if (obstacles.length === 0 || obstacles.some(({ cause }) => cause === "time-interval"))

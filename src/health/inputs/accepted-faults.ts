@@ -1,6 +1,6 @@
 /**
  * Missing fields that someone has accepted with `alert end`. The acceptance covers as many series as
- * lacked the field then, so that a later loss is reported.
+ * have lacked the field ever since, so that a later loss is reported.
  */
 
 import type { LastingFault } from "#engine/status/rule-status.ts";
@@ -20,7 +20,7 @@ export function isAcceptedFault(rule: WatchedRule, fault: LastingFault): boolean
   return fault.count <= (holderOf(rule)?.acceptedFaults?.[idOf(fault)]?.count ?? 0);
 }
 
-/** Applies new acceptances, and ends those whose field has come back. */
+/** Applies new acceptances, and reduces them as series get their field back. */
 export function acceptFaults(
   accepted: readonly AcceptedLoss[],
   rule: WatchedRule,
@@ -34,8 +34,10 @@ export function acceptFaults(
   const hasShown =
     runsMs > shortestWaitMs(waits) && conditions.every(({ history }) => history.quietMs === 0);
   const known = { ...holder.acceptedFaults };
-  for (const [id, { atMs }] of hasShown ? Object.entries(known) : [])
-    if (!lastingFaults.some((fault) => idOf(fault) === id)) known[id] = { atMs, count: 0 };
+  for (const [id, { atMs, count }] of hasShown ? Object.entries(known) : []) {
+    const left = lastingFaults.find((fault) => idOf(fault) === id)?.count ?? 0;
+    known[id] = { atMs, count: Math.min(count, left) };
+  }
   for (const fault of lastingFaults) {
     const id = idOf(fault);
     const atMs = accepted.find((one) => one.id === id)?.atMs ?? 0;

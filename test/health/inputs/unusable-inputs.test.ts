@@ -111,6 +111,21 @@ test("a missing field stays accepted through a restart, until another series los
   expect(accepted()).toEqual([false]);
 });
 
+test("a repaired series leaves no room for another one to lose an accepted field", async () => {
+  const site = new Site({ r: streamRule("cpu") }, { reportsFaults: true });
+  const faults = () => [...site.members[0].t.engine.rules.lastingFaults()].flat();
+  const accepted = () => faults().map((fault) => site.members[0].watch.isAccepted(fault));
+  const lines = (fields) => ({ lines: [...fields].map((field, i) => `cpu,host=h${i} ${field}=1`) });
+  await site.run(20 * MINUTE, lines("vvvvvv"));
+  await site.run(5 * MINUTE, lines("wwvvvv"));
+  site.accept(`rule:${causeOf(faults()[0])}`);
+  await site.run(MINUTE, lines("wwvvvv"));
+  await site.run(5 * MINUTE, lines("wvvvvv"));
+  expect(accepted()).toEqual([true]);
+  await site.run(5 * MINUTE, lines("wvvvvw"));
+  expect(accepted()).toEqual([false]);
+});
+
 test("a sender with standing timestamps is no longer reported once it has stopped", async () => {
   const site = new Site({ r: streamRule("cpu", ".for(1h)") });
   await site.run(20 * MINUTE, { lines: ["cpu,host=a v=99 1767614400000000000", "cpu,host=b v=1"] });

@@ -83,6 +83,14 @@ test("an alert that paged, was silenced and returns under that silence is report
   expect(summaries(chain)).toEqual([expect.stringContaining(`${ENDED} muted by silence`)]);
 });
 
+test("an alert that paged and was silenced is left out, although its sender's clock is ahead", () => {
+  const chain = start();
+  const lines = chain.fleet.lines.bind(chain.fleet);
+  chain.fleet.lines = (nowMs) => lines(nowMs + 90_000);
+  incident(chain, () => silence(chain, 720));
+  expect([chain.pages.size, summaries(chain)]).toEqual([1, []]);
+});
+
 test("two alerts of a rule that end for different reasons are both reported", () => {
   const chain = start();
   chain.route('receiver: "null"');
