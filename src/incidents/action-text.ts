@@ -4,6 +4,7 @@ import type { ActionDetails } from "#alert/history/action.ts";
 import { type RecordEntry, recordOf } from "#alert/history/firing-record.ts";
 import type { AlertFiring } from "#alert/history/firings.ts";
 import { type Level, OK } from "#alert/level.ts";
+import { contactOf, methodName } from "#alert/receiver-name.ts";
 import { PAGES_TOPIC } from "#alert/topic-table.ts";
 import type { IncidentEntry } from "#api/incidents.ts";
 import { lengthText, nameOf } from "#oncall/report/format.ts";
@@ -45,6 +46,9 @@ class Narrator {
   #assignee: string | undefined;
   /** Each handler's last page since the last acknowledgement. */
   readonly #pages = new Map<string, RecordEntry>();
+  /** The recorded names by person, and the recorded contact methods by handler. */
+  readonly #names = new Map<string, string>();
+  readonly #methods = new Map<string, Pick<ActionDetails, "kind" | "method">>();
 
   constructor(isManualPage: boolean, people: People, named: (handler: string) => Named) {
     this.#isManualPage = isManualPage;
@@ -55,13 +59,14 @@ class Narrator {
   describe(entry: RecordEntry): readonly Words[] {
     const { atMs, details, verb } = entry;
     const { cause = "", text = "", untilMs } = details;
+    this.#remember(details);
     const actor = this.#actorOf(details) || "Someone";
     const length = untilMs === undefined ? "" : ` for ${lengthText(untilMs - atMs)}`;
     switch (verb) {
       case "paged":
         return [{ kind: "notified", text: this.#page(entry) }];
       case "not-reached": {
-        const { name, via } = this.#recipientOf(details);
+        const { name, via } = this.#recipientOf(entry);
         return [{ kind: "failed", text: `${name} was not reached${via}: ${text}` }];
       }
       case "acknowledged": {
@@ -76,7 +81,7 @@ class Narrator {
         return [words, ...this.#note(details)];
       }
       case "reassigned": {
-        const { name } = this.#recipientOf(details);
+        const { name } = this.#recipientOf(entry);
         const what = this.#isManualPage ? "asked for a page to" : "reassigned it to";
         return [{ kind: "handover", text: `${actor} ${what} ${name}` }, ...this.#note(details)];
       }
@@ -99,6 +104,14 @@ class Narrator {
     }
   }
 
+  #remember(details: ActionDetails): void {
+    const { handler = "", method, name, to, who } = details;
+    const recipient = contactOf(handler)?.who;
+    if (who !== undefined && name !== undefined) this.#names.set(who, name);
+    if (recipient !== undefined && to !== undefined) this.#names.set(recipient, to);
+    if (method !== undefined) this.#methods.set(handler, details);
+  }
+
   #assign(name: string | undefined): void {
     this.#assignee = name;
     this.#pages.clear();
@@ -106,7 +119,7 @@ class Narrator {
 
   #page(entry: RecordEntry): string {
     const { details, level } = entry;
-    const { isPerson, name, via } = this.#recipientOf(details);
+    const { isPerson, name, via } = this.#recipientOf(entry);
     if (level === OK) return `${name} got the recovery${via}`;
     const why = this.#reasonOf(entry);
     this.#pages.set(details.handler ?? "", entry);
@@ -137,11 +150,16 @@ class Narrator {
     return name ?? nameOf(who, this.#people);
   }
 
-  /** Today's names fill in for outcomes, which have only the handler's ID. */
-  #recipientOf({ handler = "", method, to }: ActionDetails) {
+  /** An outcome has only the handler's ID. Earlier actions fill in the rest, or else today's names. */
+  #recipientOf({ details: { handler = "", to }, level }: RecordEntry) {
     const today = this.#named(handler);
-    const how = method ?? today.method;
+    const { kind, method } = this.#methods.get(handler) ?? {};
+    let how = method ?? today.method;
+    // A recovery is never a call, and a person who took over gets one without any recorded page.
+    if (level === OK && kind === "twilio") how = methodName({ kind });
+    else if (level === OK && today.person !== undefined) how = method ?? "";
+    const name = to ?? this.#names.get(contactOf(handler)?.who ?? "") ?? today.name;
     const isPerson = method !== undefined || today.person !== undefined;
-    return { name: to ?? today.name, via: how && ` via ${how}`, isPerson };
+    return { name, via: how && ` via ${how}`, isPerson };
   }
 }

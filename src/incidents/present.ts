@@ -7,7 +7,7 @@ import { assigneesIn, recordOf } from "#alert/history/firing-record.ts";
 import { type AlertFiring, noteFinder } from "#alert/history/firings.ts";
 import type { HistoryFeature } from "#alert/history/ports.ts";
 import { levelName, OK } from "#alert/level.ts";
-import { headlineOf, sharedLabels } from "#alert/message/headline.ts";
+import { sharedLabels } from "#alert/message/headline.ts";
 import { contactOf } from "#alert/receiver-name.ts";
 import type { AlertTimeline, Incident } from "#api/incidents.ts";
 import { MARKDOWN } from "#handlers/text/markup.ts";
@@ -18,7 +18,7 @@ import { formatResponse } from "#oncall/report/format.ts";
 import type { People } from "#oncall/report/night-hours.ts";
 import type { AlertFeature } from "./feature.ts";
 import { INCIDENT_ALERTS_MAX } from "./limits.ts";
-import { timelineOf } from "./timeline.ts";
+import { timelineOf, titleOf } from "./timeline.ts";
 
 const timeText = (ms: number): string => new Date(ms).toISOString();
 
@@ -40,7 +40,7 @@ export async function presentIncident(
   const lastMs = firings.reduce((ms, one) => Math.max(ms, one.overMs ?? ms), firings[0].beganMs);
   const incident: Omit<Incident, "markdown"> = {
     key: group.key,
-    title: headlineOf(alerts, group.labels),
+    title: titleOf(firings[0], alerts, group.labels),
     level: levelName(worst.level),
     began: timeText(firings[0].beganMs),
     ended: overMs === undefined ? null : timeText(lastMs),

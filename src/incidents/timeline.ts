@@ -1,11 +1,13 @@
 /** Merges what happened to the alerts of an incident into one timeline. */
 
-import { alertView } from "#alert/alert-view.ts";
+import { type AlertView, alertView } from "#alert/alert-view.ts";
+import type { Labels } from "#alert/group-notification.ts";
 import { type HistoryEvent, outcomeOf } from "#alert/history/entry.ts";
 import type { AlertFiring } from "#alert/history/firings.ts";
 import type { Mark } from "#alert/history/mark.ts";
 import { type Level, levelName } from "#alert/level.ts";
 import { headlineOf } from "#alert/message/headline.ts";
+import { PAGES_TOPIC } from "#alert/topic-table.ts";
 import type { IncidentEntry } from "#api/incidents.ts";
 import { outcomeText } from "#domain/outcome-text.ts";
 import { pluralize } from "#lib/formats/readable.ts";
@@ -25,7 +27,7 @@ interface Step extends Sentence {
   readonly isShared?: true;
 }
 
-/** The same step of several alerts within a minute is one entry. */
+/** A step that several alerts took together is one entry. */
 export function timelineOf(
   firings: readonly AlertFiring[],
   notesOf: (firing: AlertFiring) => readonly Mark[],
@@ -45,11 +47,11 @@ export function timelineOf(
     ].map((step) => ({ ...step, firing }));
   });
   return merged(steps).map((same) => {
-    const [{ atMs, kind, level, text }] = same;
+    const [{ atMs, firing, kind, level, text }] = same;
     const views = same.flatMap(({ event }) => (event ? alertView(event.topic, event) : []));
     const isPart = kind !== "note" && same.length < firings.length;
     const count = isPart ? ` (${pluralize(same.length, "alert")})` : "";
-    const suffix = kind === "level" ? `: ${headlineOf(views)}` : count;
+    const suffix = kind === "level" ? `: ${titleOf(firing, views)}` : count;
     return {
       time: new Date(atMs).toISOString(),
       kind,
@@ -59,13 +61,35 @@ export function timelineOf(
   });
 }
 
+/** A manual page has no rule, so its message names it. */
+export function titleOf(
+  { topic, worst }: AlertFiring,
+  views: readonly AlertView[],
+  groupLabels?: Labels,
+): string {
+  return topic === PAGES_TOPIC && worst.taskName === "" && views.length === 1
+    ? worst.message
+    : headlineOf(views, groupLabels);
+}
+
+/** One notification or request is recorded for each of its alerts, at slightly different times. */
+const SAME_ACTION_MS = 2_000;
+
+/** How long after an entry's first step an equal step still belongs to it. */
+function windowMs({ isShared, kind }: Step, isLastEntry: boolean): number {
+  // Alerts change level one by one, but a change must not move ahead of a page or an action.
+  return isShared || (kind === "level" && isLastEntry) ? MINUTE_MS : SAME_ACTION_MS;
+}
+
 /** An entry has each firing once, so a step that is repeated gets another entry. */
 function merged(steps: readonly Step[]): readonly (readonly [Step, ...Step[]])[] {
   const entries: [Step, ...Step[]][] = [];
   const latest = new Map<string, { same: [Step, ...Step[]]; firings: Set<AlertFiring> }>();
   for (const step of steps.toSorted((a, b) => a.atMs - b.atMs)) {
     const open = latest.get(step.text);
-    const isRecent = open !== undefined && step.atMs - open.same[0].atMs < MINUTE_MS;
+    const isRecent =
+      open !== undefined &&
+      step.atMs - open.same[0].atMs < windowMs(step, open.same === entries.at(-1));
     if (isRecent && !open.firings.has(step.firing)) {
       open.same.push(step);
       open.firings.add(step.firing);

@@ -105,3 +105,15 @@ function readDays(text: string, i: number): { text: string; first: number; last:
   if (first <= last) return { text, first, last };
   throw new ValidationError(`away[${i}]: ${quoteValue(text)} ends before it begins; ${right}`);
 }
+
+/** Returns the names by ID. People with the same name have their ID added to it. */
+export function distinctNames(
+  people: Iterable<readonly [string, Pick<PersonDefinition, "name">]>,
+): ReadonlyMap<string, string> {
+  const byName = Map.groupBy(people, ([id, { name = id }]) => name);
+  return new Map(
+    [...byName].flatMap(([name, same]) =>
+      same.map(([id]) => [id, same.length > 1 ? `${name} (${id})` : name] as const),
+    ),
+  );
+}

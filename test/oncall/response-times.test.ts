@@ -61,3 +61,33 @@ test("a report says so only if its period begins before the history", () => {
   expect(gaps(6)).toEqual([expect.stringContaining("The history begins on")]);
   expect(gaps(undefined)).toEqual(["The history is empty or turned off."]);
 });
+
+const timesOf = (wakes) => responseTimesCsv(reviewOf(wakes, people)).split("\r\n").slice(1, -1);
+const ackCellsOf = (wakes) =>
+  incidentsCsv({ people, wakes }).split("\r\n")[1].split(",").slice(7, 10);
+
+test("a kept acknowledgement has no time, and a takeover counts alike in every row", () => {
+  const assignee = { ...ack("anna", 0), isKept: true };
+  expect(ackCellsOf([wake("a", { assignee })])).toEqual(["Anna", "", ""]);
+  const wakes = [wake("a", { assignee, successors: [ack("ben", 15)] })];
+  expect(ackCellsOf(wakes)).toEqual(["ben", "1970-01-01T00:00:15.000Z", "5"]);
+  expect(timesOf(wakes)).toEqual([
+    "period,,1,1,5,5,0,,",
+    "rota,db,1,1,5,5,0,,",
+    "person,Anna,1,0,,,0,,",
+  ]);
+});
+
+test("an acknowledgement before a rota's first page does not count for that rota", () => {
+  const notices = [page("anna", "db", 10), page("ben", "leads", 600)];
+  expect(timesOf([wake("a", { notices, assignee: ack("anna", 20) })])).toContain(
+    "rota,leads,1,0,,,0,,",
+  );
+});
+
+test("colleagues with one name have rows that tell them apart", () => {
+  const namesakes = new Map(["ben", "chris"].map((id) => [id, { name: "Alex", zone: "UTC" }]));
+  const notices = [page("ben", "db", 10), page("chris", "db", 20)];
+  const review = reviewOf([wake("a", { notices })], namesakes);
+  expect(review.people.map(({ name }) => name)).toEqual(["Alex (ben)", "Alex (chris)"]);
+});

@@ -49,6 +49,8 @@ const ActionDetails = Type.Object({
   untilMs: Type.Optional(Integer),
   /** The text was written through a link, without a login. */
   viaLink: Marker,
+  /** The service had accepted the handler's last page, and then reported that it did not arrive. */
+  undelivered: Marker,
   /** The incident's group when the page was sent. */
   group: Type.Optional(Type.Object({ key: Text, labels: mapOf(Text) })),
 });

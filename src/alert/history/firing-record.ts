@@ -118,3 +118,16 @@ export function assigneesIn(record: readonly RecordEntry[]): readonly HistoryAss
   }
   return [...first.values()];
 }
+
+/** Returns the pages that a service accepted but could not deliver, such as unanswered calls. */
+export function undeliveredIn(record: readonly RecordEntry[]): ReadonlySet<RecordEntry> {
+  const lastPages = new Map<string | undefined, RecordEntry>();
+  const undelivered = new Set<RecordEntry>();
+  for (const entry of record) {
+    const { details, verb } = entry;
+    if (verb === "paged") lastPages.set(details.handler, entry);
+    const page = details.undelivered && lastPages.get(details.handler);
+    if (page) undelivered.add(page);
+  }
+  return undelivered;
+}

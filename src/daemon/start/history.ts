@@ -7,6 +7,7 @@ import { SharedHistory } from "#alert/replication/shared-history.ts";
 import { marks as markKind } from "#alert/tables/marks.ts";
 import { incidentGroupOf, type RouteReads } from "#alertmanager/incident-group.ts";
 import { RecordReplication } from "#cluster/replication/record-replication.ts";
+import { distinctNames } from "#oncall/person.ts";
 import { people } from "#oncall/records.ts";
 import { StoredRecords } from "#storage/stored-records.ts";
 import type { Member } from "../member.ts";
@@ -26,7 +27,20 @@ export function describeActions(
   routes: RouteReads,
 ): void {
   const table = shared.of(people);
-  recorder.nameOf = (id) => table.get(id)?.definition.name;
+  let names: ReadonlyMap<string, string> | undefined;
+  table.onChange(() => {
+    names = undefined;
+  });
+  recorder.nameOf = (id) => {
+    names ??= distinctNames(
+      table
+        .list()
+        .flatMap(({ definition, isGone }) =>
+          isGone ? [] : [[definition.id, definition] as const],
+        ),
+    );
+    return names.get(id) ?? table.get(id)?.definition.name;
+  };
   recorder.groupOf = (topic, alert) => incidentGroupOf(topic, alert, routes);
 }
 

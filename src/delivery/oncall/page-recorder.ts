@@ -19,6 +19,7 @@ import { hash52 } from "#lib/hash.ts";
 import type { Sent } from "#ownership/contract.ts";
 import type { DeliveryContext } from "../context.ts";
 import { placeOf } from "../escalation/plan.ts";
+import { isUndelivered } from "../escalation/round.ts";
 
 type Alert = Pick<TracedEvent, "id" | "topic">;
 
@@ -58,12 +59,14 @@ export class PageRecorder {
   recordStep(event: TracedEvent, step: TraceStep): void {
     if (step.verdict !== "failed" || event.level === OK || outcomeOf(step) !== "failed") return;
     if (event.kind === "late" && event.carries !== "raised") return;
-    const { acks, topics } = this.#context;
+    const { acks, records, topics } = this.#context;
     const { at, handler, reason } = step;
     const details = this.#detailsOf(event, handler);
     const state = topics.shownEvent(event.topic, event.id);
     if (details === undefined || state === undefined || state.level === OK) return;
     const text = decodeReason(reason).detail || reason;
+    const record = records.logOf(event.topic, handler)?.records.get(event.id);
+    const undelivered = record !== undefined && isUndelivered(this.#context, record);
     // The retries of one page share all of this, on every member.
     const ack = acks.last(event.topic, event.id);
     const round = [state.incident?.since ?? state.time, state.level, ack?.at.ms, ack?.asked?.at.ms];
@@ -73,7 +76,7 @@ export class PageRecorder {
       atMs: at.ms,
       key: keyOf(handler, round, this.#lastSent(event, handler)?.key, text),
       verb: "not-reached",
-      details: { ...details, text },
+      details: { ...details, text, ...(undelivered && { undelivered }) },
     });
   }
 

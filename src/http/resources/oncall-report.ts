@@ -21,6 +21,7 @@ import {
 } from "#oncall/report/format.ts";
 import { incidentsOf, incidentTitle, type ReportedIncident } from "#oncall/report/incidents.ts";
 import {
+  delivered,
   firstOf,
   type Interruption,
   type PersonNotification,
@@ -116,7 +117,7 @@ function alertJson(
     ...(title !== undefined && title !== message && { title }),
     time: timeText(firstOf(wake)),
     woke: wokenBy(wake, people, zone),
-    notified: notices.map((notice) => ({
+    notified: delivered(notices).map((notice) => ({
       who: notice.who,
       name: notice.name ?? nameOf(notice.who, people),
       kind: kindOf(notice),
@@ -138,7 +139,8 @@ function incidentJson(
 ): NightAlert {
   const sends = Map.groupBy(
     incident.notices,
-    ({ who, way, atMs }) => `${who} ${way} ${Math.floor(atMs / MINUTE_MS)}`,
+    ({ who, way, atMs, isUndelivered }) =>
+      `${who} ${way} ${isUndelivered} ${Math.floor(atMs / MINUTE_MS)}`,
   );
   const notices = [...sends.values()].flatMap((same) => same.slice(0, 1));
   return alertJson({ ...incident, notices, message: incidentTitle(incident) }, report, definitions);

@@ -4,7 +4,7 @@ import { levelName } from "#alert/level.ts";
 import type { ResponseReview, ResponseTimes } from "#api/oncall-report.ts";
 import { commentOf, nameOf, type Report } from "./format.ts";
 import { incidentsOf, incidentTitle } from "./incidents.ts";
-import { firstOf } from "./interruptions.ts";
+import { delivered, firstOf } from "./interruptions.ts";
 import { sampleOf } from "./response-times.ts";
 
 type Cell = string | number | null | undefined;
@@ -17,18 +17,20 @@ export function incidentsCsv({ people, wakes }: Report): string {
   const columns = `began title level alerts rotas paged first_page acknowledged_by acknowledged
     seconds_to_acknowledge resolved seconds_to_resolve notes`.split(/\s+/);
   const rows = incidentsOf(wakes).map((incident) => {
-    const { alerts, assignee, beganMs, level, notices, overMs, title } = incident;
-    const { ackMs, resolveMs } = sampleOf(incident);
+    const { alerts, beganMs, level, notices, overMs, title } = incident;
+    const { ack, ackMs, resolveMs } = sampleOf(incident);
+    // An acknowledgement that was kept from the previous firing has a name, but no time in this one.
+    const assignee = ack ?? incident.assignee;
     return [
       time(beganMs),
       title ?? incidentTitle(incident),
       levelName(level),
       alerts.length,
       distinct(notices.flatMap(({ rota }) => rota ?? [])),
-      distinct(notices.map(({ name, who }) => name ?? nameOf(who, people))),
+      distinct(delivered(notices).map(({ name, who }) => name ?? nameOf(who, people))),
       time(firstOf(incident)),
       assignee && (assignee.name ?? nameOf(assignee.who, people)),
-      time(assignee?.atMs),
+      time(ack?.atMs),
       seconds(ackMs),
       time(overMs),
       seconds(resolveMs),

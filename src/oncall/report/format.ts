@@ -7,7 +7,7 @@ import type { ResponseReview, ResponseTimes } from "#api/oncall-report.ts";
 import { MINUTE_MS } from "#lib/time-units.ts";
 import { formatLocalTime } from "#lib/zones/wall-time.ts";
 import { incidentsOf, incidentTitle } from "./incidents.ts";
-import { firstOf, type Interruption } from "./interruptions.ts";
+import { delivered, firstOf, type Interruption } from "./interruptions.ts";
 import { type People, wokenBy } from "./night-hours.ts";
 import { reviewOf } from "./response-times.ts";
 import { pagesByRule } from "./rule-pages.ts";
@@ -158,6 +158,18 @@ export interface NoisyRule {
   readonly says: string;
 }
 
+function formatRecipients(notices: Interruption["notices"], people: People): string {
+  const namesOf = (some: typeof notices): string =>
+    listed([...new Set(some.map(({ name, who }) => name ?? nameOf(who, people)))]);
+  const arrived = delivered(notices);
+  const reached = new Set(arrived.map(({ who }) => who));
+  const missed = notices.filter(({ who }) => !reached.has(who));
+  return [
+    ...(arrived.length === 0 ? [] : [`notified ${namesOf(arrived)}`]),
+    ...(missed.length === 0 ? [] : [`did not reach ${namesOf(missed)}`]),
+  ].join("; ");
+}
+
 /** Formats the report as plain text. */
 export function reportText(report: Report, rules: readonly NoisyRule[]): string {
   const { people, wakes, zone } = report;
@@ -166,11 +178,10 @@ export function reportText(report: Report, rules: readonly NoisyRule[]): string 
     .toReversed()
     .flatMap((interruption) => {
       const { level, notices } = interruption;
-      const who = [...new Set(notices.map((notice) => notice.name ?? nameOf(notice.who, people)))];
       const comment = commentOf(interruption);
       return [
         `${formatLocalTime(zone, firstOf(interruption))}  ${levelName(level)}  ${oneLine(interruption.title ?? incidentTitle(interruption))}`,
-        `  notified ${listed(who)}; ${formatOutcome(interruption, people).join("; ")}`,
+        `  ${formatRecipients(notices, people)}; ${formatOutcome(interruption, people).join("; ")}`,
         ...(comment === "" ? [] : comment.split("\n").map((line) => `  “${oneLine(line)}”`)),
       ];
     });

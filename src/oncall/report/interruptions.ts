@@ -10,7 +10,12 @@ import { distinctTitle } from "#alert/alert-title.ts";
 import { ruleOf } from "#alert/alert-view.ts";
 import type { Action } from "#alert/history/action.ts";
 import type { HistoryAssignee, HistoryEvent } from "#alert/history/entry.ts";
-import { assigneesIn, type RecordEntry, recordOf } from "#alert/history/firing-record.ts";
+import {
+  assigneesIn,
+  type RecordEntry,
+  recordOf,
+  undeliveredIn,
+} from "#alert/history/firing-record.ts";
 import { actionTaker, recordedGroup } from "#alert/history/firings.ts";
 import type { IncidentGroup, IncidentGroupOf } from "#alert/incident-groups.ts";
 import { type Level, OK } from "#alert/level.ts";
@@ -28,6 +33,8 @@ export interface PersonNotification {
   readonly rota?: string;
   /** Wall-clock time, ms. */
   readonly atMs: number;
+  /** The page counts for the incident and its rota, but the person was not notified. */
+  readonly isUndelivered?: true;
 }
 
 export interface Interruption {
@@ -127,9 +134,12 @@ export class InterruptionReader {
     const actions = this.#takeActions(start);
     const record = recordOf({ events, actions });
     const sent = record.filter(({ verb }) => verb === "paged");
-    const pages = sent.flatMap(({ atMs, details, level }) => {
+    const undelivered = undeliveredIn(record);
+    const pages = sent.flatMap((page) => {
+      const { atMs, details, level } = page;
       const person = this.#personOf(topic, details.handler ?? "", details);
-      return person === undefined ? [] : { level, notice: { ...person, atMs } };
+      const failure = undelivered.has(page) && ({ isUndelivered: true } as const);
+      return person === undefined ? [] : { level, notice: { ...person, atMs, ...failure } };
     });
     const [first] = pages;
     if (first === undefined) {
@@ -169,3 +179,7 @@ export class InterruptionReader {
 
 /** The time of the first notification. */
 export const firstOf = ({ notices }: Interruption): number => notices[0]?.atMs ?? 0;
+
+export function delivered(notices: readonly PersonNotification[]): readonly PersonNotification[] {
+  return notices.filter(({ isUndelivered }) => !isUndelivered);
+}

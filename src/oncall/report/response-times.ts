@@ -1,12 +1,16 @@
 /** Computes the times to acknowledge and to resolve, for a period, each rota and each person. */
 
+import type { HistoryAssignee } from "#alert/history/entry.ts";
 import type { ResponseReview, ResponseTimes } from "#api/oncall-report.ts";
 import { compareBytes } from "#lib/formats/json.ts";
+import { distinctNames } from "../person.ts";
 import { incidentsOf, type ReportedIncident } from "./incidents.ts";
 import { firstOf, type Interruption, type PersonNotification } from "./interruptions.ts";
 import type { People } from "./night-hours.ts";
 
 interface Sample {
+  /** The acknowledgement that `ackMs` measures. */
+  readonly ack: HistoryAssignee | undefined;
   /** Absent if nobody acknowledged, or while the incident is firing. */
   readonly ackMs: number | undefined;
   readonly resolveMs: number | undefined;
@@ -25,49 +29,52 @@ export function reviewOf(wakes: readonly Interruption[], people: People): Respon
     );
     return [...Map.groupBy(pages, ({ id }) => id)].sort(([a], [b]) => compareBytes(a, b));
   };
+  const names = distinctNames(people);
   const ofRotas = rows(({ rota }) => rota, sampleOfRota);
-  const ofPeople = rows(({ who }) => who, sampleOfPerson);
+  const ofPeople = rows(
+    ({ isUndelivered, who }) => (isUndelivered ? undefined : who),
+    sampleOfPerson,
+  );
   return {
     total: timesOf(incidents.map(sampleOf)),
     rotas: ofRotas.map(([id, samples]) => ({ id, ...timesOf(samples) })),
     people: ofPeople.map(([id, samples]) => {
-      const name = people.get(id)?.name ?? samples[0]?.page.name ?? id;
+      const name = names.get(id) ?? samples[0]?.page.name ?? id;
       return { id, name, ...timesOf(samples) };
     }),
   };
 }
 
 /** Acknowledging counts from the first page, and resolving from the start of the incident. */
-export function sampleOf(incident: Interruption): Sample {
-  const { assignee, beganMs, overMs } = incident;
-  return {
-    ackMs:
-      assignee && !assignee.isKept ? Math.max(0, assignee.atMs - firstOf(incident)) : undefined,
-    resolveMs: overMs === undefined ? undefined : Math.max(0, overMs - beganMs),
-  };
+export function sampleOf(incident: ReportedIncident): Sample {
+  return sampleSince(incident, firstOf(incident));
 }
 
 function sampleOfRota(incident: ReportedIncident, page: PersonNotification): Sample {
-  return sampleSince(incident, page, () => true);
+  return sampleSince(incident, page.atMs);
 }
 
 function sampleOfPerson(incident: ReportedIncident, page: PersonNotification): Sample {
   // Without a login, people may enter their name instead of their ID.
   const names = [page.who, page.name ?? page.who].map((name) => name.toLowerCase());
-  return sampleSince(incident, page, (who) => names.includes(who.toLowerCase()));
+  return sampleSince(incident, page.atMs, (who) => names.includes(who.toLowerCase()));
 }
 
-/** Counts the first acknowledgement after `page` by one of the given people. */
+/** Counts the first acknowledgement after a page by one of the given people. */
 function sampleSince(
-  incident: ReportedIncident,
-  page: PersonNotification,
-  counts: (who: string) => boolean,
+  { alerts, beganMs, overMs }: ReportedIncident,
+  pagedMs: number,
+  counts: (who: string) => boolean = () => true,
 ): Sample {
-  const ackMs = incident.alerts
+  const [ack] = alerts
     .flatMap(({ assignee, successors = [] }) => (assignee ? [assignee, ...successors] : []))
-    .filter(({ atMs, isKept, who }) => !isKept && atMs >= page.atMs && counts(who))
-    .reduce((ms, { atMs }) => Math.min(ms, atMs - page.atMs), Number.POSITIVE_INFINITY);
-  return { ...sampleOf(incident), ackMs: Number.isFinite(ackMs) ? ackMs : undefined };
+    .filter(({ atMs, isKept, who }) => !isKept && atMs >= pagedMs && counts(who))
+    .sort((a, b) => a.atMs - b.atMs);
+  return {
+    ack,
+    ackMs: ack && ack.atMs - pagedMs,
+    resolveMs: overMs === undefined ? undefined : Math.max(0, overMs - beganMs),
+  };
 }
 
 function timesOf(samples: readonly Sample[]): ResponseTimes {

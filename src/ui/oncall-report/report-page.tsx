@@ -198,6 +198,7 @@ const sentence = (text: string): string => text.charAt(0).toUpperCase() + text.s
 
 /** Formats the notifications, such as "Anna via ntfy, then Twilio". */
 function formatNotifications({ notified }: NightAlert): string {
+  if (notified.length === 0) return "Nobody was reached";
   const people = Map.groupBy(notified, ({ name }) => name);
   return [...people]
     .map(

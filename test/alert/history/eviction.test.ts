@@ -56,3 +56,34 @@ test("the size limit also holds if every alert has paged", async () => {
     { id: "a2999" },
   ]);
 });
+
+test("an alert that was only silenced is evicted like one that paged nobody", async () => {
+  const { clock, history, fire } = opened();
+  const state = event({ id: "muted", level: CRITICAL, time: clock.now() });
+  history.recorder.recordEvent(state, OK);
+  for (const verb of ["silenced", "unsilenced"])
+    history.recorder.recordAction({
+      topic: "t",
+      state,
+      key: verb,
+      verb,
+      details: {},
+      atMs: clock.now().ms,
+    });
+  fire("db", true);
+  for (let i = 0; i < 4_000; i++) fire(`storm${i}`, false);
+  await settle(clock);
+  const { events } = await read(history, clock, { ids: ["muted", "db"] });
+  expect(events.map(({ id }) => id)).toEqual(["db", "db"]);
+});
+
+test("a reader whose position is in a thinned part misses none of the lines that are kept", async () => {
+  const { clock, history, fire } = opened();
+  for (let i = 0; i < 10; i++) fire(`early${i}`, false);
+  const { next } = await passing(history.linesAfter({ part: 0, line: 0 }), clock);
+  fire("db", true);
+  for (let i = 0; i < 4_000; i++) fire(`storm${i}`, false);
+  await settle(clock);
+  const { lines } = await passing(history.linesAfter(next), clock);
+  expect(lines.filter((line) => line.includes('"db"'))).toHaveLength(3);
+});

@@ -233,3 +233,14 @@ test("a recovery that is ordered right after its alert is found at the time that
   expect(await levels({ untilMs: 5_000 })).toEqual([CRITICAL]);
   expect(await levels({ sinceMs: 5_000 })).toEqual([OK, CRITICAL, OK]);
 });
+
+test("a failing page is recorded once, however often it is retried", () => {
+  const added = [];
+  const clock = new VirtualClock({ ms: 0, ns: 0 });
+  const recorder = new HistoryRecorder({ clock, self: () => "m1", add: (one) => added.push(one) });
+  const state = event({ level: CRITICAL });
+  recorder.recordEvent(state, OK);
+  const failure = { topic: "t", state, atMs: 0, verb: "not-reached", details: { handler: "h" } };
+  for (const key of ["first", "first", "first", "second"]) recorder.recordPage({ ...failure, key });
+  expect(added.flatMap(({ action }) => action?.key ?? [])).toEqual(["first", "second"]);
+});

@@ -76,3 +76,12 @@ test("a member of an earlier release leaves no gap, because reads ask it directl
   await passing(sites[0].shared.read(EVERYTHING), clock);
   expect((await sites[0].shared.coverage()).unreachable).toEqual([]);
 });
+
+test("a member that fails after it was copied is named as a gap", async () => {
+  const { clock, sites } = members();
+  const [{ member, shared }] = sites;
+  await passing(shared.read(EVERYTHING), clock);
+  expect((await shared.coverage()).unreachable).toEqual([]);
+  member.join("cluster", [1, 2, 3], { 3: "dead" });
+  expect((await shared.coverage()).unreachable).toEqual(["host3:9092"]);
+});

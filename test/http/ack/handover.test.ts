@@ -128,3 +128,20 @@ test("a page that has failed for good is not recorded as a page", async () => {
     "Alex was paged via fake: escalation step 2",
   ]);
 });
+
+test("the report does not count a person as notified whose page did not arrive", async () => {
+  const { alerts, app, fake, pass, timeline } = await escalated();
+  const get = async (path) =>
+    (await app.handle(new Request(`http://localhost/kapacitor/v1${path}`))).json();
+  const { entries } = await get("/alerts/timeline?topic=t&id=db");
+  const sentAtMs = Date.parse(entries.find(({ text }) => text.startsWith("Anna was paged")).time);
+  const call = { key: "call", topic: "t", id: "db", handler: "page:anna", sentAtMs };
+  fake.answer = async () => ({ kind: "failed", error: "busy" });
+  await alerts.service.failures.report({ ...call, reason: "no answer" });
+  await pass(0);
+  expect(await timeline()).toContain("Anna was not reached via fake: no answer");
+  const report = await get("/oncall/report");
+  expect(report.incidents[0].notified.map(({ who }) => who)).not.toContain("anna");
+  expect(report.text).toContain("notified Alex; did not reach Anna;");
+  expect(report.text).not.toMatch(/^\s*Anna\b/m);
+});
