@@ -91,7 +91,6 @@ function baseOf(sides: Sides, history: History): Base | undefined {
   // The apply came from elsewhere, and this directory may be a copy that has never seen it.
   if (file === undefined || file === exported?.file) return ofExport;
   const isOldCopy =
-    (exported === undefined && applied.earlier.includes(file)) ||
-    (!hasRecord && sides.ageMs() > applied["known-for-ms"]);
+    applied.earlier.includes(file) || (!hasRecord && sides.ageMs() > applied["known-for-ms"]);
   return isOldCopy ? undefined : ofApply;
 }

@@ -96,6 +96,18 @@ test("an edit in a clone is kept, although a pipeline has applied the files", as
   expect(world.read("clone/people/eva.yaml")).toBe(person("Evi"));
 });
 
+test("a clone that has missed the last of two applies gets the server's version", async () => {
+  await using world = await applied(PEOPLE);
+  await world.run("export DIR/git");
+  world.write({ "git/people/eva.yaml": person("Evi") });
+  await world.run("apply DIR/git");
+  cpSync(world.at("git"), world.at("clone"), { recursive: true });
+  world.write({ "git/people/eva.yaml": person("Eve") });
+  await world.run("apply DIR/git");
+  await world.run("export DIR/clone");
+  expect(world.read("clone/people/eva.yaml")).toBe(person("Eve"));
+});
+
 test("a nightly copy follows applies and deletions, also if it is emptied before each export", async () => {
   await using world = await applied(PEOPLE);
   await world.run("export DIR/night");
