@@ -72,6 +72,7 @@ describe.skipIf((realKafkaMissing() ?? telegrafMissing()) !== undefined)(
   brokers = ${JSON.stringify(kafka.addresses())}
   topic = "telegraf"
   routing_tag = "host"
+  idempotent_writes = true
 [[outputs.influxdb]]
   urls = ["${reference.at(0).process.url}"]
   database = "telegraf"
