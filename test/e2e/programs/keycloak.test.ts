@@ -51,7 +51,11 @@ describe.skipIf((missingProgram("kc.sh") ?? browserMissing()) !== undefined)("Ke
 
   beforeAll(async () => {
     const keycloak = new RealProcess("kc.sh");
-    undo.push(() => keycloak.close());
+    undo.push(async () => {
+      // The script passes SIGTERM on to its JVM, which SIGKILL would leave running.
+      await keycloak.stop("SIGTERM");
+      await keycloak.close();
+    });
     const [port, ...ports] = await Promise.all([1, 2, 3, 4].map(() => freePort(HOST)));
     const [origin, publicUrl] = [`http://${HOST}:${port}`, `http://${HOST}:${ports[2]}/`];
     await keycloak.start({
