@@ -71,7 +71,7 @@ export interface DeliveryAudit {
 export interface Reach {
   /** Empty if a receiver would get the alert now, or after its handler's delay. */
   obstacles(event: RaisedEvent): readonly Obstacle[];
-  /** True if a receiver has accepted the alert at this level since it began, or it is acknowledged. */
+  /** True if a receiver has accepted the alert at this level since `startMs`, or it is acknowledged. */
   hasReached(event: RaisedEvent, startMs?: number): boolean;
   /** False if a silence, or all routes of the alert, keep it out of the daily summary. */
   isSummarized(event: RaisedEvent): boolean;

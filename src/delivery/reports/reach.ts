@@ -1,6 +1,6 @@
 /** Tells whether an alert has reached anybody, whether it can, and what is in its way. */
 
-import { eventOf, type RaisedEvent, RULES_TOPIC, startOf } from "#alert/event.ts";
+import { eventOf, type RaisedEvent, RULES_TOPIC } from "#alert/event.ts";
 import { describeSamples, sampleHealthEvents } from "#alert/health-alerts.ts";
 import type { Obstacle } from "#alert/recipient.ts";
 import type { Time } from "#lib/time.ts";
@@ -27,7 +27,7 @@ export function reachOf(context: DeliveryContext): Reach {
   const byTask = scriptHandlers(context);
   const reach: Reach = {
     obstacles: (event) => obstaclesOf(context, event, pathsOf(context, event, byTask)),
-    hasReached: (event, startMs = startOf(event).ms) =>
+    hasReached: (event, startMs = Number.NEGATIVE_INFINITY) =>
       isInLog(context, event, event.topic, startMs) ||
       pathsOf(context, event, byTask).some(
         ({ event: { topic } }) => topic !== event.topic && isInLog(context, event, topic, startMs),
