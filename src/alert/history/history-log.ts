@@ -1,11 +1,10 @@
 /**
  * Stores the history on disk in blocks of many entries, called parts.
  *
- * Entries are buffered and written in the background once a second, and actions at
- * once, as a small part. Once enough
- * have accumulated, one full part replaces the small ones. Each part has a head with its time
- * range, so that a read can skip the part without loading it. Parts are deleted by age. At the size
- * limit, old parts first lose the lines of the alerts that paged nobody.
+ * Entries are buffered and written in the background once a second, as a small part. Actions are
+ * written at once. Once enough have accumulated, one full part replaces the small ones. Each part
+ * has a head with its time range, so that a read can skip the part without loading it. Parts are
+ * deleted by age. At the size limit, old parts first lose the lines of the alerts that paged nobody.
  */
 
 import { type Cancel, type Clock, every } from "#lib/clock.ts";

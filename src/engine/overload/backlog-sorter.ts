@@ -20,7 +20,7 @@ import { type SavedPart, savedNumber, savedTuple } from "../snapshots/snapshot.t
 import { HOST_TAGS } from "./host-progress.ts";
 import type { SenderBacklogs } from "./sender-backlogs.ts";
 
-/** Nodes that conclude from a timestamp that the time before it is over. */
+/** Nodes that assume that points arrive in the order of their timestamps. */
 const TIMED_METHODS: ReadonlySet<string> = new Set([
   "window",
   "join",

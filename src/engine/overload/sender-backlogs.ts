@@ -186,7 +186,7 @@ export class SenderBacklogs {
     const cached = series.host as HostProgress | undefined;
     if (cached?.isTracked === true) return cached;
     const key = hostOf(series);
-    // Series without a host tag can be countless, and must leave room for real hosts.
+    // Series without a host tag get only half of the table, so that they cannot crowd out hosts.
     const hasRoom = this.#hosts.size < TRACKED_HOSTS_MAX / (typeof key === "string" ? 1 : 2);
     const host = this.#hosts.get(key) ?? (hasRoom ? this.#add(key, timeMs, arrival) : undefined);
     host?.measurements.add(series.name);

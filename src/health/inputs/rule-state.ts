@@ -64,7 +64,7 @@ function isRecent({ history, spec, uncheckedMs }: WatchedInput, waits: Waits): b
 function isUnfed({ sample }: WatchedRule, input: WatchedInput, waits: Waits): boolean {
   const { spec, history, need, problem } = input;
   if (isRecent(input, waits)) return false;
-  // No rows may be healthy, but hardly for a query that used to return them all the time.
+  // An empty result is suspect only if the query usually returns rows.
   if (spec.kind === "rows") return history.isSteady;
   if (spec.isSelective)
     return awaitsTrouble(spec) || (problem !== undefined && problem.mayBeRare !== true);

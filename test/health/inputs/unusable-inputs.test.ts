@@ -126,7 +126,7 @@ test("a repaired series leaves no room for another one to lose an accepted field
   expect(accepted()).toEqual([false]);
 });
 
-test("a sender with standing timestamps is no longer reported once it has stopped", async () => {
+test("the alert about stalled timestamps resolves when their sender stops", async () => {
   const site = new Site({ r: streamRule("cpu", ".for(1h)") });
   await site.run(20 * MINUTE, { lines: ["cpu,host=a v=99 1767614400000000000", "cpu,host=b v=1"] });
   expect(Object.keys(site.issues)).toEqual(["clock:stalled-timestamps"]);
