@@ -34,8 +34,8 @@ export type Verdict =
   /** `isQuiet` means that only series are missing which exist during trouble. */
   | { readonly kind: "data"; readonly found: SeriesCount; readonly isQuiet: boolean }
   | { readonly kind: "unknown" }
-  /** A counter is missing that exists only after its first use. */
-  | { readonly kind: "unused"; readonly reason: string }
+  /** There is nothing to evaluate, but that may be normal, as for a counter before its first use. */
+  | { readonly kind: "idle"; readonly reason: string }
   | EmptyVerdict;
 
 export interface EmptyVerdict {

@@ -43,12 +43,18 @@ export interface RuleInput {
   readonly query?: { readonly text: string; readonly cluster: string; readonly isFlux: boolean };
   /** The `where` conditions up to here, as long as they see the points as they were written. */
   readonly filter?: StreamFilter;
+  /** For a condition: the last `join` or `union` above it, and what that node waits for. */
+  readonly merge?: string | undefined;
   /** For `stream`: true if a window or a delay waits for timestamps to advance. */
   readonly needsTime?: boolean;
 }
 
 export interface StreamFilter {
   readonly measurement: string;
+  /** The database and the retention policy that `from` requires, if any. */
+  readonly db?: string | undefined;
+  readonly rp?: string | undefined;
+  /** Empty without a `where`. */
   readonly text: string;
   readonly tests: readonly TagTest[];
 }
@@ -63,6 +69,11 @@ const QUERY_KINDS: Readonly<Record<string, RuleInput["kind"]>> = {
   queryFlux: "query",
   queryProm: "prom",
   querySQL: "rows",
+};
+
+const MERGES: Readonly<Record<string, string>> = {
+  join: "needs a point from each side with the same groupBy tags and time: check the tags, or set .on() or .tolerance()",
+  union: "waits for points from each side: check whether one has stopped",
 };
 
 const shared = new SharedValues<readonly RuleInput[]>(SHARED_VALUES_MAX);
@@ -89,7 +100,8 @@ export function ruleInputsOf(nodes: readonly RunningNode[]): readonly RuleInput[
     paths.set(definition, { ...path, isSelective: path.isSelective || status !== undefined });
     const { isSelective, everyMs } = path;
     // Describing the filter at every node would take quadratic time in a long chain.
-    const filter = () => (path.where.length === 0 ? {} : { filter: filterOf(path) });
+    const isFiltered = path.where.length > 0 || Boolean(path.db || path.rp);
+    const filter = () => (isFiltered ? { filter: filterOf(path) } : {});
     const isNeeded = needed.has(definition);
     const input = { node, name: definition.name, isSelective, isNeeded, everyMs };
     const queryKind = QUERY_KINDS[method];
@@ -116,12 +128,14 @@ export function ruleInputsOf(nodes: readonly RunningNode[]): readonly RuleInput[
       inputs.push({ ...input, kind: "query", query });
     } else if (queryKind !== undefined) inputs.push({ ...input, kind: queryKind });
     else if (status !== undefined && !path.omitsHealthy)
-      inputs.push({ ...input, ...filter(), kind: "condition" });
+      inputs.push({ ...input, ...filter(), kind: "condition", merge: path.merge });
   });
   return shared.of(JSON.stringify(inputs), () => inputs);
 }
 
-interface Path extends Pick<RuleInput, "isSelective" | "everyMs"> {
+interface Path
+  extends Pick<RuleInput, "isSelective" | "everyMs" | "merge">,
+    Pick<StreamFilter, "db" | "rp"> {
   /** Data does not reach the node while all is well, or reaches it also without any input. */
   readonly omitsHealthy: boolean;
   readonly measurement: string;
@@ -132,9 +146,10 @@ interface Path extends Pick<RuleInput, "isSelective" | "everyMs"> {
 
 const KEEPS_POINTS = new Set(["stream", "from", "where", "groupBy", "window", "log"]);
 
-function filterOf({ measurement, where }: Path): StreamFilter {
+function filterOf({ measurement, db, rp, where }: Path): StreamFilter {
   const text = where.map((one) => formatExpression(one.kind === "lambda" ? one.body : one));
-  return { measurement, text: text.join(" AND ").replace(/\s+/g, " "), tests: tagTestsOf(where) };
+  const tests = tagTestsOf(where);
+  return { measurement, db, rp, text: text.join(" AND ").replace(/\s+/g, " "), tests };
 }
 
 function formatTest({ tag, values, pattern }: TagTest): string {
@@ -169,10 +184,14 @@ function pathTo(node: NodeDefinition, paths: ReadonlyMap<NodeDefinition, Path>):
   const everyMs = kind !== undefined || method === "window" ? msOf(node.calls, "every") : 0;
   const [parent] = above;
   const isUnchanged = KEEPS_POINTS.has(method) && above.every((path) => path.isUnchanged);
-  const measurement = method === "from" ? new Calls(node.calls).string("measurement") : undefined;
+  const from = method === "from" ? new Calls(node.calls) : undefined;
+  const only = above.length > 1 ? undefined : parent;
   return {
     isUnchanged,
-    measurement: measurement ?? parent?.measurement ?? "",
+    measurement: from?.string("measurement") ?? parent?.measurement ?? "",
+    db: from?.string("database") ?? only?.db,
+    rp: from?.string("retentionPolicy") ?? only?.rp,
+    merge: MERGES[method] ? `${node.name}, which ${MERGES[method]}` : parent?.merge,
     where:
       above.length > 1
         ? []

@@ -5,6 +5,7 @@ import { excludedValues, type FilterProblem, seenValues } from "#engine/status/f
 import type { RuleInput } from "#engine/status/rule-inputs.ts";
 import type { InputSample } from "#engine/status/rule-status.ts";
 import { MINUTE_MS } from "#lib/time-units.ts";
+import { formatDbrp } from "#model/dbrp.ts";
 
 /** Rules for rare events are empty for months, so InfluxDB is asked at most this often. */
 const SCHEMA_AGE_MS = 10 * MINUTE_MS;
@@ -31,5 +32,14 @@ export async function diagnoseInput(
   const seen = engine
     .measurements(filter.measurement)
     .filter((one) => dbrps.some(({ db, rp }) => db === one.db && rp === one.rp));
-  return excludedValues(filter.tests, (tag) => seenValues(seen, tag));
+  const selected = seen.filter(
+    ({ db, rp }) => db === (filter.db || db) && rp === (filter.rp || rp),
+  );
+  if (seen.length > 0 && selected.length === 0) {
+    const places = [...new Set(seen.map(formatDbrp))].join(" and ");
+    return {
+      reason: `from() selects another database or retention policy than ${places}, where the points arrive`,
+    };
+  }
+  return excludedValues(filter.tests, (tag) => seenValues(selected, tag));
 }

@@ -31,7 +31,7 @@ export function stateOf(rule: WatchedRule, waits: Waits, problem: string): Input
   }
   const { history, verdict, spec } = unfed;
   if (unfed !== lost && verdict !== undefined && verdict.kind !== "empty") {
-    const reason = verdict.kind === "unused" ? verdict.reason : "its data has not been checked yet";
+    const reason = verdict.kind === "idle" ? verdict.reason : "its data has not been checked yet";
     return { reason, ...last };
   }
   if (spec.kind === "rows") return { reason: "no rows", ...last };
@@ -110,17 +110,19 @@ export function explain({ sample }: WatchedRule, input: WatchedInput): string {
   const points = ["no points", names.map((name) => JSON.stringify(name)).join(" or ")]
     .filter(Boolean)
     .join(" of ");
-  const filter = spec.filter && `the filter ${spec.filter.text}${because}`;
+  const filter = spec.filter?.text ? `the filter ${spec.filter.text}${because}` : undefined;
   if (spec.kind === "stream")
     return `${points} ${history.lastMs === 0 ? "have arrived" : "arrive"}`;
-  if (spec.kind === "from" || spec.kind === "tags") return `${points} pass ${filter ?? "from()"}`;
+  if (spec.kind === "from" || spec.kind === "tags")
+    return `${points} pass ${filter ?? `from()${because}`}`;
   if (mark === 0 && history.reason) return history.reason;
   const use = sample.uses[input.index];
   const lacksFields = use !== undefined && use.unusable > history.unusable;
   if (spec.kind !== "condition" && !lacksFields)
     return `the query ${shortened(spec.query?.text ?? spec.name)} returns no data${because}`;
   if (use !== undefined && use.unusable > 0) return describeUse(use);
-  return `no data reaches ${spec.name}${filter === undefined ? "" : ` through ${filter}`}`;
+  const obstacle = filter ?? spec.merge;
+  return `no data reaches ${spec.name}${obstacle === undefined ? because : ` through ${obstacle}`}`;
 }
 
 export function describeUse({ reason, unusable, usable }: SeriesUse): string {

@@ -243,7 +243,7 @@ export class WatchedRule {
 
 /** True if silence raises a health alert: the data was steady, or its name does not exist. */
 function isJudged({ spec, history, verdict }: WatchedInput): boolean {
-  if (!spec.isNeeded || spec.kind === "rows" || verdict?.kind === "unused") return false;
+  if (!spec.isNeeded || spec.kind === "rows" || verdict?.kind === "idle") return false;
   return history.isSteady || (Boolean(history.missing) && !isAccepted(history));
 }
 

@@ -14,11 +14,10 @@ import type {
   Verdict,
 } from "#engine/status/query-needs.ts";
 import {
-  type BucketsOperand,
-  type MatchOperand,
+  type CompoundOperand,
   type Operand,
   operandsOf,
-  type RangeOperand,
+  type Probed,
   type SelectorOperand,
   selectorsOf,
 } from "./operands.ts";
@@ -109,7 +108,7 @@ function worstOf(verdicts: readonly Verdict[]): Verdict {
     verdicts.find((one) => one.kind === "empty" && one.selector !== undefined) ??
     first("empty") ??
     first("unknown") ??
-    first("unused") ??
+    first("idle") ??
     verdicts.find((one) => one.kind === "data" && one.isQuiet) ??
     (verdicts[0] as Verdict)
   );
@@ -133,18 +132,38 @@ function anyOf(parts: readonly Operand[], evidence: Evidence, notBeforeMs: numbe
   };
 }
 
+interface OperandCount extends SeriesCount {
+  readonly hasOnlyNaN?: boolean;
+}
+
 function countOf(
-  { text, recentText }: Pick<SelectorOperand, "text" | "recentText">,
+  { text, numbersText, recentText }: Probed,
   evidence: Evidence,
   notBeforeMs: number,
-): SeriesCount | undefined {
-  const recent = evidence.count({ text: recentText }, notBeforeMs);
-  if (recent?.count !== 0 || text === recentText) return recent;
-  return evidence.count({ text }, Math.max(notBeforeMs, recent.sinceMs));
+): OperandCount | undefined {
+  const numbers = firstCount([recentText, numbersText], evidence, notBeforeMs);
+  if (numbers?.count !== 0 || text === numbersText) return numbers;
+  const all = evidence.count({ text }, Math.max(notBeforeMs, numbers.sinceMs));
+  if (all === undefined || all.count === 0) return all;
+  // The series may have come back since their numbers were probed.
+  return evidence.count({ text: numbersText }, all.sinceMs) && { ...all, hasOnlyNaN: true };
+}
+
+function firstCount([first, second]: [string, string], evidence: Evidence, notBeforeMs: number) {
+  const found = evidence.count({ text: first }, notBeforeMs);
+  if (found?.count !== 0 || first === second) return found;
+  return evidence.count({ text: second }, Math.max(notBeforeMs, found.sinceMs));
+}
+
+/** NaN may be normal, as for a ratio without traffic, so it is no loss. */
+function verdictOfSeries(operand: Operand, found: OperandCount): Verdict {
+  if (found.hasOnlyNaN !== true) return { kind: "data", found, isQuiet: false };
+  const names = new Set(selectorsOf(operand).map(({ selector }) => instantText(selector)));
+  return { kind: "idle", reason: `all values from ${[...names].join(" and ")} are NaN` };
 }
 
 function compoundVerdict(
-  operand: BucketsOperand | MatchOperand | RangeOperand,
+  operand: CompoundOperand,
   evidence: Evidence,
   notBeforeMs: number,
 ): Verdict {
@@ -158,7 +177,13 @@ function compoundVerdict(
   }
   const whole = countOf(operand, evidence, notBeforeMs);
   if (whole === undefined) return UNKNOWN;
-  if (whole.count > 0) return { kind: "data", found: whole, isQuiet: false };
+  if (whole.count > 1 && operand.kind === "scalar")
+    return {
+      kind: "empty",
+      reason: `scalar() gets several series of ${operand.name}, and so is NaN`,
+      advice: "aggregate them, or select one",
+    };
+  if (whole.count > 0) return verdictOfSeries(operand, whole);
   const verdicts = ofParts(Math.max(notBeforeMs, whole.sinceMs));
   const worst = worstOf(verdicts);
   if (worst.kind !== "data" || worst.isQuiet) return worst;
@@ -173,7 +198,8 @@ function compoundVerdict(
       advice: "use on() or ignoring() for the labels that differ",
     };
   }
-  if (operand.kind === "buckets")
+  if (operand.kind === "scalar") return UNKNOWN;
+  if (operand.kind !== "range")
     return {
       kind: "empty",
       reason: `${operand.name}() gets series, but none has the label le`,
@@ -194,7 +220,7 @@ function selectorVerdict(
 ): Verdict {
   const exact = countOf(operand, evidence, notBeforeMs);
   if (exact === undefined) return UNKNOWN;
-  if (exact.count > 0) return { kind: "data", found: exact, isQuiet: false };
+  if (exact.count > 0) return verdictOfSeries(operand, exact);
   const any = (selector: Selector): SeriesCount | undefined => {
     const narrowTo = (labels: Readonly<Record<string, string>>): string =>
       operand.withHistory({
@@ -206,7 +232,7 @@ function selectorVerdict(
   };
   const base = withoutOutcomes(operand.selector);
   if (hasOutcomes(operand)) {
-    const labels = outcomeLabels(operand.selector);
+    const labels = operand.isRare ? [] : outcomeLabels(operand.selector);
     const labelled = any({ ...base, matchers: [...base.matchers, ...labels.map(isSet)] });
     if (labelled === undefined) return UNKNOWN;
     if (labelled.count > 0) return { kind: "data", found: labelled, isQuiet: true };
@@ -218,12 +244,17 @@ function selectorVerdict(
     }
   }
   const selector = instantText(base);
+  if (operand.isRare)
+    return {
+      kind: "idle",
+      reason: `no series matches ${selector}; that is normal for a rare event`,
+    };
   if (operand.mayBeUnused) {
     const isUnused = awaitsFirstUse(base, evidence, exact.sinceMs);
     if (isUnused === undefined) return UNKNOWN;
     if (isUnused)
       return {
-        kind: "unused",
+        kind: "idle",
         reason: `the counter ${selector} is missing, probably until its next use`,
       };
   }

@@ -16,12 +16,15 @@ import {
   type Selector,
 } from "./syntax.ts";
 
-export type Operand = SelectorOperand | RangeOperand | MatchOperand | BucketsOperand | OperandList;
+export type Operand = SelectorOperand | CompoundOperand | OperandList;
+export type CompoundOperand = RangeOperand | MatchOperand | CallOperand;
 
-interface Probed {
+export interface Probed {
   /** The expression, with the history that the rule reads. */
   readonly text: string;
-  /** The same expression on recent data, which is cheaper. Series in it prove series in `text`. */
+  /** `text` without the series that are NaN, if the rule reads their values. */
+  readonly numbersText: string;
+  /** `numbersText` on recent data, which is cheaper. Series in it prove series in the others. */
   readonly recentText: string;
 }
 
@@ -30,6 +33,8 @@ export interface SelectorOperand extends Probed {
   readonly selector: Selector;
   /** True for a counter whose rule fires only when it rises, and so can do without it until then. */
   readonly mayBeUnused: boolean;
+  /** True for a metric that exists only during trouble. */
+  readonly isRare: boolean;
   /** Gives another selector the history of this one. */
   withHistory(selector: Selector): string;
 }
@@ -49,9 +54,12 @@ export interface MatchOperand extends Probed {
   readonly parts: readonly Operand[];
 }
 
-/** A function of a histogram, which ignores float series that lack the label `le`. */
-export interface BucketsOperand extends Probed {
-  readonly kind: "buckets";
+/**
+ * `buckets` is a function of a histogram, which ignores float series that lack the label `le`.
+ * `scalar` is the argument of that function, which needs exactly one series.
+ */
+export interface CallOperand extends Probed {
+  readonly kind: "buckets" | "scalar";
   readonly name: string;
   readonly parts: readonly Operand[];
 }
@@ -67,12 +75,16 @@ interface Context {
   readonly subqueries: readonly string[];
   /** True if a higher value of the expression brings the rule closer to firing. */
   readonly firesHigh: boolean;
+  /** False if the values are ignored, or may be native histograms, which no comparison passes. */
+  readonly readsNumbers: boolean;
 }
 
 /** Metrics that exist only during trouble: alerts, and reasons such as why a pod is waiting. */
 const TROUBLE_METRIC = /^ALERTS(?:_FOR_STATE)?$|_reason$/;
 const NEEDS_TWO_SAMPLES = /^(?:i?rate|increase|i?delta|deriv|predict_linear)$/;
 const READS_BUCKETS = /^histogram_(?:quantile|fraction)$/;
+const IGNORES_NUMBERS = /^(?:count|group$|present_|timestamp$|changes$|resets$|histogram_)/;
+const WITHOUT_NAN = " >= -Inf";
 const READS_COUNTER = /^(?:i?rate|increase)$/;
 
 /**
@@ -80,7 +92,7 @@ const READS_COUNTER = /^(?:i?rate|increase)$/;
  * `unless`, or for an `or` with a side such as `vector(0)`.
  */
 export function operandsOf(expression: PromExpression, query: string): readonly Operand[] {
-  return operandsIn(expression, { query, subqueries: [], firesHigh: true });
+  return operandsIn(expression, { query, subqueries: [], firesHigh: true, readsNumbers: true });
 }
 
 /** Yields the selectors of an operand. */
@@ -94,39 +106,47 @@ function operandsIn(expression: PromExpression, outer: Context): readonly Operan
   const context = { ...outer, subqueries: [...(expression.subqueries ?? []), ...outer.subqueries] };
   if (expression.kind === "binary") return operandsOfBinary(expression, context);
   if (expression.kind !== "selector") return operandsOfCall(expression, context);
-  if (TROUBLE_METRIC.test(expression.metric)) return [];
   return [selectorOperand(expression, context)];
 }
 
 function selectorOperand(selector: Selector, context: Context): SelectorOperand {
-  const withHistory = (one: Selector): string => {
+  const withHistory = (one: Selector, filter = ""): string => {
     const isLong = (rangeMsOf(one) ?? 0) > LOOKBACK_MS;
     const text = isLong ? `last_over_time(${formatSelector(one)})` : instantText(one);
-    return inSubqueries(text, context);
+    return inSubqueries(text + filter, context);
   };
   return {
     kind: "selector",
     selector,
     text: withHistory(selector),
-    recentText: instantText(selector),
+    numbersText: withHistory(selector, filterOf(context)),
+    recentText: instantText(selector) + filterOf(context),
+    isRare: TROUBLE_METRIC.test(selector.metric),
     mayBeUnused: context.firesHigh && selector.metric.endsWith("_total"),
     withHistory,
   };
 }
 
-function operandsOfCall(call: Call, context: Context): readonly Operand[] {
+function operandsOfCall(call: Call, outer: Context): readonly Operand[] {
   const { name, args } = call;
   if (name.startsWith("absent")) return [];
+  const context = { ...outer, readsNumbers: outer.readsNumbers && !IGNORES_NUMBERS.test(name) };
   const parts = args.flatMap((arg) => operandsIn(arg, context));
-  if (READS_BUCKETS.test(name) && parts.length > 0 && canUnfilter(call))
-    return [{ kind: "buckets", name, ...probed(unfiltered(call, context), context), parts }];
+  const whole = (of: PromExpression): Probed =>
+    probed((filter) => unfiltered(of, context) + filter, context);
+  if (parts.length > 0 && canUnfilter(call)) {
+    if (READS_BUCKETS.test(name)) return [{ kind: "buckets", name, ...whole(call), parts }];
+    // A comparison in the argument may be what leaves exactly one series.
+    if (name === "scalar" && args[0] !== undefined && filtersIn(call).length === 0)
+      return [{ kind: "scalar", name: nameOf(call), ...whole(args[0]), parts }];
+  }
   const [part] = parts;
   const readsRange = args[0]?.kind === "selector" && args[0].range !== "";
   if (!NEEDS_TWO_SAMPLES.test(name) || !readsRange || part?.kind !== "selector") return parts;
   // `rate` drops the names, which fails for a selector that matches several metrics.
   if (part.selector.metric === "") return parts;
   const selector = { ...part, mayBeUnused: context.firesHigh && READS_COUNTER.test(name) };
-  const text = `rate(${formatSelector(part.selector)})`;
+  const text = (filter: string): string => `rate(${formatSelector(part.selector)})${filter}`;
   return [{ kind: "range", name, ...probed(text, context), parts: [selector] }];
 }
 
@@ -146,7 +166,8 @@ function operandsOfBinary(binary: Binary, context: Context): readonly Operand[] 
   const { keeps, labels } = binary.matching;
   const on = keeps || labels.length > 0 ? ` ${keeps ? "on" : "ignoring"}(${quoted(labels)})` : "";
   // `and` matches like the operator itself, but duplicates that a filter would drop cannot fail it.
-  const text = `(${unfiltered(left, context)}) and${on} (${unfiltered(right, context)})`;
+  const text = (filter: string): string =>
+    `(${unfiltered(left, context)}${filter}) and${on} (${unfiltered(right, context)}${filter})`;
   const sides = [nameOf(left), nameOf(right)] as const;
   return [{ kind: "match", operator, sides, ...probed(text, context), parts }];
 }
@@ -209,11 +230,17 @@ const LOOKBACK_MS = 5 * MINUTE_MS;
 /** Strings and comments come first, so that brackets in them are skipped. */
 const RANGES = /"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|`[^`]*`|#.*|\[(\w+)\]/g;
 
-function probed(text: string, context: Context): Probed {
-  const recentText = text.replace(RANGES, (whole, range: string | undefined) =>
+function filterOf({ readsNumbers }: Context): string {
+  return readsNumbers ? WITHOUT_NAN : "";
+}
+
+function probed(textWith: (filter: string) => string, context: Context): Probed {
+  const numbers = textWith(filterOf(context));
+  const recentText = numbers.replace(RANGES, (whole, range: string | undefined) =>
     range !== undefined && (rangeMsOf({ range }) ?? 0) > LOOKBACK_MS ? "[5m]" : whole,
   );
-  return { text: inSubqueries(text, context), recentText };
+  const text = inSubqueries(textWith(""), context);
+  return { text, numbersText: inSubqueries(numbers, context), recentText };
 }
 
 function inSubqueries(text: string, { subqueries }: Context): string {

@@ -65,6 +65,37 @@ test("a filter that has never passed shows the values that arrive, and raises no
   ]);
 });
 
+test("a wrong retention policy, and a join whose tags stop matching, are named as the cause", async () => {
+  const side = (name) => `var ${name} = stream|from().measurement('${name}').groupBy('host')\n`;
+  const site = new Site({
+    policy: streamRule("a", "", ".retentionPolicy('weekly')"),
+    joined: `${side("a")}${side("b")}a|join(b).as('a', 'b')|alert().crit(lambda: "a.v" > "b.v")`,
+  });
+  await site.run(20 * MINUTE, { lines: ["a,host=h v=1", "b,host=h v=1"] });
+  expect(site.status("joined").state).toBe("working");
+  await site.run(20 * MINUTE, { lines: ["a,host=h v=1", "b,host=h.example v=1"] });
+  expect(site.status("policy").reason).toBe(
+    'no data reaches alert2, because from() selects another database or retention policy than "db"."rp", where the points arrive',
+  );
+  expect([...site.reported.values()]).toEqual([
+    expect.stringMatching(
+      /through join\d, which needs a point from each side with the same groupBy tags/,
+    ),
+  ]);
+});
+
+test("a rule on a metric that exists only during trouble is unknown without it, and raises nothing", async () => {
+  const site = new Site({ r: promRule("pod_waiting_reason > 0") });
+  await site.run(20 * MINUTE, { series: { pod_waiting_reason: 1 } });
+  expect(site.status("r").state).toBe("working");
+  await site.run(HOUR, {});
+  expect([site.reported.size, site.status("r").state, site.status("r").reason]).toEqual([
+    0,
+    undefined,
+    "no series matches pod_waiting_reason; that is normal for a rare event",
+  ]);
+});
+
 test("a filter for errors that were steady and have stopped is not shown as working", async () => {
   const site = new Site({ r: streamRule("cpu", "", `.where(lambda: "level" == 'error')`) });
   await site.run(20 * MINUTE, { lines: ["cpu,host=a,level=error v=1"] });

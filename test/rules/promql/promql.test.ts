@@ -9,12 +9,14 @@ import { loadPromParser } from "#rules/promql/syntax.ts";
 const parse = await loadPromParser();
 const needsOf = await loadQueryNeeds(() => false);
 
-/** Checks a query against a source in which `has` says which expressions have series. */
-function check(text: string, has: (probe: string) => boolean) {
+const withNaN = (probe: string): string => probe.replaceAll(" >= -Inf", "");
+
+/** Checks a query against a source in which `has` says how many series an expression has. */
+function check(text: string, has: (probe: string) => boolean | number, read = withNaN) {
   const probes = new Set<string>();
   const count = (probe) => {
-    probes.add(probe.text);
-    return { count: Number(has(probe.text)), atMs: 0, sinceMs: 0 };
+    probes.add(read(probe.text));
+    return { count: Number(has(read(probe.text))), atMs: 0, sinceMs: 0 };
   };
   const needs = needsOf({ text, cluster: "" });
   const verdicts = needs?.map((need) => need.check({ count, unusedCounters: {} }));
@@ -41,7 +43,7 @@ test.each([
   ["(sum(a) OR vector(0)) < 1", []],
   ['increase(a{x="[9h]"}[1d]) > 1', ['rate(a{x="[9h]"}[5m])']],
   ['{"a.b", x!=""} # comment', ['{"a.b",x!=""}']],
-  ["count(ALERTS) > 1 and pod_waiting_reason", []],
+  ["count(ALERTS) > 1 and pod_waiting_reason", ["ALERTS", "pod_waiting_reason"]],
   ['rate({app="a"} |= "error" [5m])', undefined],
 ])("a healthy %s takes the probes %j", (text, expected) => {
   expect(check(text, () => true).probes).toEqual(expected);
@@ -62,14 +64,42 @@ test.each([
 });
 
 test.each([
-  ["rate(a_total[5m]) > 1", "unused"],
-  ["1 < sum(increase(a[5m]))", "unused"],
+  ["rate(a_total[5m]) > 1", "idle"],
+  ["1 < sum(increase(a[5m]))", "idle"],
   ["rate(a_total[5m]) < 1", "empty"],
   ["rate(a_total[5m]) == 0", "empty"],
   ["1 / rate(a_total[5m]) > 1", "empty"],
   ["a > 1", "empty"],
 ])("after a rarely used series of %s has gone, the operand is %s", (text, kind) => {
   expect(check(text, (probe) => probe.includes("unless")).verdicts[0].kind).toBe(kind);
+});
+
+test.each([
+  ["a > 5", "a >= -Inf", "all values from a are NaN"],
+  ["rate(a[5m]) > 5", "rate(a[5m]) >= -Inf", "all values from a are NaN"],
+  ["a / b > 5", "(a >= -Inf) and (b >= -Inf)", "all values from a and b are NaN"],
+  ["count(a) > 5", "a", undefined],
+  ["histogram_count(rate(a[5m])) > 5", "rate(a[5m])", undefined],
+])("%s is probed with %s, and with only NaN says %p", (text, probe, reason) => {
+  expect(check(text, () => true, String).probes).toEqual([probe]);
+  const [verdict] = check(text, (one) => !one.includes("-Inf"), String).verdicts;
+  expect([verdict.kind, verdict.reason]).toEqual([reason ? "idle" : "data", reason]);
+});
+
+test("scalar() of several series is empty, unless a comparison may leave one", () => {
+  const reasons = (text, count) => check(text, () => count).verdicts.map(({ reason }) => reason);
+  const several = "scalar() gets several series of b, and so is NaN";
+  expect(reasons("a < scalar(b)", 2)).toEqual([undefined, several]);
+  expect(reasons("a < scalar(b)", 1)).toEqual([undefined, undefined]);
+  expect(reasons("a < scalar(b > 0)", 2)).toEqual([undefined, undefined]);
+});
+
+test("a metric that exists only during trouble is not working without series, and not lost", () => {
+  const kindOf = (has) => check('pod_reason{reason="Evicted"} > 0', has).verdicts[0].kind;
+  expect([kindOf(() => false), kindOf((probe) => probe === "pod_reason")]).toEqual([
+    "idle",
+    "data",
+  ]);
 });
 
 test("a quantile of series without le is empty, and says so", () => {
@@ -126,7 +156,7 @@ test("one advisory lists the rules without data with their causes, and another n
   });
   const present = ["up", 'up{env="p"}'];
   const countNow = async (_, specs) =>
-    new Map(specs.map(({ text }) => [text, Number(present.includes(text))]));
+    new Map(specs.map(({ text }) => [text, Number(present.includes(withNaN(text)))]));
   const environment = makeTickEnvironment({ handlers: [] });
   const deps = {
     clock: new VirtualClock(),
