@@ -38,7 +38,7 @@ function rejecting(pattern, error = { message: "invalid request" }) {
     if (path.includes("/gettoken")) return Response.json({ access_token: "t" });
     if (path.endsWith("/search")) return Response.json({ issues: [{ key: "OPS-1" }] });
     accepted.push(`${path} ${text}`);
-    return Response.json({ ok: true, success: true, channel: "C1", ts: "1.2" });
+    return Response.json({ ok: true, success: true, errcode: 0, channel: "C1", ts: "1.2" });
   };
   places.smtp.answer = (line) =>
     line.startsWith("RCPT") && pattern.test(line) ? "550 no such user" : undefined;

@@ -182,6 +182,12 @@ describe("Jira", () => {
     });
   });
 
+  test("a rejection shows Jira's own message", async () => {
+    const error = { errorMessages: ["No such project"], errors: {} };
+    http.answer = () => Response.json(error, { status: 400 });
+    expect((await openJira()(FIRING)).error).toBe("Jira answered with status 400: No such project");
+  });
+
   test("a search response without issues does not count as a sent recovery", async () => {
     http.answer = () => Response.json({});
     expect((await openJira()(RESOLVED)).kind).toBe("rejected");
@@ -218,10 +224,10 @@ describe("WeChat", () => {
     expect(paths().filter((path) => path === "/gettoken")).toHaveLength(2);
   });
 
-  test("an empty response to a message is retried", async () => {
+  test.each(["", "{}"])("the response %p to a message is retried", async (body) => {
     const notify = openWeChat();
     await notify(FIRING);
-    http.answer = () => new Response("");
+    http.answer = () => new Response(body);
     expect((await notify(FIRING)).kind).toBe("retry");
   });
 

@@ -31,10 +31,10 @@ const ERROR_KINDS: ReadonlyMap<unknown, ReceiverError["kind"]> = new Map([
 
 /** WeChat reports errors with status 200. */
 function parseError({ status, value }: ReceiverResponse): ReceiverError | undefined {
-  if (status === 200 && typeof value !== "object")
+  const code = valueAt(value, "errcode");
+  if (code === undefined && status === 200 && textAt(value, "access_token") === "")
     return { kind: "retry", reason: "the response is not WeChat's JSON" };
-  const code = valueAt(value, "errcode") ?? 0;
-  if (code === 0) return undefined;
+  if (code === undefined || code === 0) return undefined;
   const reason = `error ${String(code)}: ${textAt(value, "errmsg")}`;
   return { kind: ERROR_KINDS.get(code) ?? "rejected", reason };
 }

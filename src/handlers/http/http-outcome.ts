@@ -139,7 +139,7 @@ function sanitize(text: string, { redact }: HttpResult, max = ERROR_BODY_MAX): s
 function messageIn(value: unknown): string | undefined {
   const texts = ["message", "error", "description"].map((key) => textAt(value, key));
   const [message] = texts.filter((text) => text !== "");
-  const errors = reasonsIn(valueAt(value, "errors"));
+  const errors = reasonsIn(valueAt(value, "errors")) || reasonsIn(valueAt(value, "errorMessages"));
   const all = [message, errors === message ? "" : errors].filter((text) => text);
   return all.length === 0 ? undefined : all.join(": ");
 }
