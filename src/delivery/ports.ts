@@ -50,6 +50,8 @@ export interface HandlerIssue {
   readonly id: string;
   /** See `ActiveHandler.reason`. */
   readonly reason: string;
+  /** True if the reason is a template's error, which does not stop notifications. */
+  readonly isTemplateError?: boolean;
   /** The age of the oldest notification that is queued, or has failed and will be retried, in ms. */
   readonly waitedMs: number;
 }

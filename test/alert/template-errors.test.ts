@@ -2,6 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { SENT } from "#alert/outcome.ts";
+import { failingHandlerIssues } from "#health/checks/receivers.ts";
 import { bench, event, FakeKind, quiet, spec } from "./support.ts";
 
 test("the trace says so, and the handler is broken until a template fits", async () => {
@@ -21,6 +22,8 @@ test("the trace says so, and the handler is broken until a template fits", async
   expect(await told()).toEqual(["ok", "", "sent"]);
   const said = "sent: with another text, as a template does not fit: no field X";
   expect(await told("no field X")).toEqual(["broken", "no field X", said]);
+  const [issue] = failingHandlerIssues(service.reports.handlerIssues(60_000), 0, () => "It");
+  expect(issue.message).toBe("It has a template that fails: no field X");
   expect(await told()).toEqual(["ok", "", "sent"]);
 });
 

@@ -382,6 +382,10 @@ export class ActiveHandler {
     return this.#failure() || this.#broken || (this.#running?.fit.problem ?? "");
   }
 
+  get hasOnlyTemplateError(): boolean {
+    return this.reason !== "" && !this.#failure() && !this.#broken;
+  }
+
   /**
    * Returns the last attempt's error. It is empty once this member no longer owns the topic,
    * because it may be outdated.

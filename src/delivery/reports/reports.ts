@@ -156,10 +156,13 @@ export class Reports implements DeliveryReports {
 
   *handlerIssues(waitedMs: number): Generator<HandlerIssue> {
     const failed = failureAges(this.#context, this.#deps);
-    for (const { identity, reason, waitedMs: queuedMs } of this.#context.registry.all()) {
+    for (const handler of this.#context.registry.all()) {
+      const { identity, reason, waitedMs: queuedMs } = handler;
       const waited = Math.max(queuedMs, failed.get(handlerKey(identity.topic, identity.id)) ?? 0);
       if (reason === "" && waited <= waitedMs) continue;
-      yield { topic: identity.topic, id: identity.id, reason, waitedMs: waited };
+      const issue = { topic: identity.topic, id: identity.id, reason, waitedMs: waited };
+      const isSending = handler.hasOnlyTemplateError && waited <= waitedMs;
+      yield isSending ? { ...issue, isTemplateError: true } : issue;
     }
   }
 

@@ -67,11 +67,11 @@ export function failingHandlerIssues(
   seenMs: number,
   subjectOf: HandlerSubject,
 ): readonly FoundIssue[] {
-  return Array.from(failing, ({ topic, id, reason, waitedMs }) => {
+  return Array.from(failing, ({ topic, id, reason, isTemplateError, waitedMs }) => {
     const why =
       reason === ""
         ? `has had a notification pending for ${Math.floor(waitedMs / 60_000)} minutes`
-        : `cannot send alerts: ${reason}`;
+        : `${isTemplateError ? "has a template that fails" : "cannot send alerts"}: ${reason}`;
     const message = `${subjectOf({ topic, id })} ${why}`;
     const recovery = { by: "send", owner: topic, part: id } as const;
     return { kind: "handler", name: `${topic}:${id}`, level: WARNING, message, recovery, seenMs };
