@@ -116,6 +116,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "alert oncall delivery engine config clients storage cluster tasks orphans definitions apply auth",
   ),
   migration: above("alert silences delivery config storage cluster tasks apply auth"),
+  importer: above("oncall definitions clients api/limits.ts"),
   // The manual uses the styles of the web UI.
   manual: ["ui"],
   http: [...SERVER, "definitions", "api", "lazy:manual", ...UI_ASSETS],
@@ -132,6 +133,8 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "alert/trace-reasons.ts",
     "lazy:api",
     "lazy:manual",
+    "lazy:importer",
+    "type:importer",
     "type:http",
     "type:daemon",
     "type:cluster",

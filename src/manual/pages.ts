@@ -30,6 +30,7 @@ import migrateFromAlertmanagerPage from "../../docs/migrate-from-alertmanager.md
 };
 import migrateFromKapacitorPage from "../../docs/migrate-from-kapacitor.md" with { type: "text" };
 import migrateFromPrometheusPage from "../../docs/migrate-from-prometheus.md" with { type: "text" };
+import migrateOnCallPage from "../../docs/migrate-on-call.md" with { type: "text" };
 import alertPage from "../../docs/nodes/alert.md" with { type: "text" };
 import barrierPage from "../../docs/nodes/barrier.md" with { type: "text" };
 import changeDetectPage from "../../docs/nodes/change-detect.md" with { type: "text" };
@@ -113,6 +114,7 @@ export const PAGES: ReadonlyMap<string, string> = new Map([
   ["migrate-from-alertmanager.md", migrateFromAlertmanagerPage],
   ["migrate-from-kapacitor.md", migrateFromKapacitorPage],
   ["migrate-from-prometheus.md", migrateFromPrometheusPage],
+  ["migrate-on-call.md", migrateOnCallPage],
   ["nodes/alert.md", alertPage],
   ["nodes/barrier.md", barrierPage],
   ["nodes/change-detect.md", changeDetectPage],

@@ -160,6 +160,7 @@ test("every command that changes something accepts -dry-run", () => {
     "diff",
     "doctor",
     "fmt",
+    "import",
     "list",
     "logs",
     "ping",

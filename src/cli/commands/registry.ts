@@ -24,6 +24,7 @@ import { doctor } from "./doctor.ts";
 import { enable } from "./enable.ts";
 import { exportCommand } from "./export.ts";
 import { fmt } from "./fmt.ts";
+import { importCommand } from "./import.ts";
 import { installLinks } from "./install-links.ts";
 import { level } from "./level.ts";
 import { list } from "./list.ts";
@@ -63,7 +64,7 @@ export const COMMAND_GROUPS: readonly (readonly [title: string, commands: readon
     [alert, silence, oncall, route, defineTopicHandler, showTopicHandler, showTopic, serviceTests],
   ],
   ["Testing scripts", [backtest, test, recordCommand, replay, replayLive]],
-  ["Definitions in files", [apply, diff, exportCommand, convert]],
+  ["Definitions in files", [apply, diff, exportCommand, convert, importCommand]],
   ["Server", [ping, config, user, token, logs, level, stats, vars, backup, restore]],
   ["Cluster", [member, doctor]],
   ["Other", [version, completion, installLinks]],

@@ -1,0 +1,130 @@
+/** Converts an account to files, and proves them. It does no I/O. */
+
+import type { JsonRecord } from "#definitions/json.ts";
+import { PEOPLE_MAX, ROTAS_MAX, SWAPS_MAX } from "#oncall/limits.ts";
+import type { Span } from "#oncall/person.ts";
+import { writtenSwap } from "#oncall/rota-files.ts";
+import type { Account, Schedule } from "./account.ts";
+import { type Files, fileText, findFile, isUnedited, RECEIVERS_FILE } from "./files.ts";
+import type { Findings } from "./findings.ts";
+import { idsOf } from "./ids.ts";
+import { checkReach, personOf } from "./people.ts";
+import { Proof } from "./proof.ts";
+import { mapNamed } from "./provider.ts";
+import { rotaConfigOf } from "./receivers.ts";
+import { rotasOf } from "./rotas.ts";
+
+export interface Conversion {
+  /** The files that are new or have changed. */
+  readonly changes: Files;
+  readonly people: readonly { readonly name: string; readonly id: string }[];
+  readonly schedules: readonly { readonly name: string; readonly rotas: readonly string[] }[];
+  readonly policies: readonly { readonly name: string; readonly receiver: string }[];
+}
+
+export interface ConversionContext {
+  readonly title: string;
+  readonly window: Span;
+  /** The files that the directory already has. */
+  readonly existing: Files;
+  readonly findings: Findings;
+}
+
+export async function convert(account: Account, context: ConversionContext): Promise<Conversion> {
+  const { existing, findings, window } = context;
+  const settings = new Map<string, JsonRecord>();
+
+  const personIds = idsOf(
+    account.users.map(({ key, login }) => ({ key, name: login.replace(/@.*/, "") })),
+  );
+  const people = account.users.map((user) => {
+    const id = personIds.get(user.key) ?? "";
+    settings.set(`people/${id}.yaml`, personOf(user, findings.about("user", user.login)));
+    return { name: user.login, id };
+  });
+
+  const scheduleIds = idsOf(account.schedules);
+  const known = new Set(personIds.values());
+  const schedules = await mapNamed("schedule", account.schedules, (given) => {
+    const schedule = withPersonIds(given, personIds);
+    const report = findings.about("schedule", schedule.name);
+    const id = scheduleIds.get(schedule.key) ?? "";
+    return { ...schedule, ...rotasOf(schedule, { id, window, people: known, report }) };
+  });
+  const rotaFiles = schedules.flatMap(({ files }) => files);
+  for (const { rota, swaps } of rotaFiles) {
+    const { id, ...definition } = rota;
+    const written = swaps.length > 0 ? { swaps: swaps.map(writtenSwap) } : {};
+    settings.set(`rotas/${id}.yaml`, { ...definition, ...written });
+  }
+  const totals = [
+    ["people", people.length, PEOPLE_MAX],
+    ["rotas", rotaFiles.length, ROTAS_MAX],
+    ["swaps", rotaFiles.flatMap(({ swaps }) => swaps).length, SWAPS_MAX],
+  ] as const;
+  for (const [what, count, max] of totals.filter(([, count, max]) => count > max))
+    findings.about("account")("difference", `it has ${count} ${what}, and a server holds ${max}`);
+
+  const policyIds = idsOf(account.policies);
+  const rotas = new Map(schedules.map(({ heads, key }) => [key, heads]));
+  const policies = account.policies.flatMap((policy) => {
+    const report = findings.about("policy", policy.name);
+    const config = rotaConfigOf(policy, { people: personIds, rotas, report });
+    return config ? { name: policy.name, receiver: policyIds.get(policy.key) ?? "", config } : [];
+  });
+  const receivers = policies.map((one) => ({ name: one.receiver, rota_configs: [one.config] }));
+  if (receivers.length > 0) settings.set(RECEIVERS_FILE, { receivers });
+
+  const changes = changesOf(settings, context);
+  const proof = new Proof(new Map([...existing, ...changes]), window);
+  for (const { id } of people) {
+    const person = proof.person(id);
+    if (person !== undefined) checkReach(person, findings.about("person", id));
+  }
+  await mapNamed("schedule", schedules, (schedule) =>
+    proof.compare(schedule, schedule.heads, findings.about("schedule", schedule.name)),
+  );
+  return {
+    changes,
+    people,
+    schedules: schedules.flatMap(({ heads, name }) =>
+      heads.length > 0 ? { name, rotas: heads } : [],
+    ),
+    policies: policies.map(({ name, receiver }) => ({ name, receiver })),
+  };
+}
+
+/** Other recipients get a text that cannot be the ID of a person. */
+function withPersonIds(schedule: Schedule, ids: ReadonlyMap<string, string>): Schedule {
+  const idOf = (key: string): string => ids.get(key) ?? `${key} (not a user of the account)`;
+  return {
+    ...schedule,
+    layers: schedule.layers.map((layer) => ({ ...layer, users: layer.users.map(idOf) })),
+    timeline: schedule.timeline.map((period) => ({ ...period, who: idOf(period.who) })),
+  };
+}
+
+function changesOf(
+  settings: ReadonlyMap<string, JsonRecord>,
+  { existing, findings, title }: ConversionContext,
+): Files {
+  const changes = new Map<string, string>();
+  for (const [wanted, values] of settings) {
+    const path = findFile(existing, wanted.replace(/\.yaml$/, "")) ?? wanted;
+    const [before, text] = [existing.get(path), fileText(title, values)];
+    if (before !== undefined && (path !== wanted || !isUnedited(before)))
+      findings.about("file", path)(
+        "note",
+        "is kept as it is, because it was edited or written by hand",
+      );
+    else if (before !== text) changes.set(path, text);
+  }
+  for (const [path, text] of existing) {
+    if (!settings.has(path) && text.startsWith(`# Imported from ${title}.`))
+      findings.about("file", path)(
+        "note",
+        "is from an earlier import, and is not part of this one",
+      );
+  }
+  return changes;
+}

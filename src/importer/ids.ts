@@ -1,0 +1,36 @@
+/** Derives the IDs of files and receivers from the provider's names. */
+
+import type { Named } from "./account.ts";
+
+/** Leaves room for suffixes within an ID, and within the 255 bytes of a file name. */
+const SLUG_BYTES_MAX = 36;
+
+export function slugOf(name: string): string {
+  const words =
+    name
+      .normalize("NFC")
+      .toLowerCase()
+      .match(/[\p{L}\p{N}]+/gu) ?? [];
+  let slug = "";
+  for (const character of words.join("-")) {
+    if (Buffer.byteLength(slug + character) > SLUG_BYTES_MAX) break;
+    slug += character;
+  }
+  return slug.replace(/-$/, "");
+}
+
+/**
+ * Returns the IDs by key. Items whose names give the same ID all get a suffix from their key, so
+ * that the order in which the provider lists them does not matter.
+ */
+export function idsOf(items: readonly Named[]): ReadonlyMap<string, string> {
+  const bySlug = Map.groupBy(items, ({ name }) => slugOf(name));
+  return new Map(
+    [...bySlug].flatMap(([slug, same]) =>
+      same.map(({ key }) => {
+        const suffix = `_${Bun.SHA256.hash(key, "hex").slice(0, 8)}`;
+        return [key, same.length === 1 && slug !== "" ? slug : slug + suffix] as const;
+      }),
+    ),
+  );
+}

@@ -1,0 +1,62 @@
+/**
+ * Imports what a real Grafana OnCall responded for 33 schedules and a year of their shifts.
+ * `grafana-oncall.json.gz` is the output of `import -save`.
+ */
+
+import { expect, test } from "bun:test";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { importSite, TOKEN } from "./support.ts";
+
+const packed = readFileSync(join(import.meta.dir, "grafana-oncall.json.gz"));
+const { responses, time } = JSON.parse(Buffer.from(Bun.gunzipSync(packed)).toString());
+
+test("a year of shifts differs only where Grafana OnCall drops a shift at a clock change", async () => {
+  using site = importSite("grafana-oncall", (url) => responses[url.pathname + url.search]);
+  const args = ["-force", "-grafana-url", "https://grafana.example.com"];
+  const { found, schedules } = await site.run(args, { nowMs: () => time });
+  expect(schedules).toHaveLength(33);
+  const subject = 'schedule "Handoff in the skipped hour"';
+  expect(found("difference")).toEqual([
+    `${subject}: 2027-03-28 01:30 to 2027-03-28 03:30 (Europe/Berlin): the provider has nobody, the files have ben`,
+    `${subject}: 2027-10-31 02:30 to 2027-10-31T01:30:00Z (Europe/Berlin): the provider has nobody, the files have anna`,
+  ]);
+  // Swaps could reproduce any timeline, so the rotas that need them are listed.
+  const withSwaps = Object.entries(site.snapshot())
+    .filter(([, text]) => text.includes("\nswaps:"))
+    .map(([path]) => path.slice("rotas/".length, -".yaml".length));
+  expect(withSwaps.toSorted()).toEqual([
+    "edited-in-the-ui.2",
+    "empty-turn",
+    "ends-and-begins.2",
+    "later-rotation-start",
+    "monthly",
+    "override-outside-hours",
+    "override-outside-hours.overrides",
+    "overrides",
+    "single-events.overrides",
+    "summer-only",
+    "swapped",
+    "twice-in-the-rotation",
+  ]);
+  // Either of these would make a server warn about gaps that are intended, or do not exist.
+  expect(site.read("rotas/follow-the-sun.shift-16.yaml").hours).toBeUndefined();
+  expect(site.read("rotas/own-time-zone.yaml").rest).toBeUndefined();
+  expect(site.read("people/anna.yaml").ways).toEqual([
+    { kind: "slack", options: { channel: "U0ANNA" } },
+    { kind: "smtp", after: "5m", options: { to: ["anna@example.com"] } },
+  ]);
+  expect(site.read("receivers.yml").receivers.map((one) => one.rota_configs[0])).toEqual([
+    {
+      steps: [
+        { rota: "weekly", wait: "5m" },
+        { rota: ["pairs", "pairs.2"], people: ["hana"], wait: "15m" },
+        { people: ["anna", "ben", "chris"], wait: "30m" },
+      ],
+      loops: 5,
+    },
+    { steps: [{ rota: "office-hours" }], after: "10m" },
+  ]);
+  const { headers } = site.requests[0];
+  expect([headers.get("Authorization"), headers.get("X-Grafana-URL")]).toEqual([TOKEN, args[2]]);
+});

@@ -1,0 +1,163 @@
+/** Imports from a mock of Opsgenie. */
+
+import { expect, test } from "bun:test";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { opsgenieAccount, opsgenieApi, rotation, rule, SHOP, user, WEB } from "./mocks/opsgenie.ts";
+import { importSite, TOKEN } from "./support.ts";
+
+function siteOf(edit = (_account) => {}) {
+  const account = opsgenieAccount();
+  edit(account);
+  return importSite("opsgenie", (url) => opsgenieApi(account, url));
+}
+
+/** Imports one policy, with one schedule. */
+async function policyOf(rules, repeat = undefined, edit = (_account) => {}) {
+  using site = siteOf((account) => {
+    account.schedules.length = 1;
+    account.escalations = [{ id: "p", name: "P", rules, repeat }];
+    edit(account);
+  });
+  const { found } = await site.run(["-force"]);
+  const config = site.read("receivers.yml").receivers[0].rota_configs[0];
+  return { config, differences: found("difference") };
+}
+
+test("an account becomes valid files that have the shifts of its timeline", async () => {
+  using site = siteOf();
+  const { code, found, schedules } = await site.run();
+  expect([code, found("difference")]).toEqual([0, []]);
+  expect(schedules.map(({ rotas }) => rotas)).toEqual([
+    ["shop"],
+    ["database"],
+    ["office", "office.2"],
+  ]);
+  expect(site.read("people/anna.yaml")).toEqual({
+    name: "ANNA",
+    zone: "Europe/Berlin",
+    ways: [
+      { kind: "twilio", options: { text: "+12025550101" } },
+      { kind: "twilio", after: "3m", options: { call: "+12025550101" } },
+    ],
+  });
+  expect(site.read("rotas/shop.yaml")).toEqual({
+    zone: "Europe/Berlin",
+    people: ["anna", "ben", "chris"],
+    turn: "weekly, monday 09:00",
+    start: "2026-10-05",
+    swaps: [
+      { who: "dora", from: "2026-12-01T10:00:00Z", until: "2026-12-09T10:00:00Z" },
+      { nobody: true, from: "2026-12-25T00:00:00Z", until: "2026-12-26T00:00:00Z" },
+      { who: "anna", from: "2027-05-10T07:00:00Z", until: "2027-05-17T07:00:00Z" },
+    ],
+  });
+  expect(site.read("rotas/database.yaml").rest).toBe("database.nights");
+  expect(site.read("receivers.yml").receivers[0].rota_configs).toEqual([
+    { steps: [{ rota: "shop", next: "5m", wait: "10m" }, { people: ["anna", "ben"] }] },
+  ]);
+  expect(found("unreachable")).toEqual([
+    'person "chris": gets critical alerts only by email, which wakes nobody',
+    'person "dora": has no contact method for critical alerts',
+  ]);
+  expect(found("left-out")).toContain(
+    'user "anna@example.com": notifications by mobile, which only Opsgenie can send',
+  );
+  const receivers = site.snapshot()["receivers.yml"];
+  const routes = `route: {receiver: web-escalation}\n${receivers}`;
+  writeFileSync(join(site.directory, "alertmanager.yml"), routes);
+  const vetted = await site.cli(["-o", "json", "vet", site.directory]);
+  expect(JSON.parse(vetted.out).faults).toEqual([]);
+  const sent = site.requests.map((one) => `${one.method} ${one.headers.get("Authorization")}`);
+  expect(new Set(sent)).toEqual(new Set([`GET GenieKey ${TOKEN}`]));
+});
+
+test.each([
+  ["anna ben anna chris", '"anna" appears twice'],
+  ["anna - ben", 'a participant of the type "none"'],
+])("the rotation %s is copied as swaps, in a rota that ends with them", async (people, why) => {
+  using site = siteOf(({ schedules }) => {
+    schedules.length = 1;
+    schedules[0].rotations = [rotation("R", people, "2026-10-05T07:00:00Z", "weekly")];
+  });
+  const { code, found } = await site.run();
+  expect(code).toBe(0);
+  expect(found("note").join("\n")).toContain(why);
+  expect(site.read("rotas/shop.yaml").until).toBe("2027-11-22 07:27");
+});
+
+test("a team that is on call is a difference, because its members are not known to be paged", async () => {
+  using site = siteOf(({ schedules }) => {
+    schedules.length = 1;
+    schedules[0].rotations[0].participants[1] = WEB;
+  });
+  const { code, found } = await site.run();
+  expect(code).toBe(1);
+  expect(found("difference")[0]).toContain('the provider has team "Web"');
+});
+
+test("delays since the alert become waits, and a repetition waits for the first delay too", async () => {
+  const rules = [rule(20, WEB, "admins"), rule(5, SHOP), rule(5, user("dora"))];
+  expect(await policyOf(rules, { waitInterval: 30, count: 3 })).toEqual({
+    config: {
+      steps: [
+        { rota: "shop", people: ["dora"], wait: "15m" },
+        { people: ["anna"], wait: "35m" },
+      ],
+      loops: 3,
+      after: "5m",
+    },
+    differences: [],
+  });
+});
+
+test("a team is paged through its only routing rule, and a last rule pages only the next person", async () => {
+  expect(await policyOf([rule(0, WEB), rule(5, SHOP, "next")])).toEqual({
+    config: { steps: [{ rota: "shop", next: "5m", wait: "10m" }] },
+    differences: [],
+  });
+});
+
+test.each([
+  ['no step can notify schedule "Shop" by "previous"', rule(5, SHOP, "previous")],
+  ["instead of a random one", rule(5, WEB, "random")],
+  ["even after an acknowledgement", rule(5, user("ben"), "default", "if-not-closed")],
+  ["its user gone is not in the account", rule(5, user("gone"))],
+  ["the next person of shop is not paged", rule(5, SHOP, "next")],
+  ["no step can notify escalation", rule(5, { type: "escalation", id: "p" })],
+])("a policy that would page differently is a difference: %s", async (text, second) => {
+  const { differences } = await policyOf([rule(0, user("anna")), second]);
+  expect(differences).toEqual([expect.stringContaining(text)]);
+});
+
+test("more repetitions than a receiver can have are a difference", async () => {
+  const { config, differences } = await policyOf([rule(0, SHOP)], { waitInterval: 5, count: 20 });
+  expect(config.loops).toBe(9);
+  expect(differences).toEqual(['policy "P": it is repeated 9 times instead of 20']);
+});
+
+test.each([
+  [
+    'schedule "Shop": "Mars/Base" is not a known time zone',
+    (a) => Object.assign(a.schedules[0], { timezone: "Mars/Base" }),
+  ],
+  [
+    'schedule "Shop": "soon" is not a time',
+    (a) => Object.assign(a.schedules[0].rotations[0], { startDate: "soon" }),
+  ],
+  [
+    'schedule "Shop": "yearly" is not a known type',
+    (a) => Object.assign(a.schedules[0].rotations[0], { type: "yearly" }),
+  ],
+  [
+    'policy "Web_escalation": rules/0/delay',
+    (a) => Object.assign(a.escalations[0].rules[0], { delay: 5 }),
+  ],
+])("bad input stops the import with its name and cause: %s", async (message, edit) => {
+  using site = siteOf((account) => {
+    account.schedules.length = 1;
+    edit(account);
+  });
+  expect(await site.run(["-force"])).toEqual({ code: 3, error: expect.stringContaining(message) });
+  expect(site.snapshot()).toEqual({});
+});
