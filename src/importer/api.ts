@@ -28,7 +28,7 @@ const ERROR_LENGTH_MAX = 200;
 
 const HINTS: Readonly<Record<number, string>> = {
   401: "check the token, and the region in -api-url",
-  403: "the token must be allowed to read all users, teams, schedules and policies",
+  403: "check the token, which must be allowed to read the whole account",
   404: "check -api-url",
 };
 

@@ -121,7 +121,8 @@ function coverageOf(rota: Omit<Rota, "id">, window: Span): readonly Span[] {
   return spans;
 }
 
-function rotaOf(layer: Layer, window: Span): Omit<Rota, "id"> {
+/** Throws `ValidationError`. */
+export function rotaOf(layer: Layer, window: Span): Omit<Rota, "id"> {
   const { from, until, users, zone } = layer;
   const hours = formatHours(layer.hours);
   const { day, minute } = localTime(zone, layer.anchorMs);

@@ -12,7 +12,15 @@ import type { Schedule } from "./account.ts";
 import { type Report, subjectOf } from "./findings.ts";
 import { slugOf } from "./ids.ts";
 import { type Chain, chainsOf, formatDay, formatMoment, isUnbounded } from "./layers.ts";
-import { append, intervalsOf, type RotaWithSwaps, recordsOf, sweep } from "./timelines.ts";
+import { bestReading } from "./readings.ts";
+import {
+  alwaysPresent,
+  append,
+  intervalsOf,
+  type RotaWithSwaps,
+  recordsOf,
+  sweep,
+} from "./timelines.ts";
 
 export interface ScheduleRotas {
   /** The rotas that together are on call for the schedule. The others are their off-hours rotas. */
@@ -64,9 +72,9 @@ export function rotasOf(schedule: Schedule, context: ScheduleContext): ScheduleR
 
 function readChains(schedule: Schedule, { people, report, window }: ScheduleContext) {
   if (schedule.irregular !== undefined) return { ok: false, error: schedule.irregular } as const;
-  const layers = schedule.layers.filter(
-    ({ from, until, users }) => until > Math.max(from, window.from) && users.length > 0,
-  );
+  const layers = schedule.layers
+    .filter(({ from, until, users }) => until > Math.max(from, window.from) && users.length > 0)
+    .map((layer) => bestReading(layer, schedule.timeline, window));
   const broken = layers.find(({ users }) => !users.every((user) => people.has(user)));
   if (broken !== undefined) {
     const error = `the ${subjectOf("layer", broken.name)} has a user who is not in the account`;
@@ -110,7 +118,7 @@ function swapsOf(
   { people, window }: ScheduleContext,
 ): Swaps {
   const files = chains.flat().map((rota) => ({ rota, swaps: [] }));
-  const records = recordsOf(files, () => [{ since: 0, value: { away: [] } }], window.from);
+  const records = recordsOf(files, alwaysPresent, window.from);
   const rotas = chains.flatMap(([head]) => head?.id ?? []);
   const swaps = new Map<string, FileSwap[]>();
   const uncovered: FileSwap[][] = chains.map(() => []);

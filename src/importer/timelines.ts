@@ -18,6 +18,8 @@ export interface Interval extends Span {
   readonly shifts: readonly Shift[];
 }
 
+export const alwaysPresent: ScheduleRecords["person"] = () => [{ since: 0, value: { away: [] } }];
+
 /** Returns the records that a server has after it has applied the rotas at `nowMs`. */
 export function recordsOf(
   files: readonly RotaWithSwaps[],

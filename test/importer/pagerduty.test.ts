@@ -72,6 +72,41 @@ test("schedules with the same name, or without letters, get different IDs inside
   expect(result.written.filter((path) => path.startsWith("rotas/"))).toHaveLength(5);
 });
 
+test.each([
+  [
+    "skips the days without hours",
+    layer("L", "anna ben chris", "2026-11-02T09:00:00+01:00", 24, {
+      restrictions: [1, 2, 3, 4, 5].map((day) => restriction("09:00:00", 8, day)),
+    }),
+    // Over three weeks, each weekday rotates backwards.
+    ["anna chris ben", "ben anna chris", "chris ben anna", "anna chris ben", "ben anna chris"].map(
+      (people, i) =>
+        layer("L", people, "2026-11-02T09:00:00+01:00", 168, {
+          restrictions: [restriction("09:00:00", 8, i + 1)],
+        }),
+    ),
+    "Europe/Berlin",
+    { zone: "Europe/Berlin", turn: "daily 09:00" },
+  ],
+  [
+    "ignores clock changes",
+    layer("L", "anna ben", "2026-11-02T09:00:00+01:00", 12),
+    [layer("L", "anna ben", "2026-11-02T09:00:00+01:00", 12)],
+    "UTC",
+    { zone: "UTC", turn: "every 12 hours, 08:00" },
+  ],
+])("a rota follows a timeline that %s", async (_, defined, layers, zone, rota) => {
+  const schedules = [{ id: "S", time_zone: zone, layers, overrides: [] }];
+  const account = { ...pagerdutyAccount(), schedules, shiftBased: [], policies: [] };
+  using site = importSite("pagerduty", (url) => {
+    const body = pagerdutyApi(account, url);
+    Object.assign(body.schedule ?? {}, { schedule_layers: [defined], time_zone: "Europe/Berlin" });
+    return body;
+  });
+  expect((await site.run()).found("difference")).toEqual([]);
+  expect(site.read("rotas/s.yaml")).toMatchObject(rota);
+});
+
 test("random layers, restrictions and overrides are imported without differences", async () => {
   const hour = (days) => fc.integer({ min: -days * 24, max: days * 24 });
   const at = (hours) => Date.parse("2027-01-15T00:00:00Z") + hours * 3_600_000;
