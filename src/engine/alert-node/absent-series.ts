@@ -24,6 +24,7 @@ import type { ActiveAlert } from "../prometheus/rule-report.ts";
 import type { AlertEvents, Occurrence } from "./alert-events.ts";
 import { AlertGroup } from "./alert-history.ts";
 import type { MissingData } from "./missing-data.ts";
+import type { FoundAlert, SiblingNodes } from "./sibling-nodes.ts";
 import { possibleDataTags } from "./team-alerts.ts";
 
 /** The alert's previous notification. */
@@ -39,6 +40,8 @@ interface TrackedSeries {
   isPresent: boolean;
   /** The number of results that have lacked the series. Unset once a result has had it. */
   awaited?: number;
+  /** Set while an alert from the named topic may belong to another node of the task. */
+  contested?: FoundAlert | undefined;
 }
 
 /** The query nodes whose results omit healthy series, so that missing series resolve by default. */
@@ -144,9 +147,9 @@ export class AbsentSeries {
   /**
    * Call after each complete result. Returns the active groups that the result lacks, and stops
    * tracking groups that have already resolved. A group is `replaced` if its alert continues in a
-   * series with other labels and the same ID, or in another task.
+   * series with other labels and the same ID, or in another node or task.
    */
-  compare(): Record<"missing" | "replaced", readonly AlertGroup[]> {
+  compare(siblings: SiblingNodes): Record<"missing" | "replaced", readonly AlertGroup[]> {
     if (!this.#hasLoaded) this.#loadFiring();
     if (this.#foreign.size > 0) this.#trackForeign();
     const absent: [AlertGroup, TrackedSeries][] = [];
@@ -163,7 +166,15 @@ export class AbsentSeries {
       last.isPresent = false;
     }
     const found = { missing: [] as AlertGroup[], replaced: [] as AlertGroup[] };
+    let ownerOf: ReturnType<SiblingNodes["owners"]> | undefined;
     for (const [known, last] of absent) {
+      if (last.contested !== undefined) {
+        ownerOf ??= siblings.owners();
+        const owner = ownerOf(last.contested);
+        if (owner === "sibling") found.replaced.push(known);
+        if (owner !== "self") continue;
+        last.contested = undefined;
+      }
       const fate = firing.has(known.id) ? "replaced" : this.#fateOf(known, last);
       if (fate !== "undecided") found[fate].push(known);
     }
@@ -271,6 +282,9 @@ export class AbsentSeries {
       before: state,
       isPresent: false,
       awaited: 0,
+      contested: isOwn
+        ? undefined
+        : { id: state.id, name: state.name ?? group.name, group, series },
     });
     this.#standIns.set(state.id, known);
     return known;
