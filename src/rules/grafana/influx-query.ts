@@ -13,6 +13,7 @@ import { MILLISECOND, SECOND } from "#lib/duration.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { textAt } from "#lib/formats/json-access.ts";
 import type { Dbrp } from "#model/dbrp.ts";
+import { fluxValueOf } from "./flux-value.ts";
 import type { Check, Condition } from "./grafana-condition.ts";
 import { isFlux, type Source } from "./grafana-sources.ts";
 import {
@@ -107,11 +108,11 @@ function fluxOf(written: string, check: Check, isClassic: boolean): InfluxQuery 
     throw new Inconvertible(`its query uses ${macro}, which only Grafana can fill in`);
   if (/\byield\s*\(/.test(query) || (query.match(/^from\s*\(/gm) ?? []).length > 1)
     throw new Inconvertible("its Flux query may have several results");
-  if (/\b(?:pivot|fieldsAsCols)\s*\(/.test(query) && !/\b_value"?\s*:|"_value"\s*\}/.test(query))
-    throw new Inconvertible("its Flux query has no column _value");
+  const { column, hasOthers } = fluxValueOf(query);
   const count = (pattern: RegExp): number => query.match(pattern)?.length ?? 0;
   const hasNulls = count(/\baggregateWindow\s*\(/g) > count(/\bcreateEmpty\s*:\s*false/g);
   const steps = [
+    ...(column === "_value" ? [] : [`rename(columns: {"${column}": "_value"})`]),
     "filter(fn: (r) => exists r._value)",
     "toFloat()",
     check.reducer === "median" ? 'median(method: "exact_mean")' : `${check.reducer}()`,
@@ -128,6 +129,7 @@ function fluxOf(written: string, check: Check, isClassic: boolean): InfluxQuery 
     hasManyMatches: isClassic,
     differences: [
       ...(hasNulls ? nullDifferences(check, "use createEmpty: false") : []),
+      ...(hasOthers ? [`only the column ${column} is compared, even if others have numbers`] : []),
       ...(!isClassic && /\b(?:group|map|set)\s*\(/.test(query)
         ? ["only the columns of the group key become labels"]
         : []),

@@ -1,9 +1,11 @@
 /** Rules, backtests, charts, `influxDBOut` and replication on a real InfluxDB 2, with its tokens. */
 
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
+import { offlineRuleContext } from "#daemon/offline/offline-rules.ts";
 import { freePort, until, Webhook } from "#scripts/lab/lab.ts";
 import { RealProcess } from "#scripts/lab/real-process.ts";
 import { missingProgram } from "#scripts/lab/real-server.ts";
+import { convert, query, reduce, rule, threshold } from "#test/rules/grafana/grafana-rules.ts";
 import { BOT_TOKEN, SlackMock } from "#test/support/chat/slack-mock.ts";
 import { api, daemonWith } from "../chat/chat-lab.ts";
 import { cleanUp, undo } from "../influxdb/influx-lab.ts";
@@ -138,6 +140,27 @@ describe.skipIf(missingProgram("influxd2") !== undefined)("a real InfluxDB 2", (
         () => slack.files.length === 1 || daemon.log().slice(-1_500),
       );
     });
+  });
+
+  test.each([
+    "last()",
+    'keep(columns: ["_time", "_value", "host"]) |> rename(columns: {_value: "usage"})',
+    'rename(columns: {_value: "in use"}) |> drop(columns: ["_field"])',
+    "aggregateWindow(every: 1m, fn: max, createEmpty: false) |> toInt()",
+    'pivot(rowKey: ["_time"], columnKey: ["_field"], valueColumn: "_value") |> map(fn: (r) => ({_time: r._time, host: r.host, _value: r.v}))',
+  ])("the converted Grafana query that ends in %s returns its value", async (steps) => {
+    await write(`converted,host=a v=95 ${Date.now() - 1000}`);
+    const flux = `from(bucket: "telegraf") |> range(start: v.timeRangeStart) |> filter(fn: (r) => r._measurement == "converted") |> ${steps}`;
+    const data = [query({ expr: "", query: flux }, { datasourceUid: "i" }), reduce(), threshold()];
+    const [{ script }] = (await convert([rule({ data })], { i: { type: "influxdb" } })).outcomes;
+    const text = offlineRuleContext().nodesOf(script)[1].args[0].value;
+    const csv = await call("query?org=ops", { query: text });
+    const [names, ...rows] = csv
+      .trim()
+      .split("\r\n")
+      .map((line) => line.split(","));
+    const cells = (row) => ["host", "value"].map((name) => row[names.indexOf(name)]);
+    expect(rows.map(cells)).toEqual([["a", "95"]]);
   });
 
   test("a Flux query that fails after its first table is an error", async () => {

@@ -290,3 +290,63 @@ test("whatever its texts are, a rule is left out, or becomes valid rules and scr
     ),
   );
 });
+
+const fluxOutcome = (steps) =>
+  outcomeOf([influx({ query: `${FLUX} |> ${steps}` }), reduce(), threshold()]);
+
+test.each([
+  ['rename(columns: {_value: "usage"})', "usage"],
+  ['rename(columns: {"_value": "a"}) |> rename(columns: {a: "b"}) |> keep(columns: ["b"])', "b"],
+  ['rename(columns: {host: "server"}) // |> drop(columns: ["_value"])', undefined],
+  ['filter(fn: (r) => r.path =~ /[(|>"]/ or r.a == ") |> x(") |> drop(columns: ["a"])', undefined],
+])("a Flux query with %s is converted exactly, and reads its column", async (steps, column) => {
+  const { script, reasons } = await fluxOutcome(steps);
+  const renamed = /\{"(\w+)": "_value"\}/.exec(nodesOf(script)[1].args[0].value)?.[1];
+  expect([reasons, renamed]).toEqual([[], column]);
+});
+
+test.each([
+  ['drop(columns: ["_value"])', "no column _value"],
+  ['keep(columns: ["_time", "host"])', "no column _value"],
+  ["map(fn: (r) => ({_time: r._time, usage: r._value}))", "no column _value"],
+  ['pivot(rowKey: ["_time"], columnKey: ["_field"], valueColumn: "_value")', "no column _value"],
+  ['count(column: "host")', "after its count()"],
+  ['rename(columns: {_value: "a"}) |> mean()', "after its mean()"],
+  ['rename(fn: (column) => "x" + column)', "after its rename()"],
+  ["reduce(fn: (r, accumulator) => ({n: 1}), identity: {n: 0})", "after its reduce()"],
+  ["stateDuration(fn: (r) => true)", "after its stateDuration()"],
+  ["last()\nother()", "not one pipeline"],
+])("a Flux query with %s is left out", async (steps, reason) => {
+  expect(await fluxOutcome(steps)).toMatchObject({
+    isConverted: false,
+    reasons: [expect.stringContaining(reason)],
+  });
+});
+
+test("further computed columns of a Flux query are a difference", async () => {
+  const { reasons } = await fluxOutcome("map(fn: (r) => ({r with percent: r._value * 100.0}))");
+  expect(reasons).toContainEqual(expect.stringContaining("only the column _value is compared"));
+});
+
+test.each([
+  ["Prometheus", query(), ".offset(2m)"],
+  ["InfluxQL", BY_HOST, ".period(8m)\n        .offset(2m)"],
+  ["Flux", influx({ query: FLUX }), "range(start: -10m, stop: -2m)"],
+])("a time range that ends in the past shifts a %s query", async (_, source, text) => {
+  const shifted = { ...source, relativeTimeRange: { from: 600, to: 120 } };
+  expect((await outcomeOf([shifted, reduce(), RECOVERY])).script).toContain(text);
+});
+
+test("the query builder's retention policy is queried", async () => {
+  const source = { ...BUILT, model: { ...BUILT.model, policy: "year" } };
+  expect((await outcomeOf([source, reduce(), threshold()])).script).toContain("d.year.disk");
+});
+
+test("a script fires on either side of a range, and keeps firing as long as its rule", async () => {
+  const { script } = await outcomeOf([BY_HOST, reduce(), threshold("outside_range", [2, 8])], {
+    title: "Odd",
+    keepFiringFor: "30s",
+  });
+  const results = [9, 5, 5, 1].map((a) => ({ a }));
+  expect(await levelsOf(script, results)).toEqual(["WARNING 30s", "OK 90s", "WARNING 120s"]);
+});
