@@ -33,6 +33,8 @@ export interface History {
   readonly source: string | undefined;
   /** True if the server has the definition, even if it belongs to another team. */
   readonly exists: boolean;
+  /** True if the directory has a new file of this kind, which may replace a missing one. */
+  readonly mayBeRenamed?: boolean;
 }
 
 /**
@@ -88,6 +90,8 @@ function baseOf(sides: Sides, history: History): Base | undefined {
     isOfThisServer: applied.file !== undefined,
   };
   if (applied.directory === directory || file === applied.file) return ofApply;
+  // The server has no edit to export, and the old file of a renamed rule would page twice.
+  if (file === undefined && history.mayBeRenamed && !applied.changed) return ofApply;
   // The apply came from elsewhere, and this directory may be a copy that has never seen it.
   if (file === undefined || file === exported?.file) return ofExport;
   const isOldCopy =

@@ -37,8 +37,11 @@ export interface ExportOptions {
   readonly rules: boolean;
 }
 
-/** `differs`: a rule file does not get its task's version. `held`: another of its rules conflicts. */
-export type Outcome = Verdict | "differs" | "held";
+/**
+ * The conflicts of a rule in a rule file. `differs`: there is no version to compare with.
+ * `unwritable`: the file cannot express the change. `held`: another of its rules conflicts.
+ */
+export type Outcome = Verdict | "differs" | "unwritable" | "held";
 
 export interface Decision {
   readonly path: string;
@@ -46,6 +49,8 @@ export interface Decision {
   readonly name: string;
   readonly sides: Sides;
   readonly history: History;
+  /** What the server has. Absent for the routes. */
+  readonly actual?: Definition | undefined;
   outcome: Outcome;
 }
 
@@ -70,13 +75,15 @@ export async function planExport(
   const options = { nowMs, source, team };
 
   const decided = new Map<Pair, Decision>();
-  for (const pair of await pairDefinitions(directory, definitions, options)) {
+  const pairs = await pairDefinitions(directory, definitions, options);
+  const renamedKinds = kindsWithNewFiles(pairs, historyOf);
+  for (const pair of pairs) {
     const { names, id, actual, label: path } = pair;
     if (!names.some((name) => isSelected(name))) continue;
     const sides = { ...pair, isNamed: named !== undefined && names.includes(named) };
-    const history = historyOf(id, actual);
+    const history = { ...historyOf(id, actual), mayBeRenamed: renamedKinds.has(actual?.kind) };
     const [name = path] = names;
-    decided.set(pair, { path, name, sides, history, outcome: verdictOf(sides, history) });
+    decided.set(pair, { path, name, sides, history, actual, outcome: verdictOf(sides, history) });
   }
   const wanted = rules
     ? [...decided.keys()].map(({ ruleFile }) => ruleFile)
@@ -105,6 +112,19 @@ export async function planExport(
 }
 
 const isTaken = (outcome: Outcome): boolean => ["write", "overwrite", "remove"].includes(outcome);
+
+/** The kinds that have a file which no server has seen, if the directory is a working copy. */
+function kindsWithNewFiles(
+  pairs: readonly Pair[],
+  historyOf: (id: string) => History,
+): ReadonlySet<string | undefined> {
+  const files = pairs.flatMap(({ id, local, file }) =>
+    local ? { kind: local.kind, file, ...historyOf(id) } : [],
+  );
+  const isWorkingCopy = files.some((one) => one.hasRecord || one.file === one.applied?.file);
+  const added = files.filter(({ applied, exists, exported }) => !(applied || exists || exported));
+  return new Set(isWorkingCopy ? added.map(({ kind }) => kind) : []);
+}
 
 function readHistories(path: string, { versions }: ExportSource) {
   const [record, directory] = [readRecord(path), directoryId(path)];
@@ -158,9 +178,14 @@ async function definitionChanges(
   const rules = taken.map(([pair]) => pair).filter(isInRuleFile);
   const { changes: ofRules, settled } = await planRuleFiles(rules, options.source, options.api);
   const changes = new Map(ofRules);
+  const unremoved = rules.filter((pair) => pair.actual === undefined && !settled.has(pair));
+  const stuck = new Set(
+    unremoved.flatMap(({ local, ruleFile }) => (local?.isRule ? ruleFile : [])),
+  );
   for (const [pair, decision] of taken) {
     if (settled.has(pair)) continue;
-    if (pair.local?.isRule) decision.outcome = "differs";
+    if (stuck.has(pair.ruleFile) && pair.actual) decision.outcome = "held";
+    else if (pair.local?.isRule) decision.outcome = "unwritable";
     else
       for (const [path, text] of fileChangesOf(directory, pair, options)) changes.set(path, text);
   }

@@ -28,7 +28,7 @@ export async function planRuleFiles(
   api: ApiClient | undefined,
 ): Promise<{ readonly changes: FileChanges; readonly settled: ReadonlySet<Pair> }> {
   const [changes, settled] = [new Map<string, string | undefined>(), new Set<Pair>()];
-  const possible = pairs.filter(({ actual }) => actual === undefined || !hasSettings(actual));
+  const possible = pairs.filter(({ actual }) => actual === undefined || !extraSettingOf(actual));
   if (possible.length === 0) return { changes, settled };
   const { offlineRuleContext, updateRuleFile } = await import("#daemon/offline/offline-rules.ts");
   const context = offlineRuleContext(await api?.find("GET /prometheus/rule-settings", {}));
@@ -41,16 +41,20 @@ export async function planRuleFiles(
       script: pair.actual && text(pair.actual.body, "script"),
     }));
     const { text: content, written } = updateRuleFile(file, rules, context);
+    // Half of a rename would page twice.
+    if (rules.some((one) => one.script === undefined && !written.includes(one))) continue;
     if (written.length > 0 && content !== file.content) changes.set(file.path, content);
     for (const { pair } of written) settled.add(pair);
   }
   return { changes, settled };
 }
 
-/** A rule file cannot say that a task is disabled or local, or has vars. */
-function hasSettings({ body }: Definition): boolean {
-  const hasMore = ["vars", "dbrps", "template-id"].some((key) => key in body);
-  return hasMore || body["status"] !== "enabled" || body["cluster"] !== true;
+/** Describes a setting of a task that a rule file cannot express. */
+export function extraSettingOf({ body }: Definition): string | undefined {
+  if (body["status"] !== "enabled") return "is disabled";
+  if (body["cluster"] !== true) return "runs on only one member";
+  const key = ["template-id", "vars", "dbrps"].find((one) => one in body);
+  return key && `has the setting ${key}`;
 }
 
 function localFile(stem: string, source: DirectorySource | undefined): TextFile {

@@ -16,6 +16,7 @@ import {
 } from "./export-plan.ts";
 import { updateRecord } from "./export-record.ts";
 import { readRoutes } from "./export-routes.ts";
+import { extraSettingOf } from "./export-rules.ts";
 import { teamOf } from "./from-files.ts";
 import { readOwners, readServer } from "./from-server.ts";
 import { writeFiles } from "./write-files.ts";
@@ -26,6 +27,8 @@ export interface ExportArgs {
   readonly rules?: boolean | undefined;
   readonly only?: string | undefined;
 }
+
+const CONFLICTS: readonly Outcome[] = ["conflict", "differs", "unwritable", "held"];
 
 /** With `fail-export-conflicts`, a conflict throws an `Error` after the other files are written. */
 export async function exportTo(
@@ -60,7 +63,8 @@ export async function exportTo(
 
   const having = (wanted: Outcome) => plan.decisions.filter(({ outcome }) => outcome === wanted);
   const paths = (wanted: Outcome) => having(wanted).map(({ path }) => path);
-  const conflicts = having("conflict").map((one) => conflictText(one, source));
+  const conflicting = CONFLICTS.flatMap(having);
+  const conflicts = conflicting.map((one) => conflictText(one, source));
   const fails = conflicts.length > 0 && from.versions?.["fail-conflicts"] === true;
   for (const text of fails ? [] : conflicts) await printWarning(environment, text);
   const owners = backup === undefined && team === undefined ? await readOwners(api) : [];
@@ -68,7 +72,13 @@ export async function exportTo(
   const left = paths("unknown");
   report(
     context,
-    { written, removed, left, unapplied: paths("keep"), conflicts: paths("conflict") },
+    {
+      written,
+      removed,
+      left,
+      unapplied: paths("keep"),
+      conflicts: conflicting.map(({ path }) => path),
+    },
     [
       ...written.map((path) => `wrote ${path}`),
       ...removed.map((path) => `removed ${path}`),
@@ -76,11 +86,9 @@ export async function exportTo(
       ...left.map((path) => `kept ${path}: not found in ${source}`),
       ...having("keep").map(({ path, name, sides }) =>
         sides.file === undefined
-          ? `skipped ${path}: it was deleted here; delete it on the server with apply -prune, or restore it with -only ${name}`
+          ? `skipped ${path}: its file is not here; if you have removed or renamed it, apply with -prune, and otherwise get it with -only ${name}`
           : `kept ${path}: it has changes that were never applied`,
       ),
-      ...paths("differs").map((path) => `kept ${path}: ${source}'s task differs from the rule`),
-      ...paths("held").map((path) => `skipped ${path}: its rule file has a conflict`),
       ...[...teams].sort().map((name) => `skipped team ${name}: export it with -team ${name}`),
       `${counted(plan.count, "definition")}, ${counted(written.length, "file")} written`,
     ],
@@ -88,7 +96,16 @@ export async function exportTo(
   if (fails) throw new Error(conflicts.join("\n"));
 }
 
-function conflictText({ path, name, sides }: Decision, source: string): string {
+function conflictText({ actual, name, outcome, path, sides }: Decision, source: string): string {
+  if (outcome === "held")
+    return `conflict: ${path} is not exported, because another rule of its file has a conflict`;
+  const setting = outcome !== "conflict" && actual && extraSettingOf(actual);
+  if (setting)
+    return `conflict: ${path} ${setting} on ${source}, which a rule file cannot express; the next apply undoes that, unless you remove the rule from the file`;
+  if (outcome === "unwritable")
+    return `conflict: ${path} was ${actual ? "changed" : "deleted"} on ${source} in a way that cannot be written to its rule file; compare with kapacitor diff and edit the file, or the next apply undoes the change`;
+  if (outcome === "differs")
+    return `conflict: ${path} differs from ${source}'s task, and it is not known which has changed; compare with kapacitor diff, and then apply it, or take ${source}'s version with -only ${name}`;
   const [here, there] = [sides.file, sides.server].map((one) => (one ? "changed" : "deleted"));
   return `conflict: ${path} was ${here} here and ${there} on ${source}, so it is not exported; compare with kapacitor diff, and then apply it, or take ${source}'s version with -only ${name}`;
 }

@@ -14,7 +14,7 @@ import type { FileDiagnostic } from "./diagnostics.ts";
 export interface Findings {
   readonly diagnostics: readonly FileDiagnostic[];
   readonly warnings: readonly string[];
-  /** Those of the warnings that need no correction. */
+  /** Remarks that need no correction, and never fail. */
   readonly notes?: readonly string[];
   /** Warnings that fail only `-strict-all`. Every new check belongs here. */
   readonly advisories?: readonly string[];
@@ -46,7 +46,9 @@ export async function vetDirectory(
     message: path === files.routesFile ? message : message.replace(path, () => at(path)),
   }));
   const warnings = [
-    ...files.findings.filter((one) => !isError(one)).map(({ message }) => message),
+    ...files.findings
+      .filter((one) => !isError(one) && one.severity !== "note")
+      .map(({ message }) => message),
     ...emptyDirectoryWarnings(directory, files),
   ];
   const advisories: string[] = [];

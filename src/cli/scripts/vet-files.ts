@@ -64,6 +64,8 @@ export async function vetFiles(args: VetArgs, context: CommandContext): Promise<
   // Warnings may be intentional, so they affect the exit code only with -strict.
   const isStrict = args.strict || args["strict-all"];
   if (context.output === "table" || isStrict) {
+    for (const note of findings.flatMap((found) => found.notes ?? []))
+      await printMessage(environment, "info", note, "note: ");
     for (const warning of warnings) await printWarning(environment, warning);
     for (const effect of findings.flatMap((found) => found.effects ?? []))
       await printMessage(environment, "info", effect, "effect: ");
@@ -71,7 +73,7 @@ export async function vetFiles(args: VetArgs, context: CommandContext): Promise<
   }
   if (
     diagnostics.length > 0 ||
-    (isStrict && findings.some(({ notes = [], warnings }) => warnings.length > notes.length)) ||
+    (isStrict && warnings.length > 0) ||
     (args["strict-all"] && advisories.length > 0)
   )
     throw new ProblemsFound();

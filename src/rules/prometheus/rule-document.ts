@@ -28,6 +28,10 @@ export class RuleDocument {
   readonly #rules: { readonly group: YAMLMap; readonly list: YAMLSeq; readonly at: number }[] = [];
   readonly #groups = new Map<string, YAMLMap>();
   #groupList: YAMLSeq | undefined;
+  /** Copies of the nodes that had an anchor at first, by its name. */
+  readonly #anchored = new Map<string, Node>();
+  /** The positions in the source of the aliases that `detachAliases` has replaced. */
+  readonly #detached: (readonly [from: number, to: number])[] = [];
 
   constructor(source: string) {
     const { Document, parseAllDocuments } = this.#yaml;
@@ -82,10 +86,29 @@ export class RuleDocument {
     }
   }
 
+  /** Replaces each alias whose anchor was changed or removed with a copy of its original value. */
+  detachAliases(): void {
+    for (const document of this.#documents)
+      this.#yaml.visit(document, {
+        Alias: (_, alias) => {
+          const original = this.#anchored.get(alias.source);
+          if (!original || JSON.stringify(original) === JSON.stringify(alias.resolve(document)))
+            return undefined;
+          if (alias.range) this.#detached.push([alias.range[0], alias.range[1]]);
+          return this.#copy(original);
+        },
+      });
+  }
+
   /** Only the lines that have changed differ from the source, unless its layout cannot be kept. */
   toString(): string {
     const printed = this.#print();
-    const patched = patchYaml(this.#text, printed) ?? printed;
+    // A detached alias keeps its value, so a placeholder makes the patch replace it.
+    const before = [...new Map(this.#detached)]
+      .sort(([a], [b]) => b - a)
+      .reduce((text, [from, to]) => `${text.slice(0, from)}"*"${text.slice(to)}`, this.#text);
+    const patched =
+      patchYaml(this.#text, printed, before === this.#text ? {} : { before }) ?? printed;
     const text = this.#isJson && !parseJson(patched).ok ? printed : patched;
     return this.#source.includes("\r\n") ? text.replaceAll("\n", "\r\n") : text;
   }
@@ -113,6 +136,11 @@ export class RuleDocument {
   #index(document: Document): void {
     const { isAlias, isMap, isSeq, visit } = this.#yaml;
     const resolved = (node: unknown): unknown => (isAlias(node) ? node.resolve(document) : node);
+    visit(document, {
+      Value: (_, node) => {
+        if (node.anchor) this.#anchored.set(node.anchor, node.clone() as Node);
+      },
+    });
     visit(document, {
       Pair: (_, { key, value }) => {
         if (String(key) !== "groups" || !isSeq(value)) return undefined;
@@ -186,16 +214,21 @@ export class RuleDocument {
 
   /** Replaces an alias with a copy, which can then be changed on its own. */
   #mapAt(parent: YAMLMap | YAMLSeq, key: string | number): YAMLMap {
-    const { isAlias, isMap, visit } = this.#yaml;
+    const { isAlias, isMap } = this.#yaml;
     const node: unknown = parent.get(key, true);
     if (isMap(node)) return node;
     const target = isAlias(node)
       ? this.#documents.map((document) => node.resolve(document)).find(isMap)
       : undefined;
-    const map = (target?.clone() ?? this.#node({})) as YAMLMap;
-    visit(map, { Value: (_, value) => void Reflect.deleteProperty(value, "anchor") });
+    const map = (target ? this.#copy(target) : this.#node({})) as YAMLMap;
     parent.set(key, map);
     return map;
+  }
+
+  #copy(node: Node): Node {
+    const copy = node.clone() as Node;
+    this.#yaml.visit(copy, { Value: (_, value) => void Reflect.deleteProperty(value, "anchor") });
+    return copy;
   }
 
   #listAt(parent: YAMLMap, key: string): YAMLSeq {

@@ -144,11 +144,12 @@ function withoutRules(
     if (others.length + recorded.length === 0) return { text: undefined };
     const document = new RuleDocument(file.content);
     document.remove(indexes);
+    document.detachAliases();
     const text = document.toString();
     const edited = ruleTasksOf({ ...file, content: text }, settings).tasks;
     return haveSameScripts(edited, others) ? { text } : undefined;
   } catch {
-    // For example, another rule refers to an anchor in the removed one.
+    // For example, the rest of the file is not valid without the rule.
     return undefined;
   }
 }
@@ -186,6 +187,7 @@ function withRules(
       else document.change(index, old, rule);
       expected[old === undefined ? expected.length : index] = { id, script };
     }
+    document.detachAliases();
     const text = document.toString();
     const { tasks } = ruleTasksOf({ ...file, content: text }, context.settings);
     const [got, wanted] = [tasks, expected].map((list) => list.map(identityOf).sort());

@@ -2,8 +2,10 @@
 
 import { expect, test } from "bun:test";
 import { cpSync, existsSync, readFileSync, rmSync } from "node:fs";
+import { verdictOf } from "#cli/apply/export-merge.ts";
 import { createApp } from "#http/app.ts";
 import { ruleTasksOf } from "#rules/prometheus/rule-tasks.ts";
+import { parseTaskChange } from "#tasks/task-change.ts";
 import { DefinitionWorld } from "./world.ts";
 
 const person = (name) => `# Team lead\nzone:   UTC\nname: ${name}  # as on the badge\n`;
@@ -207,4 +209,86 @@ test.each([
     const { code, err, out } = await world.run(`${command} DIR`);
     expect([code > 0, out + err]).toEqual([true, expect.stringContaining(error)]);
   }
+});
+
+const ANCHORED = `groups:
+- name: r
+  rules:
+  - alert: Load
+    expr: node_load1 > 5
+    labels: &shared
+      team: db
+  - alert: Errors
+    expr:   errors > 1  # per second
+    labels: *shared
+`;
+const DETACHED = ANCHORED.replace("labels: *shared", "labels:\n      team: db");
+
+test.each([
+  ["a change of its labels", DETACHED.replace("team: db", "team: web")],
+  ["its removal", DETACHED.replace(/ {2}- alert: Load.*?team: db\n/s, "")],
+  ["a change of its threshold", ANCHORED.replace("> 5", "> 7")],
+])(
+  "a rule with a YAML anchor is exported after %s, and others keep their values",
+  async (_, text) => {
+    await using world = await applied({ "rules/r.yml": ANCHORED });
+    await world.saveRules("r", text);
+    expect(await world.run("export DIR/git")).toMatchObject({ code: 0, err: "" });
+    expect(world.read("git/rules/r.yml")).toBe(text);
+  },
+);
+
+test("a disabled rule is a conflict at each export, until it is enabled again", async () => {
+  await using world = await applied({ "rules/r.yml": RULES });
+  const { language, tasks, transactions } = world.services;
+  transactions.services.failsExportConflicts = true;
+  const exportAs = async (status) => {
+    await tasks.update("r.Load", parseTaskChange({ status }, language));
+    await world.services.settle();
+    return world.run("export DIR/git");
+  };
+  const conflict = { code: 3, err: expect.stringMatching(/conflict: .*r.Load is disabled on the/) };
+  expect(await exportAs("disabled")).toMatchObject(conflict);
+  expect(await exportAs("disabled")).toMatchObject(conflict);
+  expect(await exportAs("enabled")).toMatchObject({ code: 0, err: "" });
+});
+
+test.each([
+  ["a file", { "people/eve.yaml": person("Eva") }, "people/eva.yaml", undefined],
+  [
+    "a rule",
+    { "rules/r.yml": RULES.replace("Load", "High") },
+    "rules/r.yml",
+    RULES.replace("Load", "High"),
+  ],
+])(
+  "%s that is renamed in a clone does not return, although a pipeline has applied it",
+  async (_, files, old, text) => {
+    await using world = await applied({ ...PEOPLE, "rules/r.yml": RULES });
+    cpSync(world.at("git"), world.at("clone"), { recursive: true });
+    world.remove(`clone/${old}`);
+    for (const [path, content] of Object.entries(files))
+      world.write({ [`clone/${path}`]: content });
+    expect((await world.run("export DIR/clone")).out).toContain("its file is not here");
+    expect(world.read(`clone/${old}`)).toBe(text);
+  },
+);
+
+test.each([
+  ["was restored from before its apply", { applied: undefined, exists: false }],
+  ["has given it to another team", { applied: { at: 5, file: "a" }, exists: true }],
+])("a file is not removed if the server %s", (_, history) => {
+  const sides = { file: "a", server: undefined, isCurrent: false, isPrunable: true };
+  const exported = { file: "a", server: "a", source: "c", applied: 5 };
+  const known = { exported, hasRecord: true, directory: "d", source: "c" };
+  expect(verdictOf(sides, { ...known, ...history })).toBe("unknown");
+  expect(verdictOf(sides, { ...known, applied: { at: 5, file: "a" }, exists: false })).toBe(
+    "remove",
+  );
+});
+
+test("vet -strict-all prints a note without calling it a warning", async () => {
+  await using world = await applied({ "rules/r.yml": RULES });
+  const { code, err } = await world.run("vet -strict-all DIR/git");
+  expect([code, err]).toEqual([0, expect.stringMatching(/^note: .*recording rules.*\n$/)]);
 });

@@ -62,8 +62,8 @@ test("export keeps a rule whose task was changed beyond what a rule file can say
   const edited = tasks.get("node.Down")?.script.replace("|alert()", "|log()\n    |alert()");
   await tasks.update("node.Down", parseTaskChange({ script: edited }, language));
   await world.services.settle();
-  expect(await run(world, "export DIR")).toStartWith(
-    "kept rules/node.yml: node.Down: the server's task differs from the rule\n",
+  expect(await run(world, "export DIR")).toContain(
+    "conflict: rules/node.yml: node.Down was changed on the server in a way that cannot be written",
   );
 });
 
