@@ -1,5 +1,6 @@
 /** How the CLI and the web UI word the status of a rule. */
 
+import { formatRounded } from "#lib/rounding.ts";
 import type { RuleStatus, SeriesStatus } from "./rule-status.ts";
 
 export const STATE_LABELS: Readonly<Record<SeriesStatus["state"], string>> = {
@@ -31,16 +32,8 @@ export function formatValues({ values }: Pick<SeriesStatus, "values">): string {
     .join(", ");
 }
 
-const PREFIXES = [
-  [1e12, "T"],
-  [1e9, "G"],
-  [1e6, "M"],
-] as const;
-
-/** Rounds a fraction to six significant digits. Integers and strings stay as they are. */
+/** A string that looks like a number, such as `1.10`, stays as it is. */
 function rounded(text: string): string {
   const value = Number(text);
-  if (String(value) !== text || !Number.isFinite(value) || Number.isInteger(value)) return text;
-  const [unit, prefix] = PREFIXES.find(([one]) => Math.abs(value) >= one) ?? [1, ""];
-  return `${Number((value / unit).toPrecision(6))}${prefix}`;
+  return String(value) === text ? formatRounded(value) : text;
 }

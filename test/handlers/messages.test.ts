@@ -115,6 +115,16 @@ test("the value is added to a summary that has no number", () => {
   ]);
 });
 
+test.each([
+  [99.99996, "99.99996"],
+  [99.9896, "99.9896"],
+  [0.0500012, "0.050001"],
+  [-998055988646.49, "-998.056G"],
+  [12.5, "12.5"],
+])("the value %d is shown as %s, and not as a threshold near it", (value, shown) => {
+  expect(messageOf([alert({}, { summary: "Odd", value })]).summary).toBe(`Odd (value ${shown})`);
+});
+
 const receiver = new HttpReceiver();
 afterAll(() => receiver.close());
 const url = `${receiver.url}/`;

@@ -2,6 +2,7 @@
 
 import { formatDuration, pluralize } from "#lib/formats/readable.ts";
 import { truncate } from "#lib/formats/truncate.ts";
+import { formatRounded } from "#lib/rounding.ts";
 import { HOUR_MS, MINUTE_MS } from "#lib/time-units.ts";
 import { formatLocalTime } from "#lib/zones/wall-time.ts";
 import { alertTitle } from "../alert-title.ts";
@@ -119,8 +120,9 @@ function summaryWithValue({ event, rule, summary }: Viewed): string {
   const isStale = event.level === OK && isFromPrometheus(event.topic, event);
   if (typeof value !== "number" || isStale || name === DEADMAN_FIELD) return text;
   if (/(^|\s)-?\d/.test(text)) return text;
-  const rounded = Math.abs(value) < 1 ? value.toPrecision(3) : value.toFixed(2);
-  return `${text} (${name} ${Number(rounded)})`;
+  // Two decimals, but at least three digits and at most six.
+  const digits = Math.min(6, Math.abs(value).toFixed(2).length - 1);
+  return `${text} (${name} ${formatRounded(value, digits)})`;
 }
 
 function summaryOfMany(

@@ -4,6 +4,7 @@ import { levelName } from "#alert/level.ts";
 import type { Chart, ChartThreshold } from "#alert/message/chart.ts";
 import { splitAtGaps } from "#domain/gaps.ts";
 import { truncate } from "#lib/formats/truncate.ts";
+import { roundSignificant } from "#lib/rounding.ts";
 import { MINUTE_MS } from "#lib/time-units.ts";
 import { formatLocalTime } from "#lib/zones/wall-time.ts";
 import { LEVEL_COLORS } from "../message/email.ts";
@@ -147,7 +148,7 @@ function formatValue(value: number): string {
     1,
     "",
   ];
-  const rounded = Number((value / unit).toPrecision(5));
+  const rounded = roundSignificant(value / unit, 5);
   const isExtreme = size >= 1e15 || (size > 0 && size < 1e-4);
   return isExtreme ? rounded.toExponential().replace("+", "") : `${rounded}${suffix}`;
 }

@@ -1,6 +1,7 @@
 /** Loads the last 30 days of an alert's history, including the field values of its events. */
 
 import type { HistoryEvent } from "#api/history.ts";
+import { formatRounded } from "#lib/rounding.ts";
 import { DAY_MS } from "#lib/time-units.ts";
 import { listHistory } from "../api/api.ts";
 import type { LevelInterval } from "../components/level-timeline.tsx";
@@ -91,6 +92,5 @@ function valuesOf({ fields }: Entry): string {
 }
 
 function shownValue(value: string | number | boolean): string {
-  if (typeof value !== "number") return String(value);
-  return Number.isInteger(value) ? String(value) : String(Number(value.toPrecision(6)));
+  return typeof value === "number" ? formatRounded(value) : String(value);
 }
