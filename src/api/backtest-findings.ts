@@ -22,6 +22,16 @@ export function dataFindings({ data, field }: BacktestAlert, at: FormatTime): re
   if (data === undefined) return [];
   const selectors = data.selectors.map((one) => selectorFinding(one, at));
   if (data.points === 0) {
+    const end = data["ended-at"];
+    if (end !== undefined) {
+      const why = end["is-window"]
+        ? "did not close a window with it in this time range. Try a longer one"
+        : "passed none of it on";
+      return [
+        ...selectors,
+        warning(`Nothing was evaluated: ${end.node} received data, but ${why}.`),
+      ];
+    }
     if (selectors.length > 0) return [...selectors, note("The query returned no results.")];
     return [
       warning(

@@ -74,6 +74,12 @@ export const BacktestData = named("BacktestData", {
   "without-value": integer("The points that lack `field`."),
   first: string("The time of the first point. Empty if there is none."),
   last: string(),
+  "ended-at": Type.Optional(
+    object({
+      node: string("The node that received data and passed none on, if `points` is 0."),
+      "is-window": boolean(),
+    }),
+  ),
   selectors: list(SelectorData, "The selectors of the script's PromQL queries."),
 });
 export type BacktestData = Static<typeof BacktestData>;

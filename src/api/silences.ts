@@ -63,7 +63,9 @@ export const RecurringSilence = named("RecurringSilence", {
 export type RecurringSilence = Static<typeof RecurringSilence>;
 
 export const SilencePreview = object({
-  alerts: integer("The number of matching alerts that fire, or fired during the last week."),
+  alerts: integer(
+    "The number of matching alerts that are pending or firing, or fired during the last week.",
+  ),
   series: integer("The number of series that match all matchers on tags of the data."),
   hints: list(string(), "Explains each matcher that matches nothing."),
   examples: optional(

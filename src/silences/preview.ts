@@ -18,7 +18,7 @@ import { coverageOf, matcherProblem } from "./silence.ts";
 
 /** What a matcher can refer to on this server. */
 export interface KnownNames {
-  /** The alerts that are firing, or have fired recently. */
+  /** The alerts that are pending or firing, or have fired recently. */
   alerts(): Promise<readonly RecentAlert[]>;
   series(): Iterable<Pick<Series, "tagKeys" | "tagValues">>;
   topics(): readonly string[];
@@ -93,7 +93,7 @@ export async function previewSilence(terms: readonly string[], known: KnownNames
     alerts: alerts.size,
     series,
     hints: checks.flatMap((one) => one.hint() ?? []),
-    // Firing alerts come last in the list of recent ones.
+    // Firing and pending alerts come last.
     ...(alerts.size > 0 && {
       examples: [...alerts.values()].slice(-LISTED_MAX).reverse().map(exampleOf),
     }),

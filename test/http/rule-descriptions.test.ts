@@ -54,3 +54,17 @@ test.each([
     expect(Object.fromEntries(rules.map(({ task, only }) => [task, only]))).toEqual(expected);
   },
 );
+
+test("the preview lists a pending alert that matches", async () => {
+  await using world = await DefinitionWorld.clustered();
+  const pending = (host) => ({ topic: "t", id: host, level: 3, tags: { host }, values: {} });
+  world.services.clusterTasks.ruleStatus = async () => [
+    { task: "cpu", counts: { pending: 2 }, examples: [pending("db1"), pending("db2")] },
+  ];
+  const body = JSON.stringify({ matchers: ["host=db1", "severity=critical"] });
+  const url = "http://localhost/kapacitor/v1/alerts/silences/preview";
+  const response = await createApp(world.services).handle(
+    new Request(url, { method: "POST", body }),
+  );
+  expect(await response.json()).toMatchObject({ alerts: 1, examples: [{ id: "db1" }], hints: [] });
+});

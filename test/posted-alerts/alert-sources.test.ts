@@ -89,6 +89,17 @@ describe.each(repeats([1, 3]))("%d members behind a load balancer", (members) =>
     site.call(async ({ tasks }) => expect(tasks.checkIns.list()[0].isAwaited).toBeUndefined(), 0);
   });
 
+  test("new labels in a declaration do not resolve the alert of a failed job", () => {
+    const site = new RoutedCluster(members, FILE);
+    const run = { job: "backup", labels: {}, exitCode: 1 };
+    site.call(({ tasks }) => tasks.checkIns.record(run, 86_400_000), 0);
+    expect(sent(site.at(100))).toEqual(["+JobFailed"]);
+    const declared = { job: "backup", every: "1d", labels: { team: "db" } };
+    site.call(({ tasks }) => tasks.checkIns.declare(declared), 0);
+    site.at(110).call(async ({ tasks }) => expect(tasks.checkIns.list()[0].labels).toEqual({}), 0);
+    expect(sent(site.at(500))).toEqual(["+JobFailed"]);
+  });
+
   test("one instance's success does not resolve the failure of another, also after a kill", () => {
     const site = new RoutedCluster(members, FILE);
     const run = (instance, exitCode, member) =>

@@ -1,11 +1,12 @@
 /** `/alerts/silences`: mutes the notifications of matching alerts for a period. An extension. */
 
-import { OK } from "#alert/level.ts";
+import { OK, parseLevel } from "#alert/level.ts";
 import type { Silence as SilenceJson } from "#api/silences.ts";
 import { recentAlerts } from "#apply/advice/effects.ts";
 import { draftOf } from "#apply/definition-bodies.ts";
 import { authorOf } from "#auth/author.ts";
 import { taskTopic } from "#engine/alert-node/task-topics.ts";
+import { pendingAlerts } from "#incidents/list/pending-alerts.ts";
 import { formatTime, type Time } from "#lib/time.ts";
 import { matcherFromJson } from "#matchers/matcher.ts";
 import { matcherWarnings } from "#matchers/misspellings.ts";
@@ -31,7 +32,16 @@ export const silences = [
     const { previewSilence } = await import("#silences/preview.ts");
     const { alertsOf } = await import("#apply/effects/paging.ts");
     const known: KnownNames = {
-      alerts: () => recentAlerts(services),
+      async alerts() {
+        const [recent, { pending }] = await Promise.all([
+          recentAlerts(services),
+          pendingAlerts(services),
+        ]);
+        return [
+          ...recent,
+          ...pending.map((one) => ({ ...one, level: parseLevel(one.level) ?? OK })),
+        ];
+      },
       series: () => services.engine.series(),
       topics: () => [
         ...services.topics.list("", OK).map(({ id }) => id),

@@ -14,11 +14,12 @@ import type {
   SelectorData,
 } from "#api/backtests.ts";
 import { findGaps } from "#domain/gaps.ts";
+import type { TaskStats } from "#engine/ports.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { formatTime } from "#lib/time.ts";
 import type { Dbrp } from "#model/dbrp.ts";
 import { ThresholdPositions } from "#rules/threshold/threshold-positions.ts";
-import type { TaskType, TickValue } from "#tick/environment.ts";
+import type { NodeDefinition, TaskType, TickValue } from "#tick/environment.ts";
 import { evaluateScript } from "#tick/evaluate.ts";
 import {
   type OfflineDeps,
@@ -62,6 +63,8 @@ export interface BacktestRun {
   /** Known only if the data was fetched from a database. */
   readonly selectors?: readonly SelectorData[];
 }
+
+type NodeStats = TaskStats["nodeStats"];
 
 /** Number of points between two calls that discard the script's unused output. */
 const SWEEP_POINTS = 10_000;
@@ -110,6 +113,7 @@ export async function backtest(run: BacktestRun, deps: OfflineDeps): Promise<Bac
   await recording.feed(offline, task);
   await offline.settle(offline.engine.drain(task));
   const [status] = offline.engine.rules.query({ examples: Number.POSITIVE_INFINITY });
+  const stats = offline.engine.stats(task)?.nodeStats ?? {};
   await offline.settle(offline.engine.stop(task));
   if (offline.died !== undefined) throw new Error(offline.died);
   const groups = alerts.map(({ topic }) => values.get(topic) ?? new Map<string, EvaluatedGroup>());
@@ -122,7 +126,7 @@ export async function backtest(run: BacktestRun, deps: OfflineDeps): Promise<Bac
       const own = groups[i] ?? new Map<string, EvaluatedGroup>();
       return {
         ...shown(alert, own, collector, alerts.length),
-        data: dataOf(alert, run.selectors ?? []),
+        data: dataOf(alert, run.selectors ?? [], stats),
         pending: pendingOf(alert, own, status?.examples ?? [], collector.of(alert.topic).firing),
       };
     }),
@@ -214,14 +218,29 @@ function span(
   return first === undefined || last === undefined ? [] : [first, last];
 }
 
-function dataOf({ inputs }: WatchedAlert, selectors: readonly SelectorData[]): BacktestData {
+/** The nearest node above `node` that has received data. A query or `from` selects the data. */
+function lastReached({ parents }: NodeDefinition, stats: NodeStats): NodeDefinition | undefined {
+  const [found] = parents.flatMap((parent) => {
+    if (/^(?:from|query)/.test(parent.type.method)) return [];
+    return stats[parent.name]?.["collected"] ? parent : (lastReached(parent, stats) ?? []);
+  });
+  return found;
+}
+
+function dataOf(
+  { inputs, node, read }: WatchedAlert,
+  selectors: readonly SelectorData[],
+  stats: NodeStats,
+): BacktestData {
   const { points, groups, withoutValue, firstMs, lastMs } = inputs;
+  const end = points === 0 && read.evaluated !== undefined ? lastReached(node, stats) : undefined;
   return {
     points,
     series: groups.size,
     "without-value": withoutValue,
     first: points === 0 ? "" : formatTime(firstMs, 0),
     last: points === 0 ? "" : formatTime(lastMs, 0),
+    ...(end && { "ended-at": { node: end.name, "is-window": end.type.method === "window" } }),
     selectors: [...selectors],
   };
 }

@@ -37,7 +37,7 @@ export function ManualSilenceForm({ plan, proposed, close, refresh }: Props) {
   );
   const problem = errorText || matcherWarnings(matchers).join(" ") || known?.hints.join(" ") || "";
   const others = [
-    ...(known?.alerts ? [pluralize(known.alerts, "recent alert")] : []),
+    ...(known?.alerts ? [pluralize(known.alerts, "pending or recent alert")] : []),
     ...(known?.series ? [`the labels of ${pluralize(known.series, "series", "series")}`] : []),
   ].join(" and ");
   const unfired = others

@@ -10,7 +10,7 @@ export function MutedList({ preview }: { preview: SilencePreview | undefined }) 
   if (examples.length + rules.length === 0) return null;
   return (
     <div class="muted-list">
-      <Part title="Alerts of the last week that match" more={alerts - examples.length}>
+      <Part title="Pending and recent alerts that match" more={alerts - examples.length}>
         {examples.map(({ topic, id, rule, labels }) => (
           <li key={`${topic} ${id}`}>
             <Name>{rule}</Name> <Name class="pale">{labels || id}</Name>

@@ -93,6 +93,12 @@ test.each([
   expect([line.values.at(-1), line.gaps]).toEqual([95, gaps]);
 });
 
+test("a gap after the alert's value stays between the same two values", async () => {
+  const series = [{ ...seriesAt([2, 1, -1, -30, -31], 20)[0], gaps: [3] }];
+  const [line] = (await chartsWith({ series }).chartOf()).series;
+  expect([line.values, line.gaps]).toEqual([[20, 20, 95, 20, 20, 20], [4]]);
+});
+
 test("an alert whose own value cannot be drawn has no chart of healthy or old values", async () => {
   const healthy = chartsWith({ series: seriesAt([3, 2, 1], 20) });
   const future = { ...healthy.alertOf(), time: { ms: NOW + 86_400_000, ns: 0 } };

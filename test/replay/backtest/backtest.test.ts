@@ -68,6 +68,25 @@ describe("the findings of a backtest", () => {
   });
 
   test.each([
+    [
+      "|window().period(1h).every(1h)|mean('v').as('v')",
+      /window2 received data, but did not close/,
+    ],
+    [`|where(lambda: "v" > 5.0)|window().period(1m).every(1m)`, /where2 .* passed none of it on/],
+  ])("name the node at which the data ends in %s", async (nodes, text) => {
+    expect(await findingsOf(HEAD + nodes + CRIT, [1, 2, 3])).toEqual([expect.stringMatching(text)]);
+  });
+
+  test("say when the data of a selector begins or ends", async () => {
+    const [alert] = (await run(HEAD + CRIT, [1])).alerts;
+    const selectors = [{ selector: "up", series: 2, from: "1:00", until: "2:00" }];
+    expect(dataFindings({ ...alert, data: { ...alert.data, selectors } }, String)[0]).toEqual({
+      text: "up has 2 series, but only from about 1:00 until about 2:00.",
+      isWarning: true,
+    });
+  });
+
+  test.each([
     [`${CRIT}.for(10m)`, "cpu:host=a"],
     [
       `|stateDuration(lambda: "v" > 90.0).unit(1m)|alert().crit(lambda: "state_duration" >= 10.0)`,
