@@ -55,6 +55,8 @@ export interface EscalationStage {
   /** The number of its step, from 1, and how often that step has run before. */
   readonly step: number;
   readonly loop: number;
+  /** The stage belongs to what `otherwise` names. */
+  readonly isFallback: boolean;
   /** One for each rota or named person. The lanes run in parallel. */
   readonly lanes: readonly (readonly EscalationStep[])[];
   /** The time until the next stage, in ms. Without it, the stage ends with its longest lane. */

@@ -128,6 +128,7 @@ export const endpoints = {
     id: "expireSilence",
     access: "respond",
     summary: "Expires a silence. It stays in the list with the status expired.",
+    query: query({ user: string("The name for timelines. Ignored if authentication is enabled.") }),
     errors: [404],
   },
   "GET /silences/plans": {

@@ -74,6 +74,11 @@ class Narrator {
         this.#assign(actor);
         if (cause === "kept")
           return [{ kind: "acknowledged", text: `The acknowledgement by ${actor} still applies` }];
+        if (cause === "cancelled")
+          return [
+            { kind: "handover", text: `${actor} cancelled the reassignment` },
+            ...this.#note(details),
+          ];
         const words: Words =
           previous === undefined || previous === actor
             ? { kind: "acknowledged", text: `${actor} acknowledged${length}` }
@@ -95,10 +100,16 @@ class Narrator {
         ];
       case "noted":
         return this.#note(details);
-      case "silenced":
-        return [{ kind: "muted", text: `${actor} silenced it${length}` }];
-      case "unsilenced":
-        return [{ kind: "muted", text: "The silence was ended early" }];
+      case "silenced": {
+        const { author, who } = details;
+        const what = who === undefined ? "It was silenced" : `${actor} silenced it`;
+        const stated = author ? ` (author: ${nameOf(author, this.#people)})` : "";
+        return [{ kind: "muted", text: what + length + stated }];
+      }
+      case "unsilenced": {
+        const text = details.who ? `${actor} ended the silence` : "The silence was ended early";
+        return [{ kind: "muted", text }];
+      }
       case "resolved":
         return [{ kind: "acknowledged", text: `${actor} resolved it manually` }];
     }
@@ -134,9 +145,10 @@ class Narrator {
     if (last?.details.step === step && last.details.loop === loop)
       return level > last.level ? "the level rose" : "still unacknowledged";
     const pass = loop === undefined ? "" : `, loop ${loop}`;
+    if (cause === "fallback") return rota === undefined ? "fallback" : `fallback to ${rota}${pass}`;
     if (step > 1 || loop !== undefined || rota === undefined)
       return `escalation step ${step}${pass}`;
-    return `on call for ${rota}`;
+    return `${cause === "next" ? "next in line" : "on call"} for ${rota}`;
   }
 
   #note(details: ActionDetails): readonly Words[] {

@@ -14,7 +14,7 @@ import { MARKDOWN } from "#handlers/text/markup.ts";
 import { formatDuration, pluralize } from "#lib/formats/readable.ts";
 import type { Runtime } from "#lib/runtime.ts";
 import type { OncallFeature } from "#oncall/feature.ts";
-import { formatResponse } from "#oncall/report/format.ts";
+import { formatResponse, nameOf } from "#oncall/report/format.ts";
 import type { People } from "#oncall/report/night-hours.ts";
 import type { AlertFeature } from "./feature.ts";
 import { INCIDENT_ALERTS_MAX } from "./limits.ts";
@@ -24,7 +24,7 @@ const timeText = (ms: number): string => new Date(ms).toISOString();
 
 export async function presentIncident(
   firings: readonly [AlertFiring, ...AlertFiring[]],
-  { marks, oncall, topicReads }: Runtime & AlertFeature & HistoryFeature & OncallFeature,
+  { acks, marks, oncall, topicReads }: Runtime & AlertFeature & HistoryFeature & OncallFeature,
 ): Promise<Incident> {
   const people = new Map(oncall.people().map((one) => [one.id, one]));
   const alerts = firings
@@ -44,7 +44,7 @@ export async function presentIncident(
     level: levelName(worst.level),
     began: timeText(firings[0].beganMs),
     ended: overMs === undefined ? null : timeText(lastMs),
-    response: responseOf(firings, people),
+    response: responseOf(firings, people, acks),
     description,
     labels: Object.fromEntries(sharedLabels(alerts)),
     links,
@@ -54,7 +54,7 @@ export async function presentIncident(
       id: one.id,
       task: one.worst.taskName,
       tags: one.worst.tags,
-      response: responseOf([one], people),
+      response: responseOf([one], people, acks),
       summary: alertTitle({ id: one.id, rule: one.rule, message: one.summary }),
       level: levelName(one.worst.level),
       changes: one.events.map(({ dataTime, level }) => ({
@@ -73,19 +73,42 @@ export async function presentIncident(
 /** `firings` are those of one alert, oldest first. */
 export function presentTimeline(
   firings: readonly AlertFiring[],
-  { marks, oncall }: HistoryFeature & OncallFeature,
+  { acks, marks, oncall }: AlertFeature & HistoryFeature & OncallFeature,
 ): AlertTimeline {
   const people = new Map(oncall.people().map((one) => [one.id, one]));
   const notesOf = noteFinder(marks.list());
   const last = firings.at(-1);
   return {
     entries: firings.flatMap((one) => timelineOf([one], notesOf, people, true)),
-    response: last === undefined ? "" : responseOf([last], people),
+    response: last === undefined ? "" : responseOf([last], people, acks),
   };
 }
 
-function responseOf(firings: readonly [AlertFiring, ...AlertFiring[]], people: People): string {
-  const byTime = (a: { atMs: number }, b: { atMs: number }): number => a.atMs - b.atMs;
+const byTime = (a: { atMs: number }, b: { atMs: number }): number => a.atMs - b.atMs;
+
+const lacksStart = ({ events: [first] }: AlertFiring): boolean =>
+  first?.isUnrecorded === true || first?.previousLevel !== OK;
+
+/** Without the start of the record, only the latest assignee is known, and no response time. */
+function latestResponseOf(
+  firings: readonly AlertFiring[],
+  people: People,
+  acks: AlertFeature["acks"],
+): string {
+  const open = firings.filter(({ overMs }) => overMs === undefined);
+  const [current] = open.flatMap((one) => acks.of(one) ?? []);
+  const recorded = firings.flatMap(recordOf).filter(({ verb }) => verb === "acknowledged");
+  const who = current?.who ?? recorded.sort(byTime).at(-1)?.details.who;
+  if (who !== undefined) return `Acknowledged by ${nameOf(who, people)}`;
+  return open.length > 0 ? "Not acknowledged" : "No acknowledgement is recorded";
+}
+
+function responseOf(
+  firings: readonly [AlertFiring, ...AlertFiring[]],
+  people: People,
+  acks: AlertFeature["acks"],
+): string {
+  if (lacksStart(firings[0])) return latestResponseOf(firings, people, acks);
   const records = firings.map(recordOf);
   const isOfPerson = ({ handler = "", method }: ActionDetails): boolean =>
     method !== undefined || people.has(contactOf(handler)?.who ?? "");

@@ -91,6 +91,7 @@ function startEvent(topic: string, state: EventState): HistoryEvent {
     atMs: time.ms,
     previousLevel: OK,
     ends: [],
+    isUnrecorded: true,
   };
 }
 

@@ -41,7 +41,7 @@ export interface SilenceServiceDeps {
   self(): string;
   /** Returns an error if a member's release rejects texts above `LEGACY_TEXT_LENGTH`. */
   longTextError?(): string | undefined;
-  /** Called when a user on any member has changed a silence. */
+  /** Called when a silence is created or changed on any member, and when a pending one starts. */
   onUpdate?(update: SilenceUpdate): void;
 }
 
@@ -65,6 +65,8 @@ export class SilenceService implements SilenceDefinitions {
   readonly #deps: SilenceServiceDeps;
   readonly #edits = new RecordEdits<SilenceEdit, SilenceChange>();
   readonly #clockJumps: ClockJumpDetector;
+  /** The IDs of the silences that have not started. */
+  readonly #pending = new Set<string>();
   #cancelSweep: Cancel = () => {};
   #cancelClock: Cancel = () => {};
 
@@ -72,7 +74,7 @@ export class SilenceService implements SilenceDefinitions {
   constructor(deps: SilenceServiceDeps) {
     this.#deps = deps;
     this.#clockJumps = new ClockJumpDetector(deps.clock);
-    for (const change of deps.store.load()) deps.silences.put(change);
+    for (const change of deps.store.load()) this.#put(change);
   }
 
   /** Starts the periodic cleanup. */
@@ -81,7 +83,10 @@ export class SilenceService implements SilenceDefinitions {
     const { clock } = this.#deps;
     this.#cancelSweep = every(clock, SILENCES_SWEEP_MS, sweep);
     this.#clockJumps.backMs();
-    this.#cancelClock = everyAligned(clock, SILENCES_CLOCK_MS, () => this.#followClock());
+    this.#cancelClock = everyAligned(clock, SILENCES_CLOCK_MS, () => {
+      this.#followClock();
+      this.#announceStarts();
+    });
     sweep();
   }
 
@@ -129,7 +134,7 @@ export class SilenceService implements SilenceDefinitions {
       return { edit: { kind: "done", silence }, change };
     });
     // The old silence expires last, so that no notification leaves in between.
-    if (edit.kind === "done" && edit.silence.id !== id) await this.expire(id);
+    if (edit.kind === "done" && edit.silence.id !== id) await this.expire(id, draft.changedBy);
     return edit;
   }
 
@@ -145,23 +150,25 @@ export class SilenceService implements SilenceDefinitions {
       if (silences.current(clock.now()) >= SILENCES_MAX) return FULL;
       const change = { silence, version: FIRST_VERSION };
       await store.put(change);
-      silences.put(change);
+      this.#update(change, true);
       log.info("silence created by a maintenance window", { silence: silence.id });
       return { edit: { kind: "done", silence }, change };
     });
   }
 
-  expire(id: string): Promise<SilenceEdit> {
+  expire(id: string, by?: string): Promise<SilenceEdit> {
     return this.#edits.edit(async () => {
       const { silences, clock, log } = this.#deps;
       const old = silences.get(id);
       if (old === undefined) return unknownSilence(id);
       const now = clock.now();
       if (silenceStatus(old, now) === "expired") return { edit: { kind: "done", silence: old } };
+      const { changedBy: _, ...kept } = old;
       const { starts } = old;
       const isPending = compareTime(starts.ms, starts.ns, now.ms, now.ns) > 0;
       const silence: Silence = {
-        ...old,
+        ...kept,
+        ...(by && { changedBy: by }),
         ...(isPending ? { starts: now, startsNow: true } : { starts }),
         ends: now,
         endsByClock: true,
@@ -183,7 +190,7 @@ export class SilenceService implements SilenceDefinitions {
       const { silences, clock, store } = this.#deps;
       if (!silences.wants(change, clock.now())) return false;
       await store.put(change);
-      this.#put(change, false);
+      this.#update(change, false);
       return true;
     });
   }
@@ -224,16 +231,34 @@ export class SilenceService implements SilenceDefinitions {
     const { silences, store, self } = this.#deps;
     const change = { silence, version: { counter: silences.counter + 1, member: self() } };
     await store.put(change);
-    this.#put(change, true);
+    this.#update(change, true);
     return change;
   }
 
-  #put(change: SilenceChange, isOwn: boolean): void {
+  #update(change: SilenceChange, isOwn: boolean): void {
     const { onUpdate, silences } = this.#deps;
     const { silence } = change;
     const before = silences.get(silence.id);
-    silences.put(change);
+    this.#put(change);
     onUpdate?.({ before, silence, isOwn });
+  }
+
+  #put(change: SilenceChange): void {
+    const { clock, silences } = this.#deps;
+    const { silence } = change;
+    silences.put(change);
+    if (silenceStatus(silence, clock.now()) === "pending") this.#pending.add(silence.id);
+  }
+
+  #announceStarts(): void {
+    const { clock, onUpdate, silences } = this.#deps;
+    const now = clock.now();
+    for (const id of this.#pending) {
+      const silence = silences.get(id);
+      if (silence !== undefined && silenceStatus(silence, now) === "pending") continue;
+      this.#pending.delete(id);
+      if (silence !== undefined) onUpdate?.({ before: undefined, silence, isOwn: false });
+    }
   }
 
   /**

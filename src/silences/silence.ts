@@ -39,6 +39,8 @@ export interface SilenceDraft {
   readonly endsByClock?: true;
   readonly author: string;
   readonly comment: string;
+  /** Who created, edited or expired the silence last, if known. Anyone can state any `author`. */
+  readonly changedBy?: string;
 }
 
 export interface Silence extends SilenceDraft {

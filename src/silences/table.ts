@@ -26,6 +26,7 @@ const Row = convert(
     ends: nanoTime(),
     author: Text,
     comment: Text,
+    changedBy: Type.Optional(Text),
     plannedEnds: nanoTime(),
     startsNow: Marker,
     endsByClock: Marker,

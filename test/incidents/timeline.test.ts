@@ -3,7 +3,9 @@
 import { expect, test } from "bun:test";
 import { firingsOf } from "#alert/history/firings.ts";
 import { CRITICAL, OK } from "#alert/level.ts";
+import { presentTimeline } from "#incidents/present.ts";
 import { timelineOf } from "#incidents/timeline.ts";
+import { InterruptionReader } from "#oncall/report/interruptions.ts";
 import { event } from "#test/alert/support.ts";
 
 const timeAt = (s) => ({ ms: s * 1000, ns: 0 });
@@ -93,4 +95,86 @@ test("a manual page is named by its message", () => {
   const start = { ...change("a", 0), topic: "kapacitor-pages", taskName: "", message };
   const firings = firingsOf([start], () => ({ key: "", labels: {} }));
   expect(timelineOf(firings, () => [], people)).toMatchObject([{ text: `Critical: ${message}` }]);
+});
+
+const firingsIn = (events, actions) =>
+  firingsOf(events.toReversed(), () => ({ key: "", labels: {} }), actions);
+const told = (handler, s) => [{ stage: "send", handler, verdict: "sent", atMs: s * 1000 }];
+
+function reported(events, actions, scope = {}) {
+  const reader = new InterruptionReader((_, handler, { rota }) =>
+    handler.includes(":") ? { who: handler.split(":")[1], way: 0, rota } : undefined,
+  );
+  for (const firing of firingsIn(events, actions)) reader.add(firing);
+  return reader.read({ fromMs: 0, untilMs: Number.POSITIVE_INFINITY, ...scope });
+}
+
+test("an acknowledgement that expires after the recovery is not shown as expired", () => {
+  const lapse = { ...action("a", 1, "lapsed", { who: "anna", cause: "expired" }), atMs: 20_000 };
+  expect(lines([change("a", 0), change("a", 9, OK)], [ack("a", 1), lapse]).at(-1)).toBe(
+    "9 Resolved",
+  );
+});
+
+test("a recovery that is both an action and an outcome is listed once", () => {
+  const sent = { ...page("a", 9), level: OK };
+  for (const end of [change("a", 9, OK), recovery("a", 9, "page:anna")])
+    expect(lines([change("a", 0), end], [page("a", 1), sent]).slice(2)).toEqual([
+      "9 Resolved",
+      "9 Anna got the recovery via ntfy",
+    ]);
+});
+
+const paged = change("a", 0, CRITICAL, told("page:anna", 1));
+
+test("a flap that the paged person never saw is one incident, with its acknowledgement", () => {
+  const [events, actions] = [
+    [paged, change("a", 4, OK), change("a", 7)],
+    [page("a", 1), ack("a", 10)],
+  ];
+  expect(firingsIn(events, actions)).toHaveLength(1);
+  const { wakes } = reported(events, actions);
+  expect(wakes).toMatchObject([{ assignee: { who: "anna" } }]);
+  expect(wakes[0].overMs).toBeUndefined();
+});
+
+test.each([
+  ["the recovery was sent", recovery("a", 4, "page:anna"), change("a", 7)],
+  ["the page is sent again", change("a", 4, OK), change("a", 7, CRITICAL, told("page:anna", 8))],
+  ["five minutes have passed", change("a", 4, OK), change("a", 304)],
+])("an alert that returns is another incident if %s", (_, end, back) => {
+  expect(firingsIn([paged, end, back])).toHaveLength(2);
+});
+
+test("a page to another rota is not counted as a notification of channels only", () => {
+  const events = [change("a", 0), change("b", 0, CRITICAL, told("chat", 1))];
+  const actions = [page("a", 1, { rota: "second" })];
+  expect(reported(events, actions, { rota: "main" })).toEqual({ wakes: [], others: 1 });
+});
+
+test("a page after the end of the period is left out", () => {
+  const actions = [page("a", 1), page("a", 50, { handler: "page:ben" })];
+  const { wakes } = reported([change("a", 0)], actions, { untilMs: 50_000 });
+  expect(wakes[0].notices.map(({ who }) => who)).toEqual(["anna"]);
+});
+
+test("a page counts as delivered if only a later one has failed", () => {
+  const failure = action("a", 5, "not-reached", { handler: "page:anna", text: "503" });
+  const { wakes } = reported([change("a", 0)], [page("a", 1), failure]);
+  expect(wakes[0].notices).toEqual([{ who: "anna", way: 0, atMs: 1000 }]);
+});
+
+test.each([
+  ["is a stand-in", { isUnrecorded: true }],
+  ["is not its start", { previousLevel: CRITICAL }],
+])("if an incident's first event %s, its response has the assignee and no time", (_, cut) => {
+  const responseOf = (actions, live) =>
+    presentTimeline(firingsIn([{ ...change("a", 0), ...cut }], actions), {
+      acks: { of: () => live },
+      marks: { list: () => [] },
+      oncall: { people: () => [] },
+    }).response;
+  expect(responseOf([], { who: "anna" })).toBe("Acknowledged by anna");
+  expect(responseOf([ack("a", 4, "ben")])).toBe("Acknowledged by ben");
+  expect(responseOf([])).toBe("Not acknowledged");
 });

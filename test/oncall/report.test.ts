@@ -2,6 +2,7 @@
 
 import { expect, test } from "bun:test";
 import type { HistoryEnd, HistoryEvent } from "#alert/history/entry.ts";
+import { FiringStream } from "#alert/history/firing-stream.ts";
 import { CRITICAL, type Level, OK, WARNING } from "#alert/level.ts";
 import { type Report, reportText, summaryOf } from "#oncall/report/format.ts";
 import { type Interruption, InterruptionReader } from "#oncall/report/interruptions.ts";
@@ -49,15 +50,17 @@ const told = (handler: string, minute: number): HistoryEnd => ({
 
 /** Events in the order in which they came. */
 function wakesOf(...events: readonly HistoryEvent[]) {
-  const reader = new InterruptionReader(
-    (_, handler) => {
-      const [, who, way = "1"] = handler.split(":");
-      return who === undefined ? undefined : { who, way: Number(way) - 1 };
-    },
+  const reader = new InterruptionReader((_, handler) => {
+    const [, who, way = "1"] = handler.split(":");
+    return who === undefined ? undefined : { who, way: Number(way) - 1 };
+  });
+  const stream = new FiringStream(
     (_, { id, tags }) => ({ key: tags.dc ?? id, labels: tags }),
+    (firing) => reader.add(firing),
   );
-  for (const event of events.toReversed()) reader.add(event);
-  return reader.read();
+  stream.addEvents(events.toReversed());
+  stream.end();
+  return reader.read({ fromMs: 0, untilMs: Number.POSITIVE_INFINITY });
 }
 
 const people = new Map([
@@ -92,7 +95,7 @@ test("an alert is listed with its notifications, its acknowledgement and its rec
   );
   expect(wakes).toEqual([
     {
-      notes: ["old backups"],
+      notes: [{ text: "old backups" }],
       topic: "disk",
       id: "db1",
       taskName: "disk_full",
@@ -109,7 +112,7 @@ test("an alert is listed with its notifications, its acknowledgement and its rec
       assignee: { who: "anna", comment: "", atMs: NIGHT + 11 * MINUTE },
     },
   ]);
-  expect(others).toEqual([NIGHT + 40 * MINUTE]);
+  expect(others).toBe(1);
   expect(reportText(report(wakes), [])).toBe(`1 alert woke 1 person
 It was acknowledged within 9 min. Ben slept.
 
@@ -146,7 +149,7 @@ test("firing and unacknowledged alerts are marked", () => {
   ]);
   expect(text).toContain("2 alerts woke 2 people\nNone was acknowledged.\n");
   expect(text).toContain("notified Anna; not acknowledged; still firing");
-  expect(text).toContain("notified Ben; not acknowledged; resolved after 2 min, by itself");
+  expect(text).toContain("notified Ben; not acknowledged; resolved after 2 min\n");
   expect(text).toEndWith("disk_full woke people 4 times in 30 days: for 5 min …");
 });
 

@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { incidentsCsv, responseTimesCsv } from "#oncall/report/csv.ts";
-import { gapsOf } from "#oncall/report/format.ts";
+import { gapsOf, summaryOf } from "#oncall/report/format.ts";
 import { reviewOf } from "#oncall/report/response-times.ts";
 
 const people = new Map([["anna", { name: "Anna", zone: "UTC" }]]);
@@ -50,7 +50,7 @@ test.each([
   ['say "hi", then\n=go', '"say ""hi"", then\n\'=go"'],
   ["disk-full = 5", "disk-full = 5"],
 ])("the note %j stays text in CSV", (note, cell) => {
-  const csv = incidentsCsv({ people, wakes: [wake("a", { notes: [note] })] });
+  const csv = incidentsCsv({ people, wakes: [wake("a", { notes: [{ text: note }] })] });
   expect(csv).toEndWith(`,${cell}\r\n`);
 });
 
@@ -90,4 +90,33 @@ test("colleagues with one name have rows that tell them apart", () => {
   const notices = [page("ben", "db", 10), page("chris", "db", 20)];
   const review = reviewOf([wake("a", { notices })], namesakes);
   expect(review.people.map(({ name }) => name)).toEqual(["Alex (ben)", "Alex (chris)"]);
+});
+
+test("the first of several acknowledgements is measured", () => {
+  const wakes = [wake("a", { assignee: ack("anna", 20), successors: [ack("ben", 90)] })];
+  expect(ackCellsOf(wakes)).toEqual(["Anna", "1970-01-01T00:00:20.000Z", "10"]);
+});
+
+test("a page that did not arrive is not listed in CSV, and woke nobody", () => {
+  const missed = { ...page("anna", "db", 10), isUndelivered: true };
+  const csv = incidentsCsv({
+    people,
+    wakes: [wake("a", { notices: [missed, page("ben", "db", 20)] })],
+  });
+  expect(csv.split("\r\n")[1].split(",")[5]).toBe("ben");
+  const wakes = [wake("a", { notices: [missed] })];
+  expect(summaryOf({ people, wakes, members: [], others: 0, zone: "UTC" })).toEqual({
+    title: "Everybody slept",
+    lead: "1 alert did not reach anyone.",
+  });
+});
+
+test("the summary gives no response time for an acknowledgement from before the page", () => {
+  const wakes = [wake("a", { assignee: { ...ack("anna", 0), isKept: true } })];
+  const { lead } = summaryOf({ people, wakes, members: [], others: 0, zone: "UTC" });
+  expect(lead).toBe("It was already acknowledged.");
+});
+
+test("without a history, the summary does not say that everybody slept", () => {
+  expect(summaryOf({ wakes: [], coverage: { isOff: true } }).title).toBe("No pages are recorded");
 });

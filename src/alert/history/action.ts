@@ -39,12 +39,15 @@ const ActionDetails = Type.Object({
   /** How often the escalation had started over. Absent in its first pass. */
   loop: Type.Optional(Integer),
   /**
-   * `reassigned` for a page. `named` or `kept` for an acknowledgement, and `worse`, `expired` or
-   * `unavailable` for a lapsed one.
+   * `reassigned`, `fallback` or `next` (in a rota's line) for a page. `named`, `kept` or `cancelled`
+   * (a reassignment) for an acknowledgement, and `worse`, `expired` or `unavailable` for a lapsed
+   * one.
    */
   cause: Type.Optional(Text),
   /** A note, a comment, or the receiver's error. */
   text: Type.Optional(Text),
+  /** The author that a silence states, if that is not whoever acted. */
+  author: Type.Optional(Text),
   /** When an acknowledgement or a silence was planned to end. */
   untilMs: Type.Optional(Integer),
   /** The text was written through a link, without a login. */

@@ -44,6 +44,8 @@ export interface HistoryEvent
   readonly ends: readonly HistoryEnd[];
   /** The people who acknowledged the alert at this level, in order. Absent if nobody did. */
   readonly assignees?: readonly HistoryAssignee[];
+  /** Set for a stand-in that is made from the alert's state, because the history lacks its start. */
+  readonly isUnrecorded?: true;
 }
 
 /** A person who acknowledged an alert. */

@@ -53,9 +53,12 @@ function* otherSends(firing: Recorded): Generator<RecordEntry> {
       if (outcome !== "told" && outcome !== "failed") continue;
       const verb: Verb = outcome === "told" ? "paged" : "not-reached";
       const isRecorded = (one: Action): boolean =>
-        one.details.handler === handler && one.verb === verb && one.atMs < atMs + SAME_FACT_MS;
-      const isStray = contactOf(handler) !== undefined && isOutside(firing, atMs);
-      if (level !== OK && (isStray || actions.some(isRecorded))) continue;
+        one.details.handler === handler &&
+        one.verb === verb &&
+        (one.level === OK) === (level === OK) &&
+        one.atMs < atMs + SAME_FACT_MS;
+      const isStray = level !== OK && contactOf(handler) !== undefined && isOutside(firing, atMs);
+      if (isStray || actions.some(isRecorded)) continue;
       const error = outcome === "failed" && { text: decodeReason(reason).detail || reason };
       yield { verb, atMs, level, details: { handler, ...error } };
     }

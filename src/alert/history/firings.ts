@@ -5,8 +5,10 @@ import { compareTime } from "#lib/time.ts";
 import { isLater } from "../incident.ts";
 import type { Firing, IncidentGroup, IncidentGroupOf } from "../incident-groups.ts";
 import { OK } from "../level.ts";
+import { INCIDENT_RETURNS_MS } from "../limits.ts";
+import { contactOf } from "../receiver-name.ts";
 import type { Action } from "./action.ts";
-import type { HistoryEvent } from "./entry.ts";
+import { type HistoryEvent, outcomeOf } from "./entry.ts";
 import type { Mark } from "./mark.ts";
 
 export interface AlertFiring extends Firing {
@@ -44,7 +46,7 @@ export function firingsOf(
     }
   }
   const takeActions = actionTaker(actions);
-  return all
+  return withFlapsJoined(all)
     .toReversed()
     .map((own) => {
       const worst = own.reduce((a, b) => (b.level > a.level ? b : a));
@@ -61,10 +63,40 @@ export function firingsOf(
 }
 
 /**
+ * Joins the firings that were one to the people who were paged: the alert returned before they were
+ * notified of its recovery, and their page was not sent again.
+ */
+function withFlapsJoined(all: readonly HistoryEvent[][]): readonly HistoryEvent[][] {
+  const notified = (events: readonly HistoryEvent[]): readonly string[] =>
+    events.flatMap(({ ends }) =>
+      ends.flatMap((end) =>
+        outcomeOf(end) === "told" && contactOf(end.handler) ? end.handler : [],
+      ),
+    );
+  const latest = new Map<string, { events: HistoryEvent[]; paged: string | undefined }>();
+  return all.filter((events) => {
+    const [first] = events;
+    if (first === undefined) return false;
+    const before = latest.get(alertKey(first));
+    const recovery = before?.events.at(-1);
+    const paged = notified(events.filter(({ level }) => level !== OK));
+    const isFlap =
+      before?.paged !== undefined &&
+      recovery !== undefined &&
+      first.dataTime.ms - recovery.dataTime.ms < INCIDENT_RETURNS_MS &&
+      notified([recovery]).length === 0 &&
+      !paged.includes(before.paged);
+    if (isFlap) before.events.push(...events);
+    else latest.set(alertKey(first), { events, paged: paged[0] });
+    return !isFlap;
+  });
+}
+
+/**
  * Returns a function that takes the actions of the firing that begins with an event. Call it for
  * the newest firing of an alert first.
  */
-export function actionTaker(all: readonly Action[]): (first: HistoryEvent) => readonly Action[] {
+function actionTaker(all: readonly Action[]): (first: HistoryEvent) => readonly Action[] {
   const byAlert = Map.groupBy(all, alertKey);
   for (const own of byAlert.values())
     own.sort(({ time: a }, { time: b }) => compareTime(a.ms, a.ns, b.ms, b.ns));
@@ -76,7 +108,7 @@ export function actionTaker(all: readonly Action[]): (first: HistoryEvent) => re
 }
 
 /** A resolved alert stays in the group of its most severe page, even if the routes change. */
-export function recordedGroup(actions: readonly Action[]): IncidentGroup | undefined {
+function recordedGroup(actions: readonly Action[]): IncidentGroup | undefined {
   const grouped = actions.filter(({ details }) => details.group !== undefined);
   return grouped.toSorted((a, b) => b.level - a.level)[0]?.details.group;
 }

@@ -97,6 +97,8 @@ export interface ActionLog {
 
 /** What the history may lack. */
 export interface Coverage {
+  /** Set if the history is turned off. */
+  readonly isOff?: true;
   /** The wall-clock time of the oldest entry. Absent if there is none. */
   readonly sinceMs?: number;
   /** The API addresses of the members whose latest entries this member could not copy. */

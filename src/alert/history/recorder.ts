@@ -215,7 +215,7 @@ export class HistoryRecorder {
       if (change?.outcomeOf(slot) === key) return;
       change?.setOutcome(slot, key);
     }
-    if (change && details.cause === undefined && ++change.pages > HISTORY_PAGES_MAX) return;
+    if (change && details.cause !== "reassigned" && ++change.pages > HISTORY_PAGES_MAX) return;
     this.recordAction(draft);
   }
 

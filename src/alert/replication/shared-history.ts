@@ -126,7 +126,8 @@ export class SharedHistory implements ActionLog {
     const unreachable = this.#others()
       .filter(({ id, status }) => isAway(status) || this.#peers.get(id)?.isComplete !== true)
       .map(({ apiAddress }) => apiAddress);
-    return { ...(sinceMs !== undefined && { sinceMs }), unreachable };
+    const off = !this.isEnabled && ({ isOff: true } as const);
+    return { ...off, ...(sinceMs !== undefined && { sinceMs }), unreachable };
   }
 
   /** Never rejects. */

@@ -192,7 +192,11 @@ async function removePlans({ rest: ids }: Parsed, { api }: CommandContext): Prom
   for (const id of ids) await api.call("DELETE /silences/plans/:id", { params: { id } });
 }
 
-async function expireSilences({ rest: ids }: Parsed, { api }: CommandContext): Promise<void> {
+async function expireSilences(
+  { rest: ids }: Parsed,
+  { api, environment }: CommandContext,
+): Promise<void> {
   if (ids.length === 0) throw new UsageError("Must provide at least one silence ID.");
-  for (const id of ids) await api.call("DELETE /alerts/silences/:id", { params: { id } });
+  const query = { user: userName(environment) };
+  for (const id of ids) await api.call("DELETE /alerts/silences/:id", { params: { id }, query });
 }

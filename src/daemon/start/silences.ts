@@ -4,7 +4,7 @@ import { RecordReplication } from "#cluster/replication/record-replication.ts";
 import { silencePlans } from "#silences/recurring-silence.ts";
 import { RecurringSilenceService } from "#silences/recurring-silence-service.ts";
 import { SILENCES } from "#silences/replication.ts";
-import { silenceActions } from "#silences/silence-actions.ts";
+import { mutedStartAction, silenceActions } from "#silences/silence-actions.ts";
 import { SilenceService } from "#silences/silence-service.ts";
 import { silences as silenceKind } from "#silences/table.ts";
 import { StoredRecords } from "#storage/stored-records.ts";
@@ -23,7 +23,7 @@ export interface Silencing {
 
 export function openSilences(
   member: Member,
-  { alerts, services }: Alerting,
+  { alerts, eventListeners, history, services }: Alerting,
   { handlers }: Delivery,
   { actions }: History,
 ): Silencing {
@@ -41,6 +41,12 @@ export function openSilences(
     self: () => membership.view().localId,
   });
   registry.add(silences);
+  if (actions.isEnabled)
+    eventListeners.push((event, previousLevel) => {
+      const action = mutedStartAction(event, previousLevel, silences, clock);
+      // Every owner records it, so the other members need no announcement.
+      if (action !== undefined) history.recorder.recordAction(action);
+    });
   const replication = registry.add(new RecordReplication(member, silences, SILENCES));
   handlers.onSynced((peer) => void replication.sync(peer));
   registry.count("silences", () => replication.counters());

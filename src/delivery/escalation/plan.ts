@@ -170,7 +170,15 @@ export function placeOf({ stages }: EscalationOrder, handler: string, fromStage 
   const earlier = stages.slice(0, at).flatMap(({ lanes }) => lanes.flat());
   // Those who are paged at the same time in another lane are not ahead.
   const ahead = [...earlier, ...lane.slice(0, lane.findIndex(isOwn))];
-  return { ahead, loop: stage.loop, rota: lane[0]?.rota, step: stage.step };
+  const { isFallback, loop, step } = stage;
+  return {
+    ahead,
+    isFallback,
+    isFirst: lane.findIndex(isOwn) === 0,
+    loop,
+    rota: lane[0]?.rota,
+    step,
+  };
 }
 
 /** True if a rising level has ended the acknowledgement of the record's person. */

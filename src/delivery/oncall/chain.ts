@@ -85,7 +85,7 @@ export class Chain implements EscalationChain {
     const stages: EscalationStage[] = [];
     const steps: EscalationStep[] = [];
     let [sinceMs, untilMs, stepCount] = [0, NEVER, 0];
-    for (const { isShortForm, loops, steps: definitions } of policies) {
+    for (const [i, { isShortForm, loops, steps: definitions }] of policies.entries()) {
       const isSkipped = (person: string): boolean =>
         isShortForm && steps.some((step) => step.person === person && !step.isStandby);
       const pass = definitions.map((step) => {
@@ -98,7 +98,7 @@ export class Chain implements EscalationChain {
         untilMs = Math.min(untilMs, ...duties.map(({ until }) => until));
         const lanes = this.#lanesOf(step, duties, isSkipped);
         steps.push(...lanes.flat());
-        return { step: ++stepCount, lanes, waitMs: step.waitMs };
+        return { step: ++stepCount, isFallback: i > 0, lanes, waitMs: step.waitMs };
       });
       for (let loop = 0; loop <= loops; loop++)
         stages.push(...pass.map((one) => ({ ...one, loop })));
@@ -106,7 +106,7 @@ export class Chain implements EscalationChain {
     if (fallback !== undefined) {
       const last = { ...fallback, nextMs: NEVER };
       steps.push(last);
-      stages.push({ step: stepCount + 1, loop: 0, lanes: [[last]] });
+      stages.push({ step: stepCount + 1, loop: 0, isFallback: true, lanes: [[last]] });
     }
     const isCounted = policies.some(({ isShortForm }) => !isShortForm);
     return { stages, steps, isCounted, sinceMs, untilMs };

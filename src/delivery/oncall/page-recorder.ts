@@ -34,17 +34,19 @@ export class PageRecorder {
 
   /**
    * Call it when the turn for `event` is done, on this member or another. The log says what was sent,
-   * because even the turn of a forwarded acknowledgement can end in a page.
+   * because even the turn of a forwarded acknowledgement can end in a page or a recovery.
    */
   recordSent(event: SingleEvent, handler: string): void {
     const details = this.#detailsOf(event, handler);
     const sent = details && this.#lastSent(event, handler);
     // An earlier key means that this turn has paged nobody.
-    if (!details || !sent || sent.level === OK || isLater(event.time, sent.key)) return;
+    if (!details || !sent || isLater(event.time, sent.key)) return;
+    // The turn of a recovery records it as its own outcome.
+    if (sent.level === OK && event.level === OK) return;
     const { id, shownIn: topic = event.topic } = event;
     const key = keyOf(handler, sent.key);
     const record = this.#context.records.logOf(event.topic, handler)?.records.get(id);
-    const group = this.#history.groupOf?.(topic, event);
+    const group = sent.level !== OK && this.#history.groupOf?.(topic, event);
     this.#history.recordPage({
       topic,
       state: { id, level: sent.level, time: sent.time, dataTime: event.dataTime ?? sent.time },
@@ -94,7 +96,7 @@ export class PageRecorder {
     return {
       handler: handlerId,
       ...(position?.person !== undefined && { kind, method }),
-      ...(typeof rota === "string" && { rota }),
+      ...(rota !== undefined && { rota }),
       ...(asked ? { cause: "reassigned" } : place),
     };
   }
@@ -104,21 +106,26 @@ export class PageRecorder {
     alert: Alert,
     handler: string,
     { chain, id }: OnCallPosition,
-  ): { readonly rota?: unknown; readonly step?: number; readonly loop?: number } {
+  ): Pick<ActionDetails, "cause" | "loop" | "rota" | "step"> {
     const { clock, records, registry } = this.#context;
     const order = chain.orderAt(clock.now().ms);
-    if (!order.isCounted) {
-      const step =
-        1 + order.steps.findIndex((one) => one.methods.some((it) => it.handler === handler));
-      const rota = registry.find(alert.topic, id)?.identity.spec?.options?.["rota"];
-      return { rota, ...(step > 0 && { step }) };
-    }
     const tried = records.logOf(alert.topic, handler)?.records.get(alert.id)?.escalation?.attempt;
     const sent = this.#lastSent(alert, handler)?.attempt;
     const attempt = (sent?.atMs ?? 0) > (tried?.atMs ?? 0) ? sent : tried;
-    const place = placeOf(order, handler, attempt?.stage);
-    if (place === undefined) return {};
-    return { rota: place.rota, step: place.step, ...(place.loop > 0 && { loop: place.loop }) };
+    const place = placeOf(order, handler, order.isCounted ? attempt?.stage : 0);
+    if (place === undefined) {
+      // A reassignment can page someone who is not in line now.
+      const rota = registry.find(alert.topic, id)?.identity.spec?.options?.["rota"];
+      return !order.isCounted && typeof rota === "string" ? { rota } : {};
+    }
+    const { ahead, isFallback, isFirst, loop, rota, step } = place;
+    const cause = isFallback ? "fallback" : order.isCounted && !isFirst && "next";
+    return {
+      ...(rota !== undefined && { rota }),
+      step: order.isCounted ? step : ahead.length + 1,
+      ...(loop > 0 && { loop }),
+      ...(cause && { cause }),
+    };
   }
 
   #lastSent(alert: Alert, handler: string): Sent | undefined {

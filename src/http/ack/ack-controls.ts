@@ -13,7 +13,13 @@ import {
   type Located,
   type OpenView,
 } from "#incidents/links/ack-view.ts";
-import { type ActionResult, reassignable, seenText, shownText } from "#incidents/links/changes.ts";
+import {
+  type ActionResult,
+  isAskedOf,
+  reassignable,
+  seenText,
+  shownText,
+} from "#incidents/links/changes.ts";
 import type { SilenceOptions } from "#incidents/links/silencing.ts";
 import type { Time } from "#lib/time.ts";
 import { listed } from "#oncall/report/format.ts";
@@ -206,7 +212,9 @@ function noteControl({ canNote }: ControlsContext): Control {
 
 function reassignControl({ all }: OpenView, context: ControlsContext): Control {
   const { claim, names, targetsOf } = context;
-  const targets = targetsOf(reassignable(all, claim, context).filter(({ ack }) => !ack?.asked));
+  const targets = targetsOf(
+    reassignable(all, claim, context).filter((one) => !one.ack?.asked || isAskedOf(one, claim)),
+  );
   if (targets.length === 0) return [""];
   const byName = Map.groupBy(targets, (handler) => nameFor(handler, names));
   const buttons = [...byName].flatMap(([name, same]) =>

@@ -45,7 +45,7 @@ export function auditedServices<S extends Uses>(
           (edit) => `/alerts/silences/${edit.kind === "done" ? edit.silence.id : ""}`,
           draft.author,
         ),
-      expire: (id) => logged(silences.expire(id), "expire", `/alerts/silences/${id}`),
+      expire: (id, by) => logged(silences.expire(id, by), "expire", `/alerts/silences/${id}`),
     }),
     oncall: overriding(oncall, {
       swaps: overriding(oncall.swaps, {

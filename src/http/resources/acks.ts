@@ -14,7 +14,7 @@ import type { Sent } from "../response.ts";
 import { type RouteRequest, routesUsing } from "../route.ts";
 import type { Services } from "../services.ts";
 
-type Uses = Services<"alerts" | "oncall">;
+type Uses = Services<"alerts" | "history" | "oncall">;
 const route = routesUsing<Uses>();
 
 export const acks = [
@@ -39,6 +39,10 @@ export const acks = [
         made.push(done.ack);
         for (const address of done.unreached) unreached.add(address);
       }
+      if (call.body.action === "note" && !services.actions.isEnabled)
+        call.warn(
+          "the history is turned off, so the note is only in the acknowledgement's comment",
+        );
       return { acks: made.map(ackJson), unreached: [...unreached] };
     },
     bodyOf("acknowledgement"),

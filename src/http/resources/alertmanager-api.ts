@@ -38,8 +38,9 @@ export const alertmanagerApi = [
     "POST /api/v2/silences",
     async ({ body, user, warn }, services) => {
       const { silences, clock, settings } = services;
-      const createdBy = body.createdBy || (settings.authEnabled ? authorOf(user, services) : "");
-      const draft = silenceDraftOf({ ...body, createdBy }, clock.now());
+      const changedBy = settings.authEnabled ? authorOf(user, services) : (body.createdBy ?? "");
+      const createdBy = body.createdBy || changedBy;
+      const draft = { ...silenceDraftOf({ ...body, createdBy }, clock.now()), changedBy };
       const edit = await (body.id ? silences.replace(body.id, draft) : silences.create(draft));
       warn(...matcherWarnings(draft.matchers, "labels"));
       return { silenceID: edited(edit).id };
@@ -51,8 +52,9 @@ export const alertmanagerApi = [
     if (silence === undefined) throw unknown(`unknown silence: ${JSON.stringify(id)}`);
     return silenceJson(silence, clock.now());
   }),
-  route("DELETE /api/v2/silence/:id", async ({ params }, { silences }) => {
-    edited(await silences.expire(params.id));
+  route("DELETE /api/v2/silence/:id", async ({ params, user }, services) => {
+    const by = services.settings.authEnabled ? authorOf(user, services) : undefined;
+    edited(await services.silences.expire(params.id, by));
   }),
   route("GET /api/v2/receivers", async (_, services) =>
     (await routingOf(services)).receivers.map((name) => ({ name })),

@@ -26,7 +26,7 @@ import {
   type Interruption,
   type PersonNotification,
 } from "#oncall/report/interruptions.ts";
-import { NIGHT, type People, wokenBy } from "#oncall/report/night-hours.ts";
+import { NIGHT, nightPages, type People, wokenBy } from "#oncall/report/night-hours.ts";
 import { readInterruptions } from "#oncall/report/read-interruptions.ts";
 import { reviewOf } from "#oncall/report/response-times.ts";
 import { pagesByRule } from "#oncall/report/rule-pages.ts";
@@ -53,24 +53,26 @@ export const oncallReport = [
     const people: People = new Map(services.oncall.people().map((one) => [one.id, one]));
     const zone = rotas[0]?.zone ?? "UTC";
     // Rules are evaluated over at least a month, even if the report covers less.
-    const sinceMs = Math.min(fromMs, untilMs - MONTH_MS);
-    const range = { fromMs: sinceMs, untilMs };
-    const { wakes, others } = await readInterruptions(services, range, wanted);
-    const atNight = wakes.filter((wake) => wokenBy(wake, people, zone).length > 0);
-    const [last] = atNight;
+    const monthMs = untilMs - MONTH_MS;
+    const reader = await readInterruptions(services, Math.min(fromMs, monthMs), wanted);
+    const scope = { untilMs, rota: wanted };
+    const month = reader
+      .read({ ...scope, fromMs: monthMs })
+      .wakes.filter((wake) => wokenBy(wake, people, zone).length > 0);
+    const lastMs = month
+      .flatMap((wake) => nightPages(wake, people, zone))
+      .reduce((ms, { atMs }) => Math.max(ms, atMs), 0);
     const report: Report = {
       fromMs,
       untilMs,
       zone,
       people,
       members: [...new Set(rotas.flatMap((rota) => rota.people))],
-      wakes: wakes.filter((wake) => firstOf(wake) >= fromMs),
+      ...reader.read({ ...scope, fromMs }),
       coverage: await services.actions.coverage(),
-      others: others.filter((ms) => ms >= fromMs).length,
-      ...(last === undefined ? {} : { lastMs: firstOf(last) }),
+      ...(lastMs > 0 && { lastMs }),
     };
     const canBacktest = query.tried === true;
-    const month = atNight.filter((wake) => firstOf(wake) >= untilMs - MONTH_MS);
     const rules = await noisyRules(month, { canBacktest, zone }, services, request.signal);
     const described = rules.map((rule) => ({ ...rule, says: formatSuggestion(rule) }));
     const response = reviewOf(report.wakes, people);

@@ -1,6 +1,7 @@
 /** `/alerts/silences`: mutes the notifications of matching alerts for a period. An extension. */
 
 import { OK, parseLevel } from "#alert/level.ts";
+import { ACK_TEXT_MAX } from "#alert/limits.ts";
 import type { Silence as SilenceJson } from "#api/silences.ts";
 import { recentAlerts } from "#apply/advice/effects.ts";
 import { draftOf } from "#apply/definition-bodies.ts";
@@ -78,9 +79,9 @@ export const silences = [
       const definitions = services.silences;
       const now = services.clock.now();
       const { authEnabled } = services.settings;
-      // The author defaults to the authenticated user.
-      const author = call.body.author || (authEnabled ? authorOf(call.user, services) : "");
-      const silence = edited(await definitions.create(draftOf({ ...call.body, author }, now)));
+      const changedBy = authEnabled ? authorOf(call.user, services) : (call.body.author ?? "");
+      const draft = draftOf({ ...call.body, author: call.body.author || changedBy }, now);
+      const silence = edited(await definitions.create({ ...draft, changedBy }));
       call.warn(...matcherWarnings(silence.matchers), ...mutedHealthWarnings(silence));
       return silenceJson(silence, now);
     },
@@ -93,7 +94,8 @@ export const silences = [
     return silenceJson(silence, services.clock.now());
   }),
   route("DELETE /alerts/silences/:id", async (call, services) => {
-    edited(await services.silences.expire(call.params.id));
+    const by = services.settings.authEnabled ? authorOf(call.user, services) : call.query.user;
+    edited(await services.silences.expire(call.params.id, by?.slice(0, ACK_TEXT_MAX)));
   }),
 ];
 

@@ -118,7 +118,7 @@ export async function applyAction(
     }
     case "undo": {
       const ids = view.all.map(silenceOptions(services)).flatMap((one) => one.own?.id ?? []);
-      await Promise.all([...new Set(ids)].map((id) => services.silences.expire(id)));
+      await Promise.all([...new Set(ids)].map((id) => services.silences.expire(id, who)));
       return DONE;
     }
     default:
@@ -126,14 +126,18 @@ export async function applyAction(
   }
 }
 
-/** The visitor's alerts, or else the unacknowledged ones. */
+/** The visitor's alerts, or else those that are unacknowledged or were reassigned to the visitor. */
 export function reassignable(
   alerts: readonly FiringAlert[],
   claim: AckClaim,
   visitor: Pick<Visitor, "browser">,
 ): readonly FiringAlert[] {
   const yours = alerts.filter(({ ack }) => isAssignee(ack, claim, visitor));
-  return yours.length > 0 ? yours : alerts.filter(({ ack }) => ack === undefined);
+  return yours.length > 0 ? yours : alerts.filter((one) => !one.ack || isAskedOf(one, claim));
+}
+
+export function isAskedOf({ ack }: FiringAlert, { person }: AckClaim): boolean {
+  return person !== undefined && contactOf(ack?.asked?.handler ?? "")?.who === person;
 }
 
 /** A person's contact methods, and the fallbacks of several rotas, each have one recipient. */

@@ -93,6 +93,7 @@ export async function silenceAlerts(
         startsNow: true,
         endsByClock: true,
         author,
+        changedBy: author,
         comment: ACK_PAGE_SILENCE_COMMENT,
       }),
     ),

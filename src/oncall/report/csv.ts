@@ -2,7 +2,7 @@
 
 import { levelName } from "#alert/level.ts";
 import type { ResponseReview, ResponseTimes } from "#api/oncall-report.ts";
-import { commentOf, nameOf, type Report } from "./format.ts";
+import { nameOf, type Report, signedNotes } from "./format.ts";
 import { incidentsOf, incidentTitle } from "./incidents.ts";
 import { delivered, firstOf } from "./interruptions.ts";
 import { sampleOf } from "./response-times.ts";
@@ -34,7 +34,7 @@ export function incidentsCsv({ people, wakes }: Report): string {
       seconds(ackMs),
       time(overMs),
       seconds(resolveMs),
-      commentOf(incident),
+      signedNotes(incident, people).join("\n"),
     ];
   });
   return csvOf([columns, ...rows.reverse()]);

@@ -6,10 +6,10 @@ import { levelName } from "#alert/level.ts";
 import type { ResponseReview, ResponseTimes } from "#api/oncall-report.ts";
 import { MINUTE_MS } from "#lib/time-units.ts";
 import { formatLocalTime } from "#lib/zones/wall-time.ts";
-import { incidentsOf, incidentTitle } from "./incidents.ts";
-import { delivered, firstOf, type Interruption } from "./interruptions.ts";
+import { incidentsOf, incidentTitle, type ReportedIncident } from "./incidents.ts";
+import { type Actor, delivered, firstOf, type Interruption } from "./interruptions.ts";
 import { type People, wokenBy } from "./night-hours.ts";
-import { reviewOf } from "./response-times.ts";
+import { reviewOf, sampleOf } from "./response-times.ts";
 import { pagesByRule } from "./rule-pages.ts";
 
 export interface Report {
@@ -37,11 +37,19 @@ export interface Summary {
 
 export function summaryOf(report: Report): Summary {
   const { members, others, people, wakes, zone } = report;
+  if (report.coverage?.isOff && wakes.length === 0)
+    return { title: "No pages are recorded", lead: "" };
   const woken = wakes.map((interruption) => wokenBy(interruption, people, zone));
   const night = wakes.filter((_, at) => woken[at]?.length !== 0);
   const awake = [...new Set(woken.flat())];
-  const day = wakes.filter((_, at) => woken[at]?.length === 0);
-  const byDay = day.length === 0 ? [] : [`${countText(day)} notified people during the day.`];
+  const { day = [], missed = [] } = Object.groupBy(
+    wakes.filter((_, at) => woken[at]?.length === 0),
+    ({ notices }) => (delivered(notices).length > 0 ? "day" : "missed"),
+  );
+  const byDay = [
+    ...(day.length === 0 ? [] : [`${countText(day)} notified people during the day.`]),
+    ...(missed.length === 0 ? [] : [`${countText(missed)} did not reach anyone.`]),
+  ];
   if (night.length === 0) {
     const rest = others === 0 ? [] : [`${many(others, "alert")} went to channels only.`];
     const { lastMs } = report;
@@ -96,21 +104,21 @@ function countText(alerts: readonly Interruption[]): string {
   return `${length === alerts.length ? "" : `${many(length, "incident")} with `}${many(alerts.length, "alert")}`;
 }
 
-function formatAcks(wakes: readonly Interruption[]): string {
-  const held = wakes.flatMap((interruption) =>
-    interruption.assignee === undefined ? [] : [timeToAck(interruption)],
-  );
-  const within = `within ${lengthText(Math.max(...held))}`;
-  if (held.length === 0)
-    return wakes.length === 1 ? "It was not acknowledged." : "None was acknowledged.";
-  if (wakes.length === 1) return `It was acknowledged ${within}.`;
-  if (held.length === wakes.length) return `All were acknowledged ${within}.`;
-  return `${held.length} of ${wakes.length} ${held.length === 1 ? "was" : "were"} acknowledged, ${within}.`;
+function formatAcks(wakes: readonly ReportedIncident[]): string {
+  const held = wakes.flatMap((incident) => sampleOf(incident).ackMs ?? []);
+  const kept = wakes.filter((one) => one.assignee !== undefined).length - held.length;
+  const [isOne, within] = [wakes.length === 1, `within ${lengthText(Math.max(...held))}`];
+  const some = (count: number): string =>
+    `${count} of ${wakes.length} ${count === 1 ? "was" : "were"}`;
+  if (held.length + kept === 0)
+    return isOne ? "It was not acknowledged." : "None was acknowledged.";
+  if (held.length === wakes.length)
+    return `${isOne ? "It was" : "All were"} acknowledged ${within}.`;
+  return [
+    ...(held.length === 0 ? [] : [`${some(held.length)} acknowledged, ${within}.`]),
+    ...(kept === 0 ? [] : [`${isOne ? "It was" : some(kept)} already acknowledged.`]),
+  ].join(" ");
 }
-
-/** The time from the first notification to the acknowledgement, in ms. */
-export const timeToAck = (interruption: Interruption): number =>
-  (interruption.assignee?.atMs ?? 0) - firstOf(interruption);
 
 /** Says who acknowledged, how long after the first page, and who took over. */
 export function formatResponse(
@@ -128,24 +136,37 @@ export function formatResponse(
   return `acknowledged by ${shown(assignee)} after ${lengthText(assignee.atMs - pagedMs)}${handover}`;
 }
 
-/** Returns the comments of all assignees and the notes, one per line. */
-export function commentOf({ assignee, notes = [], successors = [] }: Interruption): string {
-  const comments = [assignee, ...successors].flatMap((one) => one?.comment ?? []);
-  return [...new Set([...notes, ...comments].flatMap((text) => text.split("\n")))]
-    .filter(Boolean)
-    .join("\n");
+/** Returns the notes without their authors, one per line. */
+export function commentOf({ notes = [] }: Interruption): string {
+  return [...new Set(notes.flatMap(({ text }) => text.split("\n")))].filter(Boolean).join("\n");
 }
+
+/** Returns each note once, after its author's name. */
+export function signedNotes(
+  { notes = [] }: Interruption,
+  people: People,
+  format: (text: string) => string = (text) => text,
+): readonly string[] {
+  const lines = notes.map((note) => {
+    const author = actorName(note, people);
+    return `${author && `${author}: `}${format(note.text)}`;
+  });
+  return [...new Set(lines)];
+}
+
+const actorName = ({ name, who = "" }: Actor, people: People): string =>
+  name ?? nameOf(who, people);
 
 /** Describes who acknowledged an alert and when it resolved. */
 export function formatOutcome(
   interruption: Interruption,
   people: People,
 ): readonly [had: string, over: string] {
-  const { beganMs, assignee, overMs } = interruption;
+  const { beganMs, overMs, resolvedBy } = interruption;
   const had = formatResponse(interruption, firstOf(interruption), people);
   if (overMs === undefined) return [had, "still firing"];
-  const over = `resolved after ${lengthText(overMs - beganMs)}`;
-  return [had, assignee === undefined ? `${over}, by itself` : over];
+  const how = resolvedBy ? ` manually by ${actorName(resolvedBy, people) || "someone"}` : "";
+  return [had, `resolved${how} after ${lengthText(overMs - beganMs)}`];
 }
 
 /** A rule that woke people, with a suggestion to make it less noisy. */
@@ -178,11 +199,12 @@ export function reportText(report: Report, rules: readonly NoisyRule[]): string 
     .toReversed()
     .flatMap((interruption) => {
       const { level, notices } = interruption;
-      const comment = commentOf(interruption);
       return [
         `${formatLocalTime(zone, firstOf(interruption))}  ${levelName(level)}  ${oneLine(interruption.title ?? incidentTitle(interruption))}`,
         `  ${formatRecipients(notices, people)}; ${formatOutcome(interruption, people).join("; ")}`,
-        ...(comment === "" ? [] : comment.split("\n").map((line) => `  “${oneLine(line)}”`)),
+        ...signedNotes(interruption, people, (text) => `“${text}”`).map(
+          (note) => `  ${oneLine(note)}`,
+        ),
       ];
     });
   const noisy = rules.map(

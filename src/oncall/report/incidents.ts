@@ -17,11 +17,17 @@ export function incidentsOf(alerts: readonly Interruption[]): readonly ReportedI
 }
 
 function merge(alerts: readonly [Interruption, ...Interruption[]]): ReportedIncident {
-  const { overMs: _, title, ...worst } = alerts.reduce((a, b) => (b.level > a.level ? b : a));
+  const {
+    overMs: _,
+    resolvedBy: _by,
+    title,
+    ...worst
+  } = alerts.reduce((a, b) => (b.level > a.level ? b : a));
   const overMs = alerts.reduce(
     (last, one) => Math.max(last, one.overMs ?? Number.POSITIVE_INFINITY),
     0,
   );
+  const { resolvedBy } = alerts.find((one) => one.overMs === overMs) ?? {};
   const [assignee] = alerts.flatMap((one) => one.assignee ?? []).sort(byTime);
   return {
     ...worst,
@@ -32,6 +38,7 @@ function merge(alerts: readonly [Interruption, ...Interruption[]]): ReportedInci
     beganMs: alerts[0].beganMs,
     notices: alerts.flatMap(({ notices }) => notices).sort(byTime),
     ...(Number.isFinite(overMs) && { overMs }),
+    ...(resolvedBy && { resolvedBy }),
     ...(assignee && { assignee }),
   };
 }

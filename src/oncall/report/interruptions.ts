@@ -1,23 +1,20 @@
 /**
- * Finds the alerts in the history that notified someone on call, with their acknowledgement and
- * recovery times.
- *
- * An alert lasts from OK to OK. The history is read newest first, so an alert's recovery is seen
- * before its start.
+ * Finds the firings that paged someone in a period. They and their records are those that an
+ * incident's timeline shows.
  */
 
 import { distinctTitle } from "#alert/alert-title.ts";
 import { ruleOf } from "#alert/alert-view.ts";
-import type { Action } from "#alert/history/action.ts";
-import type { HistoryAssignee, HistoryEvent } from "#alert/history/entry.ts";
+import type { ActionDetails } from "#alert/history/action.ts";
+import type { HistoryAssignee } from "#alert/history/entry.ts";
 import {
   assigneesIn,
   type RecordEntry,
   recordOf,
   undeliveredIn,
 } from "#alert/history/firing-record.ts";
-import { actionTaker, recordedGroup } from "#alert/history/firings.ts";
-import type { IncidentGroup, IncidentGroupOf } from "#alert/incident-groups.ts";
+import type { AlertFiring } from "#alert/history/firings.ts";
+import type { IncidentGroup } from "#alert/incident-groups.ts";
 import { type Level, OK } from "#alert/level.ts";
 
 /** A notification to a person on call. */
@@ -35,6 +32,13 @@ export interface PersonNotification {
   readonly atMs: number;
   /** The page counts for the incident and its rota, but the person was not notified. */
   readonly isUndelivered?: true;
+}
+
+/** The ID and the recorded name of whoever acted. A release before 1.6.0 recorded neither. */
+export type Actor = Pick<ActionDetails, "name" | "who">;
+
+export interface Note extends Actor {
+  readonly text: string;
 }
 
 export interface Interruption {
@@ -55,126 +59,146 @@ export interface Interruption {
    * The recovery, in ms of data time. Absent if the alert is still firing or its end is unknown.
    */
   readonly overMs?: number;
-  /** Sorted oldest first. */
+  /** Set if someone resolved the alert manually. */
+  readonly resolvedBy?: Actor;
+  /** The pages in the period, oldest first. */
   readonly notices: readonly PersonNotification[];
-  /** The first acknowledgement after the first notification. */
+  /** The acknowledgement that applied at the first notification, or else the next one. */
   readonly assignee?: HistoryAssignee;
   /** The people who took the alert over afterwards. */
   readonly successors?: readonly HistoryAssignee[];
-  readonly notes?: readonly string[];
+  readonly notes?: readonly Note[];
 }
 
-/**
- * Returns the person and contact method behind a page, or `undefined` if the report does not cover
- * it.
- */
+/** Returns the person and contact method behind a page, or `undefined` for a channel. */
 export type PersonOf = (
   topic: string,
   handler: string,
   details: RecordEntry["details"],
 ) => Omit<PersonNotification, "atMs"> | undefined;
 
-/** An alert whose beginning has not been read yet. */
-interface Track {
-  overMs?: number;
-  taskName: string;
-  /** Newest first, without the recovery. */
-  readonly events: HistoryEvent[];
+export interface Scope {
+  readonly fromMs: number;
+  /** Exclusive. */
+  readonly untilMs: number;
+  /** Only the pages of this rota count, if it is given. */
+  readonly rota?: string | undefined;
+}
+
+export interface Interruptions {
+  /** Newest first. */
+  readonly wakes: readonly Interruption[];
+  /** The number of alerts that notified channels in the period, and never paged a person. */
+  readonly others: number;
 }
 
 export class InterruptionReader {
   readonly #personOf: PersonOf;
-  readonly #groupOf: IncidentGroupOf;
-  readonly #tracks = new Map<string, Track>();
-  readonly #takeActions: (first: HistoryEvent) => readonly Action[];
-  readonly #interruptions: Interruption[] = [];
-  /** The start times of alerts that went only to other handlers, in ms. */
+  readonly #notesOf: (firing: AlertFiring) => readonly Note[];
+  readonly #paged: AlertFiring[] = [];
+  /** When each of the other firings first notified a channel, in ms. */
   readonly #others: number[] = [];
 
-  constructor(personOf: PersonOf, groupOf: IncidentGroupOf, actions: readonly Action[] = []) {
-    this.#takeActions = actionTaker(actions);
-    this.#groupOf = groupOf;
+  /** `notesOf` returns the notes that are kept outside the history. */
+  constructor(personOf: PersonOf, notesOf: (firing: AlertFiring) => readonly Note[] = () => []) {
     this.#personOf = personOf;
+    this.#notesOf = notesOf;
   }
 
-  add(event: HistoryEvent): void {
-    const { topic, id, level, previousLevel, dataTime, taskName } = event;
-    // An inhibited event has changed nothing.
-    if (event.ends.some(({ stage, handler }) => stage === "inhibit" && handler === "")) return;
-    const key = JSON.stringify([topic, id]);
-    if (level === OK) {
-      this.#end(key);
-      this.#tracks.set(key, { taskName, events: [], overMs: dataTime.ms });
-      return;
-    }
-    const track = this.#tracks.get(key) ?? { taskName, events: [] };
-    this.#tracks.set(key, track);
-    track.events.push(event);
-    if (taskName !== "") track.taskName = taskName;
-    if (previousLevel === OK) this.#end(key);
+  add(firing: AlertFiring): void {
+    const sent = recordOf(firing).filter(isPage);
+    if (sent.some((page) => this.#recipientOf(firing, page))) this.#paged.push(firing);
+    else if (sent[0] !== undefined) this.#others.push(sent[0].atMs);
   }
 
-  /**
-   * Returns the interruptions, newest first, and the start times of alerts that went only to other
-   * handlers.
-   */
-  read(): { readonly wakes: readonly Interruption[]; readonly others: readonly number[] } {
-    for (const key of [...this.#tracks.keys()]) this.#end(key);
-    const wakes = this.#interruptions.toSorted((a, b) => firstOf(b) - firstOf(a));
-    return { wakes, others: this.#others };
+  read(scope: Scope): Interruptions {
+    const wakes = this.#paged.flatMap((firing) => this.#interruptionOf(firing, scope) ?? []);
+    return {
+      wakes: wakes.sort((a, b) => firstOf(b) - firstOf(a)),
+      others: this.#others.filter((ms) => isWithin(scope, ms)).length,
+    };
   }
 
-  #end(key: string): void {
-    const track = this.#tracks.get(key);
-    this.#tracks.delete(key);
-    const events = track?.events.toReversed() ?? [];
-    const [start] = events;
-    if (track === undefined || start === undefined) return;
-    const { id, topic, dataTime } = start;
-    const actions = this.#takeActions(start);
-    const record = recordOf({ events, actions });
-    const sent = record.filter(({ verb }) => verb === "paged");
+  #recipientOf({ topic }: AlertFiring, { details }: RecordEntry): ReturnType<PersonOf> {
+    return this.#personOf(topic, details.handler ?? "", details);
+  }
+
+  #interruptionOf(firing: AlertFiring, scope: Scope): Interruption | undefined {
+    const { beganMs, events, group, id, overMs, topic, worst } = firing;
+    const record = recordOf(firing);
     const undelivered = undeliveredIn(record);
-    const pages = sent.flatMap((page) => {
-      const { atMs, details, level } = page;
-      const person = this.#personOf(topic, details.handler ?? "", details);
+    const pages = record.flatMap((page) => {
+      const person = isPage(page) && isWithin(scope, page.atMs) && this.#recipientOf(firing, page);
+      if (!person || (scope.rota !== undefined && person.rota !== scope.rota)) return [];
       const failure = undelivered.has(page) && ({ isUndelivered: true } as const);
-      return person === undefined ? [] : { level, notice: { ...person, atMs, ...failure } };
+      return { page, notice: { ...person, atMs: page.atMs, ...failure } };
     });
-    const [first] = pages;
-    if (first === undefined) {
-      if (sent.length > 0) this.#others.push(dataTime.ms);
-      return;
-    }
-    // The first event that paged someone decides the rule and the group.
-    const notified = events.find(({ level }) => level === first.level) ?? start;
-    const [assignee, ...successors] = assigneesIn(
-      record.filter(({ atMs, details }) => atMs >= first.notice.atMs || details.cause === "kept"),
-    );
-    const { overMs, taskName } = track;
+    const first = pages[0]?.page;
+    if (first === undefined) return undefined;
+    // The first event that paged someone decides the rule.
+    const notified = events.find(({ level }) => level === first.level) ?? worst;
     const rule = ruleOf(topic, notified);
     const title = distinctTitle({ ...notified, rule });
-    const recorded = overMs === undefined ? undefined : recordedGroup(actions);
-    const notes = record.flatMap(({ details, verb }) =>
-      verb === "not-reached" ? [] : (details.text ?? []),
-    );
-    this.#interruptions.push({
+    const [assignee, ...successors] = assigneesSince(first, record);
+    const resolvedBy = overMs === undefined ? undefined : resolverOf(firing, record);
+    const notes = [
+      ...record.flatMap(({ details, verb }) =>
+        verb === "not-reached" || details.text === undefined
+          ? []
+          : { ...actorOf(details), text: details.text },
+      ),
+      ...this.#notesOf(firing),
+    ];
+    return {
       topic,
       id,
-      taskName,
+      taskName: events.find(({ taskName }) => taskName !== "")?.taskName ?? "",
       rule,
-      level: events.reduce((worst: Level, { level }) => (level > worst ? level : worst), OK),
+      level: worst.level,
       message: notified.message,
-      beganMs: dataTime.ms,
+      beganMs,
       ...(overMs !== undefined && { overMs }),
+      ...(resolvedBy && { resolvedBy }),
       ...(title !== undefined && { title }),
-      group: recorded ?? this.#groupOf(topic, notified),
+      group,
       notices: pages.map(({ notice }) => notice),
       ...(assignee && { assignee }),
       ...(successors.length > 0 && { successors }),
       ...(notes.length > 0 && { notes }),
-    });
+    };
   }
+}
+
+const isPage = ({ level, verb }: RecordEntry): boolean => verb === "paged" && level !== OK;
+
+const isWithin = ({ fromMs, untilMs }: Scope, ms: number): boolean => fromMs <= ms && ms < untilMs;
+
+function actorOf({ name, who }: ActionDetails): Actor {
+  return { ...(name !== undefined && { name }), ...(who !== undefined && { who }) };
+}
+
+/** An alert that fired again after a manual resolution was not ended by it. */
+function resolverOf({ events }: AlertFiring, record: readonly RecordEntry[]): Actor | undefined {
+  const action = record.findLast(({ verb }) => verb === "resolved");
+  const returnedMs = events.findLast(({ previousLevel }) => previousLevel === OK)?.atMs ?? 0;
+  return action && action.atMs >= returnedMs ? actorOf(action.details) : undefined;
+}
+
+/** Returns whoever was the assignee at the time of a page, and who acknowledged after it. */
+function assigneesSince(
+  page: RecordEntry,
+  record: readonly RecordEntry[],
+): readonly HistoryAssignee[] {
+  const before = record.findLast(
+    ({ atMs, verb }) =>
+      atMs < page.atMs && ["acknowledged", "unacknowledged", "lapsed"].includes(verb),
+  );
+  // The releases that recorded no contact method did not record the end of an acknowledgement.
+  const held = before && page.details.kind !== undefined ? assigneesIn([before]) : [];
+  return [
+    ...held.map((one) => ({ ...one, isKept: true as const })),
+    ...assigneesIn(record.filter(({ atMs }) => atMs >= page.atMs)),
+  ];
 }
 
 /** The time of the first notification. */

@@ -2,7 +2,7 @@
 
 import { localTime } from "#lib/zones/wall-time.ts";
 import type { PersonDefinition } from "../person.ts";
-import type { Interruption, PersonNotification } from "./interruptions.ts";
+import { delivered, type Interruption, type PersonNotification } from "./interruptions.ts";
 
 /** The local hours at which the night starts and ends, for the report and for the web UI. */
 export const NIGHT = { from: 22, until: 8 } as const;
@@ -10,13 +10,18 @@ export const NIGHT = { from: 22, until: 8 } as const;
 export type People = ReadonlyMap<string, Pick<PersonDefinition, "name" | "zone">>;
 
 /** `zone` is the fallback for a person who has been deleted. */
-export function isAtNight(
-  { who, atMs }: PersonNotification,
-  people: People,
-  zone: string,
-): boolean {
+function isAtNight({ who, atMs }: PersonNotification, people: People, zone: string): boolean {
   const { minute } = localTime(people.get(who)?.zone ?? zone, atMs);
   return minute >= NIGHT.from * 60 || minute < NIGHT.until * 60;
+}
+
+/** Returns the pages that arrived at night, oldest first. */
+export function nightPages(
+  { notices }: Interruption,
+  people: People,
+  zone: string,
+): readonly PersonNotification[] {
+  return delivered(notices).filter((notification) => isAtNight(notification, people, zone));
 }
 
 /** Each person once, in the order in which they were woken. */
@@ -25,8 +30,5 @@ export function wokenBy(
   people: People,
   zone: string,
 ): readonly string[] {
-  const woken = interruption.notices.filter((notification) =>
-    isAtNight(notification, people, zone),
-  );
-  return [...new Set(woken.map(({ who }) => who))];
+  return [...new Set(nightPages(interruption, people, zone).map(({ who }) => who))];
 }

@@ -1,86 +1,120 @@
 /** Reads from the cluster's history which alerts notified people on call. */
 
+import { startOf } from "#alert/event.ts";
 import type { HandlerSpec } from "#alert/handler.ts";
-import type { HistoryPosition } from "#alert/history/entry.ts";
-import { noteFinder } from "#alert/history/firings.ts";
-import type { HistoryFeature } from "#alert/history/ports.ts";
+import type { HistoryEvent } from "#alert/history/entry.ts";
+import { FiringStream } from "#alert/history/firing-stream.ts";
+import { alertKey, noteFinder } from "#alert/history/firings.ts";
+import type { HistoryFeature, HistoryQuery } from "#alert/history/ports.ts";
+import { INFO, OK } from "#alert/level.ts";
 import { HISTORY_READ_MAX } from "#alert/limits.ts";
+import type { Topics } from "#alert/ports.ts";
 import { contactOf } from "#alert/receiver-name.ts";
 import { incidentGroupOf } from "#alertmanager/incident-group.ts";
 import { stepsIn, targetsOf } from "#domain/escalation-steps.ts";
 import { isOfRoute } from "#domain/service-names.ts";
 import { DAY_MS } from "#lib/time-units.ts";
 import type { OncallDeps } from "../feature.ts";
-import { type Interruption, InterruptionReader, type PersonOf } from "./interruptions.ts";
+import { InterruptionReader, type PersonOf } from "./interruptions.ts";
 
-export interface Interruptions {
-  /** The alerts whose first notification is in the time range, newest first. */
-  readonly wakes: readonly Interruption[];
-  /** The start times of alerts in the same topics that notified only other handlers. */
-  readonly others: readonly number[];
-}
+type Uses = OncallDeps & HistoryFeature & { readonly topics: Pick<Topics, "events" | "list"> };
 
-/** How long before its first notification an alert may have started. */
+/** With late data, even a recovery can have a time before the page. */
 const LOOKBACK_MS = DAY_MS;
+/** A filter with more IDs is slower than reading their topics. */
+const FILTER_IDS_MAX = 20;
 
-/** Considers only the pages of `rota`, if given. Also reads past `untilMs`, to find recoveries. */
+/** Reads the firings that may have paged since `fromMs`, for a report on `rota` or on all rotas. */
 export async function readInterruptions(
-  services: OncallDeps & HistoryFeature,
-  { fromMs, untilMs }: { readonly fromMs: number; readonly untilMs: number },
+  services: Uses,
+  fromMs: number,
   rota: string | undefined,
-): Promise<Interruptions> {
-  const { clock, handlers, history, oncall, routes } = services;
+): Promise<InterruptionReader> {
+  const { clock, handlers, marks, oncall, routes } = services;
   const specs = handlers
     .topics()
     .flatMap((topic) => handlers.list(topic))
     .concat(routes.config?.handlers.map(({ spec }) => spec) ?? [])
-    .filter(
-      (spec) => spec.kind === "oncall" && (rota === undefined || rotasOf(spec).includes(rota)),
-    );
+    .filter(({ kind }) => kind === "oncall");
   const sinceMs = fromMs - LOOKBACK_MS;
   const actions = await services.actions.read({ topics: [], ids: [], sinceMs });
+  const own = specs.filter((spec) => rota === undefined || rotasOf(spec).includes(rota));
   const pages = actions.filter(
     ({ atMs, details, verb }) =>
       verb === "paged" && atMs >= fromMs && (rota === undefined || details.rota === rota),
   );
-  if (specs.length === 0 && pages.length === 0) return { wakes: [], others: [] };
   const people = new Set(oncall.people().map(({ id }) => id));
-  const reader = new InterruptionReader(
-    personsOf(specs, people, rota),
-    (topic, alert) => incidentGroupOf(topic, alert, services),
-    actions,
+  const marksOf = noteFinder(marks.list());
+  const reader = new InterruptionReader(personsOf(specs, people, rota), (firing) =>
+    marksOf(firing).map(({ text, user }) => ({ text, who: user })),
   );
+  if (own.length === 0 && pages.length === 0) return reader;
   // A route can page for the alerts of any topic.
-  const topics = specs.some(({ id }) => isOfRoute(id))
+  const topics = own.some(({ id }) => isOfRoute(id))
     ? []
-    : [...new Set([...specs, ...pages].map(({ topic }) => topic))];
-  let after: HistoryPosition | undefined;
-  do {
-    const page = await history.read({
-      topics,
-      ids: [],
-      levels: [],
-      match: "",
-      sinceMs,
-      untilMs: clock.now().ms + 1,
-      limit: HISTORY_READ_MAX,
-      ...(after === undefined ? {} : { after }),
-    });
-    for (const event of page.events) reader.add(event);
-    after = page.isWhole ? undefined : page.events.at(-1);
-  } while (after !== undefined);
-  const { wakes, others } = reader.read();
-  const notesOf = noteFinder(services.marks.list());
-  const isInRange = (ms = 0): boolean => ms >= fromMs && ms < untilMs;
-  return {
-    wakes: wakes
-      .filter(({ notices }) => isInRange(notices[0]?.atMs))
-      .map((wake) => ({
-        ...wake,
-        notes: [...(wake.notes ?? []), ...notesOf(wake).map(({ text }) => text)],
-      })),
-    others: others.filter((ms) => isInRange(ms)),
+    : [...new Set([...own, ...pages].map(({ topic }) => topic))];
+  const stream = new FiringStream(
+    (topic, alert) => incidentGroupOf(topic, alert, services),
+    (firing) => reader.add(firing),
+  );
+  stream.addActions(actions);
+  const query = { topics, ids: [], sinceMs, untilMs: clock.now().ms + 1 };
+  for await (const events of pagesOf(query, services)) stream.addEvents(events);
+  await addEarlierStarts(stream, query, services);
+  stream.end();
+  return reader;
+}
+
+type Query = Pick<HistoryQuery, "ids" | "sinceMs" | "topics" | "untilMs">;
+
+/** An alert can page however long ago it began, so this reads back to those that fired at `sinceMs`. */
+async function addEarlierStarts(
+  stream: FiringStream,
+  { sinceMs: untilMs, topics }: Query,
+  services: Uses,
+): Promise<void> {
+  const firingNow = services.topics
+    .list("", INFO)
+    .filter(({ id }) => topics.length === 0 || topics.includes(id))
+    .flatMap(({ id: topic }) =>
+      (services.topics.events(topic, INFO) ?? [])
+        .filter((state) => startOf(state).ms < untilMs && (state.shownIn ?? topic) === topic)
+        .map(({ id }) => ({ topic, id })),
+    );
+  const alerts = [...stream.unfinished(), ...firingNow];
+  const keys = new Set(alerts.map(alertKey));
+  if (keys.size === 0) return;
+  const filter = {
+    topics: [...new Set(alerts.map(({ topic }) => topic))],
+    ids: keys.size > FILTER_IDS_MAX ? [] : alerts.map(({ id }) => id),
   };
+  const missing = new Set(keys);
+  const found: HistoryEvent[] = [];
+  const query = { ...filter, sinceMs: Number.NEGATIVE_INFINITY, untilMs };
+  for await (const events of pagesOf(query, services)) {
+    for (const event of events) {
+      if (event.time.ms >= untilMs || !missing.has(alertKey(event))) continue;
+      found.push(event);
+      if (event.previousLevel === OK) missing.delete(alertKey(event));
+    }
+    if (missing.size === 0) break;
+  }
+  const sinceMs = found.at(-1)?.time.ms;
+  if (sinceMs === undefined) return;
+  const actions = await services.actions.read({ ...filter, sinceMs });
+  stream.addActions(actions.filter((one) => one.time.ms < untilMs && keys.has(alertKey(one))));
+  stream.addEvents(found);
+}
+
+async function* pagesOf(filter: Query, { history }: Uses): AsyncGenerator<readonly HistoryEvent[]> {
+  let query: HistoryQuery = { ...filter, levels: [], match: "", limit: HISTORY_READ_MAX };
+  for (;;) {
+    const { events, isWhole } = await history.read(query);
+    yield events;
+    const after = events.at(-1);
+    if (isWhole || after === undefined) return;
+    query = { ...query, after };
+  }
 }
 
 const rotasOf = ({ options }: HandlerSpec): readonly string[] => targetsOf(stepsIn(options)).rotas;
@@ -97,15 +131,16 @@ function personsOf(
   const keyOf = (topic: string, id: string): string =>
     isOfRoute(id) ? id : JSON.stringify([topic, id]);
   const rotas = new Map(
-    specs.map((spec) => [keyOf(spec.topic, spec.id), wanted ?? rotasOf(spec)[0]]),
+    specs.map((spec) => {
+      const own = rotasOf(spec);
+      return [keyOf(spec.topic, spec.id), own.find((id) => id === wanted) ?? own[0]];
+    }),
   );
   return (topic, handler, { kind, rota: recorded, to: name }) => {
     const contact = contactOf(handler);
     if (contact === undefined) return undefined;
-    if (kind !== undefined) {
-      if (wanted !== undefined && recorded !== wanted) return undefined;
+    if (kind !== undefined)
       return { ...contact, kind, ...(name && { name }), ...(recorded && { rota: recorded }) };
-    }
     const rota = rotas.get(keyOf(topic, handler.replace(/:.*/, "")));
     return rota !== undefined && people.has(contact.who) ? { ...contact, rota } : undefined;
   };

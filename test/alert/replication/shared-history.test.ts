@@ -13,15 +13,14 @@ const NOW_MS = 1_600_000_000_000;
 function members() {
   const network = new FakeNetwork();
   const clock = new VirtualClock({ ms: NOW_MS, ns: 0 });
-  const sites = [1, 2, 3].map((n) => {
-    const member = network.add(n);
+  const start = (member, epoch) => {
     const history = openHistory(clock, { self: member.id });
     const shared = new SharedHistory({
       clock,
       history,
       rpc: member,
       membership: member,
-      epoch: "1",
+      epoch,
       compression: Bun,
     });
     shared.open();
@@ -29,9 +28,10 @@ function members() {
     const pull = (from) => passing(shared.pullFrom(from.member.id), clock);
     const count = async () => (await read(history, clock, { limit: 10_000 })).events.length;
     return { member, history, shared, fire, pull, count };
-  });
+  };
+  const sites = [1, 2, 3].map((n) => start(network.add(n), "1"));
   for (const { member } of sites) member.join("cluster", [1, 2, 3]);
-  return { clock, sites };
+  return { clock, sites, start };
 }
 
 test("a long history is passed on by a member that has only copied it", async () => {
@@ -84,4 +84,15 @@ test("a member that fails after it was copied is named as a gap", async () => {
   expect((await shared.coverage()).unreachable).toEqual([]);
   member.join("cluster", [1, 2, 3], { 3: "dead" });
   expect((await shared.coverage()).unreachable).toEqual(["host3:9092"]);
+});
+
+test("a member that restarts with another history is copied from its beginning", async () => {
+  const { sites, start } = members();
+  const [a, b] = sites;
+  for (let i = 0; i < 5; i++) a.fire(`before ${i}`);
+  await b.pull(a);
+  const restarted = start(a.member, "2");
+  restarted.fire("after");
+  await b.pull(restarted);
+  expect(await b.count()).toBe(6);
 });

@@ -25,7 +25,11 @@ async function escalated(options = {}, firstOutcome = SENT) {
   await oncall.saveRota({ id: "main", zone: "UTC", people: Object.keys(TEAM), turn: "weekly" });
   alerts.service.handlers.set(spec({ id: "chat", match: "FALSE" }));
   alerts.service.handlers.set(
-    spec({ id: "page", kind: "oncall", options: { rota: "main", next: "10m", ...options } }),
+    spec({
+      id: "page",
+      kind: "oncall",
+      options: { ...(!options.steps && { rota: "main", next: "10m" }), ...options },
+    }),
   );
   fake.answer = async () => (fake.sent.length === 1 ? firstOutcome : SENT);
   alerts.service.sink.recovered();
@@ -43,9 +47,9 @@ async function escalated(options = {}, firstOutcome = SENT) {
   await raise(CRITICAL);
   await pass(10 * MINUTE_MS);
   const url = fake.sent[0].event.ackUrl;
-  const visit = async (form) => {
+  const visit = async (form, link = url) => {
     const post = form && { method: "POST", body: new URLSearchParams(form) };
-    const html = await (await app.handle(new Request(url, post))).text();
+    const html = await (await app.handle(new Request(link, post))).text();
     await pass(0);
     return html.replace(/^[\s\S]*<main/, "").replace(/<script[\s\S]*$/, "");
   };
@@ -54,7 +58,9 @@ async function escalated(options = {}, firstOutcome = SENT) {
     const { entries } = await (await app.handle(new Request(path))).json();
     return entries.map(({ text }) => text);
   };
-  return { ...world, pass, raise, visit, timeline };
+  const report = async (query = "") =>
+    (await app.handle(new Request(`http://localhost/kapacitor/v1/oncall/report?${query}`))).json();
+  return { ...world, pass, raise, visit, timeline, report };
 }
 
 test("a link offers everyone else in the escalation once, including those who were paged", async () => {
@@ -144,4 +150,67 @@ test("the report does not count a person as notified whose page did not arrive",
   expect(report.incidents[0].notified.map(({ who }) => who)).not.toContain("anna");
   expect(report.text).toContain("notified Alex; did not reach Anna;");
   expect(report.text).not.toMatch(/^\s*Anna\b/m);
+});
+
+test("the timeline tells the next in line, a loop and the fallback from who is on call", async () => {
+  const steps = [{ rota: "main", next: "10m", wait: "15m" }];
+  const { pass, timeline } = await escalated({ steps, loops: 1, otherwise: "chat" });
+  for (const minutes of [5, 10, 5]) await pass(minutes * MINUTE_MS);
+  expect((await timeline()).slice(1)).toEqual([
+    "Anna was paged via fake: on call for main",
+    "Alex was paged via fake: next in line for main",
+    "Anna was paged via fake: escalation step 1, loop 1",
+    "Alex was paged via fake: escalation step 1, loop 1",
+    "chat was notified: fallback",
+  ]);
+});
+
+test("the fallback of the short form is not a step", async () => {
+  const { pass, timeline } = await escalated({ otherwise: "chat" });
+  for (const minutes of [10, 10]) await pass(minutes * MINUTE_MS);
+  expect((await timeline()).at(-1)).toBe("chat was notified: fallback");
+});
+
+test("a person who is asked to take over can reassign, and a cancellation is recorded", async () => {
+  const { fake, timeline, visit } = await escalated();
+  await visit({ hand: "page:ben" });
+  const link = fake.sent.at(-1).event.ackUrl;
+  expect(await visit(undefined, link)).toContain('name="hand" value="page:chris"');
+  await visit({ hand: "page:chris" }, link);
+  await visit({ do: "take" });
+  expect((await timeline()).slice(-3)).toEqual([
+    "Alex reassigned it to Alex",
+    "Alex was paged via fake: reassigned",
+    "Anna cancelled the reassignment",
+  ]);
+});
+
+test.each([2, 40])(
+  "the report has a night page of an incident that is %d days old",
+  async (days) => {
+    const { handlers, pass, report, visit } = await escalated();
+    handlers.specs.set("t/page", spec({ id: "page", kind: "oncall", options: { rota: "main" } }));
+    await visit({ do: "take" });
+    await pass((days * 24 + 14) * 60 * MINUTE_MS);
+    await visit({ hand: "page:ben" });
+    const { incidents, response, title } = await report();
+    expect(title).toBe("1 alert woke 1 person");
+    expect(incidents).toMatchObject([{ woke: ["ben"], had: "still acknowledged by Anna" }]);
+    expect(response.people.map(({ id }) => id)).toEqual(["ben"]);
+    await pass(30 * 60 * MINUTE_MS);
+    expect((await report()).lead).toMatch(/^Someone was last woken on .*, 02:36\.$/);
+  },
+);
+
+test("the report names who resolved an alert manually, and the author of each note", async () => {
+  const { app, pass, report, visit } = await escalated();
+  await visit({ do: "note", note: "rolled back", shown: "9999999999999" });
+  const body = JSON.stringify({ alerts: [{ topic: "t", event: "db" }], force: true, user: "ben" });
+  await app.handle(
+    new Request("http://localhost/kapacitor/v1/alerts/ends", { method: "POST", body }),
+  );
+  await pass(0);
+  const { csv, text } = await report("csv=incidents");
+  expect(text).toContain("resolved manually by Alex after 10 min\n  Anna: “rolled back”");
+  expect(csv).toEndWith(",Anna: rolled back\r\n");
 });

@@ -115,7 +115,7 @@ test("suggests a delay for short alerts, as a valid change to the script", async
     id: "db1",
     woke: ["anna"],
     had: "not acknowledged",
-    over: "resolved after 1 min, by itself",
+    over: "resolved after 1 min",
     notified: [{ who: "anna", name: "Anna", kind: "log" }],
   });
   const [rule] = body.rules;

@@ -57,7 +57,11 @@ export function alertWorld(publicUrl = "", more: MoreHandlers = {}): AlertWorld 
     publicUrl,
     ackUrl: (...alert) => ackLinks.urlOf(claimOf(...alert)),
     history: (clock) => {
-      const opened = openHistory(clock, { store: fakes.store, self: fakes.identity.serverId });
+      const opened = openHistory(clock, {
+        days: 365,
+        store: fakes.store,
+        self: fakes.identity.serverId,
+      });
       history = opened;
       const alone = new FakeNetwork().add(1);
       actions = new SharedHistory({

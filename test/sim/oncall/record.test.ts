@@ -60,11 +60,13 @@ function play(seed) {
   const firing = new Set();
   const assignees = new Map();
   const resolvedAt = new Map();
+  const asked = new Map();
   const act = (host, n) => {
     const [who, other] = [pick(TEAM), pick(TEAM)];
     const alert = { topic: TOPIC, id: host };
     const draft = { who, isVerified: true, comment: "" };
     const held = assignees.get(host);
+    if (!held) asked.delete(host);
     const expectNext = (...texts) => happened.get(host).push(...texts);
     const kind = firing.has(host)
       ? pick(["ack", "unack", "reassign", "reassign", "note", "wait", "level"])
@@ -82,13 +84,17 @@ function play(seed) {
         return alerts.settled();
       });
     } else if (kind === "ack") {
-      expectNext(held && held !== who ? `${who} took over from ${held}` : `${who} acknowledged`);
+      const isCancelling = (asked.get(host) ?? who) !== who;
+      if (held && held !== who) expectNext(`${who} took over from ${held}`);
+      else expectNext(isCancelling ? `${who} cancelled the reassignment` : `${who} acknowledged`);
+      asked.delete(host);
       assignees.set(host, who);
       call(({ cluster: { acks } }) => acks.take(alert, draft));
     } else if (kind === "reassign") {
       expectNext(...(held ? [] : [`${who} acknowledged`]), `${who} reassigned it to ${other}`);
       expectNext(`${who}: handover ${n}`);
       assignees.set(host, held ?? who);
+      asked.set(host, other);
       const comment = `handover ${n}`;
       call(({ cluster: { acks } }) => acks.reassign(alert, other, { ...draft, comment }));
     } else if (kind === "unack" && held) {

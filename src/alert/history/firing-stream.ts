@@ -1,0 +1,72 @@
+/** Splits a long history into firings, and keeps only the events of unfinished ones in memory. */
+
+import { compareTime } from "#lib/time.ts";
+import { isLater } from "../incident.ts";
+import type { IncidentGroupOf } from "../incident-groups.ts";
+import { OK } from "../level.ts";
+import { INCIDENT_RETURNS_MS } from "../limits.ts";
+import type { Action } from "./action.ts";
+import type { HistoryEvent } from "./entry.ts";
+import { type AlertFiring, alertKey, firingsOf } from "./firings.ts";
+
+const byPosition = ({ time: a }: Action, { time: b }: Action): number =>
+  compareTime(a.ms, a.ns, b.ms, b.ns);
+
+export class FiringStream {
+  readonly #groupOf: IncidentGroupOf;
+  readonly #emit: (firing: AlertFiring) => void;
+  /** By alert. The events are newest first, and the actions oldest first. */
+  readonly #events = new Map<string, HistoryEvent[]>();
+  readonly #actions = new Map<string, Action[]>();
+
+  constructor(groupOf: IncidentGroupOf, emit: (firing: AlertFiring) => void) {
+    this.#groupOf = groupOf;
+    this.#emit = emit;
+  }
+
+  /** Takes the next older actions. Add those of a firing before its start. */
+  addActions(actions: readonly Action[]): void {
+    for (const [key, own] of Map.groupBy(actions, alertKey))
+      this.#actions.set(key, [...own.sort(byPosition), ...(this.#actions.get(key) ?? [])]);
+  }
+
+  /** Takes the next older events, newest first. */
+  addEvents(events: readonly HistoryEvent[]): void {
+    for (const event of events) {
+      const key = alertKey(event);
+      this.#emitIfWhole(key, event.time.ms);
+      const known = this.#events.get(key);
+      if (known === undefined) this.#events.set(key, [event]);
+      else known.push(event);
+    }
+    const last = events.at(-1);
+    if (last !== undefined)
+      for (const key of this.#events.keys()) this.#emitIfWhole(key, last.time.ms);
+  }
+
+  /** Returns the oldest event of each alert whose start has not been added. */
+  unfinished(): readonly HistoryEvent[] {
+    return [...this.#events.values()]
+      .flatMap((events) => events.slice(-1))
+      .filter(({ previousLevel }) => previousLevel !== OK);
+  }
+
+  end(): void {
+    for (const [key, events] of this.#events) this.#emitAll(key, events, this.#actions.get(key));
+  }
+
+  /** A firing is whole once no earlier firing can be joined to it. */
+  #emitIfWhole(key: string, reachedMs: number): void {
+    const events = this.#events.get(key) ?? [];
+    const first = events.at(-1);
+    if (first?.previousLevel !== OK || first.time.ms - reachedMs < INCIDENT_RETURNS_MS) return;
+    const actions = this.#actions.get(key) ?? [];
+    const before = actions.findLastIndex(({ time }) => isLater(first.time, time));
+    this.#emitAll(key, events, actions.splice(before + 1));
+  }
+
+  #emitAll(key: string, events: readonly HistoryEvent[], actions?: readonly Action[]): void {
+    this.#events.delete(key);
+    for (const firing of firingsOf(events, this.#groupOf, actions)) this.#emit(firing);
+  }
+}

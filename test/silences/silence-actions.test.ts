@@ -1,0 +1,81 @@
+/** What an alert's timeline says about the silences that mute it. */
+
+import { expect, test } from "bun:test";
+import { CRITICAL, OK } from "#alert/level.ts";
+import { actionSentences } from "#incidents/action-text.ts";
+import { VirtualClock } from "#lib/clock.ts";
+import { Silences } from "#silences/silence.ts";
+import { mutedStartAction, silenceActions } from "#silences/silence-actions.ts";
+import { SilenceService } from "#silences/silence-service.ts";
+import { silences as silenceKind } from "#silences/table.ts";
+import { StoredRecords } from "#storage/stored-records.ts";
+import { event } from "#test/alert/support.ts";
+import { fakeServices } from "#test/http/support/fake-services.ts";
+
+const timeAt = (minutes) => ({ ms: 1_600_000_000_000 + minutes * 60_000, ns: 0 });
+const alert = event({ id: "db", level: CRITICAL, time: timeAt(0) });
+const draft = {
+  matchers: [{ name: "id", value: "db", isRegex: false, isEqual: true }],
+  starts: timeAt(0),
+  ends: timeAt(60),
+  author: "anna",
+  comment: "",
+};
+
+const textsOf = (actions) =>
+  actionSentences({ events: [], actions }, new Map(), () => ({})).map(({ text }) => text);
+
+function world() {
+  const { log, random, store } = fakeServices();
+  const clock = new VirtualClock(timeAt(0));
+  const topics = { list: () => [{ id: "t" }], events: () => [alert] };
+  const actions = [];
+  const service = new SilenceService({
+    silences: new Silences(),
+    store: new StoredRecords(store, silenceKind),
+    clock,
+    random,
+    log,
+    self: () => "m1",
+    onUpdate: (update) => actions.push(...silenceActions(update, topics, clock.now())),
+  });
+  service.open();
+  return { actions, clock, service };
+}
+
+test("whoever creates or ends a silence is named, whatever author it states", async () => {
+  const { actions, service } = world();
+  const first = await service.create({ ...draft, changedBy: "ben" });
+  await service.expire(first.silence.id, "chris");
+  const second = await service.create({ ...draft, changedBy: "anna" });
+  await service.expire(second.silence.id);
+  expect(textsOf(actions)).toEqual([
+    "ben silenced it for 60 min (author: anna)",
+    "chris ended the silence",
+    "anna silenced it for 60 min",
+    "The silence was ended early",
+  ]);
+});
+
+test("a maintenance window and a scheduled silence are recorded once, when they start", async () => {
+  const { actions, clock, service } = world();
+  await service.plan({ ...draft, id: "window", plannedEnds: draft.ends });
+  await service.create({ ...draft, starts: timeAt(1), author: "chris" });
+  const cancelled = await service.create({ ...draft, starts: timeAt(1) });
+  await service.expire(cancelled.silence.id);
+  expect(actions).toHaveLength(1);
+  for (let s = 0; s < 90; s++) clock.advance(1_000);
+  expect(textsOf(actions)).toEqual([
+    "It was silenced for 60 min (author: anna)",
+    "It was silenced for 59 min (author: chris)",
+  ]);
+});
+
+test("an alert that begins during a silence names its author once", async () => {
+  const { clock, service } = world();
+  await service.create(draft);
+  const actions = [OK, CRITICAL].flatMap(
+    (before) => mutedStartAction(alert, before, service, clock) ?? [],
+  );
+  expect(textsOf(actions)).toEqual(["It was silenced for 60 min (author: anna)"]);
+});
