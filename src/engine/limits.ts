@@ -79,9 +79,9 @@ export const BACKLOG_CHECK_MS = 100;
 export const SORTED_POINTS_MAX = 500_000;
 /** A host that writes less often than this is not awaited. */
 export const HOST_INTERVAL_MS_MAX = 2 * 60_000;
-/** Maximum hosts whose progress is known, and that a task's snapshot lists for a restart. */
+/** Maximum hosts whose progress is known, and pairs of host and group that a snapshot lists. */
 export const TRACKED_HOSTS_MAX = 50_000;
-export const SAVED_HOSTS_MAX = 1_000;
+export const SAVED_HOSTS_MAX = 5_000;
 
 /**
  * Maximum characters kept to deduplicate retries of failed writes, as on a full disk. Beyond that,

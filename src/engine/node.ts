@@ -164,9 +164,9 @@ export interface NodeContext {
    * `wasOvertaken` is true if it has processed later writes of agents too.
    */
   afterBacklog(run: (wasOvertaken: boolean) => void): void;
-  /** Points from this time on may still come out of a backlog. Infinity if there is no backlog. */
-  watermarkMs(): number;
-  /** True while points wait before the task's first node. See `BacklogSorter`. */
+  /** The group's points from this time on may still come out of a backlog. Infinity without one. */
+  watermarkMs(group: Group): number;
+  /** True while points wait above the node. See `BacklogSorter`. */
   readonly holdsPoints: boolean;
   /**
    * Registers a callback that runs when the task stops, after draining. The task waits for the

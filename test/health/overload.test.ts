@@ -64,3 +64,20 @@ test("the text of the firing alert follows the delay, without another notificati
     ["74.0s", false],
   ]);
 });
+
+test.each([
+  [43_000, 1, "writes wait for 43.0s, and it has refused 1 write"],
+  [0, 0, "writes have had to wait"],
+])("the text for a delay of %i ms and %i refusals states what is known", (ageMs, count, text) => {
+  let refused = 5;
+  const check = new OverloadCheck({
+    isOverloaded: () => true,
+    refused: () => refused,
+    backlogAgeMs: () => ageMs,
+    costs: () => [],
+    member: () => ({ id: "1", name: "a" }),
+  });
+  check.check(0);
+  refused += count;
+  expect(check.check(0)[0].message).toBe(`a is overloaded, so alerts are late: ${text}`);
+});

@@ -213,7 +213,7 @@ class Barrier extends ForwardingNode {
     if (idle === 0) {
       const now = clock.now();
       this.#arm(group, watch, waitMs);
-      const watermarkMs = this.#context.watermarkMs();
+      const watermarkMs = this.#context.watermarkMs(group);
       if (now.ms < watermarkMs) this.#emit(group, watch, now.ms, now.ns);
       return;
     }
@@ -223,7 +223,7 @@ class Barrier extends ForwardingNode {
       return;
     }
     const time = addDuration(watch.lastMs, watch.lastNs, idle);
-    if (time.ms >= this.#context.watermarkMs()) {
+    if (time.ms >= this.#context.watermarkMs(group)) {
       this.#arm(group, watch, Math.min(waitMs, BACKLOG_RETRY_MS));
       return;
     }

@@ -4,7 +4,6 @@
  */
 
 import { defineNode } from "../node.ts";
-import { BacklogSorter, combinesHosts } from "../overload/backlog-sorter.ts";
 
 export const stream = defineNode({
   method: "stream",
@@ -16,9 +15,5 @@ export const stream = defineNode({
   doc: "The points written to the task's databases and retention policies.",
   options: () => undefined,
   needs: (_options, below) => below,
-  start(_options, context) {
-    const { backlogs } = context.services;
-    const needsOrder = backlogs !== undefined && combinesHosts(context.script());
-    return needsOrder ? new BacklogSorter(context, backlogs) : context.out;
-  },
+  start: (_options, context) => context.out,
 });

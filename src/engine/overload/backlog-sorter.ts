@@ -1,149 +1,203 @@
 /**
- * Gives a task that combines hosts their backlogs in the order of the timestamps.
+ * Gives the nodes that combine hosts their backlogs in the order of the timestamps.
  *
  * After a stall, each agent sends its whole backlog at once. The first one would close the windows
- * that it shares with the others. Points beyond the watermark (sender-backlogs.ts) therefore wait
- * here, before the task's first node. At all other times, points pass straight through.
+ * that it shares with the others. A point therefore waits before such nodes (waiting-branches.ts)
+ * while a host that feeds its group has yet to deliver older points (sender-backlogs.ts). At all
+ * other times, points pass straight through.
  */
 
 import { Heap } from "#lib/heap.ts";
 import type { Group } from "#model/group.ts";
 import type { Point } from "#model/point.ts";
-import type { NodeDefinition } from "#tick/environment.ts";
+import type { Series } from "#model/series.ts";
+import { GroupTable } from "../groups/group-table.ts";
 import { BACKLOG_CHECK_MS, RUN_POINTS_MAX, SLICE_MS, SORTED_POINTS_MAX } from "../limits.ts";
-import { inputType, type NodeContext } from "../node.ts";
-import { ForwardingNode, sendPointOfRun, sendRun } from "../receiver.ts";
-import { partitionError } from "../runtime/partition-lint.ts";
-import { measurementsOf } from "../runtime/task-input.ts";
+import type { NodeContext } from "../node.ts";
+import { ForwardingNode, type NodeInput, nextTimeOf, sendPointOfRun, sendRun } from "../receiver.ts";
 import { ItemQueue, POINT_ITEMS } from "../snapshots/saved-queue.ts";
-import { type SavedPart, savedNumber, savedTuple } from "../snapshots/snapshot.ts";
-import { HOST_TAGS } from "./host-progress.ts";
+import type { SnapshotWriter } from "../snapshots/snapshot.ts";
+import type { Fault } from "../status/series-faults.ts";
+import type { HostProgress } from "./host-progress.ts";
 import type { SenderBacklogs } from "./sender-backlogs.ts";
+import type { WaitingBranch } from "./waiting-branches.ts";
 
-/** Nodes that assume that points arrive in the order of their timestamps. */
-const TIMED_METHODS: ReadonlySet<string> = new Set([
-  "window",
-  "join",
-  "combine",
-  "flatten",
-  "stateCount",
-  "stateDuration",
-]);
+const NO_LIMIT = Number.POSITIVE_INFINITY;
 
-function isTimed(node: NodeDefinition): boolean {
-  const { goType, method } = node.type;
-  if (method === "alert")
-    return node.calls.some(({ name }) => name === "for" || name === "keepFiringFor");
-  return (
-    TIMED_METHODS.has(method) || (goType.endsWith("InfluxQLNode") && inputType(node) === "stream")
-  );
-}
-
-/** True if the results of a stream task depend on how the points of different hosts interleave. */
-export function combinesHosts(script: readonly NodeDefinition[]): boolean {
-  // `stats` and `deadman` take their times from the clock.
-  const counted = new Set<NodeDefinition>();
-  for (const node of script)
-    if (node.type.method === "stats" || node.parents.some((one) => counted.has(one)))
-      counted.add(node);
-  const feeding = new Set(script.filter((node) => !counted.has(node) && isTimed(node)));
-  for (const { parents } of feeding) for (const parent of parents) feeding.add(parent);
-  const nodes = script.filter((node) => feeding.has(node));
-  return HOST_TAGS.every((tag) => partitionError({ nodes, type: "stream" }, [tag]) !== undefined);
-}
+/** A message other than a point. A snapshot leaves it out, because later messages make up for it. */
+type Signal = (group: Group) => void;
 
 interface Held {
+  readonly to: NodeInput;
   readonly group: Group;
-  readonly point: Point;
+  /** Creates the group again if it was deleted during the wait. */
+  readonly table: Group["owner"];
+  readonly message: Point | Signal;
   readonly timeMs: number;
+  readonly timeNs: number;
   /** The order of arrival. */
   readonly sequence: number;
 }
 
 const byTime = (a: Held, b: Held): number =>
-  a.timeMs - b.timeMs || a.point.timeNs - b.point.timeNs || a.sequence - b.sequence;
+  a.timeMs - b.timeMs || a.timeNs - b.timeNs || a.sequence - b.sequence;
 
-export class BacklogSorter extends ForwardingNode {
-  readonly takesRuns: boolean;
+/** One series for each key that a host feeds, as of `HostProgress.seriesVersion`. */
+interface Feeds {
+  readonly version: number;
+  readonly byKey: ReadonlyMap<string, Series>;
+}
+
+/** Sorts the input of one branch. Points with different keys never meet, so they wait separately. */
+export class BacklogSorter {
+  readonly branch: WaitingBranch;
+  /** The edges into the branch, by a name that survives edits. */
+  readonly edges = new Map<string, NodeInput>();
+  /** Set if a snapshot will keep the waiting points. */
+  isSuspended = false;
   readonly #context: NodeContext;
   readonly #backlogs: SenderBacklogs;
-  readonly #measurements: ReadonlySet<string>;
-  readonly #held = new Heap<Held>(byTime);
+  readonly #queues = new Map<string, Heap<Held>>();
+  readonly #feeds = new WeakMap<HostProgress, Feeds>();
+  /** For each key, the time up to which the hosts in `#overdue` have delivered. */
+  readonly #watermarks = new Map<string, number>();
+  #overdue: readonly HostProgress[] = [];
+  #size = 0;
   #sequence = 0;
   #isScheduled = false;
-  #isSuspended = false;
   #hasOverflowed = false;
 
-  constructor(context: NodeContext, backlogs: SenderBacklogs) {
-    super(context.out);
-    this.takesRuns = context.out.takesRuns === true;
+  constructor(branch: WaitingBranch, context: NodeContext, backlogs: SenderBacklogs) {
+    this.branch = branch;
     this.#context = context;
     this.#backlogs = backlogs;
-    this.#measurements = measurementsOf(context.script());
-    context.saved(this.#savedPart());
   }
 
-  /** The time of the oldest waiting point, or infinity. */
-  get oldestMs(): number {
-    return this.#held.first?.timeMs ?? Number.POSITIVE_INFINITY;
+  get holdsPoints(): boolean {
+    return this.#size > 0;
   }
 
-  get #isIdle(): boolean {
-    return this.#held.size === 0 && !this.#backlogs.isWaiting;
+  get isIdle(): boolean {
+    return this.#size === 0 && !this.#backlogs.isWaiting;
   }
 
-  override point(group: Group, point: Point): void {
-    if (this.#isIdle) this.out.point(group, point);
-    else this.#sort(group, [point], 1);
+  /** The time of the oldest point that waits with those of the group, or infinity. */
+  oldestMs(group: Group): number {
+    return this.#queues.get(this.#keyOf(group.series))?.first?.timeMs ?? NO_LIMIT;
   }
 
-  override points(groups: Group[], points: Point[], count: number): void {
-    if (this.#isIdle) this.out.points(groups, points, count);
-    // All points enter a task in its root group.
-    else this.#sort(groups[0] as Group, points, count);
+  /** Returns the input that takes the edge's place. */
+  sort(name: string, edge: NodeInput): NodeInput {
+    this.edges.set(name, edge);
+    return new SortedInput(edge, this);
   }
 
-  override run(group: Group, points: readonly Point[], count: number): void {
-    if (this.#isIdle) sendRun(this.out, group, points, count);
-    else this.#sort(group, points, count);
+  /** Returns one of the host's series for each key that it feeds. */
+  feedsOf(host: HostProgress): ReadonlyMap<string, Series> {
+    const known = this.#feeds.get(host);
+    if (known?.version === host.seriesVersion) return known.byKey;
+    const byKey = new Map<string, Series>();
+    for (const series of host.series.values())
+      if (this.branch.reads(series)) byKey.set(this.#keyOf(series), series);
+    this.#feeds.set(host, { version: host.seriesVersion, byKey });
+    return byKey;
   }
 
-  override finish(): void {
-    if (!this.#isSuspended) this.#release(Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY);
-    this.out.finish();
-  }
-
-  #sort(group: Group, points: readonly Point[], count: number): void {
-    const watermarkMs = this.#backlogs.watermarkMs(this.#measurements);
-    for (let i = 0; i < count; i++) {
-      const point = points[i] as Point;
-      const timeMs = this.#backlogs.timeOf(point);
-      if (timeMs <= watermarkMs && timeMs < this.oldestMs) sendPointOfRun(this.out, group, point);
-      else this.#hold(group, this.#context.whole(point));
+  addPoint(to: NodeInput, group: Group, point: Point): void {
+    const [key, timeMs] = [this.#keyOf(point.series), this.#backlogs.timeOf(point)];
+    if (this.#mayPass(key, timeMs)) {
+      sendPointOfRun(to, group, point);
+      return;
     }
+    this.hold(to, group, this.#context.whole(point));
     // Input that arrives faster than the timer releases it would never drain.
-    if (this.#held.size > RUN_POINTS_MAX) this.#release(watermarkMs, 2 * count);
+    if (this.#size > RUN_POINTS_MAX) this.#release(key, this.#watermarkMs(key), 2);
     // The writes are acknowledged, but an overloaded server has no time for extra snapshots.
-    if (this.#held.size > 0 && !this.#context.services.withheldMs?.()) this.#context.saveSoon();
+    if (!this.#context.services.withheldMs?.()) this.#context.saveSoon();
   }
 
-  #hold(group: Group, point: Point): void {
+  addSignal(to: NodeInput, group: Group, ms: number, ns: number, signal: Signal): void {
+    const key = this.#keyOf(group.series);
+    if (this.#mayPass(key, ms)) signal(group);
+    else this.#enqueue(key, to, group, signal, ms, ns);
+  }
+
+  hold(to: NodeInput, group: Group, point: Point): void {
     const timeMs = this.#backlogs.timeOf(point);
-    this.#held.add({ group, point, timeMs, sequence: this.#sequence++ });
+    this.#enqueue(this.#keyOf(point.series), to, group, point, timeMs, point.timeNs);
+  }
+
+  /** Evaluates all waiting points, unless a snapshot keeps them. */
+  flush(): void {
+    if (this.isSuspended) return;
+    for (const key of this.#queues.keys()) this.#release(key, NO_LIMIT, NO_LIMIT);
+  }
+
+  /** Returns rows of an edge's name, a group and its waiting points. */
+  save(out: SnapshotWriter): readonly unknown[] {
+    const all = [...this.#queues.values()].flatMap(({ items }) => items.toSorted(byTime));
+    return [...this.edges].flatMap(([name, edge]) => {
+      const own = all.filter(({ to }) => to === edge);
+      return [...Map.groupBy(own, groupOf)].map(([group, items]) => {
+        const points = items.flatMap(({ message }) => (typeof message === "function" ? [] : message));
+        return [name, out.group(group), out.queue(new ItemQueue(points), POINT_ITEMS)];
+      });
+    });
+  }
+
+  #keyOf(series: Series): string {
+    let key = "";
+    for (const tag of this.branch.tags) key += `${series.tag(tag) ?? ""}\0`;
+    return key;
+  }
+
+  #mayPass(key: string, timeMs: number): boolean {
+    const oldestMs = this.#queues.get(key)?.first?.timeMs ?? NO_LIMIT;
+    return timeMs <= this.#watermarkMs(key) && timeMs < oldestMs;
+  }
+
+  #watermarkMs(key: string): number {
+    const [watermarks, { overdue }] = [this.#watermarks, this.#backlogs];
+    if (overdue !== this.#overdue) {
+      this.#overdue = overdue;
+      watermarks.clear();
+      for (const host of overdue) {
+        for (const fed of this.feedsOf(host).keys())
+          watermarks.set(fed, Math.min(watermarks.get(fed) ?? NO_LIMIT, host.deliveredMs));
+      }
+    }
+    return watermarks.get(key) ?? NO_LIMIT;
+  }
+
+  #enqueue(
+    key: string,
+    to: NodeInput,
+    group: Group,
+    message: Point | Signal,
+    timeMs: number,
+    timeNs: number,
+  ): void {
+    const queue = this.#queues.get(key) ?? new Heap(byTime);
+    if (queue.size === 0) this.#queues.set(key, queue);
+    queue.add({ to, group, table: group.owner, message, timeMs, timeNs, sequence: this.#sequence++ });
     this.#schedule(BACKLOG_CHECK_MS);
-    if (this.#held.size <= SORTED_POINTS_MAX) return;
+    if (++this.#size <= SORTED_POINTS_MAX) return;
     if (!this.#hasOverflowed)
       this.#context.log("error", "too many points wait for other hosts, so results can be wrong");
     this.#hasOverflowed = true;
-    this.#release(Number.POSITIVE_INFINITY, 1);
+    this.#release(key, NO_LIMIT, 1);
   }
 
   /** Returns true if it stopped at `count`. */
-  #release(untilMs: number, count: number): boolean {
+  #release(key: string, untilMs: number, count: number): boolean {
+    const queue = this.#queues.get(key);
     for (let i = 0; i < count; i++) {
-      if (this.#held.size === 0 || this.oldestMs > untilMs) return false;
-      const { group, point } = this.#held.take() as Held;
-      sendPointOfRun(this.out, group, point);
+      if (queue?.first === undefined || queue.first.timeMs > untilMs) return false;
+      const held = queue.take() as Held;
+      this.#size--;
+      if (queue.size === 0) this.#queues.delete(key);
+      if (typeof held.message === "function") held.message(groupOf(held));
+      else sendPointOfRun(held.to, groupOf(held), held.message);
     }
     return true;
   }
@@ -156,41 +210,75 @@ export class BacklogSorter extends ForwardingNode {
 
   #releaseDue(): void {
     this.#isScheduled = false;
-    if (this.#isSuspended) return;
+    if (this.isSuspended) return;
     const { clock } = this.#context.services;
     this.#backlogs.refresh();
-    const watermarkMs = this.#backlogs.watermarkMs(this.#measurements);
     const deadlineMs = clock.monoMs() + SLICE_MS;
-    let hasMore = true;
-    while (hasMore && clock.monoMs() < deadlineMs) hasMore = this.#release(watermarkMs, 64);
-    if (this.#held.size > 0) this.#schedule(hasMore ? 0 : BACKLOG_CHECK_MS);
+    for (const key of this.#queues.keys()) {
+      for (let hasMore = true; hasMore; ) {
+        const size = this.#size;
+        hasMore = this.#release(key, this.#watermarkMs(key), 64);
+        if (this.#size === size || clock.monoMs() < deadlineMs) continue;
+        this.#schedule(0);
+        return;
+      }
+    }
+    if (this.#size > 0) this.#schedule(BACKLOG_CHECK_MS);
     else this.#hasOverflowed = false;
   }
+}
 
-  #savedPart(): SavedPart {
-    const [held, backlogs] = [this.#held, this.#backlogs];
-    return {
-      get isBlank() {
-        return held.size === 0 && !backlogs.hasHosts;
-      },
-      save: (out) => {
-        const items = held.items.toSorted(byTime);
-        const hosts = backlogs.save(this.#measurements);
-        if (items.length === 0 && hosts.length === 0) return null;
-        const points = out.queue(new ItemQueue(items.map(({ point }) => point)), POINT_ITEMS);
-        const root = items[0] === undefined ? -1 : out.group(items[0].group);
-        const savedMs = backlogs.isWaiting ? null : this.#context.services.clock.now().ms;
-        return [hosts, savedMs, root, points];
-      },
-      load: (saved, from) => {
-        const [hosts, savedMs, root, points] = savedTuple(saved, 4);
-        backlogs.load(hosts, savedMs === null ? undefined : savedNumber(savedMs));
-        const group = from.findGroup(root);
-        if (group !== undefined) from.points(points, (point) => this.#hold(group, point));
-      },
-      suspend: () => {
-        this.#isSuspended = true;
-      },
-    };
+function groupOf({ group, table }: Held): Group {
+  if (group.owner !== undefined || !(table instanceof GroupTable)) return group;
+  return table.find(group.name, group.dimensions, group.tagValues);
+}
+
+class SortedInput extends ForwardingNode {
+  readonly takesRuns: boolean;
+  readonly wantsProgress: boolean;
+  readonly #sorter: BacklogSorter;
+
+  constructor(edge: NodeInput, sorter: BacklogSorter) {
+    super(edge);
+    this.takesRuns = edge.takesRuns === true;
+    this.wantsProgress = edge.wantsProgress === true;
+    this.#sorter = sorter;
+  }
+
+  override point(group: Group, point: Point): void {
+    if (this.#sorter.isIdle) this.out.point(group, point);
+    else this.#sorter.addPoint(this.out, group, point);
+  }
+
+  override points(groups: Group[], points: Point[], count: number): void {
+    if (this.#sorter.isIdle) this.out.points(groups, points, count);
+    else super.points(groups, points, count);
+  }
+
+  override run(group: Group, points: readonly Point[], count: number): void {
+    if (this.#sorter.isIdle) sendRun(this.out, group, points, count);
+    else super.run(group, points, count);
+  }
+
+  nextTime(): number {
+    return nextTimeOf(this.out);
+  }
+
+  progress(group: Group, ms: number, ns: number): void {
+    const { out } = this;
+    if (this.#sorter.isIdle) out.progress?.(group, ms, ns);
+    else this.#sorter.addSignal(out, group, ms, ns, (own) => out.progress?.(own, ms, ns));
+  }
+
+  noData(group: Group, point: Point, fault: Fault): void {
+    const { out } = this;
+    const signal: Signal = (own) => out.noData?.(own, point, fault);
+    if (this.#sorter.isIdle) signal(group);
+    else this.#sorter.addSignal(out, group, point.timeMs, point.timeNs, signal);
+  }
+
+  override finish(): void {
+    this.#sorter.flush();
+    this.out.finish();
   }
 }

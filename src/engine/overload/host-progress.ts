@@ -47,10 +47,16 @@ export class HostProgress {
   intervalMs = 0;
   /** The `Sender.id` of the last write, if it is known. */
   sender: string | undefined = undefined;
-  /** The last time at which the server may have failed to take a write, until the host has caught up. */
+  /** Since when the host could have sent a write that the server may have missed, until it has caught up. */
   disturbedMs: number | undefined = undefined;
   /** The measurements that the host has sent to any task. */
   readonly measurements = new Set<string>();
+  /** The series that the host has sent recently, by their IDs. */
+  readonly series = new Map<number, Series>();
+  /** Changes whenever a series is added or removed. */
+  seriesVersion = 0;
+  /** True from the end of a wait in vain until the host writes again. */
+  #isGivenUp = false;
   #arrival: Arrival;
   /** How much lag the host has gained while it waited for the server, and since when that is much. */
   #behindMs = 0;
@@ -70,8 +76,29 @@ export class HostProgress {
     return Math.abs(this.lagMs) > CLOCK_TOLERANCE_MS ? this.lagMs : 0;
   }
 
+  /** The time up to which the host has delivered, by the server's clock. */
+  get deliveredMs(): number {
+    return this.latestMs + this.skewMs;
+  }
+
   get arrivedMs(): number {
     return this.#arrival.monoMs;
+  }
+
+  addSeries(series: Series): void {
+    const id = seriesIdOf(series);
+    if (!this.series.has(id)) this.seriesVersion++;
+    this.series.set(id, series);
+    this.measurements.add(series.name);
+    series.host = this;
+  }
+
+  /** Removes the series without a point since the last call. A point links its series again. */
+  sweepSeries(): void {
+    for (const [id, series] of this.series) {
+      if (series.host === undefined && this.series.delete(id)) this.seriesVersion++;
+      series.host = undefined;
+    }
   }
 
   /** True if the host would usually have sent newer points by now. */
@@ -83,10 +110,21 @@ export class HostProgress {
   wasActive(monoMs: number): boolean {
     if (this.disturbedMs !== undefined) return true;
     const silentMsMax = 2 * this.intervalMs + RETRIED_WAIT_MS_MAX;
-    return this.intervalMs > 0 && monoMs - this.arrivedMs <= silentMsMax;
+    return this.intervalMs > 0 && !this.#isGivenUp && monoMs - this.arrivedMs <= silentMsMax;
   }
 
-  /** True if the host has not retried in time after the last disturbance. */
+  /** Begins to await the host. If it is awaited already, only `lostMs` is added to its time. */
+  disturb(monoMs: number, lostMs: number): void {
+    const sinceMs = Math.max(this.arrivedMs, this.disturbedMs ?? monoMs);
+    this.disturbedMs = Math.min(monoMs, sinceMs + lostMs);
+  }
+
+  giveUp(): void {
+    this.disturbedMs = undefined;
+    this.#isGivenUp = true;
+  }
+
+  /** True if the host has not used the time in which the server would have taken its writes. */
   hasStopped(monoMs: number): boolean {
     return monoMs - Math.max(this.arrivedMs, this.disturbedMs ?? 0) > RESEND_MS + this.intervalMs;
   }
@@ -98,6 +136,7 @@ export class HostProgress {
     const hasWaited = arrival.waitedMs - this.#arrival.waitedMs >= WAITING_SHARE_MIN * gapMs;
     this.latestMs = timeMs;
     this.#arrival = arrival;
+    this.#isGivenUp = false;
     const isBehind = this.#followBacklog(gapMs, stepMs, hasWaited);
     if (this.disturbedMs === undefined) this.#learn(gapMs, stepMs);
     else if (!this.isOverdue(arrival.wallMs)) this.disturbedMs = undefined;

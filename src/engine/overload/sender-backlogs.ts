@@ -2,8 +2,8 @@
  * Knows which hosts have points waiting on their side because of this server.
  *
  * A stall, a restart, or a slow or refused write disturbs the hosts that were writing regularly.
- * Each of them is then awaited until it has caught up, or has failed to retry. The watermark is the
- * time up to which all of them have delivered.
+ * Each of them is then awaited until it has caught up, or has failed to retry. A further
+ * disturbance only stops the clock for as long as it lasts, so it cannot keep a dead host awaited.
  */
 
 import { type Static, Type } from "@sinclair/typebox";
@@ -11,6 +11,7 @@ import { type Cancel, type Clock, untilBoundary } from "#lib/clock.ts";
 import { decoder, Text } from "#lib/decoder.ts";
 import type { Log } from "#lib/log.ts";
 import type { Point } from "#model/point.ts";
+import type { Series } from "#model/series.ts";
 import {
   BACKLOG_CHECK_MS,
   BACKLOG_WAIT_MS_MAX,
@@ -20,22 +21,27 @@ import {
   SAVED_HOSTS_MAX,
   TRACKED_HOSTS_MAX,
 } from "../limits.ts";
-import { type Arrival, type HostKey, HostProgress, hostOf } from "./host-progress.ts";
+import type { PointReader, PointWriter } from "../snapshots/saved-points.ts";
+import { type Arrival, HOST_TAGS, type HostKey, HostProgress, hostOf } from "./host-progress.ts";
 
 const TICK_MS = 1_000;
 /** A tick that is this late shows that the process was busy or had no CPU. */
 const LATE_TICK_MS = 100;
+/** A sender gets through again once it can write this long after its last refusal. */
+const REFUSAL_GAP_MS = 5_000;
+/** A host stops feeding a series after one or two of these without a point. */
+const SERIES_SWEEP_MS = 5 * 60_000;
 const NEVER = Number.NEGATIVE_INFINITY;
 const NO_LIMIT = Number.POSITIVE_INFINITY;
 
-/** Host, latest timestamp, lag, interval, and the measurements that the task reads from the host. */
+/** Host, latest timestamp, lag, interval, and series that the task reads from the host. */
 const SavedHosts = Type.Array(
   Type.Tuple([
     Type.Union([Text, Type.Number()]),
     Type.Number(),
     Type.Number(),
     Type.Number(),
-    Type.Array(Text),
+    Type.Array(Type.Number()),
   ]),
 );
 const readHosts = decoder<Static<typeof SavedHosts>>(SavedHosts);
@@ -48,13 +54,17 @@ export interface SenderBacklogsDeps {
 }
 
 export class SenderBacklogs {
+  /** The awaited hosts that are behind. Each review makes a new list. */
+  overdue: readonly HostProgress[] = [];
   readonly #deps: SenderBacklogsDeps;
   readonly #startedMs: number;
   readonly #hosts = new Map<HostKey, HostProgress>();
   /** By measurement. The key "" has the lowest of all. */
   readonly #watermarks = new Map<string, number>();
-  /** The senders that were refused since the last review. */
-  readonly #refused = new Set<string>();
+  /** The senders that were refused since the last review, and how long they were shut out. */
+  readonly #refused = new Map<string, number>();
+  /** The last refusal of each sender that has not got through since. */
+  readonly #shutOutMs = new Map<string, number>();
   /** True if an agent has missed a flush since the last review, because its write took so long. */
   #wasSlow = false;
   /** Set while any host is disturbed. */
@@ -65,6 +75,7 @@ export class SenderBacklogs {
   #awakeMs = 0;
   #reviewedMs = NEVER;
   #sweptMs = 0;
+  #seriesSweptMs = 0;
   #cancelTick: Cancel | undefined = undefined;
 
   constructor(deps: SenderBacklogsDeps) {
@@ -78,12 +89,19 @@ export class SenderBacklogs {
 
   /** As of the last `refresh`. */
   get isWaiting(): boolean {
-    return this.#watermarks.size > 0;
+    return this.overdue.length > 0;
   }
 
-  /** Later points of these measurements may overtake a backlog. "" stands for all measurements. */
-  watermarkMs(measurements: Iterable<string>): number {
+  /** A group with these tags may still get points after this time. "" stands for all measurements. */
+  watermarkMs(measurements: Iterable<string>, tags: Series): number {
     let ms = NO_LIMIT;
+    if (!this.isWaiting) return ms;
+    const name = tags.tag(HOST_TAGS[0]);
+    const host = name === undefined ? undefined : this.#hosts.get(name);
+    if (host !== undefined) {
+      const isAwaited = host.disturbedMs !== undefined && host.isOverdue(this.#deps.clock.now().ms);
+      return isAwaited ? host.deliveredMs : ms;
+    }
     for (const name of measurements) ms = Math.min(ms, this.#watermarks.get(name) ?? NO_LIMIT);
     return ms;
   }
@@ -94,7 +112,12 @@ export class SenderBacklogs {
   }
 
   recordRefusal(sender: string): void {
-    if (this.hasHosts) this.#refused.add(sender);
+    if (!this.hasHosts) return;
+    const nowMs = this.#deps.clock.monoMs();
+    this.refresh(nowMs);
+    const lostMs = nowMs - (this.#shutOutMs.get(sender) ?? nowMs);
+    this.#refused.set(sender, (this.#refused.get(sender) ?? 0) + lostMs);
+    this.#shutOutMs.set(sender, nowMs);
   }
 
   /** Call it once the tasks have the points. The sender has been held up since `sinceMs`. */
@@ -102,6 +125,7 @@ export class SenderBacklogs {
     const nowMs = this.#deps.clock.monoMs();
     const waitedMs = nowMs - (sinceMs ?? nowMs);
     this.#waitedMs += waitedMs;
+    if (nowMs - (this.#shutOutMs.get(sender) ?? nowMs) >= REFUSAL_GAP_MS) this.#shutOutMs.delete(sender);
     const last = points.at(-1);
     if (last === undefined) return;
     const arrival = this.#arrival(nowMs);
@@ -135,39 +159,37 @@ export class SenderBacklogs {
   }
 
   /** Returns the hosts to await after a restart, those that are furthest behind first. */
-  save(measurements: ReadonlySet<string>): Static<typeof SavedHosts> {
+  save(seriesOf: (host: HostProgress) => readonly Series[], out: PointWriter): Static<typeof SavedHosts> {
     const nowMs = this.#deps.clock.monoMs();
-    const isRead = (host: HostProgress): boolean =>
-      measurements.has("") || !host.measurements.isDisjointFrom(measurements);
-    return [...this.#hosts.values()]
-      .filter((host) => host.wasActive(nowMs) && isRead(host))
-      .sort((a, b) => a.latestMs - b.latestMs)
-      .slice(0, SAVED_HOSTS_MAX)
-      .map((host) => [
-        host.key,
-        host.latestMs,
-        Math.round(host.lagMs),
-        host.intervalMs | 0,
-        [...host.measurements.intersection(measurements)],
-      ]);
+    const active = [...this.#hosts.values()].filter((host) => host.wasActive(nowMs));
+    const saved: Static<typeof SavedHosts> = [];
+    let room = SAVED_HOSTS_MAX;
+    for (const host of active.sort((a, b) => a.latestMs - b.latestMs)) {
+      if (room === 0) break;
+      const series = seriesOf(host).slice(0, room).map((one) => out.series(one));
+      if (series.length === 0) continue;
+      room -= series.length;
+      saved.push([host.key, host.latestMs, Math.round(host.lagMs), host.intervalMs | 0, series]);
+    }
+    return saved;
   }
 
   /**
    * Awaits the saved hosts, if the process is too young to know them itself. `savedMs` is the wall
    * time of the snapshot, or `undefined` if hosts were already awaited then.
    */
-  load(saved: unknown, savedMs: number | undefined): void {
+  load(saved: unknown, savedMs: number | undefined, from: PointReader): void {
     const arrival = this.#arrival(this.#deps.clock.monoMs());
     if (arrival.monoMs - this.#startedMs > HOST_INTERVAL_MS_MAX) return;
     // No sender has noticed an interruption that is shorter than a stall.
     if (savedMs !== undefined && arrival.wallMs - savedMs < OVERLOAD_WAIT_MS) return;
-    for (const [key, latestMs, lagMs, intervalMs, measurements] of readHosts(saved)) {
+    for (const [key, latestMs, lagMs, intervalMs, series] of readHosts(saved)) {
       let host = this.#hosts.get(key);
       if (host === undefined) {
         host = Object.assign(this.#add(key, latestMs, arrival), { lagMs, intervalMs });
         this.#disturb(host, arrival.monoMs);
       }
-      for (const name of measurements) host.measurements.add(name);
+      for (const index of series) host.addSeries(from.series(index));
     }
     this.#review(arrival.monoMs, undefined);
   }
@@ -189,8 +211,7 @@ export class SenderBacklogs {
     // Series without a host tag get only half of the table, so that they cannot crowd out hosts.
     const hasRoom = this.#hosts.size < TRACKED_HOSTS_MAX / (typeof key === "string" ? 1 : 2);
     const host = this.#hosts.get(key) ?? (hasRoom ? this.#add(key, timeMs, arrival) : undefined);
-    host?.measurements.add(series.name);
-    series.host = host;
+    host?.addSeries(series);
     return host;
   }
 
@@ -228,19 +249,24 @@ export class SenderBacklogs {
     const nowMs = this.#awakeMs;
     if (nowMs - this.#sweptMs < RESEND_MS) return;
     this.#sweptMs = nowMs;
+    const sweepsSeries = nowMs - this.#seriesSweptMs >= SERIES_SWEEP_MS;
+    if (sweepsSeries) this.#seriesSweptMs = nowMs;
+    for (const [sender, ms] of this.#shutOutMs)
+      if (nowMs - ms > RESEND_MS + HOST_INTERVAL_MS_MAX) this.#shutOutMs.delete(sender);
     for (const host of this.#hosts.values()) {
-      if (host.disturbedMs !== undefined || nowMs - host.arrivedMs <= 2 * HOST_INTERVAL_MS_MAX)
-        continue;
+      if (host.disturbedMs !== undefined) continue;
+      if (sweepsSeries) host.sweepSeries();
+      if (nowMs - host.arrivedMs <= 2 * HOST_INTERVAL_MS_MAX) continue;
       host.isTracked = false;
       this.#hosts.delete(host.key);
     }
     if (!this.hasHosts) this.close();
   }
 
-  #disturb(host: HostProgress, nowMs: number): void {
+  #disturb(host: HostProgress, nowMs: number, lostMs = 0): void {
     if (nowMs < this.#blockedUntilMs) this.#blockedUntilMs = nowMs + RESEND_MS;
     else {
-      host.disturbedMs = nowMs;
+      host.disturb(nowMs, lostMs);
       this.#sinceMs ??= nowMs;
     }
   }
@@ -251,12 +277,16 @@ export class SenderBacklogs {
     const refused = this.#refused;
     const awaited = new Map<HostKey, HostProgress>();
     const stopped: HostKey[] = [];
+    const stallMs = nowMs - (stalledMs ?? nowMs);
+    // A stall between two refusals counts only once.
+    if (stallMs > 0) for (const [sender, ms] of this.#shutOutMs) this.#shutOutMs.set(sender, ms + stallMs);
+    // After a restart, a host may be behind any sender.
+    const anyMs = refused.size > 0 ? refused.values().reduce((a, b) => Math.max(a, b)) : undefined;
     for (const [key, host] of this.#hosts) {
-      const wasRefused = host.sender === undefined ? refused.size > 0 : refused.has(host.sender);
-      // Slow responses do not explain why a host stays silent, so they do not extend its time.
-      const isSlowed = this.#wasSlow && host.disturbedMs === undefined;
-      if ((stalledMs !== undefined || wasRefused || isSlowed) && host.wasActive(stalledMs ?? nowMs))
-        this.#disturb(host, nowMs);
+      const refusedMs = host.sender === undefined ? anyMs : refused.get(host.sender);
+      const isDisturbed = stalledMs !== undefined || refusedMs !== undefined || this.#wasSlow;
+      if (isDisturbed && host.wasActive(stalledMs ?? nowMs))
+        this.#disturb(host, nowMs, stallMs + (refusedMs ?? 0));
       if (host.disturbedMs === undefined) continue;
       if (host.hasStopped(nowMs)) stopped.push(key);
       else awaited.set(key, host);
@@ -275,7 +305,7 @@ export class SenderBacklogs {
 
   #giveUp(keys: readonly HostKey[], reason: string): void {
     if (keys.length === 0) return;
-    for (const key of keys) (this.#hosts.get(key) as HostProgress).disturbedMs = undefined;
+    for (const key of keys) (this.#hosts.get(key) as HostProgress).giveUp();
     this.#deps.log.warn("rules over several hosts continue without the points of some hosts", {
       reason,
       hosts: keys.length,
@@ -285,12 +315,12 @@ export class SenderBacklogs {
 
   #setWatermarks(awaited: readonly HostProgress[]): void {
     const wallMs = this.#deps.clock.now().ms;
-    const overdue = awaited.filter((host) => host.isOverdue(wallMs));
+    this.overdue = awaited.filter((host) => host.isOverdue(wallMs));
     const watermarks = this.#watermarks;
     watermarks.clear();
-    for (const { latestMs, measurements, skewMs } of overdue) {
+    for (const { deliveredMs, measurements } of this.overdue) {
       for (const name of ["", ...measurements])
-        watermarks.set(name, Math.min(watermarks.get(name) ?? NO_LIMIT, latestMs + skewMs));
+        watermarks.set(name, Math.min(watermarks.get(name) ?? NO_LIMIT, deliveredMs));
     }
   }
 }

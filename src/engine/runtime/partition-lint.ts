@@ -107,7 +107,7 @@ export function selectedTags(
   return selected.length === 0 ? undefined : Object.fromEntries(selected);
 }
 
-function separationsOf(
+export function separationsOf(
   nodes: readonly NodeDefinition[],
   tag: string,
 ): ReadonlyMap<NodeDefinition, Separation> {
@@ -120,7 +120,7 @@ function separationsOf(
 }
 
 /** Whether a node's groups keep the values of a tag apart, and its only value if a filter selects one. */
-interface Separation {
+export interface Separation {
   readonly isGrouped: boolean;
   readonly only: string | undefined;
 }

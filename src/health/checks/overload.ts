@@ -59,10 +59,12 @@ export class OverloadCheck {
     };
     const { id, name } = sources.member();
     const refused = sources.refused() - this.#baseline.refused;
-    const symptom =
-      refused > 0
-        ? `it has refused ${refused} writes`
-        : `writes wait for ${(sources.backlogAgeMs() / 1_000).toFixed(1)}s`;
+    const delay = (sources.backlogAgeMs() / 1_000).toFixed(1);
+    const symptoms = [
+      ...(delay === "0.0" ? [] : [`writes wait for ${delay}s`]),
+      ...(refused > 0 ? [`it has refused ${refused} ${refused === 1 ? "write" : "writes"}`] : []),
+    ];
+    const symptom = symptoms.join(", and ") || "writes have had to wait";
     const message = `${name} is overloaded, so alerts are late: ${symptom}${this.#causes(this.#baseline, nowMs)}`;
     return [{ kind: "overload", name, level: WARNING, member: id, message, hasFigures: true }];
   }

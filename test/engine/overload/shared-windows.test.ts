@@ -38,6 +38,7 @@ class Site {
   readonly #snapshots: StoredSnapshots | undefined;
   readonly #buffers = { a: [], b: [], c: [], d: [] };
   #frozenMs = 0;
+  #life = 0;
 
   constructor(script, { savesState = true } = {}) {
     this.#snapshots = savesState ? new StoredSnapshots(new MemoryStore()) : undefined;
@@ -45,14 +46,21 @@ class Site {
     this.start();
   }
 
+  /** Starts again without a clean stop. */
+  crash() {
+    this.#life++;
+    this.start();
+  }
+
   start() {
+    const life = this.#life;
     const monoMs = () => this.#timers.monoMs() + this.#frozenMs;
     const otherClock = {
       monoMs,
       now: () => ({ ms: START_MS + monoMs(), ns: 0 }),
-      after: (ms, run) => this.#timers.after(ms, run),
+      after: (ms, run) => this.#timers.after(ms, () => life === this.#life && run()),
     };
-    this.t = new TestEngine({ otherClock, snapshots: this.#snapshots });
+    this.t = new TestEngine({ otherClock, snapshots: this.#snapshots, snapshotIntervalMs: 60_000 });
     expect(this.t.start("t", this.#script)).toEqual({ kind: "started" });
     for (const [id, script] of Object.entries(this.others)) this.t.start(id, script);
   }
@@ -73,6 +81,10 @@ class Site {
   stall(seconds) {
     for (let i = 0; i < seconds; i++) this.#collect();
     this.#frozenMs += 1_000 * seconds;
+  }
+
+  get nowMs() {
+    return this.#timers.monoMs() + this.#frozenMs;
   }
 
   refuse = (host) => () => this.t.engine.overload.recordRefusal(host);
@@ -124,6 +136,13 @@ describe.each([
   ],
   ["flatten", `${SERVICE}|flatten().on('host')${alert('!isPresent("d.v")')}`],
   ["a duration", `${SERVICE}|stateDuration(lambda: "v" > 60)${alert('"state_duration" > 3')}`],
+  ["a count", `${SERVICE}|stateCount(lambda: "v" > 60)${alert('"state_count" > 3')}`],
+  ["regrouped windows", `${from("host")}${MEAN.replace("|mean", "|groupBy('service')|mean")}${alert()}`],
+  ["a shifted window", `${SERVICE}|shift(-1m)${MEAN}${alert()}`],
+  [
+    "a tag that the script adds",
+    `${SERVICE}|default().tag('zone', 'z')|groupBy('zone')|where(lambda: "zone" == 'z')${MEAN}${alert()}`,
+  ],
   ["for", SERVICE + alert('"v" > 60', ".for(3s)")],
   ["an idle barrier", `${SERVICE}|barrier().idle(3s)${MEAN}${alert('"v" != 40')}`],
   ["a periodic barrier", `${SERVICE}|barrier().period(4500ms)${MEAN}${alert()}`],
@@ -216,6 +235,14 @@ describe.each(["host", "instance", "server"])("relays that tell their hosts apar
   });
 });
 
+test("a host that is named by instance is awaited although its series keep changing", async () => {
+  const site = await running(SERVICE + MEAN + alert('"v" != 40'), (one) => {
+    one.seriesOf = (host) => [`cpu,instance=${host},run=${one.second}`];
+  });
+  site.stall(18);
+  expect(await comeBack(site)).toEqual([]);
+});
+
 test("hosts are awaited beside any number of series without a host tag", async () => {
   const site = new Site(SERVICE + MEAN + alert());
   const lines = Array.from({ length: TRACKED_HOSTS_MAX }, (_, i) => `requests,id=${i} v=1\n`);
@@ -275,6 +302,19 @@ describe("a restart", () => {
     expect(await comeBack(site)).toEqual(["CRITICAL 16", "OK 24"]);
   });
 
+  test.each(["a crash", "an edit"])("during the wait keeps the waiting points after %s", async (cause) => {
+    const site = await running();
+    site.valueOf = (host) => (host === "a" ? (site.second < 20 ? 200 : 100) : 20);
+    site.stall(18);
+    expect(await site.run(1, "a")).toEqual([]);
+    if (cause === "a crash") site.crash();
+    else {
+      await site.t.engine.stop("t");
+      site.t.start("t", `${SERVICE}|log().level('DEBUG')${MEAN}${alert('"v" > 61')}`);
+    }
+    expect(await comeBack(site)).toEqual(["CRITICAL 16", "OK 24"]);
+  });
+
   test("is followed by a wait in each rule that reads a host", async () => {
     const site = await running(undefined, (one) => {
       one.seriesOf = (host) => [`cpu,host=${host}`, `disk,host=${host}`];
@@ -310,6 +350,103 @@ describe("a page for the hosts that are left", () => {
     expect(site.t.log.filter(({ level }) => level === "warn")).toMatchObject([
       { fields: { hosts: 1, example: "d" } },
     ]);
+  });
+
+  test.each([
+    ["stalls", () => {}],
+    ["stalls with a refused write from its address", (site) => site.refuse("a")()],
+  ])("is not held up by repeated %s", async (_name, afterEach) => {
+    const site = await running(undefined, (one) => {
+      one.seriesOf = (host) => (host === "a" ? ["cpu,host=a", "cpu,host=gone"] : [`cpu,host=${host}`]);
+      one.valueOf = () => 20;
+    });
+    site.seriesOf = (host) => [`cpu,host=${host}`];
+    site.valueOf = () => 90;
+    const events = [];
+    for (let i = 0; i < 3; i++) {
+      site.stall(3);
+      afterEach(site);
+      events.push(await site.run(12));
+    }
+    expect(events).toEqual([[], [], ["CRITICAL 16"]]);
+  });
+
+  /** Host `d` flushes once a minute, the last time in the last second. */
+  async function withSlowHost() {
+    const site = new Site(`${SERVICE}|window().period(4s).every(4s).align()|max('v').as('v')${alert('"v" > 150')}`);
+    for (let i = 0; i < 4; i++) {
+      await site.run(59, "abc");
+      await site.run(1);
+    }
+    site.valueOf = () => 200;
+    site.stall(61);
+    return site;
+  }
+
+  test("waits longer for a host that flushes rarely, and does not wait again after giving up", async () => {
+    const site = await withSlowHost();
+    expect(await site.run(85, "abc")).toEqual([]);
+    expect(await site.run(10, "abc")).toHaveLength(1);
+    site.valueOf = () => 0;
+    site.stall(3);
+    expect(await site.run(8, "abc")).toHaveLength(1);
+  });
+
+  test("does not wait for a backfill that falls further behind", async () => {
+    const site = await running();
+    site.valueOf = () => 90;
+    for (let i = 0; i < 8; i++) {
+      const body = Buffer.from(`cpu,host=old,service=shop v=90 ${START_MS - 600_000 + i}`);
+      const arrivedMs = site.nowMs - 990;
+      const ticket = { senderId: "old", arrivedMs, goesFirst: false, begin: () => true };
+      void site.t.engine.write({ db: "db", rp: "rp", precision: "ms", body, ticket });
+      await site.run(1);
+    }
+    site.valueOf = () => 0;
+    expect(await site.run(8)).toEqual(["OK 24"]);
+  });
+
+  const BESIDE = `var all = ${SERVICE}\nall${MEAN}|httpOut('mean')\n`;
+  const PODS = `${from("pod")}${alert('"v" == 90', ".for(3s)")}`;
+  const pods = (more) => (site) => {
+    site.seriesOf = (host) => [1, 2].map((i) => `cpu,${more(host)}pod=${host}${i}`);
+  };
+  const zones = (site) => {
+    site.seriesOf = (host) => [`cpu,host=${host},zone=${host === "d" ? "far" : "near"}`];
+  };
+
+  describe.each([
+    ["a branch for each host", `${BESIDE}all|groupBy('host')${alert('"v" == 90', ".for(3s)")}`, 3],
+    [
+      "means for each host that another branch combines",
+      `var means = ${from("host")}${MEAN}\nmeans|groupBy()${MEAN}|httpOut('o')\nmeans${alert('"v" == 90')}`,
+      3,
+    ],
+    ["a rule for each pod", PODS, 6, pods(() => "")],
+    ["a rule for each pod of several hosts", PODS, 6, pods((host) => `host=${host},`)],
+    ["a group that the dead host is not in", from("zone") + MEAN + alert(), 1, zones],
+    [
+      "a rule whose filter leaves the dead host out",
+      `${SERVICE}.where(lambda: "zone" =~ /near/ AND "v" > 0)${MEAN}${alert()}`,
+      1,
+      zones,
+    ],
+  ])("does not wait in %s", (_name, script, events, prepare = undefined) => {
+    test.each(["stall", "restart"])("after a %s", async (cause) => {
+      const site = await running(script, prepare);
+      site.valueOf = () => 90;
+      if (cause === "restart") await site.t.engine.close();
+      site.stall(18);
+      if (cause === "restart") site.start();
+      expect(await site.run(2, "abc")).toHaveLength(events);
+    });
+  });
+
+  test("does not keep a deadman beside it from reporting the dead host", async () => {
+    const deadman = "all|groupBy('host')|deadman(0.0, 5s).stateChangesOnly().topic('x')";
+    const site = await running(BESIDE + deadman);
+    site.stall(3);
+    expect(await site.run(15, "abc")).toEqual([expect.stringContaining("CRITICAL")]);
   });
 
   test("does not wait for a host that died before the stall", async () => {

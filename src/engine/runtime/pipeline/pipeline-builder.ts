@@ -13,7 +13,9 @@ import { Edge } from "../../edge.ts";
 import { type Count, GroupCounts } from "../../groups/group-counts.ts";
 import type { GroupState } from "../../groups/group-state.ts";
 import { inputType, outputType } from "../../node.ts";
+import { TaskSorters } from "../../overload/task-sorters.ts";
 import type { NodeInput } from "../../receiver.ts";
+import type { NodeSignature } from "../../snapshots/node-signatures.ts";
 import type { Pipeline } from "./pipeline.ts";
 import { RunningNode } from "./running-node.ts";
 
@@ -35,12 +37,15 @@ interface Plan {
 export class PipelineBuilder {
   readonly nodes: readonly RunningNode[];
   readonly starters: (() => void)[] = [];
+  readonly sorters: TaskSorters | undefined;
   readonly #pipeline: Pipeline;
+  readonly #signatures: readonly NodeSignature[];
   readonly #plan: Plan;
 
   /** Throws if a node type is not implemented. */
-  constructor(pipeline: Pipeline, definitions: readonly NodeDefinition[]) {
+  constructor(pipeline: Pipeline, definitions: readonly NodeDefinition[], signatures: readonly NodeSignature[]) {
     this.#pipeline = pipeline;
+    this.#signatures = signatures;
     this.#plan = {
       indexes: new Map(definitions.map((definition, place) => [definition, place])),
       links: new Array<Link[] | undefined>(definitions.length),
@@ -49,6 +54,7 @@ export class PipelineBuilder {
     };
     this.nodes = definitions.map((definition) => new RunningNode(definition, pipeline));
     definitions.forEach((definition, child) => this.#place(definition, child));
+    this.sorters = this.nodes[0] && TaskSorters.of(this.nodes[0], definitions);
   }
 
   /** Throws `Error` with the node's text when the task cannot run. */
@@ -121,11 +127,18 @@ export class PipelineBuilder {
   #link(node: RunningNode, place: number): readonly NodeInput[] {
     const watched = this.#plan.watched[place];
     const links = this.#plan.links[place] ?? [];
-    const edges = links.map(({ child, input }, i) =>
-      this.#edge(node, { child, input }, i === 0 ? watched : undefined),
+    const { sorters } = this;
+    // Points are counted when they arrive, so an edge that makes them wait cannot count them.
+    const counting = links.findIndex(
+      ({ child }) => sorters?.above(this.#nodeAt(child).definition) === sorters?.above(node.definition),
     );
-    node.outEdges = edges;
-    return edges.length === 0 && watched !== undefined ? [new Watcher(watched)] : edges;
+    node.outEdges = links.map((link, i) => this.#edge(node, link, i === counting ? watched : undefined));
+    const outs = links.map(({ child, input }, i) => {
+      const edge = node.outEdges[i] as Edge;
+      const signature = this.#signatures[child] as NodeSignature;
+      return sorters?.inputOf(edge, this.#nodeAt(child).definition, input, signature) ?? edge;
+    });
+    return counting < 0 && watched !== undefined ? [new Watcher(watched), ...outs] : outs;
   }
 
   #edge(node: RunningNode, { child: place, input }: Link, groups: GroupCounts | undefined): Edge {
@@ -148,7 +161,7 @@ export class PipelineBuilder {
   }
 }
 
-/** Counts messages for a `stats` node whose parent has no other child. */
+/** Counts messages for a `stats` node whose parent has no edge that can count them. */
 class Watcher implements NodeInput {
   readonly #counts: GroupCounts;
 

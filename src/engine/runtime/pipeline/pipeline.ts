@@ -22,8 +22,8 @@ import { GroupTable } from "../../groups/group-table.ts";
 import { IDLE_SWEEPS_SOON } from "../../limits.ts";
 import type { AnyNodeSpec, Expiring, GroupKeeper } from "../../node.ts";
 import { NodeError } from "../../node-error.ts";
-import { BacklogSorter } from "../../overload/backlog-sorter.ts";
 import type { CostMeter } from "../../overload/cost-meter.ts";
+import type { TaskSorters } from "../../overload/task-sorters.ts";
 import type { EngineServices, RunningTask } from "../../ports.ts";
 import type { NodeInput } from "../../receiver.ts";
 import { type NodeSignature, signaturesOf } from "../../snapshots/node-signatures.ts";
@@ -100,6 +100,7 @@ export class Pipeline implements NodeDeps {
   catchUp: TaskCatchUp | undefined = undefined;
   readonly #signatures: readonly NodeSignature[];
   readonly #owner: PipelineOwner;
+  readonly #sorters: TaskSorters | undefined;
   /** Released when the pipeline starts. */
   #builder: PipelineBuilder | undefined;
   readonly #groupStates: GroupState<unknown>[] = [];
@@ -122,7 +123,8 @@ export class Pipeline implements NodeDeps {
     this.budget = new TaskBudget(deps.limits);
     this.expiry = this.#makeExpiry();
     this.ticks = this.expiry?.ticks ?? (deps.tracksIdleGroups ? { now: 0 } : STILL);
-    this.#builder = new PipelineBuilder(this, definitions);
+    this.#builder = new PipelineBuilder(this, definitions, this.#signatures);
+    this.#sorters = this.#builder.sorters;
     this.nodes = this.#builder.nodes;
     try {
       this.source = this.#builder.build();
@@ -425,19 +427,20 @@ export class Pipeline implements NodeDeps {
     );
   }
 
-  watermarkMs(): number {
+  watermarkMs({ definition }: RunningNode, group: Group): number {
     const { backlogs } = this.deps.services;
     if (backlogs === undefined || this.task.type === "batch") return Number.POSITIVE_INFINITY;
     backlogs.refresh();
-    return Math.min(backlogs.watermarkMs(this.#owner.measurements), this.#oldestHeldMs);
+    const heldMs = this.#sorters?.above(definition)?.oldestMs(group) ?? Number.POSITIVE_INFINITY;
+    return Math.min(backlogs.watermarkMs(this.#owner.measurements, group.series), heldMs);
   }
 
   get holdsPoints(): boolean {
-    return Number.isFinite(this.#oldestHeldMs);
+    return this.#sorters?.holdsPoints === true;
   }
 
-  get #oldestHeldMs(): number {
-    return this.source instanceof BacklogSorter ? this.source.oldestMs : Number.POSITIVE_INFINITY;
+  holdsPointsFor({ definition }: RunningNode): boolean {
+    return this.#sorters?.above(definition)?.holdsPoints === true;
   }
 
   run(node: RunningNode, run: () => void): void {

@@ -71,8 +71,8 @@ export interface NodeDeps {
   isFresh(group: Group): boolean;
   after(node: RunningNode, delayMs: number, run: () => void): Cancel;
   afterBacklog(node: RunningNode, run: (wasOvertaken: boolean) => void): void;
-  watermarkMs(): number;
-  readonly holdsPoints: boolean;
+  watermarkMs(node: RunningNode, group: Group): number;
+  holdsPointsFor(node: RunningNode): boolean;
   run(node: RunningNode, run: () => void): void;
   watchedBy(definition: NodeDefinition): GroupCounts;
   onStart(definition: NodeDefinition, run: () => void): void;
@@ -411,12 +411,12 @@ export class RunningNode implements NodeContext {
     else this.#host.afterBacklog(this, run);
   }
 
-  watermarkMs(): number {
-    return this.#host.watermarkMs();
+  watermarkMs(group: Group): number {
+    return this.#host.watermarkMs(this, group);
   }
 
   get holdsPoints(): boolean {
-    return this.#host.holdsPoints;
+    return this.#host.holdsPointsFor(this);
   }
 
   onStop(run: () => void | Promise<void>): void {
