@@ -23,6 +23,9 @@ export const HAND_OVER_MS_MAX = 10_000;
 /** The old partition keeps a sender's state this long, so that each new member can copy it. */
 export const HANDED_OVER_KEEP_MS = 30_000;
 
+/** A member that is down cannot copy it, so the state is then kept for up to this long. */
+export const HANDED_OVER_KEEP_MS_MAX = 15 * 60_000;
+
 /** This many senders are claimed together. While this many points wait, so do all writes. */
 export const ARRIVING_SENDERS_PER_ROUND = 200;
 export const ARRIVING_POINTS_MAX = 100_000;

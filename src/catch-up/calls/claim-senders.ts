@@ -20,6 +20,8 @@ export const SeriesTimes = listOf(Type.Tuple([Type.Number(), Type.Number()]));
 const SenderReport = Type.Object({
   /** The newest timestamp, and the time since a point arrived. Absent for state from a snapshot. */
   last: Type.Optional(Type.Object({ time: Type.Number(), idleMs: Type.Number() })),
+  /** The shortest step between the timestamps of the sender's series, if it is known. */
+  stepMs: Type.Optional(Type.Number()),
   /** The timestamp from which the member has got the sender's points. */
   sinceTime: Type.Number(),
   /** True if the sender had moved on before this call. */

@@ -25,6 +25,7 @@ import type { ComparedInput } from "../compared-input.ts";
 import {
   CHECKS_PER_CALL_MAX,
   HAND_OVER_MS_MAX,
+  HANDED_OVER_KEEP_MS,
   SENDER_STATE_LENGTH_MAX,
   SNAPSHOT_SLICE_MS,
 } from "../limits.ts";
@@ -61,16 +62,24 @@ export class HandOver {
     );
     const moves: Move[] = [];
     const outdated: Sender[] = [];
+    let stale = 0;
     for (const [i, arrival] of arrivals.entries()) {
       const { sender } = arrival;
       const known = reports[i] ?? [];
       sender.isContested ||= known.length > 0;
       const [best] = known.toSorted((a, b) => (b.last?.time ?? 0) - (a.last?.time ?? 0));
-      const isMove = best !== undefined && isNewer(best, sender);
+      const hasNewer = best !== undefined && isNewer(best, sender);
+      const isMove = hasNewer && !isStale(best, arrival);
+      if (hasNewer && !isMove) stale++;
       if (isMove) moves.push({ ...arrival, ...best });
-      if (isMove ? sender.status !== "unknown" : hasMissedPoints(arrival)) outdated.push(sender);
+      if (hasNewer ? sender.status !== "unknown" : hasMissedPoints(arrival)) outdated.push(sender);
     }
     table.forget(outdated);
+    if (stale > 0)
+      log.warn("senders that have moved here start without their state", {
+        senders: stale,
+        err: "this member has missed their points since the move",
+      });
     for (const [member, all] of Map.groupBy(moves, ({ member }) => member)) {
       try {
         for (const [input, own] of Map.groupBy(all, ({ sender }) => sender.input))
@@ -100,6 +109,7 @@ export class HandOver {
       return {
         ...(last && { last: { time: last.time, idleMs: nowMs - last.arrivedMs } }),
         ...(time !== undefined && { series: seriesTimesOf(sender) }),
+        ...(last && Number.isFinite(last.stepMs) && { stepMs: last.stepMs }),
         sinceTime,
         isAway: status === "away",
       };
@@ -175,11 +185,19 @@ export class HandOver {
     moves: readonly Move[],
     lastTimes: ReadonlyMap<number, number>,
   ): void {
-    const { clock, table } = this.#deps;
+    const { clock, log, table } = this.#deps;
     const task = table.task(asked.id);
     if (task?.version !== asked.version || task.pipeline.isBusy) return;
     const keys = new Set(moves.map(({ sender }) => sender.key));
-    replaceGroups(task, snapshot, table.selects(task, keys));
+    try {
+      replaceGroups(task, snapshot, table.selects(task, keys));
+    } catch (error) {
+      log.warn("senders that have moved here start without their state", {
+        task: task.id,
+        err: errorMessage(error),
+      });
+      return;
+    }
     for (const { firstTime, sender, series = [], sinceTime } of moves) {
       if (sinceTime <= clock.now().ms) sender.copiedSinceTime = sinceTime;
       const untilTime = series.reduce((most, [id]) => Math.max(most, lastTimes.get(id) ?? 0), 0);
@@ -209,6 +227,11 @@ function isNewer({ last, series = [] }: SenderReport, sender: Sender): boolean {
   );
   if (last !== undefined && last.time !== ownTime) return last.time > ownTime;
   return sender.status === "unknown";
+}
+
+/** True if the state was handed over long before the first point that has arrived here. */
+function isStale({ isAway, last, stepMs = 0 }: SenderReport, { firstTime }: Arrival): boolean {
+  return isAway && last !== undefined && firstTime - last.time > HANDED_OVER_KEEP_MS + 2 * stepMs;
 }
 
 /** True if the sender returns from a partition that has evaluated some of its points. */

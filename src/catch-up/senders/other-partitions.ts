@@ -30,6 +30,16 @@ export class OtherPartitions {
     });
   }
 
+  /** True if a member of another partition is unreachable, and may come back. */
+  get hasAbsentMember(): boolean {
+    const view = this.#deps.membership.view();
+    const expected = view.members.filter(
+      ({ id, status }) => status !== "removed" && isInOtherPartition(view, id),
+    );
+    const reachable = new Set(this.members().map(({ id }) => id));
+    return expected.some(({ id }) => !reachable.has(id));
+  }
+
   /** Returns, for each claim, the reports of the members that know its sender. Never rejects. */
   async ask(claims: readonly Claim[]): Promise<readonly (readonly Report[])[]> {
     const reports = claims.map((): Report[] => []);

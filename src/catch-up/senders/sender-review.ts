@@ -6,6 +6,7 @@
 import type { Clock } from "#lib/clock.ts";
 import {
   HANDED_OVER_KEEP_MS,
+  HANDED_OVER_KEEP_MS_MAX,
   HORIZON_MIN_MS,
   IDLE_SERIES_MS,
   MOVED_CHECK_MS,
@@ -36,6 +37,8 @@ export class SenderReview {
   readonly #deps: SenderReviewDeps;
   #reviewedMs = Number.NEGATIVE_INFINITY;
   #sweptMs: number;
+  /** The last time at which a member of another partition could not have claimed a sender. */
+  #absentMs = Number.NEGATIVE_INFINITY;
   #isRunning = false;
 
   constructor(deps: SenderReviewDeps) {
@@ -47,6 +50,7 @@ export class SenderReview {
   async tick(): Promise<void> {
     const { clock, others, table } = this.#deps;
     const nowMs = clock.monoMs();
+    if (others.hasAbsentMember) this.#absentMs = nowMs;
     const isDue = this.asksAboutAll || nowMs - this.#reviewedMs >= MOVED_CHECK_MS;
     if (this.#isRunning || !isDue) return;
     this.#reviewedMs = nowMs;
@@ -79,8 +83,14 @@ export class SenderReview {
     if (sweepsSenders) this.#sweptMs = nowMs;
     table.sweep(sweepsSenders ? isIdle : undefined);
     table.scan();
+    const freedMs = ({ awayMs, last }: Sender): number => {
+      const stepMs = Number.isFinite(last?.stepMs) ? (last?.stepMs ?? 0) : 0;
+      // A member that has returned claims the sender with its next write.
+      const claimedMs = Math.max(awayMs, this.#absentMs + stepMs) + HANDED_OVER_KEEP_MS;
+      return Math.min(claimedMs, awayMs + HANDED_OVER_KEEP_MS_MAX);
+    };
     const isFreed = (one: Sender): boolean =>
-      one.status === "away" && nowMs - one.awayMs >= HANDED_OVER_KEEP_MS && !isWaiting(one);
+      one.status === "away" && nowMs >= freedMs(one) && !isWaiting(one);
     table.forget([...table.all()].filter(isFreed));
   }
 

@@ -35,6 +35,7 @@ import { GroupFinder, mayBeOfGroup } from "./group-finder.ts";
 import type { InhibitingGroups } from "./inhibiting-groups.ts";
 import { tracksOkGroups } from "./missing-data.ts";
 import { PreviousNames, withTaskName } from "./previous-ids.ts";
+import type { Loss } from "./stateful-ancestors.ts";
 import type { StoppedSeries } from "./stopped-series.ts";
 import type { WarmUp } from "./warm-up.ts";
 
@@ -66,8 +67,8 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
   readonly #absent: AbsentSeries | undefined;
   readonly #stopped: StoppedSeries | undefined;
   readonly #warmUp: WarmUp | undefined;
-  /** The names of the nodes whose state the snapshot lacked. */
-  #emptied: ReadonlySet<string> | undefined;
+  /** What the snapshot lacked. */
+  #loss: Loss | undefined;
   readonly #states: GroupState<AlertGroup>;
   #allocated: Set<AlertGroup> | undefined;
   #finder: GroupFinder | undefined;
@@ -174,7 +175,7 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
           }),
         );
         for (const known of loaded) {
-          this.#warmUp?.begin(known, this.#emptied);
+          this.#warmUp?.begin(known, this.#loss);
           this.#markRenamed(known, [...(earlier.get(known.group) ?? []), ...topics]);
         }
         this.#orphaned = loaded.filter(({ group }) => !this.#hasCurrentGrouping(group));
@@ -182,7 +183,11 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
       moving: {
         save: (out) => {
           const { split, single } = this.#saveLines(out);
-          const lists = [this.#warmUp?.save(out), split, single, this.#stopped?.save(out)];
+          const unpublished = [...this.allocated]
+            .filter(({ heldEvents, isOverruled }) => isOverruled || heldEvents > 0)
+            .map(({ group, isOverruled }) => [out.group(group), isOverruled].map(String));
+          const absences = this.#stopped?.save(out);
+          const lists = [this.#warmUp?.save(out), split, single, absences, unpublished];
           return lists.map((rows = []) => rows.filter(([group]) => Number(group) >= 0));
         },
         load: (saved, from) => {
@@ -191,12 +196,18 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
           );
           this.#restoreDetails(this.#loaded.splice(0), lists, from);
           this.#restoreRows(lists[3] ?? [], from, (known, row) => this.#stopped?.load(known, row));
+          // The old partition takes a sender that has left for missing, but cannot publish that level.
+          this.#restoreRows(lists[4] ?? [], from, (known, [wasOverruled]) => {
+            if (wasOverruled === "true") known.delay = undefined;
+            known.outdatedId = known.id;
+            known.isOverruled = true;
+          });
         },
       },
       alert: {
         names,
-        inherit: (saved, { emptied, removed }, renamedFrom) => {
-          this.#emptied = this.#warmUp && emptied;
+        inherit: (saved, { emptied, hasGap, removed }, renamedFrom) => {
+          this.#loss = this.#warmUp && { emptied, hasGap };
           const read = (one: unknown): AlertNames => {
             const [id = "", ...topics] = savedList(one).slice(0, names.length).map(savedText);
             return [renamedFrom === undefined ? id : withTaskName(id, renamedFrom), ...topics];
@@ -408,10 +419,10 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
    * Continues an alert that is firing in a topic. It keeps its ID until the script changes that.
    */
   #resume(group: Group, state: EventState): AlertGroup {
-    const emptied = this.#states.get(group) === undefined ? undefined : this.#emptied;
+    const loss = this.#states.get(group) === undefined ? undefined : this.#loss;
     const known = this.begin(group);
     if (startOf(state).ms < this.#startedMs && mayBeOfGroup(group, state.tags))
-      this.#warmUp?.begin(known, emptied);
+      this.#warmUp?.begin(known, loss);
     known.resumeFrom(state);
     known.lines = known.lines?.withoutTimestamp();
     known.id = state.id;

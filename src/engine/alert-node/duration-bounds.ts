@@ -18,24 +18,29 @@ import { lambdaServices } from "../groups/group-lambdas.ts";
 import type { NodeContext } from "../node.ts";
 import { fieldTypeOf } from "../points/eval-scope.ts";
 import { FieldWriter } from "../points/field-writer.ts";
+import { DurationRange } from "./duration-range.ts";
 import { FeedingGroups } from "./feeding-groups.ts";
 import { ancestorsOf, trackedFieldOf } from "./stateful-ancestors.ts";
 
 /** A field is either a duration or count under any name, or a value computed from one. */
 type Bound =
   | { readonly tracked: string }
-  | { readonly value: FieldValue; readonly differs: boolean };
+  | { readonly value: FieldValue; readonly differs: boolean; readonly isUnknown?: boolean };
 type Bounds = ReadonlyMap<string, Bound>;
 
 interface Query {
   readonly group: GroupId;
   /** The fields of the durations and counts whose start is unknown. */
   readonly restarted: readonly string[];
-  /** The value that they are assumed to have at least. */
-  readonly assumed: number;
   /** Collects the fields of `restarted` whose condition is still true. */
   readonly running: Set<string>;
   isInDoubt: boolean;
+}
+
+interface Assumption {
+  readonly longest: Point;
+  readonly range: DurationRange;
+  readonly running: readonly string[];
 }
 
 /** Derives the bounds of a node's output from those of its parents. */
@@ -44,9 +49,7 @@ type Step = (parents: readonly Bounds[], query: Query) => Bounds;
 const NONE: Bounds = new Map();
 /** Small enough that a script can convert it to a duration without an overflow. */
 const COUNT_MAX = 2 ** 31;
-export const LONGEST = Number.MAX_SAFE_INTEGER;
-/** Values from 0.1 to over a million, 10 % apart, for conditions that have an upper bound. */
-export const SHORTER: readonly number[] = Array.from({ length: 171 }, (_, i) => 0.1 * 1.1 ** i);
+const LONGEST = Number.MAX_SAFE_INTEGER;
 
 /** Their result is one of the values of a field, or lies between them. */
 const SELECTORS = new Set([
@@ -84,8 +87,10 @@ export class DurationBounds {
   /** The durations, counts and nodes below them, by ID. Parents come before their children. */
   readonly #nodes = new Map<number, { readonly parents: readonly number[]; readonly step: Step }>();
   readonly #feeding: FeedingGroups | undefined;
+  readonly #services: NodeContext["services"];
 
   constructor(context: NodeContext) {
+    this.#services = context.services;
     const below = new Set<NodeDefinition>();
     for (const node of ancestorsOf(context.definition)) {
       if (trackedFieldOf(node) !== undefined || node.parents.some((one) => below.has(one)))
@@ -107,22 +112,20 @@ export class DurationBounds {
       this.#feeding = new FeedingGroups(trackers.map((one) => context.recordPointsOf(one).inputs));
   }
 
-  /** Returns `point` with the assumed durations, and the fields of `restarted` that have not ended. */
-  assume(
-    group: Group,
-    point: Point,
-    restarted: readonly string[],
-    assumed: number,
-  ): { readonly point: Point; readonly running: readonly string[] } {
-    const query = newQuery(group.id, restarted, assumed);
-    return { point: withBounds(point, this.#run(query), query), running: [...query.running] };
+  /** Returns `point` with the longest durations, and the fields of `restarted` that have not ended. */
+  assume(group: Group, actual: Point, restarted: readonly string[]): Assumption {
+    const query = newQuery(group.id, restarted);
+    const bounds = this.#run(query);
+    const longest = withBounds(actual, bounds, query);
+    const range = new DurationRange(actual, longest, unknownOf(bounds), this.#services);
+    return { longest, range, running: [...query.running] };
   }
 
   /** Groups whose last point is older than `sinceMs` have stopped, and cause no doubt. */
   isInDoubt(group: Group, restarted: readonly string[], sinceMs: number): boolean {
     if (!this.canDoubt || restarted.length === 0) return false;
     return (this.#feeding?.of(group, sinceMs) ?? [group.id]).some((id) => {
-      const query = newQuery(id, restarted, LONGEST);
+      const query = newQuery(id, restarted);
       this.#run(query);
       return query.isInDoubt;
     });
@@ -140,12 +143,14 @@ export class DurationBounds {
   }
 }
 
-function newQuery(group: GroupId, restarted: readonly string[], assumed: number): Query {
-  return { group, restarted, assumed, running: new Set(), isInDoubt: false };
+function newQuery(group: GroupId, restarted: readonly string[]): Query {
+  return { group, restarted, running: new Set(), isInDoubt: false };
 }
 
-function assumedValue({ assumed }: Query, actual: number, isCount: boolean): number {
-  return Math.max(actual, isCount ? Math.min(Math.ceil(assumed), COUNT_MAX) : assumed);
+function unknownOf(bounds: Bounds): Set<string> {
+  return new Set(
+    [...bounds].flatMap(([name, one]) => ("value" in one && one.isUnknown ? name : [])),
+  );
 }
 
 function isOpaque(node: NodeDefinition): boolean {
@@ -205,7 +210,7 @@ function fieldsReadBy({ args, calls }: NodeDefinition): readonly string[] {
   return [...conditions, ...args.flatMap((arg) => (arg.kind === "string" ? arg.value : []))];
 }
 
-/** A duration also runs if its condition would be true with the longest durations above it. */
+/** A duration also runs if its condition may be true with the true durations above it. */
 function trackerStepOf(node: NodeDefinition, field: string, context: NodeContext): Step {
   const { inputs, outputs } = context.recordPointsOf(node);
   const test = conditionOf(node, context);
@@ -214,11 +219,11 @@ function trackerStepOf(node: NodeDefinition, field: string, context: NodeContext
     const bounds = merge(parents);
     const input = inputs.get(query.group);
     const actual = Number(outputs.get(query.group)?.field(field) ?? -1);
-    const runs = actual >= 0 || (input !== undefined && test(withBounds(input, bounds, query)));
+    const runs = actual >= 0 || (input !== undefined && test(input, bounds, query) !== false);
     bounds.delete(field);
     if (!runs || !query.restarted.includes(field)) return bounds;
     query.running.add(field);
-    return bounds.set(field, { value: assumedValue(query, actual, isCount), differs: true });
+    return bounds.set(field, { value: isCount ? COUNT_MAX : LONGEST, differs: true });
   };
 }
 
@@ -228,22 +233,33 @@ function whereStepOf(node: NodeDefinition, context: NodeContext): Step {
   return (parents, query) => {
     const bounds = merge(parents);
     const input = inputs.get(query.group);
-    if (input !== undefined && test(input) !== test(withBounds(input, bounds, query)))
-      query.isInDoubt = true;
+    if (input !== undefined && test(input, bounds, query) === undefined) query.isInDoubt = true;
     return bounds;
   };
 }
 
-/** A condition that fails, or that depends on earlier points, counts as false. */
-function conditionOf(node: NodeDefinition, { services }: NodeContext): (point: Point) => boolean {
+/**
+ * The test returns `undefined` if the result depends on the true durations. A condition that fails,
+ * or that depends on earlier points, counts as false.
+ */
+function conditionOf(
+  node: NodeDefinition,
+  { services }: NodeContext,
+): (input: Point, bounds: Bounds, query: Query) => boolean | undefined {
   const lambda = compileLambda(argument(node.args, 0, "lambda").value);
-  return (point) => {
+  const holds = (point: Point): boolean => {
     if (lambda.isStateful) return false;
     try {
       return lambda.evaluate(point, lambda.newState(lambdaServices(services))) === true;
     } catch {
       return false;
     }
+  };
+  return (input, bounds, query) => {
+    const longest = withBounds(input, bounds, query);
+    const range = new DurationRange(input, longest, unknownOf(bounds), services);
+    const result = holds(input);
+    return result === holds(longest) && !range.isUnknown(lambda.expression) ? result : undefined;
   };
 }
 
@@ -252,19 +268,20 @@ function evalStepOf(node: NodeDefinition, context: NodeContext): Step {
   const { inputs } = context.recordPointsOf(node);
   const names = strings(new Calls(node.calls).last("as") ?? []);
   const expressions = lambdas(node.args).map((expression) => compileLambda(expression));
-  const evaluate = (input: Point): readonly (FieldValue | undefined)[] => {
+  const evaluate = (input: Point): readonly { before: Point; value?: FieldValue }[] => {
     let scope = input;
     return expressions.map((lambda, i) => {
+      const before = scope;
       const name = names[i] ?? "";
       const state = lambda.newState(lambdaServices(context.services));
       try {
         const value = lambda.evaluate(scope, state) as FieldValue;
         if ((input.field(name) ?? input.series.tag(name)) === undefined)
           scope = new FieldWriter(name, fieldTypeOf(state.resultType)).write(scope, value);
-        return value;
+        return { before, value };
       } catch {
         // The expression fails for such a long duration, so its actual result counts.
-        return undefined;
+        return { before };
       }
     });
   };
@@ -274,11 +291,14 @@ function evalStepOf(node: NodeDefinition, context: NodeContext): Step {
     if (input === undefined) return bounds;
     const [actual, longest] = [evaluate(input), evaluate(withBounds(input, bounds, query))];
     for (const [i, lambda] of expressions.entries()) {
-      const [name = "", value] = [names[i], longest[i]];
+      const name = names[i] ?? "";
+      const [own = { before: input }, { before, value } = own] = [actual[i], longest[i]];
       const isBounded = !lambda.isStateful && lambda.references.some((one) => bounds.has(one));
+      const range = new DurationRange(own.before, before, unknownOf(bounds), context.services);
       bounds.delete(name);
-      if (isBounded && value !== undefined)
-        bounds.set(name, { value, differs: value !== actual[i] });
+      if (!isBounded || value === undefined) continue;
+      const isUnknown = range.isUnknown(lambda.expression);
+      bounds.set(name, { value, differs: isUnknown || value !== own.value, isUnknown });
     }
     return bounds;
   };
@@ -298,7 +318,7 @@ function withBounds(actual: Point, bounds: Bounds, query: Query): Point {
     if ("value" in bound) point = writer.write(point, bound.value);
     else if (restarted.includes(bound.tracked) && Number(actual.field(name)) >= 0) {
       running.add(bound.tracked);
-      point = writer.write(point, assumedValue(query, Number(actual.field(name)), type === "int"));
+      point = writer.write(point, type === "int" ? COUNT_MAX : LONGEST);
     }
   }
   return point;

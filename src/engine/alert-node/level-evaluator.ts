@@ -123,8 +123,15 @@ export class LevelEvaluator {
     return this.#sole?.results(points, count);
   }
 
-  get isStateful(): boolean {
-    return this.#filters.some((filter) => filter?.lambda.isStateful);
+  /** Returns the highest level that a condition which `isOpen` selects could give or keep. */
+  highestOpen(current: Level, isOpen: (condition: Expression) => boolean): Level {
+    const mayHold = (index: number): boolean => {
+      const filter = this.#filters[index];
+      return filter !== undefined && isOpen(filter.lambda.expression);
+    };
+    const isPossible = (level: Level): boolean =>
+      mayHold(level) || (level === current && mayHold(RESET + level));
+    return LEVELS.findLast((level) => level !== OK && isPossible(level)) ?? OK;
   }
 
   /** The fields and tags that the conditions refer to. */

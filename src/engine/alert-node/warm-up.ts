@@ -1,7 +1,7 @@
 /**
- * Keeps an alert firing while the nodes above it rebuild their state, after an edit or after its
- * data has come here without that state. An empty window or a duration that has just restarted says
- * nothing about whether the alert is resolved.
+ * Keeps an alert firing while the nodes above it rebuild their state, after an edit, after a
+ * crash, or after its data has come here without that state. A window that lacks points or a duration
+ * that has just restarted says nothing about whether the alert is resolved.
  */
 
 import { dataTimeOf, type EventState } from "#alert/event.ts";
@@ -11,9 +11,9 @@ import type { NodeContext } from "../node.ts";
 import type { SnapshotReader, SnapshotWriter } from "../snapshots/snapshot.ts";
 import { isBeyond } from "../time/timeline.ts";
 import type { AlertGroup } from "./alert-history.ts";
-import { DurationBounds, LONGEST, SHORTER } from "./duration-bounds.ts";
+import { DurationBounds } from "./duration-bounds.ts";
 import type { LevelEvaluator } from "./level-evaluator.ts";
-import { type Refill, type Span, StatefulAncestors } from "./stateful-ancestors.ts";
+import { type Loss, type Refill, type Span, StatefulAncestors } from "./stateful-ancestors.ts";
 
 /** What remains of a `Refill`: first the time, then the results, and then the fields. */
 interface Progress {
@@ -26,6 +26,8 @@ interface Progress {
   overruled: Point | undefined;
   /** True once the results have had a lower level than the alert. */
   hasDropped?: boolean;
+  /** True if the next result may be for a time before a gap, so that `periodMs` cannot count from it. */
+  isBeforeGap?: boolean;
 }
 
 /** A group without a point for this long has stopped, and its restarted duration does not matter. */
@@ -65,9 +67,9 @@ export class WarmUp {
     return this.#ancestors.dropsResults;
   }
 
-  /** `emptied` has the names of the nodes that lack the group's state. The default is all. */
-  begin(known: AlertGroup, emptied?: ReadonlySet<string>): void {
-    const refill = this.#ancestors.refill(emptied);
+  /** By default, all nodes lack the group's state. */
+  begin(known: AlertGroup, loss?: Loss): void {
+    const refill = this.#ancestors.refill(loss);
     if (refill === undefined) return;
     const earlier: Refill = this.#groups.get(known) ?? refill;
     const progress: Progress = {
@@ -76,6 +78,7 @@ export class WarmUp {
       results: Math.max(earlier.results, refill.results),
       fields: [...new Set([...earlier.fields, ...refill.fields])],
       overruled: this.#groups.get(known)?.overruled,
+      isBeforeGap: loss?.hasGap === true && refill.periodMs > 0,
     };
     this.#groups.set(known, progress);
     // The doubt may be over before the first result.
@@ -136,17 +139,11 @@ export class WarmUp {
   /** Returns the highest level, up to the current one, that the true durations and counts allow. */
   #possibleLevel(known: AlertGroup, progress: Progress, actual: Point): Level {
     const { evaluated: current, group } = known;
-    const { point, running } = this.#bounds.assume(group, actual, progress.fields, LONGEST);
+    const { longest, range, running } = this.#bounds.assume(group, actual, progress.fields);
     progress.fields = running;
     if (running.length === 0) return OK;
-    let level = this.#evaluator.levelOf(point, current);
-    // Each evaluation changes the state of a function such as `count`.
-    for (const assumed of this.#evaluator.isStateful ? [] : SHORTER) {
-      if (level >= current) break;
-      const other = this.#bounds.assume(group, actual, running, assumed).point;
-      level = Math.max(level, this.#evaluator.levelOf(other, current)) as Level;
-    }
-    return level < current ? level : current;
+    const open = this.#evaluator.highestOpen(current, (condition) => range.isUnknown(condition));
+    return Math.min(current, Math.max(open, this.#evaluator.levelOf(longest, current))) as Level;
   }
 
   forget(known: AlertGroup): void {
@@ -185,6 +182,10 @@ function extend(progress: Progress, span: Span, timeMs = 0): void {
 
 /** Counts a result, and returns true if it may come from a window that was not full. */
 function isPartial(progress: Progress, timeMs: number): boolean {
+  if (progress.isBeforeGap) {
+    progress.isBeforeGap = false;
+    return true;
+  }
   if (progress.sinceMs === undefined || isBeyond(progress.sinceMs, timeMs))
     progress.sinceMs = timeMs;
   if (timeMs - progress.sinceMs < progress.periodMs) return true;

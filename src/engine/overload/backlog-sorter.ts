@@ -14,7 +14,13 @@ import type { Series } from "#model/series.ts";
 import { GroupTable } from "../groups/group-table.ts";
 import { BACKLOG_CHECK_MS, RUN_POINTS_MAX, SLICE_MS, SORTED_POINTS_MAX } from "../limits.ts";
 import type { NodeContext } from "../node.ts";
-import { ForwardingNode, type NodeInput, nextTimeOf, sendPointOfRun, sendRun } from "../receiver.ts";
+import {
+  ForwardingNode,
+  type NodeInput,
+  nextTimeOf,
+  sendPointOfRun,
+  sendRun,
+} from "../receiver.ts";
 import { ItemQueue, POINT_ITEMS } from "../snapshots/saved-queue.ts";
 import type { SnapshotWriter } from "../snapshots/snapshot.ts";
 import type { Fault } from "../status/series-faults.ts";
@@ -139,7 +145,9 @@ export class BacklogSorter {
     return [...this.edges].flatMap(([name, edge]) => {
       const own = all.filter(({ to }) => to === edge);
       return [...Map.groupBy(own, groupOf)].map(([group, items]) => {
-        const points = items.flatMap(({ message }) => (typeof message === "function" ? [] : message));
+        const points = items.flatMap(({ message }) =>
+          typeof message === "function" ? [] : message,
+        );
         return [name, out.group(group), out.queue(new ItemQueue(points), POINT_ITEMS)];
       });
     });
@@ -179,7 +187,15 @@ export class BacklogSorter {
   ): void {
     const queue = this.#queues.get(key) ?? new Heap(byTime);
     if (queue.size === 0) this.#queues.set(key, queue);
-    queue.add({ to, group, table: group.owner, message, timeMs, timeNs, sequence: this.#sequence++ });
+    queue.add({
+      to,
+      group,
+      table: group.owner,
+      message,
+      timeMs,
+      timeNs,
+      sequence: this.#sequence++,
+    });
     this.#schedule(BACKLOG_CHECK_MS);
     if (++this.#size <= SORTED_POINTS_MAX) return;
     if (!this.#hasOverflowed)

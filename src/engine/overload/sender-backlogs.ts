@@ -125,7 +125,8 @@ export class SenderBacklogs {
     const nowMs = this.#deps.clock.monoMs();
     const waitedMs = nowMs - (sinceMs ?? nowMs);
     this.#waitedMs += waitedMs;
-    if (nowMs - (this.#shutOutMs.get(sender) ?? nowMs) >= REFUSAL_GAP_MS) this.#shutOutMs.delete(sender);
+    if (nowMs - (this.#shutOutMs.get(sender) ?? nowMs) >= REFUSAL_GAP_MS)
+      this.#shutOutMs.delete(sender);
     const last = points.at(-1);
     if (last === undefined) return;
     const arrival = this.#arrival(nowMs);
@@ -159,14 +160,19 @@ export class SenderBacklogs {
   }
 
   /** Returns the hosts to await after a restart, those that are furthest behind first. */
-  save(seriesOf: (host: HostProgress) => readonly Series[], out: PointWriter): Static<typeof SavedHosts> {
+  save(
+    seriesOf: (host: HostProgress) => readonly Series[],
+    out: PointWriter,
+  ): Static<typeof SavedHosts> {
     const nowMs = this.#deps.clock.monoMs();
     const active = [...this.#hosts.values()].filter((host) => host.wasActive(nowMs));
     const saved: Static<typeof SavedHosts> = [];
     let room = SAVED_HOSTS_MAX;
     for (const host of active.sort((a, b) => a.latestMs - b.latestMs)) {
       if (room === 0) break;
-      const series = seriesOf(host).slice(0, room).map((one) => out.series(one));
+      const series = seriesOf(host)
+        .slice(0, room)
+        .map((one) => out.series(one));
       if (series.length === 0) continue;
       room -= series.length;
       saved.push([host.key, host.latestMs, Math.round(host.lagMs), host.intervalMs | 0, series]);
@@ -279,7 +285,8 @@ export class SenderBacklogs {
     const stopped: HostKey[] = [];
     const stallMs = nowMs - (stalledMs ?? nowMs);
     // A stall between two refusals counts only once.
-    if (stallMs > 0) for (const [sender, ms] of this.#shutOutMs) this.#shutOutMs.set(sender, ms + stallMs);
+    if (stallMs > 0)
+      for (const [sender, ms] of this.#shutOutMs) this.#shutOutMs.set(sender, ms + stallMs);
     // After a restart, a host may be behind any sender.
     const anyMs = refused.size > 0 ? refused.values().reduce((a, b) => Math.max(a, b)) : undefined;
     for (const [key, host] of this.#hosts) {

@@ -4,7 +4,13 @@ import type { NodeDefinition } from "#tick/environment.ts";
 import type { NodeContext } from "../node.ts";
 import type { NodeInput } from "../receiver.ts";
 import type { NodeSignature } from "../snapshots/node-signatures.ts";
-import { type SavedPart, savedList, savedNumber, savedText, savedTuple } from "../snapshots/snapshot.ts";
+import {
+  type SavedPart,
+  savedList,
+  savedNumber,
+  savedText,
+  savedTuple,
+} from "../snapshots/snapshot.ts";
 import { BacklogSorter } from "./backlog-sorter.ts";
 import type { SenderBacklogs } from "./sender-backlogs.ts";
 import { waitingBranchesOf } from "./waiting-branches.ts";
@@ -27,7 +33,9 @@ export class TaskSorters {
     if (backlogs === undefined || task.type === "batch") return undefined;
     const branches = waitingBranchesOf(script, task.dbrps, services);
     if (branches.length === 0) return undefined;
-    const sorters = new TaskSorters(branches.map((one) => new BacklogSorter(one, source, backlogs)));
+    const sorters = new TaskSorters(
+      branches.map((one) => new BacklogSorter(one, source, backlogs)),
+    );
     source.saved(sorters.#savedPart(source, backlogs));
     return sorters;
   }
@@ -42,11 +50,22 @@ export class TaskSorters {
   }
 
   /** Returns the input that the parent writes to, in place of the edge to the child's `input`. */
-  inputOf(edge: NodeInput, child: NodeDefinition, input: number, signature: NodeSignature): NodeInput {
+  inputOf(
+    edge: NodeInput,
+    child: NodeDefinition,
+    input: number,
+    signature: NodeSignature,
+  ): NodeInput {
     const sorter = this.above(child);
     if (sorter === undefined || this.above(child.parents[input] as NodeDefinition)) return edge;
     // After an edit, points continue only into a node that gets the same kind of data.
-    let name = [child.type.method, input, signature.origin, signature.input, signature.dimensions].join();
+    let name = [
+      child.type.method,
+      input,
+      signature.origin,
+      signature.input,
+      signature.dimensions,
+    ].join();
     while (this.#sorters.some(({ edges }) => edges.has(name))) name += "+";
     return sorter.sort(name, edge);
   }
@@ -58,8 +77,10 @@ export class TaskSorters {
         return !backlogs.hasHosts && sorters.every(({ holdsPoints }) => !holdsPoints);
       },
       save: (out) => {
-        const hosts = backlogs.save((host) =>
-          sorters.flatMap((sorter) => [...sorter.feedsOf(host).values()]), out);
+        const hosts = backlogs.save(
+          (host) => sorters.flatMap((sorter) => [...sorter.feedsOf(host).values()]),
+          out,
+        );
         const rows = sorters.flatMap((sorter) => sorter.save(out));
         if (rows.length === 0 && hosts.length === 0) return null;
         return [hosts, backlogs.isWaiting ? null : services.clock.now().ms, rows];

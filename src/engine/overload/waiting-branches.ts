@@ -68,7 +68,9 @@ export function waitingBranchesOf(
   const byHost = HOST_TAGS.map((tag) => separationsOf(script, tag));
   const isPerHost = (node: NodeDefinition): boolean =>
     byHost.some((all) => all.get(node)?.isGrouped || all.get(node)?.only !== undefined);
-  const combining = script.filter((node) => isTimed(node) && !counted.has(node) && !isPerHost(node));
+  const combining = script.filter(
+    (node) => isTimed(node) && !counted.has(node) && !isPerHost(node),
+  );
   if (combining.length === 0) return [];
   // Only single points with their hosts' times can wait, so other output must wait further up.
   const retimed = fromFirst(script, ({ type }) => /^(barrier|shift|trickle)$/.test(type.method));
@@ -95,7 +97,10 @@ export function waitingBranchesOf(
     };
     const filters = script
       .filter((node) => feeding.has(node))
-      .map((node) => [node, derived.has(node) ? undefined : filterOf(node, changed, services)] as const);
+      .map(
+        (node) =>
+          [node, derived.has(node) ? undefined : filterOf(node, changed, services)] as const,
+      );
     const reads = (series: Series): boolean => {
       if (!dbrps.some(({ db, rp }) => db === series.db && rp === series.rp)) return false;
       const reached = new Set<NodeDefinition>();

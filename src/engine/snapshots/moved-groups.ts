@@ -6,6 +6,7 @@ import { QueueReader } from "./queue-reader.ts";
 import {
   type GroupTest,
   OMITTED_PART,
+  SnapshotError,
   SnapshotReader,
   type SnapshotSources,
   type TaskSnapshot,
@@ -24,7 +25,10 @@ export function saveGroups(task: Task, isMoved: GroupTest): TaskSnapshot {
   });
 }
 
-/** Replaces the groups that `isMoved` selects. Call it between messages. Throws `SnapshotError`. */
+/**
+ * Replaces the groups that `isMoved` selects. Call it between messages. Throws `SnapshotError`, and
+ * then leaves these groups without state.
+ */
 export function replaceGroups(task: Task, saved: TaskSnapshot, isMoved: GroupTest): void {
   const { pipeline } = task;
   const sources = movingSources(task);
@@ -32,7 +36,8 @@ export function replaceGroups(task: Task, saved: TaskSnapshot, isMoved: GroupTes
   pipeline.wake();
   // Another release may build the same script differently.
   const layouts = sources.nodes.map(({ layout }) => layout);
-  if (JSON.stringify(saved.layouts) !== JSON.stringify(layouts)) return;
+  if (JSON.stringify(saved.layouts) !== JSON.stringify(layouts))
+    throw new SnapshotError("the other member runs the script with different nodes");
   try {
     new SnapshotReader(saved, sources, new QueueReader(undefined), isMoved).read({
       moves: [],

@@ -51,6 +51,8 @@ export interface TaskSnapshot extends PointTables {
   readonly stateId?: string | undefined;
   /** Set if the task was deleted since. Only the state behind its firing alerts is restored. */
   readonly isDeleted?: boolean;
+  /** Set if a stream task kept running, so that it may have evaluated further points. */
+  readonly isInterim?: boolean;
 }
 
 export interface NodeLayout extends NodeSignature {
@@ -118,7 +120,7 @@ export interface AlertIdentity {
    */
   inherit(
     saved: unknown,
-    plan: Pick<RestorePlan, "emptied" | "removed">,
+    plan: Pick<RestorePlan, "emptied" | "hasGap" | "removed">,
     renamedFrom: string | undefined,
   ): () => void;
   /** After a peer's snapshot, finishes an edit that was pending in this member's own snapshot. */

@@ -137,7 +137,10 @@ describe.each([
   ["flatten", `${SERVICE}|flatten().on('host')${alert('!isPresent("d.v")')}`],
   ["a duration", `${SERVICE}|stateDuration(lambda: "v" > 60)${alert('"state_duration" > 3')}`],
   ["a count", `${SERVICE}|stateCount(lambda: "v" > 60)${alert('"state_count" > 3')}`],
-  ["regrouped windows", `${from("host")}${MEAN.replace("|mean", "|groupBy('service')|mean")}${alert()}`],
+  [
+    "regrouped windows",
+    `${from("host")}${MEAN.replace("|mean", "|groupBy('service')|mean")}${alert()}`,
+  ],
   ["a shifted window", `${SERVICE}|shift(-1m)${MEAN}${alert()}`],
   [
     "a tag that the script adds",
@@ -302,18 +305,21 @@ describe("a restart", () => {
     expect(await comeBack(site)).toEqual(["CRITICAL 16", "OK 24"]);
   });
 
-  test.each(["a crash", "an edit"])("during the wait keeps the waiting points after %s", async (cause) => {
-    const site = await running();
-    site.valueOf = (host) => (host === "a" ? (site.second < 20 ? 200 : 100) : 20);
-    site.stall(18);
-    expect(await site.run(1, "a")).toEqual([]);
-    if (cause === "a crash") site.crash();
-    else {
-      await site.t.engine.stop("t");
-      site.t.start("t", `${SERVICE}|log().level('DEBUG')${MEAN}${alert('"v" > 61')}`);
-    }
-    expect(await comeBack(site)).toEqual(["CRITICAL 16", "OK 24"]);
-  });
+  test.each(["a crash", "an edit"])(
+    "during the wait keeps the waiting points after %s",
+    async (cause) => {
+      const site = await running();
+      site.valueOf = (host) => (host === "a" ? (site.second < 20 ? 200 : 100) : 20);
+      site.stall(18);
+      expect(await site.run(1, "a")).toEqual([]);
+      if (cause === "a crash") site.crash();
+      else {
+        await site.t.engine.stop("t");
+        site.t.start("t", `${SERVICE}|log().level('DEBUG')${MEAN}${alert('"v" > 61')}`);
+      }
+      expect(await comeBack(site)).toEqual(["CRITICAL 16", "OK 24"]);
+    },
+  );
 
   test("is followed by a wait in each rule that reads a host", async () => {
     const site = await running(undefined, (one) => {
@@ -357,7 +363,8 @@ describe("a page for the hosts that are left", () => {
     ["stalls with a refused write from its address", (site) => site.refuse("a")()],
   ])("is not held up by repeated %s", async (_name, afterEach) => {
     const site = await running(undefined, (one) => {
-      one.seriesOf = (host) => (host === "a" ? ["cpu,host=a", "cpu,host=gone"] : [`cpu,host=${host}`]);
+      one.seriesOf = (host) =>
+        host === "a" ? ["cpu,host=a", "cpu,host=gone"] : [`cpu,host=${host}`];
       one.valueOf = () => 20;
     });
     site.seriesOf = (host) => [`cpu,host=${host}`];
@@ -373,7 +380,9 @@ describe("a page for the hosts that are left", () => {
 
   /** Host `d` flushes once a minute, the last time in the last second. */
   async function withSlowHost() {
-    const site = new Site(`${SERVICE}|window().period(4s).every(4s).align()|max('v').as('v')${alert('"v" > 150')}`);
+    const site = new Site(
+      `${SERVICE}|window().period(4s).every(4s).align()|max('v').as('v')${alert('"v" > 150')}`,
+    );
     for (let i = 0; i < 4; i++) {
       await site.run(59, "abc");
       await site.run(1);

@@ -217,6 +217,91 @@ describe.each([
   });
 });
 
+const IN_RANGE = '"state_duration" >= 601 AND "state_duration" < 640';
+
+test.each([
+  ["its own condition", "", IN_RANGE],
+  ["a distance", "", 'abs("state_duration" - 620.0) < 19.5'],
+  ["a boolean", `|eval(lambda: ${IN_RANGE}).as('bad')`, '"bad"'],
+  [
+    "a sum",
+    `|eval(lambda: if(${IN_RANGE}, 1, 0)).as('one')${SHORT_WINDOW}|sum('one')`,
+    '"sum" >= 1',
+  ],
+  ["a count", `|stateCount(lambda: ${IN_RANGE})`, '"state_count" >= 1'],
+])(
+  "an alert on a narrow range of a restarted duration in %s fires until the range has passed",
+  (_, nodes, condition) => {
+    const script = reading(DURATION, nodes, condition);
+    const site = new Site(1);
+    site.createTask({ script });
+    site.feed(612, 4);
+    site.task({ script: withUnion(script) });
+    site.feed(632, 4);
+    expect(site.histories().plain).toBe("+");
+    site.feed(24, 4);
+    expect(site.histories().plain).toBe("+-");
+  },
+);
+
+test("an alert resolves once its restarted duration alone exceeds the upper bound", () => {
+  const script = reading(DURATION, "", '"state_duration" >= 10 AND "state_duration" < 200');
+  const site = editedSite(
+    script,
+    withUnion(script.replace(">= 10 AND", ">= 0 AND").replace("200", "6")),
+  );
+  expect(site.histories().plain).toBe("+-");
+});
+
+describe("after a crash", () => {
+  const FULL = WINDOW.replace("period(60s)", "period(10s)").replace(">= 25", ">= 4");
+
+  /** The state was last saved about 40 s before the crash. */
+  function crashedSite(script, how = "kill") {
+    const site = new Site(1);
+    site.createTask({ script });
+    site.feed(100);
+    site.restart(undefined, how);
+    return site;
+  }
+
+  test.each([
+    ["a sliding window", FULL],
+    ["a tumbling window", FULL.replace("every(2s)", "every(10s).align()")],
+    ["a window with fillPeriod", FULL.replace("every(2s)", "every(2s).fillPeriod()")],
+  ])("the gap in %s resolves no alert", (_, script) => {
+    const site = crashedSite(script);
+    site.feed(40);
+    expect(site.histories().plain).toBe("+");
+  });
+
+  test("a duration that began after the last save resolves no alert", () => {
+    const site = new Site(1);
+    site.createTask({ script: SCRIPT });
+    site.codes.a = 0;
+    site.feed(70);
+    site.codes.a = 1;
+    site.feed(20);
+    site.restart(undefined, "kill");
+    site.feed(20);
+    expect(site.histories().plain).toBe("+");
+  });
+
+  test("a recovery waits only until the gap has left the window", () => {
+    const site = crashedSite(FULL);
+    site.recover();
+    site.feed(14);
+    expect(site.histories().plain).toBe("+-");
+  });
+
+  test("a recovery does not wait if the stop was clean", () => {
+    const site = crashedSite(WINDOW, "stop");
+    site.recover();
+    site.feed(20);
+    expect(site.histories().plain).toBe("+-");
+  });
+});
+
 test("another condition in an eval resolves only its own host's alert, on three members", () => {
   const script = reading(DURATION, FLAG, '"bad"');
   const site = new Site(3);

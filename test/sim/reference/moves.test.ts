@@ -144,6 +144,70 @@ test.each([
   expect(sent(plan, "script")).toEqual(["CRITICAL 5", "OK 45"]);
 });
 
+test("a point left in the buffer for a restarted partition still raises an alert", () => {
+  const script = `${STREAM}|alert().crit(lambda: "v" > 1)`;
+  const faults = [{ kind: "restart", member: 0, atMs: 12_500, forMs: 10_000 }] as const;
+  const sends = (host, second) => {
+    if (host === "a" && second === 28) return [{ time: 14, value: 2 }];
+    return host === "a" && second >= 13 && second < 16 ? [] : [{ time: second, value: 0 }];
+  };
+  const homeAt = (second) => (second < 13 || second === 28 ? LEFT : RIGHT);
+  const plan = planOf({ script }, homeAt, { faults, sends, seconds: 40 });
+  expect(levels(plan, "script")).toEqual(["CRITICAL", "OK"]);
+});
+
+test("a host that moves twice continues from the state of its second partition", () => {
+  const homeAt = (second) => (second < 10 ? 0 : second < 20 ? 1 : 2);
+  const plan = planOf({ count: COUNT }, undefined, {
+    members: 3,
+    seconds: 45,
+    partitionOf: (member) => `p${member}`,
+    gets: (member, host, second) => member === (host === "a" ? homeAt(second) : 1),
+  });
+  expect(sent(plan, "count")).toEqual(["CRITICAL 29"]);
+});
+
+/** Host `a` moves at second 10, while member 3 is down. It returns just as member 1 fails. */
+function lateMemberPlan(script, more): Plan {
+  const faults = [
+    { kind: "restart", member: 3, atMs: 7_000, forMs: 55_000 },
+    { kind: "kill", member: 1, atMs: 60_000, forMs: 90_000 },
+  ] as const;
+  return planOf({ script }, movesAt(10), { faults, seconds: 100, ...more }, 2);
+}
+
+test("a member that was down during a move still gets the state, although its peer has failed", () => {
+  const sends = (host, second) => {
+    const times = Array.from({ length: 57 }, (_, i) => 10 + i);
+    if (second >= 60 && second < 66) return [];
+    return (second === 66 ? times : [second]).map((time) => ({
+      time,
+      value: host === "a" ? 2 : 0,
+    }));
+  };
+  const plan = lateMemberPlan(COUNT.replace(">= 30", ">= 80"), { sends });
+  expect(sent(plan, "script")).toEqual(["CRITICAL 79"]);
+});
+
+test("a member that has missed the points since a move does not resolve an alert with the old state", () => {
+  const plan = lateMemberPlan(AVERAGE, { valueAt: risesAt(20) });
+  expect(levels(plan, "script")).toEqual(["CRITICAL"]);
+});
+
+test.each([
+  ["no recovery", 0, []],
+  ["the page for its next point", 9, ["CRITICAL"]],
+])("a host that its old partition took for missing gets %s", (_, value, expected) => {
+  const faults = [
+    { kind: "restart", member: 3, atMs: 7_000, forMs: 18_000 },
+    { kind: "kill", member: 1, atMs: 24_000, forMs: 90_000 },
+  ] as const;
+  const valueAt = (host, second) => (host === "a" && second >= 24 ? value : 0);
+  const gets = (member, host, second) => member % 2 === (host === "a" && second >= 10 ? 1 : 0);
+  const plan = planOf({ missing: MISSING }, undefined, { faults, gets, valueAt, seconds: 45 }, 2);
+  expect(levels(plan, "missing").filter((level, i, all) => level !== all[i - 1])).toEqual(expected);
+});
+
 test("a host that leaves during a network cut is not judged by its old values later", () => {
   const faults = [{ kind: "partition", member: 0, atMs: 5_000, forMs: 10_000 }] as const;
   const plan = planOf({ average: AVERAGE }, visits(12, 30), { faults, valueAt: risesAt(20) });

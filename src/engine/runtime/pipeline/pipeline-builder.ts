@@ -43,7 +43,11 @@ export class PipelineBuilder {
   readonly #plan: Plan;
 
   /** Throws if a node type is not implemented. */
-  constructor(pipeline: Pipeline, definitions: readonly NodeDefinition[], signatures: readonly NodeSignature[]) {
+  constructor(
+    pipeline: Pipeline,
+    definitions: readonly NodeDefinition[],
+    signatures: readonly NodeSignature[],
+  ) {
     this.#pipeline = pipeline;
     this.#signatures = signatures;
     this.#plan = {
@@ -130,9 +134,12 @@ export class PipelineBuilder {
     const { sorters } = this;
     // Points are counted when they arrive, so an edge that makes them wait cannot count them.
     const counting = links.findIndex(
-      ({ child }) => sorters?.above(this.#nodeAt(child).definition) === sorters?.above(node.definition),
+      ({ child }) =>
+        sorters?.above(this.#nodeAt(child).definition) === sorters?.above(node.definition),
     );
-    node.outEdges = links.map((link, i) => this.#edge(node, link, i === counting ? watched : undefined));
+    node.outEdges = links.map((link, i) =>
+      this.#edge(node, link, i === counting ? watched : undefined),
+    );
     const outs = links.map(({ child, input }, i) => {
       const edge = node.outEdges[i] as Edge;
       const signature = this.#signatures[child] as NodeSignature;
