@@ -175,7 +175,8 @@ export class InProcessEngine implements EngineHost, PartitionedEngine {
 
   /** How long the oldest write has waited for its processing to begin, here or at its sender, in ms. */
   backlogAgeMs(): number {
-    return Math.max(this.#queuedMs, this.overload.lateMs);
+    const backlogs = this.overload.lastedMs === undefined ? undefined : this.#services.backlogs;
+    return Math.max(this.#queuedMs, this.overload.lateMs || (backlogs?.lateMs() ?? 0));
   }
 
   get #queuedMs(): number {

@@ -69,7 +69,7 @@ export class HandOver {
       sender.isContested ||= known.length > 0;
       const [best] = known.toSorted((a, b) => (b.last?.time ?? 0) - (a.last?.time ?? 0));
       const hasNewer = best !== undefined && isNewer(best, sender);
-      const isMove = hasNewer && !isStale(best, arrival);
+      const isMove = hasNewer && missedMs(best, arrival) <= HANDED_OVER_KEEP_MS;
       if (hasNewer && !isMove) stale++;
       if (isMove) moves.push({ ...arrival, ...best });
       if (hasNewer ? sender.status !== "unknown" : hasMissedPoints(arrival)) outdated.push(sender);
@@ -165,7 +165,9 @@ export class HandOver {
       for (const [i, task] of page.entries()) {
         const { outcome, snapshot } = state.tasks[i] ?? {};
         if (outcome === "too large") large.push(task);
-        if (outcome === "saved") this.#load(task, snapshot as TaskSnapshot, current, lastTimes);
+        if (outcome !== "saved") continue;
+        for (const [isInterim, some] of Map.groupBy(current, (move) => missedMs(move, move) > 0))
+          this.#load(task, { ...(snapshot as TaskSnapshot), isInterim }, some, lastTimes);
       }
       first += Math.max(1, state.tasks.length);
     }
@@ -229,9 +231,9 @@ function isNewer({ last, series = [] }: SenderReport, sender: Sender): boolean {
   return sender.status === "unknown";
 }
 
-/** True if the state was handed over long before the first point that has arrived here. */
-function isStale({ isAway, last, stepMs = 0 }: SenderReport, { firstTime }: Arrival): boolean {
-  return isAway && last !== undefined && firstTime - last.time > HANDED_OVER_KEEP_MS + 2 * stepMs;
+/** The time between a state that was handed over before and the points that have arrived here. */
+function missedMs({ isAway, last, stepMs = 0 }: SenderReport, { firstTime }: Arrival): number {
+  return isAway && last !== undefined ? firstTime - last.time - 1.5 * stepMs : 0;
 }
 
 /** True if the sender returns from a partition that has evaluated some of its points. */

@@ -194,7 +194,10 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
           const lists = savedList(saved).map((all) =>
             savedList(all).map((one) => savedList(one).map(savedText)),
           );
-          this.#restoreDetails(this.#loaded.splice(0), lists, from);
+          const loaded = this.#loaded.splice(0);
+          this.#restoreDetails(loaded, lists, from);
+          const loss: Loss = { emptied: new Set(), hasGap: true };
+          if (from.hasGap) for (const known of loaded) this.#warmUp?.begin(known, loss);
           this.#restoreRows(lists[3] ?? [], from, (known, row) => this.#stopped?.load(known, row));
           // The old partition takes a sender that has left for missing, but cannot publish that level.
           this.#restoreRows(lists[4] ?? [], from, (known, [wasOverruled]) => {

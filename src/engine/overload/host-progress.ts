@@ -81,6 +81,11 @@ export class HostProgress {
     return this.latestMs + this.skewMs;
   }
 
+  /** True if the host has fallen behind while it waited for the server, or is awaited. */
+  get isHeldUp(): boolean {
+    return this.disturbedMs !== undefined || this.#behindSinceMs !== undefined;
+  }
+
   get arrivedMs(): number {
     return this.#arrival.monoMs;
   }

@@ -106,6 +106,18 @@ export class SenderBacklogs {
     return ms;
   }
 
+  /** How late the hosts are that the server holds up, even if none of their writes gets through. */
+  lateMs(): number {
+    const { monoMs, wallMs } = this.#arrival(this.#deps.clock.monoMs());
+    let mostMs = 0;
+    for (const host of this.#hosts.values()) {
+      const isBackfill = host.skewMs >= BACKLOG_WAIT_MS_MAX;
+      if (host.isHeldUp && !isBackfill && !host.hasStopped(monoMs) && host.isOverdue(wallMs))
+        mostMs = Math.max(mostMs, wallMs - host.latestMs - host.lagMs);
+    }
+    return mostMs;
+  }
+
   /** A point's time on the scale of the watermark. */
   timeOf({ series, timeMs }: Point): number {
     return timeMs + (this.#hosts.get(hostOf(series))?.skewMs ?? 0);

@@ -51,7 +51,7 @@ export interface TaskSnapshot extends PointTables {
   readonly stateId?: string | undefined;
   /** Set if the task was deleted since. Only the state behind its firing alerts is restored. */
   readonly isDeleted?: boolean;
-  /** Set if a stream task kept running, so that it may have evaluated further points. */
+  /** Set if further points may have been evaluated since, because the stream task kept running. */
   readonly isInterim?: boolean;
 }
 
@@ -395,6 +395,11 @@ export class SnapshotReader extends PointReader {
     } else this.#isKept = saved.isDeleted ? feedsFiringAlert(saved) : undefined;
     this.#queues = queues;
     this.#sources = sources;
+  }
+
+  /** True if the state lacks the points that came after it. */
+  get hasGap(): boolean {
+    return this.#saved.isInterim === true;
   }
 
   read({ moves, states, tables }: Pick<RestorePlan, "moves" | "states" | "tables">): void {

@@ -75,6 +75,16 @@ test.each([
   expect(t.engine.backlogAgeMs()).toBe(lateMs);
 });
 
+test("the delay of a sender keeps growing while all its writes are refused", async () => {
+  const { t, send } = start();
+  await send(10, { stepMs: 1_000, idleMs: 999 });
+  for (let i = 0; i < 45; i++) {
+    t.engine.overload.recordRefusal("relay");
+    t.clock.advance(1_000);
+  }
+  expect(t.engine.backlogAgeMs()).toBeWithin(45_000, 47_000);
+});
+
 test("the delay is that of the host that is furthest behind", () => {
   const { overload } = start().t.engine;
   overload.recordLateness("a", 70_000);

@@ -267,7 +267,7 @@ describe("after a crash", () => {
 
   test.each([
     ["a sliding window", FULL],
-    ["a tumbling window", FULL.replace("every(2s)", "every(10s).align()")],
+    ["a tumbling window", FULL.replace("every(2s)", "every(10s).align()").replace(">= 4", ">= 5")],
     ["a window with fillPeriod", FULL.replace("every(2s)", "every(2s).fillPeriod()")],
   ])("the gap in %s resolves no alert", (_, script) => {
     const site = crashedSite(script);

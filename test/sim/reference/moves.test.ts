@@ -189,6 +189,14 @@ test("a member that was down during a move still gets the state, although its pe
   expect(sent(plan, "script")).toEqual(["CRITICAL 79"]);
 });
 
+test("a crash of the new partition just after a move resolves no alert on a window", () => {
+  const sum = `${STREAM}|window().period(10s).every(5s).align()|sum('v')|alert().crit(lambda: "sum" > 15)`;
+  const faults = [{ kind: "kill", member: 1, atMs: 26_000, forMs: 2_000 }] as const;
+  expect(levels(planOf({ sum }, movesAt(22), { faults, seconds: 50 }), "sum")).toEqual([
+    "CRITICAL",
+  ]);
+});
+
 test("a member that has missed the points since a move does not resolve an alert with the old state", () => {
   const plan = lateMemberPlan(AVERAGE, { valueAt: risesAt(20) });
   expect(levels(plan, "script")).toEqual(["CRITICAL"]);
