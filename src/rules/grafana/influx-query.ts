@@ -42,6 +42,7 @@ const REDUCERS = ["last", "min", "max", "mean", "median", "sum", "count"];
 const AGGREGATES = /^(?:count|mean|median|mode|sum|spread|stddev|first|last|min|max|percentile)$/;
 /** Stands for `$timeFilter` while the query is parsed. */
 const TIME_FILTER = "$timeFilter";
+const DAY_SECONDS = 86_400;
 
 /** Throws `Inconvertible`. */
 export function influxQueryOf(
@@ -171,12 +172,12 @@ function influxqlOf(
   const names = whole.dimensions.map((one) => (one.kind === "ref" ? one.name : undefined));
   const groups = names.map((name) => (name === undefined ? "*" : tickString(name)));
   const hasNulls = hasIntervals && select.fill.kind === "null";
-  const extra = partialIntervalOf(select, [everySeconds, range.seconds, range.offsetSeconds]);
+  checkIntervals(select, [everySeconds, range.seconds, range.offsetSeconds]);
   return {
     dbrp,
     node: [
       `|query(${tickString(formatSelect({ ...whole, dimensions: [] }))})`,
-      `.period(${formatSeconds(range.seconds + extra)})`,
+      `.period(${formatSeconds(range.seconds)})`,
       ...(range.offsetSeconds > 0 ? [`.offset(${formatSeconds(range.offsetSeconds)})`] : []),
       ...(groups.length > 0 ? [`.groupBy(${groups.join(", ")})`] : []),
     ],
@@ -184,29 +185,52 @@ function influxqlOf(
     hasManyMatches,
     differences: [
       ...(hasNulls ? nullDifferences(check, "use fill() in the query") : []),
-      ...(extra > 0
-        ? [
-            `it reads all of its oldest interval of ${formatSeconds(extra)}, even before the time range`,
-          ]
-        : []),
+      ...(hasIntervals ? lookbackDifferences(select, range) : []),
     ],
   };
 }
 
 /**
- * InfluxDB drops a subquery's interval that begins before the time range. Returns the length of an
- * interval in seconds if that can happen, and otherwise 0.
+ * InfluxDB drops a whole series if a subquery's first interval begins before the time range, so
+ * every time range must begin with an interval. Throws `Inconvertible` otherwise.
  */
-function partialIntervalOf({ dimensions }: Select, timesInSeconds: readonly number[]): number {
+function checkIntervals({ dimensions }: Select, timesInSeconds: readonly number[]): void {
   const time = dimensions.find((one) => one.kind === "call");
-  if (time === undefined) return 0;
+  if (time === undefined) return;
   const [length, offset] = time.args;
   if (length?.kind !== "duration" || length.value < MILLISECOND)
     throw new Inconvertible("its query groups by an invalid interval");
+  if (offset !== undefined) throw new Inconvertible("its GROUP BY time() has an offset");
   const ms = Number(length.value) / MILLISECOND;
-  const fits =
-    offset === undefined && timesInSeconds.every((seconds) => (seconds * 1000) % ms === 0);
-  return fits ? 0 : ms / 1000;
+  // `.align()` and InfluxDB count from different days.
+  if ([...timesInSeconds, DAY_SECONDS].some((seconds) => (seconds * 1000) % ms !== 0))
+    throw new Inconvertible(
+      `its time range would begin within an interval of GROUP BY time(${formatSeconds(ms / 1000)}); remove time(), or use an interval that divides the evaluation interval, both ends of the time range, and a day`,
+    );
+}
+
+/**
+ * A function such as `derivative(mean(v))` also reads the intervals before the time range, but not
+ * in a subquery. `fill(0)` would then make a jump of the first value. Throws `Inconvertible`.
+ */
+function lookbackDifferences(
+  { dimensions, fields, fill }: Select,
+  range: TimeRange,
+): readonly string[] {
+  const calls = (pattern: RegExp): boolean =>
+    fields.some(({ expr }) =>
+      someExpr(expr, (one) => one.kind === "call" && pattern.test(one.name.toLowerCase())),
+    );
+  if (calls(/_average$|_oscillator$|_index$|_ratio$|^elapsed$|^holt_|exponential/))
+    throw new Inconvertible("its query has a function that reads intervals before the time range");
+  if (!calls(/(?:derivative|difference)$/)) return [];
+  const [length] = dimensions.find((one) => one.kind === "call")?.args ?? [];
+  const isShort = length?.kind === "duration" && Number(length.value) / SECOND >= range.seconds;
+  if (isShort || (fill.kind !== "null" && fill.kind !== "none"))
+    throw new Inconvertible(
+      "its derivative or difference needs fill(null) or fill(none), and a time range of several intervals",
+    );
+  return ["its derivative or difference has no value for the oldest interval"];
 }
 
 function selectOf(check: Check): Select {

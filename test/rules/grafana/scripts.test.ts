@@ -34,6 +34,8 @@ const BUILT = influx({
   groupBy: [part("time", "$__interval"), part("tag", "host::tag"), part("fill", "null")],
 });
 const BY_HOST = raw("SELECT used FROM disk WHERE $timeFilter GROUP BY host");
+const byTime = (field, fill = "fill(none)") =>
+  raw(`SELECT ${field} FROM m WHERE $timeFilter GROUP BY time(30s) ${fill}`);
 const FLUX = 'from(bucket: "b") |> range(start: v.timeRangeStart, stop: v.timeRangeStop)';
 const RECOVERY = threshold("gt", [5], { unloadEvaluator: { type: "lt", params: [3] } });
 
@@ -76,11 +78,11 @@ describe.skipIf(influxdMissing() !== undefined)("a real InfluxDB", () => {
     ],
     [
       [
-        raw("SELECT max(used) FROM disk WHERE $timeFilter GROUP BY time(1h) fill(none)"),
+        raw("SELECT max(used) FROM disk WHERE $timeFilter GROUP BY time(30s) fill(none)"),
         reduce(),
         threshold(),
       ],
-      { all: 8 },
+      { all: 2 },
     ],
   ])("returns Grafana's reduced values for rule %#", async (data, values) => {
     const { args, calls } = nodesOf((await outcomeOf(data)).script)[1];
@@ -196,6 +198,12 @@ test.each([
   [[raw("SELECT a FROM m WHERE $timeFilter LIMIT 1"), reduce()], "a limit"],
   [[raw("SELECT a FROM m WHERE host = $host AND $timeFilter"), reduce()], "cannot be read"],
   [[{ ...BY_HOST, datasourceUid: "j" }, reduce()], "-datasource j=influxdb:DATABASE"],
+  [[byTime("derivative(mean(a))", "fill(0)"), reduce()], "needs fill(null) or fill(none)"],
+  [
+    [{ ...byTime("difference(max(a))"), relativeTimeRange: { from: 30, to: 0 } }, reduce()],
+    "several intervals",
+  ],
+  [[byTime("moving_average(mean(a), 3)"), reduce()], "before the time range"],
   [[BUILT, dropping("last", "replaceNN")], "intervals without data"],
   [[influx({ query: FLUX.replace('"b"', "v.defaultBucket") }), reduce()], "v.defaultBucket"],
   [[influx({ query: `${FLUX} |> yield() |> max()` }), reduce()], "several results"],
@@ -204,6 +212,35 @@ test.each([
     title: "High load",
     isConverted: false,
     reasons: [expect.stringContaining(reason)],
+  });
+});
+
+test.each([
+  ["time(5m)", { from: 600, to: 0 }, "30s", "would begin within an interval"],
+  ["time(20s)", { from: 600, to: 0 }, "30s", "would begin within an interval"],
+  ["time(30s)", { from: 100, to: 0 }, "30s", "would begin within an interval"],
+  ["time(30s)", { from: 610, to: 10 }, "30s", "would begin within an interval"],
+  ["time(7m)", { from: 840, to: 0 }, "7m", "would begin within an interval"],
+  ["time(30s, 10s)", { from: 600, to: 0 }, "30s", "has an offset"],
+])(
+  "GROUP BY %s over %j every %s is left out, because InfluxDB would drop its series",
+  async (time, relativeTimeRange, interval, reason) => {
+    const source = raw(`SELECT max(used) FROM disk WHERE $timeFilter GROUP BY ${time} fill(none)`);
+    const data = [{ ...source, relativeTimeRange }, reduce(), threshold()];
+    const file = join(mkdtempSync(join(scratch, "time-")), "g.json");
+    writeFileSync(
+      file,
+      fileOf(rule({ data })).replace('"interval":"30s"', `"interval":"${interval}"`),
+    );
+    const { err } = await runCli(["kapacitor", "convert", "-datasource", "i=influxdb:d", file]);
+    expect(err).toContain(reason);
+  },
+);
+
+test("a derivative's missing first value is a difference", async () => {
+  expect(await outcomeOf([byTime("derivative(mean(a))"), reduce(), threshold()])).toMatchObject({
+    isConverted: true,
+    reasons: [expect.stringContaining("no value for the oldest interval")],
   });
 });
 
