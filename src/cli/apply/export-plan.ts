@@ -26,6 +26,7 @@ export interface ExportSource {
   readonly routes: ExportedRoutes | undefined;
   /** Absent for a backup, and for a server before release 1.6.0. */
   readonly versions?: AppliedVersions | undefined;
+  /** Absent for a backup. */
   readonly api?: ApiClient;
 }
 
@@ -73,6 +74,9 @@ export async function planExport(
   const { historyOf, knownIds } = readHistories(directory, from);
   const source = existsSync(directory) ? await sourceOf(directory, api) : undefined;
   const options = { nowMs, source, team };
+  // A backup is restored, not merged: the history of the files says nothing about it.
+  const decide = (sides: Sides, history: History): Verdict =>
+    verdictOf(api ? sides : { ...sides, isNamed: true }, history);
 
   const decided = new Map<Pair, Decision>();
   const pairs = await pairDefinitions(directory, definitions, options);
@@ -83,7 +87,7 @@ export async function planExport(
     const sides = { ...pair, isNamed: named !== undefined && names.includes(named) };
     const history = { ...historyOf(id, actual), mayBeRenamed: renamedKinds.has(actual?.kind) };
     const [name = path] = names;
-    decided.set(pair, { path, name, sides, history, actual, outcome: verdictOf(sides, history) });
+    decided.set(pair, { path, name, sides, history, actual, outcome: decide(sides, history) });
   }
   const wanted = rules
     ? [...decided.keys()].map(({ ruleFile }) => ruleFile)
@@ -101,7 +105,7 @@ export async function planExport(
   for (const file of routeFiles(directory, routes, { isNamed, knownIds, nowMs, team })) {
     const known = historyOf(file.id);
     const history = { ...known, applied: withKnownRoutes(file, known.applied, routes) };
-    const outcome = verdictOf(file, history);
+    const outcome = decide(file, history);
     if (isTaken(outcome)) changes.set(file.path, file.text);
     // The routes may be hidden from this user, or loaded from a file.
     if (outcome !== "unknown" || !known.exists)

@@ -33,7 +33,7 @@ passwords and tokens. Expired silences are skipped.
 Each definition is compared with the version that was last applied or exported. What has changed or was deleted on the server is
 written or removed, and what has changed in a file is kept. If both have changed, the file is kept with a warning. To take the
 server's version, name that file with -only. The file .kapacitor-export records the exported versions. Commit it with the others.
-Replaced files are copied to the folder .replaced.
+With -backup, the files are overwritten and none is removed. Replaced files are copied to the folder .replaced.
 
 A Prometheus rule is written to its rule file if that exists, or if the rule was saved in the web UI. -rules does that for all rules.
 

@@ -2,7 +2,12 @@
 
 import { expect, test } from "bun:test";
 import { cpSync, existsSync, readFileSync, rmSync } from "node:fs";
+import { ApiClient } from "#cli/api-client/api.ts";
 import { verdictOf } from "#cli/apply/export-merge.ts";
+import { planExport } from "#cli/apply/export-plan.ts";
+import { planRuleFiles } from "#cli/apply/export-rules.ts";
+import { sourceOf } from "#cli/apply/from-files.ts";
+import { readServer } from "#cli/apply/from-server.ts";
 import { createApp } from "#http/app.ts";
 import { ruleTasksOf } from "#rules/prometheus/rule-tasks.ts";
 import { parseTaskChange } from "#tasks/task-change.ts";
@@ -167,8 +172,61 @@ test("edits of two rules of one file are merged, and a conflict keeps the whole 
   const merged = RULES.replace("> 5", "> 6").replace("0.05", "0.1");
   expect(world.read("git/rules/r.yml")).toBe(merged);
   await world.saveRules("r", RULES.replace("0.05", "0.1").replace("Load", "HighLoad"));
-  expect((await world.run("export DIR/git")).err).toContain("r.Load was changed here and deleted");
+  const { err } = await world.run("export DIR/git");
+  expect(err).toContain("r.Load was changed here and deleted");
+  expect(err).toMatch(/conflict: .*r.HighLoad.* another rule of its file has a conflict/);
   expect(world.read("git/rules/r.yml")).toBe(merged);
+});
+
+test("a rename is not half exported if the old rule cannot be removed from its file", async () => {
+  await using world = DefinitionWorld.lone();
+  const content = "groups: [{name: r, rules: [{alert: High, expr: node_load1 > 6}]}]";
+  const [{ id, script }] = ruleTasksOf({ path: "r.yml", stem: "r", content }).tasks;
+  world.write({ "rules/r.yml": RULES });
+  const source = await sourceOf(world.directory);
+  const added = {
+    ruleFile: "r",
+    actual: { key: id, body: { script, status: "enabled", cluster: true } },
+  };
+  const stuck = { ruleFile: "r", local: { key: "r.Load", rule: { script: "not in the file" } } };
+  expect((await planRuleFiles([added], source)).changes.get("rules/r.yml")).toContain("High");
+  expect(await planRuleFiles([added, stuck], source)).toEqual({
+    changes: new Map(),
+    settled: new Set(),
+  });
+});
+
+test("a new file in a clone does not hide the server's edit of a missing one", async () => {
+  await using world = await applied(PEOPLE);
+  cpSync(world.at("git"), world.at("clone"), { recursive: true });
+  world.remove("clone/people/eva.yaml");
+  world.write({ "clone/people/new.yaml": "zone: UTC\n" });
+  await world.rename("Eve");
+  expect(await world.run("export DIR/clone")).toMatchObject({ code: 0, err: "" });
+  expect(world.read("clone/people/eva.yaml")).toContain("Eve");
+});
+
+test("a backup overwrites applied and unapplied edits in a working copy", async () => {
+  await using world = await applied({ ...PEOPLE, "rules/r.yml": RULES });
+  await world.run("export DIR/git");
+  const nowMs = world.services.clock.now().ms;
+  const definitions = await readServer(
+    new ApiClient({ url: world.url, skipVerify: false }),
+    nowMs,
+    undefined,
+  );
+  world.write({ "git/people/eva.yaml": person("Evi"), "git/people/new.yaml": "zone: UTC\n" });
+  await world.run("apply DIR/git");
+  world.write({ "git/rules/r.yml": RULES.replace("> 5", "> 6") });
+  const { changes } = await planExport(
+    world.at("git"),
+    { definitions, routes: undefined },
+    { nowMs },
+  );
+  expect(Object.fromEntries(changes)).toEqual({
+    "people/eva.yaml": person("Eva"),
+    "rules/r.yml": RULES,
+  });
 });
 
 test("diff mentions a rule that was made in the web UI, and still exits with 0", async () => {

@@ -60,11 +60,14 @@ export class DefinitionWorld<Services extends HttpServices = ReturnType<typeof d
     return new DefinitionWorld(await clusterServices(isRouted));
   }
 
+  get url(): string {
+    return `http://127.0.0.1:${this.#server.port}`;
+  }
+
   async run(words: string, options: CliOptions = {}): Promise<Ran> {
-    const url = `http://127.0.0.1:${this.#server.port}`;
     const args = words.split(" ").map((word) => word.replace(/^DIR(?=$|\/)/, this.directory));
     const nowMs = (): number => this.services.clock.now().ms;
-    const variables = { KAPACITOR_URL: url, USER: "ann" };
+    const variables = { KAPACITOR_URL: this.url, USER: "ann" };
     const ran = await runCli(["kapacitor", ...args], { variables, nowMs, ...options });
     const hide = (text: string): string => text.replaceAll(this.directory, "DIR");
     return { ...ran, out: hide(ran.out), err: hide(ran.err) };
