@@ -8,6 +8,8 @@ import type { NodeDefinition, TickValue } from "#tick/environment.ts";
 import { formatExpression } from "#tick/syntax/format.ts";
 
 const LENGTH_MAX = 300;
+/** What a rule with a templated severity adds to its condition, to choose the level. */
+const BY_SEVERITY = /(?:^| AND )"severity" [=!]~ \/\(\?i\).*\/$/;
 
 /** Empty for a task without an alert node. */
 export function conditionOf(nodes: readonly NodeDefinition[]): string {
@@ -20,13 +22,21 @@ function conditionOfAlert(alert: NodeDefinition): string {
   const { forRule, levels } = readAlertOptions(alert);
   const above = ancestorsOf(alert);
   const texts = levels.map((one) => one && formatExpression(one));
-  const conditions = texts
-    .flatMap((text, level) =>
-      text ? `${LEVEL_NAMES[level as 1 | 2 | 3].toLowerCase()} if ${text}` : [],
-    )
-    .toReversed();
+  const [, info, ...higher] = texts;
+  const isBySeverity =
+    info !== undefined &&
+    higher.every((text) => text && (text.replace(BY_SEVERITY, "") || "TRUE") === info);
+  const conditions = isBySeverity
+    ? [info]
+    : texts
+        .flatMap((text, level) =>
+          text ? `${LEVEL_NAMES[level as 1 | 2 | 3].toLowerCase()} if ${text}` : [],
+        )
+        .toReversed();
   // A Prometheus rule alerts on every result, so its query is the condition.
-  const isUnconditional = texts.every((text) => text === undefined || text === "TRUE");
+  const isUnconditional = (isBySeverity ? [info] : texts).every(
+    (text) => text === undefined || text === "TRUE",
+  );
   const states = above.flatMap(({ args, type: { method } }) =>
     method === "stateDuration" || method === "stateCount"
       ? ` (${method} of ${textOf(args[0])})`

@@ -1,6 +1,6 @@
 /** Tells a correct matcher for planned work from a wrong one, although no alert is firing yet. */
 
-import { alertView, ruleOf } from "#alert/alert-view.ts";
+import { alertView, isFromPrometheus, ruleOf } from "#alert/alert-view.ts";
 import type { AlertEvent } from "#alert/event.ts";
 import { HEALTH_KINDS } from "#alert/health-alerts.ts";
 import { HEALTH_TOPIC } from "#alert/topic-table.ts";
@@ -23,7 +23,9 @@ export interface KnownNames {
   series(): Iterable<Pick<Series, "tagKeys" | "tagValues">>;
   topics(): readonly string[];
   /** All stored tasks, in slices. */
-  tasks(): Iterable<readonly { readonly id: string; readonly script: string }[]>;
+  tasks(): Iterable<
+    readonly { readonly id: string; readonly script: string; readonly type: string }[]
+  >;
   teams(): readonly string[];
   /** For each enabled task, one alert per alert node and level, with the tags that its script sets. */
   rules(): Iterable<readonly RecentAlert[]>;
@@ -53,17 +55,22 @@ export async function previewSilence(terms: readonly string[], known: KnownNames
   const covers = coverageOf({ matchers: checks.map(({ matcher }) => matcher) });
   const slice = new TimeSlice(clock);
   const alerts = new Map<string, RecentAlert>();
+  // The healthy series of Prometheus and of queried databases never reach this server.
+  let knowsAllSeries = true;
   await slice.each(await known.alerts(), (alert) => {
+    knowsAllSeries &&= !isFromPrometheus(alert.topic, alert);
     const { labels } = alertView(alert.topic, { ...alert, message: "" });
     const own: Record<string, string> = { topic: alert.topic, id: alert.id };
-    for (const one of checks) one.see(own[one.matcher.name] ?? labels[one.label]);
+    for (const one of checks) one.test(own[one.matcher.name] ?? labels[one.label]);
     if (covers(alert)) alerts.set(`${alert.topic} ${alert.id}`, alert);
   });
   const rules = HEALTH_KINDS.map((kind) => ruleOf(HEALTH_TOPIC, { tags: { kind } }));
   const topics = [...known.topics()];
   const namesRules = checks.some(({ label }) => label === "alertname" || label === "topic");
-  for (const tasks of namesRules ? known.tasks() : []) {
-    await slice.each(tasks, ({ id, script }) => {
+  for (const tasks of known.tasks()) {
+    await slice.each(tasks, ({ id, script, type }) => {
+      knowsAllSeries &&= type !== "batch";
+      if (!namesRules) return;
       rules.push(id, ...literalsIn(script, RULE_NAME));
       topics.push(...literalsIn(script, TOPIC_NAME));
     });
@@ -92,7 +99,7 @@ export async function previewSilence(terms: readonly string[], known: KnownNames
   return {
     alerts: alerts.size,
     series,
-    hints: checks.flatMap((one) => one.hint() ?? []),
+    hints: checks.flatMap((one) => one.hint(knowsAllSeries || !ofData.includes(one)) ?? []),
     // Firing and pending alerts come last.
     ...(alerts.size > 0 && {
       examples: [...alerts.values()].slice(-LISTED_MAX).reverse().map(exampleOf),
@@ -131,11 +138,7 @@ async function mutedRules(
   for (const samples of known.rules()) {
     if (slice.isDue) await slice.yieldIfDue();
     const isOpen = ({ label, matcher: { name } }: Check, { tags = {} }: RecentAlert): boolean =>
-      name === "id" ||
-      (name.startsWith("tag:") &&
-        label !== "alertname" &&
-        label !== "severity" &&
-        !(label in tags));
+      name === "id" || (name.startsWith("tag:") && label !== "alertname" && !(label in tags));
     const possible = samples.filter((one) =>
       tests.every(({ check, covers }) => isOpen(check, one) || covers(one)),
     );
@@ -168,15 +171,20 @@ class Check {
     this.#test = compileMatcher({ ...matcher, isEqual: true }, compileRegex);
   }
 
-  /** Returns true if the matcher accepts the value. */
+  /** Like `test`, and may suggest the value. Not for alerts, because healthy hosts have none. */
   see(value = ""): boolean {
     if (value !== "" && this.#values.size < SUGGESTED_FROM) this.#values.add(value);
+    return this.test(value);
+  }
+
+  /** Returns true if the matcher accepts the value. */
+  test(value = ""): boolean {
     const isNamed = this.#test(value);
     this.#hasMatched ||= isNamed;
     return isNamed === this.matcher.isEqual;
   }
 
-  hint(): string | undefined {
+  hint(knowsAllValues: boolean): string | undefined {
     const { label, matcher } = this;
     const { isRegex, name, value } = matcher;
     if (this.#hasMatched || name === "level" || value === "") return undefined;
@@ -190,8 +198,11 @@ class Check {
       return `${label}${operatorOf(matcher)}${value} compares the exact text. For ${value.includes("*") ? "a pattern" : "one of several values"}, write ${asRegex}${pattern}`;
     if (isRegex && pattern !== value && !/[[({]/.test(value))
       return `${value} is a regular expression, and matches nothing. Did you mean ${asRegex}${pattern}`;
+    const term = `${label}${isRegex ? "=~" : "="}${value}`;
+    if (!knowsAllValues)
+      return `No recent alert has ${term}. The preview cannot see the healthy series of Prometheus or a database.`;
     const near = isRegex ? undefined : nearestName(value, this.#values);
-    const subject = `No recent alert or known series has ${label}${isRegex ? "=~" : "="}${value}.`;
+    const subject = `No recent alert or known series has ${term}.`;
     return near === undefined ? subject : `${subject} Did you mean ${near}?`;
   }
 }

@@ -1,7 +1,9 @@
 /** What the list of rules and the preview of a silence say about each rule. */
 
 import { expect, test } from "bun:test";
+import { systemClock } from "#daemon/process/system.ts";
 import { createApp } from "#http/app.ts";
+import { previewSilence } from "#silences/preview.ts";
 import { DefinitionWorld } from "#test/cli/apply/world.ts";
 
 const stream = (rest) => `dbrp "d"."r"\nstream|from().measurement('cpu').groupBy('host')${rest}`;
@@ -18,9 +20,19 @@ const FILES = {
   "tasks/out.tick": stream("|httpOut('o')"),
 };
 
-async function request(path, body) {
+const UNKNOWN_SEVERITIES = {
+  "rules/r.yml": `groups:
+- name: r
+  rules:
+  - {alert: Fixed, expr: up == 0, labels: {severity: warning}}
+  - {alert: Template, expr: load > 5, labels: {severity: '{{ $labels.level }}'}}
+  - {alert: Data, expr: event > 0}
+`,
+};
+
+async function request(path, body, files = FILES) {
   await using world = await DefinitionWorld.clustered();
-  world.write(FILES);
+  world.write(files);
   expect((await world.run("apply DIR")).code).toBe(0);
   const options = body && { method: "POST", body: JSON.stringify(body) };
   const url = `http://localhost/kapacitor/v1${path}`;
@@ -67,4 +79,42 @@ test("the preview lists a pending alert that matches", async () => {
     new Request(url, { method: "POST", body }),
   );
   expect(await response.json()).toMatchObject({ alerts: 1, examples: [{ id: "db1" }], hints: [] });
+});
+
+test("a rule whose severity is a template or comes from the series may be muted", async () => {
+  const body = { matchers: ["severity=critical"] };
+  expect((await request("/alerts/silences/preview", body, UNKNOWN_SEVERITIES)).rules).toEqual([
+    { task: "r.Data", only: body.matchers },
+    { task: "r.Template", only: body.matchers },
+  ]);
+});
+
+test("the condition of a rule with a templated severity is its query", async () => {
+  const { rules } = await request(
+    "/rule-conditions?task=r.Template",
+    undefined,
+    UNKNOWN_SEVERITIES,
+  );
+  expect(rules).toEqual([{ task: "r.Template", condition: "load > 5" }]);
+});
+
+test.each([
+  [
+    "only streams",
+    "stream",
+    "t",
+    "No recent alert or known series has host=db2. Did you mean db1?",
+  ],
+  ["a query", "batch", "t", expect.stringMatching(/^No recent alert has host=db2. [^?]*$/)],
+  ["posted alerts", "stream", "prometheus", expect.stringMatching(/^No recent alert has [^?]*$/)],
+])("another host is suggested only if all series are known: %s", async (_, type, topic, hint) => {
+  const known = {
+    alerts: async () => [{ topic, id: "a", level: 3, tags: { host: "db1" }, task: "" }],
+    series: () => [{ tagKeys: ["host"], tagValues: ["db1"] }],
+    tasks: () => [[{ id: "a", script: "", type }]],
+    topics: () => [],
+    teams: () => [],
+    rules: () => [],
+  };
+  expect((await previewSilence(["host=db2"], known, systemClock)).hints).toEqual([hint]);
 });
