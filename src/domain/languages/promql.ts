@@ -69,5 +69,14 @@ export async function leadingComparison(query: string): Promise<Comparison | und
   let node = parser.parse(query).topNode.firstChild;
   while (node?.name === "ParenExpr" || node?.getChild("And") || node?.getChild("Unless"))
     node = node.firstChild;
-  return node ? splitComparison(query.slice(node.from, node.to)) : undefined;
+  if (!node) return undefined;
+  const right = node.name === "BinaryExpr" ? node.lastChild : null;
+  const [, number, operator] =
+    (right && /^([^\s<>=!]+)\s*([<>]=?|[=!]=)\s*$/.exec(query.slice(node.from, right.from))) ?? [];
+  const value = Number(number);
+  if (!right || operator === undefined || !Number.isFinite(value))
+    return splitComparison(query.slice(node.from, node.to));
+  // `90 < load` means `load > 90`.
+  const mirrored = operator.replace(/[<>]/, (sign) => (sign === "<" ? ">" : "<"));
+  return { query: query.slice(right.from, right.to), operator: mirrored, value };
 }

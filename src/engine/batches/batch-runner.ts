@@ -51,6 +51,18 @@ export interface BatchQuery {
   end?(): (QueryStatus & Time) | undefined;
 }
 
+/**
+ * The end of a result. If the database reports none, only a script with `.missingData()` gets the
+ * signal, because it also flushes a `groupBy`.
+ */
+export function endOf(
+  query: BatchQuery,
+  hasMissingData: boolean,
+): (QueryStatus & Time) | undefined {
+  if (query.end !== undefined || !hasMissingData) return query.end?.();
+  return { isWhole: true, remarks: [], ...query.tmax({ latest: undefined }) };
+}
+
 export interface BatchPlan {
   readonly schedule: ScheduleSpec;
   /** Groups batches also by their name. */
@@ -306,19 +318,13 @@ export class BatchRunner extends ForwardingNode implements QueryReport {
     this.#context.error(message, error);
   }
 
-  /** Only a script with `.missingData()` gets the signal, which also flushes a `groupBy`. */
-  #defaultEnd(ask: BatchQuery): (QueryStatus & Time) | undefined {
-    if (ask.end !== undefined || !this.#endsResults) return undefined;
-    return { isWhole: true, remarks: [], ...ask.tmax({ latest: undefined }) };
-  }
-
   /** The time, duration and error of the last query. */
   get last(): Evaluation | undefined {
     return this.#last;
   }
 
   #finishQuery(ask: BatchQuery): void {
-    const end = ask.end?.() ?? this.#defaultEnd(ask);
+    const end = endOf(ask, this.#endsResults);
     this.#recordStatus(end ?? { isWhole: true, remarks: [] });
     if (end?.isWhole !== false) this.ticks.answered++;
     // A copy has no alerts that a missing series could resolve too early.

@@ -8,6 +8,7 @@
 
 import type { BacktestBody, QueryPreview, SelectorData } from "#api/backtests.ts";
 import type { RequestBody } from "#api/endpoints.ts";
+import { setsMissingData } from "#engine/alert-node/alert-options.ts";
 import type { RawQueries } from "#engine/io-ports.ts";
 import { type BatchSource, UnknownInfluxdb } from "#engine/io-ports.ts";
 import { measurementsOf } from "#engine/runtime/task-input.ts";
@@ -253,7 +254,8 @@ export class BacktestService {
     // script.
     const wants =
       isQuick || series.length > 0 ? [body.script, body.vars, series] : sourcesReadBy(script);
-    const key = encodeJson([script.type, isQuick, dbrps, start, stop, wants]);
+    const marksEnds = script.nodes.some(setsMissingData);
+    const key = encodeJson([script.type, isQuick, marksEnds, dbrps, start, stop, wants]);
     const known = this.#past.find(key);
     if (known !== undefined) return known;
     const path = recordings.files.livePathOf(uuid4(this.#deps.random));

@@ -57,7 +57,7 @@ export const MESSAGE_LENGTH_MAX = 500;
 /** Maximum pending alerts listed for an alert node. Further ones are only counted. */
 export const PENDING_MAX = 100;
 
-/** Maximum PromQL selectors whose series are counted. Each takes one range query. */
+/** Maximum PromQL selectors whose series are counted. Each takes up to three range queries. */
 export const SELECTORS_MAX = 10;
 
 /** Number of times in the range at which the series of a selector are counted. */

@@ -52,8 +52,45 @@ const textOf = (selector: Selector): string => formatSelector({ ...selector, ran
 async function countSeries(
   node: NodeDefinition,
   selector: Selector,
-  { queries, start, stop, signal }: SelectorRequest,
+  request: SelectorRequest,
 ): Promise<SelectorData | undefined> {
+  // A log query can look like PromQL, but its store has no such function.
+  if (promRecordingPlan(node, request.queries, request.stop).periods !== undefined)
+    return undefined;
+  const whole = await sample(node, selector, request);
+  const { series, stepMs } = whole;
+  // A step can be many hours long, so those in which the data begins and ends are sampled again.
+  const within = (ms: number): Promise<Sample> | Sample =>
+    series > 0 && stepMs > LOOKBACK_SECONDS * 1000
+      ? sample(node, selector, {
+          ...request,
+          start: { ms: ms - stepMs, ns: 0 },
+          stop: { ms, ns: 0 },
+        })
+      : whole;
+  const [first, last] = [await within(whole.fromMs), await within(whole.untilMs)];
+  return {
+    selector: textOf(selector),
+    series,
+    ...((whole.beginsLate || first.beginsLate) && { from: formatTime(first.fromMs, 0) }),
+    ...(last.untilMs < request.stop.ms && { until: formatTime(last.untilMs, 0) }),
+  };
+}
+
+interface Sample {
+  readonly series: number;
+  readonly stepMs: number;
+  /** The ends of the first and the last step with data. */
+  readonly fromMs: number;
+  readonly untilMs: number;
+  readonly beginsLate: boolean;
+}
+
+async function sample(
+  node: NodeDefinition,
+  selector: Selector,
+  { queries, start, stop, signal }: SelectorRequest,
+): Promise<Sample> {
   const seconds = Math.ceil((stop.ms - start.ms) / 1000 / SELECTOR_STEPS);
   const own = Math.ceil(Number(parsePrometheusDuration(selector.range) ?? 0) / SECOND);
   const range = `${Math.max(seconds, own, LOOKBACK_SECONDS)}s`;
@@ -65,8 +102,6 @@ async function countSeries(
     position: { line: 1, char: 1 },
   };
   const calls = [...node.calls.filter(({ name }) => SOURCE_PROPERTIES.has(name)), every];
-  // A log query can look like PromQL, but its store has no such function.
-  if (promRecordingPlan(node, queries, stop).periods !== undefined) return undefined;
   const counting: NodeDefinition = { ...node, args: [{ kind: "string", value }], calls };
   const plan = promRecordingPlan(counting, queries, stop);
   const counts: { readonly ms: number; readonly count: number }[] = [];
@@ -81,9 +116,10 @@ async function countSeries(
   }
   const [fromMs = firstMs, untilMs = stop.ms] = [counts[0]?.ms, counts.at(-1)?.ms];
   return {
-    selector: textOf(selector),
     series: Math.max(0, ...counts.map(({ count }) => count)),
-    ...(fromMs > firstMs && { from: formatTime(fromMs, 0) }),
-    ...(untilMs < stop.ms && { until: formatTime(untilMs, 0) }),
+    stepMs: seconds * 1000,
+    fromMs,
+    untilMs,
+    beginsLate: fromMs > firstMs,
   };
 }

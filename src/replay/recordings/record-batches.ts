@@ -5,7 +5,9 @@
  * each series is written as it arrives, so no result is buffered as a whole.
  */
 
+import { setsMissingData } from "#engine/alert-node/alert-options.ts";
 import { type QueryHistory, queryHistory } from "#engine/batches/batch-history.ts";
+import { endOf } from "#engine/batches/batch-runner.ts";
 import type { BatchSource, ResultSeries } from "#engine/io-ports.ts";
 import { AsyncChannel } from "#lib/async-channel.ts";
 import type { Time } from "#lib/time.ts";
@@ -36,12 +38,16 @@ export async function recordBatches(
   const histories = queryHistory(nodes, { queries, dbrps, range: { start, stop, now } });
   const entries = histories.toReversed().map((history, i) => ({
     name: String(i),
-    content: resultLinesOf(history, signal),
+    content: resultLinesOf(history, nodes.some(setsMissingData), signal),
   }));
   await pack(zip(entries, FROM_LAST_QUERY), path);
 }
 
-function resultLinesOf(history: QueryHistory, signal: AbortSignal): AsyncGenerator<Uint8Array> {
+function resultLinesOf(
+  history: QueryHistory,
+  hasMissingData: boolean,
+  signal: AbortSignal,
+): AsyncGenerator<Uint8Array> {
   return handedOver(async (take) => {
     for (const query of history.queries()) {
       signal.throwIfAborted();
@@ -49,7 +55,7 @@ function resultLinesOf(history: QueryHistory, signal: AbortSignal): AsyncGenerat
         const { byName } = history;
         return take(encoded(batchLine(series, { byName, tmax: query.tmax(series) })));
       }, signal);
-      const end = query.end?.();
+      const end = endOf(query, hasMissingData);
       if (end?.isWhole === true) await take(encoded(endOfResultLine(end)));
     }
   });

@@ -204,6 +204,10 @@ test.each([
 test.each([
   ["a > 1 and b > 2", { query: "a", operator: ">", value: 1 }],
   ["((a / b < 1) AND on (x) c)\n  unless d == 1", { query: "a / b", operator: "<", value: 1 }],
+  ["90 < a + b and c", { query: "a + b", operator: ">", value: 90 }],
+  ["-1.5>=a", { query: "a", operator: "<=", value: -1.5 }],
+  ["90 < bool a", undefined],
+  ["b < a", undefined],
   ["a > 1 and b or c", undefined],
   ["a and b > 2", undefined],
 ])("the charted condition of %j is %j", async (query, expected) => {

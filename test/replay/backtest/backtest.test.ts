@@ -11,9 +11,12 @@ import { dataFindings, pendingFindings } from "#api/backtest-findings.ts";
 import { offlineEnvironment } from "#daemon/offline/offline.ts";
 import { backtestOffline, caseOffline } from "#daemon/offline/offline-backtest.ts";
 import { runCases } from "#daemon/offline/offline-cases.ts";
+import { offlineRuleContext } from "#daemon/offline/offline-rules.ts";
 import { downsample } from "#replay/backtest/downsample.ts";
 import { CASE_LINES_MAX } from "#replay/backtest/limits.ts";
+import { recordBatches } from "#replay/recordings/record-batches.ts";
 import { tickLanguage } from "#tasks/tick-language.ts";
+import { FakeQueries, giving } from "#test/support/fake-ports.ts";
 import fc from "#test/support/fc.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "backtest-"));
@@ -61,6 +64,9 @@ describe("the findings of a backtest", () => {
     expect(await findingsOf(HEAD.replace("cpu", "cup") + CRIT, [1, 2, 3])).toEqual([
       expect.stringContaining("No data reached the alert node"),
     ]);
+    expect(await findingsOf(`${HEAD}.where(lambda: "host" == 'b')${CRIT}`, [1, 2, 3])).toEqual([
+      expect.stringContaining("No data reached the alert node"),
+    ]);
     expect(await findingsOf(HEAD + CRIT.replace('"v"', '"w"'), [1, 2, 3])).toEqual([
       THREE,
       'None of them has a value for "w".',
@@ -101,6 +107,28 @@ describe("the findings of a backtest", () => {
     expect(await findingsOf(HEAD + rule, [95, 95, 1])).toEqual([THREE]);
     expect(await findingsOf(HEAD + rule, Array(12).fill(95))).toHaveLength(1);
   });
+});
+
+test.each([
+  [".missingData('resolve')", {}],
+  ["", { WARNING: 1 }],
+])("empty InfluxQL results count as they do live, with %j", async (property, counts) => {
+  const script = `batch|query('SELECT last(v) AS value FROM d.r.m').period(1m).every(1m).align()
+    |alert().warn(lambda: "value" > 80).for(5m)${property}.stateChangesOnly()`;
+  const queries = new FakeQueries();
+  for (let minute = 0; minute < 30; minute++) {
+    const values = [[new Date(minute * 60_000).toISOString(), 95]];
+    queries.answers.push(
+      minute % 10 ? giving() : giving({ name: "m", columns: ["time", "value"], values }),
+    );
+  }
+  const [start, stop] = [0, 1_800_000].map((ms) => ({ ms, ns: 0 }));
+  const [path, dbrps] = [join(folder, `empty${property.length}.brpl`), [{ db: "d", rp: "r" }]];
+  const { signal } = new AbortController();
+  const recording = { queries, dbrps, start, stop, now: stop, path, signal };
+  await recordBatches(offlineRuleContext().nodesOf(script), recording);
+  const { alerts } = await backtestOffline({ script, vars: {}, dbrps, files: [path], task: "t" });
+  expect([alerts[0].data.points, alerts[0].counts]).toEqual([3, counts]);
 });
 
 test("a series has its gaps, also after downsampling", async () => {
