@@ -134,7 +134,15 @@ export class CheckIns {
   }
 
   list(): readonly CheckIn[] {
-    return this.#deps.table.list();
+    const { table } = this.#deps;
+    // The check-in that a warning refers to may have been deleted since the run.
+    return table
+      .list()
+      .map((one) =>
+        one.warning?.endsWith(LISTED_TWICE) && table.get(one.job) === undefined
+          ? { ...one, warning: one.warning.slice(0, -LISTED_TWICE.length).replace(/; $/, "") }
+          : one,
+      );
   }
 
   declarations(): readonly Declaration[] {

@@ -120,6 +120,7 @@ test.each([
   [99.9896, "99.9896"],
   [0.0500012, "0.050001"],
   [-998055988646.49, "-998.056G"],
+  [1798723456.789, "1798723457"],
   [12.5, "12.5"],
 ])("the value %d is shown as %s, and not as a threshold near it", (value, shown) => {
   expect(messageOf([alert({}, { summary: "Odd", value })]).summary).toBe(`Odd (value ${shown})`);

@@ -126,6 +126,7 @@ describe.each(repeats([1, 3]))("%d members behind a load balancer", (members) =>
     expect(run({})).toBe("");
     expect(run({ instance: "db1" })).toContain("also registered without an instance");
     site.call(({ tasks }) => tasks.checkIns.delete("backup"));
+    expect(site.call(async ({ tasks }) => tasks.checkIns.list())).toMatchObject([{ warning: "" }]);
     expect(run({ instance: "db1" })).toBe("");
   });
 

@@ -54,7 +54,7 @@ const MANUAL_PAGES: Readonly<Record<string, readonly [page: string, title: strin
   morning: ["on-call.md#on-call-report", "On-call report"],
   silences: ["silences.md", "Silences and inhibition"],
   tasks: ["getting-started.md", "Getting started"],
-  task: ["tickscript.md", "TICKscript"],
+  task: ["web-ui.md#write-a-rule", "Write a rule"],
   editor: ["recipes.md", "Recipes"],
   "check-ins": ["alert-sources.md#cron-jobs", "Cron jobs"],
   receivers: ["alertmanager.md", "Routes and receivers"],

@@ -96,7 +96,7 @@ function SeriesRow({ series }: { series: SeriesStatus }) {
   return (
     <tr>
       <td class={`series-${state}`}>{STATE_LABELS[state]}</td>
-      <td>
+      <td class="series-id">
         {state === "firing" && topic !== "" ? (
           <a class="link" href={linkTo("event", { topic, id })}>
             <Name>{id}</Name>
