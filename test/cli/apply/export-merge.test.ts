@@ -5,8 +5,6 @@ import { cpSync, existsSync, readFileSync, rmSync } from "node:fs";
 import { ApiClient } from "#cli/api-client/api.ts";
 import { verdictOf } from "#cli/apply/export-merge.ts";
 import { planExport } from "#cli/apply/export-plan.ts";
-import { planRuleFiles } from "#cli/apply/export-rules.ts";
-import { sourceOf } from "#cli/apply/from-files.ts";
 import { readServer } from "#cli/apply/from-server.ts";
 import { createApp } from "#http/app.ts";
 import { ruleTasksOf } from "#rules/prometheus/rule-tasks.ts";
@@ -179,21 +177,20 @@ test("edits of two rules of one file are merged, and a conflict keeps the whole 
 });
 
 test("a rename is not half exported if the old rule cannot be removed from its file", async () => {
-  await using world = DefinitionWorld.lone();
-  const content = "groups: [{name: r, rules: [{alert: High, expr: node_load1 > 6}]}]";
-  const [{ id, script }] = ruleTasksOf({ path: "r.yml", stem: "r", content }).tasks;
-  world.write({ "rules/r.yml": RULES });
-  const source = await sourceOf(world.directory);
-  const added = {
-    ruleFile: "r",
-    actual: { key: id, body: { script, status: "enabled", cluster: true } },
-  };
-  const stuck = { ruleFile: "r", local: { key: "r.Load", rule: { script: "not in the file" } } };
-  expect((await planRuleFiles([added], source)).changes.get("rules/r.yml")).toContain("High");
-  expect(await planRuleFiles([added, stuck], source)).toEqual({
-    changes: new Map(),
-    settled: new Set(),
-  });
+  const shared = `groups:
+- name: other
+  rules: &shared
+  - {alert: Load, expr: node_load1 > 5}
+- name: r
+  rules: *shared
+`;
+  await using world = await applied({ "rules/r.yml": shared });
+  await world.saveRules("r", "groups: [{name: new, rules: [{alert: High, expr: node_load1 > 6}]}]");
+  const { err } = await world.run("export DIR/git");
+  expect([err, world.read("git/rules/r.yml")]).toEqual([
+    expect.stringContaining("cannot be written to its rule file"),
+    shared,
+  ]);
 });
 
 test("a new file in a clone does not hide the server's edit of a missing one", async () => {
