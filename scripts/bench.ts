@@ -66,6 +66,7 @@ scriptArguments({
   arguments: {
     ...RUN_ARGUMENTS,
     list: "the names of these benches",
+    peers: "the same work beside InfluxData Kapacitor, Alertmanager and vmalert, and on real Kafka",
     scale: "many alerts beside Alertmanager, and many silences, rules and series; takes --members",
     churn: "50 minutes of short alerts beside Alertmanager, and a restart; use --rounds 1",
     capacity: "CPU of the busiest of 1, 3, 6 and 12 members, for rules, Kafka and partitions",
@@ -108,6 +109,7 @@ const VERBS = [
   "gossip",
   "list",
   "overload",
+  "peers",
   "placement",
   "restart",
   "rules",
@@ -120,7 +122,7 @@ const VERBS = [
 ];
 if (!VERBS.includes(verb)) {
   console.error(
-    "say which: ./scripts/bench [run], scale, churn, capacity, overload, placement, soak, effects, failover, gossip, restart, rules, startup, teams, traffic or list",
+    "say which: ./scripts/bench [run], peers, scale, churn, capacity, overload, placement, soak, effects, failover, gossip, restart, rules, startup, teams, traffic or list",
   );
   process.exit(2);
 }
@@ -136,6 +138,7 @@ if (verb === "traffic" || verb === "placement") {
 if (process.env["KAPACITOR_BINARY"] === undefined) await build();
 if (
   verb === "run" ||
+  verb === "peers" ||
   verb === "scale" ||
   verb === "capacity" ||
   verb === "churn" ||

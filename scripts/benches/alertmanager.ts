@@ -1,8 +1,6 @@
 /**
- * One Alertmanager or a cluster of them, as the baseline for a member's cost.
- *
- * Absolute cost varies too much between machines for a fixed limit. The reference figures are from
- * Debian's `prometheus-alertmanager`.
+ * One Alertmanager or a cluster of them, as the baseline for a member's cost. Absolute cost varies
+ * too much between machines for a fixed limit.
  */
 
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -10,8 +8,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { freePort, until } from "../lab/lab.ts";
 import { atExit } from "./bench-process.ts";
+import { missingPeer, peerPath } from "./peers/programs.ts";
 
-const PROGRAM = "prometheus-alertmanager";
 const HOST = "127.0.0.1";
 const START_BOUND_MS = 15_000;
 
@@ -45,7 +43,7 @@ export class Alertmanagers implements AsyncDisposable {
   });
 
   static isInstalled(): boolean {
-    return Bun.which(PROGRAM) !== null;
+    return missingPeer("alertmanager") === undefined;
   }
 
   /** Starts the Alertmanagers, and waits until they have formed a cluster. */
@@ -89,7 +87,7 @@ export class Alertmanagers implements AsyncDisposable {
       this.#processes.push(
         Bun.spawn(
           [
-            PROGRAM,
+            peerPath("alertmanager"),
             `--config.file=${file}`,
             `--storage.path=${join(this.#directory, String(place))}`,
             `--web.listen-address=${HOST}:${api}`,

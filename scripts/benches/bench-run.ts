@@ -32,7 +32,13 @@ import { WRITER_BENCHES } from "./bench-writers.ts";
 import { CAPACITY_BENCHES } from "./capacity/bench-capacity.ts";
 import { FLEET_BENCH } from "./fleet/bench-fleet.ts";
 import { AGENT_OVERLOAD_BENCHES } from "./overload/bench-agents.ts";
+import { ALERT_LIFE_BENCH } from "./peers/bench-alert-life.ts";
+import { KAFKA_MEMBERS_BENCH } from "./peers/bench-kafka-members.ts";
+import { UPSTREAM_BENCH } from "./peers/bench-upstream.ts";
+import { VMALERT_BENCH } from "./peers/bench-vmalert.ts";
+import { PEER_ARGUMENTS, peerVersions, usePeers } from "./peers/programs.ts";
 import { CHURN_BENCH } from "./scale/bench-churn.ts";
+import { STORM_BENCHES } from "./scale/bench-posts.ts";
 import { SCALE_BENCHES } from "./scale/bench-scale.ts";
 
 const USUAL_BENCHES: readonly Measurement[] = [
@@ -54,6 +60,7 @@ const SUITES = {
   capacity: CAPACITY_BENCHES,
   overload: AGENT_OVERLOAD_BENCHES,
   churn: [CHURN_BENCH],
+  peers: [UPSTREAM_BENCH, ALERT_LIFE_BENCH, ...STORM_BENCHES, VMALERT_BENCH, KAFKA_MEMBERS_BENCH],
 } as const;
 
 export const MEASUREMENTS: readonly Measurement[] = Object.values(SUITES).flat();
@@ -63,6 +70,7 @@ export const RUN_ARGUMENTS = {
   "--only": "names of benches, with commas; `list` prints all",
   "--scale": "share of the usual points, tasks, series and seconds (1); trial runs are not kept",
   "--docs": "also rewrites the table in docs/performance.md from bench/latest.json",
+  ...PEER_ARGUMENTS,
 } as const;
 
 const LATEST = "bench/latest.json";
@@ -98,8 +106,12 @@ export async function benchRun(
       scale: { type: "string", default: "1" },
       members: { type: "string", default: "1" },
       docs: { type: "boolean", default: false },
+      upstream: { type: "string" },
+      alertmanager: { type: "string" },
+      vmalert: { type: "string" },
     },
   });
+  usePeers(values);
   const [rounds, scale] = [positive("--rounds", values.rounds), positive("--scale", values.scale)];
   const members = positive("--members", values.members);
   const usual = SUITES[suite].map(({ name }) => name);
@@ -118,6 +130,7 @@ export async function benchRun(
     }
   }
   console.log(`${origin.machine}, ${origin.build}, ${rounds} rounds`);
+  if (suite === "peers") console.log(peerVersions().join("; "));
   console.log(textTable(rowsOf(MEASUREMENTS, measured)));
   if (values.docs) writeFigures();
   return failed;

@@ -19,12 +19,14 @@ export interface Launch {
 export class RealProcess {
   readonly directory: string;
   readonly #program: string;
+  readonly #path: string;
   readonly #logPath: string;
   #launch: Launch | undefined;
   #child: Bun.Subprocess | undefined;
 
-  constructor(program: string) {
+  constructor(program: string, path = programPath(program) ?? program) {
     this.#program = program;
+    this.#path = path;
     this.directory = mkdtempSync(join(tmpdir(), `${program}-`));
     this.#logPath = daemonLog(program) ?? this.path("output.log");
   }
@@ -52,7 +54,7 @@ export class RealProcess {
     if (launch === undefined) throw new Error(`${this.#program} has never been started`);
     this.#launch = launch;
     const log = openSync(this.#logPath, "a");
-    const child = Bun.spawn([programPath(this.#program) ?? this.#program, ...launch.args], {
+    const child = Bun.spawn([this.#path, ...launch.args], {
       cwd: this.directory,
       env: { ...process.env, ...launch.env },
       stdin: "ignore",

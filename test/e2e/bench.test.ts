@@ -33,6 +33,7 @@ const LONG: ReadonlySet<string> = new Set([
   "cluster-kafka",
   "cluster-partitions",
   "cluster-member",
+  "kafka-members",
 ]);
 
 /** In CI, one of those that differ only in a number. */

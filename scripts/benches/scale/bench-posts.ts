@@ -8,6 +8,7 @@ import { type AlertmanagerOptions, Alertmanagers, configuration } from "../alert
 import { BenchDaemon } from "../bench-daemon.ts";
 import type { Figures, Measurement } from "../bench-figures.ts";
 import { CPU_TICK_SECONDS, cpuSeconds, memoryMiB } from "../bench-process.ts";
+import { missingPeer } from "../peers/programs.ts";
 import { AlertCounter, AlertSender } from "./posted-alerts.ts";
 
 const REPEATS = 3;
@@ -135,7 +136,7 @@ async function compare(load: Load, configure: Configure): Promise<Figures> {
 }
 
 export function missingAlertmanager(): string | undefined {
-  return Alertmanagers.isInstalled() ? undefined : "Alertmanager is not installed";
+  return missingPeer("alertmanager");
 }
 
 function bench(alerts: number, targets: Figures = {}): Measurement {
@@ -176,9 +177,18 @@ export const POST_BENCHES: readonly Measurement[] = [
   routeBench("routes-20000", { alerts: 20_000, members: 1 }, { [CPU_RATIO]: 1.5, "MiB peak": 300 }),
   routeBench("routes-integrations", { alerts: 10_000, members: 1, integrations: 3 }, {}),
   routeBench("routes-cluster", { alerts: 10_000, members: 3 }, { [CPU_RATIO]: 3 }),
+];
+
+export const STORM_BENCHES: readonly Measurement[] = [
+  routeBench("routes-10000", { alerts: 10_000, members: 1 }, {}),
   routeBench(
     "routes-100000",
     { alerts: 100_000, members: 1 },
-    { [CPU_RATIO]: 1.5, "MiB peak": 600, "ms that a ping waits at most": 500 },
+    {
+      [CPU_RATIO]: 1.5,
+      "times Alertmanager's memory": 2,
+      "MiB peak": 600,
+      "ms that a ping waits at most": 500,
+    },
   ),
 ];

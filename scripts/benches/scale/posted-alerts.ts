@@ -3,8 +3,8 @@
 import { until } from "../../lab/lab.ts";
 
 /** Prometheus sends at most this many alerts in one request. */
-const ALERTS_PER_POST = 64;
-const GROUPS = 100;
+export const ALERTS_PER_POST = 64;
+export const GROUPS = 100;
 const LIFETIME_MS = 3_600_000;
 const ARRIVAL_BOUND_MS = 1_200_000;
 
