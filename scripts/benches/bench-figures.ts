@@ -3,6 +3,8 @@
 import { HEADLINES } from "../lib/manual/overview.ts";
 
 const GROWTH_MAX = 1.5;
+/** Smaller differences from a release are noise. */
+const NOISE = 0.1;
 
 /** Whether a higher or a lower value is better, by unit. */
 const BETTER = {
@@ -96,13 +98,17 @@ const BETTER = {
 
 export type FigureName = keyof typeof BETTER;
 
-/** Values by figure name, either measured in one round or set as targets. */
+/** The values of one round, by figure name. */
 export type Figures = Readonly<Partial<Record<FigureName, number>>>;
+
+/** `release` is for a figure that depends on the machine: no worse than the binary of `--release`. */
+export type Target = number | "release";
+export type Targets = Readonly<Partial<Record<FigureName, Target>>>;
 
 export interface Measurement {
   readonly name: string;
   readonly what: string;
-  readonly targets: Figures;
+  readonly targets: Targets;
   /** Returns the reason why the bench cannot run on this machine, such as a missing program. */
   readonly missing?: () => string | undefined;
   /**
@@ -117,7 +123,9 @@ export interface Row {
   readonly figure: FigureName;
   /** One value per round. */
   readonly values: readonly number[];
-  readonly target?: number;
+  /** The median of the release, if that was measured too. */
+  readonly release?: number;
+  readonly target?: Target;
   readonly verdict: "met" | "missed" | "";
 }
 
@@ -125,6 +133,7 @@ export interface Row {
 export interface Result {
   readonly bench: string;
   readonly rounds: readonly Figures[];
+  readonly releaseRounds?: readonly Figures[];
 }
 
 /** Returns a table row for each measured figure, in the order of the benchmarks. */
@@ -133,25 +142,31 @@ export function rowsOf(
   results: readonly Result[],
 ): readonly Row[] {
   const rows = measurements.flatMap(({ name, targets }) => {
-    const rounds = results.find(({ bench }) => bench === name)?.rounds ?? [];
+    const { rounds = [], releaseRounds = [] } = results.find(({ bench }) => bench === name) ?? {};
     const names = new Set(rounds.flatMap((figures) => Object.keys(figures) as FigureName[]));
-    return [...names].map((figure) =>
-      rowOf(
-        name,
-        figure,
-        rounds.flatMap((figures) => figures[figure] ?? []),
-        targets[figure],
-      ),
-    );
+    return [...names].map((figure) => {
+      const valuesIn = (some: readonly Figures[]) => some.flatMap((one) => one[figure] ?? []);
+      return rowOf(name, figure, valuesIn(rounds), targets[figure], valuesIn(releaseRounds));
+    });
   });
   return [...rows, ...growthOf(rows)];
 }
 
-function rowOf(bench: string, figure: FigureName, values: readonly number[], target?: number): Row {
-  if (target === undefined) return { bench, figure, values, verdict: "" };
-  const reached = median(values);
-  const met = BETTER[figure] === "more" ? reached >= target : reached <= target;
-  return { bench, figure, values, target, verdict: met ? "met" : "missed" };
+function rowOf(
+  bench: string,
+  figure: FigureName,
+  values: readonly number[],
+  target: Target | undefined,
+  releaseValues: readonly number[] = [],
+): Row {
+  const release = median(releaseValues);
+  const row = { bench, figure, values, ...(releaseValues.length > 0 && { release }) };
+  if (target === undefined) return { ...row, verdict: "" };
+  const wantsMore = BETTER[figure] === "more";
+  const bound = target === "release" ? release * (wantsMore ? 1 - NOISE : 1 + NOISE) : target;
+  if (Number.isNaN(bound)) return { ...row, target, verdict: "" };
+  const met = wantsMore ? median(values) >= bound : median(values) <= bound;
+  return { ...row, target, verdict: met ? "met" : "missed" };
 }
 
 /**
@@ -189,13 +204,14 @@ export function shortNumber(value: number): string {
   return String(Number(value.toPrecision(3)));
 }
 
-const HEAD = ["bench", "figure", "median", "min–max", "target", ""] as const;
+const HEAD = ["bench", "figure", "median", "min–max", "÷ release", "target", ""] as const;
 
-function cells({ bench, figure, values, target, verdict }: Row): readonly string[] {
+function cells({ bench, figure, values, release, target, verdict }: Row): readonly string[] {
   const [least, most] = [Math.min(...values), Math.max(...values)].map(shortNumber);
   const spread = values.length > 1 ? `${least}–${most}` : "";
-  const aim = target === undefined ? "" : shortNumber(target);
-  return [bench, figure, shortNumber(median(values)), spread, aim, verdict];
+  const ratio = release ? (median(values) / release).toFixed(2) : "";
+  const aim = typeof target === "number" ? shortNumber(target) : (target ?? "");
+  return [bench, figure, shortNumber(median(values)), spread, ratio, aim, verdict];
 }
 
 /** Formats the rows as a table for the terminal. */

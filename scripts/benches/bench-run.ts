@@ -27,6 +27,7 @@ import { LIFECYCLE_BENCHES } from "./bench-lifecycle.ts";
 import { LOAD_BENCHES } from "./bench-load.ts";
 import { OVERLOAD_BENCHES } from "./bench-overload.ts";
 import { PAGE_BENCHES } from "./bench-pages.ts";
+import { roundOfRelease } from "./bench-release.ts";
 import { SQL_BENCHES } from "./bench-sql.ts";
 import { WRITER_BENCHES } from "./bench-writers.ts";
 import { CAPACITY_BENCHES } from "./capacity/bench-capacity.ts";
@@ -70,6 +71,7 @@ export const RUN_ARGUMENTS = {
   "--only": "names of benches, with commas; `list` prints all",
   "--scale": "share of the usual points, tasks, series and seconds (1); trial runs are not kept",
   "--docs": "also rewrites the table in docs/performance.md from bench/latest.json",
+  "--release": "the binary of the last release, which then runs after each round for comparison",
   ...PEER_ARGUMENTS,
 } as const;
 
@@ -106,6 +108,7 @@ export async function benchRun(
       scale: { type: "string", default: "1" },
       members: { type: "string", default: "1" },
       docs: { type: "boolean", default: false },
+      release: { type: "string" },
       upstream: { type: "string" },
       alertmanager: { type: "string" },
       vmalert: { type: "string" },
@@ -121,8 +124,14 @@ export async function benchRun(
   let failed = 0;
   for (const bench of chosen) {
     try {
-      const figures = await roundsOf(bench, rounds, () => bench.run(scale, members));
-      measured.push({ ...origin, bench: bench.name, rounds: figures });
+      const releaseRounds: Figures[] = [];
+      const figures = await roundsOf(bench, rounds, async () => {
+        const own = await bench.run(scale, members);
+        if (values.release !== undefined)
+          releaseRounds.push(await roundOfRelease(values.release, bench.name, scale, members));
+        return own;
+      });
+      measured.push({ ...origin, bench: bench.name, rounds: figures, releaseRounds });
       if (scale === 1 && members === 1) keep(measured);
     } catch (error) {
       failed++;

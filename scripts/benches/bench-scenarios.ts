@@ -8,7 +8,7 @@
 
 import type { SeededRandom } from "#lib/random.ts";
 import type { Counters } from "./bench-daemon.ts";
-import type { Figures } from "./bench-figures.ts";
+import type { Targets } from "./bench-figures.ts";
 
 export interface Data {
   readonly measurements: readonly string[];
@@ -36,7 +36,7 @@ export interface Scenario {
   readonly collected?: (written: Written) => Readonly<Record<string, number>>;
   /** The expected number of alerts from all tasks, if it is predictable. */
   readonly alerts?: (written: Written) => number;
-  readonly targets?: Figures;
+  readonly targets?: Targets;
   /** True if the scenario has many hosts. Memory is then reported per series. */
   readonly growsHosts?: true;
   /** Also reports the CPU time per point and task. */
@@ -61,7 +61,7 @@ const all = (node: string) => (written: Written) => ({ from1: written.each, [nod
 const closed = (every: number, { hosts, rounds }: Written): number =>
   hosts * Math.floor((rounds - 1) / every);
 
-function series(hosts: number, points: number, targets: Figures): Scenario {
+function series(hosts: number, points: number, targets: Targets): Scenario {
   return {
     name: `series-${hosts}`,
     what: `${hosts.toLocaleString("en")} series grouped by all tags, a state of each`,

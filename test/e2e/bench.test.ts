@@ -97,6 +97,23 @@ describe("the table", () => {
     expect(verdicts(100, "write p99 ms", 10, 101, 300)).toEqual(["missed"]);
   });
 
+  test("a target of the release allows for noise, and has no verdict without a release", () => {
+    const verdict = (figure: FigureName, own: number, ...release: number[]) =>
+      rowsOf(
+        [bench("a", { [figure]: "release" })],
+        [
+          {
+            bench: "a",
+            rounds: [{ [figure]: own }],
+            releaseRounds: release.map((value) => ({ [figure]: value })),
+          },
+        ],
+      )[0].verdict;
+    expect([91, 89].map((own) => verdict("points/s", own, 100))).toEqual(["met", "missed"]);
+    expect([109, 111].map((own) => verdict("ms to /ping", own, 100))).toEqual(["met", "missed"]);
+    expect(verdict("points/s", 1)).toBe("");
+  });
+
   test("what a known series costs is compared with a tenth of the series", () => {
     const rounds = (ns: number) => [{ "ns CPU per point of a known series": ns }];
     const rows = rowsOf(

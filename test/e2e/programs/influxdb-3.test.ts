@@ -109,7 +109,8 @@ enabled = true\nurls = ["${url}"]\ntoken = "${given}"\ndisable-subscriptions = t
       const stopMs = Math.floor(Date.now() / 86_400_000) * 86_400_000;
       const lines = Array.from(
         { length: 60 },
-        (_, i) => `${name},host=a usage=${i >= 20 && i < 30 ? 95 : 5} ${stopMs - i * 60_000 - 30_000}`,
+        (_, i) =>
+          `${name},host=a usage=${i >= 20 && i < 30 ? 95 : 5} ${stopMs - i * 60_000 - 30_000}`,
       );
       await write(lines.join("\n"));
       const script = DBRP + RULES[language](name).replace("every(1s)", "every(1m)") + ALERT;
@@ -134,14 +135,19 @@ enabled = true\nurls = ["${url}"]\ntoken = "${given}"\ndisable-subscriptions = t
       await write(lines.join("\n"));
       const rule = RULES[language](name).replace("every(1s)", "every(20s)");
       await define(daemon, "rule", `${rule}${ALERT}.slack().channel('#ops')`);
-      await until("Slack has the chart", () => slack.files.length === 1 || daemon.log().slice(-1_500));
+      await until(
+        "Slack has the chart",
+        () => slack.files.length === 1 || daemon.log().slice(-1_500),
+      );
     });
   });
 
   test("a stream rule's backtest reads the past from InfluxDB", async () => {
     await using daemon = await daemonWith(sections());
     const stopMs = Math.floor(Date.now() / 86_400_000) * 86_400_000;
-    await write(`streamed,host=a usage=95 ${stopMs - 120_000}\nstreamed,host=a usage=5 ${stopMs - 60_000}`);
+    await write(
+      `streamed,host=a usage=95 ${stopMs - 120_000}\nstreamed,host=a usage=5 ${stopMs - 60_000}`,
+    );
     const script = `${DBRP}stream|from().measurement('streamed').groupBy('host')${ALERT}`;
     const range = { start: new Date(stopMs - 3_600_000), stop: new Date(stopMs) };
     const { alerts } = await api(daemon.url, "/backtests", { script, ...range });
@@ -163,7 +169,8 @@ enabled = true\nurls = ["${url}"]\ntoken = "${given}"\ndisable-subscriptions = t
     const flux = `batch|queryFlux('from(bucket: "telegraf") |> range(start: -5m)').every(1s)`;
     await define(daemon, "flux", flux + ALERT);
     await logged(daemon, /InfluxDB 3 has no Flux/);
-    const script = DBRP + RULES.InfluxQL("cpu").replace(`"cpu"'`, `"cpu" WHERE "host" = \\'aa\\''`) + ALERT;
+    const script =
+      DBRP + RULES.InfluxQL("cpu").replace(`"cpu"'`, `"cpu" WHERE "host" = \\'aa\\''`) + ALERT;
     await Bun.write(influx.path("alerts/tasks/typo.tick"), script);
     const said = await runWhileServing("-url", daemon.url, "apply", influx.path("alerts"));
     expect(said).toContain("has not had the value 'aa', only 'a'");
