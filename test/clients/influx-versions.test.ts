@@ -8,7 +8,7 @@
 
 import { afterAll, beforeEach, describe, expect, test } from "bun:test";
 import { InfluxClient, type InfluxClientOptions } from "#clients/influx/client.ts";
-import { bucketsOf, databaseOf, majorVersionOf } from "#clients/influx/versions.ts";
+import { bucketsOf, databaseOf, majorVersionOf, statementForV3 } from "#clients/influx/versions.ts";
 import { WriteBuffer } from "#clients/influx/write-buffer.ts";
 import { systemClock } from "#daemon/process/system.ts";
 import { silentLog } from "#lib/log.ts";
@@ -97,6 +97,18 @@ test.each([
 ])("retention policy %p is database %s and one of the buckets %p", (rp, database, buckets) => {
   expect(databaseOf({ db: "telegraf", rp })).toBe(database);
   expect(bucketsOf({ db: "telegraf", rp })).toEqual(buckets);
+});
+
+test.each([
+  [
+    "1w",
+    'SELECT max(v) FROM (SELECT v FROM db."1w".cpu)',
+    "SELECT max(v) FROM (SELECT v FROM cpu)",
+  ],
+  ["1w", "SHOW FIELD KEYS FROM cpu", "SHOW FIELD KEYS FROM cpu"],
+  ["week", "SELECT v FROM db.week.cpu", "SELECT v FROM db.week.cpu"],
+])("with the retention policy %s, InfluxDB 3 gets %s as %s", (rp, statement, sent) => {
+  expect(statementForV3(statement, { db: "db", rp })).toBe(sent);
 });
 
 describe("a query", () => {

@@ -29,6 +29,7 @@ import {
   type MajorVersion,
   majorVersionOf,
   readPing,
+  statementForV3,
   v2Endpoint,
   v3Endpoint,
   type WriteEndpoint,
@@ -149,8 +150,7 @@ export class InfluxClient {
     source?: Dbrp,
   ): Promise<void> {
     const params = {
-      ...(await this.#databaseFor(source, signal)),
-      q: statement,
+      ...(await this.#queryParams(statement, source, signal)),
       chunked: "true",
       chunk_size: String(CHUNK_ROWS),
     };
@@ -172,13 +172,15 @@ export class InfluxClient {
     });
   }
 
-  async #databaseFor(
+  async #queryParams(
+    q: string,
     source: Dbrp | undefined,
     signal: AbortSignal | undefined,
   ): Promise<Readonly<Record<string, string>>> {
     const majorVersion = await this.majorVersion(signal);
-    if (source === undefined || majorVersion === 1) return { db: "" };
-    return majorVersion === 2 ? { db: source.db, rp: source.rp } : { db: databaseOf(source) };
+    if (source === undefined || majorVersion === 1) return { db: "", q };
+    if (majorVersion === 2) return { db: source.db, rp: source.rp, q };
+    return { db: databaseOf(source), q: statementForV3(q, source) };
   }
 
   /**

@@ -9,6 +9,10 @@
 
 import type { Dbrp } from "#model/dbrp.ts";
 import { truncatedText } from "../http.ts";
+import { quoteIdent } from "./ident.ts";
+import type { Select } from "./influxql/ast.ts";
+import { parseSingleSelect } from "./influxql/parse.ts";
+import { formatSelect } from "./influxql/print.ts";
 
 const PING_BODY_BYTES = 4096;
 
@@ -42,6 +46,27 @@ const isDefaultPolicy = (rp: string): boolean =>
 /** Returns the InfluxDB 3 database name for a database and retention policy. */
 export function databaseOf({ db, rp }: Dbrp): string {
   return isDefaultPolicy(rp) ? db : `${db}/${rp}`;
+}
+
+/**
+ * InfluxDB 3 keeps the quotes of a retention policy such as `"1w"` in the name of the database, and
+ * then does not find it. Without the policy in the statement, it uses the request's `db`.
+ */
+export function statementForV3(statement: string, { db, rp }: Dbrp): string {
+  if (isDefaultPolicy(rp) || quoteIdent(rp) === rp) return statement;
+  const unqualified = (select: Select): Select => ({
+    ...select,
+    sources: select.sources.map((source) => {
+      if (source.kind === "subquery") return { ...source, select: unqualified(source.select) };
+      return source.db === db && source.rp === rp ? { ...source, db: "", rp: "" } : source;
+    }),
+  });
+  try {
+    return formatSelect(unqualified(parseSingleSelect(statement)));
+  } catch {
+    // Not a SELECT, or one whose error InfluxDB will report.
+    return statement;
+  }
 }
 
 /**

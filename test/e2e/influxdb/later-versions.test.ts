@@ -110,7 +110,7 @@ batch|queryFlux('from(bucket: "telegraf") |> range(start: -1m)').every(200ms)
       () =>
         asked.some((line) => line.startsWith(beginning) && line.includes(end)) || asked.slice(-5),
     );
-  await seen('POST /query?db=telegraf/1w&q=SELECT+usage+FROM+telegraf."1w".cpu', "");
+  await seen("POST /query?db=telegraf/1w&q=SELECT+usage+FROM+cpu", "");
   await seen("POST /api/v2/write?org=ops&bucket=out&precision=ns", "copy,host=a usage=9");
   await seen("POST /api/v2/query?org=ops", "from(bucket:");
   await seen(

@@ -1,7 +1,7 @@
 /** Rules, backtests, charts and `influxDBOut` on a real InfluxDB 3 Core, with its tokens. */
 
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
-import { freePort, runWhileServing, until, Webhook } from "#scripts/lab/lab.ts";
+import { cli, freePort, until, Webhook } from "#scripts/lab/lab.ts";
 import { RealProcess } from "#scripts/lab/real-process.ts";
 import { missingProgram } from "#scripts/lab/real-server.ts";
 import { BOT_TOKEN, SlackMock } from "#test/support/chat/slack-mock.ts";
@@ -172,8 +172,8 @@ enabled = true\nurls = ["${url}"]\ntoken = "${given}"\ndisable-subscriptions = t
     const script =
       DBRP + RULES.InfluxQL("cpu").replace(`"cpu"'`, `"cpu" WHERE "host" = \\'aa\\''`) + ALERT;
     await Bun.write(influx.path("alerts/tasks/typo.tick"), script);
-    const said = await runWhileServing("-url", daemon.url, "apply", influx.path("alerts"));
-    expect(said).toContain("has not had the value 'aa', only 'a'");
+    const { stderr } = cli("-url", daemon.url, "apply", influx.path("alerts"));
+    expect(stderr).toContain("has not had the value 'aa', only 'a'");
   });
 
   test("influxDBOut writes, and goes on after a rejected point", async () => {
