@@ -3,6 +3,7 @@
 import { type AlertSource, ruleOf } from "#alert/alert-view.ts";
 import type { Labels } from "#alert/group-notification.ts";
 import type { IncidentGroup } from "#alert/incident-groups.ts";
+import { PAGES_TOPIC } from "#alert/topic-table.ts";
 import type { Matcher } from "#matchers/matcher.ts";
 import type { AlertmanagerConfig } from "./config/config.ts";
 import { groupScope } from "./group-scope.ts";
@@ -21,13 +22,16 @@ export interface RouteReads {
 
 /**
  * Returns the alert's route group, preferring one that pages a rota. An alert that no route groups
- * for a receiver belongs to the group of its rule, within its route.
+ * for a receiver belongs to the group of its rule, within its route. Each manual page is a group
+ * of its own.
  */
 export function incidentGroupOf(
   topic: string,
   alert: AlertSource,
   services: RouteReads,
 ): IncidentGroup {
+  if (topic === PAGES_TOPIC)
+    return { key: `${topic}/${alert.id}`, labels: { alertname: ruleOf(topic, alert) } };
   const { route, labels: routed = {} } = routeOf(topic, alert, services) ?? {};
   if (route !== undefined && route.groupBy !== "all") {
     const labels = groupLabelsOf(route, routed);

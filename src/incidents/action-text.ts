@@ -44,6 +44,8 @@ class Narrator {
   readonly #people: People;
   readonly #named: (handler: string) => Named;
   #assignee: string | undefined;
+  /** The alert has fired again, and nobody has reassigned it since. */
+  #hasReturned = false;
   /** Each handler's last page since the last acknowledgement. */
   readonly #pages = new Map<string, RecordEntry>();
   /** The recorded names by person, and the recorded contact methods by handler. */
@@ -72,8 +74,10 @@ class Narrator {
       case "acknowledged": {
         const previous = this.#assignee;
         this.#assign(actor);
-        if (cause === "kept")
+        if (cause === "kept") {
+          this.#hasReturned = true;
           return [{ kind: "acknowledged", text: `The acknowledgement by ${actor} still applies` }];
+        }
         if (cause === "cancelled")
           return [
             { kind: "handover", text: `${actor} cancelled the reassignment` },
@@ -86,6 +90,7 @@ class Narrator {
         return [words, ...this.#note(details)];
       }
       case "reassigned": {
+        this.#hasReturned = false;
         const { name } = this.#recipientOf(entry);
         const what = this.#isManualPage ? "asked for a page to" : "reassigned it to";
         return [{ kind: "handover", text: `${actor} ${what} ${name}` }, ...this.#note(details)];
@@ -102,12 +107,17 @@ class Narrator {
         return this.#note(details);
       case "silenced": {
         const { author, who } = details;
+        if (cause === "changed") {
+          const end = `to end in ${lengthText((untilMs ?? atMs) - atMs)}`;
+          return [{ kind: "muted", text: `${actor} changed a silence ${end}` }];
+        }
         const what = who === undefined ? "It was silenced" : `${actor} silenced it`;
         const stated = author ? ` (author: ${nameOf(author, this.#people)})` : "";
         return [{ kind: "muted", text: what + length + stated }];
       }
       case "unsilenced": {
-        const text = details.who ? `${actor} ended the silence` : "The silence was ended early";
+        // Another silence may still mute the alert.
+        const text = details.who ? `${actor} ended a silence` : "A silence was ended early";
         return [{ kind: "muted", text }];
       }
       case "resolved":
@@ -139,6 +149,7 @@ class Narrator {
 
   #reasonOf({ details, level }: RecordEntry): string {
     const { cause, handler = "", loop, rota, step } = details;
+    if (cause === "reassigned" && this.#hasReturned) return "it fired again";
     if (cause === "reassigned") return this.#isManualPage ? "manual page" : "reassigned";
     if (step === undefined) return "";
     const last = this.#pages.get(handler);

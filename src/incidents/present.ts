@@ -3,7 +3,7 @@
 import { alertTitle } from "#alert/alert-title.ts";
 import { alertView } from "#alert/alert-view.ts";
 import type { ActionDetails } from "#alert/history/action.ts";
-import { assigneesIn, recordOf } from "#alert/history/firing-record.ts";
+import { assigneesIn, isAttempt, recordOf } from "#alert/history/firing-record.ts";
 import { type AlertFiring, noteFinder } from "#alert/history/firings.ts";
 import type { HistoryFeature } from "#alert/history/ports.ts";
 import { levelName, OK } from "#alert/level.ts";
@@ -112,16 +112,21 @@ function responseOf(
   const records = firings.map(recordOf);
   const isOfPerson = ({ handler = "", method }: ActionDetails): boolean =>
     method !== undefined || people.has(contactOf(handler)?.who ?? "");
-  const [page] = records
-    .flat()
-    .filter(({ details, level, verb }) => verb === "paged" && level !== OK && isOfPerson(details))
-    .sort(byTime);
+  const pages = records.map((record) =>
+    record.find((one) => isAttempt(one) && isOfPerson(one.details)),
+  );
+  const [page] = pages.flatMap((one) => one ?? []).sort(byTime);
   const chains = records.map(assigneesIn);
+  const alerts = chains.flatMap(([assignee], i) => (assignee || pages[i] ? { assignee } : []));
   const [assignee] = chains.flat().sort(byTime);
   const successors = chains.flatMap((chain) => chain.slice(1));
   const isPagedFirst = page !== undefined && page.atMs <= (assignee?.atMs ?? page.atMs);
   const sinceMs = isPagedFirst ? page.atMs : firings[0].beganMs;
-  const text = formatResponse({ ...(assignee && { assignee }), successors }, sinceMs, people);
+  const text = formatResponse(
+    { alerts, ...(assignee && { assignee }), successors },
+    sinceMs,
+    people,
+  );
   return text.charAt(0).toUpperCase() + text.slice(1);
 }
 

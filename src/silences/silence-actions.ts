@@ -1,4 +1,4 @@
-/** Describes the start or the early end of a silence as actions on the alerts that it mutes. */
+/** Describes the start, a new end or the early end of a silence as actions on its alerts. */
 
 import type { OwnedEvent } from "#alert/event.ts";
 import type { ActionDetails } from "#alert/history/action.ts";
@@ -27,13 +27,17 @@ export function silenceActions(
   const isActive = silenceStatus(silence, now) === "active";
   const wasActive = before !== undefined && silenceStatus(before, now) === "active";
   const sinceMs = (isActive ? silence.starts : silence.ends).ms;
-  // A member that was away does not know which alerts were firing at the time.
-  if (isActive === wasActive || (!isOwn && now.ms - sinceMs > MINUTE_MS)) return [];
+  const hasNewEnd = isActive && wasActive && before.ends.ms !== silence.ends.ms;
+  // A member that was away does not know which alerts were firing at the time, and only the member
+  // that has changed the end knows when it did.
+  const isCurrent = isOwn || (!hasNewEnd && now.ms - sinceMs <= MINUTE_MS);
+  if ((isActive === wasActive && !hasNewEnd) || !isCurrent) return [];
   const { changedBy: who } = silence;
+  const details = { ...detailsOf(silence), ...(hasNewEnd && { cause: "changed" }) };
   const action = isActive
-    ? ({ verb: "silenced", details: detailsOf(silence) } as const)
+    ? ({ verb: "silenced", details } as const)
     : ({ verb: "unsilenced", details: who ? { who } : {} } as const);
-  const key = `${action.verb} ${silence.id}`;
+  const key = `${action.verb} ${silence.id}${hasNewEnd ? ` ${now.ms} ${silence.ends.ms}` : ""}`;
   const covers = coverageOf(silence);
   return topics.list("", INFO).flatMap(({ id: topic }) =>
     (topics.events(topic, INFO) ?? [])

@@ -1,10 +1,15 @@
 /** The timeline of an incident, built from its record. */
 
 import { expect, test } from "bun:test";
+import { FiringStream } from "#alert/history/firing-stream.ts";
 import { firingsOf } from "#alert/history/firings.ts";
+import { splitIntoIncidents } from "#alert/incident-groups.ts";
 import { CRITICAL, OK } from "#alert/level.ts";
-import { presentTimeline } from "#incidents/present.ts";
+import { incidentGroupOf } from "#alertmanager/incident-group.ts";
+import { presentIncident, presentTimeline } from "#incidents/present.ts";
 import { timelineOf } from "#incidents/timeline.ts";
+import { formatOutcome } from "#oncall/report/format.ts";
+import { incidentsOf } from "#oncall/report/incidents.ts";
 import { InterruptionReader } from "#oncall/report/interruptions.ts";
 import { event } from "#test/alert/support.ts";
 
@@ -161,7 +166,10 @@ test("a page after the end of the period is left out", () => {
 test("a page counts as delivered if only a later one has failed", () => {
   const failure = action("a", 5, "not-reached", { handler: "page:anna", text: "503" });
   const { wakes } = reported([change("a", 0)], [page("a", 1), failure]);
-  expect(wakes[0].notices).toEqual([{ who: "anna", way: 0, atMs: 1000 }]);
+  expect(wakes[0].notices).toEqual([
+    { who: "anna", way: 0, atMs: 1000 },
+    { who: "anna", way: 0, atMs: 5000, isUndelivered: true },
+  ]);
 });
 
 test.each([
@@ -177,4 +185,71 @@ test.each([
   expect(responseOf([], { who: "anna" })).toBe("Acknowledged by anna");
   expect(responseOf([ack("a", 4, "ben")])).toBe("Acknowledged by ben");
   expect(responseOf([])).toBe("Not acknowledged");
+});
+
+test("a flap stays one incident if the person is paged again much later", () => {
+  const back = change("a", 7, CRITICAL, told("page:anna", 900));
+  expect(firingsIn([paged, change("a", 4, OK), back])).toHaveLength(1);
+});
+
+test("a flap is one incident if the history is read page by page", () => {
+  const firings = [];
+  const stream = new FiringStream(
+    () => ({ key: "", labels: {} }),
+    (one) => firings.push(one),
+  );
+  for (const one of [change("a", 7), change("a", 4, OK), paged]) stream.addEvents([one]);
+  stream.end();
+  expect(firings.map(({ events }) => events.length)).toEqual([3]);
+});
+
+test("manual pages that fire at the same time are separate incidents", () => {
+  const routes = { routedLabels() {} };
+  const count = (topic) => {
+    const events = [change("b", 1), change("a", 0)].map((one) => ({ ...one, topic }));
+    return splitIntoIncidents(
+      firingsOf(events, (...alert) => incidentGroupOf(...alert, { routes })),
+    ).length;
+  };
+  expect([count("kapacitor-pages"), count("t")]).toEqual([2, 1]);
+});
+
+const lapsed = action("a", 4, "lapsed", { who: "anna", cause: "expired" });
+const failed = action("a", 1, "not-reached", { handler: "page:ben", method: "SMS", text: "403" });
+
+test.each([
+  ["1 of 2 alerts acknowledged by Anna after 2 s", [page("a", 1), page("b", 1), ack("a", 3)]],
+  ["acknowledged by Anna after 2 s", [page("a", 1), ack("a", 3)]],
+  ["acknowledged by Anna after 8 s", [failed, page("a", 5), ack("a", 9)]],
+  [
+    "acknowledged by Anna after 2 s, then by Ben",
+    [page("a", 1), ack("a", 3), lapsed, ack("a", 5, "ben", "Ben")],
+  ],
+  [
+    "acknowledged by Anna after 2 s, handed over to Ben",
+    [page("a", 1), ack("a", 3), ack("a", 5, "ben", "Ben")],
+  ],
+])("the incident and the report both say: %s", async (expected, actions) => {
+  const events = [change("a", 0), change("b", 0)];
+  const { response } = await presentIncident(firingsIn(events, actions), {
+    marks: { list: () => [] },
+    oncall: { people: () => [] },
+    topicReads: { event: async () => undefined },
+  });
+  expect(response.toLowerCase()).toBe(expected.toLowerCase());
+  expect(formatOutcome(incidentsOf(reported(events, actions).wakes)[0], people)[0]).toBe(expected);
+});
+
+test("the pages of an alert that returns during a reassignment are not called reassigned", () => {
+  const asked = { cause: "reassigned" };
+  const actions = [
+    action("a", 0, "acknowledged", { who: "anna", cause: "kept" }),
+    page("a", 1, asked),
+    action("a", 5, "reassigned", { who: "ben", handler: "page:anna" }),
+    page("a", 6, asked),
+  ];
+  expect(lines([change("a", 0)], actions).filter((line) => line.includes("paged"))).toEqual([
+    "1 Anna was paged via ntfy: it fired again",
+    "6 Anna was paged via ntfy: reassigned",
+  ]);
 });

@@ -106,8 +106,8 @@ test("a page that did not arrive is not listed in CSV, and woke nobody", () => {
   expect(csv.split("\r\n")[1].split(",")[5]).toBe("ben");
   const wakes = [wake("a", { notices: [missed] })];
   expect(summaryOf({ people, wakes, members: [], others: 0, zone: "UTC" })).toEqual({
-    title: "Everybody slept",
-    lead: "1 alert did not reach anyone.",
+    title: "1 alert did not reach anyone",
+    lead: "",
   });
 });
 
@@ -119,4 +119,9 @@ test("the summary gives no response time for an acknowledgement from before the 
 
 test("without a history, the summary does not say that everybody slept", () => {
   expect(summaryOf({ wakes: [], coverage: { isOff: true } }).title).toBe("No pages are recorded");
+});
+
+test("a kept acknowledgement is not measured, even if its time is after the page", () => {
+  const assignee = { ...ack("anna", 11), isKept: true };
+  expect(timesOf([wake("a", { assignee })])[0]).toBe("period,,1,0,,,0,,");
 });

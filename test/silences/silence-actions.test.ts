@@ -51,9 +51,9 @@ test("whoever creates or ends a silence is named, whatever author it states", as
   await service.expire(second.silence.id);
   expect(textsOf(actions)).toEqual([
     "ben silenced it for 60 min (author: anna)",
-    "chris ended the silence",
+    "chris ended a silence",
     "anna silenced it for 60 min",
-    "The silence was ended early",
+    "A silence was ended early",
   ]);
 });
 
@@ -78,4 +78,28 @@ test("an alert that begins during a silence names its author once", async () => 
     (before) => mutedStartAction(alert, before, service, clock) ?? [],
   );
   expect(textsOf(actions)).toEqual(["It was silenced for 60 min (author: anna)"]);
+});
+
+test("each new end of a silence is recorded, and a new comment is not", async () => {
+  const { actions, clock, service } = world();
+  const { silence } = await service.create({ ...draft, changedBy: "anna" });
+  for (const [minutes, comment] of [
+    [181, ""],
+    [181, "why"],
+    [13, "why"],
+  ]) {
+    clock.advance(60_000);
+    await service.replace(silence.id, {
+      ...draft,
+      ends: timeAt(minutes),
+      comment,
+      changedBy: "ben",
+    });
+  }
+  expect(textsOf(actions)).toEqual([
+    "anna silenced it for 60 min",
+    "ben changed a silence to end in 3 h",
+    "ben changed a silence to end in 10 min",
+  ]);
+  expect(new Set(actions.map(({ key }) => key)).size).toBe(3);
 });

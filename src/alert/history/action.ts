@@ -41,7 +41,7 @@ const ActionDetails = Type.Object({
   /**
    * `reassigned`, `fallback` or `next` (in a rota's line) for a page. `named`, `kept` or `cancelled`
    * (a reassignment) for an acknowledgement, and `worse`, `expired` or `unavailable` for a lapsed
-   * one.
+   * one. `changed` for a silence that has got a new end.
    */
   cause: Type.Optional(Text),
   /** A note, a comment, or the receiver's error. */

@@ -55,6 +55,8 @@ export interface HistoryAssignee {
   readonly name?: string;
   /** The acknowledgement is that of the previous firing, which ended a moment before. */
   readonly isKept?: true;
+  /** The previous acknowledgement had ended, so nobody handed the alert over. */
+  readonly isAfterGap?: true;
   /** The latest comment. */
   readonly comment: string;
   /** Wall-clock time, ms. */

@@ -108,6 +108,7 @@ function withNamesEntered(entries: readonly RecordEntry[]): readonly RecordEntry
 /** Returns each person's first acknowledgement, in order. */
 export function assigneesIn(record: readonly RecordEntry[]): readonly HistoryAssignee[] {
   const first = new Map<string, HistoryAssignee>();
+  let isAfterGap = false;
   for (const { atMs, details, verb } of record) {
     const { cause, name, text: comment = "", who = "" } = details;
     if (verb === "acknowledged" && !first.has(who))
@@ -117,12 +118,20 @@ export function assigneesIn(record: readonly RecordEntry[]): readonly HistoryAss
         atMs,
         ...(name !== undefined && { name }),
         ...(cause === "kept" && { isKept: true }),
+        ...(isAfterGap && { isAfterGap }),
       });
+    if (verb === "lapsed" || verb === "unacknowledged") isAfterGap = true;
+    else if (verb === "acknowledged") isAfterGap = false;
   }
   return [...first.values()];
 }
 
-/** Returns the pages that a service accepted but could not deliver, such as unanswered calls. */
+/** True for a page or a failed attempt at one. An undelivered page is not a second attempt. */
+export function isAttempt({ details, level, verb }: RecordEntry): boolean {
+  return level !== OK && (verb === "paged" || (verb === "not-reached" && !details.undelivered));
+}
+
+/** Returns the attempts that failed, and the pages that did not arrive, such as unanswered calls. */
 export function undeliveredIn(record: readonly RecordEntry[]): ReadonlySet<RecordEntry> {
   const lastPages = new Map<string | undefined, RecordEntry>();
   const undelivered = new Set<RecordEntry>();
@@ -131,6 +140,7 @@ export function undeliveredIn(record: readonly RecordEntry[]): ReadonlySet<Recor
     if (verb === "paged") lastPages.set(details.handler, entry);
     const page = details.undelivered && lastPages.get(details.handler);
     if (page) undelivered.add(page);
+    else if (verb === "not-reached") undelivered.add(entry);
   }
   return undelivered;
 }

@@ -64,13 +64,18 @@ export function firingsOf(
 
 /**
  * Joins the firings that were one to the people who were paged: the alert returned before they were
- * notified of its recovery, and their page was not sent again.
+ * notified of its recovery, and its return did not page them again.
  */
 function withFlapsJoined(all: readonly HistoryEvent[][]): readonly HistoryEvent[][] {
-  const notified = (events: readonly HistoryEvent[]): readonly string[] =>
+  const notified = (
+    events: readonly HistoryEvent[],
+    untilMs = Number.POSITIVE_INFINITY,
+  ): readonly string[] =>
     events.flatMap(({ ends }) =>
       ends.flatMap((end) =>
-        outcomeOf(end) === "told" && contactOf(end.handler) ? end.handler : [],
+        outcomeOf(end) === "told" && contactOf(end.handler) && end.atMs < untilMs
+          ? end.handler
+          : [],
       ),
     );
   const latest = new Map<string, { events: HistoryEvent[]; paged: string | undefined }>();
@@ -85,7 +90,8 @@ function withFlapsJoined(all: readonly HistoryEvent[][]): readonly HistoryEvent[
       recovery !== undefined &&
       first.dataTime.ms - recovery.dataTime.ms < INCIDENT_RETURNS_MS &&
       notified([recovery]).length === 0 &&
-      !paged.includes(before.paged);
+      // A later page has another cause, such as a higher level or an expired acknowledgement.
+      !notified([first], first.atMs + INCIDENT_RETURNS_MS).includes(before.paged);
     if (isFlap) before.events.push(...events);
     else latest.set(alertKey(first), { events, paged: paged[0] });
     return !isFlap;

@@ -77,7 +77,10 @@ export interface HistoryReads {
   read(query: HistoryQuery): Promise<HistoryPage>;
 }
 
-export type ActionQuery = Pick<HistoryQuery, "topics" | "ids" | "sinceMs">;
+export interface ActionQuery extends Pick<HistoryQuery, "topics" | "ids" | "sinceMs"> {
+  /** Does not wait for other members, so their latest actions may be missing. */
+  readonly isLocal?: true;
+}
 
 /** An action about the firing that `state` belongs to. */
 export interface ActionDraft extends Pick<Action, "atMs" | "details" | "key" | "topic" | "verb"> {

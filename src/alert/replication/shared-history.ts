@@ -111,7 +111,7 @@ export class SharedHistory implements ActionLog {
   }
 
   async read(query: ActionQuery): Promise<readonly Action[]> {
-    await this.#catchUp();
+    if (!query.isLocal) await this.#catchUp();
     return this.#deps.history.readActions(query);
   }
 

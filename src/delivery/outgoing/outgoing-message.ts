@@ -10,6 +10,7 @@ import { OK } from "#alert/level.ts";
 import { describe, type MessageAlert } from "#alert/message/describe.ts";
 import { type Message, minimalMessage } from "#alert/message/message.ts";
 import type { Outcome } from "#alert/outcome.ts";
+import { contactOf } from "#alert/receiver-name.ts";
 import { shiftMessage } from "#oncall/notifications/shift-message.ts";
 import { isTestEvent, PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
 import { type AlertName, alertKey } from "../chat/chat-message.ts";
@@ -83,14 +84,14 @@ function alertOf(
   { event, previousLevel }: Delivery,
   ackUrl: string,
   escalation: string,
-  { facts, orphanReason }: HandlerServices,
+  { facts, orphanReason, person }: HandlerServices,
 ): MessageAlert {
   const time = dataTimeOf(event);
   const state = facts?.stateOf(event.topic, event.id);
   // The state may already belong to a later firing.
   const startMs = Math.min(time.ms, state ? startOf(state).ms : time.ms);
   const orphaned = event.level !== OK && orphanReason?.(event);
-  const response = facts && responseTo(event, facts);
+  const response = facts && responseTo(event, facts, person);
   const isUnanswered = needsAnswer(event) && facts?.acks.of(event.topic, event.id) === undefined;
   const remarks = [
     isUnanswered && escalation,
@@ -109,6 +110,7 @@ function alertOf(
 function responseTo(
   event: Delivery["event"],
   { acks, person }: MessageFacts,
+  recipient: string | undefined,
 ): Partial<MessageAlert> {
   const { id, level, topic, shownIn = topic } = event;
   const ack = acks.ofIncident(shownIn, id);
@@ -117,7 +119,10 @@ function responseTo(
   const { asked, who, firstBy = who } = ack;
   if (level !== OK && acks.of(topic, id) === undefined)
     return { remark: `the acknowledgement by ${nameOf(who)} has ended` };
-  if (needsAnswer(event) && asked !== undefined) {
+  // The assignee is notified when the alert returns, although somebody else was asked.
+  const isAsked =
+    asked !== undefined && (recipient !== who || contactOf(asked.handler)?.who === who);
+  if (needsAnswer(event) && isAsked) {
     const note = asked.note === undefined ? "" : `: “${asked.note.replace(/\s+/g, " ")}”`;
     return { remark: `${nameOf(asked.by ?? who)} asks you to respond${note}` };
   }

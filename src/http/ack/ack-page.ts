@@ -13,6 +13,7 @@ import {
   type OpenView,
   type ResolvedView,
 } from "#incidents/links/ack-view.ts";
+import { lengthText } from "#oncall/report/format.ts";
 import type { Services } from "../services.ts";
 import { type ControlsContext, renderControls } from "./ack-controls.ts";
 import { comingSteps, firingTimeline, resolvedTimeline } from "./ack-timeline.ts";
@@ -20,7 +21,6 @@ import {
   at,
   descriptionOf,
   footer,
-  formatDuration,
   htmlDocument,
   incidentLink,
   labelList,
@@ -87,7 +87,7 @@ async function renderResolved(
 ): Promise<string> {
   const { alerts, over } = view;
   const title = titleOf(alerts, claim.tags);
-  const lasted = formatDuration(over.ms - startOf(alerts).ms);
+  const lasted = lengthText(over.ms - startOf(alerts).ms);
   const head = reply(
     `<p class="state">${levelIcon("ok")}<span>Resolved ${at(over, "at")}, after ${lasted}</span></p><h1>${text(title)}</h1>
 <p class="big">No action is needed.</p>`,
@@ -97,7 +97,11 @@ async function renderResolved(
   return htmlDocument(`Resolved: ${title}`, head + timeline + webUiLink(alerts, services));
 }
 
-function renderFiring(view: OpenView, context: ControlsContext, services: Uses): string {
+async function renderFiring(
+  view: OpenView,
+  context: ControlsContext,
+  services: Uses,
+): Promise<string> {
   const { all, own } = view;
   const { claim, names, now } = context;
   const isSingle = claim.tags === undefined && own.length > 0;
@@ -117,7 +121,7 @@ function renderFiring(view: OpenView, context: ControlsContext, services: Uses):
     clearedAck(main, context),
     isOwnResolved || all.length > 1 ? alertList(heading, listed, context, services) : "",
     comingSteps(context.answers, now),
-    firingTimeline(all, context.answers, names),
+    await firingTimeline(all, context.answers, names, services),
     webUiLink(main, services),
     renderControls(view, context),
   ];

@@ -4,8 +4,18 @@
  */
 
 import { ANONYMOUS_USER } from "#alert/acks/acknowledgement.ts";
-import { assigneesIn, recordOf } from "#alert/history/firing-record.ts";
+import type { Action } from "#alert/history/action.ts";
+import {
+  assigneesIn,
+  type RecordEntry,
+  recordOf,
+  undeliveredIn,
+} from "#alert/history/firing-record.ts";
+import { alertKey } from "#alert/history/firings.ts";
+import type { ActionQuery } from "#alert/history/ports.ts";
+import { isLater } from "#alert/incident.ts";
 import { type Level, levelName, OK } from "#alert/level.ts";
+import { PAGES_TOPIC } from "#alert/topic-table.ts";
 import { nextSteps, obstacleStatements, pastStatements } from "#api/notification-text.ts";
 import type { AlertNotifications } from "#api/notifications.ts";
 import {
@@ -56,27 +66,34 @@ function withoutCauses(answer: AlertNotifications): AlertNotifications {
   return { ...answer, recipients: answer.recipients.map(({ cause: _, ...one }) => one) };
 }
 
-export function firingTimeline(
+/** Reads only this member's record, so that a member that hangs does not delay the page. */
+export async function firingTimeline(
   alerts: readonly FiringAlert[],
   answers: readonly AlertNotifications[],
   names: Names,
-): string {
+  { actions }: Services<"history">,
+): Promise<string> {
+  const some = alerts.slice(0, HISTORY_ALERTS_MAX);
+  const recorded = Map.groupBy(await actions.read({ ...queryOf(some), isLocal: true }), alertKey);
   const past = alerts.flatMap((alert): readonly Item[] => {
-    const { ack, timeline, worse } = alert;
+    const { ack, state, timeline, topic, worse } = alert;
     const changes = timeline.changes.filter(({ time }) => time.ms > beganAt(alert).ms);
+    // Whoever pages someone by hand is the assignee, without having acknowledged anything.
+    const acks = [worse, topic === PAGES_TOPIC && ack?.asked ? undefined : ack].flatMap(
+      (one) => one ?? [],
+    );
+    const own = recorded.get(alertKey({ topic, id: state.id })) ?? [];
+    const record = recordOf({ events: [], actions: own.filter((one) => isSinceStart(one, alert)) })
+      // A current acknowledgement also tells whether its name is verified.
+      .filter(
+        ({ details, verb }) =>
+          verb !== "acknowledged" || !acks.some(({ who }) => who === details.who),
+      );
     return [
       ...(alerts.length === 1 ? changes.map(({ level, time }) => changeItem(level, time)) : []),
-      ...[worse, ack].flatMap((one) => (one ? ackItem(nameOf(one, names), one.at) : [])),
-      ...(ack?.asked
-        ? [
-            item(
-              ack.asked.at,
-              "waiting",
-              nameFor(ack.asked.handler, names),
-              "was asked to take over",
-            ),
-          ]
-        : []),
+      ...acks.map((one) => ackItem(nameOf(one, names), one.at)),
+      ...recordItems(record, names),
+      ...(ack?.asked ? [askedItem(nameFor(ack.asked.handler, names), ack.asked.at)] : []),
     ];
   });
   const recipients = answers.flatMap((answer) => answer.recipients);
@@ -98,12 +115,7 @@ export async function resolvedTimeline(
   { actions, history }: Services<"history">,
 ): Promise<string> {
   const start = startItem(alerts);
-  const some = alerts.slice(0, HISTORY_ALERTS_MAX);
-  const query = {
-    topics: [...new Set(some.map(({ topic }) => topic))],
-    ids: some.map(({ state }) => state.id),
-    sinceMs: Math.floor(start.time.ms),
-  };
+  const query = queryOf(alerts.slice(0, HISTORY_ALERTS_MAX));
   const { events } = await history.read({
     ...query,
     levels: [],
@@ -115,17 +127,34 @@ export async function resolvedTimeline(
     events: events.toReversed(),
     actions: (await actions.read(query)).filter(({ time }) => time.ms <= over.ms),
   });
-  const past = [
-    ...record
-      .filter(({ level, verb }) => verb === "paged" && level !== OK)
-      .map(({ atMs, details: { handler = "" } }) =>
-        item({ ms: atMs, ns: 0 }, "success", nameFor(handler, names), "was notified"),
-      ),
-    ...assigneesIn(record).map(({ atMs, who }) =>
-      ackItem(who === ANONYMOUS_USER ? "Someone" : text(names(who)), { ms: atMs, ns: 0 }),
-    ),
-  ];
-  return section([start, ...earliest(past), changeItem(OK, over)]);
+  return section([start, ...earliest(recordItems(record, names)), changeItem(OK, over)]);
+}
+
+function queryOf(alerts: readonly Located[]): ActionQuery {
+  return {
+    topics: [...new Set(alerts.map(({ topic }) => topic))],
+    ids: alerts.map(({ state }) => state.id),
+    sinceMs: Math.floor(startItem(alerts).time.ms),
+  };
+}
+
+const isSinceStart = ({ time }: Action, alert: Located): boolean => !isLater(beganAt(alert), time);
+
+/** Takes only names and times from the record, and never its texts. */
+function recordItems(record: readonly RecordEntry[], names: Names): readonly Item[] {
+  const undelivered = undeliveredIn(record);
+  const steps = record.flatMap((entry) => {
+    const { atMs, details, level, verb } = entry;
+    const [time, name] = [{ ms: atMs, ns: 0 }, nameFor(details.handler ?? "", names)];
+    if (verb === "reassigned") return askedItem(name, time);
+    const isPage = verb === "paged" && level !== OK && !undelivered.has(entry);
+    return isPage ? item(time, "success", name, "was notified") : [];
+  });
+  const acks = assigneesIn(record).map(({ atMs, who }) =>
+    ackItem(who === ANONYMOUS_USER ? "Someone" : text(names(who)), { ms: atMs, ns: 0 }),
+  );
+  // A reassignment acknowledges an unacknowledged alert first.
+  return [...acks, ...steps];
 }
 
 function startItem(alerts: readonly Located[]): Item {
@@ -143,6 +172,9 @@ function changeItem(level: Level, time: Time): Item {
 }
 
 const ackItem = (who: string, time: Time): Item => item(time, "acked", who, "acknowledged");
+
+const askedItem = (who: string, time: Time): Item =>
+  item(time, "waiting", who, "was asked to take over");
 
 function item(time: Time, sign: SignName, who: string, more: string): Item {
   return { time, icon: signOf(sign), html: `<b>${who}</b> ${more}` };

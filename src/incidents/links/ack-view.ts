@@ -7,9 +7,10 @@ import type { AckClaim } from "#alert/acks/ack-url.ts";
 import { type Acknowledgement, isOfIncident } from "#alert/acks/acknowledgement.ts";
 import type { EventState } from "#alert/event.ts";
 import { hasGroupLabels } from "#alert/full-labels.ts";
+import { effectiveTime } from "#alert/history/entry.ts";
 import type { HistoryFeature } from "#alert/history/ports.ts";
 import type { AlertTimeline, PlannedStep } from "#alert/history/timeline.ts";
-import { hadBegun } from "#alert/incident.ts";
+import { hadBegun, isLater } from "#alert/incident.ts";
 import { INFO, OK } from "#alert/level.ts";
 import { INCIDENT_RETURNS_MS } from "#alert/limits.ts";
 import { receiverNames } from "#alert/receiver-name.ts";
@@ -76,7 +77,12 @@ export type AckView =
   | OpenView;
 
 export const beganAt = ({ state }: Located): Time => state.incident?.since ?? state.time;
-const endedAt = ({ state }: Located): Time => state.incident?.over ?? state.time;
+
+/** `over` is the recovery's `time`, which for a posted alert is just after the alert's start. */
+function endedAt({ state }: Located): Time {
+  const { over = state.time } = state.incident ?? {};
+  return isLater(state.time, over) ? over : effectiveTime(state);
+}
 
 export async function loadAckView(claim: AckClaim, services: Uses): Promise<AckView> {
   const own = await loadOwnAlerts(claim, services);

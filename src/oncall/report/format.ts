@@ -46,23 +46,27 @@ export function summaryOf(report: Report): Summary {
     wakes.filter((_, at) => woken[at]?.length === 0),
     ({ notices }) => (delivered(notices).length > 0 ? "day" : "missed"),
   );
-  const byDay = [
-    ...(day.length === 0 ? [] : [`${countText(day)} notified people during the day.`]),
-    ...(missed.length === 0 ? [] : [`${countText(missed)} did not reach anyone.`]),
-  ];
+  const byDay = day.length === 0 ? [] : [`${countText(day)} notified people during the day.`];
+  const unreached = `${countText(missed)} did not reach anyone`;
   if (night.length === 0) {
     const rest = others === 0 ? [] : [`${many(others, "alert")} went to channels only.`];
     const { lastMs } = report;
     const last =
       lastMs === undefined ? [] : [`Someone was last woken on ${formatLocalTime(zone, lastMs)}.`];
-    return { title: "Everybody slept", lead: [...byDay, ...rest, ...last].join(" ") };
+    const title = missed.length === 0 ? "Everybody slept" : unreached;
+    return { title, lead: [...byDay, ...rest, ...last].join(" ") };
   }
   const asleep = members.filter((who) => !awake.includes(who));
   const slept =
     asleep.length === 0 ? [] : [`${listed(asleep.map((who) => nameOf(who, people)))} slept.`];
   return {
     title: `${countText(night)} woke ${awake.length === 1 ? "1 person" : `${awake.length} people`}`,
-    lead: [formatAcks(incidentsOf(night)), ...slept, ...byDay].join(" "),
+    lead: [
+      formatAcks(incidentsOf(night)),
+      ...slept,
+      ...byDay,
+      ...(missed.length === 0 ? [] : [`${unreached}.`]),
+    ].join(" "),
   };
 }
 
@@ -120,9 +124,14 @@ function formatAcks(wakes: readonly ReportedIncident[]): string {
   ].join(" ");
 }
 
+interface Responded extends Pick<Interruption, "assignee" | "successors"> {
+  /** The alerts of an incident that paged someone or were acknowledged. */
+  readonly alerts?: readonly { readonly assignee?: HistoryAssignee | undefined }[];
+}
+
 /** Says who acknowledged, how long after the first page, and who took over. */
 export function formatResponse(
-  { assignee, successors = [] }: Pick<Interruption, "assignee" | "successors">,
+  { alerts = [], assignee, successors = [] }: Responded,
   pagedMs: number,
   people: People,
 ): string {
@@ -131,9 +140,12 @@ export function formatResponse(
   const names = new Set(successors.toSorted((a, b) => a.atMs - b.atMs).map(shown));
   // In a group, the first assignee may also take over the alerts of others.
   names.delete(shown(assignee));
-  const handover = names.size === 0 ? "" : `, handed over to ${[...names].join(", then ")}`;
-  if (assignee.isKept) return `still acknowledged by ${shown(assignee)}${handover}`;
-  return `acknowledged by ${shown(assignee)} after ${lengthText(assignee.atMs - pagedMs)}${handover}`;
+  const how = successors.some(({ isAfterGap }) => isAfterGap) ? "then by" : "handed over to";
+  const handover = names.size === 0 ? "" : `, ${how} ${[...names].join(", then ")}`;
+  const count = alerts.filter((one) => one.assignee !== undefined).length;
+  const part = count < alerts.length ? `${count} of ${alerts.length} alerts ` : "";
+  if (assignee.isKept) return `${part}still acknowledged by ${shown(assignee)}${handover}`;
+  return `${part}acknowledged by ${shown(assignee)} after ${lengthText(assignee.atMs - pagedMs)}${handover}`;
 }
 
 /** Returns the notes without their authors, one per line. */

@@ -1,6 +1,6 @@
 /**
- * Finds the firings that paged someone in a period. They and their records are those that an
- * incident's timeline shows.
+ * Finds the firings that paged someone in a period, or tried to. They and their records are those
+ * that an incident's timeline shows.
  */
 
 import { distinctTitle } from "#alert/alert-title.ts";
@@ -9,6 +9,7 @@ import type { ActionDetails } from "#alert/history/action.ts";
 import type { HistoryAssignee } from "#alert/history/entry.ts";
 import {
   assigneesIn,
+  isAttempt,
   type RecordEntry,
   recordOf,
   undeliveredIn,
@@ -75,6 +76,7 @@ export type PersonOf = (
   topic: string,
   handler: string,
   details: RecordEntry["details"],
+  atMs: number,
 ) => Omit<PersonNotification, "atMs"> | undefined;
 
 export interface Scope {
@@ -106,9 +108,10 @@ export class InterruptionReader {
   }
 
   add(firing: AlertFiring): void {
-    const sent = recordOf(firing).filter(isPage);
-    if (sent.some((page) => this.#recipientOf(firing, page))) this.#paged.push(firing);
-    else if (sent[0] !== undefined) this.#others.push(sent[0].atMs);
+    const attempts = recordOf(firing).filter(isAttempt);
+    const sent = attempts.find(({ verb }) => verb === "paged");
+    if (attempts.some((page) => this.#recipientOf(firing, page))) this.#paged.push(firing);
+    else if (sent !== undefined) this.#others.push(sent.atMs);
   }
 
   read(scope: Scope): Interruptions {
@@ -119,8 +122,8 @@ export class InterruptionReader {
     };
   }
 
-  #recipientOf({ topic }: AlertFiring, { details }: RecordEntry): ReturnType<PersonOf> {
-    return this.#personOf(topic, details.handler ?? "", details);
+  #recipientOf({ topic }: AlertFiring, { atMs, details }: RecordEntry): ReturnType<PersonOf> {
+    return this.#personOf(topic, details.handler ?? "", details, atMs);
   }
 
   #interruptionOf(firing: AlertFiring, scope: Scope): Interruption | undefined {
@@ -128,7 +131,8 @@ export class InterruptionReader {
     const record = recordOf(firing);
     const undelivered = undeliveredIn(record);
     const pages = record.flatMap((page) => {
-      const person = isPage(page) && isWithin(scope, page.atMs) && this.#recipientOf(firing, page);
+      const person =
+        isAttempt(page) && isWithin(scope, page.atMs) && this.#recipientOf(firing, page);
       if (!person || (scope.rota !== undefined && person.rota !== scope.rota)) return [];
       const failure = undelivered.has(page) && ({ isUndelivered: true } as const);
       return { page, notice: { ...person, atMs: page.atMs, ...failure } };
@@ -168,8 +172,6 @@ export class InterruptionReader {
     };
   }
 }
-
-const isPage = ({ level, verb }: RecordEntry): boolean => verb === "paged" && level !== OK;
 
 const isWithin = ({ fromMs, untilMs }: Scope, ms: number): boolean => fromMs <= ms && ms < untilMs;
 

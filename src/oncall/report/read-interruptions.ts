@@ -3,6 +3,7 @@
 import { startOf } from "#alert/event.ts";
 import type { HandlerSpec } from "#alert/handler.ts";
 import type { HistoryEvent } from "#alert/history/entry.ts";
+import { isAttempt } from "#alert/history/firing-record.ts";
 import { FiringStream } from "#alert/history/firing-stream.ts";
 import { alertKey, noteFinder } from "#alert/history/firings.ts";
 import type { HistoryFeature, HistoryQuery } from "#alert/history/ports.ts";
@@ -15,6 +16,7 @@ import { stepsIn, targetsOf } from "#domain/escalation-steps.ts";
 import { isOfRoute } from "#domain/service-names.ts";
 import { DAY_MS } from "#lib/time-units.ts";
 import type { OncallDeps } from "../feature.ts";
+import { dutyAt } from "../schedule.ts";
 import { InterruptionReader, type PersonOf } from "./interruptions.ts";
 
 type Uses = OncallDeps & HistoryFeature & { readonly topics: Pick<Topics, "events" | "list"> };
@@ -39,13 +41,18 @@ export async function readInterruptions(
   const sinceMs = fromMs - LOOKBACK_MS;
   const actions = await services.actions.read({ topics: [], ids: [], sinceMs });
   const own = specs.filter((spec) => rota === undefined || rotasOf(spec).includes(rota));
-  const pages = actions.filter(
-    ({ atMs, details, verb }) =>
-      verb === "paged" && atMs >= fromMs && (rota === undefined || details.rota === rota),
-  );
   const people = new Set(oncall.people().map(({ id }) => id));
+  const personOf = withOffHours(personsOf(specs, people, rota), rota, services);
+  const pages = actions
+    .filter(isAttempt)
+    .filter(
+      ({ atMs, details, topic }) =>
+        atMs >= fromMs &&
+        (rota === undefined ||
+          (personOf(topic, details.handler ?? "", details, atMs) ?? details).rota === rota),
+    );
   const marksOf = noteFinder(marks.list());
-  const reader = new InterruptionReader(personsOf(specs, people, rota), (firing) =>
+  const reader = new InterruptionReader(personOf, (firing) =>
     marksOf(firing).map(({ text, user }) => ({ text, who: user })),
   );
   if (own.length === 0 && pages.length === 0) return reader;
@@ -115,6 +122,17 @@ async function* pagesOf(filter: Query, { history }: Uses): AsyncGenerator<readon
     if (isWhole || after === undefined) return;
     query = { ...query, after };
   }
+}
+
+/** A page records the rota that its handler names. It also counts for `wanted` if that stood in. */
+function withOffHours(personOf: PersonOf, wanted: string | undefined, { oncall }: Uses): PersonOf {
+  if (wanted === undefined) return personOf;
+  return (topic, handler, details, atMs) => {
+    const person = personOf(topic, handler, details, atMs);
+    if (person?.rota === undefined || person.rota === wanted) return person;
+    const { line, rota } = dutyAt(oncall.directory, person.rota, atMs);
+    return rota === wanted && line.includes(person.who) ? { ...person, rota } : person;
+  };
 }
 
 const rotasOf = ({ options }: HandlerSpec): readonly string[] => targetsOf(stepsIn(options)).rotas;

@@ -1,10 +1,12 @@
 /** Handing over through a link, and what the incident's record then says. */
 
-import { expect, test } from "bun:test";
+import { expect, spyOn, test } from "bun:test";
 import { CRITICAL, OK } from "#alert/level.ts";
 import { SENT } from "#alert/outcome.ts";
+import { messageOf } from "#delivery/outgoing/outgoing-message.ts";
 import { oncall as oncallKind } from "#handlers/kinds/oncall.ts";
 import { LINK_NOTE_LENGTH_MAX, LINK_NOTES_MAX } from "#incidents/limits.ts";
+import { readInterruptions } from "#oncall/report/read-interruptions.ts";
 import { event, quiet, spec } from "../../alert/support.ts";
 import { alertWorld } from "../support/alert-world.ts";
 
@@ -213,4 +215,144 @@ test("the report names who resolved an alert manually, and the author of each no
   const { csv, text } = await report("csv=incidents");
   expect(text).toContain("resolved manually by Alex after 10 min\n  Anna: “rolled back”");
   expect(csv).toEndWith(",Anna: rolled back\r\n");
+});
+
+const stepsOf = (html) =>
+  [
+    ...html
+      .split('id="timeline"')[1]
+      .split("</ol>")[0]
+      .matchAll(/<p>(.*?)<\/p>/g),
+  ].map(([, step]) => step.replace(/<.*?>/g, ""));
+
+test("the link lists an accepted reassignment, without waiting for other members", async () => {
+  const { fake, raise, services, visit } = await escalated();
+  await visit({ hand: "page:ben", handover: "see the replica" });
+  await visit({ do: "take" }, fake.sent.at(-1).event.ackUrl);
+  const read = spyOn(services.actions, "read");
+  const steps = [
+    "Fired",
+    "Anna was notified",
+    "Alex was notified",
+    "Anna acknowledged",
+    "Alex was asked to take over",
+    "Alex acknowledged",
+  ];
+  const firing = await visit();
+  expect(stepsOf(firing)).toEqual(steps);
+  expect(read.mock.calls).toMatchObject([[{ isLocal: true }]]);
+  await raise(OK);
+  const resolved = await visit();
+  expect(stepsOf(resolved)).toEqual([...steps, "Resolved"]);
+  expect(firing + resolved).not.toContain("see the replica");
+});
+
+test("the link shows when a posted alert resolved, although its recovery has the time of its start", async () => {
+  const { alerts, fake, pass, visit } = await escalated();
+  const time = { ms: fake.sent[0].event.time.ms, ns: 1 };
+  const recovery = { ...event({ id: "db", level: OK, time }), dataTime: alerts.clock.now() };
+  alerts.ownership.publish(recovery, "cluster");
+  await pass(0);
+  expect((await visit()).replace(/<.*?>/g, "")).toMatch(/Resolved at 12:36 UTC, after 10 min/);
+});
+
+test("an alert that returns during a reassignment does not ask its assignee to respond", async () => {
+  const { alerts, fake, raise, visit } = await escalated();
+  await visit({ hand: "page:ben", handover: "yours" });
+  await raise(OK);
+  await raise(CRITICAL);
+  const { acks, topics } = alerts.service;
+  const facts = {
+    acks,
+    stateOf: (...alert) => topics.event(...alert),
+    passedOver: () => [],
+    person() {},
+  };
+  const textFor = (person) => {
+    const services = { clock: alerts.clock, facts, person, server: {} };
+    return JSON.stringify(messageOf(fake.sent.at(-1), "", services, `page:${person}`));
+  };
+  expect(textFor("ben")).toMatch(/anna asks you to respond/i);
+  expect(textFor("anna")).toMatch(/acknowledged by anna/i);
+  expect(textFor("anna")).not.toContain("asks you");
+});
+
+test("an assignee who is asked to take over accepts, and cancels nothing", async () => {
+  const { services, timeline, visit } = await escalated();
+  const alert = { topic: "t", id: "db" };
+  await visit({ do: "take" });
+  await services.acks.reassign(alert, "anna", { who: "ben", isVerified: true, comment: "" });
+  await services.acks.take(alert, { who: "anna", isVerified: true, comment: "" });
+  const texts = await timeline();
+  expect(texts.filter((text) => text === "Anna acknowledged")).toHaveLength(2);
+  expect(texts.join()).not.toContain("cancelled");
+});
+
+test("a page of the rota that a handler falls back to is marked as a fallback", async () => {
+  const { alerts, oncall, pass, timeline } = await escalated();
+  await oncall.savePerson({
+    id: "dora",
+    zone: "UTC",
+    ways: [{ kind: "fake", options: { to: "dora" } }],
+  });
+  await oncall.saveRota({ id: "leads", zone: "UTC", people: ["dora"], turn: "weekly" });
+  const { handlers } = alerts.service;
+  handlers.set(spec({ id: "lead", kind: "oncall", match: "FALSE", options: { rota: "leads" } }));
+  handlers.set(
+    spec({ id: "page", kind: "oncall", options: { rota: "main", next: "10m", otherwise: "lead" } }),
+  );
+  for (const minutes of [10, 10, 10]) await pass(minutes * MINUTE_MS);
+  expect((await timeline()).at(-1)).toBe("dora was paged via fake: fallback to leads");
+});
+
+test("a silence that is undone through a link names who ended it", async () => {
+  const { silences, visit } = await escalated();
+  await visit({ do: "silence" });
+  const expire = spyOn(silences, "expire");
+  await visit({ do: "undo" });
+  expect(expire.mock.calls).toEqual([[expect.any(String), "anna"]]);
+});
+
+test("the report has the start of an old incident that paged in the period and has resolved", async () => {
+  const { alerts, handlers, pass, raise, services, visit } = await escalated();
+  handlers.specs.set("t/page", spec({ id: "page", kind: "oncall", options: { rota: "main" } }));
+  await visit({ do: "take" });
+  await pass(2 * 24 * 60 * MINUTE_MS);
+  await visit({ hand: "page:ben" });
+  await raise(OK);
+  const fromMs = alerts.clock.now().ms - MINUTE_MS;
+  const reader = await readInterruptions(services, fromMs, undefined);
+  const { wakes } = reader.read({ fromMs, untilMs: Number.POSITIVE_INFINITY });
+  expect(wakes).toMatchObject([{ notices: [{ who: "ben" }], assignee: { who: "anna" } }]);
+});
+
+test("a page outside a rota's hours is in the report of its off-hours rota too", async () => {
+  const { oncall, pass, raise, report } = await escalated();
+  await raise(OK);
+  const rota = { zone: "UTC", turn: "weekly" };
+  await oncall.saveRota({ ...rota, id: "night", people: ["chris"] });
+  await oncall.saveRota({
+    ...rota,
+    id: "main",
+    people: ["anna", "ben"],
+    hours: "mon-sun 08:00-18:00",
+    rest: "night",
+  });
+  await pass(14 * 60 * MINUTE_MS);
+  await raise(CRITICAL);
+  const night = await report("rota=night");
+  expect([night.title, night.incidents.length]).toEqual(["1 alert woke 1 person", 1]);
+  expect((await report("rota=main")).incidents).toMatchObject([{ woke: ["chris"] }, { woke: [] }]);
+});
+
+test("an incident whose pages were all rejected is in the report", async () => {
+  const { fake, pass, raise, report } = await escalated();
+  await raise(OK);
+  await pass(48 * 60 * MINUTE_MS);
+  fake.answer = async () => ({ kind: "failed", error: "403" });
+  await raise(CRITICAL);
+  const { incidents, text, title } = await report();
+  expect(title).toBe("1 alert did not reach anyone");
+  expect(incidents).toMatchObject([{ notified: [], had: "not acknowledged" }]);
+  expect(text).toContain("did not reach Alex");
 });
