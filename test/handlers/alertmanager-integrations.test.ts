@@ -112,6 +112,17 @@ describe("Jira", () => {
     expect(omitted).toHaveLength(3);
   });
 
+  test("an issue is closed although an optional and a required field cannot be edited", async () => {
+    const notify = openJira({ priority: "High" });
+    await notify(FIRING);
+    const errors = { priority: "cannot be set", labels: "cannot be set" };
+    http.answer = (request) =>
+      request.method === "PUT" ? Response.json({ errors }, { status: 400 }) : jira.respond(request);
+    http.received.length = 0;
+    expect([await notify(RESOLVED), statuses()]).toEqual([SENT, ["done"]]);
+    expect(http.received.filter(({ method }) => method === "PUT")).toHaveLength(1);
+  });
+
   test("an update that Jira forbids is a rejection, and does not close the issue", async () => {
     const notify = openJira();
     await notify(FIRING);
@@ -265,6 +276,14 @@ describe("WeChat", () => {
     expect(outcome.error).not.toMatch(/hunter2|first/);
   });
 
+  test("an error shows no token, even one that is reused", async () => {
+    token = "kept-access-token";
+    const notify = openWeChat();
+    await notify(FIRING);
+    error = { errcode: 81013, errmsg: `no user for ${token}` };
+    expect((await notify(FIRING)).error).toMatch(/no user for (?!kept)/);
+  });
+
   test("reports unknown recipients, and cuts a text to 2,048 bytes", async () => {
     error = { invaliduser: "b" };
     expect(await openWeChat({ message: "磁".repeat(1_000) })(FIRING)).toEqual(SENT);
@@ -369,4 +388,11 @@ test.each([
     channel: "#a",
   });
   expect((await notify(FIRING)).kind).toBe(kind);
+});
+
+test("Rocket.Chat gets a title of at most 1,024 characters", async () => {
+  http.answer = () => Response.json({ success: true });
+  const account = { api_url: http.url, token: "t", token_id: "i", channel: "#a" };
+  await open("rocketchat", { ...account, title: "x".repeat(2_000) })(FIRING);
+  expect(JSON.parse(http.received[0].body).attachments[0].title).toHaveLength(1_024);
 });

@@ -83,3 +83,13 @@ test("the summary has one event a day, which is a follow-up if it has a new rule
   expect(during(2 * HOUR_MS, "prod", "staging")).toEqual([`WARNING ${PROD}`]);
   expect(during(DAY_MS, "prod", "staging")).toEqual(["WARNING prod+staging"]);
 });
+
+test("after a quiet day, the wait between follow-ups is short again", () => {
+  const { during } = start();
+  const senders = ["staging", "a", "b", "c", "d"];
+  for (let count = 2; count <= senders.length; count++)
+    during(HOUR_MS / 2, ...senders.slice(0, count));
+  during(DAY_MS, ...senders);
+  expect(during(2 * MINUTE_MS, ...senders, "e")).toHaveLength(1);
+  expect(during(12 * MINUTE_MS, ...senders, "e", "f")).toHaveLength(1);
+});

@@ -101,3 +101,21 @@ test("a server that hangs delays only the first of several rules that are saved 
   ]);
   expect(asked).toBe(1);
 });
+
+test("a probe reads the time and the tenant of its rule", async () => {
+  const clock = new VirtualClock();
+  const asked: unknown[] = [];
+  const prom = ({ tenant }) => ({
+    async run({ time }) {
+      asked.push([tenant, clock.now().ms - time.ms]);
+      return { isWhole: true, remarks: [] };
+    },
+  });
+  const probes = new SelectorProbes({ prom }, clock);
+  for (const tenant of ["a", "b"])
+    await probes.countNow({ ...SOURCE, tenant, offsetMs: 60_000 }, [{ text: "up" }]);
+  expect(asked).toEqual([
+    ["a", 60_000],
+    ["b", 60_000],
+  ]);
+});

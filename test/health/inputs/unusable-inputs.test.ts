@@ -3,6 +3,7 @@
 import { expect, test } from "bun:test";
 import { causeOf } from "#health/checks/failing-series.ts";
 import { AcceptedLosses } from "#health/inputs/accepted-losses.ts";
+import { emptyHistory, isAccepted, mergeHistory } from "#health/inputs/input-history.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { unusedCounterProbe } from "#rules/promql/outcomes.ts";
 import { loadPromParser } from "#rules/promql/syntax.ts";
@@ -130,7 +131,8 @@ test("a missing field stays accepted through a restart, until another series los
   expect(accepted()).toEqual([false]);
   const [[fault]] = site.members[0].t.engine.rules.lastingFaults();
   site.accept(`rule:${causeOf(fault)}`);
-  await site.run(MINUTE, lines("w", "v", "v"));
+  await site.run(MINUTE / 2, lines("w", "v", "v"));
+  site.accepted.length = 0;
   site.restart();
   await site.run(20 * MINUTE, lines("w", "v", "v"));
   expect(accepted()).toEqual([true]);
@@ -165,10 +167,18 @@ test("the alert about stalled timestamps resolves when their sender stops", asyn
   expect(site.issues).toEqual({});
 });
 
+test("a member that was down learns from another one that a loss was accepted", () => {
+  const own = { ...emptyHistory("k"), lastMs: 1_000, isSteady: true, cause: "lost" };
+  const other = { ...emptyHistory("k"), lastMs: 1_000, acceptedMs: 2_000 };
+  mergeHistory(own, other, { nowMs: 3_000, waitMs: HOUR });
+  expect([isAccepted(own), own.isSteady, own.cause]).toEqual([true, false, ""]);
+});
+
 test("alert end on a follow-up accepts the loss of its first alert", async () => {
   const records = new Map();
   const put = async (record) => records.set(record.id, record) && { everywhere: async () => {} };
   const losses = new AcceptedLosses({ list: () => [...records.values()], put }, new VirtualClock());
+  expect(losses.canAccept('input:"db"."rp":new-abc123')).toBe(true);
   await losses.accept("input:lost:cpu:new-abc123");
   expect(losses.current().map(({ id }) => id)).toEqual(["input:lost:cpu"]);
 });
