@@ -79,7 +79,7 @@ export const BACKLOG_CHECK_MS = 100;
 export const SORTED_POINTS_MAX = 500_000;
 /** A host that writes less often than this is not awaited. */
 export const HOST_INTERVAL_MS_MAX = 2 * 60_000;
-/** Maximum hosts whose progress is known, and pairs of host and group that a snapshot lists. */
+/** Maximum hosts whose progress is known, and pairs of host and measurement that a snapshot lists. */
 export const TRACKED_HOSTS_MAX = 50_000;
 export const SAVED_HOSTS_MAX = 5_000;
 

@@ -3,7 +3,7 @@
  *
  * After a stall, each agent sends its whole backlog at once. The first one would close the windows
  * that it shares with the others. A point therefore waits before such nodes (waiting-branches.ts)
- * while a host that feeds its group has yet to deliver older points (sender-backlogs.ts). At all
+ * while a host of their measurements has yet to deliver older points (sender-backlogs.ts). At all
  * other times, points pass straight through.
  */
 
@@ -48,10 +48,10 @@ interface Held {
 const byTime = (a: Held, b: Held): number =>
   a.timeMs - b.timeMs || a.timeNs - b.timeNs || a.sequence - b.sequence;
 
-/** One series for each key that a host feeds, as of `HostProgress.seriesVersion`. */
-interface Feeds {
-  readonly version: number;
-  readonly byKey: ReadonlyMap<string, Series>;
+/** Those of `HostProgress.samples` that a branch reads, as of when the host had `count` of them. */
+interface ReadSamples {
+  readonly count: number;
+  readonly samples: readonly Series[];
 }
 
 /** Sorts the input of one branch. Points with different keys never meet, so they wait separately. */
@@ -64,9 +64,12 @@ export class BacklogSorter {
   readonly #context: NodeContext;
   readonly #backlogs: SenderBacklogs;
   readonly #queues = new Map<string, Heap<Held>>();
-  readonly #feeds = new WeakMap<HostProgress, Feeds>();
-  /** For each key, the time up to which the hosts in `#overdue` have delivered. */
-  readonly #watermarks = new Map<string, number>();
+  readonly #read = new WeakMap<HostProgress, ReadSamples>();
+  /** The time up to which the hosts in `#overdue` have delivered. */
+  #deliveredMs = NO_LIMIT;
+  /** The same time for only the hosts with a host tag, for which `#loneKeys` wait too. */
+  #taggedMs = NO_LIMIT;
+  #loneKeys: ReadonlySet<string> = new Set();
   #overdue: readonly HostProgress[] = [];
   #size = 0;
   #sequence = 0;
@@ -98,15 +101,13 @@ export class BacklogSorter {
     return new SortedInput(edge, this);
   }
 
-  /** Returns one of the host's series for each key that it feeds. */
-  feedsOf(host: HostProgress): ReadonlyMap<string, Series> {
-    const known = this.#feeds.get(host);
-    if (known?.version === host.seriesVersion) return known.byKey;
-    const byKey = new Map<string, Series>();
-    for (const series of host.series.values())
-      if (this.branch.reads(series)) byKey.set(this.#keyOf(series), series);
-    this.#feeds.set(host, { version: host.seriesVersion, byKey });
-    return byKey;
+  /** Returns one series for each of the host's measurements that the branch reads. */
+  samplesOf(host: HostProgress): readonly Series[] {
+    const known = this.#read.get(host);
+    if (known?.count === host.samples.size) return known.samples;
+    const samples = [...host.samples.values()].filter(this.branch.reads);
+    this.#read.set(host, { count: host.samples.size, samples });
+    return samples;
   }
 
   addPoint(to: NodeInput, group: Group, point: Point): void {
@@ -165,16 +166,33 @@ export class BacklogSorter {
   }
 
   #watermarkMs(key: string): number {
-    const [watermarks, { overdue }] = [this.#watermarks, this.#backlogs];
+    const { overdue } = this.#backlogs;
     if (overdue !== this.#overdue) {
       this.#overdue = overdue;
-      watermarks.clear();
-      for (const host of overdue) {
-        for (const fed of this.feedsOf(host).keys())
-          watermarks.set(fed, Math.min(watermarks.get(fed) ?? NO_LIMIT, host.deliveredMs));
+      const awaited = overdue.filter((host) => this.samplesOf(host).length > 0);
+      this.#deliveredMs = deliveredMsOf(awaited);
+      this.#taggedMs = deliveredMsOf(awaited.filter(hasHostTag));
+      this.#loneKeys = this.#deliveredMs < this.#taggedMs ? this.#findLoneKeys() : new Set();
+    }
+    return this.#loneKeys.has(key) ? this.#taggedMs : this.#deliveredMs;
+  }
+
+  /**
+   * Returns the keys that have a single series without a host tag, and so combine no senders. A
+   * series that is new may be only the first of its key to arrive.
+   */
+  #findLoneKeys(): ReadonlySet<string> {
+    const [seen, lone] = [new Set<string>(), new Set<string>()];
+    for (const host of this.#backlogs.hosts) {
+      if (hasHostTag(host)) continue;
+      for (const series of this.samplesOf(host)) {
+        const key = this.#keyOf(series);
+        if (seen.has(key) || this.#backlogs.isNew(host)) lone.delete(key);
+        else lone.add(key);
+        seen.add(key);
       }
     }
-    return watermarks.get(key) ?? NO_LIMIT;
+    return lone;
   }
 
   #enqueue(
@@ -242,6 +260,12 @@ export class BacklogSorter {
     if (this.#size > 0) this.#schedule(BACKLOG_CHECK_MS);
     else this.#hasOverflowed = false;
   }
+}
+
+const hasHostTag = ({ key }: HostProgress): boolean => typeof key === "string";
+
+function deliveredMsOf(hosts: readonly HostProgress[]): number {
+  return hosts.reduce((ms, { deliveredMs }) => Math.min(ms, deliveredMs), NO_LIMIT);
 }
 
 function groupOf({ group, table }: Held): Group {

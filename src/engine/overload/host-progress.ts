@@ -20,6 +20,11 @@ export function hostOf(series: Series): HostKey {
   return series.tag(HOST_TAGS[0]) ?? series.tag(HOST_TAGS[1]) ?? seriesIdOf(series);
 }
 
+/** The tag that has the same value in all series of the host. */
+export function hostTagOf(series: Series): string | undefined {
+  return HOST_TAGS.find((tag) => series.tag(tag) !== undefined);
+}
+
 /** When a write was processed. */
 export interface Arrival {
   readonly monoMs: number;
@@ -51,10 +56,10 @@ export class HostProgress {
   disturbedMs: number | undefined = undefined;
   /** The measurements that the host has sent to any task. */
   readonly measurements = new Set<string>();
-  /** The series that the host has sent recently, by their IDs. */
-  readonly series = new Map<number, Series>();
-  /** Changes whenever a series is added or removed. */
-  seriesVersion = 0;
+  /** One series for each database and measurement. Its tags say nothing about the host's next series. */
+  readonly samples = new Map<string, Series>();
+  /** When the host was first seen. */
+  knownSinceMs: number;
   /** True from the end of a wait in vain until the host writes again. */
   #isGivenUp = false;
   #arrival: Arrival;
@@ -68,6 +73,7 @@ export class HostProgress {
     this.latestMs = timeMs;
     this.seenMs = timeMs;
     this.lagMs = arrival.wallMs - timeMs;
+    this.knownSinceMs = arrival.monoMs;
     this.#arrival = arrival;
   }
 
@@ -91,19 +97,10 @@ export class HostProgress {
   }
 
   addSeries(series: Series): void {
-    const id = seriesIdOf(series);
-    if (!this.series.has(id)) this.seriesVersion++;
-    this.series.set(id, series);
+    const key = `${series.db}\0${series.rp}\0${series.name}\0${hostTagOf(series)}`;
+    if (!this.samples.has(key)) this.samples.set(key, series);
     this.measurements.add(series.name);
     series.host = this;
-  }
-
-  /** Removes the series without a point since the last call. A point links its series again. */
-  sweepSeries(): void {
-    for (const [id, series] of this.series) {
-      if (series.host === undefined && this.series.delete(id)) this.seriesVersion++;
-      series.host = undefined;
-    }
   }
 
   /** True if the host would usually have sent newer points by now. */

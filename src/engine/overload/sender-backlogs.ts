@@ -29,12 +29,10 @@ const TICK_MS = 1_000;
 const LATE_TICK_MS = 100;
 /** A sender gets through again once it can write this long after its last refusal. */
 const REFUSAL_GAP_MS = 5_000;
-/** A host stops feeding a series after one or two of these without a point. */
-const SERIES_SWEEP_MS = 5 * 60_000;
 const NEVER = Number.NEGATIVE_INFINITY;
 const NO_LIMIT = Number.POSITIVE_INFINITY;
 
-/** Host, latest timestamp, lag, interval, and series that the task reads from the host. */
+/** Host, latest timestamp, lag, interval, and a series of each measurement that the task reads. */
 const SavedHosts = Type.Array(
   Type.Tuple([
     Type.Union([Text, Type.Number()]),
@@ -75,7 +73,6 @@ export class SenderBacklogs {
   #awakeMs = 0;
   #reviewedMs = NEVER;
   #sweptMs = 0;
-  #seriesSweptMs = 0;
   #cancelTick: Cancel | undefined = undefined;
 
   constructor(deps: SenderBacklogsDeps) {
@@ -85,6 +82,15 @@ export class SenderBacklogs {
 
   get hasHosts(): boolean {
     return this.#hosts.size > 0;
+  }
+
+  get hosts(): Iterable<HostProgress> {
+    return this.#hosts.values();
+  }
+
+  /** True if the host first appeared during the current wait. */
+  isNew(host: HostProgress): boolean {
+    return host.knownSinceMs >= (this.#sinceMs ?? NO_LIMIT);
   }
 
   /** As of the last `refresh`. */
@@ -205,6 +211,7 @@ export class SenderBacklogs {
       let host = this.#hosts.get(key);
       if (host === undefined) {
         host = Object.assign(this.#add(key, latestMs, arrival), { lagMs, intervalMs });
+        host.knownSinceMs = NEVER;
         this.#disturb(host, arrival.monoMs);
       }
       for (const index of series) host.addSeries(from.series(index));
@@ -267,13 +274,10 @@ export class SenderBacklogs {
     const nowMs = this.#awakeMs;
     if (nowMs - this.#sweptMs < RESEND_MS) return;
     this.#sweptMs = nowMs;
-    const sweepsSeries = nowMs - this.#seriesSweptMs >= SERIES_SWEEP_MS;
-    if (sweepsSeries) this.#seriesSweptMs = nowMs;
     for (const [sender, ms] of this.#shutOutMs)
       if (nowMs - ms > RESEND_MS + HOST_INTERVAL_MS_MAX) this.#shutOutMs.delete(sender);
     for (const host of this.#hosts.values()) {
       if (host.disturbedMs !== undefined) continue;
-      if (sweepsSeries) host.sweepSeries();
       if (nowMs - host.arrivedMs <= 2 * HOST_INTERVAL_MS_MAX) continue;
       host.isTracked = false;
       this.#hosts.delete(host.key);

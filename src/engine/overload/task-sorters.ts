@@ -78,7 +78,7 @@ export class TaskSorters {
       },
       save: (out) => {
         const hosts = backlogs.save(
-          (host) => sorters.flatMap((sorter) => [...sorter.feedsOf(host).values()]),
+          (host) => sorters.flatMap((sorter) => sorter.samplesOf(host)),
           out,
         );
         const rows = sorters.flatMap((sorter) => sorter.save(out));

@@ -13,14 +13,14 @@ import { lambdaServices } from "../groups/group-lambdas.ts";
 import { inputType, outputType } from "../node.ts";
 import type { EngineServices } from "../ports.ts";
 import { separationsOf } from "../runtime/partition-lint.ts";
-import { HOST_TAGS } from "./host-progress.ts";
+import { HOST_TAGS, hostTagOf } from "./host-progress.ts";
 
 /** Connected nodes that get their input in the order of its timestamps. */
 export interface WaitingBranch {
   readonly nodes: ReadonlySet<NodeDefinition>;
   /** Points with different values of these tags never meet in the branch. */
   readonly tags: readonly string[];
-  /** False if the names or tags of a series keep all its points out of the branch. */
+  /** False if no series with this one's database, measurement and host can reach the branch. */
   reads(series: Series): boolean;
 }
 
@@ -131,7 +131,7 @@ function groupingTagsOf({ args, calls, type }: NodeDefinition): readonly string[
   return values.flatMap((value) => (value.kind === "string" ? value.value : []));
 }
 
-/** Conditions on fields, or on tags that the script changes, may hold for any series. */
+/** Only a condition on the host's own tag is certain, because a backlog can contain new series. */
 function filterOf(
   { args, calls: made, type }: NodeDefinition,
   changedTags: ReadonlySet<string>,
@@ -150,8 +150,9 @@ function filterOf(
     if ((name && name !== series.name) || (db && db !== series.db) || (rp && rp !== series.rp))
       return false;
     const point = new Point(series, internShape([], []), [], 0, 0);
+    const hostTag = hostTagOf(series);
     return conditions.every((lambda) => {
-      if (lambda.references.some((one) => series.tag(one) === undefined)) return true;
+      if (lambda.references.some((one) => one !== hostTag)) return true;
       try {
         return lambda.evaluate(point, lambda.newState(lambdaServices(services))) !== false;
       } catch {

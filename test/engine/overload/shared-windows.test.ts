@@ -11,7 +11,7 @@ import {
 } from "#engine/limits.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { StoredSnapshots } from "#tasks/snapshots/stored-snapshots.ts";
-import { TestEngine } from "#test/support/engine.ts";
+import { TestEngine, taskOf } from "#test/support/engine.ts";
 import { MemoryStore } from "#test/support/memory-store.ts";
 
 const START_MS = 1_700_000_000_000;
@@ -28,6 +28,7 @@ class Site {
   readonly skews = { a: 0, b: 0, c: 0, d: 0 };
   valueOf = (host) => (host === "a" ? 100 : 20);
   nameOf = (_host) => "cpu";
+  dbOf = (_host) => "db";
   /** The series whose points a sender collects in this second. */
   seriesOf = (host) => [`${this.nameOf(host)},host=${host}`];
   /** Further tasks, by ID. */
@@ -102,7 +103,8 @@ class Site {
     const body = Buffer.from(this.#buffers[senderId].splice(0).join(""));
     const arrivedMs = this.#timers.monoMs() + this.#frozenMs;
     const ticket = { senderId, arrivedMs, goesFirst: false, begin: () => true };
-    const written = this.t.engine.write({ db: "db", rp: "rp", precision: "ms", body, ticket });
+    const db = this.dbOf(senderId);
+    const written = this.t.engine.write({ db, rp: "rp", precision: "ms", body, ticket });
     this.#timers.advance(0);
     await written;
   }
@@ -146,6 +148,7 @@ describe.each([
     "a tag that the script adds",
     `${SERVICE}|default().tag('zone', 'z')|groupBy('zone')|where(lambda: "zone" == 'z')${MEAN}${alert()}`,
   ],
+  ["a filter on a field", `${SERVICE}.where(lambda: "v" > 0)${MEAN}${alert()}`],
   ["for", SERVICE + alert('"v" > 60', ".for(3s)")],
   ["an idle barrier", `${SERVICE}|barrier().idle(3s)${MEAN}${alert('"v" != 40')}`],
   ["a periodic barrier", `${SERVICE}|barrier().period(4500ms)${MEAN}${alert()}`],
@@ -163,6 +166,37 @@ describe.each([
     const refuse = () => ["b", "c", "d"].map((host) => site.refuse(host)());
     expect([...(await site.run(90, "a", refuse)), ...(await comeBack(site))]).toEqual([]);
   });
+});
+
+describe.each(["host", "pod"])("series with a %s tag that first appear in a backlog", (tag) => {
+  describe.each([
+    ["a new group", from("version")],
+    ["a filter", `${SERVICE}.where(lambda: "version" == 'new')`],
+  ])("raise no alert in %s", (_name, source) => {
+    test.each(["stall", "restart"])("after a %s", async (cause) => {
+      const site = await running(source + MEAN + alert(), (one) => {
+        one.seriesOf = (host) => [`cpu,${tag}=${host},version=${one.second < 16 ? "old" : "new"}`];
+      });
+      if (cause === "restart") await site.t.engine.close();
+      site.stall(18);
+      if (cause === "restart") site.start();
+      expect([...(await comeBack(site)), ...(await site.run(40))]).toEqual([]);
+    });
+  });
+});
+
+test("a host is awaited for a measurement that it began to send after an earlier stall", async () => {
+  const site = await running(undefined, (one) => {
+    one.nameOf = (host) => (host === "d" ? "disk" : "cpu");
+    one.t.start("disk", from("service", "disk") + MEAN + alert('"v" < 0'));
+  });
+  site.stall(9);
+  expect(await comeBack(site)).toEqual([]);
+  site.nameOf = () => "cpu";
+  expect(await site.run(8)).toEqual([]);
+  site.valueOf = (host) => (host === "d" ? 0 : 70);
+  site.stall(18);
+  expect(await comeBack(site)).toEqual([]);
 });
 
 test("an incident within a stall is reported with its own times", async () => {
@@ -417,11 +451,8 @@ describe("a page for the hosts that are left", () => {
 
   const BESIDE = `var all = ${SERVICE}\nall${MEAN}|httpOut('mean')\n`;
   const PODS = `${from("pod")}${alert('"v" == 90', ".for(3s)")}`;
-  const pods = (more) => (site) => {
-    site.seriesOf = (host) => [1, 2].map((i) => `cpu,${more(host)}pod=${host}${i}`);
-  };
-  const zones = (site) => {
-    site.seriesOf = (host) => [`cpu,host=${host},zone=${host === "d" ? "far" : "near"}`];
+  const pods = (site) => {
+    site.seriesOf = (host) => [1, 2].map((i) => `cpu,pod=${host}${i}`);
   };
 
   describe.each([
@@ -431,14 +462,11 @@ describe("a page for the hosts that are left", () => {
       `var means = ${from("host")}${MEAN}\nmeans|groupBy()${MEAN}|httpOut('o')\nmeans${alert('"v" == 90')}`,
       3,
     ],
-    ["a rule for each pod", PODS, 6, pods(() => "")],
-    ["a rule for each pod of several hosts", PODS, 6, pods((host) => `host=${host},`)],
-    ["a group that the dead host is not in", from("zone") + MEAN + alert(), 1, zones],
+    ["a rule for each pod", PODS, 6, pods],
     [
       "a rule whose filter leaves the dead host out",
-      `${SERVICE}.where(lambda: "zone" =~ /near/ AND "v" > 0)${MEAN}${alert()}`,
+      `${SERVICE}.where(lambda: "host" != 'd' AND "v" > 0)${MEAN}${alert()}`,
       1,
-      zones,
     ],
   ])("does not wait in %s", (_name, script, events, prepare = undefined) => {
     test.each(["stall", "restart"])("after a %s", async (cause) => {
@@ -467,6 +495,15 @@ describe("a page for the hosts that are left", () => {
   test("does not wait for a host that sends another measurement", async () => {
     const site = await running(undefined, (one) => {
       one.nameOf = (host) => (host === "d" ? "disk" : "cpu");
+    });
+    expect(await afterStall(site, "abc")).toEqual(["CRITICAL 16"]);
+  });
+
+  test("does not wait for a host that writes to another database", async () => {
+    const site = await running(undefined, (one) => {
+      one.dbOf = (host) => (host === "d" ? "other" : "db");
+      const task = taskOf("other", SERVICE + MEAN + alert('"v" < 0'));
+      one.t.engine.start({ ...task, dbrps: [{ db: "other", rp: "rp" }] });
     });
     expect(await afterStall(site, "abc")).toEqual(["CRITICAL 16"]);
   });
