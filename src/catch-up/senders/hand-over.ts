@@ -165,9 +165,7 @@ export class HandOver {
       for (const [i, task] of page.entries()) {
         const { outcome, snapshot } = state.tasks[i] ?? {};
         if (outcome === "too large") large.push(task);
-        if (outcome !== "saved") continue;
-        for (const [isInterim, some] of Map.groupBy(current, (move) => missedMs(move, move) > 0))
-          this.#load(task, { ...(snapshot as TaskSnapshot), isInterim }, some, lastTimes);
+        if (outcome === "saved") this.#load(task, snapshot as TaskSnapshot, current, lastTimes);
       }
       first += Math.max(1, state.tasks.length);
     }

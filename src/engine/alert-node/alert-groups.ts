@@ -35,7 +35,6 @@ import { GroupFinder, mayBeOfGroup } from "./group-finder.ts";
 import type { InhibitingGroups } from "./inhibiting-groups.ts";
 import { tracksOkGroups } from "./missing-data.ts";
 import { PreviousNames, withTaskName } from "./previous-ids.ts";
-import type { Loss } from "./stateful-ancestors.ts";
 import type { StoppedSeries } from "./stopped-series.ts";
 import type { WarmUp } from "./warm-up.ts";
 
@@ -67,8 +66,8 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
   readonly #absent: AbsentSeries | undefined;
   readonly #stopped: StoppedSeries | undefined;
   readonly #warmUp: WarmUp | undefined;
-  /** What the snapshot lacked. */
-  #loss: Loss | undefined;
+  /** The names of the nodes whose state the snapshot lacked. */
+  #emptied: ReadonlySet<string> | undefined;
   readonly #states: GroupState<AlertGroup>;
   #allocated: Set<AlertGroup> | undefined;
   #finder: GroupFinder | undefined;
@@ -175,7 +174,7 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
           }),
         );
         for (const known of loaded) {
-          this.#warmUp?.begin(known, this.#loss);
+          this.#warmUp?.begin(known, this.#emptied);
           this.#markRenamed(known, [...(earlier.get(known.group) ?? []), ...topics]);
         }
         this.#orphaned = loaded.filter(({ group }) => !this.#hasCurrentGrouping(group));
@@ -194,10 +193,7 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
           const lists = savedList(saved).map((all) =>
             savedList(all).map((one) => savedList(one).map(savedText)),
           );
-          const loaded = this.#loaded.splice(0);
-          this.#restoreDetails(loaded, lists, from);
-          const loss: Loss = { emptied: new Set(), hasGap: true };
-          if (from.hasGap) for (const known of loaded) this.#warmUp?.begin(known, loss);
+          this.#restoreDetails(this.#loaded.splice(0), lists, from);
           this.#restoreRows(lists[3] ?? [], from, (known, row) => this.#stopped?.load(known, row));
           // The old partition takes a sender that has left for missing, but cannot publish that level.
           this.#restoreRows(lists[4] ?? [], from, (known, [wasOverruled]) => {
@@ -209,8 +205,8 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
       },
       alert: {
         names,
-        inherit: (saved, { emptied, hasGap, removed }, renamedFrom) => {
-          this.#loss = this.#warmUp && { emptied, hasGap };
+        inherit: (saved, { emptied, removed }, renamedFrom) => {
+          this.#emptied = this.#warmUp && emptied;
           const read = (one: unknown): AlertNames => {
             const [id = "", ...topics] = savedList(one).slice(0, names.length).map(savedText);
             return [renamedFrom === undefined ? id : withTaskName(id, renamedFrom), ...topics];
@@ -422,10 +418,10 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
    * Continues an alert that is firing in a topic. It keeps its ID until the script changes that.
    */
   #resume(group: Group, state: EventState): AlertGroup {
-    const loss = this.#states.get(group) === undefined ? undefined : this.#loss;
+    const emptied = this.#states.get(group) === undefined ? undefined : this.#emptied;
     const known = this.begin(group);
     if (startOf(state).ms < this.#startedMs && mayBeOfGroup(group, state.tags))
-      this.#warmUp?.begin(known, loss);
+      this.#warmUp?.begin(known, emptied);
     known.resumeFrom(state);
     known.lines = known.lines?.withoutTimestamp();
     known.id = state.id;

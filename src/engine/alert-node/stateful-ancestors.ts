@@ -20,14 +20,6 @@ export interface Refill extends Span {
   readonly fields: readonly string[];
 }
 
-/** What the nodes lack after they were restored. */
-export interface Loss {
-  /** The names of the nodes that start empty. */
-  readonly emptied: ReadonlySet<string>;
-  /** True if all nodes may lack the points that arrived after their state was saved. */
-  readonly hasGap: boolean;
-}
-
 interface Memory {
   /** The results that are partial after the node has started empty. */
   readonly filling: Span;
@@ -65,10 +57,13 @@ export class StatefulAncestors {
       const memory = memoryOf(node);
       if (memory === undefined) return [];
       const above = ancestorsOf(node).flatMap((one) => (memoryOf(one) ? one.name : []));
-      return { ...memory, name: node.name, above };
+      // `last` gives the same result for a window that is not full.
+      const readers = [...nodes, alert].filter(({ parents }) => parents.includes(node));
+      const filling = readers.every(({ type }) => type.method === "last") ? NONE : memory.filling;
+      return { ...memory, filling, name: node.name, above };
     });
-    const hasWindow = nodes.some((node) => node.type.method === "window" && memoryOf(node));
-    if (!hasWindow && !ancestors.some(({ field }) => field !== undefined)) return undefined;
+    if (!ancestors.some(({ field, filling }) => field !== undefined || !isEmpty(filling)))
+      return undefined;
     const filters = nodes.filter(hidesRefill).map(({ type }) => type.method);
     return new StatefulAncestors(ancestors, filters);
   }
@@ -86,20 +81,20 @@ export class StatefulAncestors {
   }
 
   /** Returns `undefined` if all results are reliable. By default, all nodes are empty. */
-  refill(loss?: Loss): Refill | undefined {
+  refill(emptied?: ReadonlySet<string>): Refill | undefined {
     const partial = new Map<string, Span>();
     const restarted = new Set<string>();
     const fields: string[] = [];
     for (const { above, field, filling, lasting, name } of this.#ancestors) {
       const input = longest(above.map((one) => partial.get(one) ?? NONE));
-      const isKept = isEmpty(input) && loss?.emptied.has(name) === false && !loss.hasGap;
+      const isKept = isEmpty(input) && emptied?.has(name) === false;
       // A duration that has kept its state still ends if its condition reads a restarted one.
       if (field !== undefined && (!isKept || above.some((one) => restarted.has(one)))) {
         restarted.add(name);
         fields.push(field);
       }
       if (isKept) continue;
-      const { periodMs, results } = isEmpty(input) && !loss?.hasGap ? filling : lasting;
+      const { periodMs, results } = isEmpty(input) ? filling : lasting;
       partial.set(name, { periodMs: input.periodMs + periodMs, results: input.results + results });
     }
     const span = longest([...partial.values()]);

@@ -1,7 +1,7 @@
 /**
- * Keeps an alert firing while the nodes above it rebuild their state, after an edit, after a
- * crash, or after its data has come here without that state. A window that lacks points or a duration
- * that has just restarted says nothing about whether the alert is resolved.
+ * Keeps an alert firing while the nodes above it rebuild their state, after an edit or after its
+ * data has come here without that state. An empty window or a duration that has just restarted says
+ * nothing about whether the alert is resolved.
  */
 
 import { dataTimeOf, type EventState } from "#alert/event.ts";
@@ -13,7 +13,7 @@ import { isBeyond } from "../time/timeline.ts";
 import type { AlertGroup } from "./alert-history.ts";
 import { DurationBounds } from "./duration-bounds.ts";
 import type { LevelEvaluator } from "./level-evaluator.ts";
-import { type Loss, type Refill, type Span, StatefulAncestors } from "./stateful-ancestors.ts";
+import { type Refill, type Span, StatefulAncestors } from "./stateful-ancestors.ts";
 
 /** What remains of a `Refill`: first the time, then the results, and then the fields. */
 interface Progress {
@@ -26,8 +26,6 @@ interface Progress {
   overruled: Point | undefined;
   /** True once the results have had a lower level than the alert. */
   hasDropped?: boolean;
-  /** True if the next result may be for a time before a gap, so that `periodMs` cannot count from it. */
-  isBeforeGap?: boolean;
 }
 
 /** A group without a point for this long has stopped, and its restarted duration does not matter. */
@@ -67,9 +65,9 @@ export class WarmUp {
     return this.#ancestors.dropsResults;
   }
 
-  /** By default, all nodes lack the group's state. */
-  begin(known: AlertGroup, loss?: Loss): void {
-    const refill = this.#ancestors.refill(loss);
+  /** `emptied` has the names of the nodes that lack the group's state. The default is all. */
+  begin(known: AlertGroup, emptied?: ReadonlySet<string>): void {
+    const refill = this.#ancestors.refill(emptied);
     if (refill === undefined) return;
     const earlier: Refill = this.#groups.get(known) ?? refill;
     const progress: Progress = {
@@ -78,7 +76,6 @@ export class WarmUp {
       results: Math.max(earlier.results, refill.results),
       fields: [...new Set([...earlier.fields, ...refill.fields])],
       overruled: this.#groups.get(known)?.overruled,
-      isBeforeGap: loss?.hasGap === true && refill.periodMs > 0,
     };
     this.#groups.set(known, progress);
     // The doubt may be over before the first result.
@@ -182,10 +179,6 @@ function extend(progress: Progress, span: Span, timeMs = 0): void {
 
 /** Counts a result, and returns true if it may come from a window that was not full. */
 function isPartial(progress: Progress, timeMs: number): boolean {
-  if (progress.isBeforeGap) {
-    progress.isBeforeGap = false;
-    return true;
-  }
   if (progress.sinceMs === undefined || isBeyond(progress.sinceMs, timeMs))
     progress.sinceMs = timeMs;
   if (timeMs - progress.sinceMs < progress.periodMs) return true;

@@ -28,8 +28,6 @@ export interface RestorePlan {
   readonly removed: readonly unknown[];
   /** The names of the current nodes that start without their data. */
   readonly emptied: ReadonlySet<string>;
-  /** True if the task has not stopped cleanly, so that its nodes lack the last points. */
-  readonly hasGap: boolean;
   /** True if the stored snapshot does not describe this task, and must be replaced. */
   readonly isOutdated: boolean;
 }
@@ -92,7 +90,6 @@ export function planRestore(saved: TaskSnapshot, sources: SnapshotSources): Rest
     states: sources.nodes.map(stateOf),
     removed: names.filter((one, index) => one !== undefined && !successors.has(index)),
     emptied: new Set(sources.names.filter((_, i) => !isComplete(i))),
-    hasGap: saved.isInterim === true,
     isOutdated:
       saved.isDeleted === true ||
       saved.renamedFrom !== undefined ||

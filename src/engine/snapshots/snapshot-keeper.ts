@@ -256,10 +256,7 @@ export class SnapshotKeeper {
     task.betweenMessages(() => this.save(task));
   }
 
-  #write(task: Task, state: TaskSnapshot, occasion: Occasion): void {
-    // A batch task repeats the queries that its snapshot lacks.
-    const isInterim = occasion === "running" && task.definition.type === "stream";
-    const snapshot = isInterim ? { ...state, isInterim } : state;
+  #write(task: Task, snapshot: TaskSnapshot, occasion: Occasion): void {
     const written = (this.#store as SnapshotStore).save(task.id, snapshot, {
       isGradual: occasion === "running",
       throttle: (step) => this.#throttle(step),

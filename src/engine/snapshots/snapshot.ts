@@ -51,8 +51,6 @@ export interface TaskSnapshot extends PointTables {
   readonly stateId?: string | undefined;
   /** Set if the task was deleted since. Only the state behind its firing alerts is restored. */
   readonly isDeleted?: boolean;
-  /** Set if further points may have been evaluated since, because the stream task kept running. */
-  readonly isInterim?: boolean;
 }
 
 export interface NodeLayout extends NodeSignature {
@@ -120,7 +118,7 @@ export interface AlertIdentity {
    */
   inherit(
     saved: unknown,
-    plan: Pick<RestorePlan, "emptied" | "hasGap" | "removed">,
+    plan: Pick<RestorePlan, "emptied" | "removed">,
     renamedFrom: string | undefined,
   ): () => void;
   /** After a peer's snapshot, finishes an edit that was pending in this member's own snapshot. */
@@ -395,11 +393,6 @@ export class SnapshotReader extends PointReader {
     } else this.#isKept = saved.isDeleted ? feedsFiringAlert(saved) : undefined;
     this.#queues = queues;
     this.#sources = sources;
-  }
-
-  /** True if the state lacks the points that came after it. */
-  get hasGap(): boolean {
-    return this.#saved.isInterim === true;
   }
 
   read({ moves, states, tables }: Pick<RestorePlan, "moves" | "states" | "tables">): void {

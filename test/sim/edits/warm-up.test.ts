@@ -253,53 +253,40 @@ test("an alert resolves once its restarted duration alone exceeds the upper boun
   expect(site.histories().plain).toBe("+-");
 });
 
-describe("after a crash", () => {
-  const FULL = WINDOW.replace("period(60s)", "period(10s)").replace(">= 25", ">= 4");
+const LAST = WINDOW.replace("60s", "1h").replace("sum(", "last(").replace(">= 25", ">= 1");
 
-  /** The state was last saved about 40 s before the crash. */
-  function crashedSite(script, how = "kill") {
-    const site = new Site(1);
-    site.createTask({ script });
-    site.feed(100);
-    site.restart(undefined, how);
-    return site;
+test.each([
+  ["a crash", (site) => site.restart(undefined, "kill")],
+  ["an edit", (site) => site.task({ script: withUnion(LAST) })],
+])("a rule on the last point of a long window pages for a second incident after %s", (_, act) => {
+  const site = new Site(1);
+  site.createTask({ script: LAST });
+  site.feed(100);
+  act(site);
+  for (const code of [1, 0, 1]) {
+    site.codes.a = code;
+    site.feed(10);
   }
+  expect(site.histories().plain).toBe("+-+");
+});
 
-  test.each([
-    ["a sliding window", FULL],
-    ["a tumbling window", FULL.replace("every(2s)", "every(10s).align()").replace(">= 4", ">= 5")],
-    ["a window with fillPeriod", FULL.replace("every(2s)", "every(2s).fillPeriod()")],
-  ])("the gap in %s resolves no alert", (_, script) => {
-    const site = crashedSite(script);
-    site.feed(40);
-    expect(site.histories().plain).toBe("+");
-  });
+test("an alert keeps firing while a window that both last and sum read is rebuilt", () => {
+  const both = WINDOW.replace("data|", "var w = data|").replace(
+    "|sum('code').as('state_duration')",
+    "\nvar sum = w|sum('code')\nw|last('code')|join(sum).as('l', 's')",
+  );
+  const site = editedSite(reading(both, "", '"s.sum" >= 25'));
+  site.feed(80);
+  expect(site.histories().plain).toBe("+");
+});
 
-  test("a duration that began after the last save resolves no alert", () => {
-    const site = new Site(1);
-    site.createTask({ script: SCRIPT });
-    site.codes.a = 0;
-    site.feed(70);
-    site.codes.a = 1;
-    site.feed(20);
-    site.restart(undefined, "kill");
-    site.feed(20);
-    expect(site.histories().plain).toBe("+");
-  });
-
-  test("a recovery waits only until the gap has left the window", () => {
-    const site = crashedSite(FULL);
-    site.recover();
-    site.feed(14);
-    expect(site.histories().plain).toBe("+-");
-  });
-
-  test("a recovery does not wait if the stop was clean", () => {
-    const site = crashedSite(WINDOW, "stop");
-    site.recover();
-    site.feed(20);
-    expect(site.histories().plain).toBe("+-");
-  });
+test("an alert on one value of a restarted duration fires until that value has passed", () => {
+  const script = reading(DURATION, "", 'int("state_duration") / 60 == 1');
+  const site = editedSite(script);
+  site.feed(100);
+  expect(site.histories().plain).toBe("+");
+  site.feed(20);
+  expect(site.histories().plain).toBe("+-");
 });
 
 test("another condition in an eval resolves only its own host's alert, on three members", () => {

@@ -1,7 +1,8 @@
 /** Hosts move between partitions, and their alerts are those of one server. */
 
-import { expect, test } from "bun:test";
+import { expect, spyOn, test } from "bun:test";
 import { levelName } from "#alert/level.ts";
+import * as movedGroups from "#engine/snapshots/moved-groups.ts";
 import { seeds } from "#test/support/seeds.ts";
 import { repeats } from "#test/support/tier.ts";
 import { differences } from "./compare.ts";
@@ -189,12 +190,20 @@ test("a member that was down during a move still gets the state, although its pe
   expect(sent(plan, "script")).toEqual(["CRITICAL 79"]);
 });
 
-test("a crash of the new partition just after a move resolves no alert on a window", () => {
-  const sum = `${STREAM}|window().period(10s).every(5s).align()|sum('v')|alert().crit(lambda: "sum" > 15)`;
-  const faults = [{ kind: "kill", member: 1, atMs: 26_000, forMs: 2_000 }] as const;
-  expect(levels(planOf({ sum }, movesAt(22), { faults, seconds: 50 }), "sum")).toEqual([
-    "CRITICAL",
+test("state from a release that builds other nodes is left out, with a warning", () => {
+  const { saveGroups } = movedGroups;
+  using _save = spyOn(movedGroups, "saveGroups").mockImplementation((task, isMoved) => {
+    const saved = saveGroups(task, isMoved);
+    return { ...saved, layouts: saved.layouts.slice(1) };
+  });
+  const warnings = [];
+  const log = { debug() {}, info() {}, warn: (...line) => warnings.push(line), error() {}, with: () => log };
+  const play = new Play(planOf({ count: COUNT }, movesAt(5)), () => log).runUntil(40);
+  expect(warnings).toContainEqual([
+    "senders that have moved here start without their state",
+    { task: "count", err: expect.stringContaining("different nodes") },
   ]);
+  expect(play.histories().get("count a")).toMatchObject([{ tick: EPOCH_MS / 1_000 + 34 }]);
 });
 
 test("a member that has missed the points since a move does not resolve an alert with the old state", () => {
