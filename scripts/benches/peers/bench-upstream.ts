@@ -27,13 +27,22 @@ async function startUpstream(stack: AsyncDisposableStack): Promise<Server> {
   const address = `127.0.0.1:${await freePort("127.0.0.1")}`;
   const config = `hostname = "127.0.0.1"
 data_dir = "${upstream.path("data")}"
-http = { bind-address = "${address}", log-enabled = false }
-replay = { dir = "${upstream.path("replay")}" }
-storage = { boltdb = "${upstream.path("kapacitor.db")}" }
-task = { dir = "${upstream.path("tasks")}" }
-load = { enabled = false }
-logging = { file = "STDERR", level = "ERROR" }
-reporting = { enabled = false }
+[http]
+bind-address = "${address}"
+log-enabled = false
+[replay]
+dir = "${upstream.path("replay")}"
+[storage]
+boltdb = "${upstream.path("kapacitor.db")}"
+[task]
+dir = "${upstream.path("tasks")}"
+[load]
+enabled = false
+[logging]
+file = "STDERR"
+level = "ERROR"
+[reporting]
+enabled = false
 [[influxdb]]
 enabled = false
 `;
