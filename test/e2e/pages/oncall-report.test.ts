@@ -110,7 +110,7 @@ describe.skipIf(missing !== undefined)(`the on-call report ${missing ?? ""}`, ()
     expect(await story.count()).toBe(1);
     const taken = story.filter({ hasText: "cpu (4 alerts)" });
     expect(await taken.textContent()).toMatch(
-      /Acknowledged by .* after \d+ s.*resolved after 35 min.*Old backups again\./,
+      /1 of 4 alerts acknowledged by .* after \d+ s.*resolved after 35 min.*Old backups again\./,
     );
     expect(await page.locator(".night-lanes .awake").count()).toBe(1);
     expect(await page.getByText("for 2 min would leave 1 of 4").count()).toBe(1);
