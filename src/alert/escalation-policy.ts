@@ -68,6 +68,8 @@ export interface EscalationStep {
   readonly person?: string;
   /** The rota through which the escalation reaches the person. */
   readonly rota?: string | undefined;
+  /** Identifies the lane, wherever an edit moves its step. Absent for the fallback handler. */
+  readonly laneId?: number;
   readonly methods: readonly StepMethod[];
   /** The time to respond before the next step begins, in ms. May be `Infinity`. */
   readonly nextMs: number;

@@ -135,6 +135,7 @@ export interface Sent {
 
 /** The stage of an escalation in which a person was last paged, and when that was first tried. */
 export interface StageAttempt {
+  /** An ID from `stage-ids.ts`. IDs have no order. */
   readonly stage: number;
   readonly atMs: number;
 }

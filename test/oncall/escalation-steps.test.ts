@@ -2,7 +2,9 @@
 
 import { expect, test } from "bun:test";
 import { CRITICAL, OK } from "#alert/level.ts";
-import { begin, newDisk } from "./people-on-call.ts";
+import fc from "#test/support/fc.ts";
+import { spec } from "../alert/support.ts";
+import { begin, newDisk, person } from "./people-on-call.ts";
 
 type Site = ReturnType<typeof begin>;
 
@@ -19,6 +21,9 @@ async function pages({ heard, pass }: Site, minutes: number, from = 0): Promise<
 /** Raises the alert half a minute into minute 0, so that no page falls between two minutes. */
 async function firing(options: object, line = ["ben", "chris"], disk = newDisk()): Promise<Site> {
   const site = begin(options, line, disk);
+  site.directory.people.push(person("dora", 0), person("emil", 0));
+  site.change();
+  site.clock.advance(0);
   await site.raise(CRITICAL);
   await site.pass(0.5);
   const { pass } = site;
@@ -128,4 +133,104 @@ test("after a handoff, a later step that was already paged gets its whole wait a
   await site.pass(0.5);
   expect(site.heard()).toEqual(["anna-0 3"]);
   expect(await pages(site, 6, 4)).toEqual(["5 chris", "6 anna-1", "8 ops"]);
+});
+
+function edit({ service }: Site, options: object): void {
+  service.handlers.set(
+    spec({ id: "night", kind: "oncall", match: "level() == CRITICAL", options }),
+  );
+}
+
+/** Each step is a name and its wait in minutes, such as `ben 2`. */
+function policy(steps: string, loops = 0) {
+  const named = steps.split(", ").map((step) => step.split(" "));
+  const list = named.map(([people, wait]) => ({ people, wait: `${wait}m` }));
+  return { steps: list, loops, otherwise: "ops" };
+}
+
+test.each([
+  ["inserted in front", "emil 1, ben 2, chris 4, dora 2", ["3 emil", "6 dora", "8 ops"]],
+  ["inserted in the middle", "ben 2, emil 1, chris 4, dora 2", ["3 emil", "6 dora", "8 ops"]],
+  ["inserted ahead", "ben 2, chris 4, emil 1, dora 2", ["6 emil", "7 dora", "9 ops"]],
+  ["removed after it has passed", "chris 4, dora 2", ["6 dora", "8 ops"]],
+  ["removed while it waits", "ben 2, dora 2", ["3 dora", "5 ops"]],
+  ["moved to the end", "chris 4, dora 2, ben 2", ["6 dora", "8 ops"]],
+  ["moved to the front", "dora 2, chris 4, ben 2", ["3 dora", "6 ops"]],
+  ["given a longer wait", "ben 2, chris 6, dora 2", ["8 dora", "10 ops"]],
+])("the escalation continues when a step is %s", async (_, steps, expected) => {
+  const site = await firing(policy("ben 2, chris 4, dora 2"));
+  expect(await pages(site, 3)).toEqual(["0 ben", "2 chris"]);
+  edit(site, policy(steps));
+  expect(await pages(site, 9, 3)).toEqual(expected);
+});
+
+test("after any edit, everybody in the steps is paged, and the fallback follows in time", async () => {
+  const step = fc.tuple(fc.constantFrom("ben", "chris", "dora", "emil"), fc.nat(2));
+  const policies = fc
+    .tuple(fc.array(step, { minLength: 1, maxLength: 4 }), fc.nat(2))
+    .map(([steps, loops]) => ({
+      options: policy(steps.map((one) => one.join(" ")).join(", "), loops),
+      turns: steps.length * (loops + 1),
+      minutes: steps.reduce((sum, [, wait]) => sum + wait, 0) * (loops + 1),
+    }));
+  const property = fc.asyncProperty(policies, policies, fc.nat(5), async (before, after, at) => {
+    const site = await firing(before.options);
+    const early = await pages(site, at + 1);
+    edit(site, after.options);
+    const late = await pages(site, after.minutes + 2);
+    const names = [...early, ...late].map((page) => page.split(" ")[1]);
+    for (const { people } of after.options.steps) expect(names).toContain(people);
+    expect(names.filter((name) => name === "ops")).toHaveLength(1);
+    expect(late.length).toBeLessThanOrEqual(after.turns + 1);
+  });
+  await fc.assert(property, { numRuns: 40 });
+});
+
+test("a person who leaves one step's rota is still paged in a later step", async () => {
+  const steps = [{ people: "dora", wait: "1m" }, { rota: "storage", wait: "3m" }, ...TWO_STEPS];
+  const site = await firing({ steps, otherwise: "ops" });
+  expect(await pages(site, 2)).toEqual(["0 dora", "1 ben"]);
+  site.directory.line = [];
+  site.change();
+  expect(await pages(site, 8, 2)).toEqual(["2 ben", "4 chris", "7 ops"]);
+});
+
+test("a handoff in a later step does not begin the escalation again", async () => {
+  const steps = [
+    { people: "dora", wait: "4m" },
+    { rota: "storage", wait: "2m" },
+  ];
+  const site = await firing({ steps, otherwise: "ops" });
+  expect(await pages(site, 2)).toEqual(["0 dora"]);
+  Object.assign(site.directory, { line: ["chris", "ben"], since: site.clock.now().ms });
+  site.change();
+  expect(await pages(site, 6, 2)).toEqual(["4 chris", "6 ops"]);
+});
+
+test("a person in two steps is paged in both", async () => {
+  const site = await firing(policy("ben 1, chris 1, ben 1"));
+  expect(await pages(site, 5)).toEqual(["0 ben", "1 chris", "2 ben", "3 ops"]);
+});
+
+test("a person who is paged at the start of a step gets no second turn in it", async () => {
+  const steps = [{ rota: "storage", people: "chris", next: "2m" }];
+  const site = await firing({ steps, otherwise: "ops" }, ["ben", "chris", "dora"]);
+  expect(await pages(site, 4)).toEqual(["0 ben", "0 chris", "2 dora"]);
+});
+
+test("the interval of a group does not delay or skip loops", async () => {
+  const options = policy("ben 1, chris 1", 2);
+  const site = begin(options);
+  const group = { wait: "1s", interval: "5m" };
+  site.service.handlers.set(spec({ id: "night", kind: "oncall", options, group }));
+  await site.raise(CRITICAL);
+  expect(await pages(site, 8)).toEqual([
+    "0 ben",
+    "1 chris",
+    "2 ben",
+    "3 chris",
+    "4 ben",
+    "5 chris",
+    "6 ops",
+  ]);
 });

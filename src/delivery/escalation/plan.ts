@@ -14,7 +14,8 @@ import type { StageAttempt } from "#ownership/contract.ts";
 import type { ActiveHandler } from "../handlers/active-handler.ts";
 import { CLOCK_SKEW_MS } from "../limits.ts";
 import { AT_ONCE, type LogRecord } from "../log/record.ts";
-import { isForLevel, type PlanContext, Round } from "./round.ts";
+import { isUndelivered, type PlanContext, Round } from "./round.ts";
+import { stageIndexOf } from "./stage-ids.ts";
 
 const NEVER = Number.POSITIVE_INFINITY;
 
@@ -66,12 +67,13 @@ function onCallPlan(
   const { untilMs } = order;
   const round = new Round(context, record, roundStartMs(context, record, position));
   const turns = round.turnsOf(order, startMs);
-  const unsent = turns.some(({ isSent }) => isSent) ? turns.filter(({ isSent }) => !isSent) : [];
+  // Later stages wait for an unsent turn, so it is due even if the earlier page's turn is gone.
+  const unsent = round.wasSent(record) ? turns.filter(({ isSent }) => !isSent) : [];
   const { asked, who = "" } = acks.of(topic, id) ?? {};
   const reassignment = asked && new Round(context, record, unlessFuture(asked.at.ms, nowMs));
   let reassignAtMs = NEVER;
   if (asked !== undefined && reassignment !== undefined && !reassignment.counts(record)) {
-    const stages = [{ lanes: [position.chain.reassignedTo(asked.handler, who, nowMs)] }];
+    const stages = [{ loop: 0, lanes: [position.chain.reassignedTo(asked.handler, who, nowMs)] }];
     reassignAtMs = reassignment.firstDueMs(
       reassignment.turnsOf({ stages, isCounted: false }, 0),
       0,
@@ -108,12 +110,10 @@ export function stageAttempt(
   if (context.acks.of(topic, id) !== undefined) return known;
   const turns = round.turnsOf(order, startOf(record, log.handler, nowMs));
   // The first page can be ahead of this member's plan, if it was due on another member.
-  const isFirst =
-    !turns.some(({ isSent }) => isSent) && !isAssigneeFirst(context, record, position);
+  const isFirst = !round.wasSent(record) && !isAssigneeFirst(context, record, position);
   const turn = turns.findLast((one) => one.atMs <= atMs) ?? (isFirst ? turns[0] : undefined);
-  return turn === undefined || turn.stage <= (known?.stage ?? -1)
-    ? known
-    : { stage: turn.stage, atMs };
+  const knownStage = known === undefined ? -1 : stageIndexOf(order.stages, known.stage);
+  return turn === undefined || turn.stage <= knownStage ? known : { stage: turn.stageId, atMs };
 }
 
 /** Returns the later of the last handoff and the end of the last acknowledgement, or 0. */
@@ -134,13 +134,13 @@ export function roundStartMs(
   return Math.max(sinceMs, unlessFuture(endedMs, nowMs));
 }
 
-/** Returns the people who are ahead of the record's contact method in this round. */
+/** Returns the people ahead of the record's contact method who were tried in this round. */
 export function passedOver(
   context: PlanContext,
   record: LogRecord,
   position: OnCallPosition,
 ): readonly PassedPerson[] {
-  const { id, latest, log, topic } = record;
+  const { id, log, topic } = record;
   const order = position.chain.orderAt(context.clock.now().ms);
   const round = new Round(context, record, roundStartMs(context, record, position));
   const steps = placeOf(order, log.id, round.attemptOf(record)?.stage)?.ahead ?? [];
@@ -149,8 +149,8 @@ export function passedOver(
       context.records.logOf(topic, handler)?.records.get(id),
     );
     const wasReached = records.some((one) => one && round.counts(one) && !one.hasSendFailed);
-    const wasDue = !isStandby && methods.some((method) => isForLevel(method, latest.level));
-    return person !== undefined && (wasReached || wasDue) ? { person, wasReached } : [];
+    const hasFailed = !isStandby && records.some((one) => one && isFailing(context, one));
+    return person !== undefined && (wasReached || hasFailed) ? { person, wasReached } : [];
   });
   const byPerson = new Map(passed.map((one) => [one.person, one]));
   const ahead = [...byPerson.values()].filter(({ person }) => person !== position.person);
@@ -160,8 +160,14 @@ export function passedOver(
     : ahead;
 }
 
-/** Finds a contact method's first place in the stages from `fromStage` on. */
-export function placeOf({ stages }: EscalationOrder, handler: string, fromStage = 0) {
+function isFailing(context: PlanContext, record: LogRecord): boolean {
+  const isRetried = record.knownProgress?.retry !== undefined;
+  return isRetried || record.hasSendFailed || isUndelivered(context, record);
+}
+
+/** Finds a contact method's first place in the stages, from the one with `stageId` on. */
+export function placeOf({ isCounted, stages }: EscalationOrder, handler: string, stageId?: number) {
+  const fromStage = isCounted && stageId !== undefined ? stageIndexOf(stages, stageId) : 0;
   const isOwn = ({ methods }: EscalationStep) => methods.some((one) => one.handler === handler);
   const at = stages.findIndex(({ lanes }, i) => i >= fromStage && lanes.flat().some(isOwn));
   const stage = stages[at];

@@ -3,18 +3,14 @@
  * time, and finds the turns of the record's contact method.
  */
 
-import type {
-  EscalationOrder,
-  EscalationStage,
-  EscalationStep,
-  StepMethod,
-} from "#alert/escalation-policy.ts";
+import type { EscalationOrder, EscalationStep, StepMethod } from "#alert/escalation-policy.ts";
 import { OK } from "#alert/level.ts";
 import { CLOCK_JUMP_MS } from "#alert/limits.ts";
 import type { StageAttempt } from "#ownership/contract.ts";
 import type { DeliveryContext } from "../context.ts";
 import { CONTACT_FAILING_MS, UNDELIVERED_RETRY_MS } from "../limits.ts";
 import { AT_ONCE, type LogRecord } from "../log/record.ts";
+import { type Stage, stageIdOf, stageIndexOf } from "./stage-ids.ts";
 
 const NEVER = Number.POSITIVE_INFINITY;
 
@@ -31,18 +27,24 @@ export interface PlanContext extends Pick<DeliveryContext, "failures"> {
 }
 
 /** A time at which the escalation reaches the record's contact method. */
-export interface Turn extends StageAttempt {
+export interface Turn {
+  /** The index of the stage, and the ID under which a page records it. */
+  readonly stage: number;
+  readonly stageId: number;
+  readonly atMs: number;
   readonly isSent: boolean;
 }
 
 interface Order extends Pick<EscalationOrder, "isCounted"> {
-  readonly stages: readonly Pick<EscalationStage, "lanes" | "waitMs">[];
+  readonly stages: readonly Stage[];
 }
 
 /** The state of one walk through the stages. */
 interface Walk {
   readonly isCounted: boolean;
-  /** The last stage in which anybody was paged. The earlier ones delay nothing. */
+  /** Returns the index of an attempt's stage, or -1. */
+  indexOf(attempt: StageAttempt): number;
+  /** The last stage in which anybody was paged. A page that is overdue before it delays nothing. */
   readonly frontStage: number;
   /** The first stage of each handler that the walk has passed. */
   readonly firstStages: Map<string, number>;
@@ -71,7 +73,7 @@ export class Round {
 
   /** True if the record's receiver was notified in this round. */
   counts(record: LogRecord): boolean {
-    return this.#wasSent(record) && !isUndelivered(this.#context, record);
+    return this.wasSent(record) && !isUndelivered(this.#context, record);
   }
 
   /**
@@ -80,15 +82,24 @@ export class Round {
    * their stages.
    */
   turnsOf({ isCounted, stages }: Order, earliestMs: number): readonly Turn[] {
-    const frontStage = isCounted ? this.#frontStage(stages) : 0;
-    const walk: Walk = { isCounted, frontStage, firstStages: new Map(), turns: [] };
+    const indexes = new Map<number, number>();
+    const indexOf = ({ stage }: StageAttempt): number =>
+      indexes.getOrInsertComputed(stage, () => stageIndexOf(stages, stage));
+    const frontStage = isCounted ? this.#frontStage(stages, indexOf) : 0;
+    const walk: Walk = { isCounted, indexOf, frontStage, firstStages: new Map(), turns: [] };
     let startMs = Math.max(earliestMs, this.#sinceMs);
-    for (const [stage, { lanes, waitMs }] of stages.entries()) {
+    // After an edit, stages can have begun out of order. Each still gets its time to respond.
+    let heldUntilMs = 0;
+    for (const [stage, { lanes, loop, waitMs }] of stages.entries()) {
+      if (stage === frontStage + 1) startMs = Math.max(startMs, heldUntilMs);
       if (startMs === NEVER || (!isCounted && walk.turns.length > 0)) break;
-      const ends = lanes.map((lane) => this.#walkLane(walk, { lane, stage, startMs, waitMs }));
+      const ends = lanes.map((lane) =>
+        this.#walkLane(walk, { lane, loop, stage, startMs, waitMs }),
+      );
       const deadlines = ends.flatMap(({ deadlineMs }) => deadlineMs ?? []);
       if (deadlines.length > 0) startMs = Math.min(...deadlines);
       else if (ends.length > 0) startMs = Math.max(...ends.map(({ endMs }) => endMs));
+      if (ends.some(({ isOpen }) => isOpen)) heldUntilMs = Math.max(heldUntilMs, startMs);
     }
     return walk.turns;
   }
@@ -102,7 +113,7 @@ export class Round {
   /** An undelivered notification is sent again, with a delay that doubles each time. */
   withRetry(atMs: number, startMs: number): number {
     const record = this.#record;
-    if (!this.#wasSent(record) || !isUndelivered(this.#context, record)) return atMs;
+    if (!this.wasSent(record) || !isUndelivered(this.#context, record)) return atMs;
     const sentAtMs = record.sent?.atMs ?? 0;
     const delayMs = Math.max(UNDELIVERED_RETRY_MS, startMs === AT_ONCE ? 0 : sentAtMs - startMs);
     const repeatMs = record.log.handler?.escalation?.repeatMs ?? NEVER;
@@ -112,29 +123,35 @@ export class Round {
   /** Returns the record's last stage in this round, as this member or the sender has noted it. */
   attemptOf(record: LogRecord): StageAttempt | undefined {
     const [own, sent] = [this.#current(record.escalation?.attempt), this.#sentAttempt(record)];
-    return sent === undefined || (own !== undefined && own.stage > sent.stage) ? own : sent;
+    return sent === undefined ||
+      (own !== undefined && own.stage !== sent.stage && own.atMs >= sent.atMs)
+      ? own
+      : sent;
   }
 
   /**
    * A method that cannot work passes its turn to the next method, and the last one to the next
    * person. A turn that begins late, for example after a silence, delays the later ones by as much,
    * so that everyone has time to respond. The lane has no deadline if nobody in it can be reached.
+   * It is open unless a later page has replaced that of its first person.
    */
   #walkLane(
     walk: Walk,
     at: {
       lane: readonly EscalationStep[];
+      loop: number;
       stage: number;
       startMs: number;
       waitMs: number | undefined;
     },
-  ): { readonly endMs: number; readonly deadlineMs: number | undefined } {
-    const { lane, stage, startMs, waitMs } = at;
+  ): { readonly endMs: number; readonly deadlineMs: number | undefined; readonly isOpen: boolean } {
+    const { lane, loop, stage, startMs, waitMs } = at;
     const { latest, log } = this.#record;
     let stepMs = startMs;
     let deadlineMs = startMs + (waitMs ?? NEVER);
-    let [canWork, hasWorked] = [false, false];
-    for (const { isStandby = false, methods, nextMs } of lane) {
+    let [canWork, hasWorked, isOpen] = [false, false, false];
+    for (const step of lane) {
+      const { isStandby = false, methods, nextMs } = step;
       if (stepMs === NEVER || (hasWorked && stepMs >= deadlineMs)) break;
       if (isStandby && canWork) continue;
       let atMs = stepMs;
@@ -146,8 +163,9 @@ export class Round {
         const record = isOwn ? this.#record : this.#recordOf(method);
         const isSent = this.#isSentIn(walk, stage, method, record);
         const isWanted = isForLevel(method, latest.level);
-        if (isOwn && isWanted) walk.turns.push({ stage, atMs, isSent });
-        if (isOwn && !walk.isCounted) return { endMs: NEVER, deadlineMs: undefined };
+        if (isOwn && isWanted)
+          walk.turns.push({ stage, stageId: stageIdOf(step, loop), atMs, isSent });
+        if (isOwn && !walk.isCounted) return { endMs: NEVER, deadlineMs: undefined, isOpen };
         isPassedOn = !isWanted || (record !== undefined && this.#hasFailed(record, atMs, isSent));
         if (isPassedOn || canWork) continue;
         const lateMs = record ? this.#lateMs(walk, record, { stage, atMs, isSent }) : 0;
@@ -156,6 +174,8 @@ export class Round {
           lateMs < CLOCK_JUMP_MS && (hasWorked || lateMs > -CLOCK_JUMP_MS) ? 0 : lateMs;
         stepMs += shiftMs;
         deadlineMs += shiftMs;
+        if (walk.isCounted && !hasWorked)
+          isOpen = !isSent || this.#attemptIn(walk, stage, record) !== undefined;
         [canWork, hasWorked] = [true, true];
       }
       stepMs = canWork ? stepMs + nextMs : atMs;
@@ -163,6 +183,7 @@ export class Round {
     return {
       endMs: stepMs,
       deadlineMs: hasWorked && waitMs !== undefined ? deadlineMs : undefined,
+      isOpen,
     };
   }
 
@@ -171,11 +192,18 @@ export class Round {
     return this.#context.records.logOf(topic, handler)?.records.get(id);
   }
 
-  #frontStage(stages: Order["stages"]): number {
-    const isBegun = (method: StepMethod, stage: number): boolean => {
-      const record = this.#recordOf(method);
-      return record !== undefined && this.attemptOf(record)?.stage === stage;
-    };
+  #attemptIn(
+    walk: Pick<Walk, "indexOf">,
+    stage: number,
+    record?: LogRecord,
+  ): StageAttempt | undefined {
+    const attempt = record && this.attemptOf(record);
+    return attempt && walk.indexOf(attempt) === stage ? attempt : undefined;
+  }
+
+  #frontStage(stages: Order["stages"], indexOf: Walk["indexOf"]): number {
+    const isBegun = (method: StepMethod, stage: number): boolean =>
+      this.#attemptIn({ indexOf }, stage, this.#recordOf(method)) !== undefined;
     return stages.findLastIndex(({ lanes }, stage) =>
       lanes.some((lane) => lane.some(({ methods }) => methods.some((one) => isBegun(one, stage)))),
     );
@@ -183,14 +211,16 @@ export class Round {
 
   /** A page without a stage, such as that of a reassignment, counts for the method's first stage. */
   #isSentIn(walk: Walk, stage: number, { handler }: StepMethod, record?: LogRecord): boolean {
-    if (record === undefined || !this.#wasSent(record)) return false;
+    if (record === undefined || !this.wasSent(record)) return false;
     if (!walk.isCounted) return true;
     const firstStage = walk.firstStages.get(handler) ?? stage;
     walk.firstStages.set(handler, firstStage);
-    return stage <= (this.#sentAttempt(record)?.stage ?? firstStage);
+    const attempt = this.#sentAttempt(record);
+    return stage <= (attempt ? walk.indexOf(attempt) : firstStage);
   }
 
-  #wasSent(record: LogRecord): boolean {
+  /** Unlike `counts`, it includes a notification that did not arrive. */
+  wasSent(record: LogRecord): boolean {
     return record.isNotified && (record.sent?.atMs ?? 0) >= this.#sinceMs;
   }
 
@@ -218,12 +248,13 @@ export class Round {
    * Returns how late the record's first attempt in a turn was, or how overdue it is by now. A
    * counted stage that has begun can also be early, so that all members continue from its real time.
    */
-  #lateMs({ frontStage, isCounted }: Walk, record: LogRecord, turn: Turn): number {
+  #lateMs(walk: Walk, record: LogRecord, turn: Omit<Turn, "stageId">): number {
+    const { frontStage, isCounted } = walk;
     const { escalation, event, sent } = record;
     if (escalation === undefined || event?.level !== this.#record.event?.level) return 0;
     if (isCounted) {
-      const attempt = this.attemptOf(record);
-      if (attempt?.stage === turn.stage) return attempt.atMs - turn.atMs;
+      const attempt = this.#attemptIn(walk, turn.stage, record);
+      if (attempt !== undefined) return attempt.atMs - turn.atMs;
       return turn.isSent || turn.stage < frontStage ? 0 : Math.max(0, this.#nowMs - turn.atMs);
     }
     const { begunMs = -1 } = escalation;

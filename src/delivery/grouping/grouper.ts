@@ -184,13 +184,14 @@ export class Grouper {
     this.#collecting.add(group);
     notification.place = group;
     this.#arm(group);
-    if (isAckNotice(notification)) this.#gatherAcks(group);
+    const isTurn = !this.#isUnrelated && group.beginTurn(record, this.#clock.monoMs());
+    if (isTurn || isAckNotice(notification)) this.#gatherAcks(group);
   }
 
   /**
    * The acknowledgements of one action arrive one by one, and make one message. It does not wait for
-   * the group's interval, because its reader may be about to respond too. The rate of a contact
-   * method still applies.
+   * the group's interval, because its reader may be about to respond too. Neither does the page of
+   * a later step or loop. The rate of a contact method still applies.
    */
   #gatherAcks(group: NotificationGroup): void {
     group.cancelAckTimer?.();
@@ -245,7 +246,9 @@ export class Grouper {
   }
 
   /** Returns when the message leaves for a record that is due at `dueMs`. Both are wall-clock ms. */
-  sendsAtMs(record: LogRecord, dueMs: number): number {
+  sendsAtMs(record: LogRecord, dueMs: number, isLaterTurn = false): number {
+    if (isLaterTurn && !this.#isUnrelated)
+      return Math.min(dueMs + ACK_GATHER_MS, this.sendsAtMs(record, dueMs));
     const clock = this.#clock;
     const group = this.#groupOf(record) ?? this.#groupFor(record, undefined);
     const nowMs = clock.now().ms;

@@ -55,6 +55,8 @@ export class NotificationGroup {
   /** This member's notifications that are not part of a message yet. */
   readonly waiting = new Set<Notification>();
   readonly #lastSent: { at: number };
+  /** By the ID of an escalation's stage: the alert that last began it, in monotonic ms. */
+  #turns: Map<number, { readonly id: string; readonly atMs: number }> | undefined;
   gatherUntil: number | undefined;
   cancelTimer: Cancel | undefined;
   /** Set while acknowledgements are being collected. */
@@ -108,6 +110,22 @@ export class NotificationGroup {
     const { burst, intervalMs, waitMs } = this.#policy;
     const allowedAt = burst ? (burst.sentAt[0] ?? 0) + burst.periodMs : Number.NEGATIVE_INFINITY;
     return Math.max(openedAt + waitMs, this.sentAt + intervalMs, allowedAt);
+  }
+
+  /**
+   * True if a later step or loop pages the person again, which must not wait for the interval. The
+   * interval applies to each stage instead, so that the group's other alerts cause no flood.
+   */
+  beginTurn({ escalation, id, isNotified, sent }: LogRecord, nowMs: number): boolean {
+    const attempt = escalation?.attempt;
+    if (attempt === undefined || sent === undefined || !isNotified) return false;
+    const isNew = sent.attempt?.stage !== attempt.stage || sent.attempt.atMs < attempt.atMs;
+    if (!isNew || attempt.atMs < (sent.attempt ?? sent).atMs) return false;
+    const last = this.#turns?.get(attempt.stage);
+    if (last && last.id !== id && nowMs < last.atMs + this.#policy.intervalMs) return false;
+    this.#turns ??= new Map();
+    this.#turns.set(attempt.stage, { id, atMs: nowMs });
+    return true;
   }
 
   get isEmpty(): boolean {

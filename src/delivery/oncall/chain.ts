@@ -88,6 +88,12 @@ export class Chain implements EscalationChain {
     for (const [i, { isShortForm, loops, steps: definitions }] of policies.entries()) {
       const isSkipped = (person: string): boolean =>
         isShortForm && steps.some((step) => step.person === person && !step.isStandby);
+      const counts = new Map<string, number>();
+      const laneIdOf = (target: string): number => {
+        const count = (counts.get(target) ?? 0) + 1;
+        counts.set(target, count);
+        return Bun.hash.crc32(`${i} ${target} ${count}`);
+      };
       const pass = definitions.map((step) => {
         const duties = [
           ...step.rotas.map((rota) => directory.duty(rota, nowMs)),
@@ -96,7 +102,8 @@ export class Chain implements EscalationChain {
         // A handoff in a later step starts a round only while that step is first in line.
         if (steps.length === 0) sinceMs = Math.max(sinceMs, ...duties.map(({ since }) => since));
         untilMs = Math.min(untilMs, ...duties.map(({ until }) => until));
-        const lanes = this.#lanesOf(step, duties, isSkipped);
+        const targets = [...step.rotas.map((rota) => `rota ${rota}`), ...step.people];
+        const lanes = this.#lanesOf(step, duties, targets.map(laneIdOf), isSkipped);
         steps.push(...lanes.flat());
         return { step: ++stepCount, isFallback: i > 0, lanes, waitMs: step.waitMs };
       });
@@ -116,6 +123,7 @@ export class Chain implements EscalationChain {
   #lanesOf(
     { nextMs, rotas }: StepDefinition,
     duties: readonly CurrentDuty[],
+    laneIds: readonly number[],
     isSkipped: (person: string) => boolean,
   ): EscalationStage["lanes"] {
     const { people } = this.#definition;
@@ -127,6 +135,7 @@ export class Chain implements EscalationChain {
         .map((person, at) => ({
           ...(people.get(person) ?? { person, methods: [] }),
           rota: rotas[i],
+          laneId: laneIds[i] ?? 0,
           // Without `next`, an alert that is not answered goes straight to whatever follows.
           nextMs: ownNextMs ?? FALLBACK_AFTER_MS,
           isStandby: ownNextMs === undefined && at > 0,

@@ -30,7 +30,7 @@ export interface Subject {
   readonly handler: ActiveHandler;
   readonly record: LogRecord;
   /** Returns when a page that becomes due at this time leaves its group. */
-  leavesAtMs(dueMs: number): number;
+  leavesAtMs(dueMs: number, isLaterTurn?: boolean): number;
 }
 
 /** Returns the records of a firing alert at the handlers that escalate. */
@@ -42,7 +42,8 @@ export function subjectsOf(
   return context.registry.of(topic).flatMap((handler) => {
     const record = handler.log.records.get(id);
     if (record?.escalation === undefined || record.latest.level === OK) return [];
-    const leavesAtMs = (dueMs: number): number => handler.groups?.sendsAtMs(record, dueMs) ?? dueMs;
+    const leavesAtMs = (dueMs: number, isLaterTurn?: boolean): number =>
+      handler.groups?.sendsAtMs(record, dueMs, isLaterTurn) ?? dueMs;
     return { handler, record, leavesAtMs };
   });
 }
@@ -232,8 +233,10 @@ class FutureSituation extends RecordSituation {
       this.#atMs = Math.max(this.#atMs, atMs);
       const { reason } = due(this);
       if (reason === "silenced" || reason === "off-hours") return NEVER;
+      const { isNotified, sent } = this.record;
+      const isLaterTurn = reason === "escalation" && isNotified && sent?.attempt !== undefined;
       if (["escalation", "worse", "repeat"].includes(reason))
-        return Math.max(this.#atMs, this.subject.leavesAtMs(this.#atMs));
+        return Math.max(this.#atMs, this.subject.leavesAtMs(this.#atMs, isLaterTurn));
     }
     return undefined;
   }
@@ -245,12 +248,12 @@ class FutureSituation extends RecordSituation {
 
   /** Returns true if the record has advanced to a later stage before `endMs`. */
   assumeSentAgain(endMs: number): boolean {
-    const stage = this.record.sent?.attempt?.stage ?? -1;
+    const stage = this.record.sent?.attempt?.stage;
     this.#plan = undefined;
     if (this.plan.againAtMs >= endMs || this.isOffHours || this.isInhibited) return false;
     this.#atMs = Math.max(this.#future.startMs, this.plan.againAtMs);
     this.assumeSent(this.#atMs);
-    return (this.record.sent?.attempt?.stage ?? -1) > stage;
+    return this.record.sent?.attempt?.stage !== stage;
   }
 
   assumeSent(atMs: number): void {

@@ -207,6 +207,27 @@ describe.each(repeats([1, 3]))("with %d members", (members) => {
     ]);
   });
 
+  test("the loops of a group do not wait for its interval, and later alerts add no pages", () => {
+    const pager = "rota_configs: [{steps: [{rota: ops, wait: 12s}], loops: 2, group: true}]";
+    const site = start(file({ route: `group_by: [alertname], ${BY_SEVERITY}`, pager }));
+    site.rota(["phone"]);
+    for (const second of [1, 3, 5, 7])
+      site.at(second).raise("db", `h${second}`, CRITICAL, {}, "disk");
+    expect(pagesOf(site.at(40)).map((page) => page.split(" ")[0])).toEqual(["11", "14", "26"]);
+  });
+
+  test("a page calls nobody unreachable whose turn has not come", () => {
+    const steps = "[{rota: ops, next: 10s, wait: 5s}, {people: phone}]";
+    const site = start(file({ route: BY_SEVERITY, pager: `rota_configs: [{steps: ${steps}}]` }));
+    site.rota(["anna", "ben", "phone"]);
+    site.at(1).raise("db", "h1", CRITICAL);
+    const { received } = site.at(30);
+    expect(received.map(({ to }) => to)).toEqual(["anna", "phone"]);
+    expect(JSON.stringify(received[1].message)).toMatch(
+      /escalated because anna did not respond(?!,)/i,
+    );
+  });
+
   test("push messages are bundled and name every rule, while a webhook gets single alerts", () => {
     const site = start(
       file({ route: BY_SEVERITY, pager: "rota_configs: [{rota: ops, next: 10s}]" }),
