@@ -66,14 +66,23 @@ const opsgenieAction = {
   query: query({ apiKey, identifierType: oneOf(["alias", "id"]) }),
 };
 
+const pagerDuty = {
+  ...submission,
+  query: query({ label }),
+  body: PagerDutyEvent,
+  response: object({ status: string(), message: string(), dedup_key: string() }),
+};
+
 export const endpoints = {
   "POST /v2/enqueue": {
     id: "postPagerDutyEvent",
-    ...submission,
+    ...pagerDuty,
     summary: "Triggers, acknowledges or resolves an alert, like PagerDuty's Events API v2.",
-    query: query({ label }),
-    body: PagerDutyEvent,
-    response: object({ status: string(), message: string(), dedup_key: string() }),
+  },
+  "POST /integration/:key/enqueue": {
+    id: "postPagerDutyEventWithKey",
+    ...pagerDuty,
+    summary: "Like POST /v2/enqueue, with the integration key in the path.",
   },
   "POST /v2/alerts": {
     id: "createOpsgenieAlert",

@@ -27,6 +27,7 @@ import {
 import { CsrfGuard } from "./middleware/csrf.ts";
 import { ForwardedPeer } from "./middleware/forwarded.ts";
 import { HostCheck } from "./middleware/host-check.ts";
+import { loggedUrl } from "./middleware/logged-url.ts";
 import { pathPrefixOf, withoutPrefix } from "./middleware/path-prefix.ts";
 import {
   belowRoot,
@@ -157,7 +158,8 @@ export function createApp(services: HttpServices): App {
             response = await streamResponse(request, response, body, streamer);
         }
       } catch (error) {
-        if (isUnexpected(error)) log.error("request failed", { uri: target.path, err: error });
+        if (isUnexpected(error))
+          log.error("request failed", { uri: loggedUrl(target.path), err: error });
         const coded = error instanceof ApiError && belowRoot(target.path) === V2_WRITE;
         response = errorResponse(coded ? asCoded(error) : reworded(error, alertmanager?.reword));
       }
@@ -179,7 +181,7 @@ export function createApp(services: HttpServices): App {
           uri: withoutPassword(target),
           protocol: "HTTP/1.1",
           status: response.status,
-          referer: hidePassword(request.headers.get("referer") ?? "-"),
+          referer: loggedUrl(request.headers.get("referer") ?? "-"),
           "user-agent": request.headers.get("user-agent") ?? "-",
           "request-id": requestId,
           duration: `${(services.clock.monoMs() - startMs).toFixed(3)}ms`,
@@ -363,10 +365,5 @@ async function streamResponse(
 }
 
 function withoutPassword({ path, query }: RequestPath): string {
-  return query === "" ? path : hidePassword(`${path}?${query}`);
-}
-
-/** Redacts the password `p` of old clients, the code of a single sign-on, and Opsgenie's key. */
-function hidePassword(url: string): string {
-  return url.replace(/([?&](?:p|code|apiKey))=[^&]*/g, "$1=[REDACTED]");
+  return loggedUrl(query === "" ? path : `${path}?${query}`);
 }

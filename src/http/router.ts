@@ -13,11 +13,13 @@ import { checkAccess, checksAccess, type Visit } from "./middleware/access.ts";
 import { auditRequest, isAudited } from "./middleware/audit.ts";
 import { readJson } from "./middleware/body.ts";
 import { ListThrottle } from "./middleware/list-throttle.ts";
+import { loggedUrl } from "./middleware/logged-url.ts";
 import { editOwned, kindEditedBy } from "./middleware/owned-edits.ts";
 import { pathParams, requestPath, restParts, stableUri } from "./middleware/request-path.ts";
 import { ResponseCache } from "./middleware/response-cache.ts";
 import { bodyValidator, queryValidator } from "./middleware/validate.ts";
 import { recordRejection } from "./middleware/write-errors.ts";
+import { unsupportedOperation } from "./pagers/unsupported.ts";
 import { resources } from "./resources/registry.ts";
 import { jsonResponse } from "./response.ts";
 import { pathsOf, type Route, type RouteRequest } from "./route.ts";
@@ -61,7 +63,7 @@ export function createRouter(services: HttpServices): Router {
     const cause = reworded(thrown, services.settings.alertmanager?.reword);
     const { path } = requestPath(request.url);
     if (isUnexpected(cause)) {
-      services.log.error("request failed", { service: "http", uri: path, err: cause });
+      services.log.error("request failed", { service: "http", uri: loggedUrl(path), err: cause });
     }
     if (visit.postsAlerts && services.rejectedAlerts)
       recordRejection(thrown, visit.peer.address, services, services.rejectedAlerts);
@@ -100,6 +102,8 @@ async function admit(
 
 /** An unknown path needs credentials too, except with HEAD. */
 async function rejectUnknown(visit: Visit, services: HttpServices): Promise<never> {
+  const unsupported = unsupportedOperation(visit);
+  if (unsupported !== undefined) throw unsupported;
   const { method } = visit.request;
   if (services.settings.authEnabled && method !== "HEAD") {
     visit.user = await checkAccess(visit, { access: method === "GET" ? "read" : "api" }, services);

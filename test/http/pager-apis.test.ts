@@ -176,3 +176,31 @@ test("an optional property of any type becomes text", () => {
     }),
   );
 });
+
+test("a key in the path is accepted, and is not logged for any route", async () => {
+  const { fakes, key, send, taken } = await server();
+  const valid = await key("zabbix", "integration");
+  const event = { event_action: "trigger", payload: { summary: "Disk full" } };
+  const other = "e93facc04764012d7bfb002500d5d1a6";
+  const statuses = [];
+  for (const path of [
+    `/integration/${valid}/enqueue`,
+    `/integration/${other}/enqueue`,
+    `/integration/${other}/events`,
+    `/hooks/${valid}?token=${valid}`,
+  ])
+    statuses.push((await send(path, event, { Referer: `http://localhost/${valid}` })).status);
+  expect(statuses).toEqual([202, 401, 404, 401]);
+  expect(taken).toHaveLength(1);
+  for (const one of [valid, other]) expect(JSON.stringify(fakes.logged)).not.toContain(one);
+});
+
+test("an unsupported operation is called unsupported", async () => {
+  const { key, send } = await server();
+  const headers = { Authorization: `GenieKey ${await key("zabbix", "integration")}` };
+  for (const path of ["/v2/alerts/a/snooze", "/v2/teams", "/v2/change/enqueue"]) {
+    const response = await send(path, {}, headers);
+    expect(response.status).toBe(404);
+    expect(await response.text()).toContain("operation is not supported");
+  }
+});

@@ -99,6 +99,28 @@ describe.each(repeats([3, 1]))("%d members behind a load balancer", (members) =>
     expect(sent(420)).toEqual(["pager +Disk", "pager -Disk", "pager +Later"]);
   });
 
+  test("an alert that a tool has acknowledged and closed escalates when it returns", () => {
+    const file = `route: {receiver: pager}
+receivers: [{name: pager, rota_configs: [{steps: [{people: anna, wait: 20s}, {people: ben}]}]}]`;
+    const { ack, acknowledge, close, site, trigger } = open(members, file);
+    site.rota(["anna", "ben"]);
+    trigger({ message: "Disk" }, 0);
+    site.at(10);
+    acknowledge(1);
+    site.at(100);
+    close(2);
+    site.at(110);
+    trigger({ message: "Disk" }, 0);
+    const pagedBy = (second) =>
+      site
+        .at(second)
+        .received.filter(({ event, ms }) => event.level > 0 && ms > 20_000)
+        .map(({ to }) => to);
+    expect(pagedBy(120)).toEqual(["anna"]);
+    expect(pagedBy(140)).toEqual(["anna", "ben"]);
+    expect(ack()).toBeUndefined();
+  });
+
   test("a key acknowledges only its own firing alert, and does not take it from a person", () => {
     const { ack, acknowledge, site, trigger } = open(members);
     acknowledge(0);

@@ -90,6 +90,8 @@ export interface AckDefinitions {
   take(alert: AlertName, draft: AckDraft): Promise<AckEdit>;
   /** Unacknowledges the alert. Succeeds if the alert is already unacknowledged. */
   unacknowledge(alert: AlertName, who: string): Promise<AckEdit>;
+  /** Ends the acknowledgement of a resolved alert if it is `who`'s, so that it does not return. */
+  release(alert: AlertName, who: string): Promise<AckEdit | undefined>;
   /**
    * Reassigns the alert by notifying a handler or a person. The current assignee, or else the
    * caller, keeps the alert until another person acknowledges it. The comment goes with the page.
@@ -194,6 +196,13 @@ export class AckService implements AckDefinitions {
     return this.#save({ ...ack, ended: "given back", endedAtMs: atMs }, state, [
       { verb: "unacknowledged", atMs, details: { who } },
     ]);
+  }
+
+  async release(alert: AlertName, who: string): Promise<AckEdit | undefined> {
+    const ack = this.last(alert);
+    if (ack?.who !== who || ack.ended !== undefined) return undefined;
+    const endedAtMs = Math.max(ack.at.ms, this.#deps.clock.now().ms);
+    return await this.#save({ ...ack, ended: "given back", endedAtMs }, undefined, []);
   }
 
   async reassign(alert: AlertName, target: string, draft: AckDraft): Promise<AckEdit> {

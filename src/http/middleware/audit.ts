@@ -10,6 +10,7 @@ import type { Operation } from "#api/operations.ts";
 import { AUDIT_SERVICE, type Log, type LogFields } from "#lib/log.ts";
 import { AUDIT_NAMES_MAX, AUDIT_TEXT_LENGTH_MAX } from "../limits.ts";
 import type { RouteRequest } from "../route.ts";
+import { loggedUrl } from "./logged-url.ts";
 import { belowRoot } from "./request-path.ts";
 
 /** The IDs of operations that use POST only to receive a body. */
@@ -73,7 +74,7 @@ export function auditRequest(
 ): void {
   if (status >= 400 && status !== 500) return;
   const { body, user, uri } = call;
-  const path = belowRoot(uri);
+  const path = loggedUrl(belowRoot(uri));
   const created = textOf(reply, "id") ?? textOf(reply, "silenceID");
   const id = method === "POST" ? (created ?? textOf(body, "id")) : undefined;
   const details = IDENTIFYING.map((key) => [key === "action" ? "verb" : key, textOf(body, key)]);

@@ -72,17 +72,38 @@ export async function triggerAlert(
     generatorUrl: url,
   };
   checkCapacity(services);
+  // A person may have resolved the alert.
+  const isAcknowledged = services.acks.last({ topic: RULES_TOPIC, id }) !== undefined;
+  if (isAcknowledged && (await findFiring(name, [severity], services)).length === 0)
+    await releaseAcks(name, [severity], services);
   await submitAlerts([alert], services);
 }
 
 /** As at the pagers, it is no error if the alert is not firing. */
-export function resolveAlert(name: PagerAlertName, services: Uses): Promise<void> {
+export async function resolveAlert(name: PagerAlertName, services: Uses): Promise<void> {
   const recovery = { labels: identityLabels(name), annotations: {}, generatorUrl: "" };
   checkCapacity(services);
-  return submitAlerts(
+  await submitAlerts(
     SEVERITIES.map((severity) => ({ ...recovery, id: idOf(name, severity), status: "resolved" })),
     services,
   );
+  await releaseAcks(name, SEVERITIES, services);
+}
+
+/** A person keeps an alert that returns, and is paged. A tool is not, so its claim must end. */
+async function releaseAcks(
+  name: PagerAlertName,
+  severities: readonly Severity[],
+  { acks }: Uses,
+): Promise<void> {
+  for (const severity of severities) {
+    const edit = await acks.release({ topic: RULES_TOPIC, id: idOf(name, severity) }, userOf(name));
+    if (edit?.kind === "refused") throw overloaded(edit.error);
+  }
+}
+
+function userOf({ integration }: PagerAlertName): string {
+  return `integration:${integration.name}`;
 }
 
 /** Does nothing if the alert is not firing, and never takes it from whoever has acknowledged it. */
@@ -94,7 +115,7 @@ export async function acknowledgeAlert(
   const { acks } = services;
   // The sender could name anybody, so the user is only mentioned in the comment.
   const comment = cut([user, note].filter(Boolean).join(": "), ACK_TEXT_MAX);
-  const who = `integration:${name.integration.name}`;
+  const who = userOf(name);
   for (const { state } of await findFiring(name, SEVERITIES, services)) {
     const alert = { topic: RULES_TOPIC, id: state.id };
     if (acks.of(alert, state) !== undefined) continue;

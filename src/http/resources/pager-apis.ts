@@ -1,5 +1,6 @@
 /** `/v2/enqueue` and `/v2/alerts`: the APIs of PagerDuty and Opsgenie that receive alerts. */
 
+import type { PagerDutyEvent } from "#api/pager-apis.ts";
 import { uuid4 } from "#lib/uuid.ts";
 import { PAGER_BODY_BYTES_MAX } from "#posted-alerts/limits.ts";
 import { labelsOf } from "../alertmanager/check-in-request.ts";
@@ -20,25 +21,22 @@ import type { Services } from "../services.ts";
 type Uses = Services<"alerts" | "prometheus" | "users">;
 const route = routesUsing<Uses>();
 
+const PAGERDUTY = { ...bodyOf("event"), bytesMax: PAGER_BODY_BYTES_MAX, hasSecrets: true } as const;
 const OPSGENIE = { ...bodyOf("alert"), bytesMax: PAGER_BODY_BYTES_MAX, before: genieIntegration };
 
 export const pagerApis = [
   route(
     "POST /v2/enqueue",
-    async ({ body, query, request }, services) => {
+    ({ body, query, request }, services) => {
       const key = body.routing_key || request.headers.get("x-routing-key");
-      const integration = integrationOf(key, "routing_key", services);
-      const [action, given] = [body.event_action, textOf(body.dedup_key)];
-      if (given === "" && action !== "trigger")
-        throw badRequest(`dedup_key is required to ${action} an alert`);
-      const name = { integration, dedupKey: given || uuid4(services.random) };
-      if (action === "trigger")
-        await triggerAlert(name, fromPagerDuty(body), labelsOf(query.label), services);
-      else if (action === "resolve") await resolveAlert(name, services);
-      else await acknowledgeAlert(name, { user: "", note: "" }, services);
-      return { status: "success", message: "Event processed", dedup_key: name.dedupKey };
+      return enqueue(key, body, query.label, services);
     },
-    { ...bodyOf("event"), bytesMax: PAGER_BODY_BYTES_MAX, hasSecrets: true },
+    PAGERDUTY,
+  ),
+  route(
+    "POST /integration/:key/enqueue",
+    ({ body, params, query }, services) => enqueue(params.key, body, query.label, services),
+    PAGERDUTY,
   ),
   route(
     "POST /v2/alerts",
@@ -83,6 +81,24 @@ export const pagerApis = [
     OPSGENIE,
   ),
 ];
+
+async function enqueue(
+  key: unknown,
+  body: PagerDutyEvent,
+  labels: Parameters<typeof labelsOf>[0],
+  services: Uses,
+): Promise<{ status: string; message: string; dedup_key: string }> {
+  const integration = integrationOf(key, "routing_key", services);
+  const [action, given] = [body.event_action, textOf(body.dedup_key)];
+  if (given === "" && action !== "trigger")
+    throw badRequest(`dedup_key is required to ${action} an alert`);
+  const name = { integration, dedupKey: given || uuid4(services.random) };
+  if (action === "trigger")
+    await triggerAlert(name, fromPagerDuty(body), labelsOf(labels), services);
+  else if (action === "resolve") await resolveAlert(name, services);
+  else await acknowledgeAlert(name, { user: "", note: "" }, services);
+  return { status: "success", message: "Event processed", dedup_key: name.dedupKey };
+}
 
 type AliasCall = RouteRequest & WithParams<"alias">;
 

@@ -106,6 +106,7 @@ test("only reads and data are exempt", () => {
     "POST /check-ins/:job",
     "POST /definitions/check",
     "POST /definitions/plan",
+    "POST /integration/:key/enqueue",
     "POST /rotas/preview",
     "POST /rule-files/summary",
     "POST /rule-files/vet",
