@@ -90,8 +90,15 @@ const swaps = hinted(
   "swaps: [{who: ben, from: 2027-07-26T09:00:00Z, until: 2027-08-02T09:00:00Z}]",
 );
 
+const pruneSwaps = boolean(
+  "Cancel the swaps that were created from `swaps` and are not listed now.",
+);
+
 export const RotaDraft = hinted(closed(rota, "RotaDraft"), ROTA);
-export const RotaBody = hinted(closed({ ...rota, swaps: maybe(swaps) }, "RotaBody"), ROTA);
+export const RotaBody = hinted(
+  closed({ ...rota, swaps: maybe(swaps), "prune-swaps": maybe(pruneSwaps) }, "RotaBody"),
+  ROTA,
+);
 
 /** Release 1.0.0 takes a value of another type as absent, so the unchecked properties do too. */
 const matcher = closed({

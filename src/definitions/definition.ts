@@ -25,7 +25,7 @@ export interface Definition {
   readonly id?: string;
   /**
    * What responders did, which a file does not undo: a person's time off and new phone numbers, or a
-   * rota's cancelled swaps. Only the server knows it.
+   * rota's cancelled swaps. It also lists the swaps that came from a file. Only the server knows it.
    */
   readonly kept?: readonly unknown[];
   /** Says what was taken from the server although the file differs. */

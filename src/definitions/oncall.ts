@@ -45,6 +45,7 @@ const KEY_ORDER = [
   "hours",
   "rest",
   "announce",
+  "prune-swaps",
   "swaps",
   "ways",
   "away",

@@ -53,7 +53,9 @@ export function rotasOf(schedule: Schedule, context: ScheduleContext): ScheduleR
     if (!isUsed) continue;
     chains[lane] = [...chain, swapsOnlyRota(rest, schedule.zone, periods, window)];
     swaps.set(rest, withGaps(periods, window));
-    const why = read.ok ? "it has overrides that no layer covers" : read.error;
+    const why = read.ok
+      ? "somebody is on call outside the hours and dates of its layers"
+      : read.error;
     report("note", `${why}, so the rota ${rest} consists of swaps, and ends on ${end}`);
   }
   if (chains.length === 0)
@@ -176,7 +178,7 @@ function swapsOnlyRota(id: string, zone: string, periods: readonly FileSwap[], w
   };
 }
 
-/** Swaps do not overlap, because the later one wins, and a later import adds swaps. */
+/** Swaps do not overlap, because the later one wins, and a later import replaces only some. */
 function withGaps(periods: readonly FileSwap[], window: Span): FileSwap[] {
   const gaps = [...periods, { from: window.until }].map(({ from }, i) => ({
     who: NOBODY,

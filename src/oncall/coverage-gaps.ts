@@ -6,6 +6,7 @@
  * begins and swaps to nobody. Reporting them would cause a permanent warning that hides real gaps.
  */
 
+import { type StepDefinition, targetsOf } from "#domain/escalation-steps.ts";
 import { DAY_MS } from "#lib/time-units.ts";
 import { formatLocalTime } from "#lib/zones/wall-time.ts";
 import type { PersonDefinition, Span } from "./person.ts";
@@ -14,11 +15,12 @@ import { NOBODY_BY_SWAP } from "./schedule.ts";
 import { isLeftOut, type Shift } from "./shifts.ts";
 
 export interface CoverageGap extends Span {
+  /** Empty for a person whom an escalation step names. */
   readonly rota: string;
   readonly kind: "gap" | "absence" | "no-way";
   /** The ID of the affected person. Absent for kind `gap`. */
   readonly who?: string;
-  /** Set for kind `gap` if the rota does not exist, although a handler names it. */
+  /** Set if the rota or person does not exist, although a handler names it. */
   readonly isMissing?: true;
   /** Set if the gap may last beyond `until`, where the search ended. */
   readonly isOpenEnded?: true;
@@ -61,12 +63,18 @@ export class CoverageGapFinder {
   readonly #whyUnreached: (person: PersonDefinition) => string | undefined;
   /** Cached by person ID, because a person can be in many rotas. */
   readonly #unreached = new Map<string, string | undefined>();
+  readonly #offHoursRotas: ReadonlySet<string>;
 
-  /** `whyUnreached` returns why a person cannot be notified. */
+  /**
+   * `whyUnreached` returns why a person cannot be notified. `offHoursRotas` are paged only through
+   * other rotas.
+   */
   constructor(
     people: readonly PersonDefinition[],
     whyUnreached: (person: PersonDefinition) => string | undefined,
+    offHoursRotas: ReadonlySet<string> = new Set(),
   ) {
+    this.#offHoursRotas = offHoursRotas;
     this.#people = new Map(people.map((person) => [person.id, person]));
     this.#whyUnreached = whyUnreached;
   }
@@ -82,8 +90,33 @@ export class CoverageGapFinder {
       const says = this.#describeUnreachable(who);
       return says === undefined ? [] : [{ ...span, rota: id, kind: "no-way", who, says }];
     });
-    const own = joined(id, coming).map((one) => ({ ...one, from: Math.max(nowMs, one.from) }));
+    // Only the first rota of a chain knows whether the hours that the others exclude are covered.
+    const judged = this.#offHoursRotas.has(id)
+      ? coming.filter((shift) => shift.rota === id || shift.turnOf !== undefined)
+      : coming;
+    const own = joined(id, judged).map((one) => ({ ...one, from: Math.max(nowMs, one.from) }));
     return [...own, ...unreached];
+  }
+
+  /** Checks the people whom the steps of a handler name. */
+  findInSteps(
+    steps: readonly StepDefinition[],
+    handler: string,
+    span: Span,
+  ): readonly CoverageGap[] {
+    return targetsOf(steps).people.flatMap((who): CoverageGap[] => {
+      const gap = { ...span, rota: "", kind: "no-way", who } as const;
+      if (!this.#people.has(who))
+        return [
+          {
+            ...gap,
+            isMissing: true,
+            says: `There is no person ${who}, whom a step of ${handler} pages`,
+          },
+        ];
+      const says = this.#describeUnreachable(who);
+      return says === undefined ? [] : [{ ...gap, says }];
+    });
   }
 
   #describeUnreachable(id: string): string | undefined {

@@ -199,10 +199,10 @@ export class OncallService {
   saveRota(given: unknown): Promise<EditResult<Rota>> {
     return this.#edits.edit(readRotaFile(given), (file, nowMs) => {
       const { rotas } = this.#deps;
-      const { rota: definition, swaps, ambiguousHours } = file;
+      const { rota: definition, swaps, prunesSwaps, ambiguousHours } = file;
       const known = rotas.get(definition.id);
       const isKnown = isSame(known, definition) && known?.ambiguousHours === ambiguousHours;
-      if (isKnown && swaps.length === 0) return saving(definition);
+      if (isKnown && swaps.length === 0 && !prunesSwaps) return saving(definition);
       const problem = this.#rotaError(file, this);
       if (problem !== undefined) return refused("invalid", problem);
       const warning = ambiguousHoursWarning(ambiguousHours);
@@ -211,7 +211,11 @@ export class OncallService {
         const saved = isKnown
           ? undefined
           : await rotas.put(this.#recordOf(definition, nowMs, ambiguousHours));
-        return (await this.swaps.restore(definition.id, swaps, nowMs)) ?? saved;
+        const created = await this.swaps.restore(definition.id, swaps, nowMs);
+        const pruned = prunesSwaps
+          ? await this.swaps.prune(definition.id, swaps, nowMs)
+          : undefined;
+        return pruned ?? created ?? saved;
       };
       return saving(definition, save());
     });
@@ -258,7 +262,13 @@ export class OncallService {
     const failing = new Map(
       health.flatMap(({ topic, id, reason }) => (topic === PEOPLE_TOPIC ? [[id, reason]] : [])),
     );
-    return new CoverageGapFinder(this.people(), (person) => this.#whyUnreached(person, failing));
+    const paged = new Set(this.uses().map(({ rota }) => rota));
+    const offHours = this.rotas().flatMap(({ rest }) => (rest && !paged.has(rest) ? rest : []));
+    return new CoverageGapFinder(
+      this.people(),
+      (person) => this.#whyUnreached(person, failing),
+      new Set(offHours),
+    );
   }
 
   /** Returns the coverage gaps of all rotas that begin in the coming days, with people's names. */
@@ -272,6 +282,10 @@ export class OncallService {
       const gapsUntil = (until: number): readonly CoverageGap[] =>
         finder.find(rota, shiftsBetween(this.directory, rota.id, { ...span, until }), nowMs);
       problems.push(...withRealEnds(gapsUntil, span.until));
+    }
+    for (const policy of this.#policiesWith((step) => step.people.length > 0)) {
+      const inSteps = finder.findInSteps(policy.steps, handlerText(policy), span);
+      problems.push(...inSteps.filter(({ says }) => !problems.some((one) => one.says === says)));
     }
     const people = this.people();
     const named = problems.map((one) => ({ ...one, says: withNames(one.says, people) }));

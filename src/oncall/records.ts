@@ -84,6 +84,10 @@ export interface Swap extends Swapped {
    * yet.
    */
   readonly isAsked?: true;
+  /** Set if a rota's file has created it. */
+  readonly isFromFile?: true;
+  /** Set if its file has undone it, and so can bring it back. */
+  readonly isPruned?: true;
   /** Set if the swap was undone. Its `from` and `until` are the cancelled part. */
   readonly undone?: Undone;
 }
@@ -213,6 +217,8 @@ export const swaps = sharedRecord<Swap>({
     until: Integer,
     at: Integer,
     isAsked: Marker,
+    isFromFile: Marker,
+    isPruned: Marker,
     undone: Type.Optional(Type.Object({ from: Integer, until: Integer, at: Integer, by: Text })),
   }),
 });

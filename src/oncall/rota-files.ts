@@ -25,6 +25,8 @@ export interface FileSwap extends Span {
 export interface RotaFile extends Pick<RotaRecord, "ambiguousHours"> {
   readonly rota: Rota;
   readonly swaps: readonly FileSwap[];
+  /** Swaps that an earlier version of the file has created are cancelled unless it lists them. */
+  readonly prunesSwaps: boolean;
 }
 
 /** With RFC 3339 times. */
@@ -40,12 +42,13 @@ export interface ExportedRota extends Rota {
 
 export function readRotaFile(given: unknown): Read<RotaFile> {
   return validating(() => {
-    const { swaps, ...definition } = readShape(RotaBody, given);
+    const { swaps, "prune-swaps": prunes, ...definition } = readShape(RotaBody, given);
     const ambiguousHours = hoursMeanings(definition.hours) && definition.hours?.trim();
     return {
       rota: accepted(readRota(definition)),
       ambiguousHours,
       swaps: (swaps ?? []).map(readSwap),
+      prunesSwaps: prunes === true,
     };
   });
 }

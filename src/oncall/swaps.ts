@@ -127,22 +127,46 @@ export class Swaps {
     ];
     const missing = swaps
       .map((swap) => ({ ...swap, from: Math.max(nowMs, swap.from) }))
-      .filter(({ from, until, who }) => {
-        const isSame = (one: FileSwap): boolean =>
-          one.who === who && one.until === until && Math.max(nowMs, one.from) === from;
-        return until > nowMs && !known.some(isSame);
-      });
+      .filter((swap) => swap.until > nowMs && !known.some((one) => isSame(one, swap, nowMs)));
     let saved: Saved | undefined;
     for (const [i, swap] of missing.entries()) {
       // Of two overlapping swaps the later one wins, so each needs its own time.
-      saved = await table.put({ ...swap, id: uuid4(random), rota, at: nowMs + i, by: "" });
+      saved = await table.put({
+        ...swap,
+        id: uuid4(random),
+        rota,
+        at: nowMs + i,
+        by: "",
+        isFromFile: true,
+      });
+    }
+    return saved;
+  }
+
+  /** The current and future swaps that a file has created. */
+  fromFile(rota: string): readonly Swap[] {
+    return this.of(rota).filter(({ isFromFile }) => isFromFile);
+  }
+
+  /** Undoes the swaps that a file has created, unless they are listed. Call it within an edit. */
+  async prune(
+    rota: string,
+    listed: readonly FileSwap[],
+    nowMs: number,
+  ): Promise<Saved | undefined> {
+    let saved: Saved | undefined;
+    for (const swap of this.fromFile(rota)) {
+      if (listed.some((one) => isSame(one, swap, nowMs))) continue;
+      saved = await this.#deps.table.put({ ...undoneAt(swap, nowMs, ""), isPruned: true });
     }
     return saved;
   }
 
   /** The cancelled parts of a rota's swaps. A file that lists them does not bring them back. */
   undone(rota: string): readonly FileSwap[] {
-    const swaps = this.#deps.table.list().filter((swap) => swap.rota === rota && !swap.isAsked);
+    const swaps = this.#deps.table
+      .list()
+      .filter((swap) => swap.rota === rota && !swap.isAsked && !swap.isPruned);
     return swaps.flatMap(({ who, undone }) => (undone === undefined ? [] : { ...undone, who }));
   }
 
@@ -164,9 +188,7 @@ export class Swaps {
     return edits.edit({ ok: true, value: id }, (_, nowMs) => {
       const known = table.get(id);
       if (known === undefined || known.until <= nowMs) return over(id);
-      const from = Math.max(nowMs, known.from);
-      const undone = { at: nowMs, by, from, until: known.until };
-      const swap = { ...known, from: Math.min(nowMs, known.from), until: nowMs, undone };
+      const swap = undoneAt(known, nowMs, by);
       return saving(swap, table.put(swap));
     });
   }
@@ -197,6 +219,16 @@ export class Swaps {
     const advice = others.length === 0 ? "" : `; the rota for them is ${others.join(", ")}`;
     return refused("invalid", `${rota} does not cover these hours${advice}`);
   }
+}
+
+function isSame(a: FileSwap, b: FileSwap, nowMs: number): boolean {
+  const beginsEqually = Math.max(nowMs, a.from) === Math.max(nowMs, b.from);
+  return a.who === b.who && a.until === b.until && beginsEqually;
+}
+
+function undoneAt(swap: Swap, nowMs: number, by: string): Swap {
+  const undone = { at: nowMs, by, from: Math.max(nowMs, swap.from), until: swap.until };
+  return { ...swap, from: Math.min(nowMs, swap.from), until: nowMs, undone };
 }
 
 function over(id: string): Refused {

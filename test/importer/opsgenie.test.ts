@@ -1,7 +1,7 @@
 /** Imports from a mock of Opsgenie. */
 
 import { expect, test } from "bun:test";
-import { writeFileSync } from "node:fs";
+import { appendFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { opsgenieAccount, opsgenieApi, rotation, rule, SHOP, user, WEB } from "./mocks/opsgenie.ts";
 import { importSite, TOKEN } from "./support.ts";
@@ -46,6 +46,7 @@ test("an account becomes valid files that have the shifts of its timeline", asyn
     people: ["anna", "ben", "chris"],
     turn: "weekly, monday 09:00",
     start: "2026-10-05",
+    "prune-swaps": true,
     swaps: [
       { who: "dora", from: "2026-12-01T10:00:00Z", until: "2026-12-09T10:00:00Z" },
       { nobody: true, from: "2026-12-25T00:00:00Z", until: "2026-12-26T00:00:00Z" },
@@ -160,4 +161,51 @@ test.each([
   });
   expect(await site.run(["-force"])).toEqual({ code: 3, error: expect.stringContaining(message) });
   expect(site.snapshot()).toEqual({});
+});
+
+test("a disabled contact is not imported", async () => {
+  using site = siteOf((account) =>
+    Object.assign(account, { schedules: [], escalations: [], disabledMethod: "voice" }),
+  );
+  await site.run();
+  expect(site.read("people/anna.yaml").ways).toEqual([
+    { kind: "twilio", options: { text: "+12025550101" } },
+  ]);
+});
+
+test("time off that was added to a person's file shows as a difference", async () => {
+  using site = siteOf((account) =>
+    Object.assign(account, { schedules: account.schedules.slice(0, 1), escalations: [] }),
+  );
+  await site.run();
+  appendFileSync(join(site.directory, "people/ben.yaml"), "away: [2027-02-01/2027-02-28]\n");
+  const { code, found } = await site.run();
+  expect(code).toBe(1);
+  expect(found("difference")).toContainEqual(
+    expect.stringContaining("the provider has ben, the files have chris"),
+  );
+});
+
+test("a schedule and a policy keep their IDs when similar names come and go", async () => {
+  const account = opsgenieAccount();
+  const [shop] = account.schedules;
+  const twin = { ...shop, id: "twin", name: "shop!" };
+  using site = importSite("opsgenie", (url) => opsgenieApi(account, url));
+  const idsOf = async (...schedules) => {
+    account.schedules = schedules;
+    account.escalations = schedules.map(({ id, name }) => ({
+      id,
+      name,
+      rules: [rule(0, user("anna"))],
+    }));
+    const result = await site.run();
+    return [
+      ...result.schedules.flatMap(({ rotas }) => rotas),
+      ...result.policies.map(({ receiver }) => receiver),
+    ];
+  };
+  expect(await idsOf(shop)).toEqual(["shop", "shop"]);
+  const both = await idsOf(shop, twin);
+  expect(both).toEqual(["shop", expect.stringMatching(/^shop_/), "shop", both[1]]);
+  expect(await idsOf(twin)).toEqual([both[1], both[1]]);
 });

@@ -149,3 +149,13 @@ test("random layers, restrictions and overrides are imported without differences
   });
   await fc.assert(property, { numRuns: 15 });
 });
+
+test("a low-urgency rule applies to warnings too", async () => {
+  const { users } = pagerdutyAccount();
+  for (const one of users) one.notification_rules.splice(0, 3);
+  using site = siteOf({ users });
+  await site.run();
+  expect(site.read("people/ben.yaml").ways).toEqual([
+    { kind: "smtp", levels: ["INFO", "WARNING"], options: { to: ["ben@example.com"] } },
+  ]);
+});

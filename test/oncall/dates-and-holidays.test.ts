@@ -105,3 +105,24 @@ test("test notifications go to all steps of a receiver that pages the rota, whos
     "dora is in a step of the receiver shop; change that first",
   );
 });
+
+test("the middle rota of a chain has no gap in the hours that the first one covers", async () => {
+  const { gaps, service } = await siteOf({});
+  await service.saveRota({ ...ROTA, id: "night", hours: "00:00-08:00" });
+  await service.saveRota({ ...ROTA, id: "late", hours: "16:00-24:00", rest: "night" });
+  await service.saveRota({ ...ROTA, hours: "08:00-16:00", rest: "late" });
+  expect(await gaps()).toEqual([]);
+  await service.saveRota({ ...ROTA, hours: "09:00-16:00", rest: "late" });
+  expect([...new Set(await gaps())]).toEqual([expect.stringContaining("Nobody is on call for a:")]);
+});
+
+test("a person in a step who does not exist or has no contact method is reported", async () => {
+  const steps = [{ rotas: [], people: ["anna", "dora", "typo"] }];
+  const policies = () => ["t", "u"].map((topic) => ({ topic, handler: "shop/rota-0", steps }));
+  const { gaps, service } = await siteOf({}, { policies });
+  await service.savePerson({ id: "dora", zone });
+  expect(await gaps()).toEqual([
+    expect.stringContaining("dora cannot be notified"),
+    expect.stringContaining("There is no person typo"),
+  ]);
+});

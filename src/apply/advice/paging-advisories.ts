@@ -31,6 +31,11 @@ async function routeAdvisories({ body }: Definition): Promise<readonly string[]>
     .filter(({ isGrouped }) => isGrouped === undefined)
     .map(
       ({ line, options }) =>
-        `${config.source.file}:${line}: the rota ${formatTargets(options)} is paged ${FLOOD}; add group: true, or turn this warning off with group: false`,
+        `${config.source.file}:${line}: ${subjectOf(options)} is paged ${FLOOD}; add group: true, or turn this warning off with group: false`,
     );
+}
+
+function subjectOf(options: object | null): string {
+  const targets = formatTargets(options);
+  return options !== null && "steps" in options ? `each step (${targets})` : `the rota ${targets}`;
 }

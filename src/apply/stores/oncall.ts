@@ -18,7 +18,12 @@ export const rota: DefinitionStore = {
   rows: (keys, { oncall }) =>
     selected(keys, oncall.exportedRotas()).map((one) => ({
       ...one,
-      kept: oncall.swaps.undone(one.id).map(writtenSwap),
+      kept: [
+        ...oncall.swaps.undone(one.id).map(writtenSwap),
+        ...oncall.swaps
+          .fromFile(one.id)
+          .map((swap) => ({ ...writtenSwap(swap), isFromFile: true })),
+      ],
     })),
   check: ({ bodies }, { oncall }) =>
     oncall.check({ people: bodies("person"), rotas: bodies("rota") }),

@@ -25,9 +25,11 @@ export const rota: KindDescriptor = {
 /**
  * Compares a rota's file with the server's rota. A file without `start` accepts any rotation, and
  * its swaps only add to those of the server, because people make swaps without editing files.
+ * With `prune-swaps`, they replace those that came from a file.
  */
 function rotaOf(file: Definition, actual: Definition | undefined, nowMs: number): Definition {
-  const { swaps = [], start = actual?.body["start"] } = file.body;
+  const { "prune-swaps": prunes, ...settings } = file.body;
+  const { swaps = [], start = actual?.body["start"] } = settings;
   if (actual === undefined || !Array.isArray(swaps)) return file;
   const known = Array.isArray(actual.body["swaps"]) ? actual.body["swaps"] : [];
   const keyOf = (swap: unknown): string | undefined => {
@@ -37,6 +39,10 @@ function rotaOf(file: Definition, actual: Definition | undefined, nowMs: number)
     return `${String(who)} ${Math.max(nowMs, Number(begins))} ${ends}`;
   };
   const keys = new Set([undefined, ...[...known, ...(actual.kept ?? [])].map(keyOf)]);
-  const all = [...known, ...swaps.filter((swap) => !keys.has(keyOf(swap)))];
-  return { ...oncallOf("rota", { ...file.body, start, swaps: all }), body: file.body };
+  const listed = new Set(swaps.map(keyOf));
+  const fromFile = (actual.kept ?? []).filter((swap) => isRecord(swap) && swap["isFromFile"]);
+  const pruned = new Set(prunes === true ? fromFile.map(keyOf) : []).difference(listed);
+  const remaining = known.filter((swap) => !pruned.has(keyOf(swap)));
+  const all = [...remaining, ...swaps.filter((swap) => !keys.has(keyOf(swap)))];
+  return { ...oncallOf("rota", { ...settings, start, swaps: all }), body: file.body };
 }

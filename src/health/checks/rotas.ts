@@ -18,7 +18,8 @@ export const rotas: HealthCheck = {
     },
     {
       id: "person:ID",
-      fires: "A person in a rota has no working [contact method](on-call.md#add-people).",
+      fires:
+        "A person in a rota or an escalation step does not exist, or has no working [contact method](on-call.md#add-people).",
       advice: null,
     },
   ],

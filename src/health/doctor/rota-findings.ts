@@ -25,6 +25,10 @@ export async function rotaFindings(
 }
 
 function hintOn({ isMissing, kind, rota, who }: CoverageGap): string {
+  if (rota === "")
+    return isMissing
+      ? `define the person ${who}, or correct the step`
+      : `fix the contact methods of ${who}`;
   if (isMissing === true) return `define the rota ${rota}, or correct the handler's rota option`;
   if (kind === "no-way")
     return `fix the contact methods of ${who}, then: kapacitor oncall rehearse ${rota}`;

@@ -227,3 +227,28 @@ test.each([
     expect(world.services.oncall.swaps.of("web").length > 0).toBe(isTaken);
   },
 );
+
+test("with prune-swaps, a file's swaps follow its edits, and other swaps stay", async () => {
+  await using world = DefinitionWorld.lone();
+  const { oncall, clock } = world.services;
+  const startMs = clock.now().ms;
+  const day = (days) => startMs + days * 864e5;
+  const apply = async (prunes, ...spans) => {
+    const swaps = spans.map((span) => {
+      const [from, until] = span.map((days) => new Date(day(days)).toISOString());
+      return { who: "anna", from, until };
+    });
+    const more = `prune-swaps: ${prunes}\nswaps: ${JSON.stringify(swaps)}\n`;
+    world.write({ ...FILES, "rotas/web.yaml": FILES["rotas/web.yaml"] + more });
+    await world.run("apply DIR");
+    expect((await world.run("diff DIR")).out).toBe("no differences\n");
+    return oncall.swaps.of("web").map(({ until }) => (until - startMs) / 864e5);
+  };
+  expect(await apply(true, [1, 6])).toEqual([6]);
+  await oncall.swaps.make({ rota: "web", who: "anna", by: "", from: day(20), until: day(21) });
+  expect(await apply(false, [1, 2])).toEqual([6, 2, 21]);
+  expect(await apply(true, [1, 2])).toEqual([2, 21]);
+  expect(await apply(true, [1, 6])).toEqual([6, 21]);
+  expect(await apply(true, [-1, 3])).toEqual([3, 21]);
+  expect(await apply(true)).toEqual([21]);
+});

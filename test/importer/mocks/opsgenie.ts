@@ -143,7 +143,12 @@ export function opsgenieApi(account, url) {
       return ok(all.slice(offset, offset + size), { totalCount: all.length, paging });
     }
     case "users/ID/contacts":
-      return ok(steps.map(({ contact }) => ({ ...contact, status: { enabled: true } })));
+      return ok(
+        steps.map(({ contact }) => ({
+          ...contact,
+          status: { enabled: contact.method !== account.disabledMethod },
+        })),
+      );
     case "users/ID/notification-rules":
       return ok([
         { id: "closed", name: "Closed", actionType: "closed-alert", order: 0, enabled: true },
