@@ -6,8 +6,8 @@ import { serverOf } from "../histories/sim-cluster.ts";
 import { Site } from "./site.ts";
 
 const script = `stream|from().measurement('m').groupBy('host')
-  |window().period(6s).every(2s).align()|last('code')
-  |alert().id('{{ index .Tags "host" }}').crit(lambda: "last" > 0).stateChangesOnly().topic('web')`;
+  |window().period(6s).every(2s).align()|min('code')
+  |alert().id('{{ index .Tags "host" }}').crit(lambda: "min" > 0).stateChangesOnly().topic('web')`;
 
 test.each([
   ["on time if the partition has a full window", 10, 22],
