@@ -33,6 +33,8 @@ export interface KindDescriptor {
   warning?(body: JsonRecord): string | undefined;
   /** Removes what `complete` would take from the server, but an exported file must have itself. */
   forExport?(actual: Definition): Definition;
+  /** Adds the settings of a file that the server does not store, so that `export` keeps them. */
+  withFileSettings?(actual: Definition, file: Definition): Definition;
 }
 
 export interface Folder {

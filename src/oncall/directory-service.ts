@@ -7,6 +7,7 @@ import { ACK_DURING_TIME_OFF_MS } from "./limits.ts";
 import { channelId } from "./notifications/shift-notification-event.ts";
 import { contactMethodOf } from "./person.ts";
 import {
+  byPrecedence,
   type PersonRecord,
   personRevisions,
   type RotaRecord,
@@ -205,7 +206,7 @@ export class DirectoryService implements Directory, ScheduleRecords {
     const counted = this.#tables.swaps
       .list()
       .filter(({ isAsked, from, until }) => isAsked !== true && from < until);
-    const inOrder = counted.toSorted((a, b) => a.at - b.at);
+    const inOrder = counted.toSorted(byPrecedence);
     for (const [rota, ofRota] of Map.groupBy(inOrder, (swap) => swap.rota))
       this.#swaps.set(rota, ofRota);
   }

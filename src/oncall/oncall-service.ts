@@ -195,7 +195,7 @@ export class OncallService {
       .map((record) => exportedRota(record, byRota.get(record.definition.id) ?? [], about));
   }
 
-  /** Also creates the swaps that the definition lists. It never removes one. */
+  /** Also creates the swaps that the definition lists. Only `prune-swaps` removes any. */
   saveRota(given: unknown): Promise<EditResult<Rota>> {
     return this.#edits.edit(readRotaFile(given), (file, nowMs) => {
       const { rotas } = this.#deps;
@@ -211,11 +211,10 @@ export class OncallService {
         const saved = isKnown
           ? undefined
           : await rotas.put(this.#recordOf(definition, nowMs, ambiguousHours));
-        const created = await this.swaps.restore(definition.id, swaps, nowMs);
-        const pruned = prunesSwaps
-          ? await this.swaps.prune(definition.id, swaps, nowMs)
-          : undefined;
-        return pruned ?? created ?? saved;
+        const swapped = prunesSwaps
+          ? await this.swaps.replace(definition.id, swaps, nowMs)
+          : await this.swaps.restore(definition.id, swaps, nowMs);
+        return swapped ?? saved;
       };
       return saving(definition, save());
     });

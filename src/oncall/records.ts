@@ -86,6 +86,8 @@ export interface Swap extends Swapped {
   readonly isAsked?: true;
   /** Set if a rota's file has created it. */
   readonly isFromFile?: true;
+  /** Set if its file has `prune-swaps`. It ascends in the order of the file. */
+  readonly rank?: number;
   /** Set if its file has undone it, and so can bring it back. */
   readonly isPruned?: true;
   /** Set if the swap was undone. Its `from` and `until` are the cancelled part. */
@@ -218,10 +220,20 @@ export const swaps = sharedRecord<Swap>({
     at: Integer,
     isAsked: Marker,
     isFromFile: Marker,
+    rank: Type.Optional(Integer),
     isPruned: Marker,
     undone: Type.Optional(Type.Object({ from: Integer, until: Integer, at: Integer, by: Text })),
   }),
 });
+
+/**
+ * Sorts swaps so that the later one wins. Those of a file with `prune-swaps` come first, because
+ * applying the file must not override a shift that somebody has taken.
+ */
+export function byPrecedence(a: Swap, b: Swap): number {
+  const rankOf = ({ rank }: Swap): number => rank ?? Number.MAX_SAFE_INTEGER;
+  return rankOf(a) - rankOf(b) || a.at - b.at;
+}
 
 export function personEdit(known: PersonRecord | undefined, nowMs: number): Edited<PersonDays> {
   if (known === undefined) return { since: nowMs, isGone: false, past: [] };

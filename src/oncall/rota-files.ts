@@ -13,7 +13,7 @@ import {
 import { hoursMeanings } from "#lib/input/weekly-hours.ts";
 import { formatTime, parseTime } from "#lib/time.ts";
 import type { Span } from "./person.ts";
-import type { RotaRecord, Swap } from "./records.ts";
+import { byPrecedence, type RotaRecord, type Swap } from "./records.ts";
 import { type Rota, readRota, ruleOf } from "./rota.ts";
 import { formatStart } from "./rota-start.ts";
 import { NOBODY } from "./schedule.ts";
@@ -36,7 +36,7 @@ interface WrittenSwap extends Readonly<Record<keyof Span, string>> {
 }
 
 export interface ExportedRota extends Rota {
-  /** In the order in which they were made. */
+  /** Of two that overlap, the later one wins. */
   readonly swaps?: readonly WrittenSwap[];
 }
 
@@ -66,7 +66,7 @@ export function exportedRota(
         rota === definition.id && !isAsked && (who === NOBODY || about.isPerson(who)),
     )
     .filter(({ from, until }) => until > Math.max(from, about.nowMs))
-    .toSorted((a, b) => a.at - b.at)
+    .toSorted(byPrecedence)
     .map(writtenSwap);
   const hours = ambiguousHours === undefined ? {} : { hours: ambiguousHours };
   return { ...definition, ...hours, start, ...(own.length === 0 ? {} : { swaps: own }) };

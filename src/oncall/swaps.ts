@@ -13,7 +13,7 @@ import type { Saved, SharedTable } from "#lib/shared-records.ts";
 import { uuid4 } from "#lib/uuid.ts";
 import { slotAt } from "./handoff-rule.ts";
 import { SWAP_AHEAD_MAX_MS } from "./limits.ts";
-import type { Swap } from "./records.ts";
+import { byPrecedence, type Swap } from "./records.ts";
 import { revisionAt } from "./revisions.ts";
 import type { FileSwap } from "./rota-files.ts";
 import { NOBODY, presence, type ScheduleRecords } from "./schedule.ts";
@@ -42,6 +42,12 @@ export interface SwapsDeps {
 }
 
 export const SWAPS_TO_NOBODY = "swaps to nobody";
+
+/**
+ * Every import extends the last swap of a timeline that it copies. A swap whose end is this far away
+ * is therefore extended without a notification.
+ */
+const SILENT_EXTENSION_MS = SWAP_AHEAD_MAX_MS / 2;
 
 export class Swaps {
   readonly #deps: SwapsDeps;
@@ -120,25 +126,17 @@ export class Swaps {
     swaps: readonly FileSwap[],
     nowMs: number,
   ): Promise<Saved | undefined> {
-    const { random, table } = this.#deps;
     const known = [
       ...this.of(rota).filter(({ isAsked }) => isAsked !== true),
       ...this.undone(rota),
     ];
-    const missing = swaps
-      .map((swap) => ({ ...swap, from: Math.max(nowMs, swap.from) }))
-      .filter((swap) => swap.until > nowMs && !known.some((one) => isSame(one, swap, nowMs)));
+    const missing = swaps.filter(
+      (swap) => swap.until > nowMs && !known.some((one) => isSame(one, swap, nowMs)),
+    );
     let saved: Saved | undefined;
     for (const [i, swap] of missing.entries()) {
       // Of two overlapping swaps the later one wins, so each needs its own time.
-      saved = await table.put({
-        ...swap,
-        id: uuid4(random),
-        rota,
-        at: nowMs + i,
-        by: "",
-        isFromFile: true,
-      });
+      saved = await this.#deps.table.put({ ...this.#created(rota, swap, nowMs), at: nowMs + i });
     }
     return saved;
   }
@@ -148,18 +146,43 @@ export class Swaps {
     return this.of(rota).filter(({ isFromFile }) => isFromFile);
   }
 
-  /** Undoes the swaps that a file has created, unless they are listed. Call it within an edit. */
-  async prune(
+  /** Replaces the swaps that a file has created with those that it lists. Call it within an edit. */
+  async replace(
     rota: string,
     listed: readonly FileSwap[],
     nowMs: number,
   ): Promise<Saved | undefined> {
-    let saved: Saved | undefined;
-    for (const swap of this.fromFile(rota)) {
-      if (listed.some((one) => isSame(one, swap, nowMs))) continue;
-      saved = await this.#deps.table.put({ ...undoneAt(swap, nowMs, ""), isPruned: true });
+    const unlisted = this.fromFile(rota).toSorted(byPrecedence);
+    const others = [
+      ...this.of(rota).filter(({ isAsked, isFromFile }) => !isAsked && !isFromFile),
+      ...this.undone(rota),
+    ];
+    const claim = (isWanted: (swap: Swap) => boolean): Swap | undefined => {
+      const at = unlisted.findIndex(isWanted);
+      return at === -1 ? undefined : unlisted.splice(at, 1)[0];
+    };
+    const entries = listed
+      .filter(({ until }) => until > nowMs)
+      .map((entry) => ({ entry, same: claim((one) => isSame(one, entry, nowMs)) }));
+    const changed: Swap[] = [];
+    let rank = -1;
+    for (const { entry, same } of entries) {
+      if (same === undefined && others.some((one) => isSame(one, entry, nowMs))) continue;
+      const known = same ?? claim((one) => isExtendedSilently(one, entry, nowMs));
+      // Ranks are kept where possible, so that a file rewrites only the swaps that it changes.
+      rank = Math.max(rank + 1, known?.rank ?? 0);
+      if (same?.rank === rank) continue;
+      changed.push({ ...(known ?? this.#created(rota, entry, nowMs)), until: entry.until, rank });
     }
+    for (const swap of unlisted) changed.push({ ...undoneAt(swap, nowMs, ""), isPruned: true });
+    let saved: Saved | undefined;
+    for (const swap of changed) saved = await this.#deps.table.put(swap);
     return saved;
+  }
+
+  #created(rota: string, swap: FileSwap, nowMs: number): Swap {
+    const [id, from] = [uuid4(this.#deps.random), Math.max(nowMs, swap.from)];
+    return { ...swap, id, rota, from, at: nowMs, by: "", isFromFile: true };
   }
 
   /** The cancelled parts of a rota's swaps. A file that lists them does not bring them back. */
@@ -224,6 +247,11 @@ export class Swaps {
 function isSame(a: FileSwap, b: FileSwap, nowMs: number): boolean {
   const beginsEqually = Math.max(nowMs, a.from) === Math.max(nowMs, b.from);
   return a.who === b.who && a.until === b.until && beginsEqually;
+}
+
+function isExtendedSilently(swap: Swap, entry: FileSwap, nowMs: number): boolean {
+  const isExtended = entry.until > swap.until && swap.until > nowMs + SILENT_EXTENSION_MS;
+  return isExtended && isSame(swap, { ...entry, until: swap.until }, nowMs);
 }
 
 function undoneAt(swap: Swap, nowMs: number, by: string): Swap {

@@ -250,3 +250,37 @@ describe("delivery", () => {
     expect(fake.sent).toEqual([]);
   });
 });
+
+describe("a file with prune-swaps", () => {
+  const file = (swap: object, until: string) => ({
+    ...WEEKLY,
+    "prune-swaps": true,
+    swaps: [{ ...swap, from: "2027-03-15T08:00:00Z", until: `${until}T08:00:00Z` }],
+  });
+  const taken = { from: Date.parse("2027-03-17T08:00Z"), until: Date.parse("2027-03-18T08:00Z") };
+
+  test.each([{ nobody: true }, { who: "ben" }])(
+    "extends its last swap (%j) without a notification, and a shift that was taken stays",
+    async (swap) => {
+      const { pass, service } = await begin([file(swap, "2028-03-10")]);
+      await service.swaps.make({ rota: "a", who: "chris", by: "chris", ...taken });
+      expect((await pass(1))[0]).toContain(
+        "Mon 15 March 2027, 10:00, until Fri 10 March 2028, 09:00",
+      );
+      await service.saveRota(file(swap, "2028-03-11"));
+      expect(await pass(1)).toEqual([]);
+      expect(service.directory.line("a", taken.from)[0]).toBe("chris");
+      expect(service.swaps.of("a")[0].until).toBe(Date.parse("2028-03-11T08:00Z"));
+    },
+  );
+
+  test("announces a change in the near future, but not to someone whose swap stays", async () => {
+    const { pass, service } = await begin([file({ who: "ben" }, "2027-03-19")]);
+    await service.swaps.make({ rota: "a", who: "chris", by: "chris", ...taken });
+    await pass(1);
+    await service.saveRota(file({ who: "ben" }, "2027-03-20"));
+    const told = (await pass(1)).filter((one) => one.includes("until Sat 20 March"));
+    expect(told.map((one) => one.split(" ")[1]).sort()).toEqual(["anna:", "ben:"]);
+    expect(service.directory.line("a", taken.from)[0]).toBe("chris");
+  });
+});

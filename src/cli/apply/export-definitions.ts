@@ -27,6 +27,8 @@ export interface Pair extends Omit<Sides, "isNamed"> {
   readonly names: readonly string[];
   readonly local: DesiredDefinition | undefined;
   readonly actual: Definition | undefined;
+  /** `actual`, with the settings that only the file has. */
+  readonly exported: Definition | undefined;
   /** The name of the rule file that has the rule, or that the task came from. Otherwise empty. */
   readonly ruleFile: string;
 }
@@ -68,7 +70,8 @@ export async function pairDefinitions(
     if (subject === undefined) return [];
     const path = local?.path ?? (server && free.get(server)) ?? "";
     const ruleFile = (local ? ruleFileOfPath(path) : server && ruleFileOf(server)) ?? "";
-    const { forExport = (one: Definition) => one } = DESCRIPTORS[subject.kind];
+    const { forExport = (one: Definition) => one, withFileSettings } = DESCRIPTORS[subject.kind];
+    const exported = (server && local && withFileSettings?.(server, asDeclared(local))) ?? server;
     const completed = local?.complete(server && forExport(server), {
       author: "",
       isShared: false,
@@ -92,9 +95,11 @@ export async function pairDefinitions(
         ].filter(Boolean),
         local,
         actual: server,
+        exported,
         ruleFile,
         file: local && definitionVersion(asDeclared(local)),
         server: server && definitionVersion(server),
+        written: exported === server ? undefined : exported && definitionVersion(exported),
         isCurrent: areEqual(server, completed),
         isPrunable: read.length > 0 && hasFolder === true,
         ageMs: () => ageOf(directory, paths(), nowMs),
@@ -115,7 +120,7 @@ function existingFiles(directory: string, path: string): readonly string[] {
 
 /** The changes that give a definition's own files the server's version, or remove them. */
 export function fileChangesOf(directory: string, pair: Pair, options: PairOptions): FileChanges {
-  const { actual, path } = pair;
+  const { exported: actual, path } = pair;
   const existing = existingFiles(directory, path);
   const changes = new Map<string, string | undefined>(existing.map((file) => [file, undefined]));
   for (const [ending, text] of Object.entries(actual ? textsAt(path, actual) : {})) {
@@ -132,7 +137,7 @@ export function fileChangesOf(directory: string, pair: Pair, options: PairOption
 
 /** Keeps the comments and layout of a file, if it then reads as the server's version. */
 function patchedSettings(
-  { actual, local }: Pair,
+  { exported: actual, local }: Pair,
   path: string,
   old: string,
   { nowMs, team }: PairOptions,

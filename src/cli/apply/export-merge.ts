@@ -12,6 +12,8 @@ export interface Sides {
   /** The versions, on the sides that have the definition. */
   readonly file: string | undefined;
   readonly server: string | undefined;
+  /** The version of the file once it is written, if that can differ from the server's. */
+  readonly written?: string | undefined;
   /** True if the file says what the server has, although the versions may differ. */
   readonly isCurrent: boolean;
   /** True if the user has asked for the server's version of this file. */

@@ -200,11 +200,12 @@ async function definitionChanges(
 export function recordOf({ decisions }: ExportPlan): ReadonlyMap<string, Exported | undefined> {
   const settled = decisions.filter(({ outcome }) => outcome === "current" || isTaken(outcome));
   return new Map<string, Exported | undefined>(
-    settled.map(({ outcome, sides: { id, file, server }, history: { applied, source } }) => {
+    settled.map(({ outcome, sides, history: { applied, source } }) => {
+      const { id, file, server, written } = sides;
       const last = applied && { applied: applied.at };
       // A file that is added again after its removal must not be taken for the applied one.
       if (server === undefined) return [id, last];
-      const own = outcome === "current" ? (file ?? server) : server;
+      const own = outcome === "current" ? (file ?? server) : (written ?? server);
       return [id, { file: own, server, ...(source && { source }), ...last }];
     }),
   );

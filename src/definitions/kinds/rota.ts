@@ -19,30 +19,50 @@ export const rota: KindDescriptor = {
   },
   dependency: (body) => text(body, "rest"),
   warning: ({ hours }) => ambiguousHoursWarning(hours),
-  forExport: ({ kept: _, ...actual }) => ({ ...actual, body: { ...actual.body, swaps: [] } }),
+  forExport: (actual) => ({
+    ...actual,
+    kept: swapsOf(actual.body).map((swap) => ({ ...swap, mustBeListed: true })),
+  }),
+  withFileSettings: (actual, { body }) => ({
+    ...actual,
+    ...oncallOf("rota", { ...actual.body, "prune-swaps": body["prune-swaps"] }),
+  }),
 };
+
+function swapsOf({ swaps }: JsonRecord): readonly JsonRecord[] {
+  return Array.isArray(swaps) ? swaps.filter(isRecord) : [];
+}
 
 /**
  * Compares a rota's file with the server's rota. A file without `start` accepts any rotation, and
  * its swaps only add to those of the server, because people make swaps without editing files.
- * With `prune-swaps`, they replace those that came from a file.
+ * With `prune-swaps`, they replace those that came from a file, and precede all others.
  */
 function rotaOf(file: Definition, actual: Definition | undefined, nowMs: number): Definition {
   const { "prune-swaps": prunes, ...settings } = file.body;
   const { swaps = [], start = actual?.body["start"] } = settings;
   if (actual === undefined || !Array.isArray(swaps)) return file;
-  const known = Array.isArray(actual.body["swaps"]) ? actual.body["swaps"] : [];
   const keyOf = (swap: unknown): string | undefined => {
     const { who, from, until } = isRecord(swap) ? swap : ({} as JsonRecord);
     const [begins, ends] = [from, until].map((time) => parseTime(String(time))?.ms ?? Number.NaN);
     if (Number(ends) <= nowMs) return undefined;
     return `${String(who)} ${Math.max(nowMs, Number(begins))} ${ends}`;
   };
-  const keys = new Set([undefined, ...[...known, ...(actual.kept ?? [])].map(keyOf)]);
-  const listed = new Set(swaps.map(keyOf));
-  const fromFile = (actual.kept ?? []).filter((swap) => isRecord(swap) && swap["isFromFile"]);
-  const pruned = new Set(prunes === true ? fromFile.map(keyOf) : []).difference(listed);
-  const remaining = known.filter((swap) => !pruned.has(keyOf(swap)));
-  const all = [...remaining, ...swaps.filter((swap) => !keys.has(keyOf(swap)))];
+  const kept = (actual.kept ?? []).filter(isRecord);
+  const isReplaced = (swap: JsonRecord): boolean =>
+    Boolean(swap["mustBeListed"] || (prunes === true && swap["isFromFile"]));
+  const replaced = Map.groupBy(kept.filter(isReplaced), keyOf);
+  // A running swap begins later on the server than in its file, so the server's text is used.
+  const written = new Map<string | undefined, JsonRecord>();
+  const others: JsonRecord[] = [];
+  for (const swap of swapsOf(actual.body)) {
+    if (replaced.get(keyOf(swap))?.pop() === undefined) others.push(swap);
+    else written.set(keyOf(swap), swap);
+  }
+  const keys = new Set([undefined, ...[...others, ...kept].map(keyOf)]);
+  const listed = swaps.flatMap(
+    (swap) => written.get(keyOf(swap)) ?? (keys.has(keyOf(swap)) ? [] : [swap]),
+  );
+  const all = prunes === true ? [...listed, ...others] : [...others, ...listed];
   return { ...oncallOf("rota", { ...settings, start, swaps: all }), body: file.body };
 }

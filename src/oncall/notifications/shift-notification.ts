@@ -92,13 +92,14 @@ function shiftText(rota: string, stint: Stint, lookup: PersonLookup): string {
  * who made the last change.
  */
 export function swapNotifications(
-  records: ScheduleRecords,
+  records: SwapRecords,
   swap: Swap,
   lookup: PersonLookup,
 ): readonly ShiftNotification[] {
   const { id, rota, who, by, isAsked, undone } = swap;
   const { at, until } = undone ?? swap;
-  const isAccepted = undone === undefined && who !== NOBODY && swap.from === swap.at && by !== who;
+  const isTakeover = !swap.isFromFile && who !== NOBODY && swap.from === swap.at && by !== who;
+  const isAccepted = undone === undefined && isTakeover;
   const others = isAsked === true ? [] : othersOf(records, swap);
   const textFor = (person: string): string => swapText(swap, person, lookup);
   const editor = undone?.by ?? (isAccepted && isAsked !== true ? who : by);
@@ -120,7 +121,7 @@ export function swapNotifications(
 
 function swapText(swap: Swap, person: string, { nameOf, zoneOf }: PersonLookup): string {
   const { rota, who, by, isAsked, undone } = swap;
-  const times = timesText(undone ?? swap, zoneOf(person));
+  const times = timesText(undone ?? swap, zoneOf(person), (undone ?? swap).at);
   if (who === NOBODY) {
     return undone === undefined
       ? `Nobody is on call for ${rota} ${times}: a swap has cancelled your shift for that time.`
@@ -138,13 +139,16 @@ function swapText(swap: Swap, person: string, { nameOf, zoneOf }: PersonLookup):
 }
 
 /** The people who would have been on call without the swap. */
-function othersOf(records: ScheduleRecords, { id, rota, who, undone, ...swap }: Swap): string[] {
+function othersOf(records: SwapRecords, { id, rota, who, undone, ...swap }: Swap): string[] {
   const { from, until } = undone ?? swap;
   const without: ScheduleRecords = {
     rota: (other) => records.rota(other),
     person: (other) => records.person(other),
     swaps(other) {
-      const all = records.swaps(other);
+      // A swap from a file with `prune-swaps` does not affect those that were made elsewhere.
+      const all = records
+        .swaps(other)
+        .filter(({ rank }) => swap.rank === undefined || rank !== undefined);
       const at = all.findIndex((one) => one.id === id);
       return at === -1 ? all : all.slice(0, at);
     },
@@ -233,7 +237,12 @@ export function handoffAnnouncements(
 
 const NEVER = Number.POSITIVE_INFINITY;
 
-function timesText({ from, until }: Span, zone: string): string {
-  const end = until === NEVER ? "" : `, until ${formatLocalTime(zone, until)}`;
-  return `from ${formatLocalTime(zone, from)}${end} (${zone})`;
+/** With `writtenMs`, the dates have their years if the span ends in a later year. */
+function timesText({ from, until }: Span, zone: string, writtenMs?: number): string {
+  const yearOf = (ms: number): number =>
+    Temporal.Instant.fromEpochMilliseconds(ms).toZonedDateTimeISO(zone).year;
+  const hasYears = writtenMs !== undefined && yearOf(until) !== yearOf(writtenMs);
+  const format = (ms: number): string =>
+    formatLocalTime(zone, ms).replace(",", hasYears ? ` ${yearOf(ms)},` : ",");
+  return `from ${format(from)}${until === NEVER ? "" : `, until ${format(until)}`} (${zone})`;
 }

@@ -252,3 +252,46 @@ test("with prune-swaps, a file's swaps follow its edits, and other swaps stay", 
   expect(await apply(true, [-1, 3])).toEqual([3, 21]);
   expect(await apply(true)).toEqual([21]);
 });
+
+function pruningFile(world, ...swaps) {
+  const day = (days) => new Date(world.services.clock.now().ms + days * 864e5).toISOString();
+  const listed = swaps.map(
+    ([who, from, until]) => `  - {who: ${who}, from: "${day(from)}", until: "${day(until)}"}\n`,
+  );
+  const web = `${FILES["rotas/web.yaml"]}start: 2026-11-16\nprune-swaps: true\nswaps:\n${listed.join("")}`;
+  world.write({ ...FILES, "rotas/web.yaml": web });
+  return web;
+}
+
+test("with prune-swaps, the order of the file decides among its swaps after every edit", async () => {
+  await using world = DefinitionWorld.lone();
+  const { oncall, clock } = world.services;
+  const onCall = async (...swaps) => {
+    pruningFile(world, ...swaps);
+    await world.run("apply DIR");
+    expect((await world.run("diff DIR")).out).toBe("no differences\n");
+    return oncall.directory.line("web", clock.now().ms + 2.5 * 864e5)[0];
+  };
+  expect(await onCall(["ben", 1, 6], ["anna", 2, 3])).toBe("anna");
+  expect(await onCall(["ben", 1, 7], ["anna", 2, 3])).toBe("anna");
+  expect(await onCall(["anna", 2, 3], ["ben", 1, 7])).toBe("ben");
+  expect(await onCall(["ben", 1, 7], ["anna", 2, 3], ["ben", 1, 7])).toBe("ben");
+  await world.run("oncall take web -from 2026-11-24 -for 2d -user anna");
+  expect(await onCall(["ben", 1, 8])).toBe("anna");
+});
+
+test("export leaves a file with past and running swaps alone, and keeps prune-swaps", async () => {
+  await using world = DefinitionWorld.lone();
+  const text = () => readFileSync(join(world.directory, "rotas/web.yaml"), "utf8");
+  const web = pruningFile(world, ["ben", -3, -1], ["anna", -1, 2], ["ben", 2, 300]);
+  await world.run("apply DIR");
+  await world.run("export DIR");
+  expect(text()).toBe(web);
+  await world.run("oncall give web anna -from 2027-02-01 -for 1d");
+  expect((await world.run("export DIR")).out).toStartWith("wrote rotas/web.yaml");
+  expect(text()).toContain("prune-swaps: true\n");
+  expect(text()).toContain("2027-02-01");
+  expect((await world.run("diff DIR")).out).toBe("no differences\n");
+  await world.run("oncall give web anna -from 2027-03-01 -for 1d");
+  expect((await world.run("export DIR")).out).toStartWith("wrote rotas/web.yaml");
+});
