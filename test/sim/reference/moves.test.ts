@@ -197,7 +197,13 @@ test("state from a release that builds other nodes is left out, with a warning",
     return { ...saved, layouts: saved.layouts.slice(1) };
   });
   const warnings = [];
-  const log = { debug() {}, info() {}, warn: (...line) => warnings.push(line), error() {}, with: () => log };
+  const log = {
+    debug() {},
+    info() {},
+    warn: (...line) => warnings.push(line),
+    error() {},
+    with: () => log,
+  };
   const play = new Play(planOf({ count: COUNT }, movesAt(5)), () => log).runUntil(40);
   expect(warnings).toContainEqual([
     "senders that have moved here start without their state",
