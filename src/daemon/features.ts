@@ -6,6 +6,7 @@
 import { SharedRecords } from "#cluster/replication/shared/shared-records.ts";
 import type { AlertService } from "#delivery/alert-service.ts";
 import type { Closers } from "#lib/closers.ts";
+import type { PolicyUse } from "#oncall/directory.ts";
 import type { Suspension } from "#ownership/suspension.ts";
 import type { Member } from "./member.ts";
 import { openAcks } from "./start/acks.ts";
@@ -53,7 +54,9 @@ export function openFeatures(base: Base, ports: MemberPorts, closers: Closers) {
     placement: openPlacement(member, delivery, ports.suspension),
     auth: openAuthTables(member),
     acks: openAcks(member, alerting, delivery, history),
-    oncall: openOncall(member, alerting, delivery),
+    oncall: openOncall(member, alerting, delivery, (): readonly PolicyUse[] =>
+      replicated.routes.receiverPolicies(),
+    ),
     routes: openRoutes(member, alerting, delivery),
     silencing: openSilences(member, alerting, delivery, history),
     history,

@@ -74,6 +74,8 @@ export interface OncallDeps extends OncallTables {
   /** Lists the on-call handlers of all topics. */
   uses(): readonly RotaUse[];
   policies?(): readonly PolicyUse[];
+  /** The steps of all receivers, including those that no route names yet. */
+  receiverPolicies?(): readonly PolicyUse[];
   /** Returns an error that names a member which lacks the capability, or `undefined`. */
   unsupported(capabilities: readonly string[]): string | undefined;
 }
@@ -311,7 +313,7 @@ export class OncallService {
   }
 
   /**
-   * Sends test notifications for a rota, and for all escalation steps of the handlers that page it.
+   * Sends test notifications for a rota, and for all escalation steps of the receivers that page it.
    * Returns `undefined` if the rota does not exist.
    */
   async sendTestNotifications(id: string): Promise<readonly TestResult[] | undefined> {
@@ -323,7 +325,12 @@ export class OncallService {
     const places = new Map(peopleOf(id).map((who) => [who, new Set<string>()]));
     const add = (who: string, place: string) =>
       places.set(who, (places.get(who) ?? new Set<string>()).add(place));
-    for (const { handler, steps } of this.#policiesWith(({ rotas }) => rotas.includes(id))) {
+    const policies = [
+      ...(this.#deps.policies?.() ?? []),
+      ...(this.#deps.receiverPolicies?.() ?? []),
+    ];
+    for (const { handler, steps } of policies) {
+      if (!steps.some(({ rotas }) => rotas.includes(id))) continue;
       for (const [i, { people, rotas }] of steps.entries()) {
         const step = `${recipientName(handler, new Map())} step ${i + 1}`;
         for (const rota of rotas) for (const who of peopleOf(rota)) add(who, `${step} (${rota})`);

@@ -234,3 +234,10 @@ test("the interval of a group does not delay or skip loops", async () => {
     "6 ops",
   ]);
 });
+
+test("when the running loop is removed, its step keeps its wait and nobody is paged again", async () => {
+  const site = await firing(policy("ben 2, chris 4", 1));
+  expect(await pages(site, 9)).toEqual(["0 ben", "2 chris", "6 ben", "8 chris"]);
+  edit(site, policy("ben 2, chris 4"));
+  expect(await pages(site, 8, 9)).toEqual(["12 ops"]);
+});

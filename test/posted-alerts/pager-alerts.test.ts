@@ -121,6 +121,54 @@ receivers: [{name: pager, rota_configs: [{steps: [{people: anna, wait: 20s}, {pe
     expect(ack()).toBeUndefined();
   });
 
+  const STEPS = `route: {receiver: pager}
+receivers: [{name: pager, rota_configs: [{steps: [{people: anna, wait: 20s}, {people: ben}]}]}]`;
+  const paged = (site, second) =>
+    site
+      .at(second)
+      .received.filter(({ event }) => event.level > 0)
+      .map(({ to }) => to);
+
+  test.each([
+    ["critical", []],
+    ["warning", ["ben"]],
+  ])("a person who acknowledges the %s page stops it and lower severities", (severity, later) => {
+    const { site, trigger } = open(members, STEPS);
+    site.rota(["anna", "ben"]);
+    for (const [i, priority] of ["P5", "P3", "P1"].entries()) {
+      trigger({ message: "Disk", priority }, i);
+      site.at(3 * (i + 1));
+    }
+    site.acknowledge(ALERT.topic, ALERT.id.replace("critical", severity), "anna");
+    expect(paged(site, 100)).toEqual(["anna", "anna", "anna", ...later]);
+  });
+
+  test("a person keeps an alert that the tool closes and raises again at once", () => {
+    const { ack, close, site, trigger } = open(members, STEPS);
+    site.rota(["anna", "ben"]);
+    trigger({ message: "Disk" }, 0);
+    site.at(10).acknowledge(ALERT.topic, ALERT.id, "anna");
+    site.at(30);
+    close(1);
+    site.at(40);
+    trigger({ message: "Disk" }, 2);
+    expect(paged(site, 120)).toEqual(["anna", "anna"]);
+    expect(ack().who).toBe("anna");
+  });
+
+  test("a repeat does not end the acknowledgement of a tool", () => {
+    const { ack, acknowledge, site, trigger } = open(members, STEPS);
+    site.rota(["anna", "ben"]);
+    trigger({ message: "Disk" }, 0);
+    site.at(10);
+    acknowledge(1);
+    // Anna gets the page, and is then told who has acknowledged it.
+    expect(paged(site, 30)).toEqual(["anna", "anna"]);
+    trigger({ message: "Disk" }, 2);
+    expect(paged(site, 100)).toEqual(["anna", "anna"]);
+    expect(ack().who).toBe("integration:zabbix");
+  });
+
   test("a key acknowledges only its own firing alert, and does not take it from a person", () => {
     const { ack, acknowledge, site, trigger } = open(members);
     acknowledge(0);

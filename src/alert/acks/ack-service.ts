@@ -6,6 +6,7 @@
  */
 
 import { Type } from "@sinclair/typebox";
+import { lowerSeverityIds } from "#domain/pager-alert-ids.ts";
 import { type Cancel, type Clock, every, everyFrom } from "#lib/clock.ts";
 import { Flag, Integer, listOf, nanoTime, Text } from "#lib/decoder.ts";
 import { errorMessage } from "#lib/errors.ts";
@@ -32,7 +33,7 @@ import {
   FIRST_CLEANUP_MS,
 } from "../limits.ts";
 import { LevelSchema } from "../schemas.ts";
-import { PAGES_TOPIC } from "../topic-table.ts";
+import { PAGES_TOPIC, RULES_TOPIC } from "../topic-table.ts";
 import {
   type AckAction,
   acknowledgedAction,
@@ -185,7 +186,23 @@ export class AckService implements AckDefinitions {
     const state = await this.#deps.stateOf(alert);
     if (state === undefined || state.level === OK) return notOpen(alert);
     const ack = this.#acknowledged(alert, state, draft);
-    return this.#save(ack, state, [acknowledgedAction(ack, this.of(alert, state))]);
+    const edit = await this.#save(ack, state, [acknowledgedAction(ack, this.of(alert, state))]);
+    return this.#takeLowerSeverities(edit, draft);
+  }
+
+  /** A pager's alert has an event for each severity, and a response covers the lower ones too. */
+  async #takeLowerSeverities(edit: AckEdit, draft: AckDraft): Promise<AckEdit> {
+    if (edit.kind === "refused") return edit;
+    for (const alert of lowerSeverities(edit.ack)) {
+      const state = await this.#deps.stateOf(alert);
+      if (state === undefined || state.level === OK) continue;
+      const ack = this.#acknowledged(alert, state, draft);
+      const held = this.of(alert, state);
+      if (held?.who === ack.who && held.until?.ms === ack.until?.ms) continue;
+      const saved = await this.#save(ack, state, [acknowledgedAction(ack, held)]);
+      if (saved.kind === "refused") return saved;
+    }
+    return edit;
   }
 
   async unacknowledge(alert: AlertName, who: string): Promise<AckEdit> {
@@ -220,10 +237,11 @@ export class AckService implements AckDefinitions {
     const details = { who, handler, ...note, ...(viaLink && note.text && { viaLink }) };
     // Whoever pages someone by hand has not responded to anything.
     const isResponse = held === undefined && alert.topic !== PAGES_TOPIC;
-    return this.#save({ ...ack, asked }, state, [
+    const edit = await this.#save({ ...ack, asked }, state, [
       ...(isResponse ? [acknowledgedAction({ ...ack, comment: "" })] : []),
       { verb: "reassigned", atMs: at.ms, details },
     ]);
+    return isResponse ? this.#takeLowerSeverities(edit, draft) : edit;
   }
 
   /** Call it for each event that a topic has accepted. */
@@ -384,6 +402,10 @@ export class AckService implements AckDefinitions {
       }
     }
   }
+}
+
+function lowerSeverities({ topic, id }: AlertName): readonly AlertName[] {
+  return topic === RULES_TOPIC ? lowerSeverityIds(id).map((one) => ({ topic, id: one })) : [];
 }
 
 function notOpen({ topic, id }: AlertName, why = "there is no such open alert"): AckEdit {

@@ -31,8 +31,7 @@ export function handlersOf(
   const expand = (receiver: string, count: number): readonly RoutedSpec[] => {
     const specOf = (name: string, lane: number) => ({
       topic: RULES_TOPIC,
-      // A colon separates the person in the IDs of on-call handlers.
-      id: `${receiver.replace(/[%:]/g, encodeURIComponent)}/${name}${lane === 0 ? "" : `.${lane + 1}`}`,
+      id: `${handlerIdOf(receiver, name)}${lane === 0 ? "" : `.${lane + 1}`}`,
       match: "",
     });
     const integrations = receivers.get(receiver)?.integrations ?? [];
@@ -79,6 +78,11 @@ export function handlersOf(
     if (fallback !== undefined) used.add(fallback);
   }
   return [...used];
+}
+
+/** A colon separates the person in the IDs of on-call handlers, so it is escaped. */
+export function handlerIdOf(receiver: string, name: string): string {
+  return `${receiver.replace(/[%:]/g, encodeURIComponent)}/${name}`;
 }
 
 /** The integrations and services whose incidents or alarms can be acknowledged. */

@@ -1,6 +1,7 @@
 /** Opens people, rotas and shift reminders. */
 
 import { rotaFindings } from "#health/doctor/rota-findings.ts";
+import type { PolicyUse } from "#oncall/directory.ts";
 import { calendarLinks } from "#oncall/ical/calendar-links.ts";
 import type { ShiftNotificationSender } from "#oncall/notifications/shift-notification-service.ts";
 import { ShiftNotificationService } from "#oncall/notifications/shift-notification-service.ts";
@@ -15,6 +16,7 @@ export function openOncall(
   member: Member,
   { alerts }: Alerting,
   { topicReads }: Delivery,
+  receiverPolicies: () => readonly PolicyUse[],
 ): OncallService {
   const { registry, shared } = member;
   const oncall = new OncallService({
@@ -27,6 +29,7 @@ export function openOncall(
     send: (...args) => alerts.people.try(...args),
     uses: () => alerts.handlers.onCall.uses(),
     policies: () => alerts.handlers.onCall.policies(),
+    receiverPolicies,
     // A release without on-call handlers stores people and rotas without reading them.
     unsupported: (capabilities) => unsupported(member, capabilities, "handler oncall"),
     whyMute(spec) {

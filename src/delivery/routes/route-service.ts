@@ -8,6 +8,7 @@ import { type Routable, RoutedTopics } from "#alertmanager/routed-topics.ts";
 import { CONFIG_ID, type ConfigSource } from "#alertmanager/source.ts";
 import type { Log } from "#lib/log.ts";
 import type { SharedTable } from "#lib/shared-records.ts";
+import type { PolicyUse } from "#oncall/directory.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
 import type { RoutedHandlers } from "./routed-handlers.ts";
 
@@ -63,6 +64,11 @@ export class RouteService {
 
   get config(): AlertmanagerConfig | undefined {
     return this.#opened?.config;
+  }
+
+  /** See `RoutedHandlers`. */
+  receiverPolicies(): readonly PolicyUse[] {
+    return this.#opened?.receiverPolicies() ?? [];
   }
 
   /** `undefined` on a member that does not own the topic, and so lacks its alerts. */

@@ -13,7 +13,7 @@ import type { EventMatch } from "#alert/match.ts";
 import { shownState } from "#alert/shown-state.ts";
 import { RULES_TOPIC } from "#alert/topic-table.ts";
 import { type AlertmanagerConfig, configOf, routingTree } from "#alertmanager/config/config.ts";
-import type { RoutedSpec } from "#alertmanager/config/handlers.ts";
+import { handlerIdOf, type RoutedSpec } from "#alertmanager/config/handlers.ts";
 import { ConfigError } from "#alertmanager/config/reader.ts";
 import { differencesOf } from "#alertmanager/differences.ts";
 import { linkTagsOf } from "#alertmanager/group-link.ts";
@@ -32,10 +32,12 @@ import {
 import type { ConfigSource } from "#alertmanager/source.ts";
 import { NotificationTemplates } from "#alertmanager/templates/notification-templates.ts";
 import { mutingIntervals } from "#alertmanager/time-intervals.ts";
+import { readSteps } from "#domain/escalation-steps.ts";
 import { TEAM_LABEL } from "#domain/teams.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import type { Log } from "#lib/log.ts";
+import type { PolicyUse } from "#oncall/directory.ts";
 import type { DeliveryComponents } from "../components.ts";
 import type { DeliveryContext, Routing } from "../context.ts";
 import type { ActiveHandler } from "../handlers/active-handler.ts";
@@ -116,6 +118,21 @@ export class RoutedHandlers implements Routing {
 
   get hasRoutes(): boolean {
     return this.#sources.size > 0;
+  }
+
+  /** The escalation steps of all receivers, whether or not a route names them. */
+  receiverPolicies(): readonly PolicyUse[] {
+    return [...(this.config?.rotas ?? [])].flatMap(([receiver, targets]) =>
+      targets.flatMap(({ name, options }) => {
+        const steps = options?.["steps"];
+        if (steps === undefined) return [];
+        return {
+          topic: RULES_TOPIC,
+          handler: handlerIdOf(receiver, name),
+          steps: readSteps(steps),
+        };
+      }),
+    );
   }
 
   get isOwner(): boolean {

@@ -11,6 +11,7 @@ import { ACK_TEXT_MAX, INCIDENT_RETURNS_MS } from "#alert/limits.ts";
 import { RULES_TOPIC } from "#alert/topic-table.ts";
 import { SEVERITIES } from "#api/alert-sources.ts";
 import { hashOf } from "#auth/secret-token.ts";
+import { pagerAlertId } from "#domain/pager-alert-ids.ts";
 import { TEAM_LABEL } from "#domain/teams.ts";
 import { PAGER_KEY_LENGTH_MAX, PAGER_LABEL_LENGTH_MAX } from "#posted-alerts/limits.ts";
 import type { PostedAlert } from "#posted-alerts/posted-alert.ts";
@@ -168,9 +169,8 @@ function identityLabels({ integration, dedupKey }: PagerAlertName): Texts {
   return { integration: integration.name, dedup_key: shortened(dedupKey) };
 }
 
-/** An integration's name has no comma, so no key can reach the alert of another integration. */
 function idOf({ integration, dedupKey }: PagerAlertName, severity: Severity): string {
-  return `integration=${integration.name},severity=${severity},dedup_key=${shortened(dedupKey)}`;
+  return pagerAlertId(integration.name, severity, shortened(dedupKey));
 }
 
 const HASH_LENGTH = 32;
