@@ -241,3 +241,19 @@ test("when the running loop is removed, its step keeps its wait and nobody is pa
   edit(site, policy("ben 2, chris 4"));
   expect(await pages(site, 8, 9)).toEqual(["12 ops"]);
 });
+
+const SHORT = { rota: "storage", next: "2m", otherwise: "ops" };
+
+test.each([
+  ["the short form", SHORT],
+  ["steps", { steps: [{ rota: "storage", next: "2m" }, ...TWO_STEPS], otherwise: "ops" }],
+])("an edit from %s to the short form neither delays nor repeats the fallback", async (_, from) => {
+  const site = await firing(from, ["ben", "chris"]);
+  expect(await pages(site, 3)).toEqual(["0 ben", "2 chris"]);
+  edit(site, { ...SHORT, "ack-timeout": "1h" });
+  expect(await pages(site, 3, 3)).toEqual(["4 ops"]);
+  edit(site, SHORT);
+  expect(await pages(site, 6, 6)).toEqual([]);
+  await site.raise(OK);
+  expect(site.heard().sort()).toEqual(["ben-0 0", "chris-0 0", "ops 0"]);
+});

@@ -71,7 +71,7 @@ export class HandlerLifecycle {
   }
 
   /** Keeps a deleted handler's records for a while, because tools delete and recreate handlers. */
-  deleted({ log, identity: { spec } }: ActiveHandler): void {
+  deleted({ escalation, log, identity: { spec } }: ActiveHandler): void {
     const { clock, records, registry } = this.#context;
     log.deletedAtMs = clock.now().ms;
     if (spec === undefined || log.topic === PEOPLE_TOPIC) return;
@@ -80,7 +80,12 @@ export class HandlerLifecycle {
       this.#deps.contacts.release(log);
       return;
     }
-    const renamed = registry.of(log.topic).find((other) => areAlike(other.identity.spec, spec));
+    // A fallback has the definition of its on-call handler, but is not renamed to it.
+    const renamed = registry
+      .of(log.topic)
+      .find(
+        (other) => other.log.id !== escalation?.onCall?.id && areAlike(other.identity.spec, spec),
+      );
     if (renamed !== undefined) this.#give(this.#take(log), renamed);
   }
 
