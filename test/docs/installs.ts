@@ -29,6 +29,7 @@ export const NOT_HERE: Readonly<Record<string, string>> = {
     "starts up to twelve members; test/e2e/bench.test.ts runs it with --full-size",
   "kapacitor alertmanager": "runs a server: see e2e/alertmanager/swap.test.ts",
   "./scripts/bench scale": "needs Alertmanager, and takes many minutes",
+  "./scripts/bench peers": "needs other programs, and takes an hour",
   "./scripts/bench --only fleet --scale 2": "takes minutes",
   "./scripts/bench --only start": "takes minutes",
   "./scripts/bench --only sql-rules": "takes minutes, and needs PostgreSQL",
