@@ -72,6 +72,8 @@ export class SelectorProbes {
   ): SeriesCount | undefined {
     const probe = this.#probeOf(source, spec);
     probe.intervalMs = Math.min(probe.intervalMs, intervalMs);
+    // A probe that explains an earlier result must not wait behind the first probes of all rules.
+    probe.isWanted ||= probe.triedMs === -Infinity && notBeforeMs > -Infinity;
     if (probe.result === undefined || probe.result.atMs >= notBeforeMs) return probe.result;
     probe.isWanted = true;
     return undefined;

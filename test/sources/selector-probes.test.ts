@@ -119,3 +119,13 @@ test("a probe reads the time and the tenant of its rule", async () => {
     ["b", 60_000],
   ]);
 });
+
+test("a probe that explains an empty result goes before those that were never sent", async () => {
+  const { probes, round } = prober();
+  const selectors = Array.from({ length: 1_600 }, (_, i) => `m${i}`);
+  await round(selectors);
+  const cause = () => probes.countOf(SOURCE, { text: "cause" }, INTERVAL_MS, 0)?.count;
+  expect(cause()).toBeUndefined();
+  await round(selectors);
+  expect(cause()).toBe(0);
+});
