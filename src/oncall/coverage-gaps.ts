@@ -91,10 +91,10 @@ export class CoverageGapFinder {
       return says === undefined ? [] : [{ ...span, rota: id, kind: "no-way", who, says }];
     });
     // Only the first rota of a chain knows whether the hours that the others exclude are covered.
-    const judged = this.#offHoursRotas.has(id)
+    const checked = this.#offHoursRotas.has(id)
       ? coming.filter((shift) => shift.rota === id || shift.turnOf !== undefined)
       : coming;
-    const own = joined(id, judged).map((one) => ({ ...one, from: Math.max(nowMs, one.from) }));
+    const own = joined(id, checked).map((one) => ({ ...one, from: Math.max(nowMs, one.from) }));
     return [...own, ...unreached];
   }
 

@@ -185,14 +185,14 @@ export class SenderBacklogs {
     const nowMs = this.#deps.clock.monoMs();
     const active = [...this.#hosts.values()].filter((host) => host.wasActive(nowMs));
     const saved: Static<typeof SavedHosts> = [];
-    let room = SAVED_HOSTS_MAX;
+    let remaining = SAVED_HOSTS_MAX;
     for (const host of active.sort((a, b) => a.latestMs - b.latestMs)) {
-      if (room === 0) break;
+      if (remaining === 0) break;
       const series = seriesOf(host)
-        .slice(0, room)
+        .slice(0, remaining)
         .map((one) => out.series(one));
       if (series.length === 0) continue;
-      room -= series.length;
+      remaining -= series.length;
       saved.push([host.key, host.latestMs, Math.round(host.lagMs), host.intervalMs | 0, series]);
     }
     return saved;
