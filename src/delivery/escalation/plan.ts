@@ -113,7 +113,8 @@ export function stageAttempt(
   const isFirst = !round.wasSent(record) && !isAssigneeFirst(context, record, position);
   const turn = turns.findLast((one) => one.atMs <= atMs) ?? (isFirst ? turns[0] : undefined);
   const knownStage = known === undefined ? -1 : stageIndexOf(order.stages, known.stage);
-  return turn === undefined || turn.stage <= knownStage ? known : { stage: turn.stageId, atMs };
+  const isNew = turn !== undefined && !turn.isSent && turn.stage > knownStage;
+  return isNew ? { stage: turn.stageId, atMs } : known;
 }
 
 /** Returns the later of the last handoff and the end of the last acknowledgement, or 0. */

@@ -252,7 +252,8 @@ export class Round {
     const { frontStage, isCounted } = walk;
     const { escalation, event, sent } = record;
     if (escalation === undefined || event?.level !== this.#record.event?.level) return 0;
-    if (isCounted) {
+    // A page has no stage if it was sent before the short form was changed to steps.
+    if (isCounted && (!turn.isSent || this.attemptOf(record) !== undefined)) {
       const attempt = this.#attemptIn(walk, turn.stage, record);
       if (attempt !== undefined) return attempt.atMs - turn.atMs;
       return turn.isSent || turn.stage < frontStage ? 0 : Math.max(0, this.#nowMs - turn.atMs);

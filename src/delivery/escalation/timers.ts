@@ -30,8 +30,8 @@ export function startEscalation(
     ? headStartMs(context, record.log.handler, event)
     : Math.max(0, event.time.ms - lineStart(context, record, event, since).ms);
   const { sent } = record;
-  const sinceMs = receivedMs - passedMs;
   const began = event.expiry?.isAfterHold ? event.time : since;
+  const sinceMs = Math.min(receivedMs - passedMs, runningSinceMs(context, record, began));
   const isSentInIncident = sent !== undefined && !isLater(began, sent.time);
   record.escalation = {
     sinceMs,
@@ -42,6 +42,22 @@ export function startEscalation(
     attempt: isSentInIncident && sent.level === OK ? sent.attempt : undefined,
     isSuspended: false,
   };
+}
+
+/**
+ * Returns when the other timers of the record's on-call handler began in this incident, or Infinity.
+ * Whoever an edit adds joins that escalation, so the waits that have passed do not begin again.
+ */
+function runningSinceMs(context: DeliveryContext, record: LogRecord, began: Time): number {
+  let earliestMs = Number.POSITIVE_INFINITY;
+  // A timer that is restarted must not follow those that are about to be restarted too.
+  if (record.escalation !== undefined) return earliestMs;
+  for (const { escalation, event } of lineOf(context, record)) {
+    if (escalation === undefined || escalation.sinceMs === AT_ONCE) continue;
+    if (event !== undefined && !isLater(began, event.time))
+      earliestMs = Math.min(earliestMs, escalation.sinceMs);
+  }
+  return earliestMs;
 }
 
 /** Restarts escalations when a rising level ends an acknowledgement. `first` has no delay. */
