@@ -262,7 +262,9 @@ describe("a file with prune-swaps", () => {
   test.each([{ nobody: true }, { who: "ben" }])(
     "extends its last swap (%j) without a notification, and a shift that was taken stays",
     async (swap) => {
-      const { pass, service } = await begin([file(swap, "2028-03-10")]);
+      const { clock, pass, service } = await begin([WEEKLY]);
+      clock.advance(1_000);
+      await service.saveRota(file(swap, "2028-03-10"));
       await service.swaps.make({ rota: "a", who: "chris", by: "chris", ...taken });
       expect((await pass(1))[0]).toContain(
         "Mon 15 March 2027, 10:00, until Fri 10 March 2028, 09:00",
@@ -279,8 +281,55 @@ describe("a file with prune-swaps", () => {
     await service.swaps.make({ rota: "a", who: "chris", by: "chris", ...taken });
     await pass(1);
     await service.saveRota(file({ who: "ben" }, "2027-03-20"));
-    const told = (await pass(1)).filter((one) => one.includes("until Sat 20 March"));
-    expect(told.map((one) => one.split(" ")[1]).sort()).toEqual(["anna:", "ben:"]);
+    const told = (await pass(1)).map((one) => one.slice(12).replace(/ from .*/, ""));
+    expect(told.sort()).toEqual([
+      "anna: ben covers your shift in a",
+      "ben: Somebody has put you on call for a",
+      "ben: The swap that put ben on call for a",
+    ]);
     expect(service.directory.line("a", taken.from)[0]).toBe("chris");
+  });
+});
+
+describe("an imported rota that consists of swaps", () => {
+  /** Each swap lasts for a day, from 20 March on. Anna's rotation never applies. */
+  const file = (...people: string[]) => ({
+    ...WEEKLY,
+    people: ["anna"],
+    until: `2027-03-${20 + people.length} 09:00`,
+    "prune-swaps": true,
+    swaps: ["", ...people].map((who, i) => ({
+      ...(who === "" ? { nobody: true } : { who }),
+      from: `2027-03-${i === 0 ? 15 : 19 + i}T08:00:00Z`,
+      until: `2027-03-${20 + i}T08:00:00Z`,
+    })),
+  });
+  const told = async ({ pass }) =>
+    (await pass(1)).map((one) => one.slice(12).replace(/ from (\w+).*\)/, " $1")).sort();
+
+  test("tells people only of their own shifts, when it is created and extended", async () => {
+    const site = await begin([file("anna", "ben", "")]);
+    expect(await told(site)).toEqual([
+      "anna: Somebody has put you on call for a Sat.",
+      "ben: Somebody has put you on call for a Sun.",
+    ]);
+    await site.service.saveRota(file("anna", "ben", "", "chris"));
+    expect(await told(site)).toEqual([
+      "chris: Somebody has put you on call for a Tue.",
+      expect.stringContaining("chris: The rota a was edited"),
+    ]);
+  });
+
+  test("tells only the two people whose shift has changed hands", async () => {
+    const site = await begin([file("anna", "ben")]);
+    await site.pass(1);
+    await site.service.saveRota(file("anna", "chris"));
+    const changed = `The swap that put ben on call for a Sun was changed or removed. Check your shifts on ${ONCALL_PAGE}.`;
+    expect(await told(site)).toEqual([
+      `ben: ${changed}`,
+      "ben: chris covers your shift in a Sun.",
+      "chris: Somebody has put you on call for a Sun.",
+      `chris: ${changed}`,
+    ]);
   });
 });

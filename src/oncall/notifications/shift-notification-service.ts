@@ -27,9 +27,9 @@ import {
   type PersonLookup,
   type ShiftNotification,
   shiftReminders,
-  swapNotifications,
 } from "./shift-notification.ts";
 import { shiftNotificationEvent } from "./shift-notification-event.ts";
+import { swapNotifications } from "./swap-notifications.ts";
 
 /** Implemented by the alert service. */
 export interface ShiftNotificationSender {
@@ -107,9 +107,8 @@ export class ShiftNotificationService {
     for (const [id, until] of this.#submitted) if (until <= nowMs) this.#submitted.delete(id);
     const people = oncall.people();
     const named = namesOf(people);
-    const notifications = directory
-      .changedSwaps(nowMs - SWAP_NOTIFICATION_MS)
-      .flatMap((swap) => swapNotifications(directory, swap, named));
+    const changed = directory.changedSwaps(nowMs - SWAP_NOTIFICATION_MS);
+    const notifications = [...swapNotifications(directory, changed, named)];
     const span = { from: nowMs, until: nowMs + DAY_MS + 2 * SHIFT_REMINDERS_PLAN_MS };
     const announcements: ShiftNotification[] = [];
     const recent = { ...span, from: nowMs - SWAP_NOTIFICATION_MS };

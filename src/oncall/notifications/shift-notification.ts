@@ -1,5 +1,5 @@
 /**
- * Computes shift reminders, and notifications about swaps, edits and handoffs.
+ * Computes shift reminders, and notifications about edits and handoffs.
  *
  * They depend only on replicated records, so all members produce the same notifications with the
  * same IDs.
@@ -12,9 +12,9 @@ import { formatLocalTime } from "#lib/zones/wall-time.ts";
 import { MOVED_SHIFTS_MS, SWAP_NOTIFICATION_MS } from "../limits.ts";
 import type { Span } from "../person.ts";
 import type { Swap } from "../records.ts";
-import { NOBODY, type ScheduleRecords } from "../schedule.ts";
+import type { ScheduleRecords } from "../schedule.ts";
 import { isLeftOut, nowAndNext, type Stint, shiftsBetween, stintsFrom } from "../shifts.ts";
-import { channelId, ONCALL_PAGE } from "./shift-notification-event.ts";
+import { channelId } from "./shift-notification-event.ts";
 
 export interface ShiftNotification extends Span {
   /** Unique per notification, and the same on all members. */
@@ -29,7 +29,7 @@ export interface ShiftNotification extends Span {
   readonly isUrgent?: boolean;
 }
 
-interface SwapRecords extends ScheduleRecords {
+export interface SwapRecords extends ScheduleRecords {
   swaps(rota: string): readonly Swap[];
 }
 
@@ -85,78 +85,6 @@ function shiftText(rota: string, stint: Stint, lookup: PersonLookup): string {
       ? `, because ${lookup.nameOf(insteadOf)} is unavailable and nobody is covering`
       : "";
   return `You are on call for ${rota} ${timesText(stint, lookup.zoneOf(who))}${why}.`;
-}
-
-/**
- * Returns the notifications about a swap's current state, for everyone affected except the person
- * who made the last change.
- */
-export function swapNotifications(
-  records: SwapRecords,
-  swap: Swap,
-  lookup: PersonLookup,
-): readonly ShiftNotification[] {
-  const { id, rota, who, by, isAsked, undone } = swap;
-  const { at, until } = undone ?? swap;
-  const isTakeover = !swap.isFromFile && who !== NOBODY && swap.from === swap.at && by !== who;
-  const isAccepted = undone === undefined && isTakeover;
-  const others = isAsked === true ? [] : othersOf(records, swap);
-  const textFor = (person: string): string => swapText(swap, person, lookup);
-  const editor = undone?.by ?? (isAccepted && isAsked !== true ? who : by);
-  const concerned = undone === undefined && isAsked === true ? [who] : [who, by, ...others];
-  return [...new Set(concerned)]
-    .filter((person) => person !== editor && person !== NOBODY)
-    .map((person) => ({
-      id: `swap:${id}:${at}:${person}`,
-      rota,
-      who: person,
-      at,
-      message: textFor(person),
-      isUrgent: undone === undefined && isAsked === true,
-      // Send immediately, even if this member's clock is behind.
-      from: 0,
-      until,
-    }));
-}
-
-function swapText(swap: Swap, person: string, { nameOf, zoneOf }: PersonLookup): string {
-  const { rota, who, by, isAsked, undone } = swap;
-  const times = timesText(undone ?? swap, zoneOf(person), (undone ?? swap).at);
-  if (who === NOBODY) {
-    return undone === undefined
-      ? `Nobody is on call for ${rota} ${times}: a swap has cancelled your shift for that time.`
-      : `The regular schedule of ${rota} applies again ${times}: the swap to nobody was undone.`;
-  }
-  if (undone !== undefined) {
-    return `${nameOf(who)} no longer covers ${rota} ${times}: the swap was undone. The regular schedule applies.`;
-  }
-  if (isAsked === true) {
-    const how = `accept it on ${ONCALL_PAGE} or with: kapacitor oncall take ${rota}`;
-    return `${nameOf(by)} asks you to take over ${rota} ${times}; ${how}`;
-  }
-  if (person === who) return `${nameOf(by)} has put you on call for ${rota} ${times}.`;
-  return `${nameOf(who)} covers your shift in ${rota} ${times}.`;
-}
-
-/** The people who would have been on call without the swap. */
-function othersOf(records: SwapRecords, { id, rota, who, undone, ...swap }: Swap): string[] {
-  const { from, until } = undone ?? swap;
-  const without: ScheduleRecords = {
-    rota: (other) => records.rota(other),
-    person: (other) => records.person(other),
-    swaps(other) {
-      // A swap from a file with `prune-swaps` does not affect those that were made elsewhere.
-      const all = records
-        .swaps(other)
-        .filter(({ rank }) => swap.rank === undefined || rank !== undefined);
-      const at = all.findIndex((one) => one.id === id);
-      return at === -1 ? all : all.slice(0, at);
-    },
-  };
-  const shifts = shiftsBetween(without, rota, { from, until }).filter(
-    (shift) => shift.rota === rota,
-  );
-  return shifts.flatMap((shift) => (shift.who === undefined || shift.who === who ? [] : shift.who));
 }
 
 /** Tells everyone whose shifts were moved by the rota's last edit, if that was recent. */
@@ -238,7 +166,7 @@ export function handoffAnnouncements(
 const NEVER = Number.POSITIVE_INFINITY;
 
 /** With `writtenMs`, the dates have their years if the span ends in a later year. */
-function timesText({ from, until }: Span, zone: string, writtenMs?: number): string {
+export function timesText({ from, until }: Span, zone: string, writtenMs?: number): string {
   const yearOf = (ms: number): number =>
     Temporal.Instant.fromEpochMilliseconds(ms).toZonedDateTimeISO(zone).year;
   const hasYears = writtenMs !== undefined && yearOf(until) !== yearOf(writtenMs);
