@@ -143,6 +143,46 @@ receivers: [{name: pager, rota_configs: [{steps: [{people: anna, wait: 20s}, {pe
     expect(paged(site, 100)).toEqual(["anna", "anna", "anna", ...later]);
   });
 
+  test.each([
+    ["critical", []],
+    ["warning", ["ben"]],
+  ])("a person who reassigns the %s page stops it and lower severities", (severity, later) => {
+    const { site, trigger } = open(members, STEPS);
+    site.rota(["anna", "ben", "chris"]);
+    for (const [i, priority] of ["P5", "P3", "P1"].entries()) {
+      trigger({ message: "Disk", priority }, i);
+      site.at(3 * (i + 1));
+    }
+    const alert = { ...ALERT, id: ALERT.id.replace("critical", severity) };
+    const draft = { who: "anna", isVerified: true, comment: "" };
+    site.call(({ cluster }) => cluster.acks.reassign(alert, "chris", draft));
+    expect(paged(site, 100)).toEqual(["anna", "anna", "anna", "chris", ...later]);
+  });
+
+  test("the next trigger ends a tool's acknowledgement of an alert that a person has resolved", () => {
+    const { ack, acknowledge, site, trigger } = open(members, STEPS);
+    site.rota(["anna", "ben"]);
+    trigger({ message: "Disk" }, 0);
+    site.at(10);
+    acknowledge(1);
+    site.at(30);
+    const labels = { integration: "zabbix", dedup_key: "db1" };
+    const recovery = {
+      id: ALERT.id,
+      status: "resolved",
+      labels,
+      annotations: {},
+      generatorUrl: "",
+    };
+    site.call(({ tasks }) => tasks.receivedAlerts.take([recovery]));
+    const earlier = paged(site, 40).length;
+    expect(site.received.at(-1).event.level).toBe(0);
+    trigger({ message: "Disk" }, 2);
+    expect(paged(site, 50).slice(earlier)).toEqual(["anna"]);
+    expect(paged(site, 70).slice(earlier)).toEqual(["anna", "ben"]);
+    expect(ack()).toBeUndefined();
+  });
+
   test("a person keeps an alert that the tool closes and raises again at once", () => {
     const { ack, close, site, trigger } = open(members, STEPS);
     site.rota(["anna", "ben"]);
