@@ -56,6 +56,7 @@ export type Rota = Static<typeof Rota>;
 
 export const ExportedRota = named("ExportedRota", {
   ...Rota.properties,
+  "prune-swaps": optional(boolean("True if the rota has swaps from a file with this key.")),
   swaps: optional(
     list(
       object({ who: optional(string()), nobody: optional(boolean()), from: time(), until: time() }),

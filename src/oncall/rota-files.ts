@@ -36,6 +36,8 @@ interface WrittenSwap extends Readonly<Record<keyof Span, string>> {
 }
 
 export interface ExportedRota extends Rota {
+  /** Set while the rota has swaps from a file with this key. */
+  readonly "prune-swaps"?: true;
   /** Of two that overlap, the later one wins. */
   readonly swaps?: readonly WrittenSwap[];
 }
@@ -66,10 +68,15 @@ export function exportedRota(
         rota === definition.id && !isAsked && (who === NOBODY || about.isPerson(who)),
     )
     .filter(({ from, until }) => until > Math.max(from, about.nowMs))
-    .toSorted(byPrecedence)
-    .map(writtenSwap);
+    .toSorted(byPrecedence);
   const hours = ambiguousHours === undefined ? {} : { hours: ambiguousHours };
-  return { ...definition, ...hours, start, ...(own.length === 0 ? {} : { swaps: own }) };
+  return {
+    ...definition,
+    ...hours,
+    start,
+    ...(own.some(({ rank }) => rank !== undefined) && { "prune-swaps": true }),
+    ...(own.length > 0 && { swaps: own.map(writtenSwap) }),
+  };
 }
 
 export function writtenSwap({ who, from, until }: FileSwap): WrittenSwap {

@@ -64,5 +64,7 @@ function rotaOf(file: Definition, actual: Definition | undefined, nowMs: number)
     (swap) => written.get(keyOf(swap)) ?? (keys.has(keyOf(swap)) ? [] : [swap]),
   );
   const all = prunes === true ? [...listed, ...others] : [...others, ...listed];
-  return { ...oncallOf("rota", { ...settings, start, swaps: all }), body: file.body };
+  // The server derives `prune-swaps` from its swaps, so the key alone is no difference.
+  const compared = { ...settings, start, "prune-swaps": actual.body["prune-swaps"], swaps: all };
+  return { ...oncallOf("rota", compared), body: file.body };
 }

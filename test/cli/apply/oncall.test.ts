@@ -1,8 +1,9 @@
 /** People, rotas and on-call overrides, applied as files to a server. */
 
 import { expect, test } from "bun:test";
-import { readFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { parse, stringify } from "yaml";
 import { createApp } from "#http/app.ts";
 import { runCli } from "../support.ts";
 import { DefinitionWorld } from "./world.ts";
@@ -294,4 +295,23 @@ test("export leaves a file with past and running swaps alone, and keeps prune-sw
   expect((await world.run("diff DIR")).out).toBe("no differences\n");
   await world.run("oncall give web anna -from 2027-03-01 -for 1d");
   expect((await world.run("export DIR")).out).toStartWith("wrote rotas/web.yaml");
+});
+
+test("a rota that is exported to a new file still cancels the swaps that are removed from it", async () => {
+  await using world = DefinitionWorld.lone();
+  const { oncall } = world.services;
+  pruningFile(world, ["anna", 1, 2], ["anna", 4, 5]);
+  await world.run("apply DIR");
+  await world.run("oncall give web anna -from 2027-02-01 -for 1d");
+  const copy = join(world.directory, "copy");
+  await world.run(`export ${copy}`);
+  expect((await world.run(`diff ${copy}`)).out).toBe("no differences\n");
+  expect(readFileSync(join(copy, "rotas/storage.yaml"), "utf8")).not.toContain("prune-swaps");
+  const path = join(copy, "rotas/web.yaml");
+  const file = parse(readFileSync(path, "utf8"));
+  const [, ...others] = oncall.swaps.of("web");
+  writeFileSync(path, stringify({ ...file, swaps: file.swaps.slice(1) }));
+  await world.run(`apply ${copy}`);
+  expect(others).toHaveLength(2);
+  expect(oncall.swaps.of("web")).toEqual(others);
 });
