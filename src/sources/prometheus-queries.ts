@@ -226,8 +226,10 @@ export class PrometheusQueries {
     let series: AlertSeries | undefined;
     let isWriting = false;
     return (ms, active) => {
+      // Choosing an entry scans the query, so that is skipped in the usual case.
+      if (isWriting || !this.choice.entries().some(hasRemoteWrite)) return;
       const element = this.choice.find(cluster, text);
-      if (element === undefined || element["remote-write-url"] === "" || isWriting) return;
+      if (element === undefined || !hasRemoteWrite(element)) return;
       series ??= new AlertSeries();
       const bodies = series.encode(ms, active());
       isWriting = bodies.length > 0;
@@ -240,7 +242,7 @@ export class PrometheusQueries {
 
   /** True if the series `ALERTS` is written to the entry. */
   writesAlerts(cluster: string): boolean {
-    return this.choice.get(cluster, ANY_PROMQL)["remote-write-url"] !== "";
+    return hasRemoteWrite(this.choice.get(cluster, ANY_PROMQL));
   }
 
   /** Never rejects. A failed write is not retried, because the next evaluation replaces it. */
@@ -332,6 +334,10 @@ export class PrometheusQueries {
     const access = await accessOf(this.choice.get(database, ANY_PROMQL));
     return listPrometheusNames(access, metric, { clock: this.#options.clock, signal });
   }
+}
+
+function hasRemoteWrite(element: PrometheusConfig): boolean {
+  return element["remote-write-url"] !== "";
 }
 
 /** A log store has no configuration from which external labels could be read. */

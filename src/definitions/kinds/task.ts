@@ -2,7 +2,7 @@
 
 import { compareBytes } from "#lib/formats/json.ts";
 import { type Dbrp, formatDbrp } from "#model/dbrp.ts";
-import { parseScript } from "#tick/syntax/parser.ts";
+import { scriptTree } from "#tick/syntax/script-trees.ts";
 import { parseVars, varsToJson } from "#tick/vars.ts";
 import { type Definition, normalizeScript, sortedDeep } from "../definition.ts";
 import type { DefinitionFile } from "../definition-file.ts";
@@ -91,7 +91,7 @@ function dbrpsOf(row: JsonRecord): readonly Dbrp[] {
 export function scriptDbrps(script: string): readonly Dbrp[] {
   if (!/\bdbrp\b/.test(script)) return [];
   try {
-    return parseScript(script).statements.filter((one) => one.kind === "dbrp");
+    return scriptTree(script).program.statements.filter((one) => one.kind === "dbrp");
   } catch {
     return [];
   }

@@ -116,8 +116,9 @@ function notifiedAlerts(
   publicUrl: string,
 ): readonly NotifiedAlert[] {
   const alert = notifiedAlert(planned, group, publicUrl);
+  if (planned.strays === undefined) return [alert];
   const all = new Map([[alert.fingerprint, alert]]);
-  for (const labels of planned.strays ?? []) {
+  for (const labels of planned.strays) {
     const fingerprint = fingerprintOf(labels);
     if (!all.has(fingerprint)) all.set(fingerprint, { ...alert, labels, fingerprint });
   }

@@ -15,7 +15,8 @@ import { parseTextTemplate, type Template } from "#template/template.ts";
 import { TemplateError, ValueError } from "#template/template-error.ts";
 import { GoDuration, GoFloat, GoStruct, GoTime } from "#template/values.ts";
 import type { PromIdentity } from "../io-ports.ts";
-import { TEXT_QUERY_ROUNDS_MAX } from "../limits.ts";
+import { SHARED_VALUES_MAX, TEXT_QUERY_ROUNDS_MAX } from "../limits.ts";
+import { SharedValues } from "../shared-values.ts";
 import {
   labelMap,
   type PromSample,
@@ -53,10 +54,20 @@ const VMALERT_VARIABLES = ["$for", "$type", "$alertID", "$groupID", "$isPartial"
 
 const NOWHERE: TemplateDeps = { externalUrl: () => "", now: () => 0, query: () => [] };
 
+/** Rendering is synchronous, so all rules share the functions and their compiled templates. */
+let current = NOWHERE;
+const PROMETHEUS_FUNCTIONS = prometheusFunctions({
+  externalUrl: () => current.externalUrl(),
+  now: () => current.now(),
+  query: (text) => current.query(text),
+});
+const FUNCTIONS = { ...PROMETHEUS_FUNCTIONS, ...VMALERT_FUNCTIONS };
+const templates = new SharedValues<Template>(SHARED_VALUES_MAX);
+
 /** Returns an error that the template would cause for every series, or `undefined`. */
 export function labelTemplateError(text: string): string | undefined {
   try {
-    parsed("text", text, NOWHERE);
+    parsed("text", text);
     return undefined;
   } catch (error) {
     if (!(error instanceof TemplateError)) throw error;
@@ -71,7 +82,7 @@ export function needsVmalert(text: string): boolean {
   const names = [...VMALERT_VARIABLES, ...Object.keys(VMALERT_FUNCTIONS)];
   if (!names.some((name) => text.includes(name))) return false;
   try {
-    parseTextTemplate(text, { functions: prometheusFunctions(NOWHERE), variables: VARIABLES });
+    parseTextTemplate(text, { functions: PROMETHEUS_FUNCTIONS, variables: VARIABLES });
     return false;
   } catch (error) {
     if (error instanceof TemplateError) return true;
@@ -80,13 +91,12 @@ export function needsVmalert(text: string): boolean {
 }
 
 /** Throws `TemplateError`. */
-function parsed(name: string, text: string, world: TemplateDeps): Template | string {
+function parsed(name: string, text: string): Template | string {
   if (!text.includes("{{")) return text;
-  return parseTextTemplate(text, {
-    name,
-    functions: { ...prometheusFunctions(world), ...VMALERT_FUNCTIONS },
-    variables: [...VARIABLES, ...VMALERT_VARIABLES],
-  });
+  const variables = [...VARIABLES, ...VMALERT_VARIABLES];
+  return templates.of(JSON.stringify([name, text]), () =>
+    parseTextTemplate(text, { name, functions: FUNCTIONS, variables }),
+  );
 }
 
 type Compiled = readonly [name: string, template: Template | string];
@@ -94,6 +104,7 @@ type Compiled = readonly [name: string, template: Template | string];
 /** The label and annotation templates of one node. */
 export class LabelTemplates {
   readonly #deps: LabelTemplatesDeps;
+  readonly #world: TemplateDeps;
   readonly #labels: readonly Compiled[];
   readonly #annotations: readonly Compiled[];
   #externalLabels = labelMap({});
@@ -112,12 +123,12 @@ export class LabelTemplates {
 
   /** Throws `TemplateError` if a template is invalid. */
   constructor({ labels, annotations }: LabelTemplatesSpec, deps: LabelTemplatesDeps) {
-    const world: TemplateDeps = {
+    this.#world = {
       externalUrl: () => this.#externalUrl,
       now: () => deps.now(),
       query: (text) => this.#resultOf(text),
     };
-    const compiled = ([name, text]: NamedText): Compiled => [name, parsed(name, text, world)];
+    const compiled = ([name, text]: NamedText): Compiled => [name, parsed(name, text)];
     this.#deps = deps;
     this.#labels = labels.map(compiled);
     this.#annotations = annotations.map(compiled);
@@ -150,7 +161,11 @@ export class LabelTemplates {
       this.#missing.clear();
       const seen = this.#seen(sample);
       for (const [, template] of [...this.#labels, ...this.#annotations]) {
-        if (typeof template !== "string") attempt(template, seen);
+        try {
+          this.#render(template, seen);
+        } catch {
+          // This pass only collects queries. Other errors are reported by the final rendering.
+        }
       }
       if (this.#missing.size === 0) return;
       for (const query of this.#missing) {
@@ -214,13 +229,22 @@ export class LabelTemplates {
     return { data: new GoStruct("struct", fields), variables: Object.values(fields) };
   }
 
-  #rendered(name: string, template: Template | string, { data, variables }: Seen): string {
-    if (typeof template === "string") return template;
+  #rendered(name: string, template: Template | string, seen: Seen): string {
     try {
-      return template.render(data, variables);
+      return this.#render(template, seen);
     } catch (error) {
       this.#deps.failed(name, error);
       return `<error expanding template: ${errorMessage(error)}>`;
+    }
+  }
+
+  #render(template: Template | string, { data, variables }: Seen): string {
+    if (typeof template === "string") return template;
+    current = this.#world;
+    try {
+      return template.render(data, variables);
+    } finally {
+      current = NOWHERE;
     }
   }
 }
@@ -228,12 +252,4 @@ export class LabelTemplates {
 interface Seen {
   readonly data: GoStruct;
   readonly variables: readonly unknown[];
-}
-
-function attempt(template: Template, { data, variables }: Seen): void {
-  try {
-    template.render(data, variables);
-  } catch {
-    // This pass only collects queries. Other errors are reported by the final rendering.
-  }
 }

@@ -108,6 +108,8 @@ export class Attempt {
 
   /** For addresses and keys, which have no useful default. Throws `TemplateError`. */
   strictText(text: TemplateText, isHtml = false, templates = this.#deps.templates): string {
+    // The data of a large group is costly, and a plain URL does not need it.
+    if (!text.source.includes("{{")) return text.source;
     const { group, now } = this;
     this.#data ??= templateData(group, this.event.ackUrl);
     return templates.render(

@@ -43,12 +43,21 @@ export interface ScriptQuery extends PromSpec {
   readonly isOptional: boolean;
 }
 
+/** One `apply` has four checks that read the queries of each task. */
+const queriesOfTasks = new WeakMap<Script, readonly ScriptQuery[]>();
+
 /** Returns none for an invalid script, which has an error of its own. */
-export function promQueriesOf(
+export function promQueriesOf(environment: TickEnvironment, task: Script): readonly ScriptQuery[] {
+  if (!task.script.includes("queryProm")) return [];
+  const queries = queriesOfTasks.get(task) ?? readQueries(environment, task);
+  if (queries.length > 0) queriesOfTasks.set(task, queries);
+  return queries;
+}
+
+function readQueries(
   environment: TickEnvironment,
   { script, vars }: Script,
 ): readonly ScriptQuery[] {
-  if (!script.includes("queryProm")) return [];
   try {
     const given = { environment, vars: varValues(parseVars(vars)), isToRun: true };
     return evaluateScript(script, given)
