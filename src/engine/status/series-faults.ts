@@ -47,6 +47,10 @@ export class SeriesFaults {
     this.#clock = clock;
   }
 
+  get isEmpty(): boolean {
+    return this.#faults.size === 0;
+  }
+
   set(group: Group, point: Point, { state, reason }: Fault): void {
     const lastMs = this.#clock.now().ms;
     const sinceMs = this.#faults.get(group.id)?.sinceMs ?? lastMs;

@@ -165,9 +165,10 @@ export class RunningNode implements NodeContext {
     return this.#journal?.errors ?? 0;
   }
 
-  /** Like `faults`, without creating them. */
+  /** Like `faults`, but `undefined` if there are none, so that periodic checks skip the node. */
   get knownFaults(): SeriesFaults | undefined {
-    return this.#journal?.faults;
+    const faults = this.#journal?.faults;
+    return faults?.isEmpty === false ? faults : undefined;
   }
 
   get lastError(): NodeJournal["lastError"] {
