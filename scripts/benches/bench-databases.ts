@@ -173,7 +173,7 @@ export const DATABASE_BENCHES: readonly Measurement[] = [
   {
     name: "batch",
     what: "a batch query of 1,000,000 points in 1,000 groups, mean, eval, alert",
-    targets: { "points/CPU-s": 880_000, "MiB peak": 200, "points lost": 0 },
+    targets: { "points/CPU-s": "release", "MiB peak": 200, "points lost": 0 },
     missing: influxdMissing,
     run: batch,
   },

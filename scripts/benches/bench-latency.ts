@@ -5,7 +5,7 @@
 
 import { drive } from "./bench-client.ts";
 import { BenchDaemon } from "./bench-daemon.ts";
-import { type Figures, type Measurement, quantile } from "./bench-figures.ts";
+import { type Figures, type Measurement, quantile, type Targets } from "./bench-figures.ts";
 import { defineTasks, feedsOf, WRITE_PATH } from "./bench-load.ts";
 import { runQueueMs } from "./bench-process.ts";
 import { probeTask, Receiver } from "./bench-receiver.ts";
@@ -111,7 +111,7 @@ async function logins(scale: number): Promise<Figures> {
   };
 }
 
-function bench(pointsPerSecond: number, targets: Figures): Measurement {
+function bench(pointsPerSecond: number, targets: Targets): Measurement {
   return {
     name: `latency-${pointsPerSecond}`,
     what: `alerts beside ${pointsPerSecond.toLocaleString("en")} points/s in bodies of 1,000 lines`,
@@ -121,13 +121,13 @@ function bench(pointsPerSecond: number, targets: Figures): Measurement {
 }
 
 export const LATENCY_BENCHES: readonly Measurement[] = [
-  bench(0, { "alert p50 ms": 0.7, "alert p99 ms": 2 }),
-  bench(20_000, { "alert p50 ms": 1, "alert p99 ms": 10 }),
+  bench(0, { "alert p50 ms": "release", "alert p99 ms": "release" }),
+  bench(20_000, { "alert p50 ms": "release", "alert p99 ms": "release" }),
   bench(50_000, {
-    "alert p50 ms": 2,
-    "alert p99 ms": 15,
-    "write p50 ms": 2,
-    "write p99 ms": 15,
+    "alert p50 ms": "release",
+    "alert p99 ms": "release",
+    "write p50 ms": "release",
+    "write p99 ms": "release",
   }),
   {
     name: "logins",

@@ -3,7 +3,7 @@
 import { until } from "../lab/lab.ts";
 import { drive, post } from "./bench-client.ts";
 import { BenchDaemon } from "./bench-daemon.ts";
-import type { Figures, Measurement } from "./bench-figures.ts";
+import type { Figures, Measurement, Targets } from "./bench-figures.ts";
 import { WRITE_PATH } from "./bench-load.ts";
 
 /** Idle memory is read after this time, when the startup garbage is gone and periodic work has run. */
@@ -149,7 +149,7 @@ async function states(count: number): Promise<Figures> {
   return { "ms until stored": seconds * 1000, "MiB peak": peak, ...again };
 }
 
-function stored(count: number, targets: Figures): Measurement {
+function stored(count: number, targets: Targets): Measurement {
   return {
     name: `stored-${count}`,
     what: `${count.toLocaleString("en")} alert states of ${count / IDS_PER_TASK} topics stored; restart with them`,
@@ -162,21 +162,21 @@ export const LIFECYCLE_BENCHES: readonly Measurement[] = [
   {
     name: "start",
     what: "start of an empty daemon, and its memory after an idle minute",
-    targets: { "ms to /ping": 60, "MiB idle": 85 },
+    targets: { "ms to /ping": "release", "MiB idle": 85 },
     run: start,
   },
   {
     name: "define-1000",
     what: "1,000 tasks defined over the API; restart with them",
-    targets: { "ms CPU per task": 0.7, "KiB per task": 20, "ms until all run": 500 },
+    targets: { "ms CPU per task": "release", "KiB per task": 20, "ms until all run": "release" },
     run: define,
   },
   {
     name: "define-texts",
     what: "9,000 tasks after 1,000 others, each with a text of its own, 16 requests at once",
-    targets: { "ms per task": 0.4, "ms CPU per task": 0.4, "KiB per task": 10 },
+    targets: { "ms per task": "release", "ms CPU per task": "release", "KiB per task": 10 },
     run: defineTexts,
   },
-  stored(50_000, { "ms until stored": 1_500, "ms until all run": 700 }),
+  stored(50_000, { "ms until stored": "release", "ms until all run": "release" }),
   stored(100_000, {}),
 ];

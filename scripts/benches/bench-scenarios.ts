@@ -3,7 +3,7 @@
  * results.
  *
  * In each round, every host sends one point per measurement, and the data time advances by one
- * second. The targets assume two cores of an ordinary server.
+ * second. Speeds depend on the machine, so their target is the last release.
  */
 
 import type { SeededRandom } from "#lib/random.ts";
@@ -90,11 +90,11 @@ function fan(tasks: number, points: number): Scenario {
       ),
     collected: all("where2"),
     perTask: true,
-    targets: { "ns CPU per point and task": 65 },
+    targets: { "ns CPU per point and task": "release" },
   };
 }
 
-function storm(name: string, ids: number, grouping: string, target: number): Scenario {
+function storm(name: string, ids: number, grouping: string): Scenario {
   return {
     name,
     what: `every point an alert that is posted, ${ids.toLocaleString("en")} alert IDs`,
@@ -102,7 +102,7 @@ function storm(name: string, ids: number, grouping: string, target: number): Sce
     scripts: (receiver) => [`${CPU}${grouping}|alert().crit(lambda: TRUE).post('${receiver}')`],
     collected: all("alert2"),
     alerts: ({ each }) => each,
-    targets: { "events/CPU-s": target },
+    targets: { "events/CPU-s": "release" },
   };
 }
 
@@ -112,28 +112,28 @@ export const SCENARIOS: readonly Scenario[] = [
     what: "five measurements, no task",
     data: { measurements: MIXED, hosts: 1_000, points: 1_000_000 },
     scripts: none,
-    targets: { "points/CPU-s": 726_000 },
+    targets: { "points/CPU-s": "release" },
   },
   {
     name: "ingest-large",
     what: "bodies of 5,000 lines, no task",
     data: { ...cpu(1_000, 1_000_000), linesPerBody: 5_000 },
     scripts: none,
-    targets: { "points/CPU-s": 1_053_000 },
+    targets: { "points/CPU-s": "release" },
   },
   {
     name: "ingest-small",
     what: "bodies of 1 to 10 lines, no task",
     data: { ...cpu(1_000, 300_000), linesPerBody: (random) => 1 + random.below(10) },
     scripts: none,
-    targets: { "points/CPU-s": 159_000 },
+    targets: { "points/CPU-s": "release" },
   },
   {
     name: "ingest-line",
     what: "bodies of one short line, no task",
     data: { measurements: ["tiny"], hosts: 1_000, points: 100_000, linesPerBody: 1 },
     scripts: none,
-    targets: { "points/CPU-s": 42_000 },
+    targets: { "points/CPU-s": "release" },
   },
   {
     name: "filter",
@@ -144,7 +144,7 @@ export const SCENARIOS: readonly Scenario[] = [
         |alert().crit(lambda: "usage_user" > 99.95).stateChangesOnly().post('${receiver}')`,
     ],
     collected: all("where2"),
-    targets: { "points/CPU-s": 900_000 },
+    targets: { "points/CPU-s": "release" },
   },
   {
     name: "windows",
@@ -160,7 +160,7 @@ export const SCENARIOS: readonly Scenario[] = [
       const means = closed(5, written);
       return { window2: written.each, mean3: means, eval4: means, alert5: means };
     },
-    targets: { "points/CPU-s": 810_000 },
+    targets: { "points/CPU-s": "release" },
   },
   {
     name: "lambdas",
@@ -182,7 +182,7 @@ export const SCENARIOS: readonly Scenario[] = [
         |httpOut('out')`,
     ],
     collected: all("http_out3"),
-    targets: { "points/CPU-s": 680_000 },
+    targets: { "points/CPU-s": "release" },
   },
   {
     name: "join",
@@ -196,7 +196,7 @@ export const SCENARIOS: readonly Scenario[] = [
         |alert().crit(lambda: "load" > 99.5).stateChangesOnly().post('${receiver}')`,
     ],
     collected: ({ each }) => ({ join4: each * 2, eval5: each, alert6: each }),
-    targets: { "points/CPU-s": 564_000 },
+    targets: { "points/CPU-s": "release" },
   },
   {
     name: "states",
@@ -212,7 +212,7 @@ export const SCENARIOS: readonly Scenario[] = [
     ],
     // Counters only grow, so only the first point of each host has no derivative.
     collected: ({ each, hosts }) => ({ derivative2: each, eval4: each - hosts }),
-    targets: { "points/CPU-s": 705_000 },
+    targets: { "points/CPU-s": "release" },
   },
   {
     name: "deadman",
@@ -221,7 +221,7 @@ export const SCENARIOS: readonly Scenario[] = [
     scripts: (receiver) => [`${CPU}.groupBy('host')|deadman(-1.0, 1s).post('${receiver}')`],
     collected: ({ each }) => ({ from1: each }),
     alerts: () => 0,
-    targets: { "points/CPU-s": 810_000 },
+    targets: { "points/CPU-s": "release" },
   },
   {
     name: "windows-100",
@@ -238,7 +238,7 @@ export const SCENARIOS: readonly Scenario[] = [
       ),
     collected: (written) => ({ window3: written.each, mean4: closed(10, written) }),
     alerts: () => 0,
-    targets: { "points/CPU-s": 188_000, "MiB peak": 300 },
+    targets: { "points/CPU-s": "release", "MiB peak": 300 },
   },
   {
     name: "logs",
@@ -251,7 +251,7 @@ export const SCENARIOS: readonly Scenario[] = [
         |where(lambda: ${IS_LOG_ERROR})|count('message')`,
     ],
     collected: ({ each }) => ({ from1: each }),
-    targets: { "points/CPU-s": 150_000 },
+    targets: { "points/CPU-s": "release" },
   },
   {
     name: "forecast",
@@ -263,14 +263,14 @@ export const SCENARIOS: readonly Scenario[] = [
     ],
     collected: ({ each }) => ({ http_out4: Math.floor(each / 336) }),
   },
-  storm("storm-1", 1, "", 13_000),
-  storm("storm-1000", 1_000, ".groupBy('host')", 12_000),
+  storm("storm-1", 1, ""),
+  storm("storm-1000", 1_000, ".groupBy('host')"),
   fan(10, 400_000),
   fan(100, 100_000),
   fan(1_000, 20_000),
   series(1_000, 500_000, {}),
   series(10_000, 500_000, {}),
-  series(100_000, 500_000, { "points/CPU-s": 460_000, "MiB peak": 180, "KiB per series": 0.7 }),
+  series(100_000, 500_000, { "points/CPU-s": "release", "MiB peak": 180, "KiB per series": 0.7 }),
   series(1_000_000, 2_000_000, { "MiB peak": 1_000, "KiB per series": 0.7 }),
 ];
 
