@@ -118,6 +118,21 @@ describe("queries in templates", () => {
     expect(texts.annotationsOf(SAMPLE)).toEqual(["1 2 "]);
   });
 
+  test("have the results and the URL of their own rule, although rules share the template", async () => {
+    const text = "{{ query `up` | first | value }} {{ externalURL }}";
+    const [one, other] = [textsOf(text), textsOf(text)];
+    other.setIdentity({ url: "http://other", labels: {} });
+    await Promise.all(
+      [one, other].map((texts, value) =>
+        texts.prepare(SAMPLE, async () => [{ labels: {}, value }]),
+      ),
+    );
+    expect([one, other].flatMap((texts) => texts.annotationsOf(SAMPLE))).toEqual([
+      "0 https://alerts.example.com/kap/",
+      "1 http://other",
+    ]);
+  });
+
   test("show their error in the text, and the alert is still sent", async () => {
     const failures: string[] = [];
     const texts = textsOf(TEXT, failures);
