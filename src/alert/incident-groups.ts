@@ -8,6 +8,8 @@ import type { Labels } from "./group-notification.ts";
 export interface IncidentGroup {
   readonly key: string;
   readonly labels: Labels;
+  /** Set for the group of a route, whose notifications list all its firing alerts. */
+  readonly isOfRoute?: true;
 }
 
 export type IncidentGroupOf = (topic: string, alert: AlertSource) => IncidentGroup;
@@ -18,42 +20,45 @@ export interface Firing {
   readonly beganMs: number;
   /** Absent while the alert is firing. */
   readonly overMs?: number;
-  /** The notifications to people, oldest first, if they are known. */
-  readonly notices?: readonly { readonly atMs: number }[];
+  /** When a person was first paged, in wall-clock ms, if that is known. */
+  readonly pagedMs?: number | undefined;
 }
 
-/** Without this limit, one alert that fires for a week would absorb every outage of its group. */
+/** Without this limit, one alert that fires for a week would absorb every outage of its rule. */
 const JOIN_WITHIN_MS = HOUR_MS;
 
-/**
- * An alert joins its group's incident if that is still firing, and its latest alert began or first
- * paged within `joinWithinMs` of this one. Incidents and their alerts are sorted oldest first.
- */
+interface OpenIncident<T> extends Firing {
+  readonly alerts: [T, ...T[]];
+  readonly overMs: number;
+}
+
+/** Incidents and their alerts are sorted oldest first. */
 export function splitIntoIncidents<T extends Firing>(
   alerts: readonly T[],
-  joinWithinMs = JOIN_WITHIN_MS,
 ): readonly (readonly [T, ...T[]])[] {
   const incidents: [T, ...T[]][] = [];
-  const latest = new Map<string, { alerts: [T, ...T[]]; last: T; overMs: number }>();
+  // By group, with the times of the latest start, first page and recovery.
+  const latest = new Map<string, OpenIncident<T>>();
   for (const alert of alerts.toSorted((a, b) => a.beganMs - b.beganMs)) {
-    const { group, beganMs, overMs = Number.POSITIVE_INFINITY } = alert;
+    const { group, beganMs, overMs = Number.POSITIVE_INFINITY, pagedMs } = alert;
     const open = latest.get(group.key);
-    if (open !== undefined && beganMs < open.overMs && apartMs(open.last, alert) < joinWithinMs) {
+    if (open !== undefined && joins(alert, open)) {
       open.alerts.push(alert);
-      open.last = alert;
-      open.overMs = Math.max(open.overMs, overMs);
+      const times = { pagedMs: pagedMs ?? open.pagedMs, overMs: Math.max(open.overMs, overMs) };
+      latest.set(group.key, { ...open, ...times, beganMs });
     } else {
       const started: [T] = [alert];
       incidents.push(started);
-      latest.set(group.key, { alerts: started, last: alert, overMs });
+      latest.set(group.key, { alerts: started, group, beganMs, overMs, pagedMs });
     }
   }
   return incidents;
 }
 
-/** Alerts that began hours apart page together if their data is late, or when a silence ends. */
-function apartMs(earlier: Firing, later: Firing): number {
-  const [a, b] = [earlier.notices?.[0], later.notices?.[0]];
-  const began = later.beganMs - earlier.beganMs;
-  return a && b ? Math.min(began, Math.abs(b.atMs - a.atMs)) : began;
+function joins({ beganMs, group, pagedMs }: Firing, open: OpenIncident<Firing>): boolean {
+  if (beganMs >= open.overMs) return false;
+  if (group.isOfRoute || beganMs - open.beganMs < JOIN_WITHIN_MS) return true;
+  // Alerts that began hours apart page together if their data is late, or when a silence ends.
+  if (pagedMs === undefined || open.pagedMs === undefined) return false;
+  return Math.abs(pagedMs - open.pagedMs) < JOIN_WITHIN_MS;
 }

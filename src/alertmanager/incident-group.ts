@@ -35,7 +35,7 @@ export function incidentGroupOf(
   const { route, labels: routed = {} } = routeOf(topic, alert, services) ?? {};
   if (route !== undefined && route.groupBy !== "all") {
     const labels = groupLabelsOf(route, routed);
-    return { key: groupKeyOf(route, labels), labels };
+    return { key: groupKeyOf(route, labels), labels, isOfRoute: true };
   }
   const alertname = ruleOf(topic, alert);
   const within = route === undefined || route.key === ROOT_KEY ? "" : ` ${route.key}`;
@@ -43,12 +43,6 @@ export function incidentGroupOf(
 }
 
 const ROOT_KEY = "{}";
-
-/** True if the alert's group is that of a route, whose notifications list all its firing alerts. */
-export function isGroupedByRoute(topic: string, alert: AlertSource, services: RouteReads): boolean {
-  const { route } = routeOf(topic, alert, services) ?? {};
-  return route !== undefined && route.groupBy !== "all";
-}
 
 /** Returns the matchers that keep a silence within the group of these alerts of one incident. */
 export function incidentScope(

@@ -1,36 +1,15 @@
 /** Turns the record of a firing into the sentences of its timeline. */
 
-import type { ActionDetails } from "#alert/history/action.ts";
-import { type RecordEntry, recordOf } from "#alert/history/firing-record.ts";
-import type { AlertFiring } from "#alert/history/firings.ts";
-import { type Level, OK } from "#alert/level.ts";
-import { contactOf, methodName } from "#alert/receiver-name.ts";
-import { PAGES_TOPIC } from "#alert/topic-table.ts";
+import { type ActionDetails, recipientOf } from "#alert/history/action.ts";
+import type { RecordEntry } from "#alert/history/firing-record.ts";
+import { OK } from "#alert/level.ts";
+import { methodName } from "#alert/receiver-name.ts";
 import type { IncidentEntry } from "#api/incidents.ts";
 import { lengthText, nameOf } from "#oncall/report/format.ts";
 import type { People } from "#oncall/report/night-hours.ts";
 import type { Named } from "./names.ts";
 
-export interface Sentence extends Pick<IncidentEntry, "kind" | "text"> {
-  readonly atMs: number;
-  readonly level: Level;
-}
-
-type Words = Pick<Sentence, "kind" | "text">;
-
-export function actionSentences(
-  firing: AlertFiring,
-  people: People,
-  named: (handler: string) => Named,
-): readonly Sentence[] {
-  const narrator = new Narrator(firing.topic === PAGES_TOPIC, people, named);
-  const { overMs = Number.POSITIVE_INFINITY } = firing;
-  // An acknowledgement can expire after the recovery.
-  const record = recordOf(firing).filter(({ atMs, verb }) => verb !== "lapsed" || atMs <= overMs);
-  return record.flatMap((entry) =>
-    narrator.describe(entry).map((words) => ({ ...words, atMs: entry.atMs, level: entry.level })),
-  );
-}
+export type Words = Pick<IncidentEntry, "kind" | "text">;
 
 const LAPSES: Readonly<Record<string, string>> = {
   worse: "ended because the level rose",
@@ -39,7 +18,7 @@ const LAPSES: Readonly<Record<string, string>> = {
 };
 
 /** Call `describe` in order, because a sentence depends on what came before. */
-class Narrator {
+export class Narrator {
   readonly #isManualPage: boolean;
   readonly #people: People;
   readonly #named: (handler: string) => Named;
@@ -127,7 +106,7 @@ class Narrator {
 
   #remember(details: ActionDetails): void {
     const { handler = "", method, name, to, who } = details;
-    const recipient = contactOf(handler)?.who;
+    const recipient = recipientOf(details);
     if (who !== undefined && name !== undefined) this.#names.set(who, name);
     if (recipient !== undefined && to !== undefined) this.#names.set(recipient, to);
     if (method !== undefined) this.#methods.set(handler, details);
@@ -174,14 +153,16 @@ class Narrator {
   }
 
   /** An outcome has only the handler's ID. Earlier actions fill in the rest, or else today's names. */
-  #recipientOf({ details: { handler = "", to }, level }: RecordEntry) {
+  #recipientOf({ details, level }: RecordEntry) {
+    const { handler = "", person, to } = details;
     const today = this.#named(handler);
     const { kind, method } = this.#methods.get(handler) ?? {};
     let how = method ?? today.method;
     // A recovery is never a call, and a person who took over gets one without any recorded page.
     if (level === OK && kind === "twilio") how = methodName({ kind });
     else if (level === OK && today.person !== undefined) how = method ?? "";
-    const name = to ?? this.#names.get(contactOf(handler)?.who ?? "") ?? today.name;
+    const current = person === undefined ? today.name : nameOf(person, this.#people);
+    const name = to ?? this.#names.get(recipientOf(details) ?? "") ?? current;
     const isPerson = method !== undefined || today.person !== undefined;
     return { name, via: how && ` via ${how}`, isPerson };
   }

@@ -9,7 +9,7 @@ import { type IncidentGroupOf, splitIntoIncidents } from "#alert/incident-groups
 import { INFO, OK } from "#alert/level.ts";
 import { HISTORY_READ_MAX } from "#alert/limits.ts";
 import type { RouteReads } from "#alertmanager/incident-group.ts";
-import { incidentGroupOf, isGroupedByRoute } from "#alertmanager/incident-group.ts";
+import { incidentGroupOf } from "#alertmanager/incident-group.ts";
 import { invalid, notFound } from "#lib/request-error.ts";
 import type { Runtime } from "#lib/runtime.ts";
 import { timeParam } from "#lib/time-parameter.ts";
@@ -101,8 +101,6 @@ type Incident = readonly [AlertFiring, ...AlertFiring[]];
 export async function readIncident(own: AlertFiring, services: Uses): Promise<Incident> {
   const isRouted = services.routes.routedLabels(own.topic, own.worst) !== undefined;
   const topics = isRouted ? [] : [own.topic];
-  // However late an alert joins a route's group, it is sent together with those that still fire.
-  const isUnbounded = isGroupedByRoute(own.topic, own.worst, services);
   const nowMs = services.clock.now().ms;
   let events: readonly HistoryEvent[] = [];
   let incident: Incident = [own];
@@ -110,7 +108,7 @@ export async function readIncident(own: AlertFiring, services: Uses): Promise<In
   for (;;) {
     const firstMs = incident[0].beganMs;
     const lastMs = incident.reduce(
-      (ms, one) => Math.max(ms, isUnbounded ? (one.overMs ?? nowMs) : one.beganMs),
+      (ms, one) => Math.max(ms, one.group.isOfRoute ? (one.overMs ?? nowMs) : one.beganMs),
       firstMs,
     );
     // Nothing joins an incident across a gap of half the reach.
@@ -128,8 +126,7 @@ export async function readIncident(own: AlertFiring, services: Uses): Promise<In
     const firings = firingsOf(whole, grouping(services), actions);
     const isOwn = ({ topic, id, beganMs }: AlertFiring): boolean =>
       topic === own.topic && id === own.id && beganMs === own.beganMs;
-    const joinWithinMs = isUnbounded ? Number.POSITIVE_INFINITY : undefined;
-    incident = splitIntoIncidents(firings, joinWithinMs).find((one) => one.some(isOwn)) ?? [own];
+    incident = splitIntoIncidents(firings).find((one) => one.some(isOwn)) ?? [own];
   }
 }
 

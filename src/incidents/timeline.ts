@@ -3,9 +3,10 @@
 import { type AlertView, alertView } from "#alert/alert-view.ts";
 import type { Labels } from "#alert/group-notification.ts";
 import { type HistoryEvent, outcomeOf } from "#alert/history/entry.ts";
-import type { AlertFiring } from "#alert/history/firings.ts";
+import { recordOf } from "#alert/history/firing-record.ts";
+import { type AlertFiring, alertKey } from "#alert/history/firings.ts";
 import type { Mark } from "#alert/history/mark.ts";
-import { type Level, levelName } from "#alert/level.ts";
+import { type Level, levelName, OK } from "#alert/level.ts";
 import { headlineOf } from "#alert/message/headline.ts";
 import { PAGES_TOPIC } from "#alert/topic-table.ts";
 import type { IncidentEntry } from "#api/incidents.ts";
@@ -14,18 +15,22 @@ import { pluralize } from "#lib/formats/readable.ts";
 import { MINUTE_MS } from "#lib/time-units.ts";
 import type { PersonDefinition } from "#oncall/person.ts";
 import { nameOf } from "#oncall/report/format.ts";
-import { actionSentences, type Sentence } from "./action-text.ts";
+import { Narrator, type Words } from "./action-text.ts";
 import { handlerNamer } from "./names.ts";
+import { inOrder, interleave, SAME_ACTION_MS, type TimedStep } from "./step-order.ts";
 
 type People = ReadonlyMap<string, PersonDefinition>;
 
-interface Step extends Sentence {
+interface Step extends TimedStep, Words {
+  readonly level: Level;
   readonly firing: AlertFiring;
   /** The event of a level change. */
   readonly event?: HistoryEvent;
   /** True for an outcome that all handlers of the alert report. */
   readonly isShared?: true;
 }
+
+type FiringStep = Omit<Step, "firing">;
 
 /** A step that several alerts took together is one entry. */
 export function timelineOf(
@@ -36,17 +41,14 @@ export function timelineOf(
 ): readonly IncidentEntry[] {
   const named = handlerNamer(people.values());
   const steps = firings.flatMap((firing): readonly Step[] => {
-    const notes = notesOf(firing).map(({ text, time, user }): Sentence => {
+    const notes = notesOf(firing).map(({ text, time, user }): FiringStep => {
       const author = user && `${nameOf(user, people)}: `;
       return { kind: "note", text: author + text, atMs: time.ms, level: firing.worst.level };
     });
-    return [
-      ...firing.events.flatMap((event) => [...eventSteps(event)]),
-      ...actionSentences(firing, people, named),
-      ...notes,
-    ].map((step) => ({ ...step, firing }));
+    const narrator = new Narrator(firing.topic === PAGES_TOPIC, people, named);
+    return [...recordedSteps(firing, narrator), ...notes].map((step) => ({ ...step, firing }));
   });
-  return merged(steps).map((same) => {
+  return merged(inOrder(steps)).map((same) => {
     const [{ atMs, firing, kind, level, text }] = same;
     const views = same.flatMap(({ event }) => (event ? alertView(event.topic, event) : []));
     const isPart = kind !== "note" && same.length < firings.length;
@@ -72,9 +74,6 @@ export function titleOf(
     : headlineOf(views, groupLabels);
 }
 
-/** One notification or request is recorded for each of its alerts, at slightly different times. */
-const SAME_ACTION_MS = 2_000;
-
 /** How long after an entry's first step an equal step still belongs to it. */
 function windowMs({ isShared, kind }: Step, isLastEntry: boolean): number {
   // Alerts change level one by one, but a change must not move ahead of a page or an action.
@@ -85,7 +84,7 @@ function windowMs({ isShared, kind }: Step, isLastEntry: boolean): number {
 function merged(steps: readonly Step[]): readonly (readonly [Step, ...Step[]])[] {
   const entries: [Step, ...Step[]][] = [];
   const latest = new Map<string, { same: [Step, ...Step[]]; firings: Set<AlertFiring> }>();
-  for (const step of steps.toSorted((a, b) => a.atMs - b.atMs)) {
+  for (const step of steps) {
     const open = latest.get(step.text);
     const isRecent =
       open !== undefined &&
@@ -104,14 +103,30 @@ function merged(steps: readonly Step[]): readonly (readonly [Step, ...Step[]])[]
 
 const LEVEL_TEXTS: Readonly<Record<Level, string>> = ["Resolved", "Info", "Warning", "Critical"];
 
-function* eventSteps(event: HistoryEvent): Generator<Omit<Step, "firing">> {
+function* recordedSteps(firing: AlertFiring, narrator: Narrator): Generator<FiringStep> {
+  let isFiring = true;
+  for (const one of interleave(firing.events, recordOf(firing))) {
+    const { atMs } = one;
+    if ("event" in one) {
+      isFiring = one.event.level !== OK;
+      yield* eventSteps(one.event, atMs);
+    } else if (isFiring || one.entry.verb !== "lapsed") {
+      // An acknowledgement can expire after the recovery, which is left out.
+      const { level } = one.entry;
+      yield* narrator.describe(one.entry).map((words) => ({ ...words, atMs, level }));
+    }
+  }
+}
+
+function* eventSteps(event: HistoryEvent, atMs: number): Generator<FiringStep> {
   const { dataTime, ends, level, previousLevel } = event;
+  const change = { alert: alertKey(event), dataMs: dataTime.ms };
   if (level !== previousLevel)
-    yield { kind: "level", text: LEVEL_TEXTS[level], atMs: dataTime.ms, level, event };
+    yield { kind: "level", text: LEVEL_TEXTS[level], atMs, change, level, event };
   for (const end of ends) {
     const outcome = outcomeOf(end);
     if (outcome !== "silenced" && outcome !== "inhibited") continue;
     const text = `Notifications were ${outcomeText({ outcome, reason: end.reason })}`;
-    yield { kind: "muted", text, atMs: end.atMs, level, isShared: true };
+    yield { kind: "muted", text, atMs: Math.max(atMs, end.atMs), level, isShared: true };
   }
 }

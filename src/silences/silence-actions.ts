@@ -9,35 +9,35 @@ import type { Clock } from "#lib/clock.ts";
 import type { Time } from "#lib/time.ts";
 import { MINUTE_MS } from "#lib/time-units.ts";
 import type { SilenceDefinitions } from "./feature.ts";
-import { coverageOf, type Silence, silenceStatus } from "./silence.ts";
+import { coverageOf, type Silence, type SilenceVersion, silenceStatus } from "./silence.ts";
 
 export interface SilenceUpdate {
   readonly before: Silence | undefined;
   readonly silence: Silence;
-  /** False if another member made the change, or if the silence has started on schedule. */
-  readonly isOwn: boolean;
+  /** Absent if the silence has started on schedule. */
+  readonly version?: SilenceVersion;
 }
 
 /** Every member calls this for its own topics, so the keys depend only on the silence. */
 export function silenceActions(
-  { before, isOwn, silence }: SilenceUpdate,
+  { before, silence, version }: SilenceUpdate,
   topics: Pick<Topics, "events" | "list">,
   now: Time,
 ): readonly ActionDraft[] {
   const isActive = silenceStatus(silence, now) === "active";
   const wasActive = before !== undefined && silenceStatus(before, now) === "active";
-  const sinceMs = (isActive ? silence.starts : silence.ends).ms;
-  const hasNewEnd = isActive && wasActive && before.ends.ms !== silence.ends.ms;
-  // A member that was away does not know which alerts were firing at the time, and only the member
-  // that has changed the end knows when it did.
-  const isCurrent = isOwn || (!hasNewEnd && now.ms - sinceMs <= MINUTE_MS);
-  if ((isActive === wasActive && !hasNewEnd) || !isCurrent) return [];
+  const { periodSetMs } = silence;
+  const hasNewEnd =
+    isActive && wasActive && periodSetMs !== undefined && before.ends.ms !== silence.ends.ms;
+  const sinceMs = Math.max((isActive ? silence.starts : silence.ends).ms, periodSetMs ?? 0);
+  // A member that was away does not know which alerts were firing at the time.
+  if ((isActive === wasActive && !hasNewEnd) || now.ms - sinceMs > MINUTE_MS) return [];
   const { changedBy: who } = silence;
   const details = { ...detailsOf(silence), ...(hasNewEnd && { cause: "changed" }) };
   const action = isActive
     ? ({ verb: "silenced", details } as const)
     : ({ verb: "unsilenced", details: who ? { who } : {} } as const);
-  const key = `${action.verb} ${silence.id}${hasNewEnd ? ` ${now.ms} ${silence.ends.ms}` : ""}`;
+  const key = `${action.verb} ${silence.id}${hasNewEnd ? ` ${version?.counter} ${version?.member}` : ""}`;
   const covers = coverageOf(silence);
   return topics.list("", INFO).flatMap(({ id: topic }) =>
     (topics.events(topic, INFO) ?? [])

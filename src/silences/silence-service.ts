@@ -61,6 +61,10 @@ function unknownSilence(id: string): { readonly edit: SilenceEdit } {
   return { edit: { kind: "refused", reason: "unknown", error } };
 }
 
+function done(change: SilenceChange): Decided<SilenceEdit, SilenceChange> {
+  return { edit: { kind: "done", silence: change.silence }, change };
+}
+
 export class SilenceService implements SilenceDefinitions {
   readonly #deps: SilenceServiceDeps;
   readonly #edits = new RecordEdits<SilenceEdit, SilenceChange>();
@@ -131,7 +135,7 @@ export class SilenceService implements SilenceDefinitions {
       if (silence === undefined) return this.#create(draft, now);
       const change = await this.#write(silence);
       log.info("silence edited", { silence: id, author: draft.author });
-      return { edit: { kind: "done", silence }, change };
+      return done(change);
     });
     // The old silence expires last, so that no notification leaves in between.
     if (edit.kind === "done" && edit.silence.id !== id) await this.expire(id, draft.changedBy);
@@ -148,11 +152,11 @@ export class SilenceService implements SilenceDefinitions {
       const known = silences.get(silence.id);
       if (known !== undefined) return { edit: { kind: "done", silence: known } };
       if (silences.current(clock.now()) >= SILENCES_MAX) return FULL;
-      const change = { silence, version: FIRST_VERSION };
+      const change = { silence: this.#stamped(silence), version: FIRST_VERSION };
       await store.put(change);
-      this.#update(change, true);
+      this.#update(change);
       log.info("silence created by a maintenance window", { silence: silence.id });
-      return { edit: { kind: "done", silence }, change };
+      return done(change);
     });
   }
 
@@ -175,7 +179,7 @@ export class SilenceService implements SilenceDefinitions {
       };
       const change = await this.#write(silence);
       log.info("silence expired by a user", { silence: id });
-      return { edit: { kind: "done", silence }, change };
+      return done(change);
     });
   }
 
@@ -190,7 +194,7 @@ export class SilenceService implements SilenceDefinitions {
       const { silences, clock, store } = this.#deps;
       if (!silences.wants(change, clock.now())) return false;
       await store.put(change);
-      this.#update(change, false);
+      this.#update(change);
       return true;
     });
   }
@@ -219,7 +223,7 @@ export class SilenceService implements SilenceDefinitions {
     const silence = { id: id ?? uuid4(random), ...draft, plannedEnds: draft.ends };
     const change = await this.#write(silence);
     log.info("silence created", { silence: silence.id, author: draft.author });
-    return { edit: { kind: "done", silence }, change };
+    return done(change);
   }
 
   #check(draft: SilenceDraft, now: Time): string | undefined {
@@ -229,18 +233,26 @@ export class SilenceService implements SilenceDefinitions {
 
   async #write(silence: Silence): Promise<SilenceChange> {
     const { silences, store, self } = this.#deps;
-    const change = { silence, version: { counter: silences.counter + 1, member: self() } };
+    const version = { counter: silences.counter + 1, member: self() };
+    const change = { silence: this.#stamped(silence), version };
     await store.put(change);
-    this.#update(change, true);
+    this.#update(change);
     return change;
   }
 
-  #update(change: SilenceChange, isOwn: boolean): void {
+  #stamped({ periodSetMs: _, ...silence }: Silence): Silence {
+    const { clock, silences } = this.#deps;
+    const old = silences.get(silence.id);
+    const isKept = old?.starts.ms === silence.starts.ms && old.ends.ms === silence.ends.ms;
+    return isKept ? silence : { ...silence, periodSetMs: Math.floor(clock.now().ms) };
+  }
+
+  #update(change: SilenceChange): void {
     const { onUpdate, silences } = this.#deps;
     const { silence } = change;
     const before = silences.get(silence.id);
     this.#put(change);
-    onUpdate?.({ before, silence, isOwn });
+    onUpdate?.({ ...change, before });
   }
 
   #put(change: SilenceChange): void {
@@ -257,7 +269,7 @@ export class SilenceService implements SilenceDefinitions {
       const silence = silences.get(id);
       if (silence !== undefined && silenceStatus(silence, now) === "pending") continue;
       this.#pending.delete(id);
-      if (silence !== undefined) onUpdate?.({ before: undefined, silence, isOwn: false });
+      if (silence !== undefined) onUpdate?.({ before: undefined, silence });
     }
   }
 

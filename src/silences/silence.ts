@@ -50,6 +50,8 @@ export interface Silence extends SilenceDraft {
    * it.
    */
   readonly plannedEnds: Time;
+  /** When this version was written, in wall-clock ms. Absent if it kept the start and the end. */
+  readonly periodSetMs?: number;
 }
 
 /** Orders the versions of one silence on all members: by counter, then by member. */
@@ -86,10 +88,11 @@ export function silenceStatus({ starts, ends, startsNow }: Silence, now: Time): 
  */
 export function inOurTime(silence: Silence, aheadMs: number): Silence {
   if (aheadMs === 0) return silence;
-  const { starts, ends, plannedEnds, startsNow, endsByClock } = silence;
+  const { starts, ends, plannedEnds, startsNow, endsByClock, periodSetMs } = silence;
   const ours = ({ ms, ns }: Time): Time => ({ ms: ms - aheadMs, ns });
   return {
     ...silence,
+    ...(periodSetMs === undefined ? {} : { periodSetMs: Math.floor(periodSetMs - aheadMs) }),
     ...(startsNow ? { starts: ours(starts) } : {}),
     ...(endsByClock ? { ends: ours(ends), plannedEnds: ours(plannedEnds) } : {}),
   };

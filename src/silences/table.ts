@@ -28,6 +28,7 @@ const Row = convert(
     comment: Text,
     changedBy: Type.Optional(Text),
     plannedEnds: nanoTime(),
+    periodSetMs: Type.Optional(Integer),
     startsNow: Marker,
     endsByClock: Marker,
     version: Type.Object({ counter: Integer, member: Text }),

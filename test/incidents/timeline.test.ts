@@ -4,7 +4,7 @@ import { expect, test } from "bun:test";
 import { FiringStream } from "#alert/history/firing-stream.ts";
 import { firingsOf } from "#alert/history/firings.ts";
 import { splitIntoIncidents } from "#alert/incident-groups.ts";
-import { CRITICAL, OK } from "#alert/level.ts";
+import { CRITICAL, OK, WARNING } from "#alert/level.ts";
 import { incidentGroupOf } from "#alertmanager/incident-group.ts";
 import { presentIncident, presentTimeline } from "#incidents/present.ts";
 import { timelineOf } from "#incidents/timeline.ts";
@@ -145,7 +145,6 @@ test("a flap that the paged person never saw is one incident, with its acknowled
 
 test.each([
   ["the recovery was sent", recovery("a", 4, "page:anna"), change("a", 7)],
-  ["the page is sent again", change("a", 4, OK), change("a", 7, CRITICAL, told("page:anna", 8))],
   ["five minutes have passed", change("a", 4, OK), change("a", 304)],
 ])("an alert that returns is another incident if %s", (_, end, back) => {
   expect(firingsIn([paged, end, back])).toHaveLength(2);
@@ -187,9 +186,14 @@ test.each([
   expect(responseOf([])).toBe("Not acknowledged");
 });
 
-test("a flap stays one incident if the person is paged again much later", () => {
-  const back = change("a", 7, CRITICAL, told("page:anna", 900));
+test.each([8, 900])("a flap stays one incident if the person is paged again at %d s", (s) => {
+  const back = change("a", 7, CRITICAL, told("page:anna", s));
   expect(firingsIn([paged, change("a", 4, OK), back])).toHaveLength(1);
+});
+
+test("a recovery through a former receiver ends the incident", () => {
+  const sent = { ...page("a", 4, { handler: "former:k", person: "anna" }), level: OK };
+  expect(firingsIn([paged, recovery("a", 4, "former:k"), change("a", 7)], [sent])).toHaveLength(2);
 });
 
 test("a flap is one incident if the history is read page by page", () => {
@@ -251,5 +255,45 @@ test("the pages of an alert that returns during a reassignment are not called re
   expect(lines([change("a", 0)], actions).filter((line) => line.includes("paged"))).toEqual([
     "1 Anna was paged via ntfy: it fired again",
     "6 Anna was paged via ntfy: reassigned",
+  ]);
+});
+
+const accepted = (one, s) => ({ ...one, atMs: s * 1000 });
+const about = (s, one) => ({ ...one, time: timeAt(s) });
+
+test("with late data, a level change follows what happened before it arrived", () => {
+  const events = [
+    accepted({ ...change("a", 0), level: WARNING }, 300),
+    accepted({ ...change("a", 10), previousLevel: WARNING }, 310),
+    accepted(change("a", 20, OK), 320),
+  ];
+  const actions = [
+    about(0, page("a", 301)),
+    about(0, ack("a", 305)),
+    about(0, action("a", 305, "lapsed", { who: "anna", name: "Anna", cause: "worse" })),
+    about(10, page("a", 311)),
+  ];
+  expect(lines(events, actions).map((line) => line.replace(/:.*/, ""))).toEqual([
+    "0 Warning",
+    "301 Anna was paged via ntfy",
+    "305 Anna acknowledged",
+    "310 Critical",
+    "310 The acknowledgement by Anna ended because the level rose",
+    "311 Anna was paged via ntfy",
+    "320 Resolved",
+  ]);
+});
+
+test.each([
+  [
+    "this member accepted it late",
+    [accepted(change("a", 0), 500), accepted(change("a", 9, OK), 500)],
+  ],
+  ["its data is ahead", [accepted(change("a", 100), 0), accepted(change("a", 109, OK), 9)]],
+])("a level change precedes its page if %s", (_, events) => {
+  expect(lines(events, [{ ...page("a", 1), time: events[0].time }])).toEqual([
+    "0 Critical",
+    "1 Anna was paged via ntfy",
+    "9 Resolved",
   ]);
 });

@@ -35,3 +35,27 @@ test.each([
   const [line] = linesOf({ message, fields: { summary, description: "Check the power." } });
   expect([line.message, line.title]).toEqual([message, title]);
 });
+
+test.each([
+  [{ isOfRoute: true }, [["b", "c"]]],
+  [{}, [["c"], ["b"]]],
+])("alerts that join the group %j hours apart are on the lines %j", (kind, expected) => {
+  const change = (id, hours, level, handler) => ({
+    ...event({ id, level, time: { ms: hours * HOUR_MS, ns: 0 } }),
+    previousLevel: level === OK ? CRITICAL : OK,
+    dataTime: { ms: hours * HOUR_MS, ns: 0 },
+    ends: handler ? [{ stage: "send", verdict: "sent", handler, atMs: hours * HOUR_MS }] : [],
+  });
+  // Only "a", which has paged nobody, is firing between the other two.
+  const events = [
+    change("c", 6, CRITICAL, "h:anna"),
+    change("b", 4, OK),
+    change("b", 3, CRITICAL, "h:anna"),
+    change("a", 0, CRITICAL),
+  ];
+  const reader = new InterruptionReader(() => ({ who: "anna", way: 0 }));
+  for (const firing of firingsOf(events, () => ({ key: "disk", labels: {}, ...kind })))
+    reader.add(firing);
+  const lines = incidentsOf(reader.read({ fromMs: 0, untilMs: Number.POSITIVE_INFINITY }).wakes);
+  expect(lines.map(({ alerts }) => alerts.map(({ id }) => id))).toEqual(expected);
+});

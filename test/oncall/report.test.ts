@@ -102,6 +102,7 @@ test("an alert is listed with its notifications, its acknowledgement and its rec
       level: CRITICAL,
       rule: "disk_full",
       group: { key: "db1", labels: {} },
+      incident: 0,
       message: "db1 is full",
       beganMs: NIGHT,
       overMs: NIGHT + 30 * MINUTE,

@@ -16,6 +16,7 @@ const wake = (id, more) => ({
   level: 3,
   beganMs: 0,
   group: { key: id, labels: {} },
+  incident: id,
   notices: [page("anna", "db", 10)],
   ...more,
 });

@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { CRITICAL, OK } from "#alert/level.ts";
-import { actionSentences } from "#incidents/action-text.ts";
+import { Narrator } from "#incidents/action-text.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { Silences } from "#silences/silence.ts";
 import { mutedStartAction, silenceActions } from "#silences/silence-actions.ts";
@@ -22,8 +22,10 @@ const draft = {
   comment: "",
 };
 
-const textsOf = (actions) =>
-  actionSentences({ events: [], actions }, new Map(), () => ({})).map(({ text }) => text);
+function textsOf(actions) {
+  const narrator = new Narrator(false, new Map(), () => ({}));
+  return actions.flatMap((one) => narrator.describe(one)).map(({ text }) => text);
+}
 
 function world() {
   const { log, random, store } = fakeServices();

@@ -7,6 +7,7 @@ import { type Static, Type } from "@sinclair/typebox";
 import { decoder, Integer, Marker, mapOf, Text } from "#lib/decoder.ts";
 import type { Time } from "#lib/time.ts";
 import type { Level } from "../level.ts";
+import { contactOf } from "../receiver-name.ts";
 
 const VERBS = [
   "paged",
@@ -30,6 +31,8 @@ const ActionDetails = Type.Object({
   /** The handler that paged, or that the alert was reassigned to, and its person's name. */
   handler: Type.Optional(Text),
   to: Type.Optional(Text),
+  /** The person's ID, if the handler is a former receiver, whose ID does not contain it. */
+  person: Type.Optional(Text),
   /** The handler's kind, and the name of its contact method. */
   kind: Type.Optional(Text),
   method: Type.Optional(Text),
@@ -55,11 +58,16 @@ const ActionDetails = Type.Object({
   /** The service had accepted the handler's last page, and then reported that it did not arrive. */
   undelivered: Marker,
   /** The incident's group when the page was sent. */
-  group: Type.Optional(Type.Object({ key: Text, labels: mapOf(Text) })),
+  group: Type.Optional(Type.Object({ key: Text, labels: mapOf(Text), isOfRoute: Marker })),
 });
 export type ActionDetails = Static<typeof ActionDetails>;
 
 export const decodeDetails = decoder(ActionDetails);
+
+/** Returns the ID of the person behind the action's handler, or `undefined` for a channel. */
+export function recipientOf({ handler = "", person }: ActionDetails): string | undefined {
+  return person ?? contactOf(handler)?.who;
+}
 
 export interface Action {
   readonly topic: string;

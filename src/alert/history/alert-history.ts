@@ -126,11 +126,15 @@ export class AlertHistory implements HistoryReads {
   }
 
   /** Returns this member's actions, oldest first. */
-  async readActions({ ids, sinceMs, topics }: ActionQuery): Promise<readonly Action[]> {
+  async readActions(query: ActionQuery): Promise<readonly Action[]> {
+    const { ids, includesOlderEvents, sinceMs, topics } = query;
+    const isRecent = (positionMs: number, atMs: number): boolean =>
+      positionMs >= sinceMs || (includesOlderEvents === true && atMs >= sinceMs);
     const needles = needlesOf({ ids, topics });
     const without = this.#partsWithout(`actions ${needles.join("")}`);
     const parts = (await this.#log.parts()).filter(
-      ({ id, toMs }) => toMs >= sinceMs && (id === undefined || !without?.has(id)),
+      ({ id, toMs, writtenMs }) =>
+        isRecent(toMs, writtenMs) && (id === undefined || !without?.has(id)),
     );
     const [ofTopics, ofIds, oldestMs] = [new Set(topics), new Set(ids), this.#oldestMs];
     const found = new Map<string, Action>();
@@ -141,7 +145,7 @@ export class AlertHistory implements HistoryReads {
       for (const entry of lines.map(entryIn)) {
         if (entry?.kind !== "action") continue;
         const { atMs, id, key, time, topic } = entry.action;
-        if (time.ms < sinceMs || atMs < oldestMs) continue;
+        if (!isRecent(time.ms, atMs) || atMs < oldestMs) continue;
         if ((topics.length > 0 && !ofTopics.has(topic)) || (ids.length > 0 && !ofIds.has(id)))
           continue;
         const name = JSON.stringify([topic, id, key]);

@@ -15,7 +15,7 @@ export interface Recorded {
   readonly actions: readonly Action[];
 }
 
-export type RecordEntry = Pick<Action, "atMs" | "details" | "level" | "verb">;
+export type RecordEntry = Pick<Action, "atMs" | "details" | "level" | "time" | "verb">;
 
 /** Members record the same fact at slightly different times. */
 const SAME_FACT_MS = MINUTE_MS;
@@ -41,12 +41,15 @@ export function recordOf(firing: Recorded): readonly RecordEntry[] {
 function isOutside({ actions, events }: Recorded, atMs: number): boolean {
   const [first, last] = [events[0], events.at(-1)];
   if (actions.length === 0 || first === undefined) return false;
-  return atMs < Math.min(first.atMs, first.dataTime.ms) || (last?.level === OK && atMs > last.atMs);
+  // With late data, an acknowledgement that was kept from the previous firing is newer than the data.
+  const isKept = actions.some(({ details }) => details.cause === "kept");
+  const sinceMs = isKept ? first.atMs : Math.min(first.atMs, first.dataTime.ms);
+  return atMs < sinceMs || (last?.level === OK && atMs > last.atMs);
 }
 
 function* otherSends(firing: Recorded): Generator<RecordEntry> {
   const { actions, events } = firing;
-  for (const { ends, level } of events) {
+  for (const { ends, level, time } of events) {
     for (const end of ends) {
       const { atMs, handler, reason } = end;
       const outcome = outcomeOf(end);
@@ -60,7 +63,7 @@ function* otherSends(firing: Recorded): Generator<RecordEntry> {
       const isStray = level !== OK && contactOf(handler) !== undefined && isOutside(firing, atMs);
       if (isStray || actions.some(isRecorded)) continue;
       const error = outcome === "failed" && { text: decodeReason(reason).detail || reason };
-      yield { verb, atMs, level, details: { handler, ...error } };
+      yield { verb, atMs, level, time, details: { handler, ...error } };
     }
   }
 }
@@ -78,15 +81,18 @@ function* otherAcks(firing: Recorded): Generator<RecordEntry> {
       text === undefined ? [] : `${text}\n${who}: ${text}`.split("\n"),
     ),
   ).add("");
-  const level = events.find(({ assignees }) => assignees)?.level ?? OK;
+  const acknowledged = events.find(({ assignees }) => assignees);
+  if (acknowledged === undefined) return;
+  const { level, time } = acknowledged;
   const all = events.flatMap(({ assignees = [] }) => assignees);
   const inside = all.filter(({ atMs }) => !isOutside(firing, atMs));
   for (const { atMs, comment, who } of assigneesOf(inside)) {
     const isRecorded = own.some((one) => one.details.who === who && one.atMs < atMs + SAME_FACT_MS);
     const isRenamed = own.some((one) => one.details.who === ANONYMOUS_USER && one.atMs === atMs);
-    if (!isRecorded && !isRenamed) yield { verb: "acknowledged", atMs, level, details: { who } };
+    if (!isRecorded && !isRenamed)
+      yield { verb: "acknowledged", atMs, level, time, details: { who } };
     for (const text of comment.split("\n")) {
-      if (!known.has(text)) yield { verb: "noted", atMs, level, details: { text } };
+      if (!known.has(text)) yield { verb: "noted", atMs, level, time, details: { text } };
       known.add(text);
     }
   }

@@ -6,9 +6,9 @@ import { isLater } from "../incident.ts";
 import type { Firing, IncidentGroup, IncidentGroupOf } from "../incident-groups.ts";
 import { OK } from "../level.ts";
 import { INCIDENT_RETURNS_MS } from "../limits.ts";
-import { contactOf } from "../receiver-name.ts";
-import type { Action } from "./action.ts";
-import { type HistoryEvent, outcomeOf } from "./entry.ts";
+import { type Action, recipientOf } from "./action.ts";
+import type { HistoryEvent } from "./entry.ts";
+import { isAttempt, type RecordEntry, type Recorded, recordOf } from "./firing-record.ts";
 import type { Mark } from "./mark.ts";
 
 export interface AlertFiring extends Firing {
@@ -21,6 +21,12 @@ export interface AlertFiring extends Firing {
   readonly actions: readonly Action[];
 }
 
+/** The lines of one alert from OK to OK. */
+interface Stretch {
+  readonly events: [HistoryEvent, ...HistoryEvent[]];
+  readonly actions: Action[];
+}
+
 export const alertKey = ({ topic, id }: { readonly topic: string; readonly id: string }): string =>
   JSON.stringify([topic, id]);
 
@@ -30,7 +36,7 @@ export function firingsOf(
   groupOf: IncidentGroupOf,
   actions: readonly Action[] = [],
 ): readonly AlertFiring[] {
-  const all: HistoryEvent[][] = [];
+  const all: Stretch["events"][] = [];
   const open = new Map<string, HistoryEvent[]>();
   for (const event of events.toReversed()) {
     // An event that a script has inhibited changed nothing.
@@ -40,60 +46,55 @@ export function firingsOf(
     known?.push(event);
     if (event.level === OK) open.delete(key);
     else if (known === undefined) {
-      const begun = [event];
+      const begun: [HistoryEvent] = [event];
       all.push(begun);
       open.set(key, begun);
     }
   }
   const takeActions = actionTaker(actions);
-  return withFlapsJoined(all)
+  const recorded = all
     .toReversed()
-    .map((own) => {
-      const worst = own.reduce((a, b) => (b.level > a.level ? b : a));
-      const [first = worst, last = worst] = [own[0], own.at(-1)];
-      const { id, topic } = worst;
-      const taken = takeActions(first);
-      const isOver = last.level === OK;
-      const group = (isOver ? recordedGroup(taken) : undefined) ?? groupOf(topic, worst);
-      const beganMs = first.dataTime.ms;
-      const firing = { topic, id, worst, events: own, actions: taken, group, beganMs };
-      return isOver ? { ...firing, overMs: last.dataTime.ms } : firing;
-    })
+    .map((own) => ({ events: own, actions: takeActions(own[0]) }))
     .reverse();
+  return withFlapsJoined(recorded).map((own) => {
+    const worst = own.events.reduce((a, b) => (b.level > a.level ? b : a));
+    const [first, last = worst] = [own.events[0], own.events.at(-1)];
+    const { id, topic } = worst;
+    const isOver = last.level === OK;
+    const group = (isOver ? recordedGroup(own.actions) : undefined) ?? groupOf(topic, worst);
+    const pagedMs = pagesIn(own).find(isAttempt)?.atMs;
+    const firing = { ...own, topic, id, worst, group, beganMs: first.dataTime.ms, pagedMs };
+    return isOver ? { ...firing, overMs: last.dataTime.ms } : firing;
+  });
+}
+
+/** Returns what was sent to people or has failed to reach them, including recoveries. */
+function pagesIn(firing: Recorded): readonly RecordEntry[] {
+  return recordOf(firing).filter(
+    ({ details, verb }) => verb !== "reassigned" && recipientOf(details) !== undefined,
+  );
 }
 
 /**
- * Joins the firings that were one to the people who were paged: the alert returned before they were
- * notified of its recovery, and its return did not page them again.
+ * Joins the firings that were one to the people who were paged: the alert returned before any of
+ * them got its recovery.
  */
-function withFlapsJoined(all: readonly HistoryEvent[][]): readonly HistoryEvent[][] {
-  const notified = (
-    events: readonly HistoryEvent[],
-    untilMs = Number.POSITIVE_INFINITY,
-  ): readonly string[] =>
-    events.flatMap(({ ends }) =>
-      ends.flatMap((end) =>
-        outcomeOf(end) === "told" && contactOf(end.handler) && end.atMs < untilMs
-          ? end.handler
-          : [],
-      ),
-    );
-  const latest = new Map<string, { events: HistoryEvent[]; paged: string | undefined }>();
-  return all.filter((events) => {
-    const [first] = events;
-    if (first === undefined) return false;
-    const before = latest.get(alertKey(first));
-    const recovery = before?.events.at(-1);
-    const paged = notified(events.filter(({ level }) => level !== OK));
-    const isFlap =
-      before?.paged !== undefined &&
-      recovery !== undefined &&
-      first.dataTime.ms - recovery.dataTime.ms < INCIDENT_RETURNS_MS &&
-      notified([recovery]).length === 0 &&
-      // A later page has another cause, such as a higher level or an expired acknowledgement.
-      !notified([first], first.atMs + INCIDENT_RETURNS_MS).includes(before.paged);
-    if (isFlap) before.events.push(...events);
-    else latest.set(alertKey(first), { events, paged: paged[0] });
+function withFlapsJoined(all: readonly Stretch[]): readonly Stretch[] {
+  // By alert, while the people who were paged believe that it is firing.
+  const unresolved = new Map<string, Stretch>();
+  return all.filter((firing) => {
+    const [first] = firing.events;
+    const key = alertKey(first);
+    const before = unresolved.get(key);
+    const overMs = before?.events.at(-1)?.dataTime.ms ?? Number.NEGATIVE_INFINITY;
+    const isFlap = before !== undefined && first.dataTime.ms - overMs < INCIDENT_RETURNS_MS;
+    if (isFlap) {
+      before.events.push(...firing.events);
+      before.actions.push(...firing.actions);
+    } else unresolved.delete(key);
+    const sent = pagesIn(firing).filter(({ verb }) => verb === "paged");
+    if (sent.some(({ level }) => level === OK)) unresolved.delete(key);
+    else if (sent.length > 0 && !isFlap) unresolved.set(key, firing);
     return !isFlap;
   });
 }
@@ -102,7 +103,7 @@ function withFlapsJoined(all: readonly HistoryEvent[][]): readonly HistoryEvent[
  * Returns a function that takes the actions of the firing that begins with an event. Call it for
  * the newest firing of an alert first.
  */
-function actionTaker(all: readonly Action[]): (first: HistoryEvent) => readonly Action[] {
+function actionTaker(all: readonly Action[]): (first: HistoryEvent) => Action[] {
   const byAlert = Map.groupBy(all, alertKey);
   for (const own of byAlert.values())
     own.sort(({ time: a }, { time: b }) => compareTime(a.ms, a.ns, b.ms, b.ns));

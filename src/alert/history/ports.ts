@@ -63,6 +63,8 @@ export interface HistoryQuery {
   /** Pagination cursor: only events after this position are returned. */
   readonly after?: HistoryPosition;
   readonly limit: number;
+  /** Does not wait for other members, so their latest entries may be missing. */
+  readonly isLocal?: true;
 }
 
 export interface HistoryPage {
@@ -77,9 +79,9 @@ export interface HistoryReads {
   read(query: HistoryQuery): Promise<HistoryPage>;
 }
 
-export interface ActionQuery extends Pick<HistoryQuery, "topics" | "ids" | "sinceMs"> {
-  /** Does not wait for other members, so their latest actions may be missing. */
-  readonly isLocal?: true;
+export interface ActionQuery extends Pick<HistoryQuery, "topics" | "ids" | "sinceMs" | "isLocal"> {
+  /** Also returns the actions that happened since `sinceMs` but are about earlier events. */
+  readonly includesOlderEvents?: true;
 }
 
 /** An action about the firing that `state` belongs to. */

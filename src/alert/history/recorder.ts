@@ -20,8 +20,8 @@ import { isLater } from "../incident.ts";
 import type { IncidentGroupOf } from "../incident-groups.ts";
 import { type Level, OK } from "../level.ts";
 import { HISTORY_PAGES_MAX, HISTORY_RECOVERED_MAX } from "../limits.ts";
-import { contactOf } from "../receiver-name.ts";
 import type { TracedEvent, TraceStep } from "../trace.ts";
+import { recipientOf } from "./action.ts";
 import { effectiveTime, fieldsOf, type HistoryEntry, outcomeOf } from "./entry.ts";
 import type { ActionDraft } from "./ports.ts";
 
@@ -199,7 +199,7 @@ export class HistoryRecorder {
     // The firing's first event may have been moved behind the previous recovery.
     const time = change?.level === level && isLater(change.time, own) ? change.time : own;
     const name = this.nameOf(details.who ?? "");
-    const to = this.nameOf(contactOf(details.handler ?? "")?.who ?? "");
+    const to = this.nameOf(recipientOf(details) ?? "");
     const named = { ...details, ...(name && { name }), ...(to && { to }) };
     const action = { topic, id, level, time, atMs: Math.floor(atMs), key, verb, details: named };
     this.#deps.add({ kind: "action", action });

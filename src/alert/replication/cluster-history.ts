@@ -54,7 +54,7 @@ export class ClusterHistory implements HistoryReads {
     const { clock, membership, history } = this.#deps;
     const own = await history.read(query);
     const { members, localId } = membership.view();
-    if (members.length <= 1) return own;
+    if (members.length <= 1 || query.isLocal) return own;
     const payload = encodeHistoryRequest({ query, digest: digestOfPage(own) });
     const request = { payload, timeoutMs: READ_TIMEOUT_MS };
     const { responses } = await askMembers(this.#deps, readHistory, request, {

@@ -41,8 +41,8 @@ export class PageRecorder {
     const sent = details && this.#lastSent(event, handler);
     // An earlier key means that this turn has paged nobody.
     if (!details || !sent || isLater(event.time, sent.key)) return;
-    // The turn of a recovery records it as its own outcome.
-    if (sent.level === OK && event.level === OK) return;
+    // The turn of a recovery records it as its own outcome, whose handler ID names the person.
+    if (sent.level === OK && event.level === OK && details.person === undefined) return;
     const { id, shownIn: topic = event.topic } = event;
     const key = keyOf(handler, sent.key);
     const record = this.#context.records.logOf(event.topic, handler)?.records.get(id);
@@ -59,13 +59,14 @@ export class PageRecorder {
 
   /** Records a trace step if it is the failure of a page. */
   recordStep(event: TracedEvent, step: TraceStep): void {
-    if (step.verdict !== "failed" || event.level === OK || outcomeOf(step) !== "failed") return;
+    if (step.verdict !== "failed" || outcomeOf(step) !== "failed") return;
     if (event.kind === "late" && event.carries !== "raised") return;
     const { acks, records, topics } = this.#context;
     const { at, handler, reason } = step;
     const details = this.#detailsOf(event, handler);
     const state = topics.shownEvent(event.topic, event.id);
-    if (details === undefined || state === undefined || state.level === OK) return;
+    if (details === undefined || state === undefined) return;
+    if ((event.level === OK || state.level === OK) && details.person === undefined) return;
     const text = decodeReason(reason).detail || reason;
     const record = records.logOf(event.topic, handler)?.records.get(event.id);
     const undelivered = record !== undefined && isUndelivered(this.#context, record);
@@ -86,13 +87,16 @@ export class PageRecorder {
   #detailsOf({ id, topic }: Alert, handlerId: string): ActionDetails | undefined {
     const { acks, registry } = this.#context;
     const handler = registry.find(topic, handlerId);
-    const position = handler?.escalation?.onCall;
+    if (handler === undefined) return undefined;
+    const position = handler.escalation?.onCall;
+    const person = handler.log.isFormer ? handler.log.definition?.person : undefined;
     const asked = acks.of(topic, id)?.asked;
-    if (handler === undefined || (position === undefined && asked?.handler !== handlerId))
+    if (position === undefined && person === undefined && asked?.handler !== handlerId)
       return undefined;
     const { kind, spec } = handler.identity;
     const { rota, ...place } = position ? this.#placeOf({ id, topic }, handlerId, position) : {};
     const method = methodName({ kind, options: spec?.options ?? undefined });
+    if (person !== undefined) return { handler: handlerId, person, kind, method };
     return {
       handler: handlerId,
       ...(position?.person !== undefined && { kind, method }),

@@ -4,15 +4,9 @@
  */
 
 import { ANONYMOUS_USER } from "#alert/acks/acknowledgement.ts";
-import type { Action } from "#alert/history/action.ts";
-import {
-  assigneesIn,
-  type RecordEntry,
-  recordOf,
-  undeliveredIn,
-} from "#alert/history/firing-record.ts";
+import { type RecordEntry, recordOf, undeliveredIn } from "#alert/history/firing-record.ts";
 import { alertKey } from "#alert/history/firings.ts";
-import type { ActionQuery } from "#alert/history/ports.ts";
+import type { HistoryQuery } from "#alert/history/ports.ts";
 import { isLater } from "#alert/incident.ts";
 import { type Level, levelName, OK } from "#alert/level.ts";
 import { PAGES_TOPIC } from "#alert/topic-table.ts";
@@ -24,6 +18,7 @@ import {
   type Located,
   type ResolvedView,
 } from "#incidents/links/ack-view.ts";
+import { inOrder, interleave, SAME_ACTION_MS, type TimedStep } from "#incidents/step-order.ts";
 import type { Time } from "#lib/time.ts";
 import type { Services } from "../services.ts";
 import {
@@ -38,10 +33,11 @@ import {
   text,
 } from "./html.ts";
 
-interface Item {
-  readonly time: Time;
+interface Item extends TimedStep {
   readonly icon: string;
   readonly html: string;
+  /** The alert and the handler of a recorded step. */
+  readonly source?: string;
 }
 
 /** The history of this many alerts is enough to tell who was notified. */
@@ -71,122 +67,156 @@ export async function firingTimeline(
   alerts: readonly FiringAlert[],
   answers: readonly AlertNotifications[],
   names: Names,
-  { actions }: Services<"history">,
+  services: Services<"history">,
 ): Promise<string> {
-  const some = alerts.slice(0, HISTORY_ALERTS_MAX);
-  const recorded = Map.groupBy(await actions.read({ ...queryOf(some), isLocal: true }), alertKey);
-  const past = alerts.flatMap((alert): readonly Item[] => {
-    const { ack, state, timeline, topic, worse } = alert;
+  // Whoever pages someone by hand is the assignee, without having acknowledged anything.
+  const acksOf = ({ ack, topic, worse }: FiringAlert) =>
+    [worse, topic === PAGES_TOPIC && ack?.asked ? undefined : ack].flatMap((one) => one ?? []);
+  // A current acknowledgement also tells whether its name is verified.
+  const assignees = new Map(alerts.flatMap(acksOf).map((one) => [one.who, nameOf(one, names)]));
+  const range = { untilMs: Number.POSITIVE_INFINITY, isLocal: true } as const;
+  const recorded = await recordedItems(alerts, range, { assignees, names }, services);
+  const current = alerts.flatMap((alert): readonly Item[] => {
+    const { ack, timeline } = alert;
     const changes = timeline.changes.filter(({ time }) => time.ms > beganAt(alert).ms);
-    // Whoever pages someone by hand is the assignee, without having acknowledged anything.
-    const acks = [worse, topic === PAGES_TOPIC && ack?.asked ? undefined : ack].flatMap(
-      (one) => one ?? [],
-    );
-    const own = recorded.get(alertKey({ topic, id: state.id })) ?? [];
-    const record = recordOf({ events: [], actions: own.filter((one) => isSinceStart(one, alert)) })
-      // A current acknowledgement also tells whether its name is verified.
-      .filter(
-        ({ details, verb }) =>
-          verb !== "acknowledged" || !acks.some(({ who }) => who === details.who),
-      );
     return [
-      ...(alerts.length === 1 ? changes.map(({ level, time }) => changeItem(level, time)) : []),
-      ...acks.map((one) => ackItem(nameOf(one, names), one.at)),
-      ...recordItems(record, names),
-      ...(ack?.asked ? [askedItem(nameFor(ack.asked.handler, names), ack.asked.at)] : []),
+      ...(alerts.length === 1 ? changes.map(({ level, time }) => changeItem(level, time.ms)) : []),
+      ...acksOf(alert).map((one) => ackItem(nameOf(one, names), one.at.ms)),
+      ...(ack?.asked ? [askedItem(nameFor(ack.asked.handler, names), ack.asked.at.ms)] : []),
     ];
   });
   const recipients = answers.flatMap((answer) => answer.recipients);
   const notified = recipients.flatMap(({ name, sent }) =>
-    sent === undefined
-      ? []
-      : item({ ms: Date.parse(sent), ns: 0 }, "success", text(name), "was notified"),
+    sent === undefined ? [] : notifiedItem(text(name), Date.parse(sent)),
   );
   const failures = pastStatements(answers).filter(({ tone }) => tone === "failure");
   const rows = failures.map(
     (one) => `<li><span></span>${signOf("failure")}<p>${text(one.text)}</p></li>`,
   );
-  return section([startItem(alerts), ...earliest([...past, ...notified])], rows);
+  const items = withUnrecorded(
+    recorded.filter(({ change }) => alerts.length === 1 || !change),
+    [...current, ...notified],
+  );
+  return section([startItem(alerts), ...merged(inOrder(items))], rows);
 }
 
 export async function resolvedTimeline(
   { alerts, over }: ResolvedView,
   names: Names,
-  { actions, history }: Services<"history">,
+  services: Services<"history">,
 ): Promise<string> {
-  const start = startItem(alerts);
-  const query = queryOf(alerts.slice(0, HISTORY_ALERTS_MAX));
-  const { events } = await history.read({
-    ...query,
-    levels: [],
-    match: "",
-    limit: HISTORY_EVENTS_MAX,
-    untilMs: over.ms + 1,
-  });
-  const record = recordOf({
-    events: events.toReversed(),
-    actions: (await actions.read(query)).filter(({ time }) => time.ms <= over.ms),
-  });
-  return section([start, ...earliest(recordItems(record, names)), changeItem(OK, over)]);
+  const range = { untilMs: over.ms + 1 };
+  const recorded = await recordedItems(alerts, range, { assignees: new Map(), names }, services);
+  const all = inOrder(recorded);
+  const end = changeItem(OK, Math.max(over.ms, all.at(-1)?.atMs ?? over.ms));
+  const last = all.findLast(({ change }) => change);
+  const isListed = (one: Item): boolean =>
+    !one.change || (alerts.length === 1 && (one !== last || one.html !== end.html));
+  return section([startItem(alerts), ...merged(all.filter(isListed)), end]);
 }
 
-function queryOf(alerts: readonly Located[]): ActionQuery {
-  return {
-    topics: [...new Set(alerts.map(({ topic }) => topic))],
-    ids: alerts.map(({ state }) => state.id),
-    sinceMs: Math.floor(startItem(alerts).time.ms),
+interface Naming {
+  readonly names: Names;
+  /** The HTML for the names of the current assignees. */
+  readonly assignees: ReadonlyMap<string, string>;
+}
+
+async function recordedItems(
+  alerts: readonly Located[],
+  range: Pick<HistoryQuery, "isLocal" | "untilMs">,
+  naming: Naming,
+  { actions, history }: Services<"history">,
+): Promise<readonly Item[]> {
+  const some = alerts.slice(0, HISTORY_ALERTS_MAX);
+  const query = {
+    ...range,
+    topics: [...new Set(some.map(({ topic }) => topic))],
+    ids: some.map(({ state }) => state.id),
+    sinceMs: Math.floor(startItem(some).atMs),
   };
+  const page = await history.read({ ...query, levels: [], match: "", limit: HISTORY_EVENTS_MAX });
+  const eventsOf = Map.groupBy(page.events.toReversed(), alertKey);
+  const actionsOf = Map.groupBy(await actions.read(query), alertKey);
+  return some.flatMap((located) => {
+    const alert = alertKey({ topic: located.topic, id: located.state.id });
+    const isOwn = ({ time }: { readonly time: Time }): boolean =>
+      !isLater(beganAt(located), time) && time.ms < range.untilMs;
+    const events = eventsOf.get(alert)?.filter(isOwn) ?? [];
+    const record = recordOf({ events, actions: actionsOf.get(alert)?.filter(isOwn) ?? [] });
+    const undelivered = undeliveredIn(record);
+    return interleave(events, record).flatMap((one): Item | readonly Item[] => {
+      if ("entry" in one) {
+        const found = undelivered.has(one.entry) ? undefined : entryItem(one.entry, naming);
+        return found ? { ...found, source: alert + (one.entry.details.handler ?? "") } : [];
+      }
+      const { dataTime, level, previousLevel } = one.event;
+      const isStart = one.event === events[0] && previousLevel === OK;
+      if (isStart || level === previousLevel) return [];
+      return { ...changeItem(level, one.atMs), change: { alert, dataMs: dataTime.ms } };
+    });
+  });
 }
-
-const isSinceStart = ({ time }: Action, alert: Located): boolean => !isLater(beganAt(alert), time);
 
 /** Takes only names and times from the record, and never its texts. */
-function recordItems(record: readonly RecordEntry[], names: Names): readonly Item[] {
-  const undelivered = undeliveredIn(record);
-  const steps = record.flatMap((entry) => {
-    const { atMs, details, level, verb } = entry;
-    const [time, name] = [{ ms: atMs, ns: 0 }, nameFor(details.handler ?? "", names)];
-    if (verb === "reassigned") return askedItem(name, time);
-    const isPage = verb === "paged" && level !== OK && !undelivered.has(entry);
-    return isPage ? item(time, "success", name, "was notified") : [];
-  });
-  const acks = assigneesIn(record).map(({ atMs, who }) =>
-    ackItem(who === ANONYMOUS_USER ? "Someone" : text(names(who)), { ms: atMs, ns: 0 }),
-  );
-  // A reassignment acknowledges an unacknowledged alert first.
-  return [...acks, ...steps];
+function entryItem(
+  { atMs, details, level, verb }: RecordEntry,
+  { assignees, names }: Naming,
+): Item | undefined {
+  const { cause, handler = "", who = "" } = details;
+  if (verb === "reassigned") return askedItem(nameFor(handler, names), atMs);
+  if (verb === "paged" && level !== OK) return notifiedItem(nameFor(handler, names), atMs);
+  if (verb !== "acknowledged" || cause === "kept") return undefined;
+  const name = who === ANONYMOUS_USER ? "Someone" : text(names(who));
+  return ackItem(assignees.get(who) ?? name, atMs);
+}
+
+/** The history can be turned off or behind, so the current state adds the steps that it lacks. */
+function withUnrecorded(recorded: readonly Item[], current: readonly Item[]): readonly Item[] {
+  const known = new Set(recorded.map(({ html }) => html));
+  const missing = current.filter(({ html }) => !known.has(html)).sort((a, b) => a.atMs - b.atMs);
+  const byText = Map.groupBy(missing, ({ html }) => html);
+  return [...recorded, ...[...byText.values()].flatMap((same) => same.slice(0, 1))];
 }
 
 function startItem(alerts: readonly Located[]): Item {
-  const time = alerts.map(beganAt).reduce((a, b) => (b.ms < a.ms ? b : a));
   return {
-    time,
+    atMs: alerts.map(beganAt).reduce((a, b) => (b.ms < a.ms ? b : a)).ms,
     icon: signOf("fired"),
     html: alerts.length === 1 ? "Fired" : "The first alert fired",
   };
 }
 
-function changeItem(level: Level, time: Time): Item {
+function changeItem(level: Level, atMs: number): Item {
   const name = levelName(level).toLowerCase();
-  return { time, icon: levelIcon(name), html: level === OK ? "Resolved" : `Became ${name}` };
+  return { atMs, icon: levelIcon(name), html: level === OK ? "Resolved" : `Became ${name}` };
 }
 
-const ackItem = (who: string, time: Time): Item => item(time, "acked", who, "acknowledged");
+const ackItem = (who: string, atMs: number): Item => item(atMs, "acked", who, "acknowledged");
 
-const askedItem = (who: string, time: Time): Item =>
-  item(time, "waiting", who, "was asked to take over");
+const askedItem = (who: string, atMs: number): Item =>
+  item(atMs, "waiting", who, "was asked to take over");
 
-function item(time: Time, sign: SignName, who: string, more: string): Item {
-  return { time, icon: signOf(sign), html: `<b>${who}</b> ${more}` };
+const notifiedItem = (who: string, atMs: number): Item =>
+  item(atMs, "success", who, "was notified");
+
+function item(atMs: number, sign: SignName, who: string, more: string): Item {
+  return { atMs, icon: signOf(sign), html: `<b>${who}</b> ${more}` };
 }
 
-/** Sorts by time, and keeps the first of equal steps, such as a person's contact methods. */
-function earliest(items: readonly Item[]): readonly Item[] {
-  const sorted = items.toSorted((a, b) => a.time.ms - b.time.ms);
-  return [...Map.groupBy(sorted, ({ html }) => html).values()].flatMap((same) => same.slice(0, 1));
+/** Lists a step once if it covered several alerts, or several of a person's contact methods. */
+function merged(items: readonly Item[]): readonly Item[] {
+  const latest = new Map<string, Item>();
+  return items.filter((one) => {
+    const { atMs = Number.NEGATIVE_INFINITY, source } = latest.get(one.html) ?? {};
+    if (source !== one.source && one.atMs - atMs < SAME_ACTION_MS) return false;
+    latest.set(one.html, one);
+    return true;
+  });
 }
 
 function section(items: readonly Item[], more: readonly string[] = []): string {
-  const rows = items.map(({ html, icon, time }) => `<li>${at(time)}${icon}<p>${html}</p></li>`);
+  const rows = items.map(
+    ({ atMs, html, icon }) => `<li>${at({ ms: atMs, ns: 0 })}${icon}<p>${html}</p></li>`,
+  );
   return `<section aria-labelledby="timeline"><h2 id="timeline">Timeline</h2><ol class="rungs timed">${[...rows, ...more].join("")}</ol></section>`;
 }

@@ -132,6 +132,7 @@ function presenter(
     const ack = acks.of({ topic, id }, state);
     const notifications = answers?.get(alert);
     const { next = [], spared } = (notifications ? undefined : timeline) ?? {};
+    const { key, labels } = incidentGroupOf(topic, state, { routes });
     return {
       topic,
       id,
@@ -148,7 +149,8 @@ function presenter(
       description: description || undefined,
       links: links.length === 0 ? undefined : links,
       incident: {
-        ...incidentGroupOf(topic, state, { routes }),
+        key,
+        labels,
         ...(sizes && { size: sizes.incident }),
       },
       similar: sizes?.similar,

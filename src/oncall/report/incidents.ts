@@ -1,7 +1,6 @@
 /** Merges the interruptions of one incident into one line of the report. */
 
 import { alertTitle } from "#alert/alert-title.ts";
-import { splitIntoIncidents } from "#alert/incident-groups.ts";
 import { firstOf, type Interruption } from "./interruptions.ts";
 
 /** The topic, ID, level and message are those of the first of the most severe alerts. */
@@ -11,12 +10,13 @@ export interface ReportedIncident extends Interruption {
 
 /** Returns the incidents, newest first. */
 export function incidentsOf(alerts: readonly Interruption[]): readonly ReportedIncident[] {
-  return splitIntoIncidents(alerts)
+  const oldestFirst = alerts.toSorted((a, b) => a.beganMs - b.beganMs);
+  return [...Map.groupBy(oldestFirst, ({ incident }) => incident).values()]
     .map(merge)
     .sort((a, b) => firstOf(b) - firstOf(a));
 }
 
-function merge(alerts: readonly [Interruption, ...Interruption[]]): ReportedIncident {
+function merge(alerts: readonly Interruption[]): ReportedIncident {
   const {
     overMs: _,
     resolvedBy: _by,
@@ -35,7 +35,7 @@ function merge(alerts: readonly [Interruption, ...Interruption[]]): ReportedInci
     alerts,
     successors: alerts.flatMap(({ successors = [] }) => successors),
     notes: alerts.flatMap(({ notes = [] }) => notes),
-    beganMs: alerts[0].beganMs,
+    beganMs: (alerts[0] ?? worst).beganMs,
     notices: alerts.flatMap(({ notices }) => notices).sort(byTime),
     ...(Number.isFinite(overMs) && { overMs }),
     ...(resolvedBy && { resolvedBy }),

@@ -15,7 +15,7 @@ import {
   undeliveredIn,
 } from "#alert/history/firing-record.ts";
 import type { AlertFiring } from "#alert/history/firings.ts";
-import type { IncidentGroup } from "#alert/incident-groups.ts";
+import { type Firing, type IncidentGroup, splitIntoIncidents } from "#alert/incident-groups.ts";
 import { type Level, OK } from "#alert/level.ts";
 
 /** A notification to a person on call. */
@@ -48,6 +48,8 @@ export interface Interruption {
   readonly taskName: string;
   readonly rule: string;
   readonly group: IncidentGroup;
+  /** Equal for the alerts that share a timeline. Valid only within one reader. */
+  readonly incident: number;
   /** The highest level reached. */
   readonly level: Level;
   /** The message of the first event that notified someone. */
@@ -97,7 +99,8 @@ export interface Interruptions {
 export class InterruptionReader {
   readonly #personOf: PersonOf;
   readonly #notesOf: (firing: AlertFiring) => readonly Note[];
-  readonly #paged: AlertFiring[] = [];
+  /** Alerts that paged nobody also keep an incident open, so their times are kept. */
+  readonly #firings: (Firing & { readonly paged?: AlertFiring })[] = [];
   /** When each of the other firings first notified a channel, in ms. */
   readonly #others: number[] = [];
 
@@ -110,12 +113,16 @@ export class InterruptionReader {
   add(firing: AlertFiring): void {
     const attempts = recordOf(firing).filter(isAttempt);
     const sent = attempts.find(({ verb }) => verb === "paged");
-    if (attempts.some((page) => this.#recipientOf(firing, page))) this.#paged.push(firing);
-    else if (sent !== undefined) this.#others.push(sent.atMs);
+    const isPaged = attempts.some((page) => this.#recipientOf(firing, page));
+    const { beganMs, group, overMs = Number.POSITIVE_INFINITY, pagedMs } = firing;
+    this.#firings.push({ beganMs, group, overMs, pagedMs, ...(isPaged && { paged: firing }) });
+    if (!isPaged && sent !== undefined) this.#others.push(sent.atMs);
   }
 
   read(scope: Scope): Interruptions {
-    const wakes = this.#paged.flatMap((firing) => this.#interruptionOf(firing, scope) ?? []);
+    const wakes = splitIntoIncidents(this.#firings).flatMap((firings, incident) =>
+      firings.flatMap(({ paged }) => (paged && this.#interruptionOf(paged, incident, scope)) ?? []),
+    );
     return {
       wakes: wakes.sort((a, b) => firstOf(b) - firstOf(a)),
       others: this.#others.filter((ms) => isWithin(scope, ms)).length,
@@ -126,7 +133,7 @@ export class InterruptionReader {
     return this.#personOf(topic, details.handler ?? "", details, atMs);
   }
 
-  #interruptionOf(firing: AlertFiring, scope: Scope): Interruption | undefined {
+  #interruptionOf(firing: AlertFiring, incident: number, scope: Scope): Interruption | undefined {
     const { beganMs, events, group, id, overMs, topic, worst } = firing;
     const record = recordOf(firing);
     const undelivered = undeliveredIn(record);
@@ -165,6 +172,7 @@ export class InterruptionReader {
       ...(resolvedBy && { resolvedBy }),
       ...(title !== undefined && { title }),
       group,
+      incident,
       notices: pages.map(({ notice }) => notice),
       ...(assignee && { assignee }),
       ...(successors.length > 0 && { successors }),

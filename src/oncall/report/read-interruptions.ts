@@ -39,7 +39,12 @@ export async function readInterruptions(
     .concat(routes.config?.handlers.map(({ spec }) => spec) ?? [])
     .filter(({ kind }) => kind === "oncall");
   const sinceMs = fromMs - LOOKBACK_MS;
-  const actions = await services.actions.read({ topics: [], ids: [], sinceMs });
+  const actions = await services.actions.read({
+    topics: [],
+    ids: [],
+    sinceMs,
+    includesOlderEvents: true,
+  });
   const own = specs.filter((spec) => rota === undefined || rotasOf(spec).includes(rota));
   const people = new Set(oncall.people().map(({ id }) => id));
   const personOf = withOffHours(personsOf(specs, people, rota), rota, services);
@@ -64,10 +69,11 @@ export async function readInterruptions(
     (topic, alert) => incidentGroupOf(topic, alert, services),
     (firing) => reader.add(firing),
   );
-  stream.addActions(actions);
+  stream.addActions(actions.filter(({ time }) => time.ms >= sinceMs));
   const query = { topics, ids: [], sinceMs, untilMs: clock.now().ms + 1 };
   for await (const events of pagesOf(query, services)) stream.addEvents(events);
-  await addEarlierStarts(stream, query, services);
+  const pagedEarlier = pages.filter(({ time }) => time.ms < sinceMs);
+  await addEarlierStarts(stream, query, pagedEarlier, services);
   stream.end();
   return reader;
 }
@@ -78,6 +84,7 @@ type Query = Pick<HistoryQuery, "ids" | "sinceMs" | "topics" | "untilMs">;
 async function addEarlierStarts(
   stream: FiringStream,
   { sinceMs: untilMs, topics }: Query,
+  paged: readonly Pick<HistoryEvent, "id" | "topic">[],
   services: Uses,
 ): Promise<void> {
   const firingNow = services.topics
@@ -88,7 +95,7 @@ async function addEarlierStarts(
         .filter((state) => startOf(state).ms < untilMs && (state.shownIn ?? topic) === topic)
         .map(({ id }) => ({ topic, id })),
     );
-  const alerts = [...stream.unfinished(), ...firingNow];
+  const alerts = [...stream.unfinished(), ...firingNow, ...paged];
   const keys = new Set(alerts.map(alertKey));
   if (keys.size === 0) return;
   const filter = {

@@ -3,7 +3,6 @@
  * prevented most of those alerts.
  */
 
-import { splitIntoIncidents } from "#alert/incident-groups.ts";
 import { type Level, levelName } from "#alert/level.ts";
 import type { BacktestReport } from "#api/backtests.ts";
 import type { Vars } from "#api/tasks.ts";
@@ -66,7 +65,7 @@ export async function noisyRules(
   signal: AbortSignal,
 ): Promise<readonly NoisyRule[]> {
   const noisiest = [...Map.groupBy(wakes, ({ rule, taskName }) => `${taskName} ${rule}`).values()]
-    .map((some) => ({ some, woke: splitIntoIncidents(some).length }))
+    .map((some) => ({ some, woke: new Set(some.map(({ incident }) => incident)).size }))
     .filter(({ some }) => some.length > 1)
     .sort((a, b) => b.woke - a.woke || b.some.length - a.some.length)
     .slice(0, NOISY_RULES_MAX);

@@ -1,7 +1,7 @@
 /** Handing over through a link, and what the incident's record then says. */
 
 import { expect, spyOn, test } from "bun:test";
-import { CRITICAL, OK } from "#alert/level.ts";
+import { CRITICAL, OK, WARNING } from "#alert/level.ts";
 import { SENT } from "#alert/outcome.ts";
 import { messageOf } from "#delivery/outgoing/outgoing-message.ts";
 import { oncall as oncallKind } from "#handlers/kinds/oncall.ts";
@@ -41,8 +41,9 @@ async function escalated(options = {}, firstOutcome = SENT) {
       await quiet();
     }
   };
-  const raise = async (level) => {
-    alerts.ownership.publish(event({ id: "db", level, time: alerts.clock.now() }), "cluster");
+  const raise = async (level, lateMs = 0) => {
+    const time = { ms: alerts.clock.now().ms - lateMs, ns: 0 };
+    alerts.ownership.publish(event({ id: "db", level, time }), "cluster");
     await pass(0);
   };
   await pass(0);
@@ -188,7 +189,7 @@ test("a person who is asked to take over can reassign, and a cancellation is rec
 });
 
 test.each([2, 40])(
-  "the report has a night page of an incident that is %d days old",
+  "the report has a night page of an incident that is %d days old, also once its handler is deleted",
   async (days) => {
     const { handlers, pass, report, visit } = await escalated();
     handlers.specs.set("t/page", spec({ id: "page", kind: "oncall", options: { rota: "main" } }));
@@ -199,6 +200,8 @@ test.each([2, 40])(
     expect(title).toBe("1 alert woke 1 person");
     expect(incidents).toMatchObject([{ woke: ["ben"], had: "still acknowledged by Anna" }]);
     expect(response.people.map(({ id }) => id)).toEqual(["ben"]);
+    handlers.specs.clear();
+    expect((await report()).incidents).toEqual(incidents);
     await pass(30 * 60 * MINUTE_MS);
     expect((await report()).lead).toMatch(/^Someone was last woken on .*, 02:36\.$/);
   },
@@ -236,6 +239,7 @@ test("the link lists an accepted reassignment, without waiting for other members
     "Alex was notified",
     "Anna acknowledged",
     "Alex was asked to take over",
+    "Alex was notified",
     "Alex acknowledged",
   ];
   const firing = await visit();
@@ -355,4 +359,66 @@ test("an incident whose pages were all rejected is in the report", async () => {
   expect(title).toBe("1 alert did not reach anyone");
   expect(incidents).toMatchObject([{ notified: [], had: "not acknowledged" }]);
   expect(text).toContain("did not reach Alex");
+});
+
+test("the link lists a step each time that it is repeated", async () => {
+  const { raise, services, visit } = await escalated();
+  const alert = { topic: "t", id: "db" };
+  for (const who of ["anna", "ben", "anna"]) {
+    await services.acks.take(alert, { who, isVerified: true, comment: "secret" });
+    await raise(WARNING);
+    await raise(CRITICAL);
+  }
+  const steps = ["Anna", "Alex", "Anna"].flatMap((name) => [
+    `${name} acknowledged`,
+    "Became warning",
+    "Became critical",
+  ]);
+  const shown = (html) => stepsOf(html).filter((step) => !step.endsWith("was notified"));
+  const firing = await visit();
+  expect(shown(firing)).toEqual(["Fired", ...steps]);
+  await raise(OK);
+  const resolved = await visit();
+  expect(shown(resolved)).toEqual(["Fired", ...steps, "Resolved"]);
+  expect(firing + resolved).not.toContain("secret");
+});
+
+test("a recovery whose data is older than a page is listed after it", async () => {
+  const { raise, timeline, visit } = await escalated();
+  await raise(OK, 9 * MINUTE_MS);
+  expect((await timeline()).slice(2, 4)).toEqual([
+    "Alex was paged via fake: escalation step 2",
+    "Resolved",
+  ]);
+  const link = (await visit()).split('id="timeline"')[1].replace(/<.*?>/g, "");
+  expect(link).toMatch(/12:36 UTCAlex was notified12:36 UTCResolved/);
+});
+
+test("a flap is one incident if its recovery has failed and the person is paged again", async () => {
+  const { fake, pass, raise, report } = await escalated();
+  fake.answer = async () => ({ kind: "retry", error: "503" });
+  await raise(OK);
+  fake.answer = async () => SENT;
+  const before = fake.sent.length;
+  await raise(CRITICAL);
+  await pass(MINUTE_MS);
+  expect(fake.sent.slice(before).map(({ event }) => event.level)).toContain(CRITICAL);
+  expect((await report()).incidents).toMatchObject([{ ended: null }]);
+});
+
+test("the recovery of a person who has left the rota names them, also when it fails", async () => {
+  const { fake, oncall, pass, raise, timeline } = await escalated();
+  const rota = oncall.rotas()[0];
+  await oncall.saveRota({ ...rota, people: ["ben"] });
+  await pass(0);
+  fake.answer = async () => ({ kind: "retry", error: "503" });
+  await raise(OK);
+  fake.answer = async () => SENT;
+  for (let s = 0; s < 10; s++) await pass(0);
+  const texts = await timeline();
+  expect(texts.slice(texts.indexOf("Resolved")).filter((one) => !one.startsWith("Alex"))).toEqual([
+    "Resolved",
+    "Anna was not reached via fake: 503",
+    "Anna got the recovery via fake",
+  ]);
 });

@@ -1,6 +1,6 @@
 /** Random actions on three members: every member's timeline must say what really happened. */
 
-import { expect, test } from "bun:test";
+import { describe, expect, test } from "bun:test";
 import { defineHandler } from "#alert/handler.ts";
 import { firingsOf } from "#alert/history/firings.ts";
 import { CRITICAL, OK } from "#alert/level.ts";
@@ -21,9 +21,10 @@ const TEAM = ["anna", "ben", "chris"];
 const HOSTS = ["db1", "db2"];
 const TOPIC = "disk";
 const START_MS = Date.parse("2025-03-05T12:00:00Z");
-const config = configOf(`alert = { delay-per-member = "5s" }`);
 
-function play(seed) {
+/** The data of every alert arrives `lateMs` late. */
+function play(seed, { lateMs = 0, redundancy = 0 } = {}) {
+  const config = configOf(`alert = { delay-per-member = "5s", redundancy = ${redundancy} }`);
   const happened = new Map(HOSTS.map((host) => [host, []]));
   const phone = defineHandler({
     kind: "phone",
@@ -46,7 +47,7 @@ function play(seed) {
   const { members, random } = cluster;
   const pick = (all) => all[random.below(all.length)];
   const call = (work) => cluster.call(work, pick(cluster.ready()));
-  for (const member of members) member.wallOffsetMs = START_MS;
+  for (const member of members) Object.assign(member, { redundancy, wallOffsetMs: START_MS });
   cluster.form(members.slice(0, 1 + random.below(2)));
   cluster.call(async ({ cluster: { oncall }, tasks: { handlers } }) => {
     for (const id of TEAM)
@@ -61,6 +62,32 @@ function play(seed) {
   const assignees = new Map();
   const resolvedAt = new Map();
   const asked = new Map();
+  const publish = (id, level) =>
+    call(({ alerts, clock }) => {
+      const time = { ms: clock.now().ms - lateMs, ns: 0 };
+      alerts.publish(event({ topic: TOPIC, id, level, time }), "cluster");
+      return alerts.settled();
+    });
+  /** Any member can take each of the three requests. */
+  const silence = (host, who) => {
+    const draft = ({ ms }, minutes) => ({
+      matchers: [{ name: "id", value: host, isRegex: false, isEqual: true }],
+      starts: { ms: ms - 600_000, ns: 0 },
+      ends: { ms: ms + minutes * 60_000, ns: 0 },
+      author: who,
+      changedBy: who,
+      comment: "",
+    });
+    const edit = (text, work) => {
+      happened.get(host).push(`${who} ${text}`);
+      const { silence } = call(({ clock, silences }) => work(silences, clock.now()));
+      cluster.run(3_000);
+      return silence.id;
+    };
+    const id = edit("silenced it for 10 min", (all, now) => all.create(draft(now, 10)));
+    edit("changed a silence to end in 30 min", (all, now) => all.replace(id, draft(now, 30)));
+    edit("ended a silence", (all) => all.expire(id, who));
+  };
   const act = (host, n) => {
     const [who, other] = [pick(TEAM), pick(TEAM)];
     const alert = { topic: TOPIC, id: host };
@@ -69,7 +96,7 @@ function play(seed) {
     if (!held) asked.delete(host);
     const expectNext = (...texts) => happened.get(host).push(...texts);
     const kind = firing.has(host)
-      ? pick(["ack", "unack", "reassign", "reassign", "note", "wait", "level"])
+      ? pick(["ack", "unack", "reassign", "reassign", "note", "silence", "wait", "level"])
       : "level";
     if (kind === "level") {
       const level = firing.delete(host) ? OK : CRITICAL;
@@ -79,10 +106,9 @@ function play(seed) {
       else if (held && cluster.clock.now - resolvedAt.get(host) < INCIDENT_RETURNS_MS)
         expectNext(`The acknowledgement by ${held} still applies`);
       else assignees.delete(host);
-      call(({ alerts, clock }) => {
-        alerts.publish(event({ ...alert, level, time: clock.now() }), "cluster");
-        return alerts.settled();
-      });
+      publish(host, level);
+    } else if (kind === "silence") {
+      silence(host, who);
     } else if (kind === "ack") {
       const isCancelling = (asked.get(host) ?? who) !== who;
       if (held && held !== who) expectNext(`${who} took over from ${held}`);
@@ -134,10 +160,7 @@ function play(seed) {
   }
   for (const host of firing) {
     happened.get(host).push("Resolved");
-    call(({ alerts, clock }) => {
-      alerts.publish(event({ topic: TOPIC, id: host, level: OK, time: clock.now() }), "cluster");
-      return alerts.settled();
-    });
+    publish(host, OK);
   }
   if (down !== undefined) start(down);
   cluster.run(60_000);
@@ -153,18 +176,23 @@ function play(seed) {
         firings
           .filter(({ id }) => id === host)
           .flatMap((one) => timelineOf([one], () => [], people, true))
-          .filter(({ text }) => !text.includes("got the recovery"))
+          .filter(({ text }) => !/got the recovery|^Notifications were/.test(text))
           .map(({ text }) => text.replace(/ via .*/, ""));
       return new Map(HOSTS.map((host) => [host, textsOf(host)]));
     }, member);
   return { happened, timelines: members.map(timelines) };
 }
 
-test.each(repeats(seeds(6)))(
-  "with restarts and a late join, each member's timeline has every page and action in order (seed %d)",
-  (seed) => {
-    const { happened, timelines } = play(seed);
-    expect([...happened.values()].flat().length).toBeGreaterThan(15);
-    for (const timeline of timelines) expect(timeline).toEqual(happened);
-  },
-);
+describe.each([
+  ["timely data", {}],
+  ["late data and two owners", { lateMs: 120_000, redundancy: 2 }],
+])("with restarts, a late join, %s", (_, options) => {
+  test.each(repeats(seeds(6)))(
+    "each member's timeline has every page and action in order (seed %d)",
+    (seed) => {
+      const { happened, timelines } = play(seed, options);
+      expect([...happened.values()].flat().length).toBeGreaterThan(15);
+      for (const timeline of timelines) expect(timeline).toEqual(happened);
+    },
+  );
+});
