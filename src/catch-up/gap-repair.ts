@@ -82,6 +82,8 @@ export class GapRepair {
       if (finding.replica.status === "caught up") continue;
       finding.replica.status = this.#statusOf(finding);
       replicas.refresh(finding.replica);
+      const { status, task } = finding.replica;
+      if (status === "caught up" || status === "refilling") task.state.reportCrashGap();
     }
     if (due.some(({ reason }) => reason === "start")) progressed();
     if (!this.#isFetching) void this.#fetch(findings);

@@ -55,6 +55,7 @@ import {
   workOf,
 } from "./runtime/task-status.ts";
 import { WriteQueue, type WriteQueueLimits } from "./runtime/write-queue.ts";
+import { InexactResults } from "./status/inexact-results.ts";
 import { StatusReader } from "./status/status-reader.ts";
 import type { FuturePoint } from "./time/future-points.ts";
 
@@ -98,6 +99,7 @@ export class InProcessEngine implements EngineHost, PartitionedEngine {
       ...services,
       alerts,
       backlogs: (services.isOffline ?? options.isReplay) ? undefined : backlogs,
+      inexact: new InexactResults(services.clock, services.log),
       withheldMs: () => overload.withheldMs,
       skippedWork: (task) => this.#skips.record(task),
     };
@@ -149,12 +151,13 @@ export class InProcessEngine implements EngineHost, PartitionedEngine {
    * Waits for the writes that have begun, because their points were parsed with only the fields
    * that the old version reads.
    */
-  replace(id: string, start: () => StartOutcome): Promise<StartOutcome> {
+  replace(id: string, start: () => StartOutcome, next?: () => ScriptResult): Promise<StartOutcome> {
     const loaded = this.#master.loaded(id);
-    if (loaded !== undefined) return loaded.then(() => this.replace(id, start));
+    if (loaded !== undefined) return loaded.then(() => this.replace(id, start, next));
     const { promise, resolve } = Promise.withResolvers<StartOutcome>();
     this.#writes.betweenWrites(() => {
       this.#meters.delete(id);
+      if (next !== undefined) this.#master.get(id)?.prepareEdit(next);
       const replaced = this.#master.replace(id, () => (this.#writes.isClosed ? CLOSED : start()));
       resolve(replaced.finally(() => this.#writes.work()));
     });
@@ -392,6 +395,7 @@ export class InProcessEngine implements EngineHost, PartitionedEngine {
     this.#writes.close();
     await this.#master.suspendAll();
     this.#services.backlogs?.close();
+    this.#services.inexact?.close();
     this.#master.fork.close();
     this.#master.inputs.close();
     await this.#settled();

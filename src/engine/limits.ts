@@ -77,6 +77,9 @@ export const BACKLOG_WAIT_MS_MAX = 15 * 60_000;
 export const BACKLOG_CHECK_MS = 100;
 /** Maximum points that wait in one task. Beyond that, the oldest are evaluated. */
 export const SORTED_POINTS_MAX = 500_000;
+/** Results that can be wrong are logged once per interval for each rule and cause, in this many lines. */
+export const INEXACT_INTERVAL_MS = 60_000;
+export const INEXACT_LINES_MAX = 100;
 /** A host that writes less often than this is not awaited. */
 export const HOST_INTERVAL_MS_MAX = 2 * 60_000;
 /** Maximum hosts whose progress is known, and pairs of host and measurement that a snapshot lists. */

@@ -15,7 +15,7 @@ import type { PointCursor, PointReading } from "#model/line-protocol/point-curso
 import type { Result } from "#model/result.ts";
 import type { Series } from "#model/series.ts";
 import type { KnownMeasurement } from "#model/series-table.ts";
-import type { PropertyCall, TaskType, TickValue } from "#tick/environment.ts";
+import type { PropertyCall, ScriptResult, TaskType, TickValue } from "#tick/environment.ts";
 import type { IoPorts, PeriodMarks } from "./io-ports.ts";
 import type { Admission, Ticket } from "./overload/admission.ts";
 import type { OverloadRecord } from "./overload/overload-record.ts";
@@ -23,6 +23,7 @@ import type { SenderBacklogs } from "./overload/sender-backlogs.ts";
 import type { Proposal } from "./replication/ports.ts";
 import type { ForkTarget } from "./runtime/fork.ts";
 import type { TaskSnapshot } from "./snapshots/snapshot.ts";
+import type { InexactResults } from "./status/inexact-results.ts";
 import type { RuleStatuses } from "./status/rule-status.ts";
 
 /** The part of a task's definition that is kept while the task runs. */
@@ -169,9 +170,9 @@ export interface EngineHost {
   stop(id: string): Promise<void>;
   /**
    * Stops a task and calls `start`, which starts its new version. Each point goes to exactly one of
-   * the two versions.
+   * the two versions. `next` evaluates the new script, and is called only if points wait in the task.
    */
-  replace(id: string, start: () => StartOutcome): Promise<StartOutcome>;
+  replace(id: string, start: () => StartOutcome, next?: () => ScriptResult): Promise<StartOutcome>;
   isRunning(id: string): boolean;
   /**
    * Resolves when every task has processed every point and the resulting events are durable.
@@ -370,6 +371,9 @@ export interface EngineServices extends IoPorts {
   withheldMs?(): number;
   /** Absent in replays, whose points arrive in order. */
   readonly backlogs?: SenderBacklogs | undefined;
+  readonly inexact?: InexactResults | undefined;
+  /** At a task's first start after a crash, returns the wall-clock start of the crashed process. */
+  takeCrashedRunMs?(task: string): number | undefined;
   /** Called with the size of each accepted write. */
   written?(bytes: number): void;
 }

@@ -602,7 +602,10 @@ export class TaskService {
         script ??= language.evaluate(task.script, this.#vars(task));
         release = await holdSources(script);
       }
-      const outcome = engine.isRunning(task.id) ? await engine.replace(task.id, start) : start();
+      const next = (): ScriptResult => script ?? language.evaluate(task.script, this.#vars(task));
+      const outcome = engine.isRunning(task.id)
+        ? await engine.replace(task.id, start, next)
+        : start();
       return outcome.kind === "refused" ? outcome.error : "";
     } catch (error) {
       if (fallback === undefined) await engine.stop(task.id);

@@ -1,4 +1,4 @@
-/** Holds the points of a sender that is new here, until its state has come from its old partition. */
+/** Holds the points of a sender that is new or back here, until its state has come from its old partition. */
 
 import { OwnedMemo } from "#engine/groups/series-memo.ts";
 import { timeOf } from "#engine/replication/input-log.ts";
@@ -60,14 +60,16 @@ export class Arrivals implements PointGate {
     return this.#waiting.has(key);
   }
 
-  passes({ series }: Point): boolean {
+  passes({ series, timeMs }: Point): boolean {
     const senders = this.#sendersOf(series);
+    let passes = true;
     for (let i = 0; i < senders.length; i++) {
       const sender = senders[i] as Sender;
-      if (sender.status !== "here" || sender.included !== undefined) return false;
-      sender.hasPassed = true;
+      if (sender.pace.advance(timeMs) && sender.status === "here") sender.status = "returning";
+      if (sender.status !== "here" || sender.included !== undefined) passes = false;
+      else sender.hasPassed = true;
     }
-    return this.#waiting.size === 0 || !senders.some((one) => this.isWaiting(one));
+    return passes && (this.#waiting.size === 0 || !senders.some((one) => this.isWaiting(one)));
   }
 
   take(point: Point): void {
@@ -114,8 +116,9 @@ export class Arrivals implements PointGate {
         await this.#deps.claim(next);
         if (this.#isClosed) return;
         for (const { sender, firstTime } of next) {
+          // A sender that is still `returning` continues its own state.
+          if (sender.status !== "returning") sender.sinceTime = firstTime;
           sender.status = "here";
-          sender.sinceTime = firstTime;
         }
       }
       this.#release(keys);

@@ -9,12 +9,19 @@ import type { MemberId, Rpc } from "#cluster/ports.ts";
 import { callPeer } from "#cluster/rpc/typed-calls.ts";
 import { CLOCK_TOLERANCE_MS } from "#engine/limits.ts";
 import type { Task } from "#engine/runtime/task.ts";
-import { replaceGroups, saveGroups } from "#engine/snapshots/moved-groups.ts";
+import {
+  type HostGap,
+  recordGaps,
+  replaceGroups,
+  saveGroups,
+} from "#engine/snapshots/moved-groups.ts";
 import type { TaskSnapshot } from "#engine/snapshots/snapshot.ts";
 import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 import { TimeSlice } from "#lib/yield.ts";
+import type { Group } from "#model/group.ts";
+import { tagsOfSender } from "#model/sender.ts";
 import type { Claim, SenderReport } from "../calls/claim-senders.ts";
 import {
   fetchSenderState,
@@ -26,11 +33,13 @@ import {
   CHECKS_PER_CALL_MAX,
   HAND_OVER_MS_MAX,
   HANDED_OVER_KEEP_MS,
+  RESPONSE_WAIT_MS,
   SENDER_STATE_LENGTH_MAX,
   SNAPSHOT_SLICE_MS,
 } from "../limits.ts";
 import type { Arrival } from "./arrivals.ts";
 import type { OtherPartitions, Report } from "./other-partitions.ts";
+import { isGap } from "./sender-pace.ts";
 import type { Sender, SenderTable } from "./sender-table.ts";
 
 interface HandOverDeps {
@@ -40,6 +49,8 @@ interface HandOverDeps {
   readonly table: SenderTable;
   readonly others: OtherPartitions;
   isWaiting(sender: Sender): boolean;
+  /** See `GapRepairDeps`. */
+  syncTopics(member: MemberId): Promise<void>;
 }
 
 /** An arrival whose state another member has. */
@@ -62,6 +73,7 @@ export class HandOver {
     );
     const moves: Move[] = [];
     const outdated: Sender[] = [];
+    const gaps = new Map<Sender, HostGap>();
     let stale = 0;
     for (const [i, arrival] of arrivals.entries()) {
       const { sender } = arrival;
@@ -73,6 +85,8 @@ export class HandOver {
       if (hasNewer && !isMove) stale++;
       if (isMove) moves.push({ ...arrival, ...best });
       if (hasNewer ? sender.status !== "unknown" : hasMissedPoints(arrival)) outdated.push(sender);
+      const gap = gapBefore(arrival, isMove ? best : undefined);
+      if (gap !== undefined && others.mayHaveSender(gap.toMs - gap.fromMs)) gaps.set(sender, gap);
     }
     table.forget(outdated);
     if (stale > 0)
@@ -81,6 +95,7 @@ export class HandOver {
         err: "this member has missed their points since the move",
       });
     for (const [member, all] of Map.groupBy(moves, ({ member }) => member)) {
+      await this.#syncTopics(member);
       try {
         for (const [input, own] of Map.groupBy(all, ({ sender }) => sender.input))
           await this.#fetch(member, input, own, table.tasksOf(input), untilMs);
@@ -89,6 +104,30 @@ export class HandOver {
           member,
           err: errorMessage(error),
         });
+      }
+    }
+    this.#recordGaps(gaps);
+  }
+
+  /** A copied alert compares its level with its topic, which is outdated after this member was down. */
+  async #syncTopics(member: MemberId): Promise<void> {
+    const { clock, syncTopics } = this.#deps;
+    const late = Promise.withResolvers<void>();
+    const cancel = clock.after(RESPONSE_WAIT_MS, late.resolve);
+    await Promise.race([syncTopics(member), late.promise]);
+    cancel();
+  }
+
+  /** The missing points may wait in the sender's buffer for a partition that is down. */
+  #recordGaps(gaps: ReadonlyMap<Sender, HostGap>): void {
+    const { table } = this.#deps;
+    for (const input of new Set(gaps.keys().map(({ input }) => input))) {
+      for (const task of table.tasksOf(input)) {
+        const gapOf = (group: Group): HostGap | undefined => {
+          const sender = table.get(input, table.keyOfGroup(task, group));
+          return sender && gaps.get(sender);
+        };
+        task.betweenMessages(() => recordGaps(task, gapOf));
       }
     }
   }
@@ -238,5 +277,15 @@ function missedMs({ isAway, last, stepMs = 0 }: SenderReport, { firstTime }: Arr
 function hasMissedPoints({ sender, firstTime }: Arrival): boolean {
   if (sender.status !== "away") return false;
   const { last } = sender;
-  return last === undefined || firstTime - last.time > 1.5 * last.stepMs;
+  return last === undefined || isGap(firstTime - last.time, last.stepMs);
+}
+
+/** The gap between the waiting points and the state that they continue, which is `copied` or own. */
+function gapBefore(
+  { sender, firstTime }: Arrival,
+  copied: SenderReport | undefined,
+): HostGap | undefined {
+  const { time, stepMs = Infinity } = (copied ? { ...copied, ...copied.last } : sender.last) ?? {};
+  if (time === undefined || !isGap(firstTime - time, stepMs)) return undefined;
+  return { fromMs: time, toMs: firstTime, host: Object.values(tagsOfSender(sender.key)).join() };
 }

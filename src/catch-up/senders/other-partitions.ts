@@ -13,11 +13,40 @@ export interface Report extends SenderReport {
   readonly partition: string;
 }
 
-export class OtherPartitions {
-  readonly #deps: Pick<PeersDeps, "links" | "membership" | "rpc">;
+type OtherPartitionsDeps = Pick<PeersDeps, "clock" | "links" | "membership" | "rpc">;
 
-  constructor(deps: Pick<PeersDeps, "links" | "membership" | "rpc">) {
+export class OtherPartitions {
+  readonly #deps: OtherPartitionsDeps;
+  /** The last period in which no member of some partition was reachable, in monotonic time. */
+  #outage: { readonly fromMs: number; toMs: number | undefined } | undefined = undefined;
+
+  constructor(deps: OtherPartitionsDeps) {
     this.#deps = deps;
+  }
+
+  /** Call it every second. */
+  tick(): void {
+    const { clock, membership } = this.#deps;
+    const view = membership.view();
+    const reachable = new Set(this.members().map(({ partition }) => partition?.name));
+    const isDown = view.members.some(
+      ({ id, partition, status }) =>
+        status !== "removed" && isInOtherPartition(view, id) && !reachable.has(partition?.name),
+    );
+    const open = this.#outage?.toMs === undefined ? this.#outage : undefined;
+    if (isDown) this.#outage = open ?? { fromMs: clock.monoMs(), toMs: undefined };
+    else if (open !== undefined) open.toMs = clock.monoMs();
+  }
+
+  /**
+   * True if a sender that has been silent for this long may have written to a partition that could
+   * not claim it. That partition is down, or was down for most of that time.
+   */
+  mayHaveSender(silentMs: number): boolean {
+    if (this.#outage === undefined) return false;
+    const { fromMs, toMs } = this.#outage;
+    if (toMs === undefined) return true;
+    return toMs - Math.max(fromMs, this.#deps.clock.monoMs() - silentMs) >= silentMs / 2;
   }
 
   /** A member without a link yet counts, because this member may have just started. */

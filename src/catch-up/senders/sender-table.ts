@@ -13,6 +13,7 @@ import type { Series } from "#model/series.ts";
 import type { ComparedInput } from "../compared-input.ts";
 import type { Replica } from "../replica.ts";
 import type { Replicas } from "../replicas.ts";
+import { SenderPace } from "./sender-pace.ts";
 
 /** Points that came with another partition's state, and may still arrive here. */
 export interface Included {
@@ -37,9 +38,11 @@ export class Sender {
   readonly input: ComparedInput;
   /**
    * A point passes only if its sender is `here`. A sender is `restored` if it has state, but no
-   * point since that was loaded. It is `away` while its state waits for the members that claim it.
+   * point since that was loaded. It is `away` while its state waits for the members that claim it,
+   * and `returning` after a gap, in which it may have written to another partition.
    */
-  status: "unknown" | "restored" | "here" | "away" = "unknown";
+  status: "unknown" | "restored" | "here" | "away" | "returning" = "unknown";
+  readonly pace = new SenderPace();
   awayMs = 0;
   /** The timestamp of the first point since the sender has come here. */
   sinceTime = 0;

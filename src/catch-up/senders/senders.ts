@@ -11,6 +11,7 @@ import type { Log } from "#lib/log.ts";
 import { claimSenders } from "../calls/claim-senders.ts";
 import { fetchSenderState } from "../calls/fetch-sender-state.ts";
 import { readSourceTimes } from "../calls/read-source-times.ts";
+import type { GapRepairDeps } from "../gap-repair.ts";
 import type { PeersDeps } from "../peers.ts";
 import type { Replica } from "../replica.ts";
 import type { Replicas } from "../replicas.ts";
@@ -21,7 +22,9 @@ import { type DoubledSender, SenderReview } from "./sender-review.ts";
 import { type Sender, SenderTable } from "./sender-table.ts";
 import { SharedSources } from "./shared-sources.ts";
 
-export interface SendersDeps extends Pick<PeersDeps, "clock" | "links" | "membership" | "rpc"> {
+export interface SendersDeps
+  extends Pick<PeersDeps, "clock" | "links" | "membership" | "rpc">,
+    Pick<GapRepairDeps, "syncTopics"> {
   readonly engine: InProcessEngine["replicas"];
   readonly log: Log;
   /** `[stats] database`. */
@@ -32,6 +35,7 @@ export interface SendersDeps extends Pick<PeersDeps, "clock" | "links" | "member
 interface Parts {
   readonly partitionedBy: string;
   readonly table: SenderTable;
+  readonly others: OtherPartitions;
   readonly arrivals: Arrivals;
   readonly handOver: HandOver;
   readonly review: SenderReview;
@@ -96,6 +100,7 @@ export class Senders {
   }
 
   tick(): void {
+    this.#parts?.others.tick();
     void this.#parts?.review.tick();
     this.#parts?.sources.tick();
   }
@@ -136,6 +141,7 @@ export class Senders {
     });
     engine.gate = arrivals;
     const [review, sources] = [new SenderReview(deps), new SharedSources(deps)];
-    return { partitionedBy: tags.join(), table: deps.table, arrivals, handOver, review, sources };
+    const { others, table } = deps;
+    return { partitionedBy: tags.join(), table, others, arrivals, handOver, review, sources };
   }
 }

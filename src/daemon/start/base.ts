@@ -46,6 +46,7 @@ import { HOW_TO_RESTORE } from "#storage/damage.ts";
 import { KEPT_SUFFIX } from "#storage/database-file.ts";
 import { SqliteStore } from "#storage/sqlite.ts";
 import type { AnyTableCodec } from "#storage/store.ts";
+import { engineRuns } from "#tasks/snapshots/engine-run.ts";
 import { nodeSnapshots, snapshotSegments } from "#tasks/snapshots/node-snapshots.ts";
 import { taskKind, templateKind } from "#tasks/task-store.ts";
 import { forgetCluster } from "../cluster/new-member.ts";
@@ -94,6 +95,7 @@ export const STORED_KINDS: readonly AnyTableCodec[] = [
   silences,
   nodeSnapshots,
   snapshotSegments,
+  engineRuns,
   ...OWNERSHIP_KINDS,
   ...LOG_KINDS,
   ...ARCHIVE_KINDS,

@@ -17,8 +17,10 @@ import type { TaskMasterOptions } from "#engine/runtime/task-master.ts";
 import { makeTickEnvironment } from "#engine/tick-environment.ts";
 import { isMemoryShort, spareMemory } from "#health/free-memory.ts";
 import type { Closers } from "#lib/closers.ts";
+import { errorMessage } from "#lib/errors.ts";
 import type { Dbrp } from "#model/dbrp.ts";
 import { SeriesTable } from "#model/series-table.ts";
+import { EngineRun } from "#tasks/snapshots/engine-run.ts";
 import { StoredSnapshots } from "#tasks/snapshots/stored-snapshots.ts";
 import { Udfs } from "#udf/udfs.ts";
 import { EngineAdapters } from "../adapters/engine-adapters.ts";
@@ -121,6 +123,10 @@ export function openEngine(
   };
   const onFailure: Engine["onFailure"] = [];
   const snapshots = new StoredSnapshots(store);
+  const engineRun = new EngineRun(store);
+  const logRunError = (error: unknown): void =>
+    taskLog.warn("failed to record whether the server is running", { err: errorMessage(error) });
+  engineRun.begin(clock.now().ms).catch(logRunError);
   const specs = new Map(
     [...NODE_SPECS.values(), ...nodes.values()].map((spec) => [spec.method, spec]),
   );
@@ -131,6 +137,7 @@ export function openEngine(
       ...services,
       snapshots,
       periods,
+      takeCrashedRunMs: (task) => engineRun.takeCrashedRunMs(task),
       taskFailed: (task, error) => {
         for (const listener of onFailure) listener(task, error);
       },
@@ -149,7 +156,10 @@ export function openEngine(
       snapshotIntervalMs: milliseconds(config.task["snapshot-interval"]),
     },
   );
-  closers.push(() => engine.close());
+  closers.push(async () => {
+    await engine.close();
+    await engineRun.end().catch(logRunError);
+  });
   return { engine, outside, udfs: infos, snapshots, services, options, onFailure };
 }
 

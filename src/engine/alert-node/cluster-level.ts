@@ -14,6 +14,7 @@ import type { Series } from "#model/series.ts";
 import type { NodeContext } from "../node.ts";
 import type { BatchBegin } from "../receiver.ts";
 import type { AlertKey, AlertView, ReplicatedAlerts, SourceTimes } from "../replication/ports.ts";
+import type { Period } from "../status/inexact-results.ts";
 import type { AbsentSeries } from "./absent-series.ts";
 import type { AlertEvents } from "./alert-events.ts";
 import { type AlertGroups, FRESH } from "./alert-groups.ts";
@@ -89,6 +90,15 @@ export class ClusterLevel implements ReplicatedAlerts {
       known.outdatedId = key.id;
       known.outdatedMs = context.services.clock.now().ms;
       absent?.restore(known, state);
+    }
+  }
+
+  recordGaps(gapOf: (group: Group) => Period | undefined): void {
+    const { groups, warmUp } = this.#deps;
+    if (warmUp === undefined) return;
+    for (const known of groups.allocated) {
+      const gap = gapOf(known.group);
+      if (gap !== undefined) warmUp.beginAfterGap(known, gap);
     }
   }
 

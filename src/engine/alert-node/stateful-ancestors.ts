@@ -29,6 +29,8 @@ interface Memory {
 }
 
 interface Ancestor extends Memory {
+  /** The results that are unreliable after a gap in the node's input. */
+  readonly afterGap: Span;
   readonly name: string;
   /** The names of the nodes above this one. */
   readonly above: readonly string[];
@@ -59,10 +61,11 @@ export class StatefulAncestors {
       const above = ancestorsOf(node).flatMap((one) => (memoryOf(one) ? one.name : []));
       // `last` gives the same result for a window that is not full.
       const readers = [...nodes, alert].filter(({ parents }) => parents.includes(node));
-      const filling = readers.every(({ type }) => type.method === "last") ? NONE : memory.filling;
-      return { ...memory, filling, name: node.name, above };
+      const isLast = readers.every(({ type }) => type.method === "last");
+      const [filling, afterGap] = isLast ? [NONE, NONE] : [memory.filling, memory.lasting];
+      return { ...memory, filling, afterGap, name: node.name, above };
     });
-    if (!ancestors.some(({ field, filling }) => field !== undefined || !isEmpty(filling)))
+    if (!ancestors.some(({ field, afterGap }) => field !== undefined || !isEmpty(afterGap)))
       return undefined;
     const filters = nodes.filter(hidesRefill).map(({ type }) => type.method);
     return new StatefulAncestors(ancestors, filters);
@@ -82,19 +85,33 @@ export class StatefulAncestors {
 
   /** Returns `undefined` if all results are reliable. By default, all nodes are empty. */
   refill(emptied?: ReadonlySet<string>): Refill | undefined {
+    return this.#unreliable(({ filling, name }) =>
+      emptied?.has(name) === false ? undefined : filling,
+    );
+  }
+
+  /** Like `refill`, for nodes that have their state but lack some points. Durations keep running. */
+  afterGap(): Refill | undefined {
+    return this.#unreliable(({ afterGap }) => (isEmpty(afterGap) ? undefined : afterGap));
+  }
+
+  /** `spanOf` gives a node's unreliable results, or `undefined` if its own state is intact. */
+  #unreliable(spanOf: (ancestor: Ancestor) => Span | undefined): Refill | undefined {
     const partial = new Map<string, Span>();
     const restarted = new Set<string>();
     const fields: string[] = [];
-    for (const { above, field, filling, lasting, name } of this.#ancestors) {
+    for (const ancestor of this.#ancestors) {
+      const { above, field, lasting, name } = ancestor;
+      const own = spanOf(ancestor);
       const input = longest(above.map((one) => partial.get(one) ?? NONE));
-      const isKept = isEmpty(input) && emptied?.has(name) === false;
+      const isKept = isEmpty(input) && own === undefined;
       // A duration that has kept its state still ends if its condition reads a restarted one.
       if (field !== undefined && (!isKept || above.some((one) => restarted.has(one)))) {
         restarted.add(name);
         fields.push(field);
       }
       if (isKept) continue;
-      const { periodMs, results } = isEmpty(input) ? filling : lasting;
+      const { periodMs, results } = isEmpty(input) ? (own ?? NONE) : lasting;
       partial.set(name, { periodMs: input.periodMs + periodMs, results: input.results + results });
     }
     const span = longest([...partial.values()]);

@@ -1,7 +1,7 @@
 /**
  * Keeps an alert firing while the nodes above it rebuild their state, after an edit or after its
- * data has come here without that state. An empty window or a duration that has just restarted says
- * nothing about whether the alert is resolved.
+ * data has come here without that state or with a gap. A partial window or a duration that has just
+ * restarted says nothing about whether the alert is resolved.
  */
 
 import { dataTimeOf, type EventState } from "#alert/event.ts";
@@ -9,6 +9,7 @@ import { type Level, OK } from "#alert/level.ts";
 import type { Point } from "#model/point.ts";
 import type { NodeContext } from "../node.ts";
 import type { SnapshotReader, SnapshotWriter } from "../snapshots/snapshot.ts";
+import type { Period } from "../status/inexact-results.ts";
 import { isBeyond } from "../time/timeline.ts";
 import type { AlertGroup } from "./alert-history.ts";
 import { DurationBounds } from "./duration-bounds.ts";
@@ -68,7 +69,22 @@ export class WarmUp {
   /** `emptied` has the names of the nodes that lack the group's state. The default is all. */
   begin(known: AlertGroup, emptied?: ReadonlySet<string>): void {
     const refill = this.#ancestors.refill(emptied);
-    if (refill === undefined) return;
+    if (refill !== undefined) this.#begin(known, refill);
+  }
+
+  /** Keeps the alert's level until the gap has left the nodes above. */
+  beginAfterGap(known: AlertGroup, { fromMs, toMs }: Period): void {
+    const refill = this.#ancestors.afterGap();
+    if (refill === undefined || known.evaluated === OK) return;
+    const earlier = this.#groups.get(known);
+    if (earlier !== undefined) extend(earlier, refill, fromMs);
+    const progress = this.#begin(known, refill);
+    // The first result can be that of a window which was open when the gap began.
+    progress.sinceMs = fromMs;
+    progress.periodMs += toMs - fromMs;
+  }
+
+  #begin(known: AlertGroup, refill: Refill): Progress {
     const earlier: Refill = this.#groups.get(known) ?? refill;
     const progress: Progress = {
       periodMs: Math.max(earlier.periodMs, refill.periodMs),
@@ -80,6 +96,7 @@ export class WarmUp {
     this.#groups.set(known, progress);
     // The doubt may be over before the first result.
     if (this.#bounds.canDoubt && refill.fields.length > 0) extend(progress, this.#afterDoubt);
+    return progress;
   }
 
   /**

@@ -23,6 +23,7 @@ import {
 } from "../receiver.ts";
 import { ItemQueue, POINT_ITEMS } from "../snapshots/saved-queue.ts";
 import type { SnapshotWriter } from "../snapshots/snapshot.ts";
+import { type Period, spanning } from "../status/inexact-results.ts";
 import type { Fault } from "../status/series-faults.ts";
 import type { HostProgress } from "./host-progress.ts";
 import type { SenderBacklogs } from "./sender-backlogs.ts";
@@ -80,6 +81,7 @@ export class BacklogSorter {
     this.branch = branch;
     this.#context = context;
     this.#backlogs = backlogs;
+    context.onStop(backlogs.onLateHosts((late) => this.#reportLate(late)));
   }
 
   get holdsPoints(): boolean {
@@ -88,6 +90,12 @@ export class BacklogSorter {
 
   get isIdle(): boolean {
     return this.#size === 0 && !this.#backlogs.isWaiting;
+  }
+
+  /** The times of the waiting messages, if there are any. */
+  get period(): Period | undefined {
+    const all = this.#queues.values().flatMap(({ items }) => items);
+    return spanning(all.map(({ timeMs }) => ({ fromMs: timeMs, toMs: timeMs })));
   }
 
   /** The time of the oldest point that waits with those of the group, or infinity. */
@@ -152,6 +160,21 @@ export class BacklogSorter {
         return [name, out.group(group), out.queue(new ItemQueue(points), POINT_ITEMS)];
       });
     });
+  }
+
+  #reportLate(late: ReadonlyMap<HostProgress, Period>): void {
+    let hosts = [...late.keys()].filter((host) => this.samplesOf(host).length > 0);
+    if (hosts.length > 0 && !hosts.some(hasHostTag)) {
+      const lone = this.#findLoneKeys();
+      hosts = hosts.filter((host) =>
+        this.samplesOf(host).some((one) => !lone.has(this.#keyOf(one))),
+      );
+    }
+    const period = spanning(hosts.map((host) => late.get(host) as Period));
+    if (period === undefined) return;
+    const { services, task } = this.#context;
+    const example = hosts.map(({ key }) => key).find((key) => typeof key === "string");
+    services.inexact?.report(task.id, "backlog", period, example);
   }
 
   #keyOf(series: Series): string {

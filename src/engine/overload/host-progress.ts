@@ -108,6 +108,12 @@ export class HostProgress {
     return wallMs - this.latestMs > this.lagMs + this.intervalMs;
   }
 
+  /** True if nobody awaits the host, and a point with this timestamp would usually have come long ago. */
+  isUnexpected(timeMs: number, wallMs: number): boolean {
+    if (this.disturbedMs !== undefined || this.intervalMs === 0) return false;
+    return wallMs - timeMs > this.lagMs + 1.5 * this.intervalMs + OVERLOAD_WAIT_MS;
+  }
+
   /** False for a host that does not write regularly, or had already stopped at that time. */
   wasActive(monoMs: number): boolean {
     if (this.disturbedMs !== undefined) return true;

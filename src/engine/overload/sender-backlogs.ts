@@ -22,6 +22,7 @@ import {
   TRACKED_HOSTS_MAX,
 } from "../limits.ts";
 import type { PointReader, PointWriter } from "../snapshots/saved-points.ts";
+import type { Period } from "../status/inexact-results.ts";
 import { type Arrival, HOST_TAGS, type HostKey, HostProgress, hostOf } from "./host-progress.ts";
 
 const TICK_MS = 1_000;
@@ -44,6 +45,8 @@ const SavedHosts = Type.Array(
 );
 const readHosts = decoder<Static<typeof SavedHosts>>(SavedHosts);
 
+type LateListener = (late: ReadonlyMap<HostProgress, Period>) => void;
+
 export interface SenderBacklogsDeps {
   readonly clock: Clock;
   readonly log: Log;
@@ -63,6 +66,9 @@ export class SenderBacklogs {
   readonly #refused = new Map<string, number>();
   /** The last refusal of each sender that has not got through since. */
   readonly #shutOutMs = new Map<string, number>();
+  /** The hosts that have sent a backlog since the last tick without being awaited, and its start. */
+  readonly #lateSinceMs = new Map<HostProgress, number>();
+  readonly #lateListeners = new Set<LateListener>();
   /** True if an agent has missed a flush since the last review, because its write took so long. */
   #wasSlow = false;
   /** Set while any host is disturbed. */
@@ -129,6 +135,12 @@ export class SenderBacklogs {
     return timeMs + (this.#hosts.get(hostOf(series))?.skewMs ?? 0);
   }
 
+  /** The listener gets the backlogs that no rule has waited for, at most once a second. */
+  onLateHosts(listener: LateListener): Cancel {
+    this.#lateListeners.add(listener);
+    return () => void this.#lateListeners.delete(listener);
+  }
+
   recordRefusal(sender: string): void {
     if (!this.hasHosts) return;
     const nowMs = this.#deps.clock.monoMs();
@@ -159,7 +171,11 @@ export class SenderBacklogs {
       if (host === undefined) continue;
       host.sender ??= sender;
       if (point.timeMs <= host.seenMs || point.timeMs > futureMs) continue;
-      if (host.seenMs === host.latestMs) advanced.push(host);
+      if (host.seenMs === host.latestMs) {
+        advanced.push(host);
+        if (host.isUnexpected(point.timeMs, arrival.wallMs) && !this.#lateSinceMs.has(host))
+          this.#lateSinceMs.set(host, point.timeMs);
+      }
       host.seenMs = point.timeMs;
     }
     for (const host of advanced) this.#advance(host, sender, arrival);
@@ -269,8 +285,17 @@ export class SenderBacklogs {
     });
   }
 
+  #reportLateHosts(): void {
+    if (this.#lateSinceMs.size === 0) return;
+    const late = new Map<HostProgress, Period>();
+    for (const [host, fromMs] of this.#lateSinceMs) late.set(host, { fromMs, toMs: host.latestMs });
+    this.#lateSinceMs.clear();
+    for (const listener of this.#lateListeners) listener(late);
+  }
+
   #tick(): void {
     this.refresh();
+    this.#reportLateHosts();
     const nowMs = this.#awakeMs;
     if (nowMs - this.#sweptMs < RESEND_MS) return;
     this.#sweptMs = nowMs;

@@ -3,24 +3,34 @@
 import type { NodeDefinition } from "#tick/environment.ts";
 import type { NodeContext } from "../node.ts";
 import type { NodeInput } from "../receiver.ts";
-import type { NodeSignature } from "../snapshots/node-signatures.ts";
+import { type NodeSignature, signaturesOf } from "../snapshots/node-signatures.ts";
 import {
   type SavedPart,
   savedList,
   savedNumber,
   savedText,
   savedTuple,
+  type WaitingPoints,
 } from "../snapshots/snapshot.ts";
+import { spanning } from "../status/inexact-results.ts";
 import { BacklogSorter } from "./backlog-sorter.ts";
 import type { SenderBacklogs } from "./sender-backlogs.ts";
-import { waitingBranchesOf } from "./waiting-branches.ts";
+import { type WaitingBranch, waitingBranchesOf } from "./waiting-branches.ts";
 
 export class TaskSorters {
   readonly #sorters: readonly BacklogSorter[];
   /** By the name of each node that is in a waiting branch. */
   readonly #byNode = new Map<string, BacklogSorter>();
+  readonly #edgeNames: ReadonlyMap<string, string>;
+  readonly #source: NodeContext;
 
-  private constructor(sorters: readonly BacklogSorter[]) {
+  private constructor(
+    sorters: readonly BacklogSorter[],
+    edgeNames: ReadonlyMap<string, string>,
+    source: NodeContext,
+  ) {
+    this.#edgeNames = edgeNames;
+    this.#source = source;
     this.#sorters = sorters;
     for (const sorter of sorters)
       for (const { name } of sorter.branch.nodes) this.#byNode.set(name, sorter);
@@ -35,6 +45,8 @@ export class TaskSorters {
     if (branches.length === 0) return undefined;
     const sorters = new TaskSorters(
       branches.map((one) => new BacklogSorter(one, source, backlogs)),
+      edgeNamesOf(script, branches),
+      source,
     );
     source.saved(sorters.#savedPart(source, backlogs));
     return sorters;
@@ -50,24 +62,33 @@ export class TaskSorters {
   }
 
   /** Returns the input that the parent writes to, in place of the edge to the child's `input`. */
-  inputOf(
-    edge: NodeInput,
-    child: NodeDefinition,
-    input: number,
-    signature: NodeSignature,
-  ): NodeInput {
-    const sorter = this.above(child);
-    if (sorter === undefined || this.above(child.parents[input] as NodeDefinition)) return edge;
-    // After an edit, points continue only into a node that gets the same kind of data.
-    let name = [
-      child.type.method,
-      input,
-      signature.origin,
-      signature.input,
-      signature.dimensions,
-    ].join();
-    while (this.#sorters.some(({ edges }) => edges.has(name))) name += "+";
-    return sorter.sort(name, edge);
+  inputOf(edge: NodeInput, child: NodeDefinition, input: number): NodeInput {
+    const name = this.#edgeNames.get(`${child.name} ${input}`);
+    return name === undefined ? edge : (this.above(child) as BacklogSorter).sort(name, edge);
+  }
+
+  /** Returns `undefined` if no points wait. */
+  get waiting(): WaitingPoints | undefined {
+    const holding = this.#sorters.filter(({ holdsPoints }) => holdsPoints);
+    const period = spanning(holding.flatMap(({ period }) => period ?? []));
+    return period && { ...period, edges: holding.flatMap(({ edges }) => [...edges.keys()]) };
+  }
+
+  canTake({ edges }: WaitingPoints): boolean {
+    return new Set(this.#edgeNames.values()).isSupersetOf(new Set(edges));
+  }
+
+  /** Evaluates the waiting points of each branch whose input is different in the `next` script. */
+  releaseBefore(next: readonly NodeDefinition[]): void {
+    const { services, task } = this.#source;
+    const branches = waitingBranchesOf(next, task.dbrps, services);
+    const kept = new Set(edgeNamesOf(next, branches).values());
+    for (const sorter of this.#sorters) {
+      const { edges, period } = sorter;
+      if (period === undefined || kept.isSupersetOf(edges)) continue;
+      services.inexact?.report(task.id, "released", period);
+      sorter.flush();
+    }
   }
 
   #savedPart({ services }: NodeContext, backlogs: SenderBacklogs): SavedPart {
@@ -102,4 +123,29 @@ export class TaskSorters {
       },
     };
   }
+}
+
+/**
+ * Names the edges into waiting branches, by their child's name and input. An edge keeps its name
+ * through an edit if its child gets the same kind of data, in the same groups.
+ */
+function edgeNamesOf(
+  script: readonly NodeDefinition[],
+  branches: readonly WaitingBranch[],
+): ReadonlyMap<string, string> {
+  const waiting = new Set(branches.flatMap(({ nodes }) => [...nodes]));
+  const signatures = signaturesOf(script);
+  const [names, taken] = [new Map<string, string>(), new Set<string>()];
+  for (const [i, child] of script.entries()) {
+    if (!waiting.has(child)) continue;
+    const { dimensions, grouping, input, origin } = signatures[i] as NodeSignature;
+    for (const [index, parent] of child.parents.entries()) {
+      if (waiting.has(parent)) continue;
+      let name = [child.type.method, index, origin, input, grouping, dimensions].join();
+      while (taken.has(name)) name += "+";
+      taken.add(name);
+      names.set(`${child.name} ${index}`, name);
+    }
+  }
+  return names;
 }

@@ -2,10 +2,12 @@
 
 import type { EventState, RaisedEvent } from "#alert/event.ts";
 import type { Level } from "#alert/level.ts";
+import type { Group } from "#model/group.ts";
 import type { Point } from "#model/point.ts";
 import type { Series } from "#model/series.ts";
 import type { Task } from "../runtime/task.ts";
 import type { TaskSnapshot } from "../snapshots/snapshot.ts";
+import type { Period } from "../status/inexact-results.ts";
 import type { SeenPoints } from "./seen-points.ts";
 
 /** Identifies an alert, and the group that raises it, on any member. */
@@ -67,6 +69,8 @@ export interface ReplicatedAlerts {
   view(key: AlertKey): AlertView | undefined;
   /** Tells the node about a state that may come from another member. */
   stateChanged(key: AlertKey, state: EventState): void;
+  /** Tells the node which groups lack the points of a period, so that this resolves no alert. */
+  recordGaps(gapOf: (group: Group) => Period | undefined): void;
 }
 
 /** The sources of stopped-series.ts that consist of many senders, and so can span partitions. */

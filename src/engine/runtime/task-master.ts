@@ -190,6 +190,8 @@ export class TaskMaster {
         this.#loads.push({ task, ended: Promise.withResolvers(), start });
       }
       this.observer?.started(task);
+      // A partitioned source repeats its points, and an observer first asks the other members.
+      if (this.observer === undefined && !this.isPartitioned(task)) task.state.reportCrashGap();
       return { kind: "started" };
     } catch (error) {
       return { kind: "refused", error: errorMessage(error) };

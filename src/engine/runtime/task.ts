@@ -268,6 +268,19 @@ export class Task implements AgingTask, ForkTarget, PipelineOwner {
     if (this.#running) this.#guard(() => feed?.endResult?.(ms, ns));
   }
 
+  /** Evaluates the waiting points that the edited script cannot take over. Never throws. */
+  prepareEdit(next: () => ScriptResult): void {
+    const { sorters } = this.pipeline;
+    if (!this.#running || sorters?.holdsPoints !== true) return;
+    let script: ScriptResult | undefined;
+    try {
+      script = next();
+    } catch {
+      // The start reports the error. Until then, no script is known to take the points.
+    }
+    this.#guard(() => sorters.releaseBefore(script?.nodes ?? []));
+  }
+
   /** See `Pipeline.drain`. The task can still be inspected. */
   drain(keepsState = false): void {
     if (!this.#running || this.#drained) return;

@@ -2,6 +2,7 @@
 
 import type { Group } from "#model/group.ts";
 import type { Task } from "../runtime/task.ts";
+import { type Period, spanning } from "../status/inexact-results.ts";
 import { QueueReader } from "./queue-reader.ts";
 import {
   type GroupTest,
@@ -12,6 +13,11 @@ import {
   type TaskSnapshot,
   takeSnapshot,
 } from "./snapshot.ts";
+
+/** The time between two points of a host, in which it may have sent points elsewhere. */
+export interface HostGap extends Period {
+  readonly host: string;
+}
 
 export function* groupsOf({ pipeline }: Task): Generator<Group> {
   for (const { tables } of pipeline.nodes) for (const table of tables) yield* table.groups();
@@ -48,6 +54,17 @@ export function replaceGroups(task: Task, saved: TaskSnapshot, isMoved: GroupTes
     pipeline.forgetGroups(isMoved);
     throw error;
   }
+  pipeline.saveSoon();
+}
+
+/** Call it between messages, before the points that follow the gaps. */
+export function recordGaps(task: Task, gapOf: (group: Group) => HostGap | undefined): void {
+  const gaps = [...groupsOf(task)].flatMap((group) => gapOf(group) ?? []);
+  const period = spanning(gaps);
+  if (period === undefined) return;
+  const { pipeline } = task;
+  for (const { alerts } of pipeline.nodes) alerts?.recordGaps(gapOf);
+  pipeline.deps.services.inexact?.report(task.id, "partition", period, gaps[0]?.host);
   pipeline.saveSoon();
 }
 

@@ -37,6 +37,7 @@ const SLICE_GROUPS = 1_000;
 /** A snapshot whose groups are being saved. */
 interface Save extends OpenSnapshot {
   readonly log: QueueLog;
+  readonly coverage: Pick<TaskSnapshot, "savedMs" | "waiting">;
   readonly startMs: number;
   tookMs: number;
   /** True if the task has asked for another snapshot in the meantime. */
@@ -118,6 +119,7 @@ export class SnapshotKeeper {
       const save = {
         ...task.state.beginSnapshot(log, groups),
         log,
+        coverage: task.state.coverage(),
         startMs,
         tookMs: 0,
         isRepeated: false,
@@ -151,9 +153,9 @@ export class SnapshotKeeper {
     });
   }
 
-  #finish(task: Task, { finish, log, writer }: Save): TaskSnapshot {
+  #finish(task: Task, { coverage, finish, log, writer }: Save): TaskSnapshot {
     writer.saveGroups();
-    const snapshot = finish();
+    const snapshot = { ...finish(), ...coverage };
     this.#open.delete(task);
     if (snapshot.segments !== undefined) task.state.storedQueues = log;
     return snapshot;

@@ -18,6 +18,7 @@ import type { GroupTable } from "../groups/group-table.ts";
 import { ROLLBACK_POINTS_MAX, SEGMENTED_LIST_MIN } from "../limits.ts";
 import type { AlertPort } from "../ports.ts";
 import type { BatchBegin } from "../receiver.ts";
+import type { Period } from "../status/inexact-results.ts";
 import type { NodeSignature } from "./node-signatures.ts";
 import type { QueueLog, QueueRef } from "./queue-log.ts";
 import type { QueueReader, QueueTarget } from "./queue-reader.ts";
@@ -51,6 +52,15 @@ export interface TaskSnapshot extends PointTables {
   readonly stateId?: string | undefined;
   /** Set if the task was deleted since. Only the state behind its firing alerts is restored. */
   readonly isDeleted?: boolean;
+  /** In a stored snapshot of a stream task with state: when its input was last saved, in ms. */
+  readonly savedMs?: number | undefined;
+  /** Set in a stored snapshot that has points which wait for the backlogs of other hosts. */
+  readonly waiting?: WaitingPoints | undefined;
+}
+
+export interface WaitingPoints extends Period {
+  /** See `BacklogSorter.edges`. */
+  readonly edges: readonly string[];
 }
 
 export interface NodeLayout extends NodeSignature {

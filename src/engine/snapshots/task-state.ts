@@ -6,6 +6,7 @@ import type { ScriptResult } from "#tick/environment.ts";
 import { INLINE_POINTS_MAX, TRANSFER_GROUPS_MAX } from "../limits.ts";
 import { Pipeline } from "../runtime/pipeline/pipeline.ts";
 import type { Task, TaskDeps } from "../runtime/task.ts";
+import type { Period } from "../status/inexact-results.ts";
 import { QueueLog } from "./queue-log.ts";
 import { QueueReader } from "./queue-reader.ts";
 import {
@@ -34,6 +35,10 @@ export class TaskState {
   #receivedWhenSaved = 0;
   /** Knows the points that the stored segments have. Without it, the next save writes all points. */
   storedQueues: QueueLog | undefined = undefined;
+  /** The time of the first save since the last input, and the number of points that it included. */
+  #lastInput: { readonly given: number; readonly savedMs: number } | undefined = undefined;
+  /** The period whose points were lost in a crash, until it is reported. */
+  #crashGap: Period | undefined = undefined;
   readonly #task: Task;
   readonly #deps: TaskDeps;
   #root: Group | undefined = undefined;
@@ -48,6 +53,34 @@ export class TaskState {
     const main = saved && afterReset(saved, task.definition.stateId);
     this.savedUntilMs = saved?.untilMs;
     this.pipeline = this.#build(script, rest === undefined ? [main] : [main, rest]);
+    const { clock, inexact, takeCrashedRunMs } = deps.services;
+    const { id } = task.definition;
+    const waiting = main?.isDeleted ? undefined : main?.waiting;
+    if (waiting !== undefined && this.pipeline.sorters?.canTake(waiting) !== true)
+      inexact?.report(id, "dropped", waiting);
+    const runMs = takeCrashedRunMs?.(id);
+    if (runMs !== undefined)
+      this.#crashGap = { fromMs: Math.max(runMs, saved?.savedMs ?? 0), toMs: clock.now().ms };
+  }
+
+  get #keepsPoints(): boolean {
+    return this.#task.definition.type === "stream" && this.#task.isStateful;
+  }
+
+  /** Call it once it is certain that no other member has the points that a crash has lost. */
+  reportCrashGap(): void {
+    if (this.#crashGap !== undefined && this.#keepsPoints)
+      this.#deps.services.inexact?.report(this.#task.id, "crash", this.#crashGap);
+    this.#crashGap = undefined;
+  }
+
+  /** Describes a snapshot that is taken now. It changes only with the input, like `savedUntilMs`. */
+  coverage(): Pick<TaskSnapshot, "savedMs" | "waiting"> {
+    if (!this.#keepsPoints) return {};
+    const { given } = this.#task;
+    if (this.#lastInput?.given !== given)
+      this.#lastInput = { given, savedMs: this.#deps.services.clock.now().ms };
+    return { savedMs: this.#lastInput.savedMs, waiting: this.pipeline.sorters?.waiting };
   }
 
   /** The group of all incoming points, created on first use. */

@@ -4,6 +4,7 @@ import { describe, expect, test } from "bun:test";
 import { levelName } from "#alert/level.ts";
 import {
   BACKLOG_WAIT_MS_MAX,
+  INEXACT_LINES_MAX,
   INLINE_POINTS_MAX,
   RESEND_MS,
   SORTED_POINTS_MAX,
@@ -13,6 +14,7 @@ import { VirtualClock } from "#lib/clock.ts";
 import { StoredSnapshots } from "#tasks/snapshots/stored-snapshots.ts";
 import { TestEngine, taskOf } from "#test/support/engine.ts";
 import { MemoryStore } from "#test/support/memory-store.ts";
+import { evaluateScript } from "#tick/evaluate.ts";
 
 const START_MS = 1_700_000_000_000;
 const from = (tag, name = "cpu") => `stream|from().measurement('${name}').groupBy('${tag}')`;
@@ -88,6 +90,27 @@ class Site {
     return this.#timers.monoMs() + this.#frozenMs;
   }
 
+  async edit(script) {
+    const options = { environment: this.t.environment, type: "stream", vars: {} } as const;
+    const next = () => evaluateScript(script, options);
+    const replaced = this.t.engine.replace("t", () => this.t.start("t", script), next);
+    this.#timers.advance(0);
+    expect(await replaced).toEqual({ kind: "started" });
+  }
+
+  /** The task, period and reason of each warning that results can be wrong. */
+  get inexact() {
+    const secondOf = (text) => (Date.parse(text) - START_MS) / 1_000;
+    return this.t.log
+      .filter(({ message }) => message === "the results of a rule can be wrong")
+      .map(({ fields: { task, from, to, reason } }) => [
+        task,
+        secondOf(from),
+        secondOf(to),
+        reason,
+      ]);
+  }
+
   refuse = (host) => () => this.t.engine.overload.recordRefusal(host);
 
   #collect() {
@@ -159,6 +182,7 @@ describe.each([
       site.stall(seconds);
       expect(await comeBack(site)).toEqual([]);
     }
+    expect(site.inexact).toEqual([]);
   });
 
   test("raises no alert while the writes of some hosts are refused", async () => {
@@ -373,6 +397,101 @@ describe("a restart", () => {
     site.stall(60);
     site.start();
     expect(await comeBack(site)).toEqual([]);
+  });
+});
+
+describe("an edit during the wait", () => {
+  const SCALED = `${SERVICE}|eval(lambda: "v" * 1.0).as('v')${MEAN}${alert()}`;
+
+  /** The points of an incident from second 16 to 24 wait for host `d`. */
+  async function waiting() {
+    const site = await running();
+    site.valueOf = () => (site.second >= 16 && site.second < 24 ? 90 : 20);
+    site.stall(18);
+    expect(await site.run(1, "abc")).toEqual([]);
+    return site;
+  }
+
+  test.each([
+    ["adds a computation", SCALED],
+    ["changes the grouping", from("zone") + MEAN + alert()],
+    ["moves the grouping", `stream|from().measurement('cpu')|groupBy('service')${MEAN}${alert()}`],
+    ["changes the measurement", from("service", "disk") + MEAN + alert()],
+    ["removes the window", SERVICE + alert('"v" > 95')],
+  ])("that %s first evaluates the waiting points, and logs that", async (_name, script) => {
+    const site = await waiting();
+    await site.edit(script);
+    expect(await site.run(1, "abc")).toEqual(["CRITICAL 20", "OK 28"]);
+    expect(site.inexact).toEqual([["t", 12, 30, expect.stringContaining("has ended the wait")]]);
+  });
+
+  test("that changes a threshold goes on waiting", async () => {
+    const site = await waiting();
+    await site.edit(SERVICE + MEAN + alert('"v" > 61'));
+    expect(await site.run(1, "abc")).toEqual([]);
+    expect(await site.run(2)).toEqual(["CRITICAL 20", "OK 28"]);
+    expect(site.inexact).toEqual([]);
+  });
+
+  test.each([SCALED, SERVICE + alert()])(
+    "of a stopped rule logs the lost points: %#",
+    async (script) => {
+      const site = await waiting();
+      await site.t.engine.stop("t");
+      site.t.start("t", script);
+      expect(site.inexact).toEqual([["t", 12, 30, expect.stringContaining("dropped")]]);
+    },
+  );
+});
+
+describe("the backlog of an agent's own outage", () => {
+  const LATE = expect.stringContaining("arrived late");
+
+  test("is logged for the rules that combine its host with others", async () => {
+    const site = await running(undefined, ({ t }) => {
+      t.start("each", from("host") + MEAN + alert('"v" < 0'));
+      t.start("disk", from("service", "disk") + MEAN + alert());
+      t.start("without", `${ONLY("a").replace("== 'a'", "!= 'd'")}${MEAN}${alert()}`);
+    });
+    await site.run(20, "abc");
+    await site.run(5);
+    expect(site.inexact).toEqual([["t", 12, 32, LATE]]);
+  });
+
+  test("is logged once a minute, with the periods in between merged", async () => {
+    const site = await running();
+    for (let i = 0; i < 3; i++) {
+      await site.run(10, "abc");
+      await site.run(10);
+    }
+    expect(site.inexact).toEqual([["t", 12, 22, LATE]]);
+    await site.run(15);
+    expect(site.inexact.slice(1)).toEqual([["t", 32, 62, LATE]]);
+  });
+
+  test("is logged for a limited number of rules, and the others are counted", async () => {
+    const site = await running(undefined, ({ t }) => {
+      for (let i = 1; i < 2 * INEXACT_LINES_MAX + 5; i++)
+        t.start(`t${i}`, SERVICE + MEAN + alert());
+    });
+    await site.run(10, "abc");
+    await site.run(2);
+    expect(site.inexact).toHaveLength(INEXACT_LINES_MAX);
+    await site.t.engine.close();
+    expect(site.inexact).toHaveLength(2 * INEXACT_LINES_MAX);
+    expect(site.t.log.at(-1)).toMatchObject({ fields: { tasks: 5, reason: LATE } });
+  });
+
+  test("is not logged for a host that pauses, or that always flushes rarely", async () => {
+    const site = await running();
+    site.seriesOf = (host) => (host === "d" && site.second < 40 ? [] : [`cpu,host=${host}`]);
+    await site.run(40);
+    const slow = new Site(SERVICE + MEAN + alert());
+    for (let i = 0; i < 5; i++) {
+      await slow.run(9, "abc");
+      await slow.run(1);
+    }
+    expect([...site.inexact, ...slow.inexact]).toEqual([]);
   });
 });
 

@@ -136,5 +136,37 @@ export function movesPlan(seed: number, size: number): Plan {
   };
 }
 
+/** The right partition is down for a minute, in which each host moves there and back. */
+export function visitsPlan(seed: number, size: number): Plan {
+  const random = new SeededRandom(seed ^ 0x510e527f);
+  const draw: Draw = (min, max) => min + random.below(max - min + 1);
+  const pick = <T>(items: readonly T[]): T => items[random.below(items.length)];
+  // A gap is itself a long `elapsed`, and shifts the points that `sample` keeps.
+  const { elapsed: _elapsed, sample: _sample, ...steps } = STEPS;
+  const tasks = [0, 1, 1, 2].map((length, n) => {
+    const period = draw(4, 12);
+    const full = `|window().period(${period}s).every(1s)|sum('v')${flagged(`"sum" > ${1.5 * period}`)}`;
+    const chain = Array.from({ length }, () => pick(Object.values(steps))(draw)).join("");
+    return { id: `visit${n}`, script: STREAM + (n === 1 ? "" : full) + chain + pick(ALERTS)(draw) };
+  });
+  const visits = new Map(HOSTS.map((host) => [host, [draw(75, 90), draw(95, 115)]]));
+  const isAway = (host, second) => visits.get(host)[0] <= second && second < visits.get(host)[1];
+  const kind = pick(["restart", "kill", "power off"] as const);
+  return {
+    ...movesPlan(seed, size),
+    seconds: 260,
+    tasks,
+    faults: Array.from({ length: size }, (_, i) => ({
+      kind,
+      member: 2 * i + 1,
+      atMs: 60_000,
+      forMs: 60_000,
+    })),
+    isBuffered: () => true,
+    gets: (member, host, second) => member % 2 === Number(isAway(host, second)),
+    valueAt: (host, second) => (host !== "d" && second < 190 ? 2 : 0),
+  };
+}
+
 /** A member that is cut off from the other partition cannot know of a move. */
 const MEMBER_FAULTS = ["kill", "restart", "power off", "no data", "lost write", "pause"];

@@ -6,7 +6,7 @@
 
 import { parseArgs } from "node:util";
 import { compare } from "./compare.ts";
-import { movesPlan } from "./moves-plan.ts";
+import { movesPlan, visitsPlan } from "./moves-plan.ts";
 import { ORDER_PLANS } from "./order-plans.ts";
 import { partitionPlan } from "./partition-plan.ts";
 import { backlogPlan, fleetPlan, overloadPlan, randomPlan } from "./plan.ts";
@@ -35,6 +35,7 @@ const plans = {
   backlog: backlogPlan,
   partitions: partitionPlan,
   moves: movesPlan,
+  visits: visitsPlan,
   overload: overloadPlan,
   ...ORDER_PLANS,
 };

@@ -15,7 +15,6 @@ import type { GroupState } from "../../groups/group-state.ts";
 import { inputType, outputType } from "../../node.ts";
 import { TaskSorters } from "../../overload/task-sorters.ts";
 import type { NodeInput } from "../../receiver.ts";
-import type { NodeSignature } from "../../snapshots/node-signatures.ts";
 import type { Pipeline } from "./pipeline.ts";
 import { RunningNode } from "./running-node.ts";
 
@@ -39,17 +38,11 @@ export class PipelineBuilder {
   readonly starters: (() => void)[] = [];
   readonly sorters: TaskSorters | undefined;
   readonly #pipeline: Pipeline;
-  readonly #signatures: readonly NodeSignature[];
   readonly #plan: Plan;
 
   /** Throws if a node type is not implemented. */
-  constructor(
-    pipeline: Pipeline,
-    definitions: readonly NodeDefinition[],
-    signatures: readonly NodeSignature[],
-  ) {
+  constructor(pipeline: Pipeline, definitions: readonly NodeDefinition[]) {
     this.#pipeline = pipeline;
-    this.#signatures = signatures;
     this.#plan = {
       indexes: new Map(definitions.map((definition, place) => [definition, place])),
       links: new Array<Link[] | undefined>(definitions.length),
@@ -142,8 +135,7 @@ export class PipelineBuilder {
     );
     const outs = links.map(({ child, input }, i) => {
       const edge = node.outEdges[i] as Edge;
-      const signature = this.#signatures[child] as NodeSignature;
-      return sorters?.inputOf(edge, this.#nodeAt(child).definition, input, signature) ?? edge;
+      return sorters?.inputOf(edge, this.#nodeAt(child).definition, input) ?? edge;
     });
     return counting < 0 && watched !== undefined ? [new Watcher(watched), ...outs] : outs;
   }

@@ -95,12 +95,12 @@ export class Pipeline implements NodeDeps {
   readonly deps: PipelineDeps;
   readonly expiry: GroupExpiry | undefined;
   readonly ticks: TaskTicks;
+  readonly sorters: TaskSorters | undefined;
   /** The time that the nodes have taken so far, in ms. */
   busyMs = 0;
   catchUp: TaskCatchUp | undefined = undefined;
   readonly #signatures: readonly NodeSignature[];
   readonly #owner: PipelineOwner;
-  readonly #sorters: TaskSorters | undefined;
   /** Released when the pipeline starts. */
   #builder: PipelineBuilder | undefined;
   readonly #groupStates: GroupState<unknown>[] = [];
@@ -123,8 +123,8 @@ export class Pipeline implements NodeDeps {
     this.budget = new TaskBudget(deps.limits);
     this.expiry = this.#makeExpiry();
     this.ticks = this.expiry?.ticks ?? (deps.tracksIdleGroups ? { now: 0 } : STILL);
-    this.#builder = new PipelineBuilder(this, definitions, this.#signatures);
-    this.#sorters = this.#builder.sorters;
+    this.#builder = new PipelineBuilder(this, definitions);
+    this.sorters = this.#builder.sorters;
     this.nodes = this.#builder.nodes;
     try {
       this.source = this.#builder.build();
@@ -431,16 +431,16 @@ export class Pipeline implements NodeDeps {
     const { backlogs } = this.deps.services;
     if (backlogs === undefined || this.task.type === "batch") return Number.POSITIVE_INFINITY;
     backlogs.refresh();
-    const heldMs = this.#sorters?.above(definition)?.oldestMs(group) ?? Number.POSITIVE_INFINITY;
+    const heldMs = this.sorters?.above(definition)?.oldestMs(group) ?? Number.POSITIVE_INFINITY;
     return Math.min(backlogs.watermarkMs(this.#owner.measurements, group.series), heldMs);
   }
 
   get holdsPoints(): boolean {
-    return this.#sorters?.holdsPoints === true;
+    return this.sorters?.holdsPoints === true;
   }
 
   holdsPointsFor({ definition }: RunningNode): boolean {
-    return this.#sorters?.above(definition)?.holdsPoints === true;
+    return this.sorters?.above(definition)?.holdsPoints === true;
   }
 
   run(node: RunningNode, run: () => void): void {

@@ -1,0 +1,163 @@
+/** A host moves to a partition that is down, and back. Its agent keeps the points in between. */
+
+import { describe, expect, test } from "bun:test";
+import { levelName } from "#alert/level.ts";
+import { logTo } from "#lib/log.ts";
+import { seeds } from "#test/support/seeds.ts";
+import { repeats } from "#test/support/tier.ts";
+import { differences } from "./compare.ts";
+import { movesPlan, visitsPlan } from "./moves-plan.ts";
+import { type Plan, STREAM } from "./plan.ts";
+import { EPOCH_MS, Play } from "./play.ts";
+
+const sum = (period, more = "") =>
+  `|window().period(${period}s).every(5s).align()${more}|sum('v').as('v')`;
+const above = (limit) => `|alert().crit(lambda: "v" > ${limit})`;
+const SUM = STREAM + sum(10) + above(15);
+const DURATION = `${STREAM}|stateDuration(lambda: "v" > 1)|alert().crit(lambda: "state_duration" >= 8)`;
+
+const outage = (from, to, kind = "restart") =>
+  [{ kind, member: 1, atMs: 1_000 * from, forMs: 1_000 * (to - from) }] as Plan["faults"];
+const during = (from, to) => (second) => from <= second && second < to;
+
+/** Member 0 has host `a`, unless `isAway`. Host `b` stays with member 1. */
+function planOf(script, isAway, faults, valueIn, more = {}): Plan {
+  return {
+    ...movesPlan(1, 1),
+    seconds: 130,
+    faults,
+    tasks: [{ id: "rule", script }],
+    agents: [["a"], ["b"]],
+    isBuffered: () => true,
+    gets: (member, host, second) => member === Number(host === "b" || isAway(second)),
+    valueAt: (host, second) => (host === "a" ? valueIn(second) : 0),
+    ...more,
+  };
+}
+
+function run(plan: Plan, receiver = "rule") {
+  const warnings = [];
+  const log = logTo(({ message, fields }) => {
+    if (message.includes("can be wrong")) warnings.push(fields);
+  });
+  const history =
+    new Play(plan, () => log).runUntil(plan.seconds).histories().get(`${receiver} a`) ?? [];
+  const sent = history.map(({ level, tick }) => `${levelName(level)} ${tick - EPOCH_MS / 1_000}`);
+  return { sent, warnings };
+}
+
+const highUntil = (end) => (second) => (second < end ? 2 : 0);
+
+describe.each([
+  ["a sliding window", SUM, 10, 110],
+  ["a tumbling window", STREAM + sum(5) + above(9), 5, 110],
+  ["a window that waits for a full period", STREAM + sum(10, ".fillPeriod()") + above(15), 15, 110],
+  ["chained windows", STREAM + sum(5) + sum(20) + above(35), 25, 115],
+  [
+    "a duration of a window's results",
+    `${STREAM}${sum(10)}|stateDuration(lambda: "v" > 15)|alert().crit(lambda: "state_duration" >= 10)`,
+    20,
+    110,
+  ],
+  ["a duration", DURATION, 8, 105],
+])("%s fires and resolves on time", (_name, script, firesAt, resolvesAt) => {
+  test.each(
+    repeats([
+      ["that returns later", during(42, 58), outage(35, 70)],
+      ["that stays down", during(42, 58), outage(35, 500, "power off")],
+      ["that is cut off", during(42, 58), outage(25, 75, "unplug")],
+      ["twice", (second) => during(32, 41)(second) || during(53, 62)(second), outage(28, 70)],
+    ]),
+  )("if its host visits a partition %s", (_name, isAway, faults) => {
+    const { sent } = run(planOf(script, isAway, faults, highUntil(105)));
+    expect(sent).toEqual([`CRITICAL ${firesAt}`, `OK ${resolvesAt}`]);
+  });
+});
+
+test.each(repeats(seeds(2, 12), 0))("hosts visit it at random with seed %i", (seed) => {
+  expect(differences(visitsPlan(seed, 1))).toEqual([]);
+});
+
+test("a gap that is longer than a minute resolves nothing", () => {
+  const plan = planOf(SUM, during(22, 98), outage(15, 500), highUntil(120));
+  expect(differences(plan)).toEqual([]);
+});
+
+test("a moving average is not resolved by the values from before the gap", () => {
+  const script = `${STREAM}|movingAverage('v', 5).as('v')${above(1.5)}`;
+  const high = (second) => (second === 58 ? 0 : during(42, 60)(second) ? 9 : 1.6);
+  expect(run(planOf(script, during(42, 58), outage(35, 500), high)).sent).toEqual(["CRITICAL 4"]);
+});
+
+test("a host that goes on to a third partition keeps its alert", () => {
+  const homeAt = (second) => (second < 42 ? 0 : second < 58 ? 1 : 2);
+  const plan = planOf(SUM, undefined, outage(35, 500), highUntil(105), {
+    members: 3,
+    partitionOf: (member) => `p${member}`,
+    gets: (member, host, second) => member === (host === "a" ? homeAt(second) : 1),
+  });
+  expect(differences(plan)).toEqual([]);
+});
+
+test("a recovery is sent with the first window after the gap, and the gap is logged", () => {
+  const { sent, warnings } = run(planOf(SUM, during(42, 58), outage(35, 500), highUntil(50)));
+  expect(sent).toEqual(["CRITICAL 10", "OK 70"]);
+  expect(warnings).toEqual([
+    {
+      task: "rule",
+      from: "2023-11-14T22:14:21Z",
+      to: "2023-11-14T22:14:38Z",
+      reason: expect.stringContaining("a partition that was down"),
+      example: "a",
+    },
+  ]);
+});
+
+test("a pending duration fires on time, and resolves at once after the gap", () => {
+  const script = DURATION.replace(">= 8", ">= 60");
+  const plan = planOf(script, during(42, 58), outage(35, 500), highUntil(62));
+  expect(run(plan).sent).toEqual(["CRITICAL 60", "OK 62"]);
+});
+
+test("a rule on single points logs the gap too, because it can miss an incident in it", () => {
+  const plan = planOf(STREAM + above(1), during(42, 58), outage(35, 500), highUntil(60));
+  expect(run(plan)).toMatchObject({ sent: ["CRITICAL 0", "OK 60"], warnings: [{ task: "rule" }] });
+});
+
+test("the points that wait for the partition do not complete a delay when it returns", () => {
+  const plan = planOf(`${STREAM}${above(1)}.for(60s)`, during(20, 36), outage(15, 62), () => 2);
+  expect(run(plan).sent).toEqual(["CRITICAL 60"]);
+});
+
+test("a host that moves again once the partition is back continues from its newest state", () => {
+  const isAway = (second) => during(20, 32)(second) || second >= 46;
+  const valueIn = (second) => (second < 36 || during(40, 120)(second) ? 2 : 0);
+  const { sent } = run(planOf(DURATION, isAway, outage(15, 40), valueIn));
+  expect(sent).toEqual(["CRITICAL 8", "OK 36", "CRITICAL 48", "OK 120"]);
+});
+
+test("a partition that has missed a recovery does not repeat it when it gets the host", () => {
+  // The plan adds a named topic to the last alert node, so this one has only its own handler.
+  const script = `${DURATION}.id('{{ index .Tags "host" }}').message('tick {{ .Time.Unix }}')
+    .stateChangesOnly().receiver('own')\n${STREAM}${above(9)}`;
+  const valueIn = (second) => (during(36, 40)(second) ? 0 : 2);
+  const plan = planOf(script, (second) => second >= 46, outage(15, 53), valueIn, { seconds: 65 });
+  expect(run(plan, "own").sent).toEqual(["CRITICAL 8", "OK 36", "CRITICAL 48"]);
+});
+
+describe("nothing is delayed or logged for", () => {
+  const pausing = (second) => (during(42, 72)(second) ? undefined : 2);
+  const inBursts = (second) => (second % 8 < 4 ? highUntil(100)(second) : undefined);
+  test.each([
+    ["a host that pauses", SUM, [], pausing],
+    ["a host that pauses across a restart of the other partition", SUM, outage(50, 54), pausing],
+    ["a steady host while the other partition is down", SUM, outage(35, 500), highUntil(50)],
+    ["a host that always sends in bursts", STREAM + sum(10) + above(5), outage(60, 500), inBursts],
+  ])("%s", (_name, script, faults, valueIn) => {
+    const plan = planOf(script, () => false, faults, valueIn);
+    const alone = { ...plan, members: 1, faults: [], gets: undefined, partitionOf: undefined };
+    const { sent } = run(alone);
+    expect(run(plan)).toEqual({ sent, warnings: [] });
+    expect(sent).toContainEqual(expect.stringContaining("OK"));
+  });
+});
