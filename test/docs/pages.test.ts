@@ -8,6 +8,7 @@ import { starterRoutes } from "#cli/init/starter-routes.ts";
 import { freePort } from "#scripts/lab/lab.ts";
 import { missingProgram, type RealServer, startServer } from "#scripts/lab/real-server.ts";
 import { manualPages } from "../../scripts/lib/manual/generate.ts";
+import { extendYaml } from "./extend-yaml.ts";
 import { matchesPage, stepsOf } from "./session.ts";
 import { runs } from "./surroundings.ts";
 
@@ -33,6 +34,9 @@ function textOf(path: string, source: string): string {
     .join("\n")
     .replace(FOR_SOURCE, (part, only) => (only === source ? part : ""));
 }
+
+/** A Prometheus user must get through the tutorials without learning these. */
+const UPSTREAM_TERMS = /\b(topics?|events?|handlers?|levels?|service_configs)\b/i;
 
 const ON_CALL = [
   /\/OPS .*The shop is down.*@U01ANNA0001/,
@@ -68,6 +72,7 @@ async function follow(
   for (const command of commands) {
     if (notifications.length > 0) {
       expect(command.printed, command.text).not.toMatch(/^(warning|note|hint):|routes replace/m);
+      expect(command.printed, command.text).not.toMatch(UPSTREAM_TERMS);
       expect(command.code, command.printed).toBe(0);
     }
     if (!matchesPage(command))
@@ -120,15 +125,19 @@ scrape_configs:
 
 test("the tutorials only add to the routes that init writes", () => {
   const written = starterRoutes(readReceiver("https://hooks.slack.com/services/T/B/X"));
-  const versions = stepsOf(textOf("docs/on-call.md", "telegraf"))
+  const excerpts = stepsOf(textOf("docs/on-call.md", "telegraf"))
     .filter(({ file }) => file === "alerts/alertmanager.yml")
-    .map(({ text }) => Bun.YAML.parse(text));
-  expect(versions).toHaveLength(2);
+    .map(({ text }) => text);
+  expect(excerpts).toHaveLength(2);
   const { route, receivers } = Bun.YAML.parse(written.text);
-  for (const version of versions) {
-    expect(version.route).toMatchObject(route);
-    expect(version.receivers[0]).toEqual(receivers[0]);
-  }
+  const extended = Bun.YAML.parse(excerpts.reduce(extendYaml, written.text));
+  expect(extended.route).toMatchObject(route);
+  expect(extended.route.routes.map(({ receiver }) => receiver)).toEqual(["web", "on-call"]);
+  expect(extended.receivers).toMatchObject([...receivers, { name: "web" }, { name: "on-call" }]);
+});
+
+test.each(["docs/cluster.md", "docs/teams.md"])("%s needs none of upstream's terms", (path) => {
+  expect(textOf(path, "prometheus")).not.toMatch(UPSTREAM_TERMS);
 });
 
 test("every recipe passes its test, and has no warnings", async () => {

@@ -165,9 +165,10 @@ test.if(isPossible)(
     await site.must(victim, "systemctl kill kapacitor");
     await write("db1", 97);
     await write("db2", 97);
-    const { body } = await found("Slack has db1", () => sent("slack", "db1:/data is CRITICAL")[0]);
+    const diskFull = (host: string) => sent("slack", `${host}:/data is almost full`);
+    const { body } = await found("Slack has db1", () => diskFull("db1")[0]);
     await page.getByRole("radio", { name: "none" }).check();
-    const row = page.locator(".events li", { hasText: "db2:/data is CRITICAL" });
+    const row = page.locator(".events li", { hasText: "db2:/data is almost full" });
     await row.getByRole("button", { name: "Acknowledge", exact: true }).click();
     await row.getByRole("button", { name: "Unacknowledge" }).waitFor();
     const phone = await browser.newPage({ ignoreHTTPSErrors: true });
@@ -185,26 +186,19 @@ test.if(isPossible)(
     const { acks } = JSON.parse(
       await site.must("admin", 'curl -sSf "$KAPACITOR_URL"kapacitor/v1/alerts/acks'),
     );
-    expect(acks.map(({ event }) => event).sort()).toEqual(["db1:/data", "db2:/data"]);
-    expect(acks.find(({ event }) => event === "db2:/data").user).toBe("oidc:ida");
+    const ids = ["disk:host=db1,path=/data", "disk:host=db2,path=/data"];
+    expect(acks.map(({ event }) => event).sort()).toEqual(ids);
+    expect(acks.find(({ event }) => event === ids[1]).user).toBe("oidc:ida");
     // The recoveries come after any duplicate.
     await write("db1", 20);
     await write("db2", 20);
+    const notifications = () => [targetDown(), diskFull("db1"), diskFull("db2")];
     await until(
       "all alerts have resolved",
-      () =>
-        (targetDown().length > 1 &&
-          ["db1:/data is OK", "db2:/data is OK"].every((text) => sent("slack", text).length > 0)) ||
-        sent("slack").map((one) => one.body),
+      () => notifications().every((all) => all.length > 1) || sent("slack").map((one) => one.body),
     );
-    for (const text of [
-      "db1:/data is CRITICAL",
-      "db2:/data is CRITICAL",
-      "db1:/data is OK",
-      "db2:/data is OK",
-    ])
-      expect([text, sent("slack", text).length]).toEqual([text, 1]);
-    expect(targetDown().map((one) => /resolved/i.test(one.body))).toEqual([false, true]);
+    for (const all of notifications())
+      expect(all.map((one) => /resolved/i.test(one.body))).toEqual([false, true]);
     await follow(site, "Check the setup");
 
     // The audit log shows the browser instead of the proxy, and the proxy's log has no link.

@@ -2,13 +2,14 @@
  * Runs a manual page as a reader would: writes its files, runs its commands in one shell, and
  * compares their output.
  *
- * A block whose fence names a file (`toml kapacitor.conf`) is written to that file. `console`
- * blocks hold commands after `$ ` and their output, in which `…` matches anything. Addresses are
- * replaced with those of the page's test servers.
+ * A block whose fence names a file (`toml kapacitor.conf`) is written to that file, or added to it
+ * if the block has `# …` for the existing lines. `console` blocks hold commands after `$ ` and their
+ * output, in which `…` matches anything. Addresses are replaced with those of the page's test servers.
  */
 
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
+import { EXISTING_LINES } from "./extend-yaml.ts";
 
 export interface Surroundings {
   readonly directory: string;
@@ -48,6 +49,8 @@ export function stepsOf(page: string): readonly Step[] {
 /** Matches external URLs. The page's own addresses have already been replaced. */
 const ELSEWHERE = /\bhttps?:\/\/(?!127\.0\.0\.1[:/]|\$)[^\s'"]+/;
 
+const EXTEND = `'${process.execPath}' '${join(import.meta.dir, "extend-yaml.ts")}'`;
+
 /** Between the outputs of commands. */
 const MARK = "\u001e";
 /** Between an output and the exit code. */
@@ -72,7 +75,8 @@ export async function runPage(
     if ("file" in step) {
       const copy = `.page/${lines.length}`;
       await Bun.write(join(directory, copy), here(step.text));
-      lines.push(`install -D -m 644 '${copy}' '${step.file}'`);
+      const write = step.text.includes(EXISTING_LINES) ? EXTEND : "install -D -m 644";
+      lines.push(`${write} '${copy}' '${step.file}'`);
       continue;
     }
     for (const { text, expected } of commandsOf(step.commands)) {
