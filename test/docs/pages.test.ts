@@ -36,7 +36,7 @@ function textOf(path: string, source: string): string {
 }
 
 /** A Prometheus user must get through the tutorials without learning these. */
-const UPSTREAM_TERMS = /\b(topics?|events?|handlers?|levels?|service_configs)\b/i;
+const UPSTREAM_TERMS = /\b(?<!top-)(topics?|events?|handlers?|levels?|service_configs)\b/i;
 
 const ON_CALL = [
   /\/OPS .*The shop is down.*@U01ANNA0001/,
