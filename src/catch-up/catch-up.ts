@@ -75,6 +75,8 @@ export class CatchUp implements TaskObserver {
   /** A server that joins a cluster may not have had the cluster's data before. */
   #joinedMs = ALWAYS_MS;
   #tickMs = 0;
+  /** `Senders.expectsReturns` at the last tick. */
+  #expectedReturns = false;
   #cancelTick: Cancel = () => {};
   #nextRound: { readonly dueMs: number; readonly cancel: Cancel } | undefined;
   #isInRound = false;
@@ -333,7 +335,8 @@ export class CatchUp implements TaskObserver {
     const { clusterId, members } = membership.view();
     const allHave = (capability: string): boolean =>
       members.every((one) => isAway(one.status) || !firstMissingCapability(one, [capability]));
-    const isNeeded = members.length > 1 && allHave("task catch-up");
+    const expectsReturns = clusterId === this.#clusterId && this.senders.expectsReturns;
+    const isNeeded = (members.length > 1 || expectsReturns) && allHave("task catch-up");
     this.#peers.haveEvidence = allHave("series scores");
     if (!isNeeded || clusterId !== this.#clusterId) this.#deactivate();
     if (clusterId !== this.#clusterId) this.#joinedMs = clock.monoMs();
@@ -371,6 +374,9 @@ export class CatchUp implements TaskObserver {
     this.senders.tick();
     this.#sample();
     this.#schedule(0);
+    const { expectsReturns } = this.senders;
+    if (this.#expectedReturns && !expectsReturns) this.#followMembership();
+    this.#expectedReturns = expectsReturns;
   }
 
   /** If all members were killed, state from before a level change would undo that change. */

@@ -26,6 +26,9 @@ export const HANDED_OVER_KEEP_MS = 30_000;
 /** A member that is down cannot copy it, so the state is then kept for up to this long. */
 export const HANDED_OVER_KEEP_MS_MAX = 15 * 60_000;
 
+/** After a partition that was down is removed, the gaps of returning senders are noticed this long. */
+export const RETURN_WAIT_MS = 60 * 60_000;
+
 /** This many senders are claimed together. While this many points wait, so do all writes. */
 export const ARRIVING_SENDERS_PER_ROUND = 200;
 export const ARRIVING_POINTS_MAX = 100_000;

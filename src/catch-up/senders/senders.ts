@@ -31,7 +31,7 @@ export interface SendersDeps
   readonly ownDatabase: string;
 }
 
-/** These exist only while the cluster has other partitions. */
+/** These exist only while the cluster has other partitions, or `expectsReturns`. */
 interface Parts {
   readonly partitionedBy: string;
   readonly table: SenderTable;
@@ -71,11 +71,16 @@ export class Senders {
     return this.#parts?.review.doubled ?? [];
   }
 
+  /** See `OtherPartitions`. */
+  get expectsReturns(): boolean {
+    return this.#parts?.others.expectsReturns === true;
+  }
+
   followMembership(): void {
     const view = this.#deps.membership.view();
     const tags = partitionTags(view);
     const isNeeded =
-      hasOtherPartitions(view) &&
+      (hasOtherPartitions(view) || this.expectsReturns) &&
       view.members.every(
         (one) => isAway(one.status) || !firstMissingCapability(one, ["sender hand-over"]),
       );

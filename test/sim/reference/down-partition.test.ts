@@ -65,6 +65,7 @@ describe.each([
     repeats([
       ["that returns later", during(42, 58), outage(35, 70)],
       ["that stays down", during(42, 58), outage(35, 500, "power off")],
+      ["that is removed meanwhile", during(42, 58), outage(35, 46, "remove")],
       ["that is cut off", during(42, 58), outage(25, 75, "unplug")],
       ["twice", (second) => during(32, 41)(second) || during(53, 62)(second), outage(28, 70)],
     ]),
@@ -82,6 +83,22 @@ test("a gap that is longer than a minute resolves nothing", () => {
   const plan = planOf(SUM, during(22, 98), outage(15, 500), highUntil(120));
   expect(differences(plan)).toEqual([]);
 });
+
+test.each([1, 2])(
+  "a removal of %i members long before the host returns resolves nothing",
+  (size) => {
+    const faults = [1, 3]
+      .slice(0, size)
+      .map((member) => ({ ...outage(15, 30, "remove")[0], member }));
+    const plan = planOf(SUM, undefined, faults, highUntil(120), {
+      members: 2 * size,
+      gets: (member, host, second) => member % 2 === Number(host === "b" || during(22, 98)(second)),
+    });
+    const { sent, warnings } = run(plan);
+    expect(sent).toEqual(["CRITICAL 10", "OK 125"]);
+    expect(warnings).toHaveLength(size);
+  },
+);
 
 test("a moving average is not resolved by the values from before the gap", () => {
   const script = `${STREAM}|movingAverage('v', 5).as('v')${above(1.5)}`;
