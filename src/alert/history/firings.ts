@@ -30,6 +30,21 @@ interface Stretch {
 export const alertKey = ({ topic, id }: { readonly topic: string; readonly id: string }): string =>
   JSON.stringify([topic, id]);
 
+/**
+ * Returns the events oldest first. A member that has missed a recovery records the alert's return
+ * as a repeat, so the level before an event that follows a recovery is corrected.
+ */
+export function oldestFirst(newestFirst: readonly HistoryEvent[]): readonly HistoryEvent[] {
+  const recovered = new Set<string>();
+  return newestFirst.toReversed().map((event) => {
+    const key = alertKey(event);
+    if (event.level === OK) recovered.add(key);
+    else if (recovered.delete(key) && event.previousLevel !== OK)
+      return { ...event, previousLevel: OK };
+    return event;
+  });
+}
+
 /** `events` are newest first. The firings of each alert are oldest first. */
 export function firingsOf(
   events: readonly HistoryEvent[],
@@ -38,7 +53,7 @@ export function firingsOf(
 ): readonly AlertFiring[] {
   const all: Stretch["events"][] = [];
   const open = new Map<string, HistoryEvent[]>();
-  for (const event of events.toReversed()) {
+  for (const event of oldestFirst(events)) {
     // An event that a script has inhibited changed nothing.
     if (event.ends.some(({ stage, handler }) => stage === "inhibit" && handler === "")) continue;
     const key = alertKey(event);

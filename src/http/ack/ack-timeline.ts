@@ -5,7 +5,7 @@
 
 import { ANONYMOUS_USER } from "#alert/acks/acknowledgement.ts";
 import { type RecordEntry, recordOf, undeliveredIn } from "#alert/history/firing-record.ts";
-import { alertKey } from "#alert/history/firings.ts";
+import { alertKey, oldestFirst } from "#alert/history/firings.ts";
 import type { HistoryQuery } from "#alert/history/ports.ts";
 import { isLater } from "#alert/incident.ts";
 import { type Level, levelName, OK } from "#alert/level.ts";
@@ -135,7 +135,7 @@ async function recordedItems(
     sinceMs: Math.floor(startItem(some).atMs),
   };
   const page = await history.read({ ...query, levels: [], match: "", limit: HISTORY_EVENTS_MAX });
-  const eventsOf = Map.groupBy(page.events.toReversed(), alertKey);
+  const eventsOf = Map.groupBy(oldestFirst(page.events), alertKey);
   const actionsOf = Map.groupBy(await actions.read(query), alertKey);
   return some.flatMap((located) => {
     const alert = alertKey({ topic: located.topic, id: located.state.id });
