@@ -6,6 +6,7 @@ import {
   triggerAlert,
 } from "#http/pagers/pager-alerts.ts";
 import { fromOpsgenie } from "#http/pagers/pager-bodies.ts";
+import { resolutions } from "#http/resources/resolutions.ts";
 import { RoutedCluster } from "#test/delivery/routes/routed-cluster.ts";
 import { repeats } from "#test/support/tier.ts";
 
@@ -157,6 +158,89 @@ receivers: [{name: pager, rota_configs: [{steps: [{people: anna, wait: 20s}, {pe
     const draft = { who: "anna", isVerified: true, comment: "" };
     site.call(({ cluster }) => cluster.acks.reassign(alert, "chris", draft));
     expect(paged(site, 100)).toEqual(["anna", "anna", "anna", "chris", ...later]);
+  });
+
+  const SEVERITIES = ["critical", "warning", "info"];
+  const at = (severity) => ({ ...ALERT, id: ALERT.id.replace("critical", severity) });
+
+  /** The alert has risen through all severities, and Anna was paged for each. */
+  function risen() {
+    const { site, trigger } = open(members, STEPS);
+    site.rota(["anna", "ben", "chris"]);
+    for (const [i, priority] of ["P5", "P3", "P1"].entries()) {
+      trigger({ message: "Disk", priority }, i);
+      site.at(3 * (i + 1));
+    }
+    const acks = (work) => site.call(({ cluster }) => work(cluster.acks), 1);
+    const resolve = (severity, user) =>
+      site.call(({ clock, cluster, tasks }) =>
+        resolutions[0].handler(
+          { body: { user, alerts: [{ topic: ALERT.topic, event: at(severity).id }] } },
+          { ...cluster, ...tasks, clock, settings: {}, actions: { record() {} } },
+        ),
+      );
+    /** For each severity, its assignee, `firing` or `resolved`. */
+    const states = () =>
+      SEVERITIES.map(at).map((alert) =>
+        site.call(async ({ cluster }) => {
+          const state = await cluster.topicReads.event(alert.topic, alert.id);
+          return state?.level ? (cluster.acks.of(alert, state)?.who ?? "firing") : "resolved";
+        }),
+      );
+    return { acks, resolve, site, states, trigger };
+  }
+
+  test("a warning pages again after a person has acknowledged and resolved the critical", () => {
+    const { resolve, site, states, trigger } = risen();
+    site.acknowledge(ALERT.topic, ALERT.id, "anna");
+    expect(resolve("critical", "anna").ended).toHaveLength(3);
+    const earlier = paged(site, 400).length;
+    expect(states()).toEqual(["resolved", "resolved", "resolved"]);
+    trigger({ message: "Disk", priority: "P3" }, 2);
+    expect(paged(site, 450).slice(earlier)).toEqual(["anna", "ben"]);
+  });
+
+  test.each([
+    ["anna", "critical", "resolved"],
+    ["anna", "warning", "firing"],
+    ["ben", "critical", "ben"],
+  ])("%s has acknowledged the %s, and anna resolves the info", (who, severity, critical) => {
+    const { resolve, site, states } = risen();
+    site.acknowledge(ALERT.topic, at(severity).id, who);
+    resolve("info", "anna");
+    site.at(15);
+    expect(states()).toEqual([critical, who === "anna" ? "resolved" : who, "resolved"]);
+  });
+
+  test.each([["critical"], ["info"], SEVERITIES].map((named) => [named]))(
+    "unacknowledging %j escalates all severities",
+    (named) => {
+      const { acks, site, states } = risen();
+      site.acknowledge(ALERT.topic, ALERT.id, "anna");
+      const edits = acks((all) =>
+        Promise.all(named.map((severity) => all.unacknowledge(at(severity), "anna"))),
+      );
+      expect(edits.map(({ kind }) => kind)).toEqual(named.map(() => "done"));
+      expect(states()).toEqual(["firing", "firing", "firing"]);
+      expect(paged(site, 100).slice(3)).toEqual(["ben", "ben", "ben"]);
+    },
+  );
+
+  test("taking over a lower severity leaves the higher one with its assignee", () => {
+    const { site, states } = risen();
+    site.acknowledge(ALERT.topic, ALERT.id, "anna");
+    site.acknowledge(ALERT.topic, at("warning").id, "ben");
+    expect(states()).toEqual(["anna", "ben", "ben"]);
+    site.acknowledge(ALERT.topic, ALERT.id, "chris");
+    expect(states()).toEqual(["chris", "chris", "chris"]);
+  });
+
+  test.each(["critical", "info"])("extending the %s extends all severities", (severity) => {
+    const { site, states } = risen();
+    site.acknowledge(ALERT.topic, ALERT.id, "anna", 30_000);
+    site.at(20).acknowledge(ALERT.topic, at(severity).id, "anna", 600_000);
+    expect(paged(site, 200)).toEqual(["anna", "anna", "anna"]);
+    expect(states()).toEqual(["anna", "anna", "anna"]);
   });
 
   test("the next trigger ends a tool's acknowledgement of an alert that a person has resolved", () => {

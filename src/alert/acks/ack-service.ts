@@ -6,7 +6,7 @@
  */
 
 import { Type } from "@sinclair/typebox";
-import { lowerSeverityIds } from "#domain/pager-alert-ids.ts";
+import { otherSeverityIds } from "#domain/pager-alert-ids.ts";
 import { type Cancel, type Clock, every, everyFrom } from "#lib/clock.ts";
 import { Flag, Integer, listOf, nanoTime, Text } from "#lib/decoder.ts";
 import { errorMessage } from "#lib/errors.ts";
@@ -55,6 +55,11 @@ export interface AlertName {
   readonly id: string;
 }
 
+/** Another severity of a pager's alert, which is firing. */
+export interface CoveredAlert extends AlertName {
+  readonly state: EventState;
+}
+
 /** The user's input for an acknowledgement. */
 export type AckDraft = Pick<
   Acknowledgement,
@@ -88,6 +93,12 @@ export interface AckDefinitions {
   of(alert: AlertName, state?: EventState): Acknowledgement | undefined;
   /** Returns the alert's latest acknowledgement, even if it has ended. */
   last(alert: AlertName): Acknowledgement | undefined;
+  /**
+   * Returns the alerts to which an action of `who` on this one also applies. A pager's alert has an
+   * event for each severity. An action covers the lower severities, and the higher ones that `who`
+   * has acknowledged, so it never stops a page that they have not seen.
+   */
+  coveredBy(alert: AlertName, who: string): Promise<readonly CoveredAlert[]>;
   take(alert: AlertName, draft: AckDraft): Promise<AckEdit>;
   /** Unacknowledges the alert. Succeeds if the alert is already unacknowledged. */
   unacknowledge(alert: AlertName, who: string): Promise<AckEdit>;
@@ -182,33 +193,59 @@ export class AckService implements AckDefinitions {
     return this.#deps.acks.last(topic, id);
   }
 
-  async take(alert: AlertName, draft: AckDraft): Promise<AckEdit> {
-    const state = await this.#deps.stateOf(alert);
-    if (state === undefined || state.level === OK) return notOpen(alert);
-    const ack = this.#acknowledged(alert, state, draft);
-    const edit = await this.#save(ack, state, [acknowledgedAction(ack, this.of(alert, state))]);
-    return this.#takeLowerSeverities(edit, draft);
-  }
-
-  /** A pager's alert has an event for each severity, and a response covers the lower ones too. */
-  async #takeLowerSeverities(edit: AckEdit, draft: AckDraft): Promise<AckEdit> {
-    if (edit.kind === "refused") return edit;
-    for (const alert of lowerSeverities(edit.ack)) {
+  async coveredBy({ topic, id }: AlertName, who: string): Promise<readonly CoveredAlert[]> {
+    const covered: CoveredAlert[] = [];
+    for (const other of topic === RULES_TOPIC ? otherSeverityIds(id) : []) {
+      const alert = { topic, id: other.id };
       const state = await this.#deps.stateOf(alert);
       if (state === undefined || state.level === OK) continue;
-      const ack = this.#acknowledged(alert, state, draft);
-      const held = this.of(alert, state);
-      if (held?.who === ack.who && held.until?.ms === ack.until?.ms) continue;
-      const saved = await this.#save(ack, state, [acknowledgedAction(ack, held)]);
-      if (saved.kind === "refused") return saved;
+      if (!other.isHigher || this.of(alert, state)?.who === who) covered.push({ ...alert, state });
+    }
+    return covered;
+  }
+
+  /** Follows a successful edit with `follow` for each alert that it covers. */
+  async #extend(
+    edit: AckEdit,
+    who: string,
+    follow: (other: CoveredAlert, held?: Acknowledgement) => Promise<AckEdit> | undefined,
+  ): Promise<AckEdit> {
+    if (edit.kind === "refused") return edit;
+    for (const other of await this.coveredBy(edit.ack, who)) {
+      const followed = await follow(other, this.of(other, other.state));
+      if (followed?.kind === "refused") return followed;
     }
     return edit;
   }
 
-  async unacknowledge(alert: AlertName, who: string): Promise<AckEdit> {
+  async take(alert: AlertName, draft: AckDraft): Promise<AckEdit> {
     const state = await this.#deps.stateOf(alert);
-    const ack = this.of(alert, state);
+    if (state === undefined || state.level === OK) return notOpen(alert);
+    const edit = await this.#take(this.#acknowledged(alert, state, draft), state);
+    return this.#extend(edit, draft.who, (other, held) => {
+      const ack = this.#acknowledged(other, other.state, draft);
+      const isSame = held?.who === ack.who && held.until?.ms === ack.until?.ms;
+      return isSame ? undefined : this.#take(ack, other.state);
+    });
+  }
+
+  #take(ack: Acknowledgement, state: EventState): Promise<AckEdit> {
+    return this.#save(ack, state, [acknowledgedAction(ack, this.of(ack, state))]);
+  }
+
+  async unacknowledge(alert: AlertName, who: string): Promise<AckEdit> {
+    const before = this.last(alert);
+    const state = await this.#deps.stateOf(alert);
+    const [ack, last] = [this.of(alert, state), this.last(alert)];
+    // A request can name several severities, and the first one has covered this one meanwhile.
+    if (before?.ended === undefined && last?.ended === "given back")
+      return { kind: "done", ack: last, unreached: [] };
     if (ack === undefined) return notOpen(alert, "nobody has the alert");
+    const edit = await this.#giveBack(ack, state, who);
+    return this.#extend(edit, who, (other, held) => held && this.#giveBack(held, other.state, who));
+  }
+
+  #giveBack(ack: Acknowledgement, state: EventState | undefined, who: string): Promise<AckEdit> {
     const atMs = Math.max(ack.at.ms, this.#deps.clock.now().ms);
     return this.#save({ ...ack, ended: "given back", endedAtMs: atMs }, state, [
       { verb: "unacknowledged", atMs, details: { who } },
@@ -241,7 +278,11 @@ export class AckService implements AckDefinitions {
       ...(isResponse ? [acknowledgedAction({ ...ack, comment: "" })] : []),
       { verb: "reassigned", atMs: at.ms, details },
     ]);
-    return isResponse ? this.#takeLowerSeverities(edit, draft) : edit;
+    // One page is enough. The assignee keeps the other severities until it is acknowledged.
+    const kept = held ? { who: held.who, isVerified: held.isVerified, comment: "" } : draft;
+    return this.#extend(edit, who, (other, own) =>
+      own ? undefined : this.#take(this.#acknowledged(other, other.state, kept), other.state),
+    );
   }
 
   /** Call it for each event that a topic has accepted. */
@@ -402,10 +443,6 @@ export class AckService implements AckDefinitions {
       }
     }
   }
-}
-
-function lowerSeverities({ topic, id }: AlertName): readonly AlertName[] {
-  return topic === RULES_TOPIC ? lowerSeverityIds(id).map((one) => ({ topic, id: one })) : [];
 }
 
 function notOpen({ topic, id }: AlertName, why = "there is no such open alert"): AckEdit {

@@ -27,9 +27,10 @@ export const resolutions = [
         force || isLoss(alert) || openAlerts.isOver(alert) || orphans.why(alert) !== "";
       // A changed task may also have newer alerts. Leave those for the task to resolve.
       const resolvable = call.body.task === undefined ? [] : wanted.filter(canResolve);
-      const alerts = resolvable.length > 0 ? resolvable : wanted;
-      for (const alert of alerts) if (!canResolve(alert)) rejectIfTaskRuns(alert);
+      const named = resolvable.length > 0 ? resolvable : wanted;
+      for (const alert of named) if (!canResolve(alert)) rejectIfTaskRuns(alert);
       const who = settings.authEnabled ? authorOf(call.user, services) : user;
+      const alerts = await withCovered(named, who, services);
       for (const { state } of alerts.filter(isLoss)) await acceptedLosses?.accept(state.id);
       const atMs = services.clock.now().ms;
       await openAlerts.end(alerts, `${who || "Someone"} resolved this alert manually.`);
@@ -66,6 +67,19 @@ async function selectAlerts(
       throw unknown(`${what}: no such alert is firing`, "alert-not-firing");
     }),
   );
+}
+
+/** Adds the other severities of a pager's alerts. */
+async function withCovered(
+  named: readonly OpenAlert[],
+  who: string,
+  { acks, openAlerts }: Uses,
+): Promise<readonly OpenAlert[]> {
+  const covered = await Promise.all(
+    named.map(({ topic, state }) => acks.coveredBy({ topic, id: state.id }, who)),
+  );
+  const all = [...named, ...covered.flat().map((alert) => openAlerts.whole(alert))];
+  return [...new Map(all.map((one) => [JSON.stringify([one.topic, one.state.id]), one])).values()];
 }
 
 function rejectIfTaskRuns(alert: OpenAlert): void {
