@@ -87,7 +87,9 @@ export interface Swap extends Swapped {
   /** Set if a rota's file has created it. */
   readonly isFromFile?: true;
   /** Set if its file has `prune-swaps`. It ascends in the order of the file. */
-  readonly rank?: number;
+  readonly rank?: number | undefined;
+  /** When its file last changed its rank, in ms, and from which rank. */
+  readonly reranked?: { readonly at: number; readonly from?: number | undefined };
   /** Set if its file has undone it, and so can bring it back. */
   readonly isPruned?: true;
   /** Set if the swap was undone. Its `from` and `until` are the cancelled part. */
@@ -221,6 +223,7 @@ export const swaps = sharedRecord<Swap>({
     isAsked: Marker,
     isFromFile: Marker,
     rank: Type.Optional(Integer),
+    reranked: Type.Optional(Type.Object({ at: Integer, from: Type.Optional(Integer) })),
     isPruned: Marker,
     undone: Type.Optional(Type.Object({ from: Integer, until: Integer, at: Integer, by: Text })),
   }),

@@ -45,9 +45,9 @@ export const SWAPS_TO_NOBODY = "swaps to nobody";
 
 /**
  * Every import extends the last swap of a timeline that it copies. A swap whose end is this far away
- * is therefore extended without a notification.
+ * is therefore extended in place, so that cancelled swaps do not pile up.
  */
-const SILENT_EXTENSION_MS = SWAP_AHEAD_MAX_MS / 2;
+const IN_PLACE_EXTENSION_MS = SWAP_AHEAD_MAX_MS / 2;
 
 export class Swaps {
   readonly #deps: SwapsDeps;
@@ -168,11 +168,13 @@ export class Swaps {
     let rank = -1;
     for (const { entry, same } of entries) {
       if (same === undefined && others.some((one) => isSame(one, entry, nowMs))) continue;
-      const known = same ?? claim((one) => isExtendedSilently(one, entry, nowMs));
+      const known = same ?? claim((one) => isExtendedInPlace(one, entry, nowMs));
       // Ranks are kept where possible, so that a file rewrites only the swaps that it changes.
       rank = Math.max(rank + 1, known?.rank ?? 0);
       if (same?.rank === rank) continue;
-      changed.push({ ...(known ?? this.#created(rota, entry, nowMs)), until: entry.until, rank });
+      const swap = { ...(known ?? this.#created(rota, entry, nowMs)), until: entry.until, rank };
+      const isReranked = known !== undefined && known.rank !== rank;
+      changed.push(isReranked ? { ...swap, reranked: { at: nowMs, from: known.rank } } : swap);
     }
     for (const swap of unlisted) changed.push({ ...undoneAt(swap, nowMs, ""), isPruned: true });
     let saved: Saved | undefined;
@@ -249,8 +251,8 @@ function isSame(a: FileSwap, b: FileSwap, nowMs: number): boolean {
   return a.who === b.who && a.until === b.until && beginsEqually;
 }
 
-function isExtendedSilently(swap: Swap, entry: FileSwap, nowMs: number): boolean {
-  const isExtended = entry.until > swap.until && swap.until > nowMs + SILENT_EXTENSION_MS;
+function isExtendedInPlace(swap: Swap, entry: FileSwap, nowMs: number): boolean {
+  const isExtended = entry.until > swap.until && swap.until > nowMs + IN_PLACE_EXTENSION_MS;
   return isExtended && isSame(swap, { ...entry, until: swap.until }, nowMs);
 }
 

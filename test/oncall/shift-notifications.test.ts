@@ -2,8 +2,9 @@
 
 import { describe, expect, test } from "bun:test";
 import type { AlertEvent } from "#alert/event.ts";
-import { INFO, OK } from "#alert/level.ts";
+import { INFO, OK, WARNING } from "#alert/level.ts";
 import { silentLog } from "#lib/log.ts";
+import { shiftMessage } from "#oncall/notifications/shift-message.ts";
 import {
   ONCALL_PAGE,
   PEOPLE_TOPIC,
@@ -242,6 +243,19 @@ describe("delivery", () => {
     ]);
   });
 
+  test.each([
+    [WARNING, "Any text.", "Request to take over", "Respond"],
+    [INFO, `See ${ONCALL_PAGE}.`, "Shift swap", "Schedule"],
+  ])("only a request is titled as one, whatever its text (%#)", (level, message, title, button) => {
+    const event = { ...notice(), id: "swap:s:1:anna", level, message };
+    const shown = shiftMessage(
+      event,
+      "https://kapacitor.example/ack/t",
+      "https://kapacitor.example",
+    );
+    expect([shown.title, shown.actions[0].name]).toEqual([title, button]);
+  });
+
   test("an expired notification is skipped", async () => {
     const fake = new FakeKind();
     const { service } = made(fake);
@@ -250,6 +264,10 @@ describe("delivery", () => {
     expect(fake.sent).toEqual([]);
   });
 });
+
+const EDITED = "The rota a was edited, which changes your shifts.";
+const told = async ({ pass }) =>
+  (await pass(1)).map((one) => one.slice(12).replace(/ from (\w+).*\)/, " $1")).sort();
 
 describe("a file with prune-swaps", () => {
   const file = (swap: object, until: string) => ({
@@ -266,9 +284,7 @@ describe("a file with prune-swaps", () => {
       clock.advance(1_000);
       await service.saveRota(file(swap, "2028-03-10"));
       await service.swaps.make({ rota: "a", who: "chris", by: "chris", ...taken });
-      expect((await pass(1))[0]).toContain(
-        "Mon 15 March 2027, 10:00, until Fri 10 March 2028, 09:00",
-      );
+      expect(await pass(1)).toContainEqual(expect.stringContaining("anna: The rota a was edited"));
       await service.saveRota(file(swap, "2028-03-11"));
       expect(await pass(1)).toEqual([]);
       expect(service.directory.line("a", taken.from)[0]).toBe("chris");
@@ -276,18 +292,76 @@ describe("a file with prune-swaps", () => {
     },
   );
 
-  test("announces a change in the near future, but not to someone whose swap stays", async () => {
-    const { pass, service } = await begin([file({ who: "ben" }, "2027-03-19")]);
-    await service.swaps.make({ rota: "a", who: "chris", by: "chris", ...taken });
-    await pass(1);
-    await service.saveRota(file({ who: "ben" }, "2027-03-20"));
-    const told = (await pass(1)).map((one) => one.slice(12).replace(/ from .*/, ""));
-    expect(told.sort()).toEqual([
-      "anna: ben covers your shift in a",
-      "ben: Somebody has put you on call for a",
-      "ben: The swap that put ben on call for a",
+  const swapping = (...swaps) => ({
+    ...WEEKLY,
+    "prune-swaps": true,
+    swaps: swaps.map(([who, from, until]) => ({
+      who,
+      from: `2027-03-${from}T08:00:00Z`,
+      until: `2027-03-${until}T08:00:00Z`,
+    })),
+  });
+  const [LONG, INSIDE] = [
+    ["ben", 17, 20],
+    ["chris", 18, 19],
+  ];
+  const OTHERS = [
+    ["anna", 29, 30],
+    ["anna", 30, 31],
+  ];
+
+  test.each([
+    ["extends a swap around another", [["ben", 17, 21], INSIDE], ["anna", "ben"]],
+    ["removes the outer swap", [INSIDE], ["anna", "ben"]],
+    [
+      "removes the inner swap, and adds some that change nothing",
+      [...OTHERS, LONG],
+      ["ben", "chris"],
+    ],
+    ["reorders its swaps", [INSIDE, LONG], ["ben", "chris"]],
+    ["splits a swap", [["ben", 17, 18], ["ben", 18, 20], INSIDE], []],
+  ])("that %s notifies only those whose shifts change, once", async (_, swaps, people) => {
+    const site = await begin([swapping(LONG, INSIDE)]);
+    await site.pass(2);
+    await site.service.saveRota(swapping(...swaps));
+    expect(await told(site)).toEqual(
+      people.map((who) => expect.stringContaining(`${who}: ${EDITED}`)),
+    );
+  });
+
+  test("that is applied twice in a row announces the changes of both", async () => {
+    const site = await begin([swapping()]);
+    await site.pass(2);
+    await site.service.saveRota(swapping(INSIDE));
+    site.clock.advance(1_000);
+    await site.service.saveRota(swapping(INSIDE, ["ben", 20, 21]));
+    const people = (await told(site)).map((one) => one.split(":")[0]);
+    expect(people).toEqual(["anna", "anna", "ben", "chris"]);
+  });
+
+  test("does not notify someone whose own swap stays", async () => {
+    const site = await begin([file({ who: "ben" }, "2027-03-19")]);
+    await site.service.swaps.make({ rota: "a", who: "chris", by: "chris", ...taken });
+    await site.pass(1);
+    await site.service.saveRota(file({ who: "ben" }, "2027-03-20"));
+    expect(await told(site)).toEqual([
+      `anna: ${EDITED} You are next on call Sat.`,
+      `ben: ${EDITED} You are next on call Mon.`,
     ]);
-    expect(service.directory.line("a", taken.from)[0]).toBe("chris");
+    expect(site.service.directory.line("a", taken.from)[0]).toBe("chris");
+  });
+
+  test("leaves the notification of a swap that a person undoes", async () => {
+    const site = await begin([swapping(INSIDE)]);
+    await site.pass(2);
+    await site.service.swaps.end(site.service.swaps.of("a")[0].id, "anna");
+    expect(await told(site)).toEqual([expect.stringContaining("chris: chris no longer covers a")]);
+  });
+
+  test("that creates a rota reminds the person of a swap that is about to begin", async () => {
+    const swaps = [{ who: "chris", from: "2027-03-15T09:30:00Z", until: "2027-03-15T12:00:00Z" }];
+    const site = await begin([{ ...swapping(), swaps }]);
+    expect(await told(site)).toEqual(["chris: You are on call for a Mon."]);
   });
 });
 
@@ -304,32 +378,21 @@ describe("an imported rota that consists of swaps", () => {
       until: `2027-03-${20 + i}T08:00:00Z`,
     })),
   });
-  const told = async ({ pass }) =>
-    (await pass(1)).map((one) => one.slice(12).replace(/ from (\w+).*\)/, " $1")).sort();
 
-  test("tells people only of their own shifts, when it is created and extended", async () => {
+  test("announces no swap when it is created, and only new shifts when it is extended", async () => {
     const site = await begin([file("anna", "ben", "")]);
-    expect(await told(site)).toEqual([
-      "anna: Somebody has put you on call for a Sat.",
-      "ben: Somebody has put you on call for a Sun.",
-    ]);
+    expect(await told(site)).toEqual([]);
     await site.service.saveRota(file("anna", "ben", "", "chris"));
-    expect(await told(site)).toEqual([
-      "chris: Somebody has put you on call for a Tue.",
-      expect.stringContaining("chris: The rota a was edited"),
-    ]);
+    expect(await told(site)).toEqual([`chris: ${EDITED} You are next on call Tue.`]);
   });
 
   test("tells only the two people whose shift has changed hands", async () => {
     const site = await begin([file("anna", "ben")]);
     await site.pass(1);
     await site.service.saveRota(file("anna", "chris"));
-    const changed = `The swap that put ben on call for a Sun was changed or removed. Check your shifts on ${ONCALL_PAGE}.`;
     expect(await told(site)).toEqual([
-      `ben: ${changed}`,
-      "ben: chris covers your shift in a Sun.",
-      "chris: Somebody has put you on call for a Sun.",
-      `chris: ${changed}`,
+      `ben: ${EDITED} You have no shift in the next four weeks.`,
+      `chris: ${EDITED} You are next on call Sun.`,
     ]);
   });
 });

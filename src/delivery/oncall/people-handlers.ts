@@ -16,10 +16,10 @@ import { parseTime } from "#lib/time.ts";
 import type { ContactMethod, Directory } from "#oncall/directory.ts";
 import {
   contactMethodId,
+  isSwapRequest,
   isTestEvent,
   ONCALL_PAGE,
   PEOPLE_TOPIC,
-  requestedSwap,
 } from "#oncall/notifications/shift-notification-event.ts";
 import type { ShiftNotificationSender } from "#oncall/notifications/shift-notification-service.ts";
 import type { Ownership } from "#ownership/contract.ts";
@@ -207,7 +207,7 @@ function withLinks(given: OutgoingEvent, kind: HandlerKind, publicUrl: string): 
     return { ...given, url, message: `${message} ${ackUrl}`, details: details + link };
   }
   if (url === "" || !message.includes(ONCALL_PAGE)) return { ...event, url };
-  const link = (requestedSwap(id) && ackUrl) || url;
+  const link = (isSwapRequest(event) && ackUrl) || url;
   const [text = "", html = ""] = [message, details].map((one) => one.replace(ONCALL_PAGE, link));
   return { ...event, url: link, message: text, details: html };
 }

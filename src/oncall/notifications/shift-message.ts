@@ -3,7 +3,7 @@
 import type { AlertEvent } from "#alert/event.ts";
 import { type Action, type Message, shortMessage } from "#alert/message/message.ts";
 import { oncallPageUrl } from "#alert/page-url.ts";
-import { isTestEvent, ONCALL_PAGE, requestedSwap } from "./shift-notification-event.ts";
+import { isSwapRequest, isTestEvent } from "./shift-notification-event.ts";
 
 /** By the first part of the event's ID. */
 const TITLES: Readonly<Record<string, string>> = {
@@ -25,7 +25,7 @@ export function shiftMessage(event: AlertEvent, ackUrl: string, publicUrl: strin
     });
   if (isTestEvent(id))
     return message("Test notification", { kind: "answer", name: "Acknowledge", url: ackUrl });
-  if (requestedSwap(id) !== undefined && summary.includes(ONCALL_PAGE))
+  if (isSwapRequest(event))
     return message("Request to take over", { kind: "answer", name: "Respond", url: ackUrl });
   const title = TITLES[id.slice(0, id.indexOf(":"))] ?? "On call";
   return message(title, { kind: "page", name: "Schedule", url: oncallPageUrl(publicUrl) });

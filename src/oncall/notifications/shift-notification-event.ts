@@ -4,6 +4,7 @@
  */
 
 import type { RaisedEvent } from "#alert/event.ts";
+import { WARNING } from "#alert/level.ts";
 import { escapeHtml } from "#template/html/escapes.ts";
 
 /** The colon prevents a collision with user-defined topics. */
@@ -19,9 +20,14 @@ export function channelId(rota: string): string {
   return `#${rota}`;
 }
 
-/** Returns the swap's ID if the event ID is that of a request to take over. */
+/** Returns the swap's ID if the event ID is that of a notification about a swap. */
 export function requestedSwap(eventId: string): string | undefined {
   return /^swap:([^:]+):/.exec(eventId)?.[1];
+}
+
+/** True for a request to take over. Other notifications about swaps have the level INFO. */
+export function isSwapRequest({ id, level }: Pick<RaisedEvent, "id" | "level">): boolean {
+  return level === WARNING && requestedSwap(id) !== undefined;
 }
 
 /** True for the event ID of a test notification, whether of a rota or of a single handler. */

@@ -21,8 +21,8 @@ import {
 import type { PersonDefinition } from "../person.ts";
 import type { Rota } from "../rota.ts";
 import { withYields } from "../shifts.ts";
+import { editNotifications } from "./edit-notifications.ts";
 import {
-  editNotifications,
   handoffAnnouncements,
   type PersonLookup,
   type ShiftNotification,
@@ -109,13 +109,17 @@ export class ShiftNotificationService {
     const named = namesOf(people);
     const changed = directory.changedSwaps(nowMs - SWAP_NOTIFICATION_MS);
     const notifications = [...swapNotifications(directory, changed, named)];
+    const pruned = Map.groupBy(
+      changed.filter(({ isPruned }) => isPruned),
+      ({ rota }) => rota,
+    );
     const span = { from: nowMs, until: nowMs + DAY_MS + 2 * SHIFT_REMINDERS_PLAN_MS };
     const announcements: ShiftNotification[] = [];
     const recent = { ...span, from: nowMs - SWAP_NOTIFICATION_MS };
     for await (const rota of withYields(oncall.rotas(), clock)) {
       notifications.push(
         ...shiftReminders(directory, rota.id, span, named),
-        ...editNotifications(directory, rota.id, nowMs, named),
+        ...editNotifications(directory, rota.id, pruned.get(rota.id) ?? [], nowMs, named),
       );
       if (rota.announce)
         announcements.push(...handoffAnnouncements(directory, rota, recent, named));

@@ -1,5 +1,5 @@
 /**
- * Computes shift reminders, and notifications about edits and handoffs.
+ * Computes shift reminders, and notifications about handoffs.
  *
  * They depend only on replicated records, so all members produce the same notifications with the
  * same IDs.
@@ -9,7 +9,7 @@
 
 import { DAY_MS, HOUR_MS } from "#lib/time-units.ts";
 import { formatLocalTime } from "#lib/zones/wall-time.ts";
-import { MOVED_SHIFTS_MS, SWAP_NOTIFICATION_MS } from "../limits.ts";
+import { SWAP_NOTIFICATION_MS } from "../limits.ts";
 import type { Span } from "../person.ts";
 import type { Swap } from "../records.ts";
 import type { ScheduleRecords } from "../schedule.ts";
@@ -65,8 +65,8 @@ export function shiftReminders(
       ...(isLong(stint) && stint.pauseMs >= DAY_MS ? [day] : []),
       ...(stint.pauseMs >= HOUR_MS ? [hour] : []),
     ];
-    // A swap made after the reminder time has its own notification.
-    return reminders.filter(({ at }) => swap === undefined || swap.at <= at);
+    // A swap made after the reminder time has its own notification, unless it has a rank.
+    return reminders.filter(({ at }) => !swap || swap.rank !== undefined || swap.at <= at);
   });
 }
 
@@ -85,50 +85,6 @@ function shiftText(rota: string, stint: Stint, lookup: PersonLookup): string {
       ? `, because ${lookup.nameOf(insteadOf)} is unavailable and nobody is covering`
       : "";
   return `You are on call for ${rota} ${timesText(stint, lookup.zoneOf(who))}${why}.`;
-}
-
-/** Tells everyone whose shifts were moved by the rota's last edit, if that was recent. */
-export function editNotifications(
-  records: ScheduleRecords,
-  rota: string,
-  nowMs: number,
-  { zoneOf }: PersonLookup,
-): readonly ShiftNotification[] {
-  const revisions = records.rota(rota);
-  const at = revisions.at(-1)?.since ?? 0;
-  if (revisions.at(-2)?.value === undefined || at < nowMs - SWAP_NOTIFICATION_MS) return [];
-  const unedited: ScheduleRecords = {
-    rota: (id) => (id === rota ? revisions.slice(0, -1) : records.rota(id)),
-    person: (id) => records.person(id),
-    swaps: (id) => records.swaps(id),
-  };
-  const span = { from: at, until: at + MOVED_SHIFTS_MS };
-  const [before, after] = [spansByPerson(unedited, rota, span), spansByPerson(records, rota, span)];
-  return [...new Set([...before.keys(), ...after.keys()])]
-    .filter((who) => JSON.stringify(before.get(who)) !== JSON.stringify(after.get(who)))
-    .map((who) => {
-      const [next] = after.get(who) ?? [];
-      const shown = next && { ...next, until: next.until < span.until ? next.until : NEVER };
-      const then =
-        shown === undefined
-          ? "You have no shift in the next four weeks."
-          : `You are next on call ${timesText(shown, zoneOf(who))}.`;
-      const message = `The rota ${rota} was edited, which changes your shifts. ${then}`;
-      const until = at + SWAP_NOTIFICATION_MS;
-      return { id: `edit:${rota}:${at}:${who}`, rota, who, at, message, from: 0, until };
-    });
-}
-
-/** Returns the periods in which each person is on call, with adjacent ones joined. */
-function spansByPerson(records: ScheduleRecords, rota: string, span: Span): Map<string, Span[]> {
-  const spans = new Map<string, Span[]>();
-  for (const { from, until, who } of shiftsBetween(records, rota, span)) {
-    if (who === undefined) continue;
-    const own = spans.get(who) ?? [];
-    const joined = own.at(-1)?.until === from ? own.pop() : undefined;
-    spans.set(who, [...own, { from: joined?.from ?? from, until }]);
-  }
-  return spans;
 }
 
 /** Returns the announcements of a rota's handoffs within `span`, with times in `zone`. */

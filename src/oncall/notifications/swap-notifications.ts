@@ -1,6 +1,6 @@
 /** Computes the notifications about swaps that were made, accepted or undone. */
 
-import { byPrecedence, type Swap } from "../records.ts";
+import type { Swap } from "../records.ts";
 import { NOBODY, type ScheduleRecords } from "../schedule.ts";
 import { shiftsBetween } from "../shifts.ts";
 import {
@@ -13,34 +13,24 @@ import { ONCALL_PAGE } from "./shift-notification-event.ts";
 
 /**
  * Returns the notifications about the current state of the swaps that have changed recently, for
- * everyone affected except the person who made the last change.
+ * everyone affected except the person who made the last change. What a file with `prune-swaps`
+ * changes is an edit of the rota, and is left to `editNotifications`.
  */
 export function swapNotifications(
   records: SwapRecords,
   changed: readonly Swap[],
   lookup: PersonLookup,
 ): readonly ShiftNotification[] {
-  // A swap from a file with `prune-swaps` does not affect those that were made elsewhere.
-  const ranked = withSwaps(records, (rota) =>
-    records.swaps(rota).filter(({ rank }) => rank !== undefined),
-  );
-  const before = new Map<string, ScheduleRecords>();
-  const othersOf = (swap: Swap): readonly string[] => {
-    const { at, isAsked, rank, rota, undone } = swap;
-    if (isAsked === true) return [];
-    if (rank === undefined) return peopleIn(below(records, swap), swap);
-    if (undone !== undefined) return peopleIn(ranked, swap);
-    const earlier = () => beforeApply(records, changed, swap);
-    return peopleIn(before.getOrInsertComputed(`${rota} ${at}`, earlier), swap);
-  };
   return changed.flatMap((swap) => {
+    if (swap.undone === undefined ? swap.rank !== undefined : swap.isPruned) return [];
     const { id, rota, who, by, isAsked, undone } = swap;
     const { at, until } = undone ?? swap;
     const isTakeover = !swap.isFromFile && who !== NOBODY && swap.from === swap.at && by !== who;
     const isAccepted = undone === undefined && isTakeover;
     const editor = undone?.by ?? (isAccepted && isAsked !== true ? who : by);
     const isRequest = undone === undefined && isAsked === true;
-    return [...new Set(isRequest ? [who] : [who, by, ...othersOf(swap)])]
+    const others = isAsked === true ? [] : peopleIn(below(records, swap), swap);
+    return [...new Set(isRequest ? [who] : [who, by, ...others])]
       .filter((person) => person !== editor && person !== NOBODY)
       .map((person) => ({
         id: `swap:${id}:${at}:${person}`,
@@ -57,13 +47,8 @@ export function swapNotifications(
 }
 
 function swapText(swap: Swap, person: string, { nameOf, zoneOf }: PersonLookup): string {
-  const { rota, who, by, isAsked, isPruned, undone } = swap;
+  const { rota, who, by, isAsked, undone } = swap;
   const times = timesText(undone ?? swap, zoneOf(person), (undone ?? swap).at);
-  // The file may have another swap for that time, even to the same person.
-  if (isPruned) {
-    const name = who === NOBODY ? "nobody" : nameOf(who);
-    return `The swap that put ${name} on call for ${rota} ${times} was changed or removed. Check your shifts on ${ONCALL_PAGE}.`;
-  }
   if (who === NOBODY) {
     return undone === undefined
       ? `Nobody is on call for ${rota} ${times}: a swap has cancelled your shift for that time.`
@@ -94,37 +79,13 @@ function peopleIn(
 
 /** The schedule without the swap, and without those that take precedence over it. */
 function below(records: SwapRecords, { id }: Swap): ScheduleRecords {
-  return withSwaps(records, (rota) => {
-    const all = records.swaps(rota);
-    const at = all.findIndex((one) => one.id === id);
-    return at === -1 ? all : all.slice(0, at);
-  });
-}
-
-/**
- * The schedule before the apply that created a swap with `prune-swaps`. Such a file can hide its whole
- * rotation behind swaps, so only this schedule shows who loses a shift.
- */
-function beforeApply(
-  records: SwapRecords,
-  changed: readonly Swap[],
-  { at, rota }: Swap,
-): ScheduleRecords {
-  const undoneSince = changed.flatMap((one) =>
-    one.rota === rota && one.undone !== undefined && one.undone.at >= at
-      ? { ...one, from: one.undone.from, until: one.undone.until }
-      : [],
-  );
-  const swaps = [...records.swaps(rota), ...undoneSince]
-    .filter((one) => one.rank !== undefined && one.at < at)
-    .toSorted(byPrecedence);
-  const revisions = records.rota(rota).filter(({ since }) => since < at);
   return {
-    ...withSwaps(records, (id) => (id === rota ? swaps : [])),
-    rota: (id) => (id === rota ? revisions : records.rota(id)),
+    rota: (rota) => records.rota(rota),
+    person: (person) => records.person(person),
+    swaps(rota) {
+      const all = records.swaps(rota);
+      const at = all.findIndex((one) => one.id === id);
+      return at === -1 ? all : all.slice(0, at);
+    },
   };
-}
-
-function withSwaps(records: ScheduleRecords, swaps: ScheduleRecords["swaps"]): ScheduleRecords {
-  return { rota: (id) => records.rota(id), person: (id) => records.person(id), swaps };
 }

@@ -315,3 +315,15 @@ test("a rota that is exported to a new file still cancels the swaps that are rem
   expect(others).toHaveLength(2);
   expect(oncall.swaps.of("web")).toEqual(others);
 });
+
+test("a rota whose swaps are not from a file with prune-swaps is exported without the key", async () => {
+  await using world = DefinitionWorld.lone();
+  world.write(FILES);
+  await world.run("apply DIR");
+  await world.run("oncall give web anna -from 2027-02-01 -for 1d");
+  const copy = join(world.directory, "copy");
+  await world.run(`export ${copy}`);
+  const file = parse(readFileSync(join(copy, "rotas/web.yaml"), "utf8"));
+  expect(file.swaps).toHaveLength(1);
+  expect(file).not.toHaveProperty("prune-swaps");
+});
