@@ -5,9 +5,17 @@ import { PEOPLE_MAX, ROTAS_MAX, SWAPS_MAX } from "#oncall/limits.ts";
 import type { Span } from "#oncall/person.ts";
 import { writtenSwap } from "#oncall/rota-files.ts";
 import type { Account, Schedule } from "./account.ts";
-import { earlierId, type Files, fileText, findFile, isUnedited, RECEIVERS_FILE } from "./files.ts";
+import {
+  earlierIds,
+  type Files,
+  fileText,
+  findFile,
+  isUnedited,
+  RECEIVERS_FILE,
+  type Sources,
+} from "./files.ts";
 import type { Findings } from "./findings.ts";
-import { fingerprintOf, idsOf } from "./ids.ts";
+import { idsOf } from "./ids.ts";
 import { checkReach, personOf } from "./people.ts";
 import { Proof } from "./proof.ts";
 import { mapNamed } from "./provider.ts";
@@ -33,27 +41,26 @@ export interface ConversionContext {
 export async function convert(account: Account, context: ConversionContext): Promise<Conversion> {
   const { existing, findings, window } = context;
   const settings = new Map<string, JsonRecord>();
-  /** By path, the provider's keys of the items that a file defines. */
-  const keys = new Map<string, readonly string[]>();
+  const sources = new Map<string, Sources>();
 
   const personIds = idsOf(
     account.users.map(({ key, login }) => ({ key, name: login.replace(/@.*/, "") })),
-    earlierId(existing, "people"),
+    earlierIds(existing, "people"),
   );
   const people = account.users.map((user) => {
     const id = personIds.get(user.key) ?? "";
     settings.set(`people/${id}.yaml`, personOf(user, findings.about("user", user.login)));
-    keys.set(`people/${id}.yaml`, [user.key]);
+    sources.set(`people/${id}.yaml`, [[user.key, id]]);
     return { name: user.login, id };
   });
 
-  const scheduleIds = idsOf(account.schedules, earlierId(existing, "rotas"));
+  const scheduleIds = idsOf(account.schedules, earlierIds(existing, "rotas"));
   const known = new Set(personIds.values());
   const schedules = await mapNamed("schedule", account.schedules, (given) => {
     const schedule = withPersonIds(given, personIds);
     const report = findings.about("schedule", schedule.name);
     const id = scheduleIds.get(schedule.key) ?? "";
-    keys.set(`rotas/${id}.yaml`, [schedule.key]);
+    sources.set(`rotas/${id}.yaml`, [[schedule.key, id]]);
     return { ...schedule, ...rotasOf(schedule, { id, window, people: known, report }) };
   });
   const rotaFiles = schedules.flatMap(({ files }) => files);
@@ -70,12 +77,8 @@ export async function convert(account: Account, context: ConversionContext): Pro
   for (const [what, count, max] of totals.filter(([, count, max]) => count > max))
     findings.about("account")("difference", `it has ${count} ${what}, and a server holds ${max}`);
 
-  const policyIds = idsOf(account.policies, earlierId(existing, RECEIVERS_FILE));
-  const unsuffixed = [...policyIds].filter(([key, id]) => !id.endsWith(fingerprintOf(key)));
-  keys.set(
-    RECEIVERS_FILE,
-    unsuffixed.map(([key]) => key),
-  );
+  const policyIds = idsOf(account.policies, earlierIds(existing, RECEIVERS_FILE));
+  sources.set(RECEIVERS_FILE, [...policyIds]);
   const rotas = new Map(schedules.map(({ heads, key }) => [key, heads]));
   const policies = account.policies.flatMap((policy) => {
     const report = findings.about("policy", policy.name);
@@ -85,7 +88,7 @@ export async function convert(account: Account, context: ConversionContext): Pro
   const receivers = policies.map((one) => ({ name: one.receiver, rota_configs: [one.config] }));
   if (receivers.length > 0) settings.set(RECEIVERS_FILE, { receivers });
 
-  const changes = changesOf(settings, keys, context);
+  const changes = changesOf(settings, sources, context);
   const proof = new Proof(new Map([...existing, ...changes]), window);
   for (const { id } of people) {
     const person = proof.person(id);
@@ -116,13 +119,13 @@ function withPersonIds(schedule: Schedule, ids: ReadonlyMap<string, string>): Sc
 
 function changesOf(
   settings: ReadonlyMap<string, JsonRecord>,
-  keys: ReadonlyMap<string, readonly string[]>,
+  sources: ReadonlyMap<string, Sources>,
   { existing, findings, title }: ConversionContext,
 ): Files {
   const changes = new Map<string, string>();
   for (const [wanted, values] of settings) {
     const path = findFile(existing, wanted.replace(/\.yaml$/, "")) ?? wanted;
-    const [before, text] = [existing.get(path), fileText(title, values, keys.get(wanted) ?? [])];
+    const [before, text] = [existing.get(path), fileText(title, values, sources.get(wanted) ?? [])];
     if (before !== undefined && (path !== wanted || !isUnedited(before)))
       findings.about("file", path)(
         "note",

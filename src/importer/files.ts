@@ -1,42 +1,43 @@
 /**
  * The files of an import. Each begins with a checksum of its text, so that a later import can tell
- * whether somebody has edited it, and keeps it if so. The header also has fingerprints of the
- * provider's keys, so that an item keeps its ID when another one gets a similar name.
+ * whether somebody has edited it, and keeps it if so. The header also pairs IDs with fingerprints of
+ * the provider's keys, so that an item keeps its ID when it is renamed or gets a namesake.
  */
 
 import { readOncall } from "#definitions/definition-file.ts";
 import type { JsonRecord } from "#definitions/json.ts";
 import { settingsText } from "#definitions/settings-text.ts";
-import { fingerprintOf, type HadId } from "./ids.ts";
+import { fingerprintOf } from "./ids.ts";
 
 /** Texts by the path within the directory. */
 export type Files = ReadonlyMap<string, string>;
 
 export const RECEIVERS_FILE = "receivers.yml";
 
-export function fileText(
-  providerTitle: string,
-  settings: JsonRecord,
-  keys: readonly string[],
-): string {
+/** The provider's key and the ID of each item that a file defines. */
+export type Sources = readonly (readonly [key: string, id: string])[];
+
+export function fileText(providerTitle: string, settings: JsonRecord, sources: Sources): string {
   const text = settingsText(settings, readOncall);
   const header = `# Imported from ${providerTitle}. Once you edit this file, imports keep it.`;
-  const source =
-    keys.length === 0 ? "" : ` Source: ${keys.map(fingerprintOf).toSorted().join(" ")}.`;
+  const pairs = sources.map(([key, id]) => `${id}=${fingerprintOf(key)}`).toSorted();
+  const source = pairs.length === 0 ? "" : ` Source: ${pairs.join(" ")}.`;
   return `${header}${source} Checksum: ${checksumOf(text)}\n${text}`;
 }
 
-/** `place` is the folder of the items' files, or the one file that has them all. */
-export function earlierId(files: Files, place: string): HadId {
-  return (id, fingerprint) => {
-    const text = files.get(place) ?? files.get(`${place}/${id}.yaml`) ?? "";
-    if (!id.endsWith(fingerprint)) return text.split("\n", 1).join().includes(fingerprint);
-    return files.has(place) ? text.includes(id) : text !== "";
-  };
+/** Returns the IDs by fingerprint. `place` is the items' folder, or the one file that has them all. */
+export function earlierIds(files: Files, place: string): ReadonlyMap<string, string> {
+  const pairs = [...files]
+    .filter(([path]) => path === place || path.startsWith(`${place}/`))
+    .flatMap(([, text]) => [...(/^# Imported from .*/.exec(text)?.[0] ?? "").matchAll(SOURCE)]);
+  // An ID must have one owner, even if a copy of an old file claims it too.
+  const owners = new Map(pairs.map(([, id = "", fingerprint = ""]) => [id, fingerprint]));
+  return new Map([...owners].map(([id, fingerprint]) => [fingerprint, id]));
 }
 
-export function isUnedited(file: string): boolean {
-  const text = file.replaceAll("\r\n", "\n");
+const SOURCE = / ([\p{L}\p{N}_-]+)=(\w+)/gu;
+
+export function isUnedited(text: string): boolean {
   const [header = "", checksum] = /^# Imported from .* Checksum: (\w+)\n/.exec(text) ?? [];
   return checksum === checksumOf(text.slice(header.length));
 }

@@ -23,24 +23,23 @@ export function fingerprintOf(key: string): string {
   return Bun.SHA256.hash(key, "hex").slice(0, 8);
 }
 
-/** True if an earlier import gave the ID to the item with this fingerprint. */
-export type HadId = (id: string, fingerprint: string) => boolean;
-
 /**
- * Returns the IDs by key. New items whose names give the same ID all get a suffix from their key, so
+ * Returns the IDs by key. `earlier` has those of earlier imports by fingerprint, and an item keeps its
+ * ID even if it is renamed. New items whose names give the same ID all get a suffix from their key, so
  * that the order in which the provider lists them does not matter.
  */
-export function idsOf(items: readonly Named[], hadId: HadId): ReadonlyMap<string, string> {
-  const bySlug = Map.groupBy(items, ({ name }) => slugOf(name));
+export function idsOf(
+  items: readonly Named[],
+  earlier: ReadonlyMap<string, string>,
+): ReadonlyMap<string, string> {
+  const earlierId = (key: string): string | undefined => earlier.get(fingerprintOf(key));
+  const byId = Map.groupBy(items, ({ key, name }) => earlierId(key) ?? slugOf(name));
   return new Map(
-    [...bySlug].flatMap(([slug, same]) => {
-      const owners =
-        same.length === 1 ? same : same.filter(({ key }) => hadId(slug, fingerprintOf(key)));
-      return same.map(({ key }) => {
-        const suffixed = `${slug}_${fingerprintOf(key)}`;
-        const isOwner = slug !== "" && owners.length === 1 && owners[0]?.key === key;
-        return [key, isOwner && !hadId(suffixed, fingerprintOf(key)) ? slug : suffixed] as const;
-      });
-    }),
+    [...byId].flatMap(([id, same]) =>
+      same.map(({ key }) => {
+        const isOwner = earlierId(key) !== undefined || (id !== "" && same.length === 1);
+        return [key, isOwner ? id : `${id}_${fingerprintOf(key)}`] as const;
+      }),
+    ),
   );
 }

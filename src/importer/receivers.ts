@@ -32,10 +32,14 @@ export function rotaConfigOf(policy: Policy, context: PolicyContext): object | u
   // `after` delays only the first pass, so the last step also waits for it.
   const endMs = loops > 0 ? policy.passMs + afterMs : undefined;
   const steps = all.flatMap(({ atMs, nextMs, people, rota }, i) => {
-    // A server too would skip a step that has nobody on call.
-    if (rota.length + people.length === 0) return [];
     const untilMs = all[i + 1]?.atMs ?? endMs ?? (nextMs && atMs + 2 * nextMs);
     const waitMs = untilMs === undefined ? undefined : Math.max(0, untilMs - atMs);
+    // A server too would skip a step that has nobody on call.
+    if (rota.length + people.length === 0) {
+      const effect = waitMs ? `, so what follows is paged ${formatMs(waitMs)} earlier` : "";
+      report("left-out", `step ${i + 1}, because it has nobody on call${effect}`);
+      return [];
+    }
     if (nextMs !== undefined && Number(waitMs) > 2 * nextMs)
       report(
         "difference",

@@ -57,6 +57,28 @@ test("a second import updates its files, and keeps and checks those that were ed
   expect((await site.run()).error).toStartWith('schedule "Shop": rotas/shop.yaml: turn:');
 });
 
+test("a renamed user, schedule or policy keeps its ID, and a newcomer gets another", async () => {
+  const logins = new Map();
+  using site = siteOf((url, body) => {
+    for (const user of url.pathname === "/v2/users" ? body.data : [])
+      user.username = logins.get(user.id) ?? user.username;
+    return body;
+  });
+  const first = await site.run();
+  site.edit("people/dora.yaml", (text) => text.replace("ways: []", "ways: [{kind: ntfy}]"));
+  const { escalations, schedules, steps } = site.account;
+  steps.newcomer = steps.dora;
+  logins.set("dora", "dorothy@example.com").set("newcomer", "dora@example.com");
+  schedules[0].name = "Store";
+  escalations[0].name = "Renamed";
+  const second = await site.run();
+  expect(second.written).toEqual([expect.stringMatching(/^people\/dora_\w+\.yaml$/)]);
+  expect(second.people).toContainEqual({ name: "dorothy@example.com", id: "dora" });
+  expect(second.schedules).toEqual([{ name: "Store", rotas: ["shop"] }]);
+  expect(second.policies[0]).toEqual({ ...first.policies[0], name: "Renamed" });
+  expect(site.read("people/dora.yaml").ways).toEqual([{ kind: "ntfy" }]);
+});
+
 test("the file of a deleted schedule is reported, and not removed", async () => {
   using site = siteOf();
   await site.run();

@@ -209,3 +209,13 @@ test("a schedule and a policy keep their IDs when similar names come and go", as
   expect(both).toEqual(["shop", expect.stringMatching(/^shop_/), "shop", both[1]]);
   expect(await idsOf(twin)).toEqual([both[1], both[1]]);
 });
+
+test("a step whose schedule has nobody is listed with its policy and its effect", async () => {
+  using site = siteOf((account) => {
+    account.schedules = [{ ...account.schedules[0], rotations: [], overrides: [] }];
+    account.escalations = [{ id: "p", name: "P", rules: [rule(0, SHOP), rule(10, user("anna"))] }];
+  });
+  expect((await site.run()).found("left-out")).toContain(
+    'policy "P": step 1, because it has nobody on call, so what follows is paged 10m earlier',
+  );
+});
