@@ -27,6 +27,8 @@ export interface OnCallPosition {
 
 /** Says whom an on-call handler notifies. Times are wall-clock ms. */
 export interface EscalationChain {
+  /** Returns lines with the steps of the on-call handlers that it falls back to, if any has steps. */
+  fallbackSteps(): readonly string[];
   orderAt(nowMs: number): EscalationOrder;
   /**
    * Returns the people for an alert that `assignee` has reassigned to `handler`. There are none if

@@ -3,7 +3,7 @@
 import { expect, test } from "bun:test";
 import { CRITICAL, OK } from "#alert/level.ts";
 import fc from "#test/support/fc.ts";
-import { spec } from "../alert/support.ts";
+import { event, quiet, spec } from "../alert/support.ts";
 import { begin, newDisk, person } from "./people-on-call.ts";
 
 type Site = ReturnType<typeof begin>;
@@ -256,4 +256,41 @@ test.each([
   expect(await pages(site, 6, 6)).toEqual([]);
   await site.raise(OK);
   expect(site.heard().sort()).toEqual(["ben-0 0", "chris-0 0", "ops 0"]);
+});
+
+/** Raises an event of a script with `noRecoveries`, whose records keep their timers when it ends. */
+async function raiseOnce({ clock, service }: Site, level): Promise<void> {
+  service.publish(event({ id: "i", level, recoverable: false, time: clock.now() }), "cluster");
+  await quiet();
+}
+
+/** The event ends after a minute, and everybody is paged. It recurs after another 7.5 minutes. */
+async function recurring(site: Site, before = () => {}): Promise<string[]> {
+  await raiseOnce(site, CRITICAL);
+  await site.pass(1);
+  await raiseOnce(site, OK);
+  await site.pass(7.5);
+  site.heard();
+  before();
+  await raiseOnce(site, CRITICAL);
+  await site.pass(0.5);
+  const first = site.heard().map((page) => `0 ${page.replace(/-0 3$/, "")}`);
+  return [...first, ...(await pages(site, 5, 1))];
+}
+
+test("an event that recurs escalates one person at a time again", async () => {
+  const site = begin({ rota: "storage", next: "2m" }, ["ben", "chris"]);
+  expect(await recurring(site)).toEqual(["0 ben", "2 chris"]);
+});
+
+test("a person who is added between two incidents does not join the earlier one", async () => {
+  const site = begin({ steps: TWO_STEPS });
+  site.directory.people.push(person("adam", 0));
+  site.change();
+  const define = (...names) => {
+    const options = { steps: names.map((people) => ({ people, wait: "2m" })) };
+    site.service.handlers.set(spec({ id: "night", kind: "oncall", after: "2m", options }));
+  };
+  define("ben", "chris");
+  expect(await recurring(site, () => define("adam", "ben"))).toEqual(["2 adam", "4 ben"]);
 });

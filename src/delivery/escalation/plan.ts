@@ -174,8 +174,11 @@ export function placeOf({ isCounted, stages }: EscalationOrder, handler: string,
   const stage = stages[at];
   const lane = stage?.lanes.find((one) => one.some(isOwn));
   if (stage === undefined || lane === undefined) return undefined;
-  const earlier = stages.slice(0, at).flatMap(({ lanes }) => lanes.flat());
-  // Those who are paged at the same time in another lane are not ahead.
+  // Those who are paged at the same time, in another lane or in a step without a wait, are not ahead.
+  const waited = stages
+    .slice(0, at)
+    .findLastIndex(({ lanes, waitMs }) => lanes.length > 0 && waitMs !== 0);
+  const earlier = stages.slice(0, waited + 1).flatMap(({ lanes }) => lanes.flat());
   const ahead = [...earlier, ...lane.slice(0, lane.findIndex(isOwn))];
   const { isFallback, loop, step } = stage;
   return {

@@ -7,7 +7,7 @@ import type {
   EscalationStep,
 } from "#alert/escalation-policy.ts";
 import type { OnCall } from "#alert/handler.ts";
-import type { StepDefinition } from "#domain/escalation-steps.ts";
+import { formatSteps, type StepDefinition } from "#domain/escalation-steps.ts";
 import type { CurrentDuty, Directory } from "#oncall/directory.ts";
 import { FALLBACK_AFTER_MS } from "#oncall/fallback-delay.ts";
 
@@ -19,7 +19,7 @@ export type Contact = Omit<EscalationStep, "nextMs">;
 
 export interface ChainDefinition {
   /** The handler itself, and then the on-call handlers that it falls back to. */
-  readonly policies: readonly Pick<OnCall, "steps" | "loops" | "isShortForm">[];
+  readonly policies: readonly OnCall[];
   /** Keyed by person ID. */
   readonly people: ReadonlyMap<string, Contact>;
   readonly fallback: Contact | undefined;
@@ -48,6 +48,15 @@ export class Chain implements EscalationChain {
 
   contactOf(person: string): Contact | undefined {
     return this.#definition.people.get(person);
+  }
+
+  fallbackSteps(): readonly string[] {
+    const { policies } = this.#definition;
+    const fallbacks = policies.slice(1);
+    if (fallbacks.every(({ isShortForm }) => isShortForm)) return [];
+    return fallbacks.flatMap(({ loops, steps }, i) =>
+      formatSteps(steps, loops).map((line) => `Fallback ${policies[i]?.otherwise}: ${line}`),
+    );
   }
 
   orderAt(nowMs: number): EscalationOrder {

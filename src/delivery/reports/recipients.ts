@@ -100,6 +100,10 @@ function recipientOf(
     : (acting?.match(event, OK) ?? NOBODY);
   const verdict = matched.kind === "matches" && isOnCall && people.length === 0 ? NOBODY : matched;
   const onCall = handler.checked?.kind.onCall?.(handler.checked.options);
+  const steps = [
+    ...(onCall?.isShortForm === false ? formatSteps(onCall.steps, onCall.loops) : []),
+    ...(acting?.escalation?.onCall?.chain.fallbackSteps() ?? []),
+  ];
   const condition = spec?.match ?? "";
   return {
     topic,
@@ -112,7 +116,7 @@ function recipientOf(
     values: matchValues(condition, event),
     afterMs,
     people: verdict.kind === "differs" ? [] : people,
-    ...(onCall?.isShortForm === false && { steps: formatSteps(onCall.steps, onCall.loops) }),
+    ...(steps.length > 0 && { steps }),
   };
 }
 

@@ -228,6 +228,35 @@ describe.each(repeats([1, 3]))("with %d members", (members) => {
     );
   });
 
+  test("a page does not blame someone who is paged at the same time", () => {
+    const steps = "[{people: anna, wait: 5s}, {people: ben, wait: 0s}, {people: phone}]";
+    const pager = `rota_configs: [{steps: ${steps}, group: true}]`;
+    const site = start(file({ route: BY_SEVERITY, pager }));
+    site.rota(["anna", "ben", "phone"]);
+    site.at(1).raise("db", "h1", CRITICAL);
+    // The retry is written after Ben's page has arrived.
+    site.down.add("phone");
+    site.at(17).down.clear();
+    const { message } = site.at(60).received.find(({ to }) => to === "phone");
+    expect(JSON.stringify(message)).toMatch(/escalated because anna did not respond(?!,)/i);
+  });
+
+  test("the recipients of an alert include the steps and loops of a fallback", () => {
+    const site = start(`route: {receiver: pager}
+receivers:
+  - {name: pager, rota_configs: [{steps: [{people: anna, wait: 5m}], otherwise: second/rota-0}]}
+  - {name: second, rota_configs: [{steps: [{people: [ben, anna], wait: 1m}], loops: 1}]}`);
+    site.rota(["anna", "ben"]);
+    const [{ steps }] = site.call(async ({ alerts }) =>
+      alerts.reports.recipients(event({ topic: "db" })),
+    );
+    expect(steps).toEqual([
+      "Step 1: anna, wait 5m",
+      "Fallback second/rota-0: Step 1: ben + anna, wait 1m",
+      "Fallback second/rota-0: Then again from step 1, once",
+    ]);
+  });
+
   test("push messages are bundled and name every rule, while a webhook gets single alerts", () => {
     const site = start(
       file({ route: BY_SEVERITY, pager: "rota_configs: [{rota: ops, next: 10s}]" }),
