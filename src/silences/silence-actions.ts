@@ -18,7 +18,7 @@ export interface SilenceUpdate {
   readonly version?: SilenceVersion;
 }
 
-/** Every member calls this for its own topics, so the keys depend only on the silence. */
+/** Every owner calls this for its topics, so the keys depend only on the silence. */
 export function silenceActions(
   { before, silence, version }: SilenceUpdate,
   topics: Pick<Topics, "events" | "list">,

@@ -15,7 +15,7 @@ import type { Clock } from "#lib/clock.ts";
 import type { Time } from "#lib/time.ts";
 import { HOUR_MS } from "#lib/time-units.ts";
 import type { Acknowledgement } from "../acks/acknowledgement.ts";
-import type { AlertEvent, OwnedEvent } from "../event.ts";
+import { type AlertEvent, type EventState, firingSince, type OwnedEvent } from "../event.ts";
 import { isLater } from "../incident.ts";
 import type { IncidentGroupOf } from "../incident-groups.ts";
 import { type Level, OK } from "../level.ts";
@@ -178,11 +178,15 @@ export class HistoryRecorder {
     });
   }
 
-  /** Records a new acknowledgement or comment. */
-  recordAck({ topic, id, who, comment, at }: Acknowledgement): void {
+  /** Records a new acknowledgement or comment. `state` is the alert's current state. */
+  recordAck(
+    { topic, id, who, comment, at }: Acknowledgement,
+    state: Pick<EventState, "incident" | "time">,
+  ): void {
     const change = this.#find(topic, id);
-    // Members that do not own the topic have no level change to attach it to.
     if (change === undefined || change.level === OK) return;
+    // A member that has learned of this firing from a sync remembers only an earlier one.
+    if (isLater(firingSince(state), change.time)) return;
     const { level, time, dataTime } = change;
     const of = { topic, id, level, time, dataTime };
     this.#deps.add({

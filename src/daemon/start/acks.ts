@@ -40,7 +40,10 @@ export function openAcks(
     timeoutMs: (topic, state) => alerts.handlers.onCall.ackTimeoutMs(topic, state),
     ask: ({ topic, id }, handler) => alerts.ask(topic, id, handler),
     taken: (ack) => alerts.taken(ack),
-    held: (ack) => history.recorder.recordAck(ack),
+    held(ack) {
+      const state = alerts.topics.shown.event(ack.topic, ack.id);
+      if (state && topicReads.isCurrent(ack.topic)) history.recorder.recordAck(ack, state);
+    },
   });
   eventListeners.push((event, previousLevel) => acks.eventAccepted(event, previousLevel));
   return registry.add(acks);

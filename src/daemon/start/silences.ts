@@ -1,5 +1,6 @@
 /** Opens silences, their replication, and recurring silences. */
 
+import type { Topics } from "#alert/ports.ts";
 import { RecordReplication } from "#cluster/replication/record-replication.ts";
 import { silencePlans } from "#silences/recurring-silence.ts";
 import { RecurringSilenceService } from "#silences/recurring-silence-service.ts";
@@ -24,10 +25,15 @@ export interface Silencing {
 export function openSilences(
   member: Member,
   { alerts, eventListeners, history, services }: Alerting,
-  { handlers }: Delivery,
+  { handlers, topicReads }: Delivery,
   { actions }: History,
 ): Silencing {
   const { clock, membership, registry, shared, store } = member;
+  // Only owners record a silence, because an outdated copy would put it into the wrong firing.
+  const topics: Pick<Topics, "events" | "list"> = {
+    list: (...query) => alerts.topics.list(...query).filter(({ id }) => topicReads.isCurrent(id)),
+    events: (...query) => alerts.topics.events(...query),
+  };
   const silences = new SilenceService({
     ...member,
     silences: alerts.silences,
@@ -35,8 +41,7 @@ export function openSilences(
     log: services.log,
     longTextError: () => unsupported(member, ["long silences"]),
     onUpdate(update) {
-      if (actions.isEnabled)
-        void actions.record(silenceActions(update, alerts.topics, clock.now()));
+      if (actions.isEnabled) void actions.record(silenceActions(update, topics, clock.now()));
     },
     self: () => membership.view().localId,
   });

@@ -1,8 +1,9 @@
 /**
  * Cluster-wide topic reads for the API.
  *
- * An owner of a topic responds from local state. Any other member tries the owners in order, for up
- * to one second in total, and then silently falls back to its own copy. The topic list is the union
+ * A regular owner of a topic responds from local state. Any other member tries the owners that rank
+ * ahead of it, for up to one second in total, and then silently falls back to its own copy. That
+ * includes a stand-in, which has missed the events since its last sync. The topic list is the union
  * over all members, preferring each topic's first owner.
  */
 
@@ -133,8 +134,12 @@ export class ClusterTopics implements TopicReads {
   }
 
   isLocal(topic: string): boolean {
-    const { acting, isShared, membership } = this.#deps;
-    return isShared(topic) && acting(topic).includes(membership.view().localId);
+    return this.#deps.isShared(topic) && this.isCurrent(topic);
+  }
+
+  /** False if another member has a more recent copy of the topic than this one may have. */
+  isCurrent(topic: string): boolean {
+    return !this.#deps.isShared(topic) || this.#ownersToAsk(topic).length === 0;
   }
 
   async event(topic: string, id: string): Promise<EventState | undefined> {
@@ -213,26 +218,33 @@ export class ClusterTopics implements TopicReads {
   }
 
   /**
-   * Reads from an owner. Returns `undefined` if this member is an owner, or if no owner returns
-   * data in time.
+   * Reads from an owner. Returns `undefined` if this member's copy is current, or if no owner
+   * returns data in time.
    */
   async #fromOwner(topic: string, request: ReadRequest): Promise<ReadResponse | undefined> {
-    const { acting, clock, isShared, membership } = this.#deps;
+    const { clock, isShared } = this.#deps;
     if (!isShared(topic)) {
       const id = request.what === "event" ? request.id : undefined;
       const source = await this.#inline.memberWithNewest(topic, id);
       return source === undefined ? undefined : this.#call(source, request);
     }
-    const owners = acting(topic);
-    if (owners.includes(membership.view().localId)) return undefined;
     const end = clock.monoMs() + READ_TIMEOUT_MS;
-    for (const owner of owners) {
+    for (const owner of this.#ownersToAsk(topic)) {
       const left = end - clock.monoMs();
       if (left <= 0) return undefined;
       const response = await this.#call(owner, request, left);
       if (response?.known === true) return response;
     }
     return undefined;
+  }
+
+  #ownersToAsk(topic: string): readonly MemberId[] {
+    const { acting, membership, ranked } = this.#deps;
+    const { localId } = membership.view();
+    const owners = acting(topic);
+    const rank = owners.indexOf(localId);
+    if (rank < 0) return owners;
+    return ranked?.(topic).home.includes(localId) === false ? owners.slice(0, rank) : [];
   }
 
   #call(

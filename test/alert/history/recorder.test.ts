@@ -200,7 +200,10 @@ test("who took an alert stands with the level that it had, once, with the last c
     clock.advance(1_000);
     const seen = { ms: 1_001_000, ns: 0 };
     const of = { topic: "t", id: event().id, seen, level: CRITICAL };
-    history.recorder.recordAck({ ...of, who, comment, isVerified: true, at: clock.now() });
+    history.recorder.recordAck(
+      { ...of, who, comment, isVerified: true, at: clock.now() },
+      { time: seen },
+    );
   };
   take("nobody knows of what");
   await raise(CRITICAL);
@@ -217,6 +220,21 @@ test("who took an alert stands with the level that it had, once, with the last c
       { who: "anna", comment: "on it", atMs: ms },
       { who: "ben", comment: "", atMs: ms + 1_000 },
     ],
+  ]);
+});
+
+test("an acknowledgement is not added to an earlier firing by a member that has missed the return", async () => {
+  const { raise, history, clock } = world();
+  await raise(CRITICAL);
+  const [since, back] = [1_001_000, 1_060_000].map((ms) => ({ ms, ns: 0 }));
+  const ack = { topic: "t", id: event().id, seen: since, level: CRITICAL, at: clock.now() };
+  const note = (comment, state) =>
+    history.recorder.recordAck({ ...ack, who: "anna", comment }, state);
+  note("first firing", { time: back, incident: { since } });
+  note("second firing", { time: back, incident: { since, back } });
+  const { events } = await read(history, clock);
+  expect(events.flatMap(({ assignees }) => assignees).map(({ comment }) => comment)).toEqual([
+    "first firing",
   ]);
 });
 

@@ -94,7 +94,7 @@ test("who took an alert is known to all, by the clock of the one that is asked",
   took(b, 1);
   const of = { topic: "t", id: "e1", seen: { ms: 1, ns: 0 }, level: 3, isVerified: true } as const;
   const at = { ms: NOW_MS + 120_000, ns: 0 };
-  b.own.recorder.recordAck({ ...of, who: "anna", comment: "on it", at });
+  b.own.recorder.recordAck({ ...of, who: "anna", comment: "on it", at }, { time: of.seen });
   const [one] = (await read(a.history, clock)).events;
   expect(one?.assignees).toEqual([{ who: "anna", comment: "on it", atMs: NOW_MS }]);
 });

@@ -40,7 +40,7 @@ function table(clock?: VirtualClock, closed: ReadonlySet<string> = new Set()): T
 }
 
 /** Two members with their topics; the owners of every topic are given. */
-function pair(owners: readonly number[] = [1, 2]) {
+function pair(owners: readonly number[] = [1, 2], home = owners) {
   const network = new FakeNetwork();
   const clock = new VirtualClock({ ms: 0, ns: 0 });
   const members = [network.add(1), network.add(2)] as const;
@@ -70,6 +70,7 @@ function pair(owners: readonly number[] = [1, 2]) {
       ...parts,
       local: states,
       acting,
+      ranked: () => ({ ranking: acting(), acting: acting(), home: home.map(memberId) }),
       isShared,
       timelines: () => timelines,
     });
@@ -445,6 +446,21 @@ describe("reads", () => {
       { id: "t", level: 1 },
     ]);
     expect(await a.reads.list("", 2)).toEqual([]);
+  });
+
+  test.each([
+    ["a stand-in returns the state of the owner ahead of it", [2, 1], [2, 3], false],
+    ["a stand-in with no owner ahead of it returns its own state", [1, 2], [3, 4], true],
+    ["the second regular owner returns its own state", [2, 1], [2, 1], true],
+  ])("%s", async (_, acting, home, isOwn) => {
+    const { a, b } = pair(acting, home);
+    const [own, other] = [state("disk", 1, OK), state("disk", 2, CRITICAL)];
+    a.states.mergeState("t", own);
+    b.states.mergeState("t", other);
+    expect(await a.reads.event("t", "disk")).toEqual(isOwn ? own : other);
+    expect(await a.reads.events("t", OK)).toEqual([isOwn ? own : other]);
+    expect(a.reads.isCurrent("t")).toBe(isOwn);
+    expect(a.reads.isCurrent("main:task:alert2")).toBe(true);
   });
 
   test("without an owner, a member responds with its own states", async () => {

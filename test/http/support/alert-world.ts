@@ -99,7 +99,10 @@ export function alertWorld(publicUrl = "", more: MoreHandlers = {}): AlertWorld 
     timeoutMs: (topic, state) => service.handlers.onCall.ackTimeoutMs(topic, state),
     ask: ({ topic, id }, handler) => service.ask(topic, id, handler),
     taken: (ack) => service.taken(ack),
-    held: (ack) => recorder?.recordAck(ack),
+    held(ack) {
+      const state = service.topics.shown.event(ack.topic, ack.id);
+      if (state) recorder?.recordAck(ack, state);
+    },
   });
   const oncall = new OncallService({
     ...fakes,
