@@ -1,5 +1,6 @@
 /** The record of one firing, which the timeline, the on-call report and the post-mortem all read. */
 
+import { compareBytes } from "#lib/formats/json.ts";
 import { MINUTE_MS } from "#lib/time-units.ts";
 import { ANONYMOUS_USER } from "../acks/acknowledgement.ts";
 import { OK } from "../level.ts";
@@ -29,10 +30,29 @@ export function recordOf(firing: Recorded): readonly RecordEntry[] {
   const withdrawn = new Set(
     failed.flatMap(({ key }) => [key, key.slice(0, -FAILED_SUFFIX.length)]),
   );
-  const actions = firing.actions.filter(({ key }) => !withdrawn.has(key));
+  const actions = withPagesSorted(firing.actions.filter(({ key }) => !withdrawn.has(key)));
   const all = [...otherSends(firing), ...actions, ...otherAcks(firing)];
   return withNamesEntered(all.sort((a, b) => a.atMs - b.atMs));
 }
+
+/** Members learn of simultaneous pages in any order, so these are sorted by step and handler. */
+function withPagesSorted(actions: readonly Action[]): readonly Action[] {
+  const runs: [Action, ...Action[]][] = [];
+  for (const action of actions) {
+    const run = runs.at(-1);
+    if (run !== undefined && areSimultaneousPages(run[0], action)) run.push(action);
+    else runs.push([action]);
+  }
+  return runs.flatMap((run) =>
+    run.sort(
+      ({ details: a }, { details: b }) =>
+        (a.step ?? 0) - (b.step ?? 0) || compareBytes(a.handler ?? "", b.handler ?? ""),
+    ),
+  );
+}
+
+const areSimultaneousPages = (a: Action, b: Action): boolean =>
+  a.verb === "paged" && b.verb === "paged" && a.atMs === b.atMs && a.level === b.level;
 
 /**
  * True for a time outside the firing. A member that has missed events attaches outcomes to the wrong

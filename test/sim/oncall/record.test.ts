@@ -185,8 +185,9 @@ function play(seed, { lateMs = 0, redundancy = 0 } = {}) {
 
 describe.each([
   ["timely data", {}, []],
-  // In these seeds, a member with an outdated copy of the alert gets a request or its result.
-  ["late data and two owners", { lateMs: 120_000, redundancy: 2 }, [12, 9, 14, 27, 33]],
+  // In seed 149, members learn of two pages in different orders. In the others, a member with an
+  // outdated copy of the alert gets a request or its result.
+  ["late data and two owners", { lateMs: 120_000, redundancy: 2 }, [12, 9, 14, 27, 33, 149]],
 ])("with restarts, a late join, %s", (_, options, regressions) => {
   test.each(repeats([...regressions, ...seeds(6)]))(
     "each member's timeline has every page and action in order (seed %d)",
