@@ -26,6 +26,13 @@ const START_MS = Date.parse("2025-03-05T12:00:00Z");
 function play(seed, { lateMs = 0, redundancy = 0 } = {}) {
   const config = configOf(`alert = { delay-per-member = "5s", redundancy = ${redundancy} }`);
   const happened = new Map(HOSTS.map((host) => [host, []]));
+  const lastPages = new Map();
+  /** Pages of the same instant are listed in the rota's order, which is alphabetical here. */
+  const expectPage = (host, person) => {
+    const [all, { now }] = [happened.get(host), cluster.clock];
+    if (lastPages.get(host)?.now !== now) lastPages.set(host, { now, from: all.length });
+    all.push(...[...all.splice(lastPages.get(host).from), `${person} was paged`].sort());
+  };
   const phone = defineHandler({
     kind: "phone",
     doc: "A simulated contact method.",
@@ -33,7 +40,7 @@ function play(seed, { lateMs = 0, redundancy = 0 } = {}) {
     external: true,
     open: ({ to }) => ({
       async send({ event: { id, level, takenBy, topic } }) {
-        if (topic === TOPIC && level !== OK && !takenBy) happened.get(id).push(`${to} was paged`);
+        if (topic === TOPIC && level !== OK && !takenBy) expectPage(id, to);
         return SENT;
       },
     }),
@@ -185,9 +192,9 @@ function play(seed, { lateMs = 0, redundancy = 0 } = {}) {
 
 describe.each([
   ["timely data", {}, []],
-  // In seed 149, members learn of two pages in different orders. In the others, a member with an
-  // outdated copy of the alert gets a request or its result.
-  ["late data and two owners", { lateMs: 120_000, redundancy: 2 }, [12, 9, 14, 27, 33, 149]],
+  // Seeds 52 and 149 have simultaneous pages, which are sent or replicated out of order. In the
+  // others, a member with an outdated copy of the alert gets a request or its result.
+  ["late data and two owners", { lateMs: 120_000, redundancy: 2 }, [12, 9, 14, 27, 33, 52, 149]],
 ])("with restarts, a late join, %s", (_, options, regressions) => {
   test.each(repeats([...regressions, ...seeds(6)]))(
     "each member's timeline has every page and action in order (seed %d)",
