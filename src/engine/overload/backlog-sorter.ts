@@ -112,9 +112,9 @@ export class BacklogSorter {
   /** Returns one series for each of the host's measurements that the branch reads. */
   samplesOf(host: HostProgress): readonly Series[] {
     const known = this.#read.get(host);
-    if (known?.count === host.samples.size) return known.samples;
-    const samples = [...host.samples.values()].filter(this.branch.reads);
-    this.#read.set(host, { count: host.samples.size, samples });
+    if (known?.count === host.samples.length) return known.samples;
+    const samples = host.samples.filter(this.branch.reads);
+    this.#read.set(host, { count: host.samples.length, samples });
     return samples;
   }
 

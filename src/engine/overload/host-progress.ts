@@ -25,6 +25,10 @@ export function hostTagOf(series: Series): string | undefined {
   return HOST_TAGS.find((tag) => series.tag(tag) !== undefined);
 }
 
+function sampleKeyOf(series: Series): string {
+  return `${series.db}\0${series.rp}\0${series.name}\0${hostTagOf(series)}`;
+}
+
 /** When a write was processed. */
 export interface Arrival {
   readonly monoMs: number;
@@ -54,10 +58,10 @@ export class HostProgress {
   sender: string | undefined = undefined;
   /** Since when the host could have sent a write that the server may have missed, until it has caught up. */
   disturbedMs: number | undefined = undefined;
-  /** The measurements that the host has sent to any task. */
-  readonly measurements = new Set<string>();
   /** One series for each database and measurement. Its tags say nothing about the host's next series. */
-  readonly samples = new Map<string, Series>();
+  samples: Series[] = [];
+  /** The keys of `samples`. It is created for the second series, because many hosts have only one. */
+  #sampleKeys: Set<string> | undefined = undefined;
   /** When the host was first seen. */
   knownSinceMs: number;
   /** True from the end of a wait in vain until the host writes again. */
@@ -97,10 +101,16 @@ export class HostProgress {
   }
 
   addSeries(series: Series): void {
-    const key = `${series.db}\0${series.rp}\0${series.name}\0${hostTagOf(series)}`;
-    if (!this.samples.has(key)) this.samples.set(key, series);
-    this.measurements.add(series.name);
     series.host = this;
+    if (this.samples.length === 0) {
+      this.samples = [series];
+      return;
+    }
+    const key = sampleKeyOf(series);
+    this.#sampleKeys ??= new Set(this.samples.map(sampleKeyOf));
+    if (this.#sampleKeys.has(key)) return;
+    this.#sampleKeys.add(key);
+    this.samples.push(series);
   }
 
   /** True if the host would usually have sent newer points by now. */

@@ -366,8 +366,8 @@ export class SenderBacklogs {
     this.overdue = awaited.filter((host) => host.isOverdue(wallMs));
     const watermarks = this.#watermarks;
     watermarks.clear();
-    for (const { deliveredMs, measurements } of this.overdue) {
-      for (const name of ["", ...measurements])
+    for (const { deliveredMs, samples } of this.overdue) {
+      for (const name of ["", ...samples.map((series) => series.name)])
         watermarks.set(name, Math.min(watermarks.get(name) ?? NO_LIMIT, deliveredMs));
     }
   }
