@@ -168,13 +168,17 @@ export const LIFECYCLE_BENCHES: readonly Measurement[] = [
   {
     name: "define-1000",
     what: "1,000 tasks defined over the API; restart with them",
-    targets: { "ms CPU per task": "release", "KiB per task": 20, "ms until all run": "release" },
+    targets: {
+      "ms CPU per task": "release",
+      "KiB per task": "release",
+      "ms until all run": "release",
+    },
     run: define,
   },
   {
     name: "define-texts",
     what: "9,000 tasks after 1,000 others, each with a text of its own, 16 requests at once",
-    targets: { "ms per task": "release", "ms CPU per task": "release", "KiB per task": 10 },
+    targets: { "ms per task": "release", "ms CPU per task": "release", "KiB per task": "release" },
     run: defineTexts,
   },
   stored(50_000, { "ms until stored": "release", "ms until all run": "release" }),

@@ -270,8 +270,12 @@ export const SCENARIOS: readonly Scenario[] = [
   fan(1_000, 20_000),
   series(1_000, 500_000, {}),
   series(10_000, 500_000, {}),
-  series(100_000, 500_000, { "points/CPU-s": "release", "MiB peak": 180, "KiB per series": 0.7 }),
-  series(1_000_000, 2_000_000, { "MiB peak": 1_000, "KiB per series": 0.7 }),
+  series(100_000, 500_000, {
+    "points/CPU-s": "release",
+    "MiB peak": "release",
+    "KiB per series": "release",
+  }),
+  series(1_000_000, 2_000_000, { "MiB peak": "release", "KiB per series": "release" }),
 ];
 
 /** Finds a scenario by name. Throws with the list of valid names. */
