@@ -22,16 +22,14 @@ export const ON_HOSTS = {
 
 /** Commands that no test runs verbatim, with the reason. */
 export const NOT_HERE: Readonly<Record<string, string>> = {
-  "./scripts/bench --rounds 1 --only fleet,filter,windows,tasks-100,series-100000,latency-20000,start,routes-integrations,routes-cluster,cluster-partitions,cluster-member":
+  "./scripts/bench --rounds 1 --only fleet,filter,windows,tasks-100,series-100000,latency-20000,start,cluster-partitions,cluster-member":
     "takes minutes; test/e2e/bench.test.ts runs each bench at a hundredth",
   "./scripts/bench failover": "takes half an hour on a machine that does nothing else",
   "./scripts/bench capacity":
     "starts up to twelve members; test/e2e/bench.test.ts runs it with --full-size",
   "kapacitor alertmanager": "runs a server: see e2e/alertmanager/swap.test.ts",
-  "./scripts/bench scale": "needs Alertmanager, and takes many minutes",
   "./scripts/bench peers": "needs other programs, and takes an hour",
   "./scripts/bench --only fleet --scale 2": "takes minutes",
-  "./scripts/bench --only start": "takes minutes",
   "./scripts/bench --only sql-rules": "takes minutes, and needs PostgreSQL",
   "./scripts/bench effects": "is a benchmark that needs a checkout",
   "./scripts/bench overload --rounds 1": "takes ten minutes",
