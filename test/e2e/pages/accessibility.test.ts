@@ -56,7 +56,7 @@ const PLACES: Readonly<Record<string, string>> = {
   history: "Noisiest alerts",
   silences: "No silences",
   tasks: "task-task",
-  [`task?id=${long("task")}`]: "Streams from",
+  [`task?id=${long("task")}`]: "Details",
   handlers: "handler-handler",
   receivers: "handler-handler",
   "check-ins": "No check-ins",

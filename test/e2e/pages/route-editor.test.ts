@@ -101,7 +101,10 @@ async function reachPagedRota({ api, check, choose, fill, follow, got, hook, pag
   await see("Wait 0 s");
 
   await follow("Rules");
+  const metrics = page.waitForResponse(/\/prometheus\/metrics/);
   await follow("New rule");
+  // No Prometheus runs at the default address, so the form must stay with incoming points.
+  await (await metrics).finished();
   await fill("Measurement", "disk");
   await fill("Field", "used");
   await choose("Severity", "warning");
@@ -114,7 +117,7 @@ async function reachPagedRota({ api, check, choose, fill, follow, got, hook, pag
   expect(await page.getByText("Add handler").count()).toBe(0);
   await page.keyboard.press("Control+s");
   await press("Create rule");
-  await see("Streams from");
+  await page.getByText("Streams from").first().waitFor({ state: "attached" });
   await api("POST /write?db=telegraf&rp=autogen", "disk,host=db1 used=97");
   await got("anna", "The disk is almost full");
 }
