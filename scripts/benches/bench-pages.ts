@@ -138,7 +138,7 @@ export const PAGE_BENCHES: readonly Measurement[] = [
     name: "browsers",
     what: `${BROWSERS} open start pages with ${ALERTS} alerts, one of which changes every ten seconds`,
     missing: () => browserMissing(),
-    targets: { "% of a core": 5 },
+    targets: { "% of a core": "release" },
     run: browsers,
   },
 ];
