@@ -71,6 +71,8 @@ export class HandOver {
     const reports = await others.ask(
       arrivals.map(({ sender, lastTime }) => ({ ...claimOf(sender), time: lastTime })),
     );
+    // After a start, the first claims are what shows that a partition is down.
+    others.tick();
     const moves: Move[] = [];
     const outdated: Sender[] = [];
     const gaps = new Map<Sender, HostGap>();
@@ -280,12 +282,17 @@ function hasMissedPoints({ sender, firstTime }: Arrival): boolean {
   return last === undefined || isGap(firstTime - last.time, last.stepMs);
 }
 
-/** The gap between the waiting points and the state that they continue, which is `copied` or own. */
+/**
+ * The gap between the waiting points and the state that they continue, which is `copied` or own. A
+ * state that was loaded from a snapshot does not say when its last point came, so it may have one.
+ */
 function gapBefore(
   { sender, firstTime }: Arrival,
   copied: SenderReport | undefined,
 ): HostGap | undefined {
   const { time, stepMs = Infinity } = (copied ? { ...copied, ...copied.last } : sender.last) ?? {};
-  if (time === undefined || !isGap(firstTime - time, stepMs)) return undefined;
-  return { fromMs: time, toMs: firstTime, host: Object.values(tagsOfSender(sender.key)).join() };
+  const hasState = copied !== undefined || sender.status === "restored";
+  if (time === undefined ? !hasState : !isGap(firstTime - time, stepMs)) return undefined;
+  const fromMs = time ?? Math.min(firstTime, sender.savedMs);
+  return { fromMs, toMs: firstTime, host: Object.values(tagsOfSender(sender.key)).join() };
 }

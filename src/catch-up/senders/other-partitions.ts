@@ -28,7 +28,7 @@ export class OtherPartitions {
     this.#deps = deps;
   }
 
-  /** Call it every second. */
+  /** Call it at least every second. */
   tick(): void {
     const { clock } = this.#deps;
     const reachable = new Set(this.members().map(({ partition }) => partition?.name));

@@ -44,6 +44,8 @@ export class Sender {
   status: "unknown" | "restored" | "here" | "away" | "returning" = "unknown";
   readonly pace = new SenderPace();
   awayMs = 0;
+  /** When the state of a `restored` sender was saved, if that is known. */
+  savedMs = Number.POSITIVE_INFINITY;
   /** The timestamp of the first point since the sender has come here. */
   sinceTime = 0;
   /** The timestamp from which the partition whose state was copied has got the sender's points. */
@@ -124,7 +126,9 @@ export class SenderTable {
       for (const group of groupsOf(task)) {
         const key = this.keyOfGroup(task, group);
         const sender = key === undefined ? undefined : this.#open(input, key);
-        if (sender?.status === "unknown") sender.status = "restored";
+        if (sender?.status !== "unknown") continue;
+        sender.status = "restored";
+        sender.savedMs = task.state.savedUntilMs ?? Number.POSITIVE_INFINITY;
       }
     }
     this.#unscanned.clear();

@@ -18,6 +18,7 @@ const DURATION = `${STREAM}|stateDuration(lambda: "v" > 1)|alert().crit(lambda: 
 
 const outage = (from, to, kind = "restart") =>
   [{ kind, member: 1, atMs: 1_000 * from, forMs: 1_000 * (to - from) }] as Plan["faults"];
+const restart = (from, to) => ({ ...outage(from, to)[0], member: 0 });
 const during = (from, to) => (second) => from <= second && second < to;
 
 /** Member 0 has host `a`, unless `isAway`. Host `b` stays with member 1. */
@@ -100,15 +101,38 @@ test.each([1, 2])(
   },
 );
 
+describe("a restart of the host's own member during the visit resolves nothing, and is logged,", () => {
+  test.each([
+    ["if it ends before the host returns", 1, restart(46, 50), 1],
+    ["if it ends as the host returns", 1, restart(46, 58), 1],
+    // The first line is for the gap that the member assumes after its start.
+    ["if it begins before the host leaves", 1, restart(40, 50), 2],
+    ["if another member has the state", 2, restart(46, 50), 2],
+  ])("%s", (_name, size, fault, lines) => {
+    const [failure] = outage(35, 500, "power off");
+    const down = [1, 3].slice(0, size).map((member) => ({ ...failure, member }));
+    const plan = planOf(SUM, undefined, [...down, fault], highUntil(105), {
+      members: 2 * size,
+      gets: (member, host, second) => member % 2 === Number(host === "b" || during(42, 58)(second)),
+    });
+    const { sent, warnings } = run(plan);
+    expect(sent).toEqual(["CRITICAL 10", "OK 110"]);
+    expect(warnings).toMatchObject(Array(lines).fill({ task: "rule", example: "a" }));
+  });
+});
+
 test("a moving average is not resolved by the values from before the gap", () => {
   const script = `${STREAM}|movingAverage('v', 5).as('v')${above(1.5)}`;
   const high = (second) => (second === 58 ? 0 : during(42, 60)(second) ? 9 : 1.6);
   expect(run(planOf(script, during(42, 58), outage(35, 500), high)).sent).toEqual(["CRITICAL 4"]);
 });
 
-test("a host that goes on to a third partition keeps its alert", () => {
+test.each([
+  ["", []],
+  [", also if its first member restarts", [restart(46, 50)]],
+])("a host that goes on to a third partition keeps its alert%s", (_name, faults) => {
   const homeAt = (second) => (second < 42 ? 0 : second < 58 ? 1 : 2);
-  const plan = planOf(SUM, undefined, outage(35, 500), highUntil(105), {
+  const plan = planOf(SUM, undefined, [...outage(35, 500), ...faults], highUntil(105), {
     members: 3,
     partitionOf: (member) => `p${member}`,
     gets: (member, host, second) => member === (host === "a" ? homeAt(second) : 1),
@@ -168,6 +192,7 @@ describe("nothing is delayed or logged for", () => {
   test.each([
     ["a host that pauses", SUM, [], pausing],
     ["a host that pauses across a restart of the other partition", SUM, outage(50, 54), pausing],
+    ["a restart while the other partition is up", SUM, [restart(46, 50)], highUntil(50)],
     ["a steady host while the other partition is down", SUM, outage(35, 500), highUntil(50)],
     ["a host that always sends in bursts", STREAM + sum(10) + above(5), outage(60, 500), inBursts],
   ])("%s", (_name, script, faults, valueIn) => {
