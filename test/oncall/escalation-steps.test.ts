@@ -278,9 +278,26 @@ async function recurring(site: Site, before = () => {}): Promise<string[]> {
   return [...first, ...(await pages(site, 5, 1))];
 }
 
-test("an event that recurs escalates one person at a time again", async () => {
-  const site = begin({ rota: "storage", next: "2m" }, ["ben", "chris"]);
-  expect(await recurring(site)).toEqual(["0 ben", "2 chris"]);
+test.each([
+  ["next", { rota: "storage", next: "2m" }],
+  ["steps", { steps: TWO_STEPS }],
+])("with %s, an event that recurs escalates one person at a time again", async (_, options) => {
+  expect(await recurring(begin(options, ["ben", "chris"]))).toEqual(["0 ben", "2 chris"]);
+});
+
+test("an event that recurs goes through its loops again", async () => {
+  const steps = ["ben", "chris"].map((people) => ({ people, wait: "1m" }));
+  const site = begin({ steps, loops: 1 });
+  expect(await recurring(site)).toEqual(["0 ben", "1 chris", "2 ben", "3 chris"]);
+});
+
+test("an event that recurs does not put off a step that it has not reached yet", async () => {
+  const steps = [
+    { people: "ben", wait: "2m" },
+    { people: "chris", wait: "11m" },
+    { people: "anna", wait: "1m" },
+  ];
+  expect(await recurring(begin({ steps }))).toEqual(["0 ben", "2 chris", "4 anna"]);
 });
 
 test("a person who is added between two incidents does not join the earlier one", async () => {

@@ -252,13 +252,17 @@ export class Round {
     const { frontStage, isCounted } = walk;
     const { escalation, event, sent } = record;
     if (escalation === undefined || event?.level !== this.#record.event?.level) return 0;
+    const { begunMs = -1, sinceMs } = escalation;
+    // A recurring event restarts the timers of those who were paged. The others count from the
+    // first page. See `followRefiring`.
+    const ownSinceMs = this.#record.escalation?.sinceMs ?? sinceMs;
+    const hasRecurred = begunMs >= 0 && Math.max(begunMs, ownSinceMs) < sinceMs - CLOCK_JUMP_MS;
     // A page has no stage if it was sent before the short form was changed to steps.
-    if (isCounted && (!turn.isSent || this.attemptOf(record) !== undefined)) {
+    if (isCounted && !hasRecurred && (!turn.isSent || this.attemptOf(record) !== undefined)) {
       const attempt = this.#attemptIn(walk, turn.stage, record);
       if (attempt !== undefined) return attempt.atMs - turn.atMs;
       return turn.isSent || turn.stage < frontStage ? 0 : Math.max(0, this.#nowMs - turn.atMs);
     }
-    const { begunMs = -1 } = escalation;
     const sentAtMs = turn.isSent ? sent?.atMs : undefined;
     const atMs = begunMs >= this.#sinceMs ? begunMs : (sentAtMs ?? this.#nowMs);
     return Math.max(0, atMs - turn.atMs);

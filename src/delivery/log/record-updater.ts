@@ -98,9 +98,8 @@ export class RecordUpdater {
     if (wasNotified) record.forgetSent();
     if (wasAcknowledged || wasNotified) startEscalation(this.#context, record, event);
     // The time to respond counts from the first page, so that the next person is not put off.
-    const { attempt, begunMs } = escalation;
     if (!wasAcknowledged && record.escalation)
-      Object.assign(record.escalation, { attempt, begunMs });
+      record.escalation.begunMs = escalation.begunMs ?? (wasNotified ? sent?.atMs : undefined);
     records.save(record, "soon");
   }
 

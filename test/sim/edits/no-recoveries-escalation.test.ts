@@ -183,6 +183,29 @@ describe.each(repeats([1, 3]))("on %i members", (members) => {
     expect(site.histories()).toEqual(ALL);
   });
 
+  test.each([false, true])("a recurring event goes through the steps again (kill: %p)", (kills) => {
+    const site = open(members);
+    const steps = [
+      { people: "anna", wait: "3m" },
+      { people: "cleo", wait: "10m" },
+      { people: "ben", wait: "1m" },
+    ];
+    site.routes("route: {receiver: none}\nreceivers: [{name: none}]\n");
+    site.handler("night", { options: { steps } });
+    const paged = () => ["anna", "cleo", "ben"].map((one) => site.histories()[one]?.length ?? 0);
+    spike(site);
+    wait(site, 7);
+    expect(paged()).toEqual([1, 1, 0]);
+    spike(site);
+    if (kills) site.restart(site.sim.members, "kill");
+    wait(site, 2);
+    expect(paged()).toEqual([2, 1, 0]);
+    wait(site, 2);
+    expect(paged()).toEqual([2, 2, 0]);
+    wait(site, 2.5);
+    expect(paged()).toEqual([2, 2, 1]);
+  });
+
   test("an event that is reassigned reaches a handler without escalation", () => {
     const site = open(members);
     spike(site);
