@@ -69,16 +69,17 @@ export function joinedIncident(mine: Known | undefined, state: Known): Incident 
   return order < 0 ? own : theirs;
 }
 
-type Known = Pick<EventState, "incident" | "level" | "time">;
+type Known = Pick<EventState, "duration" | "incident" | "level" | "time">;
 
 function ownIncident(mine: Known | undefined, state: Known): Incident | undefined {
   if (mine === undefined) return undefined;
   const order = compareTimes(mine.time, state.time);
   if (order === 0 && mine.level === state.level) return mine.incident;
-  if (mine.incident !== undefined) return incidentAfter(mine, state);
-  const isOpen = mine.level !== OK && state.level !== OK;
-  const isNear = order < 0 && state.time.ms - mine.time.ms < INCIDENT_RETURNS_MS;
-  return isOpen && isNear ? { since: mine.time } : undefined;
+  // This member may have missed a recovery after the first event. The duration shows whether the
+  // state's firing began soon enough to belong to the same incident anyway.
+  const beganMs = state.time.ms - Number(state.duration) / 1e6;
+  const isContinued = order < 0 && beganMs - mine.time.ms < INCIDENT_RETURNS_MS;
+  return mine.incident !== undefined || isContinued ? incidentAfter(mine, state) : undefined;
 }
 
 const compareTimes = (a: Time, b: Time): number => compareTime(a.ms, a.ns, b.ms, b.ns);

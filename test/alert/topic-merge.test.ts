@@ -34,6 +34,16 @@ function state({ s = 1, at, by = "m1", level = 1, message = "m" }: Tie): EventSt
   return at === undefined ? known : { ...known, raisedAt: at, raisedBy: by };
 }
 
+test.each([
+  ["has lasted since the known event", 600, 0],
+  ["began long after the known event", 60, undefined],
+])("a merged recovery whose firing %s gets the right start", (_, seconds, sinceMs) => {
+  const topics = table();
+  topics.merge("t", state({ s: 0, level: 3 }));
+  topics.merge("t", { ...state({ s: 600, level: 0 }), duration: seconds * 1e9 });
+  expect(topics.event("t", "i")?.incident?.since.ms).toBe(sinceMs);
+});
+
 const TIES: readonly (readonly [string, Tie, Tie])[] = [
   ["a later data time wins against all else", { s: 1, at: 9, level: 3 }, { s: 2, at: 5, level: 0 }],
   ["at one time the later stamp wins", { at: 5, level: 3, by: "a" }, { at: 6, level: 0, by: "z" }],
@@ -58,7 +68,8 @@ describe("of two states", () => {
     expect(topics.merge("t", state(loser))).toBe(true);
     expect(topics.merge("t", state(winner))).toBe(true);
     expect(topics.merge("t", state(loser))).toBe(false);
-    expect(topics.event("t", "i")).toEqual(state(winner));
+    const { incident: _, ...kept } = topics.event("t", "i");
+    expect(kept).toEqual(state(winner));
   });
 
   test.each(TIES.filter(([, { at }]) => at !== undefined))("of events, %s", (_title, a, b) => {
