@@ -14,6 +14,7 @@ import type { RouteService } from "#delivery/routes/route-service.ts";
 import type { SourceError } from "#engine/io-ports.ts";
 import { sideloadSources } from "#engine/nodes/sideload.ts";
 import { sharedDefinitions } from "#health/doctor/local-inventory.ts";
+import { everyAligned } from "#lib/clock.ts";
 import type { Closers } from "#lib/closers.ts";
 import type { OncallService } from "#oncall/oncall-service.ts";
 import { DeletedRules } from "#orphans/deleted-rules.ts";
@@ -29,6 +30,7 @@ import { queryError } from "#rules/lint/query-hints.ts";
 import { ruleSettingsOf } from "#rules/prometheus/rule-settings.ts";
 import { levelOfSeverity } from "#rules/prometheus/severity.ts";
 import { ClusterTasks } from "#tasks/cluster/cluster-tasks.ts";
+import { UNCONFIRMED_CHECK_MS } from "#tasks/cluster/limits.ts";
 import { SharedTasks } from "#tasks/cluster/shared-tasks.ts";
 import type { TaskServices } from "#tasks/ports.ts";
 import { TaskService } from "#tasks/task-service.ts";
@@ -243,12 +245,22 @@ export function openTasks(
     post: (posted) => receivedAlerts.take(posted),
   });
   closers.push(() => checkIns.close());
+  // The member that sends a rule's reminders may not run the rule.
+  const { runners } = placement;
+  const isUnconfirmed = (task: string): boolean =>
+    engine.isRunning(task)
+      ? isPrometheusDown(engine.sourceError(task))
+      : runners.isUnconfirmedElsewhere(task);
+  closers.push(
+    everyAligned(clock, UNCONFIRMED_CHECK_MS, () => {
+      const failing = new Set(Array.from(engine.queryProblems(), ({ task }) => task));
+      runners.reportUnconfirmed([...failing].filter(isUnconfirmed));
+    }),
+  );
   alerts.setConfirmation({
     isUnconfirmed: (topic, state) =>
-      state.task
-        ? isPrometheusDown(engine.sourceError(state.task))
-        : receivedAlerts.isUnconfirmed({ topic, state }),
-    version: () => receivedAlerts.version + outside.runner.version,
+      state.task ? isUnconfirmed(state.task) : receivedAlerts.isUnconfirmed({ topic, state }),
+    version: () => receivedAlerts.version + outside.runner.version + runners.version,
   });
   const orphans = new OrphanedAlerts({
     tasks,

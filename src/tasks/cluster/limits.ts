@@ -30,6 +30,9 @@ export const REMOVAL_FORGOTTEN_MS = 20_000;
 /** A starting task does not refresh topic states that were fetched within this time. */
 export const FRESH_STATES_MS = 2_000;
 
+/** How often a member checks which of its tasks cannot query their Prometheus, in ms. */
+export const UNCONFIRMED_CHECK_MS = 5_000;
+
 /** Maximum number of task IDs in one query to another member. */
 export const TASKS_PER_QUERY = 1_000;
 

@@ -117,6 +117,7 @@ interface PeerReport {
   readonly number: number;
   readonly running: ReadonlySet<string>;
   readonly catchingUp: ReadonlySet<string>;
+  readonly unconfirmed: ReadonlySet<string>;
   readonly blocked: ReadonlySet<string>;
   readonly leaving: boolean;
 }
@@ -125,11 +126,14 @@ const NO_REPORT: PeerReport = {
   number: 0,
   running: new Set(),
   catchingUp: new Set(),
+  unconfirmed: new Set(),
   blocked: new Set(),
   leaving: false,
 };
 
 export class TaskRunners {
+  /** Changes with each report of another member. */
+  version = 0;
   readonly #deps: TaskRunnersDeps;
   readonly #placement: TaskPlacement;
   readonly #reports = new Map<MemberId, PeerReport>();
@@ -141,6 +145,7 @@ export class TaskRunners {
   readonly #listeners = new Set<ChangeListener>();
   readonly #counters = { task_reports: 0, task_reports_failed: 0 };
   #local: LocalTasks = NO_TASKS;
+  #unconfirmed: readonly string[] = [];
   #number = 0;
   #lastReport = "";
   #isLeaving = false;
@@ -258,6 +263,20 @@ export class TaskRunners {
   /** Sends the local report to all connected members if it has changed. */
   report(): void {
     if (this.#refresh()) for (const member of this.#connected) void this.#sendReport(member);
+  }
+
+  /** Tells the other members which tasks cannot confirm their alerts on this member. */
+  reportUnconfirmed(tasks: readonly string[]): void {
+    const running = tasks.filter((task) => this.#local.runs(task));
+    if (Bun.deepEquals(running, this.#unconfirmed)) return;
+    this.#unconfirmed = running;
+    this.report();
+  }
+
+  /** True if other members run the task, and none of them can confirm its alerts. */
+  isUnconfirmedElsewhere(task: string): boolean {
+    const reports = [...this.#reports.values()].filter(({ running }) => running.has(task));
+    return reports.length > 0 && reports.every(({ unconfirmed }) => unconfirmed.has(task));
   }
 
   /**
@@ -450,6 +469,7 @@ export class TaskRunners {
       number: this.#number,
       running: this.#local.running(),
       catchingUp: this.#local.catchingUp?.() ?? [],
+      ...(this.#unconfirmed.length > 0 && { unconfirmed: this.#unconfirmed }),
       blocked: this.#local.blocked(),
       out: this.#placement.excluded(),
       leaving: this.#isLeaving,
@@ -508,7 +528,7 @@ export class TaskRunners {
 
   #applyReport(
     member: MemberId,
-    { number, running, catchingUp, blocked, leaving }: TaskReport,
+    { number, running, catchingUp, unconfirmed, blocked, leaving }: TaskReport,
   ): void {
     const before = this.#reports.get(member);
     if (before !== undefined && number <= before.number) return;
@@ -516,6 +536,7 @@ export class TaskRunners {
       number,
       running: new Set(running),
       catchingUp: new Set(catchingUp),
+      unconfirmed: new Set(unconfirmed),
       blocked: new Set(blocked),
       leaving,
     };
@@ -524,6 +545,7 @@ export class TaskRunners {
   }
 
   #reportChanged(before: PeerReport, after: PeerReport): void {
+    this.version++;
     const affected = [
       ...after.running.symmetricDifference(before.running),
       ...before.catchingUp.difference(after.catchingUp),

@@ -25,6 +25,8 @@ const TaskReport = Type.Object({
   running: TaskIds,
   /** Running tasks that still wait for the state of another member. */
   catchingUp: Type.Optional(TaskIds),
+  /** Running tasks whose Prometheus is down. Releases before 1.6.0 omit it. */
+  unconfirmed: Type.Optional(TaskIds),
   /** Cluster tasks that the member cannot run because it has a local task with the same ID. */
   blocked: TaskIds,
   /** Members that the sender excludes from placement because they were recently down. */
