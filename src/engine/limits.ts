@@ -264,6 +264,9 @@ export const INHIBITION_CHANGES_MAX = 100;
 /** How long a resolved alert still inhibits points from the time when it was firing. */
 export const INHIBITION_BACKLOG_MS = 1_000;
 
+/** The number of teams that get a health alert of their own when a rule exceeds its `.limit()`. */
+export const EXCEEDED_LIMIT_TEAMS_MAX = 50;
+
 /**
  * In a cluster, an input's log covers this much time, within these numbers of points. A point takes
  * 24 bytes.

@@ -5,9 +5,11 @@
  * batches are released when the next result starts.
  */
 
-import type { Level } from "#alert/level.ts";
+import { type Level, OK } from "#alert/level.ts";
+import { TEAM_LABEL } from "#domain/teams.ts";
 import type { Group } from "#model/group.ts";
 import type { Point } from "#model/point.ts";
+import { EXCEEDED_LIMIT_TEAMS_MAX } from "../limits.ts";
 import type { BatchBegin } from "../receiver.ts";
 import type { BatchReading } from "./data-levels.ts";
 
@@ -23,10 +25,18 @@ export class AlertLimitError extends Error {
   override name = "AlertLimitError";
   /** The highest level in that result. */
   readonly level: Level;
+  /** The highest level for each value of the label `team`. */
+  readonly teams = new Map<string, Level>();
 
-  constructor(limit: number, count: number, level: Level) {
+  constructor(limit: number, count: number, batches: readonly EvaluatedBatch[]) {
     super(`exceeded limit of ${limit} with ${count} alerts`);
-    this.level = level;
+    this.level = batches.reduce<Level>((most, { level }) => (level > most ? level : most), OK);
+    for (const { group, level } of batches) {
+      const team = group.series.tag(TEAM_LABEL);
+      if (!team || level <= (this.teams.get(team) ?? OK)) continue;
+      if (this.teams.has(team) || this.teams.size < EXCEEDED_LIMIT_TEAMS_MAX)
+        this.teams.set(team, level);
+    }
   }
 }
 

@@ -104,8 +104,9 @@ export interface ExceededLimit {
   readonly task: string;
   readonly node: string;
   readonly reason: string;
-  /** The highest level among those alerts. */
+  /** The highest level among those alerts, and among those with each value of the label `team`. */
   readonly level: Level;
+  readonly teams: ReadonlyMap<string, Level>;
 }
 
 /** How many of the current series of an alert node or a query have the fields that it reads. */

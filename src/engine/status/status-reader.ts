@@ -72,8 +72,9 @@ export class StatusReader implements RuleStatuses, InputSamples {
     for (const task of id === undefined ? this.#tasks.tasks() : [this.#tasks.get(id)]) {
       if (task?.definition.type !== "batch") continue;
       for (const { currentFailure: error, name } of task.pipeline.nodes) {
-        if (error instanceof AlertLimitError)
-          found.push({ task: task.id, node: name, reason: error.message, level: error.level });
+        if (!(error instanceof AlertLimitError)) continue;
+        const { level, message: reason, teams } = error;
+        found.push({ task: task.id, node: name, reason, level, teams });
       }
     }
     return found;

@@ -1,6 +1,7 @@
 /** Reports the rules whose results are ignored, because they have more alerts than their limit. */
 
 import { type Level, WARNING } from "#alert/level.ts";
+import { TEAM_LABEL } from "#domain/teams.ts";
 import type { ExceededLimit } from "#engine/status/rule-status.ts";
 import { HOUR_MS } from "#lib/time-units.ts";
 import type { HealthCheck } from "../health-check.ts";
@@ -12,7 +13,7 @@ export const exceededLimits: HealthCheck = {
     {
       id: "task:ID:limit",
       fires:
-        "A rule's result is ignored, because it has more alerts than the rule's `limit`. The health alert is critical if any of them is. It has the rule's fixed labels, such as `team`, unless no route would then send it. Its `alertname` is `kapacitor-task`. Without `report-exceeded-limits`, the rule raises `task:ID` instead.",
+        "A rule's result is ignored, because it has more alerts than the rule's `limit`. The health alert is critical if any of them is. It has the rule's fixed labels, such as `team`, unless no route would then send it. Its `alertname` is `kapacitor-task`. If `team` comes from the data, each team also gets `task:ID:TEAM:limit`. Without `report-exceeded-limits`, the rule raises `task:ID` instead.",
       advice: "look at the rule's result, and raise its limit if so many alerts are expected",
     },
   ],
@@ -29,9 +30,9 @@ export function exceededLimitIssues(
   limits: Iterable<ExceededLimit>,
   labelsOf: (task: string) => Readonly<Record<string, string>> = () => ({}),
 ): FoundIssue[] {
-  return Array.from(limits, ({ level, node, reason, task }) => {
+  return [...limits].flatMap(({ level, node, reason, task, teams }) => {
     const labels = Object.entries(labelsOf(task)).filter(([name]) => !OWN_LABELS.has(name));
-    return {
+    const issue: FoundIssue = {
       kind: "task",
       name: `${task}:limit`,
       level: Math.max(level, WARNING) as Level,
@@ -39,5 +40,15 @@ export function exceededLimitIssues(
       recovery: { by: "node", owner: task, part: node },
       ...(labels.length > 0 && { labels: Object.fromEntries(labels) }),
     };
+    // The data of a team's own rule must not page other teams.
+    if (issue.labels?.[TEAM_LABEL] !== undefined) return issue;
+    const ofTeams = Array.from(teams, ([team, highest]) => ({
+      ...issue,
+      name: `${task}:${team}:limit`,
+      level: Math.max(highest, WARNING) as Level,
+      message: `The task ${task} ignores alerts of the team ${team}: ${reason}`,
+      labels: { ...issue.labels, [TEAM_LABEL]: team },
+    }));
+    return [issue, ...ofTeams];
   });
 }

@@ -163,6 +163,30 @@ test.each([
 });
 
 test.each(repeats([1, 3]))(
+  "with %d members, an exceeded limit pages each team of the data at its own level",
+  (members) => {
+    const chain = start(members, { kind: "promql", hasHealthRoute: false });
+    chain.route("receiver: pager, matchers: ['team =~ .+']");
+    const team = `{{ if eq $value 99.0 }}db{{ else }}web{{ end }}`;
+    const script = `batch|queryProm('cpu{dc="eu"} > 90').cluster('prom').label('team', '${team}').every(1m)
+      |alert().warn(lambda: TRUE).crit(lambda: "value" > 95).limit(1)`;
+    chain.edit({ script });
+    chain.fleet.valueOf = (host) => (host === chain.fleet.hosts[0] ? 99 : 91);
+    chain.run(3);
+    const pages = () =>
+      [...chain.pages.values()].map(({ labels, isFiring }) => [labels["team"], labels["severity"], isFiring]).sort();
+    expect(pages()).toEqual([
+      ["db", "critical", true],
+      ["web", "warning", true],
+    ]);
+    delete chain.fleet.valueOf;
+    chain.run(3);
+    expect(chain.story.filter((line) => line.includes("firing"))).toHaveLength(2);
+    expect(chain.recoveries).toHaveLength(2);
+  },
+);
+
+test.each(repeats([1, 3]))(
   "with %d members, a sender that is rejected later is announced once, despite kills",
   (members) => {
     const chain = start(members, { kind: "posted" });
