@@ -169,3 +169,10 @@ export interface RecordStore<Change> {
   put(change: Change): Promise<void>;
   remove(ids: readonly string[]): Promise<void>;
 }
+
+/** A firing alert whose script has `.inhibit()`. */
+export interface InhibitingAlert {
+  readonly topic: string;
+  readonly id: string;
+  readonly level: Level;
+}

@@ -4,7 +4,7 @@
 
 import type { EventState, RaisedEvent } from "#alert/event.ts";
 import type { Level } from "#alert/level.ts";
-import type { EventPublisher } from "#alert/ports.ts";
+import type { EventPublisher, InhibitingAlert } from "#alert/ports.ts";
 import type { Revision } from "#alert/revision.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
@@ -268,6 +268,8 @@ export interface AlertPort extends EventPublisher {
   inhibited?(
     event: Pick<RaisedEvent, "topic" | "shownIn" | "id" | "time" | "level" | "category">,
   ): void;
+  /** Reports a critical alert that another alert has inhibited from its start to its end. */
+  suppressed?(event: RaisedEvent, source: InhibitingAlert): void;
   /** Gives a firing alert new texts without notifying anybody. */
   revise?(topic: string, revision: Revision): void;
   /** True if the topic has no events, which lets callers skip rendering an ID for a lookup. */

@@ -2,9 +2,10 @@
 
 import { type Static, Type } from "@sinclair/typebox";
 import { ruleOf } from "#alert/alert-view.ts";
-import { dataTimeOf, type OwnedEvent, type RaisedEvent, startOf } from "#alert/event.ts";
+import { dataTimeOf, eventOf, type OwnedEvent, type RaisedEvent, startOf } from "#alert/event.ts";
 import { isDailySummary } from "#alert/health-alerts.ts";
 import { CRITICAL, INFO, type Level } from "#alert/level.ts";
+import type { InhibitingAlert } from "#alert/ports.ts";
 import { HEALTH_TOPIC } from "#alert/topic-table.ts";
 import type { DeliveryReports, Reach } from "#delivery/ports.ts";
 import type { Clock } from "#lib/clock.ts";
@@ -68,11 +69,29 @@ export class ResolvedUnreached {
     if (previousLevel !== CRITICAL || event.level === CRITICAL || event.kind !== "raised") return;
     // Whoever resolves an alert by hand knows of it.
     if (event.endedOf !== undefined) return;
+    this.#store(event, this.#whyUnreached({ ...event, level: CRITICAL }));
+  }
+
+  /** An alert that `.inhibit()` has suppressed until its end has no event in any topic. */
+  recordSuppressed(event: RaisedEvent, { id, level, topic }: InhibitingAlert): void {
+    const { alerts, knowsHandlers, reports } = this.#deps;
+    const state = alerts.event(topic, id);
+    if (state === undefined) return;
+    const source = { ...eventOf(topic, state), level };
+    this.#reach ??= reports.reach();
+    const reach = this.#reach;
+    if (reach.hasReached(source) || reach.obstacles(source).length === 0) return;
+    if (reach.isMutedOnPurpose(source) || reach.isMutedOnPurpose(event)) return;
+    if (reach.isSummarized(event) && knowsHandlers(source))
+      this.#store(event, `inhibited by ${ruleOf(topic, source)}, which reached nobody`);
+  }
+
+  #store(event: RaisedEvent, cause: string): void {
+    if (cause === "") return;
     const { clock, table } = this.#deps;
     const rule = truncate(ruleOf(event.topic, event), TEXT_LENGTH_MAX);
     const endedMs = clock.now().ms;
-    const why = truncate(this.#whyUnreached({ ...event, level: CRITICAL }), TEXT_LENGTH_MAX);
-    if (why === "") return;
+    const why = truncate(cause, TEXT_LENGTH_MAX);
     const id = idOf({ rule, why });
     const isRecent = Math.abs(endedMs - (table.get(id)?.endedMs ?? 0)) < WRITE_INTERVAL_MS;
     if (isRecent || this.#writing.has(id)) return;

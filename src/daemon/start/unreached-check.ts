@@ -49,6 +49,7 @@ export function watchResolvedAlerts(
       hasLogOf(features, topic) && !hasUnknownHandlers(features, taskName),
   });
   eventListeners.push((event, previousLevel) => resolved.record(event, previousLevel));
+  alerts.nodes.suppressed = (event, source) => resolved.recordSuppressed(event, source);
   return resolved;
 }
 

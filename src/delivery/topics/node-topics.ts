@@ -6,7 +6,7 @@ import type { HistoryRecorder } from "#alert/history/recorder.ts";
 import { isLater } from "#alert/incident.ts";
 import type { Level } from "#alert/level.ts";
 import { INFO, OK } from "#alert/level.ts";
-import type { EventPublisher } from "#alert/ports.ts";
+import type { EventPublisher, InhibitingAlert } from "#alert/ports.ts";
 import type { Revision } from "#alert/revision.ts";
 import { shownState } from "#alert/shown-state.ts";
 import { isInlineTopicId } from "#alert/topic-table.ts";
@@ -32,6 +32,8 @@ interface NodeTopicsDeps {
 }
 
 export class NodeTopics implements EventPublisher {
+  /** See `AlertPort`. The daily summary sets it. */
+  suppressed: (event: RaisedEvent, source: InhibitingAlert) => void = () => {};
   readonly #context: DeliveryContext;
   readonly #deps: NodeTopicsDeps;
 

@@ -2,10 +2,11 @@
  * Creates the events of an alert node, counts them, and publishes them unless they are inhibited.
  */
 
-import type { AlertEvent, EventState, RaisedEvent } from "#alert/event.ts";
+import { type AlertEvent, type EventState, eventOf, type RaisedEvent } from "#alert/event.ts";
 import { isLater } from "#alert/incident.ts";
-import { type Level, levelName, OK } from "#alert/level.ts";
+import { CRITICAL, type Level, levelName, OK } from "#alert/level.ts";
 import { alertPageUrl } from "#alert/page-url.ts";
+import type { InhibitingAlert } from "#alert/ports.ts";
 import { messageWithLevel } from "#alert/synthetic-recovery.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { type Time, timeDifference } from "#lib/time.ts";
@@ -28,6 +29,7 @@ import type { Raised } from "./alert-output.ts";
 import { type AlertSubject, AlertTexts, groupText, serverNames } from "./alert-texts.ts";
 import type { AlertTopics } from "./alert-topics.ts";
 import { isOfGroup } from "./group-finder.ts";
+import type { TagReader } from "./inhibitors.ts";
 import { sharedFields, sharedTags } from "./shared-parts.ts";
 import { withTeamLabel } from "./team-alerts.ts";
 
@@ -91,6 +93,8 @@ export class AlertEvents {
   readonly #counters: { [Name in CounterName]: number };
   /** Created on first use. */
   #madeTexts: AlertTexts | undefined = undefined;
+  /** The alert that has last inhibited each group. Created on first use. */
+  #inhibitedBy: WeakMap<AlertGroup, InhibitingAlert> | undefined;
   #typesShape: Shape | undefined;
   #types = NO_TYPES;
   /** Caches the last ID that `stateOf` rendered. */
@@ -343,14 +347,37 @@ export class AlertEvents {
     return isFree && other.level !== OK && (own?.level ?? OK) === OK ? posted : id;
   }
 
+  /** True if another alert inhibits the group's point with this time. */
+  isInhibited(known: AlertGroup, tag: TagReader, timeMs: number): boolean {
+    const { inhibitors, input } = this.#context;
+    // A batch event is about the whole result, so only the current inhibition applies to it.
+    const pointMs = input === "stream" ? timeMs : undefined;
+    const inhibition = inhibitors.find(this.#options.category, tag, pointMs);
+    const source = inhibition?.source();
+    if (source !== undefined) {
+      this.#inhibitedBy ??= new WeakMap();
+      this.#inhibitedBy.set(known, source);
+    } else this.#inhibitedBy?.delete(known);
+    return inhibition !== undefined;
+  }
+
+  /** Call when a critical alert ends that its topics never had. */
+  reportSuppressed(known: AlertGroup, { name, series }: Pick<Occurrence, "name" | "series">): void {
+    const source = this.#inhibitedBy?.get(known);
+    if (source === undefined || this.#topics.isEmpty) return;
+    const { services, task } = this.#context;
+    const own = sharedTags(series);
+    const tags = withTeamLabel(this.rule?.labelsOf(own, undefined) ?? own, task.team);
+    const texts = { message: "", details: "", duration: 0, time: services.clock.now() };
+    const state = { ...texts, id: known.id, level: CRITICAL, name, tags, task: task.id };
+    services.alerts.suppressed?.(eventOf(this.#topics.shown, state), source);
+  }
+
   /** Counts and publishes the event, and returns its message. */
   #publish(known: AlertGroup, subject: AlertSubject, what: Occurrence, cause: Cause): string {
     const { category, messageField } = this.#options;
-    const { inhibitors } = this.#context;
     const { tags, id, time, level } = subject;
-    // A batch event is about the whole result, so only the current inhibition applies to it.
-    const pointMs = this.#context.input === "stream" ? time.ms : undefined;
-    if (category !== "" && inhibitors.isInhibited(category, (key) => tags[key], pointMs)) {
+    if (category !== "" && this.isInhibited(known, (key) => tags[key], time.ms)) {
       known.publishedLevel ??= known.previous;
       this.#counters.alerts_inhibited++;
       this.#topics.inhibited({ id, time, level, category });

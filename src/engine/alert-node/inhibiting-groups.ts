@@ -28,6 +28,8 @@ const NO_BACKLOG = Number.NEGATIVE_INFINITY;
 export class InhibitingGroups {
   readonly #rules: readonly InhibitRule[];
   readonly #context: NodeContext;
+  /** Empty if the alerts go to no topic. */
+  readonly #topic: string;
   /** The firing alerts, each with the function that ends its inhibition. */
   readonly #firing = new Map<Alert, () => void>();
   /** The functions that remove the periods of alerts that were just resolved. */
@@ -37,8 +39,9 @@ export class InhibitingGroups {
   #backlogEndMs = NO_BACKLOG;
   readonly #isCurrent: InhibitsAt = (timeMs) => !(timeMs < this.#backlogEndMs);
 
-  constructor(rules: readonly InhibitRule[], context: NodeContext) {
+  constructor(rules: readonly InhibitRule[], topic: string, context: NodeContext) {
     this.#rules = rules;
+    this.#topic = topic;
     this.#context = context;
     const cancel = context.services.clock.after(RESTORED_INHIBITION_MS, () => this.#endBacklog());
     context.onStop(() => {
@@ -63,7 +66,7 @@ export class InhibitingGroups {
       if (wasFiring !== isFiring) this.#periodsOf(known).add(timeMs, isFiring);
     }
     if (this.#firing.has(known) === isFiring) return;
-    if (isFiring) this.#firing.set(known, this.#inhibit(tagsOf(known), this.#isCurrent));
+    if (isFiring) this.#firing.set(known, this.#inhibit(tagsOf(known), this.#isCurrent, known));
     else this.#release(known);
     // Other members overwrite the topic's state, so only the snapshot keeps this member's level.
     if (timeMs !== undefined) this.#context.saveSoon();
@@ -159,8 +162,12 @@ export class InhibitingGroups {
     this.#firing.delete(alert);
   }
 
-  #inhibit(tag: TagReader, inhibitsAt: InhibitsAt): () => void {
-    const removers = this.#rules.map((rule) => this.#context.inhibitors.add(rule, tag, inhibitsAt));
+  #inhibit(tag: TagReader, inhibitsAt: InhibitsAt, firing?: AlertGroup): () => void {
+    const topic = this.#topic;
+    const source = () =>
+      firing && topic !== "" ? { topic, id: firing.id, level: firing.level } : undefined;
+    const inhibition = { inhibitsAt, source };
+    const removers = this.#rules.map((rule) => this.#context.inhibitors.add(rule, tag, inhibition));
     return () => {
       for (const remove of removers) remove();
     };

@@ -7,6 +7,7 @@
  */
 
 import type { RaisedEvent } from "#alert/event.ts";
+import type { InhibitingAlert } from "#alert/ports.ts";
 
 /** One `.inhibit(category, tags…)`. */
 export interface InhibitRule {
@@ -19,10 +20,16 @@ export type TagReader = (key: string) => string | undefined;
 /** True if a point with this time, in ms, is inhibited. The time is `NaN` if it does not matter. */
 export type InhibitsAt = (timeMs: number) => boolean;
 
+export interface Inhibition {
+  readonly inhibitsAt: InhibitsAt;
+  /** Returns the alert that inhibits, if it is firing now and has a topic. */
+  source(): InhibitingAlert | undefined;
+}
+
 interface TagList {
   readonly tags: readonly string[];
   /** By joined values. */
-  readonly inhibitions: Map<string, Set<{ readonly inhibitsAt: InhibitsAt }>>;
+  readonly inhibitions: Map<string, Set<Inhibition>>;
 }
 
 export class Inhibitors {
@@ -31,10 +38,9 @@ export class Inhibitors {
   readonly #categories = new Map<string, TagList[]>();
 
   /** Starts an inhibition. Returns the function that ends it. */
-  add(rule: InhibitRule, tag: TagReader, inhibitsAt: InhibitsAt): () => void {
+  add(rule: InhibitRule, tag: TagReader, inhibition: Inhibition): () => void {
     const { inhibitions } = this.#listOf(rule);
     const key = valuesOf(rule.tags, tag);
-    const inhibition = { inhibitsAt };
     const alike = inhibitions.get(key) ?? new Set();
     inhibitions.set(key, alike.add(inhibition));
     return () => {
@@ -44,17 +50,17 @@ export class Inhibitors {
   }
 
   inhibits({ category, tags }: Pick<RaisedEvent, "category" | "tags">): boolean {
-    return category !== "" && this.isInhibited(category, (key) => tags[key]);
+    return category !== "" && this.find(category, (key) => tags[key]) !== undefined;
   }
 
   /** Without `timeMs`, only the groups that are active now count. */
-  isInhibited(category: string, tag: TagReader, timeMs = Number.NaN): boolean {
-    const lists = this.#categories.get(category);
-    if (lists === undefined) return false;
-    return lists.some(({ inhibitions, tags }) => {
+  find(category: string, tag: TagReader, timeMs = Number.NaN): Inhibition | undefined {
+    for (const { inhibitions, tags } of this.#categories.get(category) ?? []) {
       const alike = inhibitions.size === 0 ? undefined : inhibitions.get(valuesOf(tags, tag));
-      return alike?.values().some(({ inhibitsAt }) => inhibitsAt(timeMs)) === true;
-    });
+      const found = alike?.values().find(({ inhibitsAt }) => inhibitsAt(timeMs));
+      if (found !== undefined) return found;
+    }
+    return undefined;
   }
 
   #listOf(rule: InhibitRule): TagList {

@@ -41,6 +41,9 @@ export function engineAlerts(alerts: AlertPort, engine: EngineParts, isReplay: b
     deletedState: (topic, id) => alerts.deletedState?.(topic, id),
     openInline: (...opened) => alerts.openInline(...opened),
     inhibited: (event) => alerts.inhibited?.(event),
+    suppressed: (event, source) => {
+      if (!isReplay) alerts.suppressed?.(event, source);
+    },
     globals: (handlers) => alerts.globals(handlers),
     remember: (topic, state) => alerts.remember(topic, state),
     removeInline: (topic, remaining) => alerts.removeInline?.(topic, remaining) ?? (() => {}),

@@ -22,7 +22,9 @@ test("reminders stop while Prometheus is down, and resume when it is back", () =
   };
   chain.fleet.hasIncident = true;
   expect(reminders(4)).toBeGreaterThan(1);
-  const [sender] = chain.call(async ({ cluster }) => cluster.ownership.owners("prometheus")).ranking;
+  const [sender] = chain.call(async ({ cluster }) =>
+    cluster.ownership.owners("prometheus"),
+  ).ranking;
   const runners = chain.sim.members.filter((one) => serverOf(one).engine.isRunning("rule"));
   expect(runners.map(({ id }) => id === sender)).toEqual([false]);
 

@@ -75,6 +75,57 @@ test.each([
   expect(summaries(chain)).toEqual([expect.stringContaining(`${ENDED} ${why}`)]);
 });
 
+/** While `cause.isFiring`, a warning of another rule suppresses the rule's alerts with `.inhibit()`. */
+function inhibitedByScript(members, routeOfCause) {
+  const chain = start(members);
+  chain.route(`receiver: ${routeOfCause}, matchers: [alertname = cause]}, {receiver: pager`);
+  chain.edit({ script: `${RULES.stream.rule}.stateChangesOnly().category('app')` });
+  const script = `stream|from().measurement('link')|alert().warn(lambda: "down").inhibit('app')`;
+  const task = { id: "cause", script, templateId: "", vars: {}, status: "enabled", cluster: true };
+  chain.call(({ tasks }) => tasks.tasks.create({ ...task, dbrps: [{ db: "db", rp: "rp" }] }));
+  const cause = { isFiring: true };
+  const lines = chain.fleet.lines.bind(chain.fleet);
+  chain.fleet.lines = (nowMs) => `link down=${cause.isFiring} ${nowMs}\n${lines(nowMs)}`;
+  chain.run(1);
+  const paged = () => [...chain.pages.values()].map(({ labels }) => labels["alertname"]);
+  return { chain, cause, paged };
+}
+
+const SUPPRESSED = [expect.stringContaining(`${ENDED} inhibited by cause, which reached nobody`)];
+
+test.each(repeats([1, 3]))(
+  "with %d members, an alert that .inhibit() suppresses for a cause that reached nobody is reported",
+  (members) => {
+    const { chain, paged } = inhibitedByScript(members, '"null"');
+    incident(chain);
+    expect(summaries(chain)).toEqual(SUPPRESSED);
+    expect(paged()).toHaveLength(1);
+  },
+);
+
+test("a suppressed alert is reported if it ends together with its cause, after a restart", () => {
+  const { chain, cause } = inhibitedByScript(1, '"null"');
+  chain.fleet.hasIncident = true;
+  chain.run(1);
+  chain.restart(0, false, 10_000);
+  chain.run(2);
+  [chain.fleet.hasIncident, cause.isFiring] = [false, false];
+  chain.run(3);
+  expect(summaries(chain)).toEqual(SUPPRESSED);
+});
+
+test("a suppressed alert is left out if its cause reached somebody", () => {
+  const { chain, paged } = inhibitedByScript(1, "pager");
+  incident(chain);
+  expect(paged()).toEqual(["cause"]);
+});
+
+test("a suppressed alert is left out if it pages after its cause has ended", () => {
+  const { chain, cause, paged } = inhibitedByScript(1, '"null"');
+  incident(chain, () => Object.assign(cause, { isFiring: false }));
+  expect(paged()).toEqual(["rule"]);
+});
+
 test("an alert that paged, was silenced and returns under that silence is reported", () => {
   const chain = start();
   incident(chain, () => silence(chain, 720));
@@ -174,7 +225,9 @@ test.each(repeats([1, 3]))(
     chain.fleet.valueOf = (host) => (host === chain.fleet.hosts[0] ? 99 : 91);
     chain.run(3);
     const pages = () =>
-      [...chain.pages.values()].map(({ labels, isFiring }) => [labels["team"], labels["severity"], isFiring]).sort();
+      [...chain.pages.values()]
+        .map(({ labels, isFiring }) => [labels["team"], labels["severity"], isFiring])
+        .sort();
     expect(pages()).toEqual([
       ["db", "critical", true],
       ["web", "warning", true],
