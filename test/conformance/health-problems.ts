@@ -79,7 +79,9 @@ export const PROBLEMS = {
   downSources: () => sourceCheck({ down: () => [{ source: SOURCE, problem: "refused" }] }).check(0),
   evictions: () => evictionIssues({ groups: 5, task: "cpu" }, SELF),
   exceededLimits: () =>
-    exceededLimitIssues([{ task: "cpu", node: "alert2", level: CRITICAL, reason: "9 alerts" }]),
+    exceededLimitIssues([
+      { task: "cpu", node: "alert2", level: CRITICAL, reason: "9 alerts", teams: new Map() },
+    ]),
   failingHandlers: () => failingHandlerIssues([HANDLER], 0, subjectOf),
   failingSeries() {
     const fault = { task: "cpu", measurement: "cpu", state: "no-data", reason: "no field idle" };

@@ -233,7 +233,8 @@ describe("states of two members", () => {
     const states = table();
     states.mergeState("t", mine);
     expect(states.mergeState("t", theirs)).toBe(taken);
-    expect(states.event("t", "i")).toEqual(taken ? theirs : mine);
+    const { incident: _, ...kept } = states.event("t", "i");
+    expect(kept).toEqual(taken ? theirs : mine);
   });
 
   test("a topic of many pages is transferred completely, and a second sync transfers nothing", async () => {
