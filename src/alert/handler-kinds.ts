@@ -48,6 +48,8 @@ export interface Routed {
   readonly groups?: { readonly sendsResolved: boolean; readonly forwardsAcks?: boolean };
   /** Set if people are paged per group. `routes` changes whenever the groups or their timers do. */
   readonly pages?: { readonly routes: string; readonly hasOwnRepeat: boolean };
+  /** If `otherwise` names a receiver: the IDs of its first rota, if any, and its integrations. */
+  readonly fallbacks?: readonly string[];
 }
 
 export type Checked =

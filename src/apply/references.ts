@@ -11,6 +11,8 @@ import { checked } from "#tasks/request-body.ts";
 
 type Declared = Pick<Definition, "kind" | "name" | "body">;
 
+const LISTED_RECEIVERS_MAX = 20;
+
 /** Anything that sends: a handler, a contact method, or an integration of a receiver. */
 export interface Sender extends Pick<HandlerSpec, "kind"> {
   /** Its position, for messages. */
@@ -94,17 +96,40 @@ export async function referenceWarnings(
   return [...ofRotas, ...warnings];
 }
 
-/** Checks only `RECEIVER/NAME`, because other forms name a topic's handler or a team's receiver. */
 async function fallbackWarnings({ body }: Declared): Promise<readonly string[]> {
+  const unknown = await unknownFallbacks(body);
+  return unknown.filter(({ isCertain }) => isCertain).map(({ message }) => message);
+}
+
+interface UnknownFallback {
+  readonly id: string;
+  readonly message: string;
+  /** False for the forms that can also name a topic's handler or a team's receiver. */
+  readonly isCertain: boolean;
+}
+
+/** Returns the fallbacks of an `alertmanager.yml` that name nothing in that file. */
+export async function unknownFallbacks(
+  body: Declared["body"],
+): Promise<readonly UnknownFallback[]> {
   const config = await validConfigOf(body);
   if (config === undefined) return [];
-  const { handlers, source } = config;
+  const { handlers, receivers, rotas, source } = config;
   const ids = new Set(handlers.map(({ spec }) => spec.id));
-  return handlers.flatMap(({ line, spec }) => {
+  const names = [...receivers.values()]
+    .filter(({ integrations, name }) => integrations.length > 0 || rotas.get(name)?.length)
+    .map(({ name }) => name);
+  const listed = names.slice(0, LISTED_RECEIVERS_MAX).join(", ");
+  const valid = names.length > LISTED_RECEIVERS_MAX ? `${listed}, …` : listed;
+  return handlers.flatMap(({ line, routed, spec }) => {
     const id = spec.kind === "oncall" ? spec.options?.["otherwise"] : undefined;
-    if (typeof id !== "string" || ids.has(id)) return [];
-    if (source.team === undefined && id.split("/").length !== 2) return [];
-    return `${source.file}:${line}: the fallback ${id} does not exist`;
+    if (typeof id !== "string" || ids.has(id) || routed.fallbacks) return [];
+    const problem = receivers.has(id) ? "notifies nobody" : "does not exist";
+    return {
+      id,
+      message: `${source.file}:${line}: the fallback ${id} ${problem}; use one of the receivers ${valid}`,
+      isCertain: source.team !== undefined || id.split("/").length === 2,
+    };
   });
 }
 

@@ -40,6 +40,8 @@ test("a team does not inherit the secrets of the main file", () => {
 test.each([
   ["chat/webhook-0", "web/chat/webhook-0"],
   ["web/chat/webhook-0", "web/chat/webhook-0"],
+  ["chat", "web/chat"],
+  ["web/chat", "web/chat"],
   ["web/slack-0", "web/web/slack-0"],
   ["db/pager/rota-0", "web/db/pager/rota-0"],
 ])("the fallback %s of a team's rota is the team's own handler %s", (otherwise, id) => {

@@ -72,12 +72,27 @@ export function handlersOf(
   const spare = new Map<unknown, RoutedSpec>(
     unrouted.flatMap((receiver) => expand(receiver, 1)).map((one) => [one.spec.id, one]),
   );
+  const ids = new Set([...spare.keys(), ...[...used].map(({ spec }) => spec.id)]);
+  const withFallbacks = (one: RoutedSpec): RoutedSpec => {
+    const name = one.spec.options?.["otherwise"];
+    if (typeof name !== "string" || ids.has(name)) return one;
+    const fallbacks = [
+      ...(rotas.get(name)?.slice(0, 1) ?? []),
+      ...(receivers.get(name)?.integrations ?? []),
+    ].map((entry) => handlerIdOf(name, entry.name));
+    return fallbacks.length === 0 ? one : { ...one, routed: { ...one.routed, fallbacks } };
+  };
+  const handlers: RoutedSpec[] = [];
   // The loop also visits the fallbacks that it adds.
-  for (const { spec } of used) {
-    const fallback = spare.get(spec.options?.["otherwise"]);
-    if (fallback !== undefined) used.add(fallback);
+  for (const one of used) {
+    const handler = withFallbacks(one);
+    handlers.push(handler);
+    for (const id of handler.routed.fallbacks ?? [one.spec.options?.["otherwise"]]) {
+      const fallback = spare.get(id);
+      if (fallback !== undefined) used.add(fallback);
+    }
   }
-  return [...used];
+  return handlers;
 }
 
 /** A colon separates the person in the IDs of on-call handlers, so it is escaped. */

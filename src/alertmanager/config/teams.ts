@@ -44,7 +44,7 @@ export function confinedTo(team: string, { inhibitRules, receivers, rotas, route
   const withOwnFallback = (target: RotaTarget): RotaTarget => {
     const id = target.options?.["otherwise"];
     if (typeof id !== "string") return target;
-    const isFull = [...receivers.keys()].some((name) => id.startsWith(`${own(name)}/`));
+    const isFull = [...receivers.keys()].some((name) => `${id}/`.startsWith(`${own(name)}/`));
     return isFull ? target : { ...target, options: { ...target.options, otherwise: own(id) } };
   };
   return {

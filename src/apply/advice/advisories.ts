@@ -14,6 +14,7 @@ import { SeenData } from "#rules/lint/seen-data.ts";
 import type { TaskFeature } from "#tasks/feature.ts";
 import type { StoredTask } from "#tasks/task-store.ts";
 import type { DefinitionServices } from "../ports.ts";
+import { fallbackAdvisories } from "./fallback-advisories.ts";
 import { silenceAdvisories, silentHostAdvisories } from "./missed-page-advisories.ts";
 import { pagingAdvisories } from "./paging-advisories.ts";
 import { rotaStartAdvisories } from "./rota-advisories.ts";
@@ -64,6 +65,7 @@ const ADVISORS: readonly Advisor[] = [
   checkAgainstData,
   senderAdvisories,
   pagingAdvisories,
+  fallbackAdvisories,
   rotaStartAdvisories,
   silenceAdvisories,
   silentHostAdvisories,

@@ -106,11 +106,13 @@ export class HandlerManager implements HandlerTable {
     }
     const handler = registry.find(topic, id);
     if (handler !== undefined) lifecycle.defined(handler, spec);
+    this.onCall.handlerChanged(topic, id);
   }
 
   remove(topic: string, id: string): void {
     this.onCall.remove(topic, id);
     this.#detach(topic, id);
+    this.onCall.handlerChanged(topic, id);
   }
 
   #attach(spec: HandlerSpec, checked: Checked, kept?: Partial<CheckedHandler>): void {

@@ -132,6 +132,16 @@ export class OnCallHandlers {
     if (this.#detach(topic, id)) this.#changed(topic, id);
   }
 
+  /** Call it after a handler was set or removed, because it may hide a receiver of the same name. */
+  handlerChanged(topic: string, id: string): void {
+    if (isOfRoute(id)) return;
+    const all = [...(this.#topics.get(topic)?.values() ?? [])];
+    this.#syncAll(
+      topic,
+      all.filter(({ fallsBackTo }) => fallsBackTo.includes(id)),
+    );
+  }
+
   /** Lists the rotas that handlers refer to. */
   uses(): readonly RotaUse[] {
     return [...this.#topics.values()].flatMap((handlers) =>
@@ -262,8 +272,8 @@ export class OnCallHandlers {
   #sync(defined: Defined, named?: string): void {
     const { attach, detach } = this.#deps;
     const { topic } = defined.spec;
-    const { otherwise, rotas } = this.#fallbacksOf(defined);
-    defined.fallsBackTo = rotas.map((rota) => rota.otherwise);
+    const { ids, last, rotas } = this.#fallbacksOf(defined);
+    defined.fallsBackTo = ids;
     const parts = new Map<string, Part>();
     const people = new Map<string, Contact>();
     for (const { id: person, ways } of this.#peopleOf(defined, rotas, named)) {
@@ -275,9 +285,10 @@ export class OnCallHandlers {
       });
       people.set(person, { person, methods });
     }
-    const last = this.#fallback(defined, otherwise);
-    if (last !== undefined) parts.set(last.spec.id, last);
-    const fallback = last && { methods: [{ handler: last.spec.id, afterMs: 0 }] };
+    const fallbacks = last.flatMap((id) => this.#fallback(defined, id) ?? []);
+    for (const part of fallbacks) parts.set(part.spec.id, part);
+    const methods = fallbacks.map(({ spec }) => ({ handler: spec.id, afterMs: 0 }));
+    const fallback = methods.length === 0 ? undefined : { methods };
     defined.chain.define({ policies: rotas, people, fallback });
     const before = defined.parts;
     defined.parts = parts;
@@ -287,16 +298,33 @@ export class OnCallHandlers {
     }
   }
 
-  /** Follows `otherwise` through other on-call handlers, up to a handler of another kind. */
-  #fallbacksOf({ onCall, spec }: Defined): { rotas: readonly OnCall[]; otherwise: string } {
+  /**
+   * Follows `otherwise` through other on-call handlers. `last` has the handlers of other kinds that
+   * it leads to, and `ids` everything on which the result depends.
+   */
+  #fallbacksOf(defined: Defined): Record<"ids" | "last", string[]> & { rotas: OnCall[] } {
+    const { topic } = defined.spec;
+    const rotaOf = (id: string): Defined | undefined => {
+      const isShared = isOfRoute(id) && this.#deps.routing().isRouted(topic);
+      return this.#topics.get(isShared ? RULES_TOPIC : topic)?.get(id);
+    };
     const rotas: OnCall[] = [];
-    let next = onCall;
-    while (next !== undefined && !rotas.includes(next)) {
-      rotas.push(next);
-      const isShared = isOfRoute(next.otherwise) && this.#deps.routing().isRouted(spec.topic);
-      next = this.#topics.get(isShared ? RULES_TOPIC : spec.topic)?.get(next.otherwise)?.onCall;
+    const [ids, last] = [new Set<string>(), new Set<string>()];
+    let next: Defined | undefined = defined;
+    while (next?.onCall !== undefined && !rotas.includes(next.onCall)) {
+      const otherwise: string = next.onCall.otherwise;
+      rotas.push(next.onCall);
+      if (otherwise === "") break;
+      // A handler of the topic takes precedence over a receiver of the same name.
+      const isHandler = (rotaOf(otherwise) ?? this.#deps.find(topic, otherwise)) !== undefined;
+      const targets: readonly string[] = (!isHandler && next.checked.routed?.fallbacks) || [
+        otherwise,
+      ];
+      for (const id of [otherwise, ...targets]) ids.add(id);
+      for (const id of targets) if (rotaOf(id)?.onCall === undefined) last.add(id);
+      next = rotaOf(targets[0] ?? "");
     }
-    return { rotas, otherwise: next === undefined ? (rotas.at(-1)?.otherwise ?? "") : "" };
+    return { rotas, ids: [...ids], last: [...last] };
   }
 
   #peopleOf(
@@ -352,7 +380,7 @@ export class OnCallHandlers {
   /** The fallback notifies through another handler, whose own `match` is ignored. */
   #fallback(defined: Defined, otherwise: string): Part | undefined {
     const { parts, spec, whole } = defined;
-    if (whole === undefined || otherwise === "") return undefined;
+    if (whole === undefined) return undefined;
     const part = { ...spec, id: `${spec.id}:${otherwise}` };
     const known = parts.get(part.id);
     if (known !== undefined && known.method === undefined) return known;

@@ -34,7 +34,7 @@ export const FORMS: readonly IntegrationForm[] = [
       text("next", "Escalate to the next person after", "never, or e.g. 15m"),
       { key: "steps", label: "Escalation steps", kind: "steps" },
       text("loops", "Times to repeat the escalation", "0 to 9"),
-      text("otherwise", "Fallback", "none, or e.g. chat/slack-0"),
+      text("otherwise", "Fallback", "none, or a receiver"),
       text("ack_timeout", "Acknowledgements expire after", "never, or e.g. 4h"),
       flag("group", "One page per group of alerts"),
     ],

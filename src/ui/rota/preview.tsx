@@ -95,7 +95,7 @@ function Gaps({ id, turns, definition, people, calendar: { zone, now } }: GapsPr
           <span>
             <strong>Nobody is on call outside these {definition.hours ? "hours" : "dates"}.</strong>{" "}
             Choose an off-hours rota, or give the receiver a fallback such as{" "}
-            <code>otherwise: ops/slack-0</code>.
+            <code>otherwise: ops</code>.
           </span>
         </p>
       )}

@@ -106,3 +106,34 @@ test("with -changed, an applied rule without data does not fail the change of an
     err: expect.stringMatching(/^advisory: task new, [^\n]*\nError/),
   });
 });
+
+test.each([
+  ["ops", ""],
+  ["ops/webhook-0", ""],
+  ["own", ""],
+  [
+    "opps",
+    "advisory: alertmanager.yml:3: the fallback opps does not exist; use one of the receivers pager, ops",
+  ],
+  [
+    "none",
+    "advisory: alertmanager.yml:3: the fallback none notifies nobody; use one of the receivers pager, ops",
+  ],
+  [
+    "ops/slack-0",
+    "warning: alertmanager.yml:3: the fallback ops/slack-0 does not exist; use one of the receivers pager, ops",
+  ],
+])("the fallback %s is reported as %p", async (otherwise, message) => {
+  await using world = DefinitionWorld.lone();
+  world.write({
+    "handlers/own.yaml": "{topic: prometheus, id: own, kind: log, options: {path: /tmp/a.log}}",
+    "alertmanager.yml": `route: {receiver: pager}
+receivers:
+  - {name: pager, rota_configs: [{rota: r, group: true, otherwise: ${otherwise}}]}
+  - {name: ops, webhook_configs: [{url: "http://hooks.test"}]}
+  - {name: none}`,
+  });
+  const { code, err } = await world.run("apply DIR");
+  const lines = err.split("\n").filter((line) => line.includes("fallback"));
+  expect([code, lines.join("\n")]).toEqual([0, message]);
+});

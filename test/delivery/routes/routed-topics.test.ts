@@ -153,6 +153,58 @@ describe.each(repeats([1, 3]))("with %d members", (members) => {
     expect(pages().sort()).toEqual(["anna 0", "anna 3", "chat 0", "chat 3"]);
   });
 
+  describe("a fallback that names a receiver", () => {
+    const two = 'webhook_configs: [{url: "http://hooks.test/a"}, {url: "http://hooks.test/b"}]';
+    const startWith = (receiver) => {
+      const site = start(`route: {receiver: pager}
+receivers:
+  - {name: pager, rota_configs: [{steps: [{people: anna, wait: 10s}], otherwise: ops}]}
+  - {name: ops, ${receiver}}`);
+      site.rota(["anna", "ben"]);
+      return site;
+    };
+    const heard = (site) => site.received.map(({ to, event }) => `${to} ${event.level}`).sort();
+
+    test("notifies each of its integrations once, also while another one is down", () => {
+      const site = startWith(two);
+      site.down.add("a");
+      site.at(1).raise("db", "h1", CRITICAL);
+      expect(heard(site.at(9))).toEqual(["anna 3"]);
+      expect(heard(site.at(15))).toEqual(["anna 3", "b 3"]);
+      site.at(40).down.clear();
+      site.at(200).raise("db", "h1", OK);
+      expect(heard(site.at(220))).toEqual(["a 0", "a 3", "anna 0", "anna 3", "b 0", "b 3"]);
+    });
+
+    test("pages its rota, and then notifies its integrations", () => {
+      const site = startWith(`${two}, rota_configs: [{steps: [{people: ben, wait: 10s}]}]`);
+      site.at(1).fire({ alertname: "up", severity: "critical" });
+      expect(heard(site.at(18))).toEqual(["anna 3", "ben 3"]);
+      expect(heard(site.at(30))).toEqual(["a 3", "anna 3", "b 3", "ben 3"]);
+    });
+
+    test("yields to a handler of that ID for as long as the topic has one", () => {
+      const site = startWith(two);
+      const options = { type: "webhook", config: { url: "http://hooks.test/own" } };
+      const own = {
+        topic: "db",
+        id: "ops",
+        kind: "alertmanager-receiver",
+        match: "FALSE",
+        options,
+      };
+      const onEach = (change) => {
+        for (let i = 0; i < members; i++)
+          site.call(async ({ alerts }) => change(alerts.handlers), i);
+      };
+      site.at(1).raise("db", "h1", CRITICAL);
+      onEach((handlers) => handlers.set(own));
+      expect(heard(site.at(30))).toEqual(["anna 3", "own 3"]);
+      onEach((handlers) => handlers.remove("db", "ops"));
+      expect(heard(site.at(60))).toEqual(["a 3", "anna 3", "b 3", "own 3"]);
+    });
+  });
+
   test("a topic gets only the rotas that its alerts reach, and keeps them in a restart", () => {
     const site = start(
       file({ route: BY_SEVERITY, pager: "rota_configs: [{rota: ops, next: 1m}]" }),
