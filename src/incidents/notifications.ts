@@ -1,6 +1,6 @@
 /** The one answer to "who is notified of this alert, and why not?", on any member of a cluster. */
 
-import { type Acknowledgement, ANONYMOUS_USER } from "#alert/acks/acknowledgement.ts";
+import { type Acknowledgement, ANONYMOUS_USER, asResponse } from "#alert/acks/acknowledgement.ts";
 import type { EventState } from "#alert/event.ts";
 import type { AlertStatus, HandlerStatus } from "#alert/handler-status.ts";
 import { OK } from "#alert/level.ts";
@@ -40,7 +40,9 @@ export async function readNotifications<T extends Alert>(
   const words = new Words(services.oncall.people());
   const answers = new Map<T, AlertNotifications>();
   await slice.each(await readStatuses(alerts, services, slice), ({ alert, byTopic }) => {
-    const ack = services.acks.of({ topic: alert.topic, id: alert.state.id }, alert.state);
+    const ack = asResponse(
+      services.acks.of({ topic: alert.topic, id: alert.state.id }, alert.state),
+    );
     const recipients = recipientsOf(byTopic, words);
     const states = new Set<NotificationState>(recipients.map(({ state }) => state));
     if (ack !== undefined) states.add("acknowledged");

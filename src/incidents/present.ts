@@ -1,5 +1,6 @@
 /** Presents an incident as JSON, and as Markdown for a post-mortem. */
 
+import { asResponse } from "#alert/acks/acknowledgement.ts";
 import { alertTitle } from "#alert/alert-title.ts";
 import { alertView } from "#alert/alert-view.ts";
 import type { ActionDetails } from "#alert/history/action.ts";
@@ -96,7 +97,7 @@ function latestResponseOf(
   acks: AlertFeature["acks"],
 ): string {
   const open = firings.filter(({ overMs }) => overMs === undefined);
-  const [current] = open.flatMap((one) => acks.of(one) ?? []);
+  const [current] = open.flatMap((one) => asResponse(acks.of(one)) ?? []);
   const recorded = firings.flatMap(recordOf).filter(({ verb }) => verb === "acknowledged");
   const who = current?.who ?? recorded.sort(byTime).at(-1)?.details.who;
   if (who !== undefined) return `Acknowledged by ${nameOf(who, people)}`;

@@ -361,6 +361,37 @@ test("a manual page reaches the person, who acknowledges it from its link", asyn
   expect(t.service.topics.events(page.topic, WARNING)?.map(({ id }) => id)).toEqual([page.event]);
 });
 
+test.each([
+  ["nobody", []],
+  ["ben", ["ben"]],
+])("the sender of a manual page is not named when %s acknowledges it", async (_, users) => {
+  using t = await team({ anna: [push("anna")], ben: [push("ben")] });
+  const page = await t.must("POST", "/oncall/pages", {
+    person: "ben",
+    message: "Hi",
+    user: "anna",
+  });
+  await t.drain();
+  const [link = ""] = /https:[^"]+\/ack\/\w+/.exec(JSON.stringify(t.sent())) ?? [];
+  for (const user of users) await t.must("POST", "/alerts/acks", { alerts: [page], user });
+  const [listed] = (await t.must("GET", "/alerts/events?notifications=true")).events;
+  expect([listed.acknowledged?.user, listed.notifications.assignee?.name]).toEqual([
+    users[0],
+    users[0],
+  ]);
+  const whileFiring = await (await t.request(link)).text();
+  await t.pass(1);
+  await t.must("POST", "/alerts/ends", { alerts: [page], user: "anna" });
+  await t.pass(1);
+  const recovery = JSON.stringify(t.sent());
+  expect(recovery).toContain("Resolved");
+  expect(recovery.match(/(?<=Acknowledged by )[^.]+/g) ?? []).toEqual(users);
+  const { events } = await t.must("GET", "/alerts/history");
+  expect(events.flatMap((one) => one.acknowledged ?? []).map(({ user }) => user)).toEqual(users);
+  for (const html of [whileFiring, await (await t.request(link)).text()])
+    expect(html.replace(/<[^>]+>/g, "")).not.toMatch(/acknowledged by anna|anna acknowledged/i);
+});
+
 test("a test notification can be acknowledged by its link and by a key press", async () => {
   using t = await team({ anna: [push("anna"), call(ANNA)] });
   await t.must("POST", "/rotas/storage/rehearse");

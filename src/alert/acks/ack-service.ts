@@ -46,6 +46,7 @@ import {
   type Acknowledgement,
   type Acknowledgements,
   ackTextError,
+  asResponse,
   isOfIncident,
 } from "./acknowledgement.ts";
 
@@ -394,8 +395,9 @@ export class AckService implements AckDefinitions {
       }
       acks.put(now);
       const isNew = now.at.ms !== before?.at.ms;
-      if (now.ended === undefined && isNew) taken(now);
-      if (now.ended === undefined && (isNew || now.comment !== before?.comment)) held(now);
+      const isActive = now.ended === undefined && asResponse(now) !== undefined;
+      if (isActive && isNew) taken(now);
+      if (isActive && (isNew || now.comment !== before?.comment)) held(now);
       const { asked } = now;
       if (asked !== undefined && asked.at.ms !== before?.asked?.at.ms) ask(now, asked.handler);
     }

@@ -12,6 +12,7 @@ import { originalOf } from "../event-kinds.ts";
 import { hadBegun, isLater } from "../incident.ts";
 import { type Level, OK } from "../level.ts";
 import { ACK_TEXT_MAX, INCIDENT_RETURNS_MS } from "../limits.ts";
+import { PAGES_TOPIC } from "../topic-table.ts";
 
 export interface Acknowledgement {
   readonly topic: string;
@@ -64,6 +65,16 @@ export type AckEnd = "given back" | "worse";
 /** True if the acknowledgement belongs to the state's incident. */
 export function isOfIncident({ seen }: Acknowledgement, state: EventState): boolean {
   return hadBegun(state, seen);
+}
+
+/**
+ * Returns the acknowledgement if somebody has really made it. A manual page is stored as a
+ * reassignment by its sender, who has not acknowledged anything.
+ */
+export function asResponse(ack: Acknowledgement | undefined): Acknowledgement | undefined {
+  if (ack?.topic !== PAGES_TOPIC) return ack;
+  const { firstBy: sender, ...response } = ack;
+  return sender === undefined && ack.asked !== undefined ? undefined : response;
 }
 
 /** Validates an acknowledgement's name and comment. Returns an error message or `undefined`. */

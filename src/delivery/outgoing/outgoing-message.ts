@@ -1,6 +1,7 @@
 /** Sends a notification with the message that a person reads. */
 
 import { type AckTarget, withAckUrl } from "#alert/acks/ack-url.ts";
+import { asResponse } from "#alert/acks/acknowledgement.ts";
 import { dataTimeOf, eventOf, startOf } from "#alert/event.ts";
 import { assigneeOf, needsAnswer } from "#alert/event-kinds.ts";
 import type { Labels } from "#alert/group-notification.ts";
@@ -116,9 +117,10 @@ function responseTo(
   const ack = acks.ofIncident(shownIn, id);
   if (ack === undefined) return {};
   const nameOf = (who: string): string => person(who)?.name ?? who;
-  const { asked, who, firstBy = who } = ack;
+  const { asked, who } = ack;
+  const response = asResponse(ack);
   if (level !== OK && acks.of(topic, id) === undefined)
-    return { remark: `the acknowledgement by ${nameOf(who)} has ended` };
+    return response ? { remark: `the acknowledgement by ${nameOf(who)} has ended` } : {};
   // The assignee is notified when the alert returns, although somebody else was asked.
   const isAsked =
     asked !== undefined && (recipient !== who || contactOf(asked.handler)?.who === who);
@@ -126,7 +128,10 @@ function responseTo(
     const note = asked.note === undefined ? "" : `: “${asked.note.replace(/\s+/g, " ")}”`;
     return { remark: `${nameOf(asked.by ?? who)} asks you to respond${note}` };
   }
-  return { acknowledgedBy: [...new Set([firstBy, who])].map(nameOf).join(", then ") };
+  if (response === undefined) return {};
+  return {
+    acknowledgedBy: [...new Set([response.firstBy ?? who, who])].map(nameOf).join(", then "),
+  };
 }
 
 /**

@@ -3,13 +3,12 @@
  * Notes and the comments of silences are left out, because a link needs no login.
  */
 
-import { ANONYMOUS_USER } from "#alert/acks/acknowledgement.ts";
+import { ANONYMOUS_USER, asResponse } from "#alert/acks/acknowledgement.ts";
 import { type RecordEntry, recordOf, undeliveredIn } from "#alert/history/firing-record.ts";
 import { alertKey, oldestFirst } from "#alert/history/firings.ts";
 import type { HistoryQuery } from "#alert/history/ports.ts";
 import { isLater } from "#alert/incident.ts";
 import { type Level, levelName, OK } from "#alert/level.ts";
-import { PAGES_TOPIC } from "#alert/topic-table.ts";
 import { nextSteps, obstacleStatements, pastStatements } from "#api/notification-text.ts";
 import type { AlertNotifications } from "#api/notifications.ts";
 import {
@@ -69,9 +68,8 @@ export async function firingTimeline(
   names: Names,
   services: Services<"history">,
 ): Promise<string> {
-  // Whoever pages someone by hand is the assignee, without having acknowledged anything.
-  const acksOf = ({ ack, topic, worse }: FiringAlert) =>
-    [worse, topic === PAGES_TOPIC && ack?.asked ? undefined : ack].flatMap((one) => one ?? []);
+  const acksOf = ({ ack, worse }: FiringAlert) =>
+    [worse, asResponse(ack)].flatMap((one) => one ?? []);
   // A current acknowledgement also tells whether its name is verified.
   const assignees = new Map(alerts.flatMap(acksOf).map((one) => [one.who, nameOf(one, names)]));
   const range = { untilMs: Number.POSITIVE_INFINITY, isLocal: true } as const;

@@ -5,6 +5,7 @@
  * none of them responds. Details are omitted; the route for a single event has them.
  */
 
+import { asResponse } from "#alert/acks/acknowledgement.ts";
 import { distinctTitle } from "#alert/alert-title.ts";
 import { alertView } from "#alert/alert-view.ts";
 import { dataTimeOf, type EventState } from "#alert/event.ts";
@@ -129,7 +130,7 @@ function presenter(
     const time = dataTimeOf(state);
     const { rule, severity, summary, description, links } = alertView(topic, state);
     const timeline = timelineIn(topic, id);
-    const ack = acks.of({ topic, id }, state);
+    const ack = asResponse(acks.of({ topic, id }, state));
     const notifications = answers?.get(alert);
     const { next = [], spared } = (notifications ? undefined : timeline) ?? {};
     const { key, labels } = incidentGroupOf(topic, state, { routes });

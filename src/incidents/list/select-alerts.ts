@@ -1,5 +1,6 @@
 /** Filters, counts and pages the alert list, without blocking the event loop. */
 
+import { asResponse } from "#alert/acks/acknowledgement.ts";
 import { ruleOf, severityOf } from "#alert/alert-view.ts";
 import { CRITICAL, levelName, OK } from "#alert/level.ts";
 import { HEALTH_TOPIC } from "#alert/topic-table.ts";
@@ -121,7 +122,7 @@ async function testOf(
   if (text === "") return isCovered;
   const filterableOf = ({ topic, state }: ListedAlert): Filterable => {
     const { id, level, message, tags = null } = state;
-    const user = services.acks.of({ topic, id }, state)?.who;
+    const user = asResponse(services.acks.of({ topic, id }, state))?.who;
     const acknowledged = user === undefined ? null : { user };
     const [rule, severity] = [ruleOf(topic, state), severityOf(state)];
     return { topic, id, level: levelName(level), message, tags, acknowledged, rule, severity };
@@ -181,7 +182,10 @@ class StateTally {
   }
 
   needsAck({ topic, state }: ListedAlert): boolean {
-    return state.level === CRITICAL && !this.#services.acks.of({ topic, id: state.id }, state);
+    return (
+      state.level === CRITICAL &&
+      !asResponse(this.#services.acks.of({ topic, id: state.id }, state))
+    );
   }
 
   counts() {
