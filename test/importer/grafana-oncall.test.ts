@@ -60,3 +60,42 @@ test("a year of shifts differs only where Grafana OnCall drops a shift at a cloc
   const { headers } = site.requests[0];
   expect([headers.get("Authorization"), headers.get("X-Grafana-URL")]).toEqual([TOKEN, args[2]]);
 });
+
+/** An account with the user Anna and one chain. The lists are in reverse order of their positions. */
+function accountWith(rules, steps = []) {
+  const positioned = (all) => all.map((one, position) => ({ ...one, position })).toReversed();
+  const lists = {
+    users: [
+      { id: "U1", username: "anna", email: "anna@example.com", slack: { user_id: "U0ANNA" } },
+    ],
+    personal_notification_rules: positioned(
+      rules.map((one) => ({ user_id: "U1", important: false, ...one })),
+    ),
+    escalation_chains: steps.length === 0 ? [] : [{ id: "C1", name: "shop" }],
+    escalation_policies: positioned(steps),
+  };
+  return importSite("grafana-oncall", ({ pathname }) => ({
+    results: lists[pathname.split("/").at(-2)] ?? [],
+    next: null,
+  }));
+}
+
+const [slack, email] = [{ type: "notify_by_slack" }, { type: "notify_by_email" }];
+const wait = (duration) => ({ type: "wait", duration });
+
+test("waits add up, and important rules apply only to critical alerts", async () => {
+  using site = accountWith([wait(60), wait(120), email, { ...slack, important: true }]);
+  await site.run(["-force"]);
+  expect(site.read("people/anna.yaml").ways).toEqual([
+    { kind: "slack", levels: ["CRITICAL"], options: { channel: "U0ANNA" } },
+    { kind: "smtp", after: "3m", options: { to: ["anna@example.com"] } },
+  ]);
+});
+
+test("the steps of a chain follow their positions, not the order of the response", async () => {
+  const anna = { type: "notify_persons", persons_to_notify: ["U1"] };
+  using site = accountWith([slack], [anna, wait(300), anna, wait(900), anna]);
+  await site.run(["-force"]);
+  const [{ steps }] = site.read("receivers.yml").receivers[0].rota_configs;
+  expect(steps.map((step) => step.wait)).toEqual(["5m", "15m", undefined]);
+});

@@ -67,6 +67,16 @@ const timesOf = (wakes) => responseTimesCsv(reviewOf(wakes, people)).split("\r\n
 const ackCellsOf = (wakes) =>
   incidentsCsv({ people, wakes }).split("\r\n")[1].split(",").slice(7, 10);
 
+test("a page that was not delivered does not count for its person", () => {
+  const notices = [{ ...page("anna", "db", 10), isUndelivered: true }, page("ben", "db", 20)];
+  const rows = timesOf([wake("a", { notices, assignee: ack("ben", 25) })]);
+  expect(rows.filter((row) => row.startsWith("person"))).toEqual(["person,ben,1,1,5,5,0,,"]);
+});
+
+test("the CSV of incidents has a column for the severity", () => {
+  expect(incidentsCsv({ people, wakes: [] })).toStartWith("began,title,severity,alerts,");
+});
+
 test("a kept acknowledgement has no time, and a takeover counts alike in every row", () => {
   const assignee = { ...ack("anna", 0), isKept: true };
   expect(ackCellsOf([wake("a", { assignee })])).toEqual(["Anna", "", ""]);

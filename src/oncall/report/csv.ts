@@ -14,7 +14,7 @@ export function incidentsCsv({ people, wakes }: Report): string {
   const time = (ms?: number): Cell => (ms === undefined ? null : new Date(ms).toISOString());
   const seconds = (ms?: number): Cell => (ms === undefined ? null : Math.round(ms) / 1000);
   const distinct = (all: readonly string[]): string => [...new Set(all)].join(", ");
-  const columns = `began title level alerts rotas paged first_page acknowledged_by acknowledged
+  const columns = `began title severity alerts rotas paged first_page acknowledged_by acknowledged
     seconds_to_acknowledge resolved seconds_to_resolve notes`.split(/\s+/);
   const rows = incidentsOf(wakes).map((incident) => {
     const { alerts, beganMs, level, notices, overMs, title } = incident;
