@@ -186,6 +186,44 @@ describe("alert", () => {
     await run("alert", "end", "two", "*", "-force");
   });
 
+  test("a name or label matchers select exactly the alerts that match", async () => {
+    const { service } = world.alerts;
+    const labels = {
+      a: { alertname: "Shop down", site: "a" },
+      "b*": { alertname: "Shop down", site: "b" },
+      b2: { alertname: "Shop", site: "b" },
+    };
+    for (const [id, tags] of Object.entries(labels))
+      service.publish(event({ topic: "shops", id, tags }), "cluster");
+    const assignees = () => Object.keys(labels).map((id) => service.acks.of("shops", id)?.who);
+    await run("alert", "ack", "Shop");
+    expect(assignees()).toEqual([undefined, undefined, "ann"]);
+    expect(await run("alert", "unack", "site=~a|b")).toBe("b2: unacknowledged\n0");
+    await run("alert", "ack", "Shop down", "site=b");
+    expect(assignees()).toEqual([undefined, "ann", undefined]);
+    expect(await run("alert", "unack", "Shop")).toBe(
+      "Error: no acknowledged alert matches Shop\n3",
+    );
+    for (const verb of ["trace", "incident"])
+      expect(await run("alert", verb, "Shop down")).toBe(
+        "Error: 2 alerts match 'Shop down'; add matchers to select one, such as:\n  site=a\n  site=b\n3",
+      );
+    expect(await run("alert", "end", "alertname=Shop", "site=b", "-force")).toBe("b2: resolved\n0");
+    expect(await run("alert", "trace", "Shop")).toBe(await run("alert", "trace", "shops", "b2"));
+    expect(await run("alert", "trace", "site=b")).toBe(await run("alert", "trace", "shops", "b*"));
+    await run("alert", "end", "shops", "*", "-force");
+  });
+
+  test("a topic and an ID that look like a name and a matcher keep their meaning", async () => {
+    const { service } = world.alerts;
+    service.publish(event({ topic: "load", id: "site=a" }), "cluster");
+    const tags = { alertname: "load", site: "a" };
+    service.publish(event({ topic: "other", id: "x", tags }), "cluster");
+    expect(await run("alert", "end", "load", "site=a", "-force")).toBe("site=a: resolved\n0");
+    expect(await run("alert", "ack", "load", "site=a")).toEndWith("3");
+    expect(await run("alert", "end", "load", "-force")).toBe("x: resolved\n0");
+  });
+
   test("a wildcard acknowledges alerts whose IDs contain slashes", async () => {
     const ids = ["load", "disk:path=/var", "probe:url=https://shop.example/"];
     const { service } = world.alerts;
@@ -219,7 +257,11 @@ describe("alert", () => {
       "Must provide one of list, history, incident, summary, trace, queue, test, ack, unack, hand, note, end, mark, marks, unmark.",
       "2",
     ],
-    [["alert", "trace", "t"], "Must provide a topic ID and an event ID.", "2"],
+    [["alert", "trace"], "Must provide an alert's name or label matchers", "2"],
+    [["alert", "ack", ""], "Must provide an alert's name or label matchers", "2"],
+    [["alert", "ack", "host=a", "b"], "Must provide an alert's name or label matchers", "2"],
+    [["alert", "trace", "t"], "Error: no firing or recently resolved alert matches t", "3"],
+    [["alert", "end", "host=none"], "Error: no firing alert matches host=none", "3"],
     [["alert", "queue", "t"], "Must provide a topic ID and a handler ID.", "2"],
     [["alert", "trace", "t", "nope"], 'Error: unknown event "nope" in topic "t"', "3"],
     [["alert", "queue", "t", "nope"], 'Error: unknown handler: "nope"', "3"],

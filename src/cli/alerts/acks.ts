@@ -7,6 +7,7 @@ import type { CommandContext } from "../command.ts";
 import { UsageError } from "../errors.ts";
 import { report } from "../output/output.ts";
 import { USER_FLAG, userName } from "../user-name.ts";
+import { SELECTOR_ARGS, selectFiring } from "./select.ts";
 
 export const ALERT_ARGS = {
   topic: positional("TOPIC_ID", "topics"),
@@ -17,11 +18,11 @@ const AUTHOR_ARGS = {
   user: USER_FLAG,
 };
 export const ACK_ARGS = {
-  ...ALERT_ARGS,
+  ...SELECTOR_ARGS,
   for: string("DURATION", "Let the acknowledgement expire after this time, such as 4h."),
   ...AUTHOR_ARGS,
 };
-export const UNACK_ARGS = { ...ALERT_ARGS, user: USER_FLAG };
+export const UNACK_ARGS = { ...SELECTOR_ARGS, user: USER_FLAG };
 export const REASSIGN_ARGS = {
   ...ALERT_ARGS,
   handler: positional("PERSON_OR_HANDLER_ID"),
@@ -35,7 +36,8 @@ export async function acknowledgeAlerts(
   context: CommandContext,
 ): Promise<void> {
   const body = { ...userAndComment(args, context), duration: args.for ?? null };
-  await postAck(args.rest, body, context, (user) => `acknowledged by ${user}`);
+  const alerts = await selectFiring(args.rest, context);
+  await postAck(alerts, body, context, (user) => `acknowledged by ${user}`);
 }
 
 /** `give back` and `hand` are the only names of these actions that released servers know. */
@@ -44,7 +46,7 @@ export async function unacknowledgeAlerts(
   context: CommandContext,
 ): Promise<void> {
   const body = { action: "give back", user: user ?? userName(context.environment) } as const;
-  await postAck(rest, body, context, () => "unacknowledged");
+  await postAck(await selectFiring(rest, context, true), body, context, () => "unacknowledged");
 }
 
 export async function reassignAlert(
@@ -58,7 +60,7 @@ export async function reassignAlert(
   const body = { ...userAndComment(args, context), action: "hand", handler } as const;
   const formatResult = (user: string) =>
     `reassigned to ${handler}; acknowledged by ${user} until someone else acknowledges it`;
-  await postAck([topic, event], body, context, formatResult);
+  await postAck([{ topic, event }], body, context, formatResult);
 }
 
 export async function addNote(
@@ -74,7 +76,7 @@ export async function addNote(
     comment,
     user: args.user ?? userName(context.environment),
   };
-  await postAck([topic, event], body, context, (user) => `note added; acknowledged by ${user}`);
+  await postAck([{ topic, event }], body, context, (user) => `note added; acknowledged by ${user}`);
 }
 
 function userAndComment(args: Parsed<typeof AUTHOR_ARGS>, { environment }: CommandContext) {
@@ -82,16 +84,11 @@ function userAndComment(args: Parsed<typeof AUTHOR_ARGS>, { environment }: Comma
 }
 
 async function postAck(
-  names: readonly string[],
+  alerts: AckBody["alerts"],
   body: Omit<AckBody, "alerts">,
   context: CommandContext,
   formatResult: (user: string) => string,
 ): Promise<void> {
-  const [topic, event, ...more] = names;
-  if (topic === undefined || event === undefined || more.length > 0) {
-    throw new UsageError("Must provide a topic ID and an event ID.");
-  }
-  const alerts = [{ topic, event }];
   const response = await context.api.call("POST /alerts/acks", { body: { alerts, ...body } });
   const lines = response.acks.map((ack) => `${ack.event}: ${formatResult(ack.user)}`);
   const unreached = response.unreached ?? [];

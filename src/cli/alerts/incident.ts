@@ -3,13 +3,12 @@
 import { type Parsed, string } from "../arguments/definitions.ts";
 import { readPastTime } from "../arguments/time-flag.ts";
 import type { CommandContext } from "../command.ts";
-import { UsageError } from "../errors.ts";
 import { report } from "../output/output.ts";
 import { USER_FLAG, userName } from "../user-name.ts";
-import { ALERT_ARGS } from "./acks.ts";
+import { SELECTOR_ARGS, selectOne } from "./select.ts";
 
 export const INCIDENT_ARGS = {
-  ...ALERT_ARGS,
+  ...SELECTOR_ARGS,
   at: string("TIME", "A time during the incident. Default: the alert's latest incident."),
   note: string("TEXT", "Add this note first."),
   user: USER_FLAG,
@@ -19,9 +18,7 @@ export async function showIncident(
   args: Parsed<typeof INCIDENT_ARGS>,
   context: CommandContext,
 ): Promise<void> {
-  const [topic, id, ...more] = args.rest;
-  if (topic === undefined || id === undefined || more.length > 0)
-    throw new UsageError("Must provide a topic ID and an event ID.");
+  const { topic, event: id } = await selectOne(args.rest, context, args.at !== undefined);
   const { api, environment } = context;
   const query = { topic, id, at: args.at === undefined ? "" : readPastTime(args.at, environment) };
   if (args.note !== undefined) {

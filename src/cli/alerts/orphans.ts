@@ -3,21 +3,17 @@
 import type { ListedEvent } from "#api/topics.ts";
 import { shellWord } from "#lib/formats/shell-word.ts";
 import type { Parsed } from "../arguments/definitions.ts";
-import { boolean, positional, string } from "../arguments/definitions.ts";
+import { boolean, string } from "../arguments/definitions.ts";
 import type { CommandContext } from "../command.ts";
 import { UsageError } from "../errors.ts";
 import { printWarning } from "../output/messages.ts";
 import { report } from "../output/output.ts";
 import { USER_FLAG, userName } from "../user-name.ts";
+import { SELECTOR_ARGS, selectFiring } from "./select.ts";
 
 export const RESOLVE_ARGS = {
-  topic: positional("TOPIC_ID", "topics"),
-  event: positional("EVENT_ID"),
-  task: string(
-    "TASK_ID",
-    "Resolve all orphaned alerts of this task, instead of giving a topic and an event.",
-    "tasks",
-  ),
+  ...SELECTOR_ARGS,
+  task: string("TASK_ID", "Resolve all orphaned alerts of this task, instead of ALERT.", "tasks"),
   force: boolean(
     "Also resolve alerts of a running task, which fire again if their condition still holds.",
   ),
@@ -28,15 +24,12 @@ export async function resolveAlerts(
   args: Parsed<typeof RESOLVE_ARGS>,
   context: CommandContext,
 ): Promise<void> {
-  const [topic, event, ...more] = args.rest;
-  const task = args.task;
-  const isNamed = topic !== undefined && event !== undefined && more.length === 0;
-  if (task === undefined ? !isNamed : topic !== undefined) {
-    throw new UsageError("Must provide a topic ID and an event ID, or a task with -task.");
+  const { rest, task } = args;
+  if (task === undefined ? rest.length === 0 : rest.length > 0) {
+    throw new UsageError("Must provide an alert's name or label matchers, or a task with -task.");
   }
   const user = args.user ?? userName(context.environment);
-  const which =
-    task === undefined ? { alerts: [{ topic: topic ?? "", event: event ?? "" }] } : { task };
+  const which = task === undefined ? { alerts: await selectFiring(rest, context) } : { task };
   const body = { ...which, user, force: args.force === true };
   const response = await context.api.call("POST /alerts/ends", { body });
   const lines = response.ended.map((one) => `${one.event}: resolved`);

@@ -20,6 +20,7 @@ import { HISTORY_ARGS, showHistory } from "../alerts/history.ts";
 import { INCIDENT_ARGS, showIncident } from "../alerts/incident.ts";
 import { addMark, listMarks, MARK_ARGS, unmark } from "../alerts/marks.ts";
 import { RESOLVE_ARGS, resolveAlerts, warnOfOrphans } from "../alerts/orphans.ts";
+import { SELECTOR_ARGS, selectOne } from "../alerts/select.ts";
 import { showSummary } from "../alerts/summary.ts";
 import { TEAM_FILTER } from "../api-client/team-filter.ts";
 import type { Parsed } from "../arguments/definitions.ts";
@@ -45,14 +46,16 @@ export const alert: Command = command({
   name: "alert",
   summary: "List, trace, acknowledge and resolve alerts.",
   description: `history, incident, summary, marks, ack and end cover the whole cluster. The other commands cover the member at -url.
+ALERT is an alert's name, label matchers, or both. It can also be TOPIC_ID EVENT_ID, which are patterns for ack, unack and end.
 TIME is 14:18, "2026-11-22 14:18", 2026-11-22T14:18:00Z, or 15m for 15 minutes ago.`,
   examples: [
     "kapacitor alert list",
+    "kapacitor alert ack ShopDown",
     "kapacitor alert history system -since 24h -level CRITICAL",
-    "kapacitor alert trace system cpu:host=a",
+    "kapacitor alert trace ShopDown instance=a",
     "kapacitor alert queue system slack",
     "kapacitor alert test system slack",
-    "kapacitor alert ack disk 'disk:host=db-*' -comment \"on it\"",
+    "kapacitor alert ack disk 'host=~db-.*' severity=critical -comment \"on it\"",
     "kapacitor alert end -task disk_alert",
     "kapacitor alert mark outage -at 14:18",
   ],
@@ -88,7 +91,7 @@ marks: {"marks": [as mark]}`,
     ),
     trace: verb(
       "Shows why each handler did or did not send a notification for an alert.",
-      ALERT_ARGS,
+      SELECTOR_ARGS,
       showTrace,
     ),
     queue: verb(
@@ -102,7 +105,7 @@ marks: {"marks": [as mark]}`,
       testHandler,
     ),
     ack: verb(
-      "Acknowledges firing alerts. This stops escalation (after) and reminders (repeat) until the alert resolves, its level rises, or the acknowledgement expires. Both IDs can be patterns.",
+      "Acknowledges firing alerts. This stops escalation (after) and reminders (repeat) until the alert resolves, its level rises, or the acknowledgement expires.",
       ACK_ARGS,
       acknowledgeAlerts,
     ),
@@ -114,7 +117,7 @@ marks: {"marks": [as mark]}`,
     ),
     note: verb("Adds a note to an acknowledged alert.", NOTE_ARGS, addNote),
     end: verb(
-      "Resolves orphaned alerts, whose task was deleted, disabled or changed, and accepts a lost input as the new normal. Handlers that sent the alert also send the recovery. Both IDs can be patterns.",
+      "Resolves orphaned alerts, whose task was deleted, disabled or changed, and accepts a lost input as the new normal. Handlers that sent the alert also send the recovery.",
       RESOLVE_ARGS,
       resolveAlerts,
     ),
@@ -124,19 +127,16 @@ marks: {"marks": [as mark]}`,
   },
 });
 
-/** Returns the two positionals: a topic ID, and an event or handler ID. Throws `UsageError`. */
-function topicAndId(
-  { rest: [topic, id, ...more] }: Parsed,
-  what: string,
-): readonly [string, string] {
+/** Returns the two positionals. Throws `UsageError`. */
+function topicAndHandler({ rest: [topic, id, ...more] }: Parsed): readonly [string, string] {
   if (topic === undefined || id === undefined || more.length > 0) {
-    throw new UsageError(`Must provide a topic ID and ${what} ID.`);
+    throw new UsageError("Must provide a topic ID and a handler ID.");
   }
   return [topic, id];
 }
 
 async function testHandler(args: Parsed, context: CommandContext): Promise<void> {
-  const [topic, handler] = topicAndId(args, "a handler");
+  const [topic, handler] = topicAndHandler(args);
   const response = await context.api.call("POST /alerts/tests", { body: { topic, handler } });
   report(context, response, [
     response.success
@@ -232,7 +232,7 @@ function formatOutcome({ handler, outcome, reason }: HandlerOutcome): string {
 }
 
 async function showTrace(args: Parsed, context: CommandContext): Promise<void> {
-  const [topic, event] = topicAndId(args, "an event");
+  const { topic, event } = await selectOne(args.rest, context);
   const response = await context.api.call("GET /alerts/topics/:topic/events/:event/trace", {
     params: { topic, event },
   });
@@ -241,7 +241,7 @@ async function showTrace(args: Parsed, context: CommandContext): Promise<void> {
 }
 
 async function showQueue(args: Parsed, context: CommandContext): Promise<void> {
-  const [topic, handler] = topicAndId(args, "a handler");
+  const [topic, handler] = topicAndHandler(args);
   const response = await context.api.call("GET /alerts/topics/:topic/handlers/:handler/queue", {
     params: { topic, handler },
   });

@@ -1,0 +1,113 @@
+/** Finds the alerts that a command names: by name and label matchers, or by topic and event ID. */
+
+import type { ListedEvent } from "#api/topics.ts";
+import { shellWord } from "#lib/formats/shell-word.ts";
+import { formatMatcher, parseMatcher } from "#matchers/syntax.ts";
+import { topicsMatching } from "../api-client/matching.ts";
+import { positional } from "../arguments/definitions.ts";
+import type { CommandContext } from "../command.ts";
+import { UsageError } from "../errors.ts";
+import { escapeCell } from "../output/escape-controls.ts";
+
+export const SELECTOR_ARGS = { alert: positional("ALERT", "topics") };
+
+const USAGE = "Must provide an alert's name or label matchers, such as ShopDown or instance=db1.";
+const LISTED_MAX = 10;
+
+type AlertId = { readonly topic: string; readonly event: string };
+
+/** The released form has two IDs, which can be patterns. The server resolves them. */
+type Selection = { readonly named: AlertId } | { readonly found: readonly ListedEvent[] };
+
+/** Returns the firing alerts that match, and throws if there are none. */
+export async function selectFiring(
+  words: readonly string[],
+  context: CommandContext,
+  onlyAcknowledged = false,
+): Promise<AlertId[]> {
+  const selection = await select(words, "INFO", context);
+  if ("named" in selection) return [selection.named];
+  const found = selection.found.filter((one) => !onlyAcknowledged || one.acknowledged);
+  if (found.length === 0) throw noMatch(onlyAcknowledged ? "acknowledged" : "firing", words);
+  return found.map(({ id, topic }) => ({ topic, event: id }));
+}
+
+/** Returns the only alert that matches. Unless `isPast`, firing alerts hide resolved ones. */
+export async function selectOne(
+  words: readonly string[],
+  context: CommandContext,
+  isPast = false,
+): Promise<AlertId> {
+  const selection = await select(words, "OK", context);
+  if ("named" in selection) return selection.named;
+  const firing = selection.found.filter(({ level }) => level !== "OK");
+  const found = isPast || firing.length === 0 ? selection.found : firing;
+  const [first] = found;
+  if (first === undefined) throw noMatch("firing or recently resolved", words);
+  if (found.length === 1) return { topic: first.topic, event: first.id };
+  const choices = choicesOf(found).slice(0, LISTED_MAX).map(escapeCell);
+  const headline = `${found.length} alerts match ${textOf(words)}; add matchers to select one, such as:`;
+  throw new Error([headline, ...choices].join("\n  "));
+}
+
+async function select(
+  words: readonly string[],
+  minLevel: "INFO" | "OK",
+  { api }: CommandContext,
+): Promise<Selection> {
+  const [first = "", second, ...more] = words;
+  const hasName = parseMatcher(first) === undefined;
+  const matchers = hasName ? words.slice(1) : words;
+  const areValid = first !== "" && matchers.every((word) => parseMatcher(word) !== undefined);
+  const find = async (): Promise<readonly ListedEvent[]> => {
+    const matcher = hasName ? [equality("alertname", first), ...matchers] : matchers;
+    const { events } = await api.call("GET /alerts/events", {
+      query: { "min-level": minLevel, matcher },
+    });
+    // A server that ignores the matchers lists every alert.
+    if (events.some(({ severity }) => severity === undefined))
+      throw new Error("this server is too old for labels; give a topic ID and an event ID");
+    return events;
+  };
+  if (!hasName || second === undefined || more.length > 0) {
+    if (!areValid) throw new UsageError(USAGE);
+    return { found: await find() };
+  }
+  // `cpu host=a` can be either form. It keeps its released meaning if there is such a topic.
+  const findUnlessTopic = async (): Promise<readonly ListedEvent[]> =>
+    (await topicsMatching(api, first)).length > 0 ? [] : find();
+  // The released form does not need the permission to read.
+  const found = areValid ? await findUnlessTopic().catch(() => []) : [];
+  return found.length > 0 ? { found } : { named: { topic: first, event: second } };
+}
+
+/** For each alert, the matchers that tell it from the others. */
+function choicesOf(alerts: readonly ListedEvent[]): readonly string[] {
+  const labels = alerts.map(({ rule = "", tags }) =>
+    Object.entries({ alertname: rule, ...tags }).map(([name, value]) => equality(name, value)),
+  );
+  const counts = Map.groupBy(labels.flat(), (label) => label);
+  const choices = labels.map((own) =>
+    own.filter((label) => counts.get(label)?.length !== alerts.length),
+  );
+  const areDistinct = new Set(choices.map(textOf)).add("").size > alerts.length;
+  if (areDistinct) return choices.map(textOf);
+  const own = (name: string, value: string): string =>
+    formatMatcher({ name, value, isRegex: false, isEqual: true });
+  return alerts.map(({ id, topic }) => textOf([own("topic", topic), own("id", id)]));
+}
+
+function equality(label: string, value: string): string {
+  const name = `tag:${label}`;
+  // Without its prefix, such a label would mean the alert's own property.
+  const isLabel = !/^(topic|id|level)$|:/.test(label);
+  return formatMatcher({ name, value, isRegex: false, isEqual: true, ...(isLabel && { isLabel }) });
+}
+
+function textOf(words: readonly string[]): string {
+  return words.map(shellWord).join(" ");
+}
+
+function noMatch(kind: string, words: readonly string[]): Error {
+  return new Error(`no ${kind} alert matches ${escapeCell(textOf(words))}`);
+}
