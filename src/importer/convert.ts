@@ -85,7 +85,11 @@ export async function convert(account: Account, context: ConversionContext): Pro
     const config = rotaConfigOf(policy, { people: personIds, rotas, report });
     return config ? { name: policy.name, receiver: policyIds.get(policy.key) ?? "", config } : [];
   });
-  const receivers = policies.map((one) => ({ name: one.receiver, rota_configs: [one.config] }));
+  // The providers page at once for each alert, while a route's group would hold new alerts back.
+  const receivers = policies.map(({ config, receiver }) => ({
+    name: receiver,
+    rota_configs: [{ ...config, group: false }],
+  }));
   if (receivers.length > 0) settings.set(RECEIVERS_FILE, { receivers });
 
   const changes = changesOf(settings, sources, context);

@@ -54,8 +54,9 @@ test("a year of shifts differs only where Grafana OnCall drops a shift at a cloc
         { people: ["anna", "ben", "chris"], wait: "30m" },
       ],
       loops: 5,
+      group: false,
     },
-    { steps: [{ rota: "office-hours" }], after: "10m" },
+    { steps: [{ rota: "office-hours" }], after: "10m", group: false },
   ]);
   const { headers } = site.requests[0];
   expect([headers.get("Authorization"), headers.get("X-Grafana-URL")]).toEqual([TOKEN, args[2]]);

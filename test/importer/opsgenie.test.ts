@@ -20,7 +20,7 @@ async function policyOf(rules, repeat = undefined, edit = (_account) => {}) {
     edit(account);
   });
   const { found } = await site.run(["-force"]);
-  const config = site.read("receivers.yml").receivers[0].rota_configs[0];
+  const { group: _, ...config } = site.read("receivers.yml").receivers[0].rota_configs[0];
   return { config, differences: found("difference") };
 }
 
@@ -55,7 +55,10 @@ test("an account becomes valid files that have the shifts of its timeline", asyn
   });
   expect(site.read("rotas/database.yaml").rest).toBe("database.nights");
   expect(site.read("receivers.yml").receivers[0].rota_configs).toEqual([
-    { steps: [{ rota: "shop", next: "5m", wait: "10m" }, { people: ["anna", "ben"] }] },
+    {
+      steps: [{ rota: "shop", next: "5m", wait: "10m" }, { people: ["anna", "ben"] }],
+      group: false,
+    },
   ]);
   expect(found("unreachable")).toEqual([
     'person "chris": gets critical alerts only by email, which wakes nobody',

@@ -35,6 +35,7 @@ test("layers become a chain of rotas, highest first, with the shifts of the fina
     expect.stringContaining("the rota support consists of swaps"),
   );
   expect(site.read("receivers.yml").receivers[0].rota_configs[0]).toEqual({
+    group: false,
     steps: [
       { rota: "primary", wait: "10m" },
       { rota: ["managers", "support"], people: ["anna"], wait: "30m" },

@@ -2,6 +2,7 @@
 
 import type { AlertRoute, AlertRoutes, RoutesQuery } from "#api/alert-routes.ts";
 import { recipientOutcome, recipientReason } from "#api/recipient-text.ts";
+import { spellDuration } from "#lib/formats/readable.ts";
 import { type Parsed, positional, string } from "../arguments/definitions.ts";
 import { type Command, type CommandContext, command, verb } from "../command.ts";
 import { UsageError } from "../errors.ts";
@@ -112,8 +113,16 @@ function recipientLines({ recipients = [] }: AlertRoutes): string[] {
         : `Handler ${one.handler} of ${one.topic} (${one.kind})`;
       const reason = recipientReason(one);
       const details = [...(reason === "" ? [] : [reason]), ...(one.steps ?? [])];
-      return [`${name}: ${recipientOutcome(one)}`, ...details.map((line) => `  ${line}`)];
+      return [
+        `${name}: ${recipientOutcome(one, formatDelay)}`,
+        ...details.map((line) => `  ${line}`),
+      ];
     });
+}
+
+/** Turns `1833s` into `30m33s`. */
+function formatDelay(delay: string): string {
+  return spellDuration(delay).replace("min", "m").replaceAll(" ", "");
 }
 
 function mutingLines({ "inhibited-by": source, "silenced-by": ids }: AlertRoutes): string[] {
