@@ -121,7 +121,7 @@ function recipientLines({ recipients = [] }: AlertRoutes): string[] {
 }
 
 /** Turns `1833s` into `30m33s`. */
-function formatDelay(delay: string): string {
+export function formatDelay(delay: string): string {
   return spellDuration(delay).replace("min", "m").replaceAll(" ", "");
 }
 
