@@ -8,9 +8,14 @@
  */
 
 import type { Clock } from "#lib/clock.ts";
-import { type Batch, batchOf, beginsWith, RecentMap, timestampBefore } from "./sent-batches.ts";
-
-const NEWLINE = 0x0a;
+import {
+  type Batch,
+  batchOf,
+  beginsWith,
+  namesHost,
+  RecentMap,
+  timestampBefore,
+} from "./sent-batches.ts";
 
 interface Origin {
   readonly id: string;
@@ -64,10 +69,4 @@ function continues(body: Uint8Array, batch: Batch): boolean {
   if (body.length <= batch.length || !beginsWith(body, batch)) return false;
   const [before, now] = [batch, body].map(({ length }) => timestampBefore(body, length - 1));
   return before !== undefined && now !== undefined && now > before;
-}
-
-/** True if the first line has Telegraf's tag `host`, so that no other agent writes that line. */
-function namesHost(body: Uint8Array): boolean {
-  const line = new TextDecoder().decode(body.subarray(0, body.indexOf(NEWLINE)));
-  return /^(?:[^ \\]|\\.)*,host=/.test(line);
 }

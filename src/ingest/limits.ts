@@ -113,6 +113,8 @@ export const LATE_RESPONSE_MS = 4_000;
 export const SLOW_RESPONSE_MS = 100;
 /** An iteration of the event loop that takes this long may have hidden an agent's timeout. */
 export const PAUSE_MS_MIN = 500;
+/** For this long after a pause, requests that have waited in their sockets are still being read. */
+export const AFTER_PAUSE_MS = 2_000;
 
 /** The batches that are remembered because their agents have timed out, and for how long. */
 export const RESENT_WRITES_MAX = 100_000;

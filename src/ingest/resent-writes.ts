@@ -17,7 +17,15 @@ import { withoutPoints } from "#engine/runtime/retried-writes.ts";
 import type { Clock } from "#lib/clock.ts";
 import { AnsweredWrites } from "./answered-writes.ts";
 import { LATE_RESPONSE_MS, PAUSE_MS_MIN, SLOW_RESPONSE_MS } from "./limits.ts";
-import { type Batch, batchOf, beginsWith, RecentMap, timestampBefore } from "./sent-batches.ts";
+import { ProcessPauses } from "./process-pauses.ts";
+import {
+  type Batch,
+  batchOf,
+  beginsWith,
+  namesHost,
+  RecentMap,
+  timestampBefore,
+} from "./sent-batches.ts";
 
 type Chunk = SentChunk | WriteChunk;
 
@@ -39,11 +47,13 @@ export class ResentWrites {
   readonly #inProgress = new Map<bigint, AgentWrite>();
   readonly #unacknowledged: RecentMap<bigint, Batch>;
   readonly #answered: AnsweredWrites;
+  readonly #pauses: ProcessPauses;
 
   constructor(clock: Clock) {
     this.#clock = clock;
     this.#unacknowledged = new RecentMap(clock);
     this.#answered = new AnsweredWrites(clock);
+    this.#pauses = new ProcessPauses(clock);
   }
 
   /** Calls `write` with the part of the chunk that has not been evaluated yet. */
@@ -54,6 +64,7 @@ export class ResentWrites {
     const { arrivedMs, chunk, body, sender } = given;
     const key = keyOf(given);
     if (key === undefined) return write(chunk);
+    this.#pauses.watch();
     const pending = this.#inProgress.get(key);
     if (pending !== undefined) {
       await this.#noticeClosedConnections(pending);
@@ -80,10 +91,16 @@ export class ResentWrites {
     }
   }
 
-  /** A proxy can keep its connection open after the agent has left, so there a late response counts. */
-  #hasTimedOut({ arrivedMs, sender }: AgentWrite): boolean {
+  /**
+   * A proxy can keep its connection open after the agent has left, and need not reveal itself. A late
+   * response therefore counts too, unless a second agent with a direct connection could send the same
+   * batch. Remote write has the labels and the scrape times of its own targets.
+   */
+  #hasTimedOut({ arrivedMs, body, chunk, sender }: AgentWrite): boolean {
     if (sender.hasLeft()) return true;
-    return sender.isProxied && this.#clock.monoMs() - arrivedMs > LATE_RESPONSE_MS;
+    const isLate =
+      this.#clock.monoMs() - arrivedMs > LATE_RESPONSE_MS || this.#pauses.mayHaveDelayed(arrivedMs);
+    return isLate && (sender.isProxied || "open" in chunk || namesHost(body));
   }
 
   /**

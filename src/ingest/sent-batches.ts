@@ -3,6 +3,7 @@
 import type { Clock } from "#lib/clock.ts";
 import { RESENT_WRITES_MAX, RESENT_WRITES_MS } from "./limits.ts";
 
+const NEWLINE = 0x0a;
 const SPACE = 0x20;
 const [DIGIT_0, DIGIT_9] = [0x30, 0x39];
 
@@ -28,6 +29,12 @@ export function timestampBefore(body: Uint8Array, end: number): number | undefin
     timestamp += (byte - DIGIT_0) * weight;
   }
   return undefined;
+}
+
+/** True if the first line has Telegraf's tag `host`, so that no other agent writes that line. */
+export function namesHost(body: Uint8Array): boolean {
+  const line = new TextDecoder().decode(body.subarray(0, body.indexOf(NEWLINE)));
+  return /^(?:[^ \\]|\\.)*,host=/.test(line);
 }
 
 /** A map that forgets its oldest entries, by age and by number. */

@@ -20,7 +20,13 @@ function server(options = {}) {
   const clock = new VirtualClock();
   const t = new TestEngine(options);
   t.start("t", `stream|from()|alert().crit(lambda: "value" > 90).stateChangesOnly().topic('a')`);
-  const app = createApp({ ...fakeServices(), clock, engine: t.engine });
+  let pausedMs = 0;
+  const pausable = {
+    monoMs: () => clock.monoMs() + pausedMs,
+    now: () => clock.now(),
+    after: (ms, run) => clock.after(ms, run),
+  };
+  const app = createApp({ ...fakeServices(), clock: pausable, engine: t.engine });
   let lastPort = 50_000;
   const start = (body, { agent = "Telegraf/1.30", address = "10.0.0.1", ...more } = {}) => {
     const { path = "/write?db=db&rp=rp", headers, port = ++lastPort } = more;
@@ -65,6 +71,8 @@ function server(options = {}) {
     },
     timeOut: async (...args) => (await Promise.all([abandon(...args), run()]))[0],
     wait: (ms) => clock.advance(ms),
+    /** Time passes, but no timer runs. */
+    pause: (ms) => (pausedMs += ms),
     levels: () => t.alerts.events.map(({ level }) => level),
     points: () => t.engine.ingress()[0]?.points ?? 0,
   };
@@ -139,8 +147,7 @@ test("a refused resend leaves the evaluated lines known, and only those", async 
   expect(s.levels()).toEqual([CRITICAL, OK, CRITICAL]);
 });
 
-test("a resent remote write is evaluated once", async () => {
-  const { write, timeOut, levels } = server();
+function remoteSpike() {
   const samples = [99, 1].map((value, i) => [value, 1_000 * (i + 1)]);
   const body = snappyCompress(request1([[{ __name__: "m" }, samples]])).slice();
   const options = {
@@ -148,14 +155,18 @@ test("a resent remote write is evaluated once", async () => {
     agent: "Prometheus/3.1",
     headers: { "Content-Encoding": "snappy" },
   };
-  await timeOut(body, options);
-  expect(await write(body, options)).toBe(204);
+  return [body, options];
+}
+
+test("a resent remote write is evaluated once", async () => {
+  const { write, timeOut, levels } = server();
+  await timeOut(...remoteSpike());
+  expect(await write(...remoteSpike())).toBe(204);
   expect(levels()).toEqual([CRITICAL, OK]);
 });
 
 test.each([
   ["the sender is not an agent", { agent: "curl/8.5.0" }],
-  ["the sender is a script that is named after Telegraf", { agent: "check-telegraf.sh" }],
   ["the lines have no timestamps", { first: "m value=99\nm value=1\n" }],
   ["only the first line is the same", { second: "m value=99 1000\nm value=2 2000\n" }],
   ["the first copy came from another address", { address: "10.0.0.2" }],
@@ -171,6 +182,74 @@ test.each([
   wait(waitMs);
   expect(await write(second, { agent })).toBe(204);
   expect(levels()).toEqual(options.expected ?? [CRITICAL, OK, CRITICAL, OK]);
+});
+
+describe("a sender that is named after Telegraf", () => {
+  test.each(["Telegraf-prod", "acme-telegraf/1.0"])(
+    "has its resend evaluated once: %s",
+    async (agent) => {
+      const { write, timeOut, levels } = server();
+      await timeOut(SPIKE, { agent });
+      expect(await write(SPIKE + NEWER, { agent })).toBe(204);
+      expect(levels()).toEqual([CRITICAL, OK, CRITICAL]);
+    },
+  );
+
+  test.each([
+    ["is refused under overload if it is Telegraf", "gzip", 503, []],
+    ["loses no write under overload if it is curl", undefined, 204, [CRITICAL, OK]],
+    ["loses no write under overload if it is Python", "gzip, deflate", 204, [CRITICAL, OK]],
+  ])("%s", async (_, encoding, status, expected) => {
+    const { t, write, levels } = server();
+    t.engine.admission.refusesAtOnce = () => true;
+    const headers = encoding && { "Accept-Encoding": encoding };
+    expect(await write(SPIKE, { agent: "acme-telegraf/1.0", headers })).toBe(status);
+    expect(levels()).toEqual(expected);
+  });
+});
+
+describe("after a pause, with connections that are not seen to close", () => {
+  const named = (lines) => lines.replaceAll("m ", "m,host=a ");
+  async function paused() {
+    const s = server();
+    await s.write("m value=1 500\n");
+    s.pause(22_000);
+    return s;
+  }
+
+  describe.each([
+    ["the lines name a host", named, {}],
+    ["the proxy adds a header", String, { Via: "1.1 proxy" }],
+    ["the proxy closes each connection", String, { Connection: "close" }],
+  ])("if %s", (_, lines, headers) => {
+    test.each(["together", "in turn"])("copies that are read %s count once", async (order) => {
+      const { start, run, write, wait, levels } = await paused();
+      for (const body of [SPIKE, SPIKE, SPIKE + NEWER]) {
+        start(lines(body), { headers });
+        if (order === "in turn") await run();
+      }
+      await run();
+      wait(5_000);
+      expect(await write(lines(SPIKE + NEWER), { headers })).toBe(204);
+      expect(levels()).toEqual([CRITICAL, OK, CRITICAL]);
+    });
+  });
+
+  test("a resent remote write is evaluated once", async () => {
+    const { write, levels } = await paused();
+    for (let i = 0; i < 3; i++) expect(await write(...remoteSpike())).toBe(204);
+    expect(levels()).toEqual([CRITICAL, OK]);
+  });
+
+  test.each([
+    ["name no host", SPIKE, 0],
+    ["arrive well after the pause", named(SPIKE), 10_000],
+  ])("equal batches all count if they %s", async (_, body, waitMs) => {
+    const { write, wait, points } = await paused();
+    wait(waitMs);
+    for (let i = 0; i < 3; i++) expect(await write(body)).toBe(204);
+    expect(points()).toBe(1 + 3 * 2);
+  });
 });
 
 describe("a slow response whose agent is not seen to leave", () => {

@@ -98,7 +98,7 @@ export async function handleWrite(
   let permit: WaitPermit | undefined;
   const { engine } = services;
   const sender = new WriteSender(call);
-  const arrivedMs = sender.retries ? services.clock.monoMs() : 0;
+  const arrivedMs = sender.mayResend ? services.clock.monoMs() : 0;
   try {
     if (sender.retries && engine.admission.refusesAtOnce(sender)) return REFUSED;
     checkCapacity(active, sender, services);
@@ -128,7 +128,7 @@ export async function handleWrite(
       ? { db, rp, mayWait, ticket, precision, body, keepsGood }
       : { db, rp, mayWait, ticket, ...written };
     if (services.settings.writeTracing) trace(chunk, services);
-    const done = sender.retries
+    const done = sender.mayResend
       ? active.resent.write({ chunk, body, arrivedMs, sender }, (rest) =>
           write(rest, call, sender, services),
         )

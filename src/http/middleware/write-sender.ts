@@ -14,15 +14,20 @@ const COMPRESSION_RATIO = 4;
 
 const userAgentOf = (request: Request): string => request.headers.get("user-agent") ?? "";
 
+/** Tells Telegraf with its own `user_agent` from a script that is named after Telegraf. */
+const isGoClient = ({ headers }: Request): boolean => headers.get("accept-encoding") === "gzip";
+
 export const isTelegraf = (request: Request): boolean => TELEGRAF.test(userAgentOf(request));
 
 export class WriteSender implements Sender {
-  /** Empty unless the sender retries, because reading its address takes time. */
+  /** Empty unless the sender may resend, because reading its address takes time. */
   readonly id: string;
   /** Tells the connections of one `id` apart. */
   readonly connection: string;
   readonly isInflux: boolean;
   readonly isTelegraf: boolean;
+  /** True if the sender may repeat a batch after a timeout. A wrong guess loses no points. */
+  readonly mayResend: boolean;
   /** True if the sender is known to send a refused write again. */
   readonly retries: boolean;
   readonly #request: Request;
@@ -33,13 +38,18 @@ export class WriteSender implements Sender {
     this.#request = request;
     this.isInflux = name === "InfluxDBClient";
     this.isTelegraf = TELEGRAF.test(name);
-    this.retries = TELEGRAF_ITSELF.test(name) || REMOTE_WRITERS.test(name);
-    this.id = this.retries ? `${call.sender()} ${name}` : "";
-    this.connection = this.retries ? `${call.peer.port} ${this.id}` : "";
+    this.mayResend = this.isTelegraf || REMOTE_WRITERS.test(name);
+    this.retries = this.isTelegraf
+      ? TELEGRAF_ITSELF.test(name) || isGoClient(request)
+      : this.mayResend;
+    this.id = this.mayResend ? `${call.sender()} ${name}` : "";
+    this.connection = this.mayResend ? `${call.peer.port} ${this.id}` : "";
   }
 
+  /** Agents keep their connections open. By default, nginx does not, and adds no other header. */
   get isProxied(): boolean {
-    return PROXY_HEADERS.some((name) => this.#request.headers.has(name));
+    const { headers } = this.#request;
+    return headers.get("connection") === "close" || PROXY_HEADERS.some((name) => headers.has(name));
   }
 
   hasLeft(): boolean {
