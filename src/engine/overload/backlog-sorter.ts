@@ -148,6 +148,12 @@ export class BacklogSorter {
     for (const key of this.#queues.keys()) this.#release(key, NO_LIMIT, NO_LIMIT);
   }
 
+  /** Evaluates the points whose wait has ended, ahead of the timer. */
+  flushDue(): void {
+    this.#backlogs.refresh();
+    for (const key of this.#queues.keys()) this.#release(key, this.#watermarkMs(key), NO_LIMIT);
+  }
+
   /** Returns rows of an edge's name, a group and its waiting points. */
   save(out: SnapshotWriter): readonly unknown[] {
     const all = [...this.#queues.values()].flatMap(({ items }) => items.toSorted(byTime));

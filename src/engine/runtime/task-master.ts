@@ -351,6 +351,8 @@ export class TaskMaster {
   async suspendAll(): Promise<void> {
     this.#isClosing = true;
     while (this.isLoading) this.loadSome();
+    const tasks = [...this.#tasks.values()];
+    for (const task of tasks) task.prepareShutdown();
     this.#keeper.close();
     const ending: Promise<unknown>[] = [];
     for (const task of [...this.#tasks.values()]) {
@@ -359,6 +361,7 @@ export class TaskMaster {
       if (ended !== undefined) ending.push(ended);
     }
     await Promise.all([...ending, this.stopAll()]);
+    for (const { pipeline } of tasks) pipeline.sorters?.warnOfWaitingPoints();
     await this.#keeper.settled();
   }
 

@@ -281,6 +281,12 @@ export class Task implements AgingTask, ForkTarget, PipelineOwner {
     this.#guard(() => sorters.releaseBefore(script?.nodes ?? []));
   }
 
+  /** Evaluates the points that need not wait any longer. Never throws. */
+  prepareShutdown(): void {
+    const { isBusy, sorters } = this.pipeline;
+    if (this.#running && !isBusy && sorters?.holdsPoints) this.#guard(() => sorters.flushDue());
+  }
+
   /** See `Pipeline.drain`. The task can still be inspected. */
   drain(keepsState = false): void {
     if (!this.#running || this.#drained) return;

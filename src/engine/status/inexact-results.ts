@@ -93,6 +93,6 @@ export class InexactResults {
   }
 }
 
-function fieldsOf({ fromMs, toMs }: Period): Record<"from" | "to", string> {
+export function fieldsOf({ fromMs, toMs }: Period): Record<"from" | "to", string> {
   return { from: formatTime(Math.floor(fromMs), 0), to: formatTime(Math.ceil(toMs), 0) };
 }

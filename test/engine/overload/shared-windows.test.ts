@@ -400,6 +400,45 @@ describe("a restart", () => {
   });
 });
 
+describe("a clean stop, which a rollback may follow,", () => {
+  /** The points of an incident from second 16 to 24 wait for host `d`. */
+  async function waiting(options = undefined) {
+    const site = new Site(SERVICE + MEAN + alert(), options);
+    await site.run(12);
+    site.valueOf = () => (site.second >= 16 && site.second < 24 ? 90 : 20);
+    site.stall(18);
+    expect(await site.run(1, "abc")).toEqual([]);
+    return site;
+  }
+
+  /** Returns the events of the stop, and the rules that it warns of. */
+  async function stop(site) {
+    await site.t.engine.close();
+    const warnings = site.t.log.filter(({ message }) => message.startsWith("points still wait"));
+    return [await site.run(0), warnings.map(({ fields }) => fields.task)];
+  }
+
+  test("warns of waiting points, until a further run has evaluated them", async () => {
+    const site = await waiting();
+    expect(await stop(site)).toEqual([[], ["t"]]);
+    site.start();
+    expect(await site.run(60, "abc")).toEqual(["CRITICAL 20", "OK 28"]);
+    expect(await stop(site)).toEqual([[], []]);
+  });
+
+  test("evaluates the points whose wait has just ended", async () => {
+    const site = await waiting();
+    await site.t.write(`cpu,host=d,service=shop v=20 ${(START_MS + 31_000) * 1e6}`);
+    site.stall(1);
+    expect(await stop(site)).toEqual([["CRITICAL 20", "OK 28"], []]);
+  });
+
+  test("evaluates all points of a task whose state is not saved", async () => {
+    const site = await waiting({ savesState: false });
+    expect(await stop(site)).toEqual([["CRITICAL 20", "OK 28"], []]);
+  });
+});
+
 describe("an edit during the wait", () => {
   const SCALED = `${SERVICE}|eval(lambda: "v" * 1.0).as('v')${MEAN}${alert()}`;
 
