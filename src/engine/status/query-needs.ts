@@ -35,8 +35,15 @@ export type Verdict =
   | { readonly kind: "data"; readonly found: SeriesCount; readonly isQuiet: boolean }
   | { readonly kind: "unknown" }
   /** There is nothing to evaluate, but that may be normal, as for a counter before its first use. */
-  | { readonly kind: "idle"; readonly reason: string }
+  | IdleVerdict
   | EmptyVerdict;
+
+export interface IdleVerdict {
+  readonly kind: "idle";
+  readonly reason: string;
+  /** The selector that has no series. Absent if there are series, and their values are NaN. */
+  readonly missing?: string;
+}
 
 export interface EmptyVerdict {
   readonly kind: "empty";

@@ -337,13 +337,15 @@ export class InputWatch implements Pick<RuleStatuses, "query"> {
   #merge({ inputs, sample }: WatchedRule, other: RuleHistory, hasOtherSeries: boolean): void {
     if (other.stateId !== sample.stateId) return;
     const nowMs = this.#deps.clock.now().ms;
-    inputs.forEach(({ history, spec }, i) => {
+    inputs.forEach(({ history, spec, verdict }, i) => {
       const theirs = other.inputs[i];
       const waitMs = waitMsOf(history, spec.everyMs, this.#waits);
       if (theirs?.key !== history.key) return;
       // Data counts in whichever partition it arrives, but each has its own numbers of series.
       const { usable, unusable } = hasOtherSeries ? history : theirs;
       mergeHistory(history, { ...theirs, usable, unusable }, { nowMs, waitMs });
+      // Members would otherwise keep handing each other a loss that has ended.
+      if (verdict?.kind === "idle") history.cause = "";
     });
   }
 

@@ -41,6 +41,8 @@ export interface WatchedInput {
   readonly index: number;
   readonly need: QueryNeed | undefined;
   history: InputHistory;
+  /** True if the history is that of an input which an edit has replaced. */
+  isEdited: boolean;
   /** The counter at the last sample. */
   mark: number;
   /** For a need: what the probes last showed, and when the last one that found series was sent. */
@@ -162,9 +164,10 @@ export class WatchedRule {
   #observeNeed(input: WatchedInput, need: QueryNeed, hasResult: boolean, moment: Moment) {
     const { history, spec } = input;
     const { active, failure } = this.sample;
-    const verdict = failure === "" ? this.#check(input, need, moment) : undefined;
+    const verdict = failure === "" ? keepLoss(input, this.#check(input, need, moment)) : undefined;
     if (verdict !== undefined && (verdict.kind !== "unknown" || input.verdict?.kind !== "empty"))
       input.verdict = verdict;
+    if (verdict?.kind === "idle") history.cause = "";
     if (verdict?.kind !== "data") {
       input.weight = -1;
       if (hasResult) {
@@ -241,6 +244,16 @@ export class WatchedRule {
   }
 }
 
+/** An absence that may be normal raises no health alert, but does not resolve one either. */
+function keepLoss(
+  { history, isEdited }: WatchedInput,
+  verdict: Verdict | undefined,
+): Verdict | undefined {
+  if (verdict?.kind !== "idle" || verdict.missing === undefined) return verdict;
+  if (history.cause === "" || isEdited) return verdict;
+  return { kind: "empty", reason: `no series matches ${verdict.missing}` };
+}
+
 /** True if silence raises a health alert: the data was steady, or its name does not exist. */
 function isJudged({ spec, history, verdict }: WatchedInput): boolean {
   if (!spec.isNeeded || spec.kind === "rows" || verdict?.kind === "idle") return false;
@@ -254,6 +267,7 @@ function watchedInputs(sample: InputSample, index: number, needsOf: NeedsOf): Wa
     index,
     need,
     history: emptyHistory(key),
+    isEdited: false,
     mark: 0,
     verdict: need && { kind: "unknown" },
     foundMs: -1,
@@ -282,7 +296,15 @@ function inherit(inputs: readonly WatchedInput[], before: readonly InputHistory[
     if (at >= 0) input.history = { ...(left.splice(at, 1)[0] as InputHistory), key };
     return at >= 0;
   };
-  for (const input of inputs.filter((one) => !take(one, (key) => key))) take(input, kindOf);
+  for (const input of inputs.filter((one) => !take(one, (key) => key))) {
+    const { key } = input.history;
+    // Any of the changed inputs may be the lost one. Those that have data drop the loss.
+    const lost = left.find((one) => one.cause !== "" && kindOf(one.key) === kindOf(key));
+    if (lost === undefined) take(input, kindOf);
+    else input.history = { ...lost, key };
+    // Release 1.5.0 stored no reason for PromQL, and has other keys for an unchanged query.
+    input.isEdited = Boolean(lost?.reason);
+  }
 }
 
 /**

@@ -108,6 +108,7 @@ function worstOf(verdicts: readonly Verdict[]): Verdict {
     verdicts.find((one) => one.kind === "empty" && one.selector !== undefined) ??
     first("empty") ??
     first("unknown") ??
+    verdicts.find((one) => one.kind === "idle" && one.missing !== undefined) ??
     first("idle") ??
     verdicts.find((one) => one.kind === "data" && one.isQuiet) ??
     (verdicts[0] as Verdict)
@@ -247,6 +248,7 @@ function selectorVerdict(
   if (operand.isRare)
     return {
       kind: "idle",
+      missing: selector,
       reason: `no series matches ${selector}; that is normal for a rare event`,
     };
   if (operand.mayBeUnused) {
@@ -255,6 +257,7 @@ function selectorVerdict(
     if (isUnused)
       return {
         kind: "idle",
+        missing: selector,
         reason: `the counter ${selector} is missing, probably until its next use`,
       };
   }

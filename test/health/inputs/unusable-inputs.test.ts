@@ -3,10 +3,16 @@
 import { expect, test } from "bun:test";
 import { causeOf } from "#health/checks/failing-series.ts";
 import { AcceptedLosses } from "#health/inputs/accepted-losses.ts";
-import { emptyHistory, isAccepted, mergeHistory } from "#health/inputs/input-history.ts";
+import {
+  emptyHistory,
+  isAccepted,
+  mergeHistory,
+  ruleHistories,
+} from "#health/inputs/input-history.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { unusedCounterProbe } from "#rules/promql/outcomes.ts";
 import { loadPromParser } from "#rules/promql/syntax.ts";
+import { put } from "#storage/store.ts";
 import { HOUR, MINUTE, promRule, queryRule, Site, streamRule } from "./site.ts";
 
 const QUERY = 'SELECT max("v") AS value FROM "db"."rp"."cpu"';
@@ -228,6 +234,57 @@ test("a counter that a deployment removes until its next use is not lost, also a
   await site.run(10 * MINUTE, used);
   await site.run(25 * MINUTE, {});
   expect(Object.keys(site.issues)).toEqual(["input:lost:errors_total"]);
+});
+
+const UNUSED_JOBS = {
+  series: { [unusedCounterProbe((await loadPromParser())("jobs_total[5m]"))]: 1 },
+};
+
+/** Restarts a site with the histories in which release 1.5.0 has reported the last selector as lost. */
+async function upgraded(query, selectors) {
+  const site = new Site({ r: promRule(query) }, {}, 2);
+  const inputs = selectors.map((selector) => ({
+    ...emptyHistory(`prom:${selector}`),
+    ...{ isSteady: true, lastMs: site.nowMs - HOUR },
+    ...(selector === selectors.at(-1) && { quietMs: HOUR, cause: "gone" }),
+  }));
+  for (const { store, t } of site.members)
+    await store.commit([
+      put(ruleHistories, "r", { stateId: t.engine.rules.sample("r").stateId, inputs }),
+    ]);
+  site.restart();
+  return site;
+}
+
+test.each([
+  ["a slow counter", "rate(jobs_total[5m]) > 9", ["jobs_total"], "rate(jobs_total[5m])"],
+  ["a rare metric", "pod_waiting_reason > 0", ["pod_waiting_reason"], "pod_waiting_reason"],
+  ["one side of a ratio", "a / b > 1", ["a", "b"], "(a) and (b)"],
+])(
+  "the loss of %s that 1.5.0 reported fires until the data is back",
+  async (_, query, selectors, probe) => {
+    const site = await upgraded(query, selectors);
+    for (let minute = 0; minute < 30; minute++) {
+      await site.run(MINUTE, { series: { ...UNUSED_JOBS.series, a: 1 } });
+      expect(Object.keys(site.issues)).toEqual(["input:lost:gone"]);
+      if (minute === 20) site.restart();
+    }
+    expect(site.status("r").state).toBe("lost-data");
+    await site.run(10 * MINUTE, { series: { [probe]: 1 } });
+    expect(site.issues).toEqual({});
+  },
+);
+
+test("a loss ends when the rule is changed to an unused counter, also after a restart", async () => {
+  const site = await upgraded("rate(old_total[5m]) > 9", ["old_total"]);
+  await site.run(10 * MINUTE, UNUSED_JOBS);
+  expect(Object.keys(site.issues)).toEqual(["input:lost:gone"]);
+  await site.edit("r", promRule("rate(jobs_total[5m]) > 9"));
+  await site.run(10 * MINUTE, UNUSED_JOBS);
+  expect(site.issues).toEqual({});
+  site.restart();
+  await site.run(30 * MINUTE, UNUSED_JOBS);
+  expect(site.issues).toEqual({});
 });
 
 test("without report-unusable-input, only the losses that every release reports are sent", async () => {
