@@ -6,6 +6,7 @@ import { CRITICAL, WARNING } from "#alert/level.ts";
 import { sourcePortOf } from "#daemon/start/alerting.ts";
 import { unreachedCheck } from "#daemon/start/unreached-check.ts";
 import { healthAlertLosses } from "#delivery/reports/reach.ts";
+import { withResolved } from "#health/checks/unreached.ts";
 import { HealthAggregator } from "#health/health-aggregator.ts";
 import { SelfMonitoring } from "#health/self-monitoring.ts";
 import { countUnreachable } from "#health/unreachable-alerts.ts";
@@ -68,6 +69,19 @@ function restartAll({ sim }) {
 const critical = (alertname, more = {}) => ({ alertname, severity: "critical", ...more });
 
 describe("the daily summary", () => {
+  test("says 'for a day' unless it covers the whole day", () => {
+    const site = start('{matchers: [alertname = Dropped], receiver: "null"}');
+    site.fireAll([critical("Dropped")]);
+    site.sim.run(3_000);
+    const messageWith = (coversDay) =>
+      site.call(async ({ clock, cluster }) => {
+        const firing = await unreachedCheck(cluster, dayLater(clock), coversDay).check();
+        return withResolved(firing, [])[0].message;
+      });
+    expect(messageWith(false)).toBe("Daily summary of what has notified nobody for a day");
+    expect(messageWith(true)).toBe("Daily summary of what has notified nobody");
+  });
+
   test.each([1, 3])("on %i members names each cause, also after a restart", (members) => {
     const site = start(
       `{matchers: [alertname = Dropped], receiver: "null"}, {matchers: [alertname = Paged], receiver: pager},

@@ -77,13 +77,18 @@ export function withResolved(
       ...ended.map(({ rule, why }) => `${rule} had a critical alert that has ended: ${why}`),
     ],
     [...(firing?.subjects ?? []), ...ended.map(({ rule }) => rule)],
+    firing?.message ?? MESSAGE,
   );
 }
 
-function summaryOf(all: readonly string[], rules: readonly string[]): readonly HealthIssue[] {
+function summaryOf(
+  all: readonly string[],
+  rules: readonly string[],
+  message: string,
+): readonly HealthIssue[] {
   if (all.length === 0) return [];
   const items = all.slice(0, ITEMS_MAX);
-  return [{ ...SUMMARY, level: WARNING, message: MESSAGE, items, subjects: subjectsOf(rules) }];
+  return [{ ...SUMMARY, level: WARNING, message, items, subjects: subjectsOf(rules) }];
 }
 
 export class UnreachedCheck {
@@ -126,6 +131,7 @@ export class UnreachedCheck {
     return summaryOf(
       [...ofAlerts, ...disabled.map((id) => `${id} is disabled`)],
       [...found.map(({ rule }) => rule), ...disabled],
+      coversDay ? MESSAGE : `${MESSAGE} for a day`,
     );
   }
 
