@@ -145,3 +145,22 @@ test("a server is down only if a trivial query fails too, and warms up when it r
   expect((await query.run(now, take, never)).isWarmingUp).toBe(true);
   await server.close();
 });
+
+test("the series ALERTS is written to an entry with remote-write-url, although another has none", async () => {
+  const bodies: string[] = [];
+  await using store = Bun.serve({
+    hostname: "127.0.0.1",
+    port: 0,
+    async fetch(request) {
+      bodies.push(await request.text());
+      return new Response(null, { status: 204 });
+    },
+  });
+  const queries = queriesOf(`${both()}  remote-write-url = "${store.url}write"`);
+  for (const cluster of ["here", "there"])
+    queries.alertSeries({ cluster, text: "up" })(1_500, () => [
+      { tags: { alertname: `From_${cluster}` }, level: 3 },
+    ]);
+  await until("a write", () => bodies.length > 0);
+  expect(bodies).toEqual([expect.stringContaining("From_there")]);
+});

@@ -274,6 +274,8 @@ test("an export without secrets leaves another cluster's routes alone, unless it
     err: expect.stringContaining("exported from another cluster"),
   });
   expect((await production.run(`apply -team web ${copy}/alertmanager.yml`)).code).toBe(3);
+  production.services.transactions.services.failsSkippedRoutes = false;
+  expect((await production.run(`apply ${copy}`)).code).toBe(0);
   production.services.transactions.services.failsSkippedRoutes = true;
   expect((await production.run(`apply ${copy}`)).code).toBe(3);
   writeAt(production, { "git/alertmanager.yml": secretless("production") });
@@ -452,6 +454,7 @@ test("an unapplied change in an exported file is kept, however old the file is",
 
 test("after route clear, export removes the routes and their templates, unless they are edited", async () => {
   await using world = await exported();
+  world.services.transactions.services.mergesExports = true;
   world.write({ "git/alertmanager.yml": UNAPPLIED });
   expect((await world.run("route clear")).code).toBe(0);
   expect((await world.run("export DIR/out")).out).toStartWith(

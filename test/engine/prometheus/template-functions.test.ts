@@ -148,3 +148,21 @@ test.each([
   ["{{ .ID | nothing }}", 'template: text:1: function "nothing" not defined'],
   ["{{ if }}", "template: text:1: missing value for if"],
 ])("%s is rejected", (text, reason) => expect(labelTemplateError(text)).toBe(reason));
+
+test("annotations with the same failing template each report their own name", () => {
+  const text = "{{ humanize `many` }}";
+  const templates = new LabelTemplates(
+    {
+      labels: [],
+      annotations: [
+        ["summary", text],
+        ["description", text],
+      ],
+    },
+    { expr: "up == 0", now: () => 0, failed: () => {} },
+  );
+  expect(templates.annotationsOf(SAMPLE)).toEqual([
+    expect.stringContaining("summary"),
+    expect.stringContaining("description"),
+  ]);
+});
