@@ -23,7 +23,7 @@ import { foreignFormatOf } from "./foreign-formats.ts";
 import { record, text } from "./json.ts";
 import { DESCRIPTORS, FOLDERS, type Kind } from "./kinds/registry.ts";
 import { RULES_FOLDER, rulePath } from "./rule-origin.ts";
-import { skippedFiles } from "./skipped-files.ts";
+import { isForeignFolder, skippedFiles } from "./skipped-files.ts";
 
 export interface DirectoryEntry {
   /** The definition as the server takes it. */
@@ -79,6 +79,7 @@ class DirectoryReader implements DirectoryContents {
 
   async run(): Promise<DirectoryContents> {
     for (const folder of FOLDERS) {
+      if (isForeignFolder(this.#source, folder.name)) continue;
       if (folder.scripts !== undefined) await this.#readScripts(folder);
       else for await (const file of this.#files(folder)) this.#readFile(folder, file);
     }

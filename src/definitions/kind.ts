@@ -43,6 +43,8 @@ export interface Folder {
   readonly scripts?: "required" | "optional";
   /** True if the load directory skips the folder. */
   readonly isApplyOnly?: boolean;
+  /** The keys of its files, if a user's own folder may have had this name before it was read. */
+  readonly keys?: readonly string[];
   /** Returns the body that a file declares. `settings` is given only with `scripts`. */
   decode(file: TextFile, settings?: DefinitionFile): JsonRecord;
   /** Names the file for `export`. Without it, a file is named after its definition's key. */

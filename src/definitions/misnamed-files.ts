@@ -48,7 +48,10 @@ function stemOf(name: string): string {
   return name.replace(EXTENSIONS, "");
 }
 
-function topLevelKeys(name: string, source: Pick<DirectorySource, "read">): readonly string[] {
+export function topLevelKeys(
+  name: string,
+  source: Pick<DirectorySource, "read">,
+): readonly string[] {
   let content = "";
   try {
     content = source.read(name).content;

@@ -10,6 +10,7 @@ import {
 } from "./directory-source.ts";
 import { ALERTMANAGER_FILES } from "./kinds/alertmanager.ts";
 import { FOLDERS } from "./kinds/registry.ts";
+import { topLevelKeys } from "./misnamed-files.ts";
 import { RULES_FOLDER } from "./rule-origin.ts";
 
 export const FOLDER_NAMES = [...FOLDERS.map(({ name }) => name), RULES_FOLDER];
@@ -26,9 +27,30 @@ export function skippedFiles(source: DirectorySource): readonly Finding[] {
   const known = folders.filter((name) => FOLDER_NAMES.includes(name));
   return [
     ...entries.flatMap(({ name, isFolder }) => (isFolder ? [] : checkTopLevelFile(name, source))),
-    ...folders.flatMap((name) => checkFolderName(name, known)),
-    ...known.flatMap((folder) => checkFolder(source, [folder])),
+    ...folders.flatMap((name) => checkFolderName(name, known, source)),
+    ...known.flatMap((folder) =>
+      isForeignFolder(source, folder) ? foreignFolderNote(folder) : checkFolder(source, [folder]),
+    ),
   ];
+}
+
+/** True if a folder has files, and none resembles those of the folder `meant`. See `Folder.keys`. */
+export function isForeignFolder(source: DirectorySource, name: string, meant = name): boolean {
+  const known = FOLDERS.find((one) => one.name === meant)?.keys;
+  if (known === undefined) return false;
+  const resembles = (file: string): boolean => {
+    const keys = topLevelKeys(`${name}/${file}`, source);
+    const alike = keys.filter((key) => nearestName(key, known) !== undefined);
+    return alike.length > 0 && 2 * alike.length >= keys.length;
+  };
+  const entries = visibleEntries(source, name).filter((one) => !COMPANION.test(one.name));
+  return entries.length > 0 && !entries.some((one) => !one.isFolder && resembles(one.name));
+}
+
+function foreignFolderNote(path: string): Finding {
+  const keys = FOLDERS.find(({ name }) => name === path)?.keys?.join(", ");
+  const advice = `none of its files consists of the keys ${keys}`;
+  return { ...skipped(`the folder ${path}`, advice), path, severity: "note" };
 }
 
 /** Hidden entries include `..data`, in which Kubernetes keeps the files of a ConfigMap. */
@@ -63,9 +85,14 @@ function likelyFolder(name: string, source: DirectorySource): string | undefined
   }
 }
 
-function checkFolderName(name: string, known: readonly string[]): readonly Finding[] {
+function checkFolderName(
+  name: string,
+  known: readonly string[],
+  source: DirectorySource,
+): readonly Finding[] {
   const meant = nearestName(name, FOLDER_NAMES);
   if (meant === undefined || known.includes(name) || known.includes(meant)) return [];
+  if (isForeignFolder(source, name, meant)) return [];
   return [{ ...skipped(`the folder ${name}`, `rename it to ${meant}`), path: name }];
 }
 

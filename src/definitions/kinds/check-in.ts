@@ -11,6 +11,7 @@ export const checkIn: KindDescriptor = {
   folder: {
     name: "check-ins",
     isApplyOnly: true,
+    keys: ["job", "instance", "every", "schedule", "zone", "grace", "labels"],
     decode: ({ path, stem, content }) => ({ job: stem, ...readOncall(path, content) }),
     fileName: ({ name }, names) => names.ofId(name.replace("/", ".")),
   },
