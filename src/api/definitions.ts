@@ -116,7 +116,7 @@ export type AppliedVersion = Static<typeof AppliedVersion>;
 export const AppliedVersions = named("AppliedVersions", {
   cluster: string("The ID of the cluster."),
   member: string("The ID of this member."),
-  "fail-conflicts": boolean("True if `fail-export-conflicts` is set."),
+  merge: boolean("True if `merge-exports` is set."),
   existing: list(string(), "The definitions of all owners. Each is `KIND KEY`."),
   applied: list(AppliedVersion),
 });

@@ -145,14 +145,14 @@ export async function appliedVersions(
   isVisible: (definition: string) => boolean,
   services: DefinitionServices,
 ): Promise<AppliedVersions> {
-  const { clock, failsExportConflicts, owners, records } = services;
+  const { clock, mergesExports, owners, records } = services;
   const current = await versionMap(await readCurrent(services, () => "all"), services);
   const { cluster, member } = owners.identity;
   const nowMs = clock.now().ms;
   return {
     cluster,
     member,
-    "fail-conflicts": failsExportConflicts === true,
+    merge: mergesExports === true,
     existing: [...current.keys()],
     applied: records
       .of(appliedRecords)

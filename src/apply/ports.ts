@@ -25,8 +25,8 @@ export interface DefinitionServices
   readonly hasTaskTopics?: boolean;
   /** `[alert] fail-skipped-routes`. */
   readonly failsSkippedRoutes?: boolean;
-  /** `[alert] fail-export-conflicts`. */
-  readonly failsExportConflicts?: boolean;
+  /** `[alert] merge-exports`. */
+  readonly mergesExports?: boolean;
   /** The kinds of the receivers with `global = true`. */
   globalKinds?(): readonly string[];
   readonly tasks: TaskService;

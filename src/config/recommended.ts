@@ -67,8 +67,8 @@ const SINCE_1_5: Sections = {
 const SINCE_1_6: Sections = {
   alert: `  # apply fails when it skips the routes.
   fail-skipped-routes = true
-  # export fails when a definition has changed both in its file and on the server.
-  fail-export-conflicts = true
+  # export removes the files of deleted definitions, and fails when both a file and the server have changed.
+  merge-exports = true
   # A result that exceeds its rule's limit pages at once, at the level of the alerts that are ignored.
   report-exceeded-limits = true
   # When a firing health alert gains a rule or a sender, a follow-up alert names it.

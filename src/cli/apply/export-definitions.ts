@@ -31,6 +31,8 @@ export interface Pair extends Omit<Sides, "isNamed"> {
   readonly exported: Definition | undefined;
   /** The name of the rule file that has the rule, or that the task came from. Otherwise empty. */
   readonly ruleFile: string;
+  /** True for a rota whose file leaves its `start` to the server. */
+  readonly lacksStart: boolean;
 }
 
 export interface PairOptions {
@@ -97,6 +99,10 @@ export async function pairDefinitions(
         actual: server,
         exported,
         ruleFile,
+        lacksStart:
+          server?.kind === "rota" &&
+          server.body["start"] !== undefined &&
+          completed?.body["start"] === undefined,
         file: local && definitionVersion(asDeclared(local)),
         server: server && definitionVersion(server),
         written: exported === server ? undefined : exported && definitionVersion(exported),

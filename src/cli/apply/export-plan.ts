@@ -39,7 +39,7 @@ export interface ExportOptions {
 }
 
 /**
- * The conflicts of a rule in a rule file. `differs`: there is no version to compare with.
+ * The conflicts of a rule in a rule file. `differs`: only `-rules` overwrites it.
  * `unwritable`: the file cannot express the change. `held`: another of its rules conflicts.
  */
 export type Outcome = Verdict | "differs" | "unwritable" | "held";
@@ -94,6 +94,8 @@ export async function planExport(
     : api
       ? await editedRuleFiles(definitions, api)
       : [];
+  const merges = from.versions?.merge === true;
+  if (api && !merges) preferServer(decided, new Set(wanted));
   const changes = await definitionChanges(directory, decided, new Set(wanted), { ...options, api });
   if (team !== undefined && (await teamOf(directory)) === undefined)
     changes.set(TEAM_FILE, settingsText({ team }));
@@ -105,7 +107,9 @@ export async function planExport(
   for (const file of routeFiles(directory, routes, { isNamed, knownIds, nowMs, team })) {
     const known = historyOf(file.id);
     const history = { ...known, applied: withKnownRoutes(file, known.applied, routes) };
-    const outcome = decide(file, history);
+    const verdict = decide(file, history);
+    const isLeft = !merges && file.server === undefined && verdict !== "current";
+    const outcome = isLeft ? "unknown" : verdict;
     if (isTaken(outcome)) changes.set(file.path, file.text);
     // The routes may be hidden from this user, or loaded from a file.
     if (outcome !== "unknown" || !known.exists)
@@ -116,6 +120,27 @@ export async function planExport(
 }
 
 const isTaken = (outcome: Outcome): boolean => ["write", "overwrite", "remove"].includes(outcome);
+
+/**
+ * Without `merge-exports`, scripts rely on what releases up to 1.5.0 did: the server's change wins,
+ * rotas get their `start`, only `wanted` rule files are rewritten, and nothing is removed.
+ */
+function preferServer(decided: ReadonlyMap<Pair, Decision>, wanted: ReadonlySet<string>): void {
+  // The old name of a renamed rule is the exception, because it would page twice.
+  const withNewRule = new Set(
+    [...decided].flatMap(([{ local, ruleFile }, { outcome }]) =>
+      !local && outcome !== "keep" && wanted.has(ruleFile) ? ruleFile : [],
+    ),
+  );
+  for (const [{ actual, lacksStart, local, ruleFile }, decision] of decided) {
+    const { outcome, sides } = decision;
+    if (outcome === "keep" || outcome === "unknown") continue;
+    if (outcome === "current") decision.outcome = lacksStart ? "write" : outcome;
+    else if (actual === undefined)
+      decision.outcome = local?.isRule && withNewRule.has(ruleFile) ? "remove" : "unknown";
+    else if (!sides.isNamed) decision.outcome = "overwrite";
+  }
+}
 
 /** The kinds that have a file which no server has seen, if the directory is a working copy. */
 function kindsWithNewFiles(

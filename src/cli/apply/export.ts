@@ -30,7 +30,7 @@ export interface ExportArgs {
 
 const CONFLICTS: readonly Outcome[] = ["conflict", "differs", "unwritable", "held"];
 
-/** With `fail-export-conflicts`, a conflict throws an `Error` after the other files are written. */
+/** With `merge-exports`, a conflict throws an `Error` after the other files are written. */
 export async function exportTo(
   directory: string,
   context: CommandContext,
@@ -65,7 +65,7 @@ export async function exportTo(
   const paths = (wanted: Outcome) => having(wanted).map(({ path }) => path);
   const conflicting = CONFLICTS.flatMap(having);
   const conflicts = conflicting.map((one) => conflictText(one, source));
-  const fails = conflicts.length > 0 && from.versions?.["fail-conflicts"] === true;
+  const fails = conflicts.length > 0 && from.versions?.merge === true;
   for (const text of fails ? [] : conflicts) await printWarning(environment, text);
   const owners = backup === undefined && team === undefined ? await readOwners(api) : [];
   const teams = new Set(owners.flatMap((one) => one.team ?? []));
@@ -105,7 +105,7 @@ function conflictText({ actual, name, outcome, path, sides }: Decision, source: 
   if (outcome === "unwritable")
     return `conflict: ${path} was ${actual ? "changed" : "deleted"} on ${source} in a way that cannot be written to its rule file; compare with kapacitor diff and edit the file, or the next apply undoes the change`;
   if (outcome === "differs")
-    return `conflict: ${path} differs from ${source}'s task, and it is not known which has changed; compare with kapacitor diff, and then apply it, or take ${source}'s version with -only ${name}`;
+    return `conflict: ${path} differs from ${source}'s task; compare with kapacitor diff, and then apply it, or take ${source}'s version with -only ${name}`;
   const [here, there] = [sides.file, sides.server].map((one) => (one ? "changed" : "deleted"));
   return `conflict: ${path} was ${here} here and ${there} on ${source}, so it is not exported; compare with kapacitor diff, and then apply it, or take ${source}'s version with -only ${name}`;
 }

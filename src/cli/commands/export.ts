@@ -30,9 +30,9 @@ export const exportCommand: Command = command({
   description: `Writes the server's definitions to the files that kapacitor apply reads. Handlers and people are written with their
 passwords and tokens. Expired silences are skipped.
 
-Each definition is compared with the version that was last applied or exported. What has changed or was deleted on the server is
-written or removed, and what has changed in a file is kept. If both have changed, the file is kept with a warning. To take the
-server's version, name that file with -only. The file .kapacitor-export records the exported versions. Commit it with the others.
+Each definition is compared with the version that was last applied or exported. What has changed on the server is
+written, and what has changed only in a file is kept. With [alert] merge-exports, deletions remove files, and conflicts fail. To take the
+server's version, name a file with -only. The file .kapacitor-export records the exported versions. Commit it with the others.
 With -backup, the files are overwritten and none is removed. Replaced files are copied to the folder .replaced.
 
 A Prometheus rule is written to its rule file if that exists, or if the rule was saved in the web UI. -rules does that for all rules.

@@ -60,8 +60,8 @@ export const alert = defineSection({
     "fail-skipped-routes": flag(false, {
       doc: "Make `apply` fail whenever it skips the routes. Otherwise it fails only if this cluster has no routes of its own.",
     }),
-    "fail-export-conflicts": flag(false, {
-      doc: "Make `export` fail if a definition has changed both in its file and on the server. Otherwise it only warns.",
+    "merge-exports": flag(false, {
+      doc: "Make `export` remove the files of deleted definitions, and fail if both a file and the server have changed.",
     }),
     "hold-posted-alerts": duration(24 * HOUR, {
       doc: "How long the alerts of a Prometheus that has stopped posting keep firing past their `endsAt`. 0 resolves them at `endsAt`, as Alertmanager does.",

@@ -314,7 +314,7 @@ export function openTasks(
     records: member.shared,
     owners,
     hasTaskTopics: config.alert["task-topics"],
-    failsExportConflicts: config.alert["fail-export-conflicts"],
+    mergesExports: config.alert["merge-exports"],
     failsSkippedRoutes: config.alert["fail-skipped-routes"],
     globalKinds: () => alerts.nodes.globals([]).kinds,
   };

@@ -29,8 +29,9 @@ const RULES = `groups:
     expr: sum(up)
 `;
 
-async function applied(files) {
+async function applied(files, mergesExports = true) {
   const world = await DefinitionWorld.clustered();
+  world.services.transactions.services.mergesExports = mergesExports;
   const at = (path) => `${world.directory}/${path}`;
   world.write(
     Object.fromEntries(Object.entries(files).map(([path, text]) => [`git/${path}`, text])),
@@ -75,7 +76,7 @@ test("an edit on the server changes one value of a file, and keeps its comments"
   expect(world.read("git/people/eva.yaml")).toBe(person("Eve"));
 });
 
-test("a conflict keeps its file, writes the others, and fails only with fail-export-conflicts", async () => {
+test("a conflict keeps its file, writes the others, and fails", async () => {
   await using world = await applied(PEOPLE);
   await world.rename("Eve");
   await world.services.oncall.savePerson({ id: "new", zone: "UTC" });
@@ -83,14 +84,63 @@ test("a conflict keeps its file, writes the others, and fails only with fail-exp
   const err = expect.stringContaining(
     "conflict: people/eva was changed here and changed on the server",
   );
-  expect(await world.run("export DIR/git")).toMatchObject({ code: 0, err });
-  world.services.transactions.services.failsExportConflicts = true;
   expect(await world.run("export DIR/git")).toMatchObject({ code: 3, err });
   expect(world.read("git/people/eva.yaml")).toBe(person("Evi"));
   expect(world.read("git/people/new.yaml")).toContain("UTC");
   expect(await world.run("export DIR/git -only people/eva")).toMatchObject({ code: 0, err: "" });
   expect(world.read("git/people/eva.yaml")).toBe(person("Eve"));
 });
+
+test("without merge-exports, the server wins a conflict, and an edit of only the file is kept", async () => {
+  await using world = await applied(PEOPLE, false);
+  await world.rename("Eve");
+  world.write({ "git/people/eva.yaml": person("Evi"), "git/people/ben.yaml": person("Ben") });
+  const { code, err, out } = await world.run("export DIR/git");
+  expect([code, err]).toEqual([0, ""]);
+  expect(world.read("git/people/eva.yaml")).toBe(person("Eve"));
+  expect(world.read(`git/${/\.replaced\S+/.exec(out)[0]}`)).toBe(person("Evi"));
+  expect(world.read("git/people/ben.yaml")).toBe(person("Ben"));
+});
+
+test("without merge-exports, export and apply restore what was deleted on the server", async () => {
+  const routes = "route: {receiver: a}\nreceivers: [{name: a}]\n";
+  const files = { ...PEOPLE, "rules/r.yml": RULES, "alertmanager.yml": routes };
+  await using world = await applied(files, false);
+  await world.run("export DIR/git");
+  const response = await fetch(`${world.url}/kapacitor/v1/definitions/apply`, {
+    method: "POST",
+    body: JSON.stringify({
+      definitions: [],
+      delete: ["person eva", "task r.Load"],
+    }),
+  });
+  expect([response.status, (await world.run("route clear")).code]).toEqual([200, 0]);
+  await world.services.settle();
+  expect(await world.run("export DIR/git")).toMatchObject({ code: 0, err: "" });
+  expect(Object.keys(files).map((path) => world.read(`git/${path}`))).toEqual(Object.values(files));
+  expect((await world.run("apply DIR/git")).out.match(/^created/gm)).toHaveLength(3);
+});
+
+test("without merge-exports, a rule that is renamed in the web UI loses its old name", async () => {
+  await using world = await applied({ "rules/r.yml": RULES }, false);
+  const renamed = RULES.replace("alert: Load", "alert: HighLoad");
+  await world.saveRules("r", renamed);
+  await world.run("export DIR/git");
+  expect(world.read("git/rules/r.yml")).toBe(renamed);
+});
+
+test.each([false, true])(
+  "with merge-exports = %p, only the default adds a rota's start",
+  async (merges) => {
+    const rota = "zone: UTC\npeople: [eva, ben]\nturn: weekly, monday 09:00\n";
+    await using world = await applied({ ...PEOPLE, "rotas/r.yaml": rota }, merges);
+    await world.run("export DIR/git");
+    expect(world.read("git/rotas/r.yaml").replace(rota, "")).toMatch(
+      merges ? /^$/ : /^start: \S+\n$/,
+    );
+    expect((await world.run("export DIR/git")).out).toBe("3 definitions, 0 files written\n");
+  },
+);
 
 test("an edit in a clone is kept, although a pipeline has applied the files", async () => {
   await using world = await applied(PEOPLE);
@@ -266,6 +316,38 @@ test.each([
   }
 });
 
+test.each([
+  ["check-ins/backup.yaml", "apiVersion: batch/v1\nkind: CronJob\n"],
+  ["check-ins/backup.yaml", "name: backup\nschedule: daily\ncommand: dump\n"],
+  ["check-ins/2026/notes.txt", "Met the team.\n"],
+  ["checkins/backup.sh", "curl localhost\n"],
+])("a user's own %s with %j fails nothing, and prunes no check-in", async (path, text) => {
+  await using world = await applied({ "check-ins/job.yaml": "every: 1d\n" });
+  world.write({ [`own/${path}`]: text, "own/people/ben.yaml": "zone: UTC\n" });
+  expect(await world.run("apply -strict-all -prune -yes DIR/own")).toEqual({
+    code: 0,
+    out: "created person ben\n",
+    err: path.startsWith("check-ins")
+      ? expect.stringContaining("the folder check-ins is ignored")
+      : "",
+  });
+  expect((await world.run("vet -strict-all DIR/own")).code).toBe(0);
+});
+
+test.each([
+  [{ "check-ins/a.yaml": "every: 1d", "check-ins/b.yaml": "interval: 1d" }, "interval"],
+  [{ "check-ins/a.yaml": "every: [1d" }, "check-ins/a.yaml"],
+  [{ "check-ins/a.txt": "every: 1d" }, "must end in .yaml"],
+  [{ "checkins/a.yaml": "every: 1d" }, "rename it to check-ins"],
+])("the mistyped check-ins %j fail apply -strict", async (files, error) => {
+  await using world = DefinitionWorld.lone();
+  world.write({ ...files, "people/ben.yaml": "zone: UTC\n" });
+  expect(await world.run("apply -strict DIR")).toMatchObject({
+    code: 3,
+    err: expect.stringContaining(error),
+  });
+});
+
 const ANCHORED = `groups:
 - name: r
   rules:
@@ -295,8 +377,7 @@ test.each([
 
 test("a disabled rule is a conflict at each export, until it is enabled again", async () => {
   await using world = await applied({ "rules/r.yml": RULES });
-  const { language, tasks, transactions } = world.services;
-  transactions.services.failsExportConflicts = true;
+  const { language, tasks } = world.services;
   const exportAs = async (status) => {
     await tasks.update("r.Load", parseTaskChange({ status }, language));
     await world.services.settle();

@@ -127,6 +127,13 @@ class Player {
     return ran;
   }
 
+  async export() {
+    const { code, err, out } = await this.world.run("export DIR -output json");
+    const result = JSON.parse(out);
+    expect(code, err).toBe(result.conflicts.length > 0 ? 3 : 0);
+    return result;
+  }
+
   snapshot() {
     const paths = readdirSync(this.world.directory, { recursive: true, withFileTypes: true });
     return paths
@@ -152,6 +159,7 @@ test("no edit is lost without a reported conflict, and a second export changes n
   await fc.assert(
     fc.asyncProperty(fc.array(step, { minLength: 4, maxLength: 10 }), async (steps) => {
       await using world = await DefinitionWorld.clustered();
+      world.services.transactions.services.mergesExports = true;
       const player = new Player(world);
       world.write({ "people/anna.yaml": "zone: UTC\n" });
       for (const { path, body, text = (v) => JSON.stringify(body(v)) } of Object.values(SUBJECTS))
@@ -174,7 +182,7 @@ test("no edit is lost without a reported conflict, and a second export changes n
         }
         if (action !== "export") continue;
         const before = new Map(NAMES.map((name) => [name, player.inFile(name)]));
-        const { conflicts } = JSON.parse((await player.run("export DIR -output json")).out);
+        const { conflicts } = await player.export();
         for (const name of NAMES) {
           const [base, file, server] = [
             agreed.get(name),
@@ -195,7 +203,7 @@ test("no edit is lost without a reported conflict, and a second export changes n
           if (player.inFile(name) === server) agreed.set(name, server);
         }
         const files = player.snapshot();
-        await player.run("export DIR");
+        await player.export();
         expect(player.snapshot()).toEqual(files);
       }
     }),
