@@ -75,7 +75,7 @@ const SINCE_1_6: Sections = {
   follow-up-health-alerts = true
   # The daily summary includes alerts that have ended, and leaves out those that are muted on purpose.
   summarize-whole-day = true
-  # Incidents are kept for a year. At the size limit, alerts that paged nobody are deleted first.
+  # Incidents are kept for a year.
   history-retention = "8784h"
   # A rule that cannot use its data, for example after a label was renamed, sends a health alert.
   report-unusable-input = true
