@@ -157,7 +157,7 @@ interface SingleEventFields extends EventFields {
   readonly lastedMs?: number;
   /** In a summary: the known incident that the missed periods extend, and its whole duration. */
   readonly continued?: { readonly sinceMs: number; readonly lastedMs: number };
-  /** Set if a late query result has raised the alert, so that it may resolve within `group_wait`. */
+  /** Set if late points or a late query result have raised the alert. See `late-firings.ts`. */
   readonly isOverdue?: true;
   /** The partition of the point that raised the event. It is known only within this process. */
   readonly part?: number | undefined;

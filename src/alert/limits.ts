@@ -150,3 +150,6 @@ export const HISTORY_NAMES_MAX = 100;
 
 /** The first cleanup after a start. With a whole interval, frequent restarts would prevent it. */
 export const FIRST_CLEANUP_MS = 60_000;
+
+/** Older points count as a backfill. Their alerts wait for each delay in real time. */
+export const OVERDUE_AGE_MAX_MS = 60 * 60 * 1000;

@@ -336,7 +336,7 @@ export const BASELINE_BEHIND_MS = 15_000 * 24 * 3_600_000;
 /** The present gives a baseline this much more time than its own query took, in ms. */
 export const BASELINE_WAIT_MS = 1_000;
 
-/** A result is overdue if it arrives this much later than the rule's quickest one, in ms. */
+/** A point is overdue at this age, and a result this much later than the rule's quickest, in ms. */
 export const OVERDUE_RESULT_MS = 1_000;
 
 /** A round of catching up leaves out overlapping periods once it has taken this long, in ms. */

@@ -300,6 +300,15 @@ export class Silences {
     return this.suspends(event) ? SUSPENDED : this.matching(event, now, 1)[0];
   }
 
+  /** True if one silence, which may have expired, has covered the event for all of a period. */
+  coveredAll(event: Matchable, fromMs: number, toMs: number): boolean {
+    for (const { silence, tests } of this.#byId.values()) {
+      const isInForce = silence.starts.ms <= fromMs && toMs <= silence.ends.ms;
+      if (isInForce && tests?.every((test) => test(event))) return true;
+    }
+    return false;
+  }
+
   /** Events from a partitioned source are still sent, because no other member has them. */
   suspends({ isDivided }: Pick<RaisedEvent, "isDivided">): boolean {
     return this.#isSuspended && isDivided !== true;

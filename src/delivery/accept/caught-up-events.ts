@@ -8,9 +8,10 @@ import { OK } from "#alert/level.ts";
 import type { DeliveryContext } from "../context.ts";
 import { due } from "../decision/due.ts";
 import { RecordSituation } from "../decision/situation.ts";
-import { headStartMs } from "../escalation/head-start.ts";
+import { advanceEscalation, firstDelayMs, headStartMs } from "../escalation/head-start.ts";
 import type { ActiveHandler } from "../handlers/active-handler.ts";
 import type { LogRecord } from "../log/record.ts";
+import { type LateFiring, outlasts } from "./late-firings.ts";
 
 /** True for a summary, and for the event that follows it. */
 export function isOfSummary({ caughtUpFor }: OriginalEvent): boolean {
@@ -42,4 +43,32 @@ export function awaitsSummary(context: DeliveryContext, record: LogRecord): bool
     return false;
   if (record.sentLevel === event.level) return false;
   return due(new RecordSituation(context, record, log.handler)).action === "send";
+}
+
+/**
+ * Treats the record's unsent event as a summary if the alert has outlasted the handler's delay in
+ * data time. Returns true if it has.
+ */
+export function summarizeLate(
+  context: DeliveryContext,
+  record: LogRecord,
+  ended: readonly LateFiring[],
+): boolean {
+  const { event, id, latest, log } = record;
+  const { handler } = log;
+  if (handler === undefined || (!handler.escalation && !handler.groups)) return false;
+  if (event?.level !== latest.level || record.sentLevel === event.level) return false;
+  const firing = ended.find((one) => handler.match(one.event, OK).kind === "matches");
+  if (firing === undefined) return false;
+  const policy = handler.checked?.group;
+  const { waitMs = 0 } = policy?.routeGroupOf?.(id, event.level) ?? policy ?? {};
+  const delayMs = firstDelayMs(handler, event.level, context.clock.now().ms);
+  if (!outlasts(firing.whole, delayMs + waitMs)) return false;
+  record.event = asLateSummary(event, firing.whole.lastedMs);
+  advanceEscalation(context, record, firing.whole.lastedMs);
+  return true;
+}
+
+export function asLateSummary<E extends OriginalEvent>(event: E, lastedMs: number): E {
+  return { ...event, caughtUpFor: "people", isOverdue: true, lastedMs };
 }

@@ -29,8 +29,15 @@ import { CLOCK_SKEW_MS, TIMER_TOLERANCE_MS } from "../limits.ts";
 import { type LogRecord, otherLevel } from "../log/record.ts";
 import type { RecordUpdater } from "../log/record-updater.ts";
 import type { OrderedRetryQueue } from "../retry/ordered-retry-queue.ts";
-import { awaitsSummary, isForOthers, isOfSummary } from "./caught-up-events.ts";
+import {
+  asLateSummary,
+  awaitsSummary,
+  isForOthers,
+  isOfSummary,
+  summarizeLate,
+} from "./caught-up-events.ts";
 import type { Deferrals } from "./deferrals.ts";
+import { type LateFiring, LateFirings } from "./late-firings.ts";
 
 export interface HandlerSelectorDeps {
   readonly updater: RecordUpdater;
@@ -48,10 +55,12 @@ export class HandlerSelector {
   readonly #context: DeliveryContext;
   readonly #deps: HandlerSelectorDeps;
   readonly #startedMs: number;
+  readonly #late: LateFirings;
 
   constructor(context: DeliveryContext, deps: HandlerSelectorDeps) {
     this.#context = context;
     this.#deps = deps;
+    this.#late = new LateFirings(context);
     this.#startedMs = context.clock.now().ms;
   }
 
@@ -61,11 +70,13 @@ export class HandlerSelector {
   select(event: OwnedEvent, previousLevel: Level, only?: readonly string[]): readonly string[] {
     this.#traceNonFinite(event);
     if (event.kind === "late") return this.#selectLate(event);
+    const ended = this.#late.track(event);
     if (this.#context.routing.isRouted(event.topic)) {
       this.#context.routing.attachRotas(event.topic, event);
       this.#traceEmptyReceivers(event);
-      if (event.caughtUpFor === "people" || event.isOverdue)
-        this.#context.routing.turns?.routeGroups.keepFiring(event);
+      const { routeGroups } = this.#context.routing.turns ?? {};
+      if (event.caughtUpFor === "people") routeGroups?.keepFiring(event);
+      for (const firing of ended) routeGroups?.keepLate(firing);
       if (event.level !== previousLevel) this.#context.routing.turns?.traceChange(event);
     }
     const external: string[] = [];
@@ -75,6 +86,7 @@ export class HandlerSelector {
       if (event.lastedMs !== undefined) this.#advance(handler, event.id, event.lastedMs);
       if (handler.sendsRouteGroups || isForOthers(this.#context, event, handler)) continue;
       if (isOfSummary(event) && this.#followsSummary(handler, event)) continue;
+      if (this.#followsLate(handler, event, ended)) continue;
       if (handler.external && only?.includes(id) === false) continue;
       if (handler.routed && !this.#isRoutedTo(handler, handler.routed, event)) continue;
       if (!this.#getsTurn(handler, event, previousLevel)) continue;
@@ -98,6 +110,22 @@ export class HandlerSelector {
     return (
       record !== undefined && level < record.latest.level && awaitsSummary(this.#context, record)
     );
+  }
+
+  /** True if the event has to wait for a late alert. The rest of a backlog must not replace that. */
+  #followsLate(handler: ActiveHandler, event: RaisedEvent, ended: readonly LateFiring[]): boolean {
+    if ((!handler.escalation && !handler.groups) || event.caughtUpFor) return false;
+    const record = handler.log.records.get(event.id);
+    if (record === undefined) return false;
+    if (ended.length > 0 && summarizeLate(this.#context, record, ended))
+      this.#deps.reconciler.wake(record);
+    const { isOverdue, lastedMs } = record.event ?? {};
+    if (!isOverdue || lastedMs === undefined || !awaitsSummary(this.#context, record)) return false;
+    if (event.level > record.latest.level && handler.match(event, OK).kind === "matches") {
+      this.#observe(record, handler, asLateSummary(event, lastedMs), true);
+      this.#deps.reconciler.wake(record);
+    }
+    return true;
   }
 
   /** A late event always gets its turn. The dispatcher decides then whether it is still due. */

@@ -63,7 +63,7 @@ function wasNotified(
 }
 
 /** The time until the handler, or the first person of its rota, is notified of a new alert. */
-function firstDelayMs({ escalation }: ActiveHandler, level: Level, nowMs: number): number {
+export function firstDelayMs({ escalation }: ActiveHandler, level: Level, nowMs: number): number {
   if (escalation === undefined) return 0;
   const steps = escalation.onCall?.chain.orderAt(nowMs).steps;
   return escalation.afterMs() + (steps === undefined ? 0 : firstMethodMs(steps, level));

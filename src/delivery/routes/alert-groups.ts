@@ -24,12 +24,14 @@ import { hashOf } from "./group-entry.ts";
 import { groupFlushes, lastFirings } from "./group-tables.ts";
 
 /**
- * With `.noRecoveries()`, or for a caught-up alert: the last firing state, and when this member saw
- * the alert fire.
+ * With `.noRecoveries()`, or for a caught-up or late alert: the last firing state, and when this
+ * member saw the alert fire.
  */
 interface LastFiring {
   readonly state: EventState;
   readonly sinceMs: number;
+  /** Replaces `sinceMs` if only some groups get the alert. It is not stored. */
+  readonly sinceIn?: ReadonlyMap<AlertGroup, number>;
 }
 
 /** An alert that is firing, or whose recovery some integration has yet to report. */
@@ -191,6 +193,15 @@ export class AlertGroups {
     for (const group of groups)
       if (isChange || !group.alerts.has(alert)) this.#join(group, alert, ageMs);
     return isChange;
+  }
+
+  /** Makes these groups send an alert that has resolved, unless they were sent after `sinceMs`. */
+  keepFiring(alert: GroupedAlert, firing: LastFiring, groups: readonly AlertGroup[]): void {
+    const { sinceIn: known, sinceMs = 0 } = alert.lastFiring ?? {};
+    const sinceIn = new Map(known ?? alert.groups.map((group) => [group, sinceMs]));
+    for (const group of groups) sinceIn.set(group, firing.sinceMs);
+    alert.lastFiring = { ...firing, sinceIn };
+    this.#saveLastFiring(alert);
   }
 
   /** The recovery has replaced the firing state in the topic, and the group may not be sent yet. */

@@ -180,13 +180,13 @@ export function alertsOf(
       current.changedMs > coveredMs && (isAlone || dataTimeOf(latest).ms >= entry.sentMs);
     // An incident that gets no recovery message is sent as firing, even if it is already over.
     const { lastFiring } = current;
-    // So is a caught-up alert, whose data time is always old.
+    // So is a caught-up or late alert, whose data time is always old.
     const isCaughtUp = !current.isFiring && lastFiring && !lastFiring.state.noRecoveries;
     const isUnsent =
       (isCaughtUp || (isSilent(latest) && isFresh)) &&
       flags !== FIRING &&
       lastFiring &&
-      lastFiring.sinceMs > coveredMs;
+      (lastFiring.sinceIn?.get(group) ?? lastFiring.sinceMs) > coveredMs;
     const alert = isUnsent ? { ...current, isFiring: true } : current;
     const state = isUnsent ? lastFiring.state : latest;
     const isOutdated =

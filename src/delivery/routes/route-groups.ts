@@ -14,6 +14,7 @@ import type { TracedEvent } from "#alert/trace.ts";
 import { labelsOf } from "#alertmanager/labels.ts";
 import type { Routable } from "#alertmanager/routed-topics.ts";
 import { errorMessage } from "#lib/errors.ts";
+import { type LateFiring, outlasts } from "../accept/late-firings.ts";
 import type { DeliveryContext } from "../context.ts";
 import { type Explanation, GIVEN_UP } from "../decision/explain.ts";
 import type { ActiveHandler } from "../handlers/active-handler.ts";
@@ -108,11 +109,22 @@ export class RouteGroups {
     }
   }
 
-  /** Makes the groups send a caught-up or overdue alert, although it resolves before their flush. */
+  /** Makes the groups send a caught-up alert, although it resolves before their flush. */
   keepFiring(summary: RaisedEvent): void {
     for (const alert of this.grouped(summary.topic, summary.id, summary)) {
       if (alert.isFiring && (alert.level ?? summary.level) === summary.level)
         alert.lastFiring = { state: stateOf(summary), sinceMs: alert.changedMs };
+    }
+  }
+
+  /** Like `keepFiring`, for the groups whose `group_wait` the alert has outlasted. */
+  keepLate({ event, own, receivedMs, whole }: LateFiring): void {
+    for (const alert of this.grouped(event.topic, event.id, event)) {
+      if ((alert.level ?? event.level) !== event.level) continue;
+      const durations = alert.level === undefined ? whole : own;
+      const groups = alert.groups.filter(({ route }) => outlasts(durations, route.groupWaitMs));
+      if (groups.length > 0)
+        this.groups.keepFiring(alert, { state: stateOf(event), sinceMs: receivedMs }, groups);
     }
   }
 

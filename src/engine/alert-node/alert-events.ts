@@ -5,6 +5,7 @@
 import { type AlertEvent, type EventState, eventOf, type RaisedEvent } from "#alert/event.ts";
 import { isLater } from "#alert/incident.ts";
 import { CRITICAL, type Level, levelName, OK } from "#alert/level.ts";
+import { OVERDUE_AGE_MAX_MS } from "#alert/limits.ts";
 import { alertPageUrl } from "#alert/page-url.ts";
 import type { InhibitingAlert } from "#alert/ports.ts";
 import { messageWithLevel } from "#alert/synthetic-recovery.ts";
@@ -18,6 +19,7 @@ import type { Series } from "#model/series.ts";
 import type { FieldType, Shape } from "#model/shape.ts";
 import { escapeHtml } from "#template/html/escapes.ts";
 import { compileLambda } from "#tick/lambda/lambda.ts";
+import { OVERDUE_RESULT_MS } from "../limits.ts";
 import type { NodeContext } from "../node.ts";
 import { isDeadman } from "../nodes/deadman.ts";
 import { RuleAlerts } from "../prometheus/rule-alerts.ts";
@@ -476,8 +478,7 @@ export class AlertEvents {
     { message, details }: Pick<RaisedEvent, "message" | "details">,
   ): Omit<RaisedEvent, "topic"> {
     const { id, name, group, tags, point, level, time, duration } = subject;
-    const isQueried = level !== OK && this.#context.task.type === "batch";
-    const isOverdue = isQueried && this.#context.queriesAbove().some((query) => query.isOverdue);
+    const isOverdue = level !== OK && this.#isOverdue(time, what);
     const event = {
       kind: "raised",
       id,
@@ -501,6 +502,15 @@ export class AlertEvents {
       hops: 0,
     } as const;
     return isOverdue ? { ...event, isOverdue } : event;
+  }
+
+  #isOverdue(time: Time, { missing }: Occurrence): boolean {
+    const { services, task, taskMaster } = this.#context;
+    if (task.type === "batch") return this.#context.queriesAbove().some((query) => query.isOverdue);
+    // Data that seems to be missing may be in another backlog.
+    if (taskMaster !== "main" || missing !== undefined) return false;
+    const ageMs = services.clock.now().ms - time.ms;
+    return ageMs > OVERDUE_RESULT_MS && ageMs <= OVERDUE_AGE_MAX_MS;
   }
 
   #typesOf(shape: Shape): Readonly<Record<string, FieldType>> {

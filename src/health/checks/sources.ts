@@ -126,7 +126,7 @@ export class SourceCheck {
 function describeOutage(rules: string, member: string | undefined): string {
   return member === undefined
     ? `cannot be queried, so its rules${rules} are not evaluated`
-    : `cannot be queried from the member ${member}, and possibly from others. Its rules${rules} run only on members that can query it`;
+    : `cannot be queried from the member ${member}, and possibly from others. Its rules${rules} are not evaluated unless another member can query it`;
 }
 
 function namesOf(problems: readonly QueryProblem[] = []): string {

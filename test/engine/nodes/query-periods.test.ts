@@ -65,7 +65,7 @@ function open(
     t.alerts.events.flatMap(({ caughtUpFor = "programs", id, level }) =>
       caughtUpFor === "programs" ? `${id} ${level}` : [],
     );
-  return { t, read, advance, start, restart, editMark, events };
+  return { t, read, saved, advance, start, restart, editMark, events };
 }
 
 const fail = (): Promise<never> => Promise.reject(new Error("refused"));
@@ -557,6 +557,43 @@ describe("a rule that reads periods", () => {
     await restart(sql(".every(10s)"), 20);
     await advance(5);
     expect(read).toEqual(expected);
+  });
+
+  test("does not catch up on the same periods again after a crash", async () => {
+    const slow = (second) => second === 120 && new Promise((end) => t.clock.after(10_000, end));
+    const { t, read, saved, advance, start, restart } = open(slow, {
+      snapshotIntervalMs: 3_600_000,
+    });
+    start(sql(".every(1m)"));
+    await advance(60);
+    await restart(sql(".every(1m)"), 180);
+    await advance(15);
+    expect(read).toEqual([60, 240, 120, 180]);
+
+    const next = open();
+    next.saved.set("t", saved.get("t"));
+    await next.advance(255);
+    next.start(sql(".every(1m)"));
+    await next.advance(15);
+    expect(next.read).toEqual([]);
+  });
+
+  test("publishes nothing from a gap that another member has read in the meantime", async () => {
+    let shared: object | undefined;
+    const periods = { get: () => shared, set() {} };
+    const { read, advance, start, restart, events } = open(
+      (second, take) => {
+        if (second !== 20) return;
+        shared = { ms: 40_000, ns: 0 };
+        return hosts("a")(take);
+      },
+      { periods },
+    );
+    start(sql(".every(10s)"));
+    await advance(10);
+    await restart(sql(".every(10s)"), 30);
+    await advance(5);
+    expect([read.includes(20), events()]).toEqual([true, []]);
   });
 
   test("does not repeat the newest period if another member has read it", async () => {

@@ -60,6 +60,14 @@ test.each([0, 1, 2])("one member catches up at once while member %d stays cut of
   expect([db.readers.length, sent(chain, "firing pay").length]).toEqual([1, 1]);
 });
 
+test("if no member can query a source, the health alert says that its rules are not evaluated", () => {
+  const { chain } = afterOutage();
+  chain.run(1.75);
+  expect(sent(chain, "cannot be queried")).toEqual([
+    expect.stringContaining("are not evaluated unless another member can query it"),
+  ]);
+});
+
 test("members that come back later leave the gap to the one that is reading it", () => {
   const { chain, db } = afterOutage();
   db.pastQueryMs = 25_000;
