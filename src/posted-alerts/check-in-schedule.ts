@@ -22,6 +22,18 @@ export function timeAllowedMs({ every, grace, schedule, zone }: Schedule, nowMs:
   return everyMs + (graceMs ?? Math.max(MINUTE_MS, Math.ceil(everyMs / 10)));
 }
 
+/** Returns from when the check-in after the one at `lastMs` is expected. */
+export function expectedFromMs(schedule: Schedule, lastMs: number): number {
+  try {
+    const periodMs = timeAllowedMs({ ...schedule, grace: "0s" }, lastMs);
+    // With `every`, a run that is quicker than the last one checks in early.
+    return lastMs + periodMs - (schedule.every ? periodMs / 10 : EARLY_MS);
+  } catch {
+    // Releases before 1.5 store no schedule.
+    return lastMs;
+  }
+}
+
 function nextRunMs(schedule: string, zone: string, nowMs: number): number {
   try {
     const next = parseCron(schedule, schedule, readZone(zone)).nextRun(new Date(nowMs + EARLY_MS));

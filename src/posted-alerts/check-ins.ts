@@ -15,7 +15,7 @@ import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 import { type SharedTable, sharedRecord } from "#lib/shared-records.ts";
 import { formatTime } from "#lib/time.ts";
-import { type Schedule, timeAllowedMs } from "./check-in-schedule.ts";
+import { expectedFromMs, type Schedule, timeAllowedMs } from "./check-in-schedule.ts";
 import { CHECK_IN_STARTUP_MS, CHECK_IN_SWEEP_MS, CHECK_INS_MAX } from "./limits.ts";
 import { idOf, type PostedAlert } from "./posted-alert.ts";
 
@@ -116,6 +116,8 @@ export class CheckIns {
   readonly #evaluated = new WeakMap<CheckIn, boolean>();
   #cancel: Cancel | undefined;
   #isSweeping = false;
+  /** Monotonic, ms. */
+  #openedAt = Number.NEGATIVE_INFINITY;
 
   constructor(deps: CheckInsDeps) {
     this.#deps = deps;
@@ -123,6 +125,7 @@ export class CheckIns {
 
   open(): void {
     const { clock } = this.#deps;
+    this.#openedAt = clock.monoMs();
     this.#cancel = clock.after(CHECK_IN_STARTUP_MS, () => {
       this.#cancel = everyAligned(clock, CHECK_IN_SWEEP_MS, () => void this.#sweep());
     });
@@ -268,7 +271,8 @@ export class CheckIns {
 
   async #evaluate(checkIn: CheckIn, isOverdue: boolean): Promise<void> {
     const { deletedState, post, reads } = this.#deps;
-    for (const { alertname, atMs, isFiring, summary } of conditionsOf(checkIn, isOverdue)) {
+    const conditions = conditionsOf(checkIn, isOverdue, isOverdue && this.#wasDown(checkIn));
+    for (const { alertname, atMs, isFiring, summary } of conditions) {
       const alert = alertOf(checkIn, alertname);
       const id = idOf(alert);
       const state =
@@ -282,6 +286,15 @@ export class CheckIns {
     }
   }
 
+  /** True if this member has started since the next check-in was first expected. */
+  #wasDown(checkIn: CheckIn): boolean {
+    const { clock } = this.#deps;
+    const { atMs, every, isAwaited } = checkIn;
+    const startedMs = clock.now().ms - (clock.monoMs() - this.#openedAt);
+    // The first run of a job with an interval can be at any time.
+    return startedMs > (isAwaited && every ? atMs : expectedFromMs(checkIn, atMs));
+  }
+
   #resolveAll(checkIn: CheckIn): Promise<void> {
     return this.#deps.post(
       conditionsOf(checkIn, false).map(({ alertname }) => alertOf(checkIn, alertname)),
@@ -292,8 +305,10 @@ export class CheckIns {
 function conditionsOf(
   { atMs, dueMs, exitCode, instance, isAwaited, job: name }: CheckIn,
   isOverdue: boolean,
+  wasDown = false,
 ): readonly Condition[] {
   const job = instance ? `${name} on ${instance}` : name;
+  const since = `since ${isAwaited ? "it was declared at " : ""}${formatTime(atMs - (atMs % 1000), 0)}`;
   return [
     {
       alertname: "JobFailed",
@@ -305,7 +320,9 @@ function conditionsOf(
       alertname: "JobMissed",
       isFiring: isOverdue,
       atMs: dueMs,
-      summary: `${job} has not checked in since ${isAwaited ? "it was declared at " : ""}${formatTime(atMs - (atMs % 1000), 0)}`,
+      summary: wasDown
+        ? `a Kapacitor server was down when ${job} was due, and may have missed its check-in; none has arrived ${since}`
+        : `${job} has not checked in ${since}`,
     },
   ];
 }

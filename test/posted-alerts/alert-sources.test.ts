@@ -146,6 +146,36 @@ describe.each(repeats([1, 3]))("%d members behind a load balancer", (members) =>
     expect(sent(site.at(600))).toEqual(["+JobMissed", "-JobMissed", "+JobMissed", "-JobMissed"]);
   });
 
+  const summaries = ({ received }) =>
+    received.map(({ group }) => group.alerts[0].annotations.summary.replace(/ since .*/, ""));
+  const DOWN =
+    "a Kapacitor server was down when sync was due, and may have missed its check-in; none has arrived";
+
+  test.each([
+    [20, 70, "sync has not checked in"],
+    [115, 165, DOWN],
+    [115, 400, DOWN],
+  ])(
+    "a job that is due at 120 s is missed once after an outage from %d to %d s",
+    (from, to, text) => {
+      const site = new RoutedCluster(members, FILE);
+      const run = { job: "sync", labels: {}, exitCode: 0, every: "2m" };
+      site.call(({ tasks }) => tasks.checkIns.record(run, 180_000));
+      for (const member of site.at(from).sim.members) member.crash();
+      for (const member of site.at(to).sim.members) member.start();
+      expect(summaries(site.at(600))).toEqual([text]);
+    },
+  );
+
+  test.each([0, 1, 2])("a job is missed once if member %d restarts when it is due", (index) => {
+    const site = new RoutedCluster(members, FILE);
+    const run = { job: "sync", labels: {}, exitCode: 0, every: "2m" };
+    site.call(({ tasks }) => tasks.checkIns.record(run, 180_000));
+    site.at(115).sim.members[index % members].crash();
+    site.at(125).sim.members[index % members].start();
+    expect(sent(site.at(600))).toEqual(["+JobMissed"]);
+  });
+
   test("deleting a job deletes its instances, and resolves their alerts", () => {
     const site = new RoutedCluster(members, FILE);
     for (const [job, instance] of [

@@ -74,7 +74,9 @@ function EmptyState() {
         No check-ins yet. End a cron job with this request, and an alert fires when the job fails or
         misses a run:
       </p>
-      <Command text={`curl --retry 5 -X POST "${url.origin}${url.pathname}?every=1d&exit=$?"`} />
+      <Command
+        text={`curl --retry 30 --retry-delay 10 --retry-connrefused -X POST "${url.origin}${url.pathname}?every=1d&exit=$?"`}
+      />
     </>
   );
 }
