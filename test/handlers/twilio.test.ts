@@ -148,6 +148,21 @@ test("scripts support the same options", () => {
   expect(call && twilio.tick?.optionsOf(call)).toEqual({ call: NUMBER });
 });
 
+test.each([
+  [
+    "web1 has stopped reporting. If it is retired, run: kapacitor alert end task.silent-host 'web1' -force\nweb2 is slow",
+    "web1 has stopped reporting. web2 is slow.",
+  ],
+  ["The disk is full, run: kapacitor alert list", "The disk is full."],
+  ["Last run: kapacitor-backup failed", "Last run: kapacitor-backup failed."],
+])("a call leaves out commands, and a text message keeps them: %j", async (message, said) => {
+  await send(handler({ call: NUMBER }), { message, ackUrl });
+  await send(handler({ text: NUMBER }), { message });
+  const [call, text] = sent();
+  expect(call.Twiml).toContain(`from kapacitor. ${said} Press any key`);
+  expect(text.Body).toBe(message);
+});
+
 test("spoken text is short and has no URLs or markup, for any message", () => {
   const part = fc.oneof(
     fc.string({ unit: "grapheme" }),
