@@ -16,7 +16,7 @@ import type { Log } from "#lib/log.ts";
 
 /** Timeout of a call, in ms. */
 const CALL_MS = 10_000;
-/** A disk that cannot complete a write in this time counts as not writable, in ms. */
+/** A disk that cannot complete a write in this time counts as slow, in ms. */
 const WRITE_MS = 10_000;
 const WRITE_BYTES = 16 * 1024;
 
@@ -36,7 +36,7 @@ export interface HeartbeatDeps {
   /** The data directory, which must be writable. */
   readonly directory: string;
   /** Replaces the test of the real disk. */
-  readonly isDiskWritable?: ((directory: string) => Promise<boolean>) | undefined;
+  readonly isDiskWritable?: ((directory: string) => Promise<boolean | "slow">) | undefined;
   /** The time since points, PromQL results or posted alerts last arrived, or since startup, in ms. */
   readonly pointsAgeMs: () => number;
   /** The number of notifications that have been pending for too long. */
@@ -55,7 +55,9 @@ export interface HeartbeatStatus {
   readonly status: "ok" | "failing";
   readonly "points-age-s": number;
   readonly "late-alerts": number;
+  /** False if a write has failed. One that has only taken too long sets `disk-slow`. */
   readonly "disk-writable": boolean;
+  readonly "disk-slow"?: true;
   /** Absent if there are none. */
   readonly "sources-down"?: number;
   readonly "unreachable-health-alerts"?: number;
@@ -98,7 +100,7 @@ export class Heartbeat {
 
   async #status(): Promise<HeartbeatStatus> {
     const { settings, directory, pointsAgeMs, lateAlerts } = this.#deps;
-    const [ageMs, late, isWritable] = [
+    const [ageMs, late, disk] = [
       pointsAgeMs(),
       lateAlerts(),
       await (this.#deps.isDiskWritable ?? isDiskWritable)(directory),
@@ -110,12 +112,17 @@ export class Heartbeat {
     const isOverloaded = this.#deps.isOverloaded?.() === true;
     return {
       status:
-        !isQuiet && late + down + unreachable === 0 && isWritable && !lacksRoutes && !isOverloaded
+        !isQuiet &&
+        late + down + unreachable === 0 &&
+        disk === true &&
+        !lacksRoutes &&
+        !isOverloaded
           ? "ok"
           : "failing",
       "points-age-s": Math.floor(ageMs / 1000),
       "late-alerts": late,
-      "disk-writable": isWritable,
+      "disk-writable": disk !== false,
+      ...(disk === "slow" ? { "disk-slow": true } : {}),
       ...(down === 0 ? {} : { "sources-down": down }),
       ...(unreachable === 0 ? {} : { "unreachable-health-alerts": unreachable }),
       ...(lacksRoutes ? { "routes-missing": true } : {}),
@@ -152,7 +159,7 @@ export async function sendHeartbeat(address: string, body: string): Promise<void
 }
 
 /** Tests the disk by writing and syncing a small file. */
-async function isDiskWritable(directory: string): Promise<boolean> {
+async function isDiskWritable(directory: string): Promise<boolean | "slow"> {
   const path = join(directory, `.heartbeat-${process.pid}`);
   const write = async (): Promise<boolean> => {
     try {
@@ -170,5 +177,5 @@ async function isDiskWritable(directory: string): Promise<boolean> {
       return false;
     }
   };
-  return Promise.race([write(), Bun.sleep(WRITE_MS).then(() => false)]);
+  return Promise.race([write(), Bun.sleep(WRITE_MS).then(() => "slow" as const)]);
 }

@@ -68,6 +68,16 @@ test.each([
   expect(calls).toEqual([expect.stringContaining('/fail {"status":"failing"')]);
 });
 
+test("a slow disk fails the heartbeat, but only a failed write makes it unwritable", async () => {
+  const urls = { url: at("/ok"), failUrl: at("/fail") };
+  await heartbeat({ isDiskWritable: async () => "slow" }, urls).beat();
+  await heartbeat({ directory: join(directory, "gone") }, urls).beat();
+  expect(calls).toEqual([
+    expect.stringMatching(/^\/fail .*"disk-writable":true,"disk-slow":true}$/),
+    expect.stringMatching(/^\/fail .*"disk-writable":false}$/),
+  ]);
+});
+
 test("a redirect is followed to the same host only, and the log names the host alone", async () => {
   const beat = heartbeat({}, { url: at("/moved"), failUrl: "" });
   redirect = at("/ok");
