@@ -92,6 +92,17 @@ test("a person whose contact method fails in the second loop is passed over", as
   expect(await pages(site, 7, 3)).toEqual(["5 chris", "8 ops"]);
 });
 
+test("a target that is paged late does not prolong the wait of its step", async () => {
+  const stepsWith = (people) => [{ people, wait: "4m" }, { people: "dora" }];
+  const site = await firing({ steps: stepsWith(["ben"]) });
+  expect(await pages(site, 3)).toEqual(["0 ben"]);
+  const options = { steps: stepsWith(["ben", "chris"]) };
+  site.service.handlers.set(
+    spec({ id: "night", kind: "oncall", match: "level() == CRITICAL", options }),
+  );
+  expect(await pages(site, 6, 3)).toEqual(["3 chris", "4 dora"]);
+});
+
 test("after a silence, the loops continue one step at a time", async () => {
   const site = await firing({ steps: TWO_STEPS, loops: 2, otherwise: "ops" });
   expect(await pages(site, 3)).toEqual(["0 ben", "2 chris"]);

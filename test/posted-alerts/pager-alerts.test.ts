@@ -267,6 +267,27 @@ receivers: [{name: pager, rota_configs: [{steps: [{people: anna, wait: 20s}, {pe
     expect(ack()).toBeUndefined();
   });
 
+  test("closing an alert ends the tool's acknowledgement, and pages nobody", () => {
+    const { acknowledge, close, site, trigger } = open(members, STEPS);
+    site.rota(["anna", "ben"]);
+    trigger({ message: "Disk" }, 0);
+    site.at(10);
+    acknowledge(1);
+    const earlier = paged(site, 30).length;
+    close(2);
+    expect(paged(site, 40).slice(earlier)).toEqual([]);
+    // Unlike a trigger, this does not end the acknowledgement itself.
+    const labels = {
+      alertname: "Disk",
+      severity: "critical",
+      integration: "zabbix",
+      dedup_key: "db1",
+    };
+    const again = { id: ALERT.id, status: "firing", labels, annotations: {}, generatorUrl: "" };
+    site.call(({ tasks }) => tasks.receivedAlerts.take([again]));
+    expect(paged(site, 100).slice(earlier)).toEqual(["anna", "ben"]);
+  });
+
   test("a person keeps an alert that the tool closes and raises again at once", () => {
     const { ack, close, site, trigger } = open(members, STEPS);
     site.rota(["anna", "ben"]);
