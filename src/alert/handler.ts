@@ -207,6 +207,10 @@ export interface MessageFacts {
   silenceOf(event: OutgoingEvent): { readonly author: string; readonly ends: Time } | undefined;
   /** Returns the people whom the escalation has passed on its way to this handler. */
   passedOver(topic: string, id: string, handler: string): readonly PassedPerson[];
+  /** True if the handler is a contact method that waits for an earlier one of its person. */
+  isLaterMethod(topic: string, handler: string): boolean;
+  /** Returns the firing alerts of a group about which anyone in this handler's escalation was paged. */
+  pagedInGroup(topic: string, handler: string, groupKey: string): readonly string[];
   person(id: string): { readonly name: string; readonly zone?: string } | undefined;
 }
 

@@ -162,6 +162,20 @@ export class AlertService {
             ? passedOver(this.#context, record, escalation.onCall)
             : [];
         },
+        isLaterMethod: (topic, handler) => {
+          const { chain } = this.#registry.find(topic, handler)?.escalation?.onCall ?? {};
+          return (chain?.orderAt(clock.now().ms).steps ?? []).some(({ methods }) =>
+            methods.some(
+              (one) => one.handler === handler && one.afterMs > (methods[0]?.afterMs ?? 0),
+            ),
+          );
+        },
+        pagedInGroup: (topic, handler, groupKey) => {
+          const line = this.#registry.find(topic, handler)?.escalation?.onCall?.id;
+          return (line === undefined ? [] : this.#registry.of(topic))
+            .filter(({ escalation }) => escalation?.onCall?.id === line)
+            .flatMap(({ groups }) => groups?.firingIn(groupKey) ?? []);
+        },
         person: (id) => this.#directory?.people().find((one) => one.id === id),
       },
       orphanReason: ({ topic, id }) => {

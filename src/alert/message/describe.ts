@@ -21,6 +21,8 @@ export interface MessageAlert {
   /** The level that the receiver knows. */
   readonly previousLevel: Level;
   readonly sinceMs: number;
+  /** Another person or contact method came first, so the alert is not new. */
+  readonly isEscalated?: boolean;
   /** Such as `Anna`, or `Anna, then Chris` after a handover. Empty if nobody has acknowledged. */
   readonly acknowledgedBy: string;
   /** A sentence about why the alert is sent, or an empty string. */
@@ -42,7 +44,14 @@ export interface MessageSubject {
   readonly pageUrl?: string;
 }
 
-const CHANGES = ["new", "changed", "resolved", "acknowledged", "still firing"] as const;
+const CHANGES = [
+  "new",
+  "escalated",
+  "changed",
+  "resolved",
+  "acknowledged",
+  "still firing",
+] as const;
 type Change = (typeof CHANGES)[number];
 type Viewed = MessageAlert & AlertView & { readonly change: Change };
 
@@ -88,11 +97,11 @@ export function describe(subject: MessageSubject): Message {
   };
 }
 
-function changeOf({ event, previousLevel }: MessageAlert): Change {
+function changeOf({ event, isEscalated, previousLevel }: MessageAlert): Change {
   const { level } = event;
   if (level === OK) return "resolved";
   if (assigneeOf(event) !== undefined) return "acknowledged";
-  if (previousLevel === OK) return "new";
+  if (previousLevel === OK) return isEscalated ? "escalated" : "new";
   return previousLevel === level ? "still firing" : "changed";
 }
 

@@ -11,6 +11,7 @@ import type { Labels } from "#alert/group-notification.ts";
 import type { GroupPolicy, RouteGroup } from "#alert/group-policy.ts";
 import type { Delivery, HandlerServices } from "#alert/handler.ts";
 import type { OpenGroup } from "#alert/handler-report.ts";
+import { isLater } from "#alert/incident.ts";
 import { OK } from "#alert/level.ts";
 import { type Outcome, SENT } from "#alert/outcome.ts";
 import { topicPageUrl } from "#alert/page-url.ts";
@@ -369,15 +370,21 @@ export class Grouper {
     const { isBundle, texts } = policy;
     const { route } = group;
     const others = group.othersThan(due.map(([{ record }]) => record && this.#entries.get(record)));
-    const isSingle = due.length === 1 && (route === undefined || others.count === 0);
     const sent = due.map(([, delivery]) => delivery);
+    const upcoming = this.#upcoming(group, sent);
+    const count = others.count + upcoming.length;
+    const isSingle = due.length === 1 && (route === undefined || count === 0);
     const linkTags = () => route?.linkTags() ?? this.#byTags(tags);
-    const whole = () => this.#whole(group, tags, sent);
+    const whole = () => this.#whole(group, tags, [...sent, ...upcoming]);
     if (isBundle && isSingle) return sent[0] && { ...sent[0], group: whole };
-    const ackUrlUntil = (time: Time): string => {
+    const ackUrlUntil = (sentTime: Time): string => {
       if (isSingle) return parts[0]?.event.ackUrl ?? "";
       if (isBundle && !parts.some(({ event }) => needsAnswer(event))) return "";
       const id = parts[0]?.event.id ?? "";
+      const time = upcoming.reduce(
+        (a, { event }) => (isLater(event.time, a) ? event.time : a),
+        sentTime,
+      );
       return addresses.ackUrl({ topic, id, time, shared: linkTags() });
     };
     const event = digestOf(
@@ -387,7 +394,7 @@ export class Grouper {
         name: group.name,
         url: topicPageUrl(addresses.publicUrl, topic),
         parts,
-        others: isBundle ? { count: 0, level: OK } : others,
+        others: isBundle ? { count: 0, level: OK } : { ...others, count },
         ackUrlUntil,
       },
       texts,
@@ -430,13 +437,34 @@ export class Grouper {
   }
 
   #withOthers(group: NotificationGroup, sent: readonly Delivery[]): readonly Delivery[] {
-    const { services, topic } = this.#deps;
     const ids = new Set(sent.map(({ event }) => event.id));
-    const others = group.firing().flatMap(({ id }) => {
-      const state = ids.has(id) ? undefined : services.facts?.stateOf(topic, id);
-      return state ? { event: eventOf(topic, state), previousLevel: state.level } : [];
-    });
+    const others = group.firing().flatMap(({ id }) => (ids.has(id) ? [] : this.#unchanged(id)));
     return [...sent, ...others];
+  }
+
+  /**
+   * Each alert escalates by its own timer. A page also counts, and its link acknowledges, the alerts
+   * of the route's group that have yet to reach this person. A recovery leaves them out, because
+   * the person may never get theirs.
+   */
+  #upcoming(group: NotificationGroup, sent: readonly Delivery[]): readonly Delivery[] {
+    const { handlerId, services, topic } = this.#deps;
+    if (group.route === undefined || !sent.some(({ event }) => needsAnswer(event))) return [];
+    const ids = new Set(services.facts?.pagedInGroup(topic, handlerId, group.key));
+    for (const { id } of group.firing()) ids.delete(id);
+    for (const { event } of sent) ids.delete(event.id);
+    return [...ids].flatMap((id) => this.#unchanged(id)).filter(({ event }) => event.level !== OK);
+  }
+
+  #unchanged(id: string): readonly Delivery[] {
+    const { services, topic } = this.#deps;
+    const state = services.facts?.stateOf(topic, id);
+    return state ? [{ event: eventOf(topic, state), previousLevel: state.level }] : [];
+  }
+
+  /** Returns the IDs of a group's firing alerts that the receiver knows of. */
+  firingIn(key: string): readonly string[] {
+    return (this.#groups.get(key)?.firing() ?? []).map(({ id }) => id);
   }
 
   #ended(digest: Digest, outcome: Outcome, why: EndReason): void {

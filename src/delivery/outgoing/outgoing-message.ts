@@ -38,8 +38,12 @@ export function messageOf(
   const alerts = isOver && recovered ? [...sent, ...recoveriesOf(recovered(), sent, facts)] : sent;
   const [first] = delivery.edit ? [] : open;
   const escalation = first && facts ? escalationRemark(first, handlerId, facts) : "";
+  const isEscalated = escalation !== "" || facts?.isLaterMethod(event.topic, handlerId) === true;
   return describe({
-    alerts: alerts.map((alert) => alertOf(alert, ackUrl, escalation, services)),
+    alerts: alerts.map((alert) => ({
+      ...alertOf(alert, ackUrl, escalation, services),
+      isEscalated,
+    })),
     groupLabels: labels,
     nowMs: clock.now().ms,
     zone: facts?.person(person)?.zone ?? "UTC",

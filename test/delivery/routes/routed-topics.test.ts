@@ -268,6 +268,49 @@ receivers:
     expect(pagesOf(site.at(40)).map((page) => page.split(" ")[0])).toEqual(["11", "14", "26"]);
   });
 
+  test("an escalated page counts the whole group, and calls no alert new", () => {
+    const pager = "rota_configs: [{rota: ops, next: 2m, group: true}]";
+    const site = start(file({ route: `group_by: [alertname], ${BY_SEVERITY}`, pager }));
+    site.rota(["anna", "phone"]);
+    const raise = (second, host, level, rule = "disk") =>
+      site.at(second).raise("db", host, level, { host }, rule);
+    for (const [i, host] of ["a", "b", "c"].entries()) raise(1 + 35 * i, host, CRITICAL);
+    raise(80, "other", CRITICAL, "space");
+    raise(140, "other", OK, "space");
+    raise(175, "a", OK);
+    raise(175, "b", OK);
+    raise(180, "c", OK);
+    const messages = site.at(400).received.filter(({ to }) => to === "phone");
+    expect(messages.map(({ message }) => [message.title, message.summary])).toEqual([
+      ["Critical: disk on 3 hosts", expect.stringMatching(/^Escalated: .*a/)],
+      ["Critical: disk on 3 hosts", expect.stringMatching(/^Escalated: .*b/)],
+      ["Resolved: disk on 2 hosts", expect.any(String)],
+    ]);
+  });
+
+  test("a person's later contact method calls no alert new, and the first one does", () => {
+    const site = start(
+      file({ route: BY_SEVERITY, pager: "rota_configs: [{rota: ops, group: true}]" }),
+    );
+    site.rota(["anna"]);
+    const way = (to) => ({
+      kind: "alertmanager-receiver",
+      options: { type: "webhook", config: { url: `http://hooks.test/${to}` } },
+    });
+    const ways = [way("phone"), { ...way("home-phone"), after: "1m" }];
+    site.call(({ cluster }) => cluster.oncall.savePerson({ id: "anna", zone: "UTC", ways }));
+    site.at(1).raise("db", "a", CRITICAL, { host: "a" });
+    site.at(36).raise("db", "b", CRITICAL, { host: "b" });
+    const { received } = site.at(90);
+    expect(received.map(({ to, message }) => `${to} ${message.title}, ${message.summary}`)).toEqual(
+      [
+        expect.stringMatching(/^phone Critical: db on a, /),
+        expect.stringMatching(/^phone Critical: db on 2 hosts, New: /),
+        expect.stringMatching(/^home-phone Critical: db on 2 hosts, Escalated: /),
+      ],
+    );
+  });
+
   test("a page calls nobody unreachable whose turn has not come", () => {
     const steps = "[{rota: ops, next: 10s, wait: 5s}, {people: phone}]";
     const site = start(file({ route: BY_SEVERITY, pager: `rota_configs: [{steps: ${steps}}]` }));

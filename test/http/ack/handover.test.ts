@@ -270,6 +270,7 @@ test("an alert that returns during a reassignment does not ask its assignee to r
     acks,
     stateOf: (...alert) => topics.event(...alert),
     passedOver: () => [],
+    isLaterMethod: () => false,
     person() {},
   };
   const textFor = (person) => {

@@ -186,6 +186,36 @@ test("an escalation names who did not respond, who then learns of the acknowledg
   expect(site.seen().flatMap(labelsOf)).toEqual(["Silence", "Silence", "Silence", "Silence"]);
 });
 
+/** Three alerts begin 20 seconds apart, and only the first has escalated. */
+async function escalateFirstOfThree(site: ChatSite): Promise<void> {
+  for (const host of hosts(3)) {
+    site.raise("disk", CRITICAL, host);
+    await site.pass(20_000);
+  }
+  await site.pass(10_000);
+  expect(site.seen("2").map(titleOf)).toEqual(["Critical: disk on 3 hosts"]);
+}
+
+test.each(repeats([1, 3]))(
+  "the first escalated page acknowledges all alerts that it counts (%d members)",
+  async (members) => {
+    using site = new ChatSite(1, members, routes(ROTA));
+    await escalateFirstOfThree(site);
+    site.click(site.seen("2")[0].buttons.Acknowledge, "ben");
+    await site.pass(200_000);
+    expect(site.seen("2").map(titleOf)).toEqual(["Critical: disk on 3 hosts"]);
+  },
+);
+
+test("a page loses its buttons when alerts that it has only counted resolve", async () => {
+  using site = new ChatSite(1, 1, routes(ROTA));
+  await escalateFirstOfThree(site);
+  site.raise("disk", OK, ...hosts(3));
+  await site.rest();
+  expect(site.seen().flatMap(labelsOf)).toEqual([]);
+  expect(site.seen("2").at(-1).text).toStartWith("Resolved");
+});
+
 test("the notice of an acknowledgement does not postpone a page that waits for its interval", async () => {
   using site = new ChatSite(1, 1, routes(ROTA, "5m"));
   site.raise("disk", CRITICAL, "db0");
