@@ -107,7 +107,7 @@ test.skipIf(Boolean(influxdMissing() ?? prometheusMissing() ?? browserMissing())
     const run = (...args: string[]) => runWhileServing("kapacitor", "-url", member.url, ...args);
     await run("apply", directory);
     expect(await run("route", "test", "-topic", "services", "-task", "database")).toContain(
-      "Rota pager/rota-0: anna after 8s, then ben after 68s",
+      "Rota pager/rota-0: anna after 8s, then ben after 1m8s",
     );
     const addresses = cluster.members.map(({ process }) => new URL(process.url).host);
     closing(await startWithRules(outside.url.host, RULES, addresses));
