@@ -77,22 +77,28 @@ function serve(app: App, options: ListenOptions): Bun.Server<undefined> {
 class ConnectionPeer implements Peer {
   readonly #request: Request;
   readonly #server: Bun.Server<undefined>;
+  #client: Bun.SocketAddress | null = null;
 
   constructor(request: Request, server: Bun.Server<undefined>) {
     this.#request = request;
     this.#server = server;
   }
 
+  get #socket(): Bun.SocketAddress | null {
+    this.#client ??= this.#server.requestIP(this.#request);
+    return this.#client;
+  }
+
   get address(): string {
-    return addressOf(this.#server.requestIP(this.#request)) ?? "-";
+    return addressOf(this.#socket) ?? "-";
   }
 
   get port(): number | undefined {
-    return this.#server.requestIP(this.#request)?.port;
+    return this.#socket?.port;
   }
 
   get isLocal(): boolean {
-    return /^(127\.|::1$)/.test(addressOf(this.#server.requestIP(this.#request)) ?? "");
+    return /^(127\.|::1$)/.test(addressOf(this.#socket) ?? "");
   }
 
   keepOpen(): void {

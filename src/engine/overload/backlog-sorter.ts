@@ -25,7 +25,7 @@ import { ItemQueue, POINT_ITEMS } from "../snapshots/saved-queue.ts";
 import type { SnapshotWriter } from "../snapshots/snapshot.ts";
 import { type Period, spanning } from "../status/inexact-results.ts";
 import type { Fault } from "../status/series-faults.ts";
-import type { HostProgress } from "./host-progress.ts";
+import { deliveredMsOf, type HostProgress } from "./host-progress.ts";
 import type { SenderBacklogs } from "./sender-backlogs.ts";
 import type { WaitingBranch } from "./waiting-branches.ts";
 
@@ -198,9 +198,9 @@ export class BacklogSorter {
     const { overdue } = this.#backlogs;
     if (overdue !== this.#overdue) {
       this.#overdue = overdue;
-      const awaited = overdue.filter((host) => this.samplesOf(host).length > 0);
-      this.#deliveredMs = deliveredMsOf(awaited);
-      this.#taggedMs = deliveredMsOf(awaited.filter(hasHostTag));
+      const isRead = (host: HostProgress): boolean => this.samplesOf(host).length > 0;
+      this.#deliveredMs = deliveredMsOf(overdue, isRead);
+      this.#taggedMs = deliveredMsOf(overdue, (host) => hasHostTag(host) && isRead(host));
       this.#loneKeys = this.#deliveredMs < this.#taggedMs ? this.#findLoneKeys() : new Set();
     }
     return this.#loneKeys.has(key) ? this.#taggedMs : this.#deliveredMs;
@@ -292,10 +292,6 @@ export class BacklogSorter {
 }
 
 const hasHostTag = ({ key }: HostProgress): boolean => typeof key === "string";
-
-function deliveredMsOf(hosts: readonly HostProgress[]): number {
-  return hosts.reduce((ms, { deliveredMs }) => Math.min(ms, deliveredMs), NO_LIMIT);
-}
 
 function groupOf({ group, table }: Held): Group {
   if (group.owner !== undefined || !(table instanceof GroupTable)) return group;

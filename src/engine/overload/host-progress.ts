@@ -189,3 +189,16 @@ export class HostProgress {
     this.intervalMs = Math.max(INTERVAL_MS_MIN, seenMs, 0.9 * this.intervalMs);
   }
 }
+
+/**
+ * The time up to which all hosts that `counts` selects have delivered. An overloaded server computes
+ * it every second, so only hosts that would lower the result are tested.
+ */
+export function deliveredMsOf(
+  hosts: readonly HostProgress[],
+  counts: (host: HostProgress) => boolean,
+): number {
+  let ms = Number.POSITIVE_INFINITY;
+  for (const host of hosts) if (host.deliveredMs < ms && counts(host)) ms = host.deliveredMs;
+  return ms;
+}

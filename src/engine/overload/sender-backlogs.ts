@@ -23,7 +23,14 @@ import {
 } from "../limits.ts";
 import type { PointReader, PointWriter } from "../snapshots/saved-points.ts";
 import type { Period } from "../status/inexact-results.ts";
-import { type Arrival, HOST_TAGS, type HostKey, HostProgress, hostOf } from "./host-progress.ts";
+import {
+  type Arrival,
+  deliveredMsOf,
+  HOST_TAGS,
+  type HostKey,
+  HostProgress,
+  hostOf,
+} from "./host-progress.ts";
 
 const TICK_MS = 1_000;
 /** A tick that is this late shows that the process was busy or had no CPU. */
@@ -60,7 +67,7 @@ export class SenderBacklogs {
   readonly #deps: SenderBacklogsDeps;
   readonly #startedMs: number;
   readonly #hosts = new Map<HostKey, HostProgress>();
-  /** By measurement. The key "" has the lowest of all. */
+  /** By measurement, for those that were asked for since the last review. */
   readonly #watermarks = new Map<string, number>();
   /** The senders that were refused since the last review, and how long they were shut out. */
   readonly #refused = new Map<string, number>();
@@ -114,7 +121,7 @@ export class SenderBacklogs {
       const isAwaited = host.disturbedMs !== undefined && host.isOverdue(this.#deps.clock.now().ms);
       return isAwaited ? host.deliveredMs : ms;
     }
-    for (const name of measurements) ms = Math.min(ms, this.#watermarks.get(name) ?? NO_LIMIT);
+    for (const name of measurements) ms = Math.min(ms, this.#watermarkOf(name));
     return ms;
   }
 
@@ -322,53 +329,54 @@ export class SenderBacklogs {
   #review(nowMs: number, stalledMs: number | undefined): void {
     this.#reviewedMs = nowMs;
     const refused = this.#refused;
-    const awaited = new Map<HostKey, HostProgress>();
-    const stopped: HostKey[] = [];
+    const awaited: HostProgress[] = [];
+    const stopped: HostProgress[] = [];
     const stallMs = nowMs - (stalledMs ?? nowMs);
     // A stall between two refusals counts only once.
     if (stallMs > 0)
       for (const [sender, ms] of this.#shutOutMs) this.#shutOutMs.set(sender, ms + stallMs);
     // After a restart, a host may be behind any sender.
     const anyMs = refused.size > 0 ? refused.values().reduce((a, b) => Math.max(a, b)) : undefined;
-    for (const [key, host] of this.#hosts) {
+    for (const host of this.#hosts.values()) {
       const refusedMs = host.sender === undefined ? anyMs : refused.get(host.sender);
       const isDisturbed = stalledMs !== undefined || refusedMs !== undefined || this.#wasSlow;
       if (isDisturbed && host.wasActive(stalledMs ?? nowMs))
         this.#disturb(host, nowMs, stallMs + (refusedMs ?? 0));
       if (host.disturbedMs === undefined) continue;
-      if (host.hasStopped(nowMs)) stopped.push(key);
-      else awaited.set(key, host);
+      if (host.hasStopped(nowMs)) stopped.push(host);
+      else awaited.push(host);
     }
     refused.clear();
     this.#wasSlow = false;
     this.#giveUp(stopped, "they have not resumed writing");
-    if (awaited.size > 0 && nowMs - (this.#sinceMs ?? nowMs) >= BACKLOG_WAIT_MS_MAX) {
-      this.#giveUp([...awaited.keys()], "they are still behind after the longest wait");
+    if (awaited.length > 0 && nowMs - (this.#sinceMs ?? nowMs) >= BACKLOG_WAIT_MS_MAX) {
+      this.#giveUp(awaited.splice(0), "they are still behind after the longest wait");
       this.#blockedUntilMs = nowMs + RESEND_MS;
-      awaited.clear();
     }
-    if (awaited.size === 0) this.#sinceMs = undefined;
-    this.#setWatermarks([...awaited.values()]);
+    if (awaited.length === 0) this.#sinceMs = undefined;
+    const wallMs = this.#deps.clock.now().ms;
+    this.overdue = awaited.filter((host) => host.isOverdue(wallMs));
+    this.#watermarks.clear();
   }
 
-  #giveUp(keys: readonly HostKey[], reason: string): void {
-    if (keys.length === 0) return;
-    for (const key of keys) (this.#hosts.get(key) as HostProgress).giveUp();
+  #giveUp(hosts: readonly HostProgress[], reason: string): void {
+    if (hosts.length === 0) return;
+    for (const host of hosts) host.giveUp();
     this.#deps.log.warn("rules over several hosts continue without the points of some hosts", {
       reason,
-      hosts: keys.length,
-      example: keys.find((key) => typeof key === "string") ?? "",
+      hosts: hosts.length,
+      example: hosts.find(({ key }) => typeof key === "string")?.key ?? "",
     });
   }
 
-  #setWatermarks(awaited: readonly HostProgress[]): void {
-    const wallMs = this.#deps.clock.now().ms;
-    this.overdue = awaited.filter((host) => host.isOverdue(wallMs));
-    const watermarks = this.#watermarks;
-    watermarks.clear();
-    for (const { deliveredMs, samples } of this.overdue) {
-      for (const name of ["", ...samples.map((series) => series.name)])
-        watermarks.set(name, Math.min(watermarks.get(name) ?? NO_LIMIT, deliveredMs));
-    }
+  #watermarkOf(measurement: string): number {
+    const ms =
+      this.#watermarks.get(measurement) ??
+      deliveredMsOf(
+        this.overdue,
+        ({ samples }) => measurement === "" || samples.some(({ name }) => name === measurement),
+      );
+    this.#watermarks.set(measurement, ms);
+    return ms;
   }
 }
