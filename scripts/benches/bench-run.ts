@@ -31,6 +31,7 @@ import { roundOfRelease } from "./bench-release.ts";
 import { SQL_BENCHES } from "./bench-sql.ts";
 import { WRITER_BENCHES } from "./bench-writers.ts";
 import { CAPACITY_BENCHES } from "./capacity/bench-capacity.ts";
+import { MEMBER_MEMORY_BENCH } from "./failover/bench-failover.ts";
 import { FLEET_BENCH } from "./fleet/bench-fleet.ts";
 import { AGENT_OVERLOAD_BENCHES } from "./overload/bench-agents.ts";
 import { ALERT_LIFE_BENCH } from "./peers/bench-alert-life.ts";
@@ -51,6 +52,7 @@ const USUAL_BENCHES: readonly Measurement[] = [
   ...LATENCY_BENCHES,
   ...WRITER_BENCHES,
   ...LIFECYCLE_BENCHES,
+  MEMBER_MEMORY_BENCH,
   ...OVERLOAD_BENCHES,
   ...PAGE_BENCHES,
 ];

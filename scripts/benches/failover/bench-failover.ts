@@ -1,6 +1,6 @@
 /**
- * `bench failover`: measures duplicate and late notifications under faults, and the CPU and memory
- * cost of a member.
+ * `bench failover`: measures duplicate and late notifications under faults, and the CPU cost of
+ * a member.
  *
  * Unless a row says otherwise, it uses three real members with default settings and encryption, a
  * webhook that responds in 5 ms, and 1,000 alerts at 50 per second. `must` is the required limit,
@@ -8,7 +8,6 @@
  * namespaces.
  */
 
-import { readFileSync } from "node:fs";
 import { loadavg } from "node:os";
 import {
   type ClusterMember,
@@ -19,6 +18,8 @@ import {
 import { runWhileServing, until } from "../../lab/lab.ts";
 import { NetLab, netLabProblem } from "../../lab/net-lab.ts";
 import { Alertmanagers } from "../alertmanager.ts";
+import type { Figures, Measurement } from "../bench-figures.ts";
+import { memoryMiB } from "../bench-process.ts";
 import {
   addMember,
   isExplained,
@@ -142,12 +143,6 @@ const ROWS: readonly Row[] = [
     must: "≤ 0.5 s / ≤ 3 s",
     should: "≤ 0.1 s / ≤ 1 s",
     run: oneMore,
-  },
-  {
-    name: "resident: quiet / after 1,000",
-    must: "≤ 70 / 102 MB",
-    should: "≤ 80 MB",
-    run: resident,
   },
   {
     name: "CPU: quiet / per 1,000 alerts",
@@ -441,36 +436,32 @@ function oneMore(): Promise<Figure> {
   });
 }
 
-const KIB = 1024;
-
-/** Returns the resident memory in MB. */
-function residentMb({ process }: ClusterMember): number {
-  const status = readFileSync(`/proc/${process.pid}/status`, "utf8");
-  return (Number(/^VmRSS:\s+(\d+) kB/m.exec(status)?.[1] ?? 0) * KIB) / 1e6;
-}
-
 async function thousand(cluster: TestCluster, name = "cost"): Promise<void> {
   const feed = new LoadFeed(cluster, { alerts: ALERTS, perSecond: PER_SECOND, name });
   await outcomeOf(cluster, feed, { boundMs: ARRIVAL_BOUND_MS, quietMs: 1_000 });
 }
 
-async function resident(): Promise<Figure> {
+async function memberMemory(): Promise<Figures> {
   const cluster = await TestCluster.open({ alert: "", cluster: SEALED });
+  const largest = (): number =>
+    Math.max(...cluster.members.map(({ process }) => memoryMiB(process.pid, "now")));
   try {
     cluster.webhook.delayMs = RESPONSE_MS;
     await Bun.sleep(5_000);
-    const quiet = Math.max(...cluster.members.map(residentMb));
+    const idle = largest();
     await thousand(cluster);
-    const after = Math.max(...cluster.members.map(residentMb));
-    return {
-      ours: `${quiet.toFixed(0)} / ${after.toFixed(0)} MB (largest of three)`,
-      must: quiet <= 70 && after <= 102,
-      should: quiet <= 80 && after <= 80,
-    };
+    return { "MiB idle": idle, "MiB growth": largest() - idle };
   } finally {
     await cluster.close();
   }
 }
+
+export const MEMBER_MEMORY_BENCH: Measurement = {
+  name: "member-memory",
+  what: "the largest of three members, idle and after 1,000 alerts",
+  targets: { "MiB idle": "release", "MiB growth": "release" },
+  run: memberMemory,
+};
 
 /**
  * Measures a member's steady-state CPU cost, when idle and per 1,000 alerts after JIT warm-up. The

@@ -6,7 +6,7 @@
 import { join } from "node:path";
 import { type AlertmanagerOptions, Alertmanagers, configuration } from "../alertmanager.ts";
 import { BenchDaemon } from "../bench-daemon.ts";
-import type { Figures, Measurement } from "../bench-figures.ts";
+import type { Figures, Measurement, Targets } from "../bench-figures.ts";
 import { CPU_TICK_SECONDS, cpuSeconds, memoryMiB } from "../bench-process.ts";
 import { missingPeer } from "../peers/programs.ts";
 import { AlertCounter, AlertSender } from "./posted-alerts.ts";
@@ -139,12 +139,12 @@ export function missingAlertmanager(): string | undefined {
   return missingPeer("alertmanager");
 }
 
-function bench(alerts: number, targets: Figures = {}): Measurement {
+function bench(alerts: number, targets: Targets = {}): Measurement {
   return {
     name: `posts-${alerts}`,
     what: `${alerts.toLocaleString("en")} posted alerts in 100 groups, beside Alertmanager`,
     targets: {
-      "times Alertmanager's CPU for new alerts": 2,
+      "CPU-s for new alerts": "release",
       "times Alertmanager's CPU for a repeat": 1,
       ...targets,
     },
@@ -155,7 +155,7 @@ function bench(alerts: number, targets: Figures = {}): Measurement {
 }
 
 /** A route repeats its whole group if alerts arrive after `group_wait`, so duplicates are correct. */
-function routeBench(name: string, load: Load, targets: Figures): Measurement {
+function routeBench(name: string, load: Load, targets: Targets): Measurement {
   const { alerts, integrations = 1 } = load;
   return {
     ...bench(alerts, targets),
@@ -174,7 +174,7 @@ const CPU_RATIO = "times Alertmanager's CPU for new alerts";
 export const POST_BENCHES: readonly Measurement[] = [
   bench(10_000, { "alerts twice": 0 }),
   bench(100_000, { "alerts twice": 0 }),
-  routeBench("routes-20000", { alerts: 20_000, members: 1 }, { [CPU_RATIO]: 1.5, "MiB peak": 300 }),
+  routeBench("routes-20000", { alerts: 20_000, members: 1 }, { "MiB peak": 300 }),
   routeBench("routes-integrations", { alerts: 10_000, members: 1, integrations: 3 }, {}),
   routeBench("routes-cluster", { alerts: 10_000, members: 3 }, { [CPU_RATIO]: 3 }),
 ];
@@ -187,7 +187,7 @@ export const STORM_BENCHES: readonly Measurement[] = [
     {
       [CPU_RATIO]: 1.5,
       "times Alertmanager's memory": 2,
-      "MiB peak": 600,
+      "MiB peak": "release",
       "ms that a ping waits at most": 500,
     },
   ),

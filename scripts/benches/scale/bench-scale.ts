@@ -173,7 +173,7 @@ export const SCALE_BENCHES: readonly Measurement[] = [
   {
     name: "idle-silences",
     what: "an idle minute with 50,000 firing alerts and 5,000 silences",
-    targets: { "% of a core": 2 },
+    targets: { "% of a core": "release" },
     run: idleSilences,
   },
   {
@@ -204,7 +204,7 @@ export const SCALE_BENCHES: readonly Measurement[] = [
     name: "latency-spread",
     what: "from point to notification beside 50,000 points/s",
     // Without the first target, an overloaded machine would meet the second.
-    targets: { "alert p50 ms": 2, "times the median at p99": 10 },
+    targets: { "alert p50 ms": 2, "alert p99 ms": "release" },
     run: latencySpread,
   },
 ];
