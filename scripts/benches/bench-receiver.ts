@@ -99,6 +99,11 @@ export class Receiver implements AsyncDisposable {
 
 const PROBE_CONNECTIONS = 16;
 const LATE_MS = 10_000;
+/**
+ * Spreads the probes evenly within their intervals. At fixed intervals they would keep their phase to
+ * the background writes, so that either many or none would meet one, by chance of the start.
+ */
+const GOLDEN_RATIO = (1 + Math.sqrt(5)) / 2;
 
 /** The send time of each pending probe, by its number. */
 const inFlight = new Map<number, number>();
@@ -116,7 +121,8 @@ async function probe({ base, path, perSecond, seconds }: ProbeOrder): Promise<Pr
     refused ??= why;
   };
   for (let seq = 0; seq < Math.ceil(perSecond * seconds); seq++) {
-    await Bun.sleep(Math.max(0, start + (seq * 1000) / perSecond - performance.now()));
+    const slot = seq + ((seq * GOLDEN_RATIO) % 1);
+    await Bun.sleep(Math.max(0, start + (slot * 1000) / perSecond - performance.now()));
     // Round-robin keeps all connections warm.
     const connection = free.shift();
     // All connections are busy. Their pending requests already reflect the server's delay.
