@@ -75,7 +75,7 @@ export class CatchUp implements TaskObserver {
   /** A server that joins a cluster may not have had the cluster's data before. */
   #joinedMs = ALWAYS_MS;
   #tickMs = 0;
-  /** `Senders.expectsReturns` at the last tick. */
+  /** `LostPartitions.expectsReturns` at the last tick. */
   #expectedReturns = false;
   #cancelTick: Cancel = () => {};
   #nextRound: { readonly dueMs: number; readonly cancel: Cancel } | undefined;
@@ -335,7 +335,8 @@ export class CatchUp implements TaskObserver {
     const { clusterId, members } = membership.view();
     const allHave = (capability: string): boolean =>
       members.every((one) => isAway(one.status) || !firstMissingCapability(one, [capability]));
-    const expectsReturns = clusterId === this.#clusterId && this.senders.expectsReturns;
+    this.senders.lost.tick();
+    const { expectsReturns } = this.senders.lost;
     const isNeeded = (members.length > 1 || expectsReturns) && allHave("task catch-up");
     this.#peers.haveEvidence = allHave("series scores");
     if (!isNeeded || clusterId !== this.#clusterId) this.#deactivate();
@@ -374,7 +375,7 @@ export class CatchUp implements TaskObserver {
     this.senders.tick();
     this.#sample();
     this.#schedule(0);
-    const { expectsReturns } = this.senders;
+    const { expectsReturns } = this.senders.lost;
     if (this.#expectedReturns && !expectsReturns) this.#followMembership();
     this.#expectedReturns = expectsReturns;
   }

@@ -38,6 +38,7 @@ import {
   SNAPSHOT_SLICE_MS,
 } from "../limits.ts";
 import type { Arrival } from "./arrivals.ts";
+import type { LostPartitions } from "./lost-partitions.ts";
 import type { OtherPartitions, Report } from "./other-partitions.ts";
 import { isGap } from "./sender-pace.ts";
 import type { Sender, SenderTable } from "./sender-table.ts";
@@ -48,6 +49,7 @@ interface HandOverDeps {
   readonly rpc: Rpc;
   readonly table: SenderTable;
   readonly others: OtherPartitions;
+  readonly lost: LostPartitions;
   isWaiting(sender: Sender): boolean;
   /** See `GapRepairDeps`. */
   syncTopics(member: MemberId): Promise<void>;
@@ -88,7 +90,7 @@ export class HandOver {
       if (isMove) moves.push({ ...arrival, ...best });
       if (hasNewer ? sender.status !== "unknown" : hasMissedPoints(arrival)) outdated.push(sender);
       const gap = gapBefore(arrival, isMove ? best : undefined);
-      if (gap !== undefined && others.mayHaveSender(gap.toMs - gap.fromMs)) gaps.set(sender, gap);
+      if (gap !== undefined && this.#mayHaveMissed(sender, gap)) gaps.set(sender, gap);
     }
     table.forget(outdated);
     if (stale > 0)
@@ -109,6 +111,14 @@ export class HandOver {
       }
     }
     this.#recordGaps(gaps);
+  }
+
+  /** True if the sender may have written to a partition that could not claim it. */
+  #mayHaveMissed({ status }: Sender, { fromMs, toMs }: HostGap): boolean {
+    const { lost, others } = this.#deps;
+    if (others.mayHaveSender(toMs - fromMs) || lost.ageMs <= toMs - fromMs) return true;
+    // The gap of a restored sender may have begun before its state was saved.
+    return status === "restored" && lost.expectsReturns;
   }
 
   /** A copied alert compares its level with its topic, which is outdated after this member was down. */

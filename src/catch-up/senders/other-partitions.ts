@@ -5,7 +5,7 @@ import { isAway } from "#cluster/placement/task-placement.ts";
 import type { MemberId, MemberView } from "#cluster/ports.ts";
 import { callPeer } from "#cluster/rpc/typed-calls.ts";
 import { type Claim, claimSenders, type SenderReport } from "../calls/claim-senders.ts";
-import { CHECKS_PER_CALL_MAX, RESPONSE_WAIT_MS, RETURN_WAIT_MS } from "../limits.ts";
+import { CHECKS_PER_CALL_MAX, RESPONSE_WAIT_MS } from "../limits.ts";
 import type { PeersDeps } from "../peers.ts";
 
 export interface Report extends SenderReport {
@@ -19,10 +19,6 @@ export class OtherPartitions {
   readonly #deps: OtherPartitionsDeps;
   /** The last period in which no member of some partition was reachable, in monotonic time. */
   #outage: { readonly fromMs: number; toMs: number | undefined } | undefined = undefined;
-  /** The partitions that were down at the last tick. */
-  #down: ReadonlySet<string | undefined> = new Set();
-  /** When a partition was last removed while it was down. */
-  #removedMs = Number.NEGATIVE_INFINITY;
 
   constructor(deps: OtherPartitionsDeps) {
     this.#deps = deps;
@@ -32,29 +28,21 @@ export class OtherPartitions {
   tick(): void {
     const { clock } = this.#deps;
     const reachable = new Set(this.members().map(({ partition }) => partition?.name));
-    const names = new Set(this.#expected().map(({ partition }) => partition?.name));
-    if (!this.#down.isSubsetOf(names)) this.#removedMs = clock.monoMs();
-    this.#down = names.difference(reachable);
+    const isDown = this.#expected().some(({ partition }) => !reachable.has(partition?.name));
     const open = this.#outage?.toMs === undefined ? this.#outage : undefined;
-    if (this.#down.size > 0) this.#outage = open ?? { fromMs: clock.monoMs(), toMs: undefined };
+    if (isDown) this.#outage = open ?? { fromMs: clock.monoMs(), toMs: undefined };
     else if (open !== undefined) open.toMs = clock.monoMs();
   }
 
   /**
    * True if a sender that has been silent for this long may have written to a partition that could
-   * not claim it. That partition is down, was down for most of that time, or was removed in it.
+   * not claim it. That partition is down, or was down for most of that time.
    */
   mayHaveSender(silentMs: number): boolean {
-    if (this.#deps.clock.monoMs() - this.#removedMs <= silentMs) return true;
     if (this.#outage === undefined) return false;
     const { fromMs, toMs } = this.#outage;
     if (toMs === undefined) return true;
     return toMs - Math.max(fromMs, this.#deps.clock.monoMs() - silentMs) >= silentMs / 2;
-  }
-
-  /** True while senders may come back from a partition that is down, or was removed like that. */
-  get expectsReturns(): boolean {
-    return this.#down.size > 0 || this.#deps.clock.monoMs() - this.#removedMs < RETURN_WAIT_MS;
   }
 
   /** A member without a link yet counts, because this member may have just started. */

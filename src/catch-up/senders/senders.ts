@@ -7,7 +7,6 @@ import { isAway } from "#cluster/placement/task-placement.ts";
 import { serve } from "#cluster/rpc/typed-calls.ts";
 import type { InProcessEngine } from "#engine/engine-host.ts";
 import type { AlertKey, Proposal } from "#engine/replication/ports.ts";
-import type { Log } from "#lib/log.ts";
 import { claimSenders } from "../calls/claim-senders.ts";
 import { fetchSenderState } from "../calls/fetch-sender-state.ts";
 import { readSourceTimes } from "../calls/read-source-times.ts";
@@ -17,6 +16,7 @@ import type { Replica } from "../replica.ts";
 import type { Replicas } from "../replicas.ts";
 import { Arrivals } from "./arrivals.ts";
 import { HandOver } from "./hand-over.ts";
+import { LostPartitions, type LostPartitionsDeps } from "./lost-partitions.ts";
 import { OtherPartitions } from "./other-partitions.ts";
 import { type DoubledSender, SenderReview } from "./sender-review.ts";
 import { type Sender, SenderTable } from "./sender-table.ts";
@@ -24,14 +24,14 @@ import { SharedSources } from "./shared-sources.ts";
 
 export interface SendersDeps
   extends Pick<PeersDeps, "clock" | "links" | "membership" | "rpc">,
+    LostPartitionsDeps,
     Pick<GapRepairDeps, "syncTopics"> {
   readonly engine: InProcessEngine["replicas"];
-  readonly log: Log;
   /** `[stats] database`. */
   readonly ownDatabase: string;
 }
 
-/** These exist only while the cluster has other partitions, or `expectsReturns`. */
+/** These exist only while the cluster has other partitions, or `lost.expectsReturns`. */
 interface Parts {
   readonly partitionedBy: string;
   readonly table: SenderTable;
@@ -43,6 +43,7 @@ interface Parts {
 }
 
 export class Senders {
+  readonly lost: LostPartitions;
   readonly #deps: SendersDeps;
   readonly #replicas: Replicas;
   #parts: Parts | undefined;
@@ -50,6 +51,7 @@ export class Senders {
   constructor(deps: SendersDeps, replicas: Replicas) {
     this.#deps = deps;
     this.#replicas = replicas;
+    this.lost = new LostPartitions(deps);
   }
 
   open(): void {
@@ -71,16 +73,11 @@ export class Senders {
     return this.#parts?.review.doubled ?? [];
   }
 
-  /** See `OtherPartitions`. */
-  get expectsReturns(): boolean {
-    return this.#parts?.others.expectsReturns === true;
-  }
-
   followMembership(): void {
     const view = this.#deps.membership.view();
     const tags = partitionTags(view);
     const isNeeded =
-      (hasOtherPartitions(view) || this.expectsReturns) &&
+      (hasOtherPartitions(view) || this.lost.expectsReturns) &&
       view.members.every(
         (one) => isAway(one.status) || !firstMissingCapability(one, ["sender hand-over"]),
       );
@@ -105,6 +102,7 @@ export class Senders {
   }
 
   tick(): void {
+    this.lost.tick();
     this.#parts?.others.tick();
     void this.#parts?.review.tick();
     this.#parts?.sources.tick();
@@ -133,6 +131,7 @@ export class Senders {
     const deps = {
       ...this.#deps,
       replicas,
+      lost: this.lost,
       table: new SenderTable(tags, replicas, ownDatabase),
       others: new OtherPartitions(this.#deps),
       isWaiting: (sender: Sender): boolean => arrivals.isWaiting(sender),

@@ -10,6 +10,7 @@ import { loadKind } from "#apply/load/load-table.ts";
 import { apiTokenKind, userKind } from "#auth/records.ts";
 import { subscriptionTokenKind } from "#auth/subscription-tokens.ts";
 import { heldEvents } from "#catch-up/held-journal.ts";
+import { lostPartitions } from "#catch-up/senders/lost-partitions.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import { joinAddress } from "#config/cluster-settings.ts";
 import type { DaemonConfig } from "#config/daemon-config.ts";
@@ -108,6 +109,7 @@ export const STORED_KINDS: readonly AnyTableCodec[] = [
   alertSenders,
   heldAlerts,
   heldEvents,
+  lostPartitions,
   spooledWrites,
   backupTimes,
   backupSettings,

@@ -121,6 +121,32 @@ describe("a restart of the host's own member during the visit resolves nothing, 
   });
 });
 
+describe("a restart of the host's member and a removal resolve nothing, and the gap is logged,", () => {
+  test.each([
+    ["if the removal comes first", outage(35, 44, "remove"), restart(50, 54)],
+    ["if the restart ends as the host returns", outage(35, 44, "remove"), restart(50, 58)],
+    ["if the restart comes first", outage(35, 54, "remove"), restart(44, 48)],
+  ])("%s", (_name, removal, fault) => {
+    const plan = planOf(SUM, during(42, 58), [...removal, fault], highUntil(105));
+    const { sent, warnings } = run(plan);
+    expect(sent).toEqual(["CRITICAL 10", "OK 110"]);
+    expect(warnings).toMatchObject([{ task: "rule", example: "a" }]);
+  });
+
+  test("if the member is down during the whole outage", () => {
+    const faults = [restart(30, 54), ...outage(35, 44, "remove")];
+    const plan = planOf(SUM, undefined, faults, highUntil(105), {
+      members: 3,
+      partitionOf: (member) => `p${member}`,
+      gets: (member, host, second) =>
+        member === (host === "b" ? 2 : Number(during(42, 58)(second))),
+    });
+    const { sent, warnings } = run(plan);
+    expect(sent).toEqual(["CRITICAL 10", "OK 110"]);
+    expect(warnings).toContainEqual(expect.objectContaining({ task: "rule", example: "a" }));
+  });
+});
+
 test("a moving average is not resolved by the values from before the gap", () => {
   const script = `${STREAM}|movingAverage('v', 5).as('v')${above(1.5)}`;
   const high = (second) => (second === 58 ? 0 : during(42, 60)(second) ? 9 : 1.6);
