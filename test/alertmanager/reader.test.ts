@@ -7,6 +7,7 @@ import { keysOf } from "#alertmanager/receivers/read-keys.ts";
 import { RECEIVER_TYPES } from "#alertmanager/receivers/registry.ts";
 import { encodeUserText } from "#lib/formats/user-text.ts";
 import fc from "#test/support/fc.ts";
+import INTEGRATION_KEYS from "./integration-keys.json";
 import { fileOf, read } from "./receiver-support.ts";
 
 const mapOf = (text) => parseConfig("a.yml", text).map(["a", "b", "wait"]);
@@ -247,22 +248,26 @@ describe("receivers", () => {
   });
 });
 
-test("the manual lists exactly the supported keys", () => {
-  const page = readFileSync(new URL("../../docs/alertmanager.md", import.meta.url), "utf8");
-  const types = Object.entries(RECEIVER_TYPES).map(([name, { shape }]) => [
-    `${name}_configs`,
-    shape,
-  ]);
+const PAGE = readFileSync(new URL("../../docs/alertmanager.md", import.meta.url), "utf8");
+
+test("each integration is in the manual, and has the keys of Alertmanager 0.34", () => {
+  for (const [name, { shape }] of Object.entries(RECEIVER_TYPES)) {
+    const keys = keysOf(shape).filter((key) => key !== "http_config");
+    expect(keys.sort()).toEqual(INTEGRATION_KEYS[`${name}_configs`].split(" ").sort());
+    expect(PAGE).toContain(`\`${name}_configs\``);
+  }
+});
+
+test("the manual lists exactly the supported keys of the shared settings", () => {
   for (const [name, schema] of [
-    ...types,
     ["http_config", HTTP_CONFIG],
     ["tls_config", TLS_CONFIG],
   ]) {
     const keys = keysOf(schema);
-    const row = page.split(`\n| \`${name}\` |`)[1].split("\n")[0];
+    const row = PAGE.split(`\n| \`${name}\` |`)[1].split("\n")[0];
     const listed = [...row.matchAll(/`(\w+)`(\\\*)?/g)].flatMap(([, key, hasFile]) =>
       hasFile ? [key, `${key}_file`] : [key],
     );
-    expect(listed.sort()).toEqual(keys.filter((key) => key !== "http_config").sort());
+    expect(listed.sort()).toEqual(keys.sort());
   }
 });

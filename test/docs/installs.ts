@@ -25,14 +25,10 @@ export const NOT_HERE: Readonly<Record<string, string>> = {
   "./scripts/bench --rounds 1 --only fleet,filter,windows,tasks-100,series-100000,latency-20000,start,cluster-partitions,cluster-member":
     "takes minutes; test/e2e/bench.test.ts runs each bench at a hundredth",
   "./scripts/bench failover": "takes half an hour on a machine that does nothing else",
-  "./scripts/bench capacity":
-    "starts up to twelve members; test/e2e/bench.test.ts runs it with --full-size",
   "kapacitor alertmanager": "runs a server: see e2e/alertmanager/swap.test.ts",
   "./scripts/bench peers": "needs other programs, and takes an hour",
-  "./scripts/bench --only fleet --scale 2": "takes minutes",
   "./scripts/bench overload --rounds 1": "takes ten minutes",
   "./scripts/bench rules": "takes minutes and two gigabytes",
-  "./scripts/bench traffic": "is a benchmark that needs a checkout",
   "./scripts/test": "is what runs this",
   "bun test/sim/run.ts 1-300 --alerts": "takes minutes; test/sim/simulation.test.ts runs a part",
   "docker build -f scripts/packages/Dockerfile -t kapacitor .": "needs a container registry",
