@@ -49,6 +49,13 @@ const probes = (count, more = {}, from = 10) =>
     ),
   );
 
+test("a message counts the alerts that have resolved before it was sent", () => {
+  const [ended, ...firing] = probes(3);
+  expect(messageOf([{ ...ended, resolvedMs: NOW - 60_000 }, ...firing]).status).toBe(
+    "Firing since 04:12 Berlin time (5 min). 1 already resolved.",
+  );
+});
+
 test("a group is named by rule and place, with its shared labels once", () => {
   expect(messageOf(probes(75))).toMatchObject({
     title: "Critical: ProbeFailed on 75 hosts in fra",

@@ -21,6 +21,8 @@ export interface MessageAlert {
   /** The level that the receiver knows. */
   readonly previousLevel: Level;
   readonly sinceMs: number;
+  /** When the alert resolved, if the event is a firing that is sent only afterwards. */
+  readonly resolvedMs?: number;
   /** Another person or contact method came first, so the alert is not new. */
   readonly isEscalated?: boolean;
   /** Such as `Anna`, or `Anna, then Chris` after a handover. Empty if nobody has acknowledged. */
@@ -192,11 +194,13 @@ function statusOf(all: readonly Viewed[], named: readonly Viewed[], at: MessageS
   const before = new Set(byChange.get("changed")?.map((one) => levelName(one.previousLevel)));
   const acknowledged = named.filter(({ acknowledgedBy }) => acknowledgedBy !== "");
   const people = [...new Set(acknowledged.map(({ acknowledgedBy }) => acknowledgedBy))];
+  const ended = named.filter(({ resolvedMs }) => resolvedMs !== undefined).length;
   const share = acknowledged.length < named.length ? `${acknowledged.length} ` : "";
   return [
     counts.length > 1 && counts.join(", "),
     counts.length === 1 && before.size > 0 && `was ${[...before].join(" or ").toLowerCase()}`,
     timeOf(named, at),
+    ended > 0 && ended < named.length && `${ended} already resolved`,
     people.length > 0 && `${share}acknowledged by ${people.join(" and ")}`,
     ...new Set(named.map(({ remark }) => remark)),
   ]
@@ -210,11 +214,18 @@ function timeOf(alerts: readonly Viewed[], { nowMs, zone }: MessageSubject): str
     const endMs = alerts.reduce((ms, { event }) => Math.max(ms, event.time.ms), sinceMs);
     return `lasted ${formatDuration(endMs - sinceMs)}`;
   }
-  const ageMs = nowMs - sinceMs;
-  const full = formatLocalTime(zone, Math.floor(sinceMs));
-  const time = ageMs < 12 * HOUR_MS ? full.slice(-"00:00".length) : full;
+  const timeAt = (ms: number): string => {
+    const full = formatLocalTime(zone, Math.floor(ms));
+    return nowMs - ms < 12 * HOUR_MS ? full.slice(-"00:00".length) : full;
+  };
   const place = zone.replace(/.*\/(.*)/, "$1 time").replaceAll("_", " ");
-  return `firing since ${time} ${place}${ageMs < MINUTE_MS ? "" : ` (${formatDuration(ageMs)})`}`;
+  const start = `${timeAt(sinceMs)} ${place}`;
+  if (alerts.every(({ resolvedMs }) => resolvedMs !== undefined)) {
+    const endMs = alerts.reduce((ms, { resolvedMs = ms }) => Math.max(ms, resolvedMs), sinceMs);
+    return `fired at ${start}, and already resolved at ${timeAt(endMs)}`;
+  }
+  const ageMs = nowMs - sinceMs;
+  return `firing since ${start}${ageMs < MINUTE_MS ? "" : ` (${formatDuration(ageMs)})`}`;
 }
 
 function actionsOf(

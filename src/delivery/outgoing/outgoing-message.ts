@@ -95,6 +95,8 @@ function alertOf(
   const state = facts?.stateOf(event.topic, event.id);
   // The state may already belong to a later firing.
   const startMs = Math.min(time.ms, state ? startOf(state).ms : time.ms);
+  // An alert with `.noRecoveries()` is news although it has returned to OK.
+  const hasResolved = needsAnswer(event) && event.recoverable && state?.level === OK;
   const orphaned = event.level !== OK && orphanReason?.(event);
   const response = facts && responseTo(event, facts, person);
   const isUnanswered = needsAnswer(event) && facts?.acks.of(event.topic, event.id) === undefined;
@@ -106,6 +108,7 @@ function alertOf(
     event: { ...event, time, message: withAckUrl(event.message, ackUrl) },
     previousLevel,
     sinceMs: Math.min(startMs, time.ms - Number(event.duration) / 1e6),
+    ...(hasResolved && { resolvedMs: dataTimeOf(state).ms }),
     acknowledgedBy: assigneeOf(event) ?? "",
     ...response,
     remark: remarks.filter(Boolean).join("; "),
