@@ -209,6 +209,7 @@ describe("alert", () => {
         "Error: 2 alerts match 'Shop down'; add matchers to select one, such as:\n  site=a\n  site=b\n3",
       );
     expect(await run("alert", "end", "alertname=Shop", "site=b", "-force")).toBe("b2: resolved\n0");
+    expect(await run("alert", "ack", "Shop")).toBe("Error: no firing alert matches Shop\n3");
     expect(await run("alert", "trace", "Shop")).toBe(await run("alert", "trace", "shops", "b2"));
     expect(await run("alert", "trace", "site=b")).toBe(await run("alert", "trace", "shops", "b*"));
     await run("alert", "end", "shops", "*", "-force");
@@ -222,6 +223,17 @@ describe("alert", () => {
     expect(await run("alert", "end", "load", "site=a", "-force")).toBe("site=a: resolved\n0");
     expect(await run("alert", "ack", "load", "site=a")).toEndWith("3");
     expect(await run("alert", "end", "load", "-force")).toBe("x: resolved\n0");
+  });
+
+  test("a name and a matcher also work if the alerts have a topic of that name", async () => {
+    for (const host of ["a", "b"]) {
+      const tags = { alertname: "heat", host };
+      world.alerts.service.publish(event({ topic: "heat", id: `heat:${host}`, tags }), "cluster");
+    }
+    for (const host of ["a", "b"])
+      expect(await run("alert", "end", "heat", `host=${host}`, "-force")).toBe(
+        `heat:${host}: resolved\n0`,
+      );
   });
 
   test("a wildcard acknowledges alerts whose IDs contain slashes", async () => {

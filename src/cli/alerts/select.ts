@@ -73,9 +73,14 @@ async function select(
     if (!areValid) throw new UsageError(USAGE);
     return { found: await find() };
   }
-  // `cpu host=a` can be either form. It keeps its released meaning if there is such a topic.
-  const findUnlessTopic = async (): Promise<readonly ListedEvent[]> =>
-    (await topicsMatching(api, first)).length > 0 ? [] : find();
+  // `cpu host=a` can be either form. It keeps its released meaning if that can name an alert.
+  const findUnlessTopic = async (): Promise<readonly ListedEvent[]> => {
+    if ((await topicsMatching(api, first)).length === 0) return find();
+    if (/[*?]/.test(first + second)) return [];
+    const matcher = [property("topic", first), property("id", second)];
+    const named = await api.call("GET /alerts/events", { query: { "min-level": "OK", matcher } });
+    return named.events.length > 0 ? [] : (await find()).filter(({ topic }) => topic === first);
+  };
   // The released form does not need the permission to read.
   const found = areValid ? await findUnlessTopic().catch(() => []) : [];
   return found.length > 0 ? { found } : { named: { topic: first, event: second } };
@@ -92,9 +97,11 @@ function choicesOf(alerts: readonly ListedEvent[]): readonly string[] {
   );
   const areDistinct = new Set(choices.map(textOf)).add("").size > alerts.length;
   if (areDistinct) return choices.map(textOf);
-  const own = (name: string, value: string): string =>
-    formatMatcher({ name, value, isRegex: false, isEqual: true });
-  return alerts.map(({ id, topic }) => textOf([own("topic", topic), own("id", id)]));
+  return alerts.map(({ id, topic }) => textOf([property("topic", topic), property("id", id)]));
+}
+
+function property(name: "topic" | "id", value: string): string {
+  return formatMatcher({ name, value, isRegex: false, isEqual: true });
 }
 
 function equality(label: string, value: string): string {
