@@ -502,6 +502,21 @@ describe("services", () => {
     expect(lastJson().user).toBe("anna");
   });
 
+  test("the incident of a digest stays open until its last alert resolves", async () => {
+    const handler = handlerOf("opsgenie", { api_url: http.url, api_key: "k" });
+    const [a, b] = ["a", "b"].map((id) => delivery({ id, level: 0 }));
+    const firing = delivery({ id: "b", level: 3 });
+    for (const [level, part, others] of [
+      [3, a, [firing]],
+      [0, b, []],
+    ]) {
+      const digest = delivery({ kind: "digest", id: "all", level, parts: [part] });
+      const whole = () => ({ alerts: [part, ...others] });
+      await handler.send({ ...digest, group: whole }, new AbortController().signal);
+    }
+    expect(http.received.map(({ path }) => path.includes("/close"))).toEqual([false, true]);
+  });
+
   test("Opsgenie gets only the details that fit", async () => {
     await sent("opsgenie", {
       api_url: http.url,

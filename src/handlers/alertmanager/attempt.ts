@@ -173,9 +173,16 @@ function structured(text: string): unknown {
 }
 
 /** Returns the event's alert group, or makes one for an event that did not pass a route. */
-export function groupOf(event: OutgoingEvent, externalURL: string): GroupNotification {
+export function groupOf({ event, group }: Delivery, externalURL: string): GroupNotification {
   if (event.kind === "route-group") return event.groupNotification;
-  const alerts = eventsIn(event).map((one) => alertOf(one));
+  const events = eventsIn(event);
+  const ids = new Set(events.map(({ id }) => id));
+  // A digest has only the alerts that have changed, and the others keep its incident open.
+  const whole = event.kind === "digest" ? (group?.().alerts ?? []) : [];
+  const others = whole
+    .map((one) => one.event)
+    .filter(({ id, level }) => level !== OK && !ids.has(id));
+  const alerts = [...events, ...others].map((one) => alertOf(one));
   const groupKey = `${event.topic}:${event.id}`;
   return { receiver: event.topic, groupKey, groupLabels: {}, externalURL, alerts };
 }

@@ -143,7 +143,7 @@ export function open(options: Options, services: HandlerServices): Handler {
     rejectingTemplateErrors(async () => {
       try {
         const files = await readFiles();
-        const group = groupOf(delivery.event, services.server.publicUrl ?? "");
+        const group = groupOf(delivery, services.server.publicUrl ?? "");
         const now = services.clock.now();
         return await opened.send(new Attempt({ delivery, group, templates, files, now }), signal);
       } catch (error) {
@@ -158,7 +158,7 @@ export function open(options: Options, services: HandlerServices): Handler {
     const { key, nameOf = String } = sender.lane;
     const delivery = key.source.includes("{{") ? preview() : undefined;
     if (delivery === undefined) return nameOf(key.source);
-    const group = groupOf(delivery.event, services.server.publicUrl ?? "");
+    const group = groupOf(delivery, services.server.publicUrl ?? "");
     const now = services.clock.now();
     try {
       return nameOf(
