@@ -90,6 +90,18 @@ describe.each(repeats([3, 1]))("on %d members", (members) => {
     expect(receiver(site, "team: chat")["last-sent"]).toBe(resolved["last-sent"]);
   });
 
+  test("a fallback keeps its last notification across a restart", () => {
+    const site = open(members);
+    site.load(`route: {receiver: pager}
+receivers:
+  - {name: pager, rota_configs: [{steps: [{people: anna, wait: 5s}], otherwise: old}]}
+  - {name: old, webhook_configs: [{url: "http://hooks.test/old"}]}`);
+    site.fire({ alertname: "A" });
+    expect(receiver(site.at(20), "old").health).toBe("ok");
+    restartAll(site);
+    expect(receiver(site, "old")).toMatchObject({ health: "ok", "last-sent": expect.any(String) });
+  });
+
   test("one failing integration fails its receiver, which is not healthy after a restart", () => {
     const site = open(members);
     site.rejecting.add("chat");

@@ -25,6 +25,7 @@ export function handlerStatesOf(
   reports: readonly HandlerReport[],
   { attempts, startedMs }: PastAttempts,
 ): readonly HandlerState[] {
+  const relayed = relayedAttempts(registry.all(), attempts);
   return registry.all().flatMap((handler, i) => {
     const { topic, id, shownIn = topic } = handler.identity;
     const { health = "unused", waiting = 0 } = reports[i] ?? {};
@@ -32,7 +33,8 @@ export function handlerStatesOf(
     const isReplaced = handler.checked?.global === "once" && routing.replacesGlobals(shownIn, {});
     // A replaced handler still sends the recoveries of its earlier alerts, and may fail at that.
     if (topic === PEOPLE_TOPIC || (isReplaced && waiting === 0 && health !== "failing")) return [];
-    const { sentMs, failedMs, elsewhere } = attempts.get(attemptsKey(topic, id)) ?? NEVER;
+    const key = attemptsKey(topic, id);
+    const { sentMs, failedMs, elsewhere } = merged(attempts.get(key), relayed.get(key));
     // An unused handler with attempts since the start has been edited, so those say nothing.
     const isRestarted = health === "unused" && Math.max(sentMs, failedMs) <= startedMs;
     return {
@@ -47,6 +49,31 @@ export function handlerStatesOf(
       ...(elsewhere && { elsewhere }),
     };
   });
+}
+
+/** The history records the attempts of a fallback under the rota that has relayed them. */
+function relayedAttempts(
+  handlers: readonly ActiveHandler[],
+  attempts: PastAttempts["attempts"],
+): PastAttempts["attempts"] {
+  const relayed = new Map<string, Attempts>();
+  for (const { escalation, identity } of handlers) {
+    const { onCall } = escalation ?? {};
+    if (onCall === undefined || onCall.person !== undefined) continue;
+    const { topic, id } = identity;
+    const key = attemptsKey(topic, id.slice(`${onCall.id}:`.length));
+    relayed.set(key, merged(relayed.get(key), attempts.get(attemptsKey(topic, id))));
+  }
+  return relayed;
+}
+
+function merged(a: Attempts = NEVER, b: Attempts = NEVER): Attempts {
+  const { elsewhere } = (a.elsewhere?.ms ?? 0) >= (b.elsewhere?.ms ?? 0) ? a : b;
+  return {
+    sentMs: Math.max(a.sentMs, b.sentMs),
+    failedMs: Math.max(a.failedMs, b.failedMs),
+    ...(elsewhere && { elsewhere }),
+  };
 }
 
 /** These options never hold a secret, unlike a URL. */
