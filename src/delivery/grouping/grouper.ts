@@ -401,7 +401,13 @@ export class Grouper {
       (err) =>
         services.log.error("group template failed, using the default", { group: group.id, err }),
     );
-    return { event, previousLevel: group.last?.level ?? OK, group: whole };
+    const reopens = sent.some((one) => one.reopens);
+    return {
+      event,
+      previousLevel: group.last?.level ?? OK,
+      group: whole,
+      ...(reopens && { reopens }),
+    };
   }
 
   messageGroupOf(record: LogRecord): MessageGroup | undefined {

@@ -9,30 +9,22 @@
 import type { EscalationPolicy, StepMethod } from "#alert/escalation-policy.ts";
 import { withRecoveries } from "#alert/escalation-properties.ts";
 import { type AlertEvent, type EventState, eventOf, RULES_TOPIC } from "#alert/event.ts";
-import {
-  type Delivery,
-  type Handler,
-  type HandlerKind,
-  type HandlerSpec,
-  type OnCall,
-  sendingOf,
-} from "#alert/handler.ts";
+import { type HandlerSpec, type OnCall, sendingOf } from "#alert/handler.ts";
 import type { Checked, CheckedHandler } from "#alert/handler-kinds.ts";
 import { type Level, levelName, OK } from "#alert/level.ts";
 import type { EventMatch, MatchVerdict } from "#alert/match.ts";
-import { type Outcome, SENT } from "#alert/outcome.ts";
 import { targetsOf } from "#domain/escalation-steps.ts";
 import { isOfRoute } from "#domain/service-names.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import type { Read } from "#lib/input/validation.ts";
 import type { ContactMethod, Directory, Person, PolicyUse, RotaUse } from "#oncall/directory.ts";
 import type { Routing } from "../context.ts";
-import { notificationOf } from "../dispatch/notification.ts";
 import { isForLevel } from "../escalation/round.ts";
 import type { Attaching } from "../handlers/handler-manager.ts";
 import type { NotificationLog } from "../log/notification-log.ts";
 import { Bundles } from "./bundles.ts";
 import { Chain, type Contact } from "./chain.ts";
+import { fallbackKind, relayKind } from "./relay.ts";
 
 export interface OnCallHandlersDeps extends Attaching {
   readonly records: Pick<NotificationLog, "all" | "logOf" | "of">;
@@ -110,9 +102,9 @@ export class OnCallHandlers {
     this.#detach(topic, id);
     const { chain } = this.#add({ spec, checked, onCall, whole: checked });
     this.#changed(topic, id);
-    const kind = this.#relaying(checked.kind, topic, () => {
+    const kind = relayKind(checked.kind, this.#deps, topic, () => {
       const { steps } = chain.orderAt(this.#deps.clock.now().ms);
-      return steps.flatMap(({ methods }) => methods.map(({ handler }) => handler)).slice(0, 1);
+      return steps.flatMap(({ methods }) => methods)[0]?.handler;
     });
     const { escalation: _, group: __, ...rest } = checked;
     return {
@@ -384,7 +376,7 @@ export class OnCallHandlers {
     const part = { ...spec, id: `${spec.id}:${otherwise}` };
     const known = parts.get(part.id);
     if (known !== undefined && known.method === undefined) return known;
-    const kind = this.#relaying(whole.kind, spec.topic, () => [otherwise]);
+    const kind = fallbackKind(whole.kind, this.#deps, spec.topic, otherwise);
     return { spec: part, checked: { ...whole, kind, ...this.#escalating(defined) } };
   }
 
@@ -413,33 +405,6 @@ export class OnCallHandlers {
       if (held?.level === event.level && hasFields(held)) return match(held, previousLevel);
     }
     return { kind: "differs", why: verdict.error };
-  }
-
-  /** Returns a handler kind that forwards to the topic's handlers with the given IDs. */
-  #relaying(kind: HandlerKind, topic: string, ids: () => readonly string[]): HandlerKind {
-    const send: Handler["send"] = async (delivery, signal) => {
-      const outcomes = await Promise.all(
-        ids().map((id) => this.#relay(topic, id, delivery, signal)),
-      );
-      if (outcomes.length === 0) return { kind: "retry", error: "nobody is on call" };
-      return outcomes.find((outcome) => outcome.kind !== "sent") ?? SENT;
-    };
-    return { ...kind, open: () => ({ send }) };
-  }
-
-  #relay(topic: string, id: string, delivery: Delivery, signal: AbortSignal): Promise<Outcome> {
-    // The integrations of routes serve all routed topics.
-    const handler =
-      this.#deps.find(topic, id) ?? (isOfRoute(id) ? this.#deps.find(RULES_TOPIC, id) : undefined);
-    if (handler === undefined) {
-      const error = `topic ${JSON.stringify(topic)} has no handler ${JSON.stringify(id)}`;
-      return Promise.resolve({ kind: "retry", error });
-    }
-    return new Promise((resolve) => {
-      const notification = notificationOf(delivery, resolve);
-      signal.addEventListener("abort", () => handler.cancel(notification), { once: true });
-      handler.enqueue(notification);
-    });
   }
 }
 

@@ -176,8 +176,9 @@ receivers:
       expect(heard(site.at(220))).toEqual(["a 0", "a 3", "anna 0", "anna 3", "b 0", "b 3"]);
     });
 
-    test("pages its rota, and then notifies its integrations", () => {
-      const site = startWith(`${two}, rota_configs: [{steps: [{people: ben, wait: 10s}]}]`);
+    test("pages its first rota, and then notifies its integrations", () => {
+      const rotas = "[{steps: [{people: ben, wait: 10s}]}, {steps: [{people: anna}]}]";
+      const site = startWith(`${two}, rota_configs: ${rotas}`);
       site.at(1).fire({ alertname: "up", severity: "critical" });
       expect(heard(site.at(18))).toEqual(["anna 3", "ben 3"]);
       expect(heard(site.at(30))).toEqual(["a 3", "anna 3", "b 3", "ben 3"]);
@@ -285,6 +286,44 @@ receivers:
       ["Critical: disk on 3 hosts", expect.stringMatching(/^Escalated: .*a/)],
       ["Critical: disk on 3 hosts", expect.stringMatching(/^Escalated: .*b/)],
       ["Resolved: disk on 2 hosts", expect.any(String)],
+    ]);
+  });
+
+  test("a recovery does not count the alerts that have yet to reach the person", () => {
+    const pager = "rota_configs: [{rota: ops, next: 2m, group: true}]";
+    const site = start(file({ route: `group_by: [alertname], ${BY_SEVERITY}`, pager }));
+    site.rota(["anna", "phone"]);
+    site.at(1).raise("db", "a", CRITICAL, { host: "a" });
+    site.at(100).raise("db", "b", CRITICAL, { host: "b" });
+    site.at(135).raise("db", "a", OK, { host: "a" });
+    const messages = site.at(200).received.filter(({ to }) => to === "phone");
+    expect(messages.map(({ message }) => message.title)).toEqual([
+      "Critical: db on 2 hosts",
+      "Resolved: db on a",
+    ]);
+  });
+
+  test("a page that is sent after the recovery says so", () => {
+    const pager = "rota_configs: [{rota: ops, group: true}]";
+    const site = start(file({ route: BY_SEVERITY, pager }));
+    site.rota(["phone"]);
+    site.at(1);
+    for (const member of site.sim.ready()) {
+      member.run(() => {
+        const { alerts, clock } = serverOf(member);
+        const minutesAgo = (n) => ({
+          ms: (Math.floor(clock.now().ms / 60_000) - n) * 60_000,
+          ns: 0,
+        });
+        const late = { topic: "db", isOverdue: true, fieldTypes: {} };
+        alerts.nodes.publish(event({ ...late, level: CRITICAL, time: minutesAgo(10) }), "cluster");
+        alerts.nodes.publish(event({ ...late, level: OK, time: minutesAgo(5) }), "cluster");
+      });
+    }
+    const messages = site.at(100).received.filter(({ to }) => to === "phone");
+    expect(messages.map(({ message }) => message.status)).toEqual([
+      expect.stringMatching(/^Fired at \d\d:\d\d UTC, and already resolved at \d\d:\d\d\.$/),
+      "Lasted 5 min.",
     ]);
   });
 
@@ -465,6 +504,23 @@ receivers:
       expect(new Set(site.received.map(({ to }) => to)).size).toBe(2);
     },
   );
+
+  test.each([
+    [true, ["CRITICAL", "ack", "reopen", "OK"]],
+    [false, ["CRITICAL", "CRITICAL", "ack", "ack", "reopen", "reopen", "OK", "OK"]],
+  ])("a fallback with group: %p gets the acknowledgement and its end", (group, expected) => {
+    const site = start(`route: {receiver: pager, group_wait: 1s, group_interval: 5s}
+receivers:
+  - {name: pager, rota_configs: [{steps: [{people: anna, wait: 10s}], group: ${group}, otherwise: old}]}
+  - {name: old, pagerduty_configs: [{routing_key: k, url: "http://hooks.test/pd"}]}`);
+    site.rota(["anna"]);
+    for (const id of ["h1", "h2"]) site.at(1).raise("db", id, CRITICAL);
+    site.at(30).acknowledge("db", "h1", "anna", 100_000);
+    site.at(40).acknowledge("db", "h2", "anna", 90_000);
+    for (const id of ["h1", "h2"]) site.at(200).raise("db", id, OK);
+    const received = site.at(300).received.filter(({ to }) => to === "pd");
+    expect(actionsOf({ received })).toEqual(expected);
+  });
 
   test("PagerDuty gets one acknowledgement as soon as the whole group has one", () => {
     const pager = 'pagerduty_configs: [{routing_key: k, url: "http://hooks.test/pd"}]';

@@ -1,0 +1,93 @@
+/** Passes notifications on to another handler: the fallback of a rota, or the person on call. */
+
+import { type OutgoingEvent, RULES_TOPIC } from "#alert/event.ts";
+import { assigneeOf, needsAnswer } from "#alert/event-kinds.ts";
+import type { Delivery, HandlerKind, HandlerServices } from "#alert/handler.ts";
+import { OK } from "#alert/level.ts";
+import { type Outcome, SENT } from "#alert/outcome.ts";
+import { isOfRoute } from "#domain/service-names.ts";
+import { notificationOf } from "../dispatch/notification.ts";
+import type { ActiveHandler } from "../handlers/active-handler.ts";
+import type { Attaching } from "../handlers/handler-manager.ts";
+
+type Handlers = Pick<Attaching, "find">;
+
+/** Returns a kind that forwards to the topic's handler with the ID that `idOf` returns. */
+export function relayKind(
+  kind: HandlerKind,
+  handlers: Handlers,
+  topic: string,
+  idOf: () => string | undefined,
+): HandlerKind {
+  const send = (delivery: Delivery, signal: AbortSignal): Promise<Outcome> => {
+    const id = idOf();
+    if (id === undefined) return Promise.resolve({ kind: "retry", error: "nobody is on call" });
+    return relay(handlers, topic, id, delivery, signal);
+  };
+  return { ...kind, open: () => ({ send }) };
+}
+
+/** Like `relayKind`, and also forwards acknowledgements if the fallback keeps incidents. */
+export function fallbackKind(
+  kind: HandlerKind,
+  handlers: Handlers,
+  topic: string,
+  id: string,
+): HandlerKind {
+  return {
+    ...kind,
+    open: (_options, { facts }) => ({
+      get forwardsAcks(): boolean {
+        const target = targetOf(handlers, topic, id);
+        return target?.routed?.groups?.forwardsAcks ?? target?.forwardsAcks ?? false;
+      },
+      send(delivery, signal) {
+        const event = forIncident(delivery, facts);
+        if (event === undefined) return Promise.resolve(SENT);
+        return relay(handlers, topic, id, { ...delivery, event }, signal);
+      },
+    }),
+  };
+}
+
+/**
+ * A group is one incident, so it is acknowledged only when all of its firing alerts are. Returns
+ * `undefined` if a digest has nothing but the acknowledgements of some.
+ */
+function forIncident(
+  { event, group }: Delivery,
+  facts: HandlerServices["facts"],
+): OutgoingEvent | undefined {
+  if (event.kind !== "digest" || event.level === OK || needsAnswer(event)) return event;
+  const takenBy = event.parts.flatMap((part) => assigneeOf(part.event) ?? [])[0];
+  if (takenBy === undefined) return event;
+  const firing = (group?.().alerts ?? event.parts).filter((one) => one.event.level !== OK);
+  const { parts, ...incident } = event;
+  if (firing.every(({ event: { topic, id } }) => facts?.acks.of(topic, id) !== undefined))
+    return { ...incident, kind: "ack", takenBy };
+  return parts.some((part) => part.event.level === OK) ? event : undefined;
+}
+
+/** The integrations of routes serve all routed topics. */
+function targetOf(handlers: Handlers, topic: string, id: string): ActiveHandler | undefined {
+  return handlers.find(topic, id) ?? (isOfRoute(id) ? handlers.find(RULES_TOPIC, id) : undefined);
+}
+
+function relay(
+  handlers: Handlers,
+  topic: string,
+  id: string,
+  delivery: Delivery,
+  signal: AbortSignal,
+): Promise<Outcome> {
+  const handler = targetOf(handlers, topic, id);
+  if (handler === undefined) {
+    const error = `topic ${JSON.stringify(topic)} has no handler ${JSON.stringify(id)}`;
+    return Promise.resolve({ kind: "retry", error });
+  }
+  return new Promise((resolve) => {
+    const notification = notificationOf(delivery, resolve);
+    signal.addEventListener("abort", () => handler.cancel(notification), { once: true });
+    handler.enqueue(notification);
+  });
+}
