@@ -321,7 +321,7 @@ function conditionsOf(
       isFiring: isOverdue,
       atMs: dueMs,
       summary: wasDown
-        ? `a Kapacitor server was down when ${job} was due, and may have missed its check-in; none has arrived ${since}`
+        ? `${job} has not checked in ${since}, but a Kapacitor server has been down and may have missed its check-in`
         : `${job} has not checked in ${since}`,
     },
   ];

@@ -147,9 +147,9 @@ describe.each(repeats([1, 3]))("%d members behind a load balancer", (members) =>
   });
 
   const summaries = ({ received }) =>
-    received.map(({ group }) => group.alerts[0].annotations.summary.replace(/ since .*/, ""));
+    received.map(({ group }) => group.alerts[0].annotations.summary.replace(/ since [^,]*/, ""));
   const DOWN =
-    "a Kapacitor server was down when sync was due, and may have missed its check-in; none has arrived";
+    "sync has not checked in, but a Kapacitor server has been down and may have missed its check-in";
 
   test.each([
     [20, 70, "sync has not checked in"],
