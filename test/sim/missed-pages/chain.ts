@@ -59,7 +59,7 @@ const sourcesOf = (index: number) => `[[influxdb]]
   urls = ["http://influxdb.test"]
 [[prometheus]]
   name = "prom"
-  url = "http://prom.test"
+  url = "http://prom.test:${SQL_PORT + index}"
 [[prometheus]]
   name = "loki"
   type = "loki"
