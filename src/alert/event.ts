@@ -159,6 +159,10 @@ interface SingleEventFields extends EventFields {
   readonly continued?: { readonly sinceMs: number; readonly lastedMs: number };
   /** Set if late points or a late query result have raised the alert. See `late-firings.ts`. */
   readonly isOverdue?: true;
+  /** The end of the window that has raised the event, if the event has an earlier point's time. */
+  readonly windowEndMs?: number;
+  /** In the summary of a late alert: the data time in which the receiver would have got it. */
+  readonly past?: { readonly fromMs: number; readonly toMs: number };
   /** The partition of the point that raised the event. It is known only within this process. */
   readonly part?: number | undefined;
   /** In a manual recovery: the task that raised the alert, which then resets the alert's state. */

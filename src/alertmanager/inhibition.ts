@@ -78,6 +78,11 @@ export class InhibitionIndex {
    * release all its inhibited alerts.
    */
   inhibitorOf(labels: Labels, target = ""): Inhibitor | undefined {
+    return this.find(labels, (id) => !this.#isHeld(id) || this.#isHeld(target));
+  }
+
+  /** Returns the first accepted alert that a rule makes a source for these labels. */
+  find(labels: Labels, accepts: (id: string) => boolean): Inhibitor | undefined {
     for (const { rule, sources, twoSided } of this.#rules) {
       if (sources.size + twoSided.size === 0 || !matchesAll(rule.target, labels)) continue;
       const key = equalKey(rule, labels);
@@ -85,12 +90,18 @@ export class InhibitionIndex {
       for (const index of matchesAll(rule.source, labels) ? [sources] : [sources, twoSided]) {
         for (const alerts of [index.get(key), index.get(teamKey)]) {
           for (const [id, source] of alerts ?? []) {
-            if (!this.#isHeld(id) || this.#isHeld(target)) return { id, labels: source, rule };
+            if (accepts(id)) return { id, labels: source, rule };
           }
         }
       }
     }
     return undefined;
+  }
+
+  /** Returns the labels of a firing alert, if it is the source of any rule. */
+  labelsOf(id: string): Labels | undefined {
+    const [index, key = ""] = this.#places.get(id)?.[0] ?? [];
+    return index?.get(key)?.get(id);
   }
 
   #remove(id: string): void {

@@ -56,6 +56,7 @@ import { Reports } from "./reports/reports.ts";
 import { AggregateBuffer } from "./retry/aggregate-buffer.ts";
 import type { ImportedLog } from "./routes/imported-log.ts";
 import type { RoutedHandlers } from "./routes/routed-handlers.ts";
+import type { UnsentFirings } from "./routes/unsent-firings.ts";
 import { DeletedAlerts } from "./topics/deleted-alerts.ts";
 import { DeletedTaskAlerts } from "./topics/deleted-task-alerts.ts";
 import { LocalTopics } from "./topics/local-topics.ts";
@@ -329,6 +330,11 @@ export class AlertService {
     });
     if (this.sink.isRecovered) routed.turns.open();
     return routed;
+  }
+
+  /** `undefined` without routes. */
+  get unsentFirings(): UnsentFirings | undefined {
+    return this.#context.routing.turns?.unsent;
   }
 
   setImportedLog(log: ImportedLog): void {

@@ -13,6 +13,7 @@ import type { Log } from "#lib/log.ts";
 import type { Ownership } from "#ownership/contract.ts";
 import type { Silences } from "#silences/silence.ts";
 import type { WriteBuffer } from "#storage/write-buffer.ts";
+import type { Period } from "./accept/past-muting.ts";
 import type { PreviousLevels } from "./accept/previous-levels.ts";
 import type { FormerReceiver } from "./former/former-receiver.ts";
 import type { HandlerRegistry } from "./handlers/handler-registry.ts";
@@ -77,8 +78,8 @@ export interface Routing {
   routesOf(event: AlertEvent): readonly Route[];
   /** Returns the receivers without integrations that the alert is routed to. */
   emptyReceiversOf(event: AlertEvent): readonly string[];
-  /** Returns the ID of an alert that inhibits this one. */
-  inhibitorOf(topic: string, alert: Routable): string | undefined;
+  /** Returns the ID of an alert that inhibits this one now, or has done so throughout `past`. */
+  inhibitorOf(topic: string, alert: Routable, past?: Period): string | undefined;
   /** Changes whenever an inhibition ends. */
   readonly inhibitionVersion: number;
   /** Returns the names of the time intervals that mute the alert's route now. */

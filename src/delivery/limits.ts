@@ -53,6 +53,9 @@ export const KIND_COUNTS_MAX = 1_000;
 /** If an alert's start was this much later than its recovery, the cause is a backlog, not jitter. */
 export const BACKLOG_LAG_MS = 30_000;
 
+/** The resolved alerts that can still inhibit an incident from a backlog. */
+export const PAST_INHIBITORS_MAX = 10_000;
+
 /** After a takeover, an overdue group waits this long to collect its events. */
 export const GROUP_GATHER_MS = 100;
 

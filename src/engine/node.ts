@@ -24,6 +24,7 @@ import type { AlertStatus } from "./alert-node/alert-status.ts";
 import type { Inhibitors } from "./alert-node/inhibitors.ts";
 import type { Scrutiny } from "./alert-node/row-evidence.ts";
 import type { OutgoingBatch } from "./batches/batch-gate.ts";
+import type { ClosingWindow } from "./batches/closing-window.ts";
 import type { PeriodCursor } from "./batches/period-cursor.ts";
 import type { QueryReport } from "./batches/query-report.ts";
 import type { TaskCatchUp } from "./batches/task-catch-up.ts";
@@ -73,6 +74,8 @@ export interface NodeContext {
   readonly services: EngineServices;
   /** Shared by all tasks of the engine. */
   readonly inhibitors: Inhibitors;
+  /** Shared by all nodes of the task. */
+  readonly closingWindow: ClosingWindow;
   /** A filter that all tasks of the engine share, released when the task stops. */
   filter(expression: Expression): PointFilter;
   /** The type of the incoming edges. For a source, it is the type of its output. */

@@ -300,13 +300,14 @@ export class Silences {
     return this.suspends(event) ? SUSPENDED : this.matching(event, now, 1)[0];
   }
 
-  /** True if one silence, which may have expired, has covered the event for all of a period. */
-  coveredAll(event: Matchable, fromMs: number, toMs: number): boolean {
+  /** Returns the silences that match and overlap a period, including those that have expired. */
+  during(event: Matchable, fromMs: number, toMs: number): readonly Silence[] {
+    const found: Silence[] = [];
     for (const { silence, tests } of this.#byId.values()) {
-      const isInForce = silence.starts.ms <= fromMs && toMs <= silence.ends.ms;
-      if (isInForce && tests?.every((test) => test(event))) return true;
+      const overlaps = silence.starts.ms <= toMs && fromMs < silence.ends.ms;
+      if (overlaps && tests?.every((test) => test(event))) found.push(silence);
     }
-    return false;
+    return found;
   }
 
   /** Events from a partitioned source are still sent, because no other member has them. */

@@ -73,6 +73,7 @@ test("numbers and names of calls are unique, and never change", () => {
     "44 read-source-times",
     "45 pull-history",
     "46 announce-history",
+    "47 read-last-firings",
   ]);
 });
 

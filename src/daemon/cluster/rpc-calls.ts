@@ -34,6 +34,7 @@ import { digestTopics } from "#delivery/replication/calls/digest-topics.ts";
 import { probeOwner } from "#delivery/replication/calls/probe-owner.ts";
 import { pushHandlers } from "#delivery/replication/calls/push-handlers.ts";
 import { readHandlerStates } from "#delivery/replication/calls/read-handler-states.ts";
+import { readLastFirings } from "#delivery/replication/calls/read-last-firings.ts";
 import { readTopics } from "#delivery/replication/calls/read-topics.ts";
 import { syncHandlers } from "#delivery/replication/calls/sync-handlers.ts";
 import { syncTopic } from "#delivery/replication/calls/sync-topic.ts";
@@ -98,4 +99,5 @@ export const CALLS: readonly Call[] = [
   readSourceTimes, // 44
   pullHistory, // 45
   announceHistory, // 46
+  readLastFirings, // 47
 ];

@@ -7,6 +7,7 @@ import type { AlertService } from "#delivery/alert-service.ts";
 import { ClusterHandlerStates } from "#delivery/replication/cluster-handler-states.ts";
 import { ClusterTopics } from "#delivery/replication/cluster-topics.ts";
 import { HandlerReplication } from "#delivery/replication/handler-replication.ts";
+import { LastFiringSync } from "#delivery/replication/last-firing-sync.ts";
 import { replicatedTopics } from "#delivery/replication/replicated-topics.ts";
 import { TopicSync } from "#delivery/replication/topic-sync.ts";
 import type { Statistic } from "#lib/statistic.ts";
@@ -78,9 +79,12 @@ export function openDelivery(
     },
   });
   alerts.failures.share(member.shared.of(deliveryFailures));
+  const lastFirings = registry.add(
+    new LastFiringSync({ ...member, firings: () => alerts.unsentFirings }),
+  );
   handlers.onSynced((peer) => {
     ownership.handlersKnown();
-    void topicSync.sync(peer);
+    void topicSync.sync(peer).then(() => lastFirings.sync(peer));
   });
   registry.tables.set("handlers", handlers);
   registry.handoffs.push((why) => ownership.handOver(why));

@@ -3,7 +3,7 @@
  * for people is followed by its recovery at once, so the recovery has to wait for it.
  */
 
-import type { OriginalEvent, RaisedEvent } from "#alert/event.ts";
+import type { EventState, OriginalEvent, RaisedEvent } from "#alert/event.ts";
 import { OK } from "#alert/level.ts";
 import type { DeliveryContext } from "../context.ts";
 import { due } from "../decision/due.ts";
@@ -11,7 +11,8 @@ import { RecordSituation } from "../decision/situation.ts";
 import { advanceEscalation, firstDelayMs, headStartMs } from "../escalation/head-start.ts";
 import type { ActiveHandler } from "../handlers/active-handler.ts";
 import type { LogRecord } from "../log/record.ts";
-import { type LateFiring, outlasts } from "./late-firings.ts";
+import { type LateFiring, lateUntil, lengthOf, wasDue } from "./late-firings.ts";
+import { afterDelay } from "./past-muting.ts";
 
 /** True for a summary, and for the event that follows it. */
 export function isOfSummary({ caughtUpFor }: OriginalEvent): boolean {
@@ -34,6 +35,18 @@ export function isForOthers(
   // A handler that escalates or groups sends states rather than events.
   const isProgram = checked?.kind.isForPrograms === true && !escalation && !groups;
   return caughtUpFor !== (isProgram ? "programs" : "people");
+}
+
+/** Like `awaitsSummary`, for a record that has missed the event behind a lower state. */
+export function sendsBefore(
+  context: DeliveryContext,
+  record: LogRecord,
+  state: EventState,
+): boolean {
+  const { event } = record;
+  if (event?.kind === "raised")
+    summarizeLate(context, record, lateUntil(event, state, context.clock.now().ms));
+  return awaitsSummary(context, record);
 }
 
 /** True while a summary is on its way to the receiver. A muted summary holds nothing back. */
@@ -63,9 +76,12 @@ export function summarizeLate(
   const policy = handler.checked?.group;
   const { waitMs = 0 } = policy?.routeGroupOf?.(id, event.level) ?? policy ?? {};
   const delayMs = firstDelayMs(handler, event.level, context.clock.now().ms);
-  if (!outlasts(firing.whole, delayMs + waitMs)) return false;
-  record.event = asLateSummary(event, firing.whole.lastedMs);
-  advanceEscalation(context, record, firing.whole.lastedMs);
+  const route = handler.routed && context.routing.routeOf(handler.routed, record.topic, event);
+  if (!wasDue(context, firing.event, firing.whole, delayMs + waitMs, route)) return false;
+  const lastedMs = lengthOf(firing.whole.period);
+  const past = afterDelay(firing.whole.period, delayMs + waitMs);
+  record.event = { ...asLateSummary(event, lastedMs), past };
+  advanceEscalation(context, record, lastedMs);
   return true;
 }
 

@@ -3,17 +3,19 @@
  * each receiver whose delay it has outlasted in data time, and its recovery follows.
  */
 
-import { dataTimeOf, type RaisedEvent } from "#alert/event.ts";
+import { dataTimeOf, type EventState, type RaisedEvent } from "#alert/event.ts";
 import { isLater } from "#alert/incident.ts";
 import { OK } from "#alert/level.ts";
 import { OVERDUE_AGE_MAX_MS } from "#alert/limits.ts";
+import type { Route } from "#alertmanager/routes.ts";
 import { STAMPS_PER_MS } from "#lib/hybrid-clock.ts";
 import type { DeliveryContext } from "../context.ts";
 import { BACKLOG_LAG_MS, TIMER_TOLERANCE_MS } from "../limits.ts";
+import { afterDelay, type Period, wasSilenced } from "./past-muting.ts";
 
-/** How long an alert has fired in data time, and for how long the server has seen it fire. */
+/** When an alert has fired in data time, and for how long the server has seen it fire. */
 export interface Durations {
-  readonly lastedMs: number;
+  readonly period: Period;
   readonly seenMs: number;
 }
 
@@ -34,14 +36,62 @@ interface Start {
   readonly earlier: Start | undefined;
 }
 
+type Timed = Pick<RaisedEvent, "dataTime" | "raisedAt" | "time" | "windowEndMs">;
+
 const NONE: readonly LateFiring[] = [];
 
-/** True if the alert would have outlasted the delay, had its data been punctual. */
-export function outlasts({ lastedMs, seenMs }: Durations, delayMs: number): boolean {
+/** True if a receiver with this delay would have got the alert, had its data been punctual. */
+export function wasDue(
+  context: DeliveryContext,
+  event: RaisedEvent,
+  durations: Durations,
+  delayMs: number,
+  route: Route | undefined,
+): boolean {
+  return (
+    outlasts(durations, delayMs) &&
+    !wasSilenced(context, event, route, afterDelay(durations.period, delayMs))
+  );
+}
+
+export const lengthOf = ({ fromMs, toMs }: Period): number => toMs - fromMs;
+
+/** An alert on a window's points has their time, but could not fire before the window's end. */
+const firedMs = (event: Timed): number => event.windowEndMs ?? dataTimeOf(event).ms;
+
+function outlasts({ period, seenMs }: Durations, delayMs: number): boolean {
+  const lastedMs = lengthOf(period);
   const lagMs = lastedMs - seenMs;
   if (lastedMs < delayMs || lagMs <= TIMER_TOLERANCE_MS) return false;
   // A group that is already running waits for its interval instead.
   return seenMs <= delayMs + TIMER_TOLERANCE_MS || lagMs > BACKLOG_LAG_MS;
+}
+
+/** Returns the late firing of an event whose end this member knows only from the topic's state. */
+export function lateUntil(
+  event: RaisedEvent,
+  end: EventState,
+  nowMs: number,
+): readonly LateFiring[] {
+  if (!event.isOverdue || event.caughtUpFor !== undefined || !event.recoverable) return NONE;
+  const firing = firingOf({ event, receivedMs: nowMs, earlier: undefined }, end, nowMs);
+  return firing === undefined ? NONE : [firing];
+}
+
+function firingOf(start: Start, end: Timed, nowMs: number): LateFiring | undefined {
+  const endMs = Math.min(nowMs, firedMs(end));
+  const since = ({ event, receivedMs }: Start): Durations => ({
+    period: { fromMs: firedMs(event), toMs: endMs },
+    // A member that was suspended gets the punctual events of the others all at once.
+    seenMs:
+      event.raisedAt !== undefined && end.raisedAt !== undefined
+        ? (end.raisedAt - event.raisedAt) / STAMPS_PER_MS
+        : nowMs - receivedMs,
+  });
+  const { earlier = start, event, receivedMs } = start;
+  const whole = since(earlier);
+  if (lengthOf(whole.period) - whole.seenMs <= TIMER_TOLERANCE_MS) return undefined;
+  return { event, receivedMs, own: since(start), whole };
 }
 
 export class LateFirings {
@@ -75,24 +125,7 @@ export class LateFirings {
     else this.#starts.set(key, { atMs, starts });
     // Only events from data have field types. Other recoveries have the time of the server's clock.
     if (event.fieldTypes === undefined) return NONE;
-    return ended.flatMap((start) => this.#firingOf(start, event, nowMs) ?? []);
-  }
-
-  #firingOf(start: Start, end: RaisedEvent, nowMs: number): LateFiring | undefined {
-    const endMs = Math.min(nowMs, dataTimeOf(end).ms);
-    const since = ({ event, receivedMs }: Start): Durations => ({
-      lastedMs: endMs - dataTimeOf(event).ms,
-      // A member that was suspended gets the punctual events of the others all at once.
-      seenMs:
-        event.raisedAt !== undefined && end.raisedAt !== undefined
-          ? (end.raisedAt - event.raisedAt) / STAMPS_PER_MS
-          : nowMs - receivedMs,
-    });
-    const { earlier = start, event, receivedMs } = start;
-    const whole = since(earlier);
-    if (whole.lastedMs - whole.seenMs <= TIMER_TOLERANCE_MS) return undefined;
-    if (this.#context.silences.coveredAll(event, dataTimeOf(event).ms, endMs)) return undefined;
-    return { event, receivedMs, own: since(start), whole };
+    return ended.flatMap((start) => firingOf(start, event, nowMs) ?? []);
   }
 
   /** The recovery of an alert does not always pass through this member. */

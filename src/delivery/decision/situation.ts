@@ -108,7 +108,8 @@ export class RecordSituation implements Situation {
 
   /** The ID of an alert that inhibits this one by a rule of `alertmanager.yml`. */
   get inhibitor(): string | undefined {
-    return this.handler.routed && this.context.routing.inhibitorOf(this.record.topic, this.event);
+    const { event, record } = this;
+    return this.handler.routed && this.context.routing.inhibitorOf(record.topic, event, event.past);
   }
 
   get isInhibited(): boolean {

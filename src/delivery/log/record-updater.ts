@@ -16,7 +16,7 @@ import { shownState } from "#alert/shown-state.ts";
 import { isSilentRecovery } from "#alert/synthetic-recovery.ts";
 import { STAMPS_PER_MS } from "#lib/hybrid-clock.ts";
 import type { Completion } from "#ownership/contract.ts";
-import { awaitsSummary } from "../accept/caught-up-events.ts";
+import { sendsBefore } from "../accept/caught-up-events.ts";
 import type { DeliveryContext } from "../context.ts";
 import { stateFor } from "../escalation/silent-recoveries.ts";
 import { startEscalation } from "../escalation/timers.ts";
@@ -155,7 +155,8 @@ export class RecordUpdater {
     const state = stateFor(this.#context, record);
     if (state === undefined) return undefined;
     if (state.level === OK && state.noRecoveries && this.isUnsent(record)) return undefined;
-    if (state.level < record.latest.level && awaitsSummary(this.#context, record)) return undefined;
+    if (state.level < record.latest.level && sendsBefore(this.#context, record, state))
+      return undefined;
     const { level, time } = record.latest;
     if (state.level !== level) return isLater(time, state.time) ? undefined : state;
     if (record.escalation && hasRefired(record, state)) return state;

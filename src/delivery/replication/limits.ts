@@ -41,3 +41,6 @@ export const INLINE_FRESH_MS = 500;
  */
 export const REFRESH_MEMBERS_MAX = 16;
 export const REFRESH_MIN_MS = 500;
+
+/** The unsent alerts that a member lists in `read-last-firings`. */
+export const SHARED_FIRINGS_MAX = 10_000;

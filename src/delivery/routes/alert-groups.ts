@@ -17,6 +17,7 @@ import { groupKeyOf, groupLabelsOf, type Route } from "#alertmanager/routes.ts";
 import { digestOf } from "#cluster/placement/ranking.ts";
 import { type HeapTimer, TimerHeap } from "#lib/timer-heap.ts";
 import { put, remove } from "#storage/store.ts";
+import type { Period } from "../accept/past-muting.ts";
 import type { DeliveryContext } from "../context.ts";
 import { GROUP_GATHER_MS, INCIDENT_ALERTS_MAX } from "../limits.ts";
 import { type AlertInstance, instanceOf, isFiringAt } from "./alert-instances.ts";
@@ -30,8 +31,10 @@ import { groupFlushes, lastFirings } from "./group-tables.ts";
 interface LastFiring {
   readonly state: EventState;
   readonly sinceMs: number;
-  /** Replaces `sinceMs` if only some groups get the alert. It is not stored. */
-  readonly sinceIn?: ReadonlyMap<AlertGroup, number>;
+  /** By `rowKey`. It replaces `sinceMs` if only some groups get the alert. */
+  readonly sinceIn?: Readonly<Record<string, number>> | undefined;
+  /** When an alert from a backlog was firing. */
+  readonly period?: Period | undefined;
 }
 
 /** An alert that is firing, or whose recovery some integration has yet to report. */
@@ -119,8 +122,8 @@ export class AlertGroups {
   constructor(deps: AlertGroupsDeps) {
     this.#deps = deps;
     this.#stored = new Map(deps.buffer.stored(groupFlushes));
-    for (const [key, { event, sinceMs }] of deps.buffer.stored(lastFirings))
-      this.#storedFirings.set(key, { state: event.state, sinceMs });
+    for (const [key, { event, ...times }] of deps.buffer.stored(lastFirings))
+      this.#storedFirings.set(key, { state: event.state, ...times });
   }
 
   all(): Iterable<AlertGroup> {
@@ -129,6 +132,10 @@ export class AlertGroups {
 
   find(id: string, slot: string): AlertGroup | undefined {
     return this.#groups.get(rowKey({ id, slot }));
+  }
+
+  alerts(): Iterable<GroupedAlert> {
+    return this.#alerts.values();
   }
 
   alert(key: string): GroupedAlert | undefined {
@@ -198,8 +205,11 @@ export class AlertGroups {
   /** Makes these groups send an alert that has resolved, unless they were sent after `sinceMs`. */
   keepFiring(alert: GroupedAlert, firing: LastFiring, groups: readonly AlertGroup[]): void {
     const { sinceIn: known, sinceMs = 0 } = alert.lastFiring ?? {};
-    const sinceIn = new Map(known ?? alert.groups.map((group) => [group, sinceMs]));
-    for (const group of groups) sinceIn.set(group, firing.sinceMs);
+    const sinceIn = {
+      ...Object.fromEntries(alert.groups.map((one) => [rowKey(one), sinceMs])),
+      ...known,
+    };
+    for (const group of groups) sinceIn[rowKey(group)] = firing.sinceMs;
     alert.lastFiring = { ...firing, sinceIn };
     this.#saveLastFiring(alert);
   }
@@ -207,8 +217,14 @@ export class AlertGroups {
   /** The recovery has replaced the firing state in the topic, and the group may not be sent yet. */
   #saveLastFiring({ key, lastFiring, topic }: GroupedAlert): void {
     if (lastFiring === undefined) return;
-    const { sinceMs, state } = lastFiring;
-    this.#deps.buffer.add(put(lastFirings, key, { event: { topic, state }, sinceMs }), "shared");
+    const { period, sinceIn, sinceMs, state } = lastFiring;
+    const row = {
+      event: { topic, state },
+      sinceMs,
+      ...(sinceIn && { sinceIn }),
+      ...(period && { period }),
+    };
+    this.#deps.buffer.add(put(lastFirings, key, row), "shared");
   }
 
   /** The sides of a partition can raise one alert with different labels, of which only one set stays. */
@@ -331,7 +347,8 @@ export class AlertGroups {
   }
 }
 
-function rowKey({ id, slot }: Pick<AlertGroup, "id" | "slot">): string {
+/** Routes with the same matchers have groups with the same ID. */
+export function rowKey({ id, slot }: Pick<AlertGroup, "id" | "slot">): string {
   return `${id} ${slot}`;
 }
 

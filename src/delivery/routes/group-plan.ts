@@ -7,11 +7,12 @@ import { OK } from "#alert/level.ts";
 import { INHIBITOR_PREFIX, OFF_HOURS_PREFIX } from "#alert/trace-reasons.ts";
 import type { Routable } from "#alertmanager/routed-topics.ts";
 import { mutingIntervals } from "#alertmanager/time-intervals.ts";
+import { afterDelay, type Period } from "../accept/past-muting.ts";
 import type { DeliveryContext } from "../context.ts";
 import { groupDue } from "../decision/due.ts";
 import { type Explanation, inhibited, silencedBy, stopped } from "../decision/explain.ts";
 import type { ActiveHandler } from "../handlers/active-handler.ts";
-import type { AlertGroup, GroupedAlert } from "./alert-groups.ts";
+import { type AlertGroup, type GroupedAlert, rowKey } from "./alert-groups.ts";
 import { isSuperseded } from "./alert-instances.ts";
 import { DROPPED, FIRING, type GroupEntry, isOpen, RESOLVED, UNSURE } from "./group-entry.ts";
 import type { GroupRecord } from "./group-records.ts";
@@ -54,19 +55,22 @@ type MutedState = Routable & Pick<EventState, "category">;
 export function mutingOf(
   context: DeliveryContext,
   { route }: AlertGroup,
-): (instance: GroupedAlert, state: MutedState) => Explanation | undefined {
+): (instance: GroupedAlert, state: MutedState, past?: Period) => Explanation | undefined {
   const now = context.clock.now();
   const intervals = mutingIntervals(route, now.ms);
   const offHours =
     intervals.length === 0
       ? undefined
       : stopped("silence", OFF_HOURS_PREFIX + intervals.join(", "));
-  return (instance, state) => {
+  return (instance, state, past) => {
     const { category = "", id, level, tags = {}, taskName = "", task = taskName } = state;
     const alert = { topic: instance.topic, category, id, level, tags, task };
     const silence = context.silences.covering(alert, now);
     if (silence !== undefined) return silencedBy(silence);
-    return offHours ?? inhibitionOf(context, instance, state);
+    return (
+      offHours ??
+      inhibitionOf(context, instance, state, past && afterDelay(past, route.groupWaitMs))
+    );
   };
 }
 
@@ -74,11 +78,12 @@ export function inhibitionOf(
   { inhibition, routing }: DeliveryContext,
   instance: GroupedAlert,
   state: MutedState,
+  past?: Period,
 ): Explanation | undefined {
   const { category = "", level, tags = {} } = state;
   // The instance of another level pages nobody, and its receiver needs its recovery.
   if ((instance.level ?? level) !== level) return undefined;
-  const inhibitor = routing.inhibitorOf(instance.topic, state);
+  const inhibitor = routing.inhibitorOf(instance.topic, state, past);
   if (inhibitor !== undefined) return stopped("inhibit", INHIBITOR_PREFIX + inhibitor);
   return inhibition.inhibits({ category, tags }) ? inhibited({ category }) : undefined;
 }
@@ -186,9 +191,10 @@ export function alertsOf(
       (isCaughtUp || (isSilent(latest) && isFresh)) &&
       flags !== FIRING &&
       lastFiring &&
-      (lastFiring.sinceIn?.get(group) ?? lastFiring.sinceMs) > coveredMs;
+      (lastFiring.sinceIn?.[rowKey(group)] ?? lastFiring.sinceMs) > coveredMs;
     const alert = isUnsent ? { ...current, isFiring: true } : current;
     const state = isUnsent ? lastFiring.state : latest;
+    const past = isUnsent ? lastFiring.period : undefined;
     const isOutdated =
       (alert.level ?? state.level) !== state.level || alert.formerLabels?.has(group);
     if (isOutdated && !isOpen(flags)) continue;
@@ -198,7 +204,7 @@ export function alertsOf(
       alert,
       state,
       isNews,
-      mutedBy: isSilent(state) ? NO_RECOVERIES : whyMuted(alert, state),
+      mutedBy: isSilent(state) ? NO_RECOVERIES : whyMuted(alert, state, past),
     });
   }
   return planned;

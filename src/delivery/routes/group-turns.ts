@@ -32,6 +32,7 @@ import { exportRecoveries, importCompletion, importRecords } from "./legacy-reco
 import { RouteGroups, type RouteGroupsDeps, tracedEvent } from "./route-groups.ts";
 import { findStrays, reopenStrays } from "./stray-labels.ts";
 import { decodeReport, type EntryReport, groupIdOf, TURN_PREFIX } from "./turn-events.ts";
+import { UnsentFirings } from "./unsent-firings.ts";
 
 export interface GroupTurnsDeps
   extends Pick<RouteGroupsDeps, "handlersOf" | "routedTopics" | "routesOf" | "topicIds">,
@@ -42,6 +43,7 @@ export interface GroupTurnsDeps
 export class GroupTurns {
   readonly routeGroups: RouteGroups;
   readonly reports: GroupReports;
+  readonly unsent: UnsentFirings;
   /** This member's turns, by ticket. */
   readonly sends = new Map<number, GroupSend>();
   readonly #context: DeliveryContext;
@@ -63,6 +65,7 @@ export class GroupTurns {
     });
     this.#flusher = new GroupFlusher(context, this.routeGroups);
     this.reports = new GroupReports(context, this.routeGroups, this.#flusher);
+    this.unsent = new UnsentFirings(context, this.routeGroups);
     context.acks.onChange((topic, id) => {
       for (const group of this.routeGroups.grouped(topic, id).flatMap(({ groups }) => groups)) {
         if (this.#acknowledged.size === 0)

@@ -14,7 +14,7 @@ import type { TracedEvent } from "#alert/trace.ts";
 import { labelsOf } from "#alertmanager/labels.ts";
 import type { Routable } from "#alertmanager/routed-topics.ts";
 import { errorMessage } from "#lib/errors.ts";
-import { type LateFiring, outlasts } from "../accept/late-firings.ts";
+import { type LateFiring, wasDue } from "../accept/late-firings.ts";
 import type { DeliveryContext } from "../context.ts";
 import { type Explanation, GIVEN_UP } from "../decision/explain.ts";
 import type { ActiveHandler } from "../handlers/active-handler.ts";
@@ -122,9 +122,11 @@ export class RouteGroups {
     for (const alert of this.grouped(event.topic, event.id, event)) {
       if ((alert.level ?? event.level) !== event.level) continue;
       const durations = alert.level === undefined ? whole : own;
-      const groups = alert.groups.filter(({ route }) => outlasts(durations, route.groupWaitMs));
-      if (groups.length > 0)
-        this.groups.keepFiring(alert, { state: stateOf(event), sinceMs: receivedMs }, groups);
+      const groups = alert.groups.filter(({ route }) =>
+        wasDue(this.#context, event, durations, route.groupWaitMs, route),
+      );
+      const firing = { state: stateOf(event), sinceMs: receivedMs, period: durations.period };
+      if (groups.length > 0) this.groups.keepFiring(alert, firing, groups);
     }
   }
 

@@ -3,7 +3,7 @@
  * where an alert is routed and what inhibits it.
  */
 
-import type { AlertEvent, EventState } from "#alert/event.ts";
+import { type AlertEvent, dataTimeOf, type EventState } from "#alert/event.ts";
 import type { GroupNotification, Labels } from "#alert/group-notification.ts";
 import type { GroupPolicy, RouteGroup } from "#alert/group-policy.ts";
 import type { Routed } from "#alert/handler-kinds.ts";
@@ -38,6 +38,7 @@ import { errorMessage } from "#lib/errors.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import type { Log } from "#lib/log.ts";
 import type { PolicyUse } from "#oncall/directory.ts";
+import type { Period } from "../accept/past-muting.ts";
 import type { DeliveryComponents } from "../components.ts";
 import type { DeliveryContext, Routing } from "../context.ts";
 import type { ActiveHandler } from "../handlers/active-handler.ts";
@@ -45,6 +46,7 @@ import type { HandlerManager } from "../handlers/handler-manager.ts";
 import { UNKNOWN_TAGS } from "../log/record.ts";
 import { wholeTopicPolicy } from "../oncall/bundles.ts";
 import { GroupTurns, type GroupTurnsDeps } from "./group-turns.ts";
+import { PastInhibitors } from "./past-inhibitors.ts";
 import { RotaAttachments } from "./rota-attachments.ts";
 
 export interface RoutedHandlersDeps
@@ -69,6 +71,9 @@ const NO_ROUTES: ReadonlyMap<string, Route> = new Map();
 export class RoutedHandlers implements Routing {
   config: AlertmanagerConfig | undefined;
   inhibition = new InhibitionIndex([]);
+  #pastInhibitors = new PastInhibitors([]);
+  /** When each firing alert of `inhibition` began, in data time. */
+  readonly #inhibitingSince = new Map<string, number>();
   readonly turns: GroupTurns;
   readonly #deps: RoutedHandlersDeps;
   /** The files in effect, and their templates, by team. */
@@ -195,6 +200,8 @@ export class RoutedHandlers implements Routing {
     const { version } = this.inhibition;
     this.inhibition = new InhibitionIndex(inhibitRules, (id) => this.#isHeld(id));
     this.inhibition.version = version + 1;
+    this.#pastInhibitors = new PastInhibitors(inhibitRules);
+    this.#inhibitingSince.clear();
     for (const topic of inhibitRules.length === 0 ? [] : this.#topicIds)
       for (const state of context.topics.events(topic, INFO) ?? [])
         this.#index(topic, state.id, state);
@@ -256,8 +263,10 @@ export class RoutedHandlers implements Routing {
     return this.#destinationsOf(this.#labelsOf(event.topic, event)).emptyReceivers;
   }
 
-  inhibitorOf(topic: string, alert: Routable): string | undefined {
-    return this.inhibition.inhibitorOf(this.#labelsOf(topic, alert), routedId(topic, alert.id))?.id;
+  inhibitorOf(topic: string, alert: Routable, past?: Period): string | undefined {
+    const labels = this.#labelsOf(topic, alert);
+    const present = this.inhibition.inhibitorOf(labels, routedId(topic, alert.id));
+    return present?.id ?? (past && this.#pastInhibitors.inhibitorOf(labels, past));
   }
 
   get inhibitionVersion(): number {
@@ -321,7 +330,19 @@ export class RoutedHandlers implements Routing {
     const isFiring = state?.tags !== undefined && state.level !== OK;
     const labels = isFiring ? this.#labelsOf(topic, state) : undefined;
     const team = state && this.#deps.routedTopics.ruleTeamOf(state);
-    this.inhibition.set(routedId(topic, id), labels, team);
+    const key = routedId(topic, id);
+    const before = this.inhibition.labelsOf(key);
+    this.inhibition.set(key, labels, team);
+    const isSource = this.inhibition.labelsOf(key) !== undefined;
+    if (isSource === (before !== undefined)) return;
+    const fromMs = this.#inhibitingSince.get(key);
+    this.#inhibitingSince.delete(key);
+    if (state === undefined) return;
+    if (before === undefined) this.#inhibitingSince.set(key, dataTimeOf(state).ms);
+    else if (fromMs !== undefined) {
+      const firing = { id: key, fromMs, toMs: dataTimeOf(state).ms };
+      this.#pastInhibitors.add(firing, before, team, this.#deps.context.clock.now().ms);
+    }
   }
 
   #pagingPolicy({ pages, slot }: Routed, topic: string): GroupPolicy {

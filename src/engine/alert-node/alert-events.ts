@@ -47,6 +47,8 @@ export interface Occurrence {
   readonly before?: Pick<EventState, "message" | "level"> | undefined;
   /** Says what is missing, if `.missingData()` has decided the level. */
   readonly missing?: string | undefined;
+  /** True if the whole series is missing, so that no point of its own has decided the level. */
+  readonly isAbsent?: boolean;
 }
 
 /**
@@ -478,7 +480,8 @@ export class AlertEvents {
     { message, details }: Pick<RaisedEvent, "message" | "details">,
   ): Omit<RaisedEvent, "topic"> {
     const { id, name, group, tags, point, level, time, duration } = subject;
-    const isOverdue = level !== OK && this.#isOverdue(time, what);
+    const { endMs: windowEndMs = time.ms } = this.#context.closingWindow;
+    const isOverdue = level !== OK && this.#isOverdue(Math.max(time.ms, windowEndMs), what);
     const event = {
       kind: "raised",
       id,
@@ -501,15 +504,16 @@ export class AlertEvents {
       series: what.rows(),
       hops: 0,
     } as const;
-    return isOverdue ? { ...event, isOverdue } : event;
+    const timed = windowEndMs > time.ms ? { ...event, windowEndMs } : event;
+    return isOverdue ? { ...timed, isOverdue } : timed;
   }
 
-  #isOverdue(time: Time, { missing }: Occurrence): boolean {
+  #isOverdue(dataMs: number, { isAbsent }: Occurrence): boolean {
     const { services, task, taskMaster } = this.#context;
     if (task.type === "batch") return this.#context.queriesAbove().some((query) => query.isOverdue);
-    // Data that seems to be missing may be in another backlog.
-    if (taskMaster !== "main" || missing !== undefined) return false;
-    const ageMs = services.clock.now().ms - time.ms;
+    // A series that seems to be missing may be in another backlog.
+    if (taskMaster !== "main" || isAbsent) return false;
+    const ageMs = services.clock.now().ms - dataMs;
     return ageMs > OVERDUE_RESULT_MS && ageMs <= OVERDUE_AGE_MAX_MS;
   }
 

@@ -19,6 +19,7 @@ import { type SnapshotReader, savedList, savedNumber, savedText } from "../snaps
 import { TimedState } from "../time/timed-state.ts";
 import { leavesPresent, type TimeServices } from "../time/timeline.ts";
 import { type BatchFold, FoldedBatch } from "./batch-fold.ts";
+import type { ClosingWindow } from "./closing-window.ts";
 
 export interface TumblingOptions {
   /** > 0 */
@@ -51,6 +52,7 @@ class Span extends FoldedBatch {
 export class TumblingWindow extends ForwardingNode {
   readonly #options: TumblingOptions;
   readonly #fold: BatchFold;
+  readonly #closing: ClosingWindow;
   readonly #spans: TimedState<Span>;
   readonly #services: TimeServices;
   readonly #minusEvery: DurationNs;
@@ -62,6 +64,7 @@ export class TumblingWindow extends ForwardingNode {
     this.#fold = fold;
     this.#minusEvery = neg(options.every);
     this.#held = context.buffered;
+    this.#closing = context.closingWindow;
     this.#services = context.services;
     this.#spans = new TimedState(context, {
       copy: (span) => this.#copy(span),
@@ -141,7 +144,9 @@ export class TumblingWindow extends ForwardingNode {
   /** Emits the window. The next window starts at this time, rounded down if it is aligned. */
   #close(group: Group, span: Span, ms: number, ns: number): void {
     const { name, nextMs: tmaxMs, nextNs: tmaxNs, size: sizeHint } = span;
+    const outer = this.#closing.enter(tmaxMs);
     this.out.folded?.(group, { name, tmaxMs, tmaxNs, sizeHint }, span);
+    this.#closing.endMs = outer;
     this.#held.release(span.held);
     span.clear();
     span.size = 0;

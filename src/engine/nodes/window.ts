@@ -12,6 +12,7 @@ import { type DurationNs, neg } from "#lib/int64.ts";
 import { addDuration, compareTime, type Time, truncateTime } from "#lib/time.ts";
 import type { Group } from "#model/group.ts";
 import type { Point } from "#model/point.ts";
+import type { ClosingWindow } from "../batches/closing-window.ts";
 import { FOLDED_VALUES, TumblingWindow } from "../batches/tumbling-window.ts";
 import { Calls } from "../calls.ts";
 import type { GroupState } from "../groups/group-state.ts";
@@ -121,12 +122,14 @@ class TimeWindow extends ForwardingNode {
   /** The negated `period`, for `addDuration`. */
   readonly #minusPeriod: DurationNs;
   readonly #held: BufferedPoints;
+  readonly #closing: ClosingWindow;
   readonly #formats: RowFormats | undefined;
 
   constructor(options: Options, context: NodeContext) {
     super(context.out);
     this.#options = options;
     this.#held = context.buffered;
+    this.#closing = context.closingWindow;
     this.#formats = rowFormatsFor(context.out);
     this.#services = context.services;
     this.#spans = new TimedState(context, {
@@ -247,7 +250,9 @@ class TimeWindow extends ForwardingNode {
 
   #emit(group: Group, span: Span, tmaxMs: number, tmaxNs: number): void {
     const begin = { name: span.name, tmaxMs, tmaxNs, sizeHint: span.size };
+    const outer = this.#closing.enter(tmaxMs);
     sendBatch(this.out, group, begin, span);
+    this.#closing.endMs = outer;
   }
 }
 
@@ -262,12 +267,14 @@ class CountWindow extends ForwardingNode {
   readonly #options: Options;
   readonly #counted: GroupState<Counted>;
   readonly #held: BufferedPoints;
+  readonly #closing: ClosingWindow;
   readonly #formats: RowFormats | undefined;
 
   constructor(options: Options, context: NodeContext) {
     super(context.out);
     this.#options = options;
     this.#held = context.buffered;
+    this.#closing = context.closingWindow;
     this.#formats = rowFormatsFor(context.out);
     this.#counted = context.groupState({
       save: ({ name, points, total, nextEmit }, out) => [
@@ -302,12 +309,10 @@ class CountWindow extends ForwardingNode {
     // An edit may have shortened the window.
     for (; points.size > periodCount; this.#held.release(1)) points.dropFirst();
     const { timeMs: tmaxMs, timeNs: tmaxNs } = point;
-    sendBatch(
-      this.out,
-      group,
-      { name: counted.name, tmaxMs, tmaxNs, sizeHint: points.size },
-      points,
-    );
+    const begin = { name: counted.name, tmaxMs, tmaxNs, sizeHint: points.size };
+    const outer = this.#closing.enter(tmaxMs);
+    sendBatch(this.out, group, begin, points);
+    this.#closing.endMs = outer;
   }
 
   override barrier(group: Group, ms: number, ns: number): void {

@@ -22,24 +22,32 @@ const ONCE = { route: "+-", ben: "+-", anna: "+-", grouped: "+-", escalated: "+-
 /** Each digit is the value of one point, and points are 10 s apart. */
 const MINUTE = "02222220";
 
-function open(members: number, script = `${SCRIPT}.stateChangesOnly()`) {
+function open(members: number, script = `${SCRIPT}.stateChangesOnly()`, routes = ROUTES) {
   const site = new Site(members);
   const { sim } = site;
   site.person("dora", hook("dora"));
   site.rota("routed", "ben", "dora");
-  site.routes(ROUTES);
+  site.routes(routes);
   site.handler("escalated", { after: "40s" });
   site.handler("grouped", { group: { by: ["host"], wait: "15s", interval: "30s" } });
   site.createTask({ script });
   sim.run(10_000);
   const nowMs = () => Math.floor(serverOf(sim.ready()[0]).clock.now().ms);
-  function write(codes: string, endMs: number, to = sim.ready()): void {
-    const lines = [...codes].map(
-      (code, i) => `m,host=a code=${code} ${endMs - (codes.length - 1 - i) * 10_000}`,
+  /** Each item has the lines of one timestamp. */
+  function writeLines(items: string[][], endMs = nowMs(), to = sim.ready()): void {
+    const lines = items.flatMap((some, i) =>
+      some.map((line) => `${line} ${endMs - (items.length - 1 - i) * 10_000}`),
     );
     const body = new TextEncoder().encode(lines.join("\n"));
     for (const member of to)
       member.run(() => void serverOf(member).engine.write({ ...DBRP, precision: "ms", body }));
+  }
+  function write(codes: string, endMs: number, to = sim.ready()): void {
+    writeLines(
+      [...codes].map((code) => [`m,host=a code=${code}`]),
+      endMs,
+      to,
+    );
   }
   function live(codes: string, behindMs = 0, to = sim.ready()): void {
     for (const code of codes) {
@@ -57,7 +65,7 @@ function open(members: number, script = `${SCRIPT}.stateChangesOnly()`) {
     const { plain: _, ...others } = site.histories();
     return others;
   }
-  return { site, sim, nowMs, write, live, backlog, delayed };
+  return { site, sim, nowMs, write, writeLines, live, backlog, delayed };
 }
 
 describe.each(repeats([3, 1]))("on %i members", (members) => {
@@ -115,6 +123,31 @@ describe.each(repeats([1, 3]))("on %i members", (members) => {
     expect(delayed()).toEqual({ anna: "+-" });
   });
 
+  test("points that lack the field are an incident with .missingData('fire')", () => {
+    const { writeLines, delayed } = open(
+      members,
+      `${SCRIPT}.missingData('fire').stateChangesOnly()`,
+    );
+    writeLines([...MINUTE].map((code) => [`m,host=a ${code === "0" ? "code=0," : ""}up=1`]));
+    expect(delayed()).toEqual(ONCE);
+  });
+
+  test("a series that is missing from a backlog pages nobody who has a delay", () => {
+    const script = `${SCRIPT.replace("'host'", "'host', 'disk'")}.id('{{ index .Tags "disk" }}')`;
+    const { site, writeLines, delayed } = open(
+      members,
+      `${script}.missingData('fire', 20s).stateChangesOnly()`,
+    );
+    const disksIn = (code) => (code === "0" ? ["x", "y"] : ["y"]);
+    writeLines(
+      [..."00222222222220"].map((code) =>
+        disksIn(code).map((disk) => `m,host=a,disk=${disk} code=0`),
+      ),
+    );
+    expect(delayed()).toEqual({});
+    expect(site.histories().plain).toBe("+-");
+  });
+
   test("a backfill of old points pages nobody who has a delay", () => {
     const { nowMs, write, delayed } = open(members);
     write(MINUTE.repeat(20), nowMs() - OVERDUE_AGE_MAX_MS);
@@ -122,18 +155,128 @@ describe.each(repeats([1, 3]))("on %i members", (members) => {
     expect(others).toEqual({});
   });
 
-  test("a silence that covered the incident applies after it has expired", () => {
+  // The incident lasts from second 20 to second 80.
+  test.each([
+    ["one silence", [[0, 90]], "a", {}],
+    [
+      "two that overlap",
+      [
+        [0, 50],
+        [45, 90],
+      ],
+      "a",
+      {},
+    ],
+    ["one that began within the delay", [[25, 90]], "a", {}],
+    ["one that ended early", [[0, 70]], "a", ONCE],
+    ["one for another host", [[0, 90]], "b", ONCE],
+  ])("silences apply as they did during the incident: %s", (_name, periods, host, expected) => {
     const { site, sim, nowMs, write, delayed } = open(members);
-    site.call(({ clock, silences }) => {
-      const [starts, ends] = [0, 90_000].map((ms) => ({ ms: clock.now().ms + ms, ns: 0 }));
-      const matchers = [{ name: "id", value: "disk", isEqual: true, isRegex: false }];
-      return silences.create({ matchers, starts, ends, startsNow: true, author: "a", comment: "" });
-    });
+    const startMs = nowMs();
+    for (const period of periods) {
+      site.call(({ silences }) => {
+        const [starts, ends] = period.map((s) => ({ ms: startMs + s * 1_000, ns: 0 }));
+        const matchers = Object.entries({ id: "disk", "tag:host": host }).map(([name, value]) => ({
+          name,
+          value,
+          isEqual: true,
+          isRegex: false,
+        }));
+        const startsNow = period[0] === 0;
+        return silences.create({ matchers, starts, ends, startsNow, author: "a", comment: "" });
+      });
+    }
     sim.run(120_000);
-    write(`${MINUTE}0000`, nowMs());
+    write(`${MINUTE}0000`, startMs + 120_000);
     const { anna: _, ...others } = delayed();
-    expect(others).toEqual({});
+    const { anna: __, ...wanted } = expected;
+    expect(others).toEqual(wanted);
   });
+
+  test("the time intervals of routes apply as they did during the incident", () => {
+    const { site, sim, nowMs, write, delayed } = open(members);
+    const [from, to] = [0, 180_000].map((ms) => new Date(nowMs() + ms).toISOString().slice(11, 16));
+    const muted = ROUTES.replaceAll(
+      /\{receiver: \w+,(?! group_wait: 15s)/g,
+      "$& mute_time_intervals: [work],",
+    );
+    site.routes(`${muted}
+time_intervals: [{name: work, time_intervals: [{times: [{start_time: "${from}", end_time: "${to}"}]}]}]`);
+    const endMs = nowMs() + 80_000;
+    sim.run(240_000);
+    write(MINUTE, endMs);
+    expect(delayed()).toEqual({ anna: "+-", grouped: "+-", escalated: "+-" });
+  });
+
+  const ROOT = `stream|from().measurement('m').groupBy('host')
+    |alert().id('root').info(lambda: "code" == 2).stateChangesOnly().topic('task.root')`;
+  const INHIBITING = `${ROUTES.replace("routes: [", "routes: [{receiver: void, matchers: [alertname = root]},")}
+  - {name: void}
+inhibit_rules: [{source_matchers: [alertname = root], target_matchers: [alertname = web], equal: [host]}]`;
+
+  test.each([
+    ["throughout", MINUTE, {}],
+    ["at its start", "02111110", { route: "+-" }],
+  ])("an alert of the same backlog inhibits an incident %s", (_name, codes, routed) => {
+    const script = `${SCRIPT.replace('"code" == 1', '"code" > 0').replace(/\.crit.*?\)/, "")}.stateChangesOnly()`;
+    const { site, backlog, delayed } = open(
+      members,
+      script,
+      INHIBITING.replace("severity = critical", "severity = warning"),
+    );
+    site.createTask({ id: "root", script: ROOT });
+    backlog(codes);
+    const paged = "route" in routed ? { ...routed, ben: "+-" } : {};
+    expect(delayed()).toEqual({ ...paged, anna: "+-", grouped: "+-", escalated: "+-" });
+  });
+
+  test.each(["", "|max('code').as('code').usePointTimes()"])(
+    "a punctual spike in a window is not late: %s",
+    (more) => {
+      const window = `|window().period(10s).every(10s).align()${more}|alert()`;
+      const { sim, nowMs, write, delayed } = open(
+        members,
+        `${SCRIPT.replace("|alert()", window)}.stateChangesOnly()`,
+      );
+      sim.run(10_000 - (nowMs() % 10_000));
+      for (let second = 0; second < 50; second++) {
+        write(second === 11 ? "2" : "0", nowMs());
+        sim.run(1_000);
+      }
+      expect(delayed()).toEqual({ anna: "+-" });
+    },
+  );
+});
+
+describe.each([0, 1])(
+  "member %i starts while the other one waits to send the incident,",
+  (index) => {
+    test.each([
+      ["and gets the backlog too", true],
+      ["and does not get the backlog", false],
+    ])("%s", (_name, isFed) => {
+      const { sim, nowMs, write, delayed } = open(2);
+      const member = sim.members[index];
+      sim.call((server) => server.stop(), member);
+      member.crash(false);
+      sim.run(80_000);
+      const endMs = nowMs();
+      write(MINUTE, endMs);
+      sim.run(3_000);
+      member.start();
+      sim.runUntil(() => sim.ready().length === 2);
+      if (isFed) write(MINUTE, endMs, [member]);
+      expect(delayed()).toEqual(ONCE);
+    });
+  },
+);
+
+test("a restart before the incident is sent changes none of its receivers", () => {
+  const { site, sim, backlog, delayed } = open(1);
+  backlog(MINUTE);
+  sim.run(3_000);
+  site.restart();
+  expect(delayed()).toEqual(ONCE);
 });
 
 test("members that get a backlog one after another send it once", () => {

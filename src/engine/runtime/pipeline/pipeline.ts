@@ -13,6 +13,7 @@ import type { Result, Row } from "#model/result.ts";
 import type { NodeDefinition } from "#tick/environment.ts";
 import type { Inhibitors } from "../../alert-node/inhibitors.ts";
 import { BatchGate } from "../../batches/batch-gate.ts";
+import { ClosingWindow } from "../../batches/closing-window.ts";
 import { type CopyOf, TaskCatchUp } from "../../batches/task-catch-up.ts";
 import type { PointFilter, PointFilters } from "../../filters/point-filters.ts";
 import type { GroupCounts } from "../../groups/group-counts.ts";
@@ -92,6 +93,7 @@ export class Pipeline implements NodeDeps {
   readonly source: NodeInput;
   /** Counts the groups and points that the nodes hold. */
   readonly budget: TaskBudget;
+  readonly closingWindow = new ClosingWindow();
   readonly deps: PipelineDeps;
   readonly expiry: GroupExpiry | undefined;
   readonly ticks: TaskTicks;

@@ -20,6 +20,7 @@ import type { AlertStatus } from "../../alert-node/alert-status.ts";
 import type { Inhibitors } from "../../alert-node/inhibitors.ts";
 import type { Scrutiny } from "../../alert-node/row-evidence.ts";
 import type { BatchGate, OutgoingBatch } from "../../batches/batch-gate.ts";
+import type { ClosingWindow } from "../../batches/closing-window.ts";
 import type { PeriodCursor } from "../../batches/period-cursor.ts";
 import type { QueryReport } from "../../batches/query-report.ts";
 import type { TaskCatchUp } from "../../batches/task-catch-up.ts";
@@ -51,6 +52,7 @@ import type { PipelineDeps, Stopper } from "./pipeline.ts";
 
 /** The pipeline as its nodes see it: the parts that all nodes of a task share. */
 export interface NodeDeps {
+  readonly closingWindow: ClosingWindow;
   readonly task: RunningTask;
   readonly deps: PipelineDeps;
   readonly nodes: readonly RunningNode[];
@@ -215,6 +217,10 @@ export class RunningNode implements NodeContext {
 
   get services(): EngineServices {
     return this.#host.deps.services;
+  }
+
+  get closingWindow(): ClosingWindow {
+    return this.#host.closingWindow;
   }
 
   get inhibitors(): Inhibitors {

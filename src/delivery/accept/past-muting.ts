@@ -1,0 +1,37 @@
+/** Tells whether an incident from a backlog would have been muted, had its points been punctual. */
+
+import type { RaisedEvent } from "#alert/event.ts";
+import type { Route } from "#alertmanager/routes.ts";
+import { mutingIntervals, nextMutingChangeMs } from "#alertmanager/time-intervals.ts";
+import type { DeliveryContext } from "../context.ts";
+
+/** A period in data time. */
+export interface Period {
+  readonly fromMs: number;
+  readonly toMs: number;
+}
+
+/** The part of an incident in which a receiver with this delay would have been notified. */
+export function afterDelay({ fromMs, toMs }: Period, delayMs: number): Period {
+  return { fromMs: Math.min(fromMs + delayMs, toMs), toMs };
+}
+
+/** True if silences and the route's time intervals have covered the whole period between them. */
+export function wasSilenced(
+  { silences }: DeliveryContext,
+  event: RaisedEvent,
+  route: Route | undefined,
+  { fromMs, toMs }: Period,
+): boolean {
+  const matching = silences.during(event, fromMs, toMs);
+  for (let atMs = fromMs; ; ) {
+    const isOffHours = route !== undefined && mutingIntervals(route, atMs).length > 0;
+    const untilMs = matching.reduce(
+      (ms, { starts, ends }) => (starts.ms <= atMs ? Math.max(ms, ends.ms) : ms),
+      isOffHours ? nextMutingChangeMs(route, atMs) : atMs,
+    );
+    if (untilMs === atMs) return false;
+    if (untilMs >= toMs) return true;
+    atMs = untilMs;
+  }
+}
