@@ -216,7 +216,7 @@ export class BacklogSorter {
       if (hasHostTag(host)) continue;
       for (const series of this.samplesOf(host)) {
         const key = this.#keyOf(series);
-        if (seen.has(key) || this.#backlogs.isNew(host)) lone.delete(key);
+        if (seen.has(key) || host.isShared || this.#backlogs.isNew(host)) lone.delete(key);
         else lone.add(key);
         seen.add(key);
       }

@@ -64,6 +64,8 @@ export class HostProgress {
   #sampleKeys: Set<string> | undefined = undefined;
   /** When the host was first seen. */
   knownSinceMs: number;
+  /** True once the timestamps have shown that several senders write this series. */
+  isShared = false;
   /** True from the end of a wait in vain until the host writes again. */
   #isGivenUp = false;
   #arrival: Arrival;
@@ -122,6 +124,11 @@ export class HostProgress {
   isUnexpected(timeMs: number, wallMs: number): boolean {
     if (this.disturbedMs !== undefined || this.intervalMs === 0) return false;
     return wallMs - timeMs > this.lagMs + 1.5 * this.intervalMs + OVERLOAD_WAIT_MS;
+  }
+
+  /** True if a point is so far behind the host's newest one that it comes from another sender. */
+  isOvertaken(timeMs: number): boolean {
+    return this.intervalMs > 0 && this.latestMs - timeMs > 1.5 * this.intervalMs + OVERLOAD_WAIT_MS;
   }
 
   /** False for a host that does not write regularly, or had already stopped at that time. */

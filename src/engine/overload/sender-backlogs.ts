@@ -82,6 +82,8 @@ export class SenderBacklogs {
   #sinceMs: number | undefined = undefined;
   /** After a wait that took too long, no other begins until the disturbances have ended. */
   #blockedUntilMs = NEVER;
+  /** Until then, senders may still resend what the last disturbance has held up. */
+  #resendsUntilMs = NEVER;
   #waitedMs = 0;
   #awakeMs = 0;
   #reviewedMs = NEVER;
@@ -173,10 +175,12 @@ export class SenderBacklogs {
     // A relay mixes hosts and timestamps. Each host advances once, to its newest point.
     const advanced: HostProgress[] = [];
     const futureMs = arrival.wallMs + BACKLOG_WAIT_MS_MAX;
+    const mayBeResent = nowMs < this.#resendsUntilMs;
     for (const point of points) {
       const host = this.#hostOf(point, arrival);
       if (host === undefined) continue;
       host.sender ??= sender;
+      if (mayBeResent && typeof host.key === "number") this.#noteSecondSender(host, point.timeMs);
       if (point.timeMs <= host.seenMs || point.timeMs > futureMs) continue;
       if (host.seenMs === host.latestMs) {
         advanced.push(host);
@@ -261,6 +265,13 @@ export class SenderBacklogs {
     const host = this.#hosts.get(key) ?? (hasRoom ? this.#add(key, timeMs, arrival) : undefined);
     host?.addSeries(series);
     return host;
+  }
+
+  /** Senders of the same series cannot be told apart, so the wait ends with the first of them. */
+  #noteSecondSender(host: HostProgress, timeMs: number): void {
+    if (!host.isOvertaken(timeMs) || this.#lateSinceMs.has(host)) return;
+    host.isShared = true;
+    this.#lateSinceMs.set(host, timeMs);
   }
 
   #advance(host: HostProgress, sender: string, arrival: Arrival): void {
@@ -354,6 +365,7 @@ export class SenderBacklogs {
       this.#blockedUntilMs = nowMs + RESEND_MS;
     }
     if (awaited.length === 0) this.#sinceMs = undefined;
+    else this.#resendsUntilMs = nowMs + 2 * RESEND_MS;
     const wallMs = this.#deps.clock.now().ms;
     this.overdue = awaited.filter((host) => host.isOverdue(wallMs));
     this.#watermarks.clear();

@@ -534,6 +534,16 @@ describe("the backlog of an agent's own outage", () => {
   });
 });
 
+test.each([
+  ["is logged if several agents write the same series", () => ["cpu"], 1],
+  ["is not logged if each has its own", (host) => [`cpu,server=${host}`], 0],
+])("a stall of agents without a host tag %s", async (_name, seriesOf, lines) => {
+  const site = await running(undefined, (one) => Object.assign(one, { seriesOf }));
+  site.stall(18);
+  await comeBack(site);
+  expect(site.inexact).toHaveLength(lines);
+});
+
 describe("a page for the hosts that are left", () => {
   async function afterStall(site, sending) {
     site.valueOf = () => 90;
