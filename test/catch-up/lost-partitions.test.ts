@@ -1,17 +1,20 @@
 import { expect, test } from "bun:test";
 import { RETURN_WAIT_MS } from "#catch-up/limits.ts";
 import { LostPartitions } from "#catch-up/senders/lost-partitions.ts";
+import { logTo } from "#lib/log.ts";
 import { MemoryStore } from "#test/support/memory-store.ts";
 
 function open() {
   const members = ["a", "b"].map((id) => ({ id, partition: { name: id, tags: ["host"] } }));
   const world = { ms: 0, links: new Map(), view: { clusterId: "c", localId: "a", members } };
   const store = new MemoryStore();
+  const warnings = [];
+  const log = logTo(({ message }) => warnings.push(message));
   const start = () => {
     const startMs = world.ms;
     const clock = { now: () => ({ ms: world.ms, ns: 0 }), monoMs: () => world.ms - startMs };
     const membership = { view: () => world.view };
-    const lost = new LostPartitions({ clock, store, membership, links: world.links });
+    const lost = new LostPartitions({ clock, log, store, membership, links: world.links });
     lost.tick();
     return lost;
   };
@@ -19,12 +22,13 @@ function open() {
     members.pop();
     lost.tick();
   };
-  return { world, start, remove };
+  return { world, warnings, start, remove };
 }
 
 test("hosts are expected for an hour after the removal, however often the member restarts", () => {
-  const { world, start, remove } = open();
+  const { world, warnings, start, remove } = open();
   remove(start());
+  expect(warnings).toEqual(["a partition was removed while it was down"]);
   world.ms += RETURN_WAIT_MS - 1;
   const restarted = start();
   expect(restarted.expectsReturns).toBe(true);

@@ -68,6 +68,9 @@ export class LostPartitions {
   #recordRemoval(): void {
     const { clock, log, store } = this.#deps;
     this.#removedMs = clock.monoMs();
+    log.warn("a partition was removed while it was down", {
+      err: "nobody is paged for a sender of it that never writes to another partition",
+    });
     const removal = { clusterId: this.#clusterId, removedMs: clock.now().ms };
     store.commit([put(lostPartitions, KEY, removal)]).catch((error: unknown) => {
       log.error("failed to store the removal of a partition", { err: errorMessage(error) });

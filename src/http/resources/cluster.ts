@@ -4,7 +4,7 @@
  */
 
 import type { Cluster, Encryption, Member } from "#api/cluster.ts";
-import type { MemberView } from "#cluster/ports.ts";
+import type { ClusterView, MemberView } from "#cluster/ports.ts";
 import { shownStatus } from "#cluster/shown-status.ts";
 import type { KeyReport } from "#cluster/swim/packets/key-ring.ts";
 import { errorMessage } from "#lib/errors.ts";
@@ -66,13 +66,24 @@ export const cluster = [
   }),
   route("DELETE /cluster/members/:id", async (call, services) => {
     const id = required(call.params.id, "member id");
+    const partition = onlyPartitionOf(services.membership.view(), id);
     try {
       await services.membership.remove(id);
     } catch (error) {
       throw failure(`failed to remove member: ${errorMessage(error)}`);
     }
+    if (partition === undefined) return;
+    call.warn(
+      `the partition ${partition} has no member left; nobody is paged for its senders until they write to another one`,
+    );
   }),
 ];
+
+/** Returns the member's partition, if no other member is in it. */
+function onlyPartitionOf({ members }: ClusterView, id: string): string | undefined {
+  const name = members.find((one) => one.id === id)?.partition?.name;
+  return members.some((one) => one.id !== id && one.partition?.name === name) ? undefined : name;
+}
 
 /**
  * Shows the progress of a key rotation. A step is complete when every member sees only the first
