@@ -133,6 +133,13 @@ describe("a restart of the host's member and a removal resolve nothing, and the 
     expect(warnings).toMatchObject([{ task: "rule", example: "a" }]);
   });
 
+  test("if the host returns during the restart", () => {
+    const faults = [...outage(25, 34, "remove"), restart(50, 54)];
+    const { sent, warnings } = run(planOf(SUM, during(42, 52), faults, highUntil(105)));
+    expect(sent).toEqual(["CRITICAL 10", "OK 110"]);
+    expect(warnings).toMatchObject([{ task: "rule", example: "a" }]);
+  });
+
   test("if the member is down during the whole outage", () => {
     const faults = [restart(30, 54), ...outage(35, 44, "remove")];
     const plan = planOf(SUM, undefined, faults, highUntil(105), {
