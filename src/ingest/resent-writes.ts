@@ -41,10 +41,18 @@ export interface AgentWrite {
   readonly sender: Sender & { readonly isProxied: boolean; readonly connection: string };
 }
 
+/**
+ * It is emptied when its write ends. The replaced tables of a busy `Map` refer to their values until
+ * a full garbage collection, which kept a tenth of a large fleet's memory in request bodies.
+ */
+interface Slot {
+  write: AgentWrite | undefined;
+}
+
 export class ResentWrites {
   readonly #clock: Clock;
   /** Both are keyed by `keyOf`. */
-  readonly #inProgress = new Map<bigint, AgentWrite>();
+  readonly #inProgress = new Map<bigint, Slot>();
   readonly #unacknowledged: RecentMap<bigint, Batch>;
   readonly #answered: AnsweredWrites;
   readonly #pauses: ProcessPauses;
@@ -65,17 +73,18 @@ export class ResentWrites {
     const key = keyOf(given);
     if (key === undefined) return write(chunk);
     this.#pauses.watch();
-    const pending = this.#inProgress.get(key);
+    const pending = this.#inProgress.get(key)?.write;
     if (pending !== undefined) {
       await this.#noticeClosedConnections(pending);
-      const other = this.#inProgress.get(key);
+      const other = this.#inProgress.get(key)?.write;
       // The other copy can still fail, so the agent must keep the batch.
       if (other && (this.#hasTimedOut(other) || this.#hasTimedOut(given))) return OVERLOADED;
     }
     let unacknowledged = this.#take(key, body);
     const missed = this.#answered.findResent(key, body, sender);
     const evaluated = unacknowledged ?? missed;
-    this.#inProgress.set(key, given);
+    const slot: Slot = { write: given };
+    this.#inProgress.set(key, slot);
     try {
       const outcome = await write(evaluated ? after(chunk, evaluated) : chunk);
       if (outcome.kind !== "written") return outcome;
@@ -86,7 +95,8 @@ export class ResentWrites {
       this.#answered.record(key, sender, isDoubtful ? body : undefined);
       return outcome;
     } finally {
-      if (this.#inProgress.get(key) === given) this.#inProgress.delete(key);
+      slot.write = undefined;
+      if (this.#inProgress.get(key) === slot) this.#inProgress.delete(key);
       if (unacknowledged !== undefined) this.#unacknowledged.set(key, unacknowledged);
     }
   }
