@@ -1,10 +1,12 @@
 /** Twilio text messages and calls: their recipients, and the text that is spoken. */
 
 import { afterAll, beforeAll, beforeEach, expect, test } from "bun:test";
+import { shortMessage } from "#alert/message/message.ts";
 import { offlineEnvironment } from "#daemon/offline/offline.ts";
 import { readAlertOptions } from "#engine/alert-node/alert-options.ts";
 import { twilio } from "#handlers/kinds/twilio.ts";
 import { spokenText } from "#handlers/text/speech.ts";
+import { delivery } from "#test/alert/support.ts";
 import fc from "#test/support/fc.ts";
 import { evaluateScript } from "#tick/evaluate.ts";
 import { HttpReceiver, open, send, services } from "./support.ts";
@@ -65,10 +67,18 @@ test("a call reads the alert aloud and offers a key to acknowledge it", async ()
   expect(call).toMatchObject({ resource: "Calls", To: "+491701234567", From: "+4930123" });
   expect(Reflect.get(call ?? {}, "Twiml")).toBe(
     '<?xml version="1.0" encoding="UTF-8"?><Response>' +
-      `<Gather numDigits="1" finishOnKey="" timeout="10" action="${ackUrl}/key"><Say loop="2">` +
+      `<Gather numDigits="1" finishOnKey="" timeout="10" action="${ackUrl}/key?heard=3-1000000"><Say loop="2">` +
       "Critical alert from kapacitor. db 1: /var is 97.4 % full &amp; hot. runbook. Press any key to acknowledge." +
       "</Say></Gather><Say>No key was pressed.</Say></Response>",
   );
+});
+
+test("a call covers all alerts of its group, and says if they have resolved", async () => {
+  const message = shortMessage({ level: 3, title: "Critical: disk", hasResolved: true });
+  const group = () => ({ alerts: [delivery({ time: { ms: 2_000_000, ns: 0 } })] });
+  const call = { ...delivery({ ackUrl }), group, message };
+  await handler({ call: NUMBER }).send(call, new AbortController().signal);
+  expect(sent()[0].Twiml).toMatch(/key\?heard=3-2000000.*kapacitor\. Already resolved\. disk\./);
 });
 
 test("a call that cannot accept a key press says so", async () => {

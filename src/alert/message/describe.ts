@@ -93,6 +93,7 @@ export function describe(subject: MessageSubject): Message {
     title: line(`${capitalized(word)}: ${headline}`),
     ...(all.length === 1 ? summaryOfOne(worst) : summaryOfMany(news, all, shared)),
     status: truncate(statusOf(all, named, subject), 2 * LINE_MAX),
+    ...(named.every(({ resolvedMs }) => resolvedMs !== undefined) && { hasResolved: true }),
     actions: actionsOf(worst, named, !isAck && level !== OK, subject),
     description: isDescribed ? truncate(first.description.trim(), TEXT_MAX) : "",
     labels: capped([...shared].map((pair) => line(pair.join("=")))),

@@ -21,6 +21,8 @@ export interface Message {
   readonly list: readonly string[];
   /** Set if a script's own template wrote the summary, which may then use the channel's markup. */
   readonly authored?: OutgoingEvent;
+  /** The message reports a firing, but all of its alerts have resolved by now. */
+  readonly hasResolved?: true;
   /** The receiver has rejected the full message, so renderers use no buttons or user templates. */
   readonly isMinimal?: true;
 }

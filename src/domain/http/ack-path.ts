@@ -5,8 +5,22 @@ export const ACK_PATH = "/ack/";
 /** Appended to an acknowledgement URL to form the webhook for a key press in a voice call. */
 export const KEY_PATH = "/key";
 
+/** What a call has told: the highest level, and the time of its newest alert. */
+export interface Heard {
+  readonly level: number;
+  readonly untilMs: number;
+}
+
 /** Returns the key press webhook for an acknowledgement URL. */
-export const keyAddress = (ackUrl: string): string => `${ackUrl}${KEY_PATH}`;
+export function keyAddress(ackUrl: string, { level, untilMs }: Heard): string {
+  return `${ackUrl}${KEY_PATH}?heard=${level}-${Math.ceil(untilMs)}`;
+}
+
+/** Returns `undefined` for a call of a release before 1.6.0. */
+export function heardIn(url: string): Heard | undefined {
+  const [, level, untilMs] = /[?&]heard=(\d)-(\d+)$/.exec(url) ?? [];
+  return level === undefined ? undefined : { level: Number(level), untilMs: Number(untilMs) };
+}
 
 /** Appended for Twilio's report on a call or text message, followed by `?at=` and the send time. */
 export const STATUS_PATH = "/status";

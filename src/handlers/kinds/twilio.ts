@@ -13,7 +13,7 @@ import { levelName } from "#alert/level.ts";
 import { type Message, mainAction } from "#alert/message/message.ts";
 import { inherited, option, setting } from "#alert/option-schema.ts";
 import { CALL_LENGTH_MAX, sayTwice } from "#clients/twilio/twiml.ts";
-import { keyAddress, STATUS_PATH } from "#domain/http/ack-path.ts";
+import { type Heard, keyAddress, STATUS_PATH } from "#domain/http/ack-path.ts";
 import { fittingBody, truncate } from "#lib/formats/truncate.ts";
 import { parsePhoneNumber } from "#lib/input/phone-number.ts";
 import { valueAt } from "../http/response.ts";
@@ -123,7 +123,7 @@ export const twilio = defineService({
   },
   open({ given, services, http }) {
     const isCall = firstText(given.call) !== "";
-    const handler = http(CONTRACT, ({ values, section, event: original, message }) => {
+    const handler = http(CONTRACT, ({ values, section, delivery, event: original, message }) => {
       const event = message ? { ...original, message: phoneText(message) } : original;
       const number = values.call || values.text;
       const problem = numberProblem("to", number);
@@ -143,10 +143,15 @@ export const twilio = defineService({
         // A landline cannot receive the recovery of a call as a text message. That is not a failure.
         return isCall ? { ...request, toleratedStatus: 400 } : request;
       }
+      const spoken = message ? { ...event, message: speechOf(message) } : event;
+      const untilMs = (delivery.group?.().alerts ?? []).reduce(
+        (ms, one) => Math.max(ms, one.event.time.ms),
+        event.time.ms,
+      );
       const form = {
         To,
         From: plainNumber(section.text("from")),
-        Twiml: callText(message ? { ...event, message: speechOf(message) } : event, section),
+        Twiml: callText(spoken, { level: event.level, untilMs }, section),
         ...(status && { ...status, MachineDetection: "Enable" }),
       };
       return requestOf(section, "Calls", form);
@@ -223,8 +228,8 @@ function phoneText(message: Message): string {
 }
 
 /** A call begins with the level, so the title goes without it. */
-function speechOf({ summary, title }: Message): string {
-  return `${title.replace(/^\w+: /, "")}\n${summary}`;
+function speechOf({ hasResolved, summary, title }: Message): string {
+  return `${hasResolved ? "Already resolved\n" : ""}${title.replace(/^\w+: /, "")}\n${summary}`;
 }
 
 /** Truncates the message, but never the acknowledgement URL. */
@@ -246,12 +251,16 @@ const PRESS_KEY_PROMPT = "Press any key to acknowledge.";
 /** Used when there is no public URL for the callback, or no auth token to verify it. */
 const NO_KEY_PROMPT = "To acknowledge, use the web interface.";
 
-function callText({ ackUrl, id, level, message }: OutgoingEvent, section: SectionReader): string {
+function callText(
+  { ackUrl, id, level, message }: OutgoingEvent,
+  heard: Heard,
+  section: SectionReader,
+): string {
   const [initial = "", ...rest] = levelName(level);
   const word = initial + rest.join("").toLowerCase();
   const acceptsKey = ackUrl !== undefined && section.text("auth-token") !== "";
   const keys = acceptsKey
-    ? { url: keyAddress(ackUrl), otherwise: "No key was pressed." }
+    ? { url: keyAddress(ackUrl, heard), otherwise: "No key was pressed." }
     : undefined;
   const speech = firstText(spokenText(message, SPOKEN_TEXT_MAX), spokenText(id, SPOKEN_TEXT_MAX));
   return fittingBody(speech, CALL_LENGTH_MAX, (text) =>

@@ -8,7 +8,10 @@
 import type { AckDraft, AckEdit, AlertName } from "#alert/acks/ack-service.ts";
 import type { AckClaim } from "#alert/acks/ack-url.ts";
 import { type Acknowledgement, ANONYMOUS_USER } from "#alert/acks/acknowledgement.ts";
+import type { Heard } from "#domain/http/ack-path.ts";
 import {
+  beganAt,
+  type FiringAlert,
   isAssignee,
   isOpenToAnswer,
   loadAckView,
@@ -34,6 +37,8 @@ export interface Callback {
   readonly id: string;
   /** False if the person has not confirmed, for example because no key was pressed. */
   readonly isConfirmed: boolean;
+  /** If it is set, an alert that has begun or got worse since then is not acknowledged. */
+  readonly heard?: Heard | undefined;
 }
 
 export async function readCallbackForm(request: Request): Promise<URLSearchParams> {
@@ -44,14 +49,15 @@ export async function readCallbackForm(request: Request): Promise<URLSearchParam
 /** Acknowledges the alerts of a notification. Returns a sentence for the person. */
 export async function acknowledgeClaim(
   claim: AckClaim,
-  { id, isConfirmed }: Callback,
+  callback: Callback,
   services: Uses,
 ): Promise<string> {
+  const { heard, id, isConfirmed } = callback;
   if (isTestEvent(claim.id)) {
     if (isConfirmed) confirmTest(claim, services);
     return isConfirmed ? "The test was successful. Goodbye." : NO_KEY;
   }
-  if (claim.tags !== undefined) return acknowledgeGroup(claim, { id, isConfirmed }, services);
+  if (claim.tags !== undefined) return acknowledgeGroup(claim, callback, services);
   const call = callId(id);
   const [alert] = await loadOwnAlerts(claim, services);
   if (alert === undefined) {
@@ -68,36 +74,49 @@ export async function acknowledgeClaim(
   if (services.acks.last(claim)?.calls?.includes(call) === true)
     return "This call has already acknowledged the alert.";
   if (!isConfirmed) return NO_KEY;
+  if (!wasHeard(alert, heard)) return GOT_WORSE;
   const edit = await services.acks.take(claim, draftOf(claim, call));
   return edit.kind === "done" ? ACKNOWLEDGED : ACK_FAILED;
 }
 
 async function acknowledgeGroup(
   claim: AckClaim,
-  { id, isConfirmed }: Callback,
+  { heard, id, isConfirmed }: Callback,
   services: Uses,
 ): Promise<string> {
-  const { firing, waiting } = await unansweredOf(claim, id, services);
+  const { firing, unheard, waiting } = await unansweredOf(claim, id, services, heard);
   if (firing === 0) return "These alerts have been resolved. No action is needed.";
-  if (waiting.length === 0) return "These alerts are already acknowledged.";
+  if (waiting.length === 0)
+    return unheard > 0 ? GOT_WORSE : "These alerts are already acknowledged.";
   if (!isConfirmed) return NO_KEY;
   const edits = await acknowledgeAll(claim, waiting, id, services);
   return edits.every(({ kind }) => kind === "done") ? "Alerts acknowledged. Goodbye." : ACK_FAILED;
 }
 
-/** Returns the number of a group's firing alerts, and those that the callback would acknowledge. */
+/**
+ * Returns the alerts of a group that the callback would acknowledge. It also counts the firing alerts,
+ * and the unacknowledged ones that the person has not heard of.
+ */
 export async function unansweredOf(
   claim: AckClaim,
   callback: string,
   services: Uses,
-): Promise<{ readonly firing: number; readonly waiting: readonly AlertName[] }> {
+  heard?: Heard,
+): Promise<Record<"firing" | "unheard", number> & { readonly waiting: readonly AlertName[] }> {
   const call = callId(callback);
   const alerts = await loadOwnAlerts(claim, services);
-  const waiting = alerts
-    .filter(({ ack }) => isOpenToAnswer(ack, claim))
+  const open = alerts.filter(({ ack }) => isOpenToAnswer(ack, claim));
+  const told = open.filter((alert) => wasHeard(alert, heard));
+  const waiting = told
     .map(({ state, topic }) => ({ topic, id: state.id }))
     .filter((name) => services.acks.last(name)?.calls?.includes(call) !== true);
-  return { firing: alerts.length, waiting };
+  return { firing: alerts.length, unheard: open.length - told.length, waiting };
+}
+
+/** A token's time is rounded up to the minute, and it has no level. */
+function wasHeard(alert: FiringAlert, heard: Heard | undefined): boolean {
+  if (heard === undefined) return true;
+  return alert.state.level <= heard.level && beganAt(alert).ms <= heard.untilMs;
 }
 
 export function acknowledgeAll(
@@ -122,6 +141,7 @@ function draftOf({ handler, person }: AckClaim, call: string): AckDraft {
 
 export const ACK_FAILED = "The acknowledgement failed. Please use the web interface.";
 const ACKNOWLEDGED = "Alert acknowledged. Goodbye.";
+const GOT_WORSE = "The incident has got worse during this call, and is not acknowledged.";
 const NO_KEY = "No key was pressed.";
 
 const nameOf = ({ who }: Acknowledgement): string => who.slice(0, 60);

@@ -11,6 +11,7 @@ import { isSigned, SIGNATURE_HEADER } from "#clients/twilio/signature.ts";
 import { failureOf } from "#clients/twilio/status.ts";
 import { replyWith, sayOnce } from "#clients/twilio/twiml.ts";
 import { serviceSection } from "#config/daemon-config.ts";
+import { heardIn } from "#domain/http/ack-path.ts";
 import { parsePhoneNumber } from "#lib/input/phone-number.ts";
 import { contactMethodId } from "#oncall/notifications/shift-notification-event.ts";
 import type { Services } from "../services.ts";
@@ -33,7 +34,11 @@ export function handleVoiceKey(
   services: Uses,
 ): Promise<Response> {
   return ifSigned(call, "a key press", services, async (form) => {
-    const key = { id: form.get("CallSid") ?? "", isConfirmed: (form.get("Digits") ?? "") !== "" };
+    const key = {
+      id: form.get("CallSid") ?? "",
+      isConfirmed: (form.get("Digits") ?? "") !== "",
+      heard: heardIn(call.request.url),
+    };
     return new Response(sayOnce(await acknowledgeClaim(claim, key, services)), {
       headers: HEADERS,
     });

@@ -2,6 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { fieldsText, signatureOf } from "#clients/twilio/signature.ts";
+import { keyAddress } from "#domain/http/ack-path.ts";
 import { event, quiet, spec } from "../../alert/support.ts";
 import { alertWorld } from "../support/alert-world.ts";
 
@@ -64,6 +65,30 @@ test("a key press acknowledges the alert for the person who was called", async (
   const { urlFor, press, ack } = await called();
   expect(await press(urlFor("anna"))).toEqual([200, YOURS]);
   expect(ack()).toMatchObject({ who: "anna", isVerified: true, via: "phone" });
+});
+
+test("a key press does not acknowledge a level that the call has not told", async () => {
+  const { urlFor, press, ack, raise, alerts } = await called();
+  const [link, untilMs] = [urlFor("anna").replace(/\/key$/, ""), alerts.clock.now().ms];
+  await raise(3);
+  const [, said] = await press(keyAddress(link, { level: 2, untilMs }));
+  expect([said, ack()]).toEqual([expect.stringContaining("got worse"), undefined]);
+  expect(await press(keyAddress(link, { level: 3, untilMs }))).toEqual([200, YOURS]);
+});
+
+test("a key press does not acknowledge an alert that has joined the group since", async () => {
+  const { ackLinks, alerts, press } = await called();
+  const time = alerts.clock.now();
+  const claim = { topic: "t", id: "", tags: {}, time, handler: "phone", person: "anna" };
+  const url = keyAddress(ackLinks.urlOf(claim), { level: 2, untilMs: time.ms });
+  alerts.clock.advance(1);
+  alerts.ownership.publish(event({ id: "later", level: 2, time: alerts.clock.now() }), "cluster");
+  await quiet();
+  expect(await press(url)).toEqual([200, "Alerts acknowledged. Goodbye."]);
+  expect([ID, "later"].map((id) => alerts.service.acks.of("t", id)?.who)).toEqual([
+    "anna",
+    undefined,
+  ]);
 });
 
 test("the handler's name is used when the called person is unknown", async () => {
