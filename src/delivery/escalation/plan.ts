@@ -119,7 +119,7 @@ export function stageAttempt(
 
 /** Returns the later of the last handoff and the end of the last acknowledgement, or 0. */
 export function roundStartMs(
-  { acks, clock }: PlanContext,
+  { acks, clock, records }: PlanContext,
   { id, topic }: LogRecord,
   { chain }: OnCallPosition,
 ): number {
@@ -128,8 +128,18 @@ export function roundStartMs(
   const lapsed = acks.lapsed(topic, id);
   if (lapsed === undefined) return sinceMs;
   const { ack, atMs } = lapsed;
-  // The person on call needs no page about an alert that they have just unacknowledged.
-  if (ack.ended === "given back" && ack.who === steps[0]?.person) return sinceMs;
+  // The person on call needs no page about an alert that they have just unacknowledged, so the round
+  // continues. If it had reached its end, a new one begins, which their own page then confirms.
+  if (ack.ended === "given back" && ack.who === steps[0]?.person) {
+    const pagedMs = (step: EscalationStep | undefined): readonly number[] =>
+      (step?.methods ?? []).flatMap(({ handler }) => {
+        const record = records.logOf(topic, handler)?.records.get(id);
+        return record?.isNotified ? (record.sent?.atMs ?? []) : [];
+      });
+    const hadEnded =
+      steps.length > 1 && pagedMs(steps.at(-1)).some((ms) => ms >= sinceMs && ms < atMs);
+    if (!hadEnded && !pagedMs(steps[0]).some((ms) => ms >= atMs)) return sinceMs;
+  }
   // An owner with a slower clock may record its page with a time before the end.
   const endedMs = ack.ended === undefined ? atMs : Math.max(ack.at.ms, atMs - CLOCK_SKEW_MS);
   return Math.max(sinceMs, unlessFuture(endedMs, nowMs));
