@@ -44,7 +44,14 @@ export function fallbackKind(
       send(delivery, signal) {
         const event = forIncident(delivery, facts);
         if (event === undefined) return Promise.resolve(SENT);
-        return relay(handlers, topic, id, { ...delivery, event }, signal);
+        const reopens = delivery.reopens === true || joinsAcknowledged(delivery, facts);
+        return relay(
+          handlers,
+          topic,
+          id,
+          { ...delivery, event, ...(reopens && { reopens }) },
+          signal,
+        );
       },
     }),
   };
@@ -66,6 +73,18 @@ function forIncident(
   if (firing.every(({ event: { topic, id } }) => facts?.acks.of(topic, id) !== undefined))
     return { ...incident, kind: "ack", takenBy };
   return parts.some((part) => part.event.level === OK) ? event : undefined;
+}
+
+/** An acknowledged incident would page nobody for a new alert, and the fallback is the last resort. */
+function joinsAcknowledged({ event, group }: Delivery, facts: HandlerServices["facts"]): boolean {
+  if (event.kind !== "digest") return false;
+  const isNew = (part: Delivery): boolean => part.previousLevel === OK && needsAnswer(part.event);
+  const news = new Set(event.parts.filter(isNew).map((part) => part.event.id));
+  const others = (group?.().alerts ?? []).filter((one) => !news.has(one.event.id));
+  return (
+    news.size > 0 &&
+    others.some(({ event: { id, topic } }) => facts?.acks.ofIncident(topic, id) !== undefined)
+  );
 }
 
 /** The integrations of routes serve all routed topics. */
