@@ -230,10 +230,13 @@ describe("alert", () => {
       const tags = { alertname: "heat", host };
       world.alerts.service.publish(event({ topic: "heat", id: `heat:${host}`, tags }), "cluster");
     }
+    const tags = { alertname: "heat", host: "a" };
+    world.alerts.service.publish(event({ topic: "elsewhere", id: "x", tags }), "cluster");
     for (const host of ["a", "b"])
       expect(await run("alert", "end", "heat", `host=${host}`, "-force")).toBe(
         `heat:${host}: resolved\n0`,
       );
+    expect(await run("alert", "end", "elsewhere", "x", "-force")).toBe("x: resolved\n0");
   });
 
   test("a wildcard acknowledges alerts whose IDs contain slashes", async () => {

@@ -517,6 +517,14 @@ describe("services", () => {
     expect(http.received.map(({ path }) => path.includes("/close"))).toEqual([false, true]);
   });
 
+  test("a digest lists each alert of its group once", async () => {
+    const [a, b] = ["a", "b"].map((id) => delivery({ id, level: 3, message: id }));
+    const digest = delivery({ kind: "digest", id: "all", level: 3, parts: [a] });
+    const whole = { ...digest, group: () => ({ alerts: [a, b] }) };
+    await handlerOf("webhook", { url: http.url }).send(whole, new AbortController().signal);
+    expect(lastJson().alerts.map(({ annotations }) => annotations.summary)).toEqual(["a", "b"]);
+  });
+
   test("Opsgenie gets only the details that fit", async () => {
     await sent("opsgenie", {
       api_url: http.url,

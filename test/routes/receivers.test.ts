@@ -90,16 +90,20 @@ describe.each(repeats([3, 1]))("on %d members", (members) => {
     expect(receiver(site, "team: chat")["last-sent"]).toBe(resolved["last-sent"]);
   });
 
-  test("a fallback keeps its last notification across a restart", () => {
+  test.each([
+    ["last notification", { health: "ok", "last-sent": expect.any(String) }],
+    ["failure", { health: "unknown" }],
+  ])("a fallback keeps its %s across a restart", (what, expected) => {
     const site = open(members);
+    if (what === "failure") site.rejecting.add("old");
     site.load(`route: {receiver: pager}
 receivers:
   - {name: pager, rota_configs: [{steps: [{people: anna, wait: 5s}], otherwise: old}]}
   - {name: old, webhook_configs: [{url: "http://hooks.test/old"}]}`);
     site.fire({ alertname: "A" });
-    expect(receiver(site.at(20), "old").health).toBe("ok");
-    restartAll(site);
-    expect(receiver(site, "old")).toMatchObject({ health: "ok", "last-sent": expect.any(String) });
+    site.at(20).silence([{ name: "alertname", value: "A" }]);
+    restartAll(site.at(21));
+    expect(receiver(site, "old")).toMatchObject(expected);
   });
 
   test("one failing integration fails its receiver, which is not healthy after a restart", () => {

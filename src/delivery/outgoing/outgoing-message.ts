@@ -2,7 +2,7 @@
 
 import { type AckTarget, withAckUrl } from "#alert/acks/ack-url.ts";
 import { asResponse } from "#alert/acks/acknowledgement.ts";
-import { dataTimeOf, eventOf, startOf } from "#alert/event.ts";
+import { dataTimeOf, type EventState, eventOf, firingSince, startOf } from "#alert/event.ts";
 import { assigneeOf, needsAnswer } from "#alert/event-kinds.ts";
 import type { Labels } from "#alert/group-notification.ts";
 import type { Delivery, HandlerServices, MessageFacts } from "#alert/handler.ts";
@@ -86,13 +86,14 @@ export function targetOf(alerts: readonly Delivery[], linkTags?: () => Labels): 
 }
 
 function alertOf(
-  { event, previousLevel }: Delivery,
+  { event: given, previousLevel }: Delivery,
   ackUrl: string,
   escalation: string,
   { facts, orphanReason, person }: HandlerServices,
 ): MessageAlert {
+  const state = facts?.stateOf(given.topic, given.id);
+  const event = state ? unlessRefired(given, state) : given;
   const time = dataTimeOf(event);
-  const state = facts?.stateOf(event.topic, event.id);
   // The state may already belong to a later firing.
   const startMs = Math.min(time.ms, state ? startOf(state).ms : time.ms);
   // An alert with `.noRecoveries()` is news although it has returned to OK.
@@ -113,6 +114,14 @@ function alertOf(
     ...response,
     remark: remarks.filter(Boolean).join("; "),
   };
+}
+
+/** The page for a finished incident of a backlog also stands for a later one that still fires. */
+function unlessRefired(event: Delivery["event"], state: EventState): Delivery["event"] {
+  const isLate = "past" in event && event.level === state.level;
+  if (!isLate || !isLater(firingSince(state), dataTimeOf(event))) return event;
+  const { duration, message } = state;
+  return { ...event, dataTime: dataTimeOf(state), duration, message, fields: state.fields ?? {} };
 }
 
 function responseTo(

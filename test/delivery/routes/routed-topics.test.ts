@@ -303,27 +303,59 @@ receivers:
     ]);
   });
 
-  test("a page that is sent after the recovery says so", () => {
-    const pager = "rota_configs: [{rota: ops, group: true}]";
+  /** The messages to a person, after a backlog of levels at these ages in minutes. */
+  function afterBacklog(levels, more = {}, pager = "rota_configs: [{rota: ops, group: true}]") {
     const site = start(file({ route: BY_SEVERITY, pager }));
     site.rota(["phone"]);
     site.at(1);
     for (const member of site.sim.ready()) {
       member.run(() => {
         const { alerts, clock } = serverOf(member);
-        const minutesAgo = (n) => ({
-          ms: (Math.floor(clock.now().ms / 60_000) - n) * 60_000,
-          ns: 0,
-        });
-        const late = { topic: "db", isOverdue: true, fieldTypes: {} };
-        alerts.nodes.publish(event({ ...late, level: CRITICAL, time: minutesAgo(10) }), "cluster");
-        alerts.nodes.publish(event({ ...late, level: OK, time: minutesAgo(5) }), "cluster");
+        for (const [level, age] of levels) {
+          const time = { ms: (Math.floor(clock.now().ms / 60_000) - age) * 60_000, ns: 0 };
+          const late = { topic: "db", isOverdue: true, fieldTypes: {}, message: `${age} min ago` };
+          alerts.nodes.publish(event({ ...late, ...more, level, time, duration: 0 }), "cluster");
+        }
       });
     }
     const messages = site.at(100).received.filter(({ to }) => to === "phone");
-    expect(messages.map(({ message }) => message.status)).toEqual([
-      expect.stringMatching(/^Fired at \d\d:\d\d UTC, and already resolved at \d\d:\d\d\.$/),
-      "Lasted 5 min.",
+    return messages.map(({ message }) => message);
+  }
+
+  test("a page that is sent after the recovery says so", () => {
+    const fired = /^Fired at \d\d:\d\d UTC, and already resolved at \d\d:\d\d\.$/;
+    expect(
+      afterBacklog([
+        [CRITICAL, 10],
+        [OK, 5],
+      ]),
+    ).toMatchObject([
+      { status: expect.stringMatching(fired), hasResolved: true },
+      { status: "Lasted 5 min." },
+    ]);
+  });
+
+  test("an alert with .noRecoveries() is not called resolved", () => {
+    const messages = afterBacklog(
+      [
+        [CRITICAL, 0],
+        [OK, -1],
+      ],
+      { recoverable: false },
+      hook("phone"),
+    );
+    expect(messages).toMatchObject([{ status: expect.stringMatching(/^Firing since/) }]);
+  });
+
+  test("a page for two incidents of a backlog tells of the one that still fires", () => {
+    expect(
+      afterBacklog([
+        [CRITICAL, 15],
+        [OK, 13],
+        [CRITICAL, 2],
+      ]),
+    ).toMatchObject([
+      { summary: "2 min ago", status: expect.stringMatching(/^Firing since .* \([23] min\)\.$/) },
     ]);
   });
 
@@ -520,6 +552,56 @@ receivers:
     for (const id of ["h1", "h2"]) site.at(200).raise("db", id, OK);
     const received = site.at(300).received.filter(({ to }) => to === "pd");
     expect(actionsOf({ received })).toEqual(expected);
+  });
+
+  const withFallback = (group) =>
+    start(`route: {receiver: pager, group_wait: 1s, group_interval: 5s}
+receivers:
+  - {name: pager, rota_configs: [{rota: ops, next: 20s, group: ${group}, otherwise: old}]}
+  - {name: old, pagerduty_configs: [{routing_key: k, url: "http://hooks.test/pd"}]}`);
+  const unacknowledge = (site, id) =>
+    site.call(({ cluster }) => cluster.acks.unacknowledge({ topic: "db", id }, "anna"));
+
+  test.each([
+    ["begins again if it had ended", 50, ["anna", "ben", "pd"]],
+    ["continues if it had not", 10, ["ben", "pd"]],
+  ])("the escalation of an alert that is unacknowledged %s", (_name, second, expected) => {
+    const site = withFallback(false);
+    site.rota(["anna", "ben"]);
+    site.at(1).raise("db", "h1", CRITICAL);
+    site.at(second).acknowledge("db", "h1");
+    const { length } = site.at(60).received;
+    unacknowledge(site, "h1");
+    const later = site.at(300).received.slice(length);
+    expect(later.map(({ to }) => to)).toEqual(expected);
+    expect(later.at(-1).reopens).toBe(second === 50);
+  });
+
+  test.each([
+    ["an acknowledged incident reopens it", true, ["CRITICAL", "ack", "reopen"]],
+    ["an unacknowledged incident only updates it", false, ["CRITICAL", "CRITICAL"]],
+  ])("at the fallback, an alert that joins %s", (_name, isAcknowledged, expected) => {
+    const site = withFallback(true);
+    site.rota(["anna"]);
+    site.at(1).raise("db", "h1", CRITICAL);
+    if (isAcknowledged) site.at(30).acknowledge("db", "h1");
+    site.at(40).raise("db", "h2", CRITICAL);
+    const received = site.at(100).received.filter(({ to }) => to === "pd");
+    expect(actionsOf({ received })).toEqual(expected);
+  });
+
+  test("a fallback gets a recovery that shares its message with an acknowledgement", () => {
+    const site = withFallback(true);
+    site.rota(["anna"]);
+    for (const id of ["h1", "h2", "h3"]) site.at(1).raise("db", id, CRITICAL);
+    site.at(24).raise("db", "h3", OK);
+    site.acknowledge("db", "h1");
+    const digests = site.at(60).received.filter(({ to }) => to === "pd");
+    const levels = digests.map(({ event }) => event.parts.map((part) => part.event.level).sort());
+    expect(levels).toEqual([
+      [CRITICAL, CRITICAL, CRITICAL],
+      [OK, CRITICAL],
+    ]);
   });
 
   test("PagerDuty gets one acknowledgement as soon as the whole group has one", () => {

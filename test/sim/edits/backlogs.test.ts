@@ -156,6 +156,16 @@ describe.each(repeats([1, 3]))("on %i members", (members) => {
     expect(site.histories().plain).toBe("+-");
   });
 
+  test("a window in another branch does not change the time of an incident", () => {
+    const [source, alert] = SCRIPT.split("\n");
+    const script = `var m = ${source}\nm|window().period(10s).every(10s)|httpOut('w')\nm${alert}`;
+    const { sim, writeLines, delayed } = open(members, `${script}.stateChangesOnly()`);
+    sim.run(80_000);
+    writeLines(Array(3).fill(["m,host=b code=0"]));
+    writeLines([["m,host=a code=2"], ...Array(5).fill([]), ["m,host=a code=0"]]);
+    expect(delayed()).toEqual(ONCE);
+  });
+
   test("a backfill of old points pages nobody who has a delay", () => {
     const { nowMs, write, delayed } = open(members);
     write(MINUTE.repeat(20), nowMs() - OVERDUE_AGE_MAX_MS);
@@ -177,6 +187,7 @@ describe.each(repeats([1, 3]))("on %i members", (members) => {
     ],
     ["one that began within the delay", [[25, 90]], "a", {}],
     ["one that ended early", [[0, 70]], "a", ONCE],
+    ["one that began in the middle", [[70, 90]], "a", ONCE],
     ["one for another host", [[0, 90]], "b", ONCE],
   ])("silences apply as they did during the incident: %s", (_name, periods, host, expected) => {
     const { site, sim, nowMs, write, delayed } = open(members);
@@ -225,6 +236,7 @@ inhibit_rules: [{source_matchers: [alertname = root], target_matchers: [alertnam
   test.each([
     ["throughout", MINUTE, {}],
     ["at its start", "02111110", { route: "+-" }],
+    ["at its end", "01111120", { route: "+-" }],
   ])("an alert of the same backlog inhibits an incident %s", (_name, codes, routed) => {
     const script = `${SCRIPT.replace('"code" == 1', '"code" > 0').replace(/\.crit.*?\)/, "")}.stateChangesOnly()`;
     const { site, backlog, delayed } = open(
