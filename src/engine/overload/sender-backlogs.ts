@@ -23,6 +23,7 @@ import {
 } from "../limits.ts";
 import type { PointReader, PointWriter } from "../snapshots/saved-points.ts";
 import type { Period } from "../status/inexact-results.ts";
+import { BusySenders } from "./busy-senders.ts";
 import {
   type Arrival,
   deliveredMsOf,
@@ -69,8 +70,9 @@ export class SenderBacklogs {
   readonly #hosts = new Map<HostKey, HostProgress>();
   /** By measurement, for those that were asked for since the last review. */
   readonly #watermarks = new Map<string, number>();
-  /** The senders that were refused since the last review, and how long they were shut out. */
+  /** The senders that were refused or busy since the last review, and how long they were shut out. */
   readonly #refused = new Map<string, number>();
+  readonly #busy = new BusySenders();
   /** The last refusal of each sender that has not got through since. */
   readonly #shutOutMs = new Map<string, number>();
   /** The hosts that have sent a backlog since the last tick without being awaited, and its start. */
@@ -166,6 +168,8 @@ export class SenderBacklogs {
     this.#waitedMs += waitedMs;
     if (nowMs - (this.#shutOutMs.get(sender) ?? nowMs) >= REFUSAL_GAP_MS)
       this.#shutOutMs.delete(sender);
+    const heldUpMs = sender === "" ? 0 : this.#busy.record(sender, nowMs - waitedMs, nowMs);
+    if (heldUpMs > 0) this.#refused.set(sender, (this.#refused.get(sender) ?? 0) + heldUpMs);
     const last = points.at(-1);
     if (last === undefined) return;
     const arrival = this.#arrival(nowMs);
@@ -317,6 +321,7 @@ export class SenderBacklogs {
     const nowMs = this.#awakeMs;
     if (nowMs - this.#sweptMs < RESEND_MS) return;
     this.#sweptMs = nowMs;
+    this.#busy.forgetBefore(nowMs - RESEND_MS);
     for (const [sender, ms] of this.#shutOutMs)
       if (nowMs - ms > RESEND_MS + HOST_INTERVAL_MS_MAX) this.#shutOutMs.delete(sender);
     for (const host of this.#hosts.values()) {

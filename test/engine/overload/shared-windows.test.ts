@@ -33,6 +33,8 @@ class Site {
   dbOf = (_host) => "db";
   /** The series whose points a sender collects in this second. */
   seriesOf = (host) => [`${this.nameOf(host)},host=${host}`];
+  /** By sender: how many lines it gets through in a second, and how long it waits for the response. */
+  pace = {};
   /** Further tasks, by ID. */
   readonly others = {};
   t: TestEngine;
@@ -123,8 +125,9 @@ class Site {
   }
 
   async #flush(senderId) {
-    const body = Buffer.from(this.#buffers[senderId].splice(0).join(""));
-    const arrivedMs = this.#timers.monoMs() + this.#frozenMs;
+    const { lines = Infinity, waitedMs = 0 } = this.pace[senderId] ?? {};
+    const body = Buffer.from(this.#buffers[senderId].splice(0, lines).join(""));
+    const arrivedMs = this.#timers.monoMs() + this.#frozenMs - waitedMs;
     const ticket = { senderId, arrivedMs, goesFirst: false, begin: () => true };
     const db = this.dbOf(senderId);
     const written = this.t.engine.write({ db, rp: "rp", precision: "ms", body, ticket });
@@ -294,6 +297,21 @@ describe.each(["host", "instance", "server"])("relays that tell their hosts apar
     site.start();
     expect(await comeBack(site)).toEqual([]);
   });
+});
+
+test("hosts are awaited as soon as their relay falls behind", async () => {
+  const site = await running(SERVICE + MEAN + alert(), (one) => {
+    one.seriesOf = (sender) =>
+      ({ a: ["cpu,host=a"], b: ["cpu,host=b", "cpu,host=c"] })[sender] ?? [];
+  });
+  site.seriesOf = (sender) =>
+    ({ a: ["cpu,host=a"], b: ["cpu,host=b", "cpu,host=c", ...Array(18).fill("bulk,host=x")] })[
+      sender
+    ] ?? [];
+  site.pace = { b: { lines: 4, waitedMs: 900 } };
+  expect(await site.run(60, "ab")).toEqual([]);
+  site.pace = {};
+  expect(await site.run(10, "ab")).toEqual([]);
 });
 
 test("a host that is named by instance is awaited although its series keep changing", async () => {
