@@ -12,7 +12,7 @@ import { advanceEscalation, firstDelayMs, headStartMs } from "../escalation/head
 import type { ActiveHandler } from "../handlers/active-handler.ts";
 import type { LogRecord } from "../log/record.ts";
 import { type LateFiring, lateUntil, lengthOf, wasDue } from "./late-firings.ts";
-import { afterDelay } from "./past-muting.ts";
+import { afterDelay, withEarlier } from "./past-muting.ts";
 
 /** True for a summary, and for the event that follows it. */
 export function isOfSummary({ caughtUpFor }: OriginalEvent): boolean {
@@ -79,7 +79,7 @@ export function summarizeLate(
   const route = handler.routed && context.routing.routeOf(handler.routed, record.topic, event);
   if (!wasDue(context, firing.event, firing.whole, delayMs + waitMs, route)) return false;
   const lastedMs = lengthOf(firing.whole.period);
-  const past = afterDelay(firing.whole.period, delayMs + waitMs);
+  const past = withEarlier(afterDelay(firing.whole.period, delayMs + waitMs), event.past);
   record.event = { ...asLateSummary(event, lastedMs), past };
   advanceEscalation(context, record, lastedMs);
   return true;

@@ -16,6 +16,13 @@ export function afterDelay({ fromMs, toMs }: Period, delayMs: number): Period {
   return { fromMs: Math.min(fromMs + delayMs, toMs), toMs };
 }
 
+/** One notification stands for all unsent incidents of an alert, so it is muted only if all were. */
+export function withEarlier(period: Period, earlier: Period | undefined): Period {
+  return earlier === undefined
+    ? period
+    : { ...period, fromMs: Math.min(earlier.fromMs, period.fromMs) };
+}
+
 /** True if silences and the route's time intervals have covered the whole period between them. */
 export function wasSilenced(
   { silences }: DeliveryContext,

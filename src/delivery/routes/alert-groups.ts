@@ -33,8 +33,8 @@ interface LastFiring {
   readonly sinceMs: number;
   /** By `rowKey`. It replaces `sinceMs` if only some groups get the alert. */
   readonly sinceIn?: Readonly<Record<string, number>> | undefined;
-  /** When an alert from a backlog was firing. */
-  readonly period?: Period | undefined;
+  /** When an alert from a backlog was firing. Like `PastInhibitors`, it is not stored. */
+  readonly period?: Period;
 }
 
 /** An alert that is firing, or whose recovery some integration has yet to report. */
@@ -217,12 +217,11 @@ export class AlertGroups {
   /** The recovery has replaced the firing state in the topic, and the group may not be sent yet. */
   #saveLastFiring({ key, lastFiring, topic }: GroupedAlert): void {
     if (lastFiring === undefined) return;
-    const { period, sinceIn, sinceMs, state } = lastFiring;
+    const { sinceIn, sinceMs, state } = lastFiring;
     const row = {
       event: { topic, state },
       sinceMs,
       ...(sinceIn && { sinceIn }),
-      ...(period && { period }),
     };
     this.#deps.buffer.add(put(lastFirings, key, row), "shared");
   }

@@ -22,8 +22,6 @@ export const groupRecords = jsonCodec(
 /** The time of each group's next flush, in Unix ms. Key: group ID, a space, and the slot. */
 export const groupFlushes = jsonCodec("route_flushes", Type.Number());
 
-export const PeriodSchema = Type.Object({ fromMs: Type.Number(), toMs: Type.Number() });
-
 /** `GroupedAlert.lastFiring` of a resolved alert that is still in a group. Key: the instance's key. */
 export const lastFirings = jsonCodec(
   "route_last_firings",
@@ -31,7 +29,6 @@ export const lastFirings = jsonCodec(
     event: TopicEventSchema,
     sinceMs: Type.Number(),
     sinceIn: Type.Optional(Type.Record(Text, Type.Number())),
-    period: Type.Optional(PeriodSchema),
   }),
   (row) => ({ ...row, event: encodeTopicEvent(row.event) }),
 );

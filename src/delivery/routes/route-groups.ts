@@ -15,6 +15,7 @@ import { labelsOf } from "#alertmanager/labels.ts";
 import type { Routable } from "#alertmanager/routed-topics.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { type LateFiring, wasDue } from "../accept/late-firings.ts";
+import { withEarlier } from "../accept/past-muting.ts";
 import type { DeliveryContext } from "../context.ts";
 import { type Explanation, GIVEN_UP } from "../decision/explain.ts";
 import type { ActiveHandler } from "../handlers/active-handler.ts";
@@ -125,7 +126,8 @@ export class RouteGroups {
       const groups = alert.groups.filter(({ route }) =>
         wasDue(this.#context, event, durations, route.groupWaitMs, route),
       );
-      const firing = { state: stateOf(event), sinceMs: receivedMs, period: durations.period };
+      const period = withEarlier(durations.period, alert.lastFiring?.period);
+      const firing = { state: stateOf(event), sinceMs: receivedMs, period };
       if (groups.length > 0) this.groups.keepFiring(alert, firing, groups);
     }
   }

@@ -22,17 +22,17 @@ export class UnsentFirings {
     for (const alert of this.#routeGroups.groups.alerts()) {
       const { isFiring, lastFiring, level, topic } = alert;
       if (isFiring || lastFiring === undefined) continue;
-      const { period, sinceIn, sinceMs, state } = lastFiring;
+      const { sinceIn, sinceMs, state } = lastFiring;
       const groups = this.#owing(alert).map((group): [string, number] => [
         rowKey(group),
         Math.max(0, Math.round(nowMs - (sinceIn?.[rowKey(group)] ?? sinceMs))),
       ]);
       if (groups.length === 0) continue;
-      yield { event: { topic, state }, groups, ...(level && { level }), ...(period && { period }) };
+      yield { event: { topic, state }, groups, ...(level && { level }) };
     }
   }
 
-  adopt({ event: { state, topic }, groups: ages, level, period }: UnsentFiring): void {
+  adopt({ event: { state, topic }, groups: ages, level }: UnsentFiring): void {
     const { clock, topics } = this.#context;
     const { groups } = this.#routeGroups;
     const instance = instanceOf(topic, state.id, level);
@@ -45,7 +45,7 @@ export class UnsentFirings {
     for (const [key, ageMs] of ages) {
       const sinceMs = clock.now().ms - ageMs;
       const own = alert.groups.filter((group) => rowKey(group) === key);
-      groups.keepFiring(alert, { state, sinceMs, period }, own);
+      groups.keepFiring(alert, { state, sinceMs }, own);
       alert.changedMs = Math.max(alert.changedMs, sinceMs);
       // A flush here that has found nothing due did not cover this alert, but a later message has.
       for (const { record } of own.flatMap((group) => this.#routeGroups.targetsOf(group)))

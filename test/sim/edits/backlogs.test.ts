@@ -237,6 +237,8 @@ inhibit_rules: [{source_matchers: [alertname = root], target_matchers: [alertnam
     ["throughout", MINUTE, {}],
     ["at its start", "02111110", { route: "+-" }],
     ["at its end", "01111120", { route: "+-" }],
+    ["for its first half", "02222110", { route: "+-" }],
+    ["but not an earlier one", `01111110${MINUTE}`, { route: "+-" }],
   ])("an alert of the same backlog inhibits an incident %s", (_name, codes, routed) => {
     const script = `${SCRIPT.replace('"code" == 1', '"code" > 0').replace(/\.crit.*?\)/, "")}.stateChangesOnly()`;
     const { site, backlog, delayed } = open(
@@ -290,6 +292,18 @@ describe.each([0, 1])(
     });
   },
 );
+
+test("a member that has already flushed the group still sends an incident that it fetches", () => {
+  const [other, own] = [open(1), open(1)];
+  other.backlog(MINUTE);
+  other.sim.run(1_000);
+  const [unsent] = serverOf(other.sim.members[0]).alerts.unsentFirings.list();
+  own.backlog("00000020");
+  own.sim.run(20_000);
+  const groups = unsent.groups.map(([key]) => [key, 20_000]);
+  own.site.call(async ({ alerts }) => alerts.unsentFirings.adopt({ ...unsent, groups }));
+  expect(own.delayed()).toEqual({ anna: "+-", route: "+-" });
+});
 
 test("a restart before the incident is sent changes none of its receivers", () => {
   const { site, sim, backlog, delayed } = open(1);

@@ -5,14 +5,12 @@ import { LevelSchema } from "#alert/schemas.ts";
 import { TopicEventSchema } from "#alert/tables/topic-events.ts";
 import { defineCall } from "#cluster/rpc/define-call.ts";
 import { Count, listOf, Text } from "#lib/decoder.ts";
-import { PeriodSchema } from "../../routes/group-tables.ts";
 import { SHARED_FIRINGS_MAX } from "../limits.ts";
 
 const UnsentFiring = Type.Object({
   event: TopicEventSchema,
   /** The level of the alert's instance, if it has one per level. */
   level: Type.Optional(LevelSchema),
-  period: Type.Optional(PeriodSchema),
   /** Each group's ID and slot, and how many milliseconds ago the responder saw the alert fire. */
   groups: listOf(Type.Tuple([Text, Count]), SHARED_FIRINGS_MAX),
 });
