@@ -68,6 +68,11 @@ const CORRECTIONS = [
           : request,
       ),
   ],
+  // A key press acknowledges only the level and the incident that the call announced.
+  [
+    /^(handler|person) twilio /,
+    (text, now) => text.replaceAll("%2Fkey%22", () => /%2Fkey%3Fheard%3D\w+-\d+%22/.exec(now)?.[0]),
+  ],
   // The documented default was lost if there were several entries.
   [
     / sasl-oauth-token-expiry-margin$/,

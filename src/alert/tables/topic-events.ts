@@ -59,7 +59,7 @@ export const TopicEventSchema = convert(
   },
 );
 
-export function encodeTopicEvent({ topic, state, resolvedAtMs }: TopicEvent): unknown {
+export function encodeTopicEvent({ topic, state, resolvedAtMs }: TopicEvent) {
   return {
     topic,
     id: state.id,

@@ -3,7 +3,6 @@
  * A member that has missed those events fetches them, because it may be the one that sends.
  */
 
-import { encodeTopicEvent } from "#alert/tables/topic-events.ts";
 import type { MemberId, Rpc } from "#cluster/ports.ts";
 import { READ_TIMEOUT_MS } from "#cluster/replication/limits.ts";
 import { isUnknownCall } from "#cluster/rpc/rpc-error.ts";
@@ -11,7 +10,7 @@ import { callPeer, serve } from "#cluster/rpc/typed-calls.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 import type { UnsentFirings } from "../routes/unsent-firings.ts";
-import { readLastFirings } from "./calls/read-last-firings.ts";
+import { encodeUnsentFirings, readLastFirings } from "./calls/read-last-firings.ts";
 import { SHARED_FIRINGS_MAX } from "./limits.ts";
 
 export interface LastFiringSyncDeps {
@@ -30,10 +29,7 @@ export class LastFiringSync {
 
   open(): void {
     serve(this.#deps.rpc, readLastFirings, () =>
-      [...(this.#deps.firings()?.list().take(SHARED_FIRINGS_MAX) ?? [])].map((one) => ({
-        ...one,
-        event: encodeTopicEvent(one.event) as never,
-      })),
+      encodeUnsentFirings([...(this.#deps.firings()?.list().take(SHARED_FIRINGS_MAX) ?? [])]),
     );
   }
 

@@ -17,6 +17,7 @@ import type {
 import { decodePayload, encodePayload } from "#cluster/rpc/codec.ts";
 import { CALLS } from "#daemon/cluster/rpc-calls.ts";
 import { encodeHandler } from "#delivery/replication/calls/handler-payloads.ts";
+import { encodeUnsentFirings } from "#delivery/replication/calls/read-last-firings.ts";
 import { encodeReadResponse } from "#delivery/replication/calls/read-topics.ts";
 import {
   encodeSyncTopicRequest,
@@ -61,6 +62,7 @@ const WRITERS: Readonly<Record<string, Writer>> = {
   "sync-topic request": encodeSyncTopicRequest,
   "sync-topic answer": encodeSyncTopicResponse,
   "read-topics answer": encodeReadResponse,
+  "read-last-firings answer": encodeUnsentFirings,
   "push-tasks request": definitions(encodeDefinition),
   "sync-tasks answer": page(encodeDefinition),
   "push-shared request": definitions(encodeDefinition),

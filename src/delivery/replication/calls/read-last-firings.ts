@@ -2,7 +2,7 @@
 
 import { type Static, Type } from "@sinclair/typebox";
 import { LevelSchema } from "#alert/schemas.ts";
-import { TopicEventSchema } from "#alert/tables/topic-events.ts";
+import { encodeTopicEvent, TopicEventSchema } from "#alert/tables/topic-events.ts";
 import { defineCall } from "#cluster/rpc/define-call.ts";
 import { Count, listOf, Text } from "#lib/decoder.ts";
 import { SHARED_FIRINGS_MAX } from "../limits.ts";
@@ -15,6 +15,10 @@ const UnsentFiring = Type.Object({
   groups: listOf(Type.Tuple([Text, Count]), SHARED_FIRINGS_MAX),
 });
 export type UnsentFiring = Static<typeof UnsentFiring>;
+
+export function encodeUnsentFirings(firings: readonly UnsentFiring[]) {
+  return firings.map((one) => ({ ...one, event: encodeTopicEvent(one.event) }));
+}
 
 export const readLastFirings = defineCall({
   number: 47,
