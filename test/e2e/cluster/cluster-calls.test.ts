@@ -57,7 +57,7 @@ test('a person\'s call takes a key as "I have it", and the next person is not ca
   const who = call.form.get("To")?.endsWith("1") ? "anna" : "ben";
 
   const { url } = cluster.at(2).process;
-  const press = () => twilio.press(call, ({ pathname }) => url + pathname);
+  const press = () => twilio.press(call, ({ pathname, search }) => url + pathname + search);
   expect(await press()).toContain("Alert acknowledged.");
   for (const place of [0, 1, 2]) {
     await until("it is known who has it", () => {
