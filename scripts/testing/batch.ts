@@ -4,7 +4,7 @@ import { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmSync } from
 import { leakedLines, logsOf } from "../lab/daemon-log.ts";
 import { timeoutOf } from "../lab/time-limits.ts";
 import { readReport, type TestReport } from "./report.ts";
-import { folderOf } from "./tiers.ts";
+import { folderOf, needsBinary } from "./tiers.ts";
 
 const OUTPUT = ".cache/test/output";
 const MEMORY_MIB_MAX = 2048;
@@ -62,6 +62,8 @@ export async function runBatch(
         // Logs and cron schedules use local time. A test that needs another zone sets it itself.
         TZ: "UTC",
         KAPACITOR_TEST_TIER: isDefaultTier ? "default" : "",
+        // Quick tests end before the top JIT tier pays off, and compiling takes a fifth of their CPU.
+        ...(isDefaultTier && !needsBinary(first) ? { BUN_JSC_useFTLJIT: "0" } : {}),
         ...(isFullSize ? { KAPACITOR_TEST_FULL: "1" } : {}),
         ...(seed === undefined ? {} : { KAPACITOR_TEST_SEED: String(seed) }),
       },
