@@ -36,7 +36,7 @@ function textOf(path: string, source: string): string {
 }
 
 /** A Prometheus user must get through the tutorials without learning these. */
-const UPSTREAM_TERMS = /\b(?<!top-)(topics?|events?|handlers?|levels?|service_configs)\b/i;
+const UPSTREAM_TERMS = /\b(?<!top-|--log\.)(topics?|events?|handlers?|levels?|service_configs)\b/i;
 
 const ON_CALL = [
   /\/OPS .*The shop is down.*@U01ANNA0001/,
@@ -136,7 +136,7 @@ test("the tutorials only add to the routes that init writes", () => {
   expect(extended.receivers).toMatchObject([...receivers, { name: "web" }, { name: "on-call" }]);
 });
 
-test.each(["docs/cluster.md", "docs/teams.md"])("%s needs none of upstream's terms", (path) => {
+test.each(["docs/cluster.md", "docs/teams.md", "docs/migrate-from-alertmanager.md"])("%s needs none of upstream's terms", (path) => {
   expect(textOf(path, "prometheus")).not.toMatch(UPSTREAM_TERMS);
 });
 
