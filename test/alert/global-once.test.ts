@@ -32,6 +32,14 @@ function opened({ sections = { slack }, calls = [], handlers = [], isOnce = true
 
 const told = (given: Given): readonly string[] => opened(given).sink.accept(event({ topic: OWN }));
 
+test.each([
+  ["ops", []],
+  ["db", ["mattermost0"]],
+])("a global Mattermost channel leaves an alert only to its own handlers (%s)", (channel, want) => {
+  const sections = { mattermost: { enabled: true, global: true, url: HOOK, channel: "ops" } };
+  expect(told({ sections, handlers: [{ kind: "mattermost", options: { channel } }] })).toEqual(want);
+});
+
 describe("a webhook of Slack that gets all alerts", () => {
   test.each<[string, Given, readonly string[]]>([
     ["an alert without other handlers", {}, ["slack0"]],

@@ -3,7 +3,7 @@
  * position, so an edit of a person, rota, route or handler can give its ID to another address.
  *
  * A handler that goes away leaves its open alerts with a former receiver, which sends each recovery
- * when the alert resolves. A handler that reaches the same address takes them back. Every member
+ * when the alert resolves. A handler that reaches no other address takes them back. Every member
  * does this with its own records.
  */
 
@@ -62,9 +62,7 @@ export class ChangedContacts {
         if (definition.key === receiverKey) return true;
         const state = topics.event(topic, id);
         if (state === undefined || definition.person !== person) return false;
-        const event = eventOf(topic, state);
-        const hasAddress = handler.receivers({ event, previousLevel: OK }).length > 0;
-        return hasAddress && former?.isReachedBy([handler], event, handler) === true;
+        return former?.hasReachedAllOf(handler, eventOf(topic, state)) === true;
       };
       for (const record of other.records.values()) {
         if (record.isUnsure && isSameAddress(record)) this.#move(record, handler);

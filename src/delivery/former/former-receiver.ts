@@ -54,6 +54,14 @@ export class FormerReceiver {
     );
   }
 
+  /** True if `successor` has addresses, and this receiver includes each of them. */
+  hasReachedAllOf(successor: ActiveHandler, event: SingleEvent): boolean {
+    const delivery: Delivery = { event, previousLevel: OK };
+    const reached = this.#withCredentialsOf(successor).receivers(delivery);
+    const wanted = successor.receivers(delivery);
+    return wanted.length > 0 && wanted.every((name) => reached.includes(name));
+  }
+
   /** True if no alert has been open at the receiver for a while. */
   isObsolete(): boolean {
     const nowMs = this.#context.clock.monoMs();

@@ -19,6 +19,7 @@ export const CONTRACT = {
   service: "Mattermost",
   rendersMessage: true,
   account: ["url"],
+  destination: ["channel"],
   maxLengths: { text: TEXT_MAX, message: MESSAGE_MAX },
   optionalFields: ["username", "icon_url", "icon_emoji", "type", "props", "priority"],
 } as const;

@@ -36,6 +36,7 @@ export const CONTRACT = {
   embedsChart: true,
   credential: "token",
   account: ["url", "token"],
+  destination: ["user-key"],
   maxLengths: { message: 1_024, title: 250, url: 512, url_title: 100 },
   // Pushover blocks a client that sends more at once, or that repeats a request sooner.
   concurrency: 2,

@@ -142,7 +142,7 @@ export const slack = defineService({
           channel: values.channel,
           icon_emoji: values["icon-emoji"],
           ...(isPage && { link_names: true }),
-          text: mentionText(delivery, "", isPage ? [mentionOf(given.channel, person)] : []),
+          text: mentionText(delivery, "", isPage ? [mentionOf(given.channel) ?? `@${person}`] : []),
           username: values.username,
           thread_ts: event.level === OK ? first?.ts : undefined,
         };
@@ -176,7 +176,13 @@ export const slack = defineService({
       "channel",
       (channel, section) => (section.text("token") === "" ? "" : channelLane(channel)),
     );
-    return { ...handler, lane };
+    const receivers = (delivery: Delivery): readonly string[] => {
+      const channels = handler.receivers?.(delivery) ?? [];
+      // A webhook reaches its channel, and also the person whom it mentions there.
+      const mention = mentionOf(given.channel);
+      return mention === undefined ? channels : channels.flatMap((key) => [key, key + mention]);
+    };
+    return { ...handler, lane, receivers };
   },
 });
 
@@ -224,10 +230,10 @@ export function describedAttachment(
  * Slack resolves a member ID reliably. A name works only if it is the person's username, which is
  * also what Mattermost and Rocket.Chat expect.
  */
-function mentionOf(channel = "", person: string): string {
+function mentionOf(channel = ""): string | undefined {
   const [, memberId] = /^@?([UW][A-Z0-9]{8,})$/.exec(channel) ?? [];
   if (memberId !== undefined) return `<@${memberId}>`;
-  return /^@[\w.-]+$/.test(channel) ? channel : `@${person}`;
+  return /^@[\w.-]+$/.test(channel) ? channel : undefined;
 }
 
 /**

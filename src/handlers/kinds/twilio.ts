@@ -26,6 +26,7 @@ import {
   type Contract,
   firstText,
   joinUrl,
+  receiverKey,
   rejected,
   type ServiceRequest,
 } from "../service-handler.ts";
@@ -158,6 +159,13 @@ export const twilio = defineService({
     });
     return {
       ...handler,
+      // A number is one receiver however it is written, and for both calls and text messages.
+      receivers() {
+        const section = enabledSection(services, "twilio");
+        if (section === undefined) return [];
+        const number = plainNumber(firstText(given.call, given.text, section.text("to")));
+        return [receiverKey(section.text("account-sid"), number)];
+      },
       // Calls and text messages have separate queues at Twilio, and either can be full.
       lane(preview) {
         const event = isCall ? preview()?.event : undefined;

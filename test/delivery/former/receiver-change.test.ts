@@ -12,10 +12,13 @@ import { bench, event, FakeKind, quiet, spec } from "../../alert/support.ts";
 const ON = { enabled: true, url: "https://service.example" };
 const sections = {
   alerta: { ...ON, token: "a" },
+  mattermost: ON,
   opsgenie2: { ...ON, "api-key": "k", teams: [], recipients: [] },
   pagerduty2: { ...ON, "routing-key": "r" },
+  pushover: { ...ON, token: "app", "user-key": "all" },
   slack: { ...ON, token: "t", channel: "#all" },
   smtp: { enabled: true, host: "mail.example", to: [] },
+  twilio: { ...ON, "account-sid": "AC1", "auth-token": "t", from: "+15005550006" },
 };
 
 /** Changes a handler while an alert is open. Gives the notifications that follow: the level, and the options of the handler. */
@@ -53,6 +56,7 @@ async function changed(
 
 const post = (url: string): Partial<HandlerSpec> => ({ kind: "post", options: { url } });
 const mail = (...to: string[]): Partial<HandlerSpec> => ({ kind: "smtp", options: { to } });
+const twilio = (options) => ({ kind: "twilio", options });
 const A = post("https://a.example");
 const B = post("https://b.example");
 
@@ -66,6 +70,13 @@ test.each<[string, Partial<HandlerSpec>, Partial<HandlerSpec>]>([
   ],
   ["another team", { kind: "opsgenie2" }, { kind: "opsgenie2", options: { "teams-list": ["db"] } }],
   ["another channel", { kind: "slack" }, { kind: "slack", options: { channel: "#db" } }],
+  [
+    "another Mattermost channel",
+    { kind: "mattermost" },
+    { kind: "mattermost", options: { channel: "db" } },
+  ],
+  ["another Pushover user", { kind: "pushover" }, { kind: "pushover", options: { "user-key": "b" } }],
+  ["another phone number", twilio({ call: "+15005550101" }), twilio({ call: "+15005550102" })],
   ["other people", mail("a@example.com"), mail("b@example.com")],
 ])("%s is another receiver", async (_, before, now) => {
   expect(await changed(before, now)).toEqual([
@@ -77,6 +88,9 @@ test.each<[string, Partial<HandlerSpec>, Partial<HandlerSpec>]>([
 test.each<[string, Partial<HandlerSpec>, Partial<HandlerSpec>]>([
   ["another token", { kind: "alerta" }, { kind: "alerta", options: { token: "new" } }],
   ["another text", { kind: "alerta" }, { kind: "alerta", options: { event: "{{ .Name }}" } }],
+  ["a reformatted number", twilio({ call: "+15005550101" }), twilio({ call: "+1 500 555 0101" })],
+  ["a call instead of a text", twilio({ text: "+15005550101" }), twilio({ call: "+15005550101" })],
+  ["another device", { kind: "pushover" }, { kind: "pushover", options: { device: "tablet" } }],
   ["one more person", mail("a@example.com"), mail("a@example.com", "b@example.com")],
   [
     "another program",

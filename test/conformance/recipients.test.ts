@@ -1,0 +1,40 @@
+/**
+ * Edits and `global-once` skip a receiver that already has an alert, so a handler that gives two
+ * recipients the same name loses the notification of one.
+ */
+
+import { afterAll, expect, test } from "bun:test";
+import { OK } from "#alert/level.ts";
+import { propertiesOf } from "#alert/option-schema.ts";
+import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
+import { event } from "../alert/support.ts";
+import { open } from "../handlers/support.ts";
+import { Places } from "./service-places.ts";
+
+const places = await Places.open();
+afterAll(() => places.close());
+
+function valueOf(kind, key, n) {
+  if (key.endsWith("url")) return `https://hooks.example/${n}`;
+  if (kind === "twilio") return `+1500555010${n}`;
+  if (kind === "slack") return `U01ANNA000${n}`;
+  return kind === "smtp" ? [`person${n}@example.com`] : `recipient${n}`;
+}
+
+// An `oncall` handler sends through the handlers of its people.
+const DESTINATIONS = HANDLER_KINDS.filter(({ kind }) => kind !== "oncall").flatMap(
+  ({ kind, options }) =>
+    Object.entries(propertiesOf(options))
+      .filter(([, { isDestination }]) => isDestination)
+      .map(([key]) => [kind, key]),
+);
+
+test.each(DESTINATIONS)("%s has another recipient if its %s differs", (kind, key) => {
+  const [first, second] = [1, 2].map((n) =>
+    open(kind, { [key]: valueOf(kind, key, n) }, places.services).receivers({
+      event: event(),
+      previousLevel: OK,
+    }),
+  );
+  expect(second.filter((name) => !first.includes(name))).not.toBeEmpty();
+});
