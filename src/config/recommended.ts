@@ -75,6 +75,8 @@ const SINCE_1_6: Sections = {
   follow-up-health-alerts = true
   # The daily summary includes alerts that have ended, and leaves out those that are muted on purpose.
   summarize-whole-day = true
+  # PagerDuty and Opsgenie page again when an alert joins a group that was acknowledged in Kapacitor.
+  reopen-groups = true
   # Incidents are kept for a year.
   history-retention = "8784h"
   # A rule that cannot use its data, for example after a label was renamed, sends a health alert.

@@ -318,7 +318,7 @@ export class AlertService {
   }
 
   /** See `RouteServiceDeps`. */
-  openRoutedHandlers(routedTopics: RoutedTopics): RoutedHandlers {
+  openRoutedHandlers(routedTopics: RoutedTopics, reopensGroups = false): RoutedHandlers {
     const module: typeof import("./routes/routed-handlers.ts") = require("./routes/routed-handlers.ts");
     const deps = { context: this.#context, components: this.#components, handlers: this.handlers };
     const { history, services } = this.#options;
@@ -326,6 +326,7 @@ export class AlertService {
       ...deps,
       history,
       routedTopics,
+      reopensGroups,
       self: () => services.server.serverId,
     });
     if (this.sink.isRecovered) routed.turns.open();

@@ -66,6 +66,8 @@ export const NO_OTHERS: OtherOwners = {
 export interface Routing {
   readonly turns?: GroupTurns;
   readonly hasRoutes: boolean;
+  /** `[alert] reopen-groups`. */
+  readonly reopensGroups?: boolean;
   isRouted(topic: string): boolean;
   /** Attaches the rotas that the alert is routed to. See `RotaAttachments`. */
   attachRotas(topic: string, alert: Routable): void;

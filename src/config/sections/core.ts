@@ -54,6 +54,9 @@ export const alert = defineSection({
     "route-topics": texts([], {
       doc: "Topics whose alerts go through the routes of alertmanager.yml, in addition to `prometheus`. Each entry is a pattern, such as `*`. If there is one, `redundancy` counts as 0.",
     }),
+    "reopen-groups": flag(false, {
+      doc: "Reopen a group's incident at PagerDuty or Opsgenie when an alert joins it after it was acknowledged in Kapacitor. Otherwise they page nobody for that alert.",
+    }),
     "task-topics": flag(false, {
       doc: "Publish the alerts of a script that has no topic and no handlers to the topic `task.ID`, so that routes can get them.",
     }),

@@ -33,7 +33,7 @@ export function openRoutes(
       const task = member.store.table(taskKind).get(id);
       return task !== undefined && task.team === undefined;
     },
-    openHandlers: (topics) => alerts.openRoutedHandlers(topics),
+    openHandlers: (topics) => alerts.openRoutedHandlers(topics, member.settings.reopensGroups),
     unsupported: (capabilities) => unsupported(member, capabilities),
     requireOfOwners: (capabilities, topics) => ownership.requireOfOwners({ capabilities, topics }),
   });

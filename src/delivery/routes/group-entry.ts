@@ -32,7 +32,7 @@ export interface GroupEntry {
   /** When the last accepted request began, and when the last request ended, in Unix ms. */
   readonly sentMs: number;
   readonly endedMs: number;
-  /** When the newest acknowledgement that the receiver has got was made, in Unix ms. */
+  /** When the newest acknowledgement of the receiver's open incident was made, in Unix ms. */
   readonly ackMs?: number | undefined;
   /** See `Sent`. */
   readonly messageId?: string | undefined;

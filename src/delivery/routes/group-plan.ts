@@ -116,9 +116,11 @@ export function planOf(
   const { ackMs } = entry;
   const reopens =
     ackMs !== undefined &&
-    firing.some((one) => {
-      const lapsed = acks.lapsed(one.alert.topic, one.alert.id);
-      return lapsed !== undefined && lapsed.ack.at.ms <= ackMs;
+    firing.some(({ alert: { id, topic }, isNews }) => {
+      const lapsed = acks.lapsed(topic, id);
+      if (lapsed !== undefined && lapsed.ack.at.ms <= ackMs) return true;
+      // The acknowledged incident would page nobody for an alert that joins it.
+      return context.routing.reopensGroups && isNews && acks.of(topic, id) === undefined;
     });
   const reason = groupDue({
     sendsResolved,

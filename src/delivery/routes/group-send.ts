@@ -152,14 +152,16 @@ export class GroupSend implements Notification {
     const endedMs = this.#deps.context.clock.now().ms;
     let result =
       outcome === "rejected" ? undefined : record.inFlight && { ...record.inFlight, endedMs };
-    const { ack, reopens } = this.#plan;
+    const { ack, reopens, sent } = this.#plan;
     if (outcome === "sent" && ack !== undefined) {
       result = { ...this.#changed(record.entry, record.entry.alerts), ackMs: ack.at.ms };
     } else if (outcome === "sent") {
       const before = result ? { ...result, sentMs: this.#plannedMs } : record.entry;
       result = this.#alerts && this.#changed(before, this.#alerts);
       if (result) result = { ...result, resolved: this.#resolved };
-      if (result && reopens) result = { ...result, ackMs: undefined };
+      // The receiver's next incident begins unacknowledged.
+      const isResolved = sent.length > 0 && !sent.some(({ alert }) => alert.isFiring);
+      if (result && (reopens || isResolved)) result = { ...result, ackMs: undefined };
       if (result && messageId !== undefined)
         result = { ...result, messageId: mergeMessageIds(result.messageId, messageId) };
       record.coveredMs = this.#plannedMs;

@@ -54,6 +54,7 @@ export interface RoutedHandlersDeps
   readonly context: DeliveryContext;
   readonly components: Pick<DeliveryComponents, "sweeper">;
   readonly handlers: Pick<HandlerManager, "check" | "set" | "remove">;
+  readonly reopensGroups: boolean;
 }
 
 type Tags = AlertEvent["tags"];
@@ -75,6 +76,7 @@ export class RoutedHandlers implements Routing {
   /** When each firing alert of `inhibition` began, in data time. */
   readonly #inhibitingSince = new Map<string, number>();
   readonly turns: GroupTurns;
+  readonly reopensGroups: boolean;
   readonly #deps: RoutedHandlersDeps;
   /** The files in effect, and their templates, by team. */
   #sources: ReadonlyMap<string | undefined, ConfigSource> = new Map();
@@ -94,6 +96,7 @@ export class RoutedHandlers implements Routing {
 
   constructor(deps: RoutedHandlersDeps) {
     this.#deps = deps;
+    this.reopensGroups = deps.reopensGroups;
     deps.context.routing = this;
     this.turns = new GroupTurns(deps.context, {
       history: deps.history,

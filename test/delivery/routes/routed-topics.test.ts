@@ -604,6 +604,51 @@ receivers:
     ]);
   });
 
+  describe("an alert that joins a group at PagerDuty", () => {
+    function acknowledged(reopensGroups) {
+      const pager = 'pagerduty_configs: [{routing_key: k, url: "http://hooks.test/pd"}]';
+      const settings = { routeTopics: ["*"], reopensGroups };
+      const text = file({ route: "routes: [{receiver: pager, repeat_interval: 4h}]", pager });
+      const site = new RoutedCluster(members, text, 1, 0, ["*"], { settings });
+      site.raise("db", "h1", CRITICAL);
+      site.at(15).acknowledge("db", "h1");
+      return site;
+    }
+
+    test.each([
+      [true, ["CRITICAL", "ack", "reopen", "CRITICAL"]],
+      [false, ["CRITICAL", "ack", "CRITICAL", "CRITICAL"]],
+    ])("reopens the acknowledged incident once (reopen-groups: %p)", (reopensGroups, expected) => {
+      const site = acknowledged(reopensGroups);
+      killAll(site.at(20));
+      site.at(50).raise("db", "h2", CRITICAL);
+      site.at(150).raise("db", "h3", CRITICAL);
+      expect(actionsOf(site.at(300))).toEqual(expected);
+    });
+
+    test("reopens it if the acknowledged alert resolves at the same time", () => {
+      const site = acknowledged(true);
+      site.at(50).raise("db", "h1", OK);
+      site.raise("db", "h2", CRITICAL);
+      expect(actionsOf(site.at(300))).toEqual(["CRITICAL", "ack", "reopen"]);
+    });
+
+    test("does not reopen it if the alert is acknowledged before it is sent", () => {
+      const site = acknowledged(true);
+      site.at(50).raise("db", "h2", CRITICAL);
+      site.at(52).acknowledge("db", "h2");
+      expect(actionsOf(site.at(300))).toEqual(["CRITICAL", "ack", "CRITICAL", "ack"]);
+    });
+
+    test("does not reopen the incident that follows an acknowledged one", () => {
+      const site = acknowledged(true);
+      site.at(50).raise("db", "h1", OK);
+      site.at(80).raise("db", "h2", CRITICAL);
+      site.at(150).raise("db", "h3", CRITICAL);
+      expect(actionsOf(site.at(300))).toEqual(["CRITICAL", "ack", "OK", "CRITICAL", "CRITICAL"]);
+    });
+  });
+
   test("PagerDuty gets one acknowledgement as soon as the whole group has one", () => {
     const pager = 'pagerduty_configs: [{routing_key: k, url: "http://hooks.test/pd"}]';
     const site = start(file({ route: BY_SEVERITY, pager }));
