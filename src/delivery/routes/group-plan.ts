@@ -116,11 +116,12 @@ export function planOf(
   const { ackMs } = entry;
   const reopens =
     ackMs !== undefined &&
-    firing.some(({ alert: { id, topic }, isNews }) => {
+    firing.some(({ alert: { hash, id, topic }, isNews }) => {
       const lapsed = acks.lapsed(topic, id);
       if (lapsed !== undefined && lapsed.ack.at.ms <= ackMs) return true;
-      // The acknowledged incident would page nobody for an alert that joins it.
-      return context.routing.reopensGroups && isNews && acks.of(topic, id) === undefined;
+      if (!context.routing.reopensGroups || !isNews) return false;
+      // The acknowledged incident would page nobody for a new alert, or for one that is in doubt.
+      return acks.of(topic, id) === undefined || isOpen(entry.alerts.get(hash));
     });
   const reason = groupDue({
     sendsResolved,
@@ -253,14 +254,16 @@ export function alertsAfter(
 }
 
 /** Returns the record's alerts if the message may or may not have arrived. */
-export function alertsInDoubt({ sent }: GroupPlan, entry: GroupEntry): GroupEntry["alerts"] {
+export function alertsInDoubt({ reopens, sent }: GroupPlan, entry: GroupEntry): GroupEntry["alerts"] {
   const alerts = new Map(entry.alerts);
   // If the message has arrived, an alert that it omits is new when it returns.
   for (const [hash, flags] of alerts) {
     if ((flags & FIRING) !== 0) alerts.set(hash, isOpen(flags) ? FIRING | UNSURE : DROPPED);
   }
   for (const { alert, isNews } of sent) {
-    alerts.set(alert.hash, (alert.isFiring ? FIRING : RESOLVED) | (isNews ? UNSURE : 0));
+    // Reopening first resolves the incident, and may have got no further.
+    const doubt = isNews || reopens ? UNSURE : 0;
+    alerts.set(alert.hash, (alert.isFiring ? FIRING : RESOLVED) | doubt);
   }
   return alerts;
 }

@@ -150,9 +150,10 @@ export class GroupSend implements Notification {
     const record = this.#record;
     if (this.#plan === undefined) return;
     const endedMs = this.#deps.context.clock.now().ms;
-    let result =
-      outcome === "rejected" ? undefined : record.inFlight && { ...record.inFlight, endedMs };
     const { ack, reopens, sent } = this.#plan;
+    // A reopening has two requests, and the receiver may have rejected only the second.
+    const mayHaveArrived = outcome !== "rejected" || reopens;
+    let result = mayHaveArrived ? record.inFlight && { ...record.inFlight, endedMs } : undefined;
     if (outcome === "sent" && ack !== undefined) {
       result = { ...this.#changed(record.entry, record.entry.alerts), ackMs: ack.at.ms };
     } else if (outcome === "sent") {

@@ -633,6 +633,32 @@ receivers:
       expect(actionsOf(site.at(300))).toEqual(["CRITICAL", "ack", "reopen"]);
     });
 
+    test("reopens it after another acknowledged alert has resolved", () => {
+      const site = acknowledged(true);
+      site.at(20).raise("db", "h2", CRITICAL);
+      site.at(50).acknowledge("db", "h2");
+      const { length } = site.at(60).received;
+      site.raise("db", "h2", OK);
+      site.at(150).raise("db", "h3", CRITICAL);
+      const received = site.at(300).received.slice(length);
+      expect(actionsOf({ received })).toEqual(["CRITICAL", "reopen"]);
+    });
+
+    test.each(["mute", "rejecting"])(
+      "completes a failed reopening although the alert is silenced meanwhile (%s)",
+      (failure) => {
+        const site = acknowledged(true);
+        site.at(50)[failure].add("pd");
+        site.raise("db", "h2", CRITICAL, { host: "h2" });
+        site.at(75).silence([{ name: "host", value: "h2" }]);
+        const { length } = site.at(76).received;
+        expect(actionsOf(site).at(-1)).toBe("reopen");
+        site[failure].clear();
+        const received = site.at(300).received.slice(length);
+        expect(actionsOf({ received })).toEqual(["reopen", "ack"]);
+      },
+    );
+
     test("does not reopen it if the alert is acknowledged before it is sent", () => {
       const site = acknowledged(true);
       site.at(50).raise("db", "h2", CRITICAL);
