@@ -34,6 +34,7 @@ const told = (given: Given): readonly string[] => opened(given).sink.accept(even
 
 test.each([
   ["ops", []],
+  ['{{ "ops" }}', []],
   ["db", ["mattermost0"]],
 ])("a global Mattermost channel leaves an alert only to its own handlers (%s)", (channel, want) => {
   const sections = { mattermost: { enabled: true, global: true, url: HOOK, channel: "ops" } };

@@ -1,7 +1,8 @@
 /** A person's contact method is edited while an alert that has paged it is unacknowledged. */
 
 import { expect, test } from "bun:test";
-import { OK } from "#alert/level.ts";
+import { CRITICAL, OK } from "#alert/level.ts";
+import { begin } from "./people-on-call.ts";
 import { call, push, team } from "./team.ts";
 
 const pushover = (user, more = {}) => ({ kind: "pushover", options: { "user-key": user, ...more } });
@@ -45,4 +46,17 @@ test.each([
   ],
 ])("%s pages nobody again", async (_, before, after, address) => {
   expect(await edited(before, after)).toEqual({ paged: [], resolved: [address] });
+});
+
+test("an edited contact method without an address, such as a program, is paged again", async () => {
+  const { change, directory, heard, pass, raise } = begin({ rota: "storage" });
+  await raise(CRITICAL);
+  expect(heard()).toEqual(["anna-0 3"]);
+  directory.people[0] = {
+    ...directory.people[0],
+    ways: [{ kind: "fake", options: { to: "other" }, afterMs: 0 }],
+  };
+  change();
+  await pass(1);
+  expect(heard()).toEqual(["other 3"]);
 });

@@ -16,9 +16,12 @@ const sections = {
   opsgenie2: { ...ON, "api-key": "k", teams: [], recipients: [] },
   pagerduty2: { ...ON, "routing-key": "r" },
   pushover: { ...ON, token: "app", "user-key": "all" },
-  slack: { ...ON, token: "t", channel: "#all" },
+  slack: [
+    { ...ON, default: true, workspace: "", token: "t", channel: "#all" },
+    { ...ON, workspace: "hook", token: "" },
+  ],
   smtp: { enabled: true, host: "mail.example", to: [] },
-  twilio: { ...ON, "account-sid": "AC1", "auth-token": "t", from: "+15005550006" },
+  twilio: { ...ON, "account-sid": "AC1", "auth-token": "t", from: "+15005550006", to: "+15005550109" },
 };
 
 /** Changes a handler while an alert is open. Gives the notifications that follow: the level, and the options of the handler. */
@@ -90,6 +93,17 @@ test.each<[string, Partial<HandlerSpec>, Partial<HandlerSpec>]>([
   ["another text", { kind: "alerta" }, { kind: "alerta", options: { event: "{{ .Name }}" } }],
   ["a reformatted number", twilio({ call: "+15005550101" }), twilio({ call: "+1 500 555 0101" })],
   ["a call instead of a text", twilio({ text: "+15005550101" }), twilio({ call: "+15005550101" })],
+  [
+    "a template that gives the same channel",
+    { kind: "mattermost", options: { channel: "cpu" } },
+    { kind: "mattermost", options: { channel: "{{ .Name }}" } },
+  ],
+  ["the configured number", twilio({}), twilio({ text: "+15005550109" })],
+  [
+    "another member ID in the same webhook's channel",
+    { kind: "slack", options: { workspace: "hook", channel: "U01ANNA0001" } },
+    { kind: "slack", options: { workspace: "hook", channel: "U01ANNA0002" } },
+  ],
   ["another device", { kind: "pushover" }, { kind: "pushover", options: { device: "tablet" } }],
   ["one more person", mail("a@example.com"), mail("a@example.com", "b@example.com")],
   [
