@@ -119,9 +119,9 @@ export function planOf(
     firing.some(({ alert: { hash, id, topic }, isNews }) => {
       const lapsed = acks.lapsed(topic, id);
       if (lapsed !== undefined && lapsed.ack.at.ms <= ackMs) return true;
-      if (!context.routing.reopensGroups || !isNews) return false;
-      // The acknowledged incident would page nobody for a new alert, or for one that is in doubt.
-      return acks.of(topic, id) === undefined || isOpen(entry.alerts.get(hash));
+      if (!context.routing.reopensGroups) return false;
+      // An acknowledged incident pages nobody, and a failed reopening may have left it resolved.
+      return acks.of(topic, id) === undefined || (isNews && isOpen(entry.alerts.get(hash)));
     });
   const reason = groupDue({
     sendsResolved,
@@ -254,7 +254,10 @@ export function alertsAfter(
 }
 
 /** Returns the record's alerts if the message may or may not have arrived. */
-export function alertsInDoubt({ reopens, sent }: GroupPlan, entry: GroupEntry): GroupEntry["alerts"] {
+export function alertsInDoubt(
+  { reopens, sent }: GroupPlan,
+  entry: GroupEntry,
+): GroupEntry["alerts"] {
   const alerts = new Map(entry.alerts);
   // If the message has arrived, an alert that it omits is new when it returns.
   for (const [hash, flags] of alerts) {

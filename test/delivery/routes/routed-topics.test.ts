@@ -605,8 +605,8 @@ receivers:
   });
 
   describe("an alert that joins a group at PagerDuty", () => {
-    function acknowledged(reopensGroups) {
-      const pager = 'pagerduty_configs: [{routing_key: k, url: "http://hooks.test/pd"}]';
+    function acknowledged(reopensGroups, more = "") {
+      const pager = `pagerduty_configs: [{routing_key: k, url: "http://hooks.test/pd", ${more}}]`;
       const settings = { routeTopics: ["*"], reopensGroups };
       const text = file({ route: "routes: [{receiver: pager, repeat_interval: 4h}]", pager });
       const site = new RoutedCluster(members, text, 1, 0, ["*"], { settings });
@@ -658,6 +658,14 @@ receivers:
         expect(actionsOf({ received })).toEqual(["reopen", "ack"]);
       },
     );
+
+    test("reopens it when it returns, although the receiver got no recovery", () => {
+      const site = acknowledged(true, "send_resolved: false");
+      site.at(50).raise("db", "h2", CRITICAL);
+      site.at(80).raise("db", "h2", OK);
+      site.at(150).raise("db", "h2", CRITICAL);
+      expect(actionsOf(site.at(300))).toEqual(["CRITICAL", "ack", "reopen", "ack", "reopen"]);
+    });
 
     test("does not reopen it if the alert is acknowledged before it is sent", () => {
       const site = acknowledged(true);
