@@ -7,7 +7,7 @@
 
 import type { TProperties } from "@sinclair/typebox";
 import type { Delivery, Handler, HandlerServices } from "#alert/handler.ts";
-import { type Given, inherited, type OptionSchema } from "#alert/option-schema.ts";
+import { type Given, inherited } from "#alert/option-schema.ts";
 import type { Outcome } from "#alert/outcome.ts";
 import { encodeJson, sorted } from "#lib/formats/json.ts";
 import { truncate } from "#lib/formats/truncate.ts";
@@ -178,7 +178,7 @@ export function serviceHandler<P extends TProperties>(
       const section = elementOf(services, kind);
       return "kind" in section ? "" : section.text("url");
     },
-    receivers: (delivery) => receiversOf(services, kind, delivery),
+    receivers: () => receiversOf(services, kind),
     missingSecret: () => missingCredential(services, kind),
     send: (delivery, signal) =>
       rejectingTemplateErrors(async () => {
@@ -260,24 +260,15 @@ export function laneByOption(
     const text = String(kind.given[name] || section.text(name));
     const delivery = text.includes("{{") ? preview() : undefined;
     if (delivery === undefined) return laneOf(text, section);
-    const value = renderedOption(name, text, section, delivery);
-    return value === undefined ? "" : laneOf(value, section);
+    const declared = { [name]: inherited.text("", { template: true }) };
+    try {
+      const { render } = optionValues(declared, { [name]: text }, section, delivery);
+      return laneOf(render(name), section);
+    } catch {
+      // The attempt reports the template's error.
+      return "";
+    }
   };
-}
-
-/** Returns `undefined` if the template fails. The attempt to send reports that error. */
-function renderedOption(
-  name: string,
-  text: string,
-  section: SectionReader,
-  delivery: Delivery,
-): string | undefined {
-  const declared = { [name]: inherited.text("", { template: true }) };
-  try {
-    return optionValues(declared, { [name]: text }, section, delivery).render(name);
-  } catch {
-    return undefined;
-  }
 }
 
 /** The section element to use, or the outcome if it is missing or disabled. */
@@ -331,23 +322,35 @@ function accountOf(services: HandlerServices, kind: ServiceKind): () => string {
 }
 
 /** The key omits the kind, because several kinds can post to the same webhook. */
-function receiversOf(
-  services: HandlerServices,
-  kind: ServiceKind & { readonly declared: Readonly<Record<string, OptionSchema>> },
-  delivery: Delivery,
-): readonly string[] {
+function receiversOf(services: HandlerServices, kind: ServiceKind): readonly string[] {
   const options = new Map<string, unknown>(Object.entries(kind.given));
   const element = elementOf(services, kind);
   if ("kind" in element) return [];
   const { account, destination = [] } = kind.contract;
   const destinations = typeof destination === "function" ? destination(element) : destination;
-  const parts = [...account, ...destinations].map((key) => {
-    const text = `${options.get(key) || options.get(`${key}-list`) || element.text(key) || element.texts(key)}`;
-    const isTemplate = kind.declared[key]?.template === true && text.includes("{{");
-    return (isTemplate ? renderedOption(key, text, element, delivery) : undefined) ?? text;
-  });
+  const parts = [...account, ...destinations].map(
+    (key) =>
+      `${options.get(key) || options.get(`${key}-list`) || element.text(key) || element.texts(key)}`,
+  );
   const [address = "", ...rest] = parts;
   return [receiverKey(address, ...rest)];
+}
+
+/**
+ * Returns the `Handler.receivers` of a chat webhook that can address a part of its workspace, such as
+ * a channel or a person. The webhook and that audience are both receivers. An edit of the audience
+ * therefore sends no recovery, but no other audience counts as notified.
+ */
+export function receiversWithAudience(
+  handler: Handler,
+  audienceOf: () => string | undefined,
+): NonNullable<Handler["receivers"]> {
+  return (delivery) => {
+    const [webhooks, audience] = [handler.receivers?.(delivery) ?? [], audienceOf()];
+    return audience === undefined
+      ? webhooks
+      : webhooks.flatMap((key) => [key, `${key} ${audience}`]);
+  };
 }
 
 /** Identifies a receiver by its URL and, for a shared API, the account and recipient in `parts`. */

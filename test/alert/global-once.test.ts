@@ -34,11 +34,14 @@ const told = (given: Given): readonly string[] => opened(given).sink.accept(even
 
 test.each([
   ["ops", []],
-  ['{{ "ops" }}', []],
+  ["", []],
+  ['{{ index .Tags "team" }}', ["mattermost0"]],
   ["db", ["mattermost0"]],
 ])("a global Mattermost channel leaves an alert only to its own handlers (%s)", (channel, want) => {
   const sections = { mattermost: { enabled: true, global: true, url: HOOK, channel: "ops" } };
-  expect(told({ sections, handlers: [{ kind: "mattermost", options: { channel } }] })).toEqual(want);
+  expect(told({ sections, handlers: [{ kind: "mattermost", options: { channel } }] })).toEqual(
+    want,
+  );
 });
 
 describe("a webhook of Slack that gets all alerts", () => {

@@ -14,7 +14,7 @@ import { Places } from "./service-places.ts";
 const places = await Places.open();
 afterAll(() => places.close());
 
-function valueOf(kind, key, n) {
+function recipient(kind, key, n) {
   if (key.endsWith("url")) return `https://hooks.example/${n}`;
   if (kind === "twilio") return `+1500555010${n}`;
   if (kind === "slack") return `U01ANNA000${n}`;
@@ -31,7 +31,7 @@ const DESTINATIONS = HANDLER_KINDS.filter(({ kind }) => kind !== "oncall").flatM
 
 test.each(DESTINATIONS)("%s has another recipient if its %s differs", (kind, key) => {
   const [first, second] = [1, 2].map((n) =>
-    open(kind, { [key]: valueOf(kind, key, n) }, places.services).receivers({
+    open(kind, { [key]: recipient(kind, key, n) }, places.services).receivers({
       event: event(),
       previousLevel: OK,
     }),

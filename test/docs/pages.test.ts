@@ -136,9 +136,12 @@ test("the tutorials only add to the routes that init writes", () => {
   expect(extended.receivers).toMatchObject([...receivers, { name: "web" }, { name: "on-call" }]);
 });
 
-test.each(["docs/cluster.md", "docs/teams.md", "docs/migrate-from-alertmanager.md"])("%s needs none of upstream's terms", (path) => {
-  expect(textOf(path, "prometheus")).not.toMatch(UPSTREAM_TERMS);
-});
+test.each(["docs/cluster.md", "docs/teams.md", "docs/migrate-from-alertmanager.md"])(
+  "%s needs none of upstream's terms",
+  (path) => {
+    expect(textOf(path, "prometheus")).not.toMatch(UPSTREAM_TERMS);
+  },
+);
 
 test("every recipe passes its test, and has no warnings", async () => {
   const { commands } = await runs(

@@ -5,7 +5,10 @@ import { CRITICAL, OK } from "#alert/level.ts";
 import { begin } from "./people-on-call.ts";
 import { call, push, team } from "./team.ts";
 
-const pushover = (user, more = {}) => ({ kind: "pushover", options: { "user-key": user, ...more } });
+const pushover = (user, more = {}) => ({
+  kind: "pushover",
+  options: { "user-key": user, ...more },
+});
 const slack = (channel, more = {}) => ({ kind: "slack", options: { channel, ...more } });
 
 /** Returns who gets a request after the edit, and who gets one after the recovery. */
@@ -27,6 +30,13 @@ test.each([
   ["phone number", call, "+15005550101", "+15005550102"],
   ["Pushover key", pushover, "key1", "key2"],
   ["Slack member ID", slack, "U01ANNA0001", "U01ANNA0002"],
+  ["Slack username", slack, "@ana", "@anna"],
+  [
+    "Mattermost channel",
+    (channel) => ({ kind: "mattermost", options: { channel } }),
+    "@ana",
+    "@anna",
+  ],
   ["ntfy topic", push, "anna1", "anna2"],
 ])("a corrected %s is paged, and both addresses get the recovery", async (_, way, wrong, right) => {
   expect(await edited(way(wrong), way(right))).toEqual({

@@ -1,5 +1,5 @@
 /**
- * A team behind the real API, with the real handlers for Twilio, Pushover, ntfy and Slack. They send
+ * A team behind the real API, with the real handlers for Twilio, Pushover, ntfy and chats. They send
  * to one local receiver, and time is virtual.
  */
 
@@ -7,6 +7,7 @@ import { expect } from "bun:test";
 import { CRITICAL, type Level } from "#alert/level.ts";
 import { fieldsText, signatureOf } from "#clients/twilio/signature.ts";
 import { PUSH_BUNDLE_WAIT_MS } from "#delivery/limits.ts";
+import { mattermost } from "#handlers/kinds/mattermost.ts";
 import { ntfy } from "#handlers/kinds/ntfy.ts";
 import { oncall } from "#handlers/kinds/oncall.ts";
 import { post } from "#handlers/kinds/post.ts";
@@ -51,9 +52,23 @@ export async function team(
   const receiver = new HttpReceiver();
   receiver.answer = ({ path }) => Response.json({ status: path.includes("/1/") ? 1 : "queued" });
   const account = { "account-sid": "AC1", "auth-token": AUTH_TOKEN, from: "+15005550006" };
+  /** The reports leave out the requests to former addresses, so the services count their own. */
+  let sending = 0;
+  const counted = (kind) => ({
+    ...kind,
+    open(...args) {
+      const handler = kind.open(...args);
+      const send = (...sent) => {
+        sending++;
+        return handler.send(...sent).finally(() => sending--);
+      };
+      return { ...handler, send };
+    },
+  });
   const world = alertWorld(PUBLIC_URL, {
-    kinds: [oncall, ntfy, post, pushover, slack, twilio],
+    kinds: [oncall, post, ...[mattermost, ntfy, pushover, slack, twilio].map(counted)],
     sections: {
+      mattermost: { enabled: true, url: `${receiver.url}/mattermost` },
       ntfy: { enabled: true, url: `${receiver.url}/ntfy` },
       pushover: { enabled: true, url: `${receiver.url}/1/messages.json`, token: "app" },
       slack: [{ enabled: true, default: true, url: `${receiver.url}/slack`, channel: "#ops" }],
@@ -95,7 +110,8 @@ export async function team(
 
   const drain = async (): Promise<void> => {
     await quiet();
-    const isIdle = () => service.reports.handlerReports().every(({ inFlight }) => inFlight === 0);
+    const isIdle = () =>
+      sending === 0 && service.reports.handlerReports().every(({ inFlight }) => inFlight === 0);
     if (!isIdle()) await until("all requests have ended", isIdle);
     await quiet();
     // A push message waits a moment for further alerts.

@@ -6,8 +6,14 @@ import type { Message } from "#alert/message/message.ts";
 import { inherited } from "#alert/option-schema.ts";
 import { truncate } from "#lib/formats/truncate.ts";
 import { CHAT_MARKUP, jsonBytes, renderText, TITLED_CHAT } from "../message/text.ts";
+import { enabledSection } from "../options/section-reader.ts";
 import { defineService } from "../service.ts";
-import { jsonBody, type ServiceRequest } from "../service-handler.ts";
+import {
+  firstText,
+  jsonBody,
+  receiversWithAudience,
+  type ServiceRequest,
+} from "../service-handler.ts";
 import { escapeValues, mentionsOf, withMentions } from "../text/markup.ts";
 
 /** Older Mattermost servers limit the JSON of all attachments to 7,600 characters. */
@@ -19,7 +25,6 @@ export const CONTRACT = {
   service: "Mattermost",
   rendersMessage: true,
   account: ["url"],
-  destination: ["channel"],
   maxLengths: { text: TEXT_MAX, message: MESSAGE_MAX },
   optionalFields: ["username", "icon_url", "icon_emoji", "type", "props", "priority"],
 } as const;
@@ -56,8 +61,8 @@ export const mattermost = defineService({
     }),
   },
   reachesPeople: true,
-  open: ({ http }) =>
-    http(CONTRACT, ({ render, delivery, event, message }) => {
+  open({ given, http, services }) {
+    const handler = http(CONTRACT, ({ render, delivery, event, message }) => {
       const text = escapeValues(event.message, event, CHAT_MARKUP);
       const attachment = message
         ? mattermostAttachment(message)
@@ -70,7 +75,11 @@ export const mattermost = defineService({
         icon_url: render("icon-url") || undefined,
         ...(isLong ? { text } : { attachments: [attachment] }),
       });
-    }),
+    });
+    const channel = (): string =>
+      firstText(given.channel, enabledSection(services, "mattermost")?.text("channel"));
+    return { ...handler, receivers: receiversWithAudience(handler, channel) };
+  },
 });
 
 /** A mention notifies from an attachment too, but a group's message has it escaped or left out. */

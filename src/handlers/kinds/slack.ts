@@ -27,7 +27,12 @@ import { FIRST_MESSAGES_MAX, SLACK_EDITS_PER_MINUTE } from "../limits.ts";
 import { LEVEL_COLORS } from "../message/email.ts";
 import { renderText, SLACK, SLACK_MARKUP } from "../message/text.ts";
 import { defineService } from "../service.ts";
-import { afterSuccess, type Contract, laneByOption } from "../service-handler.ts";
+import {
+  afterSuccess,
+  type Contract,
+  laneByOption,
+  receiversWithAudience,
+} from "../service-handler.ts";
 import { ACK_LABEL } from "../text/ack-button.ts";
 import { escapeValues, mentionsOf, withMentions } from "../text/markup.ts";
 
@@ -176,12 +181,7 @@ export const slack = defineService({
       "channel",
       (channel, section) => (section.text("token") === "" ? "" : channelLane(channel)),
     );
-    const receivers = (delivery: Delivery): readonly string[] => {
-      const channels = handler.receivers?.(delivery) ?? [];
-      // A webhook reaches its channel, and also the person whom it mentions there.
-      const mention = mentionOf(given.channel);
-      return mention === undefined ? channels : channels.flatMap((key) => [key, key + mention]);
-    };
+    const receivers = receiversWithAudience(handler, () => mentionOf(given.channel));
     return { ...handler, lane, receivers };
   },
 });

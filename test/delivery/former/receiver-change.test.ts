@@ -21,7 +21,13 @@ const sections = {
     { ...ON, workspace: "hook", token: "" },
   ],
   smtp: { enabled: true, host: "mail.example", to: [] },
-  twilio: { ...ON, "account-sid": "AC1", "auth-token": "t", from: "+15005550006", to: "+15005550109" },
+  twilio: {
+    ...ON,
+    "account-sid": "AC1",
+    "auth-token": "t",
+    from: "+15005550006",
+    to: "+15005550109",
+  },
 };
 
 /** Changes a handler while an alert is open. Gives the notifications that follow: the level, and the options of the handler. */
@@ -74,11 +80,10 @@ test.each<[string, Partial<HandlerSpec>, Partial<HandlerSpec>]>([
   ["another team", { kind: "opsgenie2" }, { kind: "opsgenie2", options: { "teams-list": ["db"] } }],
   ["another channel", { kind: "slack" }, { kind: "slack", options: { channel: "#db" } }],
   [
-    "another Mattermost channel",
-    { kind: "mattermost" },
-    { kind: "mattermost", options: { channel: "db" } },
+    "another Pushover user",
+    { kind: "pushover" },
+    { kind: "pushover", options: { "user-key": "b" } },
   ],
-  ["another Pushover user", { kind: "pushover" }, { kind: "pushover", options: { "user-key": "b" } }],
   ["another phone number", twilio({ call: "+15005550101" }), twilio({ call: "+15005550102" })],
   ["other people", mail("a@example.com"), mail("b@example.com")],
 ])("%s is another receiver", async (_, before, now) => {
