@@ -44,6 +44,12 @@ test.each([
   );
 });
 
+test("a channel of the same name behind another Mattermost webhook is another receiver", () => {
+  const sections = { mattermost: { enabled: true, global: true, url: HOOK, channel: "ops" } };
+  const handlers = [{ kind: "mattermost", options: { url: "https://hooks.example/b" } }];
+  expect(told({ sections, handlers })).toEqual(["mattermost0"]);
+});
+
 describe("a webhook of Slack that gets all alerts", () => {
   test.each<[string, Given, readonly string[]]>([
     ["an alert without other handlers", {}, ["slack0"]],

@@ -21,6 +21,9 @@ function recipient(kind, key, n) {
   return kind === "smtp" ? [`person${n}@example.com`] : `recipient${n}`;
 }
 
+const receiversOf = (kind, options) =>
+  open(kind, options, places.services).receivers({ event: event(), previousLevel: OK });
+
 // An `oncall` handler sends through the handlers of its people.
 const DESTINATIONS = HANDLER_KINDS.filter(({ kind }) => kind !== "oncall").flatMap(
   ({ kind, options }) =>
@@ -29,12 +32,14 @@ const DESTINATIONS = HANDLER_KINDS.filter(({ kind }) => kind !== "oncall").flatM
       .map(([key]) => [kind, key]),
 );
 
-test.each(DESTINATIONS)("%s has another recipient if its %s differs", (kind, key) => {
+test("two Mattermost webhooks share no recipient, although their channels have one name", () => {
   const [first, second] = [1, 2].map((n) =>
-    open(kind, { [key]: recipient(kind, key, n) }, places.services).receivers({
-      event: event(),
-      previousLevel: OK,
-    }),
+    receiversOf("mattermost", { url: recipient("mattermost", "url", n), channel: "ops" }),
   );
+  expect(second.filter((name) => first.includes(name))).toBeEmpty();
+});
+
+test.each(DESTINATIONS)("%s has another recipient if its %s differs", (kind, key) => {
+  const [first, second] = [1, 2].map((n) => receiversOf(kind, { [key]: recipient(kind, key, n) }));
   expect(second.filter((name) => !first.includes(name))).not.toBeEmpty();
 });

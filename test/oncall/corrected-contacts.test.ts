@@ -49,6 +49,12 @@ test.each([
   ["a reformatted phone number", call("+15005550101"), call("+1 500 555 0101"), "+15005550101"],
   ["another Pushover sound", pushover("key1"), pushover("key1", { sound: "siren" }), "key1"],
   [
+    "another spelling of a Slack member ID",
+    slack("U01ANNA0001"),
+    slack("@U01ANNA0001"),
+    "@U01ANNA0001",
+  ],
+  [
     "another Slack icon",
     slack("U01ANNA0001"),
     slack("U01ANNA0001", { "icon-emoji": ":fire:" }),
