@@ -68,6 +68,8 @@ export class SenderBacklogs {
   readonly #deps: SenderBacklogsDeps;
   readonly #startedMs: number;
   readonly #hosts = new Map<HostKey, HostProgress>();
+  /** Marks the series whose host did not fit into `#hosts`. A new mark makes them try again. */
+  #overflow = { isTracked: false };
   /** By measurement, for those that were asked for since the last review. */
   readonly #watermarks = new Map<string, number>();
   /** The senders that were refused or busy since the last review, and how long they were shut out. */
@@ -247,6 +249,7 @@ export class SenderBacklogs {
       }
       for (const index of series) host.addSeries(from.series(index));
     }
+    this.#overflow = { isTracked: false };
     this.#review(arrival.monoMs, undefined);
   }
 
@@ -263,11 +266,13 @@ export class SenderBacklogs {
   #hostOf({ series, timeMs }: Point, arrival: Arrival): HostProgress | undefined {
     const cached = series.host as HostProgress | undefined;
     if (cached?.isTracked === true) return cached;
+    if (cached === this.#overflow) return undefined;
     const key = hostOf(series);
     // Series without a host tag get only half of the table, so that they cannot crowd out hosts.
     const hasRoom = this.#hosts.size < TRACKED_HOSTS_MAX / (typeof key === "string" ? 1 : 2);
     const host = this.#hosts.get(key) ?? (hasRoom ? this.#add(key, timeMs, arrival) : undefined);
-    host?.addSeries(series);
+    if (host === undefined) series.host = this.#overflow;
+    else host.addSeries(series);
     return host;
   }
 
@@ -329,6 +334,7 @@ export class SenderBacklogs {
       if (nowMs - host.arrivedMs <= 2 * HOST_INTERVAL_MS_MAX) continue;
       host.isTracked = false;
       this.#hosts.delete(host.key);
+      this.#overflow = { isTracked: false };
     }
     if (!this.hasHosts) this.close();
   }

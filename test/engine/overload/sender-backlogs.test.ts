@@ -1,5 +1,7 @@
 import { expect, test } from "bun:test";
+import { HOST_INTERVAL_MS_MAX, TRACKED_HOSTS_MAX } from "#engine/limits.ts";
 import { SenderBacklogs } from "#engine/overload/sender-backlogs.ts";
+import { VirtualClock } from "#lib/clock.ts";
 import { logTo } from "#lib/log.ts";
 import { point } from "#test/support/points.ts";
 
@@ -23,4 +25,18 @@ test("the watermark of a measurement follows the host that is furthest behind", 
   write("b", 20);
   second++;
   expect(watermark()).toBe(20);
+});
+
+test("a host beyond the limit is tracked once the others have expired", () => {
+  const clock = new VirtualClock();
+  const backlogs = new SenderBacklogs({ clock, log: logTo(() => {}), fellBehind() {} });
+  const pointOf = (host) => point("m", { host }, { v: 1 }, 0);
+  const others = Array.from({ length: TRACKED_HOSTS_MAX }, (_, i) => pointOf(`h${i}`));
+  const late = pointOf("late");
+  const isTracked = () => [...backlogs.hosts].some(({ key }) => key === "late");
+  backlogs.recordWrite([...others, late], "relay");
+  expect(isTracked()).toBe(false);
+  clock.advance(3 * HOST_INTERVAL_MS_MAX);
+  backlogs.recordWrite([late], "relay");
+  expect(isTracked()).toBe(true);
 });
