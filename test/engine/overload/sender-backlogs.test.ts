@@ -34,7 +34,8 @@ test("a host beyond the limit is tracked once the others have expired", () => {
   const others = Array.from({ length: TRACKED_HOSTS_MAX }, (_, i) => pointOf(`h${i}`));
   const late = pointOf("late");
   const isTracked = () => [...backlogs.hosts].some(({ key }) => key === "late");
-  backlogs.recordWrite([...others, late], "relay");
+  backlogs.recordWrite(others, "relay");
+  backlogs.recordWrite([late], "relay");
   expect(isTracked()).toBe(false);
   clock.advance(3 * HOST_INTERVAL_MS_MAX);
   backlogs.recordWrite([late], "relay");
