@@ -59,6 +59,8 @@ const OWN_PROCESS: readonly string[] = [
   "test/engine/idle-groups.test.ts",
   "test/engine/nodes/late-periods.test.ts",
   "test/engine/nodes/query-periods.test.ts",
+  "test/engine/overload/sender-backlogs.test.ts",
+  "test/engine/overload/shared-windows.test.ts",
   "test/engine/sliced-snapshots.test.ts",
   "test/engine/snapshot-segments.test.ts",
   "test/engine/snapshots.test.ts",
