@@ -116,7 +116,8 @@ describe.skipIf(missing !== undefined)(`history in the pages ${missing ?? ""}`, 
     const lane = page.locator(".lane.values");
     await lane.getByText("critical > 90").waitFor();
     // The chart covers the time since the alert fired.
-    expect((await lane.locator("path").getAttribute("d"))?.split("L")).toHaveLength(5);
+    // A path moves to its first point, and then draws a line to each of its five points.
+    expect((await lane.locator("path").getAttribute("d"))?.match(/[ML]/g)?.join("")).toBe("MLLLLL");
     expect(await accessibilityViolations(page)).toEqual([]);
     expect(faults).toEqual([]);
     await page.close();

@@ -149,7 +149,7 @@ describe.skipIf(telegrafMissing() !== undefined)("a real Telegraf", () => {
     );
     let isFlooding = true;
     let n = 0;
-    const flood = Array.from({ length: 16 }, async () => {
+    const flooder = async () => {
       while (isFlooding) {
         const body = Array.from({ length: 5_000 }, () => `flood v=${(++n * 7919) % 1009}`).join(
           "\n",
@@ -158,10 +158,13 @@ describe.skipIf(telegrafMissing() !== undefined)("a real Telegraf", () => {
         await (await fetch(`${url}/write?db=telegraf`, { method: "POST", body, headers })).text();
         await Bun.sleep(50);
       }
-    });
+    };
+    const flood = Array.from({ length: 16 }, flooder);
     let written = 0;
     const writing = (async () => {
       for (; isFlooding; written++) {
+        // A faster machine needs more writers to be overloaded.
+        flood.push(flooder());
         await site.count(1);
         await Bun.sleep(200);
       }
@@ -170,7 +173,8 @@ describe.skipIf(telegrafMissing() !== undefined)("a real Telegraf", () => {
       await failed(site.telegraf, /503|overloaded/);
     } finally {
       isFlooding = false;
-      await Promise.all([...flood, writing]);
+      await writing;
+      await Promise.all(flood);
     }
     expect(await site.counts()).toEqual(each(written));
   });

@@ -76,8 +76,10 @@ test.skipIf(missing !== undefined)(
       { global: { scrape_interval: "2s" }, scrape_configs },
       (directory) => [`--storage.tsdb.path=${directory}/data`],
     );
-    await until("both targets were scraped", async () => {
-      const response = await fetch(`http://${prometheus.address}/api/v1/query?query=sum(up)`);
+    // Until then, `apply` says that `rate()` has too few samples.
+    await until("both targets were scraped twice", async () => {
+      const query = encodeURIComponent("count(sum_over_time(up[1m]) >= 2)");
+      const response = await fetch(`http://${prometheus.address}/api/v1/query?query=${query}`);
       return (await response.text()).includes('"2"]');
     });
     const home = scratch();
