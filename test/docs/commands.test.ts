@@ -42,6 +42,7 @@ const KNOWN: Readonly<Record<string, string>> = {
   "kapacitor [-url http://HOST:9092] COMMAND": "kapacitor -url http://HOST:9092 COMMAND",
   "kapacitor help TOPIC": "kapacitor help window",
   "kapacitor alert ack ShopDown": "kapacitor alert ack disk",
+  "kapacitor alert trace ShopDown": "kapacitor alert trace disk",
   "kapacitor oncall rehearse primary": "kapacitor oncall rehearse night",
   "kapacitor oncall pause primary -from 2027-12-25 -for 1d":
     "kapacitor oncall pause night -from 2027-12-25 -for 1d",
