@@ -59,8 +59,6 @@ const OWN_PROCESS: readonly string[] = [
   "test/engine/idle-groups.test.ts",
   "test/engine/nodes/late-periods.test.ts",
   "test/engine/nodes/query-periods.test.ts",
-  "test/engine/overload/sender-backlogs.test.ts",
-  "test/engine/overload/shared-windows.test.ts",
   "test/engine/sliced-snapshots.test.ts",
   "test/engine/snapshot-segments.test.ts",
   "test/engine/snapshots.test.ts",
@@ -115,7 +113,13 @@ export function batchesOf(files: readonly string[]): readonly (readonly string[]
   return [...Map.groupBy(files, keyOf).values()];
 }
 
-/** The large simulators have a process each, because together they would finish long after the rest. */
+/**
+ * The large simulators have a process each, because together they would finish long after the rest.
+ * So do the engine's largest folders, which together would need too much memory.
+ */
 export function folderOf(file: string): string {
-  return /^test\/(sim\/(edits|histories|reference)|[^/]+)\//.exec(file)?.[0] ?? file;
+  return (
+    /^test\/(sim\/(edits|histories|reference)|engine\/(nodes|overload)|[^/]+)\//.exec(file)?.[0] ??
+    file
+  );
 }
