@@ -7,7 +7,7 @@ import { startTasks } from "#daemon/features.ts";
 import type { Tasks } from "#daemon/start/tasks.ts";
 import type { AlertService } from "#delivery/alert-service.ts";
 import type { InProcessEngine } from "#engine/engine-host.ts";
-import type { BatchSource } from "#engine/io-ports.ts";
+import type { BatchSource, IoPorts } from "#engine/io-ports.ts";
 import { oncall } from "#handlers/kinds/oncall.ts";
 import { publish } from "#handlers/kinds/publish.ts";
 import type { Log } from "#lib/log.ts";
@@ -36,6 +36,7 @@ export interface ServerDeps {
   readonly partitioned?: readonly Dbrp[];
   readonly log: Log;
   queries?(clock: MemberClock): BatchSource;
+  readonly posts?: IoPorts["posts"];
   canConnect?(): Promise<boolean>;
   onStorageOperation(name: string): void;
 }
@@ -80,7 +81,10 @@ export class Server implements Program {
       canConnect: deps.canConnect,
       handlerKinds: [receivers.kindFor(member, clock), oncall, publish, ...(deps.moreKinds ?? [])],
       limits: { attemptTimeoutMs: ATTEMPT_TIMEOUT_MS },
-      io: deps.queries && { queries: deps.queries(clock) },
+      io: {
+        ...(deps.queries && { queries: deps.queries(clock) }),
+        ...(deps.posts && { posts: deps.posts }),
+      },
       partitioned,
     });
     const { features, registry } = this.#wired;
