@@ -59,7 +59,7 @@ export class HealthAggregator {
   readonly #seen = new Map<string, number>();
   /** Alerts raised so recently that the topic may not have them yet. */
   readonly #raised = new Map<string, { readonly level: Level; readonly atMs: number }>();
-  /** The subjects that the text of each firing alert describes. */
+  /** The subjects, or else the items, that the text of each firing alert describes. */
   #described = new Map<string, readonly string[]>();
   readonly #followUps: FollowUps | undefined;
   #sinceMs: number | undefined;
@@ -107,12 +107,13 @@ export class HealthAggregator {
     const described = new Map<string, readonly string[]>();
     for (const [id, issue] of now) {
       this.#seen.set(id, nowMs);
-      const { level, subjects } = issue;
+      const { items, level, subjects } = issue;
+      const named = subjects ?? items?.toSorted();
       const isRaised = this.#levelOf(id, known.get(id)?.level ?? OK, nowMs) === level;
       if (!isRaised || (id === SUMMARY_ID && repeatsSummary)) changes.push({ id, level, issue });
-      else if (issue.hasFigures || !Bun.deepEquals(subjects, this.#described.get(id)))
+      else if (issue.hasFigures || !Bun.deepEquals(named, this.#described.get(id)))
         changes.push({ id, level, issue, isRevision: true });
-      if (subjects !== undefined) described.set(id, subjects);
+      if (named !== undefined) described.set(id, named);
     }
     this.#described = described;
     const undecided = this.#undecided(members, nowMs);

@@ -108,3 +108,17 @@ test("missed reports resolve nothing for as long as a restart can take", () => {
   expect(world.step({ a: [] }, RESTART_MS / STEP_MS - 1)).toEqual([]);
   expect(world.step({ a: [] }, 9)).toEqual(["handler:h 0"]);
 });
+
+test("the items of a member that reports later revise the alert's text once, and notify nobody", () => {
+  const aggregator = new HealthAggregator();
+  const members = ["a", "b"].map((id) => ({ id, isThere: true }));
+  const split = (items) => [{ kind: "input", name: "split", level: WARNING, message: "", items }];
+  aggregator.report("a", split(["cpu"]), 0);
+  const firing = aggregator.changes([], members, 0);
+  aggregator.report("b", split(["disk", "mem"]), 1);
+  expect(aggregator.changes(firing, members, 1)).toMatchObject([
+    { isRevision: true, issue: { items: ["cpu", "disk", "mem"] } },
+  ]);
+  aggregator.report("b", split(["mem", "disk"]), 2);
+  expect(aggregator.changes(firing, members, 2)).toEqual([]);
+});
