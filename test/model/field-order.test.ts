@@ -53,7 +53,8 @@ function read(lines: readonly string[], wanted: true | readonly string[]) {
   const reader = new LineProtocolReader(new SeriesTable());
   const cursor = reader.open(Buffer.from(lines.join("\n")), { ...OPTIONS, wants: () => wanted });
   while (!cursor.next(3));
-  return cursor.points.map((_, i) => cursor.whole(i));
+  const defers = Array.isArray(wanted) && wanted.includes(DEFER_OTHERS);
+  return defers ? cursor.points.map((_, i) => cursor.whole(i)) : cursor.points;
 }
 
 test("fields in any order, subset and type are read as the full parser reads them", () => {

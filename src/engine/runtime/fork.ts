@@ -93,6 +93,11 @@ export class Fork {
   readonly #emptyRpReaders = new Map<string, Set<ForkTarget>>();
   #version = 0;
 
+  /** Changes whenever the fields that the targets read may have changed. */
+  get version(): number {
+    return this.#version;
+  }
+
   /** The retention policy of points that are written to `db` without one. */
   defaultRp(db: string): string {
     return this.#emptyRpReaders.has(db) ? "" : "autogen";

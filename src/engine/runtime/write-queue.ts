@@ -71,6 +71,8 @@ interface Job extends QueuedWrite {
   readonly fail: (error: unknown) => void;
   /** Also used to parse deferred fields while the points are pushed. */
   cursor: PointCursor | undefined;
+  /** The version of the fork when parsing began, whose tasks chose the fields of the points. */
+  forkVersion: number;
   /** Set when the whole body has been read. */
   written: readonly Point[] | undefined;
   /** The written points, and then those of each loopback round. */
@@ -220,6 +222,7 @@ export class WriteQueue {
         resolve,
         fail,
         cursor: undefined,
+        forkVersion: 0,
         written: undefined,
         points: undefined,
         next: 0,
@@ -325,7 +328,7 @@ export class WriteQueue {
     if (job.points === undefined) return this.#read(job);
     const { points } = job;
     this.pushed = job.chunk;
-    job.next = this.#push(points, job.next, job.cursor);
+    job.next = this.#push(points, job.next, job.cursor, job);
     this.pushed = undefined;
     if (job.next < points.length) return true;
     if (this.#master.hasLoopback && job.rounds < LOOPBACK_ROUNDS_AWAITED) {
@@ -341,12 +344,22 @@ export class WriteQueue {
   }
 
   /** Pushes the next run of points into the tasks, and returns the index after it. */
-  #push(points: readonly Point[], first: number, parsed: ParsedPoints | undefined): number {
+  #push(
+    points: readonly Point[],
+    first: number,
+    parsed: ParsedPoints | undefined,
+    { forkVersion }: Job,
+  ): number {
     const { clock } = this.#services;
     const limit = Math.min(points.length, first + this.#run.points);
     const end = this.#master.fork.runEnd(points, first, limit);
     const start = clock.monoMs();
-    this.#master.pushRun(points, first, end, parsed);
+    if (forkVersion === this.#master.fork.version) this.#master.pushRun(points, first, end, parsed);
+    else {
+      // A task that has started since may read fields that the parser has skipped.
+      const whole = points.slice(first, end).map((point, i) => parsed?.whole?.(first + i) ?? point);
+      this.#master.pushRun(whole, 0, whole.length);
+    }
     const tookMs = clock.monoMs() - start;
     if (end > first) this.#run.took(end - first, tookMs);
     // Storing and routing the alerts of such a run takes as long again, in the next iteration.
@@ -372,7 +385,7 @@ export class WriteQueue {
   }
 
   #pushJoined(lane: Lane, joined: JoinedWrites<Job>): boolean {
-    joined.next = this.#push(joined.points, joined.next, joined);
+    joined.next = this.#push(joined.points, joined.next, joined, joined.writes[0] as Job);
     if (joined.next < joined.points.length) return true;
     lane.joined = undefined;
     for (const job of joined.writes) this.#finish(job);
@@ -390,6 +403,7 @@ export class WriteQueue {
       this.#begun++;
       if (chunk.ticket?.begin() === false) return this.#reject(job, { kind: "overloaded" });
       this.#services.backlogs?.refresh(nowMs);
+      job.forkVersion = this.#master.fork.version;
       job.cursor = this.#open(chunk);
     }
     const { cursor } = job;

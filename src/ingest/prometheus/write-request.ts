@@ -190,9 +190,9 @@ export class WriteRequestCursor implements PointCursor {
     this.lines++;
     if (Number.isNaN(value)) return;
     measurement.count.points++;
-    const wanted = this.#reading.wants(series);
-    measurement.fields = measurement.fields.take(SHAPE, [value], wanted);
-    if (wanted !== false) this.points.push(measurement.fields.point(series, timeMs, 0));
+    const isWanted = this.#reading.wants(series) !== false;
+    measurement.fields = measurement.fields.take(SHAPE, [value], isWanted);
+    if (isWanted) this.points.push(measurement.fields.point(series, timeMs, 0));
   }
 
   #refuse(problem: string): void {

@@ -16,6 +16,8 @@ export class ChainedCursor implements PointCursor {
   firstBad = 0;
   recoded = 0;
   readonly #parts: readonly (() => PointCursor)[];
+  /** For each point: its cursor, if that can omit fields, and the index of its first point. */
+  readonly #origins: ({ readonly cursor: PointCursor; readonly first: number } | undefined)[] = [];
   #at = 0;
   #cursor: PointCursor | undefined;
 
@@ -39,8 +41,18 @@ export class ChainedCursor implements PointCursor {
     return this.#at === this.#parts.length;
   }
 
-  #add({ points, lines, bad, errors, recoded }: PointCursor): void {
-    for (const point of points) this.points.push(point);
+  whole(index: number): Point {
+    const origin = this.#origins[index];
+    return origin?.cursor.whole?.(index - origin.first) ?? (this.points[index] as Point);
+  }
+
+  #add(cursor: PointCursor): void {
+    const { points, lines, bad, errors, recoded } = cursor;
+    const origin = cursor.whole && { cursor, first: this.points.length };
+    for (const point of points) {
+      this.points.push(point);
+      this.#origins.push(origin);
+    }
     this.lines += lines;
     this.recoded += recoded;
     if (bad > 0) this.#refuse(bad, errors);

@@ -50,9 +50,9 @@ export class FieldDictionary {
     return this.#keys.longest;
   }
 
-  /** True if the scanned line has further fields that may be needed later. */
+  /** True if the point that was just read has further fields that may be needed later. */
   get hasDeferred(): boolean {
-    return this.#selection.defers && this.#wanted < this.#count;
+    return this.#wanted < this.#count;
   }
 
   /** The last type of each field. */
@@ -105,6 +105,7 @@ export class FieldDictionary {
     const line = this.#nextLine();
     let field = this.#first;
     this.#wanted = 0;
+    this.#count = names.length;
     for (let i = 0; i < names.length; i++) {
       if (field?.name !== names[i]) field = this.#byName.get(names[i] as string);
       if (field === undefined) return this.#learn(names).take(list, values, wanted);

@@ -9,7 +9,6 @@
 import { FIELD_SET_NAMES_MAX } from "../limits.ts";
 import { type FieldType, internShape, type Shape } from "../shape.ts";
 import { type KnownField, TYPES } from "./field-keys.ts";
-import { DEFER_OTHERS } from "./point-cursor.ts";
 
 /** All fields, none, or the named ones. */
 export type WantedFields = boolean | readonly string[];
@@ -32,8 +31,6 @@ export class FieldSelection {
   readonly wanted: WantedFields;
   /** By field ID: the ID if the field is wanted, or else `UNWANTED` or `DEFERRED`. */
   readonly slots: number[] = [];
-  /** True if the other fields may be converted lazily. */
-  readonly defers: boolean;
   readonly #known: readonly KnownField[];
   /** By a hash that does not depend on the order. A collision replaces the entry. */
   #sets: Map<number, FieldSet> | undefined;
@@ -43,7 +40,6 @@ export class FieldSelection {
   /** `known` is the dictionary's list of fields, which grows. */
   constructor(wanted: WantedFields, known: readonly KnownField[]) {
     this.wanted = wanted;
-    this.defers = typeof wanted !== "boolean" && wanted.includes(DEFER_OTHERS);
     this.#known = known;
   }
 
@@ -53,7 +49,7 @@ export class FieldSelection {
     while (slots.length < this.#known.length) {
       const { name, id } = this.#known[slots.length] as KnownField;
       const isWanted = typeof wanted === "boolean" ? wanted : wanted.includes(name);
-      slots.push(isWanted ? id : this.defers ? DEFERRED : UNWANTED);
+      slots.push(isWanted ? id : wanted === false ? UNWANTED : DEFERRED);
     }
   }
 

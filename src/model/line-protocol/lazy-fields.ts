@@ -14,7 +14,7 @@ const NEWLINE = 10;
 
 export class LazyFields {
   readonly #body: Uint8Array;
-  readonly #view: DataView;
+  #view: DataView | undefined;
   /** Offset after the last newline. Scanners need no bounds checks before it. */
   readonly #end: number;
   readonly #dictionaries: (FieldDictionary | undefined)[] = [];
@@ -22,7 +22,6 @@ export class LazyFields {
 
   constructor(body: Uint8Array) {
     this.#body = body;
-    this.#view = new DataView(body.buffer, body.byteOffset, body.byteLength);
     this.#end = body.lastIndexOf(NEWLINE) + 1;
   }
 
@@ -41,6 +40,7 @@ export class LazyFields {
     const fields = this.#dictionaries[index];
     if (fields === undefined) return undefined;
     const at = this.#offsets[index] as number;
+    this.#view ??= new DataView(this.#body.buffer, this.#body.byteOffset, this.#body.byteLength);
     if (fields.scan(this.#body, this.#view, at, this.#end, true) === UNKNOWN) {
       // The last line has no trailing newline, so parse a copy that has one.
       const tail = new Uint8Array(this.#body.length - at + 1);

@@ -21,7 +21,7 @@ import { type LinePrecision, PRECISION_NS } from "./format.ts";
 import { LazyFields } from "./lazy-fields.ts";
 import { lineEnd, type ParsedLine, parseLine, parsePlainKey, skipBlank } from "./line.ts";
 import { POWERS } from "./number.ts";
-import { DEFER_OTHERS, type FieldFilter, type PointCursor } from "./point-cursor.ts";
+import type { FieldFilter, PointCursor } from "./point-cursor.ts";
 import { scanKey } from "./scan.ts";
 import { sameBytes } from "./words.ts";
 
@@ -141,6 +141,8 @@ export class LineProtocolCursor implements PointCursor {
   /** Offset in the body of the buffer being parsed. Nonzero only in `#fastTail`. */
   #shift = 0;
   #left: LazyFields | undefined;
+  /** The complete points, by index, of the lines that only the full parser can read. */
+  #parsedWhole: Map<number, Point> | undefined;
   /** Bytes that invalid lines have swallowed, and that were then read again. */
   #rescanned = 0;
   /** Timestamp of the current line, set by `#stamp`. */
@@ -263,7 +265,7 @@ export class LineProtocolCursor implements PointCursor {
 
   whole(index: number): Point {
     const point = this.points[index] as Point;
-    return this.#left?.whole(point, index) ?? point;
+    return this.#left?.whole(point, index) ?? this.#parsedWhole?.get(index) ?? point;
   }
 
   /**
@@ -473,10 +475,14 @@ export class LineProtocolCursor implements PointCursor {
 
   #emitParsed({ series, measurement }: SeriesEntry, parsed: ParsedLine): void {
     const wanted = this.#wants === undefined ? true : this.#wants(series);
-    const defers = typeof wanted !== "boolean" && wanted.includes(DEFER_OTHERS);
-    measurement.fields = measurement.fields.take(parsed, parsed.values, defers || wanted);
+    measurement.fields = measurement.fields.take(parsed, parsed.values, wanted);
     const { ms, ns } = parsed.time ?? this.#now;
-    if (wanted !== false) this.points.push(measurement.fields.point(series, ms, ns));
+    if (wanted === false) return;
+    const index = this.points.push(measurement.fields.point(series, ms, ns)) - 1;
+    if (!measurement.fields.hasDeferred) return;
+    measurement.fields = measurement.fields.take(parsed, parsed.values, true);
+    this.#parsedWhole ??= new Map();
+    this.#parsedWhole.set(index, measurement.fields.point(series, ms, ns));
   }
 }
 

@@ -15,16 +15,13 @@ import type { SeriesSpace } from "../series-table.ts";
  */
 export type FieldFilter = (series: Series) => boolean | readonly string[];
 
-/**
- * Include this in a list of wanted fields to make the other fields available later through `whole`.
- * Only line protocol converts fields lazily.
- */
+/** Marks a list of wanted fields whose reader gets the other fields later, through `whole`. */
 export const DEFER_OTHERS = "\0later";
 
 export interface ParsedPoints {
   /** The wanted points so far, in order. */
   readonly points: readonly Point[];
-  /** Returns `points[index]` with all fields of its line, if `DEFER_OTHERS` was requested. */
+  /** Returns `points[index]` with all its fields. Absent if the cursor never omits a field. */
   whole?(index: number): Point;
 }
 

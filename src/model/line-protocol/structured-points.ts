@@ -100,6 +100,8 @@ export class StructuredPointsCursor<T = StructuredPoint> implements PointCursor 
   readonly #points: readonly T[];
   readonly #reading: PointReading;
   readonly #read: (sent: T) => StructuredPoint | undefined;
+  /** The originals of the points that lack fields, by their index in `points`. */
+  readonly #originals = new Map<number, StructuredPoint>();
   #at = 0;
 
   /**
@@ -131,7 +133,17 @@ export class StructuredPointsCursor<T = StructuredPoint> implements PointCursor 
     return this.#at === this.#points.length;
   }
 
-  #take({ series: sent, shape, values, timeMs, timeNs }: StructuredPoint): void {
+  whole(index: number): Point {
+    const point = this.points[index] as Point;
+    const original = this.#originals.get(index);
+    if (original === undefined) return point;
+    const home = point.series.home as Measurement;
+    home.fields = home.fields.take(original.shape, original.values, true);
+    return home.fields.point(point.series, point.timeMs, point.timeNs);
+  }
+
+  #take(original: StructuredPoint): void {
+    const { series: sent, shape, values, timeMs, timeNs } = original;
     if (!isTime(timeMs)) throw new Error(`a time of ${sent.name} is out of range`);
     const series = sent.in(this.#reading.space);
     const home = series.home as Measurement;
@@ -139,6 +151,8 @@ export class StructuredPointsCursor<T = StructuredPoint> implements PointCursor 
     home.count.points++;
     this.lines++;
     home.fields = home.fields.take(shape, values, wanted);
-    if (wanted !== false) this.points.push(home.fields.point(series, timeMs, timeNs));
+    if (wanted === false) return;
+    if (home.fields.hasDeferred) this.#originals.set(this.points.length, original);
+    this.points.push(home.fields.point(series, timeMs, timeNs));
   }
 }
