@@ -18,6 +18,7 @@ import {
   isSeeded,
   isSlow,
   needsBinary,
+  needsMorePrograms,
   testFiles,
 } from "./testing/tiers.ts";
 
@@ -26,6 +27,7 @@ const { flags, values, rest } = scriptArguments({
   description: "Runs the default tier: structure, types, lint, the build, and the quick tests.",
   arguments: {
     "--slow": "runs all other tests instead",
+    "--slow-units": "runs the slow tier's unit tests and simulators that need no further program",
     "--full": "runs the default tier and the slow tier",
     "--soak MINUTES": "runs fuzzers and simulators with new seeds for this long",
     "--shard I/N": "runs one of N parts of the selected tests",
@@ -41,8 +43,8 @@ const PROGRESS_MS = 15_000;
 
 const soakMinutes = positiveNumber("--soak");
 const isFullSize = FULL || flags.has("--full-size");
-const isDefaultTier =
-  rest.length === 0 && !isFullSize && !flags.has("--slow") && !flags.has("--full");
+const isOnlySlow = flags.has("--slow") || flags.has("--slow-units");
+const isDefaultTier = rest.length === 0 && !isFullSize && !isOnlySlow && !flags.has("--full");
 const batches =
   shardOf(slowestFirst(batchesOf(selectedFiles())), values.get("--shard") ?? "1/1") ??
   usageError("--shard takes a part and the number of parts, such as 2/4");
@@ -55,16 +57,17 @@ const failures: string[] = [];
 const running = new Set<readonly string[]>();
 let passed = 0;
 
-const checks = rest.length > 0 || flags.has("--slow") || soakMinutes !== undefined ? [] : check();
+const checks = rest.length > 0 || isOnlySlow || soakMinutes !== undefined ? [] : check();
 const advice = installServers({
-  tier: soakMinutes === undefined && files.some(isSlow) ? "slow" : "default",
+  tier: soakMinutes === undefined && files.some(needsMorePrograms) ? "slow" : "default",
   mayInstall: !flags.has("--no-install") && files.some((file) => needsBinary(file) || isSlow(file)),
 });
-const isBuilt =
-  !files.some(needsBinary) ||
-  (await step("build", () => command(process.execPath, "scripts/build.ts")));
+const built = files.some(needsBinary)
+  ? step("build", () => command(process.execPath, "scripts/build.ts"))
+  : Promise.resolve(true);
 setInterval(printProgress, PROGRESS_MS);
-if (isBuilt) await (soakMinutes === undefined ? runOnce() : soak(soakMinutes));
+if (soakMinutes === undefined) await runOnce();
+else if (await built) await soak(soakMinutes);
 await Promise.all(checks);
 if (flags.has("--times")) printTimes();
 printSummary();
@@ -88,6 +91,8 @@ function selectedFiles(): readonly string[] {
   if (soakMinutes !== undefined) return named.filter(isSeeded);
   if (flags.has("--full")) return named;
   if (flags.has("--slow")) return named.filter((file) => isSlow(file) || hasRepeats(file));
+  if (flags.has("--slow-units"))
+    return named.filter((file) => isSlow(file) && !needsMorePrograms(file));
   return rest.length > 0 ? named : named.filter((file) => !isSlow(file));
 }
 
@@ -131,12 +136,22 @@ async function command(...args: string[]): Promise<void> {
 
 async function runOnce(): Promise<void> {
   const run = async (batch: readonly string[]): Promise<void> => {
+    if (batch.some(needsBinary) && !(await built)) return;
     running.add(batch);
     record(await runBatch(batch, { isDefaultTier, isFullSize }));
     running.delete(batch);
   };
-  await inParallel(batches.filter((batch) => !isRealTime(batch)).values(), workers, run);
+  await inParallel(readyFirst(batches.filter((batch) => !isRealTime(batch))), workers, run);
   await inParallel(batches.filter(isRealTime).values(), workers, run);
+}
+
+/** While the build runs, batches that need no binary go first. */
+function* readyFirst(waiting: (readonly string[])[]): Generator<readonly string[]> {
+  while (waiting.length > 0) {
+    const isBuilding = Bun.peek.status(built) === "pending";
+    const ready = waiting.findIndex((batch) => !isBuilding || !batch.some(needsBinary));
+    yield* waiting.splice(Math.max(ready, 0), 1);
+  }
 }
 
 /** Each file gets a new process for each seed, so that memory does not grow with the duration. */

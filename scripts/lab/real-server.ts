@@ -3,13 +3,15 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { checkDeclared, SEARCH_PATH } from "./programs.ts";
 import { until } from "./until.ts";
 
 /**
  * The reason why tests with this program cannot run here, or `undefined`. Throws when
- * KAPACITOR_TEST_REQUIRE=1.
+ * KAPACITOR_TEST_REQUIRE=1, and if the tier does not declare the program.
  */
 export function missingProgram(program: string, needsRoot = false): string | undefined {
+  checkDeclared(program);
   const isThere = programPath(program) !== null;
   if (isThere && (!needsRoot || process.getuid?.() === 0)) return undefined;
   const reason = isThere ? `only root may start ${program}` : `no ${program} on the PATH`;
@@ -17,16 +19,8 @@ export function missingProgram(program: string, needsRoot = false): string | und
   return reason;
 }
 
-/** Holds the packages that are unpacked rather than installed. */
-export const UNPACKED = join(import.meta.dir, "../../.cache/programs");
-
-/** Holds MySQL's own programs. On the PATH, their names belong to MariaDB. */
-export const MYSQL_BIN = join(UNPACKED, "mysql/bin");
-
-/** Finds a program. Debian installs some servers in directories that are only on root's PATH. */
 export function programPath(program: string): string | null {
-  const PATH = `${process.env["PATH"] ?? ""}:/usr/sbin:/usr/bin:/usr/lib/postgresql/15/bin:${UNPACKED}/usr/bin:${UNPACKED}/conda/bin`;
-  return Bun.which(program, { PATH });
+  return Bun.which(program, { PATH: SEARCH_PATH });
 }
 
 /** Debian renames Alertmanager. One with its own name is usually newer. */

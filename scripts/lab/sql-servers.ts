@@ -5,7 +5,8 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { SQL } from "bun";
 import { freePort } from "./lab.ts";
-import { MYSQL_BIN, programPath } from "./real-server.ts";
+import { MYSQL_BIN } from "./programs.ts";
+import { programPath } from "./real-server.ts";
 import { until } from "./until.ts";
 
 export type SqlKind = "postgres" | "mariadb" | "mysql";

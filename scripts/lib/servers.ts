@@ -4,68 +4,13 @@
  */
 
 import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
-import { MYSQL_BIN, programPath, UNPACKED } from "../lab/real-server.ts";
+import { CONDA, type Packages, TIERS, UNPACKED } from "../lab/programs.ts";
+import { programPath } from "../lab/real-server.ts";
 
-type Packages = Readonly<Record<string, string>>;
 type Entry = readonly [program: string, name: string];
 
-/** The package of each program. */
-const DEFAULT: Packages = {
-  "chromium-headless-shell": "chromium-headless-shell",
-  curl: "curl",
-  faketime: "faketime",
-  influxd: "influxdb",
-  ip: "iproute2",
-  kcat: "kcat",
-  openssl: "openssl",
-  promtool: "prometheus",
-};
-
-const BENCH: Packages = {
-  ...DEFAULT,
-  nft: "nftables",
-  prometheus: "prometheus",
-  "prometheus-alertmanager": "prometheus-alertmanager",
-  "prometheus-node-exporter": "prometheus-node-exporter",
-};
-
-const SLOW: Packages = {
-  ...BENCH,
-  collectd: "collectd-core",
-  debootstrap: "debootstrap",
-  "docker-compose": "docker-compose",
-  exim4: "exim4-daemon-light",
-  initdb: "postgresql-15",
-  "mariadb-install-db": "mariadb-server",
-  mosquitto: "mosquitto",
-  nginx: "nginx",
-  podman: "podman",
-  "prometheus-blackbox-exporter": "prometheus-blackbox-exporter",
-  rpmbuild: "rpm",
-  "systemd-nspawn": "systemd-container",
-  vmalert: "victoria-metrics",
-};
-
-/**
- * The slow tier's programs that Debian lacks, with their conda-forge packages, by environment. MySQL
- * has its own, because its dependencies would shadow other programs, and MariaDB uses its names.
- */
-const CONDA: Readonly<Record<string, Packages>> = {
-  conda: {
-    etcd: "etcd",
-    helm: "kubernetes-helm",
-    "kube-apiserver": "kubernetes-server",
-    mailpit: "mailpit",
-    ntfy: "ntfy",
-    "oauth2-proxy": "oauth2-proxy",
-  },
-  mysql: { [`${MYSQL_BIN}/mysqld`]: "mysql-server", [`${MYSQL_BIN}/mysql`]: "mysql-client" },
-};
-
-const TIERS = { default: DEFAULT, bench: BENCH, slow: SLOW };
-
 /** Installing their packages would start a service, so they are unpacked into the checkout. */
-const ONLY_UNPACKED = new Set(["influxd", "promtool"]);
+const ONLY_UNPACKED = new Set(["influxd"]);
 
 interface InstallOptions {
   readonly tier?: keyof typeof TIERS;
@@ -104,7 +49,7 @@ function installFromConda(
     `${UNPACKED}/${environment}`,
     "-c",
     "conda-forge",
-    ...Object.values(packages),
+    ...new Set(Object.values(packages)),
   ];
   if (mayInstall && Bun.which("micromamba") !== null) Bun.spawnSync(command, { stderr: "inherit" });
   return missingPackages(packages).length === 0 ? [] : [`To run all tests: ${command.join(" ")}`];

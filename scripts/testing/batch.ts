@@ -4,7 +4,8 @@ import { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmSync } from
 import { leakedLines, logsOf } from "../lab/daemon-log.ts";
 import { timeoutOf } from "../lab/time-limits.ts";
 import { readReport, type TestReport } from "./report.ts";
-import { folderOf, needsBinary } from "./tiers.ts";
+import { restrictedEnvironment } from "./restricted-path.ts";
+import { folderOf, needsBinary, needsMorePrograms } from "./tiers.ts";
 
 const OUTPUT = ".cache/test/output";
 const MEMORY_MIB_MAX = 2048;
@@ -59,6 +60,8 @@ export async function runBatch(
       stdio: ["ignore", output, output],
       env: {
         ...process.env,
+        // Servers and packaging tools call many programs of their own, so they keep the whole PATH.
+        ...(needsMorePrograms(first) ? {} : restrictedEnvironment()),
         // Logs and cron schedules use local time. A test that needs another zone sets it itself.
         TZ: "UTC",
         KAPACITOR_TEST_TIER: isDefaultTier ? "default" : "",

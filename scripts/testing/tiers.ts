@@ -20,8 +20,17 @@ const MAIN_JOBS: readonly string[] = [
   "test/released/released.test.ts",
 ];
 
-/** Other files that take long, or need a server that the default tier does not install. */
+/** Unit tests that need a server that the default tier does not install. */
+const MORE_PROGRAMS: readonly string[] = [
+  "test/conformance/other-protocols.test.ts",
+  "test/conformance/sources/real-sql.test.ts",
+  "test/handlers/mqtt.test.ts",
+  "test/handlers/real-services.test.ts",
+];
+
+/** The unit tests and simulators of the slow tier. */
 const SLOW: readonly string[] = [
+  ...MORE_PROGRAMS,
   "test/cli/apply/advisories.test.ts",
   "test/cli/apply/effects.test.ts",
   "test/cli/apply/export-merge.test.ts",
@@ -30,10 +39,8 @@ const SLOW: readonly string[] = [
   "test/cli/completion.test.ts",
   "test/clients/kafka-consumer.test.ts",
   "test/clients/kafka-secured.test.ts",
-  "test/conformance/other-protocols.test.ts",
   "test/conformance/sources/mocks.test.ts",
   "test/conformance/sources/numbered-rows.test.ts",
-  "test/conformance/sources/real-sql.test.ts",
   "test/delivery/retry/deferred-events.test.ts",
   "test/delivery/routes/forecast.test.ts",
   "test/engine/edits.test.ts",
@@ -42,8 +49,6 @@ const SLOW: readonly string[] = [
   "test/engine/sliced-snapshots.test.ts",
   "test/engine/snapshot-segments.test.ts",
   "test/engine/work-limit.test.ts",
-  "test/handlers/mqtt.test.ts",
-  "test/handlers/real-services.test.ts",
   "test/health/follow-ups.test.ts",
   "test/health/inputs/healthy-week.test.ts",
   "test/health/inputs/input-watch.test.ts",
@@ -116,6 +121,11 @@ export function needsBinary(file: string): boolean {
 
 export function isSlow(file: string): boolean {
   return needsBinary(file) ? !MAIN_JOBS.includes(file) : SLOW.includes(file);
+}
+
+/** Every other file sees only the default tier's programs, however it was selected. */
+export function needsMorePrograms(file: string): boolean {
+  return needsBinary(file) ? isSlow(file) : MORE_PROGRAMS.includes(file);
 }
 
 /** True if the default tier runs only some of the file's cases, so that the slow tier runs it again. */

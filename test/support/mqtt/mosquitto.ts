@@ -12,6 +12,7 @@ import { connect as connectSocket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connectAsync } from "mqtt";
+import { missingProgram, programPath } from "#scripts/lab/real-server.ts";
 import { until } from "#test/support/until.ts";
 import { freePort } from "../../../scripts/lab/lab.ts";
 
@@ -62,21 +63,13 @@ export interface MosquittoOptions {
   readonly accounts?: Readonly<Record<string, string>>;
 }
 
-/** Debian keeps it where only root's PATH looks. */
-function program(name: string): string | null {
-  return Bun.which(name, { PATH: `${process.env["PATH"] ?? ""}:/usr/sbin:/usr/bin` });
-}
-
 /** The reason why tests with a real broker cannot run here; `undefined` when they can. */
 export function mosquittoMissing(): string | undefined {
-  if (program("mosquitto") !== null) return undefined;
-  const reason = "no mosquitto on the PATH (Debian: apt-get install mosquitto)";
-  if (process.env["KAPACITOR_TEST_REQUIRE"] === "1") throw new MosquittoMissing(reason);
-  return reason;
+  return missingProgram("mosquitto");
 }
 
 export async function startMosquitto(options: MosquittoOptions = {}): Promise<Mosquitto> {
-  const binary = program("mosquitto");
+  const binary = programPath("mosquitto");
   if (binary === null) throw new MosquittoMissing("no mosquitto on the PATH");
   const dir = mkdtempSync(join(tmpdir(), "mosquitto-"));
   const [port, secure, web] = await Promise.all([
@@ -182,7 +175,7 @@ function passwordFile(dir: string, accounts: Readonly<Record<string, string>>): 
   const path = join(dir, "passwords");
   const lines = Object.entries(accounts).map(([user, password]) => `${user}:${password}\n`);
   writeFileSync(path, lines.join(""), { mode: 0o600 });
-  const hash = Bun.spawnSync([program("mosquitto_passwd") ?? "mosquitto_passwd", "-U", path]);
+  const hash = Bun.spawnSync([programPath("mosquitto_passwd") ?? "mosquitto_passwd", "-U", path]);
   if (!hash.success) throw new Error(hash.stderr.toString());
   return path;
 }
