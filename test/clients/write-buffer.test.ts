@@ -148,8 +148,13 @@ test("without a waiting batch the lines collected last are dropped", async () =>
   expect(bodies).toEqual(["d: 1\n2\n"]);
 });
 
-test("closing waits a bounded time and counts what is left", async () => {
-  const { buffer, script, clock } = setup({ buffer: 2 });
+test("closing waits a bounded time and logs the number of points only if it drops some", async () => {
+  const entries: LogEntry[] = [];
+  const log = logTo((entry) => entries.push(entry));
+  const healthy = setup({ log }).buffer;
+  healthy.add(target, "0");
+  await healthy.close();
+  const { buffer, script, clock } = setup({ buffer: 2, log });
   script.push(new Promise(() => {}));
   for (const line of ["1", "2", "3"]) buffer.add(target, line);
   const closed = buffer.close();
@@ -157,6 +162,7 @@ test("closing waits a bounded time and counts what is left", async () => {
   clock.advance(WRITE_CLOSE_MS_MAX);
   await closed;
   expect(buffer.counters.points_abandoned).toBe(3);
+  expect(entries).toMatchObject([{ level: "error", fields: { points: 3 } }]);
 });
 
 test("the number of targets is bounded", () => {

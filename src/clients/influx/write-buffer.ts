@@ -141,7 +141,7 @@ export class WriteBuffer {
     for (const queue of this.#queues.values()) this.#closeBatch(queue);
   }
 
-  /** Flushes, waits up to `WRITE_CLOSE_MS_MAX`, and counts the remaining points as abandoned. */
+  /** Flushes, waits up to `WRITE_CLOSE_MS_MAX`, and counts and logs the remaining points. */
   async close(): Promise<void> {
     if (this.#closed) return;
     this.#closed = true;
@@ -151,7 +151,12 @@ export class WriteBuffer {
     const cancel = this.#options.clock.after(WRITE_CLOSE_MS_MAX, () => this.#stop.abort(late));
     await Promise.all([...this.#queues.values()].map(({ sending }) => sending));
     cancel();
-    this.counters.points_abandoned += this.waiting;
+    const points = this.waiting;
+    this.counters.points_abandoned += points;
+    if (points > 0) {
+      const message = "dropped points that InfluxDB had not accepted when the task stopped";
+      this.#options.log.error(message, { points });
+    }
     this.#queues.clear();
   }
 
