@@ -11,7 +11,6 @@ import { asDeclared, versionsOf } from "#definitions/versions.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { type SharedTable, sharedRecord } from "#lib/shared-records.ts";
 import { TimeSlice } from "#lib/yield.ts";
-import { inGroups } from "#tasks/task-batch.ts";
 import type { StatePlan } from "./apply.ts";
 import { readCurrent, selectionOf } from "./current.ts";
 import { APPLIED_VERSIONS_MAX } from "./limits.ts";
@@ -87,7 +86,7 @@ export async function rememberApplied(
       };
     });
     await makeRoom(table, updates);
-    await inGroups(updates, async (update) => void (await table.put(update)));
+    await table.putAll(updates);
   } catch (error) {
     log.warn("failed to record the applied versions", { err: errorMessage(error) });
   }
@@ -137,7 +136,7 @@ async function makeRoom(table: SharedTable<Applied>, updates: readonly Applied[]
     .filter(({ definition }) => !updated.has(definition))
     .sort((a, b) => Number("file" in a) - Number("file" in b) || a.atMs - b.atMs)
     .slice(0, excess);
-  await inGroups(oldest, async ({ definition }) => void (await table.delete(keyOf(definition))));
+  await table.deleteAll(oldest.map(({ definition }) => keyOf(definition)));
 }
 
 /** `isVisible` selects definitions by their ID. */

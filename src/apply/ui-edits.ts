@@ -97,8 +97,7 @@ export class UiEdits {
 
   /** Call it for the definitions that now equal their files. Rejects with `StorageError`. */
   async forget(applied: readonly Pick<Definition, "key" | "kind">[]): Promise<void> {
-    for (const id of this.#table.size === 0 ? [] : applied.map(idOf))
-      if (this.#table.get(id) !== undefined) await this.#table.delete(id);
+    if (this.#table.size > 0) await this.#table.deleteAll(applied.map(idOf));
   }
 }
 

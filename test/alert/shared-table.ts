@@ -39,6 +39,14 @@ export class MemoryTable<T extends object> implements SharedTable<T> {
     return this.#change(id, undefined);
   }
 
+  async putAll(values: readonly T[]): Promise<void> {
+    for (const value of values) await this.put(value);
+  }
+
+  async deleteAll(ids: readonly string[]): Promise<void> {
+    for (const id of ids) await this.delete(id);
+  }
+
   onChange(listener: (changes: readonly SharedChange<T>[]) => Promise<void> | void): void {
     this.#listeners.push(listener);
   }

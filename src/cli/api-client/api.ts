@@ -71,6 +71,9 @@ const TLS_PROBE_TIMEOUT_MS = 2_000;
 /** Timeout of the probe that checks whether the URL's path is a prefix. */
 const PREFIX_PROBE_TIMEOUT_MS = 10_000;
 
+/** These requests take as long as their directory needs, and an apply also waits for earlier ones. */
+const UNTIMED: readonly EndpointKey[] = ["POST /definitions/plan", "POST /definitions/apply"];
+
 /** Guards against a server whose pagination never ends. */
 const PAGES_MAX = 100_000;
 
@@ -252,7 +255,8 @@ export class ApiClient {
   }
 
   async #json(key: EndpointKey, { method, path, body, signal }: ApiRequest): Promise<unknown> {
-    return this.#read(key, await this.#send(method, path, { body, signal }));
+    const patience = UNTIMED.includes(key) && ({ timeout: false } as const);
+    return this.#read(key, await this.#send(method, path, { body, signal, ...patience }));
   }
 
   async #read(key: EndpointKey, response: Response): Promise<unknown> {

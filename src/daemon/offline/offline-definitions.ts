@@ -72,7 +72,9 @@ function emptyTable<T extends object>(): SharedTable<T> {
     editedMs: () => 0,
     list: () => [],
     put,
+    putAll: put,
     delete: put,
+    deleteAll: put,
     onChange() {},
   };
 }

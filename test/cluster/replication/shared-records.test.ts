@@ -400,3 +400,16 @@ describe("what is no shared record is refused", () => {
     expect(() => pushShared.parseRequest({ definitions })).toThrow();
   });
 });
+
+test("records that are saved together reach the other members, and respect the limit together", async () => {
+  const { site, link, advance } = membersWith(0, 0);
+  const [own, other] = [site(1).boats(), site(2).boats()];
+  await link();
+  const fleet = (ids) => [...ids].map((id) => ({ id, crew: 1 }));
+  await own.putAll(fleet("ab"));
+  await expect(own.putAll(fleet("cd"))).rejects.toThrow("3 records");
+  await own.putAll(fleet("abc"));
+  await own.deleteAll(["a", "unknown"]);
+  await advance(1);
+  expect([own.list(), other.list()]).toEqual([fleet("bc"), fleet("bc")]);
+});

@@ -20,7 +20,7 @@ import type { VersionClock } from "../definitions/definition-table.ts";
 import { pushToLiveMembers } from "../definitions/push.ts";
 import type { ReplicatedKind, ReplicationDeps } from "../definitions/replicated-kind.ts";
 import { REFRESH_WAIT_MS, SHARED_ROWS_MAX } from "../limits.ts";
-import { type SharedDeps, SharedKind } from "./shared-kind.ts";
+import { type RecordEdits, type SharedDeps, SharedKind } from "./shared-kind.ts";
 
 export class RecordSet {
   readonly #base: ReplicationDeps;
@@ -71,7 +71,7 @@ export class RecordSet {
       fields: (id) => this.#replication.get(prefix + id)?.value ?? undefined,
       isFromPeer: (id) => this.#replication.isFromPeer(prefix + id),
       editedMs: (id) => millisOf(this.#replication.get(prefix + id)?.version.counter ?? 0),
-      save: (id, decide) => this.#save(prefix + id, decide),
+      save: (decide) => this.#save(prefix, decide),
     };
     const table = new SharedKind(kind, host, ids);
     this.#kinds.set(name, table);
@@ -123,21 +123,23 @@ export class RecordSet {
    * Validates and stores edits sequentially. The push to other members happens outside that
    * sequence, to avoid a distributed deadlock.
    */
-  async #save(key: string, decide: () => Fields | null): Promise<Saved> {
+  async #save(prefix: string, decide: () => RecordEdits): Promise<Saved> {
     const saving = this.#edits.then(() => {
-      const value = decide();
-      const known = this.#replication.get(key);
-      if (value === null && known?.value == null) return [];
-      if (known === undefined && this.#replication.size >= SHARED_ROWS_MAX) {
+      const edits = [...decide()]
+        .map(([id, value]) => ({ key: prefix + id, value }))
+        .filter(({ key, value }) => value !== null || this.#replication.get(key)?.value != null);
+      if (edits.length === 0) return [];
+      const added = edits.filter(({ key }) => this.#replication.get(key) === undefined).length;
+      if (added > 0 && this.#replication.size + added > SHARED_ROWS_MAX) {
         throw new SharedRecordError(`members share ${SHARED_ROWS_MAX} records already`);
       }
-      return this.#replication.save([{ key, value }]);
+      return this.#replication.save(edits);
     });
     this.#edits = saving.catch(() => {});
     const saved = await saving;
     const pushed =
       saved.length === 0 ? undefined : pushToLiveMembers(this.#base, this.#replication, saved);
-    await this.#reload([key]);
+    await this.#reload(saved.map(({ key }) => key));
     return {
       async everywhere() {
         const { missing = [] } = (await pushed) ?? {};

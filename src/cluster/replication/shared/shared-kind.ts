@@ -15,6 +15,7 @@ import {
   type SharedTable,
 } from "#lib/shared-records.ts";
 import { encodePayload } from "../../rpc/codec.ts";
+import { SYNC_PAGE_MAX } from "../limits.ts";
 
 /** Maximum ID length, which keeps keys within the wire protocol's limit. */
 const ID_LENGTH_MAX = 1_000;
@@ -26,8 +27,12 @@ export interface SharedDeps {
   fields(id: string): Fields | undefined;
   isFromPeer(id: string): boolean;
   editedMs(id: string): number;
-  save(id: string, decide: () => Fields | null): Promise<Saved>;
+  /** Stores the edits in one commit. `decide` is called once all earlier edits are stored. */
+  save(decide: () => RecordEdits): Promise<Saved>;
 }
+
+/** The new fields by record ID. `null` deletes a record. */
+export type RecordEdits = ReadonlyMap<string, Fields | null>;
 
 export class SharedKind<T extends object> implements SharedTable<T> {
   readonly #kind: SharedRecord<T>;
@@ -64,12 +69,20 @@ export class SharedKind<T extends object> implements SharedTable<T> {
   }
 
   put(value: T): Promise<Saved> {
-    const id = this.#kind.idOf(value);
-    return this.#deps.save(id, () => this.#encodeChecked(id, value));
+    return this.#deps.save(() => this.#encodeAll([value]));
   }
 
   delete(id: string): Promise<Saved> {
-    return this.#deps.save(id, () => null);
+    return this.#deps.save(() => new Map([[id, null]]));
+  }
+
+  async putAll(values: readonly T[]): Promise<void> {
+    for (const page of pagesOf(values)) await this.#deps.save(() => this.#encodeAll(page));
+  }
+
+  async deleteAll(ids: readonly string[]): Promise<void> {
+    for (const page of pagesOf(ids))
+      await this.#deps.save(() => new Map(page.map((id) => [id, null])));
   }
 
   onChange(listener: (changes: readonly SharedChange<T>[]) => Promise<void> | void): void {
@@ -125,13 +138,25 @@ export class SharedKind<T extends object> implements SharedTable<T> {
   }
 
   /** Throws `SharedRecordError`. */
+  #encodeAll(values: readonly T[]): RecordEdits {
+    const { name, countMax } = this.#kind;
+    const edits = new Map<string, Fields>();
+    let count = this.#values.size;
+    for (const value of values) {
+      const id = this.#kind.idOf(value);
+      if (!this.#values.has(id) && ++count > countMax) {
+        throw new SharedRecordError(`there are already ${countMax} records of the kind ${name}`);
+      }
+      edits.set(id, this.#encodeChecked(id, value));
+    }
+    return edits;
+  }
+
+  /** Throws `SharedRecordError`. */
   #encodeChecked(id: string, value: T): Fields {
-    const { name, countMax, lengthMax } = this.#kind;
+    const { name, lengthMax } = this.#kind;
     if (id === "" || id.length > ID_LENGTH_MAX) {
       throw new SharedRecordError(`the ID of a ${name} has 1 to ${ID_LENGTH_MAX} characters`);
-    }
-    if (!this.#values.has(id) && this.#values.size >= countMax) {
-      throw new SharedRecordError(`there are already ${countMax} records of the kind ${name}`);
     }
     const fields = { ...this.#unknownFields(id), ...this.#kind.encode(value) };
     const { length } = encodePayload(fields);
@@ -150,4 +175,9 @@ export class SharedKind<T extends object> implements SharedTable<T> {
     const fields = Object.entries(this.#deps.fields(id) ?? {});
     return Object.fromEntries(fields.filter(([field]) => !knownFields.has(field)));
   }
+}
+
+/** The records of one commit are pushed to the other members in one message. */
+function* pagesOf<T>(all: readonly T[]): Generator<readonly T[]> {
+  for (let at = 0; at < all.length; at += SYNC_PAGE_MAX) yield all.slice(at, at + SYNC_PAGE_MAX);
 }
