@@ -31,6 +31,8 @@ export interface Pair extends Omit<Sides, "isNamed"> {
   readonly exported: Definition | undefined;
   /** The name of the rule file that has the rule, or that the task came from. Otherwise empty. */
   readonly ruleFile: string;
+  /** True if that rule file is in the directory. */
+  readonly hasRuleFile: boolean;
   /** True for a rota whose file leaves its `start` to the server. */
   readonly lacksStart: boolean;
 }
@@ -99,6 +101,7 @@ export async function pairDefinitions(
         actual: server,
         exported,
         ruleFile,
+        hasRuleFile: ruleFiles.has(ruleFile),
         lacksStart:
           server?.kind === "rota" &&
           server.body["start"] !== undefined &&

@@ -66,6 +66,31 @@ export function verdictOf(sides: Sides, history: History): Verdict {
   return base.isServerChanged ? "conflict" : "keep";
 }
 
+/**
+ * True if the file is back at the version that was last applied, or at one that `export` has
+ * replaced since. That happens after `git reset`, which an uncommitted record survives.
+ */
+export function isReset({ file = "" }: Sides, history: History): boolean {
+  return file === history.applied?.file || replacedSinceApply(history).includes(file);
+}
+
+const REPLACED_KEPT = 5;
+
+/** The replaced versions, newest first, once the file has the version `next`. */
+export function replacedVersions(
+  { file, isPrunable }: Sides,
+  history: History,
+  next: string | undefined,
+): string[] {
+  const last = file ?? (isPrunable ? "" : history.exported?.file);
+  const all = new Set([...(last === undefined ? [] : [last]), ...replacedSinceApply(history)]);
+  return [...all].filter((version) => version !== next).slice(0, REPLACED_KEPT);
+}
+
+function replacedSinceApply({ applied, exported }: History): readonly string[] {
+  return exported?.applied === applied?.at ? (exported?.replaced ?? []) : [];
+}
+
 interface Base {
   readonly file: string | undefined;
   readonly isServerChanged: boolean;

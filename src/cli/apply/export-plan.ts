@@ -13,10 +13,17 @@ import {
   type PairOptions,
   pairDefinitions,
 } from "./export-definitions.ts";
-import { type History, type Sides, type Verdict, verdictOf } from "./export-merge.ts";
+import {
+  type History,
+  isReset,
+  replacedVersions,
+  type Sides,
+  type Verdict,
+  verdictOf,
+} from "./export-merge.ts";
 import { directoryId, type Exported, readRecord } from "./export-record.ts";
 import { type ExportedRoutes, routeFiles, withKnownRoutes } from "./export-routes.ts";
-import { editedRuleFiles, planRuleFiles } from "./export-rules.ts";
+import { editedRuleFiles, extraSettingOf, planRuleFiles } from "./export-rules.ts";
 import { sourceOf, teamOf } from "./from-files.ts";
 import type { FileChanges } from "./write-files.ts";
 
@@ -74,9 +81,14 @@ export async function planExport(
   const { historyOf, knownIds } = readHistories(directory, from);
   const source = existsSync(directory) ? await sourceOf(directory, api) : undefined;
   const options = { nowMs, source, team };
-  // A backup is restored, not merged: the history of the files says nothing about it.
-  const decide = (sides: Sides, history: History): Verdict =>
-    verdictOf(api ? sides : { ...sides, isNamed: true }, history);
+  const merges = from.versions?.merge === true;
+  const decide = (sides: Sides, history: History): Verdict => {
+    // A backup is restored, not merged: the history of the files says nothing about it.
+    if (!api) return verdictOf({ ...sides, isNamed: true }, history);
+    if (merges || sides.isCurrent || !isReset(sides, history)) return verdictOf(sides, history);
+    if (sides.server !== undefined) return "write";
+    return history.exists ? "unknown" : "remove";
+  };
 
   const decided = new Map<Pair, Decision>();
   const pairs = await pairDefinitions(directory, definitions, options);
@@ -84,7 +96,12 @@ export async function planExport(
   for (const pair of pairs) {
     const { names, id, actual, label: path } = pair;
     if (!names.some((name) => isSelected(name))) continue;
-    const sides = { ...pair, isNamed: named !== undefined && names.includes(named) };
+    // Without `merge-exports`, a missing file is written again. Removing a rule from its file is
+    // an edit of that file, unless the rule could only be a script.
+    const isPrunable = merges
+      ? pair.isPrunable
+      : pair.hasRuleFile && !(actual && extraSettingOf(actual));
+    const sides = { ...pair, isPrunable, isNamed: named !== undefined && names.includes(named) };
     const history = { ...historyOf(id, actual), mayBeRenamed: renamedKinds.has(actual?.kind) };
     const [name = path] = names;
     decided.set(pair, { path, name, sides, history, actual, outcome: decide(sides, history) });
@@ -94,7 +111,6 @@ export async function planExport(
     : api
       ? await editedRuleFiles(definitions, api)
       : [];
-  const merges = from.versions?.merge === true;
   if (api && !merges) preferServer(decided, new Set(wanted));
   const changes = await definitionChanges(directory, decided, new Set(wanted), { ...options, api });
   if (team !== undefined && (await teamOf(directory)) === undefined)
@@ -189,9 +205,8 @@ async function definitionChanges(
   options: PairOptions & { readonly api: ApiClient | undefined },
 ): Promise<Map<string, string | undefined>> {
   const all = [...decided];
-  const existing = new Set(all.flatMap(([{ local, ruleFile }]) => (local?.isRule ? ruleFile : [])));
-  const isInRuleFile = ({ ruleFile }: Pair): boolean =>
-    ruleFile !== "" && (existing.has(ruleFile) || wanted.has(ruleFile));
+  const isInRuleFile = ({ hasRuleFile, ruleFile }: Pair): boolean =>
+    ruleFile !== "" && (hasRuleFile || wanted.has(ruleFile));
   const conflicting = new Set(
     all.flatMap(([pair, { outcome }]) => (outcome === "conflict" ? pair.ruleFile : [])),
   );
@@ -222,16 +237,24 @@ async function definitionChanges(
 }
 
 /** The entries of the directory's record, once the plan is carried out. */
-export function recordOf({ decisions }: ExportPlan): ReadonlyMap<string, Exported | undefined> {
+export function recordOf(
+  { decisions }: ExportPlan,
+  merges: boolean,
+): ReadonlyMap<string, Exported | undefined> {
   const settled = decisions.filter(({ outcome }) => outcome === "current" || isTaken(outcome));
   return new Map<string, Exported | undefined>(
-    settled.map(({ outcome, sides, history: { applied, source } }) => {
+    settled.map(({ outcome, sides, history }) => {
       const { id, file, server, written } = sides;
-      const last = applied && { applied: applied.at };
+      const { applied, source } = history;
+      const own = outcome === "current" ? file : written;
+      const replaced = merges ? [] : replacedVersions(sides, history, own ?? server);
+      const last = {
+        ...(applied && { applied: applied.at }),
+        ...(replaced.length > 0 && { replaced }),
+      };
       // A file that is added again after its removal must not be taken for the applied one.
-      if (server === undefined) return [id, last];
-      const own = outcome === "current" ? (file ?? server) : (written ?? server);
-      return [id, { file: own, server, ...(source && { source }), ...last }];
+      if (server === undefined) return [id, Object.keys(last).length > 0 ? last : undefined];
+      return [id, { file: own ?? server, server, ...(source && { source }), ...last }];
     }),
   );
 }

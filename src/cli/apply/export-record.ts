@@ -23,6 +23,8 @@ const Exported = Type.Object({
   source: Type.Optional(Type.String()),
   /** The last apply of the definition before the export. */
   applied: Type.Optional(Type.Number()),
+  /** The versions that exports have replaced since that apply. "" is a rule that its file lacked. */
+  replaced: Type.Optional(Type.Array(Type.String())),
 });
 export type Exported = Static<typeof Exported>;
 

@@ -58,14 +58,15 @@ export async function exportTo(
   for (const path of written) dryRun?.would(`write ${path}`);
   for (const path of removed) dryRun?.would(`remove ${path}`);
   const copies = dryRun === undefined ? writeFiles(directory, plan.changes) : [];
+  const merges = from.versions?.merge === true;
   // A file that is restored from a backup is an edit, until it is applied.
-  if (dryRun === undefined && backup === undefined) updateRecord(directory, recordOf(plan));
+  if (dryRun === undefined && backup === undefined) updateRecord(directory, recordOf(plan, merges));
 
   const having = (wanted: Outcome) => plan.decisions.filter(({ outcome }) => outcome === wanted);
   const paths = (wanted: Outcome) => having(wanted).map(({ path }) => path);
   const conflicting = CONFLICTS.flatMap(having);
   const conflicts = conflicting.map((one) => conflictText(one, source));
-  const fails = conflicts.length > 0 && from.versions?.merge === true;
+  const fails = conflicts.length > 0 && merges;
   for (const text of fails ? [] : conflicts) await printWarning(environment, text);
   const owners = backup === undefined && team === undefined ? await readOwners(api) : [];
   const teams = new Set(owners.flatMap((one) => one.team ?? []));
@@ -87,7 +88,7 @@ export async function exportTo(
       ...having("keep").map(({ path, name, sides }) =>
         sides.file === undefined
           ? `skipped ${path}: its file is not here; if you have removed or renamed it, apply with -prune, and otherwise get it with -only ${name}`
-          : `kept ${path}: it has changes that were never applied`,
+          : `kept ${path}: it has changes that were never applied; apply it, or take ${source}'s version with -only ${name}`,
       ),
       ...[...teams].sort().map((name) => `skipped team ${name}: export it with -team ${name}`),
       `${counted(plan.count, "definition")}, ${counted(written.length, "file")} written`,

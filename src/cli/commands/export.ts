@@ -31,7 +31,8 @@ export const exportCommand: Command = command({
 passwords and tokens. Expired silences are skipped.
 
 Each definition is compared with the version that was last applied or exported. What has changed on the server is
-written, and what has changed only in a file is kept. With [alert] merge-exports, deletions remove files, and conflicts fail. To take the
+written, and what has changed only in a file is kept. A missing file is written again. With [alert] merge-exports, it
+counts as a deletion that is not applied yet, deletions on the server remove files, and conflicts fail. To take the
 server's version, name a file with -only. The file .kapacitor-export records the exported versions. Commit it with the others.
 With -backup, the files are overwritten and none is removed. Replaced files are copied to the folder .replaced.
 

@@ -428,3 +428,45 @@ test("vet -strict-all prints a note without calling it a warning", async () => {
   const { code, err } = await world.run("vet -strict-all DIR/git");
   expect([code, err]).toEqual([0, expect.stringMatching(/^note: .*recording rules.*\n$/)]);
 });
+
+const script = (name) => `dbrp "d"."r"\n\nstream\n    |from()\n        .measurement('${name}')\n`;
+
+test.each(["git", "copy"])(
+  "without merge-exports, an emptied folder of %s is filled again",
+  async (name) => {
+    await using world = await applied({ ...PEOPLE, "tasks/t.tick": script("m") }, false);
+    await world.run(`export DIR/${name}`);
+    rmSync(world.at(`${name}/tasks`), { recursive: true });
+    world.write({ [`${name}/tasks/.gitkeep`]: "" });
+    expect(await world.run(`export DIR/${name}`)).toMatchObject({ code: 0, err: "" });
+    expect(world.read(`${name}/tasks/t.tick`)).toBe(script("m"));
+  },
+);
+
+test("with merge-exports, export names a missing file and the flag that writes it", async () => {
+  await using world = await applied(PEOPLE);
+  world.remove("git/people/eva.yaml");
+  expect((await world.run("export DIR/git")).out).toMatch(/skipped people.eva.*-only people.eva/);
+  await world.run("export DIR/git -only people/eva");
+  expect(world.read("git/people/eva.yaml")).toContain("Eva");
+});
+
+test("without merge-exports, a rule that was renamed in the web UI is exported after each reset", async () => {
+  await using world = await applied({ "rules/r.yml": RULES }, false);
+  const renamed = RULES.replace("alert: Load", "alert: HighLoad");
+  await world.saveRules("r", renamed);
+  for (let night = 0; night < 3; night++) {
+    world.write({ "git/rules/r.yml": RULES });
+    await world.run("export DIR/git");
+    expect(world.read("git/rules/r.yml")).toBe(renamed);
+  }
+});
+
+test("without merge-exports, a rule that is removed from its file does not return", async () => {
+  await using world = await applied({ "rules/r.yml": RULES }, false);
+  await world.run("export DIR/git");
+  const shorter = RULES.replace(/ {2}# Noisy.*critical }\n/s, "");
+  world.write({ "git/rules/r.yml": shorter });
+  expect((await world.run("export DIR/git")).out).toContain("0 files written");
+  expect(world.read("git/rules/r.yml")).toBe(shorter);
+});

@@ -210,3 +210,42 @@ test("no edit is lost without a reported conflict, and a second export changes n
     { numRuns: sized(25, 500) },
   );
 });
+
+test("without merge-exports, a job that resets or deletes files gets the server's version, and a new edit is kept", async () => {
+  const night = fc.record({
+    edited: fc.subarray(NAMES),
+    value: fc.constantFrom("val1", "val2", "val3"),
+    deleted: fc.subarray(NAMES.filter((name) => name !== "rule")),
+  });
+  await fc.assert(
+    fc.asyncProperty(
+      fc.boolean(),
+      fc.array(night, { minLength: 3, maxLength: 5 }),
+      async (isApplied, nights) => {
+        await using world = await DefinitionWorld.clustered();
+        const player = new Player(world);
+        world.write({ "people/anna.yaml": "zone: UTC\n" });
+        for (const { path, body, text = (v) => JSON.stringify(body(v)) } of Object.values(SUBJECTS))
+          world.write({ [path]: text(isApplied ? "val1" : "val0") });
+        await player.run("apply DIR");
+        for (const name of isApplied ? [] : NAMES) await player.editServer(name, "val1");
+        await player.export();
+        const paths = (names) => names.flatMap((name) => player.pathsOf(name));
+        const committed = Object.fromEntries(paths(NAMES).map((path) => [path, player.read(path)]));
+        for (const { edited, value, deleted } of nights) {
+          for (const name of edited) await player.editServer(name, value);
+          for (const path of paths(NAMES)) world.remove(path);
+          world.write(committed);
+          for (const path of paths(deleted)) world.remove(path);
+          await player.export();
+          for (const name of NAMES)
+            expect([name, player.inFile(name)]).toEqual([name, await player.onServer(name)]);
+        }
+        for (const name of NAMES) player.editFile(name, "val9");
+        await player.export();
+        expect(NAMES.map(player.inFile)).toEqual(NAMES.map(() => "val9"));
+      },
+    ),
+    { numRuns: sized(15, 200) },
+  );
+});
