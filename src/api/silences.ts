@@ -40,6 +40,18 @@ export const Silence = named("Silence", {
   ends: time(),
   ...note,
   plan: optional(string("The ID of the recurring silence that created this silence.")),
+  former: optional(
+    list(
+      object({
+        starts: time(),
+        ends: time(),
+        author: optional(string()),
+        comment: optional(string()),
+      }),
+      "What the silence was before it was edited or ended early.",
+    ),
+  ),
+  "ended-by-apply": optional(boolean("True if an apply has ended the silence.")),
 });
 export type Silence = Static<typeof Silence>;
 

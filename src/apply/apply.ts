@@ -5,6 +5,7 @@ import type { DesiredState } from "#api/definitions.ts";
 import { type Definition, idOf } from "#definitions/definition.ts";
 import { type DesiredDefinition, Duplicates, desiredOf } from "#definitions/desired.ts";
 import { errorIn } from "#definitions/directory-source.ts";
+import { endedSilences, withoutEndedSilences } from "#definitions/ended-silences.ts";
 import { KINDS, type Kind } from "#definitions/kinds/registry.ts";
 import {
   type Change,
@@ -24,6 +25,7 @@ import type { Origin } from "./intents.ts";
 import type { DefinitionServices } from "./ports.ts";
 import { referenceWarnings } from "./references.ts";
 import { type Step, stepsOf } from "./steps.ts";
+import { silenceRow } from "./stores/silences.ts";
 import type { Transactions } from "./transactions.ts";
 import { validateSteps } from "./validate.ts";
 
@@ -60,12 +62,23 @@ export async function planState(
   const current = await readCurrent(services, (kind) => (isNeeded(kind) ? "all" : named(kind)));
   // Silences have no names, so an equal one of another owner is no conflict.
   const actual = current.filter((one) => one.kind !== "silence" || one.team === team);
-  const desired = keepRuleIds(read, actual);
+  const now = services.clock.now();
+  const silences = named("silence").size > 0 ? services.silences.list() : [];
+  const ended = endedSilences(
+    silences.map((one) => silenceRow(one, now)),
+    now.ms,
+  );
+  const { desired, notes: skipped } = withoutEndedSilences(
+    keepRuleIds(read, actual),
+    actual,
+    ended,
+  );
   const declared: Definition[] = [];
   const visit = (one: Definition): void => void declared.push(one);
   const changes = await planChanges(desired, actual, { ...options, visit }, services);
   checkOwners(changes, actual, state, services);
   const notes = [
+    ...skipped,
     ...differencesOf(changes, services),
     ...declared.flatMap(({ warning }) => warning ?? []),
   ];

@@ -30,7 +30,7 @@ export interface SilenceDefinitions {
    */
   replace(id: string, draft: SilenceDraft): Promise<SilenceEdit>;
   /** Ends the silence now. Succeeds if it has already expired. */
-  expire(id: string, by?: string): Promise<SilenceEdit>;
+  expire(id: string, by?: string, cause?: "apply"): Promise<SilenceEdit>;
 }
 
 export interface SilenceFeature {

@@ -20,6 +20,12 @@ export const SILENCES_SWEEP_MS = 10 * 60 * 1000;
 /** Maximum matchers per silence. */
 export const SILENCE_MATCHERS_MAX = 64;
 
+/** Maximum earlier definitions that a silence remembers. The first and the latest ones are kept. */
+export const SILENCE_FORMER_MAX = 10;
+
+/** A longer author and comment are not copied into an earlier definition. */
+export const SILENCE_FORMER_TEXT_MAX = 1_000;
+
 /** Maximum recurring silences. */
 export const RECURRING_SILENCES_MAX = 500;
 

@@ -19,6 +19,7 @@ import { SILENCES_CLOCK_MS, SILENCES_MAX, SILENCES_SWEEP_MS } from "./limits.ts"
 import {
   checkSilence,
   editedSilence,
+  formerDefinitions,
   inOurTime,
   type Matchable,
   type Silence,
@@ -160,7 +161,7 @@ export class SilenceService implements SilenceDefinitions {
     });
   }
 
-  expire(id: string, by?: string): Promise<SilenceEdit> {
+  expire(id: string, by?: string, cause?: "apply"): Promise<SilenceEdit> {
     return this.#edits.edit(async () => {
       const { silences, clock, log } = this.#deps;
       const old = silences.get(id);
@@ -176,6 +177,8 @@ export class SilenceService implements SilenceDefinitions {
         ...(isPending ? { starts: now, startsNow: true } : { starts }),
         ends: now,
         endsByClock: true,
+        former: formerDefinitions(old),
+        ...(cause === "apply" && { endedByApply: true }),
       };
       const change = await this.#write(silence);
       log.info("silence expired by a user", { silence: id });

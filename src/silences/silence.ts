@@ -9,12 +9,14 @@ import { type AlertSource, isFromPrometheus, ruleOf, severityOf } from "#alert/a
 import type { AlertEvent, RaisedEvent } from "#alert/event.ts";
 import { FIRING_LEVELS, LEVEL_NAMES, levelName, OK } from "#alert/level.ts";
 import { errorMessage } from "#lib/errors.ts";
-import { compareTime, type Time } from "#lib/time.ts";
+import { compareTime, formatTime, type Time } from "#lib/time.ts";
 import type { Matcher } from "#matchers/matcher.ts";
 import { compileMatcher, isSameMatcher } from "#matchers/matcher.ts";
 import { isMatcherName } from "#matchers/names.ts";
 import { compileRegex } from "#tick/lambda/regex.ts";
 import {
+  SILENCE_FORMER_MAX,
+  SILENCE_FORMER_TEXT_MAX,
   SILENCE_KEPT_MS,
   SILENCE_MATCHERS_MAX,
   SILENCE_TEXT_MAX,
@@ -52,6 +54,28 @@ export interface Silence extends SilenceDraft {
   readonly plannedEnds: Time;
   /** When this version was written, in wall-clock ms. Absent if it kept the start and the end. */
   readonly periodSetMs?: number;
+  /** What the silence was before each edit and before an early end. A file may still say so. */
+  readonly former?: readonly FormerDefinition[];
+  readonly endedByApply?: true;
+}
+
+/** The times are written as in a file. Without texts, those of the silence apply. */
+export interface FormerDefinition {
+  readonly starts: string;
+  readonly ends: string;
+  readonly author?: string;
+  readonly comment?: string;
+}
+
+/** Returns `former` for the next version of a silence. */
+export function formerDefinitions(silence: Silence): readonly FormerDefinition[] {
+  const { author, comment, ends, former = [], starts } = silence;
+  const current = {
+    starts: formatTime(starts.ms, starts.ns),
+    ends: formatTime(ends.ms, ends.ns),
+    ...(author.length + comment.length <= SILENCE_FORMER_TEXT_MAX && { author, comment }),
+  };
+  return [...(former.length < SILENCE_FORMER_MAX ? former : former.toSpliced(1, 1)), current];
 }
 
 /** Orders the versions of one silence on all members: by counter, then by member. */
@@ -154,7 +178,8 @@ export function editedSilence(old: Silence, draft: SilenceDraft, now: Time): Sil
     b.matchers.every((wanted) => a.matchers.some((matcher) => isSameMatcher(matcher, wanted)));
   if (status === "expired" || !includes(old, draft) || !includes(draft, old)) return undefined;
   const plannedEnds = draft.ends.ms > old.plannedEnds.ms ? draft.ends : old.plannedEnds;
-  const edited = { id: old.id, ...draft, matchers: old.matchers, plannedEnds };
+  const former = formerDefinitions(old);
+  const edited = { id: old.id, ...draft, matchers: old.matchers, plannedEnds, former };
   if (status === "pending") return edited;
   return silenceStatus(edited, now) === "active" ? { ...edited, starts: old.starts } : undefined;
 }

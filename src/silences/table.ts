@@ -29,6 +29,17 @@ const Row = convert(
     changedBy: Type.Optional(Text),
     plannedEnds: nanoTime(),
     periodSetMs: Type.Optional(Integer),
+    former: Type.Optional(
+      listOf(
+        Type.Object({
+          starts: Text,
+          ends: Text,
+          author: Type.Optional(Text),
+          comment: Type.Optional(Text),
+        }),
+      ),
+    ),
+    endedByApply: Marker,
     startsNow: Marker,
     endsByClock: Marker,
     version: Type.Object({ counter: Integer, member: Text }),

@@ -13,6 +13,8 @@ const silenceOf = (text) => ({
   starts: now,
   ends,
   plannedEnds: ends,
+  author: "ann",
+  comment: "",
 });
 
 test.each([

@@ -31,12 +31,14 @@ export const silence: DefinitionStore = {
     // The silence may have ended while the server was down.
     if (draft !== undefined && compareTime(draft.ends.ms, draft.ends.ns, now.ms, now.ns) <= 0)
       return undefined;
-    const edit = await (draft === undefined ? silences.expire(id) : silences.create(draft, id));
+    const edit = await (draft === undefined
+      ? silences.expire(id, undefined, "apply")
+      : silences.create(draft, id));
     return edit.kind === "refused" && edit.reason !== "unknown" ? edit.error : undefined;
   },
 };
 
-function silenceRow(silence: Silence, now: Time): JsonRecord {
+export function silenceRow(silence: Silence, now: Time): JsonRecord {
   const { id, starts, ends } = silence;
   return {
     ...silence,
@@ -44,5 +46,6 @@ function silenceRow(silence: Silence, now: Time): JsonRecord {
     starts: formatTime(starts.ms, starts.ns),
     ends: formatTime(ends.ms, ends.ns),
     plan: recurringSilenceOf(id),
+    "ended-by-apply": silence.endedByApply,
   };
 }

@@ -2,6 +2,7 @@
 
 import type { Applied, DesiredState, Plan } from "#api/definitions.ts";
 import type { DesiredDefinition } from "#definitions/desired.ts";
+import { endedSilences, withoutEndedSilences } from "#definitions/ended-silences.ts";
 import {
   type Change,
   changedFiles,
@@ -23,7 +24,7 @@ import {
   sourceOf,
   teamOf,
 } from "./from-files.ts";
-import { readOwners, readServer } from "./from-server.ts";
+import { listRows, readOwners, readServer } from "./from-server.ts";
 import { checkChanges, executePlan } from "./older-servers.ts";
 
 export interface StateOptions {
@@ -100,8 +101,8 @@ export async function requestPlan(
     )
       throw error;
   }
-  const { changes, warnings } = await planLocally(directory, context, check);
-  return { changes: changes.map(plannedChange), files: changes.flatMap(changedFiles), warnings };
+  const { changes, ...messages } = await planLocally(directory, context, check);
+  return { changes: changes.map(plannedChange), files: changes.flatMap(changedFiles), ...messages };
 }
 
 export async function requestApply(
@@ -114,27 +115,29 @@ export async function requestApply(
     query: { directory: directory.id },
   });
   if (applied !== undefined) return applied;
-  const { changes, warnings } = await planLocally(directory, context, true);
+  const { changes, ...messages } = await planLocally(directory, context, true);
   await executePlan(api, changes, environment.nowMs());
-  return { changes: changes.map(plannedChange), warnings };
+  return { changes: changes.map(plannedChange), ...messages };
 }
 
 async function planLocally(
   { state, desired: read }: DirectoryState,
   { api, environment }: CommandContext,
   check: boolean,
-): Promise<{ readonly changes: readonly Change[]; readonly warnings: readonly string[] }> {
+): Promise<{ readonly changes: readonly Change[] } & Pick<Plan, "notes" | "warnings">> {
   const routing = state.definitions.find(({ kind }) => kind === "alertmanager");
   if (routing !== undefined)
     throw new Error(
       `${routing.path} needs a server of version 1.1.0 or later, and the permission api`,
     );
   const actual = await readServer(api, environment.nowMs());
-  const desired = keepRuleIds(read, actual);
+  const rows = read.some(({ kind }) => kind === "silence") ? await listRows(api, "silence") : [];
+  const ended = endedSilences(rows, environment.nowMs());
+  const { desired, notes } = withoutEndedSilences(keepRuleIds(read, actual), actual, ended);
   const options = planOptionsOf(state);
   const changes = makePlan(desired, actual, options);
   if (check && changes.length > 0) await checkChanges(api, changes);
-  return { changes, warnings: removedRuleWarnings(desired, actual, options) };
+  return { changes, warnings: [...removedRuleWarnings(desired, actual, options), ...notes], notes };
 }
 
 export async function printWarnings(

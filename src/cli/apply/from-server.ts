@@ -43,7 +43,7 @@ export async function readServer(
 }
 
 /** Older servers lack the routes of newer kinds, and so have none of them. */
-async function listRows(api: ApiClient, kind: Kind): Promise<readonly JsonRecord[]> {
+export async function listRows(api: ApiClient, kind: Kind): Promise<readonly JsonRecord[]> {
   const { listing } = DESCRIPTORS[kind];
   if (listing === undefined) return [];
   const { endpoint, property, query = {} } = listing;

@@ -125,5 +125,7 @@ function silenceJson(silence: Silence, now: Time): Sent<SilenceJson> {
     author,
     comment,
     plan: recurringSilenceOf(id),
+    former: silence.former,
+    "ended-by-apply": silence.endedByApply,
   };
 }
