@@ -396,3 +396,18 @@ test("Rocket.Chat gets a title of at most 1,024 characters", async () => {
   await open("rocketchat", { ...account, title: "x".repeat(2_000) })(FIRING);
   expect(JSON.parse(http.received[0].body).attachments[0].title).toHaveLength(1_024);
 });
+
+test("Rocket.Chat gets no field with an empty title or value", async () => {
+  http.answer = () => Response.json({ success: true });
+  const account = { api_url: http.url, token: "t", token_id: "i", channel: "#a" };
+  const empty = "{{ .CommonLabels.missing }}";
+  const fields = [
+    { title: "a", value: "0" },
+    { title: "b", value: empty },
+    { value: "c" },
+    { title: empty, value: empty },
+  ];
+  await open("rocketchat", { ...account, fields })(FIRING);
+  const sent = JSON.parse(http.received[0].body).attachments[0].fields;
+  expect(sent.map(({ title, value }) => `${title} ${value}`)).toEqual(["a 0", "b -", "- c"]);
+});

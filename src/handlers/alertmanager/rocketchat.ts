@@ -13,7 +13,9 @@ const TITLE_LENGTH = 1_024;
 const OPTIONAL_FIELDS = [
   "avatar",
   "emoji",
-  ...["title_link", "image_url", "thumb_url", "actions"].map((key) => `attachments.0.${key}`),
+  ...["title_link", "image_url", "thumb_url", "actions", "fields"].map(
+    (key) => `attachments.0.${key}`,
+  ),
 ];
 
 function parseError({ status, value }: ReceiverResponse): ReceiverError | undefined {
@@ -33,10 +35,16 @@ export function rocketchat(config: ConfigOf<"rocketchat">): Sender {
       const attachment = withoutEmpty({
         title: truncate(attempt.text(config.title), TITLE_LENGTH),
         ...attempt.pick(config, "title_link", "text", "image_url", "thumb_url", "color"),
-        fields: config.fields.map((field) => ({
-          short: field.short ?? config.short_fields,
-          ...withoutEmpty(attempt.pick(field, "title", "value")),
-        })),
+        // Rocket.Chat 8 rejects the whole message if a field lacks its title or its value.
+        fields: config.fields.flatMap((field) => {
+          const [title, value] = [attempt.text(field.title), attempt.text(field.value)];
+          if (title === "" && value === "") return [];
+          return {
+            short: field.short ?? config.short_fields,
+            title: title || "-",
+            value: value || "-",
+          };
+        }),
         actions: config.actions.map((action) => ({
           type: "button",
           ...withoutEmpty(attempt.pick(action, "text", "url", "msg")),

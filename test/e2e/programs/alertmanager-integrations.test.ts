@@ -57,7 +57,7 @@ const CASES = {
       token: "token",
       token_id: "id",
       short_fields: true,
-      fields: [all("title", "value"), { ...all("title"), short: false }],
+      fields: [all("title", "value"), { ...all("title", "value"), short: false }],
       actions: [all("text", "url", "msg")],
     },
     [1, 1, 1],
