@@ -18,7 +18,8 @@ export interface User extends Named {
   /** The user name or email address. */
   readonly login: string;
   readonly zone: string | undefined;
-  readonly contacts: readonly Contact[];
+  /** `undefined` if the provider does not show them. */
+  readonly contacts: readonly Contact[] | undefined;
 }
 
 export interface Contact {

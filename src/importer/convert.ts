@@ -21,6 +21,7 @@ import { Proof } from "./proof.ts";
 import { mapNamed } from "./provider.ts";
 import { rotaConfigOf } from "./receivers.ts";
 import { rotasOf } from "./rotas.ts";
+import { StepProof } from "./step-proof.ts";
 
 export interface Conversion {
   /** The files that are new or have changed. */
@@ -47,9 +48,13 @@ export async function convert(account: Account, context: ConversionContext): Pro
     account.users.map(({ key, login }) => ({ key, name: login.replace(/@.*/, "") })),
     earlierIds(existing, "people"),
   );
+  const earlier = new Proof(existing, window);
   const people = account.users.map((user) => {
     const id = personIds.get(user.key) ?? "";
-    settings.set(`people/${id}.yaml`, personOf(user, findings.about("user", user.login)));
+    const person = personOf(user, findings.about("user", user.login));
+    // A token that cannot read contact methods must not erase those of an earlier import.
+    const { ways } = (user.contacts ? undefined : earlier.person(id)) ?? person;
+    settings.set(`people/${id}.yaml`, { ...person, ways });
     sources.set(`people/${id}.yaml`, [[user.key, id]]);
     return { name: user.login, id };
   });
@@ -83,7 +88,7 @@ export async function convert(account: Account, context: ConversionContext): Pro
   const policies = account.policies.flatMap((policy) => {
     const report = findings.about("policy", policy.name);
     const config = rotaConfigOf(policy, { people: personIds, rotas, report });
-    return config ? { name: policy.name, receiver: policyIds.get(policy.key) ?? "", config } : [];
+    return config ? { ...policy, receiver: policyIds.get(policy.key) ?? "", config } : [];
   });
   // The providers page at once for each alert, while a route's group would hold new alerts back.
   const receivers = policies.map(({ config, receiver }) => ({
@@ -93,14 +98,29 @@ export async function convert(account: Account, context: ConversionContext): Pro
   if (receivers.length > 0) settings.set(RECEIVERS_FILE, { receivers });
 
   const changes = changesOf(settings, sources, context);
-  const proof = new Proof(new Map([...existing, ...changes]), window);
+  const files = new Map([...existing, ...changes]);
+  const proof = new Proof(files, window);
   for (const { id } of people) {
     const person = proof.person(id);
     if (person !== undefined) checkReach(person, findings.about("person", id));
   }
-  await mapNamed("schedule", schedules, (schedule) =>
-    proof.compare(schedule, schedule.heads, findings.about("schedule", schedule.name)),
-  );
+  const proven = await mapNamed("schedule", schedules, (schedule) => {
+    const report = findings.about("schedule", schedule.name);
+    return [
+      schedule.key,
+      { ...schedule, differences: proof.compare(schedule, schedule.heads, report) },
+    ] as const;
+  });
+  const text = files.get(RECEIVERS_FILE) ?? "";
+  const steps = new StepProof({
+    proof,
+    window,
+    text,
+    people: personIds,
+    schedules: new Map(proven),
+  });
+  for (const policy of policies)
+    steps.compare(policy, policy.receiver, findings.about("policy", policy.name));
   return {
     changes,
     people,

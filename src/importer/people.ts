@@ -18,7 +18,10 @@ export function personOf(user: User, report: Report): Omit<PersonDefinition, "id
   const zone = user.zone && isZone(user.zone) ? user.zone : undefined;
   if (user.zone && zone === undefined)
     report("left-out", `the unknown time zone ${quoteValue(user.zone)}; the person has UTC`);
-  const same = Map.groupBy(user.contacts, (one) => `${one.afterMs} ${one.kind} ${one.address}`);
+  const same = Map.groupBy(
+    user.contacts ?? [],
+    (one) => `${one.afterMs} ${one.kind} ${one.address}`,
+  );
   const ways = [...same.values()]
     .flatMap(([first, ...others]) => {
       const isForAll = others.some(({ urgency }) => urgency !== first?.urgency);

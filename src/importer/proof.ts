@@ -15,6 +15,7 @@ import { append, intervalsOf, recordsOf } from "./timelines.ts";
 export class Proof {
   readonly #files: Files;
   readonly #window: Span;
+  readonly #rotas = new Map<string, RotaFile | undefined>();
   readonly #people = new Map<string, ReturnType<ScheduleRecords["person"]>>();
 
   constructor(files: Files, window: Span) {
@@ -27,12 +28,12 @@ export class Proof {
     return this.#read("people", id, readPerson);
   }
 
-  /** Reports each period in which the rotas have other people on call. Throws if a file is invalid. */
-  compare({ timeline, zone }: Schedule, rotas: readonly string[], report: Report): void {
+  /** Reports and returns the periods with other people on call. Throws if a file is invalid. */
+  compare({ timeline, zone }: Schedule, rotas: readonly string[], report: Report): readonly Span[] {
     const files = this.#withOffHoursRotas(rotas);
     for (const { rota } of files.filter((file) => file.rota.start === undefined))
       report("difference", `the rota ${rota.id} has no start, so its shifts depend on the server`);
-    const records = recordsOf(files, (id) => this.#revisionsOf(id), this.#window.from);
+    const records = this.recordsOf(rotas);
     const differences: Period[] = [];
     for (const interval of intervalsOf(timeline, { records, rotas }, this.#window)) {
       const { expected, from, shifts, until } = interval;
@@ -45,13 +46,23 @@ export class Proof {
       const period = `${formatMoment(zone, from)} to ${formatMoment(zone, until)} (${zone})`;
       report("difference", `${period}: ${who}`);
     }
+    return differences;
+  }
+
+  /** Returns the records that a server has of these rotas. Throws if a file is invalid. */
+  recordsOf(rotas: readonly string[]): ScheduleRecords {
+    return recordsOf(
+      this.#withOffHoursRotas(rotas),
+      (id) => this.#revisionsOf(id),
+      this.#window.from,
+    );
   }
 
   #withOffHoursRotas(heads: readonly string[]): readonly RotaFile[] {
     const ids = new Set(heads);
     const files: RotaFile[] = [];
     for (const id of ids) {
-      const file = this.#read("rotas", id, readRotaFile);
+      const file = this.#rotas.getOrInsertComputed(id, () => this.#read("rotas", id, readRotaFile));
       if (file !== undefined) files.push(file);
       if (file?.rota.rest !== undefined) ids.add(file.rota.rest);
     }
@@ -76,6 +87,6 @@ export class Proof {
   }
 }
 
-function formatPeople(people: readonly string[]): string {
+export function formatPeople(people: readonly string[]): string {
   return people.join(" + ") || "nobody";
 }

@@ -48,10 +48,7 @@ export function intervalsOf(
   cuts: readonly Span[] = [],
 ): readonly Interval[] {
   const lanes = rotas.map((rota) => shiftsBetween(records, rota, window));
-  const times = [window, ...timeline, ...lanes.flat(), ...cuts]
-    .flatMap(({ from, until }) => [from, until])
-    .filter((ms) => ms >= window.from && ms <= window.until);
-  const sorted = [...new Set(times)].toSorted((a, b) => a - b);
+  const sorted = boundariesOf([...timeline, ...lanes.flat(), ...cuts], window);
   const [periodsAt, shiftsAt] = [sweep(timeline), lanes.map(sweep)];
   return sorted.slice(0, -1).map((from, i) => ({
     from,
@@ -59,6 +56,14 @@ export function intervalsOf(
     expected: [...new Set(periodsAt(from).map(({ who }) => who))].toSorted(),
     shifts: shiftsAt.flatMap((at) => at(from)),
   }));
+}
+
+/** Returns the ends of the window, and those of the spans within it, sorted. */
+export function boundariesOf(spans: readonly Span[], window: Span): readonly number[] {
+  const times = [window, ...spans]
+    .flatMap(({ from, until }) => [from, until])
+    .filter((ms) => ms >= window.from && ms <= window.until);
+  return [...new Set(times)].toSorted((a, b) => a - b);
 }
 
 /** Returns a function that finds the spans around a time. Times must not decrease. */

@@ -100,3 +100,22 @@ test("the steps of a chain follow their positions, not the order of the response
   const [{ steps }] = site.read("receivers.yml").receivers[0].rota_configs;
   expect(steps.map((step) => step.wait)).toEqual(["5m", "15m", undefined]);
 });
+
+test("a service account imports people without contact methods, and erases no earlier ones", async () => {
+  let status = 403;
+  using site = importSite("grafana-oncall", ({ pathname, search }) => {
+    if (pathname.includes("personal_notification_rules") && status !== 200)
+      return Response.json({ detail: "Invalid token." }, { status });
+    return /users|personal/.test(pathname) ? responses[pathname + search] : { results: [] };
+  });
+  const { code, found } = await site.run();
+  expect([code, found("left-out")]).toEqual([0, [expect.stringContaining("service account")]]);
+  expect(found("unreachable")).toContain(
+    'person "anna": has no contact method for critical alerts',
+  );
+  status = 200;
+  await site.run();
+  expect(site.read("people/anna.yaml").ways).toHaveLength(2);
+  status = 403;
+  expect((await site.run()).written).toEqual([]);
+});

@@ -1,8 +1,9 @@
 /** Imports from a mock of Opsgenie. */
 
 import { expect, test } from "bun:test";
-import { appendFileSync, writeFileSync } from "node:fs";
+import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import fc from "#test/support/fc.ts";
 import { opsgenieAccount, opsgenieApi, rotation, rule, SHOP, user, WEB } from "./mocks/opsgenie.ts";
 import { importSite, TOKEN } from "./support.ts";
 
@@ -80,7 +81,8 @@ test.each([
   ["anna ben anna chris", '"anna" appears twice'],
   ["anna - ben", 'a participant of the type "none"'],
 ])("the rotation %s is copied as swaps, in a rota that ends with them", async (people, why) => {
-  using site = siteOf(({ schedules }) => {
+  using site = siteOf(({ escalations, schedules }) => {
+    escalations[0].rules = [rule(0, SHOP)];
     schedules.length = 1;
     schedules[0].rotations = [rotation("R", people, "2026-10-05T07:00:00Z", "weekly")];
   });
@@ -127,7 +129,6 @@ test.each([
   ["instead of a random one", rule(5, WEB, "random")],
   ["even after an acknowledgement", rule(5, user("ben"), "default", "if-not-closed")],
   ["its user gone is not in the account", rule(5, user("gone"))],
-  ["the next person of shop is not paged", rule(5, SHOP, "next")],
   ["no step can notify escalation", rule(5, { type: "escalation", id: "p" })],
 ])("a policy that would page differently is a difference: %s", async (text, second) => {
   const { differences } = await policyOf([rule(0, user("anna")), second]);
@@ -221,4 +222,73 @@ test("a step whose schedule has nobody is listed with its policy and its effect"
   expect((await site.run()).found("left-out")).toContain(
     'policy "P": step 1, because it has nobody on call, so what follows is paged 10m earlier',
   );
+});
+
+test("a next person that no step can page is reported with its cause and its effect", async () => {
+  const { differences } = await policyOf([rule(0, user("dora")), rule(5, SHOP, "next")]);
+  expect(differences).toEqual([
+    expect.stringContaining("the next person of shop is not paged"),
+    expect.stringMatching(/the provider pages dora, then \w+; the files page dora;/),
+  ]);
+});
+
+const NEXT = [rule(0, SHOP), rule(5, SHOP, "next")];
+const withRotation =
+  (people, type = "weekly") =>
+  (account) => {
+    account.schedules[0].rotations = [rotation("R", people, "2026-10-05T07:00:00Z", type)];
+  };
+
+test.each(["anna ben anna chris", "anna - ben chris"])(
+  "the rotation %s differs only for a policy that pages the next person",
+  async (people) => {
+    expect((await policyOf(NEXT, undefined, withRotation(people))).differences).toEqual([
+      expect.stringMatching(/^policy "P": .* the provider pages .*; the files page /),
+    ]);
+    const plain = [rule(0, SHOP), rule(5, WEB, "all")];
+    expect((await policyOf(plain, undefined, withRotation(people))).differences).toEqual([]);
+  },
+);
+
+test("a rotation of distinct people has no difference, whoever covers its shifts", async () => {
+  const names = ["anna", "ben", "chris", "dora"];
+  await fc.assert(
+    fc.asyncProperty(
+      fc.shuffledSubarray(names, { minLength: 1 }),
+      fc.constantFrom("daily", "weekly"),
+      fc.constantFrom(...names),
+      async (people, type, covering) => {
+        const { differences } = await policyOf(NEXT, undefined, (account) => {
+          withRotation(people.join(" "), type)(account);
+          account.schedules[0].overrides[0].user = user(covering);
+        });
+        expect(differences).toEqual([]);
+      },
+    ),
+    { numRuns: 15 },
+  );
+});
+
+test.each(["db", "office"])("the next people of the several rotations of %s agree", async (id) => {
+  using site = siteOf((account) => {
+    account.escalations[0].rules = NEXT.map((one) => ({ ...one, recipient: { ...SHOP, id } }));
+  });
+  expect((await site.run()).found("difference")).toEqual([]);
+});
+
+test.each([
+  ["group: false", "group: true", 0],
+  ["anna", "dora", 1],
+  ["rota: shop", "rota: database", 1],
+  ["wait: 10m", "wait: 15m", 1],
+  ["name: web", "name: other", 1],
+])("replacing %p by %p in the receivers makes %d differences", async (before, after, count) => {
+  using site = siteOf();
+  await site.run();
+  const path = join(site.directory, "receivers.yml");
+  const text = readFileSync(path, "utf8");
+  expect(text).toContain(before);
+  writeFileSync(path, text.replace(before, after));
+  const { code, found } = await site.run();
+  expect([code, found("difference").length]).toEqual([count, count]);
 });

@@ -18,6 +18,7 @@ import {
   readSpan,
   readTimeline,
   type Source,
+  StatusError,
 } from "../provider.ts";
 import { readShift, Shift } from "./grafana-shifts.ts";
 
@@ -82,8 +83,8 @@ const REPETITIONS = 5;
 async function readAccount(source: Source): Promise<Account> {
   const { findings } = source;
   const users = await list(source, "users/?", "user", UserItem);
-  const rules = await list(source, "personal_notification_rules/?", "rule", NotificationRule);
-  const rulesByUser = Map.groupBy(rules.toSorted(byPosition), (rule) => rule.user_id);
+  const rules = await readNotificationRules(source);
+  const rulesByUser = Map.groupBy(rules?.toSorted(byPosition) ?? [], (rule) => rule.user_id);
   // By default, the list omits swaps that have begun.
   const swapsPath = "shift_swaps/?starting_after=2000-01-01T00:00:00Z&";
   const swaps = await list(source, swapsPath, "swap", Swap);
@@ -104,11 +105,29 @@ async function readAccount(source: Source): Promise<Account> {
   });
   return {
     users: users.map((user) =>
-      userOf(user, rulesByUser.get(user.id) ?? [], findings.about("user", user.username)),
+      userOf(
+        user,
+        rules && (rulesByUser.get(user.id) ?? []),
+        findings.about("user", user.username),
+      ),
     ),
     schedules,
     policies,
   };
+}
+
+/** Returns `undefined` if they are refused, as they are to every service account. */
+async function readNotificationRules(source: Source) {
+  try {
+    return await list(source, "personal_notification_rules/?", "rule", NotificationRule);
+  } catch (error) {
+    if (!(error instanceof StatusError && [401, 403].includes(error.status))) throw error;
+    source.findings.about("account")(
+      "left-out",
+      "all contact methods, because the token cannot read personal notification rules; add them by hand, or use an admin's OnCall API token instead of a service account",
+    );
+    return undefined;
+  }
 }
 
 function byPosition(a: { readonly position: number }, b: { readonly position: number }): number {
@@ -131,14 +150,14 @@ function list<T>(source: Source, path: string, type: string, schema: Schema<T>) 
 
 function userOf(
   user: Static<typeof UserItem>,
-  rules: readonly Static<typeof NotificationRule>[],
+  rules: readonly Static<typeof NotificationRule>[] | undefined,
   report: Report,
 ): User {
   const contacts: Contact[] = [];
   for (const isImportant of [false, true]) {
-    const own = rules.filter(({ important }) => important === isImportant);
+    const own = rules?.filter(({ important }) => important === isImportant) ?? [];
     // Grafana OnCall sends an email to a user who has no rules.
-    const fallback = rules.length === 0 ? [{ type: "notify_by_email", duration: 0 }] : [];
+    const fallback = rules?.length === 0 ? [{ type: "notify_by_email", duration: 0 }] : [];
     let afterMs = 0;
     for (const { duration, type } of own.length > 0 ? own : fallback) {
       const channel = type.replace("notify_by_", "");
@@ -155,7 +174,13 @@ function userOf(
     }
   }
   const zone = user.timezone ?? undefined;
-  return { key: user.id, name: user.username, login: user.username, zone, contacts };
+  return {
+    key: user.id,
+    name: user.username,
+    login: user.username,
+    zone,
+    contacts: rules && contacts,
+  };
 }
 
 async function readSchedule(

@@ -1,0 +1,164 @@
+/**
+ * Compares whom a policy pages with whom its receiver pages, in order, for an alert at any time of
+ * the window. Steps that page nobody do not count, because a server skips them.
+ */
+
+import { readOncall } from "#definitions/definition-file.ts";
+import { readStep, readSteps, type StepDefinition, targetsOf } from "#domain/escalation-steps.ts";
+import { errorMessage } from "#lib/errors.ts";
+import { isRecord } from "#lib/is-record.ts";
+import type { Span } from "#oncall/person.ts";
+import { dutyAt, presence, type ScheduleRecords } from "#oncall/schedule.ts";
+import type { Period, Policy, Schedule } from "./account.ts";
+import { RECEIVERS_FILE } from "./files.ts";
+import type { Report } from "./findings.ts";
+import { formatMoment } from "./layers.ts";
+import { nextPeopleOf } from "./next-people.ts";
+import { formatPeople, type Proof } from "./proof.ts";
+import { append, boundariesOf, sweep } from "./timelines.ts";
+
+export interface ProvenSchedule extends Schedule {
+  /** When its rotas have other people on call. That is not reported again for each policy. */
+  readonly differences: readonly Span[];
+}
+
+export interface StepProofDeps {
+  readonly proof: Proof;
+  readonly window: Span;
+  /** The text of `RECEIVERS_FILE`. */
+  readonly text: string;
+  /** IDs by the key of the user. */
+  readonly people: ReadonlyMap<string, string>;
+  /** By key, with the IDs of people. */
+  readonly schedules: ReadonlyMap<string, ProvenSchedule>;
+}
+
+/** People who are paged at this time after the start of the escalation. */
+interface Paged {
+  readonly atMs: number;
+  readonly people: readonly string[];
+}
+
+export class StepProof {
+  readonly #deps: StepProofDeps;
+  readonly #known: ReadonlySet<string>;
+  #receivers: readonly Readonly<Record<string, unknown>>[] | undefined;
+
+  constructor(deps: StepProofDeps) {
+    this.#deps = deps;
+    this.#known = new Set(deps.people.values());
+  }
+
+  /** Reports the first period that differs, because a rotation repeats the same difference. */
+  compare(policy: Policy, receiver: string, report: Report): void {
+    try {
+      const [first, ...later] = this.#differences(policy, this.#stepsOf(receiver));
+      if (first === undefined) return;
+      const zone = policy.pages.flatMap((page) => this.#schedulesOf(page))[0]?.zone ?? "UTC";
+      const period = `${formatMoment(zone, first.from)} to ${formatMoment(zone, first.until)} (${zone})`;
+      const more = later.length === 0 ? "" : `; later periods that differ: ${later.length}`;
+      report("difference", `${period}: ${first.who}${more}`);
+    } catch (error) {
+      report("difference", `its steps cannot be compared: ${errorMessage(error)}`);
+    }
+  }
+
+  #differences(policy: Policy, steps: readonly StepDefinition[]): readonly Period[] {
+    const { people, proof, window } = this.#deps;
+    const pages = policy.pages.map((page) => {
+      const periods = [
+        ...(page.users ?? []).map((key) => ({ ...window, who: people.get(key) ?? "" })),
+        ...this.#schedulesOf(page).flatMap((one) =>
+          page.isNext ? nextPeopleOf(one, window) : one.timeline,
+        ),
+      ].filter(({ who }) => this.#known.has(who));
+      return { atMs: page.atMs, periods, periodsAt: sweep(periods) };
+    });
+    const reported = policy.pages
+      .flatMap((page) => this.#schedulesOf(page))
+      .flatMap(({ differences }) => differences);
+    const reportedAt = sweep(reported);
+    const records = proof.recordsOf(targetsOf(steps).rotas);
+    const differences: Period[] = [];
+    let from = window.from;
+    for (const end of boundariesOf([...reported, ...pages.flatMap((one) => one.periods)], window)) {
+      const expected = formatOrder(
+        pages.map(({ atMs, periodsAt }) => ({
+          atMs,
+          people: periodsAt(from).map(({ who }) => who),
+        })),
+      );
+      while (from < end) {
+        const { paged, until } = pagedBy(steps, records, { from, until: end });
+        const actual = formatOrder(paged);
+        if (actual !== expected && reportedAt(from).length === 0)
+          append(differences, {
+            from,
+            until,
+            who: `the provider pages ${expected}; the files page ${actual}`,
+          });
+        from = until;
+      }
+    }
+    return differences;
+  }
+
+  #schedulesOf({ schedules = [] }: Policy["pages"][number]): readonly ProvenSchedule[] {
+    return schedules.flatMap((key) => this.#deps.schedules.get(key) ?? []);
+  }
+
+  #stepsOf(name: string): readonly StepDefinition[] {
+    this.#receivers ??= recordsIn(readOncall(RECEIVERS_FILE, this.#deps.text)["receivers"]);
+    const receiver = this.#receivers.find((one) => String(one["name"]) === name);
+    const [config, second] = recordsIn(receiver?.["rota_configs"]);
+    if (config === undefined || second !== undefined)
+      throw new Error(`${RECEIVERS_FILE} needs a receiver ${name} with one entry in rota_configs`);
+    const { next, rota, steps } = config;
+    return steps === undefined ? [readStep({ rota, next })] : readSteps(steps);
+  }
+}
+
+function recordsIn(list: unknown): readonly Readonly<Record<string, unknown>>[] {
+  return [list].flat().filter(isRecord);
+}
+
+/** Returns whom the steps page for an alert at `span.from`, and until when that holds. */
+function pagedBy(
+  steps: readonly StepDefinition[],
+  records: ScheduleRecords,
+  span: Span,
+): { readonly paged: readonly Paged[]; readonly until: number } {
+  const paged: Paged[] = [];
+  let [atMs, until] = [0, span.until];
+  for (const { nextMs, people, rotas, waitMs } of steps) {
+    const duties = rotas.map((rota) => dutyAt(records, rota, span.from));
+    const named = people.map((who) => ({ who, ...presence(records.person(who), span.from) }));
+    until = Math.min(until, ...[...duties, ...named].map((one) => one.until));
+    const inTurn = (turn: number): readonly string[] =>
+      duties.flatMap(({ line }) => line[turn] ?? []);
+    paged.push({
+      atMs,
+      people: [...inTurn(0), ...named.flatMap(({ who, why }) => (why ? [] : who))],
+    });
+    let turn = 1;
+    for (; nextMs !== undefined && inTurn(turn).length > 0; turn++) {
+      if (waitMs !== undefined && turn * nextMs >= waitMs) break;
+      paged.push({
+        atMs: atMs + turn * nextMs,
+        people: inTurn(turn).filter((who) => !inTurn(0).includes(who)),
+      });
+    }
+    // Only the order is compared, so the length of the default wait is irrelevant.
+    atMs += waitMs ?? turn * (nextMs ?? 1);
+  }
+  return { paged, until };
+}
+
+/** Such as `anna, then ben + chris`. */
+function formatOrder(paged: readonly Paged[]): string {
+  const groups = [...Map.groupBy(paged, ({ atMs }) => atMs)]
+    .toSorted(([a], [b]) => a - b)
+    .map(([, same]) => [...new Set(same.flatMap(({ people }) => people))].toSorted())
+    .filter((people) => people.length > 0);
+  return groups.map(formatPeople).join(", then ") || "nobody";
+}
