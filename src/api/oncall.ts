@@ -293,7 +293,10 @@ export const endpoints = {
     access: "team",
     summary:
       "Sends a test notification to everyone in a rota, its off-hours rotas and its escalation steps.",
-    response: object({ sent: list(TestNotification) }),
+    response: object({
+      sent: list(TestNotification),
+      warnings: optional(list(string(), "Who was not tested, and whom real alerts would miss.")),
+    }),
     errors: [404],
   },
   "GET /rotas/:id/calendar": {

@@ -5,9 +5,11 @@
 
 import { SharedRecords } from "#cluster/replication/shared/shared-records.ts";
 import type { AlertService } from "#delivery/alert-service.ts";
+import type { RouteService } from "#delivery/routes/route-service.ts";
 import type { Closers } from "#lib/closers.ts";
-import type { PolicyUse } from "#oncall/directory.ts";
 import type { Suspension } from "#ownership/suspension.ts";
+import { ruleSettingsOf } from "#rules/prometheus/rule-settings.ts";
+import { levelOfSeverity } from "#rules/prometheus/severity.ts";
 import type { Member } from "./member.ts";
 import { openAcks } from "./start/acks.ts";
 import type { AlertPorts } from "./start/alerting.ts";
@@ -54,9 +56,10 @@ export function openFeatures(base: Base, ports: MemberPorts, closers: Closers) {
     placement: openPlacement(member, delivery, ports.suspension),
     auth: openAuthTables(member),
     acks: openAcks(member, alerting, delivery, history),
-    oncall: openOncall(member, alerting, delivery, (): readonly PolicyUse[] =>
-      replicated.routes.receiverPolicies(),
-    ),
+    oncall: openOncall(member, alerting, delivery, {
+      routes: (): RouteService => replicated.routes,
+      levelOf: (severity) => levelOfSeverity(severity, ruleSettingsOf(base.config)),
+    }),
     routes: openRoutes(member, alerting, delivery),
     silencing: openSilences(member, alerting, delivery, history),
     history,

@@ -4,9 +4,9 @@
  */
 
 import type { HandlerSpec } from "#alert/handler.ts";
+import { levelName } from "#alert/level.ts";
 import { FIRST_CLEANUP_MS } from "#alert/limits.ts";
 import type { HandlerHealth } from "#alert/ports.ts";
-import { recipientName } from "#alert/receiver-name.ts";
 import { handlerCapabilities } from "#alert/required-capabilities.ts";
 import type { StepDefinition } from "#domain/escalation-steps.ts";
 import { withNames } from "#domain/gap-text.ts";
@@ -32,6 +32,7 @@ import {
   ONCALL_WARNED_MS,
   SWAP_AHEAD_MAX_MS,
 } from "./limits.ts";
+import { type MayPage, planRehearsal } from "./notifications/rehearsal.ts";
 import { contactMethodId, PEOPLE_TOPIC } from "./notifications/shift-notification-event.ts";
 import {
   TestNotifier,
@@ -45,6 +46,7 @@ import {
   readPerson,
   type Span,
 } from "./person.ts";
+import { neededLevels, type PagedLevel, peopleWithShifts } from "./reachability.ts";
 import {
   enteredTimeOff,
   type PersonRecord,
@@ -76,6 +78,7 @@ export interface OncallDeps extends OncallTables {
   policies?(): readonly PolicyUse[];
   /** The steps of all receivers, including those that no route names yet. */
   receiverPolicies?(): readonly PolicyUse[];
+  pagedLevels?(): readonly PagedLevel[];
   /** Returns an error that names a member which lacks the capability, or `undefined`. */
   unsupported(capabilities: readonly string[]): string | undefined;
 }
@@ -84,6 +87,11 @@ export interface OncallProblem {
   readonly kind: "person" | "rota";
   readonly id: string;
   readonly error: string;
+}
+
+export interface RehearsalResult {
+  readonly sent: readonly TestResult[];
+  readonly warnings?: readonly string[];
 }
 
 export class OncallService {
@@ -313,35 +321,58 @@ export class OncallService {
   }
 
   /**
-   * Sends test notifications for a rota, and for all escalation steps of the receivers that page it.
-   * Returns `undefined` if the rota does not exist.
+   * Lists the people who can be notified, but not at a level at which they are paged. Unlike
+   * `upcomingGaps`, these raise no health alert.
    */
-  async sendTestNotifications(id: string): Promise<readonly TestResult[] | undefined> {
+  levelGaps(): readonly CoverageGap[] {
+    const limited = this.people().filter(
+      (person) => person.ways.some(({ levels }) => levels) && !this.#whyUnreached(person),
+    );
+    if (limited.length === 0) return [];
+    const people = new Map(limited.map((person) => [person.id, person]));
+    const from = this.#deps.clock.now().ms;
+    const paged = this.#deps.pagedLevels?.() ?? [];
+    const needed = neededLevels(paged, this.rotas(), (rota) => this.#peopleOf(rota));
+    return needed.flatMap(({ level, rota, who }): CoverageGap[] => {
+      const [person, name] = [people.get(who), levelName(level)];
+      if (person === undefined) return [];
+      const ways = person.ways.filter(({ levels }) => levels?.includes(name) ?? true);
+      const why =
+        ways.length === 0
+          ? `no contact method has ${name} in its levels`
+          : this.#whyUnreached({ ...person, ways });
+      if (why === undefined) return [];
+      const says = `${who} cannot be notified of ${name.toLowerCase()} alerts: ${why}`;
+      return [{ from, until: from + ONCALL_WARNED_MS, rota, kind: "no-way", who, says }];
+    });
+  }
+
+  /** Returns `undefined` if the rota does not exist. */
+  async sendTestNotifications(
+    id: string,
+    mayPage: MayPage = () => true,
+  ): Promise<RehearsalResult | undefined> {
     if (!this.directory.has(id)) return undefined;
-    const peopleOf = (wanted: string): readonly string[] =>
-      this.withOffHoursRotas(this.rotas().filter((rota) => rota.id === wanted)).flatMap(
-        ({ people }) => people,
-      );
-    const places = new Map(peopleOf(id).map((who) => [who, new Set<string>()]));
-    const add = (who: string, place: string) =>
-      places.set(who, (places.get(who) ?? new Set<string>()).add(place));
-    const policies = [
-      ...(this.#deps.policies?.() ?? []),
-      ...(this.#deps.receiverPolicies?.() ?? []),
-    ];
-    for (const { handler, steps } of policies) {
-      if (!steps.some(({ rotas }) => rotas.includes(id))) continue;
-      for (const [i, { people, rotas }] of steps.entries()) {
-        const step = `${recipientName(handler, new Map())} step ${i + 1}`;
-        for (const rota of rotas) for (const who of peopleOf(rota)) add(who, `${step} (${rota})`);
-        for (const who of people) add(who, step);
-      }
-    }
-    const tested = { id, people: [...places.keys()] };
-    return (await this.#testNotifier.sendTests(tested, this.people())).map((result) => {
-      const steps = [...(places.get(result.who) ?? [])];
+    const { people, rotas, skipped } = planRehearsal(id, {
+      mayPage,
+      policies: [...(this.#deps.policies?.() ?? []), ...(this.#deps.receiverPolicies?.() ?? [])],
+      chainOf: (head) => this.withOffHoursRotas(this.rotas().filter((rota) => rota.id === head)),
+      peopleOf: (rota) => this.#peopleOf(rota),
+    });
+    const gaps = this.levelGaps().filter(
+      ({ rota, who = "" }) => people.has(who) && (rota === "" || rotas.has(rota)),
+    );
+    const tested = { id, people: [...people.keys()] };
+    const sent = (await this.#testNotifier.sendTests(tested, this.people())).map((result) => {
+      const steps = [...(people.get(result.who) ?? [])];
       return steps.length === 0 ? result : { ...result, steps };
     });
+    const warnings = [...new Set(gaps.map(({ says }) => says)), ...skipped];
+    return warnings.length === 0 ? { sent } : { sent, warnings };
+  }
+
+  #peopleOf(rota: Rota): readonly string[] {
+    return peopleWithShifts(rota, this.directory, this.#deps.clock.now().ms);
   }
 
   /** A route's handler is attached to many topics, and is listed once. */
@@ -407,13 +438,13 @@ export class OncallService {
   /** `failing` has the last send error of each contact method's handler. */
   #whyUnreached(
     { id, ways }: PersonDefinition,
-    failing: ReadonlyMap<string, string>,
+    failing?: ReadonlyMap<string, string>,
   ): string | undefined {
     if (ways.length === 0) return "no contact method; add one under ways";
     const { check, whyMute } = this.#deps;
     const whys = ways.map((method, at) => {
       const handler = handlerOf(method);
-      return check(handler) ?? whyMute(handler) ?? failing.get(contactMethodId(id, at));
+      return check(handler) ?? whyMute(handler) ?? failing?.get(contactMethodId(id, at));
     });
     return whys.includes(undefined) ? undefined : [...new Set(whys)].join("; ");
   }

@@ -165,3 +165,36 @@ test("a loaded file cannot be edited", async () => {
     body: { error: expect.stringContaining("/etc/a.yml") },
   });
 });
+
+test("a team's rehearsal tests shared people, and skips those of another team", async () => {
+  for (const team of ["shop", "bank"]) {
+    const definitions = [
+      { kind: "person", path: "person", body: { id: team, zone: "UTC" } },
+      {
+        kind: "rota",
+        path: "rota",
+        body: { id: team, zone: "UTC", people: [team], turn: "daily" },
+      },
+    ];
+    await member.must("admin:pw", "POST /definitions/apply", { team, definitions });
+  }
+  await member.must("admin:pw", "POST /users", {
+    name: "shop",
+    password: "pw",
+    type: "normal",
+    permissions: ["team:shop"],
+  });
+  await services.oncall.savePerson({ id: "shared", zone: "UTC" });
+  for (const [i, who] of ["bank", "shared"].entries()) {
+    const from = services.clock.now().ms + (i + 2) * 86_400_000;
+    await services.oncall.swaps.make({ rota: "shop", who, by: who, from, until: from + 3_600_000 });
+  }
+  const [own, all] = await Promise.all(
+    ["shop", "admin"].map((user) => call(user, "POST /rotas/shop/rehearse", {})),
+  );
+  expect(own.body.sent.map(({ who }) => who)).toEqual(["shop", "shared"]);
+  expect(own.body.warnings).toEqual([
+    "The person bank belongs to another team, and was not tested",
+  ]);
+  expect(all.body.sent.map(({ who }) => who).sort()).toEqual(["bank", "shared", "shop"]);
+});

@@ -83,7 +83,7 @@ test.each([
 
 test("test notifications also go to the people of the off-hours rota", async () => {
   const { service } = await siteOf({ hours: "mon 09:00-fri 17:00", rest: "base" });
-  const results = await service.sendTestNotifications("a");
+  const { sent: results } = await service.sendTestNotifications("a");
   expect(results.map(({ who }) => who)).toEqual(["anna", "ben", "chris"]);
 });
 
@@ -95,7 +95,7 @@ test("test notifications go to all steps of a receiver that pages the rota, whos
   const policies = () => ["t", "u"].map((topic) => ({ topic, handler: "shop/rota-0", steps }));
   const { service } = await siteOf({ people: ["anna"] }, { policies });
   await service.savePerson({ id: "dora", zone, ways: [{ kind: "ntfy" }] });
-  const results = await service.sendTestNotifications("a");
+  const { sent: results } = await service.sendTestNotifications("a");
   expect(results.map(({ who, steps }) => `${who}: ${steps}`)).toEqual([
     "anna: shop step 1 (a)",
     "chris: shop step 2 (base)",

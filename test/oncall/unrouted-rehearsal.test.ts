@@ -15,7 +15,7 @@ receivers:
   const second = { id: "second", zone: "UTC", people: ["ben"], turn: "weekly" };
   site.call(({ cluster }) => cluster.oncall.saveRota(second));
   site.at(5);
-  const results = site.call(({ cluster }) => cluster.oncall.sendTestNotifications("ops"));
+  const { sent: results } = site.call(({ cluster }) => cluster.oncall.sendTestNotifications("ops"));
   expect(results.map(({ who, steps }) => `${who}: ${steps}`)).toEqual([
     "anna: shop step 1 (ops)",
     "ben: shop step 1 (second)",
@@ -23,4 +23,12 @@ receivers:
   ]);
   const tests = site.received.filter(({ event }) => event.id.startsWith("rehearsal:"));
   expect(tests.map(({ to }) => to).sort()).toEqual(["anna", "ben", "boss"]);
+
+  site.received.length = 0;
+  const mayPage = (kind, id) => `${kind} ${id}` !== "rota second";
+  const { warnings } = site.call(({ cluster }) =>
+    cluster.oncall.sendTestNotifications("ops", mayPage),
+  );
+  expect(site.received.map(({ to }) => to).sort()).toEqual(["anna", "boss"]);
+  expect(warnings).toEqual(["The rota second belongs to another team, and was not tested"]);
 });

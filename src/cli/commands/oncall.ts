@@ -294,7 +294,8 @@ async function sendTestNotifications({ rest }: Parsed, context: CommandContext):
     error || "sent",
   ]);
   const headings = ["Person", "Contact method", ...stepsColumn("Escalation steps"), "Result"];
-  report(context, response, tableLines(headings, rows));
+  const below = response.warnings === undefined ? [] : ["", ...response.warnings];
+  report(context, response, [...tableLines(headings, rows), ...below]);
   if (results.some((result) => result.error)) throw new ProblemsFound();
 }
 

@@ -1,7 +1,9 @@
 /** Opens people, rotas and shift reminders. */
 
+import type { Level } from "#alert/level.ts";
+import { levelOfHandler, levelsOfRoutes } from "#delivery/reports/paged-levels.ts";
+import type { RouteService } from "#delivery/routes/route-service.ts";
 import { rotaFindings } from "#health/doctor/rota-findings.ts";
-import type { PolicyUse } from "#oncall/directory.ts";
 import { calendarLinks } from "#oncall/ical/calendar-links.ts";
 import type { ShiftNotificationSender } from "#oncall/notifications/shift-notification-service.ts";
 import { ShiftNotificationService } from "#oncall/notifications/shift-notification-service.ts";
@@ -12,11 +14,17 @@ import { isKnownToAll, unsupported } from "../member.ts";
 import type { Alerting } from "./alerting.ts";
 import type { Delivery } from "./delivery.ts";
 
+interface Routing {
+  /** The routes are opened after the rotas. */
+  routes(): RouteService;
+  levelOf(severity: string): Level;
+}
+
 export function openOncall(
   member: Member,
   { alerts }: Alerting,
-  { topicReads }: Delivery,
-  receiverPolicies: () => readonly PolicyUse[],
+  { handlers, topicReads }: Delivery,
+  { levelOf, routes }: Routing,
 ): OncallService {
   const { registry, shared } = member;
   const oncall = new OncallService({
@@ -29,7 +37,17 @@ export function openOncall(
     send: (...args) => alerts.people.try(...args),
     uses: () => alerts.handlers.onCall.uses(),
     policies: () => alerts.handlers.onCall.policies(),
-    receiverPolicies,
+    receiverPolicies: () => routes().receiverPolicies(),
+    pagedLevels() {
+      const [{ config }, { onCall }] = [routes(), alerts.handlers];
+      const specs = [...onCall.uses(), ...onCall.policies()].flatMap(
+        ({ handler, topic }) => handlers.get(topic, handler) ?? [],
+      );
+      return [
+        ...(config === undefined ? [] : levelsOfRoutes(config, levelOf)),
+        ...specs.map((spec) => levelOfHandler(spec, member.clock)),
+      ];
+    },
     // A release without on-call handlers stores people and rotas without reading them.
     unsupported: (capabilities) => unsupported(member, capabilities, "handler oncall"),
     whyMute(spec) {

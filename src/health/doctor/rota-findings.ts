@@ -10,7 +10,8 @@ export async function rotaFindings(
   topics: Pick<TopicReads, "health">,
 ): Promise<readonly Problem[]> {
   const zones = new Map(oncall.rotas().map(({ id, zone }) => [id, zone]));
-  const gaps = (await oncall.upcomingGaps(await topics.health())).map((problem) => ({
+  const found = [...(await oncall.upcomingGaps(await topics.health())), ...oncall.levelGaps()];
+  const gaps = found.map((problem) => ({
     from: "all",
     to: "all",
     check: "rota",

@@ -48,11 +48,16 @@ export const oncall = [
       throw unknown(`there is no rota ${wanted}`, "unknown-rota");
     const finder = service.gapFinder(await services.topicReads.health());
     const [shown, problems]: [Sent<RotaSchedule>[], CoverageGap[]] = [[], []];
-    for await (const rota of withYields(service.withOffHoursRotas(selected), clock)) {
+    const checked = service.withOffHoursRotas(selected);
+    for await (const rota of withYields(checked, clock)) {
       const turns = shiftsBetween(service.directory, rota.id, span);
       problems.push(...finder.find(rota, turns, nowMs));
       if (selected.includes(rota))
         shown.push(rotaJson(service, redacted(user, rota, services), turns, nowMs));
+    }
+    for (const gap of span.until > nowMs ? service.levelGaps() : []) {
+      if (wanted === undefined || checked.some(({ id }) => id === gap.rota))
+        problems.push({ ...gap, from: Math.max(nowMs, span.from), until: span.until });
     }
     if (wanted === undefined) problems.push(...service.missingRotas(span));
     return {

@@ -5,7 +5,7 @@ import { canSeeSecrets } from "#auth/permissions.ts";
 import { CALENDAR_END, CALENDAR_PATH } from "#domain/http/ack-path.ts";
 import { SharedRecordError } from "#lib/shared-records.ts";
 import type { Rota } from "#oncall/rota.ts";
-import { authorizeOwner } from "#teams/access.ts";
+import { authorizeOwner, mayEdit, teamOf } from "#teams/access.ts";
 import { ApiError, badRequest, unknown } from "../errors.ts";
 import { definitionBody } from "../middleware/validate.ts";
 import { type Call, routesUsing, type WithParams } from "../route.ts";
@@ -43,9 +43,12 @@ export const rotas = [
   ),
   route("POST /rotas/:id/rehearse", async ({ params, user }, services) => {
     authorizeOwner(user, { kind: "rota", key: params.id }, services);
-    const sent = await services.oncall.sendTestNotifications(params.id);
-    if (sent === undefined) throw unknown(`there is no rota ${params.id}`, "unknown-rota");
-    return { sent };
+    const result = await services.oncall.sendTestNotifications(params.id, (kind, key) => {
+      const team = teamOf({ kind, key }, services);
+      return team === undefined || mayEdit(user, team);
+    });
+    if (result === undefined) throw unknown(`there is no rota ${params.id}`, "unknown-rota");
+    return result;
   }),
   route("GET /rotas/:id/calendar", (call, services) => {
     const { id } = rotaOf(call, services);

@@ -35,7 +35,8 @@ export interface TestNotifierDeps {
 export class TestNotifier {
   readonly #deps: TestNotifierDeps;
   /**
-   * The running tests by rota. A concurrent request shares the result, so nobody is notified twice.
+   * The running tests by rota and people. A concurrent request shares the result, so nobody is
+   * notified twice.
    */
   readonly #running = new Map<string, Promise<readonly TestResult[]>>();
 
@@ -47,12 +48,13 @@ export class TestNotifier {
     { id, people }: Pick<Rota, "id" | "people">,
     definitions: readonly PersonDefinition[],
   ): Promise<readonly TestResult[]> {
-    const running = this.#running.get(id);
+    const key = JSON.stringify([id, people]);
+    const running = this.#running.get(key);
     if (running !== undefined) return running;
     const wanted = people.flatMap((who) => definitions.find((one) => one.id === who) ?? []);
     const all = Promise.all(wanted.flatMap((person) => this.#try(id, person)));
-    const begun = all.finally(() => this.#running.delete(id));
-    this.#running.set(id, begun);
+    const begun = all.finally(() => this.#running.delete(key));
+    this.#running.set(key, begun);
     return begun;
   }
 

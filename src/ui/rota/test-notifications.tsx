@@ -2,6 +2,7 @@
 
 import { useRef, useState } from "preact/hooks";
 import type { Person, TestNotification } from "#api/oncall.ts";
+import { withNames } from "#domain/gap-text.ts";
 import { type ApiError, call } from "../api/api.ts";
 import { ErrorMessage } from "../components/action-runner.tsx";
 import { useInitialFocus, useRestoreFocus } from "../components/focus.ts";
@@ -20,6 +21,7 @@ interface Props {
 
 export function TestNotifications({ rota, people, close }: Props) {
   const [sent, setSent] = useState<readonly TestNotification[]>();
+  const [warnings, setWarnings] = useState<readonly string[]>([]);
   const [isBusy, setBusy] = useState(false);
   const [errorText, setErrorText] = useState("");
   const first = useRef<HTMLButtonElement>(null);
@@ -30,6 +32,7 @@ export function TestNotifications({ rota, people, close }: Props) {
     try {
       const response = await call("POST /rotas/:id/rehearse", { params: { id: rota } });
       setSent(response.sent);
+      setWarnings(response.warnings ?? []);
       setErrorText("");
     } catch (error) {
       setErrorText(`Could not send the tests: ${(error as ApiError).message}`);
@@ -59,6 +62,9 @@ export function TestNotifications({ rota, people, close }: Props) {
         )}
       </p>
       <ErrorMessage text={errorText} />
+      {warnings.map((text) => (
+        <ErrorMessage key={text} text={`${withNames(text, people)}.`} />
+      ))}
       {sent !== undefined && (
         <ul class="lines test-results">
           {sent.map(({ who, way, kind, error, steps }) => {
