@@ -54,12 +54,15 @@ const submission = {
   atRoot: true,
   status: 202,
   errors: [400, 401, 503],
-  textErrors: [503],
 } as const;
+
+const cause = { error: string(), message: string() };
+const receipt = { took: Type.Number(), requestId: string() };
 
 const opsgenie = {
   ...submission,
-  response: named("OpsgenieResult", { result: string(), took: Type.Number(), requestId: string() }),
+  error: named("OpsgenieError", { ...cause, ...receipt }),
+  response: named("OpsgenieResult", { result: string(), ...receipt }),
 };
 const opsgenieAction = {
   ...opsgenie,
@@ -70,6 +73,7 @@ const pagerDuty = {
   ...submission,
   query: query({ label }),
   body: PagerDutyEvent,
+  error: named("PagerDutyError", { ...cause, status: string(), errors: list(string()) }),
   response: object({ status: string(), message: string(), dedup_key: string() }),
 };
 
@@ -91,11 +95,40 @@ export const endpoints = {
     query: query({ apiKey, label }),
     body: OpsgenieAlert,
   },
+  "GET /v2/alerts/requests/:id": {
+    id: "getOpsgenieRequest",
+    ...opsgenie,
+    summary: "Returns the status of a request of the integration key, and the ID of its alert.",
+    query: query({ apiKey }),
+    status: 200,
+    response: object({
+      data: object({
+        success: Type.Boolean(),
+        isSuccess: Type.Boolean(),
+        status: string(),
+        alertId: string(),
+        alias: string(),
+      }),
+      ...receipt,
+    }),
+    errors: [401, 404],
+  },
   "POST /v2/alerts/:alias/acknowledge": {
     id: "acknowledgeOpsgenieAlert",
     ...opsgenieAction,
     summary: "Acknowledges an alert of the integration key.",
     body: object({ user: lenient("Who acknowledges."), note: lenient("A comment.") }),
+  },
+  "POST /v2/alerts/:alias/unacknowledge": {
+    id: "unacknowledgeOpsgenieAlert",
+    ...opsgenieAction,
+    summary: "Takes back an acknowledgement of the integration key.",
+  },
+  "PUT /v2/alerts/:alias/priority": {
+    id: "setOpsgeniePriority",
+    ...opsgenieAction,
+    summary: "Fires a second alert if the priority means a higher severity.",
+    body: object({ priority: oneOf(["P1", "P2", "P3", "P4", "P5"]) }),
   },
   "POST /v2/alerts/:alias/close": {
     id: "closeOpsgenieAlert",

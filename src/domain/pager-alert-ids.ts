@@ -19,3 +19,7 @@ export function otherSeverityIds(
     i === own ? [] : { id: pagerAlertId(integration, other, dedupKey), isHigher: i < own },
   );
 }
+
+export function hasPagerLabels(labels: Readonly<Record<string, string>>): boolean {
+  return labels["integration"] !== undefined && labels["dedup_key"] !== undefined;
+}

@@ -38,6 +38,7 @@ import {
 } from "./middleware/request-path.ts";
 import { ResponseStreamer, wireBytes } from "./middleware/response-streaming.ts";
 import { recordRejection } from "./middleware/write-errors.ts";
+import { pagerAt } from "./pagers/pager-errors.ts";
 import { REMOTE_WRITES } from "./resources/prometheus-write.ts";
 import { LINE_WRITES } from "./resources/write.ts";
 import {
@@ -229,7 +230,9 @@ function earlyResponse(
   if (!METHODS.has(method)) return plainNotFound();
   checkSizes(request, target);
   const clean = cleanPath(target.path);
-  if (clean !== target.path) return redirect(prefix + clean, target.query);
+  // After a 301, a sender whose base URL ends with a slash would turn its POST into a GET.
+  if (clean !== target.path)
+    return redirect(prefix + clean, target.query, pagerAt(clean) ? 308 : 301);
   // The web UI's relative URLs need the final slash.
   if (target.path === prefix) return redirect(`${prefix}/`, target.query);
   if (!isDecodable(target.path)) throw badRequest("invalid URL escape in path");
@@ -263,14 +266,14 @@ function checkSizes(request: Request, target: RequestPath): void {
   }
 }
 
-function redirect(path: string, query: string): Response {
+function redirect(path: string, query: string, status = 301): Response {
   const location = query === "" ? path : `${path}?${query}`;
   const escaped = location
     .replaceAll("&", "&amp;")
     .replaceAll('"', "&#34;")
     .replaceAll("<", "&lt;");
   return new Response(`<a href="${escaped}">Moved Permanently</a>.\n\n`, {
-    status: 301,
+    status,
     headers: { Location: location, "Content-Type": "text/html; charset=utf-8" },
   });
 }

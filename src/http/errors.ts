@@ -91,7 +91,7 @@ export function isUnexpected(thrown: unknown): boolean {
   return !(thrown instanceof ApiError || thrown instanceof RequestError);
 }
 
-function asApiError(thrown: unknown): ApiError {
+export function asApiError(thrown: unknown): ApiError {
   if (thrown instanceof ApiError) return thrown;
   if (thrown instanceof RequestError)
     return new ApiError(STATUS[thrown.reason], thrown.message, "json", thrown.code);

@@ -19,7 +19,7 @@ import { pathParams, requestPath, restParts, stableUri } from "./middleware/requ
 import { ResponseCache } from "./middleware/response-cache.ts";
 import { bodyValidator, queryValidator } from "./middleware/validate.ts";
 import { recordRejection } from "./middleware/write-errors.ts";
-import { unsupportedOperation } from "./pagers/unsupported.ts";
+import { pagerAt, pagerErrorResponse, rejectUnsupported } from "./pagers/pager-errors.ts";
 import { resources } from "./resources/registry.ts";
 import { jsonResponse } from "./response.ts";
 import { pathsOf, type Route, type RouteRequest } from "./route.ts";
@@ -58,7 +58,11 @@ export function createRouter(services: HttpServices): Router {
   };
   const app = new Elysia(CONFIG).onError(async ({ error, code, request }) => {
     const visit = shared.visitOf(request);
-    if (code === "NOT_FOUND") return await rejectUnknown(visit, services).catch(errorResponse);
+    if (code === "NOT_FOUND")
+      return (
+        rejectUnsupported(visit, services) ??
+        (await rejectUnknown(visit, services).catch(errorResponse))
+      );
     const thrown = error instanceof ParseError ? error.cause : error;
     const cause = reworded(thrown, services.settings.alertmanager?.reword);
     const { path } = requestPath(request.url);
@@ -67,6 +71,8 @@ export function createRouter(services: HttpServices): Router {
     }
     if (visit.postsAlerts && services.rejectedAlerts)
       recordRejection(thrown, visit.peer.address, services, services.rejectedAlerts);
+    const pager = pagerAt(path);
+    if (pager !== undefined) return pagerErrorResponse(pager, cause, services);
     const isString = visit.operation?.stringErrors;
     return errorResponse(isString ? asJsonString(cause) : cause);
   });
@@ -102,8 +108,6 @@ async function admit(
 
 /** An unknown path needs credentials too, except with HEAD. */
 async function rejectUnknown(visit: Visit, services: HttpServices): Promise<never> {
-  const unsupported = unsupportedOperation(visit);
-  if (unsupported !== undefined) throw unsupported;
   const { method } = visit.request;
   if (services.settings.authEnabled && method !== "HEAD") {
     visit.user = await checkAccess(visit, { access: method === "GET" ? "read" : "api" }, services);
@@ -128,8 +132,10 @@ function addRoute(plugin: Elysia, route: Route, shared: Shared): void {
     ...(query && { query: queryValidator(query) }),
     ...(body && consumes === undefined && { body: bodyValidator(body, route) }),
   };
-  for (const served of pathsOf(pattern, operation)) {
-    const template = served.slice(0, -pattern.length) + path;
+  // The clients of hosted pagers add a trailing slash, which those services accept.
+  const patterns = operation.access === "integration" ? [pattern, `${pattern}/`] : [pattern];
+  for (const served of patterns.flatMap((one) => pathsOf(one, operation))) {
+    const template = served.slice(0, served.lastIndexOf(pattern)) + path;
     const callOf = (request: Request) => {
       const { peer, user, target: sent } = shared.visitOf(request);
       // The route is already chosen, so the query cannot get around a proxy's rules for routes.

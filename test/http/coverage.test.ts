@@ -61,6 +61,7 @@ const ELSEWHERE: ReadonlyMap<string, string> = new Map([
   ["GET /rotas/:id/calendar 403", "a read-only user: resources/deleted-users.test.ts"],
   ["POST /api/v2/alerts 503", "as many posts as may wait"],
   ["POST /v2/alerts/:alias/acknowledge 503", "too many acknowledgements: pager-apis.test.ts"],
+  ["POST /v2/alerts/:alias/unacknowledge 503", "too many acknowledgements: pager-apis.test.ts"],
   ["PUT /silences/plans/:id 503", "as many plans as there may be"],
   ...routes
     .filter(({ cacheable }) => cacheable)

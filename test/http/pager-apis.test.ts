@@ -140,6 +140,19 @@ test("an acknowledgement that cannot be stored gets a status that senders retry"
   expect((await send("/v2/alerts/db1/acknowledge?apiKey=k", {})).status).toBe(503);
 });
 
+test("an unacknowledgement that cannot be stored gets a status that senders retry", async () => {
+  const { key, send } = await server(true, {
+    topicReads: { event: async () => ({}) },
+    acks: {
+      of: () => ({ who: "integration:a" }),
+      unacknowledge: async () => ({ kind: "refused", reason: "full", error: "too many" }),
+    },
+  });
+  expect(
+    (await send(`/v2/alerts/db1/unacknowledge?apiKey=${await key("a", "integration")}`, {})).status,
+  ).toBe(503);
+});
+
 test("an alert is critical unless it states a lower priority", () => {
   const severities = [undefined, "critical", "error", "page", "Warning", "info"].map(
     (severity) => fromPagerDuty({ payload: { summary: "s", severity } }).severity,
@@ -195,12 +208,60 @@ test("a key in the path is accepted, and is not logged for any route", async () 
   for (const one of [valid, other]) expect(JSON.stringify(fakes.logged)).not.toContain(one);
 });
 
-test("an unsupported operation is called unsupported", async () => {
-  const { key, send } = await server();
-  const headers = { Authorization: `GenieKey ${await key("zabbix", "integration")}` };
-  for (const path of ["/v2/alerts/a/snooze", "/v2/teams", "/v2/change/enqueue"]) {
-    const response = await send(path, {}, headers);
-    expect(response.status).toBe(404);
-    expect(await response.text()).toContain("operation is not supported");
-  }
+test.each([
+  ["/v2/alerts/a/snooze", "requestId"],
+  ["/v2/teams", "requestId"],
+  ["/v2/change/enqueue", "errors"],
+])("%s is logged, and called unsupported in the format of its API", async (path, property) => {
+  const { fakes, key, send } = await server();
+  const response = await send(
+    path,
+    {},
+    { Authorization: `GenieKey ${await key("zabbix", "integration")}` },
+  );
+  expect(response.status).toBe(404);
+  const body = await response.json();
+  expect(body.message).toContain("operation is not supported");
+  expect(body).toHaveProperty(property);
+  expect(JSON.stringify(fakes.logged)).toContain("operation is not supported");
+});
+
+test("any member gives a request's status to its key alone, and its alertId closes the alert", async () => {
+  const [one, other] = [await server(false), await server(false)];
+  const statusOf = (id, key) =>
+    other.send(`/v2/alerts/requests/${id}?apiKey=${key}`, undefined, {}, "GET");
+  const aliases = fc.oneof(
+    fc.string({ unit: "binary" }),
+    fc.constantFrom(
+      undefined,
+      17,
+      "..",
+      "a/b?c",
+      "requests",
+      "encoded-alias.YQ",
+      "\0a",
+      "語".repeat(600),
+    ),
+  );
+  await fc.assert(
+    fc.asyncProperty(aliases, async (alias) => {
+      const { requestId } = await (
+        await one.send("/v2/alerts/?apiKey=k", { message: "m", alias })
+      ).json();
+      expect((await statusOf(requestId, "other")).status).toBe(404);
+      expect((await statusOf(`${requestId}A`, "k")).status).toBe(404);
+      const { data } = await (await statusOf(requestId, "k")).json();
+      expect((await other.send(`/v2/alerts/${data.alertId}/close?apiKey=k`, "")).status).toBe(202);
+      expect(other.taken.at(-1).id).toBe(one.taken.at(-1).id);
+    }),
+  );
+});
+
+test("a doubled slash gets a redirect that keeps the method and the body", async () => {
+  const { send } = await server(false);
+  const { headers, status } = await send("/v2/alerts//db1/close?identifierType=alias", {});
+  expect([status, headers.get("Location")]).toEqual([
+    308,
+    "/v2/alerts/db1/close?identifierType=alias",
+  ]);
 });

@@ -2,8 +2,10 @@ import { describe, expect, test } from "bun:test";
 import {
   acknowledgeAlert,
   annotateAlert,
+  raiseAlert,
   resolveAlert,
   triggerAlert,
+  unacknowledgeAlert,
 } from "#http/pagers/pager-alerts.ts";
 import { fromOpsgenie } from "#http/pagers/pager-bodies.ts";
 import { resolutions } from "#http/resources/resolutions.ts";
@@ -50,6 +52,9 @@ function open(members, file = FILE) {
     close: (member, key) => call((uses) => resolveAlert(nameOf(key), uses), member),
     acknowledge: (member, key) =>
       call((uses) => acknowledgeAlert(nameOf(key), { user: "bo", note: "on it" }, uses), member),
+    unacknowledge: (member, key) => call((uses) => unacknowledgeAlert(nameOf(key), uses), member),
+    raise: (priority, severity, member) =>
+      call((uses) => raiseAlert(nameOf(), { priority, severity }, uses), member),
     note: (text, member) => call((uses) => annotateAlert(nameOf(), "note", text, uses), member),
     state: (member) => call(({ topicReads }) => topicReads.event(ALERT.topic, ALERT.id), member),
     ack: () => call(async ({ acks }) => acks.of(ALERT)),
@@ -325,6 +330,54 @@ receivers: [{name: pager, rota_configs: [{steps: [{people: anna, wait: 20s}, {pe
     site.at(10).acknowledge(ALERT.topic, ALERT.id, "anna");
     acknowledge(1);
     expect(ack().who).toBe("anna");
+  });
+
+  test.each([
+    ["zabbix", undefined, true],
+    ["other", undefined, false],
+    ["zabbix", "anna", false],
+  ])(
+    "the key %s unacknowledges, and the assignee is %p: escalation resumes: %p",
+    (key, person, resumes) => {
+      const { acknowledge, site, trigger, unacknowledge } = open(members, STEPS);
+      site.rota(["anna", "ben"]);
+      trigger({ message: "Disk" }, 0);
+      site.at(10);
+      acknowledge(1);
+      if (person) site.at(12).acknowledge(ALERT.topic, ALERT.id, person);
+      expect(paged(site, 60)).not.toContain("ben");
+      for (const member of [2, 0]) unacknowledge(member, key);
+      expect(paged(site, 120).filter((who) => who === "ben")).toHaveLength(resumes ? 1 : 0);
+    },
+  );
+
+  test("a changed priority pages only if the severity of a firing alert rises", () => {
+    const { close, raise, sent, state, trigger } = open(members);
+    trigger({ message: "Disk", priority: "P4", source: "db1" }, 0);
+    raise("P3", "warning", 1);
+    raise("P5", "info", 2);
+    expect(sent(20)).toEqual(["chat +Disk"]);
+    raise("P1", "critical", 1);
+    raise("P2", "critical", 2);
+    expect(sent(40)).toEqual(["chat +Disk", "pager +Disk"]);
+    expect(state(0).tags).toMatchObject({ priority: "P1", severity: "critical", source: "db1" });
+    close(0);
+    raise("P1", "critical", 1);
+    expect(sent(80).slice(2).toSorted()).toEqual(["chat -Disk", "pager -Disk"]);
+  });
+
+  test("a returning alias keeps its labels, and its page has the new summary in the title", () => {
+    const { close, site, state, trigger } = open(members, STEPS.replace("anna", "phone"));
+    site.rota(["phone", "ben"]);
+    trigger({ message: "Disk", source: "a" }, 0);
+    const { tags } = state(0);
+    site.at(5);
+    close(1);
+    site.at(10);
+    trigger({ message: "Memory", source: "b", entity: "c" }, 2);
+    const { message } = site.at(15).received.findLast(({ to }) => to === "phone");
+    expect(message.title).toStartWith("Critical: Memory");
+    expect(state(0).tags).toEqual(tags);
   });
 
   test("a note changes a firing alert without a notification, and revives no closed one", () => {

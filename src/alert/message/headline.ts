@@ -1,10 +1,12 @@
 /** Names a set of alerts by rule and place, for messages and the incident's page. */
 
+import { hasPagerLabels } from "#domain/pager-alert-ids.ts";
 import { pluralize } from "#lib/formats/readable.ts";
+import { truncate } from "#lib/formats/truncate.ts";
 import type { AlertView } from "../alert-view.ts";
 import type { Labels } from "../group-notification.ts";
 
-type Named = Pick<AlertView, "rule" | "labels">;
+type Named = Pick<AlertView, "rule" | "labels" | "summary">;
 
 /** Labels that name the affected thing, and labels that name its location, by preference. */
 const TARGETS = ["host", "hostname", "pod", "node", "instance", "service", "device"];
@@ -12,9 +14,11 @@ const LOCATIONS = ["dc", "datacenter", "site", "region", "zone", "namespace", "c
 /** Labels that say who collects or handles an alert, and not what is affected. */
 const ROUTING = ["job", "team", "owner", "kind", "priority", "prometheus", "replica", "monitor"];
 
+const SUMMARY_LENGTH_MAX = 250;
+
 /** Such as `ProbeFailed on 75 hosts in fra`. The labels of the group tell it from other groups. */
 export function headlineOf(alerts: readonly Named[], groupLabels: Labels = {}): string {
-  const rules = [...new Set(alerts.map(({ rule }) => rule))];
+  const rules = namesOf(alerts);
   const what =
     rules.length <= 2 ? rules.join(" and ") : `${rules[0]} and ${rules.length - 1} more rules`;
   const known = TARGETS.find((name) => alerts.every(({ labels }) => labels[name]));
@@ -37,6 +41,14 @@ export function headlineOf(alerts: readonly Named[], groupLabels: Labels = {}): 
   ]
     .filter(Boolean)
     .join(" ");
+}
+
+/** The `alertname` from a pager's API is only the first summary, which the sender may have replaced. */
+function namesOf(alerts: readonly Named[]): readonly string[] {
+  const summary = alerts[0]?.summary ?? "";
+  if (summary && alerts.every((one) => one.summary === summary && hasPagerLabels(one.labels)))
+    return [truncate(summary.replace(/\s+/g, " "), SUMMARY_LENGTH_MAX)];
+  return [...new Set(alerts.map(({ rule }) => rule))];
 }
 
 /** Returns the label with the most values among those that all alerts have. Numbers name nothing. */

@@ -253,6 +253,9 @@ function bodyText(bytes: Uint8Array): string {
   }
 }
 
+/** The error for an empty body, as in Go. */
+export const NO_VALUE = "EOF";
+
 /** The first JSON value of a text; integers beyond 2^53 stay exact. */
 export function firstJson(text: string): FirstJson {
   const span = firstSpan(text);
@@ -264,7 +267,7 @@ export function firstJson(text: string): FirstJson {
 /** Finds the extent of the first value, or the reason why there is none. `parseJson` checks the value itself. */
 function firstSpan(text: string): { from: number; to: number } | string {
   const from = text.search(/[^ \t\r\n]/);
-  if (from < 0) return "EOF";
+  if (from < 0) return NO_VALUE;
   const first = text[from];
   if (first === '"') return spanTo(from, stringEnd(text, from));
   if (first !== "{" && first !== "[") {

@@ -9,7 +9,7 @@ import { Errors } from "@sinclair/typebox/errors";
 import { withSchemaNames } from "#lib/case-insensitive.ts";
 import { definitionError, matches, schemaError } from "#lib/formats/schema-error.ts";
 import { badRequest } from "../errors.ts";
-import type { FirstJson } from "./body.ts";
+import { type FirstJson, NO_VALUE } from "./body.ts";
 
 /** How a route reads its body. The defaults are upstream's; clients match on the error texts. */
 export interface BodyRules {
@@ -21,6 +21,8 @@ export interface BodyRules {
   readonly exactKeys?: true;
   /** The body contains a credential, so the error for invalid JSON does not quote it. */
   readonly hasSecrets?: true;
+  /** An empty body or `null` stands for `{}`. */
+  readonly mayBeEmpty?: true;
   /** Default: `JSON_BODY_BYTES_MAX`. */
   readonly bytesMax?: number;
 }
@@ -43,8 +45,9 @@ function validator<Input>(read: (input: Input) => unknown) {
 }
 
 export function bodyValidator(schema: TSchema, rules: BodyRules) {
-  const { invalid = "invalid JSON: ", mismatch, exactKeys, hasSecrets } = rules;
+  const { invalid = "invalid JSON: ", mismatch, exactKeys, hasSecrets, mayBeEmpty } = rules;
   return validator((json: FirstJson) => {
+    if (mayBeEmpty && (json.ok ? json.value === null : json.error === NO_VALUE)) return {};
     if (!json.ok) throw badRequest(invalid + (hasSecrets ? "syntax error" : json.error));
     const body = exactKeys ? json.value : withSchemaNames(schema, json.value);
     if (matches(schema, body)) return body;

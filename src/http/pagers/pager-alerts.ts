@@ -14,7 +14,7 @@ import { hashOf } from "#auth/secret-token.ts";
 import { pagerAlertId } from "#domain/pager-alert-ids.ts";
 import { TEAM_LABEL } from "#domain/teams.ts";
 import { PAGER_KEY_LENGTH_MAX, PAGER_LABEL_LENGTH_MAX } from "#posted-alerts/limits.ts";
-import type { PostedAlert } from "#posted-alerts/posted-alert.ts";
+import { type PostedAlert, postedAlertOf } from "#posted-alerts/posted-alert.ts";
 import { checkCapacity, cut, submitAlerts, withLimitedTexts } from "../alertmanager/submit.ts";
 import { overloaded } from "../errors.ts";
 import type { Services } from "../services.ts";
@@ -53,8 +53,8 @@ export async function triggerAlert(
   const severity = higher?.severity ?? given;
   const { team } = name.integration;
   const id = idOf(name, severity);
-  const alertname = (await recentNameOf(id, services)) ?? summary.replace(/\s+/g, " ");
-  const described = Object.entries({ alertname, ...labels });
+  const recent = await recentLabelsOf(id, services);
+  const described = Object.entries({ alertname: summary.replace(/\s+/g, " "), ...labels });
   // The summary comes first, because surplus annotations are dropped from the end.
   const texts = Object.entries(Object.assign({ summary }, annotations, { summary }));
   const alert: PostedAlert = {
@@ -62,7 +62,10 @@ export async function triggerAlert(
     status: "firing",
     labels: {
       ...Object.fromEntries(
-        described.map(([label, text]) => [label, cut(text, PAGER_LABEL_LENGTH_MAX)]),
+        described.map(([label, text]) => [
+          label,
+          recent ? (recent[label] ?? "") : cut(text, PAGER_LABEL_LENGTH_MAX),
+        ]),
       ),
       severity,
       ...added,
@@ -78,6 +81,21 @@ export async function triggerAlert(
   if (isAcknowledged && (await findFiring(name, [severity], services)).length === 0)
     await releaseAcks(name, [severity], services);
   await submitAlerts([alert], services);
+}
+
+/** Fires the second alert if `severity` is above that of the firing alert. */
+export async function raiseAlert(
+  name: PagerAlertName,
+  { priority, severity }: { readonly priority: string; readonly severity: Severity },
+  services: Uses,
+): Promise<void> {
+  checkCapacity(services);
+  const [highest] = await findFiring(name, SEVERITIES, services);
+  if (!highest || SEVERITIES.indexOf(highest.severity) <= SEVERITIES.indexOf(severity)) return;
+  const { annotations, generatorUrl: url, labels } = postedAlertOf(highest.state);
+  const summary = annotations["summary"] ?? "";
+  const raised = { annotations, labels: { ...labels, priority }, severity, summary, url };
+  await triggerAlert(name, raised, {}, services);
 }
 
 /** As at the pagers, it is no error if the alert is not firing. */
@@ -125,6 +143,17 @@ export async function acknowledgeAlert(
   }
 }
 
+/** Takes back the tool's own acknowledgement. That of a person stays. */
+export async function unacknowledgeAlert(name: PagerAlertName, services: Uses): Promise<void> {
+  const { acks } = services;
+  for (const { state } of await findFiring(name, SEVERITIES, services)) {
+    const alert = { topic: RULES_TOPIC, id: state.id };
+    if (acks.of(alert, state)?.who !== userOf(name)) continue;
+    const edit = await acks.unacknowledge(alert, userOf(name));
+    if (edit.kind === "refused" && edit.reason !== "not open") throw overloaded(edit.error);
+  }
+}
+
 /** Sets one annotation of a firing alert, or removes it if the text is empty. */
 export function annotateAlert(
   name: PagerAlertName,
@@ -141,14 +170,14 @@ export function annotateAlert(
   });
 }
 
-/** An alert that returns keeps its name, because its group may not have sent the recovery yet. */
-async function recentNameOf(
+/** An alert that returns keeps its labels, because its group may not have sent the recovery yet. */
+async function recentLabelsOf(
   id: string,
   { clock, topicReads, topics }: Uses,
-): Promise<string | undefined> {
+): Promise<Texts | undefined> {
   const state = await (topicReads ?? topics).event(RULES_TOPIC, id);
   const isRecent = state && clock.now().ms - dataTimeOf(state).ms < INCIDENT_RETURNS_MS;
-  return isRecent ? state.tags?.["alertname"] : undefined;
+  return isRecent ? state.tags : undefined;
 }
 
 async function findFiring(
@@ -176,7 +205,7 @@ function idOf({ integration, dedupKey }: PagerAlertName, severity: Severity): st
 const HASH_LENGTH = 32;
 
 /** A key that is too long or unprintable ends with a hash, so that it stays distinct. */
-function shortened(key: string): string {
+export function shortened(key: string): string {
   const printable = key.toWellFormed().replace(/\p{Cc}/gu, " ");
   if (printable === key && key.length <= PAGER_KEY_LENGTH_MAX) return key;
   const start = cut(printable, PAGER_KEY_LENGTH_MAX - HASH_LENGTH);

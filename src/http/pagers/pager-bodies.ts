@@ -52,7 +52,7 @@ export function fromOpsgenie(alert: OpsgenieAlert): PagerAlert {
     .map((one) => (isRecord(one) ? one["name"] || one["username"] || one["id"] : one));
   return {
     summary,
-    severity: OPSGENIE_SEVERITIES.get(priority) ?? "critical",
+    severity: severityOfPriority(priority),
     labels: {
       priority,
       source: textOf(alert.source),
@@ -66,6 +66,10 @@ export function fromOpsgenie(alert: OpsgenieAlert): PagerAlert {
     ]),
     url: "",
   };
+}
+
+export function severityOfPriority(priority: string): PagerAlert["severity"] {
+  return OPSGENIE_SEVERITIES.get(priority) ?? "critical";
 }
 
 /** Lists and objects become JSON. */

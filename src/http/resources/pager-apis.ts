@@ -4,17 +4,21 @@ import type { PagerDutyEvent } from "#api/pager-apis.ts";
 import { uuid4 } from "#lib/uuid.ts";
 import { PAGER_BODY_BYTES_MAX } from "#posted-alerts/limits.ts";
 import { labelsOf } from "../alertmanager/check-in-request.ts";
-import { badRequest } from "../errors.ts";
+import { badRequest, unknown } from "../errors.ts";
 import { bodyOf } from "../middleware/validate.ts";
 import { type Integration, integrationOf } from "../pagers/integration.ts";
+import { alertIdOf, aliasOfAlert, aliasOfRequest, newRequestId } from "../pagers/opsgenie-ids.ts";
 import {
   acknowledgeAlert,
   annotateAlert,
   type PagerAlertName,
+  raiseAlert,
   resolveAlert,
+  shortened,
   triggerAlert,
+  unacknowledgeAlert,
 } from "../pagers/pager-alerts.ts";
-import { fromOpsgenie, fromPagerDuty, textOf } from "../pagers/pager-bodies.ts";
+import { fromOpsgenie, fromPagerDuty, severityOfPriority, textOf } from "../pagers/pager-bodies.ts";
 import { type RouteRequest, routesUsing, type WithParams } from "../route.ts";
 import type { Services } from "../services.ts";
 
@@ -41,28 +45,51 @@ export const pagerApis = [
   route(
     "POST /v2/alerts",
     (call, services) =>
-      genieResult(services, (requestId) => {
-        const { body, query } = call;
-        const integration = genieIntegration(call, services);
-        const name = { integration, dedupKey: textOf(body.alias) || requestId };
-        return triggerAlert(name, fromOpsgenie(body), labelsOf(query.label), services);
-      }),
+      genieResult(call, textOf(call.body.alias), services, (name) =>
+        triggerAlert(name, fromOpsgenie(call.body), labelsOf(call.query.label), services),
+      ),
+    OPSGENIE,
+  ),
+  route(
+    "GET /v2/alerts/requests/:id",
+    (call, { random }) => {
+      const alias = aliasOfRequest(genieKey(call), call.params.id);
+      if (alias === undefined)
+        throw unknown("this key has sent no successful request with this ID");
+      const outcome = { success: true, isSuccess: true, status: "Processed" };
+      return {
+        data: { ...outcome, alertId: alertIdOf(alias), alias },
+        took: 0,
+        requestId: uuid4(random),
+      };
+    },
     OPSGENIE,
   ),
   route(
     "POST /v2/alerts/:alias/acknowledge",
     (call, services) => {
       const draft = { user: textOf(call.body.user), note: textOf(call.body.note) };
-      return genieResult(services, () =>
-        acknowledgeAlert(genieAlert(call, services), draft, services),
-      );
+      return genieAction(call, services, (name) => acknowledgeAlert(name, draft, services));
     },
+    { ...OPSGENIE, mayBeEmpty: true },
+  ),
+  route(
+    "POST /v2/alerts/:alias/unacknowledge",
+    (call, services) => genieAction(call, services, (name) => unacknowledgeAlert(name, services)),
     OPSGENIE,
   ),
   route(
     "POST /v2/alerts/:alias/close",
-    (call, services) =>
-      genieResult(services, () => resolveAlert(genieAlert(call, services), services)),
+    (call, services) => genieAction(call, services, (name) => resolveAlert(name, services)),
+    OPSGENIE,
+  ),
+  route(
+    "PUT /v2/alerts/:alias/priority",
+    (call, services) => {
+      const { priority } = call.body;
+      const raised = { priority, severity: severityOfPriority(priority) };
+      return genieAction(call, services, (name) => raiseAlert(name, raised, services));
+    },
     OPSGENIE,
   ),
   route(
@@ -109,14 +136,15 @@ interface GenieResult {
   readonly requestId: string;
 }
 
-function genieIntegration({ request, search }: RouteRequest, services: Uses): Integration {
+type Work = (name: PagerAlertName) => Promise<void>;
+
+function genieKey({ request, search }: RouteRequest): string {
   const header = /^GenieKey\s+(.+)$/i.exec(request.headers.get("authorization") ?? "")?.[1];
-  const where = 'the header "Authorization: GenieKey KEY"';
-  return integrationOf(header ?? search.get("apiKey"), where, services);
+  return textOf(header ?? search.get("apiKey"));
 }
 
-function genieAlert(call: AliasCall, services: Uses): PagerAlertName {
-  return { integration: genieIntegration(call, services), dedupKey: textOf(call.params.alias) };
+function genieIntegration(call: RouteRequest, services: Uses): Integration {
+  return integrationOf(genieKey(call), 'the header "Authorization: GenieKey KEY"', services);
 }
 
 function annotate(
@@ -125,18 +153,28 @@ function annotate(
   text: unknown,
   services: Uses,
 ): Promise<GenieResult> {
-  return genieResult(services, () =>
-    annotateAlert(genieAlert(call, services), annotation, textOf(text), services),
+  return genieAction(call, services, (name) =>
+    annotateAlert(name, annotation, textOf(text), services),
   );
+}
+
+function genieAction(call: AliasCall, services: Uses, work: Work): Promise<GenieResult> {
+  const given = textOf(call.params.alias);
+  const alias = call.search.get("identifierType") === "alias" ? given : aliasOfAlert(given);
+  return genieResult(call, alias, services, work);
 }
 
 /** Unlike Opsgenie, it responds only when the work is done, but with the text that clients expect. */
 async function genieResult(
-  { clock, random }: Uses,
-  work: (requestId: string) => Promise<void>,
+  call: RouteRequest,
+  alias: string,
+  services: Uses,
+  work: Work,
 ): Promise<GenieResult> {
-  const [requestId, startMs] = [uuid4(random), clock.monoMs()];
-  await work(requestId);
+  const { clock, random } = services;
+  const startMs = clock.monoMs();
+  const requestId = newRequestId(genieKey(call), shortened(alias), random);
+  await work({ integration: genieIntegration(call, services), dedupKey: alias || requestId });
   const took = Math.round(clock.monoMs() - startMs) / 1000;
   return { result: "Request will be processed", took, requestId };
 }
