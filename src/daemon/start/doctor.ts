@@ -77,6 +77,7 @@ export function openDoctor(parts: DoctorParts): ClusterDoctor {
   doctor.open();
   return withAlertFindings(doctor, {
     ...parts.tasks,
+    refreshStates: () => parts.delivery.topicSync.refresh(),
     droppedWrites: () =>
       withTimeout(parts.base.run.clock, SOURCE_CHECK_MS, undefined, (signal) =>
         parts.subscribing.subscriptions.dropped(signal),

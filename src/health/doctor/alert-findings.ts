@@ -17,6 +17,8 @@ interface DroppedWrites {
 export interface AlertFindingsDeps {
   readonly openAlerts: Pick<OpenAlerts, "all">;
   readonly orphans: Pick<OrphanedAlerts, "learn" | "why">;
+  /** Fetches newer alert states, because only one member revises the text of a health alert. */
+  refreshStates?(): Promise<void>;
   /** See `healthAlertLosses`. */
   healthLosses?(): readonly string[];
   /** The InfluxDBs that have dropped writes of subscriptions since their start. */
@@ -28,6 +30,7 @@ export interface AlertFindingsDeps {
 export function withAlertFindings(doctor: ClusterDoctor, deps: AlertFindingsDeps): ClusterDoctor {
   return {
     async examine() {
+      await deps.refreshStates?.();
       const [report, open, dropped = []] = await Promise.all([
         doctor.examine(),
         deps.openAlerts.all(),
