@@ -15,6 +15,7 @@ import { pingApi } from "#health/doctor/ping-api.ts";
 import { setupInventory } from "#health/doctor/production.ts";
 import type { ClusterDoctor, Problem } from "#health/doctor/report.ts";
 import { changedSinceBackup } from "#health/doctor/restored-settings.ts";
+import { levelNotes } from "#health/doctor/rota-findings.ts";
 import { userInventory } from "#health/doctor/user-findings.ts";
 import type { PointInputs } from "#ingest/inputs/point-inputs.ts";
 import { errorMessage } from "#lib/errors.ts";
@@ -82,6 +83,7 @@ export function openDoctor(parts: DoctorParts): ClusterDoctor {
       withTimeout(parts.base.run.clock, SOURCE_CHECK_MS, undefined, (signal) =>
         parts.subscribing.subscriptions.dropped(signal),
       ),
+    levelNotes: () => levelNotes(parts.oncall),
     healthLosses: () =>
       healthAlertLosses(parts.alerting.alerts.reports.reach(), parts.base.run.clock.now()),
   });

@@ -21,6 +21,7 @@ export interface AlertFindingsDeps {
   refreshStates?(): Promise<void>;
   /** See `healthAlertLosses`. */
   healthLosses?(): readonly string[];
+  levelNotes?(): readonly Problem[];
   /** The InfluxDBs that have dropped writes of subscriptions since their start. */
   droppedWrites?(): Promise<readonly DroppedWrites[]>;
   readonly clusterTasks?: RuleStatusSource;
@@ -40,6 +41,7 @@ export function withAlertFindings(doctor: ClusterDoctor, deps: AlertFindingsDeps
       const notes = [
         ...listed,
         ...(deps.healthLosses?.() ?? []).map(lossFinding),
+        ...(deps.levelNotes?.() ?? []),
         ...dropped.map(droppedFinding),
         ...(await unfedRuleFindings(deps.clusterTasks)),
       ];

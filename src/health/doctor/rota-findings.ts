@@ -10,19 +10,29 @@ export async function rotaFindings(
   topics: Pick<TopicReads, "health">,
 ): Promise<readonly Problem[]> {
   const zones = new Map(oncall.rotas().map(({ id, zone }) => [id, zone]));
-  const found = [...(await oncall.upcomingGaps(await topics.health())), ...oncall.levelGaps()];
-  const gaps = found.map((problem) => ({
-    from: "all",
-    to: "all",
-    check: "rota",
-    problem: formatGap(problem, zones.get(problem.rota) ?? "UTC"),
-    advice: hintOn(problem),
-  }));
+  const gaps = (await oncall.upcomingGaps(await topics.health())).map((gap) =>
+    findingOf(gap, zones.get(gap.rota)),
+  );
   const advice = "correct the rota's file, and apply it again";
   const hours = oncall
     .warnings()
     .map((problem) => ({ from: "all", to: "all", check: "hours", problem, advice }));
   return [...gaps, ...hours];
+}
+
+/** These are notes, so that they do not change whether the report is `ok`. */
+export function levelNotes(oncall: OncallService): readonly Problem[] {
+  return oncall.levelGaps().map((gap) => findingOf(gap));
+}
+
+function findingOf(gap: CoverageGap, zone = "UTC"): Problem {
+  return {
+    from: "all",
+    to: "all",
+    check: "rota",
+    problem: formatGap(gap, zone),
+    advice: hintOn(gap),
+  };
 }
 
 function hintOn({ isMissing, kind, rota, who }: CoverageGap): string {

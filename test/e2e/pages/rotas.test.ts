@@ -159,6 +159,31 @@ describe.skipIf(missing !== undefined)(`rotas ${missing ?? ""}`, () => {
     await page.close();
   });
 
+  test("a person without a contact method for a handler's level is shown as unreachable", async () => {
+    const ways = [{ kind: "post", levels: ["CRITICAL"], options: { url: `${receiver}/takes` } }];
+    await api("PUT", "/people/eve", { name: "Eve", zone: "UTC", ways });
+    await api("PUT", "/rotas/mild", { zone: "UTC", people: ["eve"], turn: DISTANT_HANDOFF });
+    const handler = {
+      id: "mild",
+      kind: "oncall",
+      match: "level() <= WARNING",
+      options: { rota: "mild" },
+    };
+    await api("POST", "/alerts/topics/mild/handlers", handler);
+    const text = "cannot be notified of warning alerts";
+    const { notes, problems } = await api("GET", "/cluster/doctor");
+    expect(JSON.stringify(notes)).toContain(text);
+    expect(JSON.stringify(problems)).not.toContain(text);
+    const { page } = await openPage(browser, url);
+    await page.goto(`${url}/#oncall`);
+    await page.getByText(`Eve ${text}`).waitFor();
+    await page.goto(`${url}/#rota?id=mild`);
+    await page.getByRole("button", { name: "Send test notifications" }).click();
+    await page.getByRole("button", { name: "Send now" }).click();
+    await page.locator(".test-notifications").getByText(`Eve ${text}`).waitFor();
+    await page.close();
+  });
+
   test("saving a rota that someone else has changed shows the conflict first", async () => {
     const { page, faults } = await openPage(browser, url);
     await page.goto(`${url}/#rota?id=web`);
