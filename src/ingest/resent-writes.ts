@@ -1,23 +1,26 @@
 /**
- * Evaluates an agent's batch once, although the agent has timed out and sends it again.
+ * Rule 2 of `docs/late-data.md`: an agent's batch counts once, although the agent has timed out and
+ * sends it again. `resent-requests.ts` does the same for other clients.
  *
  * A second evaluation would repeat the batch's level changes, including its recoveries. The server
  * therefore remembers each batch that it has evaluated, but whose response has not reached the agent.
  * Telegraf resends a batch with newer lines appended, and remote write resends it unchanged. A batch
  * is found by its sender and its first line, and compared by a hash of its bytes.
  *
- * Different agents can send equal batches, also from one address. A lost response excuses only one
- * later copy, so a batch is evaluated as often as it is acknowledged. An agent can also give up
- * while its response is leaving, which the server does not see; see `answered-writes.ts`.
+ * Different agents can send equal batches. A lost response excuses only one later copy, so a batch
+ * is evaluated as often as it is acknowledged. If the connection was seen to close, that copy may
+ * come from any address, such as a second proxy. A timeout that is only suspected excuses a copy
+ * from the same address, as does a response that the agent has missed (`answered-writes.ts`).
  */
 
-import type { Sender } from "#engine/overload/admission.ts";
-import type { SentChunk, WriteChunk, WriteOutcome } from "#engine/ports.ts";
+import type { WriteOutcome } from "#engine/ports.ts";
 import { withoutPoints } from "#engine/runtime/retried-writes.ts";
 import type { Clock } from "#lib/clock.ts";
 import { AnsweredWrites } from "./answered-writes.ts";
-import { LATE_RESPONSE_MS, PAUSE_MS_MIN, SLOW_RESPONSE_MS } from "./limits.ts";
+import { LATE_RESPONSE_MS, SLOW_RESPONSE_MS } from "./limits.ts";
 import { ProcessPauses } from "./process-pauses.ts";
+import { type Chunk, type Evaluate, hasLeft, type ReceivedWrite } from "./received-write.ts";
+import { ResentRequests } from "./resent-requests.ts";
 import {
   type Batch,
   batchOf,
@@ -27,18 +30,18 @@ import {
   timestampBefore,
 } from "./sent-batches.ts";
 
-type Chunk = SentChunk | WriteChunk;
-
 const NEWLINE = 0x0a;
 const OVERLOADED: WriteOutcome = { kind: "overloaded" };
 
-/** A write as it was received. */
-export interface AgentWrite {
-  readonly chunk: Chunk;
-  /** The line protocol, or the encoded message of another protocol. */
-  readonly body: Uint8Array;
-  readonly arrivedMs: number;
-  readonly sender: Sender & { readonly isProxied: boolean; readonly connection: string };
+/** Both are hashes of a batch's database and first line. `own` includes its sender. */
+interface Keys {
+  readonly own: bigint;
+  readonly shared: bigint;
+}
+
+/** A batch that was evaluated, and whose response was lost. */
+interface Excuse extends Batch {
+  readonly keys: readonly bigint[];
 }
 
 /**
@@ -46,59 +49,79 @@ export interface AgentWrite {
  * a full garbage collection, which kept a tenth of a large fleet's memory in request bodies.
  */
 interface Slot {
-  write: AgentWrite | undefined;
+  write: ReceivedWrite | undefined;
 }
 
 export class ResentWrites {
   readonly #clock: Clock;
-  /** Both are keyed by `keyOf`. */
+  /** A value of these two maps can be under both of its `Keys`. */
   readonly #inProgress = new Map<bigint, Slot>();
-  readonly #unacknowledged: RecentMap<bigint, Batch>;
+  readonly #unacknowledged: RecentMap<bigint, Excuse>;
+  readonly #requests: ResentRequests;
   readonly #answered: AnsweredWrites;
   readonly #pauses: ProcessPauses;
 
   constructor(clock: Clock) {
     this.#clock = clock;
     this.#unacknowledged = new RecentMap(clock);
+    this.#requests = new ResentRequests(clock);
     this.#answered = new AnsweredWrites(clock);
     this.#pauses = new ProcessPauses(clock);
   }
 
-  /** Calls `write` with the part of the chunk that has not been evaluated yet. */
-  async write(
-    given: AgentWrite,
-    write: (chunk: Chunk) => Promise<WriteOutcome>,
+  /** Calls `evaluate` with the part of the chunk that has not been evaluated yet. */
+  write(given: ReceivedWrite, evaluate: Evaluate): Promise<WriteOutcome> {
+    const { chunk, sender } = given;
+    // An InfluxDB subscription never retries.
+    if (sender.isInflux) return evaluate(chunk);
+    const keys = sender.mayResend ? keysOf(given) : undefined;
+    return keys ? this.#writeBatch(keys, given, evaluate) : this.#requests.write(given, evaluate);
+  }
+
+  async #writeBatch(
+    { own, shared }: Keys,
+    given: ReceivedWrite,
+    evaluate: Evaluate,
   ): Promise<WriteOutcome> {
     const { arrivedMs, chunk, body, sender } = given;
-    const key = keyOf(given);
-    if (key === undefined) return write(chunk);
     this.#pauses.watch();
-    const pending = this.#inProgress.get(key)?.write;
+    const pending = this.#pendingCopy(own, shared);
     if (pending !== undefined) {
-      await this.#noticeClosedConnections(pending);
-      const other = this.#inProgress.get(key)?.write;
+      await hasLeft(pending.sender, this.#clock);
+      const other = this.#pendingCopy(own, shared);
       // The other copy can still fail, so the agent must keep the batch.
-      if (other && (this.#hasTimedOut(other) || this.#hasTimedOut(given))) return OVERLOADED;
+      if (other && this.#areAttemptsOfOneWrite(other, given)) return OVERLOADED;
     }
-    let unacknowledged = this.#take(key, body);
-    const missed = this.#answered.findResent(key, body, sender);
-    const evaluated = unacknowledged ?? missed;
+    let excuse = this.#take(own, body) ?? this.#take(shared, body);
+    const missed = this.#answered.findResent(own, body, sender);
+    const evaluated = excuse ?? missed;
     const slot: Slot = { write: given };
-    this.#inProgress.set(key, slot);
+    this.#inProgress.set(own, slot).set(shared, slot);
     try {
-      const outcome = await write(evaluated ? after(chunk, evaluated) : chunk);
+      const outcome = await evaluate(evaluated ? after(chunk, evaluated) : chunk);
       if (outcome.kind !== "written") return outcome;
-      await this.#noticeClosedConnections(given);
-      unacknowledged = this.#hasTimedOut(given) ? batchOf(body) : undefined;
+      const keys = (await hasLeft(sender, this.#clock)) ? [own, shared] : [own];
+      excuse = this.#hasTimedOut(given) ? { ...batchOf(body), keys } : undefined;
       const isSlow = this.#clock.monoMs() - arrivedMs >= SLOW_RESPONSE_MS;
-      const isDoubtful = isSlow && unacknowledged === undefined && !("open" in chunk);
-      this.#answered.record(key, sender, isDoubtful ? body : undefined);
+      const isDoubtful = isSlow && excuse === undefined && !("open" in chunk);
+      this.#answered.record(own, sender, isDoubtful ? body : undefined);
       return outcome;
     } finally {
       slot.write = undefined;
-      if (this.#inProgress.get(key) === slot) this.#inProgress.delete(key);
-      if (unacknowledged !== undefined) this.#unacknowledged.set(key, unacknowledged);
+      for (const key of [own, shared])
+        if (this.#inProgress.get(key) === slot) this.#inProgress.delete(key);
+      if (excuse !== undefined)
+        for (const key of excuse.keys) this.#unacknowledged.set(key, excuse);
     }
+  }
+
+  #pendingCopy(own: bigint, shared: bigint): ReceivedWrite | undefined {
+    return (this.#inProgress.get(own) ?? this.#inProgress.get(shared))?.write;
+  }
+
+  #areAttemptsOfOneWrite(a: ReceivedWrite, b: ReceivedWrite): boolean {
+    if (a.sender.id === b.sender.id) return this.#hasTimedOut(a) || this.#hasTimedOut(b);
+    return a.sender.hasLeft() || b.sender.hasLeft();
   }
 
   /**
@@ -106,42 +129,34 @@ export class ResentWrites {
    * response therefore counts too, unless a second agent with a direct connection could send the same
    * batch. Remote write has the labels and the scrape times of its own targets.
    */
-  #hasTimedOut({ arrivedMs, body, chunk, sender }: AgentWrite): boolean {
+  #hasTimedOut({ arrivedMs, body, chunk, sender }: ReceivedWrite): boolean {
     if (sender.hasLeft()) return true;
     const isLate =
       this.#clock.monoMs() - arrivedMs > LATE_RESPONSE_MS || this.#pauses.mayHaveDelayed(arrivedMs);
     return isLate && (sender.isProxied || "open" in chunk || namesHost(body));
   }
 
-  /**
-   * After a pause of the process, the runtime reads a request before it sees that the connection has
-   * closed. A whole iteration of the event loop without a pause reveals that.
-   */
-  async #noticeClosedConnections(write: AgentWrite): Promise<void> {
-    while (!this.#hasTimedOut(write)) {
-      const startMs = this.#clock.monoMs();
-      await new Promise((resolve) => setImmediate(() => setImmediate(resolve)));
-      if (this.#clock.monoMs() - startMs < PAUSE_MS_MIN) return;
-    }
-  }
-
   /** Removes and returns the remembered batch with which the body begins. */
-  #take(key: bigint, body: Uint8Array): Batch | undefined {
-    const batch = this.#unacknowledged.get(key);
-    if (batch === undefined || !beginsWith(body, batch)) return undefined;
-    this.#unacknowledged.delete(key);
-    return batch;
+  #take(key: bigint, body: Uint8Array): Excuse | undefined {
+    const excuse = this.#unacknowledged.get(key);
+    if (excuse === undefined || !beginsWith(body, excuse)) return undefined;
+    for (const one of excuse.keys)
+      if (this.#unacknowledged.get(one) === excuse) this.#unacknowledged.delete(one);
+    return excuse;
   }
 }
 
-/** Returns `undefined` for lines without a timestamp, which are new points each time. */
-function keyOf({ chunk, body, sender }: AgentWrite): bigint | undefined {
-  const seed = Bun.hash.xxHash64(`${sender.id}\n${chunk.db}\n${chunk.rp}`);
-  if ("open" in chunk) return Bun.hash.xxHash64(body, seed);
-  if (body.at(-1) !== NEWLINE) return undefined;
-  const end = body.indexOf(NEWLINE);
-  if (timestampBefore(body, end) === undefined) return undefined;
-  return Bun.hash.xxHash64(body.subarray(0, end), seed);
+/** Returns `undefined` unless the body looks like an agent's batch: whole lines with timestamps. */
+function keysOf({ chunk, body, sender }: ReceivedWrite): Keys | undefined {
+  const isLines = !("open" in chunk);
+  const end = isLines ? body.indexOf(NEWLINE) : body.length;
+  if (isLines && (body.at(-1) !== NEWLINE || timestampBefore(body, end) === undefined))
+    return undefined;
+  const seed = Bun.hash.xxHash64(`${chunk.db}\n${chunk.rp}`);
+  const content = Bun.hash.xxHash64(body.subarray(0, end), seed);
+  const own = Bun.hash.xxHash64(sender.id, content);
+  // If another agent's equal batch uses up an excuse, only the resend keeps the total right.
+  return { own, shared: sender.retries ? content : own };
 }
 
 function after(chunk: Chunk, { length }: Batch): Chunk {

@@ -31,6 +31,14 @@ export function timestampBefore(body: Uint8Array, end: number): number | undefin
   return undefined;
 }
 
+/** True if each line that is not blank or a comment ends in a timestamp. */
+export function hasAllTimestamps(body: Uint8Array): boolean {
+  return new TextDecoder()
+    .decode(body)
+    .split("\n")
+    .every((line) => /^(?:#|$)| -?\d+$/.test(line.trim()));
+}
+
 /** True if the first line has Telegraf's tag `host`, so that no other agent writes that line. */
 export function namesHost(body: Uint8Array): boolean {
   const line = new TextDecoder().decode(body.subarray(0, body.indexOf(NEWLINE)));

@@ -13,6 +13,7 @@ import { fakeServices } from "./support/fake-services.ts";
 const [OK, CRITICAL] = [0, 3];
 const SPIKE = "m value=99 1000\nm value=1 2000\n";
 const NEWER = "m value=99 3000\n";
+const CURL = "curl/8.5.0";
 const WAITING_WRITE = { db: "db", rp: "rp", precision: "ns", mayWait: true };
 const settle = () => new Promise(setImmediate);
 
@@ -166,10 +167,12 @@ test("a resent remote write is evaluated once", async () => {
 });
 
 test.each([
-  ["the sender is not an agent", { agent: "curl/8.5.0" }],
+  ["a script sent the first copy from another address", { agent: CURL, address: "10.0.0.2" }],
+  ["a script appends a line", { agent: CURL, second: `${SPIKE}m value=1 3000\n` }],
+  ["one line of a script has no timestamp", { agent: CURL, first: "m value=99 1000\nm value=1" }],
+  ["a script changes the precision", { agent: CURL, path: "/write?db=db&rp=rp&precision=u" }],
   ["the lines have no timestamps", { first: "m value=99\nm value=1\n" }],
   ["only the first line is the same", { second: "m value=99 1000\nm value=2 2000\n" }],
-  ["the first copy came from another address", { address: "10.0.0.2" }],
   [
     "the first copy went to another database",
     { path: "/write?db=other&rp=rp", expected: [CRITICAL, OK] },
@@ -182,6 +185,52 @@ test.each([
   wait(waitMs);
   expect(await write(second, { agent })).toBe(204);
   expect(levels()).toEqual(options.expected ?? [CRITICAL, OK, CRITICAL, OK]);
+});
+
+describe("a script that has timed out", () => {
+  test.each([SPIKE, SPIKE.trim(), `# note\n\n${SPIKE}`])(
+    "is excused one copy of %j",
+    async (body) => {
+      const { write, timeOut, points } = server();
+      for (const send of [timeOut, timeOut, write]) await send(body, { agent: CURL });
+      expect(points()).toBe(2);
+      expect([await write(body, { agent: CURL }), points()]).toEqual([204, 4]);
+    },
+  );
+
+  test("waits for its first attempt instead of being refused", async () => {
+    const { t, abandon, start, run, points } = server();
+    const stored = Promise.withResolvers();
+    t.alerts.safe = stored.promise;
+    abandon(SPIKE, { agent: CURL });
+    const retry = start(SPIKE, { agent: CURL });
+    await run();
+    stored.resolve();
+    await run();
+    expect([await retry.status, points()]).toEqual([204, 2]);
+  });
+
+  test("has its remote write evaluated once", async () => {
+    const { write, timeOut, levels } = server();
+    const [body, options] = remoteSpike();
+    for (const send of [timeOut, write]) await send(body, { ...options, agent: CURL });
+    expect(levels()).toEqual([CRITICAL, OK]);
+  });
+});
+
+test("the equal writes of scripts that wait for their responses all count", async () => {
+  const { write, points } = server();
+  await Promise.all([1, 2, 3].map(() => write(SPIKE, { agent: CURL })));
+  expect(points()).toBe(3 * 2);
+});
+
+test("a timeout that is only suspected excuses no copy from another address", async () => {
+  const { write, pause, points } = server();
+  await write("m value=1 500\n");
+  pause(22_000);
+  for (const address of ["10.0.0.1", "10.0.0.2"])
+    await write(SPIKE, { address, headers: { Via: "1.1 proxy" } });
+  expect(points()).toBe(1 + 2 * 2);
 });
 
 describe("a sender that is named after Telegraf", () => {

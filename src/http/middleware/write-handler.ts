@@ -98,7 +98,7 @@ export async function handleWrite(
   let permit: WaitPermit | undefined;
   const { engine } = services;
   const sender = new WriteSender(call);
-  const arrivedMs = sender.mayResend ? services.clock.monoMs() : 0;
+  const arrivedMs = services.clock.monoMs();
   try {
     if (sender.retries && engine.admission.refusesAtOnce(sender)) return REFUSED;
     checkCapacity(active, sender, services);
@@ -122,18 +122,15 @@ export async function handleWrite(
     const { db, rp, precision } = target(call, services, body);
     authorizeWrite(call.user, db);
     const flush = isLines && sender.isTelegraf ? body : undefined;
-    permit = active.senders.record(call.sender(), services.clock.monoMs(), flush);
+    permit = active.senders.record(sender.address, services.clock.monoMs(), flush);
     const mayWait = permit !== undefined && admitted === undefined;
     const chunk = isLines
       ? { db, rp, mayWait, ticket, precision, body, keepsGood }
       : { db, rp, mayWait, ticket, ...written };
     if (services.settings.writeTracing) trace(chunk, services);
-    const done = sender.mayResend
-      ? active.resent.write({ chunk, body, arrivedMs, sender }, (rest) =>
-          write(rest, call, sender, services),
-        )
-      : write(chunk, call, sender, services);
-    outcome = await done;
+    outcome = await active.resent.write({ chunk, body, arrivedMs, sender }, (rest) =>
+      write(rest, call, sender, services),
+    );
     if (outcome === SPOOLED) return WRITTEN;
     const unit = isLines && precision === "ns" ? likelyUnit(body, services.clock) : undefined;
     if (body !== sent) releaseBody(body);

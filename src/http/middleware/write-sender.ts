@@ -20,13 +20,14 @@ const isGoClient = ({ headers }: Request): boolean => headers.get("accept-encodi
 export const isTelegraf = (request: Request): boolean => TELEGRAF.test(userAgentOf(request));
 
 export class WriteSender implements Sender {
-  /** Empty unless the sender may resend, because reading its address takes time. */
+  readonly address: string;
+  /** Empty unless the sender may resend. */
   readonly id: string;
   /** Tells the connections of one `id` apart. */
   readonly connection: string;
   readonly isInflux: boolean;
   readonly isTelegraf: boolean;
-  /** True if the sender may repeat a batch after a timeout. A wrong guess loses no points. */
+  /** True if the sender may resend a batch with newer lines. A wrong guess loses no points. */
   readonly mayResend: boolean;
   /** True if the sender is known to send a refused write again. */
   readonly retries: boolean;
@@ -42,7 +43,8 @@ export class WriteSender implements Sender {
     this.retries = this.isTelegraf
       ? TELEGRAF_ITSELF.test(name) || isGoClient(request)
       : this.mayResend;
-    this.id = this.mayResend ? `${call.sender()} ${name}` : "";
+    this.address = call.sender();
+    this.id = this.mayResend ? `${this.address} ${name}` : "";
     this.connection = this.mayResend ? `${call.peer.port} ${this.id}` : "";
   }
 
