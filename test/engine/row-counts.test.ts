@@ -22,6 +22,26 @@ test.each([
 });
 
 test.each([
+  ["count(*) < expected", true],
+  ["count(*) < max(expected)", true],
+  ["(count(*) < 3)", true],
+  ["count(*) < 3 AND sum(ok) > 0", true],
+  ["count(*) FILTER (WHERE amount > 0) < 3", true],
+  ["count(*) < (SELECT count(*) FROM hosts)", true],
+  ["count(*) FILTER (WHERE at >= $start) < 0.5 * count(*)", true],
+  ["60 - count(*) > 0", true],
+  ["count(*) FILTER (WHERE amount < 0) > 2", false],
+  ["sum(CASE WHEN amount < 5 THEN 1 ELSE 0 END) > 2", false],
+  ["sum(amount) < 0", false],
+  ["sum(amount) <= -100 ORDER BY shop", false],
+  ["sum(ok) < 0.9 * count(*)", false],
+  ["sum(ok) <> count(*)", false],
+])("HAVING %s selects groups with missing rows: %p", (condition, selectsFew) => {
+  const text = `SELECT shop FROM t GROUP BY shop HAVING ${condition}`;
+  expect(sqlRowCounts(text).selectsFew).toBe(selectsFew);
+});
+
+test.each([
   ['sum by (app) (count_over_time({app="a/b"}[5m])) < 10', true, 300_000],
   ['sum by (app) (count_over_time({app="a"} |= "[1s] < 1" [1m30s])) > 10', false, 90_000],
   ['sum(rate({s="ok"}[5m])) / sum(rate({s=~".+"}[1m])) < 0.9', false, 60_000],

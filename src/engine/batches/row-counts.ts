@@ -22,6 +22,8 @@ const STRING_OR_COMMENT = /'[^']*'|--.*|\/\*[\s\S]*?\*\//g;
 const COUNT = /\b(?:count|countIf|sum|sumIf|uniq\w*)\s*\(/i;
 const MEASURE = /\b(?:avg|min|max|median|percentile|quantile)\w*\s*\(/i;
 const NOW = /\$stop\b|\bnow\s*\(|\bcurrent_timestamp\b/i;
+/** A subquery or a bound of its own gives an aggregate other rows than those of the period. */
+const OTHER_ROWS = /\bselect\b|\$st(?:art|op)\b/i;
 const ALIAS = /(?:\sas\s+|(?<=[\w)"`])\s+)["`]?(\w+)["`]?$/i;
 
 function kindOf(expression: string): Kind | undefined {
@@ -32,7 +34,7 @@ function kindOf(expression: string): Kind | undefined {
   }
   const divisor = expression.slice(at).split("/").slice(1).join();
   // A divisor with rows of its own, such as earlier traffic, does not shrink with the count.
-  if (COUNT.test(divisor) && !/\bselect\b|\$st(?:art|op)\b/i.test(expression)) return "measure";
+  if (COUNT.test(divisor) && !OTHER_ROWS.test(expression)) return "measure";
   return /[\w)]\s*-[\s(]*(?:\w+\s*\(\s*)?$/.test(expression.slice(0, at)) ? "shortfall" : "count";
 }
 
@@ -60,6 +62,35 @@ function columnsOf(code: string): readonly { names: readonly string[]; expressio
   });
 }
 
+/** Splits a condition at its first `<` or `>` outside the arguments of functions and filters. */
+function comparisonOf(condition: string): readonly [left: string, operator: string, right: string] {
+  /** For each open parenthesis, whether it belongs to a call. Others only group an expression. */
+  const calls: boolean[] = [];
+  let previous = "";
+  for (const { 0: token, index } of condition.matchAll(/\w+|<>|<=|>=|\S/g)) {
+    if (token === "(") calls.push(/^(?!and$|not$)\w/i.test(previous));
+    else if (token === ")") calls.pop();
+    else if (/^[<>]=?$/.test(token) && !calls.includes(true)) {
+      const [right = ""] = condition.slice(index + token.length).split(/\b(?:and|order|limit)\b/i);
+      return [condition.slice(0, index), token.charAt(0), right.trim()];
+    }
+    previous = token;
+  }
+  return ["", "", ""];
+}
+
+/** True if a `HAVING` clause selects the groups that have too few rows, or no recent ones. */
+function selectsFew(having: string, kindIn: (expression: string) => Kind | undefined): boolean {
+  if (/\bor\b/i.test(having)) return false;
+  const [left, operator, right] = comparisonOf(having);
+  if (operator !== "<") return kindIn(left) === "shortfall";
+  if (/^\s*max\s*\(/i.test(left) && /^(?:\$st(?:art|op)\b|now\s*\()/i.test(right)) return true;
+  // Missing rows cannot make a sum negative, and they lower both sides of a share.
+  const isBelowZero = Number(right.replace(/[\s();]/g, "")) <= 0;
+  const isShare = COUNT.test(right) && !OTHER_ROWS.test(left + right);
+  return kindIn(left) === "count" && !isBelowZero && !isShare;
+}
+
 export function sqlRowCounts(text: string): RowCounts {
   const code = text.replace(STRING_OR_COMMENT, (token) => (token.startsWith("'") ? "''" : " "));
   const columns = columnsOf(code);
@@ -75,10 +106,6 @@ export function sqlRowCounts(text: string): RowCounts {
   }
   const namesOf = (kind: Kind): string[] => [...kinds.keys()].filter((n) => kinds.get(n) === kind);
   const [, having = ""] = code.split(/\bhaving\b/i);
-  const [, left = "", operator, right = ""] = /^([^<>]*)(<(?!>)|>)(.*)/s.exec(having) ?? [];
-  const isStale = /^\s*max\s*\(/i.test(left) && /^=?\s*(?:\$st(?:art|op)\b|now\s*\()/i.test(right);
-  const isFew =
-    operator === "<" ? resolve(left) === "count" || isStale : resolve(left) === "shortfall";
   return {
     emptyValues: new Map([
       ...namesOf("count").map((name) => [name, 0] as const),
@@ -86,7 +113,7 @@ export function sqlRowCounts(text: string): RowCounts {
     ]),
     // An outer join makes up rows, so its ratios can fall because rows are missing.
     measures: /\b(?:left|right|full)\s+(?:outer\s+)?join\b/i.test(code) ? [] : namesOf("measure"),
-    selectsFew: isFew && !/\bor\b/i.test(having),
+    selectsFew: selectsFew(having, resolve),
   };
 }
 
