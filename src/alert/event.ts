@@ -159,9 +159,9 @@ interface SingleEventFields extends EventFields {
   readonly continued?: { readonly sinceMs: number; readonly lastedMs: number };
   /** Set if late points or a late query result have raised the alert. See `late-firings.ts`. */
   readonly isOverdue?: true;
-  /** The end of the window that has raised the event, if the event has an earlier point's time. */
+  /** The time of the point that has closed the event's window, if the event has an earlier time. */
   readonly windowEndMs?: number;
-  /** In the summary of a late alert: the data time in which the receiver would have got it. */
+  /** For a finished incident: the time in which punctual data would have had it firing. */
   readonly past?: { readonly fromMs: number; readonly toMs: number };
   /** The partition of the point that raised the event. It is known only within this process. */
   readonly part?: number | undefined;

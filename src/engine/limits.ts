@@ -313,6 +313,22 @@ export const CATCH_UP_GAPS_MAX = 500;
 export const CATCH_UP_ROUND_MS = 300_000;
 export const CATCH_UP_EVENTS_MAX = 20_000;
 
+/** After a gap, the present waits this long for the repair of the rule's state, in ms. */
+export const REPAIR_WAIT_MS = 3_000;
+
+/** A repair is given up after this time, and the rule then starts no other for a while, in ms. */
+export const REPAIR_MS_MAX = 60_000;
+export const REPAIR_PAUSE_MS = 300_000;
+
+/** A rule keeps the state from before this many gaps. Further gaps are read without it. */
+export const GAP_STATES_MAX = 8;
+
+/** The results of a window that spans a gap are doubtful for at most this long, in ms. */
+export const WINDOW_DOUBT_MS_MAX = 300_000;
+
+/** A task remembers this many outputs of doubtful results, so that it does not repeat them. */
+export const DOUBTFUL_OUTPUTS_MAX = 100_000;
+
 /** How often a rule with gaps checks whether it can read them, in ms. */
 export const GAP_CHECK_MS = 1_000;
 

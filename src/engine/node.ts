@@ -21,6 +21,7 @@ import type {
 } from "#tick/environment.ts";
 import type { Expression } from "#tick/syntax/ast.ts";
 import type { AlertStatus } from "./alert-node/alert-status.ts";
+import type { CarriedTimers } from "./alert-node/carried-timers.ts";
 import type { Inhibitors } from "./alert-node/inhibitors.ts";
 import type { Scrutiny } from "./alert-node/row-evidence.ts";
 import type { OutgoingBatch } from "./batches/batch-gate.ts";
@@ -115,6 +116,8 @@ export interface NodeContext {
   replicates(alerts: ReplicatedAlerts): void;
   /** Registers an alert node for the status of its rule. */
   reportsStatus(status: AlertStatus): void;
+  /** Registers an alert node whose timers can move between the task and its copies. */
+  carriesTimers(timers: CarriedTimers): void;
   /** Registers a query node. */
   reportsQuery(report: QueryReport): void;
   /** The reports of the query nodes that feed this node. Call it after the task has started. */
@@ -125,6 +128,10 @@ export interface NodeContext {
   readonly isCopy: boolean;
   /** Set while an alert node gets results that are not the complete present. */
   scrutiny(): Scrutiny | undefined;
+  /** Call it before each output. True if an earlier reading of the period has sent the same one. */
+  repeatsOutput(ms: number, points: readonly Point[], group: Group): boolean;
+  /** True if the node combines hosts whose points of this time have arrived out of order. */
+  isInexactAt(dataMs: number): boolean;
   /** Reports that a query was skipped or has failed, so that other members may know more. */
   missedInput(): void;
   /** True while other members may run the same task. */

@@ -23,6 +23,7 @@ import handlersPage from "../../docs/handlers.md" with { type: "text" };
 import installPage from "../../docs/install.md" with { type: "text" };
 import knownLimitsPage from "../../docs/known-limits.md" with { type: "text" };
 import kubernetesPage from "../../docs/kubernetes.md" with { type: "text" };
+import lateDataPage from "../../docs/late-data.md" with { type: "text" };
 import limitsPage from "../../docs/limits.md" with { type: "text" };
 import messageTemplatesPage from "../../docs/message-templates.md" with { type: "text" };
 import migrateFromAlertmanagerPage from "../../docs/migrate-from-alertmanager.md" with {
@@ -109,6 +110,7 @@ export const PAGES: ReadonlyMap<string, string> = new Map([
   ["install.md", installPage],
   ["known-limits.md", knownLimitsPage],
   ["kubernetes.md", kubernetesPage],
+  ["late-data.md", lateDataPage],
   ["limits.md", limitsPage],
   ["message-templates.md", messageTemplatesPage],
   ["migrate-from-alertmanager.md", migrateFromAlertmanagerPage],

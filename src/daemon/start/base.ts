@@ -17,6 +17,7 @@ import type { DaemonConfig } from "#config/daemon-config.ts";
 import { ConfigService } from "#config/overrides/overrides.ts";
 import { configOverrides } from "#config/overrides/stored-override.ts";
 import { splitAddress } from "#config/sections/shared.ts";
+import { lateAlerts } from "#delivery/accept/late-alerts-table.ts";
 import { chatMessages } from "#delivery/chat/chat-message.ts";
 import { LOG_KINDS } from "#delivery/log/log-rows.ts";
 import { GROUP_KINDS } from "#delivery/routes/group-tables.ts";
@@ -101,6 +102,7 @@ export const STORED_KINDS: readonly AnyTableCodec[] = [
   ...LOG_KINDS,
   ...ARCHIVE_KINDS,
   ...GROUP_KINDS,
+  lateAlerts,
   chatMessages,
   ...REPLICATION_KINDS,
   suspensionTable,

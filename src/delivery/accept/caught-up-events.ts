@@ -12,7 +12,7 @@ import { advanceEscalation, firstDelayMs, headStartMs } from "../escalation/head
 import type { ActiveHandler } from "../handlers/active-handler.ts";
 import type { LogRecord } from "../log/record.ts";
 import { type LateFiring, lateUntil, lengthOf, wasDue } from "./late-firings.ts";
-import { afterDelay, withEarlier } from "./past-muting.ts";
+import { afterDelay, wasSilenced, withEarlier } from "./past-muting.ts";
 
 /** True for a summary, and for the event that follows it. */
 export function isOfSummary({ caughtUpFor }: OriginalEvent): boolean {
@@ -27,6 +27,7 @@ export function isForOthers(
 ): boolean {
   const { caughtUpFor, id, level } = event;
   if (caughtUpFor === undefined || handler.passesTo.length > 0) return false;
+  if (wasMuted(context, event, handler)) return true;
   if (caughtUpFor === "delayed") {
     if (level !== OK) return headStartMs(context, handler, event) === 0;
     return handler.log.records.get(id)?.escalation === undefined;
@@ -37,6 +38,17 @@ export function isForOthers(
   return caughtUpFor !== (isProgram ? "programs" : "people");
 }
 
+/** True if the handler would have got nothing of the event's incident, had it been punctual. */
+function wasMuted(context: DeliveryContext, event: RaisedEvent, handler: ActiveHandler): boolean {
+  const { id, level, past, topic } = event;
+  if (past === undefined) return false;
+  // A silence can reach this member between an alert and its recovery.
+  if (level === OK && (handler.log.records.get(id)?.latest.level ?? OK) !== OK) return false;
+  const route = handler.routed && context.routing.routeOf(handler.routed, topic, event);
+  const delayMs = level === OK ? 0 : firstDelayMs(handler, level, context.clock.now().ms);
+  return wasSilenced(context, event, route, afterDelay(past, delayMs));
+}
+
 /** Like `awaitsSummary`, for a record that has missed the event behind a lower state. */
 export function sendsBefore(
   context: DeliveryContext,
@@ -44,8 +56,7 @@ export function sendsBefore(
   state: EventState,
 ): boolean {
   const { event } = record;
-  if (event?.kind === "raised")
-    summarizeLate(context, record, lateUntil(event, state, context.clock.now().ms));
+  if (event?.kind === "raised") summarizeLate(context, record, lateUntil(context, event, state));
   return awaitsSummary(context, record);
 }
 

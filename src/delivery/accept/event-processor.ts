@@ -17,6 +17,7 @@ import type { DeliveryContext } from "../context.ts";
 import { restartEscalations } from "../escalation/timers.ts";
 import { otherLevel } from "../log/record.ts";
 import type { HandlerSelector } from "./handler-selector.ts";
+import { isFromLateData, keepInterrupted } from "./interrupted-firings.ts";
 
 export interface EventProcessorDeps {
   readonly selector: HandlerSelector;
@@ -58,7 +59,10 @@ export class EventProcessor {
     }
     const known =
       levels.evaluated(event) ?? (isShared ? levels.findPredecessor(event)?.level : undefined);
+    const before =
+      isShared && isFromLateData(this.#context, event) && topics.event(event.topic, event.id);
     const stored = topics.record(event, order, isShared);
+    if (before && before.level > event.level) keepInterrupted(this.#context, before, event);
     const previousLevel = known ?? stored;
     this.#begin(event, previousLevel);
     return this.#select(event, previousLevel, only);

@@ -37,6 +37,7 @@ import {
   summarizeLate,
 } from "./caught-up-events.ts";
 import type { Deferrals } from "./deferrals.ts";
+import { interruptedFirings } from "./interrupted-firings.ts";
 import { type LateFiring, LateFirings } from "./late-firings.ts";
 
 export interface HandlerSelectorDeps {
@@ -70,13 +71,13 @@ export class HandlerSelector {
   select(event: OwnedEvent, previousLevel: Level, only?: readonly string[]): readonly string[] {
     this.#traceNonFinite(event);
     if (event.kind === "late") return this.#selectLate(event);
-    const ended = this.#late.track(event);
+    const ended = this.#late.track(event, previousLevel);
     if (this.#context.routing.isRouted(event.topic)) {
       this.#context.routing.attachRotas(event.topic, event);
       this.#traceEmptyReceivers(event);
       const { routeGroups } = this.#context.routing.turns ?? {};
-      if (event.caughtUpFor === "people") routeGroups?.keepFiring(event);
-      for (const firing of ended) routeGroups?.keepLate(firing);
+      if (event.caughtUpFor && event.caughtUpFor !== "programs") routeGroups?.keepFiring(event);
+      for (const firing of ended) routeGroups?.keepFiring(firing.event, firing);
       if (event.level !== previousLevel) this.#context.routing.turns?.traceChange(event);
     }
     const external: string[] = [];
@@ -98,8 +99,11 @@ export class HandlerSelector {
     return external;
   }
 
-  #advance({ log }: ActiveHandler, id: string, lastedMs: number): void {
+  #advance({ groups, log }: ActiveHandler, id: string, lastedMs: number): void {
     const record = log.records.get(id);
+    // The part of the incident that follows the missed periods may be shorter than a digest's wait.
+    if (groups && record?.event !== undefined && record.event.level > record.sentLevel)
+      record.event = asLateSummary(record.event, lastedMs);
     if (record !== undefined && advanceEscalation(this.#context, record, lastedMs))
       this.#deps.reconciler.wake(record);
   }
@@ -117,7 +121,8 @@ export class HandlerSelector {
     if ((!handler.escalation && !handler.groups) || event.caughtUpFor) return false;
     const record = handler.log.records.get(event.id);
     if (record === undefined) return false;
-    if (ended.length > 0 && summarizeLate(this.#context, record, ended))
+    const firings = ended.length > 0 ? ended : interruptedFirings(this.#context, record, event);
+    if (firings.length > 0 && summarizeLate(this.#context, record, firings))
       this.#deps.reconciler.wake(record);
     const { isOverdue, lastedMs } = record.event ?? {};
     if (!isOverdue || lastedMs === undefined || !awaitsSummary(this.#context, record)) return false;

@@ -1,16 +1,23 @@
 /**
+ * Rule 5 of `docs/late-data.md`: a finished incident reaches, once, those whom punctual data would
+ * have reached.
+ *
  * A backlog or a late query result can raise and resolve an alert at once. The alert is then sent to
- * each receiver whose delay it has outlasted in data time, and its recovery follows.
+ * each receiver whose delay it has outlasted in data time, and its recovery follows. Only the time
+ * after the alert's newest recovery counts, so points that are written again page nobody again.
  */
 
-import { dataTimeOf, type EventState, type RaisedEvent } from "#alert/event.ts";
+import { dataTimeOf, type EventState, eventOf, type RaisedEvent, stateOf } from "#alert/event.ts";
 import { isLater } from "#alert/incident.ts";
-import { OK } from "#alert/level.ts";
+import { CRITICAL, INFO, type Level, OK, WARNING } from "#alert/level.ts";
 import { OVERDUE_AGE_MAX_MS } from "#alert/limits.ts";
 import type { Route } from "#alertmanager/routes.ts";
 import { STAMPS_PER_MS } from "#lib/hybrid-clock.ts";
+import { MINUTE_MS } from "#lib/time-units.ts";
+import { put, remove } from "#storage/store.ts";
 import type { DeliveryContext } from "../context.ts";
 import { BACKLOG_LAG_MS, TIMER_TOLERANCE_MS } from "../limits.ts";
+import { lateAlerts, type Onset } from "./late-alerts-table.ts";
 import { afterDelay, type Period, wasSilenced } from "./past-muting.ts";
 
 /** When an alert has fired in data time, and for how long the server has seen it fire. */
@@ -29,11 +36,20 @@ export interface LateFiring {
   readonly whole: Durations;
 }
 
+/** A level that late data has raised, and that has not ended yet. */
 interface Start {
   readonly event: RaisedEvent;
-  readonly receivedMs: number;
-  /** The start of the higher levels that came directly before. */
-  readonly earlier: Start | undefined;
+  readonly own: Onset;
+  /** The onset of the higher levels that came directly before, or else `own`. */
+  readonly whole: Onset;
+}
+
+interface TrackedAlert {
+  readonly changedMs: number;
+  /** For each level from INFO up, the newest data time at which the alert has fallen below it. */
+  readonly endedMs: readonly number[];
+  /** Ordered by level. */
+  readonly starts: readonly Start[];
 }
 
 type Timed = Pick<RaisedEvent, "dataTime" | "raisedAt" | "time" | "windowEndMs">;
@@ -56,8 +72,8 @@ export function wasDue(
 
 export const lengthOf = ({ fromMs, toMs }: Period): number => toMs - fromMs;
 
-/** An alert on a window's points has their time, but could not fire before the window's end. */
-const firedMs = (event: Timed): number => event.windowEndMs ?? dataTimeOf(event).ms;
+/** The time of the point that has caused the event. A window's result has an earlier time. */
+export const causedMs = (event: Timed): number => event.windowEndMs ?? dataTimeOf(event).ms;
 
 function outlasts({ period, seenMs }: Durations, delayMs: number): boolean {
   const lastedMs = lengthOf(period);
@@ -67,72 +83,112 @@ function outlasts({ period, seenMs }: Durations, delayMs: number): boolean {
   return seenMs <= delayMs + TIMER_TOLERANCE_MS || lagMs > BACKLOG_LAG_MS;
 }
 
+const keyOf = ({ id, topic }: RaisedEvent): string => `${topic}\n${id}`;
+
+function onsetOf(event: RaisedEvent, endedMs: readonly number[], receivedMs: number): Onset {
+  const { level, raisedAt } = event;
+  const dataMs = Math.max(causedMs(event), endedMs[level - 1] ?? 0);
+  return { dataMs, receivedMs, ...(raisedAt !== undefined && { raisedAt }) };
+}
+
 /** Returns the late firing of an event whose end this member knows only from the topic's state. */
 export function lateUntil(
+  { buffer, clock }: DeliveryContext,
   event: RaisedEvent,
   end: EventState,
-  nowMs: number,
 ): readonly LateFiring[] {
   if (!event.isOverdue || event.caughtUpFor !== undefined || !event.recoverable) return NONE;
-  const firing = firingOf({ event, receivedMs: nowMs, earlier: undefined }, end, nowMs);
+  const nowMs = clock.now().ms;
+  const own = onsetOf(event, buffer.get(lateAlerts, keyOf(event))?.endedMs ?? [], nowMs);
+  const firing = firingOf({ event, own, whole: own }, end, nowMs);
   return firing === undefined ? NONE : [firing];
 }
 
 function firingOf(start: Start, end: Timed, nowMs: number): LateFiring | undefined {
-  const endMs = Math.min(nowMs, firedMs(end));
-  const since = ({ event, receivedMs }: Start): Durations => ({
-    period: { fromMs: firedMs(event), toMs: endMs },
+  const toMs = Math.min(nowMs, causedMs(end));
+  const since = ({ dataMs, raisedAt, receivedMs }: Onset): Durations => ({
+    period: { fromMs: dataMs, toMs },
     // A member that was suspended gets the punctual events of the others all at once.
     seenMs:
-      event.raisedAt !== undefined && end.raisedAt !== undefined
-        ? (end.raisedAt - event.raisedAt) / STAMPS_PER_MS
+      raisedAt !== undefined && end.raisedAt !== undefined
+        ? (end.raisedAt - raisedAt) / STAMPS_PER_MS
         : nowMs - receivedMs,
   });
-  const { earlier = start, event, receivedMs } = start;
-  const whole = since(earlier);
+  const { event, own } = start;
+  const whole = since(start.whole);
   if (lengthOf(whole.period) - whole.seenMs <= TIMER_TOLERANCE_MS) return undefined;
-  return { event, receivedMs, own: since(start), whole };
+  return { event, receivedMs: own.receivedMs, own: since(own), whole };
 }
 
 export class LateFirings {
   readonly #context: DeliveryContext;
-  /** By topic and ID, oldest first. Each list is ordered by level. */
-  readonly #starts = new Map<string, { readonly atMs: number; starts: readonly Start[] }>();
+  /** By `keyOf`, in the order of their last change. */
+  readonly #alerts = new Map<string, TrackedAlert>();
+  #sweepMs = 0;
 
   constructor(context: DeliveryContext) {
     this.#context = context;
+    const rows = context.buffer.stored(lateAlerts);
+    for (const [key, row] of rows.toSorted(([, a], [, b]) => a.changedMs - b.changedMs)) {
+      const starts = row.starts.map(({ event: { state, topic }, ...onsets }) => ({
+        ...onsets,
+        event: eventOf(topic, state),
+      }));
+      this.#alerts.set(key, { ...row, starts });
+    }
   }
 
   /** Call with each event. Returns the late firings that it ends, lowest level first. */
-  track(event: RaisedEvent): readonly LateFiring[] {
-    if (!event.isOverdue && this.#starts.size === 0) return NONE;
+  track(event: RaisedEvent, previousLevel: Level): readonly LateFiring[] {
+    const { isOverdue, level } = event;
+    // Only events from data have field types. Other recoveries have the time of the server's clock.
+    const isFromData = event.fieldTypes !== undefined;
+    const isNews = isOverdue || (isFromData && level < previousLevel);
+    if (!isNews && this.#alerts.size === 0) return NONE;
     // Summaries and alerts with `.noRecoveries()` are sent although they have resolved.
     if (event.caughtUpFor !== undefined || !event.recoverable) return NONE;
-    const key = `${event.topic}\n${event.id}`;
+    const key = keyOf(event);
     const nowMs = this.#context.clock.now().ms;
-    this.#forgetBefore(nowMs - OVERDUE_AGE_MAX_MS);
-    const { atMs = nowMs, starts: before = [] } = this.#starts.get(key) ?? {};
+    this.#forgetOld(nowMs);
+    const { endedMs = [], starts: before = [] } = this.#alerts.get(key) ?? {};
     const last = before.at(-1)?.event;
-    if (last ? last.level === event.level || isLater(last.time, event.time) : !event.isOverdue)
-      return NONE;
-    const ended = before.filter((start) => start.event.level > event.level);
-    const starts = before.filter((start) => start.event.level <= event.level);
-    if (event.level !== OK && starts.at(-1)?.event.level !== event.level) {
-      const earlier = ended[0]?.earlier ?? ended[0];
-      starts.push({ event: { ...event, series: null }, receivedMs: nowMs, earlier });
+    if (last ? last.level === level || isLater(last.time, event.time) : !isNews) return NONE;
+
+    const ended = before.filter((start) => start.event.level > level);
+    const starts = before.filter((start) => start.event.level <= level);
+    if (level !== OK && starts.at(-1)?.event.level !== level && (isOverdue || ended.length > 0)) {
+      const own = onsetOf(event, endedMs, nowMs);
+      starts.push({ event: { ...event, series: null }, own, whole: ended[0]?.whole ?? own });
     }
-    if (starts.length === 0) this.#starts.delete(key);
-    else this.#starts.set(key, { atMs, starts });
-    // Only events from data have field types. Other recoveries have the time of the server's clock.
-    if (event.fieldTypes === undefined) return NONE;
-    return ended.flatMap((start) => firingOf(start, event, nowMs) ?? []);
+    const fellFrom = isFromData ? Math.max(previousLevel, last?.level ?? OK) : OK;
+    const fellMs = Math.min(nowMs, causedMs(event));
+    const marks = [INFO, WARNING, CRITICAL].map((one) =>
+      Math.max(endedMs[one - 1] ?? 0, level < one && one <= fellFrom ? fellMs : 0),
+    );
+    this.#save(key, { changedMs: nowMs, endedMs: marks, starts });
+    return isFromData ? ended.flatMap((start) => firingOf(start, event, nowMs) ?? []) : NONE;
   }
 
-  /** The recovery of an alert does not always pass through this member. */
-  #forgetBefore(ms: number): void {
-    for (const [key, { atMs }] of this.#starts) {
-      if (atMs >= ms) return;
-      this.#starts.delete(key);
+  #save(key: string, alert: TrackedAlert): void {
+    this.#alerts.delete(key);
+    this.#alerts.set(key, alert);
+    const starts = alert.starts.map(({ event, ...onsets }) => ({
+      ...onsets,
+      event: { topic: event.topic, state: stateOf(event) },
+    }));
+    const row = { ...alert, endedMs: [...alert.endedMs], starts };
+    // The row is committed together with the alert's state, which is more urgent.
+    this.#context.buffer.add(put(lateAlerts, key, row), "shared");
+  }
+
+  /** Finding the oldest entry has to skip the deleted ones, so it is not done for every event. */
+  #forgetOld(nowMs: number): void {
+    if (Math.abs(nowMs - this.#sweepMs) < MINUTE_MS) return;
+    this.#sweepMs = nowMs;
+    for (const [key, { changedMs }] of this.#alerts) {
+      if (changedMs >= nowMs - OVERDUE_AGE_MAX_MS) return;
+      this.#alerts.delete(key);
+      this.#context.buffer.add(remove(lateAlerts, key), "shared");
     }
   }
 }

@@ -1,4 +1,4 @@
-/** Tells whether an incident from a backlog would have been muted, had its points been punctual. */
+/** Tells whether a finished incident would have been muted, had its data been punctual. */
 
 import type { RaisedEvent } from "#alert/event.ts";
 import type { Route } from "#alertmanager/routes.ts";

@@ -26,9 +26,12 @@ export function startEscalation(
   receivedMs: number = context.clock.now().ms,
 ): void {
   const since = incidentStart(context, event);
+  // Old points that are written again do not continue the incident that they once were part of.
+  const isRewritten = event.isOverdue && isLater(event.time, event.dataTime ?? event.time);
+  const startMs = isRewritten ? event.time.ms : lineStart(context, record, event, since).ms;
   const passedMs = event.caughtUpFor
     ? headStartMs(context, record.log.handler, event)
-    : Math.max(0, event.time.ms - lineStart(context, record, event, since).ms);
+    : Math.max(0, event.time.ms - startMs);
   const { sent } = record;
   const began = event.expiry?.isAfterHold ? event.time : since;
   const sinceMs = Math.min(receivedMs - passedMs, runningSinceMs(context, record, began));

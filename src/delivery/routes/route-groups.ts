@@ -15,7 +15,7 @@ import { labelsOf } from "#alertmanager/labels.ts";
 import type { Routable } from "#alertmanager/routed-topics.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { type LateFiring, wasDue } from "../accept/late-firings.ts";
-import { withEarlier } from "../accept/past-muting.ts";
+import { afterDelay, wasSilenced, withEarlier } from "../accept/past-muting.ts";
 import type { DeliveryContext } from "../context.ts";
 import { type Explanation, GIVEN_UP } from "../decision/explain.ts";
 import type { ActiveHandler } from "../handlers/active-handler.ts";
@@ -110,26 +110,36 @@ export class RouteGroups {
     }
   }
 
-  /** Makes the groups send a caught-up alert, although it resolves before their flush. */
-  keepFiring(summary: RaisedEvent): void {
-    for (const alert of this.grouped(summary.topic, summary.id, summary)) {
-      if (alert.isFiring && (alert.level ?? summary.level) === summary.level)
-        alert.lastFiring = { state: stateOf(summary), sinceMs: alert.changedMs };
+  /**
+   * Makes the groups that would have sent a finished incident send it, although it resolves before
+   * their flush. Without `late`, the event sums up missed periods, which skip `group_wait`.
+   */
+  keepFiring(event: RaisedEvent, late?: LateFiring, only?: (target: GroupTarget) => boolean): void {
+    const context = this.#context;
+    for (const alert of this.grouped(event.topic, event.id, event)) {
+      if ((alert.level ?? event.level) !== event.level || !(late || alert.isFiring)) continue;
+      const durations = alert.level === undefined ? late?.whole : late?.own;
+      const period = durations?.period ?? event.past;
+      const groups = alert.groups.filter((group) => {
+        const { route } = group;
+        if (only && !this.targetsOf(group).some(only)) return false;
+        if (event.caughtUpFor === "delayed") return !this.#wasSent(group, event.continued?.sinceMs);
+        if (durations) return wasDue(context, event, durations, route.groupWaitMs, route);
+        return (
+          !period || !wasSilenced(context, event, route, afterDelay(period, route.groupWaitMs))
+        );
+      });
+      const firing = {
+        state: stateOf(event),
+        sinceMs: late?.receivedMs ?? alert.changedMs,
+        ...(period && { period: withEarlier(period, alert.lastFiring?.period) }),
+      };
+      if (groups.length > 0) this.groups.keepFiring(alert, firing, groups);
     }
   }
 
-  /** Like `keepFiring`, for the groups whose `group_wait` the alert has outlasted. */
-  keepLate({ event, own, receivedMs, whole }: LateFiring): void {
-    for (const alert of this.grouped(event.topic, event.id, event)) {
-      if ((alert.level ?? event.level) !== event.level) continue;
-      const durations = alert.level === undefined ? whole : own;
-      const groups = alert.groups.filter(({ route }) =>
-        wasDue(this.#context, event, durations, route.groupWaitMs, route),
-      );
-      const period = withEarlier(durations.period, alert.lastFiring?.period);
-      const firing = { state: stateOf(event), sinceMs: receivedMs, period };
-      if (groups.length > 0) this.groups.keepFiring(alert, firing, groups);
-    }
+  #wasSent(group: AlertGroup, sinceMs = 0): boolean {
+    return this.targetsOf(group).some(({ record }) => record.entry.sentMs >= sinceMs);
   }
 
   openIntegrations(topic: string, state: EventState): OpenIntegration[] {

@@ -127,6 +127,12 @@ export class AbsentSeries {
     this.#known.set(known, { name, series, point, before, isPresent: false, awaited: 0 });
   }
 
+  /** Tracks a group whose last data was seen by a copy of the task. */
+  expect(known: AlertGroup, { before, name, point, series }: Occurrence): void {
+    if (!this.#known.has(known))
+      this.#known.set(known, { name, series, point, before, isPresent: false });
+  }
+
   /** Records that the group is in the current result, although its batch is empty. */
   markPresent(known: AlertGroup): void {
     const last = this.#known.get(known);

@@ -480,7 +480,7 @@ export class AlertEvents {
     { message, details }: Pick<RaisedEvent, "message" | "details">,
   ): Omit<RaisedEvent, "topic"> {
     const { id, name, group, tags, point, level, time, duration } = subject;
-    const { endMs: windowEndMs = time.ms } = this.#context.closingWindow;
+    const { pointMs: windowEndMs = time.ms } = this.#context.closingWindow;
     const isOverdue = level !== OK && this.#isOverdue(Math.max(time.ms, windowEndMs), what);
     const event = {
       kind: "raised",
@@ -508,13 +508,16 @@ export class AlertEvents {
     return isOverdue ? { ...timed, isOverdue } : timed;
   }
 
+  /** True if the data that has caused the event is late, so that its age counts toward delays. */
   #isOverdue(dataMs: number, { isAbsent }: Occurrence): boolean {
     const { services, task, taskMaster } = this.#context;
     if (task.type === "batch") return this.#context.queriesAbove().some((query) => query.isOverdue);
     // A series that seems to be missing may be in another backlog.
     if (taskMaster !== "main" || isAbsent) return false;
     const ageMs = services.clock.now().ms - dataMs;
-    return ageMs > OVERDUE_RESULT_MS && ageMs <= OVERDUE_AGE_MAX_MS;
+    if (ageMs <= OVERDUE_RESULT_MS || ageMs > OVERDUE_AGE_MAX_MS) return false;
+    // Rule 6 of `docs/late-data.md`: a result that is known to be inexact shortens no delay.
+    return !this.#context.isInexactAt(dataMs);
   }
 
   #typesOf(shape: Shape): Readonly<Record<string, FieldType>> {

@@ -21,6 +21,7 @@ import { OK } from "#alert/level.ts";
 import { recoveryOf } from "#alert/synthetic-recovery.ts";
 import { addDuration, formatTime } from "#lib/time.ts";
 import { escapeHtml } from "#template/html/escapes.ts";
+import type { PeriodCursor } from "../batches/period-cursor.ts";
 import type { Span } from "../batches/period-marks.ts";
 import type { NodeContext } from "../node.ts";
 import type { AlertPort } from "../ports.ts";
@@ -31,6 +32,8 @@ type Scope = "cluster" | "local";
 interface Episode {
   readonly firing: [RaisedEvent, ...RaisedEvent[]];
   readonly fromMs: number;
+  /** The end of the period that has raised the alert. */
+  readonly firedMs: number;
   /** Unset while the alert fires. */
   end?: { readonly recovery: RaisedEvent; readonly ms: number };
 }
@@ -43,22 +46,30 @@ export class PastEvents {
   size = 0;
   readonly #context: NodeContext;
   readonly #edges: ReadonlySet<number>;
+  readonly #cursor: PeriodCursor;
+  /** A present that continues after a gap raises its alert within this time of the gap's end. */
   readonly #reachMs: number;
   /** By topic and ID. */
   readonly #alerts = new Map<string, { readonly scope: Scope; readonly episodes: Episode[] }>();
   /** The period that is being read, and where the one before it ended. */
   #period: Span = [0, 0];
   #previousEndMs = 0;
+  /** The starts of the doubtful periods in which the present has taken over an alert. */
+  readonly #takeovers = new Set<number>();
 
-  /** A present that continues after a gap raises its alert within `reachMs` of the gap's end. */
-  constructor(context: NodeContext, gaps: readonly Span[], reachMs: number) {
+  constructor(context: NodeContext, gaps: readonly Span[], cursor: PeriodCursor) {
     this.#context = context;
     this.#edges = new Set(gaps.flat());
-    this.#reachMs = reachMs;
+    this.#cursor = cursor;
+    this.#reachMs = cursor.widthMs + cursor.everyMs;
   }
 
   beginPeriod(span: Span): void {
     [this.#previousEndMs, this.#period] = [this.#period[1], span];
+  }
+
+  recordPresent(): void {
+    this.#takeovers.add(this.#period[0]);
   }
 
   add(event: RaisedEvent, scope: Scope): void {
@@ -68,7 +79,8 @@ export class PastEvents {
     this.#alerts.set(key, { scope, episodes });
     this.size++;
     if (last === undefined || last.end !== undefined) {
-      if (event.level !== OK) episodes.push({ firing: [event], fromMs: this.#period[0] });
+      const [fromMs, firedMs] = this.#period;
+      if (event.level !== OK) episodes.push({ firing: [event], fromMs, firedMs });
     } else if (event.level === OK) last.end = { recovery: event, ms: this.#previousEndMs };
     else last.firing.push(event);
   }
@@ -124,9 +136,13 @@ export class PastEvents {
     const level = present?.level ?? OK;
     const ending = present ? presentEvent(topic, present) : recovers && this.#recoveryOf(last);
     const events = episodes.flatMap((episode): readonly RaisedEvent[] => {
-      if (present)
-        return episode.firing.map((one) => (one.level < level ? { ...one, level } : one));
-      return recovers ? [...episode.firing, this.#recoveryOf(episode)] : episode.firing;
+      const past = this.#pastOf([episode]);
+      const recovery = recovers && !present ? [this.#recoveryOf(episode)] : [];
+      return [...episode.firing, ...recovery].map((one) => ({
+        ...one,
+        level: one.level < level ? level : one.level,
+        past,
+      }));
     });
     if (ending && events.at(-1)?.level !== level) events.push(ending);
     const news = episodes.filter((episode) =>
@@ -148,12 +164,24 @@ export class PastEvents {
     const lasted = present && { lastedMs: this.#longestMs(episodes, present) };
     const closing = ending && (present || reported.length > 0) ? [{ ...ending, ...lasted }] : [];
     const audience = news.length > 0 ? "people" : known.length > 0 ? "delayed" : "nobody";
+    // The rest of a known incident lies outside the gap, where it may not have been muted.
+    const period = news.length > 0 && known.length === 0 && { past: this.#pastOf(news) };
     return [
       ...events.map((event): RaisedEvent => ({ ...event, caughtUpFor: "programs" })),
       ...[...summary, ...closing].map(
-        (event): RaisedEvent => ({ ...event, caughtUpFor: audience }),
+        (event): RaisedEvent => ({ ...event, ...period, caughtUpFor: audience }),
       ),
     ];
+  }
+
+  /** From the tick that would have raised the first episode to the one that ends the last. */
+  #pastOf(episodes: readonly Episode[]): NonNullable<RaisedEvent["past"]> {
+    const cursor = this.#cursor;
+    const endMs = Math.min(cursor.next(episodes.at(-1)?.end?.ms ?? this.#period[1]), cursor.nowMs);
+    return {
+      fromMs: cursor.tickOf(episodes[0]?.firedMs ?? endMs).ms,
+      toMs: cursor.tickOf(endMs).ms,
+    };
   }
 
   #recoveryOf({ end, firing }: Episode): RaisedEvent {
@@ -163,27 +191,30 @@ export class PastEvents {
   }
 
   /** True if the episode only extends the incident that people know from before or after the gap. */
-  #continues({ end, fromMs }: Episode, state: EventState | undefined): boolean {
+  #continues(episode: Episode, state: EventState | undefined): boolean {
     if (state?.incident?.over === undefined) return false;
-    return (
-      this.#touches(state, fromMs, 0) ||
-      this.#touches(state, end?.ms ?? this.#period[1], this.#reachMs)
-    );
+    return this.#beganBefore(episode, state) || this.#endsAfter(episode, state);
   }
 
-  /** True if `ms` is the edge of a gap, and the state's alert was firing then or within `reachMs`. */
-  #touches(state: EventState, ms: number, reachMs: number): boolean {
-    const overMs = state.incident?.over?.ms ?? Number.POSITIVE_INFINITY;
-    return this.#edges.has(ms) && firingSince(state).ms - reachMs <= ms && ms < overMs;
+  #beganBefore({ fromMs }: Episode, state: EventState): boolean {
+    return this.#edges.has(fromMs) && wasFiring(state, fromMs, 0);
+  }
+
+  #endsAfter({ end, firing }: Episode, state: EventState): boolean {
+    const ms = end?.ms ?? this.#period[1];
+    // The present knows nothing of a higher level that the episode had earlier.
+    const lastLevel = firing.at(-1)?.level ?? OK;
+    const isTakenOver = this.#takeovers.has(ms) && firing.every(({ level }) => level <= lastLevel);
+    return (this.#edges.has(ms) || isTakenOver) && wasFiring(state, ms, this.#reachMs);
   }
 
   /** The duration of the longest episode, with the parts outside the gap that `state` shows. */
   #longestMs(episodes: readonly Episode[], state: EventState | undefined): number {
     const readUntilMs = this.#period[1];
-    const durationOf = ({ end, firing, fromMs }: Episode): number => {
-      const beganBefore = state !== undefined && this.#touches(state, fromMs, 0);
-      const endsAfter =
-        state !== undefined && this.#touches(state, end?.ms ?? readUntilMs, this.#reachMs);
+    const durationOf = (episode: Episode): number => {
+      const { end, firing } = episode;
+      const beganBefore = state !== undefined && this.#beganBefore(episode, state);
+      const endsAfter = state !== undefined && this.#endsAfter(episode, state);
       const startMs = beganBefore ? firingSince(state).ms : firing[0].time.ms;
       const endMs = endsAfter
         ? (state.incident?.over?.ms ?? this.#context.services.clock.now().ms)
@@ -192,6 +223,12 @@ export class PastEvents {
     };
     return episodes.reduce((ms, episode) => Math.max(ms, durationOf(episode)), 0);
   }
+}
+
+/** True if the state's alert was firing at `ms`, or began within `reachMs` of it. */
+function wasFiring(state: EventState, ms: number, reachMs: number): boolean {
+  const overMs = state.incident?.over?.ms ?? Number.POSITIVE_INFINITY;
+  return firingSince(state).ms - reachMs <= ms && ms < overMs;
 }
 
 function presentEvent(topic: string, state: EventState): RaisedEvent {

@@ -1,5 +1,5 @@
 /**
- * Lets a missed or doubtful period raise an alert because of rows that it has, but never because of
+ * Rule 4 of `docs/late-data.md`: a missed or doubtful period alerts for rows that it has, never for
  * rows that it lacks.
  *
  * The *baseline* is what the alert node gets for a period without any rows. A condition is backed by
@@ -13,20 +13,30 @@ import { Point } from "#model/point.ts";
 import type { NodeDefinition } from "#tick/environment.ts";
 import type { Expression } from "#tick/syntax/ast.ts";
 import type { RowCounts } from "../batches/row-counts.ts";
-import { Calls } from "../calls.ts";
+import { Calls, strings } from "../calls.ts";
 import { type PointFilter, PointFilters } from "../filters/point-filters.ts";
-import { CATCH_UP_PERIODS_MAX, CATCH_UP_ROUND_MS } from "../limits.ts";
+import { CATCH_UP_PERIODS_MAX, CATCH_UP_ROUND_MS, WINDOW_DOUBT_MS_MAX } from "../limits.ts";
+import { inputType } from "../node.ts";
 import type { EngineServices } from "../ports.ts";
-import type { BatchBegin } from "../receiver.ts";
 import { readAlertOptions } from "./alert-options.ts";
+import { StatefulAncestors } from "./stateful-ancestors.ts";
 
-/** What a result is, if it is not the complete present. */
-export type Reading = "baseline" | "missed" | "doubtful";
+/**
+ * What a result is, if it is not the complete present. A `missed` period is read to report its
+ * alerts, and a `replayed` one to repair the task's state.
+ */
+export type Reading = "baseline" | "missed" | "replayed" | "doubtful";
 
 /** How an alert node has to treat the result that it is processing. */
 export interface Scrutiny {
   readonly reading: Reading;
   readonly evidence: RowEvidence;
+  /** See `QueryReport.endsPending`. */
+  readonly endsPending: boolean;
+  /** Call it when a result does not count in full, because it may lack rows. */
+  overruled(): void;
+  /** Call it when an alert of missed periods ends because the present has already raised it. */
+  reachedPresent?(): void;
 }
 
 interface RowEvidenceDeps {
@@ -35,10 +45,6 @@ interface RowEvidenceDeps {
   /** Of the queries above the node. */
   readonly counts: readonly RowCounts[];
   readonly services: EngineServices;
-  /** Called when a doubtful result would have changed a level. */
-  withheld(): void;
-  /** Called when a missed period has a lower level than its conditions give. */
-  unbacked(): void;
 }
 
 /** The default fields of the nodes that measure how long a condition has held. */
@@ -47,15 +53,29 @@ const STREAK_FIELDS: Readonly<Record<string, string>> = {
   stateDuration: "state_duration",
 };
 
+/** The functions whose result is a count if their field is one. */
+const KEEPS_COUNT: ReadonlySet<string> = new Set([
+  "first",
+  "last",
+  "max",
+  "mean",
+  "median",
+  "min",
+  "movingAverage",
+]);
+
 const OPERANDS_MAX = 64;
 
 export class RowEvidence {
-  readonly withheld: () => void;
+  /** True below a `changeDetect`, which would not repeat a change that the present has withheld. */
+  readonly getsChangesOnly: boolean;
+  /** The monotonic time until which the windows above the node span a gap. */
+  doubtfulUntilMs = 0;
+  readonly #ancestors: StatefulAncestors | undefined;
   /** The conditions of each level. */
   readonly #conditions: readonly (readonly PointFilter[])[];
-  readonly #unbacked: () => void;
   /** See `RowCounts`. */
-  readonly #emptyValues: ReadonlyMap<string, number>;
+  readonly #emptyValues: Map<string, number>;
   readonly #measures: ReadonlySet<string>;
   readonly #streakFields: ReadonlySet<string>;
   readonly #baseline = new Map<
@@ -66,11 +86,13 @@ export class RowEvidence {
   /** The levels that doubtful results have raised, by the end of their period and by group. */
   readonly #raised = new Map<number, Map<GroupId, Level>>();
 
-  constructor({ above, counts, node, services, unbacked, withheld }: RowEvidenceDeps) {
+  constructor({ above, counts, node, services }: RowEvidenceDeps) {
     const filters = new PointFilters(services);
     const levels = counts.some(({ selectsFew }) => selectsFew) ? [] : readAlertOptions(node).levels;
-    this.withheld = withheld;
-    this.#unbacked = unbacked;
+    this.getsChangesOnly = above.some(
+      (one) => one.type.method === "changeDetect" && inputType(one) === "stream",
+    );
+    this.#ancestors = StatefulAncestors.of(node);
     this.#conditions = levels.map((one) => operandsOf(one).map((each) => filters.take(each)));
     const namesOf = (defaults: Readonly<Record<string, string>>): readonly string[] =>
       above.flatMap(({ calls, type }) => {
@@ -82,11 +104,24 @@ export class RowEvidence {
       ...counts.flatMap(({ emptyValues }) => [...emptyValues]),
       ...counted.map((name) => [name, 0] as const),
     ]);
+    for (const { args, calls, type } of above.toSorted((a, b) => a.id - b.id)) {
+      const [field = ""] = KEEPS_COUNT.has(type.method) ? strings(args.slice(0, 1)) : [];
+      const empty = this.#emptyValues.get(field);
+      if (empty !== undefined)
+        this.#emptyValues.set(new Calls(calls).string("as") ?? type.method, empty);
+    }
     this.#measures = new Set(counts.flatMap(({ measures }) => measures));
     this.#streakFields = new Set(namesOf(STREAK_FIELDS));
   }
 
-  recordBaseline(group: Group, { tmaxMs }: BatchBegin, points: readonly Point[]): void {
+  /** Call it after a gap. Further gaps do not extend the doubt, or it might never end. */
+  doubtWindows(nowMs: number, everyMs: number): void {
+    if (nowMs < this.doubtfulUntilMs) return;
+    const { periodMs = 0, results = 0 } = this.#ancestors?.afterGap() ?? {};
+    this.doubtfulUntilMs = nowMs + Math.min(periodMs + results * everyMs, WINDOW_DOUBT_MS_MAX);
+  }
+
+  recordBaseline(group: Group, tmaxMs: number, points: readonly Point[]): void {
     // The baselines of other queries above the node may still be in use.
     for (const [id, { ms }] of tmaxMs === this.#baselineMs ? [] : this.#baseline)
       if (ms < tmaxMs - 2 * CATCH_UP_ROUND_MS) this.#baseline.delete(id);
@@ -94,25 +129,51 @@ export class RowEvidence {
     this.#baseline.set(group.id, { ms: tmaxMs, points });
   }
 
-  /**
-   * Limits the level of a batch to what its rows show. Returns `undefined` if the group must stay at
-   * `current`. A period that is read again does not repeat what it has raised as the present.
-   */
+  /** Limits the level of a result to what its rows show. Returns `undefined` if it must be ignored. */
   limit(
-    reading: Reading,
-    batch: { group: Group; begin: BatchBegin; points: readonly Point[]; level: Level },
-    current: Level,
+    { endsPending, overruled, reading }: Scrutiny,
+    known: { readonly evaluated: Level; readonly level: Level },
+    { group, level: evaluated, points }: { group: Group; points: readonly Point[]; level: Level },
   ): Level | undefined {
-    const { begin, group, level: evaluated, points } = batch;
     const backed = evaluated === OK ? OK : this.#backedLevel(group, points);
     const level = backed < evaluated ? backed : evaluated;
-    const raised = this.#raised.get(begin.tmaxMs);
-    if (reading === "missed" && level < evaluated) this.#unbacked();
-    if (reading === "missed") return level > (raised?.get(group.id) ?? OK) ? level : OK;
-    if (evaluated !== current && (level < evaluated || level < current)) this.withheld();
-    if (level < current || (level === OK && evaluated !== OK)) return undefined;
-    if (level === OK) return level;
-    this.#raised.set(begin.tmaxMs, (raised ?? new Map()).set(group.id, level));
+    if (reading !== "doubtful") {
+      if (level < evaluated) overruled();
+      return level < evaluated && reading === "replayed" ? undefined : level;
+    }
+    const mayEnd = endsPending && level === evaluated && known.level < known.evaluated;
+    const current = mayEnd ? known.level : known.evaluated;
+    if (evaluated !== known.evaluated && (level < evaluated || level < known.evaluated))
+      overruled();
+    return level < current || (level === OK && evaluated !== OK) ? undefined : level;
+  }
+
+  /** True if a result that lacks the group's series must leave its alert as it is. */
+  ignoresAbsence(
+    { endsPending, overruled, reading }: Scrutiny,
+    known: { readonly level: Level },
+    meansHealthy: boolean,
+  ): boolean {
+    if (reading !== "doubtful") return reading === "replayed" && !meansHealthy;
+    overruled();
+    return !(endsPending && meansHealthy && known.level === OK);
+  }
+
+  /** A period that is read again does not repeat the level that it has raised as the present. */
+  withoutRepeat(
+    { reachedPresent, reading }: Scrutiny,
+    { group, level: before }: { readonly group: Group; readonly level: Level },
+    tmaxMs: number,
+    level: Level,
+  ): Level {
+    const raised = this.#raised.get(tmaxMs);
+    const known = raised?.get(group.id) ?? OK;
+    if (reading === "missed" && level <= known) {
+      if (level !== OK && before !== OK && before <= known) reachedPresent?.();
+      return OK;
+    }
+    if (reading !== "doubtful" || level === OK) return level;
+    this.#raised.set(tmaxMs, (raised ?? new Map()).set(group.id, level));
     const [oldest = 0] = this.#raised.keys();
     if (this.#raised.size > CATCH_UP_PERIODS_MAX) this.#raised.delete(oldest);
     return level;

@@ -39,6 +39,7 @@ import {
   type QueryReport,
   type ReadOptions,
 } from "./query-report.ts";
+import { StateRepair } from "./state-repair.ts";
 
 /** One execution of a query. */
 export interface BatchQuery {
@@ -128,7 +129,12 @@ export class BatchRunner extends ForwardingNode implements QueryReport {
     this.#skipped = context.counter("ticks_skipped");
     if (plan.periods !== undefined && !context.isCopy) {
       const cursor = new PeriodCursor(plan.schedule, plan.periods, context);
-      const deps = { cursor, context, catchUp: context.catchesUp(cursor) };
+      const catchUp = context.catchesUp(cursor);
+      const live = plan.periods.catchesUp
+        ? catchUp.liveStateOf(context.definition.name)
+        : undefined;
+      const repair = live && new StateRepair({ cursor, context, catchUp, live });
+      const deps = { cursor, context, catchUp, repair };
       const countSkipped = (ticks: number): void => {
         this.#skipped.value += ticks;
       };
@@ -375,6 +381,18 @@ export class BatchRunner extends ForwardingNode implements QueryReport {
 
   get isOverdue(): boolean {
     return this.#present?.isOverdue === true;
+  }
+
+  get isRepeat(): boolean {
+    return this.#present?.isRepeat === true;
+  }
+
+  get endsPending(): boolean {
+    return this.#present?.endsPending === true;
+  }
+
+  get withheldAlerts(): string {
+    return this.#missed?.withheldAlerts ?? "";
   }
 
   get periodProblem(): string {

@@ -21,12 +21,15 @@ import {
 import type { NodeContext } from "../node.ts";
 import type { PeriodCursor } from "./period-cursor.ts";
 import type { Span } from "./period-marks.ts";
+import type { StateRepair } from "./state-repair.ts";
 import type { TaskCatchUp } from "./task-catch-up.ts";
 import type { ReadOutcome } from "./task-copy.ts";
 
 interface MissedDeps {
   readonly cursor: PeriodCursor;
   readonly catchUp: TaskCatchUp;
+  /** Set if the rule has windows, counters or timers. */
+  readonly repair: StateRepair | undefined;
   readonly context: NodeContext;
   readonly reader: { reportError(message: string, error: string): void };
   countSkipped(ticks: number): void;
@@ -46,6 +49,7 @@ export class MissedPeriods {
   #oldest: { readonly fromMs: number; readonly sinceMs: number } | undefined;
   /** The span that was reported last. An adjacent span extends it. */
   #skipped: { readonly span: Span; readonly message: string; readonly atMs: number } | undefined;
+  #withheld = { message: "", atMs: 0 };
 
   constructor(deps: MissedDeps) {
     this.#deps = deps;
@@ -60,6 +64,12 @@ export class MissedPeriods {
     if (nowMs - sinceMs <= PERIOD_LAG_SHOWN_MS) return "";
     const minutes = Math.floor((this.#deps.cursor.nowMs - fromMs) / MINUTE_MS);
     return `has yet to read rows that are ${minutes} minutes old`;
+  }
+
+  /** See `QueryReport.withheldAlerts`. */
+  get withheldAlerts(): string {
+    const { atMs, message } = this.#withheld;
+    return this.#monoMs - atMs < SKIPPED_PERIODS_SHOWN_MS ? message : "";
   }
 
   get #monoMs(): number {
@@ -118,11 +128,11 @@ export class MissedPeriods {
 
   /** Returns false if some period has to be tried again later. */
   async #round(isSourceReady: () => boolean): Promise<boolean> {
-    const { catchUp, context, cursor } = this.#deps;
+    const { catchUp, context, cursor, repair } = this.#deps;
     const gaps = cursor.gaps();
     if (gaps.length === 0) return true;
     await catchUp.loadBaseline(context.definition.name, { isUrgent: false });
-    const found = new PastEvents(context, gaps, cursor.widthMs + cursor.everyMs);
+    const found = new PastEvents(context, gaps, cursor);
     const copy = catchUp.openCopy(context.definition.name, found);
     const [read, skipped]: [Span[], Span[]] = [[], []];
     const endMs = this.#monoMs + CATCH_UP_ROUND_MS;
@@ -135,7 +145,6 @@ export class MissedPeriods {
       return "later";
     };
     let isDone = true;
-    catchUp.unbackedCount = 0;
     // A burst that spans two periods shows only in an overlapping one, so skipping is a last resort.
     const hurryMs = catchUp.needsEveryTick ? Infinity : this.#monoMs + EVERY_TICK_MS;
     const readsEveryTick = (): boolean => this.#monoMs < hurryMs;
@@ -144,6 +153,8 @@ export class MissedPeriods {
       for (const { span, stopMs } of periods) {
         if (this.#monoMs >= endMs || found.size >= CATCH_UP_EVENTS_MAX) break;
         found.beginPeriod(span);
+        const state = repair?.stateBefore(span[0]);
+        if (state !== undefined) copy.state.load(state);
         const outcome = stopMs === undefined ? "read" : await readWhenReady(cursor.tickOf(stopMs));
         if (outcome === "later") isDone = false;
         else (outcome === "read" ? read : skipped).push(span);
@@ -156,16 +167,25 @@ export class MissedPeriods {
     // Another member has caught up in the meantime, and begins with the oldest period too.
     if (cursor.gaps()[0]?.[0] !== gaps[0]?.[0]) return true;
     found.publish();
-    if (catchUp.unbackedCount > 0)
-      context.log("info", UNBACKED, {
-        results: catchUp.unbackedCount,
-        from: formatTime(gaps[0]?.[0] ?? 0, 0),
-        to: formatTime(read.at(-1)?.[1] ?? cursor.lastMs, 0),
-      });
+    if (copy.unbackedCount > 0)
+      this.#reportWithheld(copy.unbackedCount, [
+        gaps[0]?.[0] ?? 0,
+        read.at(-1)?.[1] ?? cursor.lastMs,
+      ]);
     for (const span of skipped) this.#report(span, "the query fails only for these periods");
     for (const joined of copy.cursors) joined.cover([...read, ...skipped]);
     cursor.save();
     return isDone;
+  }
+
+  #reportWithheld(results: number, span: Span): void {
+    const [from, to] = span.map((ms) => formatTime(ms, 0));
+    this.#deps.context.log("info", UNBACKED, { results, from, to });
+    const count = results === 1 ? "1 result" : `${results} results`;
+    this.#withheld = {
+      message: `${UNBACKED} (${count} from ${from} to ${to})`,
+      atMs: this.#monoMs,
+    };
   }
 
   #report(span: Span, why: string): void {

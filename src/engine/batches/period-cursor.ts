@@ -48,6 +48,8 @@ export interface PeriodSpec {
 export class PeriodCursor {
   /** The end of the last period that was evaluated as the present. */
   lastMs: number;
+  /** The end of the last period that the restored state includes. Other members may be further. */
+  restoredMs = 0;
   /** See `PeriodMark`. */
   downMs: number | undefined;
   /** True if the last result has withheld a change, so that its tick has to be read again. */
@@ -101,6 +103,10 @@ export class PeriodCursor {
       this.downMs = isOver ? undefined : mark.downMs;
       this.lastMs = isOver ? this.lastMs : Math.max(endOf(this.#read), mark.doubtfulMs ?? 0);
     }
+    const isRestored = saved !== undefined && !isExpired(saved, wallMs);
+    this.restoredMs = isRestored
+      ? Math.max(endOf(spansOf(saved)), saved.doubtfulMs ?? 0)
+      : this.lastMs;
     this.save();
   }
 
@@ -151,12 +157,16 @@ export class PeriodCursor {
     return this.everyMs > 0 ? Math.round((toMs - fromMs) / this.everyMs) : 1;
   }
 
-  /** Records a result of the present. An incomplete result leaves its period to be read again. */
-  advance(stopMs: number, isComplete: boolean): void {
+  /**
+   * Records a result of the present. An incomplete result leaves its period to be read again. Unless
+   * `owesEveryTick` is set, a result also stands for the skipped ticks that its period overlaps.
+   */
+  advance(stopMs: number, isComplete: boolean, owesEveryTick: boolean): void {
+    const coveredMs = (owesEveryTick && this.everyMs) || this.widthMs;
     const beforeMs = this.next(this.lastMs) === stopMs ? this.lastMs : stopMs;
     this.lastMs = stopMs;
     if (!this.spec.catchesUp) this.cover([[0, stopMs]]);
-    else if (isComplete) this.cover([[Math.min(beforeMs, stopMs - this.widthMs), stopMs]]);
+    else if (isComplete) this.cover([[Math.min(beforeMs, stopMs - coveredMs), stopMs]]);
     else this.#share();
   }
 

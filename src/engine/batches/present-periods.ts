@@ -1,6 +1,7 @@
 /**
- * Evaluates the present for a rule that reads periods: always the newest tick that is due. What that
- * leaves unread becomes a gap, which `missed-periods.ts` reads on the side.
+ * Rule 1 of `docs/late-data.md` for queries: the present comes first. A rule that reads periods always
+ * evaluates the newest tick that is due. What that leaves unread becomes a gap, which
+ * `missed-periods.ts` and `state-repair.ts` read on the side.
  *
  * A result is *doubtful* if it may lack rows: it is partial, shippers may still be resending, the
  * clocks go back during its period, or it is read late, when rows may have been overwritten. It can
@@ -22,6 +23,7 @@ import type { MissedPeriods } from "./missed-periods.ts";
 import type { PeriodCursor } from "./period-cursor.ts";
 import { isRetryable, type QueryReport } from "./query-report.ts";
 import { ResendWait } from "./resend-wait.ts";
+import type { StateRepair } from "./state-repair.ts";
 import type { TaskCatchUp } from "./task-catch-up.ts";
 
 interface PeriodReader extends Pick<QueryReport, "read"> {
@@ -34,12 +36,16 @@ interface PresentDeps {
   readonly reader: PeriodReader;
   readonly missed: MissedPeriods;
   readonly catchUp: TaskCatchUp;
+  /** Set if the rule has windows, counters or timers. */
+  readonly repair: StateRepair | undefined;
   readonly context: NodeContext;
 }
 
 export class PresentPeriods {
   /** See `QueryReport`. */
   isOverdue = false;
+  isRepeat = false;
+  endsPending = false;
   readonly #deps: PresentDeps;
   /** The shortest time that a query has taken. */
   #quickestMs: number | undefined;
@@ -83,6 +89,7 @@ export class PresentPeriods {
   }
 
   get #isSourceReady(): boolean {
+    if (this.#deps.repair?.delaysReport) return false;
     const { nowMs } = this.#deps.cursor;
     const isPartial = this.#partialUntilMs !== 0 && nowMs < this.#partialUntilMs;
     return this.#failure === undefined && !isPartial && this.#resends.isOver(nowMs);
@@ -100,11 +107,11 @@ export class PresentPeriods {
   }
 
   async #read(stopMs: number, delayMs: number): Promise<void> {
-    const { catchUp, context, cursor, reader } = this.#deps;
+    const { catchUp, context, cursor, reader, repair } = this.#deps;
     const askedMs = cursor.nowMs;
     const [isRetry, isRepeat] = [this.#failure?.stopMs === stopMs, stopMs === cursor.lastMs];
     const isLate = stopMs < this.#resumedMs || (isRetry && askedMs - stopMs > LATE_QUERY_MS);
-    let isComplete = true;
+    let [isComplete, isDoubtful] = [true, false];
     const error = await reader.read(cursor.tickOf(stopMs), {
       until: isRepeat ? cursor.tickOf(askedMs) : undefined,
       kind: isLate && !isRepeat ? "past" : undefined,
@@ -115,20 +122,25 @@ export class PresentPeriods {
         this.#doubtfulUntilMs = doubtfulUntilMs;
         this.#partialUntilMs = isWhole ? 0 : cursor.nowMs + QUERY_RETRY_MAX_MS;
         isComplete = !this.#resends.recordResult(askedMs, cursor.nowMs, isWarmingUp) && isWhole;
-        const isDoubtful = !isComplete || doubtfulUntilMs > 0 || (isLate && !isRepeat);
+        isDoubtful = !isComplete || doubtfulUntilMs > 0 || (isLate && !isRepeat);
         const queryMs = Math.max(0, cursor.nowMs - askedMs);
         if (isDoubtful && !isEmpty) await catchUp.offerBaseline(context.definition.name, queryMs);
+        const quickestMs = Math.min(queryMs, this.#quickestMs ?? queryMs);
+        if (repair) await repair.prepare({ stopMs, isComplete, isDoubtful, isWhole, quickestMs });
+        this.endsPending = repair !== undefined && isWhole && doubtfulUntilMs === 0;
+        this.isRepeat = isRepeat;
         const usualMs = stopMs + delayMs + (this.#quickestMs ?? 0);
         this.isOverdue = cursor.nowMs - usualMs > OVERDUE_RESULT_MS;
-        this.#quickestMs = Math.min(queryMs, this.#quickestMs ?? queryMs);
+        this.#quickestMs = quickestMs;
         catchUp.hasWithheld = false;
         return isDoubtful;
       },
       delivered: () => {
         reader.ticks.missed += Math.max(0, cursor.count([cursor.lastMs, stopMs]) - 1);
         cursor.isUndecided =
-          catchUp.hasWithheld && cursor.next(stopMs) - askedMs > RESEND_WAIT_MS_MIN;
-        if (!isRepeat) cursor.advance(stopMs, isComplete);
+          isDoubtful && catchUp.hasWithheld && cursor.next(stopMs) - askedMs > RESEND_WAIT_MS_MIN;
+        if (!isRepeat) cursor.advance(stopMs, isComplete, repair?.isRepaired === true);
+        repair?.recordDelivery(stopMs);
       },
     });
     if (isRetryable(error)) this.#resends.recordFailure(cursor.nowMs);

@@ -27,10 +27,16 @@ export interface QueryReport {
   readonly error: SourceError | undefined;
   /** Says that the rule is far behind, or which periods it has skipped in the last hour, or is "". */
   readonly periodProblem: string;
+  /** Says which missed periods have raised no alert because they may lack rows, or is "". */
+  readonly withheldAlerts: string;
   /** True while results are missing or late, so that the absence of a series proves nothing. */
   readonly isBlind: boolean;
   /** True if the last result may lack rows. See `present-periods.ts`. */
   readonly isDoubtful: boolean;
+  /** True if the last result may end a pending alert although it is doubtful, as a missed one does. */
+  readonly endsPending: boolean;
+  /** True if the last result's period was read before. */
+  readonly isRepeat: boolean;
   /** True if the last result came so late that the next one may follow at once. */
   readonly isOverdue: boolean;
   /** How many of the node's errors are about a whole query rather than about a point. */

@@ -4,12 +4,14 @@ import { silentLog } from "#lib/log.ts";
 import type { NodeDefinition } from "#tick/environment.ts";
 import { Inhibitors } from "../alert-node/inhibitors.ts";
 import { type PastEvents, recordingPort } from "../alert-node/past-events.ts";
-import { type Reading, RowEvidence } from "../alert-node/row-evidence.ts";
-import { Calls } from "../calls.ts";
+import { type Reading, RowEvidence, type Scrutiny } from "../alert-node/row-evidence.ts";
+import { ancestorsOf } from "../alert-node/stateful-ancestors.ts";
 import type { IoPorts } from "../io-ports.ts";
 import { BASELINE_AHEAD_MS, BASELINE_KEPT_MS, BASELINE_WAIT_MS } from "../limits.ts";
-import type { EngineServices } from "../ports.ts";
+import type { NodeContext } from "../node.ts";
 import type { Pipeline, PipelineDeps } from "../runtime/pipeline/pipeline.ts";
+import { type CarriedNodes, CarriedState, carriesState } from "./carried-state.ts";
+import { DoubtfulOutputs } from "./doubtful-outputs.ts";
 import type { PeriodCursor } from "./period-cursor.ts";
 import { isRetryable } from "./query-report.ts";
 import { TaskCopy } from "./task-copy.ts";
@@ -17,14 +19,16 @@ import { TaskCopy } from "./task-copy.ts";
 /** Marks a pipeline as the copy of a task. */
 export interface CopyOf {
   readonly catchUp: TaskCatchUp;
-  readonly reading: Extract<Reading, "baseline" | "missed">;
+  readonly reading: Exclude<Reading, "doubtful">;
+  readonly counts: { overruled: number };
+  readonly found: PastEvents | undefined;
 }
 
 /** These nodes act on the present or on the clock, so copies omit them and their descendants. */
 const isOfPresent = ({ type: { method } }: NodeDefinition): boolean =>
   method === "stats" || method.endsWith("Autoscale");
 
-/** The baseline is not real data, so nothing may leave its copy. */
+/** Only the copy that reports missed periods may send anything. */
 const NO_OUTPUTS: Pick<IoPorts, "points" | "posts"> = {
   posts: {
     endpoint: () => ({ url: "http://localhost", headers: {}, rowTemplate: "" }),
@@ -50,8 +54,6 @@ export class TaskCatchUp {
   readonly cursors = new Map<string, PeriodCursor>();
   /** True if a doubtful result would have changed a level. */
   hasWithheld = false;
-  /** How often a missed period has met a condition that a period without rows meets too. */
-  unbackedCount = 0;
   isStopped = false;
   readonly #original: Pipeline;
   readonly #script: readonly NodeDefinition[];
@@ -60,6 +62,7 @@ export class TaskCatchUp {
   readonly #baselines = new Map<string, { readonly done: Promise<void>; untilMs: number }>();
   /** The queries whose baseline has once kept the present waiting in vain. */
   readonly #slowBaselines = new Set<string>();
+  readonly #outputs = new DoubtfulOutputs();
   readonly #copies = new Set<Pipeline>();
   readonly #pauses = new Set<() => void>();
   #turn: Promise<unknown> = Promise.resolve();
@@ -77,15 +80,78 @@ export class TaskCatchUp {
     });
   }
 
-  /** True if the script measures how long a condition holds, so that overlapping periods matter. */
+  /** True if the script has windows, counters or timers, so that overlapping periods matter. */
   get needsEveryTick(): boolean {
-    return this.#script.some(
-      ({ calls, type }) => type.method.startsWith("state") || new Calls(calls).duration("for"),
-    );
+    return this.#script.some((node) => node.type.method.startsWith("state") || carriesState(node));
+  }
+
+  /** Returns `undefined` while the alert node gets the complete present. */
+  scrutinyOf(node: NodeContext, copyOf: CopyOf | undefined): Scrutiny | undefined {
+    const { name } = node.definition;
+    if (copyOf !== undefined) {
+      const evidence = this.#evidenceOf(name);
+      const overruled = (): void => void copyOf.counts.overruled++;
+      const reachedPresent = (): void => copyOf.found?.recordPresent();
+      const { reading } = copyOf;
+      return evidence && { evidence, reading, endsPending: true, overruled, reachedPresent };
+    }
+    const doubtful = node.queriesAbove().filter(({ isDoubtful }) => isDoubtful);
+    const windowsUntilMs = this.#evidence.get(name)?.doubtfulUntilMs ?? 0;
+    if (doubtful.length === 0 && node.services.clock.monoMs() >= windowsUntilMs) return undefined;
+    const evidence = this.#evidenceOf(name);
+    if (evidence === undefined || evidence.getsChangesOnly) return undefined;
+    const overruled = (): void => {
+      this.hasWithheld = true;
+    };
+    const endsPending = doubtful.every((query) => query.endsPending);
+    return { evidence, reading: "doubtful", endsPending, overruled };
+  }
+
+  /** See `NodeContext.repeatsOutput`. */
+  repeatsOutput(node: NodeContext, copyOf: CopyOf | undefined, describe: () => string): boolean {
+    const outputs = this.#outputs;
+    const queries = copyOf ? [] : node.queriesAbove();
+    const isReadAgain = copyOf?.reading === "missed" || queries.some(({ isRepeat }) => isRepeat);
+    const wasSent = isReadAgain && !outputs.isEmpty && outputs.take(describe());
+    if (queries.some(({ isDoubtful, isRepeat }) => isDoubtful || isRepeat)) outputs.add(describe());
+    return wasSent;
+  }
+
+  /** Returns `undefined` if no node below the query depends on earlier periods. */
+  liveStateOf(query: string): CarriedState | undefined {
+    const names = this.#carriedBy(query);
+    return names.carried.size > 0 ? new CarriedState(this.#original, names) : undefined;
+  }
+
+  doubtWindowsBelow(query: string): void {
+    const nowMs = this.#original.deps.services.clock.monoMs();
+    const { carried } = this.#carriedBy(query);
+    for (const { name, type } of this.#script) {
+      if (type.method === "alert" && carried.has(name))
+        this.#evidenceOf(name)?.doubtWindows(nowMs, this.cursors.get(query)?.everyMs ?? 0);
+    }
+  }
+
+  /**
+   * The state below a join belongs to the first of its queries. A copy does not read the other
+   * queries of a union, and raises other events than the task, so the state below those stays.
+   */
+  #carriedBy(query: string): CarriedNodes {
+    const joined = this.#joinedWith(query);
+    const carried = this.#script.filter((node) => {
+      const above = ancestorsOf(node);
+      const hasState =
+        carriesState(node) || (node.type.method === "alert" && above.some(carriesState));
+      if (!hasState || above.some(({ type }) => type.method === "alert")) return false;
+      const queries = above.filter(({ parents }) => parents[0]?.type.method === "batch");
+      return queries[0]?.name === query && queries.every(({ name }) => joined.includes(name));
+    });
+    const namesOf = (nodes: readonly NodeDefinition[]) => new Set(nodes.map(({ name }) => name));
+    return { copied: namesOf(this.#script), carried: namesOf(carried) };
   }
 
   /** Returns `undefined` for an alert node that copies omit. */
-  evidenceOf(name: string): RowEvidence | undefined {
+  #evidenceOf(name: string): RowEvidence | undefined {
     const known = this.#evidence.get(name);
     const node = known ? undefined : this.#script.find((one) => one.name === name);
     if (node === undefined) return known;
@@ -95,10 +161,6 @@ export class TaskCatchUp {
       above,
       counts: above.flatMap((one) => this.cursors.get(one.name)?.spec.counts ?? []),
       services: this.#original.deps.services,
-      withheld: () => {
-        this.hasWithheld = true;
-      },
-      unbacked: () => void this.unbackedCount++,
     });
     this.#evidence.set(name, evidence);
     return evidence;
@@ -112,8 +174,7 @@ export class TaskCatchUp {
     const { clock } = this.#original.deps.services;
     const known = this.#baselines.get(query);
     if (known !== undefined && clock.monoMs() < known.untilMs) return known.done;
-    const services = { ...NO_OUTPUTS, log: silentLog };
-    const copy = this.#open(query, "baseline", services, { isUrgent });
+    const copy = this.#open(query, "baseline", { isUrgent });
     const done = copy
       .read({ ms: clock.now().ms + BASELINE_AHEAD_MS, ns: 0 })
       .finally(() => {
@@ -141,7 +202,11 @@ export class TaskCatchUp {
   }
 
   openCopy(query: string, found: PastEvents): TaskCopy {
-    return this.#open(query, "missed", {}, { isUrgent: false, found });
+    return this.#open(query, "missed", { isUrgent: false, found });
+  }
+
+  openSilentCopy(query: string): TaskCopy {
+    return this.#open(query, "replayed", { isUrgent: false });
   }
 
   /** Runs the rounds of the task's queries one after another, because joined queries share a round. */
@@ -166,14 +231,16 @@ export class TaskCatchUp {
   #open(
     query: string,
     reading: CopyOf["reading"],
-    services: Partial<EngineServices>,
     { isUrgent, found }: { readonly isUrgent: boolean; readonly found?: PastEvents },
   ): TaskCopy {
     if (this.isStopped) throw new Error("the task was stopped");
     const { deps } = this.#original;
     const alerts = recordingPort(deps.services.alerts, found);
+    const isSilent = reading !== "missed";
+    const services = isSilent && { ...NO_OUTPUTS, log: silentLog };
+    const counts = { overruled: 0 };
     const changes: Partial<PipelineDeps> = {
-      copyOf: { catchUp: this, reading },
+      copyOf: { catchUp: this, reading, counts, found },
       services: { ...deps.services, ...services, alerts },
       inhibitors: new Inhibitors(),
       takesBatches: true,
@@ -181,7 +248,7 @@ export class TaskCatchUp {
       tracksIdleGroups: false,
       saveSoon() {},
       missedInput() {},
-      ...(reading === "baseline" && { writeBack: () => true }),
+      ...(isSilent && { writeBack: () => true }),
     };
     const pipeline = this.#original.copy(this.#script, changes);
     this.#copies.add(pipeline);
@@ -191,7 +258,8 @@ export class TaskCatchUp {
     const cursors = names.flatMap((name) => this.cursors.get(name) ?? []);
     const kind = reading === "baseline" ? "empty" : "past";
     const pause = (ms: number): Promise<void> => this.pause(ms);
-    return new TaskCopy({ pipeline, names, cursors, kind, isUrgent, pause });
+    const state = new CarriedState(pipeline, this.#carriedBy(query));
+    return new TaskCopy({ pipeline, state, counts, names, cursors, kind, isUrgent, pause });
   }
 
   /** The names of the query and of all nodes that feed the same joins. */
@@ -202,11 +270,4 @@ export class TaskCatchUp {
       .filter((names) => names.includes(query));
     return [...new Set([query, ...joined.flat()])];
   }
-}
-
-function ancestorsOf(node: NodeDefinition): readonly NodeDefinition[] {
-  const found = new Set(node.parents);
-  // The loop also visits the nodes that it adds.
-  for (const { parents } of found) for (const parent of parents) found.add(parent);
-  return [...found];
 }

@@ -7,6 +7,7 @@ import type { Time } from "#lib/time.ts";
 import type { BatchSource } from "../io-ports.ts";
 import { PERIOD_FAILURES_MAX, QUERY_RETRY_FIRST_MS } from "../limits.ts";
 import type { Pipeline } from "../runtime/pipeline/pipeline.ts";
+import type { CarriedState } from "./carried-state.ts";
 import type { PeriodCursor } from "./period-cursor.ts";
 import { isTransient, type PeriodView, type QueryReport } from "./query-report.ts";
 
@@ -15,6 +16,8 @@ export type ReadOutcome = "read" | "faulty" | "later";
 
 interface TaskCopyDeps {
   readonly pipeline: Pipeline;
+  readonly state: CarriedState;
+  readonly counts: { readonly overruled: number };
   /** The names of the query nodes that are read together, because a join needs all their results. */
   readonly names: readonly string[];
   /** The cursors that these nodes have in the running task. */
@@ -37,6 +40,15 @@ export class TaskCopy {
   constructor(deps: TaskCopyDeps) {
     this.#deps = deps;
     this.cursors = deps.cursors;
+  }
+
+  get state(): CarriedState {
+    return this.#deps.state;
+  }
+
+  /** How many results have met a condition that a period without rows meets too. */
+  get unbackedCount(): number {
+    return this.#deps.counts.overruled;
   }
 
   async read(tick: Time): Promise<ReadOutcome> {

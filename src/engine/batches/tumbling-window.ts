@@ -144,9 +144,9 @@ export class TumblingWindow extends ForwardingNode {
   /** Emits the window. The next window starts at this time, rounded down if it is aligned. */
   #close(group: Group, span: Span, ms: number, ns: number): void {
     const { name, nextMs: tmaxMs, nextNs: tmaxNs, size: sizeHint } = span;
-    const outer = this.#closing.enter(tmaxMs);
+    const outer = this.#closing.enter(ms);
     this.out.folded?.(group, { name, tmaxMs, tmaxNs, sizeHint }, span);
-    this.#closing.endMs = outer;
+    this.#closing.pointMs = outer;
     this.#held.release(span.held);
     span.clear();
     span.size = 0;

@@ -46,6 +46,13 @@ export class GroupState<S> {
     return state;
   }
 
+  /** Like `delete`, for callers other than the node, which cannot release what the state holds. */
+  discard(group: Group): void {
+    const state = this.get(group);
+    if (state !== undefined) this.codec?.release?.(state);
+    this.delete(group);
+  }
+
   /** Deletes the group's state. Returns true if it had any. */
   delete(group: Group): boolean {
     if (this.get(group) === undefined) return false;

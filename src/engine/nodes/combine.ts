@@ -133,7 +133,10 @@ class Combine extends ForwardingNode {
   }
 
   override point(group: Group, point: Point): void {
+    const { closingWindow } = this.#context;
+    const outer = closingWindow.enter(point.timeMs);
     this.#add(group, point, point.series.name);
+    closingWindow.pointMs = outer;
   }
 
   override beginBatch(group: Group, begin: BatchBegin): void {

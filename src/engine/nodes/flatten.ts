@@ -137,7 +137,11 @@ class Flatten extends ForwardingNode {
 
   override point(group: Group, point: Point): void {
     const flat = this.#add(group, point, point.series.name);
-    if (flat !== undefined) this.out.point(group, flat);
+    if (flat === undefined) return;
+    const { closingWindow } = this.#context;
+    const outer = closingWindow.enter(point.timeMs);
+    this.out.point(group, flat);
+    closingWindow.pointMs = outer;
   }
 
   override beginBatch(group: Group, begin: BatchBegin): void {

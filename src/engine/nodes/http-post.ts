@@ -142,7 +142,10 @@ class HttpPost extends BatchCollectingNode {
       tags: tags(),
       points: [point],
     });
-    this.#post(group, 1, content, (code) => this.out.point(group, this.#coded(point, code)));
+    const isRepeat = this.#context.repeatsOutput(point.timeMs, [point], group);
+    this.#post(group, 1, isRepeat ? undefined : content, (code) =>
+      this.out.point(group, this.#coded(point, code)),
+    );
   }
 
   protected override wholeBatch(group: Group, begin: BatchBegin, points: readonly Point[]): void {
@@ -153,7 +156,8 @@ class HttpPost extends BatchCollectingNode {
       tags: group.series.tags(),
       points,
     });
-    this.#post(group, points.length, content, (code) => {
+    const isRepeat = this.#context.repeatsOutput(begin.tmaxMs, points, group);
+    this.#post(group, points.length, isRepeat ? undefined : content, (code) => {
       this.out.beginBatch(group, begin);
       for (const point of points) this.out.batchPoint(group, this.#coded(point, code));
       this.out.endBatch(group);
@@ -175,10 +179,11 @@ class HttpPost extends BatchCollectingNode {
     if (this.#queue.waiting > 0) this.#context.drains(this.#queue.emptied());
   }
 
+  /** Without `content`, the message was posted before, and is only forwarded. */
   #post(
     group: Group,
     points: number,
-    content: () => Content,
+    content: (() => Content) | undefined,
     forward: (code: number) => void,
   ): void {
     const { buffered } = this.#context;
@@ -187,7 +192,7 @@ class HttpPost extends BatchCollectingNode {
       queueKey: group,
       points,
       run: async () => {
-        code = await this.#send(content);
+        code = content === undefined ? 200 : await this.#send(content);
       },
       deliver: () => {
         buffered.release(points);

@@ -76,7 +76,8 @@ class Loopback extends TerminalNode {
     this.#written = context.counter("points_written");
   }
 
-  override point(_group: Group, point: Point): void {
+  override point(group: Group, point: Point): void {
+    if (this.#context.repeatsOutput(point.timeMs, [point], group)) return;
     const { measurement } = this.#options;
     this.#write(point, measurement === "" ? point.series.name : measurement);
   }
@@ -85,7 +86,8 @@ class Loopback extends TerminalNode {
     this.#batchName = begin.name;
   }
 
-  override batchPoint(_group: Group, point: Point): void {
+  override batchPoint(group: Group, point: Point): void {
+    if (this.#context.repeatsOutput(point.timeMs, [point], group)) return;
     this.#write(point, this.#batchName);
   }
 

@@ -228,13 +228,13 @@ class TimeWindow extends ForwardingNode {
     if (every === 0) {
       const oldest = addDuration(ms, ns, this.#minusPeriod);
       this.#held.release(span.dropBefore(oldest.ms, oldest.ns, true));
-      this.#emit(group, span, ms, ns);
+      this.#emit(group, span, ms, ns, ms);
       span.nextMs = ms;
       span.nextNs = ns;
       return;
     }
     this.#drop(span);
-    this.#emit(group, span, span.nextMs, span.nextNs);
+    this.#emit(group, span, span.nextMs, span.nextNs, ms);
     let next = addDuration(ms, ns, every);
     if (align) next = truncateTime(next.ms, next.ns, every);
     span.nextMs = next.ms;
@@ -248,11 +248,11 @@ class TimeWindow extends ForwardingNode {
     return span.size;
   }
 
-  #emit(group: Group, span: Span, tmaxMs: number, tmaxNs: number): void {
+  #emit(group: Group, span: Span, tmaxMs: number, tmaxNs: number, pointMs: number): void {
     const begin = { name: span.name, tmaxMs, tmaxNs, sizeHint: span.size };
-    const outer = this.#closing.enter(tmaxMs);
+    const outer = this.#closing.enter(pointMs);
     sendBatch(this.out, group, begin, span);
-    this.#closing.endMs = outer;
+    this.#closing.pointMs = outer;
   }
 }
 
@@ -277,6 +277,7 @@ class CountWindow extends ForwardingNode {
     this.#closing = context.closingWindow;
     this.#formats = rowFormatsFor(context.out);
     this.#counted = context.groupState({
+      release: ({ points }) => this.#held.release(points.size),
       save: ({ name, points, total, nextEmit }, out) => [
         name,
         total,
@@ -312,7 +313,7 @@ class CountWindow extends ForwardingNode {
     const begin = { name: counted.name, tmaxMs, tmaxNs, sizeHint: points.size };
     const outer = this.#closing.enter(tmaxMs);
     sendBatch(this.out, group, begin, points);
-    this.#closing.endMs = outer;
+    this.#closing.pointMs = outer;
   }
 
   override barrier(group: Group, ms: number, ns: number): void {

@@ -1,5 +1,5 @@
 /**
- * Keeps writes that nobody waits for out of the engine.
+ * Rule 1 of `docs/late-data.md` for writes: those that nobody waits for stay out of the engine.
  *
  * An agent gives up after five seconds and sends its write again, so a longer queue would hold only
  * abandoned writes. The writes of senders that retry therefore enter the engine about a second

@@ -1,5 +1,6 @@
 /**
- * Gives the nodes that combine hosts their backlogs in the order of the timestamps.
+ * Rule 3 of `docs/late-data.md` for streams: the nodes that combine hosts get their backlogs in the
+ * order of the timestamps.
  *
  * After a stall, each agent sends its whole backlog at once. The first one would close the windows
  * that it shares with the others. A point therefore waits before such nodes (waiting-branches.ts)
@@ -25,7 +26,7 @@ import { ItemQueue, POINT_ITEMS } from "../snapshots/saved-queue.ts";
 import type { SnapshotWriter } from "../snapshots/snapshot.ts";
 import { type Period, spanning } from "../status/inexact-results.ts";
 import type { Fault } from "../status/series-faults.ts";
-import { deliveredMsOf, type HostProgress } from "./host-progress.ts";
+import { deliveredMsOf, type HostKey, type HostProgress } from "./host-progress.ts";
 import type { SenderBacklogs } from "./sender-backlogs.ts";
 import type { WaitingBranch } from "./waiting-branches.ts";
 
@@ -72,6 +73,11 @@ export class BacklogSorter {
   #taggedMs = NO_LIMIT;
   #loneKeys: ReadonlySet<string> = new Set();
   #overdue: readonly HostProgress[] = [];
+  /** The first host that the branch was seen to read, and whether it has ever read another. */
+  #firstHost: HostKey | undefined = undefined;
+  #hasSeveralHosts = false;
+  /** The wall-clock time of the last backlog that the branch did not wait for. */
+  #inexactUntilMs = 0;
   #size = 0;
   #sequence = 0;
   #isScheduled = false;
@@ -103,6 +109,12 @@ export class BacklogSorter {
     return this.#queues.get(this.#keyOf(group.series))?.first?.timeMs ?? NO_LIMIT;
   }
 
+  /** True if results of this time can lack hosts. `points` is the write that is being evaluated. */
+  isInexactAt(dataMs: number, points: readonly Point[]): boolean {
+    if (dataMs > this.#inexactUntilMs) this.#backlogs.reportLateHostsNow(points);
+    return dataMs <= this.#inexactUntilMs;
+  }
+
   /** Returns the input that takes the edge's place. */
   sort(name: string, edge: NodeInput): NodeInput {
     this.edges.set(name, edge);
@@ -115,6 +127,10 @@ export class BacklogSorter {
     if (known?.count === host.samples.length) return known.samples;
     const samples = host.samples.filter(this.branch.reads);
     this.#read.set(host, { count: host.samples.length, samples });
+    if (samples.length > 0) {
+      this.#firstHost ??= host.key;
+      this.#hasSeveralHosts ||= host.key !== this.#firstHost;
+    }
     return samples;
   }
 
@@ -179,6 +195,9 @@ export class BacklogSorter {
     const period = spanning(hosts.map((host) => late.get(host) as Period));
     if (period === undefined) return;
     const { services, task } = this.#context;
+    if (!this.#hasSeveralHosts) for (const host of this.#backlogs.hosts) this.samplesOf(host);
+    if (this.#hasSeveralHosts || hosts.some(({ isShared }) => isShared))
+      this.#inexactUntilMs = services.clock.now().ms;
     const example = hosts.map(({ key }) => key).find((key) => typeof key === "string");
     services.inexact?.report(task.id, "backlog", period, example);
   }

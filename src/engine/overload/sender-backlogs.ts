@@ -79,6 +79,7 @@ export class SenderBacklogs {
   readonly #shutOutMs = new Map<string, number>();
   /** The hosts that have sent a backlog since the last tick without being awaited, and its start. */
   readonly #lateSinceMs = new Map<HostProgress, number>();
+  readonly #inspected = new WeakSet<readonly Point[]>();
   readonly #lateListeners = new Set<LateListener>();
   /** True if an agent has missed a flush since the last review, because its write took so long. */
   #wasSlow = false;
@@ -148,10 +149,24 @@ export class SenderBacklogs {
     return timeMs + (this.#hosts.get(hostOf(series))?.skewMs ?? 0);
   }
 
-  /** The listener gets the backlogs that no rule has waited for, at most once a second. */
+  /** The listener gets the backlogs that no rule has waited for, within a second. */
   onLateHosts(listener: LateListener): Cancel {
     this.#lateListeners.add(listener);
     return () => void this.#lateListeners.delete(listener);
+  }
+
+  /** Tells the listeners at once, and includes the write that is still being evaluated. */
+  reportLateHostsNow(points: readonly Point[]): void {
+    if (!this.#inspected.has(points)) {
+      this.#inspected.add(points);
+      const arrival = this.#arrival(this.#deps.clock.monoMs());
+      for (const point of points) {
+        const host = this.#hostOf(point, arrival);
+        if (host && point.timeMs > host.latestMs && host.isUnexpected(point.timeMs, arrival.wallMs))
+          this.#noteLate(host, point.timeMs);
+      }
+    }
+    this.#reportLateHosts();
   }
 
   recordRefusal(sender: string): void {
@@ -190,8 +205,7 @@ export class SenderBacklogs {
       if (point.timeMs <= host.seenMs || point.timeMs > futureMs) continue;
       if (host.seenMs === host.latestMs) {
         advanced.push(host);
-        if (host.isUnexpected(point.timeMs, arrival.wallMs) && !this.#lateSinceMs.has(host))
-          this.#lateSinceMs.set(host, point.timeMs);
+        if (host.isUnexpected(point.timeMs, arrival.wallMs)) this.#noteLate(host, point.timeMs);
       }
       host.seenMs = point.timeMs;
     }
@@ -273,7 +287,14 @@ export class SenderBacklogs {
     const host = this.#hosts.get(key) ?? (hasRoom ? this.#add(key, timeMs, arrival) : undefined);
     if (host === undefined) series.host = this.#overflow;
     else host.addSeries(series);
+    // A long outage makes the table forget a host, but its series still know its habits.
+    if (host && cached instanceof HostProgress && cached.isUnexpected(timeMs, arrival.wallMs))
+      this.#noteLate(host, timeMs);
     return host;
+  }
+
+  #noteLate(host: HostProgress, timeMs: number): void {
+    if (!this.#lateSinceMs.has(host)) this.#lateSinceMs.set(host, timeMs);
   }
 
   /** Senders of the same series cannot be told apart, so the wait ends with the first of them. */
@@ -315,7 +336,8 @@ export class SenderBacklogs {
   #reportLateHosts(): void {
     if (this.#lateSinceMs.size === 0) return;
     const late = new Map<HostProgress, Period>();
-    for (const [host, fromMs] of this.#lateSinceMs) late.set(host, { fromMs, toMs: host.latestMs });
+    for (const [host, fromMs] of this.#lateSinceMs)
+      late.set(host, { fromMs, toMs: Math.max(fromMs, host.latestMs) });
     this.#lateSinceMs.clear();
     for (const listener of this.#lateListeners) listener(late);
   }

@@ -9,6 +9,7 @@ import type { Group } from "#model/group.ts";
 import type { Point } from "#model/point.ts";
 import { Series } from "#model/series.ts";
 import type { FieldType } from "#model/shape.ts";
+import type { ClosingWindow } from "../batches/closing-window.ts";
 import type { GroupState } from "../groups/group-state.ts";
 import { groupSeries } from "../groups/series-edit.ts";
 import type { InfluxqlFunction, Reducer, Reduction } from "../influxql/function.ts";
@@ -67,6 +68,7 @@ export abstract class BucketNode<R extends Reduction> extends ForwardingNode {
   protected readonly input: FunctionInput;
   readonly #reducer: Reducer<R>;
   readonly #call: FunctionCall;
+  readonly #closing: ClosingWindow;
   readonly #buckets: GroupState<Bucket<R>>;
   /** On a stream a bucket is open between messages; its points are kept so that it can be saved. */
   readonly #keepsPoints: boolean;
@@ -78,6 +80,7 @@ export abstract class BucketNode<R extends Reduction> extends ForwardingNode {
     super(context.out);
     this.#reducer = fn;
     this.#call = call;
+    this.#closing = context.closingWindow;
     this.input = new FunctionInput(fn, call.field, context);
     this.#buckets = context.groupState({
       isDisposable: context.input === "batch",
@@ -99,8 +102,10 @@ export abstract class BucketNode<R extends Reduction> extends ForwardingNode {
       bucket = new Bucket(name, groupSeries(group, name), timeMs, timeNs);
       this.#buckets.set(group, bucket);
     } else if (bucket.ms !== timeMs || bucket.ns !== timeNs) {
+      const outer = this.#closing.enter(timeMs);
       // Only a batch can be empty. On a stream, points without the field are ignored.
       if (bucket.type !== undefined) this.emit(group, bucket);
+      this.#closing.pointMs = outer;
       bucket.restart(timeMs, timeNs);
     }
     this.#add(bucket, point);

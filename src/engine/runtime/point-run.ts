@@ -6,7 +6,11 @@
 import type { ParsedPoints } from "#model/line-protocol/point-cursor.ts";
 import type { Point } from "#model/point.ts";
 
+const NONE: readonly Point[] = [];
+
 export class PointRun {
+  /** All points of the write that the run belongs to. */
+  points = NONE;
   #cursor: ParsedPoints | undefined;
   #first = 0;
   /** The parsed points of this run, by index, because several tasks may need the same one. */
@@ -19,6 +23,7 @@ export class PointRun {
   begin(cursor: ParsedPoints | undefined, first: number): void {
     this.#cursor = cursor?.whole === undefined ? undefined : cursor;
     this.#first = first;
+    this.points = cursor?.points ?? NONE;
     if (this.#parsed.size > 0) this.#parsed.clear();
   }
 

@@ -11,6 +11,7 @@ export function warningsOf({ pipeline }: Task): readonly string[] {
   return pipeline.nodes.flatMap(({ name, query, warning }) => [
     ...(warning === undefined ? [] : [`${name}: ${warning}`]),
     ...(query?.periodProblem ? [`${name}: ${query.periodProblem}`] : []),
+    ...(query?.withheldAlerts ? [`${name}: ${query.withheldAlerts}`] : []),
   ]);
 }
 

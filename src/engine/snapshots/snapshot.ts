@@ -98,6 +98,8 @@ export interface StateCodec<S> {
   /** Set if the state is an aggregate instead of points. Only the same aggregate can continue it. */
   readonly aggregate?: string;
   isFiring?(state: S): boolean;
+  /** Called for a state that is dropped, if it counts toward the task's buffered points. */
+  release?(state: S): void;
   save(state: S, out: SnapshotWriter): unknown;
   /** `undefined` leaves the group without state. Throws `SnapshotError`. */
   load(saved: unknown, group: Group, from: SnapshotReader): S | undefined;

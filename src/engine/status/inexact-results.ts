@@ -14,6 +14,7 @@ export interface Period {
 const REASONS = {
   crash: "the server has crashed, and its saved state lacks the points of this period",
   backlog: "the points of some hosts have arrived late, after those of other hosts",
+  gap: "the rule has missed periods, and its windows, counters and timers went on without them",
   released: "an edit has ended the wait for the backlogs of other hosts",
   dropped: "the rule was edited while it was stopped, and its waiting points are dropped",
   partition: "a host has a gap in its points, and may have written to a partition that was down",

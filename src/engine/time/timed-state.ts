@@ -21,8 +21,6 @@ export interface Timed {
 
 export interface TimedCodec<S> extends StateCodec<S> {
   copy(state: S): S;
-  /** Called for each state or copy that is dropped. */
-  release?(state: S): void;
 }
 
 /** Only the few groups with a jump have this. */
@@ -47,6 +45,7 @@ export class TimedState<S extends Timed> {
     // Releases before 1.4.0 ignore this second state.
     this.#suspicions = context.groupState({
       isDisposable: true,
+      release: ({ before }) => this.#release(before),
       save: ({ jump, before }, out) => [
         jump.fromMs ?? null,
         jump.toMs,

@@ -36,7 +36,7 @@ export const degradedSources: HealthCheck = {
     {
       id: "input:NAME:periods",
       fires:
-        "Rules [skip periods](data-sources.md#missed-periods) of a data source, or read them late.",
+        "Rules [skip periods](late-data.md#missed-periods) of a data source, or read them late.",
       advice: "speed up the queries, or lengthen their intervals",
     },
   ],

@@ -119,7 +119,7 @@ describe("the present comes first", () => {
     [
       "reads every period for .for()",
       ".for(20s)",
-      Array.from({ length: 14 }, (_, i) => 20 + 10 * i),
+      Array.from({ length: 19 }, (_, i) => 20 + 10 * i),
     ],
   ])("with a slow query, a gap %s", async (_, more, expected) => {
     const { t, read, advance, start, restart } = open(
@@ -341,6 +341,10 @@ describe("a missed period with fewer rows than usual", () => {
     });
     expect(events()).toEqual(expected);
     const remarks = t.log.filter(({ message }) => message.includes("raised no alert"));
+    expect(t.engine.warnings("t").filter((text) => text.includes("raised no alert"))).toHaveLength(
+      remarks.length,
+    );
+    expect([...t.engine.queryProblems()].filter(({ periodProblem }) => periodProblem)).toEqual([]);
     expect(remarks.length).toBe(expected.length === 0 ? 1 : 0);
   });
 
@@ -527,6 +531,94 @@ describe("after an outage of the source", () => {
     start(counting('"n" == 0'));
     await advance(80);
     expect(events()).toEqual(["a 3"]);
+  });
+});
+
+describe("the state of a rule after a gap", () => {
+  const QUERY = "batch|querySQL('SELECT count(*) AS n FROM t WHERE at >= $start').every(10s)";
+  const alerting = (condition) =>
+    `|alert().id('a').crit(lambda: ${condition}).stateChangesOnly().topic('t')`;
+  const timed = (stop, take, n) =>
+    giving({
+      name: "m",
+      columns: ["time", "n"],
+      values: [[new Date(stop * 1000).toISOString(), n]],
+    })(take);
+  const LAST = "|last('n').as('n')";
+  const FOR = `${alerting('"n" > 0')}.for(100s)`;
+  const firedAt = (t) =>
+    t.alerts.events.flatMap(({ level, time }) => (level > 0 ? time.ms / 1000 : []));
+  const isInexact = (t) => t.log.some(({ message }) => message.includes("can be wrong"));
+
+  // Rows fail from second 20 on, and the task is stopped from second 45 to 95.
+  test.each([
+    ["overlapping periods", `${QUERY}.period(2m)${FOR}`],
+    [
+      "a cron schedule",
+      QUERY.replace(".every(10s)", ".cron('*/10 * * * * * *').period(10s)") + FOR,
+    ],
+    ["a deadman beside it", `var q = ${QUERY}\nq|deadman(0.0, 1h)\nq|groupBy('x')${FOR}`],
+    [
+      "a count window",
+      `${QUERY}${LAST}|window().periodCount(20).everyCount(1)|sum('n')${alerting('"sum" > 10')}`,
+    ],
+    ["a running total", `${QUERY}${LAST}|cumulativeSum('n').as('all')${alerting('"all" > 10')}`],
+    [
+      "a join",
+      `var a = ${QUERY}${LAST}\nvar b = ${QUERY}${LAST}
+      a|join(b).as('a', 'b')|stateCount(lambda: "a.n" + "b.n" == 2)${alerting('"state_count" > 10')}`,
+    ],
+  ])("fires at the punctual time with %s", async (_, script) => {
+    const { t, advance, start, restart } = open((stop, take) => timed(stop, take, +(stop >= 20)));
+    start(script);
+    await advance(45);
+    await restart(script, 50);
+    await advance(40);
+    expect([firedAt(t), isInexact(t)]).toEqual([[120], false]);
+  });
+
+  test("is repaired on the side if that takes long, which is logged", async () => {
+    const { t, advance, start, restart } = open(async (stop, take) => {
+      await new Promise((end) => t.clock.after(3_000, end));
+      await timed(stop, take, +(stop >= 20));
+    });
+    start(QUERY + FOR);
+    await advance(45);
+    await restart(QUERY + FOR, 50);
+    await advance(40);
+    expect([firedAt(t), isInexact(t)]).toEqual([[120], true]);
+  });
+
+  test("keeps its timers running if every query is slower than its interval", async () => {
+    const { t, advance, start } = open(async (stop, take) => {
+      await new Promise((end) => t.clock.after(25_000, end));
+      await timed(stop, take, +(stop > 0));
+    });
+    start(`${QUERY}.period(5m)${FOR}`);
+    await advance(140);
+    expect(firedAt(t)).toEqual([110]);
+  });
+
+  test("does not hide a recovery in the gap from the alert below a changeDetect", async () => {
+    const { advance, start, restart, events } = open((stop, take) =>
+      timed(stop, take, +(stop === 40)),
+    );
+    const script = `${QUERY}${LAST}|stateCount(lambda: TRUE)|changeDetect('n')${alerting('"n" > 0')}`;
+    start(script);
+    await advance(45);
+    await restart(script, 50);
+    await advance(20);
+    expect(events()).toEqual(["a 3", "a 0"]);
+  });
+
+  test("counts a period once, although it is read again", async () => {
+    const { t, advance, start, restart } = open((stop, take) => timed(stop, take, 0));
+    const script = `${QUERY.replace("10s", "10m")}${LAST}|stateCount(lambda: "n" == 0)${alerting('"state_count" >= 2')}`;
+    start(script);
+    await advance(700, 100);
+    await restart(script, 600);
+    await advance(10);
+    expect(t.alerts.events.map(({ fields }) => fields["state_count"])).toEqual([2]);
   });
 });
 

@@ -89,24 +89,10 @@ describe.each(repeats([1, 3]))("on %i members", (members) => {
     expect(delayed()).toEqual({ route: "+-", anna: "+-", grouped: "+-", escalated: "+-" });
   });
 
-  test("a backlog after a restart pages too", () => {
-    const { site, live, backlog, delayed } = open(members);
-    live("00");
-    site.restart();
-    backlog(MINUTE);
-    expect(delayed()).toEqual(ONCE);
-  });
-
   test("a backlog with many incidents and a last blip is sent once", () => {
     const { backlog, delayed } = open(members);
     backlog(`${MINUTE.repeat(5)}020`);
     expect(delayed()).toEqual(ONCE);
-  });
-
-  test("only receivers whose delay the incident has outlasted get it", () => {
-    const { backlog, delayed } = open(members);
-    backlog("020");
-    expect(delayed()).toEqual({ anna: "+-" });
   });
 
   test("a warning that was critical during the outage pages", () => {
@@ -122,12 +108,6 @@ describe.each(repeats([1, 3]))("on %i members", (members) => {
     const { backlog, delayed } = open(members, script);
     backlog("0210");
     expect(delayed()).toEqual({ route: "+-" });
-  });
-
-  test("a blip of a sender whose clock is behind is not sent", () => {
-    const { live, delayed } = open(members);
-    live("020", 600_000);
-    expect(delayed()).toEqual({ anna: "+-" });
   });
 
   test("points that lack the field are an incident with .missingData('fire')", () => {

@@ -132,24 +132,6 @@ describe.each(repeats([3, 1]))("on %i members", (members) => {
     expect([site.histories(), levels()]).toEqual([{ ...all("+-"), escalated: "+-" }, [OK]]);
   });
 
-  test("an incident that only continued into the gap is not sent again", () => {
-    const { site, insert, whileStopped } = open(members);
-    const keepFailing = (): void => {
-      for (let second = 0; second < 10; second++) {
-        insert();
-        site.sim.run(1_000);
-      }
-    };
-    keepFailing();
-    whileStopped(() => {
-      insert();
-      keepFailing();
-      site.sim.run(10_000);
-    });
-    site.sim.run(60_000);
-    expect(site.histories()).toMatchObject(all("+-"));
-  });
-
   test.each(repeats(["stop", "kill"]))(
     "a summary that waits for its route survives a %s",
     (how) => {

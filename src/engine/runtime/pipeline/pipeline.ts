@@ -441,6 +441,10 @@ export class Pipeline implements NodeDeps {
     return this.sorters?.holdsPoints === true;
   }
 
+  isInexactAt({ definition }: RunningNode, dataMs: number): boolean {
+    return this.sorters?.above(definition)?.isInexactAt(dataMs, this.deps.run.points) === true;
+  }
+
   holdsPointsFor({ definition }: RunningNode): boolean {
     return this.sorters?.above(definition)?.holdsPoints === true;
   }

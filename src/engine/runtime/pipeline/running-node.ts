@@ -12,11 +12,13 @@ import type { Log } from "#lib/log.ts";
 import { WorkLimitError } from "#lib/work-meter.ts";
 import type { Group } from "#model/group.ts";
 import type { Point } from "#model/point.ts";
+import { pointText } from "#model/point-text.ts";
 import type { Result, Row } from "#model/result.ts";
 import { releaseSlot, takeSlot } from "#model/series.ts";
 import type { NodeDefinition } from "#tick/environment.ts";
 import type { Expression } from "#tick/syntax/ast.ts";
 import type { AlertStatus } from "../../alert-node/alert-status.ts";
+import type { CarriedTimers } from "../../alert-node/carried-timers.ts";
 import type { Inhibitors } from "../../alert-node/inhibitors.ts";
 import type { Scrutiny } from "../../alert-node/row-evidence.ts";
 import type { BatchGate, OutgoingBatch } from "../../batches/batch-gate.ts";
@@ -75,6 +77,7 @@ export interface NodeDeps {
   afterBacklog(node: RunningNode, run: (wasOvertaken: boolean) => void): void;
   watermarkMs(node: RunningNode, group: Group): number;
   holdsPointsFor(node: RunningNode): boolean;
+  isInexactAt(node: RunningNode, dataMs: number): boolean;
   run(node: RunningNode, run: () => void): void;
   watchedBy(definition: NodeDefinition): GroupCounts;
   onStart(definition: NodeDefinition, run: () => void): void;
@@ -113,6 +116,7 @@ export class RunningNode implements NodeContext {
   /** Set for an alert node. */
   alerts: ReplicatedAlerts | undefined = undefined;
   status: AlertStatus | undefined = undefined;
+  timers: CarriedTimers | undefined = undefined;
   /** Set for a query node. */
   query: QueryReport | undefined = undefined;
   lastPoints: LastPoints | undefined = undefined;
@@ -294,6 +298,10 @@ export class RunningNode implements NodeContext {
     this.status = status;
   }
 
+  carriesTimers(timers: CarriedTimers): void {
+    this.timers = timers;
+  }
+
   reportsQuery(report: QueryReport): void {
     this.query = report;
   }
@@ -320,11 +328,15 @@ export class RunningNode implements NodeContext {
 
   scrutiny(): Scrutiny | undefined {
     const { copyOf } = this.#host.deps;
-    const { catchUp = this.#host.catchUp, reading = "doubtful" } = copyOf ?? {};
-    if (catchUp === undefined) return undefined;
-    if (!copyOf && !this.queriesAbove().some(({ isDoubtful }) => isDoubtful)) return undefined;
-    const evidence = catchUp.evidenceOf(this.name);
-    return evidence && { evidence, reading };
+    return (copyOf?.catchUp ?? this.#host.catchUp)?.scrutinyOf(this, copyOf);
+  }
+
+  repeatsOutput(ms: number, points: readonly Point[], group: Group): boolean {
+    const { copyOf } = this.#host.deps;
+    const catchUp = copyOf?.catchUp ?? this.#host.catchUp;
+    if (catchUp === undefined) return false;
+    const describe = (): string => [this.name, group.id, ms, ...points.map(pointText)].join("\n");
+    return catchUp.repeatsOutput(this, copyOf, describe);
   }
 
   isReplicated(): boolean {
@@ -420,6 +432,10 @@ export class RunningNode implements NodeContext {
 
   watermarkMs(group: Group): number {
     return this.#host.watermarkMs(this, group);
+  }
+
+  isInexactAt(dataMs: number): boolean {
+    return this.#host.isInexactAt(this, dataMs);
   }
 
   get holdsPoints(): boolean {

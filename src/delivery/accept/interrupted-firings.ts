@@ -1,0 +1,70 @@
+/**
+ * Rule 5 of `docs/late-data.md` for an alert that fired punctually, and whose delay ran out while the
+ * server was stalled or stopped. Its notification then waits a few seconds for news from other
+ * members. A recovery that arrives first must not cancel it, if the data has outlasted the delay.
+ */
+
+import { type EventState, eventOf, firingSince, type RaisedEvent } from "#alert/event.ts";
+import { PROCESS_PAUSE_MS } from "#alert/limits.ts";
+import { STAMPS_PER_MS } from "#lib/hybrid-clock.ts";
+import type { DeliveryContext } from "../context.ts";
+import { due } from "../decision/due.ts";
+import { RecordSituation } from "../decision/situation.ts";
+import { lineOf } from "../escalation/timers.ts";
+import type { LogRecord } from "../log/record.ts";
+import type { GroupTarget } from "../routes/group-plan.ts";
+import { causedMs, type LateFiring } from "./late-firings.ts";
+
+const isFromData = ({ caughtUpFor, fieldTypes, recoverable }: RaisedEvent): boolean =>
+  fieldTypes !== undefined && recoverable && caughtUpFor === undefined;
+
+/** True if the event was raised well after its point. Delays between members do not count. */
+export function isFromLateData({ clock }: DeliveryContext, event: RaisedEvent): boolean {
+  if (!isFromData(event)) return false;
+  const raisedMs = event.raisedAt === undefined ? clock.now().ms : event.raisedAt / STAMPS_PER_MS;
+  return raisedMs - causedMs(event) > PROCESS_PAUSE_MS;
+}
+
+function firingOf(event: RaisedEvent, fromMs: number, end: RaisedEvent): LateFiring {
+  const unseen = { period: { fromMs, toMs: causedMs(end) }, seenMs: 0 };
+  return { event, receivedMs: fromMs, own: unseen, whole: unseen };
+}
+
+/** Returns the firing that `end` ends, if the record's handler should have sent it by now. */
+export function interruptedFirings(
+  context: DeliveryContext,
+  record: LogRecord,
+  end: RaisedEvent,
+): readonly LateFiring[] {
+  const { event, log, pending } = record;
+  const { handler } = log;
+  if (event?.kind !== "raised" || event.caughtUpFor || end.level >= event.level) return [];
+  if (handler === undefined || pending === "deferred" || !isFromData(end)) return [];
+  // Only the first person of a rota gets a finished incident.
+  if ([record, ...lineOf(context, record)].some((one) => one.isNotified)) return [];
+  if (!handler.escalation) {
+    const { intervalMs = 0 } = handler.checked?.group ?? {};
+    const isDue = isFromLateData(context, end) && causedMs(end) - causedMs(event) > intervalMs;
+    return isDue ? [firingOf(event, causedMs(event), end)] : [];
+  }
+  if (pending !== "no" || due(new RecordSituation(context, record, handler)).action !== "send")
+    return [];
+  return [firingOf(event, firingSince(context.topics.event(end.topic, end.id) ?? end).ms, end)];
+}
+
+/** Makes the groups of routes send the state before `end`, if their flush should have by now. */
+export function keepInterrupted(
+  context: DeliveryContext,
+  before: EventState,
+  end: RaisedEvent,
+): void {
+  const { routeGroups } = context.routing.turns ?? {};
+  // The state does not tell when its level began, so only the time since its last event counts.
+  const fromMs = (before.raisedAt ?? Number.POSITIVE_INFINITY) / STAMPS_PER_MS;
+  const isDue = ({ group, record: { coveredMs, entry, failure } }: GroupTarget): boolean =>
+    failure === undefined &&
+    coveredMs < fromMs &&
+    entry.sentMs + group.route.groupIntervalMs < end.time.ms;
+  const event = eventOf(end.topic, before);
+  routeGroups?.keepFiring(event, firingOf(event, fromMs, end), isDue);
+}

@@ -1,0 +1,219 @@
+/**
+ * Rule 3 of `docs/late-data.md`: a gap in a rule's periods does not change its windows, counters and
+ * timers.
+ *
+ * The state from before the gap is kept. A silent copy of the task starts from it, reads every period
+ * in order, and gives its state to the task. The present waits only a few seconds for that. If
+ * shippers may still be resending, the repair is repeated once their rows should have arrived.
+ * Each member repairs its own state. `missed-periods.ts` reports what has happened in the gap.
+ */
+
+import {
+  CATCH_UP_PERIODS_MAX,
+  GAP_CHECK_MS,
+  GAP_STATES_MAX,
+  REPAIR_MS_MAX,
+  REPAIR_PAUSE_MS,
+  REPAIR_WAIT_MS,
+  RESEND_WAIT_MS_MAX,
+} from "../limits.ts";
+import type { NodeContext } from "../node.ts";
+import type { TaskSnapshot } from "../snapshots/snapshot.ts";
+import type { CarriedState } from "./carried-state.ts";
+import type { PeriodCursor } from "./period-cursor.ts";
+import type { TaskCatchUp } from "./task-catch-up.ts";
+import type { TaskCopy } from "./task-copy.ts";
+
+interface RepairDeps {
+  readonly cursor: PeriodCursor;
+  readonly catchUp: TaskCatchUp;
+  readonly context: NodeContext;
+  readonly live: CarriedState;
+}
+
+/** The task's state after the period that ends at `stopMs`. */
+interface Checkpoint {
+  readonly state: TaskSnapshot;
+  readonly stopMs: number;
+}
+
+/** A result of the present that has yet to reach the task. */
+interface Arrival {
+  readonly stopMs: number;
+  /** False if the period will be read again, because it may get more rows. */
+  readonly isComplete: boolean;
+  readonly isDoubtful: boolean;
+  readonly isWhole: boolean;
+  /** The shortest time that the rule's query has taken. */
+  readonly quickestMs: number;
+}
+
+export class StateRepair {
+  /** True if the task's state includes every period before the current result. */
+  isRepaired = false;
+  readonly #deps: RepairDeps;
+  /** The newest state that is known to be right. Set until the repair is done. */
+  #checkpoint: Checkpoint | undefined;
+  /** The state before the last result, in case that result is read again. */
+  #beforeLast: Checkpoint | undefined;
+  /** The states with which the unreported gaps begin, by their start. */
+  readonly #gapStates = new Map<number, TaskSnapshot>();
+  /** The time up to which the task has seen or skipped all periods. */
+  #reachedMs: number | undefined;
+  #isDelivering = false;
+  #isRunning = false;
+  /** False if the running repair reads periods that may get more rows. */
+  #isFinal = false;
+  /** True from a gap until the first result after its repair. */
+  #isUnsettled = false;
+  #pausedUntilMs = 0;
+
+  constructor(deps: RepairDeps) {
+    this.#deps = deps;
+  }
+
+  /**
+   * True while the task may be about to fire for an incident that began in a gap. A report of the gap
+   * would call that incident resolved. A rule that runs rarely cannot wait for its next result.
+   */
+  get delaysReport(): boolean {
+    const { cursor } = this.#deps;
+    return this.#isUnsettled && cursor.next(cursor.lastMs) - cursor.nowMs <= RESEND_WAIT_MS_MAX;
+  }
+
+  stateBefore(gapStartMs: number): TaskSnapshot | undefined {
+    return this.#gapStates.get(gapStartMs);
+  }
+
+  /** Brings the task's state up to the period before this result. Call `recordDelivery` afterwards. */
+  async prepare(arrival: Arrival): Promise<void> {
+    const { catchUp, live } = this.#deps;
+    const { isComplete, isDoubtful, isWhole, stopMs } = arrival;
+    this.isRepaired = false;
+    this.#isFinal &&= isComplete;
+    const hasGap = await this.#betweenBatches(() => this.#keepCheckpoint(arrival));
+    const checkpoint = this.#checkpoint;
+    if (checkpoint !== undefined && !this.#isRunning && isWhole && (hasGap || isComplete)) {
+      this.#isFinal = isComplete;
+      await Promise.race([this.#repair(checkpoint), catchUp.pause(REPAIR_WAIT_MS)]);
+    }
+    this.#isDelivering = true;
+    this.#beforeLast = undefined;
+    if (isDoubtful && this.#checkpoint === undefined)
+      this.#beforeLast = { state: await this.#betweenBatches(() => live.save()), stopMs };
+  }
+
+  recordDelivery(stopMs: number): void {
+    this.#reachedMs = stopMs;
+    this.#isDelivering = false;
+    this.#isUnsettled = this.#checkpoint !== undefined;
+  }
+
+  get #monoMs(): number {
+    return this.#deps.context.services.clock.monoMs();
+  }
+
+  /** Saves the state if this result would spoil it. Returns true if periods were skipped before it. */
+  #keepCheckpoint({ isComplete, quickestMs, stopMs }: Arrival): boolean {
+    const { catchUp, context, cursor, live } = this.#deps;
+    const fromMs = this.#reachedMs ?? cursor.restoredMs;
+    const skippedMs = cursor.newest(fromMs, stopMs - 1);
+    this.#reachedMs = stopMs - 1;
+    if (this.#beforeLast?.stopMs === stopMs) live.load(this.#beforeLast.state);
+    this.#forgetReportedGaps();
+    if (skippedMs === undefined && (isComplete || this.#checkpoint !== undefined)) return false;
+    if (this.#monoMs < this.#pausedUntilMs) return false;
+    // A copy cannot reach the present with a query that is slower than its interval.
+    if (quickestMs >= cursor.next(stopMs) - stopMs) {
+      this.#giveUp(fromMs);
+      return false;
+    }
+    const state = live.save();
+    if (this.#gapStates.size < GAP_STATES_MAX) this.#gapStates.set(cursor.lastMs, state);
+    this.#checkpoint ??= { state, stopMs: fromMs };
+    if (skippedMs === undefined) return false;
+    live.pauseTimersUntil(skippedMs);
+    catchUp.doubtWindowsBelow(context.definition.name);
+    return true;
+  }
+
+  #forgetReportedGaps(): void {
+    if (this.#gapStates.size === 0) return;
+    const starts = new Set(this.#deps.cursor.gaps().map(([fromMs]) => fromMs));
+    for (const fromMs of this.#gapStates.keys())
+      if (!starts.has(fromMs)) this.#gapStates.delete(fromMs);
+  }
+
+  /** Never rejects. */
+  async #repair(checkpoint: Checkpoint): Promise<void> {
+    const { catchUp, context, cursor } = this.#deps;
+    const { name } = context.definition;
+    const startMs = this.#monoMs;
+    let copy: TaskCopy | undefined;
+    this.#isRunning = true;
+    try {
+      if (cursor.count([checkpoint.stopMs, cursor.nowMs]) > CATCH_UP_PERIODS_MAX)
+        throw new Error("the gap has too many periods");
+      await catchUp.loadBaseline(name, { isUrgent: true });
+      copy = catchUp.openSilentCopy(name);
+      await this.#replay(copy, checkpoint, startMs + REPAIR_MS_MAX);
+      // The results that did not wait were evaluated without the gap.
+      if (this.#monoMs - startMs > REPAIR_WAIT_MS) this.#reportInexact(checkpoint.stopMs);
+    } catch (err) {
+      if (catchUp.isStopped) return;
+      context.log("info", "failed to repair the rule's state after a gap", { err });
+      if (this.#isFinal) this.#giveUp(checkpoint.stopMs);
+    } finally {
+      this.#isRunning = false;
+      await copy?.close();
+    }
+  }
+
+  async #replay(copy: TaskCopy, checkpoint: Checkpoint, deadlineMs: number): Promise<void> {
+    const { catchUp, cursor } = this.#deps;
+    copy.state.load(checkpoint.state);
+    let stopMs = cursor.next(checkpoint.stopMs);
+    const isOwed = (): boolean => stopMs <= (this.#reachedMs ?? 0);
+    const tryHandOver = (): boolean => {
+      if (isOwed() || this.#isDelivering) return false;
+      this.#handOver(copy);
+      return true;
+    };
+    while (!(await this.#betweenBatches(tryHandOver))) {
+      if (this.#monoMs > deadlineMs) throw new Error("reading the gap takes too long");
+      if (!isOwed()) {
+        await catchUp.pause(GAP_CHECK_MS);
+        continue;
+      }
+      if ((await copy.read(cursor.tickOf(stopMs))) === "later") throw copy.error;
+      if (this.#gapStates.has(stopMs)) this.#gapStates.set(stopMs, copy.state.save());
+      stopMs = cursor.next(stopMs);
+    }
+  }
+
+  #handOver(copy: TaskCopy): void {
+    const { context, live } = this.#deps;
+    // Rule 4: a window or counter that fires for the rows that the gap lacks must stay in the copy.
+    live.load(copy.state.save(), { isTimersOnly: copy.unbackedCount > 0 });
+    context.saveSoon();
+    this.isRepaired = true;
+    if (this.#isFinal) this.#checkpoint = undefined;
+  }
+
+  #giveUp(fromMs: number): void {
+    this.#checkpoint = undefined;
+    this.#isUnsettled = false;
+    this.#pausedUntilMs = this.#monoMs + REPAIR_PAUSE_MS;
+    this.#reportInexact(fromMs);
+  }
+
+  #reportInexact(fromMs: number): void {
+    const { context, cursor } = this.#deps;
+    context.services.inexact?.report(context.task.id, "gap", { fromMs, toMs: cursor.nowMs });
+  }
+
+  /** Another query of the task may be in the middle of a batch. */
+  #betweenBatches<T>(run: () => T): Promise<T> {
+    return new Promise((resolve) => this.#deps.context.resume(() => resolve(run())));
+  }
+}

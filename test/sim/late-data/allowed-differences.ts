@@ -1,0 +1,143 @@
+/** The only ways in which a story may differ from punctual data. `docs/late-data.md` lists them too. */
+
+import { DELAY, STEP } from "./story.ts";
+
+export interface Incident {
+  readonly from: number;
+  readonly to: number;
+}
+
+/** How often a receiver is paged, and whether the times of its messages are checked. */
+export interface Expectation {
+  least: number;
+  most: number;
+  isPunctual: boolean;
+}
+
+const ANYTHING = { least: 0, most: Infinity, isPunctual: false };
+const INEXACT = "the results of a rule can be wrong";
+
+const hasGap = ({ disturbance }) =>
+  !["none", "edit", "takeover", "overlapping poller"].includes(disturbance);
+const isCut = ({ disturbance }) => /network cut|inside a backlog/.test(disturbance);
+const isMuted = ({ muting, receiver }) =>
+  muting === "silence" || (muting === "inhibition" && ["route", "rota"].includes(receiver));
+const isUnsilenced = (story) => (one: Incident) =>
+  story.muting !== "past silence" || one.to >= story.to - 1;
+
+const mayMiss = (_, { undisturbedPages }) => ({ least: undisturbedPages, isPunctual: false });
+/** Each disturbed incident that `selects` accepts may page once, however short it is. */
+const mayPageFor =
+  (selects) =>
+  ({ most }, facts) => ({
+    most: Math.max(most, facts.undisturbedPages + facts.disturbed.filter(selects(facts)).length),
+  });
+
+export const ALLOWED_DIFFERENCES = [
+  {
+    name: "people get one notification for the finished incidents of an alert",
+    when: (facts) => hasGap(facts) && (facts.isSql || facts.hasDelay),
+    allow: ({ least }, { undisturbedPages }) => ({ least: Math.min(least, undisturbedPages + 1) }),
+  },
+  {
+    name: "a shutdown sends the digests that are waiting",
+    when: (facts) =>
+      /restart|takeover/.test(facts.disturbance) && facts.receiver === "digest" && !isMuted(facts),
+    allow: mayPageFor(() => () => true),
+  },
+  {
+    name: "an alert keeps firing until the data with its recovery arrives",
+    when: (facts) => hasGap(facts) && !isMuted(facts),
+    allow: mayPageFor(
+      ({ from }) =>
+        (one) =>
+          one.from <= from,
+    ),
+  },
+  {
+    name: "a silence that has ended does not mute late data without a delay, or from a wrong clock",
+    when: (facts) =>
+      hasGap(facts) &&
+      facts.muting === "past silence" &&
+      (facts.hasDelay
+        ? facts.user === "skewed clock"
+        : !facts.isSql || facts.disturbance === "slow source"),
+    allow: mayPageFor(() => () => true),
+  },
+  {
+    name: "missed periods ignore group_wait",
+    when: (facts) =>
+      hasGap(facts) &&
+      facts.isSql &&
+      ["route", "digest"].includes(facts.receiver) &&
+      !isMuted(facts),
+    allow: mayPageFor(isUnsilenced),
+  },
+  {
+    name: "programs get the part of an incident that lies in missed periods separately",
+    when: (facts) =>
+      hasGap(facts) && facts.isSql && facts.receiver === "program" && !isMuted(facts),
+    allow: ({ most }, { disturbed, from, to }) => ({
+      most: most + disturbed.filter((one) => one.from <= from + STEP || one.to >= to - STEP).length,
+    }),
+  },
+  {
+    name: "missed periods raise nothing for rows that are missing or were overwritten",
+    when: (facts) =>
+      hasGap(facts) &&
+      (facts.rule.startsWith("missing rows") || facts.user === "table updated in place"),
+    allow: mayMiss,
+    outputs: (story) =>
+      hasGap(story) && story.user === "table updated in place" ? ["changed", "missing"] : [],
+  },
+  {
+    name: "recoveries wait after an outage of the source, and while a window spans a gap",
+    when: (facts) =>
+      (facts.disturbance === "failed source" ||
+        (facts.isSql && hasGap(facts) && facts.rule.includes("window"))) &&
+      !isMuted(facts),
+    allow: mayPageFor(isUnsilenced),
+    outputs: ({ disturbance, user }) =>
+      disturbance === "failed source" && user === "shipper" ? ["changed"] : [],
+  },
+  {
+    name: "after a network cut, a rule over several hosts is wrong, which shortens no delay",
+    when: (facts) =>
+      isCut(facts) && facts.rule === "several hosts" && facts.actual.log.includes(INEXACT),
+    allow: (expected, facts) => (facts.hasDelay ? mayMiss(expected, facts) : ANYTHING),
+  },
+  {
+    name: "windows, outputs and receivers without a delay see repeated points again",
+    when: (facts) =>
+      facts.disturbance === "overlapping poller" &&
+      (!facts.hasDelay || facts.rule.includes("window")),
+    allow: () => ({ most: Infinity, isPunctual: false }),
+    outputs: ({ disturbance }) => (disturbance === "overlapping poller" ? ["repeated"] : []),
+  },
+  {
+    name: "the backlogs of agents that write the same series are evaluated one after another",
+    when: (facts) => hasGap(facts) && facts.user === "equal agents" && !isMuted(facts),
+    allow: () => ANYTHING,
+  },
+  {
+    name: "a short incident that follows another may or may not continue its delay",
+    when: (facts) =>
+      (hasGap(facts) || facts.members > 1) &&
+      facts.hasDelay &&
+      facts.incidents.length > 1 &&
+      !isMuted(facts),
+    allow: (expected, { incidents }) => ({
+      least: Math.min(expected.least, incidents.filter(({ from, to }) => to - from > DELAY).length),
+      most: Math.max(
+        expected.most,
+        Math.min(incidents.length, expected.most + incidents.length - 1),
+      ),
+      isPunctual: false,
+    }),
+  },
+  {
+    name: "the time under a silence counts toward the delay of a rota",
+    when: (facts) => hasGap(facts) && facts.receiver === "rota" && facts.muting === "past silence",
+    allow: mayPageFor(isUnsilenced),
+  },
+];

@@ -1,0 +1,91 @@
+/** Compares a story with one server that gets the same data punctually and once. */
+
+import { ALLOWED_DIFFERENCES, type Expectation, type Incident } from "./allowed-differences.ts";
+import { type Outcome, play } from "./play.ts";
+import { DELAY, type Story, settledAt } from "./story.ts";
+
+const UNDELAYED = ["program", "chat"];
+/** A takeover waits for each member's turn. */
+const TOLERANCE = { 1: 3, 3: 12 };
+
+export function compare(story: Story) {
+  const end = Math.max(story.lastBad + (story.user === "reboot" ? 55 : 15), settledAt(story)) + 45;
+  const calm = { ...story, members: 1, disturbance: "none" };
+  const punctual = play(calm, end);
+  const unmuted = story.muting.includes("silence")
+    ? play({ ...calm, muting: "none" }, end)
+    : punctual;
+  const actual = play(story, end);
+  const incidents = incidentsOf(unmuted.messages.program);
+  const violations = Object.keys(punctual.messages).flatMap((receiver) =>
+    checkReceiver(story, receiver, { actual, incidents, punctual }).map(
+      (text) => `${receiver} ${text}`,
+    ),
+  );
+  violations.push(...checkOutputs(story, punctual, actual));
+  if (actual.levels.some((level) => level !== punctual.levels[0]))
+    violations.push(`the members end at the levels ${actual.levels}`);
+  return { violations, punctual, actual };
+}
+
+function incidentsOf(messages): Incident[] {
+  return messages.flatMap(({ at, sign }, i) =>
+    sign === "+" ? { from: at, to: messages[i + 1]?.at ?? Infinity } : [],
+  );
+}
+
+function checkReceiver(story: Story, receiver: string, { actual, incidents, punctual }): string[] {
+  const [wanted, got] = [punctual, actual].map(({ messages }) => incidentsOf(messages[receiver]));
+  const hasDelay = !UNDELAYED.includes(receiver);
+  const settled = settledAt(story);
+  const isDisturbed = ({ from, to }) => to >= story.from && from <= settled + DELAY;
+  const expected: Expectation = { least: wanted.length, most: wanted.length, isPunctual: true };
+  const facts = {
+    ...story,
+    receiver,
+    hasDelay,
+    actual,
+    incidents,
+    disturbed: incidents.filter(isDisturbed),
+    undisturbedPages: wanted.filter((one) => !isDisturbed(one)).length,
+  };
+  for (const { allow, when } of ALLOWED_DIFFERENCES)
+    if (when(facts)) Object.assign(expected, allow(expected, facts));
+
+  const violations: string[] = [];
+  // The oracle runs the same code, so it could share a fault that shortens a delay.
+  if (hasDelay && wanted.length > 0 && incidents.at(-1)?.to - incidents[0]?.from < DELAY - 1)
+    violations.push("is paged by punctual data for an alert that is shorter than its delay");
+  if (got.length < expected.least || got.length > expected.most)
+    violations.push(
+      `is paged ${got.length} times instead of ${expected.least} to ${expected.most}`,
+    );
+  if (got.at(-1)?.to === Infinity) violations.push("gets no recovery");
+
+  const tolerance = TOLERANCE[story.members];
+  for (const { from } of expected.isPunctual ? wanted : []) {
+    const isLate = from + tolerance >= story.from && from <= settled + DELAY;
+    const deadline = (isLate ? settled + DELAY : from) + tolerance;
+    if (!got.some((one) => one.from <= deadline && one.to >= from - tolerance))
+      violations.push(`lacks the page of second ${from} at second ${deadline}`);
+  }
+  // A digest sends its recovery later than the alert resolves, so the alert's own end counts.
+  const [only] =
+    expected.isPunctual && incidents.length === 1 && wanted.length > 0 ? incidents : [];
+  if (only && actual.messages[receiver].some(({ at, sign }) => sign === "-" && at < only.to - 1))
+    violations.push(`gets a recovery before second ${only.to}`);
+  return violations;
+}
+
+/** Each member sends the rows that it evaluates. */
+function checkOutputs(story: Story, punctual: Outcome, actual: Outcome): string[] {
+  const allowed = ALLOWED_DIFFERENCES.flatMap(({ outputs }) => outputs?.(story) ?? []);
+  const [wanted, got] = [punctual, actual].map(({ outputs }) => Map.groupBy(outputs, String));
+  const wrong = [...new Set([...wanted.keys(), ...got.keys()])].filter((row) => {
+    const [once, count] = [wanted, got].map((rows) => rows.get(row)?.length ?? 0);
+    if (once === 0) return !allowed.includes("changed");
+    if (count < once) return !allowed.includes("missing");
+    return count > once * story.members && !allowed.includes("repeated");
+  });
+  return wrong.slice(0, 1).map((row) => `httpPost sends ${row} ${got.get(row)?.length ?? 0} times`);
+}

@@ -1,0 +1,102 @@
+/** Stories of late, repeated and missed data. `run.ts` replays a seed, and prints what happened. */
+
+import { expect, test } from "bun:test";
+import { seeds } from "#test/support/seeds.ts";
+import { repeats } from "#test/support/tier.ts";
+import { compare } from "./compare.ts";
+import { storyOf } from "./story.ts";
+
+const SEEDS = seeds(200, 3_000);
+
+test.each(repeats([SEEDS.slice(0, 20), SEEDS.slice(20)]).flat())(
+  "one member differs from punctual data only as allowed, with seed %i",
+  (seed) => expect(compare(storyOf(seed, 1)).violations).toEqual([]),
+);
+
+test.each(repeats(seeds(30, 500)))(
+  "three members differ from punctual data only as allowed, with seed %i",
+  (seed) => expect(compare(storyOf(seed, 3)).violations).toEqual([]),
+);
+
+const STREAM = {
+  flushMs: 50,
+  isSql: false,
+  rule: "threshold",
+  bad: "70-140",
+  disturbance: "restart",
+  from: 62,
+  to: 162,
+  user: "ordinary",
+  muting: "none",
+};
+const SQL = { ...STREAM, isSql: true };
+const CUT = { ...STREAM, disturbance: "network cut" };
+const STALL = { ...STREAM, disturbance: "stall" };
+const OUTAGE = { ...SQL, disturbance: "failed source" };
+
+/** Each is a rare story, and the number of pages that the route sends. */
+const CASES = {
+  "a spike before a reboot": [
+    { ...STREAM, rule: "window", bad: "45-50", disturbance: "none", user: "reboot" },
+    0,
+  ],
+  "a spike before the reboot of an agent that flushes late": [
+    {
+      ...STREAM,
+      rule: "window",
+      bad: "45-50",
+      disturbance: "none",
+      user: "reboot",
+      flushMs: 3_400,
+    },
+    0,
+  ],
+  "an incident that a poller writes again": [{ ...STREAM, disturbance: "overlapping poller" }, 1],
+  "a healthy service behind a network cut": [{ ...CUT, rule: "several hosts", bad: "" }, 0],
+  "a healthy service behind a long cut": [{ ...CUT, rule: "several hosts", bad: "", to: 662 }, 0],
+  "the incident of a single host behind a cut": [{ ...CUT, rule: "ungrouped window" }, 1],
+  "an incident of several hosts in a stall": [{ ...STALL, rule: "several hosts" }, 1],
+  "a spike that a script retries": [
+    { ...STALL, rule: "stateCount", bad: "65-70", user: "impatient script" },
+    0,
+  ],
+  "a resend through another proxy": [{ ...STREAM, disturbance: "stall behind two proxies" }, 1],
+  "a delay that runs out in a stall": [{ ...STALL, rule: "several hosts", bad: "55-100" }, 1],
+  "a restart inside a backlog": [{ ...STREAM, disturbance: "restart inside a backlog" }, 1],
+  "a share of failed rows in a restart": [{ ...SQL, rule: "product" }, 1],
+  "a failure that is pending before a restart": [{ ...SQL, rule: "for", bad: "40-85" }, 1],
+  "a count that continues after a restart": [{ ...SQL, rule: "stateCount", bad: "140-210" }, 1],
+  "two short failures around a restart": [{ ...SQL, rule: "for", bad: "45-65 155-175" }, 0],
+  "two short failures around an outage": [{ ...OUTAGE, rule: "for", bad: "45-65 155-175" }, 0],
+  "a failure whose rows a shipper keeps": [
+    { ...OUTAGE, rule: "for", bad: "40-85", user: "shipper" },
+    1,
+  ],
+  "an incident that ends soon after a restart": [{ ...SQL, bad: "100-170" }, 1],
+  "an incident that ends soon after an outage": [{ ...OUTAGE, bad: "100-170" }, 1],
+  "a missed incident under a past silence": [{ ...SQL, muting: "past silence" }, 0],
+  "a lasting failure in overwritten rows": [
+    { ...SQL, rule: "stateCount", bad: "5-250", user: "table updated in place" },
+    1,
+  ],
+  "a healthy window over overwritten rows": [
+    { ...SQL, rule: "missing rows in a window", bad: "", user: "table updated in place" },
+    0,
+  ],
+};
+
+test.each(repeats([1, 3]).flatMap((members) => Object.keys(CASES).map((name) => [name, members])))(
+  "%s pages as punctual data would, on %i members",
+  (name, members) => {
+    const [story, pages] = CASES[name];
+    const bad = (story.bad.match(/\S+/g) ?? []).map((span) => span.split("-").map(Number));
+    const { actual, violations } = compare({
+      ...story,
+      members,
+      bad,
+      lastBad: bad.at(-1)?.[1] ?? 0,
+    });
+    expect(violations).toEqual([]);
+    expect(actual.messages.route.map(({ sign }) => sign).join("")).toBe("+-".repeat(pages));
+  },
+);
