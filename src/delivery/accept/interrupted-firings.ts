@@ -25,6 +25,13 @@ export function isFromLateData({ clock }: DeliveryContext, event: RaisedEvent): 
   return raisedMs - causedMs(event) > PROCESS_PAUSE_MS;
 }
 
+/**
+ * When the cluster raised the event, whose data may be repeated or inexact. A single server has no
+ * such time, and needs none, because it sends digests and the groups of routes without waiting.
+ */
+const knownSinceMs = ({ raisedAt = Infinity }: Pick<EventState, "raisedAt">): number =>
+  raisedAt / STAMPS_PER_MS;
+
 function firingOf(event: RaisedEvent, fromMs: number, end: RaisedEvent): LateFiring {
   const unseen = { period: { fromMs, toMs: causedMs(end) }, seenMs: 0 };
   return { event, receivedMs: fromMs, own: unseen, whole: unseen };
@@ -44,8 +51,8 @@ export function interruptedFirings(
   if ([record, ...lineOf(context, record)].some((one) => one.isNotified)) return [];
   if (!handler.escalation) {
     const { intervalMs = 0 } = handler.checked?.group ?? {};
-    const isDue = isFromLateData(context, end) && causedMs(end) - causedMs(event) > intervalMs;
-    return isDue ? [firingOf(event, causedMs(event), end)] : [];
+    const isDue = isFromLateData(context, end) && causedMs(end) - knownSinceMs(event) > intervalMs;
+    return isDue ? [firingOf(event, knownSinceMs(event), end)] : [];
   }
   if (pending !== "no" || due(new RecordSituation(context, record, handler)).action !== "send")
     return [];
@@ -59,8 +66,7 @@ export function keepInterrupted(
   end: RaisedEvent,
 ): void {
   const { routeGroups } = context.routing.turns ?? {};
-  // The state does not tell when its level began, so only the time since its last event counts.
-  const fromMs = (before.raisedAt ?? Number.POSITIVE_INFINITY) / STAMPS_PER_MS;
+  const fromMs = knownSinceMs(before);
   const isDue = ({ group, record: { coveredMs, entry, failure } }: GroupTarget): boolean =>
     failure === undefined &&
     coveredMs < fromMs &&

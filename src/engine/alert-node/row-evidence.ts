@@ -71,6 +71,7 @@ export class RowEvidence {
   readonly getsChangesOnly: boolean;
   /** The monotonic time until which the windows above the node span a gap. */
   doubtfulUntilMs = 0;
+  #doubtLimitMs = 0;
   readonly #ancestors: StatefulAncestors | undefined;
   /** The conditions of each level. */
   readonly #conditions: readonly (readonly PointFilter[])[];
@@ -114,11 +115,11 @@ export class RowEvidence {
     this.#streakFields = new Set(namesOf(STREAK_FIELDS));
   }
 
-  /** Call it after a gap. Further gaps do not extend the doubt, or it might never end. */
+  /** Call it after a gap or a repair. Further calls cannot extend the doubt beyond its limit. */
   doubtWindows(nowMs: number, everyMs: number): void {
-    if (nowMs < this.doubtfulUntilMs) return;
+    if (nowMs >= this.doubtfulUntilMs) this.#doubtLimitMs = nowMs + WINDOW_DOUBT_MS_MAX;
     const { periodMs = 0, results = 0 } = this.#ancestors?.afterGap() ?? {};
-    this.doubtfulUntilMs = nowMs + Math.min(periodMs + results * everyMs, WINDOW_DOUBT_MS_MAX);
+    this.doubtfulUntilMs = Math.min(nowMs + periodMs + results * everyMs, this.#doubtLimitMs);
   }
 
   recordBaseline(group: Group, tmaxMs: number, points: readonly Point[]): void {

@@ -192,9 +192,10 @@ export class StateRepair {
   }
 
   #handOver(copy: TaskCopy): void {
-    const { context, live } = this.#deps;
+    const { catchUp, context, live } = this.#deps;
     // Rule 4: a window or counter that fires for the rows that the gap lacks must stay in the copy.
     live.load(copy.state.save(), { isTimersOnly: copy.unbackedCount > 0 });
+    catchUp.doubtWindowsBelow(context.definition.name);
     context.saveSoon();
     this.isRepaired = true;
     if (this.#isFinal) this.#checkpoint = undefined;

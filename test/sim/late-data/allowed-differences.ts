@@ -48,11 +48,10 @@ export const ALLOWED_DIFFERENCES = [
   {
     name: "an alert keeps firing until the data with its recovery arrives",
     when: (facts) => hasGap(facts) && !isMuted(facts),
-    allow: mayPageFor(
-      ({ from }) =>
-        (one) =>
-          one.from <= from,
-    ),
+    allow: ({ most }, { disturbed, from, incidents }) => {
+      const open = disturbed.filter((one) => one.from <= from).length;
+      return { most: Math.max(most, Math.min(incidents.length, most + open)) };
+    },
   },
   {
     name: "a silence that has ended does not mute late data without a delay, or from a wrong clock",
@@ -105,6 +104,17 @@ export const ALLOWED_DIFFERENCES = [
     when: (facts) =>
       isCut(facts) && facts.rule === "several hosts" && facts.actual.log.includes(INEXACT),
     allow: (expected, facts) => (facts.hasDelay ? mayMiss(expected, facts) : ANYTHING),
+  },
+  {
+    name: "such a wrong alert reaches a delayed receiver if it returns, or if the server shuts down",
+    when: (facts) => isCut(facts) && facts.rule === "several hosts" && facts.hasDelay,
+    allow: ({ most }, { actual, disturbance, incidents, muting, receiver }) => {
+      const firings = actual.messages.program.filter(({ sign }) => sign === "+").length;
+      const silenced = muting === "past silence" ? incidents.length : 0;
+      const returns = receiver !== "digest" && firings + silenced > Math.max(1, incidents.length);
+      const isFlushed = receiver === "digest" && disturbance.includes("restart");
+      return { most: returns || isFlushed ? Math.max(most, firings) : most };
+    },
   },
   {
     name: "windows, outputs and receivers without a delay see repeated points again",

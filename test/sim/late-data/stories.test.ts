@@ -79,6 +79,14 @@ const CASES = {
     { ...SQL, rule: "stateCount", bad: "5-250", user: "table updated in place" },
     1,
   ],
+  "a firing window over overwritten rows": [
+    { ...OUTAGE, rule: "window", bad: "5-260", to: 92, user: "table updated in place" },
+    1,
+  ],
+  "a long incident that a poller writes again": [
+    { ...STREAM, bad: "55-185", disturbance: "overlapping poller" },
+    1,
+  ],
   "a healthy window over overwritten rows": [
     { ...SQL, rule: "missing rows in a window", bad: "", user: "table updated in place" },
     0,
