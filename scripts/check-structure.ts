@@ -46,6 +46,7 @@ const API_CLIENT = [
   "api/client.ts",
   "api/level-counts.ts",
   "api/notification-text.ts",
+  "api/route-timers.ts",
   "api/rule-status-text.ts",
   "api/backtest-findings.ts",
   "api/rule-terms.ts",

@@ -210,7 +210,12 @@ export interface MessageFacts {
   /** True if the handler is a contact method that waits for an earlier one of its person. */
   isLaterMethod(topic: string, handler: string): boolean;
   /** Returns the firing alerts of a group about which anyone in this handler's escalation was paged. */
-  pagedInGroup(topic: string, handler: string, groupKey: string): readonly string[];
+  pagedInGroup(
+    topic: string,
+    handler: string,
+    groupKey: string,
+    withQueued?: boolean,
+  ): readonly string[];
   person(id: string): { readonly name: string; readonly zone?: string } | undefined;
 }
 

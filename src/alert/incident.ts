@@ -8,7 +8,7 @@
 
 import { compareTime, type Time } from "#lib/time.ts";
 import type { EventState } from "./event.ts";
-import { CRITICAL, type Level, OK } from "./level.ts";
+import { CRITICAL, type Level, OK, WARNING } from "./level.ts";
 import { INCIDENT_RETURNS_MS } from "./limits.ts";
 
 export interface Incident {
@@ -18,25 +18,58 @@ export interface Incident {
   readonly back?: Time;
   /** The time of the recovery. Absent while the alert is firing. */
   readonly over?: Time;
+  /** Since when the alert has been below each level, after a drop. */
+  readonly leftWarning?: Time;
+  readonly leftCritical?: Time;
+  /** When the alert last returned to a level after five minutes below it. Rotas then page again. */
+  readonly relapse?: Time;
 }
+
+const LEFT_LEVELS = [
+  [WARNING, "leftWarning"],
+  [CRITICAL, "leftCritical"],
+] as const;
 
 /**
  * Returns the incident after an event, given the previous state `known`. Returns `undefined` if
  * there is no incident, or if it begins with this event.
  */
 export function incidentAfter(
-  known: Pick<EventState, "incident" | "level" | "time"> | undefined,
+  known: Pick<EventState, "dataTime" | "incident" | "level" | "time"> | undefined,
   { level, time }: { readonly level: Level; readonly time: Time },
 ): Incident | undefined {
   if (known === undefined) return undefined;
   if (known.level !== OK) {
     const { incident = { since: known.time } } = known;
-    return level === OK ? { ...incident, over: time } : incident;
+    if (level === OK) return { ...incident, over: time };
+    return level === known.level ? incident : atLevel(incident, known.level, level, time);
   }
   if (level === OK) return known.incident;
-  const { over, since = time } = known.incident ?? {};
-  const comesBack = over !== undefined && time.ms - over.ms < INCIDENT_RETURNS_MS;
-  return comesBack ? { since, back: time } : undefined;
+  const { over, ...incident } = known.incident ?? { since: time };
+  if (over === undefined) return undefined;
+  // The recovery of a posted alert has a `time` just after its start, and its end as `dataTime`.
+  const { dataTime = over } = known;
+  const ended = isLater(dataTime, over) && !isLater(known.time, over) ? dataTime : over;
+  if (time.ms - ended.ms >= INCIDENT_RETURNS_MS) return undefined;
+  return atLevel(
+    { leftWarning: ended, leftCritical: ended, ...incident, back: time },
+    OK,
+    level,
+    time,
+  );
+}
+
+/** Notes which levels the alert has left, and whether its return to one is a relapse. */
+function atLevel(incident: Incident, before: Level, level: Level, time: Time): Incident {
+  const { leftWarning: _, leftCritical: __, ...rest } = incident;
+  let next: Incident = rest;
+  for (const [threshold, key] of LEFT_LEVELS) {
+    const left = before >= threshold ? time : incident[key];
+    if (left === undefined) continue;
+    if (level < threshold) next = { ...next, [key]: left };
+    else if (time.ms - left.ms >= INCIDENT_RETURNS_MS) next = { ...next, relapse: time };
+  }
+  return next;
 }
 
 /**
@@ -51,7 +84,9 @@ export function beganEarlier(
   if (level === OK || older.level === OK || incident?.back !== undefined) return undefined;
   const earlierMs = since.ms - older.time.ms;
   const isEarlier = compareTime(older.time.ms, older.time.ns, since.ms, since.ns) < 0;
-  return isEarlier && earlierMs < INCIDENT_RETURNS_MS ? { since: older.time } : undefined;
+  return isEarlier && earlierMs < INCIDENT_RETURNS_MS
+    ? { ...incident, since: older.time }
+    : undefined;
 }
 
 /**
@@ -66,7 +101,10 @@ export function joinedIncident(mine: Known | undefined, state: Known): Incident 
   const order =
     compareTimes(own.since, theirs.since) ||
     compareTimes(theirs.back ?? theirs.since, own.back ?? own.since);
-  return order < 0 ? own : theirs;
+  const [first, second] = order < 0 ? [own, theirs] : [theirs, own];
+  // An older release, or a member that was down, does not know which levels the alert has left.
+  const { since: _, back: __, over: ___, ...levels } = second;
+  return { ...levels, ...first };
 }
 
 type Known = Pick<EventState, "duration" | "incident" | "level" | "time">;

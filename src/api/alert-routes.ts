@@ -19,6 +19,12 @@ export const AlertRoute = named("AlertRoute", {
   "group-wait": duration(),
   "group-interval": duration(),
   "repeat-interval": duration(),
+  rotas: optional(
+    list(
+      object({ name: string(), group: boolean(), repeat: optional(string()) }),
+      "The receiver's rotas. Only those with `group` use the route's timers, and `repeat` replaces its repeat interval.",
+    ),
+  ),
   "muted-by": list(string(), "The time intervals that mute the route now."),
   result: optional(
     oneOf(

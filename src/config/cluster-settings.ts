@@ -64,6 +64,7 @@ export interface ClusterSettings {
   readonly taskRedundancy?: number;
   readonly routeTopics: readonly string[];
   readonly reopensGroups?: boolean;
+  readonly expiresStaleAcks?: boolean;
   readonly delayPerMemberMs: number;
   readonly fullSyncIntervalMs: number;
   readonly deduplicateInline: boolean;
@@ -91,6 +92,7 @@ export function clusterSettings(config: DaemonConfig): ClusterSettings {
     ...(cluster["join-secret"] === "" ? {} : { autoJoin: autoJoinOf(cluster, rpcBind.port) }),
     ...redundancies(config),
     routeTopics: alert["route-topics"],
+    expiresStaleAcks: alert["expire-stale-acks"],
     reopensGroups: alert["reopen-groups"],
     delayPerMemberMs: milliseconds(alert["delay-per-member"]) || DELAY_PER_MEMBER_MS,
     fullSyncIntervalMs: milliseconds(alert["full-sync-interval"]) || FULL_SYNC_INTERVAL_MS,

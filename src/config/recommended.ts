@@ -86,11 +86,18 @@ const SINCE_1_6: Sections = {
 `,
 };
 
+const SINCE_1_7: Sections = {
+  alert: `  # An acknowledgement ends if a reassignment gets no answer, the alert returns after the shift, or its job keeps failing.
+  expire-stale-acks = true
+`,
+};
+
 /** The settings that each value of `defaults` adds to those before it. Released entries never change. */
 const ADDED: readonly (readonly [defaults: string, sections: Sections])[] = [
   ["1.4", SINCE_1_4],
   ["1.5", SINCE_1_5],
   ["1.6", SINCE_1_6],
+  ["1.7", SINCE_1_7],
 ];
 
 /** Returns the settings that a value of `defaults` implies. */

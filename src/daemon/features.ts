@@ -60,7 +60,7 @@ export function openFeatures(base: Base, ports: MemberPorts, closers: Closers) {
       routes: (): RouteService => replicated.routes,
       levelOf: (severity) => levelOfSeverity(severity, ruleSettingsOf(base.config)),
     }),
-    routes: openRoutes(member, alerting, delivery),
+    routes: openRoutes(member, alerting, delivery, base.run.alertmanager !== undefined),
     silencing: openSilences(member, alerting, delivery, history),
     history,
     health: openHealth(base, member, delivery),

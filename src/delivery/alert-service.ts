@@ -37,9 +37,15 @@ import { PreviousLevels } from "./accept/previous-levels.ts";
 import { MessageUpdates } from "./chat/message-updates.ts";
 import type { DeliveryComponents } from "./components.ts";
 import { createComponents } from "./components.ts";
-import type { Confirmation, DeliveryContext, Inhibition, OtherOwners } from "./context.ts";
+import type {
+  Confirmation,
+  DeliveryContext,
+  Inhibition,
+  OtherOwners,
+  RouteOptions,
+} from "./context.ts";
 import { ALL_CONFIRMED, NO_INHIBITION, NO_OTHERS, NO_ROUTING } from "./context.ts";
-import { passedOver } from "./escalation/plan.ts";
+import { passedOver } from "./escalation/places.ts";
 import { Responses } from "./escalation/responses.ts";
 import { withEscalating } from "./escalation/silent-recoveries.ts";
 import { HandlerManager } from "./handlers/handler-manager.ts";
@@ -171,11 +177,11 @@ export class AlertService {
             ),
           );
         },
-        pagedInGroup: (topic, handler, groupKey) => {
+        pagedInGroup: (topic, handler, groupKey, withQueued = false) => {
           const line = this.#registry.find(topic, handler)?.escalation?.onCall?.id;
           return (line === undefined ? [] : this.#registry.of(topic))
             .filter(({ escalation }) => escalation?.onCall?.id === line)
-            .flatMap(({ groups }) => groups?.firingIn(groupKey) ?? []);
+            .flatMap(({ groups }) => groups?.firingIn(groupKey, withQueued) ?? []);
         },
         person: (id) => this.#directory?.people().find((one) => one.id === id),
       },
@@ -318,7 +324,7 @@ export class AlertService {
   }
 
   /** See `RouteServiceDeps`. */
-  openRoutedHandlers(routedTopics: RoutedTopics, reopensGroups = false): RoutedHandlers {
+  openRoutedHandlers(routedTopics: RoutedTopics, options: RouteOptions = {}): RoutedHandlers {
     const module: typeof import("./routes/routed-handlers.ts") = require("./routes/routed-handlers.ts");
     const deps = { context: this.#context, components: this.#components, handlers: this.handlers };
     const { history, services } = this.#options;
@@ -326,7 +332,7 @@ export class AlertService {
       ...deps,
       history,
       routedTopics,
-      reopensGroups,
+      options,
       self: () => services.server.serverId,
     });
     if (this.sink.isRecovered) routed.turns.open();

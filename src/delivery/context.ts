@@ -62,12 +62,18 @@ export const NO_OTHERS: OtherOwners = {
   omitSilentRecoveries: () => true,
 };
 
+export interface RouteOptions {
+  /** `[alert] reopen-groups`. */
+  readonly reopensGroups?: boolean | undefined;
+  /** The server runs as Alertmanager, which never sends the recovery of a muted alert. */
+  readonly dropsMutedRecoveries?: boolean | undefined;
+}
+
 /** The routes and inhibition rules of `alertmanager.yml`. See `routes/`. */
 export interface Routing {
+  readonly options?: RouteOptions;
   readonly turns?: GroupTurns;
   readonly hasRoutes: boolean;
-  /** `[alert] reopen-groups`. */
-  readonly reopensGroups?: boolean;
   isRouted(topic: string): boolean;
   /** Attaches the rotas that the alert is routed to. See `RotaAttachments`. */
   attachRotas(topic: string, alert: Routable): void;

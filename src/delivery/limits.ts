@@ -59,6 +59,9 @@ export const PAST_INHIBITORS_MAX = 10_000;
 /** After a takeover, an overdue group waits this long to collect its events. */
 export const GROUP_GATHER_MS = 100;
 
+/** The alerts of a group reach a step together. Their page leaves once none has come for this long. */
+export const STEP_GATHER_MS = 5;
+
 /**
  * Maximum deleted topics, and alerts per topic, that are remembered. Their alerts are sent again if
  * the task is redefined.
@@ -70,6 +73,9 @@ export const EARLY_EVENTS_MAX = 10_000;
 
 /** A contact method that has failed for this long is passed over. Shorter outages wake nobody. */
 export const CONTACT_FAILING_MS = 10_000;
+
+/** A page that is stuck in a queue for this long starts its wait as if it had been delivered. */
+export const PAGE_OVERDUE_MS = 60_000;
 
 /** The shortest delay before a call or text message that was not delivered is sent again. */
 export const UNDELIVERED_RETRY_MS = 5 * 60 * 1000;

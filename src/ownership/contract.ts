@@ -129,15 +129,23 @@ export interface Sent {
   readonly follows?: Time;
   /** Names the incident's message in a chat, in a form that only the sender understands. */
   readonly messageId?: string;
-  /** For a person in an escalation with steps or loops. Reminders and the recovery keep it. */
-  readonly attempt?: StageAttempt;
+  /** For a person on call. Reminders and the recovery keep it. */
+  readonly turn?: SentTurn | undefined;
 }
 
-/** The stage of an escalation in which a person was last paged, and when that was first tried. */
-export interface StageAttempt {
-  /** An ID from `stage-ids.ts`. IDs have no order. */
-  readonly stage: number;
-  readonly atMs: number;
+/** When a contact method first accepted a page in its furthest stage, by the wall clock. */
+export interface FirstPage {
+  readonly firstMs: number;
+  /** An ID from `stage-ids.ts`, if the escalation has steps or loops. IDs have no order. */
+  readonly stage?: number | undefined;
+}
+
+/** The facts from which any member can continue an escalation. */
+export interface SentTurn extends FirstPage {
+  /** When the end of an acknowledgement began the page's round, or 0. */
+  readonly roundMs: number;
+  /** The method's progress in the whole incident, if it differs. See `escalation/ongoing.ts`. */
+  readonly ongoing?: FirstPage | undefined;
 }
 
 /** The part of a notification log record that members exchange. */

@@ -100,6 +100,8 @@ export interface CheckInsDeps {
   deletedState?(id: string): EventState | undefined;
   readonly reads: Pick<TopicReads, "event">;
   post(alerts: readonly PostedAlert[]): Promise<void>;
+  /** The job of a firing alert has failed again at `atMs`. Every member reports that. */
+  failedAgain(state: EventState, summary: string, atMs: number): Promise<void>;
 }
 
 /** The status that one alert of a job has as of `atMs`. */
@@ -278,6 +280,8 @@ export class CheckIns {
       const state =
         (await reads.event(RULES_TOPIC, id)) ?? (isFiring ? undefined : deletedState?.(id));
       const wasFiring = state !== undefined && state.level !== OK;
+      if (wasFiring && isFiring && alertname === "JobFailed" && state.time.ms < atMs)
+        await this.#deps.failedAgain(state, summary, atMs);
       if (wasFiring === isFiring || (state?.time.ms ?? 0) >= atMs) continue;
       const starts = { ms: atMs, ns: 0 };
       await post([

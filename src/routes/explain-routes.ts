@@ -204,6 +204,11 @@ function routeJson({ receivers, rotas }: AlertmanagerConfig, route: Route, nowMs
   const { groupBy, line, receiver } = route;
   const targets = [receivers.get(receiver)?.integrations ?? [], rotas.get(receiver) ?? []].flat();
   const pages = rotas.get(receiver)?.map(({ options }) => formatTargets(options)) ?? [];
+  const timers = (rotas.get(receiver) ?? []).map(({ isGrouped = false, name, repeat }) => ({
+    name,
+    group: isGrouped,
+    ...(repeat !== undefined && { repeat: String(repeat) }),
+  }));
 
   return {
     line,
@@ -211,7 +216,7 @@ function routeJson({ receivers, rotas }: AlertmanagerConfig, route: Route, nowMs
     matchers: route.matchers.map(String),
     receiver,
     integrations: targets.map(({ name }) => name),
-    ...(pages.length > 0 && { pages }),
+    ...(pages.length > 0 && { pages, rotas: timers }),
     continue: route.continues,
     "group-by": groupBy === "all" ? ["..."] : groupBy,
     "group-wait": duration(route.groupWaitMs),

@@ -25,6 +25,8 @@ export interface TestPorts
   readonly handlerKinds: readonly HandlerKind[];
   /** Queries the sources of `config` with the real clients. */
   readonly hasSources?: boolean;
+  /** Runs as if it had been started as `alertmanager`. */
+  readonly isAlertmanager?: boolean;
   readonly limits?: Partial<DeliveryLimits>;
   /** Announces the member's departure, and calls `handOver` meanwhile. */
   leave?(handOver: () => Promise<void>): Promise<void>;
@@ -54,11 +56,11 @@ export function wireMember(ports: TestPorts): WiredMember {
   const registry = new Registry(closers);
   const suspension = new Suspension({ store, log, clock });
   const base = {
-    run: { clock, random },
+    run: { clock, random, alertmanager: ports.isAlertmanager ? {} : undefined },
     log,
     store,
     config,
-    server: { hostname, clusterId: "", serverId, publicUrl: "" },
+    server: { hostname, clusterId: "", serverId, publicUrl: config.http["public-url"] },
     identity: { serverId },
     overrides: new ConfigService({ config, store, clock, log }),
   };

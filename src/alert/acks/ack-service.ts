@@ -20,7 +20,7 @@ import {
   sharedRecord,
 } from "#lib/shared-records.ts";
 import { nanosText, type Time } from "#lib/time.ts";
-import type { EventState, OwnedEvent } from "../event.ts";
+import { dataTimeOf, type EventState, type OwnedEvent, stateOf } from "../event.ts";
 import type { ActionLog } from "../history/ports.ts";
 import { isLater } from "../incident.ts";
 import { type Level, OK } from "../level.ts";
@@ -49,6 +49,13 @@ import {
   asResponse,
   isOfIncident,
 } from "./acknowledgement.ts";
+import {
+  awaitingAnswer,
+  endingAt,
+  hasShiftEnded,
+  isEndedByFailure,
+  type OnCallFor,
+} from "./stale-acks.ts";
 
 /** Identifies an alert by its topic and event ID. */
 export interface AlertName {
@@ -134,6 +141,9 @@ export interface AckServiceDeps {
   escalationOf: AckDefinitions["escalationOf"];
   /** Returns the shortest `ack-timeout` of the handlers that match the alert, in ms. */
   timeoutMs(topic: string, state: EventState): number | undefined;
+  /** See `stale-acks.ts`. */
+  readonly expiresStale?: boolean | undefined;
+  readonly onCallFor: OnCallFor;
   /** Makes a handler send the alert once, even if several owners call this. */
   ask(alert: AlertName, handler: string): void;
   /** Forwards the acknowledgement, once, to incident services such as PagerDuty. */
@@ -275,7 +285,10 @@ export class AckService implements AckDefinitions {
     const details = { who, handler, ...note, ...(viaLink && note.text && { viaLink }) };
     // Whoever pages someone by hand has not responded to anything.
     const isResponse = held === undefined && alert.topic !== PAGES_TOPIC;
-    const edit = await this.#save({ ...ack, asked }, state, [
+    const { expiresStale, onCallFor } = this.#deps;
+    const expires = expiresStale && onCallFor(alert.topic, state, at.ms) !== undefined;
+    const waiting = expires ? awaitingAnswer(ack, at.ms) : ack;
+    const edit = await this.#save({ ...waiting, asked }, state, [
       ...(isResponse ? [acknowledgedAction({ ...ack, comment: "" })] : []),
       { verb: "reassigned", atMs: at.ms, details },
     ]);
@@ -289,13 +302,27 @@ export class AckService implements AckDefinitions {
   /** Call it for each event that a topic has accepted. */
   eventAccepted(event: OwnedEvent, previousLevel: Level): void {
     if (previousLevel !== OK || event.level === OK || event.kind === "late") return;
-    const { acks, actions } = this.#deps;
+    const { acks, actions, clock, expiresStale, onCallFor } = this.#deps;
     const ack = acks.last(event.topic, event.id);
     if (ack === undefined || !isLater(event.time, ack.seen)) return;
     // The topic's state is updated after this call.
     queueMicrotask(() => {
-      if (acks.of(event.topic, event.id) === ack) void actions.record([keptAction(ack, event)]);
+      if (acks.of(event.topic, event.id) !== ack) return;
+      const nowMs = clock.now().ms;
+      if (expiresStale && hasShiftEnded(ack, stateOf(event), nowMs, onCallFor)) {
+        // Every owner writes this change, and the event's time is equal on all of them.
+        const ended = endingAt(ack, Math.max(ack.at.ms, Math.min(dataTimeOf(event).ms, nowMs)));
+        acks.put(ended);
+        this.#ended(ended);
+      } else void actions.record([keptAction(ack, event)]);
     });
+  }
+
+  /** Call it when the job of a firing alert has failed once more. */
+  async failedAgain(alert: AlertName, state: EventState, atMs: number): Promise<void> {
+    const ack = this.of(alert, state);
+    if (this.#deps.expiresStale && ack !== undefined && isEndedByFailure(ack, atMs))
+      await this.#save(endingAt(ack, atMs), state, []);
   }
 
   escalationOf(topic: string, state: EventState, handler: string): readonly string[] {

@@ -29,6 +29,8 @@ export interface MessageAlert {
   readonly acknowledgedBy: string;
   /** A sentence about why the alert is sent, or an empty string. */
   readonly remark: string;
+  /** The remark is about a reassignment to the reader. */
+  readonly isRequest?: boolean;
 }
 
 export interface MessageSubject {
@@ -85,6 +87,7 @@ export function describe(subject: MessageSubject): Message {
   const [first = worst] = news;
   const isAboutOneRule = news.every(({ rule }) => rule === first.rule);
   const isDescribed = isAboutOneRule && !isAck && first.event.level !== OK;
+  const request = named.find(({ isRequest }) => isRequest)?.remark;
   // A manual page has no rule.
   const headline =
     worst.event.topic === PAGES_TOPIC ? worst.summary : headlineOf(named, subject.groupLabels);
@@ -94,6 +97,7 @@ export function describe(subject: MessageSubject): Message {
     ...(all.length === 1 ? summaryOfOne(worst) : summaryOfMany(news, all, shared)),
     status: truncate(statusOf(all, named, subject), 2 * LINE_MAX),
     ...(named.every(({ resolvedMs }) => resolvedMs !== undefined) && { hasResolved: true }),
+    ...(request && { request: line(request) }),
     actions: actionsOf(worst, named, !isAck && level !== OK, subject),
     description: isDescribed ? truncate(first.description.trim(), TEXT_MAX) : "",
     labels: capped([...shared].map((pair) => line(pair.join("=")))),

@@ -21,6 +21,8 @@ export interface Message {
   readonly list: readonly string[];
   /** Set if a script's own template wrote the summary, which may then use the channel's markup. */
   readonly authored?: OutgoingEvent;
+  /** The part of `status` that asks the reader to take over, with the note of that reassignment. */
+  readonly request?: string;
   /** The message reports a firing, but all of its alerts have resolved by now. */
   readonly hasResolved?: true;
   /** The receiver has rejected the full message, so renderers use no buttons or user templates. */

@@ -2,6 +2,7 @@
 
 import type { AlertRoute, AlertRoutes, RoutesQuery } from "#api/alert-routes.ts";
 import { recipientOutcome, recipientReason } from "#api/recipient-text.ts";
+import { rotaTimers, usesGroups } from "#api/route-timers.ts";
 import { spellDuration } from "#lib/formats/readable.ts";
 import { type Parsed, positional, string } from "../arguments/definitions.ts";
 import { type Command, type CommandContext, command, verb } from "../command.ts";
@@ -95,10 +96,12 @@ function resultOf(one: AlertRoute): string {
 function receiverLines(one: AlertRoute): readonly string[] {
   const labels = Object.entries(one["group-labels"] ?? {});
   const group = labels.map(([name, value]) => `${name}=${JSON.stringify(value)}`).join(", ");
+  const timers = `  group {${group}}, wait ${one["group-wait"]}, interval ${one["group-interval"]}, repeat ${one["repeat-interval"]}`;
   const muted = one["muted-by"];
   return [
     `Receiver ${one.receiver}: ${one.integrations.join(", ") || "no integrations, so nothing is sent"}`,
-    `  group {${group}}, wait ${one["group-wait"]}, interval ${one["group-interval"]}, repeat ${one["repeat-interval"]}`,
+    ...(usesGroups(one) ? [timers] : []),
+    ...rotaTimers(one).map((line) => `  ${line}`),
     ...(muted.length === 0 ? [] : [`  muted now by the time interval ${muted.join(", ")}`]),
   ];
 }

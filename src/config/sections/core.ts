@@ -57,6 +57,9 @@ export const alert = defineSection({
     "reopen-groups": flag(false, {
       doc: "Reopen a group's incident at PagerDuty or Opsgenie when an alert joins it after it was acknowledged in Kapacitor. Otherwise they page nobody for that alert.",
     }),
+    "expire-stale-acks": flag(false, {
+      doc: "End an acknowledgement if its reassignment gets no answer, if its alert returns after the assignee's shift, or if its job fails again more than 12 hours later.",
+    }),
     "task-topics": flag(false, {
       doc: "Publish the alerts of a script that has no topic and no handlers to the topic `task.ID`, so that routes can get them.",
     }),

@@ -38,6 +38,8 @@ export function openAcks(
     },
     escalationOf: (...about) => alerts.handlers.onCall.escalationOf(...about),
     timeoutMs: (topic, state) => alerts.handlers.onCall.ackTimeoutMs(topic, state),
+    expiresStale: member.settings.expiresStaleAcks,
+    onCallFor: (...about) => alerts.handlers.onCall.onCallFor(...about),
     ask: ({ topic, id }, handler) => alerts.ask(topic, id, handler),
     taken: (ack) => alerts.taken(ack),
     held(ack) {

@@ -15,6 +15,7 @@ export function openRoutes(
   member: Member,
   { alerts }: Alerting,
   { ownership }: Delivery,
+  isAlertmanager: boolean,
 ): RouteService {
   let fewest = CAPABILITIES.length;
   const observe = ({ members }: ClusterView): void => {
@@ -33,7 +34,11 @@ export function openRoutes(
       const task = member.store.table(taskKind).get(id);
       return task !== undefined && task.team === undefined;
     },
-    openHandlers: (topics) => alerts.openRoutedHandlers(topics, member.settings.reopensGroups),
+    openHandlers: (topics) =>
+      alerts.openRoutedHandlers(topics, {
+        reopensGroups: member.settings.reopensGroups,
+        dropsMutedRecoveries: isAlertmanager,
+      }),
     unsupported: (capabilities) => unsupported(member, capabilities),
     requireOfOwners: (capabilities, topics) => ownership.requireOfOwners({ capabilities, topics }),
   });

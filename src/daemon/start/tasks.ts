@@ -1,5 +1,6 @@
 /** Opens the services for tasks and templates, both of this member and of the cluster. */
 
+import type { AckService } from "#alert/acks/ack-service.ts";
 import { type EventState, RULES_TOPIC } from "#alert/event.ts";
 import { OK } from "#alert/level.ts";
 import { Owners } from "#apply/owners.ts";
@@ -75,6 +76,7 @@ interface TasksDeps {
   readonly member: Member;
   readonly alerting: Alerting;
   readonly delivery: Delivery;
+  readonly acks: AckService;
   readonly placement: Placement;
   readonly oncall: OncallService;
   readonly routes: RouteService;
@@ -243,6 +245,10 @@ export function openTasks(
     reads: delivery.topicReads,
     deletedState,
     post: (posted) => receivedAlerts.take(posted),
+    async failedAgain(state, summary, atMs) {
+      await receivedAlerts.edit([state.id], (alert) => ({ ...alert, annotations: { summary } }));
+      await features.acks.failedAgain({ topic: RULES_TOPIC, id: state.id }, state, atMs);
+    },
   });
   closers.push(() => checkIns.close());
   // The member that sends a rule's reminders may not run the rule.

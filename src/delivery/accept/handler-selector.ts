@@ -21,8 +21,8 @@ import type { Reconciler } from "../decision/reconciler.ts";
 import { RecordSituation } from "../decision/situation.ts";
 import type { Dispatcher } from "../dispatch/dispatcher.ts";
 import { advanceEscalation } from "../escalation/head-start.ts";
-import { roundStartMs } from "../escalation/plan.ts";
-import { followSilence } from "../escalation/timers.ts";
+import { roundStartMs } from "../escalation/round.ts";
+import { followSilence, noteQueued } from "../escalation/timers.ts";
 import type { FormerReceivers } from "../former/former-receivers.ts";
 import type { ActiveHandler } from "../handlers/active-handler.ts";
 import { CLOCK_SKEW_MS, TIMER_TOLERANCE_MS } from "../limits.ts";
@@ -160,7 +160,7 @@ export class HandlerSelector {
       return [];
     }
     handler.expect(record);
-    this.#deps.reconciler.noteAttempt(record);
+    noteQueued(this.#context, record);
     return [id];
   }
 
@@ -308,10 +308,10 @@ export class HandlerSelector {
     if (!this.#context.levels.mayBeSent(event)) return false;
     if (handler.escalation === undefined) return true;
     const { ack, escalateAtMs, nowMs } = new RecordSituation(this.#context, record, handler);
-    const { onCall } = handler.escalation;
+    const order = handler.escalation.onCall?.chain.orderAt(nowMs);
     const waitedMs = this.#waitedMs(event);
     // The plan covers only the current round, and an earlier one may have paged other people.
-    if (onCall && roundStartMs(this.#context, record, onCall) > nowMs - waitedMs) return true;
+    if (order && roundStartMs(this.#context, record, order) > nowMs - waitedMs) return true;
     // Someone whom the escalation has not reached must not get a recovery.
     // An acknowledgement may come from another clock, and a missing recovery is worse.
     const toleranceMs = ack && event.raisedBy !== undefined ? CLOCK_SKEW_MS : TIMER_TOLERANCE_MS;
@@ -320,7 +320,7 @@ export class HandlerSelector {
 
   #queue(record: LogRecord, handler: ActiveHandler, event: RaisedEvent): void {
     handler.expect(record, handler.groups && this.#waitedMs(event));
-    if (handler.escalation !== undefined) this.#deps.reconciler.noteAttempt(record);
+    noteQueued(this.#context, record);
     if (handler.groups !== undefined || event.level === record.sentLevel) return;
     // Mark the record as sending now, which saves a second write before the request.
     if (this.#context.ownership.isFirstOwner(event.topic)) {

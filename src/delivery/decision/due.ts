@@ -124,8 +124,9 @@ export function due(s: Situation): Decision {
   // Forwarded acknowledgements and refreshes page nobody, so they are never muted.
   if (isOpen && s.hasAckToForward && s.isAcknowledged) return send("acknowledgement");
   if (s.pending !== "no") return news;
-  const isGroupDue = s.isGroupStale && !(s.escalates && s.isAcknowledged) && s.matches;
-  if (isGroupDue) return unlessMuted(s, "group");
+  // Correcting a group must not page about an alert that is acknowledged, or not due yet.
+  const isHeld = s.escalates && (s.isAcknowledged || (s.level !== OK && s.sent === OK));
+  if (!isHeld && s.isGroupStale && s.matches) return unlessMuted(s, "group");
   if (!isOpen || s.sent !== s.level) return news;
   return s.reopenAtMs <= s.nowMs ? unlessMuted(s, "reopen") : refreshDue(s, news);
 }

@@ -49,6 +49,8 @@ const NOT_SENT: Readonly<Record<FixedReason, Explanation>> = {
   "up-to-date": stopped("match", "the receiver is up to date"),
 };
 
+const OTHER_LEVELS = stopped("answer", "this contact method is not used for this severity");
+
 export function explain(decision: Decision, situation: RecordSituation): Explanation {
   if (decision.action === "send") {
     return { stage: "own", verdict: "passed", reason: SEND[decision.reason] };
@@ -64,6 +66,10 @@ export function explain(decision: Decision, situation: RecordSituation): Explana
       return stopped("silence", OFF_HOURS_PREFIX + situation.mutingIntervals.join(", "));
     case "acknowledged":
       return stopped("answer", `acknowledged by ${situation.ack?.who ?? "somebody"}`);
+    case "not-on-call":
+      return situation.plan.next?.reason === "other-levels"
+        ? OTHER_LEVELS
+        : NOT_SENT["not-on-call"];
     default:
       return NOT_SENT[decision.reason];
   }

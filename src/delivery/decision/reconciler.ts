@@ -14,7 +14,7 @@ import { CATCH_UP_MS } from "#alert/limits.ts";
 import { type Cancel, everyAligned } from "#lib/clock.ts";
 import type { Completion, SendEnd } from "#ownership/contract.ts";
 import type { DeliveryContext } from "../context.ts";
-import { followClock, followSilence, lineOf, noteAttempt } from "../escalation/timers.ts";
+import { followClock, followDecision, followSilence, lineOf } from "../escalation/timers.ts";
 import type { ActiveHandler } from "../handlers/active-handler.ts";
 import { BACKOFF_MAX_MS, BACKOFF_MIN_MS, RECONCILE_SLICE, RECONCILE_TICK_MS } from "../limits.ts";
 import type { HandlerLog } from "../log/handler-log.ts";
@@ -113,10 +113,6 @@ export class Reconciler {
     return (record.knownProgress?.idleRounds ?? 0) === 0 && this.isBusy(record);
   }
 
-  noteAttempt(record: LogRecord): void {
-    noteAttempt(this.#context, record);
-  }
-
   /** Resets the backoff after the receiver has accepted a request from this member. */
   succeeded(record: LogRecord): void {
     this.retries.recordSuccess(record);
@@ -133,8 +129,8 @@ export class Reconciler {
     if (isLater(record.sent?.key ?? BEFORE_ALL, before)) {
       this.retries.recordSuccess(record);
       if (record.knownProgress) Object.assign(record.progress, { idleRounds: 0, notBefore: 0 });
-      // The sender's stage may have begun earlier than this member has planned.
-      if (record.sent?.attempt) for (const other of lineOf(this.#context, record)) this.wake(other);
+      // The page may have been delivered earlier than this member has planned.
+      if (record.sent?.turn) for (const other of lineOf(this.#context, record)) this.wake(other);
     }
     this.#wakeUnlessIdle(record);
   }
@@ -215,6 +211,7 @@ export class Reconciler {
     this.#adjust(record, handler);
     const situation = new RecordSituation(this.#context, record, handler);
     const decision = due(situation);
+    followDecision(this.#context, record, decision);
     const isAtRest = decision.action === "nothing" && record.pending === "no";
     if (isAtRest && record.knownProgress === undefined && record.deferredAtMs === 0) return false;
     if (this.isBusy(record)) return false;
@@ -299,7 +296,6 @@ export class Reconciler {
     }
     if (record.pending === "queued") record.defer(clock.now().ms);
     if (reason === "repeat") log.handler?.groups?.beginReminders(record);
-    this.noteAttempt(record);
     const pauseMs = Math.min(BACKOFF_MAX_MS, BACKOFF_MIN_MS * 2 ** progress.idleRounds++);
     progress.notBefore = clock.monoMs() + pauseMs;
     this.#later(record, pauseMs);

@@ -261,7 +261,7 @@ export class RecordSituation implements Situation {
     return this.handler.match(this.event, previousLevel).kind !== "differs";
   }
 
-  protected get plan(): Plan {
+  get plan(): Plan {
     this.#knownPlan ??= planOf(this.context, this.record, this.handler);
     return this.#knownPlan;
   }

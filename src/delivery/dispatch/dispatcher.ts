@@ -16,13 +16,15 @@ import { type Outcome, SENT } from "#alert/outcome.ts";
 import type { EventPosition } from "#alert/ports.ts";
 import { ANOTHER_OWNER, SENT_ELSEWHERE } from "#alert/trace-reasons.ts";
 import { addDuration, type Time } from "#lib/time.ts";
-import type { ReceiverRate, SendResult, Sent } from "#ownership/contract.ts";
+import type { ReceiverRate, SendResult, Sent, SentTurn } from "#ownership/contract.ts";
 import type { Deferrals } from "../accept/deferrals.ts";
 import type { DeliveryContext } from "../context.ts";
 import { type Decision, due, isPostponed } from "../decision/due.ts";
 import { type Explanation, explain, explainEnd, stopped } from "../decision/explain.ts";
 import type { Reconciler } from "../decision/reconciler.ts";
 import { ackEndMs, EventSituation, RecordSituation } from "../decision/situation.ts";
+import type { Plan } from "../escalation/plan.ts";
+import { keptTurn } from "../escalation/round.ts";
 import { formerOf } from "../former/former-receiver.ts";
 import type { FormerReceivers } from "../former/former-receivers.ts";
 import type { ActiveHandler } from "../handlers/active-handler.ts";
@@ -45,6 +47,7 @@ interface Request {
   readonly atMs: number;
   readonly groupLevel?: Level | undefined;
   readonly follows?: Time | undefined;
+  readonly turn?: SentTurn | undefined;
   /** The value of `LogRecord.sent` when the request began. */
   readonly before: Sent | undefined;
 }
@@ -65,6 +68,8 @@ class Send implements Notification {
   /** The result of the last evaluation, and the event that it was about. */
   decision = UP_TO_DATE;
   event: SingleEvent;
+  /** Set for a person on call while the alert fires. */
+  plan: Plan | undefined;
 
   request: Request | undefined;
   place: Notification["place"];
@@ -90,6 +95,12 @@ class Send implements Notification {
     const { escalation, groups, keepsAll } = this.handler;
     if (escalation !== undefined || groups !== undefined) return false;
     return this.trigger.kind !== "late" || (keepsAll && !isReminder(this.trigger));
+  }
+
+  get urgency(): Notification["urgency"] {
+    const { decision, plan } = this;
+    if (decision.reason === "reassigned") return "reassigned";
+    return decision.reason === "escalation" ? plan?.urgentStage : undefined;
   }
 
   /** See `Sent.key`. */
@@ -158,6 +169,8 @@ export class Dispatcher {
     // The notification for the new receiver has the trigger's key, and must count as newer.
     const key = addDuration(trigger.time.ms, trigger.time.ns, -1);
     void formers.move(record, handler, alert, key).then(() => {
+      // Another edit may have replaced the handler meanwhile.
+      send.handler = record.log.handler ?? handler;
       if (this.#sends.has(ticket)) this.#enqueue(send);
     });
   }
@@ -208,7 +221,8 @@ export class Dispatcher {
     const { event, record } = send;
     const atMs = clock.now().ms;
     const follows = ownership.isAlone() ? undefined : followsOf(record, send.key, atMs);
-    send.request = { atMs, before: record.sent, follows, groupLevel };
+    const turn = send.plan?.turnAt?.(atMs) ?? keptTurn(this.#context, record);
+    send.request = { atMs, before: record.sent, follows, groupLevel, turn };
     if (isReminder(event)) return;
     // The event is in flight, so newer events can no longer replace it and need their own turn.
     if (record.pending === "deferred" && record.event === event) record.pending = "queued";
@@ -355,6 +369,7 @@ export class Dispatcher {
     const situation = this.#situationOf(send);
     const decision: Decision = this.#isOvertaken(send) ? UP_TO_DATE : due(situation);
     send.decision = decision;
+    send.plan = handler.escalation?.onCall && situation.level !== OK ? situation.plan : undefined;
     send.event = decision.action === "send" ? situation.eventFor(decision.reason) : situation.event;
     if (decision.reason === "repeat") handler.groups?.beginReminders(record);
     return decision;
@@ -399,7 +414,7 @@ export class Dispatcher {
     // Another member may have sent something newer meanwhile.
     const isNewest = sent === undefined || sent === request?.before || !isLater(sent.key, key);
     if (!isReminder(event) && isNewest) {
-      const { atMs = 0, follows, groupLevel } = request ?? {};
+      const { atMs = 0, follows, groupLevel, turn } = request ?? {};
       const receiver = handler.receiverKey;
       const worst = record.worstWith(event.level);
       const { level, time } = position;
@@ -410,9 +425,8 @@ export class Dispatcher {
         groupLevel === undefined
           ? { key: lastKey, time, level, worst, atMs, receiver }
           : { key: lastKey, time, level, worst, atMs, receiver, groupLevel };
-      const ordered = record.withAttempt(
-        follows === undefined ? accepted : { ...accepted, follows },
-      );
+      const paged = turn === undefined ? accepted : { ...accepted, turn };
+      const ordered = follows === undefined ? paged : { ...paged, follows };
       const messageId = level === OK ? undefined : mergeMessageIds(sent?.messageId, keptId);
       record.accept(messageId === undefined ? ordered : { ...ordered, messageId });
     }

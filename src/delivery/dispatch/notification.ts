@@ -13,6 +13,8 @@ export interface Notification {
   readonly level: Level;
   /** Absent for messages that do not belong to an alert in a topic, such as tests. */
   readonly record?: LogRecord;
+  /** Set if a group's timers must not delay it: the ID of an escalation's stage, or a reassignment. */
+  readonly urgency?: number | "reassigned" | undefined;
   /** The group that it waits in, or the group message that it is part of. `Grouper` sets it. */
   place?: NotificationGroup | Digest | undefined;
   /** Builds the message from the current state. Returns `undefined` if nothing is due any more. */

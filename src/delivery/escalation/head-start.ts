@@ -10,7 +10,7 @@ import type { Level } from "#alert/level.ts";
 import type { DeliveryContext } from "../context.ts";
 import type { ActiveHandler } from "../handlers/active-handler.ts";
 import type { LogRecord } from "../log/record.ts";
-import { isForLevel } from "./round.ts";
+import { isForLevel } from "./turns.ts";
 
 /** Returns the handler's delay if the incident outlasted it, or else 0. */
 export function headStartMs(
@@ -69,7 +69,7 @@ export function firstDelayMs({ escalation }: ActiveHandler, level: Level, nowMs:
   return escalation.afterMs() + (steps === undefined ? 0 : firstMethodMs(steps, level));
 }
 
-/** As in `round.ts`, a contact method for other levels passes its turn on. */
+/** As in `turns.ts`, a contact method for other levels passes its turn on. */
 function firstMethodMs(steps: readonly EscalationStep[], level: Level): number {
   let delayMs = 0;
   for (const { methods } of steps) {

@@ -1,21 +1,31 @@
 /**
- * Computes when a handler notifies of an unacknowledged alert. For people on call, it implements
- * one rule: a firing alert that no available person has acknowledged belongs to whoever is on call
- * now.
- *
- * An escalation runs in *rounds*. A round begins with the alert, and again at each handoff and when
- * an acknowledgement ends. Only notifications of the current round count. Nothing here is stored:
- * the plan follows from the schedule, the acknowledgement and the records of the notification log.
+ * Computes when a handler notifies of an unacknowledged alert. For a person on call, it collects
+ * the pages of the current round (`round.ts`) and of the ongoing incident (`ongoing.ts`), and asks
+ * `turnsDue` about each. The earlier answer wins.
  */
 
-import type { EscalationOrder, EscalationStep, OnCallPosition } from "#alert/escalation-policy.ts";
-import type { PassedPerson } from "#alert/handler.ts";
-import type { StageAttempt } from "#ownership/contract.ts";
+import type { EscalationOrder, OnCallPosition } from "#alert/escalation-policy.ts";
+import type { FirstPage, SentTurn } from "#ownership/contract.ts";
 import type { ActiveHandler } from "../handlers/active-handler.ts";
-import { CLOCK_SKEW_MS } from "../limits.ts";
+import { RECONCILE_TICK_MS, UNDELIVERED_RETRY_MS } from "../limits.ts";
 import { AT_ONCE, type LogRecord } from "../log/record.ts";
-import { isUndelivered, type PlanContext, Round } from "./round.ts";
+import { ongoingOf } from "./ongoing.ts";
+import {
+  isUndelivered,
+  type PlanContext,
+  pageOf,
+  recordsIn,
+  roundStartMs,
+  unlessFuture,
+} from "./round.ts";
 import { stageIndexOf } from "./stage-ids.ts";
+import {
+  type EscalationFacts,
+  type MethodFacts,
+  type Turn,
+  type Turns,
+  turnsDue,
+} from "./turns.ts";
 
 const NEVER = Number.POSITIVE_INFINITY;
 
@@ -29,6 +39,32 @@ export interface Plan {
   readonly changesAtMs: number;
   /** When the escalation order can next change. */
   readonly handoffAtMs: number;
+  /** The person's next unsent turn. */
+  readonly next?: Turn | undefined;
+  /** The stage of the next page, if a group's timers must not delay it. */
+  readonly urgentStage?: number | undefined;
+  /** Returns what a person's page stores if it is sent at `atMs`. */
+  turnAt?(atMs: number): SentTurn;
+}
+
+export function planOf(context: PlanContext, record: LogRecord, handler: ActiveHandler): Plan {
+  const position = handler.escalation?.onCall;
+  const startMs = startOf(record, handler, context.clock.now().ms);
+  if (position !== undefined) return onCallPlan(context, record, position, startMs);
+  const isLost = record.isNotified && isUndelivered(context, record);
+  return {
+    isRestarted: record.escalation?.isRestarted === true || isLost,
+    escalateAtMs: isLost && startMs !== NEVER ? retryAtMs(record, startMs) : startMs,
+    againAtMs: NEVER,
+    reassignAtMs: NEVER,
+    changesAtMs: NEVER,
+    handoffAtMs: NEVER,
+  };
+}
+
+/** True if the turn follows a page or a failure, so that a group's timers must not delay it. */
+export function isEscalated(turn: Turn | undefined): boolean {
+  return turn?.reason === "unanswered" || turn?.reason === "unreachable";
 }
 
 /** Returns when the record's escalation begins. */
@@ -39,166 +75,173 @@ function startOf({ escalation, event }: LogRecord, handler: ActiveHandler, nowMs
   return sinceMs === AT_ONCE ? AT_ONCE : sinceMs + handler.escalation.afterMs();
 }
 
-export function planOf(context: PlanContext, record: LogRecord, handler: ActiveHandler): Plan {
-  const { escalation: policy } = handler;
-  const startMs = startOf(record, handler, context.clock.now().ms);
-  if (policy?.onCall !== undefined) return onCallPlan(context, record, policy.onCall, startMs);
-  const round = new Round(context, record, 0);
-  return {
-    isRestarted: round.isRestarted,
-    escalateAtMs: round.withRetry(startMs, startMs),
-    againAtMs: NEVER,
-    reassignAtMs: NEVER,
-    changesAtMs: NEVER,
-    handoffAtMs: NEVER,
-  };
-}
-
 function onCallPlan(
   context: PlanContext,
   record: LogRecord,
   position: OnCallPosition,
-  startMs: number,
+  timerMs: number,
 ): Plan {
-  const { acks, clock } = context;
-  const { id, topic } = record;
-  const nowMs = clock.now().ms;
-  const order = position.chain.orderAt(nowMs);
-  const { untilMs } = order;
-  const round = new Round(context, record, roundStartMs(context, record, position));
-  const turns = round.turnsOf(order, startMs);
-  // Later stages wait for an unsent turn, so it is due even if the earlier page's turn is gone.
-  const unsent = round.wasSent(record) ? turns.filter(({ isSent }) => !isSent) : [];
-  const { asked, who = "" } = acks.of(topic, id) ?? {};
-  const reassignment = asked && new Round(context, record, unlessFuture(asked.at.ms, nowMs));
-  let reassignAtMs = NEVER;
-  if (asked !== undefined && reassignment !== undefined && !reassignment.counts(record)) {
-    const stages = [{ loop: 0, lanes: [position.chain.reassignedTo(asked.handler, who, nowMs)] }];
-    reassignAtMs = reassignment.firstDueMs(
-      reassignment.turnsOf({ stages, isCounted: false }, 0),
-      0,
-    );
-  }
-  return {
-    isRestarted: round.isRestarted,
-    escalateAtMs: isAssigneeFirst(context, record, position)
-      ? AT_ONCE
-      : round.firstDueMs(turns, startMs),
-    againAtMs: Math.min(...unsent.map(({ atMs }) => atMs)),
-    reassignAtMs,
-    changesAtMs: Math.min(untilMs, round.changesAtMs, reassignment?.changesAtMs ?? NEVER),
-    handoffAtMs: untilMs,
-  };
-}
-
-/**
- * Returns what the record notes about its stage if a notification is attempted at `atMs`. One page
- * serves all turns that are due, and a page outside of a turn changes nothing.
- */
-export function stageAttempt(
-  context: PlanContext,
-  record: LogRecord,
-  atMs: number,
-): StageAttempt | undefined {
-  const { id, log, topic } = record;
-  const position = log.handler?.escalation?.onCall;
-  const nowMs = context.clock.now().ms;
-  const order = position?.chain.orderAt(nowMs);
-  if (log.handler === undefined || position === undefined || !order?.isCounted) return undefined;
-  const round = new Round(context, record, roundStartMs(context, record, position));
-  const known = round.attemptOf(record);
-  if (context.acks.of(topic, id) !== undefined) return known;
-  const turns = round.turnsOf(order, startOf(record, log.handler, nowMs));
-  // The first page can be ahead of this member's plan, if it was due on another member.
-  const isFirst = !round.wasSent(record) && !isAssigneeFirst(context, record, position);
-  const turn = turns.findLast((one) => one.atMs <= atMs) ?? (isFirst ? turns[0] : undefined);
-  const knownStage = known === undefined ? -1 : stageIndexOf(order.stages, known.stage);
-  const isNew = turn !== undefined && !turn.isSent && turn.stage > knownStage;
-  return isNew ? { stage: turn.stageId, atMs } : known;
-}
-
-/** Returns the later of the last handoff and the end of the last acknowledgement, or 0. */
-export function roundStartMs(
-  { acks, clock, records }: PlanContext,
-  { id, topic }: LogRecord,
-  { chain }: OnCallPosition,
-): number {
-  const nowMs = clock.now().ms;
-  const { sinceMs, steps } = chain.orderAt(nowMs);
-  const lapsed = acks.lapsed(topic, id);
-  if (lapsed === undefined) return sinceMs;
-  const { ack, atMs } = lapsed;
-  // The person on call needs no page about an alert that they have just unacknowledged, so the round
-  // continues. If it had reached its end, a new one begins, which their own page then confirms.
-  if (ack.ended === "given back" && ack.who === steps[0]?.person) {
-    const pagedMs = (step: EscalationStep | undefined): readonly number[] =>
-      (step?.methods ?? []).flatMap(({ handler }) => {
-        const record = records.logOf(topic, handler)?.records.get(id);
-        return record?.isNotified ? (record.sent?.atMs ?? []) : [];
-      });
-    const hadEnded =
-      steps.length > 1 && pagedMs(steps.at(-1)).some((ms) => ms >= sinceMs && ms < atMs);
-    if (!hadEnded && !pagedMs(steps[0]).some((ms) => ms >= atMs)) return sinceMs;
-  }
-  // An owner with a slower clock may record its page with a time before the end.
-  const endedMs = ack.ended === undefined ? atMs : Math.max(ack.at.ms, atMs - CLOCK_SKEW_MS);
-  return Math.max(sinceMs, unlessFuture(endedMs, nowMs));
-}
-
-/** Returns the people ahead of the record's contact method who were tried in this round. */
-export function passedOver(
-  context: PlanContext,
-  record: LogRecord,
-  position: OnCallPosition,
-): readonly PassedPerson[] {
-  const { id, log, topic } = record;
   const order = position.chain.orderAt(context.clock.now().ms);
-  const round = new Round(context, record, roundStartMs(context, record, position));
-  const steps = placeOf(order, log.id, round.attemptOf(record)?.stage)?.ahead ?? [];
-  const passed = steps.flatMap(({ isStandby, methods, person }) => {
-    const records = methods.map(({ handler }) =>
-      context.records.logOf(topic, handler)?.records.get(id),
-    );
-    const wasReached = records.some((one) => one && round.counts(one) && !one.hasSendFailed);
-    const hasFailed = !isStandby && records.some((one) => one && isFailing(context, one));
-    return person !== undefined && (wasReached || hasFailed) ? { person, wasReached } : [];
-  });
-  const byPerson = new Map(passed.map((one) => [one.person, one]));
-  const ahead = [...byPerson.values()].filter(({ person }) => person !== position.person);
-  // Whoever has acknowledged gets an alert first when it returns, whatever their place.
-  return record.escalation?.sinceMs === AT_ONCE && isAssigneeOnDuty(context, record, position)
-    ? ahead.filter(({ wasReached }) => wasReached)
-    : ahead;
-}
+  const records = recordsIn(context, record, order.steps);
+  const roundMs = roundStartMs(context, record, order, records);
+  const round = { order, records, roundMs, startMs: Math.max(timerMs, roundMs) };
+  const own = progressOf(context, record, round, (one) => pageOf(context, one, roundMs));
+  const ongoing = ongoingOf(context, record, round);
+  const incident = ongoing
+    ? progressOf(context, record, round, (one) => ongoing.pages.get(one))
+    : own;
+  const next = earliestOf([...own.turns, ...incident.turns].filter(({ isSent }) => !isSent));
+  const isAssignee = isAssigneeFirst(context, record, position);
+  const hasPage = record.isNotified && own.page !== undefined;
+  const reassignment = reassignmentOf(context, record, position);
 
-function isFailing(context: PlanContext, record: LogRecord): boolean {
-  const isRetried = record.knownProgress?.retry !== undefined;
-  return isRetried || record.hasSendFailed || isUndelivered(context, record);
-}
-
-/** Finds a contact method's first place in the stages, from the one with `stageId` on. */
-export function placeOf({ isCounted, stages }: EscalationOrder, handler: string, stageId?: number) {
-  const fromStage = isCounted && stageId !== undefined ? stageIndexOf(stages, stageId) : 0;
-  const isOwn = ({ methods }: EscalationStep) => methods.some((one) => one.handler === handler);
-  const at = stages.findIndex(({ lanes }, i) => i >= fromStage && lanes.flat().some(isOwn));
-  const stage = stages[at];
-  const lane = stage?.lanes.find((one) => one.some(isOwn));
-  if (stage === undefined || lane === undefined) return undefined;
-  // Those who are paged at the same time, in another lane or in a step without a wait, are not ahead.
-  const waited = stages
-    .slice(0, at)
-    .findLastIndex(({ lanes, waitMs }) => lanes.length > 0 && waitMs !== 0);
-  const earlier = stages.slice(0, waited + 1).flatMap(({ lanes }) => lanes.flat());
-  const ahead = [...earlier, ...lane.slice(0, lane.findIndex(isOwn))];
-  const { isFallback, loop, step } = stage;
+  // The incident's progress does not shorten a new alert's `after`.
+  const joinsAtMs = Math.max(round.startMs, ongoing?.isEnding ? 0 : (next?.atMs ?? NEVER));
+  const ownAtMs = firstDueMs(context, record, own);
+  // A page that repeats an earlier one, or that prevents a false recovery, is no new turn.
+  const isResent = !hasPage && (own.page !== undefined || ongoing?.isEnding === true);
+  const mayJoin = !hasPage && ownAtMs !== NEVER;
   return {
-    ahead,
-    isFallback,
-    isFirst: lane.findIndex(isOwn) === 0,
-    loop,
-    rota: lane[0]?.rota,
-    step,
+    isRestarted:
+      record.escalation?.isRestarted === true ||
+      (record.isNotified && (!hasPage || isUndelivered(context, record))),
+    escalateAtMs: isAssignee ? AT_ONCE : Math.min(ownAtMs, mayJoin ? joinsAtMs : NEVER),
+    againAtMs: hasPage ? (next?.atMs ?? NEVER) : NEVER,
+    reassignAtMs: reassignment ? firstDueMs(context, record, reassignment) : NEVER,
+    changesAtMs: Math.min(
+      order.untilMs,
+      own.changesAtMs,
+      incident.changesAtMs,
+      reassignment?.changesAtMs ?? NEVER,
+    ),
+    handoffAtMs: order.untilMs,
+    next,
+    urgentStage: isEscalated(next) && !isResent ? next?.stageId : undefined,
+    turnAt(atMs) {
+      const isInTurn = !isAssignee && context.acks.of(record.topic, record.id) === undefined;
+      const shared = pageAfter(incident, order, atMs, isInTurn);
+      // A page that only the incident has made due does not advance the alert's own escalation.
+      const isAhead = ownAtMs > atMs && joinsAtMs <= atMs;
+      const page = pageAfter(own, order, atMs, isInTurn && !isAhead);
+      const isSame = shared.firstMs === page.firstMs && shared.stage === page.stage;
+      // A handoff follows from the schedule, which an edit can change, and so is not stored.
+      const turn = { ...page, roundMs: roundMs > order.sinceMs ? roundMs : 0 };
+      return isSame ? turn : { ...turn, ongoing: shared };
+    },
   };
+}
+
+interface Round {
+  readonly order: Pick<EscalationFacts, "isCounted" | "stages">;
+  readonly records: readonly LogRecord[];
+  readonly roundMs: number;
+  readonly startMs: number;
+}
+
+/** The turns of one contact method, and its furthest page. */
+interface Progress extends Turns {
+  readonly page: FirstPage | undefined;
+}
+
+function progressOf(
+  context: PlanContext,
+  own: LogRecord,
+  round: Round,
+  pageAt: (record: LogRecord) => FirstPage | undefined,
+): Progress {
+  const { order, records, startMs } = round;
+  if (startMs === NEVER) return { turns: [], changesAtMs: NEVER, page: pageAt(own) };
+  const methods = new Map<string, MethodFacts>();
+  for (const record of records)
+    methods.set(record.log.id, factsOf(context, record, round, pageAt(record)));
+  const { changesAtMs, turns } = turnsDue({
+    stages: order.stages,
+    isCounted: order.isCounted,
+    startMs,
+    methods,
+    level: own.latest.level,
+    nowMs: context.clock.now().ms,
+    deliveryMs: context.deliveryMs,
+  });
+  return {
+    turns: turns.filter(({ handler }) => handler === own.log.id),
+    changesAtMs,
+    page: pageAt(own),
+  };
+}
+
+function factsOf(
+  context: PlanContext,
+  record: LogRecord,
+  { order, roundMs }: Round,
+  page: FirstPage | undefined,
+): MethodFacts {
+  const { escalation, isNotified, knownProgress } = record;
+  const { leavesAtMs = NEVER, sinceMs = 0 } = escalation?.queued ?? {};
+  const retry = knownProgress?.retry;
+  const stage = order.isCounted ? page?.stage : undefined;
+  const stageIndex = stage === undefined ? undefined : stageIndexOf(order.stages, stage);
+  return {
+    // An earlier page does not help if the method now fails to send this alert.
+    page: page && (isNotified || !retry) ? { firstMs: page.firstMs, stageIndex } : undefined,
+    isUndelivered: page !== undefined && isUndelivered(context, record),
+    // A refusal in an earlier round says nothing about this one.
+    failure: retry && { sinceMs, isRefused: retry.isRefused && sinceMs >= roundMs },
+    // A record without a timer sends nothing, and so must not hold the others back.
+    leavesAtMs: escalation === undefined ? 0 : leavesAtMs,
+  };
+}
+
+/** Returns `undefined` unless the alert is reassigned, and the record has yet to deliver that. */
+function reassignmentOf(
+  context: PlanContext,
+  record: LogRecord,
+  { chain }: OnCallPosition,
+): Progress | undefined {
+  const { asked, who = "" } = context.acks.of(record.topic, record.id) ?? {};
+  if (asked === undefined) return undefined;
+  const nowMs = context.clock.now().ms;
+  const roundMs = unlessFuture(asked.at.ms, nowMs);
+  const pageAt = (one: LogRecord) => (one.isNotified ? pageOf(context, one, roundMs) : undefined);
+  if (pageAt(record) !== undefined && !isUndelivered(context, record)) return undefined;
+  const lane = chain.reassignedTo(asked.handler, who, nowMs);
+  const order = { stages: [{ loop: 0, lanes: [lane] }], isCounted: false };
+  const records = recordsIn(context, record, lane);
+  return progressOf(context, record, { order, records, roundMs, startMs: roundMs }, pageAt);
+}
+
+/** Returns when the round's first page is due, or the repetition of an undelivered one. */
+function firstDueMs(context: PlanContext, record: LogRecord, { page, turns }: Progress): number {
+  const atMs = earliestOf(turns)?.atMs ?? NEVER;
+  if (atMs === NEVER || page === undefined || !isUndelivered(context, record)) return atMs;
+  return retryAtMs(record, Math.min(atMs, page.firstMs));
+}
+
+/** An undelivered notification is sent again, with a delay that doubles each time. */
+function retryAtMs({ log, sent }: LogRecord, firstMs: number): number {
+  const sentAtMs = sent?.atMs ?? 0;
+  const delayMs = Math.max(UNDELIVERED_RETRY_MS, firstMs === AT_ONCE ? 0 : sentAtMs - firstMs);
+  return sentAtMs + Math.min(delayMs, log.handler?.escalation?.repeatMs ?? NEVER);
+}
+
+/** One page serves all turns that are due. Any other page, such as a reminder, changes nothing. */
+function pageAfter(
+  { page, turns }: Progress,
+  { isCounted }: EscalationOrder,
+  atMs: number,
+  isInTurn: boolean,
+): FirstPage {
+  const due = isInTurn ? turns.findLast((turn) => !turn.isSent && turn.atMs <= atMs) : undefined;
+  // The first page can be ahead of this plan, for example if it was due on another member.
+  const turn = due ?? (isInTurn && page === undefined ? turns[0] : undefined);
+  if (turn === undefined) return { firstMs: page?.firstMs ?? atMs, stage: page?.stage };
+  // A step waits for the next tick, which must not add up over a long escalation.
+  const isOnTime = due?.reason === "unanswered" && atMs - due.atMs < 2 * RECONCILE_TICK_MS;
+  return { firstMs: isOnTime ? due.atMs : atMs, stage: isCounted ? turn.stageId : undefined };
+}
+
+function earliestOf(turns: readonly Turn[]): Turn | undefined {
+  return turns.length === 0 ? undefined : turns.reduce((a, b) => (b.atMs < a.atMs ? b : a));
 }
 
 /** True if a rising level has ended the acknowledgement of the record's person. */
@@ -209,7 +252,7 @@ function isAssigneeFirst(context: PlanContext, record: LogRecord, at: OnCallPosi
 }
 
 /** True if the person is in the escalation, and has acknowledged the alert since the last handoff. */
-function isAssigneeOnDuty(
+export function isAssigneeOnDuty(
   { acks, clock }: PlanContext,
   { id, log, topic }: LogRecord,
   { chain }: OnCallPosition,
@@ -217,9 +260,4 @@ function isAssigneeOnDuty(
   const { sinceMs, steps } = chain.orderAt(clock.now().ms);
   const isInOrder = steps.some(({ methods }) => methods.some(({ handler }) => handler === log.id));
   return isInOrder && (acks.last(topic, id)?.at.ms ?? 0) >= sinceMs;
-}
-
-/** Ignores a time from before the clock was set back, which would delay the round. */
-function unlessFuture(atMs: number, nowMs: number): number {
-  return atMs > nowMs + CLOCK_SKEW_MS ? 0 : atMs;
 }

@@ -4,20 +4,19 @@
  */
 
 import type { Acknowledgement } from "#alert/acks/acknowledgement.ts";
-import type { OriginalEvent, OwnedEvent } from "#alert/event.ts";
+import { type EventState, firingSince, type OriginalEvent, type OwnedEvent } from "#alert/event.ts";
 import { isLater } from "#alert/incident.ts";
 import { OK } from "#alert/level.ts";
 import { CLOCK_JUMP_MS } from "#alert/limits.ts";
-import type { Time } from "#lib/time.ts";
 import type { DeliveryContext } from "../context.ts";
+import { type Decision, isPostponed } from "../decision/due.ts";
 import type { ActiveHandler } from "../handlers/active-handler.ts";
-import { AT_ONCE, type LogRecord } from "../log/record.ts";
+import { AT_ONCE, type LogRecord, withTimes } from "../log/record.ts";
 import { headStartMs } from "./head-start.ts";
-import { roundStartMs, stageAttempt } from "./plan.ts";
 
 /**
- * The delay counts from the start of the incident, as far as the data shows it. `receivedMs` is when
- * the handler got the event.
+ * Starts a record's timer. `receivedMs` is when the handler got the event. A handler's `after`
+ * counts from the start of the incident, and a rota's from the first event that matches.
  */
 export function startEscalation(
   context: DeliveryContext,
@@ -25,42 +24,64 @@ export function startEscalation(
   event: OriginalEvent,
   receivedMs: number = context.clock.now().ms,
 ): void {
-  const since = incidentStart(context, event);
+  const { log, sent } = record;
+  const isOnCall = log.handler?.escalation?.onCall !== undefined;
+  const { relapse, since = event.time } =
+    context.topics.event(event.topic, event.id)?.incident ?? {};
   // Old points that are written again do not continue the incident that they once were part of.
   const isRewritten = event.isOverdue && isLater(event.time, event.dataTime ?? event.time);
-  const startMs = isRewritten ? event.time.ms : lineStart(context, record, event, since).ms;
-  const passedMs = event.caughtUpFor
-    ? headStartMs(context, record.log.handler, event)
-    : Math.max(0, event.time.ms - startMs);
-  const { sent } = record;
-  const began = event.expiry?.isAfterHold ? event.time : since;
-  const sinceMs = Math.min(receivedMs - passedMs, runningSinceMs(context, record, began));
-  const isSentInIncident = sent !== undefined && !isLater(began, sent.time);
+  const firedForMs = isOnCall || isRewritten ? 0 : Math.max(0, event.time.ms - since.ms);
+  const passedMs = event.caughtUpFor ? headStartMs(context, log.handler, event) : firedForMs;
+  const began = event.expiry?.isAfterHold ? event.time : (isOnCall && relapse) || since;
+  // Neither kind of event is a live return, which would be paged without `after`.
+  if (isRewritten || event.caughtUpFor) forgetEndedTurn(record);
   record.escalation = {
-    sinceMs,
-    // The receiver missed the recovery of an earlier incident.
-    isRestarted: sent !== undefined && sent.level !== OK && !isSentInIncident,
-    // A flapping alert does not give the same person more time to respond.
-    begunMs: isSentInIncident && sent.level === OK ? sinceMs : undefined,
-    attempt: isSentInIncident && sent.level === OK ? sent.attempt : undefined,
+    sinceMs: receivedMs - passedMs,
+    // The receiver's notification is from an earlier incident, or from before the relapse.
+    isRestarted: record.sentLevel !== OK && isLater(began, sent?.time ?? began),
+    queued: undefined,
     isSuspended: false,
   };
 }
 
+/** True if the alert has relapsed since the record's last event, so that a rota begins again. */
+export function hasRelapsed(
+  { topics }: DeliveryContext,
+  record: LogRecord,
+  event: OriginalEvent,
+): boolean {
+  const { escalation, log } = record;
+  if (log.handler?.escalation?.onCall === undefined || record.event === undefined) return false;
+  // The same event has ended an acknowledgement, whose assignee is paged without a delay.
+  if (escalation?.isRestarted && escalation.sinceMs === AT_ONCE) return false;
+  const relapse = topics.event(event.topic, event.id)?.incident?.relapse;
+  return (
+    relapse !== undefined && isLater(relapse, record.event.time) && !isLater(relapse, event.time)
+  );
+}
+
 /**
- * Returns when the other timers of the record's on-call handler began in this incident, or Infinity.
- * Whoever an edit adds joins that escalation, so the waits that have passed do not begin again.
+ * Returns when the alert's timer began before an edit, or Infinity. A person whom the edit adds, or
+ * whose receiver it renames, takes over that timer, so that `after` does not begin again.
  */
-function runningSinceMs(context: DeliveryContext, record: LogRecord, began: Time): number {
-  let earliestMs = Number.POSITIVE_INFINITY;
-  // A timer that is restarted must not follow those that are about to be restarted too.
-  if (record.escalation !== undefined) return earliestMs;
-  for (const { escalation, event } of lineOf(context, record)) {
+export function sinceBeforeEdit(
+  { records }: DeliveryContext,
+  own: LogRecord,
+  state: EventState,
+): number {
+  const line = own.log.handler?.escalation?.onCall?.id;
+  const began = state.incident?.relapse ?? firingSince(state);
+  let sinceMs = Number.POSITIVE_INFINITY;
+  for (const log of line === undefined ? [] : records.of(own.topic)) {
+    const isPredecessor = log.handler
+      ? log.handler.escalation?.onCall?.id === line
+      : log.previous?.escalation?.onCall !== undefined;
+    const { escalation, event } = (isPredecessor && log.records.get(own.id)) || {};
     if (escalation === undefined || escalation.sinceMs === AT_ONCE) continue;
     if (event !== undefined && !isLater(began, event.time))
-      earliestMs = Math.min(earliestMs, escalation.sinceMs);
+      sinceMs = Math.min(sinceMs, escalation.sinceMs);
   }
-  return earliestMs;
+  return sinceMs;
 }
 
 /** Restarts escalations when a rising level ends an acknowledgement. `first` has no delay. */
@@ -76,8 +97,7 @@ export function restartEscalations(
     Object.assign(record.escalation, {
       sinceMs,
       isRestarted: true,
-      begunMs: undefined,
-      attempt: undefined,
+      queued: undefined,
     });
     records.save(record, "now");
   }
@@ -110,18 +130,35 @@ export function suspendWhileSilenced(
   return true;
 }
 
-/** Records the first attempt of a round or stage to notify a person, which starts their time to respond. */
-export function noteAttempt(context: DeliveryContext, record: LogRecord): void {
-  const { escalation, log, sent } = record;
-  const position = log.handler?.escalation?.onCall;
-  if (escalation === undefined || position === undefined) return;
-  escalation.attempt = stageAttempt(context, record, context.clock.now().ms);
-  const roundMs = roundStartMs(context, record, position);
-  if ((escalation.begunMs ?? -1) >= roundMs) return;
-  // This may be a reminder, if another member or an older release made the first attempt.
-  const isSent = sent !== undefined && record.isNotified && sent.atMs >= roundMs;
-  escalation.begunMs = isSent ? sent.atMs : context.clock.now().ms;
-  context.records.save(record, "soon");
+/** Notes since when a person's page is due, so that a failing or stuck page can be passed over. */
+export function noteQueued({ clock }: DeliveryContext, record: LogRecord): void {
+  const { escalation, log } = record;
+  if (escalation === undefined || escalation.queued || !log.handler?.escalation?.onCall) return;
+  const sinceMs = clock.now().ms;
+  const leavesAtMs = log.handler.groups?.sendsAtMs(record, sinceMs) ?? sinceMs;
+  escalation.queued = { sinceMs, leavesAtMs };
+}
+
+/** Call it with each decision of the reconciler. */
+export function followDecision(
+  context: DeliveryContext,
+  record: LogRecord,
+  decision: Decision,
+): void {
+  const { escalation } = record;
+  if (escalation === undefined) return;
+  if (decision.action === "send") noteQueued(context, record);
+  else escalation.queued = undefined;
+  // An alert that returns while it is muted does not continue its earlier escalation.
+  if (isPostponed(decision) && forgetEndedTurn(record)) context.records.save(record, "soon");
+}
+
+/** Drops the turn that a recovery has kept. Returns false if there is none. */
+function forgetEndedTurn(record: LogRecord): boolean {
+  const { sent } = record;
+  if (sent?.level !== OK || sent.turn === undefined) return false;
+  record.sent = { ...sent, turn: undefined };
+  return true;
 }
 
 /** True if the assignee was sent the recovery, and the alert has fired again since. */
@@ -148,44 +185,10 @@ export function followClock(record: LogRecord, nowMs: number, backMs: number): b
   if (escalation !== undefined && escalation.sinceMs !== AT_ONCE) {
     escalation.sinceMs = Math.min(nowMs, escalation.sinceMs - backMs);
   }
-  if (escalation?.begunMs !== undefined) {
-    escalation.begunMs = Math.min(nowMs, escalation.begunMs - backMs);
-  }
-  const moved = <T extends { readonly atMs: number }>(one: T): T => ({
-    ...one,
-    atMs: Math.min(nowMs, one.atMs - backMs),
-  });
-  if (escalation?.attempt !== undefined) escalation.attempt = moved(escalation.attempt);
-  if (sent !== undefined)
-    record.sent = { ...moved(sent), ...(sent.attempt && { attempt: moved(sent.attempt) }) };
+  if (escalation !== undefined) escalation.queued = undefined;
+  if (sent !== undefined) record.sent = withTimes(sent, (ms) => Math.min(nowMs, ms - backMs));
   if (refresh !== undefined) record.refresh = { ...refresh, atMs: refresh.atMs - backMs };
   return true;
-}
-
-function incidentStart({ topics }: DeliveryContext, { topic, id, time }: OriginalEvent): Time {
-  return topics.event(topic, id)?.incident?.since ?? time;
-}
-
-/**
- * Returns the time from which the delay counts. For people on call, that is the first event of the
- * incident that was sent to one of them. Otherwise an alert that only matches after a long time
- * would page the whole rota at once.
- */
-function lineStart(
-  context: DeliveryContext,
-  record: LogRecord,
-  event: OriginalEvent,
-  since: Time,
-): Time {
-  if (record.log.handler?.escalation?.onCall === undefined) return since;
-  let began = event.time;
-  for (const { sent } of lineOf(context, record)) {
-    if (sent === undefined || isLater(since, sent.time)) continue;
-    // This person was already notified in this incident, before the alert recovered and refired.
-    if (sent.level === OK) return since;
-    if (isLater(began, sent.time)) began = sent.time;
-  }
-  return began;
 }
 
 /** The alert's records for all people of the same on-call handler. Empty for other handlers. */

@@ -43,7 +43,7 @@ export class ChangedContacts {
     for (const record of open) {
       const page = record.displaced?.find(({ receiver }) => receiver === definition.key);
       const state = this.#context.topics.event(topic, record.id);
-      if (record.isOpen && isOwn(record)) this.#move(record, former.handler);
+      if (record.isOpen && isOwn(record)) this.move(record, former.handler);
       else if (page && state) this.#deps.formers.resolve(former, eventOf(topic, state), page.atMs);
     }
   }
@@ -65,12 +65,13 @@ export class ChangedContacts {
         return former?.hasReachedAllOf(handler, eventOf(topic, state)) === true;
       };
       for (const record of other.records.values()) {
-        if (record.isUnsure && isSameAddress(record)) this.#move(record, handler);
+        if (record.isUnsure && isSameAddress(record)) this.move(record, handler);
       }
     }
   }
 
-  #move(from: LogRecord, { log }: ActiveHandler): void {
+  /** Moves what a receiver knows of an alert. See `LogRecord` for `groupId`. */
+  move(from: LogRecord, { log }: ActiveHandler, groupId?: string): void {
     const { records } = this.#context;
     const to = records.openRecord(log, from.id, from.decided.level);
     const { sent } = from;
@@ -79,6 +80,7 @@ export class ChangedContacts {
       const known = to.sent?.key ?? BEFORE_ALL;
       to.accept({ ...sent, key: isLater(known, sent.key) ? known : sent.key, receiver: MOVED });
     }
+    to.groupId = groupId;
     to.ownRequest = from.ownRequest;
     from.ownRequest = undefined;
     to.isDeleted = from.isDeleted;

@@ -47,7 +47,7 @@ export class FormerReceivers {
     let former = formers.get(topic)?.get(definition.key);
     if (former === undefined) {
       const spec = specOf(definition);
-      const handler = registry.openFormer(topic, definition.key, spec);
+      const handler = registry.openFormer(topic, definition, spec);
       if (handler === undefined) return undefined;
       for (const record of handler.log.records.values()) handler.groups?.track(record);
       former = new FormerReceiver(this.#context, handler, spec);

@@ -19,7 +19,7 @@ import type { Clock } from "#lib/clock.ts";
 import type { Time } from "#lib/time.ts";
 import type { MessageGroup } from "../chat/chat-message.ts";
 import type { EndReason, Notification } from "../dispatch/notification.ts";
-import { ACK_GATHER_MS, GROUP_GATHER_MS, TIMER_TOLERANCE_MS } from "../limits.ts";
+import { ACK_GATHER_MS, GROUP_GATHER_MS, STEP_GATHER_MS, TIMER_TOLERANCE_MS } from "../limits.ts";
 import type { LogRecord } from "../log/record.ts";
 import { type Addresses, outgoingEvent } from "../outgoing/outgoing-event.ts";
 import type { HandlerQueue } from "../queue/handler-queue.ts";
@@ -84,11 +84,22 @@ export class Grouper {
       entry = this.#place(record, entry);
     if (isRerouted) entry.routeLevel = level;
     const { group } = entry;
+    const hadFiring = group.hasFiringAlerts;
     group.update(entry, this.#clock);
+    if (hadFiring && !group.hasFiringAlerts && group.route) this.#wakeUpcoming(group, record);
     // While turns are expected, skip this check. It runs again when each turn ends.
     const stale = group.expected.size === 0 ? group.staleRecord : undefined;
     if (stale !== undefined) wake(stale);
     return group;
+  }
+
+  /** A person's last alert has resolved, so the group's other alerts are due. See `ongoing.ts`. */
+  #wakeUpcoming({ key }: NotificationGroup, { log }: LogRecord): void {
+    const { handlerId, services, topic, wake } = this.#deps;
+    for (const id of services.facts?.pagedInGroup(topic, handlerId, key, true) ?? []) {
+      const record = log.records.get(id);
+      if (record !== undefined) wake(record);
+    }
   }
 
   /** Puts a record into the group of its tags. */
@@ -107,7 +118,8 @@ export class Grouper {
     const { policy, topic } = this.#deps;
     const { level } = record.latest;
     // A resolved alert stays in its group, and so does one whose new level has another receiver.
-    const route = level === OK && last ? last : (policy.routeGroupOf?.(record.id, level) ?? last);
+    const current = level === OK ? undefined : policy.routeGroupOf?.(record.id, level);
+    const route = current ?? last ?? policy.routeGroupOf?.(record.id, OK);
     const key = record.groupId ?? route?.key ?? groupKey(policy.by, record.tags);
     return (
       this.#groups.get(key) ??
@@ -117,17 +129,25 @@ export class Grouper {
 
   /** Returns the ID of the messages that have the record. A bundle has no lasting ID. */
   idOf(record: LogRecord): string | undefined {
-    const { by, isBundle } = this.#deps.policy;
-    if (isBundle) return undefined;
-    return this.#groupOf(record)?.id ?? this.#idOfKey(groupKey(by, record.tags));
+    if (this.#deps.policy.isBundle) return undefined;
+    return (this.groupOf(record) ?? this.#groupFor(record, undefined)).id;
   }
 
   #idOfKey(key: string): string {
     return `${this.#deps.topic}/${this.#deps.handlerId}${key && `:${key}`}`;
   }
 
-  #groupOf(record: LogRecord): NotificationGroup | undefined {
+  groupOf(record: LogRecord): NotificationGroup | undefined {
     return this.#entries.get(record)?.group;
+  }
+
+  /** Returns the key of the group that the record is in, or would be in. */
+  keyOf(record: LogRecord): string {
+    return (this.groupOf(record) ?? this.#groupFor(record, undefined)).key;
+  }
+
+  find(key: string): NotificationGroup | undefined {
+    return this.#groups.get(key);
   }
 
   untrack(record: LogRecord): void {
@@ -150,13 +170,13 @@ export class Grouper {
   }
 
   unexpect(record: LogRecord): void {
-    this.#groupOf(record)?.expected.delete(record);
+    this.groupOf(record)?.expected.delete(record);
     if (!record.isRemoved) this.track(record);
   }
 
   /** See `Situation.isGroupStale`. */
   isStale(record: LogRecord): boolean {
-    return this.#groupOf(record)?.staleRecord === record;
+    return this.groupOf(record)?.staleRecord === record;
   }
 
   /**
@@ -164,7 +184,7 @@ export class Grouper {
    * flow of new alerts postpones the reminder of an older one by no more than `repeat`.
    */
   repeatAtMs(record: LogRecord, ofHandlerMs: number): number {
-    const { firingAtMs = 0, reminderAtMs = 0, route } = this.#groupOf(record) ?? {};
+    const { firingAtMs = 0, reminderAtMs = 0, route } = this.groupOf(record) ?? {};
     const repeatMs = route?.repeatMs ?? ofHandlerMs;
     const sentAtMs = record.sent?.atMs ?? 0;
     if (sentAtMs <= reminderAtMs - repeatMs + 2 * TIMER_TOLERANCE_MS) return reminderAtMs;
@@ -174,7 +194,7 @@ export class Grouper {
   /** Starts a round of reminders. The group's other records stay due until they are sent too. */
   beginReminders(record: LogRecord): void {
     const { repeatMs = 0 } = this.#deps;
-    const group = this.#groupOf(record);
+    const group = this.groupOf(record);
     if (group === undefined || this.repeatAtMs(record, repeatMs) === group.reminderAtMs) return;
     group.reminderAtMs = this.#clock.now().ms;
   }
@@ -185,19 +205,24 @@ export class Grouper {
     this.#collecting.add(group);
     notification.place = group;
     this.#arm(group);
-    const isTurn = !this.#isUnrelated && group.beginTurn(record, this.#clock.monoMs());
-    if (isTurn || isAckNotice(notification)) this.#gatherAcks(group);
+    if (isAckNotice(notification) || notification.urgency === "reassigned")
+      this.#sendSoon(group, ACK_GATHER_MS);
+    else if (notification.urgency !== undefined && !this.#isUnrelated) {
+      const isGathering = group.cancelUrgentTimer !== undefined;
+      if (group.beginStage(notification.urgency, record.id, this.#clock.monoMs()) || isGathering)
+        this.#sendSoon(group, STEP_GATHER_MS);
+    }
   }
 
   /**
-   * The acknowledgements of one action arrive one by one, and make one message. It does not wait for
-   * the group's interval, because its reader may be about to respond too. Neither does the page of
-   * a later step or loop. The rate of a contact method still applies.
+   * Sends a group once nothing urgent has arrived for `gatherMs`, instead of at its timers. Whoever
+   * gets an acknowledgement may be about to respond too, and an escalation must keep its waits. The
+   * rate of a contact method still applies.
    */
-  #gatherAcks(group: NotificationGroup): void {
-    group.cancelAckTimer?.();
-    group.cancelAckTimer = this.#clock.after(ACK_GATHER_MS, () => {
-      group.cancelAckTimer = undefined;
+  #sendSoon(group: NotificationGroup, gatherMs: number): void {
+    group.cancelUrgentTimer?.();
+    group.cancelUrgentTimer = this.#clock.after(gatherMs, () => {
+      group.cancelUrgentTimer = undefined;
       // The message starts a new interval, so whatever else waits leaves with it.
       if (this.#isUnrelated && this.#dueMs(group) > 0) this.#arm(group);
       else this.#flush(group);
@@ -248,10 +273,9 @@ export class Grouper {
 
   /** Returns when the message leaves for a record that is due at `dueMs`. Both are wall-clock ms. */
   sendsAtMs(record: LogRecord, dueMs: number, isLaterTurn = false): number {
-    if (isLaterTurn && !this.#isUnrelated)
-      return Math.min(dueMs + ACK_GATHER_MS, this.sendsAtMs(record, dueMs));
+    if (isLaterTurn && !this.#isUnrelated) return Math.min(dueMs, this.sendsAtMs(record, dueMs));
     const clock = this.#clock;
-    const group = this.#groupOf(record) ?? this.#groupFor(record, undefined);
+    const group = this.groupOf(record) ?? this.#groupFor(record, undefined);
     const nowMs = clock.now().ms;
     const queuedMs = group.expected.has(record) ? nowMs + this.#dueMs(group) : 0;
     // A record that is muted by then leaves the message, and waits anew.
@@ -287,7 +311,7 @@ export class Grouper {
   /** Sends all groups now. */
   hurry(): void {
     for (const group of [...this.#groups.values()])
-      if (group.cancelTimer || group.cancelAckTimer) this.#flush(group);
+      if (group.cancelTimer || group.cancelUrgentTimer) this.#flush(group);
   }
 
   #dueMs({ dueAt }: NotificationGroup): number {
@@ -299,7 +323,7 @@ export class Grouper {
     group.cancelTimer ??= clock.after(Math.max(GROUP_GATHER_MS, this.#dueMs(group)), () => {
       group.cancelTimer = undefined;
       if (group.waiting.size > 0 && !group.isComplete(clock.monoMs())) this.#arm(group);
-      else this.#flush(group, (one) => !group.cancelAckTimer || !isAckNotice(one));
+      else this.#flush(group, (one) => !group.cancelUrgentTimer || !isAckNotice(one));
     });
   }
 
@@ -411,7 +435,7 @@ export class Grouper {
   }
 
   messageGroupOf(record: LogRecord): MessageGroup | undefined {
-    const group = this.#groupOf(record);
+    const group = this.groupOf(record);
     if (group === undefined) return undefined;
     const { topic } = this.#deps;
     const firing = () =>
@@ -468,9 +492,11 @@ export class Grouper {
     return state ? [{ event: eventOf(topic, state), previousLevel: state.level }] : [];
   }
 
-  /** Returns the IDs of a group's firing alerts that the receiver knows of. */
-  firingIn(key: string): readonly string[] {
-    return (this.#groups.get(key)?.firing() ?? []).map(({ id }) => id);
+  /** See `MessageFacts.pagedInGroup`. */
+  firingIn(key: string, withQueued: boolean): readonly string[] {
+    const group = this.#groups.get(key);
+    if (group === undefined) return [];
+    return [...group.firing(), ...(withQueued ? group.expected.keys() : [])].map(({ id }) => id);
   }
 
   #ended(digest: Digest, outcome: Outcome, why: EndReason): void {

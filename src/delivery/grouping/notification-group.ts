@@ -10,7 +10,7 @@ import type { Cancel, Clock } from "#lib/clock.ts";
 import type { Sent } from "#ownership/contract.ts";
 import type { Notification } from "../dispatch/notification.ts";
 import { CROSSED_REQUEST_WINDOW_MS, INCIDENT_ALERTS_MAX } from "../limits.ts";
-import type { LogRecord } from "../log/record.ts";
+import { type LogRecord, MOVED } from "../log/record.ts";
 
 /** A record's place in a group, and what it contributed when it was last counted. */
 export interface GroupEntry {
@@ -46,6 +46,8 @@ export class NotificationGroup {
   readonly #entries: GroupEntry[] = [];
   readonly #counts: [number, number, number, number] = [0, 0, 0, 0];
   #open = 0;
+  /** Changes whenever the level or the last notification of an alert does. */
+  version = 0;
 
   /**
    * Maps the records that await a turn on some owner to the start of their wait, in monotonic ms.
@@ -56,11 +58,11 @@ export class NotificationGroup {
   readonly waiting = new Set<Notification>();
   readonly #lastSent: { at: number };
   /** By the ID of an escalation's stage: the alert that last began it, in monotonic ms. */
-  #turns: Map<number, { readonly id: string; readonly atMs: number }> | undefined;
+  #stages: Map<number, { readonly id: string; readonly atMs: number }> | undefined;
   gatherUntil: number | undefined;
   cancelTimer: Cancel | undefined;
-  /** Set while acknowledgements are being collected. */
-  cancelAckTimer: Cancel | undefined;
+  /** Set while urgent notifications are being collected. */
+  cancelUrgentTimer: Cancel | undefined;
   /** The IDs of the alerts whose recovery was sent while others remained. It is not stored. */
   recovered: Set<string> | undefined;
 
@@ -113,19 +115,32 @@ export class NotificationGroup {
   }
 
   /**
-   * True if a later step or loop pages the person again, which must not wait for the interval. The
-   * interval applies to each stage instead, so that the group's other alerts cause no flood.
+   * True if the page of an escalation's stage may skip the group's timers. The interval applies to
+   * each stage instead, so that the group's other alerts cause no flood.
    */
-  beginTurn({ escalation, id, isNotified, sent }: LogRecord, nowMs: number): boolean {
-    const attempt = escalation?.attempt;
-    if (attempt === undefined || sent === undefined || !isNotified) return false;
-    const isNew = sent.attempt?.stage !== attempt.stage || sent.attempt.atMs < attempt.atMs;
-    if (!isNew || attempt.atMs < (sent.attempt ?? sent).atMs) return false;
-    const last = this.#turns?.get(attempt.stage);
+  beginStage(stage: number, id: string, nowMs: number): boolean {
+    const last = this.#stages?.get(stage);
     if (last && last.id !== id && nowMs < last.atMs + this.#policy.intervalMs) return false;
-    this.#turns ??= new Map();
-    this.#turns.set(attempt.stage, { id, atMs: nowMs });
+    this.#stages ??= new Map();
+    this.#stages.set(stage, { id, atMs: nowMs });
     return true;
+  }
+
+  get size(): number {
+    return this.#entries.length;
+  }
+
+  /** True if the receiver knows of an alert that fires, or whose recovery is unsent. */
+  get hasOpenAlerts(): boolean {
+    return this.#open > 0;
+  }
+
+  get hasFiringAlerts(): boolean {
+    return this.#counts[OK] < this.#entries.length;
+  }
+
+  records(): readonly LogRecord[] {
+    return this.#entries.map(({ record }) => record);
   }
 
   get isEmpty(): boolean {
@@ -163,6 +178,7 @@ export class NotificationGroup {
     const owesRecovery = record.pending !== "no" || record.log.handler?.escalation !== undefined;
     const isOpen = level !== OK || (isKnown && owesRecovery);
     const hasRecovered = entry.isOpen && !isOpen;
+    if (level !== entry.level || sent !== before) this.version++;
     entry.level = level;
     entry.isOpen = isOpen;
     entry.sent = sent;
@@ -179,7 +195,9 @@ export class NotificationGroup {
       this.firingAtMs = Math.min(this.firingAtMs, nowMs);
       this.reminderAtMs = Math.min(this.reminderAtMs, nowMs);
     }
-    if (sent !== undefined && sent !== before) this.#countMessage(record, sent, clock);
+    // A page that has moved away with its address does not count towards the new address's rate.
+    const hasMoved = sent?.receiver === MOVED && sent.level === OK;
+    if (sent !== undefined && sent !== before && !hasMoved) this.#countMessage(record, sent, clock);
     const { endedAtMs = 0, groupLevel } = record.ownRequest ?? {};
     if (groupLevel !== undefined && endedAtMs > (this.#late?.atMs ?? 0)) {
       this.#late = { level: groupLevel, atMs: endedAtMs, record, isSentByPeer: false };
@@ -254,7 +272,7 @@ export class NotificationGroup {
     if (last.level !== OK) {
       return this.#open === 0 && last.record.sentLevel === OK ? last.record : undefined;
     }
-    if (this.#counts[OK] === this.#entries.length) return undefined;
+    if (!this.hasFiringAlerts) return undefined;
     for (const { record, level } of this.#entries) if (level !== OK) return record;
     return undefined;
   }

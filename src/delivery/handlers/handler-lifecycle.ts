@@ -12,6 +12,7 @@ import { HANDLER_DELETED } from "../decision/explain.ts";
 import type { Reconciler } from "../decision/reconciler.ts";
 import type { Sweeper } from "../decision/sweeper.ts";
 import type { ChangedContacts } from "../former/changed-contacts.ts";
+import { claimFallback, releaseFallback } from "../former/changed-fallbacks.ts";
 import type { FormerReceivers } from "../former/former-receivers.ts";
 import type { StrandedIncidents } from "../former/stranded-incidents.ts";
 import { DELETED_HANDLER_KEPT_MS } from "../limits.ts";
@@ -60,6 +61,7 @@ export class HandlerLifecycle {
     if (deletedAtMs !== undefined || sinceMs !== log.sinceMs) records.saveHandler(log);
     const person = handler.escalation?.onCall?.person;
     if (person !== undefined) this.#deps.contacts.claim(handler, person);
+    else if (handler.escalation?.onCall) claimFallback(this.#context, this.#deps, handler);
     this.#activate(handler);
   }
 
@@ -71,7 +73,9 @@ export class HandlerLifecycle {
   }
 
   /** Keeps a deleted handler's records for a while, because tools delete and recreate handlers. */
-  deleted({ escalation, log, identity: { spec } }: ActiveHandler): void {
+  deleted(handler: ActiveHandler): void {
+    const { escalation, log } = handler;
+    const { spec } = handler.identity;
     const { clock, records, registry } = this.#context;
     log.deletedAtMs = clock.now().ms;
     if (spec === undefined || log.topic === PEOPLE_TOPIC) return;
@@ -80,19 +84,18 @@ export class HandlerLifecycle {
       this.#deps.contacts.release(log);
       return;
     }
-    // A fallback has the definition of its on-call handler, but is not renamed to it.
-    const renamed = registry
-      .of(log.topic)
-      .find(
-        (other) => other.log.id !== escalation?.onCall?.id && areAlike(other.identity.spec, spec),
-      );
+    if (escalation?.onCall && escalation.onCall.person === undefined) {
+      releaseFallback(this.#context, this.#deps, handler);
+      return;
+    }
+    const renamed = registry.of(log.topic).find((other) => isAlike(other, spec));
     if (renamed !== undefined) this.#give(this.#take(log), renamed);
   }
 
   /** Detects a rename: a new handler inherits the records of an identical deleted handler. */
   defined(handler: ActiveHandler, spec: HandlerSpec): void {
     for (const log of this.#context.records.of(spec.topic)) {
-      if (log.handler !== undefined || !areAlike(log.previous?.identity.spec, spec)) continue;
+      if (log.handler !== undefined || !isAlike(log.previous, spec)) continue;
       this.#give(this.#take(log), handler);
     }
   }
@@ -240,7 +243,10 @@ export class HandlerLifecycle {
   }
 }
 
-/** Equal except for the ID. */
-function areAlike(a: HandlerSpec | undefined, b: HandlerSpec): boolean {
-  return a?.kind === b.kind && encodeJson({ ...a, id: "" }) === encodeJson({ ...b, id: "" });
+/** True if only the ID differs. A fallback has the definition of its rota, but is another handler. */
+function isAlike(handler: ActiveHandler | undefined, spec: HandlerSpec): boolean {
+  const own = handler?.escalation?.onCall ? undefined : handler?.identity.spec;
+  return (
+    own?.kind === spec.kind && encodeJson({ ...own, id: "" }) === encodeJson({ ...spec, id: "" })
+  );
 }

@@ -14,6 +14,7 @@ import { tinyDuration } from "#alert/options.ts";
 import type { PropertyCall, PropertySpec } from "#tick/environment.ts";
 import type { DeliveryComponents } from "../components.ts";
 import type { DeliveryContext } from "../context.ts";
+import type { Notification } from "../dispatch/notification.ts";
 import { OnCallHandlers } from "../oncall/oncall-handlers.ts";
 import type { HandlerTable } from "../ports.ts";
 import type { ActiveHandler } from "./active-handler.ts";
@@ -24,7 +25,8 @@ import { inlineId } from "./inline-handler-ids.ts";
 /** The functions that attach handlers without a definition, such as those of people on call. */
 export interface Attaching extends Pick<DeliveryContext, "clock" | "log"> {
   check(spec: HandlerSpec): Checked;
-  attach(spec: HandlerSpec, checked: Checked): void;
+  /** The handler takes over the `waiting` notifications of a predecessor. */
+  attach(spec: HandlerSpec, checked: Checked, waiting?: readonly Notification[]): void;
   detach(topic: string, id: string): void;
   find(topic: string, id: string): ActiveHandler | undefined;
 }
@@ -61,7 +63,8 @@ export class HandlerManager implements HandlerTable {
       clock,
       log,
       check: (spec) => deps.kinds.check(spec),
-      attach: (spec, checked) => this.#attach(spec, checked),
+      attach: (spec, checked, waiting = []) =>
+        deps.dispatcher.transfer(this.#attach(spec, checked), waiting),
       detach: (topic, id) => this.#detach(topic, id),
       find: (topic, id) => registry.find(topic, id),
     };
@@ -115,7 +118,7 @@ export class HandlerManager implements HandlerTable {
     this.onCall.handlerChanged(topic, id);
   }
 
-  #attach(spec: HandlerSpec, checked: Checked, kept?: Partial<CheckedHandler>): void {
+  #attach(spec: HandlerSpec, checked: Checked, kept?: Partial<CheckedHandler>): ActiveHandler {
     const { registry } = this.#context;
     const { lifecycle } = this.#deps;
     const previous = registry.find(spec.topic, spec.id);
@@ -125,6 +128,7 @@ export class HandlerManager implements HandlerTable {
     const handler = registry.attach(spec, checked, kept);
     lifecycle.attached(handler);
     this.#deps.dispatcher.transfer(handler, waiting);
+    return handler;
   }
 
   #detach(topic: string, id: string): void {

@@ -10,6 +10,7 @@ import type { AggregateStore, HandlerServices, HandlerSpec } from "#alert/handle
 import type { Checked, CheckedHandler, HandlerKinds } from "#alert/handler-kinds.ts";
 import type { MatchVerdict } from "#alert/match.ts";
 import { FORMER_PREFIX } from "#alert/receiver-name.ts";
+import type { StoredDefinition } from "#alert/stored-definition.ts";
 import { isInlineTopicId } from "#alert/topic-table.ts";
 import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
@@ -120,7 +121,7 @@ export class HandlerRegistry {
    */
   inspect(spec: HandlerSpec, options?: CheckedHandler["options"]): ActiveHandler | undefined {
     const { topic, id } = spec;
-    const handler = this.#openDetached(spec, new HandlerLog(topic, id), options);
+    const handler = this.#openDetached(spec, new HandlerLog(topic, id), options ? { options } : {});
     if (handler !== undefined) this.#close(handler);
     return handler;
   }
@@ -162,9 +163,13 @@ export class HandlerRegistry {
   }
 
   /** Opens the handler of a former receiver. `find` returns it, but it gets no events. */
-  openFormer(topic: string, key: string, spec: HandlerSpec): ActiveHandler | undefined {
+  openFormer(
+    topic: string,
+    { key, person }: StoredDefinition,
+    spec: HandlerSpec,
+  ): ActiveHandler | undefined {
     const log = this.#deps.records.open(topic, FORMER_PREFIX + key);
-    log.handler = this.#openDetached(spec, log);
+    log.handler = this.#openDetached(spec, log, person === undefined ? {} : { person });
     return log.handler;
   }
 
@@ -229,7 +234,7 @@ export class HandlerRegistry {
   #openDetached(
     spec: HandlerSpec,
     log: HandlerLog,
-    options?: CheckedHandler["options"],
+    overrides: Partial<Pick<CheckedHandler, "options" | "person">> = {},
   ): ActiveHandler | undefined {
     const checked = this.#deps.kinds.check(spec);
     if (!checked.ok) return undefined;
@@ -247,7 +252,7 @@ export class HandlerRegistry {
       {
         ...plain,
         ...(group && { group: { ...group, waitMs: 0, intervalMs: 0 } }),
-        ...(options && { options }),
+        ...overrides,
         match,
         keepsAll: false,
       },

@@ -40,6 +40,7 @@ const RecordRow = Type.Object({
   /** An event was pending. If that event is not stored, it is rebuilt from the topic's state. */
   queued: Marker,
   restarted: Marker,
+  /** Releases before 1.7.0 read and write the start of a wait here, and not in `entry`. */
   begun: Type.Optional(Count),
   reassigned: Type.Optional(oneOf(["due", "sent"])),
   ackBy: Type.Optional(Text),
@@ -126,7 +127,7 @@ function recordRow(record: LogRecord): RecordRow {
   if (record.isUnsure || record.isSending) row.unsure = true;
   if (record.pending !== "no") row.queued = true;
   if (record.escalation?.isRestarted) row.restarted = true;
-  const begunMs = record.escalation?.begunMs;
+  const begunMs = record.isNotified ? record.sent?.turn?.firstMs : undefined;
   if (begunMs !== undefined) row.begun = Math.max(0, Math.round(begunMs));
   if (record.reassigned !== "no") row.reassigned = record.reassigned;
   if (record.ackBy !== undefined) row.ackBy = record.ackBy;
@@ -228,8 +229,12 @@ export function loadLog(store: Store, open: (topic: string, handler: string) => 
       read(recordOf(row.event.topic, row.handler, row.event.id, table), row);
     }
   }
-  for (const [{ escalation }, { begun, restarted = false }] of rows) {
-    if (escalation) Object.assign(escalation, { begunMs: begun, isRestarted: restarted });
+  for (const [record, { begun, restarted = false }] of rows) {
+    const { escalation, sent } = record;
+    if (escalation) escalation.isRestarted = restarted;
+    // A later `begun` belongs to a page that was still queued.
+    if (begun !== undefined && sent !== undefined && sent.turn === undefined && begun <= sent.atMs)
+      record.sent = { ...sent, turn: { roundMs: 0, firstMs: begun } };
   }
 }
 
@@ -259,7 +264,7 @@ function readEscalation(record: LogRecord, row: DeferredEvent): void {
   if (!isLater(record.decided.time, event.time)) record.decided = positionOf(event);
   const isRestarted = !hasRow(record) && lastSentAt === undefined && lastSentLevel > INFO;
   if (event.level !== OK) {
-    record.escalation = { sinceMs: since, isRestarted, begunMs: undefined, isSuspended: false };
+    record.escalation = { sinceMs: since, isRestarted, queued: undefined, isSuspended: false };
   }
   // After a rollback, the older release has updated this row but not `notification_log`.
   if (isRestarted || (lastSentAt !== undefined && lastSentAt > (record.sent?.atMs ?? -1))) {

@@ -20,7 +20,7 @@ import { haveCrossed, mayStillCross } from "./crossed-requests.ts";
 import { addDisplaced, displacedBy } from "./displaced.ts";
 import { HandlerLog } from "./handler-log.ts";
 import { handlerWrite, loadLog, putRecord, removeRecord } from "./log-rows.ts";
-import { LogRecord, MOVED, UNKNOWN_TAGS } from "./record.ts";
+import { LogRecord, MOVED, UNKNOWN_TAGS, withTimes } from "./record.ts";
 
 /**
  * When a record is written: in the next batch (`soon`), before the next request leaves (`request`),
@@ -131,13 +131,14 @@ export class NotificationLog {
     if (!isNewSend && own?.receiver === MOVED) return;
     if (isNewSend) {
       this.#keepDisplaced(record, sent);
-      record.accept(source === "live" ? this.#byOwnClock(sent, completion) : sent, "peer");
+      const local = source === "live" ? this.#byOwnClock(sent, completion) : sent;
+      record.accept(withKnownTurn(local, record), "peer");
       this.checkCrossing(record, sent);
     } else if (isUninformed(completion.time, { decided, sent }, record)) record.isUnsure = true;
     else if (completion.entry && sent && own?.level === sent.level && !isLater(own.key, sent.key)) {
       // This is the same notification, so prefer the details that its sender recorded.
       this.#keepDisplaced(record, sent);
-      record.sent = { ...sent, atMs: own.atMs || sent.atMs };
+      record.sent = { ...sent, atMs: own.atMs || sent.atMs, ...(own.turn && { turn: own.turn }) };
     }
     // The sender skipped the event without knowing what this member knows about the receiver.
     const staysDue = record.isUnsure && !isNewSend && decided.level === record.latest.level;
@@ -322,8 +323,15 @@ export class NotificationLog {
   #byOwnClock(sent: Sent, completion: Completion): Sent {
     const atMs = this.#deps.clock.now().ms;
     const isJustSent = !isLater(completion.time, sent.key);
-    return isJustSent && Math.abs(atMs - sent.atMs) > CLOCK_SKEW_MS ? { ...sent, atMs } : sent;
+    const isSkewed = isJustSent && Math.abs(atMs - sent.atMs) > CLOCK_SKEW_MS;
+    return isSkewed ? withTimes(sent, (ms) => ms + atMs - sent.atMs) : sent;
   }
+}
+
+/** A reminder that a release before 1.7.0 has sent has no turn, and must not restart the wait. */
+function withKnownTurn(sent: Sent, { isNotified, log, sent: known }: LogRecord): Sent {
+  if (sent.turn || !known || !isNotified || !log.handler?.escalation?.onCall) return sent;
+  return { ...sent, turn: known.turn ?? { roundMs: 0, firstMs: known.atMs } };
 }
 
 /** True if another member's notification is newer than the one in the record. */

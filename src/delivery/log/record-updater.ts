@@ -19,7 +19,7 @@ import type { Completion } from "#ownership/contract.ts";
 import { sendsBefore } from "../accept/caught-up-events.ts";
 import type { DeliveryContext } from "../context.ts";
 import { stateFor } from "../escalation/silent-recoveries.ts";
-import { startEscalation } from "../escalation/timers.ts";
+import { hasRelapsed, sinceBeforeEdit, startEscalation } from "../escalation/timers.ts";
 import type { ActiveHandler } from "../handlers/active-handler.ts";
 import { REFRESH_MIN_MS } from "../limits.ts";
 import type { HandlerLog } from "./handler-log.ts";
@@ -73,8 +73,9 @@ export class RecordUpdater {
       record.skip(event);
       if (event.level === OK) record.escalation = undefined;
       else if (!isWanted) return;
+      const begins = !record.escalation || hasRelapsed(this.#context, record, event);
       record.event = event;
-      if (event.level !== OK && !record.escalation) startEscalation(this.#context, record, event);
+      if (event.level !== OK && begins) startEscalation(this.#context, record, event);
     }
   }
 
@@ -97,9 +98,6 @@ export class RecordUpdater {
     record.event = undefined;
     if (wasNotified) record.forgetSent();
     if (wasAcknowledged || wasNotified) startEscalation(this.#context, record, event);
-    // The time to respond counts from the first page, so that the next person is not put off.
-    if (!wasAcknowledged && record.escalation)
-      record.escalation.begunMs = escalation.begunMs ?? (wasNotified ? sent?.atMs : undefined);
     records.save(record, "soon");
   }
 
@@ -237,10 +235,15 @@ export class RecordUpdater {
     if (!isSent && !isRouted && !escalates) return undefined;
     const record = records.openRecord(log, state.id, state.level);
     record.skip(state);
-    if (escalates && record.escalation === undefined && state.raisedAt !== undefined) {
+    if (escalates && record.escalation === undefined) {
       // The delay has been running on the alert's other owners, and must not start again.
-      const receivedMs = Math.max(state.raisedAt / STAMPS_PER_MS, log.activatedMs);
-      startEscalation(this.#context, record, event, Math.min(receivedMs, clock.now().ms));
+      const raisedMs = (state.raisedAt ?? Number.POSITIVE_INFINITY) / STAMPS_PER_MS;
+      const receivedMs = Math.min(
+        Math.max(raisedMs, log.activatedMs),
+        sinceBeforeEdit(this.#context, record, state),
+        clock.now().ms,
+      );
+      startEscalation(this.#context, record, event, receivedMs);
     }
     records.save(record, "soon");
     return record;

@@ -7,7 +7,7 @@ import { CRITICAL, type Level, OK } from "#alert/level.ts";
 import type { EventPosition } from "#alert/ports.ts";
 import type { Time } from "#lib/time.ts";
 import type { HeapTimer } from "#lib/timer-heap.ts";
-import type { LogEntry, Sent, StageAttempt } from "#ownership/contract.ts";
+import type { LogEntry, Sent } from "#ownership/contract.ts";
 import type { Decision, Situation } from "../decision/due.ts";
 import type { Retry } from "../retry/receiver-backoff.ts";
 import type { OwnRequest, RequestInFlight } from "./crossed-requests.ts";
@@ -20,10 +20,8 @@ export interface Escalation {
   sinceMs: number;
   /** See `Situation`. */
   isRestarted: boolean;
-  /** When a person's first notification of the latest round was attempted, by the wall clock. */
-  begunMs: number | undefined;
-  /** Like `begunMs`, for the person's latest stage. It is stored only as a part of `sent`. */
-  attempt?: StageAttempt | undefined;
+  /** Since when a person's page is due, and when it should leave its group. It is not stored. */
+  queued: { readonly sinceMs: number; readonly leavesAtMs: number } | undefined;
   /** True while a silence prevents the on-call timers from starting. */
   isSuspended: boolean;
 }
@@ -271,21 +269,16 @@ export class LogRecord {
     return isNew || level > worst ? level : worst;
   }
 
-  /** Adds the stage of the escalation to a notification of this member. */
-  withAttempt(sent: Sent): Sent {
-    const own = this.escalation?.attempt;
-    const earlier = this.isNotified ? this.sent?.attempt : undefined;
-    const attempt = own === undefined || (earlier?.atMs ?? 0) > own.atMs ? earlier : own;
-    return attempt === undefined ? sent : { ...sent, attempt };
-  }
-
   /** The receiver has accepted a notification, from any member. */
   accept(sent: Sent, by: "self" | "peer" = "self"): void {
     this.sent = sent;
     this.isSentByPeer = by === "peer";
     this.isUnsure = false;
     if (this.pending === "no") this.deferredAtMs = 0;
-    if (this.escalation !== undefined) this.escalation.isRestarted = false;
+    if (this.escalation !== undefined) {
+      this.escalation.isRestarted = false;
+      this.escalation.queued = undefined;
+    }
     if (sent.level !== OK) {
       if (this.reassigned === "due") this.reassigned = "sent";
       return;
@@ -307,6 +300,16 @@ export class LogRecord {
   entry(): LogEntry {
     return { decided: this.decided, sent: this.sent };
   }
+}
+
+/** Converts the wall-clock times of a notification to another clock. */
+export function withTimes(sent: Sent, convert: (ms: number) => number): Sent {
+  const { turn } = sent;
+  const atMs = convert(sent.atMs);
+  if (turn === undefined) return { ...sent, atMs };
+  const ongoing = turn.ongoing && { ...turn.ongoing, firstMs: convert(turn.ongoing.firstMs) };
+  const roundMs = turn.roundMs && convert(turn.roundMs);
+  return { ...sent, atMs, turn: { ...turn, firstMs: convert(turn.firstMs), roundMs, ongoing } };
 }
 
 export function positionOf({ time, level }: EventPosition): EventPosition {

@@ -17,7 +17,9 @@ export function resendOf(
 ): Resend {
   const { log, progress, reassigned, sent } = record;
   const wasSkipped = progress.idleRounds > 1;
-  const dependsOnSent = reason === "receiver-changed" || reason === "recovery";
+  // The sender may have missed the events that have restarted the escalation.
+  const isRestart = reason === "escalation" && record.escalation?.isRestarted === true;
+  const dependsOnSent = reason === "receiver-changed" || reason === "recovery" || isRestart;
   const isUnsure = record.isUnsure || (wasSkipped && dependsOnSent);
   // A former stand-in never learns the outcome, so it has only one attempt.
   const former = log.isFormer && (wasSkipped || !isHomeOwner) ? log.definition : undefined;

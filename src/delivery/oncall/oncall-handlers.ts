@@ -19,7 +19,7 @@ import { encodeJson } from "#lib/formats/json.ts";
 import type { Read } from "#lib/input/validation.ts";
 import type { ContactMethod, Directory, Person, PolicyUse, RotaUse } from "#oncall/directory.ts";
 import type { Routing } from "../context.ts";
-import { isForLevel } from "../escalation/round.ts";
+import { isForLevel } from "../escalation/turns.ts";
 import type { Attaching } from "../handlers/handler-manager.ts";
 import type { NotificationLog } from "../log/notification-log.ts";
 import { Bundles } from "./bundles.ts";
@@ -176,15 +176,27 @@ export class OnCallHandlers {
 
   /** See `AckServiceDeps.timeoutMs`. */
   ackTimeoutMs(topic: string, state: EventState): number | undefined {
-    this.#deps.routing().attachRotas(topic, state);
-    const timeouts = [...(this.#topics.get(topic)?.values() ?? [])].flatMap(
-      ({ checked, onCall }) => {
-        // A state has no fields, so an error counts as a match.
-        const matches = checked.match(eventOf(topic, state), OK).kind !== "differs";
-        return matches ? (onCall?.ackTimeoutMs ?? []) : [];
-      },
+    const timeouts = this.#matching(topic, state).flatMap(
+      ({ onCall }) => onCall?.ackTimeoutMs ?? [],
     );
     return timeouts.length === 0 ? undefined : Math.min(...timeouts);
+  }
+
+  /** See `OnCallFor`. */
+  onCallFor(topic: string, state: EventState, atMs: number): readonly string[] | undefined {
+    const lanes = this.#matching(topic, state).flatMap(
+      ({ chain }) =>
+        chain.orderAt(atMs).stages.find((stage) => stage.lanes.length > 0)?.lanes ?? [],
+    );
+    return lanes.length === 0 ? undefined : lanes.flatMap(([first]) => first?.person ?? []);
+  }
+
+  #matching(topic: string, state: EventState): readonly Defined[] {
+    this.#deps.routing().attachRotas(topic, state);
+    // A state has no fields, so an error counts as a match.
+    return [...(this.#topics.get(topic)?.values() ?? [])].filter(
+      ({ checked }) => checked.match(eventOf(topic, state), OK).kind !== "differs",
+    );
   }
 
   /** See `AckServiceDeps.handlerOf`. */
@@ -262,7 +274,7 @@ export class OnCallHandlers {
 
   /** Syncs the expanded handlers with the current people. `named` adds a person to `BY_NAME`. */
   #sync(defined: Defined, named?: string): void {
-    const { attach, detach } = this.#deps;
+    const { attach, detach, find } = this.#deps;
     const { topic } = defined.spec;
     const { ids, last, rotas } = this.#fallbacksOf(defined);
     defined.fallsBackTo = ids;
@@ -284,10 +296,13 @@ export class OnCallHandlers {
     defined.chain.define({ policies: rotas, people, fallback });
     const before = defined.parts;
     defined.parts = parts;
+    // A page that has not left yet goes to a corrected address, and not to the old one.
+    const added = [...parts].flatMap(([id, part]) =>
+      before.get(id) === part ? [] : { ...part, waiting: find(topic, id)?.release() },
+    );
     for (const [id, part] of before) if (parts.get(id) !== part) detach(topic, id);
-    for (const [id, part] of parts) {
-      if (before.get(id) !== part) attach(part.spec, { ok: true, handler: part.checked });
-    }
+    for (const { checked, spec, waiting } of added)
+      attach(spec, { ok: true, handler: checked }, waiting);
   }
 
   /**
@@ -349,7 +364,8 @@ export class OnCallHandlers {
     }
     const { handler } = found;
     const group =
-      handler.group ?? this.#bundles.of(partId("", person, at), handler, defined.whole?.group);
+      handler.group ??
+      this.#bundles.of(encodeJson([person, kind, options]), handler, defined.whole?.group);
     const checked = {
       ...handler,
       ...this.#escalating(defined, person),

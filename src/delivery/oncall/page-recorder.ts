@@ -18,7 +18,7 @@ import { decodeReason } from "#alert/trace-reasons.ts";
 import { hash52 } from "#lib/hash.ts";
 import type { Sent } from "#ownership/contract.ts";
 import type { DeliveryContext } from "../context.ts";
-import { placeOf } from "../escalation/plan.ts";
+import { placeOf, stageDue } from "../escalation/places.ts";
 import { isUndelivered } from "../escalation/round.ts";
 
 type Alert = Pick<TracedEvent, "id" | "topic">;
@@ -113,10 +113,12 @@ export class PageRecorder {
   ): Pick<ActionDetails, "cause" | "loop" | "rota" | "step"> {
     const { clock, records, registry } = this.#context;
     const order = chain.orderAt(clock.now().ms);
-    const tried = records.logOf(alert.topic, handler)?.records.get(alert.id)?.escalation?.attempt;
-    const sent = this.#lastSent(alert, handler)?.attempt;
-    const attempt = (sent?.atMs ?? 0) > (tried?.atMs ?? 0) ? sent : tried;
-    const place = placeOf(order, handler, order.isCounted ? attempt?.stage : 0);
+    const record = records.logOf(alert.topic, handler)?.records.get(alert.id);
+    const isQueued = order.isCounted && record?.escalation?.queued !== undefined;
+    const stage = isQueued
+      ? stageDue(this.#context, record)
+      : this.#lastSent(alert, handler)?.turn?.stage;
+    const place = placeOf(order, handler, stage);
     if (place === undefined) {
       // A reassignment can page someone who is not in line now.
       const rota = registry.find(alert.topic, id)?.identity.spec?.options?.["rota"];

@@ -142,7 +142,7 @@ function responseTo(
     asked !== undefined && (recipient !== who || contactOf(asked.handler)?.who === who);
   if (needsAnswer(event) && isAsked) {
     const note = asked.note === undefined ? "" : `: “${asked.note.replace(/\s+/g, " ")}”`;
-    return { remark: `${nameOf(asked.by ?? who)} asks you to respond${note}` };
+    return { remark: `${nameOf(asked.by ?? who)} asks you to respond${note}`, isRequest: true };
   }
   if (response === undefined) return {};
   return {

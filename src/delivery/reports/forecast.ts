@@ -15,9 +15,10 @@ import { silenceStatus } from "#silences/silence.ts";
 import type { DeliveryContext } from "../context.ts";
 import { due } from "../decision/due.ts";
 import { RecordSituation } from "../decision/situation.ts";
-import { type Plan, planOf, roundStartMs, stageAttempt } from "../escalation/plan.ts";
+import { isEscalated, type Plan, planOf } from "../escalation/plan.ts";
 import type { PlanContext } from "../escalation/round.ts";
 import { lineOf, suspendWhileSilenced } from "../escalation/timers.ts";
+import type { Turn } from "../escalation/turns.ts";
 import type { ActiveHandler } from "../handlers/active-handler.ts";
 import { LogRecord } from "../log/record.ts";
 
@@ -121,6 +122,7 @@ function acksAt(acks: DeliveryContext["acks"], atMs: () => number): PlanContext[
   };
   return {
     of: (topic, id) => (expired(topic, id) ? undefined : acks.of(topic, id)),
+    ofIncident: (topic, id) => acks.ofIncident(topic, id),
     last: (topic, id) => acks.last(topic, id),
     lapsed: (topic, id) => expired(topic, id) ?? acks.lapsed(topic, id),
   };
@@ -148,10 +150,12 @@ class Future {
     this.isHypothetical = isHypothetical;
     this.situations = subjects.map((subject) => new FutureSituation(context, subject, this));
     this.#copies = new Map(this.situations.map(({ copy }) => [copy.log.id, copy]));
+    const byHandler = new Map(this.situations.map((one) => [one.copy.log.id, one]));
     this.planContext = {
+      ...context,
+      deliveryMs: (turn, dueMs) => byHandler.get(turn.handler)?.deliveryMs(turn, dueMs) ?? dueMs,
       acks: acksAt(context.acks, () => this.startMs),
-      failures: context.failures,
-      clock: { now: () => ({ ms: this.startMs, ns: 0 }) },
+      clock: { now: () => ({ ms: this.startMs, ns: 0 }), monoMs: () => context.clock.monoMs() },
       records: { logOf: (_, handler) => ({ records: { get: () => this.#copies.get(handler) } }) },
     };
   }
@@ -202,8 +206,10 @@ class FutureSituation extends RecordSituation {
     super(context, copyOf(subject.record), subject.handler);
     this.subject = subject;
     this.#future = future;
-    const isAttempted = !this.record.isNotified && this.record.escalation?.begunMs !== undefined;
-    this.#queuedMs = isAttempted ? subject.leavesAtMs(0) : 0;
+    const queued = this.record.isNotified ? undefined : this.record.escalation?.queued;
+    const isUrgent =
+      queued && planOf(context, subject.record, subject.handler).urgentStage !== undefined;
+    this.#queuedMs = queued ? subject.leavesAtMs(isUrgent ? queued.sinceMs : 0, isUrgent) : 0;
     const routed = future.isHypothetical ? undefined : subject.handler.routed;
     this.#route = routed && context.routing.routeOf(routed, this.record.topic, this.event);
   }
@@ -233,42 +239,38 @@ class FutureSituation extends RecordSituation {
       this.#atMs = Math.max(this.#atMs, atMs);
       const { reason } = due(this);
       if (reason === "silenced" || reason === "off-hours") return NEVER;
-      const { isNotified, sent } = this.record;
-      const isLaterTurn = reason === "escalation" && isNotified && sent?.attempt !== undefined;
+      const isLaterTurn = reason === "escalation" && this.plan.urgentStage !== undefined;
       if (["escalation", "worse", "repeat"].includes(reason))
         return Math.max(this.#atMs, this.subject.leavesAtMs(this.#atMs, isLaterTurn));
     }
     return undefined;
   }
 
+  /** See `EscalationFacts`. */
+  deliveryMs(turn: Turn, dueMs: number): number {
+    if (this.#queuedMs >= dueMs) return this.#queuedMs;
+    return Math.max(dueMs, this.subject.leavesAtMs(dueMs, isEscalated(turn)));
+  }
+
   /** Call for a page that does not leave before the period ends. */
   putOff(leavesAtMs: number, endMs: number): void {
     this.#queuedMs = this.#atMs < endMs && leavesAtMs !== NEVER ? leavesAtMs : 0;
+    const { escalation } = this.record;
+    if (escalation !== undefined && this.#queuedMs === 0) escalation.queued = undefined;
   }
 
   /** Returns true if the record has advanced to a later stage before `endMs`. */
   assumeSentAgain(endMs: number): boolean {
-    const stage = this.record.sent?.attempt?.stage;
+    const stage = this.record.sent?.turn?.stage;
     this.#plan = undefined;
     if (this.plan.againAtMs >= endMs || this.isOffHours || this.isInhibited) return false;
     this.#atMs = Math.max(this.#future.startMs, this.plan.againAtMs);
     this.assumeSent(this.#atMs);
-    return this.record.sent?.attempt?.stage !== stage;
+    return this.record.sent?.turn?.stage !== stage;
   }
 
   assumeSent(atMs: number): void {
     const { level, record } = this;
-    const { escalation } = record;
-    const position = this.handler.escalation?.onCall;
-    const roundMs = position ? roundStartMs(this.#future.planContext, record, position) : 0;
-    // As in `noteAttempt`, the first attempt of a round counts.
-    if (
-      escalation &&
-      (escalation.begunMs ?? -1) < roundMs &&
-      (this.isRestarted || !record.isNotified)
-    )
-      escalation.begunMs = this.#atMs;
-    if (escalation) escalation.attempt = stageAttempt(this.#future.planContext, record, this.#atMs);
     this.#queuedMs = 0;
     const sent = {
       key: record.latest.time,
@@ -277,11 +279,12 @@ class FutureSituation extends RecordSituation {
       level,
       worst: record.worstWith(level),
       atMs,
+      turn: this.plan.turnAt?.(atMs),
     };
-    record.accept(record.withAttempt(sent));
+    record.accept(sent);
   }
 
-  protected override get plan(): Plan {
+  override get plan(): Plan {
     this.#plan ??= planOf(this.#future.planContext, this.record, this.handler);
     return this.#plan;
   }

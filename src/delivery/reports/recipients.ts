@@ -134,7 +134,9 @@ function peopleOf(
     if (handler.escalation?.onCall?.id !== identity.id) return [];
     const record = Object.assign(new LogRecord(handler.log, event.id), { event, decided: event });
     startEscalation(context, record, event, nowMs);
-    return { handler, record, leavesAtMs: (dueMs: number) => dueMs + waitMs };
+    const leavesAtMs = (dueMs: number, isLaterTurn = false): number =>
+      isLaterTurn ? dueMs : dueMs + waitMs;
+    return { handler, record, leavesAtMs };
   });
   const pages = [...forecast(context, subjects, nowMs, true)]
     .map(([{ escalation, log }, atMs]) => ({

@@ -180,7 +180,7 @@ class StatusReader {
     const { groups, routed } = handler;
     const route = routed && this.#context.routing.routeOf(routed, record.topic, this.#event);
     const leavesAtMs = (dueMs: number): number =>
-      Math.max(dueMs, groups?.sendsAtMs(record, dueMs) ?? 0);
+      Math.max(dueMs, groups?.sendsAtMs(record, dueMs, unmuted.reason === "reassigned") ?? 0);
     // A reassignment is never muted.
     if (unmuted.reason === "reassigned") return leavesAtMs(this.#nowMs);
     const dueMs = firstUnmutedMs(this.#context, this.#event, route, this.#nowMs);

@@ -223,9 +223,13 @@ export class GroupFlusher {
 
   #traceUnsent({ handler, record }: GroupTarget, { others }: GroupPlan): void {
     const unsent = handler.routed?.groups?.sendsResolved ? NEVER_NOTIFIED : NOT_WANTED;
-    for (const { alert, isNews, mutedBy, state } of others) {
+    for (const { alert, isNews, isPostponed, mutedBy, state } of others) {
       const step =
-        alert.isFiring || mutedBy === NO_RECOVERIES ? mutedBy : mutedBy ? MUTED_RECOVERY : unsent;
+        alert.isFiring || isPostponed || mutedBy === NO_RECOVERIES
+          ? mutedBy
+          : mutedBy
+            ? MUTED_RECOVERY
+            : unsent;
       // The history has no recovery yet while the alert escalates.
       if (isNews && step !== undefined && state.escalating === undefined)
         this.#routeGroups.trace({ alert, state }, record.handler, step);

@@ -30,6 +30,8 @@ export interface PlannedAlert {
   /** True if the receiver lacks the alert's status, or may lack it. */
   readonly isNews: boolean;
   readonly mutedBy: Explanation | undefined;
+  /** The alert is muted, and its receiver gets its status once that ends. */
+  readonly isPostponed: boolean;
 }
 
 export interface GroupPlan {
@@ -48,6 +50,9 @@ export interface GroupPlan {
 
 /** Mutes the recovery of an alert for good. */
 export const NO_RECOVERIES = stopped("match", "the script has .noRecoveries()");
+
+/** With these flags, an alert is news whether it is firing or resolved when it is unmuted. */
+const POSTPONED = FIRING | UNSURE;
 
 type MutedState = Routable & Pick<EventState, "category">;
 
@@ -119,7 +124,7 @@ export function planOf(
     firing.some(({ alert: { hash, id, topic }, isNews }) => {
       const lapsed = acks.lapsed(topic, id);
       if (lapsed !== undefined && lapsed.ack.at.ms <= ackMs) return true;
-      if (!context.routing.reopensGroups) return false;
+      if (!context.routing.options?.reopensGroups) return false;
       // An acknowledged incident pages nobody, and a failed reopening may have left it resolved.
       return acks.of(topic, id) === undefined || (isNews && isOpen(entry.alerts.get(hash)));
     });
@@ -203,12 +208,10 @@ export function alertsOf(
     if (isOutdated && !isOpen(flags)) continue;
     if (!alert.isFiring && !isFresh && !isOpen(flags)) continue;
     const isNews = alert.isFiring ? isNewFiring(state, flags, isFresh) : flags !== RESOLVED;
-    planned.push({
-      alert,
-      state,
-      isNews,
-      mutedBy: isSilent(state) ? NO_RECOVERIES : whyMuted(alert, state, past),
-    });
+    const mutedBy = isSilent(state) ? NO_RECOVERIES : whyMuted(alert, state, past);
+    const isKept = mutedBy !== NO_RECOVERIES && !context.routing.options?.dropsMutedRecoveries;
+    const isPostponed = mutedBy !== undefined && isKept && isOpen(flags);
+    planned.push({ alert, state, isNews, mutedBy, isPostponed });
   }
   return planned;
 }
@@ -223,14 +226,15 @@ function isNewFiring({ expiry, incident }: EventState, flags: number, isFresh: b
   return flags === (FIRING | DROPPED) ? incident?.back === undefined : flags !== FIRING;
 }
 
-/** Returns the alert's new flags if its recovery is dropped, or if it has returned after that. */
+/** Returns the alert's new flags if its recovery is postponed or dropped, or if it has returned. */
 function flagsWithoutMessage(
-  { alert, isNews, mutedBy }: PlannedAlert,
+  { alert, isNews, isPostponed, mutedBy }: PlannedAlert,
   entry: GroupEntry,
 ): number | undefined {
   const flags = entry.alerts.get(alert.hash);
   if (alert.isFiring) return !isNews && flags !== FIRING ? FIRING : undefined;
   if (!isOpen(flags)) return undefined;
+  if (isPostponed) return flags === FIRING ? POSTPONED : undefined;
   // Only the message is omitted, so the alert is new when it returns.
   if (mutedBy === NO_RECOVERIES) return RESOLVED;
   return flags === FIRING ? FIRING | DROPPED : DROPPED;
@@ -246,8 +250,9 @@ export function alertsAfter(
 ): GroupEntry["alerts"] {
   const alerts = new Map<number, number>(reason === undefined ? entry.alerts : []);
   for (const { alert } of sent) alerts.set(alert.hash, alert.isFiring ? FIRING : RESOLVED);
-  for (const one of reason === undefined ? others : []) {
-    const flags = flagsWithoutMessage(one, entry);
+  for (const one of others) {
+    const omitted = one.isPostponed ? POSTPONED : undefined;
+    const flags = reason === undefined ? flagsWithoutMessage(one, entry) : omitted;
     if (flags !== undefined) alerts.set(one.alert.hash, flags);
   }
   return alerts;

@@ -40,7 +40,7 @@ import type { Log } from "#lib/log.ts";
 import type { PolicyUse } from "#oncall/directory.ts";
 import type { Period } from "../accept/past-muting.ts";
 import type { DeliveryComponents } from "../components.ts";
-import type { DeliveryContext, Routing } from "../context.ts";
+import type { DeliveryContext, RouteOptions, Routing } from "../context.ts";
 import type { ActiveHandler } from "../handlers/active-handler.ts";
 import type { HandlerManager } from "../handlers/handler-manager.ts";
 import { UNKNOWN_TAGS } from "../log/record.ts";
@@ -54,7 +54,7 @@ export interface RoutedHandlersDeps
   readonly context: DeliveryContext;
   readonly components: Pick<DeliveryComponents, "sweeper">;
   readonly handlers: Pick<HandlerManager, "check" | "set" | "remove">;
-  readonly reopensGroups: boolean;
+  readonly options: RouteOptions;
 }
 
 type Tags = AlertEvent["tags"];
@@ -76,7 +76,7 @@ export class RoutedHandlers implements Routing {
   /** When each firing alert of `inhibition` began, in data time. */
   readonly #inhibitingSince = new Map<string, number>();
   readonly turns: GroupTurns;
-  readonly reopensGroups: boolean;
+  readonly options: RouteOptions;
   readonly #deps: RoutedHandlersDeps;
   /** The files in effect, and their templates, by team. */
   #sources: ReadonlyMap<string | undefined, ConfigSource> = new Map();
@@ -96,7 +96,7 @@ export class RoutedHandlers implements Routing {
 
   constructor(deps: RoutedHandlersDeps) {
     this.#deps = deps;
-    this.reopensGroups = deps.reopensGroups;
+    this.options = deps.options;
     deps.context.routing = this;
     this.turns = new GroupTurns(deps.context, {
       history: deps.history,

@@ -236,8 +236,8 @@ function phoneText(message: Message): string {
 }
 
 /** A call begins with the level, so the title goes without it. */
-function speechOf({ hasResolved, summary, title }: Message): string {
-  return `${hasResolved ? "Already resolved\n" : ""}${title.replace(/^\w+: /, "")}\n${summary}`;
+function speechOf({ hasResolved, request = "", summary, title }: Message): string {
+  return `${hasResolved ? "Already resolved\n" : ""}${title.replace(/^\w+: /, "")}\n${request}\n${summary}`;
 }
 
 /** Truncates the message, but never the acknowledgement URL. */

@@ -2,6 +2,7 @@
 
 import type { AckClaim } from "#alert/acks/ack-url.ts";
 import { ANONYMOUS_USER } from "#alert/acks/acknowledgement.ts";
+import { levelName } from "#alert/level.ts";
 import { contactOf } from "#alert/receiver-name.ts";
 import { sparedNames, type Upcoming, upcoming, wasSent } from "#api/notification-text.ts";
 import type { AlertNotifications } from "#api/notifications.ts";
@@ -20,7 +21,7 @@ import {
   seenText,
   shownText,
 } from "#incidents/links/changes.ts";
-import type { SilenceOptions } from "#incidents/links/silencing.ts";
+import { type SilenceOptions, shownLevel } from "#incidents/links/silencing.ts";
 import type { Time } from "#lib/time.ts";
 import { listed } from "#oncall/report/format.ts";
 import { ACK_NAME_LENGTH_MAX } from "../limits.ts";
@@ -51,6 +52,8 @@ export interface ControlsContext {
   /** False if the history, which keeps the notes, is turned off. */
   readonly canNote: boolean;
   silenceOf(alert: Located): SilenceOptions;
+  /** A silence of all alerts also mutes those that join their group. */
+  readonly silencesGroup: boolean;
   /** See `reassignTargets`. */
   targetsOf(alerts: readonly FiringAlert[]): readonly string[];
 }
@@ -233,7 +236,7 @@ function reassignControl({ all }: OpenView, context: ControlsContext): Control {
 
 function silenceControl(
   { all, own }: OpenView,
-  { claim, now, silenceOf }: ControlsContext,
+  { claim, now, silenceOf, silencesGroup }: ControlsContext,
 ): Control {
   const options = all.map(silenceOf);
   const [first] = options.flatMap(({ possible }) => possible ?? []).sort((a, b) => a.ms - b.ms);
@@ -246,7 +249,12 @@ function silenceControl(
   const isShort = first.ms - now.ms < ACK_SILENCE_MS;
   const length = isShort ? `until ${at(first)}` : `for ${formatDuration(ACK_SILENCE_MS)}`;
   const hasChoice = claim.tags === undefined && all.length > own.length;
-  if (!hasChoice && undo === undefined) return [button("silence", `Silence ${length}`)];
+  const severity = levelName(shownLevel(all)).toLowerCase();
+  const scope =
+    silencesGroup && options.every(({ possible }) => possible)
+      ? `<p class="foot">Silence also mutes later alerts of this group, up to the severity ${severity}.</p>`
+      : "";
+  if (!hasChoice && undo === undefined) return [button("silence", `Silence ${length}`), scope];
   const isOwnPossible = hasChoice && own.some((alert) => silenceOf(alert).possible);
   return menu("silence", "Silence…", [
     ...(isOwnPossible ? [button("silence", `This alert, ${length}`)] : []),

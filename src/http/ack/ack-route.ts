@@ -23,7 +23,7 @@ import {
 } from "#incidents/links/ack-view.ts";
 import { type ActionResult, applyAction, reassignTargets } from "#incidents/links/changes.ts";
 import { openToken } from "#incidents/links/open-token.ts";
-import { silenceOptions } from "#incidents/links/silencing.ts";
+import { scopeOf, silenceOptions } from "#incidents/links/silencing.ts";
 import { notFound } from "../errors.ts";
 import { ACK_FORM_BYTES_MAX, ACK_NAME_LENGTH_MAX } from "../limits.ts";
 import { readBody } from "../middleware/body.ts";
@@ -126,6 +126,7 @@ async function respondToClaim(
     now: services.clock.now(),
     browser: visitor.browser,
     silenceOf: silenceOptions(services),
+    silencesGroup: view.kind === "open" && scopeOf(claim, view.all, services) !== undefined,
     targetsOf: (alerts: readonly FiringAlert[]) => reassignTargets(alerts, claim, services),
     canNote: services.actions.isEnabled,
     answers: view.kind === "open" ? await notificationsOf(view.all, services) : [],

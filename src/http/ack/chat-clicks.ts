@@ -48,7 +48,10 @@ function resultOf(
       return { kind: "done", text: acknowledgedText(result.by.map(nameOf)) };
     case "silenced": {
       const by = result.count === 0 ? "" : nameOf(who);
-      return { kind: "done", text: silencedText(by, result.until.ms, zone) };
+      const scope = result.coversGroup
+        ? " That includes later alerts of this group, unless they are more severe."
+        : "";
+      return { kind: "done", text: silencedText(by, result.until.ms, zone) + scope };
     }
     case "test":
       return { kind: "test", text: `Test confirmed by ${nameOf(who)}.` };

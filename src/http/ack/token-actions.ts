@@ -39,7 +39,12 @@ export type TokenResult =
    */
   | { readonly kind: "acknowledged"; readonly count: number; readonly by: readonly string[] }
   /** `count` is 0 if all alerts were silenced already. */
-  | { readonly kind: "silenced"; readonly count: number; readonly until: Time }
+  | {
+      readonly kind: "silenced";
+      readonly count: number;
+      readonly until: Time;
+      readonly coversGroup?: boolean;
+    }
   | { readonly kind: "refused"; readonly error: string };
 
 /** Repeating a call changes nothing. Rejects with `StorageError`. */

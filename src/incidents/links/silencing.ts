@@ -4,6 +4,7 @@
  */
 
 import type { AckClaim } from "#alert/acks/ack-url.ts";
+import { FIRING_LEVELS, type Level, levelName, OK } from "#alert/level.ts";
 import { routeOfLink } from "#alertmanager/group-link.ts";
 import { groupScope } from "#alertmanager/group-scope.ts";
 import type { RouteReads } from "#alertmanager/incident-group.ts";
@@ -58,7 +59,12 @@ export function silenceOptions({
 const subjectOf = ({ topic, state }: Located): Matchable => ({ tags: {}, ...state, topic });
 
 export type Silencing =
-  | { readonly kind: "done"; readonly count: number; readonly until: Time }
+  | {
+      readonly kind: "done";
+      readonly count: number;
+      readonly until: Time;
+      readonly coversGroup: boolean;
+    }
   /** The alerts are silenced already, or their time is used up. */
   | { readonly kind: "unchanged" }
   | { readonly kind: "refused"; readonly error: string };
@@ -99,11 +105,22 @@ export async function silenceAlerts(
     ),
   );
   const refusal = edits.find((edit) => edit.kind === "refused");
-  return refusal ?? { kind: "done", count: wanted.length, until };
+  return refusal ?? { kind: "done", count: wanted.length, until, coversGroup: lists[0] === scope };
 }
 
-/** Returns the matchers of the link's route group, which also mute the alerts that join it later. */
-function scopeOf(
+/** The highest level of the later alerts that a group's silence mutes. */
+export function shownLevel(alerts: readonly Located[]): Level {
+  return alerts.reduce<Level>(
+    (worst, { state }) => (state.level > worst ? state.level : worst),
+    OK,
+  );
+}
+
+/**
+ * Returns the matchers of the link's route group. They also mute the alerts that join it later,
+ * unless those are more severe than the ones that were shown.
+ */
+export function scopeOf(
   { tags }: AckClaim,
   alerts: readonly Located[],
   { routes }: Runtime & RouteReads,
@@ -115,5 +132,14 @@ function scopeOf(
     .filter((labels) => labels !== undefined);
   if (!root || !route || !first || route.groupBy === "all") return undefined;
   const scope = groupScope(root, route, [first, ...others]);
-  return scope.length > 0 && scope.length <= SILENCE_MATCHERS_MAX ? scope : undefined;
+  const notWorse = FIRING_LEVELS.filter((level) => level > shownLevel(alerts)).map(
+    (level): Matcher => ({
+      name: "level",
+      value: levelName(level),
+      isEqual: false,
+      isRegex: false,
+    }),
+  );
+  const matchers = [...scope, ...notWorse];
+  return scope.length > 0 && matchers.length <= SILENCE_MATCHERS_MAX ? matchers : undefined;
 }

@@ -1,6 +1,6 @@
 /** The wire and disk form of a notification log entry. */
 
-import { Type } from "@sinclair/typebox";
+import { type Static, Type } from "@sinclair/typebox";
 import { BEFORE_ALL } from "#alert/event.ts";
 import { type Level, OK } from "#alert/level.ts";
 import { LevelSchema } from "#alert/schemas.ts";
@@ -8,20 +8,20 @@ import { Count, convert, decoder, listOf, nullable, Text, tuple } from "#lib/dec
 import type { Time } from "#lib/time.ts";
 import type { Wire } from "#lib/wire-type.ts";
 import { encodeStamp, PositionSchema } from "../calls/alert-payloads.ts";
-import type { LogEntry } from "../contract.ts";
+import type { LogEntry, SentTurn } from "../contract.ts";
 
 /** Later versions may append items, which this one ignores. */
 const ITEMS_MAX = 16;
 
 /**
  * Encodes an entry as `[decided]` or `[decided, key, event, atMs, receiver, groupLevel?, follows?,
- * messageId?, attempt?]`. The level field of `key` carries the worst level.
+ * messageId?, attempt?, turn?]`. The level field of `key` carries the worst level.
  */
 export function encodeLogEntry({ decided, sent }: LogEntry): Wire<typeof LogEntrySchema> {
   const first = stampAt(decided.time, decided.level);
   if (sent === undefined) return [first];
-  const { attempt, groupLevel, follows, key, level, messageId, receiver, time, worst } = sent;
-  const atMs = Math.max(0, Math.round(sent.atMs));
+  const { groupLevel, follows, key, level, messageId, receiver, time, turn, worst } = sent;
+  const atMs = whole(sent.atMs);
   const items: Wire<typeof WithSent>[number][] = [
     first,
     stampAt(key, worst),
@@ -30,13 +30,48 @@ export function encodeLogEntry({ decided, sent }: LogEntry): Wire<typeof LogEntr
     receiver,
   ];
   // Older releases reject null in place of `follows`, and `BEFORE_ALL` means the same to them.
-  if (messageId !== undefined || attempt !== undefined) {
+  if (messageId !== undefined || turn !== undefined) {
     items.push(groupLevel ?? null, stampAt(follows ?? BEFORE_ALL, OK), messageId ?? "");
-    if (attempt !== undefined) items.push([attempt.stage, Math.max(0, Math.round(attempt.atMs))]);
+    if (turn !== undefined) items.push(...encodeTurn(turn));
   } else if (follows !== undefined) items.push(groupLevel ?? null, stampAt(follows, OK));
   else if (groupLevel !== undefined) items.push(groupLevel);
   return items;
 }
+
+/** Release 1.6.0 rejects null in place of `attempt`, so this names a stage that cannot exist. */
+const NO_ATTEMPT = [10, 0];
+
+/** Returns the items `attempt`, which release 1.6.0 reads too, and `turn`. */
+function encodeTurn({ firstMs, ongoing, roundMs, stage }: SentTurn): number[][] {
+  const turn = [whole(roundMs), whole(firstMs)];
+  if (ongoing !== undefined) turn.push(whole(ongoing.firstMs));
+  if (ongoing?.stage !== undefined) turn.push(ongoing.stage);
+  return [stage === undefined ? NO_ATTEMPT : [stage, whole(firstMs)], turn];
+}
+
+const Attempt = tuple({ stage: Count, atMs: Count });
+
+const Turn = tuple(
+  {
+    roundMs: Count,
+    firstMs: Count,
+    ongoingMs: Type.Optional(Count),
+    ongoingStage: Type.Optional(Count),
+  },
+  ITEMS_MAX,
+);
+
+function decodeTurn(
+  attempt: Static<typeof Attempt> | undefined,
+  turn: Static<typeof Turn> | undefined,
+): { readonly turn?: SentTurn } {
+  const { roundMs = 0, firstMs = attempt?.atMs, ongoingMs, ongoingStage } = turn ?? {};
+  if (!firstMs) return {};
+  const ongoing = ongoingMs === undefined ? undefined : { firstMs: ongoingMs, stage: ongoingStage };
+  return { turn: { roundMs, firstMs, stage: attempt?.atMs ? attempt.stage : undefined, ongoing } };
+}
+
+const whole = (ms: number): number => Math.max(0, Math.round(ms));
 
 function stampAt({ ms, ns }: Time, level: Level) {
   return encodeStamp({ ms, ns, level });
@@ -55,11 +90,12 @@ const WithSent = convert(
       groupLevel: Type.Optional(nullable(LevelSchema)),
       follows: Type.Optional(PositionSchema),
       messageId: Type.Optional(Text),
-      attempt: Type.Optional(tuple({ stage: Count, atMs: Count })),
+      attempt: Type.Optional(Attempt),
+      turn: Type.Optional(Turn),
     },
     ITEMS_MAX,
   ),
-  ({ decided, key, event, groupLevel, follows, messageId, attempt, ...rest }): LogEntry => ({
+  ({ decided, key, event, groupLevel, follows, messageId, attempt, turn, ...rest }): LogEntry => ({
     decided,
     sent: {
       ...event,
@@ -71,7 +107,7 @@ const WithSent = convert(
         ? {}
         : { follows: follows.time }),
       ...(messageId ? { messageId } : {}),
-      ...(attempt && { attempt }),
+      ...decodeTurn(attempt, turn),
     },
   }),
 );

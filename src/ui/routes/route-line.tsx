@@ -2,6 +2,7 @@
 
 import type { AlertRoute, AlertRoutes } from "#api/alert-routes.ts";
 import type { RouteFile } from "#api/route-editor.ts";
+import { rotaTimers } from "#api/route-timers.ts";
 import { spellDuration } from "#lib/formats/readable.ts";
 import { formatLabels } from "#matchers/label-text.ts";
 import { StatusIcon, type StatusIconName } from "../components/level-icon.tsx";
@@ -94,6 +95,9 @@ function RouteLine({ one, at, depth, editor, route }: Props) {
           {spellDuration(one["group-wait"])}, interval {spellDuration(one["group-interval"])},
           repeat {spellDuration(one["repeat-interval"])}.
         </small>
+        {rotaTimers(one).map((line) => (
+          <small key={line}>{line}.</small>
+        ))}
         {result === "rejected" && (
           <small>Fails {escapeHidden(one["failed-matchers"]?.join(", ") ?? "")}</small>
         )}

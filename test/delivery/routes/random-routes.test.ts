@@ -41,7 +41,9 @@ function play(site: RoutedCluster, steps: readonly Step[], between = (): void =>
 
 function sentFor(seed: number, members: number): string[] {
   const scenario = scenarioOf(seed);
-  const site = new RoutedCluster(members, configOf([scenario], HOOKS), seed);
+  const site = new RoutedCluster(members, configOf([scenario], HOOKS), seed, 0, [], {
+    isAlertmanager: true,
+  });
   play(site, scenario.steps);
   return site.received
     .filter(({ ms, to }) => ms < SLOTS * SLOT_MS && to.includes("webhook"))

@@ -266,10 +266,10 @@ receivers:
     site.rota(["phone"]);
     for (const second of [1, 3, 5, 7])
       site.at(second).raise("db", `h${second}`, CRITICAL, {}, "disk");
-    expect(pagesOf(site.at(40)).map((page) => page.split(" ")[0])).toEqual(["11", "14", "26"]);
+    expect(pagesOf(site.at(40)).map((page) => page.split(" ")[0])).toEqual(["11", "23", "36"]);
   });
 
-  test("an escalated page counts the whole group, and calls no alert new", () => {
+  test("one escalated page has the whole group, and calls no alert new", () => {
     const pager = "rota_configs: [{rota: ops, next: 2m, group: true}]";
     const site = start(file({ route: `group_by: [alertname], ${BY_SEVERITY}`, pager }));
     site.rota(["anna", "phone"]);
@@ -283,25 +283,43 @@ receivers:
     raise(180, "c", OK);
     const messages = site.at(400).received.filter(({ to }) => to === "phone");
     expect(messages.map(({ message }) => [message.title, message.summary])).toEqual([
-      ["Critical: disk on 3 hosts", expect.stringMatching(/^Escalated: .*a/)],
-      ["Critical: disk on 3 hosts", expect.stringMatching(/^Escalated: .*b/)],
-      ["Resolved: disk on 2 hosts", expect.any(String)],
+      ["Critical: disk on 3 hosts", expect.stringMatching(/^([abc] is CRITICAL\n?){3}$/)],
+      ["Resolved: disk on 3 hosts", expect.any(String)],
     ]);
   });
 
-  test("a recovery does not count the alerts that have yet to reach the person", () => {
+  test("a recovery does not end an incident whose other alerts have yet to reach the person", () => {
     const pager = "rota_configs: [{rota: ops, next: 2m, group: true}]";
     const site = start(file({ route: `group_by: [alertname], ${BY_SEVERITY}`, pager }));
     site.rota(["anna", "phone"]);
     site.at(1).raise("db", "a", CRITICAL, { host: "a" });
-    site.at(100).raise("db", "b", CRITICAL, { host: "b" });
-    site.at(135).raise("db", "a", OK, { host: "a" });
+    site.at(133).raise("db", "b", CRITICAL, { host: "b" });
+    site.at(150).raise("db", "a", OK, { host: "a" });
     const messages = site.at(200).received.filter(({ to }) => to === "phone");
     expect(messages.map(({ message }) => message.title)).toEqual([
-      "Critical: db on 2 hosts",
-      "Resolved: db on a",
+      "Critical: db on a",
+      "Critical: db on b",
     ]);
   });
+
+  test.each(["silenced", "acknowledged"])(
+    "a recovery does not page about another alert that is %s",
+    (how) => {
+      const pager = "rota_configs: [{rota: ops, next: 2m, group: true}]";
+      const site = start(file({ route: `group_by: [alertname], ${BY_SEVERITY}`, pager }));
+      site.rota(["anna", "phone"]);
+      site.at(1).raise("db", "a", CRITICAL, { host: "a" });
+      site.at(133).raise("db", "b", CRITICAL, { host: "b" });
+      if (how === "silenced") site.at(145).silence([{ name: "host", value: "b" }]);
+      else site.at(145).acknowledge("db", "b");
+      site.at(150).raise("db", "a", OK, { host: "a" });
+      const messages = site.at(400).received.filter(({ to }) => to === "phone");
+      expect(messages.map(({ message }) => message.title)).toEqual([
+        "Critical: db on a",
+        "Resolved: db on a",
+      ]);
+    },
+  );
 
   /** The messages to a person, after a backlog of levels at these ages in minutes. */
   function afterBacklog(levels, more = {}, pager = "rota_configs: [{rota: ops, group: true}]") {
@@ -377,7 +395,7 @@ receivers:
       [
         expect.stringMatching(/^phone Critical: db on a, /),
         expect.stringMatching(/^phone Critical: db on 2 hosts, New: /),
-        expect.stringMatching(/^home-phone Critical: db on 2 hosts, Escalated: /),
+        expect.stringMatching(/^home-phone Critical: db on 2 hosts, ([ab] is CRITICAL\n?){2}$/),
       ],
     );
   });

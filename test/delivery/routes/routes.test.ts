@@ -203,14 +203,36 @@ test("a notification that the receiver rejects is retried with a backoff until i
   expect(site.at(1200).received).toHaveLength(attempts + 1);
 });
 
-test("a recovery under a silence is dropped, and the alert's next firing is sent", () => {
-  const site = new RoutedCluster(1, file({ route: "routes: [{repeat_interval: 4h}]" }));
+test.each([
+  ["is sent when it ends", false, 110, ["70 team -a", "120 team +a"]],
+  [
+    "is dropped by Alertmanager, whose next firing is new after five minutes",
+    true,
+    600,
+    ["610 team +a"],
+  ],
+])("a recovery under a silence %s", (_, isAlertmanager, second, later) => {
+  const routes = file({ route: "routes: [{repeat_interval: 4h}]" });
+  const site = new RoutedCluster(1, routes, 1, 0, [], { isAlertmanager });
   site.fire(a);
   const id = site.at(15).silence([{ name: "alertname", value: "a" }]);
   site.at(20).resolve(a);
   site.at(50).expire(id);
-  site.at(600).fire(a);
-  expect(site.at(700).lines()).toEqual(["10 team +a", "610 team +a"]);
+  site.at(second).fire(a);
+  expect(site.at(700).lines()).toEqual(["10 team +a", ...later]);
+});
+
+test.each([
+  ["that keeps firing is not repeated", false, []],
+  ["that resolves and fires again is sent", true, ["100 team +a"]],
+])("after a silence, an alert %s", (_, resolves, later) => {
+  const site = new RoutedCluster(1, file({ route: "routes: [{repeat_interval: 4h}]" }));
+  site.fire(a);
+  const id = site.at(15).silence([{ name: "alertname", value: "a" }]);
+  if (resolves) site.at(20).resolve(a);
+  site.at(60).fire(a);
+  site.at(80).expire(id);
+  expect(site.at(700).lines()).toEqual(["10 team +a", ...later]);
 });
 
 test("a group is repeated until all of its alerts are acknowledged", () => {

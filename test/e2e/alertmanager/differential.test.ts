@@ -4,11 +4,10 @@
  */
 
 import { expect, test } from "bun:test";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { freePort, until } from "#scripts/lab/lab.ts";
-import { startLone } from "#scripts/lab/lone-daemon.ts";
+import { BINARY, freePort } from "#scripts/lab/lab.ts";
 import { missingProgram, startServer } from "#scripts/lab/real-server.ts";
 import {
   configOf,
@@ -139,28 +138,29 @@ async function runBoth(
   stack.defer(theirs.close);
   const directory = mkdtempSync(join(tmpdir(), "differential-"));
   stack.defer(() => rmSync(directory, { recursive: true }));
-  writeFiles(directory, scenarios, ours.url);
-  const sections = `[load]\n  enabled = true\n  dir = ${JSON.stringify(directory)}\n`;
-  const daemon = await startLone({ directory: join(directory, "daemon"), sections });
-  stack.defer(daemon.close);
-  await until("the file is loaded", () =>
-    daemon.log().includes("finished reading the load directory"),
-  );
-  expect(daemon.log()).not.toContain("failed to load");
-  const address = `127.0.0.1:${await freePort("127.0.0.1")}`;
-  const real = await startServer(
-    program,
-    (own) => [
-      `--config.file=${writeFiles(own, scenarios, theirs.url)}`,
-      `--storage.path=${own}`,
-      `--web.listen-address=${address}`,
-      "--cluster.listen-address=",
-    ],
-    async () => (await fetch(`http://${address}/-/ready`).catch(() => undefined))?.ok === true,
-  );
-  stack.defer(real.close);
+  // Only under this name does the daemon keep all of Alertmanager's behaviour.
+  symlinkSync(BINARY, join(directory, "alertmanager"));
+  const start = async (executable: string, receiver: string): Promise<string> => {
+    const address = `127.0.0.1:${await freePort("127.0.0.1")}`;
+    const server = await startServer(
+      executable,
+      (own) => [
+        `--config.file=${writeFiles(own, scenarios, receiver)}`,
+        `--storage.path=${join(own, "data")}`,
+        `--web.listen-address=${address}`,
+        "--cluster.listen-address=",
+      ],
+      async () => (await fetch(`http://${address}/-/ready`).catch(() => undefined))?.ok === true,
+    );
+    stack.defer(server.close);
+    return `http://${address}`;
+  };
+  const urls = [
+    await start(join(directory, "alertmanager"), ours.url),
+    await start(program, theirs.url),
+  ];
   startMs = Date.now() + 200;
-  await Promise.all([daemon.url, `http://${address}`].map((url) => play(url, scenarios, startMs)));
+  await Promise.all(urls.map((url) => play(url, scenarios, startMs)));
   return { ours: ours.sent, theirs: theirs.sent };
 }
 

@@ -47,7 +47,12 @@ test.each([true, false])("the actor acknowledges the token's group (short: %p)",
 test("a token silences only its own alerts, and only once", async () => {
   const { act, group, silences, alerts } = await opened();
   const until = { ms: alerts.clock.now().ms + 2 * HOUR_MS, ns: 0 };
-  expect(await act(group, "silence")).toEqual({ kind: "silenced", count: 2, until });
+  expect(await act(group, "silence")).toEqual({
+    kind: "silenced",
+    count: 2,
+    until,
+    coversGroup: false,
+  });
   expect(await act(group, "silence")).toEqual({ kind: "silenced", count: 0, until });
   const muted = ["db1", "db2", "web1"].map((id) => silences.matching(event({ id })).length);
   expect(muted).toEqual([1, 1, 0]);

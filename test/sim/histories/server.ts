@@ -31,6 +31,9 @@ export interface ServerDeps {
   readonly moreKinds?: readonly HandlerKind[];
   /** A whole configuration. The member then queries its sources, and monitors itself. */
   readonly config?: DaemonConfig;
+  /** False leaves out the self-monitoring that `config` implies. */
+  readonly isMonitored?: boolean;
+  readonly isAlertmanager?: boolean;
   readonly settings?: Partial<ClusterSettings>;
   /** The databases that Kafka feeds. */
   readonly partitioned?: readonly Dbrp[];
@@ -76,6 +79,7 @@ export class Server implements Program {
       hostname: `m${member.index}`,
       membership,
       rpc: membership.rpc,
+      isAlertmanager: deps.isAlertmanager,
       settings: deps.settings,
       leave: (handOver) => membership.leave(handOver),
       canConnect: deps.canConnect,
@@ -95,7 +99,7 @@ export class Server implements Program {
     this.cluster = { ...features, ...features.delivery, rpc: membership.rpc };
     membership.open(registry);
     void startTasks(features).then(() => {
-      if (deps.config !== undefined) this.monitoring = this.#wired.monitor();
+      if (deps.isMonitored ?? deps.config !== undefined) this.monitoring = this.#wired.monitor();
       this.isReady = true;
     });
   }

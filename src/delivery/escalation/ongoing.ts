@@ -1,0 +1,186 @@
+/**
+ * Finds how far an *ongoing* incident has escalated. Such an incident outlasts its alerts: it is a
+ * route's group whose hosts change, or an event with `.noRecoveries()` that keeps recurring.
+ *
+ * Each page stores its method's progress in the incident (`SentTurn.ongoing`), and the page of the
+ * next alert copies it. The progress therefore needs no record of its own.
+ */
+
+import type { EscalationOrder } from "#alert/escalation-policy.ts";
+import { hasNoRecoveries } from "#alert/event.ts";
+import { CRITICAL, OK } from "#alert/level.ts";
+import type { FirstPage } from "#ownership/contract.ts";
+import type { NotificationGroup } from "../grouping/notification-group.ts";
+import { RECONCILE_TICK_MS } from "../limits.ts";
+import type { LogRecord } from "../log/record.ts";
+import { type PlanContext, pageOf } from "./round.ts";
+import { stageIndexOf } from "./stage-ids.ts";
+
+export interface Ongoing {
+  /** The furthest page of each record's contact method. */
+  readonly pages: ReadonlyMap<LogRecord, FirstPage>;
+  /** The method has only recoveries left to send, which would tell it that the incident is over. */
+  readonly isEnding: boolean;
+}
+
+/** What one contact method has got about a group. */
+interface GroupProgress {
+  /** The furthest page among the alerts that still escalate, or that have only just resolved. */
+  open: FirstPage | undefined;
+  /** The newest page among the alerts that are muted or have become less severe. */
+  paused: FirstPage | undefined;
+  hasFiring: boolean;
+  /** The last handoff or acknowledgement. Progress that was copied before it does not count. */
+  readonly sinceMs: number;
+}
+
+/** `records` are those of `own`'s alert, and `roundMs` is the start of its round. */
+export function ongoingOf(
+  context: PlanContext,
+  own: LogRecord,
+  {
+    order,
+    records,
+    roundMs,
+  }: { order: EscalationOrder; records: readonly LogRecord[]; roundMs: number },
+): Ongoing | undefined {
+  const recurs = own.event !== undefined && hasNoRecoveries(own.event);
+  const groups = groupsOf(context, own, records, order);
+  if (!recurs && groups.size === 0) return undefined;
+  const pages = new Map<LogRecord, FirstPage>();
+  const add = (record: LogRecord, page: FirstPage | undefined): void => {
+    const further = furtherOf(order, pages.get(record), page);
+    if (further !== undefined) pages.set(record, further);
+  };
+  if (recurs) {
+    // Whoever has not been paged keeps their timer when the event recurs. See `followRefiring`.
+    const beganMs = Math.min(...records.flatMap(({ escalation }) => escalation?.sinceMs ?? []));
+    for (const record of records)
+      add(record, storedSince(order, record, Math.max(roundMs, beganMs)));
+  }
+  let beganMs = Number.POSITIVE_INFINITY;
+  for (const { open } of groups.values()) beganMs = Math.min(beganMs, open?.firstMs ?? beganMs);
+  for (const record of records) {
+    const { open, paused, sinceMs = 0 } = groups.get(record) ?? {};
+    add(record, open);
+    if (paused !== undefined && paused.firstMs >= beganMs) add(record, paused);
+    // The cached progress may lack the alert's own page.
+    const page = pageOf(context, record, roundMs);
+    add(record, page);
+    if (page !== undefined && record.isNotified) add(record, storedSince(order, record, sinceMs));
+  }
+  return { pages, isEnding: pages.has(own) && groups.get(own)?.hasFiring === false };
+}
+
+function groupsOf(
+  context: PlanContext,
+  own: LogRecord,
+  records: readonly LogRecord[],
+  order: EscalationOrder,
+): ReadonlyMap<LogRecord, GroupProgress> {
+  const found = new Map<LogRecord, GroupProgress>();
+  if (own.log.handler?.routed?.pages === undefined) return found;
+  // Only a method that the alert has reached knows its group without routing it again.
+  const tracked = records.find((one) => one.log.handler?.groups?.groupOf(one)) ?? own;
+  const key = tracked.log.handler?.groups?.keyOf(tracked);
+  if (key === undefined) return found;
+  for (const record of records) {
+    const group = record.log.handler?.groups?.find(key);
+    if (group?.hasOpenAlerts) found.set(record, cachedProgress(context, group, order));
+  }
+  return found;
+}
+
+interface Cached {
+  /** Monotonic, ms. */
+  readonly atMs: number;
+  readonly version: number;
+  readonly progress: GroupProgress;
+}
+
+const cache = new WeakMap<EscalationOrder, WeakMap<NotificationGroup, Cached>>();
+
+/** A changing group is read again once a millisecond has passed for this many of its alerts. */
+const ALERTS_READ_PER_MS = 20;
+
+/** Reading a group for each of its alerts would take quadratic time. */
+function cachedProgress(
+  context: PlanContext,
+  group: NotificationGroup,
+  order: EscalationOrder,
+): GroupProgress {
+  const atMs = context.clock.monoMs();
+  const { size, version } = group;
+  // Each shift has its own order, and a forecast asks about later shifts too.
+  const groups = cache.getOrInsertComputed(order, () => new WeakMap());
+  const known = groups.get(group);
+  const validMs =
+    known?.version === version ? RECONCILE_TICK_MS : Math.floor(size / ALERTS_READ_PER_MS);
+  const isValid = known !== undefined && atMs - known.atMs < validMs;
+  if (isValid && known.progress.hasFiring === group.hasFiringAlerts) return known.progress;
+  const progress = readProgress(context, group, order);
+  groups.set(group, { atMs, version, progress });
+  return progress;
+}
+
+function readProgress(
+  context: PlanContext,
+  group: NotificationGroup,
+  order: EscalationOrder,
+): GroupProgress {
+  const { acks } = context;
+  const records = group.records();
+  const answeredMs = ({ id, topic }: LogRecord): number => acks.ofIncident(topic, id)?.at.ms ?? 0;
+  const sinceMs = records.reduce((ms, one) => Math.max(ms, answeredMs(one)), order.sinceMs);
+  const hasFiring = group.hasFiringAlerts;
+  const progress: GroupProgress = { open: undefined, paused: undefined, hasFiring, sinceMs };
+  for (const record of records) {
+    const { id, isNotified, topic } = record;
+    const isAnswered = answeredMs(record) > 0 && acks.lapsed(topic, id) === undefined;
+    if (!isNotified || isAnswered) continue;
+    const own = pageOf(context, record, Math.max(order.sinceMs, answeredMs(record)));
+    const page = own && furtherOf(order, own, storedSince(order, record, sinceMs));
+    if (page === undefined || furtherOf(order, progress.open, page) !== page) continue;
+    if (!isPaused(context, record)) progress.open = page;
+    else if (page.firstMs > (progress.paused?.firstMs ?? 0)) progress.paused = page;
+  }
+  return progress;
+}
+
+/** True if the alert does not escalate now, or did not when it resolved. */
+function isPaused(context: PlanContext, record: LogRecord): boolean {
+  const { clock, inhibition, routing, silences, topics } = context;
+  const { deferredAtMs, event, id, latest, sentLevel, topic } = record;
+  if (event?.level !== latest.level) return true;
+  if (event.level === OK) {
+    const { leftCritical, leftWarning } = topics.event(topic, id)?.incident ?? {};
+    if (deferredAtMs > 0 || (sentLevel === CRITICAL ? leftCritical : leftWarning)) return true;
+  }
+  const firing = { ...event, level: event.level || sentLevel };
+  if (silences.covering(firing, clock.now()) !== undefined) return true;
+  return inhibition.inhibits(firing) || routing.inhibitorOf(topic, firing) !== undefined;
+}
+
+/** Returns the furthest of the pages that the record stores, if it is not older than `sinceMs`. */
+function storedSince(
+  order: EscalationOrder,
+  { sent }: LogRecord,
+  sinceMs: number,
+): FirstPage | undefined {
+  const recent = (page: FirstPage | undefined) =>
+    page && page.firstMs >= sinceMs ? page : undefined;
+  return furtherOf(order, recent(sent?.turn), recent(sent?.turn?.ongoing));
+}
+
+/** Returns the page of the later stage, or else the earlier page. */
+function furtherOf(
+  { stages }: EscalationOrder,
+  a: FirstPage | undefined,
+  b: FirstPage | undefined,
+): FirstPage | undefined {
+  if (a === undefined || b === undefined) return a ?? b;
+  const indexOf = ({ stage }: FirstPage): number =>
+    stage === undefined ? 0 : stageIndexOf(stages, stage);
+  const ahead = a.stage === b.stage ? 0 : indexOf(b) - indexOf(a);
+  return ahead > 0 || (ahead === 0 && b.firstMs < a.firstMs) ? b : a;
+}

@@ -1,0 +1,72 @@
+/** Describes a contact method's place in an escalation, for messages and the history. */
+
+import type { EscalationOrder, EscalationStep, OnCallPosition } from "#alert/escalation-policy.ts";
+import type { PassedPerson } from "#alert/handler.ts";
+import { AT_ONCE, type LogRecord } from "../log/record.ts";
+import { isAssigneeOnDuty, planOf } from "./plan.ts";
+import { isUndelivered, type PlanContext, pageOf, roundStartMs } from "./round.ts";
+import { stageIndexOf } from "./stage-ids.ts";
+
+/** Returns the ID of the stage for which a page would be sent now. */
+export function stageDue(context: PlanContext, record: LogRecord): number | undefined {
+  const { handler } = record.log;
+  return handler && planOf(context, record, handler).turnAt?.(context.clock.now().ms).stage;
+}
+
+/** Returns the people ahead of the record's contact method who were tried in this round. */
+export function passedOver(
+  context: PlanContext,
+  record: LogRecord,
+  position: OnCallPosition,
+): readonly PassedPerson[] {
+  const { id, log, topic } = record;
+  const order = position.chain.orderAt(context.clock.now().ms);
+  const roundMs = roundStartMs(context, record, order);
+  const hasPage = (one: LogRecord): boolean =>
+    one.isNotified && pageOf(context, one, roundMs) !== undefined && !isUndelivered(context, one);
+  const steps = placeOf(order, log.id, stageDue(context, record))?.ahead ?? [];
+  const passed = steps.flatMap(({ isStandby, methods, person }) => {
+    const records = methods.map(({ handler }) =>
+      context.records.logOf(topic, handler)?.records.get(id),
+    );
+    const wasReached = records.some((one) => one && hasPage(one) && !one.hasSendFailed);
+    const hasFailed = !isStandby && records.some((one) => one && isFailing(context, one));
+    return person !== undefined && (wasReached || hasFailed) ? { person, wasReached } : [];
+  });
+  const byPerson = new Map(passed.map((one) => [one.person, one]));
+  const ahead = [...byPerson.values()].filter(({ person }) => person !== position.person);
+  // Whoever has acknowledged gets an alert first when it returns, whatever their place.
+  return record.escalation?.sinceMs === AT_ONCE && isAssigneeOnDuty(context, record, position)
+    ? ahead.filter(({ wasReached }) => wasReached)
+    : ahead;
+}
+
+function isFailing(context: PlanContext, record: LogRecord): boolean {
+  const isRetried = record.knownProgress?.retry !== undefined;
+  return isRetried || record.hasSendFailed || isUndelivered(context, record);
+}
+
+/** Finds a contact method's first place in the stages, from the one with `stageId` on. */
+export function placeOf({ isCounted, stages }: EscalationOrder, handler: string, stageId?: number) {
+  const fromStage = isCounted && stageId !== undefined ? stageIndexOf(stages, stageId) : 0;
+  const isOwn = ({ methods }: EscalationStep) => methods.some((one) => one.handler === handler);
+  const at = stages.findIndex(({ lanes }, i) => i >= fromStage && lanes.flat().some(isOwn));
+  const stage = stages[at];
+  const lane = stage?.lanes.find((one) => one.some(isOwn));
+  if (stage === undefined || lane === undefined) return undefined;
+  // Those who are paged at the same time, in another lane or in a step without a wait, are not ahead.
+  const waited = stages
+    .slice(0, at)
+    .findLastIndex(({ lanes, waitMs }) => lanes.length > 0 && waitMs !== 0);
+  const earlier = stages.slice(0, waited + 1).flatMap(({ lanes }) => lanes.flat());
+  const ahead = [...earlier, ...lane.slice(0, lane.findIndex(isOwn))];
+  const { isFallback, loop, step } = stage;
+  return {
+    ahead,
+    isFallback,
+    isFirst: lane.findIndex(isOwn) === 0,
+    loop,
+    rota: lane[0]?.rota,
+    step,
+  };
+}

@@ -1,0 +1,258 @@
+/**
+ * Computes when each contact method of an escalation is due. This pure function decides the rules
+ * "Escalate" and "Give time" of docs/on-call.md, for sending, forecasts and traces alike.
+ *
+ * Times are wall-clock milliseconds, and `Infinity` means never.
+ */
+
+import type { EscalationStep, StepMethod } from "#alert/escalation-policy.ts";
+import type { Level } from "#alert/level.ts";
+import { CONTACT_FAILING_MS, PAGE_OVERDUE_MS } from "../limits.ts";
+import { type Stage, stageIdOf } from "./stage-ids.ts";
+
+const NEVER = Number.POSITIVE_INFINITY;
+
+/** The first page that a contact method has accepted in its furthest stage. */
+export interface Page {
+  readonly firstMs: number;
+  /** The stage's index, or -1 if it was removed. Absent for a page outside of any stage. */
+  readonly stageIndex: number | undefined;
+}
+
+/** What has happened at one contact method. */
+export interface MethodFacts {
+  readonly page: Page | undefined;
+  /** The provider has reported that the page did not arrive. */
+  readonly isUndelivered: boolean;
+  /** Set while the method's requests fail. */
+  readonly failure: { readonly sinceMs: number; readonly isRefused: boolean } | undefined;
+  /** When a queued page should leave, or `Infinity` if none is queued. */
+  readonly leavesAtMs: number;
+}
+
+export interface EscalationFacts {
+  readonly stages: readonly Stage[];
+  /** See `EscalationOrder`. */
+  readonly isCounted: boolean;
+  /** When the first stage is due. */
+  readonly startMs: number;
+  readonly level: Level;
+  readonly nowMs: number;
+  /** By handler ID. */
+  readonly methods: ReadonlyMap<string, MethodFacts>;
+  /** For a forecast: returns when a page that becomes due at `dueMs` will be delivered. */
+  readonly deliveryMs?: ((turn: Turn, dueMs: number) => number) | undefined;
+}
+
+/**
+ * - `first`: nobody comes before this method.
+ * - `unanswered`: those before it have had their wait.
+ * - `unreachable`: the method before it has failed.
+ * - `other-levels`: the method is not used for this level, and so is never due.
+ */
+export type TurnReason = "first" | "unanswered" | "unreachable" | "other-levels";
+
+/** The point at which an escalation reaches a contact method. */
+export interface Turn {
+  readonly handler: string;
+  readonly stageId: number;
+  readonly atMs: number;
+  readonly reason: TurnReason;
+  readonly isSent: boolean;
+}
+
+export interface Turns {
+  /** In the order of the stages. */
+  readonly turns: readonly Turn[];
+  /** When a failing method will be passed over. */
+  readonly changesAtMs: number;
+}
+
+export function turnsDue(facts: EscalationFacts): Turns {
+  const walk = new Walk(facts);
+  const pages = [...facts.methods.values()].flatMap(({ page }) => page ?? []);
+  let next: Start = { atMs: facts.startMs, reason: "first" };
+  // After an edit, stages can have begun out of order. Each of them still gets its wait.
+  let allWaitedMs = 0;
+  for (const [index, stage] of facts.stages.entries()) {
+    const begunMs = firstPageFrom(index, pages);
+    const atMs =
+      begunMs === NEVER ? Math.max(next.atMs, allWaitedMs) : Math.min(next.atMs, begunMs);
+    next = walk.stage(stage, index, { atMs, reason: next.reason });
+    allWaitedMs = Math.max(allWaitedMs, next.atMs);
+  }
+  return walk;
+}
+
+export function isForLevel({ levels }: StepMethod, level: Level): boolean {
+  return levels?.includes(level) !== false;
+}
+
+/**
+ * Returns the time of the first page in this stage or a later one. A page that is older than one of
+ * an earlier stage does not count, because an edit has moved its stage.
+ */
+function firstPageFrom(index: number, pages: readonly Page[]): number {
+  let [earlierMs, firstMs] = [0, NEVER];
+  for (const page of pages)
+    if ((page.stageIndex ?? 0) < index) earlierMs = Math.max(earlierMs, page.firstMs);
+  for (const page of pages) {
+    if ((page.stageIndex ?? 0) >= index && page.firstMs >= earlierMs)
+      firstMs = Math.min(firstMs, page.firstMs);
+  }
+  return firstMs;
+}
+
+/** When a stage or a person is due, and why. */
+type Start = Pick<Turn, "atMs" | "reason">;
+
+/** The turn of a method that can work, and its delay from the start of its person. */
+interface Attempt {
+  readonly turn: { -readonly [Key in keyof Turn]: Turn[Key] };
+  readonly delayMs: number;
+  /** Absent if the turn is unsent, or if the page of a later stage has replaced its time. */
+  readonly sentMs: number | undefined;
+}
+
+/** A method without a record of the alert may never send it, so it counts as stuck. */
+const NO_RECORD: MethodFacts = {
+  page: undefined,
+  isUndelivered: false,
+  failure: undefined,
+  leavesAtMs: 0,
+};
+
+class Walk implements Turns {
+  readonly turns: Turn[] = [];
+  changesAtMs = NEVER;
+  readonly #facts: EscalationFacts;
+  /** The index of the first stage of each handler whose page has no stage. */
+  #firstStages: Map<string, number> | undefined;
+
+  constructor(facts: EscalationFacts) {
+    this.#facts = facts;
+  }
+
+  /**
+   * Returns the start of the next stage. A `wait` counts from the stage's first page. Without a
+   * `wait`, or if nobody can be reached, the stage ends with its longest lane.
+   */
+  stage(stage: Stage, index: number, start: Start): Start {
+    const ends = stage.lanes.map((lane) => this.#lane(lane, stage, index, start));
+    ends.sort((a, b) => a.next.atMs - b.next.atMs);
+    const waited = stage.waitMs === undefined ? undefined : ends.find((end) => end.isReached);
+    return (waited ?? ends.at(-1))?.next ?? start;
+  }
+
+  /** Goes through the people of one rota until the stage's wait is used up. */
+  #lane(
+    lane: readonly EscalationStep[],
+    stage: Stage,
+    index: number,
+    start: Start,
+  ): { readonly next: Start; readonly isReached: boolean } {
+    let next = start;
+    let leftMs = stage.waitMs ?? NEVER;
+    let isReached = false;
+    for (const person of lane) {
+      if (next.atMs === NEVER || (isReached && (person.isStandby || leftMs === 0))) break;
+      const { attempts, passedOn } = this.#methods(person, stage, index, next);
+      if (attempts.length === 0) {
+        next = passedOn;
+        continue;
+      }
+      const pagedMs = this.#pagedAt(attempts, next.atMs);
+      const waitMs = Math.min(person.nextMs, leftMs);
+      // The person can have been paged out of turn, which shortens nobody else's wait.
+      if (waitMs > 0) next = { atMs: Math.max(next.atMs, pagedMs + waitMs), reason: "unanswered" };
+      if (leftMs !== NEVER) leftMs -= waitMs;
+      isReached = true;
+    }
+    if (isReached && leftMs !== NEVER) next = { ...next, atMs: next.atMs + leftMs };
+    return { next, isReached };
+  }
+
+  /**
+   * Adds the turns of a person's methods, and returns those that can work. Any other method passes
+   * its turn on to the next method, and the last method to the next person.
+   */
+  #methods(
+    person: EscalationStep,
+    { loop }: Stage,
+    index: number,
+    start: Start,
+  ): { readonly attempts: readonly Attempt[]; readonly passedOn: Start } {
+    const { level, methods } = this.#facts;
+    const stageId = stageIdOf(person, loop);
+    const attempts: Attempt[] = [];
+    let { atMs, reason } = start;
+    let passedDelayMs = NEVER;
+    for (const method of person.methods) {
+      const { handler } = method;
+      const delayMs = Math.min(method.afterMs, passedDelayMs);
+      atMs = start.atMs + delayMs;
+      passedDelayMs = delayMs;
+      if (!isForLevel(method, level)) {
+        this.turns.push({ handler, stageId, atMs: NEVER, reason: "other-levels", isSent: false });
+        continue;
+      }
+      const known = methods.get(handler) ?? NO_RECORD;
+      const sentIn = this.#stageOfPage(handler, known, index);
+      const turn = { handler, stageId, atMs, reason, isSent: sentIn >= index };
+      this.turns.push(turn);
+      if (this.#hasFailed(known, turn)) reason = "unreachable";
+      else {
+        const sentMs = sentIn === index ? known.page?.firstMs : undefined;
+        attempts.push({ turn, delayMs, sentMs });
+        passedDelayMs = NEVER;
+      }
+    }
+    return { attempts, passedOn: { atMs, reason } };
+  }
+
+  /** Returns when a person's wait begins, and makes their later methods count from that time. */
+  #pagedAt(attempts: readonly Attempt[], startMs: number): number {
+    const first = attempts.reduce((a, b) => (b.delayMs < a.delayMs ? b : a));
+    let sentMs = NEVER;
+    for (const attempt of attempts) {
+      if (attempt.turn.isSent) sentMs = Math.min(sentMs, attempt.sentMs ?? startMs + first.delayMs);
+    }
+    const pagedMs = (sentMs === NEVER ? this.#expectedMs(first.turn) : sentMs) - first.delayMs;
+    for (const { delayMs, turn } of attempts) {
+      if (delayMs === first.delayMs) continue;
+      turn.atMs = pagedMs + delayMs;
+      turn.reason = "unanswered";
+    }
+    return pagedMs;
+  }
+
+  /**
+   * Returns the earliest time at which an unsent page can be delivered, so that it holds later
+   * people back. A page that is stuck in a queue does so only for `PAGE_OVERDUE_MS`.
+   */
+  #expectedMs(turn: Turn): number {
+    const { deliveryMs, methods, nowMs, startMs } = this.#facts;
+    const { leavesAtMs } = methods.get(turn.handler) ?? NO_RECORD;
+    const dueMs = Math.max(turn.atMs, nowMs);
+    const overdueMs = Math.max(turn.atMs, startMs, leavesAtMs) + PAGE_OVERDUE_MS;
+    return Math.min(deliveryMs?.(turn, dueMs) ?? dueMs, overdueMs);
+  }
+
+  /** A page without a stage, such as that of a reassignment, counts for the method's first stage. */
+  #stageOfPage(handler: string, { page }: MethodFacts, index: number): number {
+    if (page === undefined) return -1;
+    if (!this.#facts.isCounted) return index;
+    if (page.stageIndex !== undefined) return page.stageIndex;
+    this.#firstStages ??= new Map();
+    return this.#firstStages.getOrInsert(handler, index);
+  }
+
+  #hasFailed({ failure, isUndelivered }: MethodFacts, { atMs, isSent }: Turn): boolean {
+    if (isSent) return isUndelivered;
+    if (failure === undefined) return false;
+    const failedAtMs = Math.max(atMs, failure.sinceMs) + CONTACT_FAILING_MS;
+    if (failure.isRefused || failedAtMs <= this.#facts.nowMs) return true;
+    this.changesAtMs = Math.min(this.changesAtMs, failedAtMs);
+    return false;
+  }
+}
