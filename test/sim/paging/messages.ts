@@ -1,0 +1,61 @@
+/** Reads a receiver's request as its reader would. */
+
+import { HOSTS, LATE_HOST } from "./story.ts";
+
+export const PEOPLE = ["anna", "ben", "chris", "dana", "emil"];
+
+const hostsIn = (text) => [...HOSTS, LATE_HOST].filter((host) => text.includes(host));
+
+/**
+ * `pages` are the hosts that the message names as firing, and `recoveries` those that it names as
+ * resolved. `isFiring` means that it asks for a response.
+ */
+export function readRequest(path, body) {
+  if (path.startsWith("/ntfy")) {
+    const { actions = [], message, title, topic } = JSON.parse(body);
+    const link = actions.find(({ label }) => label === "Acknowledge")?.url;
+    const [to, address] = topic.split("-");
+    return { to, address: Number(address), link, ...readText(`${title}\n${message}`) };
+  }
+  if (path.startsWith("/twilio")) {
+    const { Body, To, Twiml = "" } = Object.fromEntries(new URLSearchParams(body));
+    const keyUrl = /action="([^"]+)"/.exec(Twiml)?.[1];
+    const speech = /<Say[^>]*>([^<]+)/.exec(Twiml)?.[1].replace(" alert from kapacitor.", ":");
+    const text = Body ?? speech.replaceAll(". ", "\n");
+    const link = keyUrl?.replace(/\/key.*/, "");
+    return { to: PEOPLE[To.at(-1)], address: Number(To.at(-2)), link, keyUrl, ...readText(text) };
+  }
+  const { alerts, dedup_key: key, event_action: action, payload } = JSON.parse(body);
+  const listed = (status) =>
+    hostsIn(
+      JSON.stringify(
+        alerts?.filter((one) => one.status === status).map((one) => one.labels) ??
+          payload?.custom_details?.[status] ??
+          "",
+      ),
+    );
+  const pages = action === undefined || action === "trigger" ? listed("firing") : [];
+  const recoveries = listed("resolved");
+  const text = `${action ?? ""} ${key?.slice(0, 6) ?? ""} +${pages} -${recoveries}`;
+  const hosts = [...pages, ...recoveries];
+  const isFiring = pages.length > 0;
+  return { to: path.slice(1), address: 0, action, key, text, hosts, pages, recoveries, isFiring };
+}
+
+function readText(whole) {
+  const text = whole.replace(/http\S+/g, "");
+  const [title, ...rest] = text.split("\n");
+  const lines = rest.filter((line) => /is \d+|failed with/.test(line));
+  const statusOf = (line) => /^(Resolved|Acknowledged|New|Escalated|Changed)\b/.exec(line)?.[1];
+  const named = (...statuses) =>
+    hostsIn(lines.filter((line) => statuses.includes(statusOf(line) ?? statusOf(title))).join());
+  return {
+    text,
+    hosts: hostsIn(text),
+    pages: named("New", "Escalated", "Changed", undefined),
+    recoveries: named("Resolved"),
+    isFiring: statusOf(title) === undefined,
+    level: title.startsWith("Critical") ? 2 : 1,
+    count: Number(/.*\b(\d) (alert|host|instance|source)s/.exec(title)?.[1] ?? 1),
+  };
+}

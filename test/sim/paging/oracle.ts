@@ -1,0 +1,297 @@
+/**
+ * Checks the rules of paging in docs/on-call.md. It states earliest and latest times, and knows
+ * nothing of the source.
+ */
+
+import { ALL_HOSTS, isMuted, isOpen, matches, statesOf } from "./states.ts";
+import { GROUP_INTERVAL, GROUP_WAIT, LATE_HOST, NEXT } from "./story.ts";
+
+/** In seconds: the rate of calls and of retries, the time until a failing method is passed over. */
+const [MINUTE, FAILING, TOLERANCE] = [60, 12, 6];
+
+export function violationsOf({ setup }, { messages, steps }) {
+  const states = statesOf(setup, steps);
+  const has = (...kinds) => steps.some(({ kind }) => kinds.includes(kind));
+  const delay = setup.group ? GROUP_INTERVAL + GROUP_WAIT : setup.caller === "nobody" ? 0 : MINUTE;
+  const prompt =
+    TOLERANCE + delay + (has("break") ? MINUTE : 0) + (has("kill", "restart") ? 25 : 0);
+  const stateAt = (at) => states.findLast((state) => state.at <= at) ?? states[0];
+  /** Returns the periods in which `keyOf` has the same truthy value. */
+  const spans = (keyOf) => {
+    const keys = states.map((state) => state.step.kind !== "finish" && keyOf(state));
+    const starts = states.filter((_, i) => JSON.stringify(keys[i]) !== JSON.stringify(keys[i - 1]));
+    return starts.flatMap((one, i) =>
+      keys[states.indexOf(one)] ? { ...one, until: starts[i + 1].at } : [],
+    );
+  };
+  // A message also stands for the alerts that it only counts, and can list some as context.
+  const known = {};
+  const got = messages.map((one) => {
+    const earlier = known[one.to]?.filter((host) => !one.recoveries.includes(host)) ?? [];
+    known[one.to] = [...earlier, ...one.pages];
+    const isPartial = one.isFiring && (setup.group || one.count > one.pages.length);
+    const isList = setup.group && one.pages.length > 1 && !/^(New|Escalated)/m.test(one.text);
+    return { ...one, covers: isPartial ? known[one.to] : one.pages, news: isList ? [] : one.pages };
+  });
+  const pages = (to, hosts, from, until, list = "covers") =>
+    got.filter(
+      (one) =>
+        one.to === to &&
+        one.at >= from &&
+        one.at <= until &&
+        hosts.some((host) => one[list].includes(host)),
+    );
+  const facts = { setup, states, got, has, prompt, stateAt, spans, pages };
+  return [escalate, giveTime, stayQuiet, respond, finish, pagers, truth].flatMap((rule) => [
+    ...rule(facts),
+  ]);
+}
+
+/** Everybody's turns, in order. In a loop, the step ends after two people who can be reached. */
+function turnsOf({ broken, line, setup: { fallback, policy } }) {
+  const step = line.filter((_, i) => line.slice(0, i).filter((who) => !broken[who]).length < 2);
+  const people = { loop: [...step, ...step], longer: [...line, "emil"] }[policy] ?? line;
+  return [...people, ...({ none: [], rota: ["dana"] }[fallback] ?? [fallback])];
+}
+
+/** Rules 1, 2 and 7: each turn comes on time, at the person's current address. */
+function* escalate({ got, has, pages, prompt, setup, spans, states }) {
+  function* deadlines(span, hosts, { firedAt, round }, keptSince) {
+    const turns = turnsOf(span);
+    let due = span.at;
+    for (const [i, to] of turns.entries()) {
+      if (due + prompt >= span.until) return;
+      if (span.broken[to]) {
+        const earlier = pages(to, ALL_HOSTS, 0, due).at(-1);
+        // Whoever was paged before their provider failed still has their wait and their place.
+        if (earlier && setup.policy === "loop") return;
+        due = Math.max(due + FAILING + prompt, (earlier?.at ?? -NEXT) + NEXT);
+        continue;
+      }
+      const [deadline, isAgain] = [due + prompt, turns.indexOf(to) < i];
+      const all = pages(to, hosts, round, deadline);
+      const last = all.findLast(({ address }) => address === (span.addresses[to] ?? 0));
+      const isRecovered = got.some(
+        (one) =>
+          one.to === to &&
+          one.at > last?.at &&
+          one.at <= firedAt &&
+          one.recoveries.includes(hosts[0]),
+      );
+      if (last === undefined || isRecovered || (isAgain && all.length < 2 && !has("break")))
+        return yield `${i === 0 ? "reach" : "escalate"}: ${to} lacks ${hosts} at ${deadline}`;
+      const [first] = isAgain ? [] : pages(to, hosts, keptSince, deadline, "news");
+      due = Math.max(due, (first?.at ?? deadline) + NEXT);
+    }
+  }
+  const orderOf = (state) => [turnsOf(state), state.broken, state.addresses];
+  for (const host of ALL_HOSTS) {
+    const keyOf = (state, one = state.hosts[host]) =>
+      isOpen(one, setup) && [one.round, one.firedAt, orderOf(state)];
+    for (const span of spans(keyOf)) {
+      const { firedAt, givenBackAt = 0, round } = span.hosts[host];
+      // An alert that returns continues its escalation, unless it was muted or its receiver edited.
+      const continues = !has("silence", "inhibit", "button", "rename", "correct");
+      yield* deadlines(
+        span,
+        [host],
+        span.hosts[host],
+        Math.max(round, givenBackAt, continues ? 0 : firedAt),
+      );
+    }
+  }
+  const isUnanswered = (state, all = Object.values(state.hosts)) =>
+    setup.group &&
+    all.some((one) => isOpen(one, setup)) &&
+    all.every((one) => !one.ack && (one.level === 0 || isOpen(one, setup))) &&
+    orderOf(state);
+  for (const span of spans(isUnanswered)) {
+    // The incident's escalation begins with its first page.
+    const [first] = pages(span.line[0], ALL_HOSTS, span.at, span.until, "pages");
+    if (first) yield* deadlines({ ...span, at: first.at }, ALL_HOSTS, { round: 0 }, first.at);
+  }
+  for (const { at, broken, hosts, line, step } of states) {
+    if (
+      step.kind !== "backlog" ||
+      broken[line[0]] ||
+      isMuted(hosts[LATE_HOST]) ||
+      has("kill", "restart", "button")
+    )
+      continue;
+    if (!got.some((one) => one.to !== "direct" && one.pages.includes(LATE_HOST)))
+      yield `reach: nobody got the backlog of ${at}`;
+  }
+}
+
+/** Rule 3: a first page follows a page to the person before, by the whole wait. */
+function* giveTime({ got, has, pages, prompt, setup, stateAt, states }) {
+  for (const { at, news, pages: listed, to } of has("break") ? [] : got) {
+    for (const hosts of news.length > 0 ? news.map((host) => [host]) : [listed]) {
+      const isAllowed = (state, host) => {
+        const { ack, assignee, round } = state.hosts[host];
+        const before = turnsOf(state)[turnsOf(state).indexOf(to) - 1];
+        if (!before || ack || assignee === to || pages(to, [host], round, at - 0.01).length > 0)
+          return true;
+        const rounds = states
+          .filter((one) => one.at <= at)
+          .reduceRight((since, one, i, all) => {
+            const others = Object.values(one.hosts).filter((other) => matches(other, setup));
+            return (all[i + 1]?.at ?? at) < since - prompt
+              ? since
+              : Math.min(since, ...others.map((other) => other.round));
+          }, round);
+        // The waits of a group, or of a recurring event, count for those whom it has not reached.
+        const isUnreached = setup.policy === "loop" || pages(to, [host], 0, at - 0.01).length === 0;
+        const isShared = setup.group || (setup.source === "event" && isUnreached);
+        return (
+          pages(before, setup.group ? ALL_HOSTS : [host], isShared ? rounds : round, at - NEXT + 1)
+            .length > 0
+        );
+      };
+      const recent = [
+        stateAt(at - prompt),
+        ...states.filter((one) => one.at <= at && one.at > at - prompt),
+      ];
+      if (hosts.length > 0 && !recent.some((state) => hosts.some((host) => isAllowed(state, host))))
+        yield `give time: ${to} got ${hosts} at ${at}`;
+    }
+  }
+}
+
+/** Rule 4: nobody is paged about an alert that is not open, or more often than there are reasons. */
+function* stayQuiet({ got, has, pages, setup, spans, states }) {
+  for (const to of new Set(got.filter(({ level }) => level).map((one) => one.to))) {
+    for (const host of ALL_HOSTS) {
+      const isClosed = ({ hosts: { [host]: one } }) =>
+        !isOpen(one, setup) &&
+        one.ack?.who !== to &&
+        !(one.ack?.asked && (has("break") || one.ack.asked.to === to));
+      for (const { at, until } of host === LATE_HOST ? [] : spans(isClosed))
+        for (const page of pages(to, [host], at + TOLERANCE, until, "news"))
+          yield `quiet: ${to} got ${host} at ${page.at}`;
+      const { hosts } = states.at(-1);
+      const reasons = setup.group
+        ? ALL_HOSTS.reduce((sum, name) => sum + hosts[name].reasons, 0)
+        : hosts[host].reasons;
+      const { length } = pages(to, [host], 0, 1e9, "pages");
+      if (length > reasons * (setup.policy === "loop" ? 2 : 1))
+        yield `quiet: ${to} got ${host} ${length} times`;
+    }
+  }
+}
+
+/** Rule 5: a response covers only what was shown. A reassignment pages at once, with its note. */
+function* respond({ got, prompt, setup, spans, states }) {
+  for (const { at, hosts, step } of states) {
+    const call = got.find((one) => one.at === step.message?.at && one.to === step.who);
+    for (const host of ALL_HOSTS.filter((name) => hosts[name].ack?.at === at)) {
+      const { level, round } = hosts[host];
+      const wasShown = call
+        ? level <= call.level && (call.covers.includes(host) || round < call.at)
+        : (step.page ?? step.host).includes(host);
+      if (!wasShown) yield `shown: ${host} was acknowledged unseen at ${at}`;
+    }
+  }
+  for (const host of ALL_HOSTS) {
+    const askedOf = ({ broken, hosts: { [host]: one } }) =>
+      one.level > 0 && !broken[one.ack?.asked?.to] && one.ack?.asked;
+    for (const span of spans(askedOf)) {
+      const [{ at, to }, deadline] = [
+        askedOf(span),
+        span.at + prompt - (setup.group ? GROUP_INTERVAL : 0),
+      ];
+      const isAsked = (one) =>
+        one.to === to && one.at >= at && one.at <= deadline && one.text.includes("take care");
+      if (at === span.at && deadline < span.until && !got.some(isAsked))
+        yield `reassign: ${to} was not asked by ${deadline}`;
+    }
+  }
+}
+
+/** Rule 6: each address that got a page gets the recovery, and none while the alert fires. */
+function* finish({ got, setup, stateAt }) {
+  for (const own of Map.groupBy(
+    got,
+    ({ address, key, to }) => `${to} ${address} ${key}`,
+  ).values()) {
+    const { action, isFiring, to } = own.at(-1);
+    for (const host of setup.source === "event" ? [] : ALL_HOSTS) {
+      const last = own.findLast((one) => [...one.news, ...one.recoveries].includes(host));
+      if (action ? action !== "resolve" : isFiring || last?.news.includes(host))
+        yield `finish: ${to} still has ${host}`;
+      const isFalse = ({ at, recoveries }) =>
+        recoveries.includes(host) &&
+        [at - TOLERANCE, at].every((time) => stateAt(time).hosts[host].level === 2);
+      if (own.some(isFalse)) yield `finish: ${to} got a false recovery of ${host}`;
+    }
+  }
+}
+
+/** Rule 6: PagerDuty rings while an alert is open, and stops when all of them are acknowledged. */
+function* pagers({ got, has, prompt, setup, spans }) {
+  const rings = (to, host, at) =>
+    [
+      ...Map.groupBy(
+        got.filter((one) => one.to === to && one.at <= at),
+        ({ key }) => key,
+      ).values(),
+    ]
+      .filter((incident) => incident.some((one) => one.pages.includes(host)))
+      // An update of an acknowledged incident pages nobody.
+      .some(
+        (incident) =>
+          incident.reduce(
+            (state, { action }) =>
+              action === "trigger" && state === "acknowledge" ? state : action,
+            "",
+          ) === "trigger",
+      );
+  for (const host of setup.source === "event" ? [] : ALL_HOSTS) {
+    for (const span of spans(
+      (state) =>
+        isOpen(state.hosts[host], setup) && [
+          state.hosts[host].round,
+          state.editedAt,
+          turnsOf(state),
+        ],
+    )) {
+      const waits = {
+        direct: 2 * GROUP_INTERVAL,
+        pagerduty: turnsOf(span).indexOf("pagerduty") * (NEXT + prompt),
+      };
+      for (const [to, wait] of Object.entries(waits))
+        if (wait > 0 && span.at + wait + prompt < span.until && !rings(to, host, span.until - 1))
+          yield `pager: ${to} is quiet about ${host} at ${span.until}`;
+    }
+    const isAnswered = ({ hosts }) =>
+      Object.values(hosts).every(
+        (one) => (one.level === 0 || one.ack?.at >= one.firedAt) && !isMuted(one),
+      );
+    for (const { at, until } of has("rename", "fallback") ? [] : spans(isAnswered))
+      for (const to of ["direct", "pagerduty"])
+        if (at + 2 * GROUP_INTERVAL + prompt < until && rings(to, host, until - 1))
+          yield `pager: ${to} rings for ${host} at ${until}`;
+  }
+}
+
+/** Rule 8: messages and the API agree with what has happened. */
+function* truth({ got, pages, setup, stateAt, states }) {
+  for (const { at, count, level, pages: named, text, to } of got) {
+    for (const who of /because ([\w ]+) did not respond/.exec(text)?.[1].split(" and ") ?? [])
+      if (pages(who, ALL_HOSTS, 0, at).length === 0) yield `truth: ${who} had no page at ${at}`;
+    const { hosts, line } = stateAt(at);
+    const known = ALL_HOSTS.filter(
+      (host) =>
+        isOpen(hosts[host], setup) &&
+        pages(line[0], [host], hosts[host].firedAt, at - 1, "pages").length > 0,
+    );
+    if (setup.group && level && named.length > 0 && count < known.length)
+      yield `truth: ${to} was told of ${count} alerts at ${at}`;
+  }
+  for (const { alerts, at, exitCode, host } of states.map(({ step }) => step))
+    if (
+      exitCode &&
+      !alerts.some((one) => one.host === host && one.message.endsWith(`code ${exitCode}`))
+    )
+      yield `truth: the alert lacks exit code ${exitCode} at ${at}`;
+}

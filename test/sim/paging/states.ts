@@ -1,0 +1,134 @@
+/** Derives the state of each alert from a story, by the manual. Times are in seconds. */
+
+import { ACK_DURATION, edited, HOSTS, LATE_HOST } from "./story.ts";
+
+const [RETURN, REASSIGNMENT, BUTTON_SILENCE] = [300, 900, 7_200];
+const LONG_AGO = -1e9;
+export const ALL_HOSTS = [...HOSTS, LATE_HOST];
+
+/**
+ * `round` is when the alert's escalation last began, and `firedAt` when the alert last fired.
+ * `reasons` counts the events for which a person may be paged once in each of their turns.
+ */
+const healthy = () => ({ level: 0, okAt: LONG_AGO, round: 0, reasons: 0, buttons: [] });
+
+/** Returns one state for each action, and one for each acknowledgement or silence that expires. */
+export function statesOf(setup, steps) {
+  const hosts = Object.fromEntries(ALL_HOSTS.map((host) => [host, healthy()]));
+  const now = { setup, hosts, line: steps[0].line, broken: {}, addresses: {}, editedAt: LONG_AGO };
+  const all = Object.values(hosts);
+  const states = [];
+  const endsOf = ({ ack, buttons }) => [ack ?? [], buttons].flat().map(({ until }) => until);
+  for (const step of steps) {
+    for (const at of new Set(all.flatMap(endsOf).sort((a, b) => a - b))) {
+      if (at > step.at) break;
+      for (const one of all) expire(one, at);
+      states.push({ ...structuredClone(now), at, step: {} });
+    }
+    apply(now, step);
+    states.push({ ...structuredClone(now), at: step.at, step });
+  }
+  return states;
+}
+
+export const matches = ({ level }, { route }) => level >= (route === "all" ? 1 : 2);
+export const isMuted = ({ buttons, isInhibited, isSilenced, level }) =>
+  isInhibited || isSilenced || buttons.some((button) => level <= button.level);
+export const isOpen = (one, setup) => matches(one, setup) && !one.ack && !isMuted(one);
+
+function expire(one, at) {
+  one.buttons = one.buttons.filter(({ until }) => until > at);
+  if (one.ack?.until <= at) restart(one, at);
+}
+
+/** A page that somebody got during the acknowledgement can count for the new round. */
+function restart(one, at) {
+  if (!(one.ack?.at - one.restartedAt < 60)) one.earlierRound = one.round;
+  one.restartedAt = at;
+  Object.assign(one, { round: Math.max(one.ack?.at ?? at, at - 60), ack: undefined });
+  one.reasons++;
+}
+
+function apply(now, step) {
+  const { at, host, kind, line, page, who } = step;
+  const [one, all] = [now.hosts[host], Object.values(now.hosts)];
+  const level = { ok: 0, end: 0, warn: 1, crit: 2, replace: 2, relapse: 2 }[kind];
+  if (level !== undefined) setLevel(now, one, level, at);
+  for (const other of { replace: HOSTS, finish: ALL_HOSTS }[kind] ?? [])
+    if (other !== host) setLevel(now, now.hosts[other], 0, at);
+  if (kind === "backlog") one.reasons++;
+  if (kind === "silence") one.isSilenced = !one.isSilenced;
+  if (kind === "inhibit") one.isInhibited = !one.isInhibited;
+  if (kind === "break") now.broken[who] = !now.broken[who];
+  if (kind === "correct") now.addresses[who] = (now.addresses[who] ?? 0) + 1;
+  if (kind === "button") {
+    const shown = ALL_HOSTS.filter((name) => page.includes(name)).map((name) => now.hosts[name]);
+    const later = /later alerts.* severity (critical|warning)/.exec(page)?.[1];
+    for (const other of later ? all : shown.filter(({ level }) => level > 0))
+      other.buttons.push({ until: at + BUTTON_SILENCE, level: later === "warning" ? 1 : 2 });
+  }
+  if (kind === "unack") {
+    // A round counts only if it has paged somebody before the acknowledgement.
+    const isBrief = one.ack?.at - one.restartedAt < 60;
+    const before = { round: isBrief ? one.earlierRound : one.round, givenBackAt: at };
+    const continues = one.ack?.who === line[0];
+    restart(one, at);
+    if (continues) Object.assign(one, before);
+  }
+  for (const other of all) {
+    if (kind === "away" && other.ack?.who === who) restart(other, at);
+    if (line[0] !== now.line[0]) Object.assign(other, { round: at, reasons: other.reasons + 1 });
+    if (["correct", "kill", "rename", "fallback"].includes(kind)) other.reasons++;
+  }
+  if (["rename", "steps", "fallback"].includes(kind)) now.editedAt = at;
+  Object.assign(now, { line, setup: edited(now.setup, step) });
+  if (["ack", "key", "snooze", "reassign"].includes(kind)) acknowledge(now, step);
+}
+
+/** The API says which alerts an action has covered. The oracle checks that they were shown. */
+function acknowledge(now, { acks, at, host, kind, to }) {
+  for (const { host: name, since, user, level } of acks) {
+    const one = now.hosts[name];
+    if (one.ackId === since || (level === "WARNING" && one.level === 2)) continue;
+    const until = at + (kind === "snooze" ? ACK_DURATION : Number.POSITIVE_INFINITY);
+    const worst = Math.max(one.level, one.ack?.level ?? 0);
+    one.ack = { who: user, at, until, level: worst, wasOnCall: user === now.line[0] };
+    one.ackId = since;
+  }
+  const one = now.hosts[host];
+  if (kind !== "reassign" || !one.ack) return;
+  const own = one.ack.asked && one.ack.until === one.ack.asked.at + REASSIGNMENT;
+  if (matches(one, now.setup))
+    one.ack.until = Math.min(own ? 1e9 : one.ack.until, at + REASSIGNMENT);
+  one.ack.asked = { to, at };
+  one.reasons++;
+}
+
+function setLevel({ line, setup }, one, level, at) {
+  const isEvent = setup.source === "event";
+  const before = isEvent ? 0 : one.level;
+  if (level === before) return;
+  if (level < before && before === 2) one.droppedAt = at;
+  if (level === 0) one.okAt = at;
+  if (level > before && before === 0) {
+    const isNew = at - one.okAt >= RETURN;
+    if (isNew) Object.assign(one, { ack: undefined, round: at, droppedAt: undefined });
+    else one.droppedAt ??= one.okAt;
+    if (one.ack?.wasOnCall && one.ack.who !== line[0]) restart(one, at);
+    Object.assign(one, { firedAt: at, reasons: one.reasons + 1 });
+  }
+  const isLateRise = level > before && before > 0 && at - one.ack?.at >= RETURN;
+  if (level > one.ack?.level || isLateRise) {
+    one.assignee = one.ack.who;
+    restart(one, at);
+  }
+  if (level === 2) {
+    if (at - one.droppedAt >= RETURN) Object.assign(one, { round: at, reasons: one.reasons + 1 });
+    else if (before === 1 && !(one.worstAt >= one.firedAt && one.worstAt >= one.round))
+      one.reasons++;
+    Object.assign(one, { droppedAt: undefined, worstAt: at });
+  }
+  one.level = level;
+  // An event is over at once, but escalates unless it was muted.
+  if (isEvent) Object.assign(one, { okAt: at, level: isMuted(one) ? 0 : level });
+}

@@ -1,0 +1,72 @@
+/** The rules of paging, for generated stories and for chosen ones. `run.ts` prints a story. */
+
+import { expect, test } from "bun:test";
+import { seeds } from "#test/support/seeds.ts";
+import { repeats } from "#test/support/tier.ts";
+import { violationsOf } from "./oracle.ts";
+import { play } from "./play.ts";
+import { KINDS, NEXT, parseStory, storyOf } from "./story.ts";
+
+const ALL_SEEDS = 2_000;
+
+test.each(repeats(seeds(200, ALL_SEEDS), 50))("the rules hold with seed %i", async (seed) => {
+  const story = storyOf(seed);
+  expect(violationsOf(story, await play(story))).toEqual([]);
+});
+
+/** Each story has the people and services that it pages, in order. */
+const CASES = {
+  "a second critical after a warning": [": 0 crit, 20 warn, 400 crit, 430 ack", "anna anna"],
+  "a value that hovers at the threshold": [
+    ": 0 crit, 20 warn, 60 crit, 100 warn, 140 crit, 170 ack",
+    "anna",
+  ],
+  "an incident whose hosts change": [": 0 crit, 100 replace bravo, 200 ack bravo", "anna anna ben"],
+  "a new incident after an answered one": [
+    ": 0 crit, 20 ack, 170 replace bravo, 250 ack bravo",
+    "anna anna",
+  ],
+  "the end of an inhibition": [": 0 inhibit, 10 crit, 500 inhibit, 600 ack", "anna"],
+  "a critical after two silenced warnings": [
+    "route=all: 0 warn, 1 warn bravo, 20 button, 60 crit delta, 120 ack delta",
+    "anna anna",
+  ],
+  "an outage right after a silence": [
+    ": 0 crit, 20 silence, 40 ok, 400 silence, 402 crit, 500 ack",
+    "anna anna",
+  ],
+  "a rename during a wait": [": 0 crit, 170 rename, 200 ack", "anna ben"],
+  "a rename after the fallback was paged": [
+    "group=false fallback=pagerduty: 0 crit, 600 rename",
+    "anna ben chris pagerduty",
+  ],
+  "a corrected number": ["group=false caller=anna: 0 crit, 10 correct, 20 ack", "anna anna"],
+  "an answered reassignment": ["caller=ben: 0 crit, 10 ack, 12 reassign, 30 key", "anna ben"],
+  "an unanswered reassignment": [": 0 crit, 10 ack, 12 reassign, 960 ack", "anna ben anna"],
+  "a return after the assignee's shift": [
+    ": 0 crit, 20 ack, 40 handoff, 60 ok, 120 crit, 200 ack",
+    "anna ben",
+  ],
+  "a return during the assignee's shift": [": 0 crit, 20 ack, 60 ok, 120 crit", "anna anna"],
+  "a job that fails again at once": ["source=job: 0 crit, 20 ack, 600 crit", "anna"],
+};
+
+test.each(Object.entries(CASES))("the right people are paged for %s", async (_, [line, paged]) => {
+  const story = parseStory(line);
+  const run = await play(story);
+  expect(violationsOf(story, run)).toEqual([]);
+  const pages = run.messages.filter(({ pages, to }) => pages.length > 0 && to !== "direct");
+  expect(pages.map(({ to }) => to).join(" ")).toBe(paged);
+});
+
+test("every two kinds of action meet within an escalation", () => {
+  const met = new Set();
+  for (let seed = 1; seed <= ALL_SEEDS; seed++) {
+    const { actions } = storyOf(seed);
+    for (const a of actions)
+      for (const b of actions) if (Math.abs(a.at - b.at) < 3 * NEXT) met.add(`${a.kind} ${b.kind}`);
+  }
+  const pairs = KINDS.flatMap((a) => KINDS.filter((b) => a < b).map((b) => `${a} ${b}`));
+  // Only posted alerts can be ended, and only points can arrive as a backlog.
+  expect(pairs.filter((pair) => !met.has(pair))).toEqual(["end relapse", "backlog end"]);
+});

@@ -1,0 +1,108 @@
+/** Generates stories: a setup, and what then happens to alerts, people and the configuration. */
+
+/** The timers of every setup, in seconds. The first two are those that `init` writes. */
+export const [GROUP_WAIT, GROUP_INTERVAL, NEXT, ACK_DURATION] = [5, 30, 180, 400];
+
+export const HOSTS = ["alpha", "bravo", "delta"];
+/** The host whose points arrive as a backlog. */
+export const LATE_HOST = "echo";
+
+/** A story draws only two or three of these, so that its kinds of action meet often. */
+const THEMES = [
+  ...["ok", "ok", "warn", "warn", "replace", "replace replace", "end", "end", "backlog relapse"],
+  ...["ack", "ack", "key", "snooze", "ack unack", "reassign", "silence", "button", "inhibit"],
+  ...["handoff", "away", "break", "correct", "steps", "fallback", "rename", "reorder"],
+  ...["restart", "kill"],
+].map((theme) => theme.split(" "));
+
+export const KINDS = [...new Set(THEMES.flat())];
+
+/** Just before and after each timer and the five minutes in which an alert returns. */
+const GAPS = [2, 8, 20, 42, 100, 170, 200, 280, 320, 430, 610];
+
+/** The kinds of action that make no sense for a source. */
+const UNUSED = {
+  disk: ["end"],
+  event: ["end", "backlog", "relapse", "warn", "replace", "ok"],
+  webhook: ["backlog", "relapse", "warn"],
+  pager: ["backlog", "relapse"],
+  job: ["end", "backlog", "relapse", "warn"],
+};
+
+export function storyOf(seed) {
+  let draws = 0;
+  const pick = (all) => all[Bun.hash.xxHash32(`${seed} ${draws++}`) % all.length];
+  const members = seed % 10 === 0 ? 3 : 1;
+  const setup = {
+    members,
+    owners: pick([members, Math.min(2, members)]),
+    source: pick(["disk", "disk", "disk", "disk", "event", "webhook", "pager", "job"]),
+    route: pick(["critical", "critical", "all"]),
+    policy: pick(["short", "short", "steps", "loop"]),
+    group: pick([true, true, false]),
+    fallback: pick(["none", "hook", "pagerduty", "pagerduty", "rota"]),
+    caller: pick(["anna", "ben", "nobody"]),
+  };
+  const usable = THEMES.filter(([kind]) => !UNUSED[setup.source].includes(kind));
+  const kinds = ["crit", ...Array.from({ length: pick([2, 3]) }, () => pick(usable)).flat()];
+  if (members > 1) kinds.push("kill");
+  const hosts = HOSTS.slice(0, pick([1, 2, 2, 3]));
+  const gaps = pick([GAPS, GAPS, GAPS.slice(0, 5)]);
+  const opening = kinds.includes("warn") ? ["crit", "warn"] : ["crit"];
+  const longGapAt = seed % 50 === 7 ? pick([2, 4, 6]) : -1;
+  let at = 0;
+  const times = [];
+  const actions = Array.from({ length: 9 }, (_, i) => {
+    // Some stories go on only after the escalation has reached its end.
+    if (i > 0) at += i === longGapAt ? 7_400 : pick(i === 1 ? [...gaps, 620, 620] : gaps);
+    // At exactly five minutes, milliseconds would decide whether an alert has returned.
+    while (times.includes(at - 300)) at += 3;
+    times.push(at);
+    return { at, kind: pick(i === 0 ? opening : kinds), host: pick(hosts) };
+  });
+  return { setup, actions };
+}
+
+/** Returns a line such as `source=disk group=true: 0 crit alpha, 20 ack alpha`. */
+export function formatStory({ setup, actions }) {
+  const keys = Object.entries(setup).filter(([key, value]) => TUTORIAL[key] !== value);
+  const steps = actions.map(({ at, kind, host }) => `${at} ${kind} ${host}`);
+  return `${keys.map((pair) => pair.join("=")).join(" ")}: ${steps.join(", ")}`;
+}
+
+export function parseStory(line) {
+  const [keys, steps] = line.split(": ");
+  const setup = { ...TUTORIAL };
+  for (const [, key, value] of keys.matchAll(/(\w+)=(\w+)/g))
+    setup[key] = typeof TUTORIAL[key] === "string" ? value : JSON.parse(value);
+  const actions = steps.split(", ").map((step) => {
+    const [at, kind, host = HOSTS[0]] = step.split(" ");
+    return { at: Number(at), kind, host };
+  });
+  return { setup, actions };
+}
+
+/** The keys that a line leaves out. */
+export const TUTORIAL = {
+  members: 1,
+  owners: 1,
+  source: "disk",
+  route: "critical",
+  policy: "short",
+  group: true,
+  fallback: "none",
+  caller: "nobody",
+};
+
+/** Returns the setup after an edit of the routes. */
+export function edited(setup, { at, kind }) {
+  const edits = {
+    steps: {
+      policy: { short: "steps", steps: "longer", longer: "short", loop: "loop" }[setup.policy],
+    },
+    fallback: { fallback: setup.fallback === "pagerduty" ? "hook" : "pagerduty" },
+    rename: { name: `pager${at}` },
+    reorder: { isReversed: !setup.isReversed },
+  };
+  return { ...setup, ...edits[kind] };
+}
