@@ -12,7 +12,7 @@ import { byKey, filePaths } from "#definitions/plan.ts";
 import { keepRuleIds } from "#definitions/rule-ids.ts";
 import { RULES_FOLDER, ruleFileOf, ruleFileOfPath } from "#definitions/rule-origin.ts";
 import { settingsText } from "#definitions/settings-text.ts";
-import { asDeclared, definitionVersion } from "#definitions/versions.ts";
+import { asDeclared, definitionVersion, textVersion } from "#definitions/versions.ts";
 import { patchYaml } from "#lib/formats/yaml-patch.ts";
 import type { Sides } from "./export-merge.ts";
 import { readValidFiles } from "./from-files.ts";
@@ -107,6 +107,7 @@ export async function pairDefinitions(
           server.body["start"] !== undefined &&
           completed?.body["start"] === undefined,
         file: local && definitionVersion(asDeclared(local)),
+        parts: local && partsOf(directory, local, { nowMs, source, team }),
         server: server && definitionVersion(server),
         written: exported === server ? undefined : exported && definitionVersion(exported),
         isCurrent: areEqual(server, completed),
@@ -115,6 +116,29 @@ export async function pairDefinitions(
       },
     ];
   });
+}
+
+function partsOf(
+  directory: string,
+  local: DesiredDefinition,
+  { nowMs, team }: PairOptions,
+): Sides["parts"] {
+  const { isRule, kind, path } = local;
+  const { folder } = DESCRIPTORS[kind];
+  if (isRule || !folder?.scripts) return undefined;
+  const [content, settings] = [".tick", ".yaml"].map((end) => localText(directory, path + end));
+  if (content === undefined || settings === undefined) return undefined;
+  const stem = path.slice(path.indexOf("/") + 1);
+  try {
+    const body = folder.decode({ path: `${path}.tick`, stem, content }, undefined);
+    const alone = desiredOf({ kind, path, body }, nowMs, team);
+    return (
+      alone && { script: definitionVersion(asDeclared(alone)), settings: textVersion(settings) }
+    );
+  } catch {
+    // The script is not valid without its settings.
+    return undefined;
+  }
 }
 
 const fileOfRule = (path: string): string => path.slice(0, path.lastIndexOf(": "));

@@ -14,6 +14,8 @@ export interface Sides {
   readonly server: string | undefined;
   /** The version of the file once it is written, if that can differ from the server's. */
   readonly written?: string | undefined;
+  /** For a script with a settings file: its version without that file, and that file's checksum. */
+  readonly parts?: { readonly script: string; readonly settings: string } | undefined;
   /** True if the file says what the server has, although the versions may differ. */
   readonly isCurrent: boolean;
   /** True if the user has asked for the server's version of this file. */
@@ -74,16 +76,28 @@ export function isReset({ file = "" }: Sides, history: History): boolean {
   return file === history.applied?.file || replacedSinceApply(history).includes(file);
 }
 
-const REPLACED_KEPT = 5;
+/**
+ * Leaves out a settings file that is as `export` wrote it. If Git does not track that file, a reset
+ * pairs it with an older script, and nobody has edited either.
+ */
+export function withoutExportedSettings(sides: Sides, { exported }: History): Sides {
+  const { parts } = sides;
+  return parts && parts.settings === exported?.settings ? { ...sides, file: parts.script } : sides;
+}
+
+const REPLACED_KEPT = 10;
 
 /** The replaced versions, newest first, once the file has the version `next`. */
 export function replacedVersions(
-  { file, isPrunable }: Sides,
+  { file, isPrunable, parts }: Sides,
   history: History,
   next: string | undefined,
 ): string[] {
   const last = file ?? (isPrunable ? "" : history.exported?.file);
-  const all = new Set([...(last === undefined ? [] : [last]), ...replacedSinceApply(history)]);
+  const script = last === next ? undefined : parts?.script;
+  const all = new Set(
+    [last, script, ...replacedSinceApply(history)].filter((one) => one !== undefined),
+  );
   return [...all].filter((version) => version !== next).slice(0, REPLACED_KEPT);
 }
 

@@ -5,6 +5,7 @@ import type { AppliedVersions } from "#api/definitions.ts";
 import type { Definition } from "#definitions/definition.ts";
 import { settingsText } from "#definitions/settings-text.ts";
 import { TEAM_FILE } from "#definitions/team-file.ts";
+import { textVersion } from "#definitions/versions.ts";
 import { compileGlob } from "#lib/glob.ts";
 import type { ApiClient } from "../api-client/api.ts";
 import {
@@ -20,6 +21,7 @@ import {
   type Sides,
   type Verdict,
   verdictOf,
+  withoutExportedSettings,
 } from "./export-merge.ts";
 import { directoryId, type Exported, readRecord } from "./export-record.ts";
 import { type ExportedRoutes, routeFiles, withKnownRoutes } from "./export-routes.ts";
@@ -104,7 +106,10 @@ export async function planExport(
     const sides = { ...pair, isPrunable, isNamed: named !== undefined && names.includes(named) };
     const history = { ...historyOf(id, actual), mayBeRenamed: renamedKinds.has(actual?.kind) };
     const [name = path] = names;
-    decided.set(pair, { path, name, sides, history, actual, outcome: decide(sides, history) });
+    let outcome = decide(sides, history);
+    if (outcome === "keep" && !merges)
+      outcome = decide(withoutExportedSettings(sides, history), history);
+    decided.set(pair, { path, name, sides, history, actual, outcome });
   }
   const wanted = rules
     ? [...decided.keys()].map(({ ruleFile }) => ruleFile)
@@ -238,19 +243,22 @@ async function definitionChanges(
 
 /** The entries of the directory's record, once the plan is carried out. */
 export function recordOf(
-  { decisions }: ExportPlan,
+  { changes, decisions }: ExportPlan,
   merges: boolean,
 ): ReadonlyMap<string, Exported | undefined> {
   const settled = decisions.filter(({ outcome }) => outcome === "current" || isTaken(outcome));
   return new Map<string, Exported | undefined>(
-    settled.map(({ outcome, sides, history }) => {
+    settled.map(({ actual, history, outcome, path, sides }) => {
       const { id, file, server, written } = sides;
       const { applied, source } = history;
       const own = outcome === "current" ? file : written;
       const replaced = merges ? [] : replacedVersions(sides, history, own ?? server);
+      const text = actual?.texts[".tick"] && changes.get(`${path}.yaml`);
+      const settings = text ? textVersion(text) : history.exported?.settings;
       const last = {
         ...(applied && { applied: applied.at }),
         ...(replaced.length > 0 && { replaced }),
+        ...(settings && !merges && { settings }),
       };
       // A file that is added again after its removal must not be taken for the applied one.
       if (server === undefined) return [id, Object.keys(last).length > 0 ? last : undefined];

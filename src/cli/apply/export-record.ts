@@ -25,6 +25,8 @@ const Exported = Type.Object({
   applied: Type.Optional(Type.Number()),
   /** The versions that exports have replaced since that apply. "" is a rule that its file lacked. */
   replaced: Type.Optional(Type.Array(Type.String())),
+  /** The checksum of the settings file that `export` has written beside a script. */
+  settings: Type.Optional(Type.String()),
 });
 export type Exported = Static<typeof Exported>;
 

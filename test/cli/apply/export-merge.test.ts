@@ -470,3 +470,30 @@ test("without merge-exports, a rule that is removed from its file does not retur
   expect((await world.run("export DIR/git")).out).toContain("0 files written");
   expect(world.read("git/rules/r.yml")).toBe(shorter);
 });
+
+test.each([
+  ["t.tick", script("mine")],
+  ["t.yaml", "status: enabled\n"],
+])(
+  "an untracked settings file hides no change after a reset, and an edit of %s is kept",
+  async (file, edit) => {
+    await using world = await applied({ "tasks/t.tick": script("m") }, false);
+    await world.run("export DIR/git");
+    for (const [i, how] of ["define", "apply", "apply", "enable", "disable", "define"].entries()) {
+      world.services.clock.advance(1_000);
+      const command = { define: "define t -tick DIR/other/tasks/t.tick", apply: "apply DIR/other" }[
+        how
+      ];
+      if (command) world.write({ "other/tasks/t.tick": script(`m${i}`) });
+      expect((await world.run(command ?? `${how} t`)).code).toBe(0);
+      for (let night = 0; night < 3; night++) {
+        world.write({ "git/tasks/t.tick": script("m") });
+        await world.run("export DIR/git");
+        expect(world.read("git/tasks/t.tick")).toBe(world.read("other/tasks/t.tick"));
+      }
+    }
+    world.write({ [`git/tasks/${file}`]: edit });
+    await world.run("export DIR/git");
+    expect(world.read(`git/tasks/${file}`)).toBe(edit);
+  },
+);
