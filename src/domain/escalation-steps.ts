@@ -61,7 +61,7 @@ function readIds(key: string, given: unknown, example: string): readonly string[
   return [...new Set(ids)];
 }
 
-function readDelay(key: string, given: unknown): number | undefined {
+export function readDelay(key: string, given: unknown): number | undefined {
   if (given == null || given === "") return undefined;
   const ms = Number(parsePrometheusDuration(String(given)) ?? Number.NaN) / MILLISECOND;
   if (ms <= WEEK_MS) return ms;

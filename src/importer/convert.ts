@@ -10,11 +10,12 @@ import {
   type Files,
   fileText,
   findFile,
+  isOutdated,
   isUnedited,
   RECEIVERS_FILE,
   type Sources,
 } from "./files.ts";
-import type { Findings } from "./findings.ts";
+import { type Findings, subjectOf } from "./findings.ts";
 import { idsOf } from "./ids.ts";
 import { checkReach, personOf } from "./people.ts";
 import { Proof } from "./proof.ts";
@@ -82,6 +83,10 @@ export async function convert(account: Account, context: ConversionContext): Pro
   for (const [what, count, max] of totals.filter(([, count, max]) => count > max))
     findings.about("account")("difference", `it has ${count} ${what}, and a server holds ${max}`);
 
+  // The pages of a policy that could not be read exactly are not what the provider does.
+  const inexact = new Set(
+    findings.list().flatMap(({ kind, subject }) => (kind === "difference" ? subject : [])),
+  );
   const policyIds = idsOf(account.policies, earlierIds(existing, RECEIVERS_FILE));
   sources.set(RECEIVERS_FILE, [...policyIds]);
   const rotas = new Map(schedules.map(({ heads, key }) => [key, heads]));
@@ -116,11 +121,12 @@ export async function convert(account: Account, context: ConversionContext): Pro
     proof,
     window,
     text,
+    isOutdated: isOutdated(text, { receivers }),
     people: personIds,
     schedules: new Map(proven),
   });
-  for (const policy of policies)
-    steps.compare(policy, policy.receiver, findings.about("policy", policy.name));
+  for (const policy of policies.filter(({ name }) => !inexact.has(subjectOf("policy", name))))
+    steps.compare(policy, findings.about("policy", policy.name));
   return {
     changes,
     people,

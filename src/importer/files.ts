@@ -37,9 +37,17 @@ export function earlierIds(files: Files, place: string): ReadonlyMap<string, str
 
 const SOURCE = / ([\p{L}\p{N}_-]+)=(\w+)/gu;
 
+const HEADER = /^# Imported from .* Checksum: (\w+)\n/;
+
 export function isUnedited(text: string): boolean {
-  const [header = "", checksum] = /^# Imported from .* Checksum: (\w+)\n/.exec(text) ?? [];
+  const [header = "", checksum] = HEADER.exec(text) ?? [];
   return checksum === checksumOf(text.slice(header.length));
+}
+
+/** True if the import that wrote the file had other settings, whatever was edited since. */
+export function isOutdated(text: string, settings: JsonRecord): boolean {
+  const checksum = HEADER.exec(text)?.[1];
+  return checksum !== undefined && checksum !== checksumOf(settingsText(settings, readOncall));
 }
 
 function checksumOf(text: string): string {

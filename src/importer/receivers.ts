@@ -1,5 +1,6 @@
 /** Converts an escalation policy to a receiver of `alertmanager.yml`. */
 
+import type { JsonRecord } from "#definitions/json.ts";
 import { ESCALATION_LOOPS_MAX, readSteps } from "#domain/escalation-steps.ts";
 import { validating } from "#lib/input/validation.ts";
 import type { Page, Policy } from "./account.ts";
@@ -22,7 +23,7 @@ interface Step {
 }
 
 /** Returns an entry of `rota_configs`, or `undefined` if the policy is left out. */
-export function rotaConfigOf(policy: Policy, context: PolicyContext): object | undefined {
+export function rotaConfigOf(policy: Policy, context: PolicyContext): JsonRecord | undefined {
   const { report } = context;
   const all = stepsOf(policy.pages, context);
   const afterMs = all[0]?.atMs ?? 0;
@@ -40,16 +41,6 @@ export function rotaConfigOf(policy: Policy, context: PolicyContext): object | u
       report("left-out", `step ${i + 1}, because it has nobody on call${effect}`);
       return [];
     }
-    if (nextMs !== undefined && Number(waitMs) > 2 * nextMs)
-      report(
-        "difference",
-        `step ${i + 1} pages more people of ${rota.join(", ")} than the next one`,
-      );
-    if (nextMs !== undefined && Number(waitMs) <= nextMs)
-      report(
-        "difference",
-        `step ${i + 1} ends before the next person of ${rota.join(", ")} is paged`,
-      );
     return {
       ...(rota.length > 0 && { rota: rota.length === 1 ? rota[0] : rota }),
       ...(people.length > 0 && { people }),

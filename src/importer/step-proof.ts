@@ -4,7 +4,14 @@
  */
 
 import { readOncall } from "#definitions/definition-file.ts";
-import { readStep, readSteps, type StepDefinition, targetsOf } from "#domain/escalation-steps.ts";
+import type { JsonRecord } from "#definitions/json.ts";
+import {
+  readDelay,
+  readStep,
+  readSteps,
+  type StepDefinition,
+  targetsOf,
+} from "#domain/escalation-steps.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { isRecord } from "#lib/is-record.ts";
 import type { Span } from "#oncall/person.ts";
@@ -14,6 +21,7 @@ import { RECEIVERS_FILE } from "./files.ts";
 import type { Report } from "./findings.ts";
 import { formatMoment } from "./layers.ts";
 import { nextPeopleOf } from "./next-people.ts";
+import { formatMs } from "./people.ts";
 import { formatPeople, type Proof } from "./proof.ts";
 import { append, boundariesOf, sweep } from "./timelines.ts";
 
@@ -27,10 +35,24 @@ export interface StepProofDeps {
   readonly window: Span;
   /** The text of `RECEIVERS_FILE`. */
   readonly text: string;
+  /** True if the policies have changed at the provider since that file was written. */
+  readonly isOutdated: boolean;
   /** IDs by the key of the user. */
   readonly people: ReadonlyMap<string, string>;
   /** By key, with the IDs of people. */
   readonly schedules: ReadonlyMap<string, ProvenSchedule>;
+}
+
+interface ConvertedPolicy extends Policy {
+  readonly receiver: string;
+  /** Its entry of `rota_configs`, before any edit. */
+  readonly config: JsonRecord;
+}
+
+interface Escalation {
+  readonly steps: readonly StepDefinition[];
+  /** Such as `after 5m, step 1 wait 10m, loops 2`. */
+  readonly timing: string;
 }
 
 /** People who are paged at this time after the start of the escalation. */
@@ -50,10 +72,15 @@ export class StepProof {
   }
 
   /** Reports the first period that differs, because a rotation repeats the same difference. */
-  compare(policy: Policy, receiver: string, report: Report): void {
+  compare(policy: ConvertedPolicy, report: Report): void {
+    const own = this.#escalationOf(policy.receiver, report);
+    if (own === undefined) return;
     try {
-      const [first, ...later] = this.#differences(policy, this.#stepsOf(receiver));
-      if (first === undefined) return;
+      const [first, ...later] = this.#differences(policy, own.steps);
+      if (first === undefined) {
+        this.#compareTiming(readEscalation(policy.config).timing, own.timing, report);
+        return;
+      }
       const zone = policy.pages.flatMap((page) => this.#schedulesOf(page))[0]?.zone ?? "UTC";
       const period = `${formatMoment(zone, first.from)} to ${formatMoment(zone, first.until)} (${zone})`;
       const more = later.length === 0 ? "" : `; later periods that differ: ${later.length}`;
@@ -61,6 +88,18 @@ export class StepProof {
     } catch (error) {
       report("difference", `its steps cannot be compared: ${errorMessage(error)}`);
     }
+  }
+
+  /** While the provider's policies are unchanged, other times are the user's choice. */
+  #compareTiming(expected: string, actual: string, report: Report): void {
+    if (expected === actual) return;
+    const text = `the provider has ${expected}; the files have ${actual}`;
+    if (this.#deps.isOutdated)
+      report(
+        "difference",
+        `${text}; the provider's policies have changed, so correct ${RECEIVERS_FILE}, or delete it and repeat your edits after the next import`,
+      );
+    else report("note", text);
   }
 
   #differences(policy: Policy, steps: readonly StepDefinition[]): readonly Period[] {
@@ -107,15 +146,35 @@ export class StepProof {
     return schedules.flatMap((key) => this.#deps.schedules.get(key) ?? []);
   }
 
-  #stepsOf(name: string): readonly StepDefinition[] {
-    this.#receivers ??= recordsIn(readOncall(RECEIVERS_FILE, this.#deps.text)["receivers"]);
-    const receiver = this.#receivers.find((one) => String(one["name"]) === name);
-    const [config, second] = recordsIn(receiver?.["rota_configs"]);
-    if (config === undefined || second !== undefined)
-      throw new Error(`${RECEIVERS_FILE} needs a receiver ${name} with one entry in rota_configs`);
-    const { next, rota, steps } = config;
-    return steps === undefined ? [readStep({ rota, next })] : readSteps(steps);
+  /** `apply` does not read the file, so users may rename or remove its receivers. */
+  #escalationOf(name: string, report: Report): Escalation | undefined {
+    try {
+      this.#receivers ??= recordsIn(readOncall(RECEIVERS_FILE, this.#deps.text)["receivers"]);
+      const receiver = this.#receivers.find((one) => String(one["name"]) === name);
+      const [config, second] = recordsIn(receiver?.["rota_configs"]);
+      if (config === undefined || second !== undefined)
+        throw new Error(`${RECEIVERS_FILE} has no receiver ${name} with one entry in rota_configs`);
+      return readEscalation(config);
+    } catch (error) {
+      report("note", `its steps are not compared: ${errorMessage(error)}`);
+      return undefined;
+    }
   }
+}
+
+function readEscalation({ after, loops, next, rota, steps: given }: JsonRecord): Escalation {
+  const steps = given === undefined ? [readStep({ rota, next })] : readSteps(given);
+  const delay = (name: string, ms: number | undefined): readonly string[] =>
+    ms === undefined ? [] : [`${name} ${formatMs(ms)}`];
+  const parts = [
+    ...delay("after", readDelay("after", after)),
+    ...steps.flatMap(({ nextMs, waitMs }, i) => [
+      ...delay(`step ${i + 1} next`, nextMs),
+      ...delay(`step ${i + 1} wait`, loops || i + 1 < steps.length ? waitMs : undefined),
+    ]),
+    ...(loops ? [`loops ${loops}`] : []),
+  ];
+  return { steps, timing: parts.join(", ") || "no times set" };
 }
 
 function recordsIn(list: unknown): readonly Readonly<Record<string, unknown>>[] {

@@ -281,7 +281,7 @@ test.each([
   ["anna", "dora", 1],
   ["rota: shop", "rota: database", 1],
   ["wait: 10m", "wait: 15m", 1],
-  ["name: web", "name: other", 1],
+  ["name: web", "name: other", 0],
 ])("replacing %p by %p in the receivers makes %d differences", async (before, after, count) => {
   using site = siteOf();
   await site.run();
@@ -291,4 +291,44 @@ test.each([
   writeFileSync(path, text.replace(before, after));
   const { code, found } = await site.run();
   expect([code, found("difference").length]).toEqual([count, count]);
+});
+
+/** Imports `rules`, edits the receivers, and imports again with the provider's `later` changes. */
+async function reimported(rules, [before, after], later = {}) {
+  const siteWith = (more) =>
+    siteOf(({ escalations }) => Object.assign(escalations[0], { rules, repeat: undefined }, more));
+  using first = siteWith({});
+  using second = siteWith(later);
+  for (const site of [first, second]) await site.run(["-force"]);
+  const text = readFileSync(join(first.directory, "receivers.yml"), "utf8");
+  expect(text).toContain(before);
+  writeFileSync(join(second.directory, "receivers.yml"), text.replace(before, after));
+  return await second.run();
+}
+
+const thenDora = (minutes, first = 0) => [rule(first, SHOP), rule(minutes, user("dora"))];
+
+test.each([
+  ["step 1 wait 5m", { rules: thenDora(5) }],
+  ["after 5m", { rules: thenDora(35, 5) }],
+  ["loops 2", { repeat: { waitInterval: 5, count: 2 } }],
+])("an edited file does not hide the provider's change to %s", async (text, later) => {
+  const { found } = await reimported(thenDora(30), ["group: false", "group: true"], later);
+  expect(found("difference")).toEqual([expect.stringContaining(text)]);
+});
+
+test("a wait that follows the provider's change is no difference", async () => {
+  expect((await reimported(thenDora(30), ["30m", "300s"], { rules: thenDora(5) })).code).toBe(0);
+});
+
+test("a step that pages beyond the next person differs until its wait is corrected", async () => {
+  const rules = [...NEXT, rule(30, user("dora"))];
+  expect((await policyOf(rules)).differences).toHaveLength(1);
+  const { code, found } = await reimported(rules, ["30m", "10m"]);
+  expect([code, found("note").join()]).toEqual([0, expect.stringContaining("step 1 wait 10m")]);
+});
+
+test("the import does not say whom the provider pages if a rule is left out", async () => {
+  const { found } = await reimported([...thenDora(5), rule(5, SHOP, "all")], ["dora", "ben"]);
+  expect(found("difference")).toEqual([expect.stringContaining("that rule is left out")]);
 });
