@@ -7,7 +7,11 @@ import fc from "#test/support/fc.ts";
 
 /** Anna is alone in the rota `ops`, and has one contact method with these levels. */
 function open(route, levels, paged: object = { rota: "ops" }) {
-  const receivers = [{ name: "chat" }, { name: "pager", rota_configs: [paged] }];
+  const receivers = [
+    { name: "chat" },
+    { name: "pager", rota_configs: [paged] },
+    { name: "first", rota_configs: [{ steps: [{ people: "ben" }], otherwise: "pager" }] },
+  ];
   const site = new RoutedCluster(
     1,
     JSON.stringify({ route: { ...route, group_wait: "1s" }, receivers }),
@@ -54,7 +58,7 @@ test("a person is reported exactly if the most severe alert for their rota does 
       (first, continues, second, levels) => {
         const routes = [
           { matchers: first, continue: continues },
-          { matchers: second.slice(0, 1), receiver: "pager" },
+          { matchers: second, receiver: "pager" },
         ];
         const { highest } = play(routes, undefined);
         fc.pre(highest > 0);
@@ -124,4 +128,22 @@ test("a rehearsal tests a person with a future swap, and not one whose swap is o
   expect(oncall((service) => service.directory.swaps("ops"))).toHaveLength(2);
   oncall((service) => service.sendTestNotifications("ops"));
   expect(tested()).toEqual(["anna", "ben"]);
+});
+
+test.each([
+  ["severity!=critical", "pager", 0],
+  ["severity=page", "pager", 1],
+  ["priority=P3", "pager", 0],
+  ["priority=P2", "pager", 1],
+  ["team=a", "pager", 0],
+  ["team=b", "pager", 1],
+  ["severity=warning", "first", 0],
+  ["severity=critical", "first", 1],
+])("a route for %s to %s reports %d people who get only warnings", (matcher, receiver, count) => {
+  const routes = [
+    { matchers: ["team=a", "severity=critical"] },
+    { matchers: ["team=c", "severity=page"] },
+    { matchers: [matcher], receiver },
+  ];
+  expect(open({ receiver: "chat", routes }, ["WARNING"]).gaps()).toHaveLength(count);
 });

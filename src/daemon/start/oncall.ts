@@ -1,7 +1,8 @@
 /** Opens people, rotas and shift reminders. */
 
 import type { Level } from "#alert/level.ts";
-import { levelOfHandler, levelsOfRoutes } from "#delivery/reports/paged-levels.ts";
+import { routeLevels } from "#alertmanager/route-levels.ts";
+import { levelOfHandler } from "#delivery/reports/paged-levels.ts";
 import type { RouteService } from "#delivery/routes/route-service.ts";
 import { rotaFindings } from "#health/doctor/rota-findings.ts";
 import { calendarLinks } from "#oncall/ical/calendar-links.ts";
@@ -44,7 +45,7 @@ export function openOncall(
         ({ handler, topic }) => handlers.get(topic, handler) ?? [],
       );
       return [
-        ...(config === undefined ? [] : levelsOfRoutes(config, levelOf)),
+        ...(config === undefined ? [] : routeLevels(config, levelOf)),
         ...specs.map((spec) => levelOfHandler(spec, member.clock)),
       ];
     },

@@ -1,6 +1,7 @@
 /** Converts the request bodies of PagerDuty's Events API v2 and Opsgenie's Alert API to alerts. */
 
 import type { OpsgenieAlert, PagerDutyEvent } from "#api/pager-apis.ts";
+import { severityOfPriority } from "#domain/pager-priorities.ts";
 import { isRecord } from "#lib/is-record.ts";
 import { badRequest } from "../errors.ts";
 import type { PagerAlert } from "./pager-alerts.ts";
@@ -11,12 +12,6 @@ type Severities = ReadonlyMap<string, PagerAlert["severity"]>;
 const PAGERDUTY_SEVERITIES: Severities = new Map([
   ["warning", "warning"],
   ["info", "info"],
-]);
-
-const OPSGENIE_SEVERITIES: Severities = new Map([
-  ["P3", "warning"],
-  ["P4", "warning"],
-  ["P5", "info"],
 ]);
 
 /** Throws 400. */
@@ -66,10 +61,6 @@ export function fromOpsgenie(alert: OpsgenieAlert): PagerAlert {
     ]),
     url: "",
   };
-}
-
-export function severityOfPriority(priority: string): PagerAlert["severity"] {
-  return OPSGENIE_SEVERITIES.get(priority) ?? "critical";
 }
 
 /** Lists and objects become JSON. */

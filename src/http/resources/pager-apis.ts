@@ -1,6 +1,7 @@
 /** `/v2/enqueue` and `/v2/alerts`: the APIs of PagerDuty and Opsgenie that receive alerts. */
 
 import type { PagerDutyEvent } from "#api/pager-apis.ts";
+import { severityOfPriority } from "#domain/pager-priorities.ts";
 import { uuid4 } from "#lib/uuid.ts";
 import { PAGER_BODY_BYTES_MAX } from "#posted-alerts/limits.ts";
 import { labelsOf } from "../alertmanager/check-in-request.ts";
@@ -18,7 +19,7 @@ import {
   triggerAlert,
   unacknowledgeAlert,
 } from "../pagers/pager-alerts.ts";
-import { fromOpsgenie, fromPagerDuty, severityOfPriority, textOf } from "../pagers/pager-bodies.ts";
+import { fromOpsgenie, fromPagerDuty, textOf } from "../pagers/pager-bodies.ts";
 import { type RouteRequest, routesUsing, type WithParams } from "../route.ts";
 import type { Services } from "../services.ts";
 
