@@ -7,7 +7,7 @@ export interface PostedAlertFeature {
   /** Receives alerts from Alertmanager clients. */
   readonly receivedAlerts: Pick<
     ReceivedAlerts,
-    "hasCapacity" | "take" | "edit" | "endsMs" | "levelOf" | "isUnconfirmed"
+    "hasCapacity" | "take" | "edit" | "refresh" | "read" | "endsMs" | "levelOf" | "isUnconfirmed"
   >;
   readonly checkIns: Pick<
     CheckIns,

@@ -33,6 +33,7 @@ import {
   POSTED_TWIN_LAG_MS,
   RECEIVED_WAITING_MAX,
 } from "./limits.ts";
+import type { PeerStates } from "./peer-states.ts";
 import {
   firingEvent,
   hasAnnotationsOf,
@@ -59,6 +60,7 @@ export interface ReceivedAlertsDeps extends Pick<LeasesDeps, "peers"> {
     revise(topic: string, revision: Revision): void;
     settled(): Promise<void>;
   };
+  peerStates?(id: string): Promise<PeerStates>;
   /** Returns the state of an alert that was open when the topic was deleted. */
   deletedState?(id: string): EventState | undefined;
   levelOf(severity: string): Level;
@@ -193,11 +195,29 @@ export class ReceivedAlerts {
     return this.#enqueueRequest(() => this.#receive(alerts));
   }
 
+  /**
+   * Fetches changes to these alerts that other members have accepted and not yet passed on. Returns
+   * false if a live member did not respond.
+   */
+  async refresh(ids: readonly string[]): Promise<boolean> {
+    const all = await Promise.all(ids.flatMap((id) => this.#deps.peerStates?.(id) ?? []));
+    for (const state of all.flatMap(({ states }) => states))
+      this.#deps.alerts.mergeState(RULES_TOPIC, state);
+    return all.every(({ isComplete }) => isComplete);
+  }
+
+  /** Returns an owner's state of the alert, unless this member has a later one. */
+  async read(id: string): Promise<EventState | undefined> {
+    const state = await this.#read(id);
+    const own = this.#local(id);
+    return state && own && isLater(own.time, state.time) ? own : state;
+  }
+
   /** Changes the texts of those alerts that are firing. Nobody is notified. */
   edit(ids: readonly string[], change: (alert: PostedAlert) => PostedAlert): Promise<void> {
     return this.#enqueueRequest(() =>
       inBatches(ids, async (id) => {
-        const last = await this.#read(id);
+        const last = await this.read(id);
         if (last === undefined || last.level === OK || !isPosted(last)) return;
         const revision = revisionOf(id, last.level, change(postedAlertOf(last)));
         this.#deps.alerts.revise(RULES_TOPIC, revision);
@@ -242,7 +262,13 @@ export class ReceivedAlerts {
     );
     if (this.#deps.reads.isLocal?.(RULES_TOPIC) === true) {
       for (const post of news) this.#apply(post, this.#local(post.id));
-    } else await inBatches(news, async (post) => this.#apply(post, await this.#read(post.id)));
+    } else {
+      await inBatches(news, async (post) => {
+        // An owner may lack the previous change, and only a sender that repeats would correct that.
+        const isRepeated = post.alert.status === undefined;
+        this.#apply(post, await (isRepeated ? this.#read(post.id) : this.read(post.id)));
+      });
+    }
   }
 
   /**

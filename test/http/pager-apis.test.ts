@@ -13,7 +13,12 @@ async function server(authEnabled = true, more = {}) {
   await users.create("root", { password: "secret", type: "admin" });
   const taken = [];
   // A recovery names every severity, and the critical one comes first.
-  const receivedAlerts = { hasCapacity: () => true, take: async ([one]) => void taken.push(one) };
+  const receivedAlerts = {
+    refresh: async () => true,
+    read: async () => more.topicReads?.event(),
+    hasCapacity: () => true,
+    take: async ([one]) => void taken.push(one),
+  };
   const app = createApp({ ...fakes, ...(authEnabled && { users }), receivedAlerts, ...more });
   const send = (path, body, headers = {}, method = "POST") => {
     const text = typeof body === "string" ? body : JSON.stringify(body);

@@ -10,6 +10,7 @@ import {
 import { fromOpsgenie } from "#http/pagers/pager-bodies.ts";
 import { resolutions } from "#http/resources/resolutions.ts";
 import { RoutedCluster } from "#test/delivery/routes/routed-cluster.ts";
+import fc from "#test/support/fc.ts";
 import { repeats } from "#test/support/tier.ts";
 
 const FILE = `
@@ -366,7 +367,7 @@ receivers: [{name: pager, rota_configs: [{steps: [{people: anna, wait: 20s}, {pe
     expect(sent(80).slice(2).toSorted()).toEqual(["chat -Disk", "pager -Disk"]);
   });
 
-  test("a returning alias keeps its labels, and its page has the new summary in the title", () => {
+  test("a returning alias keeps only its name, and its page has the new summary in the title", () => {
     const { close, site, state, trigger } = open(members, STEPS.replace("anna", "phone"));
     site.rota(["phone", "ben"]);
     trigger({ message: "Disk", source: "a" }, 0);
@@ -377,7 +378,7 @@ receivers: [{name: pager, rota_configs: [{steps: [{people: anna, wait: 20s}, {pe
     trigger({ message: "Memory", source: "b", entity: "c" }, 2);
     const { message } = site.at(15).received.findLast(({ to }) => to === "phone");
     expect(message.title).toStartWith("Critical: Memory");
-    expect(state(0).tags).toEqual(tags);
+    expect(state(0).tags).toEqual({ ...tags, source: "b", entity: "c" });
   });
 
   test("a note changes a firing alert without a notification, and revives no closed one", () => {
@@ -402,4 +403,48 @@ test.each([0, 1, 2])("an alert pages and closes after member %d accepts it and d
   close(0);
   site.sim.members[index].start();
   expect(sent(900)).toEqual(["pager +Disk", "pager -Disk"]);
+});
+
+test("requests in quick succession take effect in order, whichever members get them", () => {
+  const request = fc.tuple(fc.constantFrom("create", "raise", "close"), fc.nat(2));
+  fc.assert(
+    fc.property(
+      fc.constantFrom(30, 300),
+      fc.nat(2),
+      fc.array(request, { minLength: 1, maxLength: 5 }),
+      (delayMs, first, requests) => {
+        const { close, raise, sent, site, trigger } = open(3);
+        // A member's first request compares clocks, which would give its copy time to catch up.
+        for (const member of [0, 1, 2]) close(member);
+        site.sim.network.faults.delayMin = delayMs;
+        const firing = new Set();
+        for (const [action, member] of [["create", first], ...requests]) {
+          if (action === "create") {
+            trigger({ message: "Disk", priority: "P3" }, member);
+            firing.add("chat");
+          } else if (action === "raise") {
+            raise("P1", "critical", member);
+            if (firing.size > 0) firing.add("pager");
+          } else {
+            close(member);
+            firing.clear();
+          }
+        }
+        const last = new Map(sent(90).map((line) => line.split(" ")));
+        expect(new Set([...last.keys()].filter((to) => last.get(to) === "+Disk"))).toEqual(firing);
+      },
+    ),
+    { numRuns: 15, examples: [0, 1, 2].map((i) => [300, i, [["raise", i + 1]]]) },
+  );
+});
+
+test("a priority is refused while the member that has the alert is too slow", () => {
+  const { raise, sent, site, trigger } = open(2);
+  site.sim.network.faults.delayMin = 4_000;
+  trigger({ message: "Disk", priority: "P3" }, 0);
+  expect(() => raise("P1", "critical", 1)).toThrow("does not respond");
+  site.sim.network.faults.delayMin = 1;
+  site.at(20);
+  raise("P1", "critical", 1);
+  expect(sent(60)).toContain("pager +Disk");
 });

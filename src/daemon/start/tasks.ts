@@ -26,6 +26,7 @@ import { OrphanedAlerts } from "#orphans/orphaned-alerts.ts";
 import { withResolveOnDelete } from "#orphans/resolve-on-handler-delete.ts";
 import { PeerLeases } from "#posted-alerts/calls/read-leases.ts";
 import { CheckIns, checkInRecords, declarationRecords } from "#posted-alerts/check-ins.ts";
+import { readPeerStates } from "#posted-alerts/peer-states.ts";
 import { ReceivedAlerts } from "#posted-alerts/received-alerts.ts";
 import { queryError } from "#rules/lint/query-hints.ts";
 import { ruleSettingsOf } from "#rules/prometheus/rule-settings.ts";
@@ -230,6 +231,7 @@ export function openTasks(
     store,
     alerts: sourcePortOf(alerts),
     peers: new PeerLeases(member.rpc, membership, clock),
+    peerStates: (id) => readPeerStates({ rpc: member.rpc, membership }, id),
     posted: run.posted,
     holdMs: milliseconds(config.alert["hold-posted-alerts"]),
     hasStalledSince: (monoMs) => delivery.ownership.hasStalledSince(monoMs),

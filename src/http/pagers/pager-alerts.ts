@@ -47,14 +47,17 @@ export async function triggerAlert(
   added: Texts,
   services: Uses,
 ): Promise<void> {
+  checkCapacity(services);
+  await refresh(name, services);
   const given = SEVERITIES.find((one) => one === added["severity"]) ?? stated;
   // A lower severity only repeats the alert.
   const [higher] = await findFiring(name, SEVERITIES.slice(0, SEVERITIES.indexOf(given)), services);
   const severity = higher?.severity ?? given;
   const { team } = name.integration;
   const id = idOf(name, severity);
-  const recent = await recentLabelsOf(id, services);
-  const described = Object.entries({ alertname: summary.replace(/\s+/g, " "), ...labels });
+  const alertname =
+    (await recentNameOf(id, services)) ?? labels["alertname"] ?? summary.replace(/\s+/g, " ");
+  const described = Object.entries({ ...labels, alertname });
   // The summary comes first, because surplus annotations are dropped from the end.
   const texts = Object.entries(Object.assign({ summary }, annotations, { summary }));
   const alert: PostedAlert = {
@@ -62,10 +65,7 @@ export async function triggerAlert(
     status: "firing",
     labels: {
       ...Object.fromEntries(
-        described.map(([label, text]) => [
-          label,
-          recent ? (recent[label] ?? "") : cut(text, PAGER_LABEL_LENGTH_MAX),
-        ]),
+        described.map(([label, text]) => [label, cut(text, PAGER_LABEL_LENGTH_MAX)]),
       ),
       severity,
       ...added,
@@ -90,7 +90,10 @@ export async function raiseAlert(
   services: Uses,
 ): Promise<void> {
   checkCapacity(services);
+  const isCurrent = await refresh(name, services);
   const [highest] = await findFiring(name, SEVERITIES, services);
+  if (!highest && !isCurrent)
+    throw overloaded("a member that may have this alert does not respond");
   if (!highest || SEVERITIES.indexOf(highest.severity) <= SEVERITIES.indexOf(severity)) return;
   const { annotations, generatorUrl: url, labels } = postedAlertOf(highest.state);
   const summary = annotations["summary"] ?? "";
@@ -102,6 +105,7 @@ export async function raiseAlert(
 export async function resolveAlert(name: PagerAlertName, services: Uses): Promise<void> {
   const recovery = { labels: identityLabels(name), annotations: {}, generatorUrl: "" };
   checkCapacity(services);
+  await refresh(name, services);
   await submitAlerts(
     SEVERITIES.map((severity) => ({ ...recovery, id: idOf(name, severity), status: "resolved" })),
     services,
@@ -135,6 +139,7 @@ export async function acknowledgeAlert(
   // The sender could name anybody, so the user is only mentioned in the comment.
   const comment = cut([user, note].filter(Boolean).join(": "), ACK_TEXT_MAX);
   const who = userOf(name);
+  await refresh(name, services);
   for (const { state } of await findFiring(name, SEVERITIES, services)) {
     const alert = { topic: RULES_TOPIC, id: state.id };
     if (acks.of(alert, state) !== undefined) continue;
@@ -155,13 +160,14 @@ export async function unacknowledgeAlert(name: PagerAlertName, services: Uses): 
 }
 
 /** Sets one annotation of a firing alert, or removes it if the text is empty. */
-export function annotateAlert(
+export async function annotateAlert(
   name: PagerAlertName,
   annotation: string,
   text: string,
   services: Uses,
 ): Promise<void> {
   checkCapacity(services);
+  await refresh(name, services);
   const ids = SEVERITIES.map((severity) => idOf(name, severity));
   return services.receivedAlerts.edit(ids, (alert) => {
     const { [annotation]: _, ...others } = alert.annotations;
@@ -170,24 +176,29 @@ export function annotateAlert(
   });
 }
 
-/** An alert that returns keeps its labels, because its group may not have sent the recovery yet. */
-async function recentLabelsOf(
+/** Behind a load balancer, another member may have accepted the sender's previous request. */
+function refresh(name: PagerAlertName, { receivedAlerts }: Uses): Promise<boolean> {
+  return receivedAlerts.refresh(SEVERITIES.map((severity) => idOf(name, severity)));
+}
+
+/** An alert that returns keeps its name, because its group may not have sent the recovery yet. */
+async function recentNameOf(
   id: string,
-  { clock, topicReads, topics }: Uses,
-): Promise<Texts | undefined> {
-  const state = await (topicReads ?? topics).event(RULES_TOPIC, id);
+  { clock, receivedAlerts }: Uses,
+): Promise<string | undefined> {
+  const state = await receivedAlerts.read(id);
   const isRecent = state && clock.now().ms - dataTimeOf(state).ms < INCIDENT_RETURNS_MS;
-  return isRecent ? state.tags : undefined;
+  return isRecent ? state.tags?.["alertname"] : undefined;
 }
 
 async function findFiring(
   name: PagerAlertName,
   severities: readonly Severity[],
-  { topicReads, topics }: Uses,
+  { receivedAlerts }: Uses,
 ): Promise<readonly { readonly severity: Severity; readonly state: EventState }[]> {
   const found = await Promise.all(
     severities.map(async (severity) => {
-      const state = await (topicReads ?? topics).event(RULES_TOPIC, idOf(name, severity));
+      const state = await receivedAlerts.read(idOf(name, severity));
       return state === undefined || state.level === OK ? [] : [{ severity, state }];
     }),
   );
