@@ -100,6 +100,7 @@ export const ListedEvent = named("ListedEvent", {
   links: optional(AlertLinks),
   incident: optional(ListedIncident),
   stuck: string("Why the alert is orphaned, or empty."),
+  resolvable: optional(boolean("With notifications: whether it can be resolved without force.")),
   silence: string("The ID of an active silence that matches, or empty."),
   changes: list(LevelChange),
   handlers: nullable(list(HandlerOutcome)),

@@ -8,6 +8,7 @@ import type { HistoryFeature, HistoryQuery } from "#alert/history/ports.ts";
 import { type IncidentGroupOf, splitIntoIncidents } from "#alert/incident-groups.ts";
 import { INFO, OK } from "#alert/level.ts";
 import { HISTORY_READ_MAX } from "#alert/limits.ts";
+import { HEALTH_TOPIC } from "#alert/topic-table.ts";
 import type { RouteReads } from "#alertmanager/incident-group.ts";
 import { incidentGroupOf } from "#alertmanager/incident-group.ts";
 import { invalid, notFound } from "#lib/request-error.ts";
@@ -26,8 +27,8 @@ interface AlertAt {
 
 /** Other alerts are looked for this long before and after those that are known to belong to it. */
 const REACH_MS = DAY_MS;
-/** A filter with more IDs is slower than reading their topics. */
-const FILTER_IDS_MAX = 20;
+/** With more IDs, their topics are read instead, which keeps requests to other members small. */
+const FILTER_IDS_MAX = 500;
 
 /** Earlier level changes are in the history. */
 const TIMELINE_EVENTS_MAX = 100;
@@ -115,19 +116,46 @@ export async function readIncident(own: AlertFiring, services: Uses): Promise<In
     if (sinceMs <= firstMs - REACH_MS / 2 && untilMs >= lastMs + REACH_MS / 2) return incident;
     const [fromMs, toMs] = [Math.min(sinceMs, firstMs - REACH_MS), lastMs + REACH_MS];
     events = [
-      ...(await readAll({ topics, sinceMs: untilMs, untilMs: toMs }, services)),
+      ...(await readCandidates(own, { topics, sinceMs: untilMs, untilMs: toMs }, services)),
       ...events,
-      ...(await readAll({ topics, sinceMs: fromMs, untilMs: sinceMs }, services)),
+      ...(await readCandidates(own, { topics, sinceMs: fromMs, untilMs: sinceMs }, services)),
     ];
     [sinceMs, untilMs] = [fromMs, Math.max(untilMs, toMs)];
     const whole = await withWholeFirings(own, events, { sinceMs, untilMs }, services);
     const oldestMs = whole.at(-1)?.time.ms ?? sinceMs;
-    const actions = await services.actions.read({ topics, ids: [], sinceMs: oldestMs });
+    const actions = await services.actions.read({
+      topics,
+      ids: idFilter(whole),
+      sinceMs: oldestMs,
+    });
     const firings = firingsOf(whole, grouping(services), actions);
     const isOwn = ({ topic, id, beganMs }: AlertFiring): boolean =>
       topic === own.topic && id === own.id && beganMs === own.beganMs;
     incident = splitIntoIncidents(firings).find((one) => one.some(isOwn)) ?? [own];
   }
+}
+
+function idFilter(alerts: readonly { readonly id: string }[]): readonly string[] {
+  const ids = new Set(alerts.map(({ id }) => id));
+  return ids.size > FILTER_IDS_MAX ? [] : [...ids].sort();
+}
+
+/** Reads the events of the alerts that have the labels of `own`'s group, and skips the others. */
+async function readCandidates(
+  { group, topic, worst }: AlertFiring,
+  range: Partial<HistoryQuery>,
+  services: Uses,
+): Promise<readonly HistoryEvent[]> {
+  // The history lacks derived labels, such as a severity that follows from the level.
+  const values = Object.entries(group.labels).flatMap(([name, value]) => {
+    if (name === "alertname") return topic === HEALTH_TOPIC ? topic : value;
+    return name !== "severity" && worst.tags[name] === value ? value : [];
+  });
+  if (values.length === 0) return readAll(range, services);
+  const found = await readAll({ ...range, values }, services);
+  const keys = new Set(found.map(alertKey));
+  const isFound = (event: HistoryEvent): boolean => keys.has(alertKey(event));
+  return keys.size === 0 ? [] : readAll({ ...range, ids: idFilter(found) }, services, isFound);
 }
 
 /**
@@ -159,7 +187,7 @@ async function withWholeFirings(
   ) => {
     const keys = new Set(alerts.map(alertKey));
     const topics = [...new Set(alerts.map(({ topic }) => topic))];
-    const ids = keys.size > FILTER_IDS_MAX ? [] : alerts.map(({ id }) => id);
+    const ids = idFilter(alerts);
     const isWanted = (event: HistoryEvent): boolean => keys.has(alertKey(event));
     return keys.size === 0 ? [] : readAll({ topics, ids, ...range }, services, isWanted);
   };

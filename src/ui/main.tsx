@@ -12,7 +12,7 @@ import { WithNight } from "./components/night.tsx";
 import type { Route } from "./components/route.ts";
 import { initScrollRestore } from "./components/scroll-restore.tsx";
 import { useRoute } from "./components/use-route.ts";
-import { EventPage } from "./event/event-page.tsx";
+import { IncidentPage } from "./incident/incident-page.tsx";
 import { Layout, LoadingLayout } from "./layout/layout.tsx";
 import { SignIn } from "./layout/sign-in.tsx";
 import { OnCallPage } from "./oncall/oncall-page.tsx";
@@ -28,11 +28,8 @@ const LET_IN = "kapacitor-let-in";
 
 /** Loaded lazily, because the editor and its dependencies are larger than the rest of the UI. */
 const loadEditor = async () => (await import("./editor/editor-page.tsx")).EditorPage;
-/** Loaded lazily, to keep the first page small. */
-const loadIncident = async () => (await import("./incident/incident-page.tsx")).IncidentPage;
 /** Loaded lazily, because they are not needed to respond to an alert. */
 const loadHandlers = async () => (await import("./handlers/handlers-page.tsx")).HandlersPage;
-const loadReceivers = async () => (await import("./receivers/receivers-page.tsx")).ReceiversPage;
 const loadCheckIns = async () => (await import("./check-ins/check-ins-page.tsx")).CheckInsPage;
 const loadLog = async () => (await import("./log/log-page.tsx")).LogPage;
 const loadHistory = async () => (await import("./history/history-page.tsx")).HistoryPage;
@@ -95,9 +92,8 @@ function pageOf(route: Route) {
     case "alerts":
       return <AlertsPage route={route} />;
     case "incident":
-      return <LazyPage key="incident" load={loadIncident} route={route} />;
     case "event":
-      return <EventPage route={route} />;
+      return <IncidentPage key={`${route.page} ${route.query}`} route={route} />;
     case "oncall":
       return (
         <WithNight what="the schedule">
@@ -124,10 +120,9 @@ function pageOf(route: Route) {
           <LazyPage key="handlers" load={loadHandlers} route={route} />
         </WithNight>
       );
-    case "receivers":
-      return <LazyPage key="receivers" load={loadReceivers} route={route} />;
     case "check-ins":
       return <LazyPage key="check-ins" load={loadCheckIns} route={route} />;
+    case "receivers":
     case "routes":
       return <LazyPage key="routes" load={loadRoutes} route={route} />;
     case "history":

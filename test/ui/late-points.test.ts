@@ -1,7 +1,7 @@
 /** Tests the level before an alert's first known change, including for out-of-order points. */
 
 import { expect, test } from "bun:test";
-import { levelBefore } from "../../src/ui/event/recent-history.ts";
+import { levelBefore } from "../../src/ui/incident/recent-history.ts";
 
 type Change = Parameters<typeof levelBefore>[0];
 

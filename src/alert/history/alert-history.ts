@@ -31,7 +31,7 @@ import {
 } from "./entry.ts";
 import { HistoryLog, type LogBatch, type LogCursor, type ReadablePart } from "./history-log.ts";
 import { LastAttempts } from "./last-attempts.ts";
-import { headOfLine, type LineHead, withTime } from "./line-head.ts";
+import { headOfLine, idOfLine, type LineHead, withTime } from "./line-head.ts";
 import type {
   ActionQuery,
   HistoryPage,
@@ -130,8 +130,8 @@ export class AlertHistory implements HistoryReads {
     const { ids, includesOlderEvents, sinceMs, topics } = query;
     const isRecent = (positionMs: number, atMs: number): boolean =>
       positionMs >= sinceMs || (includesOlderEvents === true && atMs >= sinceMs);
-    const needles = needlesOf({ ids, topics });
-    const without = this.#partsWithout(`actions ${needles.join("")}`);
+    const filter = lineFilterOf(query);
+    const without = this.#partsWithout(`actions ${filter.key}`);
     const parts = (await this.#log.parts()).filter(
       ({ id, toMs, writtenMs }) =>
         isRecent(toMs, writtenMs) && (id === undefined || !without?.has(id)),
@@ -140,7 +140,7 @@ export class AlertHistory implements HistoryReads {
     const found = new Map<string, Action>();
     for (const [i, part] of parts.entries()) {
       if (i > 0 && i % HISTORY_STEP_PARTS === 0) await this.#pause();
-      const lines = part.lines().filter((line) => isActionLine(line) && isNear(line, needles));
+      const lines = part.lines().filter((line) => isActionLine(line) && filter.test(line));
       if (lines.length === 0 && part.id !== undefined) without?.add(part.id);
       for (const entry of lines.map(entryIn)) {
         if (entry?.kind !== "action") continue;
@@ -197,7 +197,7 @@ export class AlertHistory implements HistoryReads {
       .filter(({ fromMs, toMs }) => toMs >= query.sinceMs && fromMs <= untilMs)
       .sort((a, b) => b.toMs - a.toMs);
     const found = new Found(query, this.#clock, this.#retentionMs);
-    const without = this.#partsWithout(found.names);
+    const without = this.#partsWithout(found.filter.key);
     let read = 0;
     for (const part of parts) {
       // The page is already full of events that are newer than this part.
@@ -233,8 +233,7 @@ export class AlertHistory implements HistoryReads {
 class Found {
   readonly #query: HistoryQuery;
   readonly #matches: (event: HistoryEvent) => boolean;
-  /** A part can match only if it contains one of these strings. */
-  readonly #needles: readonly string[];
+  readonly filter: LineFilter;
   readonly #oldestMs: number;
   readonly #events = new Map<string, HistoryEvent>();
   readonly #ends = new Map<string, EndOf[]>();
@@ -243,20 +242,15 @@ class Found {
   constructor(query: HistoryQuery, clock: Clock, retentionMs: number) {
     this.#query = query;
     this.#matches = matcherOf(query, clock);
-    this.#needles = needlesOf(query);
+    this.filter = lineFilterOf(query);
     this.#oldestMs = clock.now().ms - retentionMs;
-  }
-
-  /** The query's name filters as a cache key. Empty if there are none. */
-  get names(): string {
-    return this.#needles.join("");
   }
 
   /** Scans a part. Returns false if no entry matches the name filters. */
   take(part: ReadablePart): boolean {
     let hasAny = false;
     for (const line of part.lines()) {
-      if (isActionLine(line) || !isNear(line, this.#needles)) continue;
+      if (isActionLine(line) || !this.filter.test(line)) continue;
       hasAny = true;
       const entry = entryIn(line);
       if (entry?.kind === "event") this.#takeEvent(entry.event);
@@ -326,12 +320,24 @@ class Found {
   }
 }
 
-function needlesOf({ ids, topics }: Pick<HistoryQuery, "ids" | "topics">): readonly string[] {
-  return (ids.length > 0 ? ids : topics).map((text) => JSON.stringify(text));
+/** Rules out lines without decoding them. */
+interface LineFilter {
+  /** Identifies the filter in caches. Empty if every line passes. */
+  readonly key: string;
+  test(line: string): boolean;
 }
 
-function isNear(line: string, needles: readonly string[]): boolean {
-  return needles.length === 0 || needles.some((needle) => line.includes(needle));
+function lineFilterOf(query: Pick<HistoryQuery, "ids" | "topics" | "values">): LineFilter {
+  const quote = (texts: readonly string[] = []) => texts.map((text) => JSON.stringify(text));
+  const [ids, topics, values] = [quote(query.ids), quote(query.topics), quote(query.values)];
+  const wanted = new Set(ids);
+  if (ids.length > 0) return { key: `ids ${ids}`, test: (line) => wanted.has(idOfLine(line)) };
+  return {
+    key: topics.length + values.length === 0 ? "" : `topics ${topics} values ${values}`,
+    test: (line) =>
+      values.every((value) => line.includes(value)) &&
+      (topics.length === 0 || topics.some((topic) => line.includes(topic))),
+  };
 }
 
 /** An event may be recorded again after a restart. The first record wins. */

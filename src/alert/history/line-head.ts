@@ -7,6 +7,7 @@ const STRING = String.raw`"[^"\\]*(?:\\.[^"\\]*)*"`;
 const HEAD = new RegExp(
   String.raw`^\["(\w)",(${STRING},${STRING}),"(-?\d+)",(?:0|"(-?\d+)"),(-?\d+),(\d),`,
 );
+const ID = new RegExp(String.raw`^\["\w",${STRING},(${STRING})`);
 const FIRST_STRING = new RegExp(`^${STRING}`);
 /** The stage and the handler of a successful send, its reason, and the member. */
 const SENT = new RegExp(`^("send",${STRING},"sent",)${STRING}(.*)$`, "s");
@@ -36,6 +37,9 @@ export function headOfLine(line: string): LineHead | undefined {
   const rest = line.slice(head.length);
   return { kind, alert, timeMs, dataNanos, atMs: Number(atMs), level: Number(level), rest };
 }
+
+/** Returns the alert's ID as JSON, or an empty string for a corrupt line. */
+export const idOfLine = (line: string): string => ID.exec(line)?.[1] ?? "";
 
 /** Returns a text that is equal for the lines that different members write about the same fact. */
 export function identityOf({ alert, dataNanos, kind, level, rest }: LineHead): string {

@@ -56,6 +56,11 @@ export interface HistoryQuery {
   readonly levels: readonly Level[];
   /** A handler `match` expression. An empty string matches all. */
   readonly match: string;
+  /**
+   * Skips the entries that lack one of these strings as a tag value or a name, without decoding
+   * them. The events then have no outcomes. Older members ignore this filter.
+   */
+  readonly values?: readonly string[];
   /** Inclusive, ms. */
   readonly sinceMs: number;
   /** Exclusive. */

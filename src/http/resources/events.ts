@@ -18,6 +18,7 @@ import type { EventList, HandlerOutcome, ListedEvent } from "#api/topics.ts";
 import { findAlerts, type ListedAlert } from "#incidents/list/find-alerts.ts";
 import { matchableOf, type Sizes, selectAlerts } from "#incidents/list/select-alerts.ts";
 import { readNotifications } from "#incidents/notifications.ts";
+import { isResolvable } from "#incidents/resolvable.ts";
 import { formatGoDuration, parseInfluxDuration } from "#lib/duration.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import { formatTime } from "#lib/time.ts";
@@ -100,10 +101,11 @@ function recoveredMs(text: string): number {
  * Returns a function that converts an event to JSON. Data shared by all events is collected once.
  */
 function presenter(
-  { acks, delivery, silences, orphans, routes }: Uses,
+  services: Uses,
   timelines: ReadonlyMap<string, ReadonlyMap<string, AlertTimeline>>,
   answers: ReadonlyMap<ListedAlert, AlertNotifications> | undefined,
 ): (found: ListedAlert, sizes: Sizes | undefined) => Sent<ListedEvent> {
+  const { acks, delivery, silences, orphans, routes } = services;
   const health = new Map(
     delivery.handlerHealth().map((one) => [JSON.stringify([one.topic, one.id]), one]),
   );
@@ -156,6 +158,7 @@ function presenter(
       },
       similar: sizes?.similar,
       stuck: level === OK ? "" : orphans.why({ topic, state }),
+      resolvable: notifications && level !== OK && isResolvable(alert, services),
       silence: silences.matching(matchableOf(alert), 1)[0] ?? "",
       changes: (timeline?.changes ?? []).map((change) => ({
         time: formatTime(change.time.ms, change.time.ns),

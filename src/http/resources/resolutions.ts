@@ -1,8 +1,8 @@
 /** `/alerts/ends`: manually resolves orphaned alerts, and accepts lost inputs. An extension. */
 
-import { HEALTH_TOPIC } from "#alert/topic-table.ts";
 import type { ResolveBody } from "#api/acks.ts";
 import { authorOf } from "#auth/author.ts";
+import { isLostInput, isResolvable } from "#incidents/resolvable.ts";
 import type { OpenAlert } from "#orphans/open-alerts.ts";
 import { ApiError, badRequest, unknown } from "../errors.ts";
 import { findFiringAlerts } from "../middleware/named-alerts.ts";
@@ -21,14 +21,12 @@ export const resolutions = [
       const { force = false, user = "" } = call.body;
       const wanted = await selectAlerts(call.body, services);
       await orphans.learn(wanted);
-      const isLoss = ({ topic, state }: OpenAlert): boolean =>
-        topic === HEALTH_TOPIC && acceptedLosses?.canAccept(state.id) === true;
-      const canResolve = (alert: OpenAlert): boolean =>
-        force || isLoss(alert) || openAlerts.isOver(alert) || orphans.why(alert) !== "";
+      const isLoss = (alert: OpenAlert): boolean => isLostInput(alert, services);
+      const canResolve = (alert: OpenAlert): boolean => force || isResolvable(alert, services);
       // A changed task may also have newer alerts. Leave those for the task to resolve.
       const resolvable = call.body.task === undefined ? [] : wanted.filter(canResolve);
       const named = resolvable.length > 0 ? resolvable : wanted;
-      for (const alert of named) if (!canResolve(alert)) rejectIfTaskRuns(alert);
+      for (const alert of named) if (!canResolve(alert)) rejectRunningTask(alert);
       const who = settings.authEnabled ? authorOf(call.user, services) : user;
       const alerts = await withCovered(named, who, services);
       for (const { state } of alerts.filter(isLoss)) await acceptedLosses?.accept(state.id);
@@ -82,9 +80,8 @@ async function withCovered(
   return [...new Map(all.map((one) => [JSON.stringify([one.topic, one.state.id]), one])).values()];
 }
 
-function rejectIfTaskRuns(alert: OpenAlert): void {
+function rejectRunningTask(alert: OpenAlert): never {
   const { id, task = "" } = alert.state;
-  if (task === "") return;
   const why = `task ${task} is running and will resolve event ${JSON.stringify(id)} itself`;
   const how = "use force to resolve it now, but it fires again if its condition still holds";
   throw new ApiError(409, `${why}; ${how}`);

@@ -1,5 +1,5 @@
 /**
- * Acknowledges, unacknowledges and reassigns alerts, and reports members that missed the change.
+ * Acknowledges, reassigns and resolves alerts, and reports members that missed the change.
  */
 
 import type { ComponentChildren } from "preact";
@@ -22,29 +22,30 @@ export interface AckActions {
   readonly unacknowledge: (alerts: readonly Alert[]) => void;
   /** The note is sent with the page. */
   readonly reassign: (alerts: readonly Alert[], handler: string, note: string) => void;
-  readonly addNote: (alert: Alert, comment: string) => void;
+  readonly resolve: (alerts: readonly Alert[]) => void;
+  /** Adds to the acknowledgement if there is one, or else to the incident at the time `at`. */
+  readonly addNote: (about: NoteTarget, comment: string) => void;
   /** Errors, warnings about unreachable members, and the name prompt. The page must render it. */
   readonly feedback: ComponentChildren;
 }
 
+type AlertId = Pick<Alert, "topic" | "id">;
+type NoteTarget = AlertId & Partial<Pick<Alert, "acknowledged">> & { readonly at?: string };
 type Change = Omit<AckBody, "alerts">;
 
 /** The maximum number of alerts per request. */
 const BATCH_SIZE = 1000;
 
+function* batchesOf(alerts: readonly AlertId[]): Generator<AckBody["alerts"]> {
+  for (let from = 0; from < alerts.length; from += BATCH_SIZE)
+    yield alerts.slice(from, from + BATCH_SIZE).map(({ topic, id }) => ({ topic, event: id }));
+}
+
 /** Returns the addresses of topic owners that could not be reached. */
-async function postChange(alerts: readonly Alert[], change: Change): Promise<readonly string[]> {
+async function postChange(alerts: readonly AlertId[], change: Change): Promise<readonly string[]> {
   const unreached = new Set<string>();
-  for (let from = 0; from < alerts.length; from += BATCH_SIZE) {
-    const named = alerts
-      .slice(from, from + BATCH_SIZE)
-      .map(({ topic, id }) => ({ topic, event: id }));
-    const response = await call("POST /alerts/acks", {
-      body: {
-        alerts: named,
-        ...change,
-      },
-    });
+  for (const batch of batchesOf(alerts)) {
+    const response = await call("POST /alerts/acks", { body: { alerts: batch, ...change } });
     for (const address of response.unreached) unreached.add(address);
   }
   return [...unreached];
@@ -54,7 +55,7 @@ export function useAckActions(refresh: () => void): AckActions {
   const { name, run, prompt } = useNamePrompt();
   const { errorText, runAction } = useActionRunner(refresh);
   const [unreached, setUnreached] = useState<readonly string[]>([]);
-  const change = (errorPrefix: string, alerts: readonly Alert[], what: Change): void =>
+  const change = (errorPrefix: string, alerts: readonly AlertId[], what: Change): void =>
     void runAction(errorPrefix, async () => setUnreached(await postChange(alerts, what)));
   const all = (alerts: readonly Alert[]): string =>
     alerts.length === 1 ? "the alert" : `all ${pluralize(alerts.length, "alert")}`;
@@ -81,14 +82,21 @@ export function useAckActions(refresh: () => void): AckActions {
           comment,
         }),
       ),
+    resolve: (alerts) =>
+      run((user) =>
+        runAction(`Could not resolve ${all(alerts)}`, async () => {
+          for (const batch of batchesOf(alerts))
+            await call("POST /alerts/ends", { body: { alerts: batch, user } });
+        }),
+      ),
     addNote: (alert, comment) =>
       run((user) => {
-        const { acknowledged, id, topic } = alert;
+        const { acknowledged, at = "", id, topic } = alert;
         const errorPrefix = "Could not add the note";
-        if (acknowledged !== null) change(errorPrefix, [alert], { action: "note", user, comment });
+        if (acknowledged) change(errorPrefix, [alert], { action: "note", user, comment });
         else
           void runAction(errorPrefix, () =>
-            call("POST /alerts/incident/notes", { body: { topic, id, text: comment, user } }),
+            call("POST /alerts/incident/notes", { body: { topic, id, at, text: comment, user } }),
           );
       }),
     feedback: (

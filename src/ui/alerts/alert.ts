@@ -6,6 +6,7 @@ import type { Level as LevelName } from "#api/schema.ts";
 import type { LevelChange, ListedEvent, ListedIncident } from "#api/topics.ts";
 import { durationMs } from "../components/format.ts";
 import type { LevelInterval } from "../components/level-timeline.tsx";
+import { alertTitle } from "./alert-title.ts";
 
 export interface Change extends LevelChange {
   /** Not a real change: the alert already had this level at the start of the time range. */
@@ -40,7 +41,7 @@ export function alertOf(event: ListedEvent): Alert {
   const endedMs = level === "OK" ? lastMs : Number.POSITIVE_INFINITY;
   // The message of a Prometheus alert repeats its level and its description.
   const { summary = id } = event;
-  const title = summary === id ? (event.title ?? (event.message || id)) : summary;
+  const title = summary === id ? alertTitle(event) : summary;
   const key = JSON.stringify([topic, id]);
   // A member of an older release sends neither.
   const { rule = shortTopic(topic), incident = { key: topic, labels: {} } } = event;
@@ -84,12 +85,6 @@ function intervalsOf(
   return steps
     .map((step, i) => ({ level: step.level, from: step.at, to: steps[i + 1]?.at ?? endedMs }))
     .filter((run) => run.level !== "OK");
-}
-
-/** Removes the prefix of a message such as "CRITICAL: db1 is down", for a row with a level icon. */
-export function withoutLevel(message: string, level: LevelName): string {
-  const prefix = `${level}: `;
-  return message.startsWith(prefix) ? message.slice(prefix.length) : message;
 }
 
 /** The topic of health alerts. */

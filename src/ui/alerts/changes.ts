@@ -9,7 +9,7 @@ import { useEffect, useMemo, useState } from "preact/hooks";
 import type { HistoryEvent } from "#api/history.ts";
 import { DAY_MS } from "#lib/time-units.ts";
 import { listHistory } from "../api/api.ts";
-import { levelBefore } from "../event/recent-history.ts";
+import { levelBefore } from "../incident/recent-history.ts";
 import type { Change } from "./alert.ts";
 import { type Alert, withChanges } from "./alert.ts";
 

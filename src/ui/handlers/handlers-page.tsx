@@ -14,7 +14,7 @@ import { Loading, StaleWarning } from "../components/loading.tsx";
 import { escapeHidden, Name } from "../components/name.tsx";
 import { linkTo, type Route } from "../components/route.ts";
 import { setTitle } from "../components/title.ts";
-import { ReceiverRows } from "../receivers/receivers-page.tsx";
+import { ReceiverRow, receiverKey } from "../receivers/receiver-row.tsx";
 import { Health, LastSent, Reason, Unreachable } from "../receivers/status.tsx";
 import { useTest } from "../receivers/use-test.tsx";
 import { useRoutedTopics } from "../routes/use-routed-topics.ts";
@@ -158,7 +158,11 @@ export function HandlersPage({ route }: { route: Route }) {
           <h2 class="part">
             Other receivers <span class="faint">{others.length}</span>
           </h2>
-          <ReceiverRows receivers={others} />
+          <ol class="lines receiver-list">
+            {others.map((one) => (
+              <ReceiverRow key={receiverKey(one)} receiver={one} />
+            ))}
+          </ol>
         </>
       )}
       {unhandled.length > 0 && (

@@ -3,6 +3,7 @@
 import { useEffect } from "preact/hooks";
 import type { HistorySummary, Mark, NoiseStats } from "#api/history.ts";
 import { shortTopic } from "../alerts/alert.ts";
+import { alertTitle } from "../alerts/alert-title.ts";
 import { call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { durationMs, formatCount, formatDuration, pluralize } from "../components/format.ts";
@@ -108,7 +109,7 @@ export function HistoryPage({ route }: { route: Route }) {
             {(one) => (
               <>
                 <a class="plain" href={linkTo("event", { topic: one.topic, id: one.id })}>
-                  {escapeHidden(one.title ?? one.message)}
+                  {escapeHidden(alertTitle(one))}
                 </a>
                 <small>
                   <Name>{showsTopics ? shortTopic(one.topic) : one.task}</Name>

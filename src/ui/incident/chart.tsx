@@ -1,35 +1,33 @@
-/** Charts the number of firing alerts, and the values of one alert if its task has data. */
+/** Charts the level and the number of firing alerts, and on request the values of one alert. */
 
 import { useState } from "preact/hooks";
-import type { Incident } from "#api/incidents.ts";
-import { chartRange, ShowChartButton } from "../event/chart.tsx";
-import { Lanes } from "../event/lanes.tsx";
-import { loadValues, type Values } from "../event/values.tsx";
+import { MINUTE_MS } from "#lib/time-units.ts";
+import type { ApiError } from "../api/api.ts";
+import { escapeHidden } from "../components/name.tsx";
+import { Lanes } from "./lanes.tsx";
+import type { Subject } from "./subject.ts";
+import { loadValues, type Values } from "./values.tsx";
+
+/** Includes some time before and after, so that the chart shows what is normal. */
+function chartRange(beganMs: number, endedMs: number, now: number) {
+  const marginMs = Math.max(MINUTE_MS, (endedMs - beganMs) / 5);
+  return { from: beganMs - marginMs, to: Math.max(endedMs, Math.min(now, endedMs + marginMs)) };
+}
 
 interface Props {
-  readonly incident: Incident;
-  readonly alert: Incident["alerts"][number] | undefined;
+  readonly subject: Subject;
+  readonly alert: Parameters<typeof loadValues>[1] | undefined;
+  readonly task: string;
   readonly now: number;
 }
 
-export function IncidentChart({ incident, alert, now }: Props) {
+export function Chart({ subject, alert, task, now }: Props) {
+  const { beganMs, endedMs, counts, runs, level } = subject;
   const [values, setValues] = useState<Values>();
-  const endOf = (ended: string | null): number => (ended === null ? now : Date.parse(ended));
-  const { from, to } = chartRange(Date.parse(incident.began), endOf(incident.ended), now);
-  const runs = incident.alerts.flatMap(
-    ({ began, ended, level, changes = [{ level, time: began }] }) =>
-      changes.flatMap((one, i) =>
-        one.level === "OK"
-          ? []
-          : {
-              level: one.level,
-              from: Date.parse(one.time),
-              to: endOf(changes[i + 1]?.time ?? ended),
-            },
-      ),
-  );
-  const peak = incident.counts.reduce((max, { firing }) => Math.max(max, firing), 1);
-  const steps = incident.counts.map(
+  const range = chartRange(beganMs, Math.min(endedMs, now), now);
+  const { from, to } = range;
+  const peak = counts.reduce((max, { firing }) => Math.max(max, firing), 1);
+  const steps = counts.map(
     ({ firing, time }) =>
       `H${(100 * (Date.parse(time) - from)) / (to - from)}V${100 - (100 * firing) / peak}`,
   );
@@ -43,7 +41,7 @@ export function IncidentChart({ incident, alert, now }: Props) {
               <br />
               0–{peak}
             </span>
-            <div class={`lane values firing-${incident.level.toLowerCase()}`}>
+            <div class={`lane values firing-${level.toLowerCase()}`}>
               <svg viewBox="0 -1 100 102" preserveAspectRatio="none" aria-hidden="true">
                 <path class="area" d={`M0 100${steps.join("")}H101V100`} />
               </svg>
@@ -51,12 +49,42 @@ export function IncidentChart({ incident, alert, now }: Props) {
           </>
         )}
       </Lanes>
-      {values === undefined && alert?.task && (
-        <ShowChartButton
-          ask={() => loadValues(alert.task, alert, { from, to })}
-          onFound={setValues}
-        />
+      {values === undefined && alert && task !== "" && (
+        <ShowChartButton ask={() => loadValues(task, alert, range)} onFound={setValues} />
       )}
     </div>
+  );
+}
+
+interface ShowChartProps {
+  readonly ask: () => Promise<Values | undefined>;
+  readonly onFound: (values: Values) => void;
+}
+
+function ShowChartButton({ ask, onFound }: ShowChartProps) {
+  const [isLoading, setLoading] = useState(false);
+  const [errorText, setErrorText] = useState("");
+  const run = async (): Promise<void> => {
+    setLoading(true);
+    try {
+      const found = await ask();
+      if (found === undefined) setErrorText("No value in this period explains the alert.");
+      else onFound(found);
+    } catch (error) {
+      setErrorText(`Could not load the data: ${(error as ApiError).message}.`);
+    }
+    setLoading(false);
+  };
+  return (
+    <p class="load-values">
+      {isLoading ? (
+        "Loading values…"
+      ) : (
+        <button type="button" class="link" onClick={run}>
+          Show values
+        </button>
+      )}{" "}
+      <span role="status">{escapeHidden(errorText)}</span>
+    </p>
   );
 }

@@ -1,100 +1,100 @@
-/** The page that every message links to: one incident, during and after it. */
+/**
+ * The page of an incident, during and after it. `#incident` is about all its alerts, and `#event`
+ * selects one of them.
+ */
 
-import { useEffect, useState } from "preact/hooks";
-import type { Incident } from "#api/incidents.ts";
-import { shellWord } from "#lib/formats/shell-word.ts";
-import { useNamePrompt } from "../acks/name-prompt.tsx";
-import { call } from "../api/api.ts";
+import { useState } from "preact/hooks";
+import type { Incident, IncidentEntry } from "#api/incidents.ts";
+import type { NotificationState } from "#api/notifications.ts";
+import { DAY_MS } from "#lib/time-units.ts";
+import { formatLabels } from "#matchers/label-text.ts";
+import { useAckActions } from "../acks/use-ack-actions.tsx";
+import { alertTitle } from "../alerts/alert-title.ts";
 import { usePolled } from "../api/polled.ts";
 import { useCanRespond } from "../api/user.ts";
-import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
 import { CopyButton } from "../components/copy-button.tsx";
 import { formatDuration, pluralize } from "../components/format.ts";
-import { Command, LevelIcon } from "../components/level-icon.tsx";
-import { StaleWarning } from "../components/loading.tsx";
+import { LevelIcon } from "../components/level-icon.tsx";
+import { Loading, StaleWarning } from "../components/loading.tsx";
 import { escapeHidden } from "../components/name.tsx";
 import { linkTo, type Route } from "../components/route.ts";
-import { BackLink } from "../components/scroll-restore.tsx";
-import { setTitle } from "../components/title.ts";
-import { Note } from "../event/note.tsx";
-import { Description, Labels, State, Title } from "../event/summary.tsx";
-import { Timeline } from "../event/timeline.tsx";
-import { IncidentChart } from "./chart.tsx";
-import { IncidentResponse } from "./response.tsx";
+import { editLink } from "../handlers/edit-link.ts";
+import { InhibitedBy } from "../routes/inhibited-by.tsx";
+import { useRouting } from "../routes/recipients.tsx";
+import { Chart } from "./chart.tsx";
+import type { EventData } from "./load-event.ts";
+import { NextSteps } from "./next-steps.tsx";
+import { Note } from "./note.tsx";
+import { loadRecentHistory, type RecentHistory } from "./recent-history.ts";
+import { Response } from "./response.tsx";
+import { ActiveSilence } from "./silencing.tsx";
+import { alertSubject, incidentSubject } from "./subject.ts";
+import { Facts, Summary } from "./summary.tsx";
+import { Timeline } from "./timeline.tsx";
+import { useIncident } from "./use-incident.ts";
 
-const EVERY_MS = 10_000;
+/** The 30-day history changes slowly, so it is polled less often. */
+const PAST_MS = 30_000;
 
 export function IncidentPage({ route }: { route: Route }) {
   const [topic = "", id = "", at = ""] = ["topic", "id", "at"].map(
     (name) => route.query.get(name) ?? "",
   );
   const query = { topic, id, at };
-  const key = JSON.stringify(query);
-  const polled = usePolled(
-    `incident ${key}`,
-    (signal) => call("GET /alerts/incident", { query, signal }),
-    EVERY_MS,
+  const { incident, whole, selected, group, polled, isMissing, refresh } = useIncident(
+    query,
+    route.page === "event",
   );
-  const { at: now, data: incident, loadError, refresh } = polled;
-  const { run, prompt } = useNamePrompt();
-  const { errorText, runAction } = useActionRunner(refresh);
+  const load = (signal: AbortSignal) => loadRecentHistory(topic, id, signal);
+  const { data: past } = usePolled(`past ${JSON.stringify([topic, id])}`, load, PAST_MS);
+  const actions = useAckActions(refresh);
   const canRespond = useCanRespond();
-  useEffect(() => setTitle(escapeHidden(incident?.title ?? "Incident")), [incident?.title]);
-  if (incident === undefined) {
+  if (isMissing)
     return (
       <p class="none page">
-        {loadError === undefined ? (
-          "Loading incident…"
-        ) : (
-          <>
-            Could not load the incident: {escapeHidden(loadError.message)}.{" "}
-            <a class="link" href={linkTo("event", { topic, id })}>
-              View alert
-            </a>
-          </>
-        )}
+        Alert not found. It was deleted, or the member that raised it is down.
       </p>
     );
-  }
-  const { began, description, ended, labels, level, links } = incident;
-  const addNote = (text: string): void =>
-    run((user) =>
-      runAction("Could not add the note", () =>
-        call("POST /alerts/incident/notes", { body: { ...query, text, user } }),
-      ),
-    );
-  const span = { beganMs: Date.parse(began), endedMs: Date.parse(ended ?? "") };
-  const own = incident.alerts.find((one) => one.topic === topic && one.id === id);
+  const subject = selected ? alertSubject(selected, past) : whole && incidentSubject(whole);
+  if (!subject) return <Loading what="alert" loadError={polled.loadError} />;
+  const now = polled.at;
+  const alert =
+    selected?.alert ?? whole?.alerts.find((one) => one.topic === topic && one.id === id);
+  const task = alert?.task || (past?.task ?? "");
   return (
     <>
       <StaleWarning polled={polled} />
-      <div key={key} class="event-body incident">
-        <div class="wide">
-          <BackLink page="alerts">Alerts</BackLink>
-          <State alert={{ ...span, level: ended === null ? level : "OK" }} now={now} />
-          <Title text={escapeHidden(incident.title)} />
-          <Description text={description} />
-          <Labels {...{ labels, links }} />
-        </div>
-        <IncidentChart {...{ incident, now }} alert={own} />
+      <div class="event-body">
+        <Summary {...{ subject, task, now }} />
+        <Chart {...{ subject, alert, task, now }} />
         <div>
-          <IncidentResponse {...{ incident, refresh }} startsSilence={route.query.has("silence")} />
-          <Alerts {...{ incident, now }} />
+          <Response
+            {...{ subject, group, actions, now, refresh }}
+            startsSilence={route.query.has("silence")}
+          />
+          {selected ? (
+            <AlertSteps data={selected} {...{ now, refresh }} />
+          ) : (
+            <NextSteps answers={group.all.map((one) => one.notifications)} now={now} />
+          )}
+          {incident && incident.size > 1 && (
+            <Alerts {...{ incident, now }} wholeLink={selected && linkTo("incident", query)} />
+          )}
         </div>
-        <div class="story">
-          <Timeline entries={incident.timeline} />
-          {canRespond && <Note add={addNote} />}
-          <ErrorMessage text={errorText} />
-          {prompt}
-          <h2 class="caption">Post-mortem</h2>
-          <CopyButton label="Copy as Markdown" text={incident.markdown} />
-          <details class="machinery">
-            <summary>Details</summary>
-            <Command
-              text={`kapacitor alert incident ${shellWord(topic)} ${shellWord(id)} -at ${own?.began ?? ended ?? new Date(now).toISOString()}`}
-            />
-          </details>
+        <div>
+          {selected && <AlertTimeline data={selected} {...{ past, now }} />}
+          {whole && <Timeline entries={whole.timeline} />}
+          {canRespond && (incident || subject.level !== "OK") && (
+            <Note add={(text) => actions.addNote(selected?.alert ?? query, text)} />
+          )}
+          {incident && (
+            <section class="post-mortem">
+              <h2 class="caption">Post-mortem</h2>
+              <CopyButton label="Copy as Markdown" text={incident.markdown} />
+            </section>
+          )}
         </div>
+        {selected && <Facts {...selected} past={past} />}
       </div>
     </>
   );
@@ -102,19 +102,31 @@ export function IncidentPage({ route }: { route: Route }) {
 
 const ALERTS_SHOWN = 8;
 
-function Alerts({ incident: { alerts, size }, now }: { incident: Incident; now: number }) {
-  const [isWhole, setWhole] = useState(false);
+interface AlertsProps {
+  readonly incident: Incident;
+  readonly now: number;
+  /** Set while one alert is selected. */
+  readonly wholeLink: string | undefined;
+}
+
+function Alerts({ incident: { alerts, size }, now, wholeLink }: AlertsProps) {
+  const [isExpanded, setExpanded] = useState(false);
   return (
     <section class="explanation">
-      <h2 class="caption">{pluralize(size, "alert")}</h2>
+      <h2 class="caption">{pluralize(size, "alert")} in this incident</h2>
+      {wholeLink && (
+        <a class="link" href={wholeLink}>
+          Show the whole incident
+        </a>
+      )}
       <ul class="receivers">
         {alerts
-          .slice(0, isWhole ? size : ALERTS_SHOWN)
+          .slice(0, isExpanded ? size : ALERTS_SHOWN)
           .map(({ began, ended, id, level, summary, topic }) => (
             <li key={`${topic} ${id} ${began}`}>
               <LevelIcon level={ended === null ? level : "OK"} />
               <a class="plain" href={linkTo("event", { topic, id })} dir="auto">
-                {escapeHidden(summary)}
+                {escapeHidden(alertTitle({ id, message: summary }))}
               </a>
               <span>
                 {formatDuration((ended === null ? now : Date.parse(ended)) - Date.parse(began))}
@@ -122,11 +134,76 @@ function Alerts({ incident: { alerts, size }, now }: { incident: Incident; now: 
             </li>
           ))}
       </ul>
-      {!isWhole && size > ALERTS_SHOWN && (
-        <button type="button" class="link" onClick={() => setWhole(true)}>
+      {!isExpanded && size > ALERTS_SHOWN && (
+        <button type="button" class="link" onClick={() => setExpanded(true)}>
           Show {alerts.length - ALERTS_SHOWN} more
         </button>
       )}
     </section>
+  );
+}
+
+interface AlertProps {
+  readonly data: EventData;
+  readonly now: number;
+}
+
+/** Also leads to the alert's routes, or to the form for a topic that has no handler. */
+function AlertSteps({ data, now, refresh }: AlertProps & { refresh: () => void }) {
+  const { alert, silence } = data;
+  const { topic, id, notifications } = alert;
+  const found = useRouting({ topic, id });
+  const isInhibited = notifications.recipients.some(({ state }) => state === "inhibited");
+  const causes = {
+    silenced: silence && <ActiveSilence {...{ silence, refresh }} />,
+    inhibited: isInhibited && found?.["inhibited-by"] && <InhibitedBy found={found} />,
+  };
+  const routed = found?.file === "" ? undefined : found?.labels;
+  return (
+    <NextSteps answers={[notifications]} now={now} causes={alert.level === "OK" ? {} : causes}>
+      {routed && (
+        <a class="link" href={linkTo("routes", { labels: formatLabels(routed) })}>
+          Show routes
+        </a>
+      )}
+      {found && !routed && notifications.state === "no-route" && (
+        <a class="primary" href={found.labels ? "#routes" : editLink(topic)}>
+          {found.labels ? "Open Routes" : "Add handler"}
+        </a>
+      )}
+    </NextSteps>
+  );
+}
+
+const STATED_ABOVE: Partial<Record<NotificationState, IncidentEntry["kind"]>> = {
+  failed: "failed",
+  retrying: "failed",
+  silenced: "muted",
+  inhibited: "muted",
+  muted: "muted",
+};
+
+/** Shows the last 24 hours and the whole latest firing, until it is expanded. */
+function AlertTimeline({
+  data: { alert, timeline },
+  past,
+  now,
+}: AlertProps & { past: RecentHistory | undefined }) {
+  const [isWhole, setWhole] = useState(false);
+  const sinceMs = Math.floor(Math.min(alert.beganMs, now - DAY_MS));
+  const recent = timeline.entries.filter(({ time }) => isWhole || Date.parse(time) >= sinceMs);
+  // The other sections say what is in the way now.
+  const stated = STATED_ABOVE[alert.notifications.state];
+  const entries = recent.filter(
+    ({ kind, time }) => kind !== stated || Date.parse(time) < alert.beganMs,
+  );
+  return (
+    <Timeline entries={entries} valuesOf={({ time }) => past?.values.get(Date.parse(time))}>
+      {recent.length < timeline.entries.length && (
+        <button type="button" class="link" onClick={() => setWhole(true)}>
+          Show earlier events
+        </button>
+      )}
+    </Timeline>
   );
 }

@@ -1,27 +1,27 @@
-/** Who has an incident and who is notified next, with the buttons to acknowledge and silence it. */
+/** Who has an incident and who was notified, with the buttons to respond to it. */
 
-import { useState } from "preact/hooks";
-import type { Incident } from "#api/incidents.ts";
-import { formatList } from "#api/notification-text.ts";
-import type { AlertNotifications } from "#api/notifications.ts";
-import type { EventQuery } from "#api/topics.ts";
+import { useEffect, useRef, useState } from "preact/hooks";
+import { assigneeStatement, formatList } from "#api/notification-text.ts";
 import { silencesOf } from "#matchers/by-id.ts";
-import { formatMatcher } from "#matchers/syntax.ts";
-import { isUnacknowledged } from "../acks/ack-format.ts";
+import { timeWords } from "../acks/ack-format.ts";
 import { ReassignButton } from "../acks/reassign-button.tsx";
-import { useAckActions } from "../acks/use-ack-actions.tsx";
-import { type Alert, alertOf } from "../alerts/alert.ts";
+import type { AckActions } from "../acks/use-ack-actions.tsx";
 import { call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
+import { ConfirmButton } from "../components/confirm-button.tsx";
 import { pluralize } from "../components/format.ts";
 import { escapeHidden } from "../components/name.tsx";
-import { NextSteps, Notified } from "../event/next-steps.tsx";
 import { AlertSilence } from "../silences/alert-silence.tsx";
-import { defaultMatchers, groupMatchers, matchersOf } from "../silences/draft.ts";
 import { SilenceForm } from "../silences/silence-form.tsx";
+import { Notified } from "./next-steps.tsx";
+import type { Subject } from "./subject.ts";
+import type { Group } from "./use-incident.ts";
 
 interface Props {
-  readonly incident: Incident;
+  readonly subject: Subject;
+  readonly group: Group;
+  readonly actions: AckActions;
+  readonly now: number;
   /** Opens the silence form at once, for the Silence link of a message. */
   readonly startsSilence: boolean;
   readonly refresh: () => void;
@@ -29,101 +29,64 @@ interface Props {
 
 const EVERY_MS = 5_000;
 
-interface Group {
-  readonly all: readonly Alert[];
-  /** The matchers for a silence. Absent if labels would also match alerts of other incidents. */
-  readonly proposed?: ReadonlySet<string>;
-}
-
-async function loadGroup({ alerts, key, size }: Incident, signal: AbortSignal): Promise<Group> {
-  const list = (query: EventQuery) =>
-    call("GET /alerts/events", { query: { "min-level": "INFO", ...query }, signal });
-  // The group can also have alerts of an earlier or later incident.
-  const shown = new Set(alerts.map(({ topic, id }) => JSON.stringify([topic, id])));
-  const { events } = await list({ incident: key, notifications: true });
-  const all = events.map(alertOf).filter((one) => size > alerts.length || shown.has(one.key));
-  const [first] = all;
-  if (first === undefined) return { all };
-  const proposed =
-    all.length === 1
-      ? defaultMatchers(first)
-      : groupMatchers({ key, first, all, size: all.length });
-  if (proposed === undefined) return { all };
-  const { total } = await list({
-    matcher: matchersOf(first, proposed).map((one) => formatMatcher(one)),
-    limit: 0,
-  });
-  return total === all.length ? { all, proposed } : { all };
-}
-
-export function IncidentResponse({ incident, startsSilence, refresh }: Props) {
-  const isFiring = incident.ended === null;
-  const polled = usePolled(
-    `group ${incident.key} ${incident.began} ${isFiring}`,
-    async (signal): Promise<Group> => (isFiring ? await loadGroup(incident, signal) : { all: [] }),
-    EVERY_MS,
-  );
-  const changed = (): void => {
-    polled.refresh();
-    refresh();
-  };
-  const { data: group = { all: [] }, at: now } = polled;
-  const open = group.all.filter(isUnacknowledged).length;
-  const answers = group.all.map(({ notifications }) => notifications);
+export function Response(props: Props) {
+  const { subject, group, actions } = props;
+  const { text, detail } = statusOf(props);
+  const stuck = group.all.length === 1 && group.all[0]?.stuck;
+  const statusRef = useRef<HTMLParagraphElement>(null);
+  // The pressed button has unmounted, so move the focus to the new status.
+  useEffect(() => {
+    if (document.activeElement === document.body) statusRef.current?.focus({ preventScroll: true });
+  }, [text]);
   return (
-    <>
-      <section class="explanation" aria-labelledby="who-title">
-        <h2 id="who-title">Assignee</h2>
-        <strong>{escapeHidden(incident.response)}.</strong>
-        {open > 0 && open < answers.length && (
-          <p>
-            {open} of {answers.length} alerts {open === 1 ? "is" : "are"} unacknowledged.
-          </p>
-        )}
-        <CurrentAssignee {...{ incident, answers }} />
-        <Notified answers={answers} />
-        <Actions {...{ group, now, startsSilence, changed }} />
-      </section>
-      <NextSteps {...{ answers, now }} />
-    </>
+    <section class="explanation" aria-labelledby="who-title">
+      <h2 id="who-title">Assignee</h2>
+      <p ref={statusRef} tabIndex={-1}>
+        <strong>{escapeHidden(text)}</strong>
+        {escapeHidden(detail)}
+      </p>
+      <Notified answers={group.all.map(({ notifications }) => notifications)} />
+      {stuck && <p>No rule will resolve this alert: {escapeHidden(stuck)}.</p>}
+      {subject.level !== "OK" && <Actions {...props} />}
+      {actions.feedback}
+    </section>
   );
 }
 
-/** The headline names everyone who has acknowledged, and so not always who has the incident now. */
-function CurrentAssignee({
-  incident,
-  answers,
-}: {
-  incident: Incident;
-  answers: readonly AlertNotifications[];
-}) {
-  const hasChanged = incident.timeline.some(({ kind }) => kind === "handover");
-  if (!hasChanged || answers.length === 0) return null;
-  const names = [...new Set(answers.flatMap(({ assignee }) => assignee?.name ?? []))];
-  const text = names.length === 0 ? "Now unacknowledged." : `Now assigned to ${formatList(names)}.`;
-  return <p>{escapeHidden(text)}</p>;
+function statusOf({ subject: { level, response }, group: { all }, actions, now }: Props) {
+  const [first] = all;
+  const text = response && `${response}.`;
+  if (first === undefined || level === "OK") return { text, detail: "" };
+  const isMine = first.acknowledged?.user === actions.name;
+  if (all.length === 1) return assigneeStatement(first.notifications, timeWords(now), isMine);
+  // The response names everyone who has acknowledged, and so not always who has the incident now.
+  const names = all.flatMap(({ notifications }) => notifications.assignee?.name ?? []);
+  const open = all.length - names.length;
+  const detail =
+    open === 0
+      ? `Now assigned to ${formatList([...new Set(names)])}.`
+      : `${open} of ${all.length} alerts ${open === 1 ? "is" : "are"} unacknowledged.`;
+  return { text, detail };
 }
 
-interface ActionsProps extends Pick<Props, "startsSilence"> {
-  readonly group: Group;
-  readonly now: number;
-  readonly changed: () => void;
-}
-
-function Actions({ group: { all, proposed }, now, startsSilence, changed }: ActionsProps) {
-  const actions = useAckActions(changed);
+function Actions({ group: { all, proposed }, actions, now, startsSilence, refresh }: Props) {
   const [isSilencing, setSilencing] = useState(startsSilence);
   const [edited, choose] = useState<ReadonlySet<string>>();
   const health = usePolled("health", (signal) => call("GET /alerts/health", { signal }), EVERY_MS);
   const [first] = all;
   if (first === undefined) return null;
-  const open = all.filter(isUnacknowledged);
+  const open = all.filter(({ acknowledged }) => acknowledged === null);
+  const mine = all.filter(({ acknowledged }) => acknowledged?.user === actions.name);
   const others = all.filter(({ acknowledged: ack }) => ack?.user !== actions.name || ack.asked);
+  const resolvable = all.filter((one) => one.resolvable);
   const chosen = edited ?? proposed;
-  const onCancel = (): void => setSilencing(false);
+  const onCancel = (): void => {
+    setSilencing(false);
+    choose(undefined);
+  };
   const onDone = (): void => {
     onCancel();
-    changed();
+    refresh();
   };
   return (
     <>
@@ -135,7 +98,7 @@ function Actions({ group: { all, proposed }, now, startsSilence, changed }: Acti
         )}
         {open.length === 0 && others.length > 0 && (
           <button type="button" class="act" onClick={() => actions.acknowledge(others)}>
-            Assign to me
+            {mine.length === all.length ? "Keep assigned to me" : "Assign to me"}
           </button>
         )}
         <ReassignButton
@@ -144,16 +107,23 @@ function Actions({ group: { all, proposed }, now, startsSilence, changed }: Acti
           now={now}
           hand={(handler, note) => actions.reassign(all, handler, note)}
         />
-        {all.every(({ silence }) => silence !== "") ? (
-          <a class="link" href="#silences">
-            Silenced
-          </a>
-        ) : (
-          !isSilencing && (
-            <button type="button" class="act" onClick={() => setSilencing(true)}>
-              Silence
-            </button>
-          )
+        {!isSilencing && all.some(({ silence }) => silence === "") && (
+          <button type="button" class="act" onClick={() => setSilencing(true)}>
+            Silence
+          </button>
+        )}
+        {mine.length > 0 && (
+          <button type="button" class="act" onClick={() => actions.unacknowledge(mine)}>
+            Unacknowledge
+          </button>
+        )}
+        {resolvable.length > 0 && (
+          <ConfirmButton
+            action={all.length === 1 ? "Resolve" : `Resolve ${resolvable.length} of ${all.length}`}
+            target={all.length === 1 ? "alert" : "alerts"}
+            warning="This sends the recovery. An alert fires again if its source still reports it."
+            onConfirm={() => actions.resolve(resolvable)}
+          />
         )}
       </div>
       {isSilencing && chosen !== undefined && (
@@ -170,7 +140,6 @@ function Actions({ group: { all, proposed }, now, startsSilence, changed }: Acti
           {null}
         </SilenceForm>
       )}
-      {actions.feedback}
     </>
   );
 }

@@ -46,8 +46,8 @@ const CLI_COMMANDS: Readonly<Record<string, string>> = {
 /** The manual page that each page links to. */
 const MANUAL_PAGES: Readonly<Record<string, readonly [page: string, title: string]>> = {
   alerts: ["on-call.md#acknowledge-an-alert", "Acknowledgements and escalation"],
-  incident: ["web-ui.md", "Web UI"],
-  event: ["on-call.md#acknowledge-an-alert", "Acknowledgements and escalation"],
+  incident: ["web-ui.md#incidents", "Incidents"],
+  event: ["web-ui.md#incidents", "Incidents"],
   oncall: ["on-call.md", "On-call schedules"],
   rota: ["on-call.md", "On-call schedules"],
   person: ["on-call.md", "On-call schedules"],

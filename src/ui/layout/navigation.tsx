@@ -9,7 +9,6 @@ const PAGES = [
   ["history", "History"],
   ["tasks", "Rules"],
   ["routes", "Routes"],
-  ["receivers", "Receivers"],
   ["handlers", "Handlers"],
   ["cluster", "Cluster"],
   ["log", "Server"],
@@ -22,6 +21,7 @@ const FIRST = 4;
 export const PARENT_PAGES: Readonly<Record<string, string>> = {
   event: "alerts",
   incident: "alerts",
+  receivers: "routes",
   task: "tasks",
   editor: "tasks",
   "check-ins": "tasks",

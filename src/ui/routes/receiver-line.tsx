@@ -1,26 +1,30 @@
-/** A receiver with its integrations, and the result of its test. */
+/** A receiver with the forms that edit it, if it is in the open file. */
 
-import type { FileIntegration, RouteEdit, RouteFile } from "#api/route-editor.ts";
+import type { ReceiverStatus } from "#api/receivers.ts";
+import type { FileIntegration, RouteEdit } from "#api/route-editor.ts";
 import { formatTargets } from "#domain/escalation-steps.ts";
-import { useCanEdit } from "../api/user.ts";
-import { escapeHidden, Name } from "../components/name.tsx";
-import { useTest } from "../receivers/use-test.tsx";
+import { Name } from "../components/name.tsx";
+import { ReceiverRow } from "../receivers/receiver-row.tsx";
 import { EditForm } from "./edit-form.tsx";
 import { ReceiverForm } from "./receiver-form.tsx";
 import { RouteForm } from "./route-form.tsx";
 import { type Editor, OpenButton } from "./use-editor.tsx";
 
 interface Props {
-  readonly receiver: RouteFile["receivers"][number];
+  readonly receiver: ReceiverStatus;
   readonly editor: Editor;
   readonly rotas: readonly string[];
 }
 
-export function ReceiverLine({ receiver: { name, used, integrations }, editor, rotas }: Props) {
+export function ReceiverLine({ receiver, editor, rotas }: Props) {
   const { session } = editor;
   const { team, file } = session;
-  const canTest = useCanEdit(team) && integrations.length > 0;
-  const [result, test] = useTest({ team, name });
+  const defined = file.receivers.find(
+    ({ name }) =>
+      receiver.source === "route" && receiver.name === (team ? `${team}/${name}` : name),
+  );
+  if (defined === undefined) return <ReceiverRow receiver={receiver} />;
+  const { name, used, integrations } = defined;
   const own = { editor, at: `receiver ${name}`, target: name };
   const removal = (title: string, edit: RouteEdit) => (
     <EditForm
@@ -62,41 +66,29 @@ export function ReceiverLine({ receiver: { name, used, integrations }, editor, r
       </p>
     );
   };
-  return (
-    <li>
-      <div>
-        <b>
-          <Name>{name}</Name>
-        </b>
-        {!used && <small>No route uses this receiver.</small>}
-        {integrations.length === 0 ? (
-          <p class="pale">Discards its alerts</p>
-        ) : (
-          integrations.map(line)
-        )}
-        {result}
-      </div>
-      <span class="go">
-        {!used && (
-          <OpenButton {...own} text="Add route">
-            <RouteForm session={session} receiver={name} />
-          </OpenButton>
-        )}
-        {!used && (
-          <OpenButton {...own} text="Delete">
-            {removal(`Delete ${name}?`, { action: "delete-receiver" })}
-          </OpenButton>
-        )}
-        <OpenButton {...own} text="Add integration">
-          <ReceiverForm {...{ session, rotas }} receiver={name} />
-        </OpenButton>
-        {canTest && (
-          <button type="button" class="act" onClick={test}>
-            Send test<span class="unseen"> to {escapeHidden(name)}</span>
-          </button>
-        )}
-      </span>
-      {editor.formAt(own.at)}
-    </li>
+  const lines = (
+    <>
+      {!used && <small>No route uses this receiver.</small>}
+      {integrations.map(line)}
+    </>
   );
+  const buttons = (
+    <>
+      {!used && (
+        <OpenButton {...own} text="Add route">
+          <RouteForm session={session} receiver={name} />
+        </OpenButton>
+      )}
+      {!used && (
+        <OpenButton {...own} text="Delete">
+          {removal(`Delete ${name}?`, { action: "delete-receiver" })}
+        </OpenButton>
+      )}
+      <OpenButton {...own} text="Add integration">
+        <ReceiverForm {...{ session, rotas }} receiver={name} />
+      </OpenButton>
+    </>
+  );
+  const editing = { integrations: lines, buttons, form: editor.formAt(own.at) };
+  return <ReceiverRow {...{ receiver, editing }} />;
 }

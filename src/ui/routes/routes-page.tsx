@@ -1,4 +1,4 @@
-/** The Routes page: shows, tests and edits the routes and receivers of `alertmanager.yml`. */
+/** The Routes page: shows, tests and edits the routes, and lists all receivers with their health. */
 
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { AlertRoutes } from "#api/alert-routes.ts";
@@ -14,6 +14,8 @@ import { Name } from "../components/name.tsx";
 import { linkTo, type Route } from "../components/route.ts";
 import { setTitle } from "../components/title.ts";
 import { updateRoute } from "../components/use-route.ts";
+import { receiverKey } from "../receivers/receiver-row.tsx";
+import { Unreachable } from "../receivers/status.tsx";
 import { TeamFilter, teamIn } from "../teams/team-filter.tsx";
 import { TextField } from "./fields.tsx";
 import { InhibitedBy } from "./inhibited-by.tsx";
@@ -31,12 +33,13 @@ const isLabel = (item: string): boolean => item.indexOf("=") > 0;
 async function load(team: string, labels: string, signal: AbortSignal) {
   const given = parseLabels(labels).filter(isLabel);
   const label = team && given.length > 0 ? [`team=${team}`, ...given] : given;
-  const [found, file, { rotas }] = await Promise.all([
+  const [found, file, { rotas }, status] = await Promise.all([
     call("GET /alerts/routes", { query: { label }, signal }),
     call("GET /alerts/routes/file", { query: { team: team || undefined }, signal }),
     call("GET /rotas", { signal }),
+    call("GET /alerts/receivers", { signal }),
   ]);
-  return { found, file, rotas: rotas.map(({ id }) => id) };
+  return { found, file, status, rotas: rotas.map(({ id }) => id) };
 }
 
 /** `?team=` selects a team's file, `?labels=` tests an alert, and `?rota=` proposes a receiver. */
@@ -66,7 +69,7 @@ export function RoutesPage({ route }: { route: Route }) {
 
 type Props = Awaited<ReturnType<typeof load>> & { route: Route; reload: () => Promise<void> };
 
-function Routes({ file, found, reload, rotas, route }: Props) {
+function Routes({ file, found, reload, rotas, route, status }: Props) {
   const team = teamIn(route);
   const editor = useEditor(team, file, reload);
   const { session } = editor;
@@ -76,6 +79,10 @@ function Routes({ file, found, reload, rotas, route }: Props) {
     editor.open("top", <ReceiverForm session={session} rotas={[rota, ...rotas]} />);
     updateRoute(route, { rota: "" });
   }, [rota]);
+  useEffect(() => {
+    if (route.page === "receivers") document.getElementById("receivers")?.scrollIntoView();
+  }, [route.page]);
+  const receivers = status.receivers.filter((one) => team === "" || one.team === team);
   const isEmpty = file.routes.length === 0;
   return (
     <>
@@ -108,14 +115,15 @@ function Routes({ file, found, reload, rotas, route }: Props) {
       )}
       <RouteTree {...{ found, editor }} />
       {(team === "" ? found.routes.length > 0 : !isEmpty) && <LabelTest {...{ found, route }} />}
-      {!isEmpty && (
-        <h2 class="part">
-          Receivers <span class="faint">{file.receivers.length}</span>
+      {receivers.length > 0 && (
+        <h2 class="part" id="receivers">
+          Receivers <span class="faint">{receivers.length}</span>
         </h2>
       )}
-      <ul class="lines route-tree">
-        {file.receivers.map((receiver) => (
-          <ReceiverLine key={receiver.name} {...{ receiver, editor, rotas }} />
+      <Unreachable unreachable={status.unreachable} />
+      <ul class="lines receiver-list">
+        {receivers.map((receiver) => (
+          <ReceiverLine key={receiverKey(receiver)} {...{ receiver, editor, rotas }} />
         ))}
       </ul>
     </>

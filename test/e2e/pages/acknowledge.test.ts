@@ -182,13 +182,15 @@ describe.skipIf(missing !== undefined)(`acknowledgements ${missing ?? ""}`, () =
     });
     await api("/write?db=t&rp=a", "tape v=1");
     const { page, faults } = await openPage(browser, url);
+    await page.addInitScript("localStorage.setItem('kapacitor-author', 'Anna')");
     await page.goto(`${url}/#event?topic=tapes&id=tape`);
     await page.getByText("Timeline").waitFor();
-    expect(await page.getByText("Orphaned alert").count()).toBe(0);
+    expect(await page.getByRole("button", { name: "Resolve" }).count()).toBe(0);
     await fetch(`${url}/kapacitor/v1/tasks/tape`, { method: "DELETE" });
     await page.getByText("No rule will resolve this alert: task tape is gone.").waitFor();
     expect(await accessibilityViolations(page)).toEqual([]);
     await page.getByRole("button", { name: "Resolve" }).click();
+    await page.getByRole("button", { name: "Yes, resolve" }).click();
     await page.getByText("Resolved at").waitFor();
     expect(faults).toEqual([]);
   });

@@ -14,6 +14,7 @@ import {
 import { mustRun } from "#scripts/lab/lab.ts";
 import { type LoneDaemon, startLone } from "#scripts/lab/lone-daemon.ts";
 import { until } from "#test/support/until.ts";
+import { screenshots } from "./screenshots.ts";
 
 const RUNBOOK = "https://wiki.example/disk";
 
@@ -129,6 +130,31 @@ describe.skipIf(browserMissing() !== undefined)("an outage with an unrelated ale
     await page.goto(`${daemon.url}${path}`);
     expect(await page.getByRole("link", { name: "Runbook" }).getAttribute("href")).toBe(RUNBOOK);
     await page.close();
+  });
+
+  test("a responder resolves one posted alert, and then the rest of its incident", async () => {
+    const labels = (instance) => ({ labels: { alertname: "Orders", dc: "asia", instance } });
+    await api("POST", "/api/v2/alerts", ["a", "b", "c"].map(labels));
+    const id = "alertname=Orders,dc=asia,instance=a";
+    await using page = await signIn(
+      "anna",
+      `event?${new URLSearchParams({ topic: "prometheus", id })}`,
+    );
+    const firing = async () => (await api("GET", "alerts/events?min-level=INFO")).total;
+    const before = await firing();
+    const resolve = async (name) => {
+      await page.getByRole("button", { name }).click();
+      expect(await accessibilityViolations(page)).toEqual([]);
+      await screenshots(page, name);
+      await page.getByRole("button", { name: "Yes, resolve" }).click();
+      await page.getByText("Resolved at").waitFor();
+    };
+    await page.getByRole("heading", { name: "Orders (dc=asia, instance=a)" }).waitFor();
+    await resolve("Resolve alert");
+    expect(await firing()).toBe(before - 1);
+    await page.getByRole("link", { name: "Show the whole incident" }).click();
+    await resolve("Resolve 2 of 2");
+    expect(await firing()).toBe(before - 3);
   });
 
   test("the handler form shows that a delay postpones the first page", async () => {

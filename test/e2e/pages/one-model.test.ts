@@ -101,7 +101,7 @@ describe.skipIf(missing !== undefined)(`one model ${missing ?? ""}`, () => {
     rmSync(directory, { recursive: true, force: true });
   });
 
-  test("the Receivers page lists each receiver once, and no global Slack that routes replace", async () => {
+  test("#receivers lists each receiver once, and no global Slack that routes replace", async () => {
     await using ui = await open("receivers");
     const row = (name: string) => ui.page.locator(".receiver-list li", { hasText: name });
     await row("tickets").getByText("failing").waitFor();

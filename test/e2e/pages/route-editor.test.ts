@@ -160,9 +160,6 @@ describe.skipIf(browserMissing() !== undefined)("the route editor", () => {
     await check("chat (slack)", "routes");
 
     expect(await page.getByRole("link", { name: "Handlers" }).count()).toBe(0);
-    await follow("Receivers");
-    // The previous page has the same names.
-    await page.getByRole("heading", { name: "Receivers", exact: true }).waitFor();
     await see("Slack #shop");
     expect(await page.locator(".receiver-list b").allTextContents()).toEqual(["chat", "pager"]);
     await go("alerts?q=severty=warning");

@@ -41,6 +41,7 @@ const WireRequest = Type.Object({
   topics: listOf(Text, NAMES_MAX),
   ids: listOf(Text, NAMES_MAX),
   match: Text,
+  values: Type.Optional(listOf(Text, NAMES_MAX)),
   levels: listOf(LevelSchema, NAMES_MAX),
   since: nullable(Type.Number()),
   until: nullable(Type.Number()),
@@ -82,6 +83,7 @@ export function encodeHistoryRequest({ query, digest }: HistoryRequest) {
     until: encodeBound(untilMs),
     limit,
     digest,
+    ...(query.values && { values: query.values }),
     ...(after === undefined
       ? {}
       : { after: [nanosText(after.time.ms, after.time.ns), after.topic, after.id, after.level] }),

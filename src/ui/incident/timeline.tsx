@@ -1,4 +1,4 @@
-/** The entries of a timeline, for the pages of an alert and of an incident. */
+/** The entries of the timeline of an alert or an incident. */
 
 import type { ComponentChildren } from "preact";
 import type { IncidentEntry } from "#api/incidents.ts";

@@ -1,4 +1,4 @@
-/** Creates or expires a silence from the alert details page. */
+/** Shows the silence that mutes an alert, and expires it. */
 
 import { useState } from "preact/hooks";
 import { type ApiError, call } from "../api/api.ts";
@@ -6,8 +6,6 @@ import { ConfirmButton } from "../components/confirm-button.tsx";
 import { pluralize } from "../components/format.ts";
 import { StatusIcon, Time } from "../components/level-icon.tsx";
 import { escapeHidden, Name } from "../components/name.tsx";
-import { AlertSilence } from "../silences/alert-silence.tsx";
-import { defaultMatchers } from "../silences/draft.ts";
 import type { EventData } from "./load-event.ts";
 
 interface Props {
@@ -46,29 +44,5 @@ export function ActiveSilence({ silence, refresh }: Props) {
         <span class="failure">Could not expire the silence: {escapeHidden(errorText)}</span>
       )}
     </p>
-  );
-}
-
-export function SilenceButton({
-  alert,
-  refresh,
-}: Pick<EventData, "alert"> & Pick<Props, "refresh">) {
-  const [chosen, setChosen] = useState<ReadonlySet<string>>();
-  if (chosen === undefined) {
-    return (
-      <button type="button" class="act" onClick={() => setChosen(defaultMatchers(alert))}>
-        Silence
-      </button>
-    );
-  }
-  return (
-    <AlertSilence
-      {...{ alert, chosen, choose: setChosen }}
-      onCancel={() => setChosen(undefined)}
-      onDone={() => {
-        setChosen(undefined);
-        refresh();
-      }}
-    />
   );
 }

@@ -1,7 +1,6 @@
-/** The summary sections of the alert details page. */
+/** The summary sections of the incident page. */
 
-import type { ComponentChildren } from "preact";
-import { useState } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
 import { shellWord } from "#lib/formats/shell-word.ts";
 import { formatCount, formatDuration } from "../components/format.ts";
 import { LabelChip } from "../components/label-chip.tsx";
@@ -9,23 +8,52 @@ import { LevelIcon, Time } from "../components/level-icon.tsx";
 import { LevelTimeline } from "../components/level-timeline.tsx";
 import { escapeHidden, Name } from "../components/name.tsx";
 import { linkTo } from "../components/route.ts";
+import { BackLink } from "../components/scroll-restore.tsx";
+import { setTitle } from "../components/title.ts";
 import { editLink } from "../handlers/edit-link.ts";
 import type { EventData } from "./load-event.ts";
 import { DAYS, type RecentHistory } from "./recent-history.ts";
+import type { Subject } from "./subject.ts";
 
 /** Longer messages are collapsed, so that the actions stay visible. */
 const TITLE_MAX = 160;
 
 type Alert = EventData["alert"];
 
-export function State({
-  alert,
-  now,
-}: {
-  alert: Pick<Alert, "level" | "beganMs" | "endedMs">;
-  now: number;
-}) {
-  const { level, beganMs, endedMs } = alert;
+export function Summary({ subject, task, now }: { subject: Subject; task: string; now: number }) {
+  const { description, labels, links } = subject;
+  const title = escapeHidden(subject.title);
+  useEffect(() => setTitle(title), [title]);
+  return (
+    <div class="wide">
+      <BackLink page="alerts">Alerts</BackLink>
+      <State {...subject} now={now} />
+      <Title text={title} />
+      {description !== "" && (
+        <p class="description" dir="auto">
+          {description}
+        </p>
+      )}
+      <p class="chips">
+        {Object.entries(labels).map(([name, value]) => (
+          <LabelChip key={name} {...{ name, value }} />
+        ))}
+        {links.map(({ name, url }) => (
+          <a key={name} class="link" href={url} target="_blank" rel="noreferrer">
+            {escapeHidden(name)}
+          </a>
+        ))}
+        {task !== "" && (
+          <a class="link" href={linkTo("editor", { id: task })}>
+            Edit rule
+          </a>
+        )}
+      </p>
+    </div>
+  );
+}
+
+function State({ level, beganMs, endedMs, now }: Subject & { now: number }) {
   return (
     <p class="state">
       <LevelIcon level={level} isNamed />
@@ -43,7 +71,7 @@ export function State({
   );
 }
 
-export function Title({ text }: { text: string }) {
+function Title({ text }: { text: string }) {
   const [isOpen, setOpen] = useState(false);
   if (text.length <= TITLE_MAX) return <h1 dir="auto">{text}</h1>;
   return (
@@ -57,36 +85,6 @@ export function Title({ text }: { text: string }) {
         </button>
       )}
     </>
-  );
-}
-
-interface LabelsProps {
-  readonly labels: Readonly<Record<string, string>>;
-  readonly links: readonly { readonly name: string; readonly url: string }[];
-  readonly children?: ComponentChildren;
-}
-
-export function Labels({ labels, links, children }: LabelsProps) {
-  return (
-    <p class="chips">
-      {Object.entries(labels).map(([name, value]) => (
-        <LabelChip key={name} {...{ name, value }} />
-      ))}
-      {links.map(({ name, url }) => (
-        <a key={name} class="link" href={url} target="_blank" rel="noreferrer">
-          {escapeHidden(name)}
-        </a>
-      ))}
-      {children}
-    </p>
-  );
-}
-
-export function Description({ text = "" }: { text: string | undefined }) {
-  return text === "" ? null : (
-    <p class="description" dir="auto">
-      {text}
-    </p>
   );
 }
 

@@ -1,6 +1,5 @@
-/** Loads the data of an alert's page. */
+/** Loads the current state of one alert. */
 
-import type { HandlerHealth } from "#api/handlers.ts";
 import type { AlertTimeline } from "#api/incidents.ts";
 import type { Silence } from "#api/silences.ts";
 import { type Alert, alertOf, shortTopic } from "../alerts/alert.ts";
@@ -12,7 +11,6 @@ export interface EventData {
   readonly timeline: AlertTimeline;
   /** The silence that mutes the alert, and the number of firing alerts that it mutes. */
   readonly silence: (Silence & { readonly covered: number }) | undefined;
-  readonly health: readonly HandlerHealth[];
 }
 
 const NO_TIMELINE: AlertTimeline = { entries: [], response: "" };
@@ -22,12 +20,11 @@ export async function loadEvent(
   id: string,
   signal: AbortSignal,
 ): Promise<EventData> {
-  const [{ state }, list, timeline, { handlers: health }] = await Promise.all([
+  const [{ state }, list, timeline] = await Promise.all([
     call("GET /alerts/topics/:topic/events/:event", { params: { topic, event: id }, signal }),
     call("GET /alerts/events", { query: { id, notifications: true }, signal }),
     // A member of an older release has no timeline.
     call("GET /alerts/timeline", { query: { topic, id }, signal }).catch(() => NO_TIMELINE),
-    call("GET /alerts/health", { signal }),
   ]);
   // The list shows an alert of a script's own topic only in the topic that the script names.
   const listed =
@@ -36,7 +33,7 @@ export async function loadEvent(
   const bare = { topic, id, ...state, tags: null, task: "", stuck: "", silence: "", changes: [] };
   const alert = alertOf(listed ?? { ...bare, handlers: [], acknowledged: null, next: [] });
   const silence = alert.silence ? await loadSilence(alert.silence, signal) : undefined;
-  return { alert, details: state.details, timeline, silence, health };
+  return { alert, details: state.details, timeline, silence };
 }
 
 async function loadSilence(id: string, signal: AbortSignal): Promise<EventData["silence"]> {

@@ -1,0 +1,90 @@
+/** Polls an incident and the current state of its alerts. */
+
+import type { Incident } from "#api/incidents.ts";
+import type { EventQuery } from "#api/topics.ts";
+import { formatMatcher } from "#matchers/syntax.ts";
+import { type Alert, alertOf } from "../alerts/alert.ts";
+import { type ApiError, call } from "../api/api.ts";
+import { usePolled } from "../api/polled.ts";
+import { defaultMatchers, groupMatchers, matchersOf } from "../silences/draft.ts";
+import { loadEvent } from "./load-event.ts";
+
+const ALERT_MS = 2000;
+const GROUP_MS = 5000;
+const INCIDENT_MS = 10_000;
+
+/** The history can outlive an alert's state, and the other way around. */
+function nullIfMissing(error: ApiError): null {
+  if (error.status === 404) return null;
+  throw error;
+}
+
+/** Returns either the `whole` incident or the `selected` alert, once it has loaded. */
+export function useIncident(query: Record<"topic" | "id" | "at", string>, selectsAlert: boolean) {
+  const key = JSON.stringify(query);
+  const history = usePolled(
+    `incident ${key}`,
+    (signal) => call("GET /alerts/incident", { query, signal }).catch(nullIfMissing),
+    INCIDENT_MS,
+  );
+  const incident = history.data;
+  // The current state of an alert says nothing about an earlier incident.
+  const isWhole = !selectsAlert && !!incident && (incident.size > 1 || incident.ended !== null);
+  const current = usePolled(
+    `event ${key} ${isWhole}`,
+    async (signal) =>
+      isWhole ? null : await loadEvent(query.topic, query.id, signal).catch(nullIfMissing),
+    ALERT_MS,
+  );
+  const isUndecided = !selectsAlert && incident === undefined && !history.loadError;
+  const selected = isUndecided ? undefined : (current.data ?? undefined);
+  const whole = isWhole || current.data === null ? incident : undefined;
+  const isFiring = whole?.ended === null;
+  const members = usePolled(
+    `group ${key} ${isFiring}`,
+    async (signal) => (isFiring ? await loadGroup(whole, signal) : undefined),
+    GROUP_MS,
+  );
+  const group: Group = selected
+    ? { all: [selected.alert], proposed: defaultMatchers(selected.alert) }
+    : (members.data ?? { all: [] });
+  return {
+    incident,
+    whole,
+    selected,
+    group,
+    polled: whole || current.data === null ? history : current,
+    isMissing: incident === null && current.data === null,
+    refresh(): void {
+      for (const one of [history, current, members]) one.refresh();
+    },
+  };
+}
+
+/** The alerts that the page's buttons act on. */
+export interface Group {
+  readonly all: readonly Alert[];
+  /** The matchers for a silence. Absent if labels would also match alerts of other incidents. */
+  readonly proposed?: ReadonlySet<string>;
+}
+
+async function loadGroup({ alerts, key, size }: Incident, signal: AbortSignal): Promise<Group> {
+  const list = (query: EventQuery) =>
+    call("GET /alerts/events", { query: { "min-level": "INFO", ...query }, signal });
+  // The group can also have alerts of an earlier or later incident.
+  const shown = new Set(alerts.map(({ topic, id }) => JSON.stringify([topic, id])));
+  const { events } = await list({ incident: key, notifications: true });
+  const all = events.map(alertOf).filter((one) => size > alerts.length || shown.has(one.key));
+  const [first] = all;
+  if (first === undefined) return { all };
+  const proposed =
+    all.length === 1
+      ? defaultMatchers(first)
+      : groupMatchers({ key, first, all, size: all.length });
+  if (proposed === undefined) return { all };
+  const { total } = await list({
+    matcher: matchersOf(first, proposed).map((one) => formatMatcher(one)),
+    limit: 0,
+  });
+  return total === all.length ? { all, proposed } : { all };
+}
