@@ -37,6 +37,7 @@ export type HistoryEvent = Static<typeof HistoryEvent>;
 
 export const HistoryPage = named("HistoryPage", {
   events: list(object(Type.Partial(HistoryEvent).properties), "Newest first."),
+  matched: optional(boolean("True if the `matcher` parameter was applied.")),
   next: string("The `after` cursor of the next page. Empty on the last page."),
 });
 export type HistoryPage = Static<typeof HistoryPage>;
@@ -94,6 +95,7 @@ export const endpoints = {
     summary: "Lists level changes, newest first, with the outcome at each handler.",
     query: query({
       ...filter,
+      matcher: list(string(), "Only events that match all of these silence matchers."),
       fields: PAGING.fields,
       limit: integer("Maximum number of events. Default: 100."),
       after: string("The `next` cursor of the previous response."),

@@ -29,7 +29,7 @@ export interface CliEnvironment {
   /** Standard error: usage, help and errors. */
   err(text: string): void;
   readonly outIsTerminal: boolean;
-  /** The terminal width in characters. */
+  /** The terminal width in characters. Undefined if the output is piped. */
   readonly columns?: number | undefined;
   /** Shows a long text in a pager. */
   page(text: string): Promise<void>;

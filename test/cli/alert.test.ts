@@ -198,6 +198,18 @@ describe("alert", () => {
     const assignees = () => Object.keys(labels).map((id) => service.acks.of("shops", id)?.who);
     await run("alert", "ack", "Shop");
     expect(assignees()).toEqual([undefined, undefined, "ann"]);
+    expect(await run("alert", "note", "site=b", "on it")).toBe(
+      "b2: note added; acknowledged by ann\n0",
+    );
+    expect(await run("alert", "note", "shops", "b2")).toEndWith("2");
+    expect(await run("alert", "hand", "Shop", "x")).toBe(
+      await run("alert", "hand", "shops", "b2", "x"),
+    );
+    const history = (...words) => run("alert", "history", ...words);
+    expect(await history("Shop")).toContain(" b2 ");
+    expect(await history("Shop")).toBe(await history("shops", "b2"));
+    expect(await history("Shop down", "site=a")).toBe(await history("shops", "a"));
+    expect(await history("site=~a|b")).toBe(await history("shops"));
     expect(await run("alert", "unack", "site=~a|b")).toBe("b2: unacknowledged\n0");
     await run("alert", "ack", "Shop down", "site=b");
     expect(assignees()).toEqual([undefined, "ann", undefined]);
@@ -220,6 +232,8 @@ describe("alert", () => {
     service.publish(event({ topic: "load", id: "site=a" }), "cluster");
     const tags = { alertname: "load", site: "a" };
     service.publish(event({ topic: "other", id: "x", tags }), "cluster");
+    for (const words of [["load"], ["load", "site=a"]])
+      expect(await run("alert", "history", ...words)).toMatch(/^Time.*\n.* load +site=a .*\n0$/);
     expect(await run("alert", "end", "load", "site=a", "-force")).toBe("site=a: resolved\n0");
     expect(await run("alert", "ack", "load", "site=a")).toEndWith("3");
     expect(await run("alert", "end", "load", "-force")).toBe("x: resolved\n0");
@@ -416,4 +430,27 @@ describe("silence", () => {
     expect(ran).toStartWith(said);
     expect(ran).toEndWith(code);
   });
+});
+
+test.each([
+  [
+    "silence add a=b -from 18:00 -until 2h -user eve",
+    "silence add a=b -starts 18:00 -ends 2h -author eve",
+  ],
+  ["record batch -task a -since 3h -until 1h", "record batch -task a -past 2h -stop 1h"],
+  ["replay-live batch -task a -since 3h", "replay-live batch -task a -start 3h"],
+  ["record stream -task a -for 1h", "record stream -task a -duration 1h"],
+])("%s sends the same request as %s", async (...commands) => {
+  const bodies = [];
+  await using api = Bun.serve({
+    hostname: "127.0.0.1",
+    port: 0,
+    async fetch(request) {
+      bodies.push(await request.json());
+      return new Response("", { status: 400 });
+    },
+  });
+  for (const line of commands)
+    await runCli(["kapacitor", ...line.split(" ")], { url: api.url.origin });
+  expect(bodies).toEqual([bodies[0], bodies[0]]);
 });

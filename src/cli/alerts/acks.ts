@@ -7,12 +7,8 @@ import type { CommandContext } from "../command.ts";
 import { UsageError } from "../errors.ts";
 import { report } from "../output/output.ts";
 import { USER_FLAG, userName } from "../user-name.ts";
-import { SELECTOR_ARGS, selectFiring } from "./select.ts";
+import { hasEvent, SELECTOR_ARGS, selectFiring } from "./select.ts";
 
-export const ALERT_ARGS = {
-  topic: positional("TOPIC_ID", "topics"),
-  event: positional("EVENT_ID"),
-};
 const AUTHOR_ARGS = {
   comment: string("TEXT", "A comment for the acknowledgement."),
   user: USER_FLAG,
@@ -24,12 +20,12 @@ export const ACK_ARGS = {
 };
 export const UNACK_ARGS = { ...SELECTOR_ARGS, user: USER_FLAG };
 export const REASSIGN_ARGS = {
-  ...ALERT_ARGS,
+  ...SELECTOR_ARGS,
   handler: positional("PERSON_OR_HANDLER_ID"),
   ...AUTHOR_ARGS,
   comment: string("TEXT", "A note that is sent with the page."),
 };
-export const NOTE_ARGS = { ...ALERT_ARGS, note: positional("TEXT"), user: USER_FLAG };
+export const NOTE_ARGS = { ...SELECTOR_ARGS, note: positional("TEXT"), user: USER_FLAG };
 
 export async function acknowledgeAlerts(
   args: Parsed<typeof ACK_ARGS>,
@@ -53,30 +49,40 @@ export async function reassignAlert(
   args: Parsed<typeof REASSIGN_ARGS>,
   context: CommandContext,
 ): Promise<void> {
-  const [topic, event, handler, ...more] = args.rest;
-  if (topic === undefined || event === undefined || handler === undefined || more.length > 0) {
-    throw new UsageError("Must provide a topic ID, an event ID, and a person or a handler ID.");
-  }
+  const [words, handler] = await splitLast(args, "a person or a handler ID", context);
   const body = { ...userAndComment(args, context), action: "hand", handler } as const;
   const formatResult = (user: string) =>
     `reassigned to ${handler}; acknowledged by ${user} until someone else acknowledges it`;
-  await postAck([{ topic, event }], body, context, formatResult);
+  await postAck(await selectFiring(words, context), body, context, formatResult);
 }
 
 export async function addNote(
   args: Parsed<typeof NOTE_ARGS>,
   context: CommandContext,
 ): Promise<void> {
-  const [topic, event, comment, ...more] = args.rest;
-  if (topic === undefined || event === undefined || comment === undefined || more.length > 0) {
-    throw new UsageError("Must provide a topic ID, an event ID and a note.");
-  }
+  const [words, comment] = await splitLast(args, "a note", context);
   const body = {
     action: "note" as const,
     comment,
     user: args.user ?? userName(context.environment),
   };
-  await postAck([{ topic, event }], body, context, (user) => `note added; acknowledged by ${user}`);
+  const alerts = await selectFiring(words, context, true);
+  await postAck(alerts, body, context, (user) => `note added; acknowledged by ${user}`);
+}
+
+/** Splits the positionals into those that select alerts, and the last one. */
+async function splitLast(
+  { rest }: Parsed,
+  what: string,
+  { api }: CommandContext,
+): Promise<readonly [readonly string[], string]> {
+  const last = rest.at(-1);
+  const [first = ""] = rest;
+  // A topic and an event ID lack the last argument, even if a rule has the topic's name.
+  const isIncomplete = rest.length === 2 && (await hasEvent(api, first, last ?? ""));
+  if (last === undefined || rest.length < 2 || isIncomplete)
+    throw new UsageError(`Must provide an alert's name or label matchers, and ${what}.`);
+  return [rest.slice(0, -1), last];
 }
 
 function userAndComment(args: Parsed<typeof AUTHOR_ARGS>, { environment }: CommandContext) {

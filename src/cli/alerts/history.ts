@@ -12,10 +12,10 @@ import type { CommandContext } from "../command.ts";
 import { UsageError } from "../errors.ts";
 import { formatLocalTime, report } from "../output/output.ts";
 import { tableLines } from "../output/table.ts";
+import { matchersOf } from "./select.ts";
 
 export const HISTORY_ARGS = {
-  topic: positional("[TOPIC_ID]", "topics"),
-  event: positional("[EVENT_ID]"),
+  alert: positional("[ALERT]", "topics"),
   ...PERIOD_ARGS,
   level: string("LEVEL", "Show only changes to these levels, separated by commas."),
   match: string(
@@ -26,6 +26,8 @@ export const HISTORY_ARGS = {
   limit: string("COUNT", "Maximum number of events. Default: 100."),
 };
 
+type Query = NonNullable<CallOptions<"GET /alerts/history">["query"]>;
+
 const PAGE = 1_000;
 const LIMIT = 100;
 
@@ -33,8 +35,6 @@ export async function showHistory(
   args: Parsed<typeof HISTORY_ARGS>,
   context: CommandContext,
 ): Promise<void> {
-  const [topic, id, ...more] = args.rest;
-  if (more.length > 0) throw new UsageError(`unexpected argument ${more[0]}`);
   const limit = Number(args.limit ?? LIMIT);
   if (!Number.isInteger(limit) || limit < 1)
     throw new UsageError("-limit must be a positive integer");
@@ -43,14 +43,12 @@ export async function showHistory(
     given === undefined ? undefined : readPastTime(given, environment),
   );
   const times = { since, until };
-  const only = (value?: string): readonly string[] => (value === undefined ? [] : [value]);
   const query = {
     ...times,
-    topic: only(topic),
-    id: only(id),
+    ...(await selectionOf(args.rest, context)),
     level: (args.level ?? "").split(",").filter((one) => one !== ""),
     match: args.match ?? "",
-    text: only(args.text),
+    text: args.text === undefined ? [] : [args.text],
   };
   const { events, next } = await readEvents(context, query, limit);
   const marks = await readMarks(context, times, { events, isComplete: next === "" });
@@ -59,12 +57,30 @@ export async function showHistory(
     .sort((a, b) => b.atMs - a.atMs)
     .map(({ time, cells }) => [formatLocalTime(time, timeZone, true), ...cells]);
   const headers = ["Time", "Level", "Topic", "Event", "Notified", "Message"];
-  report(context, { events, marks, next }, tableLines(headers, rows));
+  report(context, { events, marks, next }, tableLines(headers, rows, environment.columns));
+}
+
+/** A word that is a topic, now or in the history, means that topic. */
+async function selectionOf(words: readonly string[], { api }: CommandContext): Promise<Query> {
+  const [first = "", , third] = words;
+  const matcher = matchersOf(words);
+  const named = { topic: words.slice(0, 1), id: words.slice(1) };
+  if (matcher === undefined) {
+    if (third !== undefined) throw new UsageError(`unexpected argument ${third}`);
+    return named;
+  }
+  const hasHistory = async (query: Query): Promise<boolean> =>
+    (await api.call("GET /alerts/history", { query: { ...query, limit: 1 } })).events.length > 0;
+  if (third === undefined && (await hasHistory(named))) return named;
+  const { topics } = await api.call("GET /alerts/topics", { query: { "min-level": "OK" } });
+  return topics?.some(({ id }) => id === first)
+    ? { topic: [first], matcher: words.slice(1) }
+    : { matcher };
 }
 
 async function readEvents(
   { api }: CommandContext,
-  query: NonNullable<CallOptions<"GET /alerts/history">["query"]>,
+  query: Query,
   limit: number,
 ): Promise<{ readonly events: readonly HistoryEvent[]; readonly next: string }> {
   const events: HistoryEvent[] = [];
@@ -74,6 +90,8 @@ async function readEvents(
     const response = await api.call("GET /alerts/history", {
       query: { ...query, limit: page, after: next },
     });
+    if (query.matcher?.length && !response.matched)
+      throw new Error("this server is too old for names and labels; give a topic ID");
     // Events are complete, because `fields` is not set.
     events.push(...(response.events as readonly HistoryEvent[]));
     next = response.next;

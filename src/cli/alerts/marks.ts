@@ -53,5 +53,5 @@ export async function listMarks(
     mark.user,
     mark.text,
   ]);
-  report(context, response, tableLines(["ID", "Time", "User", "Text"], rows));
+  report(context, response, tableLines(["ID", "Time", "User", "Text"], rows, environment.columns));
 }

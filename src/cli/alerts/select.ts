@@ -50,6 +50,24 @@ export async function selectOne(
   throw new Error([headline, ...choices].join("\n  "));
 }
 
+/** Returns the matchers that a name and labels stand for, or `undefined` for other words. */
+export function matchersOf([first = "", ...others]: readonly string[]): string[] | undefined {
+  if (first === "" || others.some((word) => parseMatcher(word) === undefined)) return undefined;
+  return [parseMatcher(first) === undefined ? equality("alertname", first) : first, ...others];
+}
+
+export async function hasEvent(
+  api: CommandContext["api"],
+  topic: string,
+  id: string,
+): Promise<boolean> {
+  const matcher = [property("topic", topic), property("id", id)];
+  const { events } = await api.call("GET /alerts/events", {
+    query: { "min-level": "OK", matcher },
+  });
+  return events.length > 0;
+}
+
 async function select(
   words: readonly string[],
   minLevel: "INFO" | "OK",
@@ -57,10 +75,9 @@ async function select(
 ): Promise<Selection> {
   const [first = "", second, ...more] = words;
   const hasName = parseMatcher(first) === undefined;
-  const matchers = hasName ? words.slice(1) : words;
-  const areValid = first !== "" && matchers.every((word) => parseMatcher(word) !== undefined);
+  const matcher = matchersOf(words);
+  const areValid = matcher !== undefined;
   const find = async (): Promise<readonly ListedEvent[]> => {
-    const matcher = hasName ? [equality("alertname", first), ...matchers] : matchers;
     const { events } = await api.call("GET /alerts/events", {
       query: { "min-level": minLevel, matcher },
     });
@@ -77,9 +94,9 @@ async function select(
   const findUnlessTopic = async (): Promise<readonly ListedEvent[]> => {
     if ((await topicsMatching(api, first)).length === 0) return find();
     if (/[*?]/.test(first + second)) return [];
-    const matcher = [property("topic", first), property("id", second)];
-    const named = await api.call("GET /alerts/events", { query: { "min-level": "OK", matcher } });
-    return named.events.length > 0 ? [] : (await find()).filter(({ topic }) => topic === first);
+    return (await hasEvent(api, first, second))
+      ? []
+      : (await find()).filter(({ topic }) => topic === first);
   };
   // The released form does not need the permission to read.
   const found = areValid ? await findUnlessTopic().catch(() => []) : [];

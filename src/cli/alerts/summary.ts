@@ -24,6 +24,7 @@ export async function showSummary(
   const [since, until] = [response.since, response.until].map((time) =>
     formatLocalTime(time, environment.timeZone),
   );
+  const { columns } = environment;
   const headers = ["Alerts", "Time firing", "Max level"];
   const cells = ({ alerts, trouble, level }: NoiseStats) => [alerts, trouble, level];
   const events = response.events.map((one) => [...cells(one), one.topic, one.id]);
@@ -35,8 +36,10 @@ export async function showSummary(
     ...(response.incidents === undefined ? [] : [`Incidents: ${response.incidents}`]),
     `Recoveries: ${response.recoveries}`,
     `Mean time to recovery: ${response.meanTimeToRecovery || "-"}`,
-    ...(events.length === 0 ? [] : ["", ...tableLines([...headers, "Event", ""], events)]),
-    ...(tasks.length === 0 ? [] : ["", ...tableLines([...headers, "Task"], tasks)]),
-    ...(rules.length === 0 ? [] : ["", ...tableLines([...headers, "Incidents", "Rule"], rules)]),
+    ...(events.length === 0 ? [] : ["", ...tableLines([...headers, "Event", ""], events, columns)]),
+    ...(tasks.length === 0 ? [] : ["", ...tableLines([...headers, "Task"], tasks, columns)]),
+    ...(rules.length === 0
+      ? []
+      : ["", ...tableLines([...headers, "Incidents", "Rule"], rules, columns)]),
   ]);
 }

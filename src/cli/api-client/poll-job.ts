@@ -11,8 +11,8 @@ import { errorMessage } from "#lib/errors.ts";
 import { neg } from "#lib/int64.ts";
 import { addDuration, formatTime, type Time } from "#lib/time.ts";
 import type { Parsed } from "../arguments/definitions.ts";
-import { boolean, mandatory, string } from "../arguments/definitions.ts";
-import { parseTimeFlag } from "../arguments/time-flag.ts";
+import { boolean, FORMER_FLAG, mandatory, string } from "../arguments/definitions.ts";
+import { PERIOD_ARGS, parseTimeFlag } from "../arguments/time-flag.ts";
 import type { Command, CommandContext } from "../command.ts";
 import { referenceOf } from "../help.ts";
 import { report } from "../output/output.ts";
@@ -21,9 +21,10 @@ import { Progress } from "../output/progress.ts";
 const POLL_MS = 500;
 
 export const RANGE_ARGS = {
-  start: string("TIME", 'Start of the time range, such as "2026-11-22 14:18" or RFC 3339.'),
-  past: string("DURATION", "Length of the time range, such as 36h, instead of -start."),
-  stop: string("TIME", "End of the time range. Default: now."),
+  ...PERIOD_ARGS,
+  start: FORMER_FLAG,
+  past: FORMER_FLAG,
+  stop: FORMER_FLAG,
 };
 
 export const QUERY_ARGS = {
@@ -87,21 +88,25 @@ export function missingOptionError(
   return new Error(message);
 }
 
-/** Converts `-start` or `-past`, and `-stop`, to the time range of a request. */
+/** Returns the time range of a request. Unlike `-since`, `-past` counts back from the end. */
 export function readRange(
   args: Parsed<typeof RANGE_ARGS>,
   { environment }: CommandContext,
 ): { readonly start: string; readonly stop: string } {
-  const [start, past] = [args.start ?? "", args.past ?? ""];
-  if (start === "" && past === "") throw new Error("must set one of start or past flags.");
+  const [start, past] = [args.since ?? args.start ?? "", args.past ?? ""];
+  // Scripts match on the first sentence, which is upstream's.
+  if (start === "" && past === "")
+    throw new Error("must set one of start or past flags. Use -since, as in -since 24h.");
   if (start !== "" && past !== "") throw new Error("cannot set both start and past flags.");
-  const stopText = args.stop ?? "";
+  const stopText = args.until ?? args.stop ?? "";
   const stop =
-    stopText === "" ? timeOf(environment.nowMs()) : readTime("stop", stopText, environment);
+    stopText === ""
+      ? timeOf(environment.nowMs())
+      : readTime(args.until ? "until" : "stop", stopText, environment);
   const from =
     start === ""
       ? addDuration(stop.ms, stop.ns, neg(readDuration(past)))
-      : readTime("start", start, environment);
+      : readTime(args.since ? "since" : "start", start, environment);
   return { start: formatTime(from.ms, from.ns), stop: formatTime(stop.ms, stop.ns) };
 }
 

@@ -56,6 +56,9 @@ export const repeatable = (...args: Parameters<typeof string>) =>
 export const mandatory = (...args: Parameters<typeof string>) =>
   ({ ...string(...args), mandatory: true }) as const;
 
+/** A released flag that help does not show, because another spelling has replaced it. */
+export const FORMER_FLAG = { type: "string", hidden: true } as const;
+
 /** `valueHint` is shown as given. If it contains `...`, it stands for all further positionals. */
 export const positional = (valueHint: string, complete: Completion = "text") =>
   ({ type: "positional", required: false, valueHint, complete }) as const;

@@ -9,8 +9,14 @@ import { string } from "./definitions.ts";
 type Clock = Pick<CliEnvironment, "nowMs" | "timeZone">;
 
 export const PERIOD_ARGS = {
-  since: string("TIME", "Start of the time range, such as 24h."),
+  since: string("TIME", "Start of the time range, such as 14:18, or 24h for 24 hours ago."),
   until: string("TIME", "End of the time range."),
+};
+
+export const FUTURE_PERIOD_ARGS = {
+  for: string("DURATION", "Duration, such as 30m, 8h or 2d."),
+  from: string("TIME", "Start time. Default: now."),
+  until: string("TIME", 'End time, such as 18:00, "friday 18:00" or 2026-11-22T06:00:00Z.'),
 };
 
 const EXAMPLES = {

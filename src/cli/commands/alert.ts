@@ -7,7 +7,6 @@ import { outcomeText } from "#domain/outcome-text.ts";
 import { teamTerm } from "#domain/teams.ts";
 import {
   ACK_ARGS,
-  ALERT_ARGS,
   acknowledgeAlerts,
   addNote,
   NOTE_ARGS,
@@ -38,7 +37,7 @@ const LIST_ARGS = {
   ...TEAM_FILTER,
 };
 const HANDLER_ARGS = {
-  topic: ALERT_ARGS.topic,
+  topic: positional("TOPIC_ID", "topics"),
   handler: positional("HANDLER_ID", "topic-handlers"),
 };
 
@@ -51,7 +50,7 @@ TIME is 14:18, "2026-11-22 14:18", 2026-11-22T14:18:00Z, or 15m for 15 minutes a
   examples: [
     "kapacitor alert list",
     "kapacitor alert ack ShopDown",
-    "kapacitor alert history system -since 24h -level CRITICAL",
+    "kapacitor alert history ShopDown -since 24h -level CRITICAL",
     "kapacitor alert trace ShopDown instance=a",
     "kapacitor alert queue system slack",
     "kapacitor alert test system slack",
@@ -75,7 +74,7 @@ marks: {"marks": [as mark]}`,
   verbs: {
     list: verb("Lists firing alerts, most severe and newest first.", LIST_ARGS, listAlerts),
     history: verb(
-      "Lists level changes, newest first, and who was notified.",
+      "Lists level changes, newest first, and who was notified. ALERT can also be only a TOPIC_ID.",
       HISTORY_ARGS,
       showHistory,
     ),
@@ -186,7 +185,7 @@ async function listAlerts(args: Parsed<typeof LIST_ARGS>, context: CommandContex
   const headers = ["Level", "Time", "Topic", "Event", "Notified"];
   if (hasAssignees) headers.push("Acknowledged by");
   const json = pending.length === 0 ? response : { ...response, pending };
-  report(context, json, tableLines([...headers, "Message"], rows));
+  report(context, json, tableLines([...headers, "Message"], rows, context.environment.columns));
   await warnOfOrphans(context, response.events);
 }
 
@@ -279,12 +278,18 @@ async function showQueue(args: Parsed, context: CommandContext): Promise<void> {
     group.count,
     formatLocalTime(group.due, timeZone, true),
   ]);
-  const table = groups.length === 0 ? [] : tableLines(["Group", "Events", "Due"], groups);
+  const table =
+    groups.length === 0
+      ? []
+      : tableLines(["Group", "Events", "Due"], groups, context.environment.columns);
   const waits = (response.waits ?? []).map((wait) => [
     wait.reason,
     wait.events,
     wait.next === undefined ? "" : formatLocalTime(wait.next, timeZone, true),
   ]);
-  const why = waits.length === 0 ? [] : tableLines(["Queued because", "Events", "Next"], waits);
+  const why =
+    waits.length === 0
+      ? []
+      : tableLines(["Queued because", "Events", "Next"], waits, context.environment.columns);
   report(context, response, [...lines, ...why, ...table]);
 }

@@ -42,8 +42,8 @@ no data. The data comes from a recording, from the database for a time range, or
 SCRIPT can also be a Prometheus rule file. Each of its alerting rules is then backtested as apply would convert it.`,
   examples: [
     "kapacitor backtest cpu.tick -recording e24db07d",
-    "kapacitor backtest cpu.tick -past 24h -dbrp telegraf.autogen",
-    "kapacitor backtest rules.yml -past 24h",
+    "kapacitor backtest cpu.tick -since 24h -dbrp telegraf.autogen",
+    "kapacitor backtest rules.yml -since 24h",
     "kapacitor backtest cpu.tick -recording e24db07d -case > cpu.case",
   ],
   json: 'the response of POST /kapacitor/v1/backtests; with -case, {"case"}',
@@ -86,7 +86,7 @@ async function runBacktestCommand(
     reports.push(await (isRuleFile ? reportOfRule(id, pending, tasks.length) : pending));
   }
   const found = reports.reduce(joined);
-  report(context, found, linesOf(found));
+  report(context, found, linesOf(found, context.environment.columns));
   if (!isOffline)
     await warnOfPartition(environment, "The recording", await partitionOf(args, context));
   if (reports.some(({ alerts }) => alerts.length === 0))
@@ -161,8 +161,8 @@ function joined(a: BacktestReport, b: BacktestReport): BacktestReport {
 function dataOf(args: Parsed<typeof ARGS>, context: CommandContext) {
   const recording = args.recording;
   if (recording !== undefined) return { recording };
-  if (args.past === undefined && args.start === undefined) {
-    throw new UsageError("Must select the data with -recording, -past, -start or -data.");
+  if ((args.since ?? args.past ?? args.start) === undefined) {
+    throw new UsageError("Must select the data with -recording, -since or -data.");
   }
   return readRange(args, context);
 }
@@ -181,7 +181,7 @@ const HEADERS = ["Level", "Time", "Event", "Message"] as const;
 
 const toSeconds = (time: string): string => time.replace(/\.\d+/, "");
 
-function linesOf(found: BacktestReport): readonly string[] {
+function linesOf(found: BacktestReport, columns?: number): readonly string[] {
   const lines: string[] = [];
   for (const alert of found.alerts) {
     const { counts } = alert;
@@ -193,7 +193,7 @@ function linesOf(found: BacktestReport): readonly string[] {
       `${alert.node} would have alerted ${raised === 1 ? "once" : `${raised} times`}${more}`,
     );
     const rows = alert.events.map((event) => [event.level, event.time, event.id, event.message]);
-    if (rows.length > 0) lines.push(...tableLines(HEADERS, rows));
+    if (rows.length > 0) lines.push(...tableLines(HEADERS, rows, columns));
     if (total > rows.length) lines.push(`and ${total - rows.length} more`);
     const findings = [...dataFindings(alert, toSeconds), ...pendingFindings(alert, toSeconds)];
     lines.push(...findings.map(({ text }) => `  ${text}`));

@@ -45,9 +45,9 @@ async function runDoctor(
   const findings = [...found.problems, ...(found.notes ?? [])];
   report(context, found, [
     summary(found, problemCount, findings.length - problemCount),
-    ...table(findings),
+    ...table(findings, context.environment.columns),
     ...deliveryLines(found.members),
-    ...productionLines(found.production, production === true),
+    ...productionLines(found.production, production === true, context.environment.columns),
   ]);
   if (problemCount > 0) throw new ProblemsFound();
 }
@@ -117,6 +117,7 @@ export function deliveryLines(members: DoctorReport["members"]): readonly string
 function productionLines(
   steps: DoctorReport["production"],
   isDetailed: boolean,
+  columns?: number,
 ): readonly string[] {
   const line = (text: string): string => `Production guide: ${text}`;
   if (steps === undefined) return isDetailed ? [line("this server is too old to check it")] : [];
@@ -129,16 +130,18 @@ function productionLines(
     ...tableLines(
       ["Step", "Members", "Finding", "What to do"],
       steps.map(({ check, to, problem, advice }) => [check, to, problem, advice]),
+      columns,
     ),
   ];
 }
 
-function table(problems: readonly ClusterProblem[]): readonly string[] {
+function table(problems: readonly ClusterProblem[], columns?: number): readonly string[] {
   if (problems.length === 0) return [];
   const headers = ["From", "To", "Check", "Problem", "What to do"];
   return tableLines(
     headers,
     problems.map(({ from, to, check, problem, advice }) => [from, to, check, problem, advice]),
+    columns,
   );
 }
 

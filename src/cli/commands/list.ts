@@ -275,7 +275,11 @@ async function listRules(patterns: readonly string[], context: CommandContext, t
   const blind = rows.flatMap(({ state }, i): [number, Colour][] =>
     state === "lost-data" || state === "failing" ? [[i + 1, "red"]] : [],
   );
-  return { rows, lines: ruleTableLines(rows, environment.timeZone), colours: new Map(blind) };
+  return {
+    rows,
+    lines: ruleTableLines(rows, environment.timeZone, environment.columns),
+    colours: new Map(blind),
+  };
 }
 
 async function listTemplates(patterns: readonly string[], context: CommandContext, team?: string) {
@@ -459,7 +463,11 @@ async function listCheckIns(patterns: readonly string[], context: CommandContext
   const late = rows.flatMap(({ state }, i): [number, Colour][] =>
     state === "failed" || state === "missed" ? [[i + 1, "red"]] : [],
   );
-  return { rows, lines: checkInLines(rows, context.environment.timeZone), colours: new Map(late) };
+  return {
+    rows,
+    lines: checkInLines(rows, context.environment.timeZone, context.environment.columns),
+    colours: new Map(late),
+  };
 }
 
 async function listServiceTests(patterns: readonly string[], { api }: CommandContext) {
@@ -485,5 +493,5 @@ async function listMeasurements(
     row.tags.join(","),
     Object.keys(row.fields).join(","),
   ]);
-  return { rows, lines: tableLines(headers, cells) };
+  return { rows, lines: tableLines(headers, cells, environment.columns) };
 }

@@ -6,7 +6,7 @@ import { REPORT_ARGS, showOncallReport } from "../alerts/oncall-report.ts";
 import { TEAM_FILTER, teamFilter } from "../api-client/team-filter.ts";
 import type { Parsed } from "../arguments/definitions.ts";
 import { boolean, positional, string } from "../arguments/definitions.ts";
-import { readFutureTime } from "../arguments/time-flag.ts";
+import { FUTURE_PERIOD_ARGS, readFutureTime } from "../arguments/time-flag.ts";
 import type { Command, CommandContext } from "../command.ts";
 import { command, verb } from "../command.ts";
 import { ProblemsFound, UsageError } from "../errors.ts";
@@ -18,9 +18,7 @@ const ROTA = { rota: positional("ROTA", "rotas") };
 
 const SWAP_ARGS = {
   ...ROTA,
-  for: string("DURATION", "Duration, such as 4h or 2d."),
-  from: string("TIME", "Start time. Default: now."),
-  until: string("TIME", "End time."),
+  ...FUTURE_PERIOD_ARGS,
   user: string("PERSON", "Your name. Default: the USER environment variable.", "people"),
 };
 
@@ -57,7 +55,7 @@ The exit code of rehearse is 1 if a test notification failed.`,
     "kapacitor oncall give storage ben -from friday -until monday",
     'kapacitor oncall page ben "The database is down, please join the call"',
     "kapacitor oncall rehearse storage",
-    "kapacitor oncall report storage -past 1d",
+    "kapacitor oncall report storage -since 1d",
   ],
   json: `no arguments, swaps: the response of GET /kapacitor/v1/oncall
 take, give, pause: {"id", "rota", "who", "from", "until", "by", "asked", "warning", "alerts"}
@@ -131,7 +129,11 @@ async function listRotas(
     const until = now.until === null ? "" : formatLocalTime(now.until, timeZone);
     return [rota.id, whoOf(now), until, next === null ? "" : whoOf(next), noteOn(now)];
   });
-  const table = tableLines(["Rota", "Now", "Until", "Next", "Note"], rows);
+  const table = tableLines(
+    ["Rota", "Now", "Until", "Next", "Note"],
+    rows,
+    context.environment.columns,
+  );
   const none = ["No rotas are defined. To define one, see kapacitor help apply."];
   const problems = [...new Set(response.problems.map((one) => problemLine(one, timeZone)))];
   const below = problems.length === 0 ? [] : ["", ...problems];
@@ -188,7 +190,9 @@ async function reviewIncidents(
   const { incidents = [] } = (await api.find("GET /oncall/incidents", { query: { rota } })) ?? {};
   if (incidents.length === 0) return;
   const rows = incidents.map(({ level, status, title }) => [level, title, status]);
-  environment.err(`${tableLines(["Level", "Open incident", "Status"], rows).join("\n")}\n`);
+  environment.err(
+    `${tableLines(["Level", "Open incident", "Status"], rows, environment.columns).join("\n")}\n`,
+  );
   if (dryRun === undefined && !(await confirm?.(`Take over ${rota} with these incidents?`)))
     throw new Error("cancelled, nothing was changed");
 }
@@ -273,7 +277,15 @@ async function listSwaps({ rest }: Parsed, context: CommandContext): Promise<voi
     ...[one.from, one.until].map((time) => formatLocalTime(time, timeZone)),
     one.asked === true ? "not accepted yet" : "",
   ]);
-  report(context, response, tableLines(["ID", "Rota", "Person", "From", "Until", "Note"], rows));
+  report(
+    context,
+    response,
+    tableLines(
+      ["ID", "Rota", "Person", "From", "Until", "Note"],
+      rows,
+      context.environment.columns,
+    ),
+  );
 }
 
 async function cancelSwaps({ rest: ids }: Parsed, { api }: CommandContext): Promise<void> {
@@ -295,7 +307,7 @@ async function sendTestNotifications({ rest }: Parsed, context: CommandContext):
   ]);
   const headings = ["Person", "Contact method", ...stepsColumn("Escalation steps"), "Result"];
   const below = response.warnings === undefined ? [] : ["", ...response.warnings];
-  report(context, response, [...tableLines(headings, rows), ...below]);
+  report(context, response, [...tableLines(headings, rows, context.environment.columns), ...below]);
   if (results.some((result) => result.error)) throw new ProblemsFound();
 }
 

@@ -10,7 +10,7 @@ import {
   readRange,
 } from "../api-client/poll-job.ts";
 import type { Parsed } from "../arguments/definitions.ts";
-import { mandatory, string } from "../arguments/definitions.ts";
+import { FORMER_FLAG, mandatory, string } from "../arguments/definitions.ts";
 import { TASK_TYPES } from "../arguments/type-flag.ts";
 import type { Command, CommandContext } from "../command.ts";
 import { command, verb } from "../command.ts";
@@ -24,7 +24,8 @@ const COMMON = {
 const TASK = mandatory("ID", "The task whose input is recorded.", "tasks");
 const STREAM_ARGS = {
   task: TASK,
-  duration: mandatory("DURATION", "How long to record."),
+  duration: FORMER_FLAG,
+  for: mandatory("DURATION", "How long to record."),
   ...COMMON,
 };
 const BATCH_ARGS = { task: TASK, ...RANGE_ARGS, ...COMMON };
@@ -39,8 +40,8 @@ export const recordCommand: Command = command({
   summary: "Record stream data or query results, for replays and backtests.",
   description: `Creates a recording, waits until it is complete, and prints its ID.`,
   examples: [
-    "kapacitor record stream -task cpu_alert -duration 1m",
-    "kapacitor record batch -task mem_free -past 36h",
+    "kapacitor record stream -task cpu_alert -for 1m",
+    "kapacitor record batch -task mem_free -since 36h",
     "kapacitor record query -query 'SELECT usage FROM telegraf.autogen.cpu' -type stream",
   ],
   json: "the recording, as returned by GET /kapacitor/v1/recordings/ID",
@@ -71,7 +72,7 @@ async function recordStream(
   args: Parsed<typeof STREAM_ARGS>,
   context: CommandContext,
 ): Promise<void> {
-  const [task = "", duration = ""] = [args.task, args.duration];
+  const [task = "", duration = ""] = [args.task, args.for ?? args.duration];
   if (task === "" || duration === "") {
     throw missingOptionError("both task and duration are required", recordCommand, context);
   }

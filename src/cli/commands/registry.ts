@@ -57,16 +57,29 @@ import { watch } from "./watch.ts";
 
 /** In the order of the help text, with the most common commands first. */
 export const COMMAND_GROUPS: readonly (readonly [title: string, commands: readonly Command[]])[] = [
-  ["Tasks", [define, vet, fmt, enable, disable, reload, reset, list, show, watch, deleteCommand]],
-  ["Templates", [defineTemplate, showTemplate]],
   [
-    "Alerts",
-    [alert, silence, oncall, route, defineTopicHandler, showTopicHandler, showTopic, serviceTests],
+    "Everyday commands",
+    [alert, silence, oncall, route, list, show, vet, backtest, diff, apply, exportCommand, doctor],
   ],
-  ["Testing scripts", [backtest, test, recordCommand, replay, replayLive]],
-  ["Definitions in files", [apply, diff, exportCommand, convert, importCommand]],
-  ["Server", [ping, config, user, token, logs, level, stats, vars, backup, restore]],
-  ["Cluster", [member, doctor]],
+  [
+    "Tasks and templates",
+    [
+      define,
+      fmt,
+      enable,
+      disable,
+      reload,
+      reset,
+      watch,
+      deleteCommand,
+      defineTemplate,
+      showTemplate,
+    ],
+  ],
+  ["Topics and handlers", [defineTopicHandler, showTopicHandler, showTopic, serviceTests]],
+  ["Testing scripts", [test, recordCommand, replay, replayLive]],
+  ["Migration", [convert, importCommand]],
+  ["Server", [ping, config, member, user, token, logs, level, stats, vars, backup, restore]],
   ["Other", [version, completion, installLinks]],
 ];
 

@@ -21,7 +21,7 @@ export const replayLive: Command = command({
   name: "replay-live",
   summary: "Replay query results to a task without recording them.",
   description: `Combines record and replay without storing a recording.`,
-  examples: ["kapacitor replay-live batch -task mem_free -past 36h -rec-time"],
+  examples: ["kapacitor replay-live batch -task mem_free -since 36h -rec-time"],
   json: "the replay, as returned by GET /kapacitor/v1/replays/ID",
   changes: true,
   verbs: {

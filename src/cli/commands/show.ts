@@ -69,7 +69,7 @@ async function showTask(args: Parsed<typeof ARGS>, context: CommandContext) {
     ...(notes.warnings ?? []).map((warning) => `Warning: ${warning}`),
     ...(notes.sources ?? []).map((source) => `Source: ${source}`),
     ...ruleStateLines(rule, context.environment.timeZone),
-    ...ruleStatusLines(rule, context.environment.timeZone),
+    ...ruleStatusLines(rule, context.environment.timeZone, context.environment.columns),
     `Created: ${formatServerTime(task.created)}`,
     `Modified: ${formatServerTime(task.modified)}`,
     `LastEnabled: ${formatServerTime(task["last-enabled"])}`,
@@ -113,7 +113,10 @@ async function showResult(id: string, name: string, context: CommandContext): Pr
       ...columns.map((column) => String(row[one.columns.indexOf(column)] ?? "")),
     ]),
   );
-  const lines = series.length === 0 ? ["No data yet."] : tableLines([...tags, ...columns], rows);
+  const lines =
+    series.length === 0
+      ? ["No data yet."]
+      : tableLines([...tags, ...columns], rows, context.environment.columns);
   report(context, response, lines);
 }
 

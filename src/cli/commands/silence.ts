@@ -7,19 +7,20 @@ import { asTagMatcher } from "#matchers/matcher.ts";
 import { formatMatcher, invalidMatcherText, parseMatcher } from "#matchers/syntax.ts";
 import { TEAM_FILTER } from "../api-client/team-filter.ts";
 import type { Parsed } from "../arguments/definitions.ts";
-import { boolean, mandatory, positional, string } from "../arguments/definitions.ts";
-import { readFutureTime } from "../arguments/time-flag.ts";
+import { boolean, FORMER_FLAG, mandatory, positional, string } from "../arguments/definitions.ts";
+import { FUTURE_PERIOD_ARGS, readFutureTime } from "../arguments/time-flag.ts";
 import type { Command, CommandContext } from "../command.ts";
 import { command, verb } from "../command.ts";
 import { UsageError } from "../errors.ts";
 import { printMessage, printWarning } from "../output/messages.ts";
 import { formatLocalTime, report } from "../output/output.ts";
 import { tableLines } from "../output/table.ts";
-import { userName } from "../user-name.ts";
+import { USER_FLAG, userName } from "../user-name.ts";
 
 const COMMON = {
   matchers: positional("MATCHER..."),
-  author: string("NAME", "Default: the USER environment variable."),
+  user: USER_FLAG,
+  author: FORMER_FLAG,
   comment: string(
     "TEXT",
     "Reason for the silence. With [no-summary] in it, the daily summary omits its alerts.",
@@ -27,9 +28,9 @@ const COMMON = {
 };
 
 const ADD_ARGS = {
-  for: string("DURATION", "Duration, such as 30m, 8h or 2d."),
-  ends: string("TIME", 'End time, such as 18:00, "friday 18:00" or 2026-11-22T06:00:00Z.'),
-  starts: string("TIME", "Start time. Default: now."),
+  ...FUTURE_PERIOD_ARGS,
+  starts: FORMER_FLAG,
+  ends: FORMER_FLAG,
   ...COMMON,
 };
 
@@ -73,17 +74,15 @@ NAME is topic, id, level, a label such as severity, or tag:KEY. An expression mu
 async function addSilence(args: Parsed<typeof ADD_ARGS>, context: CommandContext): Promise<void> {
   if (args.rest.length === 0) throw new UsageError("Must provide at least one matcher.");
   const matchers = args.rest.map(readMatcher);
-  const read = (name: "starts" | "ends", after?: string): string | undefined => {
-    const given = args[name];
-    return given ? readFutureTime(given, context.environment, { after }) : undefined;
-  };
-  const starts = read("starts");
+  const read = (given?: string, after?: string): string | undefined =>
+    given ? readFutureTime(given, context.environment, { after }) : undefined;
+  const starts = read(args.from ?? args.starts);
   const body = {
     matchers,
     starts: starts ?? null,
-    ends: read("ends", starts) ?? null,
+    ends: read(args.until ?? args.ends, starts) ?? null,
     duration: args.for ?? null,
-    author: args.author ?? userName(context.environment),
+    author: args.user ?? args.author ?? userName(context.environment),
     comment: args.comment ?? null,
   };
   const created = await context.api.call("POST /alerts/silences", { body });
@@ -145,7 +144,7 @@ async function listSilences(
     one.comment,
   ]);
   const headers = ["ID", "Status", "Starts", "Ends", "Author", "Matchers", "Comment"];
-  report(context, { silences: found }, tableLines(headers, rows));
+  report(context, { silences: found }, tableLines(headers, rows, context.environment.columns));
 }
 
 async function savePlan(args: Parsed<typeof PLAN_ARGS>, context: CommandContext): Promise<void> {
@@ -163,7 +162,7 @@ async function savePlan(args: Parsed<typeof PLAN_ARGS>, context: CommandContext)
     matchers: readsOnlyTags ? read.map(asTagMatcher) : read,
     hours,
     zone: args.zone ?? environment.timeZone ?? "UTC",
-    author: args.author ?? userName(environment),
+    author: args.user ?? args.author ?? userName(environment),
     comment: args.comment ?? "",
   };
   const created = await api.call("PUT /silences/plans/:id", { params: { id }, body });
@@ -184,7 +183,7 @@ async function listPlans(args: Parsed<typeof TEAM_FILTER>, context: CommandConte
     one.comment,
   ]);
   const headers = ["ID", "Hours", "Zone", "Author", "Matchers", "Comment"];
-  report(context, { plans }, tableLines(headers, rows));
+  report(context, { plans }, tableLines(headers, rows, context.environment.columns));
 }
 
 async function removePlans({ rest: ids }: Parsed, { api }: CommandContext): Promise<void> {

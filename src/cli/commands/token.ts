@@ -66,7 +66,7 @@ async function listTokens(_args: Parsed, context: CommandContext): Promise<void>
     one.permissions.join(",") + (one.scope === "local" ? " (only on this member)" : ""),
   ]);
   const headers = ["ID", "Name", "Created by", "Expires", "Permissions"];
-  report(context, { tokens }, tableLines(headers, rows));
+  report(context, { tokens }, tableLines(headers, rows, context.environment.columns));
 }
 
 async function revokeToken(args: Parsed, { api }: CommandContext): Promise<void> {

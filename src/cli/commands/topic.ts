@@ -54,7 +54,7 @@ async function showOwners({ rest }: Parsed, context: CommandContext): Promise<vo
     ownerRole(one),
     ...[one.handlers, one.pending, one.sending].map((count) => count ?? "?"),
   ]);
-  report(context, found, tableLines(headers, rows));
+  report(context, found, tableLines(headers, rows, context.environment.columns));
 }
 
 function ownerRole({ home, acting }: TopicOwner): string {

@@ -119,7 +119,11 @@ async function listAccounts(_args: Parsed, context: CommandContext): Promise<voi
   const rows = accounts.map(({ name, person = "not linked", sessions, tokens }) =>
     [name, person, sessions, tokens].map(String),
   );
-  report(context, { accounts }, tableLines(["Name", "Person", "Sessions", "Tokens"], rows));
+  report(
+    context,
+    { accounts },
+    tableLines(["Name", "Person", "Sessions", "Tokens"], rows, context.environment.columns),
+  );
 }
 
 async function shareUsers(args: Parsed<typeof SHARE_ARGS>, { api }: CommandContext): Promise<void> {

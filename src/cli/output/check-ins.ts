@@ -5,7 +5,11 @@ import { scheduleText } from "#api/check-in-text.ts";
 import { formatLocalTime } from "./output.ts";
 import { tableLines } from "./table.ts";
 
-export function checkInLines(jobs: readonly CheckInJob[], timeZone?: string): readonly string[] {
+export function checkInLines(
+  jobs: readonly CheckInJob[],
+  timeZone?: string,
+  columns?: number,
+): readonly string[] {
   const rows = jobs.map((one) => [
     one.job,
     one.instance ?? "",
@@ -15,5 +19,9 @@ export function checkInLines(jobs: readonly CheckInJob[], timeZone?: string): re
     formatLocalTime(one.due, timeZone),
     [one.exit !== 0 && `exit code ${one.exit}`, one.warning].filter(Boolean).join("; "),
   ]);
-  return tableLines(["Job", "Instance", "State", "Schedule", "Last run", "Due by", "Note"], rows);
+  return tableLines(
+    ["Job", "Instance", "State", "Schedule", "Last run", "Due by", "Note"],
+    rows,
+    columns,
+  );
 }

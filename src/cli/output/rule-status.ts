@@ -20,18 +20,26 @@ export function ruleStateLines(rule: RuleStatus | undefined, timeZone?: string):
   ];
 }
 
-export function ruleTableLines(rules: readonly RuleStatus[], timeZone?: string): readonly string[] {
+export function ruleTableLines(
+  rules: readonly RuleStatus[],
+  timeZone?: string,
+  columns?: number,
+): readonly string[] {
   const rows = rules.map(({ task, state, reason = "", "last-input": last }) => [
     task,
     state === undefined ? "unknown" : RULE_STATE_LABELS[state],
     last === undefined ? "" : formatLocalTime(last, timeZone),
     reason,
   ]);
-  return tableLines(["ID", "State", "Last input", "Reason"], rows);
+  return tableLines(["ID", "State", "Last input", "Reason"], rows, columns);
 }
 
 /** Empty for a task that has evaluated no series. */
-export function ruleStatusLines(rule: RuleStatus | undefined, timeZone?: string): string[] {
+export function ruleStatusLines(
+  rule: RuleStatus | undefined,
+  timeZone?: string,
+  columns?: number,
+): string[] {
   const counts = rule === undefined ? [] : seriesCounts(rule).map(([, text]) => text);
   if (rule === undefined || counts.length === 0) return [];
   const rows = rule.examples.map((one) => [
@@ -43,7 +51,7 @@ export function ruleStatusLines(rule: RuleStatus | undefined, timeZone?: string)
       one.level,
   ]);
   const headers = ["State", "Series", "Since", "Last value", "Reason"];
-  const table = rows.length === 0 ? [] : tableLines(headers, rows);
+  const table = rows.length === 0 ? [] : tableLines(headers, rows, columns);
   return [`Series: ${counts.join(", ")}`, ...table.map((line) => `  ${line}`)];
 }
 

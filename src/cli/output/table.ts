@@ -3,17 +3,66 @@
  * is not padded.
  */
 
+import { escapeCell } from "./escape-controls.ts";
 import { columnWidth, left } from "./output.ts";
 
-/** Every row must have as many cells as there are headers. */
+type Row = readonly string[];
+
+/** Narrower columns are not wrapped. */
+const WRAPPED_WIDTH_MIN = 20;
+
+/**
+ * Returns one text for the headers and one for each row, which must have a cell for each header.
+ * On a terminal with too few `columns`, cells wrap between words, so that IDs can still be copied.
+ * If that is not enough, each cell gets its own line.
+ */
 export function tableLines(
-  headers: readonly string[],
+  headers: Row,
   rows: readonly (readonly (string | number)[])[],
+  columns?: number,
 ): readonly string[] {
-  const all = [headers, ...rows];
-  const widths = headers.map((_, column) => {
-    const cells = all.map((row) => String(row[column] ?? ""));
-    return column === headers.length - 1 ? 0 : columnWidth(cells, 0);
-  });
-  return all.map((row) => row.map((cell, column) => left(cell, widths[column] ?? 0)).join(""));
+  const all = [headers, ...rows].map((row) => row.map((cell) => escapeCell(String(cell))));
+  const byColumn = headers.map((_, column) => all.map((row) => row[column] ?? ""));
+  const natural = byColumn.map((cells) => columnWidth(cells, 0));
+  // Each width includes a gap, which the last column does not need.
+  if (!columns || sum(natural) <= columns + 1) return all.map((row) => joined(row, natural));
+  const widths = fittedWidths(byColumn, natural, columns + 1);
+  if (widths !== undefined) return all.map((row) => wrapped(row, widths));
+  const nameWidth = columnWidth(headers, 0);
+  const pair = [nameWidth, Math.max(WRAPPED_WIDTH_MIN, columns + 1 - nameWidth)];
+  const record = (row: Row): string =>
+    row.map((cell, i) => cell && `${wrapped([headers[i] ?? "", cell], pair)}\n`).join("");
+  return ["", ...all.slice(1).map(record)];
+}
+
+const sum = (widths: readonly number[]): number => widths.reduce((a, b) => a + b, 0);
+
+/** Narrows the widest columns first. */
+function fittedWidths(
+  byColumn: readonly Row[],
+  natural: readonly number[],
+  total: number,
+): readonly number[] | undefined {
+  const words = byColumn.map((cells) =>
+    columnWidth(
+      cells.flatMap((cell) => cell.split(" ")),
+      0,
+    ),
+  );
+  for (let limit = total; limit >= WRAPPED_WIDTH_MIN; limit--) {
+    const widths = natural.map((width, i) => Math.max(words[i] ?? 0, Math.min(width, limit)));
+    if (sum(widths) <= total) return widths;
+  }
+  return undefined;
+}
+
+function joined(row: Row, widths: readonly number[]): string {
+  return row.map((cell, i) => left(cell, i === widths.length - 1 ? 0 : (widths[i] ?? 0))).join("");
+}
+
+function wrapped(row: Row, widths: readonly number[]): string {
+  const cells = row.map((cell, i) => Bun.wrapAnsi(cell, (widths[i] ?? 0) - 1).split("\n"));
+  const length = Math.max(...cells.map((lines) => lines.length));
+  const lineAt = (at: number): Row => cells.map((lines) => lines[at] ?? "");
+  return Array.from({ length }, (_, at) => joined(lineAt(at), widths).trimEnd()).join("\n");
 }

@@ -25,12 +25,14 @@ import { matchProblem } from "#alert/match.ts";
 import { LevelSchema } from "#alert/schemas.ts";
 import { incidentGroupOf } from "#alertmanager/incident-group.ts";
 import type { HistoryEvent as EventJson, HistorySummary as SummaryJson } from "#api/history.ts";
+import { matchersOf } from "#incidents/list/select-alerts.ts";
 import { handlerNamer, type Named } from "#incidents/names.ts";
 import { jsonReader, nanoTime, Text, tuple } from "#lib/decoder.ts";
 import { formatGoDuration, parseInfluxDuration } from "#lib/duration.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { formatTime, nanosText } from "#lib/time.ts";
 import { HOUR_MS, WEEK_MS } from "#lib/time-units.ts";
+import { coverageOf } from "#silences/silence.ts";
 import { badRequest } from "../errors.ts";
 import { SUMMARY_NOISE_MAX, SUMMARY_STEPS_MAX } from "../limits.ts";
 import { type Fields, listParams } from "../middleware/list-params.ts";
@@ -77,7 +79,7 @@ export const history = [
     const unknown = fields.find((field) => !Object.hasOwn(known, field));
     if (unknown !== undefined) throw badRequest(`unsupported field "${unknown}"`);
     const after = call.query.after ?? "";
-    const page = await readFilteredPage(services, readTextFilter(call, services), {
+    const page = await readFilteredPage(services, readEventFilter(call, services), {
       ...readHistoryQuery(call, services),
       ...(after === "" ? {} : { after: decodeCursor(after) }),
       limit,
@@ -90,6 +92,7 @@ export const history = [
       events: page.events.map((event) =>
         Object.fromEntries(shown.map(([name, read]) => [name, read(event)])),
       ),
+      ...(call.query.matcher?.length ? { matched: true } : {}),
       next: last === undefined ? "" : encodeCursor(last),
     });
   }),
@@ -169,19 +172,31 @@ function readTextFilter(
   };
 }
 
+/** A predicate for the `text` and `matcher` parameters, or `undefined` if there are none. */
+function readEventFilter(
+  call: Call<"GET /alerts/history">,
+  services: Uses,
+): ((event: HistoryEvent) => boolean) | undefined {
+  const matchesText = readTextFilter(call, services);
+  const matchers = matchersOf(call.query.matcher ?? []);
+  if (matchers.length === 0) return matchesText;
+  const covers = coverageOf({ matchers });
+  return (event) => covers({ ...event, task: event.taskName }) && (matchesText?.(event) ?? true);
+}
+
 /** Reads as many history pages as it takes to fill one page of matches. */
 async function readFilteredPage(
   services: Uses,
-  matchesText: ((event: Searchable) => boolean) | undefined,
+  isWanted: ((event: HistoryEvent) => boolean) | undefined,
   query: HistoryQuery,
 ): Promise<HistoryPage> {
-  if (matchesText === undefined) return readPage(services, query);
+  if (isWanted === undefined) return readPage(services, query);
   const events: HistoryEvent[] = [];
   let { after } = query;
   for (;;) {
     const cursor = after === undefined ? {} : { after };
     const page = await readPage(services, { ...query, ...cursor, limit: HISTORY_READ_MAX });
-    const found = page.events.filter(matchesText);
+    const found = page.events.filter(isWanted);
     const room = query.limit - events.length;
     events.push(...found.slice(0, room));
     if (found.length > room || page.isWhole) return { events, isWhole: found.length <= room };

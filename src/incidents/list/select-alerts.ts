@@ -139,7 +139,8 @@ export function alertFilterOf(text: string): AlertFilter {
   return new AlertFilter(text, (pattern) => new Regex(pattern));
 }
 
-function matchersOf(texts: readonly string[]) {
+/** Throws `invalid`. */
+export function matchersOf(texts: readonly string[]) {
   if (texts.length > SILENCE_MATCHERS_MAX) {
     throw invalid(`a request has at most ${SILENCE_MATCHERS_MAX} matchers`);
   }

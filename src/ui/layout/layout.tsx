@@ -34,7 +34,7 @@ const ADMIN_TABS: readonly string[] = ["users", "tokens"];
 const CLI_COMMANDS: Readonly<Record<string, string>> = {
   alerts: "kapacitor alert list",
   oncall: "kapacitor oncall",
-  morning: "kapacitor oncall report -past 1d",
+  morning: "kapacitor oncall report -since 1d",
   silences: "kapacitor silence list",
   tasks: "kapacitor list rules",
   "check-ins": "kapacitor list check-ins",

@@ -47,7 +47,7 @@ function buildRequest(
         call("POST /recordings/stream", {
           body: { task: task.id, stop: after(durationMs(length)) },
         }),
-      command: `kapacitor record stream -task ${name} -duration ${length}`,
+      command: `kapacitor record stream -task ${name} -for ${length}`,
     };
   }
   return {
@@ -55,7 +55,7 @@ function buildRequest(
       call("POST /recordings/batch", {
         body: { task: task.id, start: after(-durationMs(length)), stop: after(0) },
       }),
-    command: `kapacitor record batch -task ${name} -past ${length}`,
+    command: `kapacitor record batch -task ${name} -since ${length}`,
   };
 }
 

@@ -76,7 +76,7 @@ export function RecordingsPage() {
             No recordings yet. A recording saves the input of a rule, so that you can backtest a
             rule against it or replay it:
           </p>
-          <Command text="kapacitor record stream -task cpu -duration 10m" />
+          <Command text="kapacitor record stream -task cpu -for 10m" />
         </>
       )}
       <Windowed items={recordings} class="lines recordings">

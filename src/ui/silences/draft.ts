@@ -108,11 +108,11 @@ export function silenceCommand(
   const { length, author, comment, starts } = words;
   const iso = (at: number): string => new Date(at).toISOString().replace(/\.\d+/, "");
   const end =
-    length.duration === undefined ? ["-ends", iso(length.end(now))] : ["-for", length.duration];
+    length.duration === undefined ? ["-until", iso(length.end(now))] : ["-for", length.duration];
   const flags = [
-    ...(starts === undefined ? [] : ["-starts", iso(starts)]),
+    ...(starts === undefined ? [] : ["-from", iso(starts)]),
     ...end,
-    ...(author === "" ? [] : ["-author", author]),
+    ...(author === "" ? [] : ["-user", author]),
     ...(comment === "" ? [] : ["-comment", comment]),
   ];
   const all = ["kapacitor", "silence", "add", ...flags, ...matchers.map(formatMatcher)];

@@ -1,6 +1,6 @@
 /** The history on disk: found again in pages, bounded, written behind. */
 
-import { describe, expect, test } from "bun:test";
+import { describe, expect, spyOn, test } from "bun:test";
 import type { AlertHistory } from "#alert/history/alert-history.ts";
 import {
   comparePositions,
@@ -11,6 +11,8 @@ import {
 import { CRITICAL, type Level, OK, WARNING } from "#alert/level.ts";
 import { HISTORY_PART_LENGTH, HISTORY_TEXT_MAX } from "#alert/limits.ts";
 import { alertHistory } from "#alert/tables/alert-history.ts";
+import { StoredHistory } from "#alert/tables/stored-history.ts";
+import { readFiring, readIncident } from "#incidents/read-incident.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { StorageError, type Table, type TableCodec, type Write } from "#storage/store.ts";
 import fc from "#test/support/fc.ts";
@@ -327,4 +329,26 @@ test("an event in an inline and a named topic is found under both, and listed on
   expect(await found(own.topic)).toEqual(["main:disk:alert2 post0"]);
   expect(await found("disk")).toEqual(["disk post0"]);
   expect(await found()).toEqual(["disk post0"]);
+});
+
+test("polling an incident loads only the parts that have its alerts", async () => {
+  const clock = clockAt();
+  const history = openHistory(clock);
+  for (const id of ["a", "b"]) add(history, NOW_MS, { id, tags: { alertname: "Disk" } });
+  for (let i = 0; i < 2_000; i++) add(history, NOW_MS + i, { id: `other${i}` });
+  await history.flush();
+  const actions = { read: (query) => history.readActions(query) };
+  const services = {
+    history,
+    actions,
+    clock,
+    topics: { list: () => [] },
+    routes: { routedLabels() {} },
+  };
+  const poll = async () =>
+    readIncident(await readFiring({ topic: "t", id: "a" }, services), services);
+  await passing(poll(), clock);
+  using loads = spyOn(StoredHistory.prototype, "read");
+  expect((await passing(poll(), clock)).map(({ id }) => id).sort()).toEqual(["a", "b"]);
+  expect(new Set(loads.mock.calls.flat()).size).toBe(1);
 });

@@ -114,7 +114,7 @@ export function BacktestError({ error, id }: { error: ApiError; id: string }) {
             against the recording:
           </p>
           <Command
-            text={`kapacitor record stream -task ${shellWord(id === "" ? "ID" : id)} -duration 1h`}
+            text={`kapacitor record stream -task ${shellWord(id === "" ? "ID" : id)} -for 1h`}
           />
         </>
       )}

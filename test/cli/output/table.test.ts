@@ -1,0 +1,20 @@
+import { expect, test } from "bun:test";
+import { tableLines } from "#cli/output/table.ts";
+import fc from "#test/support/fc.ts";
+
+const cell = fc
+  .array(fc.stringMatching(/^[a-z=,]{1,30}$/, { size: "max" }), { maxLength: 8 })
+  .map((words) => words.join(" "));
+const rows = fc.array(fc.tuple(cell, cell, cell), { maxLength: 4 });
+const wordsOf = (texts) => (texts.join(" ").match(/[a-z=,]+/g) ?? []).sort();
+
+test("a table fits the terminal and keeps every word whole, and a piped row is one line", () => {
+  fc.assert(
+    fc.property(rows, fc.integer({ min: 40, max: 200 }), (rows, columns) => {
+      const lines = tableLines(["A", "B", "C"], rows, columns).join("\n").split("\n");
+      expect(lines.filter((line) => line.length > columns)).toEqual([]);
+      expect(wordsOf(lines)).toEqual(wordsOf(rows.flat()));
+      expect(tableLines(["A", "B", "C"], rows).join("")).not.toContain("\n");
+    }),
+  );
+});
