@@ -49,3 +49,22 @@ test("a rota's next gap is a health issue, and critical a day before", async () 
     ["person:ben", WARNING],
   ]);
 });
+
+test("a service that arrives just after its people raises nothing, and a real issue stays", async () => {
+  const problem = { rota: "ops", kind: "no-way", who: "ben", from: NOON, until: NOON, says: "" };
+  let problems = [problem];
+  const check = new RotaCheck(
+    { rotas: () => [], comingProblems: async () => problems, onChange() {} },
+    () => NOON,
+  );
+  const count = async () => check.check(0).length;
+  await count();
+  problems = [];
+  check.discardResult();
+  expect([await count(), await count()]).toEqual([0, 0]);
+  problems = [problem];
+  check.discardResult();
+  expect([await count(), await count()]).toEqual([0, 1]);
+  check.discardResult();
+  expect([await count(), await count()]).toEqual([1, 1]);
+});

@@ -97,6 +97,7 @@ export function openSelfMonitoring(parts: MonitoredComponents, closers: Closers)
       () => localMember(cluster),
     );
   const rotas = new RotaCheck(rotaSources(parts), () => run.clock.now().ms);
+  base.overrides.onCurrent(() => rotas.discardResult());
   const limits = limitCheck(parts);
   const lateMs = milliseconds(alert["late-after"]);
   const members = { watch: parts.health.watch, view: () => cluster.membership.view() };

@@ -45,6 +45,8 @@ export class RotaCheck {
   /** Wall clock, ms. */
   readonly #now: () => number;
   #problems: readonly CoverageGap[] = [];
+  /** The latest result, until the next check reports it. */
+  #unreported: readonly CoverageGap[] | undefined;
   #countedMs = Number.NEGATIVE_INFINITY;
   #isCounting = false;
 
@@ -56,8 +58,15 @@ export class RotaCheck {
     });
   }
 
+  /** Call when the configuration changes. A new member can get people before their services. */
+  discardResult(): void {
+    this.#unreported = undefined;
+    this.#countedMs = Number.NEGATIVE_INFINITY;
+  }
+
   /** `nowMs` is monotonic time. */
   check(nowMs: number): readonly HealthIssue[] {
+    this.#problems = this.#unreported ?? this.#problems;
     if (!this.#isCounting && nowMs - this.#countedMs >= COUNT_MS) void this.#count(nowMs);
     const zones = new Map(this.#deps.rotas().map(({ id, zone }) => [id, zone]));
     const issues = new Map<string, HealthIssue>();
@@ -74,7 +83,7 @@ export class RotaCheck {
     this.#isCounting = true;
     this.#countedMs = nowMs;
     try {
-      this.#problems = await this.#deps.comingProblems();
+      this.#unreported = await this.#deps.comingProblems();
     } finally {
       this.#isCounting = false;
     }
