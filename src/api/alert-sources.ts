@@ -96,10 +96,10 @@ export const CheckInDeclaration = Type.Object(
   {
     job: Type.String({ minLength: 1, maxLength: 400 }),
     instance: optional(Type.String({ maxLength: 400 })),
-    every: optional(string()),
+    every: optional(Type.String({ hint: "every: 1d" })),
     schedule: optional(string()),
     zone: optional(string()),
-    grace: optional(string()),
+    grace: optional(Type.String({ hint: "grace: 10m" })),
     labels: optional(map(string())),
   },
   { additionalProperties: false },

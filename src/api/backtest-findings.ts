@@ -69,7 +69,9 @@ export function pendingFindings({ data, pending }: BacktestAlert, at: FormatTime
   const more = pending.count - shown.length;
   if (more > 0)
     findings.push(warning(`${count(more, "more alert is", "more alerts are")} pending.`));
-  if (shown.some(({ since }) => Date.parse(since) <= Date.parse(data.first)))
+  // A longer range adds nothing if the data itself begins within this one.
+  const beginsLate = data.selectors.length > 0 && data.selectors.every(({ from }) => from);
+  if (!beginsLate && shown.some(({ since }) => Date.parse(since) <= Date.parse(data.first)))
     findings.push(
       note("If the condition held before that, the alert fires earlier. Try a longer time range."),
     );

@@ -2,7 +2,7 @@
 
 import { type Static, Type } from "@sinclair/typebox";
 import { type Endpoints, flag, query } from "./endpoint.ts";
-import { integer, number, oneOf, string, time } from "./scalars.ts";
+import { boolean, integer, number, oneOf, string, time } from "./scalars.ts";
 import { ErrorBody, list, map, named, object, optional } from "./schema.ts";
 
 const labelled = { labels: map(string()), annotations: map(string()) };
@@ -94,6 +94,7 @@ export const endpoints = {
     summary: "Lists the metrics that each [[prometheus]] server has seen in the last hour.",
     response: object({
       databases: list(object({ name: string(), metrics: list(string()), error: string() })),
+      configured: optional(boolean("False if there is only the built-in server on localhost.")),
     }),
   },
   "GET /prometheus/rule-settings": {

@@ -39,6 +39,7 @@ export const RuleStatus = named("RuleStatus", {
     failing: integer(),
   }),
   examples: list(SeriesStatus),
+  notes: optional(list(string(), "Remarks on the script. Only for a request with one task.")),
 });
 export type RuleStatus = Static<typeof RuleStatus>;
 

@@ -120,6 +120,7 @@ export const endpoints = {
     }),
     response: object({
       advisories: list(object({ line: integer(), message: string() })),
+      notes: optional(list(object({ line: integer(), message: string() }))),
       "query-error": optional(string("Why a database rejects one of the queries.")),
     }),
     errors: [400],

@@ -182,6 +182,7 @@ export interface ServiceTest {
 export interface MetricNames {
   /** The server names, with the default first. */
   readonly databases: readonly string[];
+  readonly isConfigured?: boolean;
   /**
    * Lists a server's metrics, or the labels of `metric`. An empty `database` selects the default
    * server.

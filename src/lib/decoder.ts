@@ -76,7 +76,10 @@ function compile(schema: TSchema): Conversion {
 
 /** For a union, reports the error of its last variant. */
 function decodeError(error: ValueError | undefined): DecodeError {
-  const inner = error?.errors.at(-1)?.First();
+  // That an optional value is not null explains nothing.
+  const inner = error?.errors
+    .map((errors) => errors.First())
+    .findLast((one) => !KindGuard.IsNull(one?.schema));
   if (inner !== undefined) return decodeError(inner);
   return new DecodeError(error?.path ?? "", error?.message.replace(/^E/, "e") ?? "invalid value");
 }

@@ -16,7 +16,7 @@ import { tlsOf } from "#clients/tls-of.ts";
 import { milliseconds } from "#config/cluster-settings.ts";
 import type { DaemonConfig } from "#config/daemon-config.ts";
 import { isFromFile } from "#config/secret-files.ts";
-import { isLoki, type PrometheusConfig } from "#config/sections/prometheus.ts";
+import { isLoki, isUnconfigured, type PrometheusConfig } from "#config/sections/prometheus.ts";
 import { isLogStore, languagesOf } from "#domain/languages/log-queries.ts";
 import type {
   OpenPromQuery,
@@ -317,6 +317,11 @@ export class PrometheusQueries {
     const hasBoth =
       loki !== undefined && (chosen !== loki || this.databases.some((name) => name !== loki.name));
     return hasBoth && chosen !== undefined ? this.#sourceOf(chosen).title : undefined;
+  }
+
+  /** False if there is only the built-in entry, whose server may not exist. */
+  get isConfigured(): boolean {
+    return !isUnconfigured(this.#options.config().prometheus);
   }
 
   /** The names of the enabled entries that have metrics, the default first. */

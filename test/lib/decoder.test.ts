@@ -96,3 +96,8 @@ test("a map of maps checks each inner value", () => {
   expect(decode({ a: { b: 1 } })).toEqual({ a: { b: 1 } });
   expect(() => decode({ a: { a: 1, b: "x" } })).toThrow("a/b");
 });
+
+test("an error names the expected value, wherever null stands among the choices", () => {
+  for (const schema of [nullable(Text), Type.Union([Text, Type.Null()])])
+    expect(() => decoder(schema)(1)).toThrow("expected string");
+});

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { howToAccept } from "#health/inputs/lost-inputs.ts";
-import { adviceOf, alertTitle } from "#ui/alerts/alert-title.ts";
+import { adviceOf, alertTitle } from "../../src/ui/alerts/alert-title.ts";
 
 test.each([
   ["alertname=Down", "Down"],

@@ -94,9 +94,8 @@ export function readRange(
   { environment }: CommandContext,
 ): { readonly start: string; readonly stop: string } {
   const [start, past] = [args.since ?? args.start ?? "", args.past ?? ""];
-  // Scripts match on the first sentence, which is upstream's.
-  if (start === "" && past === "")
-    throw new Error("must set one of start or past flags. Use -since, as in -since 24h.");
+  // Scripts match on these messages of upstream.
+  if (start === "" && past === "") throw new Error("must set one of start or past flags.");
   if (start !== "" && past !== "") throw new Error("cannot set both start and past flags.");
   const stopText = args.until ?? args.stop ?? "";
   const stop =

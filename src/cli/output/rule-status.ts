@@ -10,13 +10,15 @@ import {
 import { formatLocalTime } from "./output.ts";
 import { tableLines } from "./table.ts";
 
-/** Empty if the server reports neither a state nor a reason, as an older one does. */
+/** An older server reports neither a state nor a reason. */
 export function ruleStateLines(rule: RuleStatus | undefined, timeZone?: string): string[] {
-  if (rule === undefined || (rule.state === undefined && !rule.reason)) return [];
+  const notes = rule?.notes?.map((note) => `Note: ${note}`) ?? [];
+  if (rule === undefined || (rule.state === undefined && !rule.reason)) return notes;
   const { state, reason, "last-input": last } = rule;
   return [
     `State: ${state === undefined ? "unknown" : RULE_STATE_LABELS[state]}${reason ? ` (${reason})` : ""}`,
     ...(last === undefined ? [] : [`Last input: ${formatLocalTime(last, timeZone)}`]),
+    ...notes,
   ];
 }
 
@@ -51,8 +53,8 @@ export function ruleStatusLines(
       one.level,
   ]);
   const headers = ["State", "Series", "Since", "Last value", "Reason"];
-  const table = rows.length === 0 ? [] : tableLines(headers, rows, columns);
-  return [`Series: ${counts.join(", ")}`, ...table.map((line) => `  ${line}`)];
+  const table = rows.length === 0 ? [] : tableLines(headers, rows, columns && columns - 2);
+  return [`Series: ${counts.join(", ")}`, ...table.map((row) => row.replace(/^/gm, "  "))];
 }
 
 export function pendingText(alert: PendingAlert, timeZone?: string): string {

@@ -51,6 +51,9 @@ export async function vetDirectory(
       .map(({ message }) => message),
     ...emptyDirectoryWarnings(directory, files),
   ];
+  const notes = files.findings.flatMap(({ message, severity }) =>
+    severity === "note" ? message : [],
+  );
   const advisories: string[] = [];
   const { offlineQueryWarnings } = await import("#daemon/offline/offline.ts");
   for (const { path, body, rule } of files.entries.map(({ declared }) => declared)) {
@@ -66,6 +69,7 @@ export async function vetDirectory(
     const found = await vetScript(at(path), text(body, "script"));
     diagnostics.push(...found.diagnostics);
     warnings.push(...found.warnings);
+    notes.push(...(found.notes ?? []));
     advisories.push(...(found.advisories ?? []));
   }
   const reported = new Set(diagnostics.map(({ file }) => file));
@@ -96,9 +100,6 @@ export async function vetDirectory(
   // A wrong path must not pass in CI.
   if (files.kinds.size + files.entries.length + diagnostics.length === 0)
     diagnostics.push({ file: directory, message: `${directory}: no definitions found` });
-  const notes = files.findings.flatMap(({ message, severity }) =>
-    severity === "note" ? message : [],
-  );
   return {
     diagnostics,
     warnings,

@@ -5,7 +5,7 @@ import type { Udf } from "#api/scripts.ts";
 import type { KnownUdf, NamedUdf } from "#daemon/offline/offline.ts";
 import { foreignFormatOf } from "#definitions/foreign-formats.ts";
 import type { TickEnvironment } from "#tick/environment.ts";
-import { hasOpenVars, validateScript } from "#tick/evaluate.ts";
+import { evaluateScript, hasOpenVars, validateScript } from "#tick/evaluate.ts";
 import { lintScript } from "#tick/lint/errors.ts";
 import { scriptWarnings } from "#tick/lint/warnings.ts";
 import { ApiError } from "../api-client/api.ts";
@@ -96,8 +96,14 @@ async function vetFile(file: ScriptFile, language: TickEnvironment): Promise<Fin
       diagnostics: [{ file: file.name, message: `${file.name}: ${foreign}` }],
       warnings: [],
     };
-  const isValid = diagnostics.length === 0 && file.kind === "script";
-  return { diagnostics, warnings: isValid ? await warningsIn(file, language) : [] };
+  if (diagnostics.length > 0 || file.kind !== "script") return { diagnostics, warnings: [] };
+  const { sharedIds } = await import("#daemon/offline/offline.ts");
+  // The ID of a template can depend on its vars, so `apply` checks its tasks instead.
+  const options = { environment: language };
+  const notes = sharedIds(file.text, () => evaluateScript(file.text, options).nodes).map(
+    ({ line, message }) => `${file.name}:${line}: ${message}`,
+  );
+  return { diagnostics, notes, warnings: await warningsIn(file, language) };
 }
 
 async function askServer(file: ScriptFile, { api }: CommandContext): Promise<Findings> {

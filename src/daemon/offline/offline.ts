@@ -50,3 +50,4 @@ function namedType({ name, provides }: NamedUdf): NodeType {
 }
 
 export { offlineQueryWarnings } from "#rules/lint/query-hints.ts";
+export { sharedIds } from "#rules/lint/shared-ids.ts";

@@ -20,7 +20,7 @@ export const prometheusNames = [
         return { name, metrics: [], error: errorMessage(error) };
       }
     });
-    return { databases: await Promise.all(databases) };
+    return { databases: await Promise.all(databases), configured: metrics.isConfigured };
   }),
   route("GET /prometheus/labels", async ({ request, query }, { metrics }) => {
     const metric = query.metric ?? "";

@@ -2,8 +2,10 @@
 
 import { matchingPending, pendingAlerts, seriesJson } from "#incidents/list/pending-alerts.ts";
 import { formatTime } from "#lib/time.ts";
+import { sharedIdsOfTask } from "#rules/lint/shared-ids.ts";
 import { badRequest } from "../errors.ts";
 import { STATUS_EXAMPLES_MAX, TASK_RUNS_MAX } from "../limits.ts";
+import { scriptFor, varsFor } from "../middleware/redact.ts";
 import { routesUsing } from "../route.ts";
 import type { Services } from "../services.ts";
 
@@ -12,7 +14,7 @@ const route = routesUsing<Services<"tasks">>();
 const EXAMPLES_DEFAULT = 5;
 
 export const ruleStatus = [
-  route("GET /rule-status", async ({ query }, { clusterTasks }) => {
+  route("GET /rule-status", async ({ query, user }, services) => {
     const { task: tasks = [], examples = EXAMPLES_DEFAULT } = query;
     if (tasks.length > TASK_RUNS_MAX)
       throw badRequest(
@@ -20,7 +22,13 @@ export const ruleStatus = [
       );
     if (examples < 0 || examples > STATUS_EXAMPLES_MAX)
       throw badRequest(`examples must be between 0 and ${STATUS_EXAMPLES_MAX}`);
-    const rules = await clusterTasks.ruleStatus({ tasks: [...new Set(tasks)], examples });
+    const rules = await services.clusterTasks.ruleStatus({ tasks: [...new Set(tasks)], examples });
+    const only = tasks.length === 1 ? services.tasks.get(tasks[0] ?? "") : undefined;
+    const visible = only && {
+      script: scriptFor(user, only.script),
+      vars: varsFor(user, only.vars, only.script) as typeof only.vars,
+    };
+    const notes = visible ? sharedIdsOfTask(visible, services.language) : [];
     return {
       rules: rules.map((rule) => ({
         task: rule.task,
@@ -28,6 +36,7 @@ export const ruleStatus = [
         reason: rule.input?.reason || undefined,
         "last-input": rule.input?.lastMs ? formatTime(rule.input.lastMs, 0) : undefined,
         "cpu-share": rule.cpuShare,
+        notes: notes.length > 0 ? notes.map(({ message }) => message) : undefined,
         series: rule.counts,
         examples: rule.examples.map((one) => ({
           state: one.state,

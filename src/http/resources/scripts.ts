@@ -5,6 +5,7 @@ import { isAllowed } from "#auth/permissions.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { dataAdvisories } from "#rules/lint/data-advisories.ts";
 import { SeenData } from "#rules/lint/seen-data.ts";
+import { sharedIdsOfTask } from "#rules/lint/shared-ids.ts";
 import { badRequest } from "../errors.ts";
 import { compactJsonResponse } from "../response.ts";
 import { routesUsing } from "../route.ts";
@@ -46,7 +47,9 @@ export const scripts = [
     const task = { vars: {}, dbrps: [], ...body };
     // A team may not query every source.
     const error = query.queries && isAllowed(user, "api") ? await queryError?.(task) : undefined;
+    const notes = sharedIdsOfTask(task, language);
     return {
+      ...(notes.length > 0 && { notes }),
       advisories: dataAdvisories(task, new SeenData(engine), language),
       ...(error && { "query-error": error }),
     };

@@ -43,7 +43,8 @@ export function definitionError(schema: TSchema, input: unknown, place = ""): st
     return `${location}: there is no such key; ${advice}`;
   }
   const subject = location === "" ? "the definition" : `${location}:`;
-  return `${subject} ${reasonOf(error)}; write ${hintOf(schema, keys)}`;
+  const hint = hintOf(schema, keys);
+  return `${subject} ${reasonOf(error)}${hint === undefined ? "" : `; write ${hint}`}`;
 }
 
 /** Returns the input if it matches. Throws `ValidationError` with the `definitionError`. */

@@ -9,6 +9,7 @@ export interface Metric {
 }
 
 export interface Metrics {
+  readonly isConfigured: boolean;
   readonly metrics: readonly Metric[];
   /** The errors of data sources that could not be queried, or an empty string. */
   readonly errorText: string;
@@ -19,7 +20,8 @@ const labels = new Map<string, Promise<readonly string[]>>();
 
 /** Rejects with an `ApiError`. */
 export function loadMetrics(): Promise<Metrics> {
-  cached ??= call("GET /prometheus/metrics").then(({ databases }) => ({
+  cached ??= call("GET /prometheus/metrics").then(({ configured, databases }) => ({
+    isConfigured: configured === true && databases.length > 0,
     metrics: databases.flatMap(({ name, metrics }, i) =>
       metrics.map((metric) => ({ name: metric, database: i === 0 ? "" : name })),
     ),

@@ -15,11 +15,12 @@ export function ScriptAdvisories({ request, onLine }: Props) {
   const { data } = useDebounced(request, (body, signal) =>
     call("POST /scripts/advise", { body, signal }),
   );
+  const { advisories = [], notes = [] } = data ?? {};
   return (
     <div class="advisories" role="status">
-      {data?.advisories.map(({ line, message }) => (
-        <p class="failure" key={message}>
-          Warning
+      {[...advisories, ...notes].map(({ line, message }, i) => (
+        <p class={i < advisories.length ? "failure" : "aside"} key={message}>
+          {i < advisories.length ? "Warning" : "Note"}
           {onLine && (
             <>
               {" in "}

@@ -25,13 +25,13 @@ export function ReceiverRow({ receiver, editing }: Props) {
   const [result, test] = useTest(receiver.test ?? { team, name: own });
   const canEdit = useCanEdit(team);
   const parts = integrations.filter((one) => one !== name).join(", ");
-  const of = <span class="unseen"> {escapeHidden(name)}</span>;
+  const shown = editing ? own : name;
   return (
     <li>
       <Health health={health} />
       <div>
         <b>
-          <Name>{name}</Name>
+          <Name>{shown}</Name>
         </b>{" "}
         {integrations.length === 0 && <span class="aside">Discards its alerts</span>}
         {editing?.integrations ?? <Name class="aside">{parts}</Name>}
@@ -44,12 +44,12 @@ export function ReceiverRow({ receiver, editing }: Props) {
         {editing?.buttons}
         {canEdit && !editing && (
           <a class="link" href={definitionOf(receiver)}>
-            Edit{of}
+            Edit<span class="unseen"> {escapeHidden(shown)}</span>
           </a>
         )}
         {canEdit && (
           <button type="button" class="act" disabled={integrations.length === 0} onClick={test}>
-            Send test<span class="unseen"> to {escapeHidden(name)}</span>
+            Send test<span class="unseen"> to {escapeHidden(shown)}</span>
           </button>
         )}
       </span>

@@ -61,6 +61,11 @@ export function TaskPage({ route }: { route: Route }) {
       <BackLink page="tasks">Rules</BackLink>
       <Head {...{ task, all, rule, refresh }} />
       {task.error === "" && <RuleReason rule={rule} />}
+      {rule?.notes?.map((note) => (
+        <p key={note} class="route-notice">
+          Note: {escapeHidden(note)}
+        </p>
+      ))}
       {[task.error, ...all.failed.map(({ member, error }) => `${member}: ${error}`)]
         .filter(
           (text, i, texts) => text !== "" && !texts.slice(0, i).some((one) => text.endsWith(one)),

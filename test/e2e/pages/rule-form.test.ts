@@ -14,6 +14,7 @@ import {
 import { type LoneDaemon, startLone } from "#scripts/lab/lone-daemon.ts";
 import { TelegrafAgent } from "#test/support/telegraf/inputs.ts";
 import { until } from "#test/support/until.ts";
+import { screenshots } from "./screenshots.ts";
 
 const missing = browserMissing();
 
@@ -35,6 +36,38 @@ describe.skipIf(missing !== undefined)(`the rule form ${missing ?? ""}`, () => {
   afterAll(async () => {
     await Promise.all([browser?.close(), daemon?.close()]);
     rmSync(directory, { recursive: true, force: true });
+  });
+
+  test("shows the error of a configured Prometheus, instead of waiting for points", async () => {
+    await using prometheus = Bun.serve({
+      hostname: "127.0.0.1",
+      port: 0,
+      fetch: () => new Response("storage is down", { status: 503 }),
+    });
+    const sections = `[[prometheus]]\nurl = "${prometheus.url}"`;
+    const empty = await startLone({ directory: mkdtempSync(join(directory, "empty-")), sections });
+    try {
+      const { page } = await openPage(browser, empty.url);
+      await page.goto(`${empty.url}/#editor`);
+      await page.getByText("storage is down").waitFor();
+      await screenshots(page, "failing-prometheus");
+      await page.close();
+    } finally {
+      await empty.close();
+    }
+  });
+
+  test("the editor and the rule's page note an ID that all hosts share", async () => {
+    const script = `dbrp "d"."r"\nstream|from().groupBy('host')|alert().id('site').crit(lambda: TRUE)`;
+    const body = JSON.stringify({ id: "site", script, status: "enabled" });
+    await fetch(`${daemon.url}/kapacitor/v1/tasks`, { method: "POST", body });
+    for (const name of ["editor", "task"]) {
+      const { page } = await openPage(browser, daemon.url);
+      await page.goto(`${daemon.url}/#${name}?id=site`);
+      await page.getByText("the alert ID 'site' omits host").waitFor();
+      await screenshots(page, `note-${name}`);
+      await page.close();
+    }
   });
 
   test("chooses defaults for the measurement, and warns of what does not fit the data", async () => {

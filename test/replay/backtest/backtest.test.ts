@@ -312,3 +312,12 @@ test("the autocompletion entries have help texts", () => {
   expect(nodes.filter(({ doc }) => doc === "").map(({ name }) => name)).toEqual([]);
   expect(functions.find(({ name }) => name === "abs")?.example).toBe("abs(-1.5) = 1.5");
 });
+
+test("a longer range is not advised if Prometheus has no earlier data", () => {
+  const first = "2027-01-01T10:00:00Z";
+  const pending = { count: 1, alerts: [{ id: "a", since: first }] };
+  const last = (selector) =>
+    pendingFindings({ data: { first, selectors: [selector] }, pending }, String).at(-1).text;
+  expect(last({})).toContain("longer time range");
+  expect(last({ from: first })).toStartWith("Pending at the end");
+});

@@ -7,7 +7,7 @@ import { loadMetrics } from "../prom-names.ts";
 
 interface ServerData {
   readonly known: readonly Measurement[];
-  /** True if no points have arrived, and a Prometheus has metrics. The default one may not exist. */
+  /** True if no points have arrived, and a Prometheus is configured or has metrics. */
   readonly hasOnlyMetrics: boolean;
 }
 
@@ -15,8 +15,8 @@ async function load(): Promise<ServerData> {
   const { measurements } = await call("GET /measurements");
   const known = measurements.filter(({ db }) => db !== "_internal" && db !== "_kapacitor");
   if (known.length > 0) return { known, hasOnlyMetrics: false };
-  const { metrics } = await loadMetrics();
-  return { known, hasOnlyMetrics: metrics.length > 0 };
+  const { isConfigured, metrics } = await loadMetrics();
+  return { known, hasOnlyMetrics: isConfigured || metrics.length > 0 };
 }
 
 /** Loads once. */
