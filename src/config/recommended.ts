@@ -1,6 +1,6 @@
 /**
  * The settings that a new installation should have. They cannot be the built-in defaults, because an
- * upgrade must not change behaviour. `init` writes them out, and the key `defaults` implies them.
+ * upgrade must not change behaviour. The key `defaults` implies them.
  */
 
 import { RULE_DEFAULTS } from "./sections/prometheus-rules.ts";
@@ -111,8 +111,10 @@ export function impliedSettings(defaults: unknown): Sections {
   return implied;
 }
 
-/** The settings that `init` writes. */
-export const RECOMMENDED: Sections = impliedSettings(ADDED.at(-1)?.[0]);
+/** The value that `init` writes. */
+export const LATEST_DEFAULTS = ADDED.at(-1)?.[0];
+
+export const RECOMMENDED: Sections = impliedSettings(LATEST_DEFAULTS);
 
 /** Returns these sections as TOML. */
 export function sectionsText(sections: Sections): string {

@@ -4,7 +4,7 @@
  */
 
 import { declaredSections } from "#config/load.ts";
-import { RECOMMENDED, sectionsText } from "#config/recommended.ts";
+import { LATEST_DEFAULTS } from "#config/recommended.ts";
 import type { Receiver } from "./receiver.ts";
 
 export interface InitialSettings {
@@ -32,7 +32,7 @@ export interface InitialSettings {
   readonly isRouted?: boolean;
   /** The path of `alertmanager.yml`, and the directories of the files that its receivers read. */
   readonly alertmanager?: { readonly file: string; readonly secretDirs: readonly string[] };
-  /** Writes the recommended settings. Packages omit them, because an upgrade can replace their file. */
+  /** Selects the recommended settings. Packages omit them, because an upgrade can replace their file. */
   readonly isNewInstallation?: true;
 }
 
@@ -49,7 +49,7 @@ export function initialConfig({ dataDir, ...answers }: InitialSettings): string 
 # explains them. Environment variables override this file, for example KAPACITOR_HTTP_BIND_ADDRESS=:9092.
 # After a change, restart the server. SIGHUP is enough for receivers, databases and the log level.
 
-# The hostname that InfluxDB and other members use to reach this host.
+${defaults(answers)}# The hostname that InfluxDB and other members use to reach this host.
 # hostname = "alerts-1.example.com"
 
 # Directory for the database, recordings and task state.
@@ -58,11 +58,11 @@ data_dir = ${quoted(dataDir)}
 # Retention policy for writes that specify none, such as Telegraf's. Scripts then use "telegraf"."autogen".
 default-retention-policy = "autogen"
 
-${dataPaths(answers)}${http(answers)}${recommendedHttp(answers)}
+${dataPaths(answers)}${http(answers)}${publicUrl(answers)}
 [logging]
   level = "INFO"
 
-${influxdb(answers)}${prometheus(answers)}${load(dataDir, answers)}${heartbeat(answers)}${recommended(answers)}${receiver(answers)}`;
+${influxdb(answers)}${prometheus(answers)}${load(dataDir, answers)}${heartbeat(answers)}${secretDirs(answers)}${receiver(answers)}`;
 }
 
 type Answers = Omit<InitialSettings, "dataDir">;
@@ -86,9 +86,9 @@ function http({ isShared }: Answers): string {
 `;
 }
 
-function recommendedHttp({ isNewInstallation }: Answers): string {
+function publicUrl({ isNewInstallation }: Answers): string {
   if (isNewInstallation !== true) return "";
-  return `${RECOMMENDED["http"]}  # Notifications link to this URL, for example to acknowledge an alert. A change needs a restart.
+  return `  # Notifications link to this URL, for example to acknowledge an alert. A change needs a restart.
   # public-url = "https://kapacitor.example.com"
 `;
 }
@@ -133,15 +133,19 @@ function heartbeat({ heartbeatUrl }: Answers): string {
 
 function secretDirs({ alertmanager }: Answers): string {
   if (!alertmanager?.secretDirs.length) return "";
-  return `  # Receivers may read the files in these directories, for keys such as password_file.
+  return `
+[alert]
+  # Receivers may read the files in these directories, for keys such as password_file.
   secret-dirs = ${quoted(alertmanager.secretDirs)}
 `;
 }
 
-function recommended(answers: Answers): string {
-  if (answers.isNewInstallation !== true) return "";
-  const { http: _, ...others } = RECOMMENDED;
-  return sectionsText({ ...others, alert: others["alert"] + secretDirs(answers) });
+function defaults({ isNewInstallation }: Answers): string {
+  if (isNewInstallation !== true) return "";
+  return `# The recommended settings of this release. Keys in this file override them, and an upgrade keeps them.
+defaults = ${quoted(LATEST_DEFAULTS)}
+
+`;
 }
 
 function receiver({ receiver, isRouted }: Answers): string {

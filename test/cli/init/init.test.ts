@@ -397,7 +397,7 @@ describe("the file", () => {
   });
 });
 
-test("defaults = 1.6 gives a packaged file the settings of init, and explicit keys still win", () => {
+test("defaults = 1.7 gives a packaged file the settings of init, and explicit keys still win", () => {
   const load = (text, environment = {}) => {
     const { defaults: _, ...config } = loadConfig({
       file: { path: "k.conf", text },
@@ -412,6 +412,14 @@ test("defaults = 1.6 gives a packaged file the settings of init, and explicit ke
   expect(load(packaged, { KAPACITOR_DEFAULTS: "1.7" })).toEqual(written);
   const { alert } = load(`defaults = "1.7"\n${packaged}\n[alert]\ntask-topics = false`);
   expect([alert["task-topics"], alert["global-once"]]).toEqual([false, true]);
+});
+
+test("init names the recommended settings in one line", () => {
+  const keysOf = (settings) => Bun.TOML.parse(initialConfig(settings));
+  expect(keysOf({ ...PACKAGED, isNewInstallation: true })).toEqual({
+    ...keysOf(PACKAGED),
+    defaults: "1.7",
+  });
 });
 
 test("defaults = 1.4 implies only the settings of that release", () => {
