@@ -239,6 +239,9 @@ export const endpoints = {
       link: Link,
       topic: string(),
       id: string(),
+      explanation: optional(
+        string("One sentence that says who was notified, and why somebody was not."),
+      ),
       evaluations: list(Evaluation),
       overruled: optional(list(object({ time: time(), level: string(), reason: string() }))),
       pending: optional(PendingAlert),

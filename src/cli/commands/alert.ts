@@ -236,6 +236,9 @@ async function showTrace(args: Parsed, context: CommandContext): Promise<void> {
     params: { topic, event },
   });
   const { traceLines } = await import("../alerts/trace.ts");
+  // Standard error keeps the table as programs read it.
+  if (response.explanation && context.output !== "json")
+    context.environment.err(`${response.explanation}\n\n`);
   report(context, response, traceLines(response, context.environment.timeZone));
 }
 

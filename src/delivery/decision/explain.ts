@@ -49,7 +49,7 @@ const NOT_SENT: Readonly<Record<FixedReason, Explanation>> = {
   "up-to-date": stopped("match", "the receiver is up to date"),
 };
 
-const OTHER_LEVELS = stopped("answer", "this contact method is not used for this severity");
+export const OTHER_LEVELS = stopped("answer", "this contact method is not used for this severity");
 
 export function explain(decision: Decision, situation: RecordSituation): Explanation {
   if (decision.action === "send") {

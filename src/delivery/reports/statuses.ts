@@ -6,13 +6,13 @@
 import { type EventState, eventOf, type RaisedEvent, RULES_TOPIC } from "#alert/event.ts";
 import type { AlertStatus, HandlerStatus } from "#alert/handler-status.ts";
 import { OK } from "#alert/level.ts";
-import { methodName } from "#alert/receiver-name.ts";
+import { contactOf, isOfRota, methodName } from "#alert/receiver-name.ts";
 import type { TraceStep } from "#alert/trace.ts";
 import { decodeReason, LEFT_TO_ROUTES } from "#alert/trace-reasons.ts";
 import { serviceEntryOf } from "#alertmanager/integration.ts";
 import type { DeliveryContext } from "../context.ts";
 import { type Decision, due, isPostponed, unlessMuted } from "../decision/due.ts";
-import { type Explanation, explain } from "../decision/explain.ts";
+import { type Explanation, explain, OTHER_LEVELS } from "../decision/explain.ts";
 import { RecordSituation } from "../decision/situation.ts";
 import { isUndelivered } from "../escalation/round.ts";
 import type { ActiveHandler } from "../handlers/active-handler.ts";
@@ -22,6 +22,8 @@ import { firstUnmutedMs, forecast, subjectsOf, UnmutedSituation } from "./foreca
 import { type TracedOutcome, tracedOutcomes } from "./traced-outcomes.ts";
 
 type Status = Omit<HandlerStatus, "handler" | "method">;
+
+const FOR_OTHER_LEVELS: Status = { state: "not-matched", cause: OTHER_LEVELS.reason };
 
 /** Returns `undefined` if this member does not know the alert, or how it has ended. */
 export function statusOf(
@@ -95,8 +97,11 @@ class StatusReader {
     }
     for (const rota of rotas)
       add(rota.log.id, activeRotas.has(rota.log.id) ? undefined : this.#ofIdleRota(rota));
-    for (const id of this.#traced.keys()) {
+    const tracedIds = [...this.#traced.keys()];
+    for (const id of tracedIds) {
       if (id === "" || found.has(id)) continue;
+      // A rota leaves the sending to its people, also under its name before a rename.
+      if (!contactOf(id) && isOfRota(id, tracedIds)) continue;
       const integration = registry.find(RULES_TOPIC, id);
       add(id, this.#ofTrace(id), integration?.sendsRouteGroups ? integration : undefined);
     }
@@ -133,7 +138,10 @@ class StatusReader {
     const status = record && this.#ofRecord(handler, record, past);
     if (status !== undefined) return status;
     // Most people of a rota have nothing to do with an alert.
-    if (escalation?.onCall !== undefined) return past?.sentMs === undefined ? undefined : past;
+    if (escalation?.onCall !== undefined) {
+      if (past?.sentMs !== undefined || past?.state === "failed") return past;
+      return this.#isForOtherLevels(handler, record) ? FOR_OTHER_LEVELS : undefined;
+    }
     if (past !== undefined || routed || this.#event.level === OK) return past;
     const verdict = handler.match(this.#event, OK);
     if (verdict.kind !== "differs") return { state: "not-sent" };
@@ -171,6 +179,13 @@ class StatusReader {
     return { sentMs, ...mutedStatus(explain(muting, situation)), nextMs };
   }
 
+  #isForOtherLevels(handler: ActiveHandler, record: LogRecord | undefined): boolean {
+    if (this.#event.level === OK)
+      return this.#traced.get(handler.log.id)?.firing?.reason === OTHER_LEVELS.reason;
+    const situation = record && new RecordSituation(this.#context, record, handler);
+    return situation?.plan.next?.reason === "other-levels" && situation.matches;
+  }
+
   #isUpToDate({ escalation, latest, sent, sentLevel }: LogRecord): boolean {
     return escalation ? latest.level <= (sent?.worst ?? OK) : latest.level === sentLevel;
   }
@@ -203,7 +218,10 @@ class StatusReader {
       people.some((one) => one.log.records.get(event.id)?.escalation !== undefined);
     if (event.level === OK) {
       const wasDue = people.some(({ log: { id } }) => this.#traced.get(id)?.firing !== undefined);
-      return wasDue || routed ? { state: "resolved-unsent" } : undefined;
+      const muted = people
+        .map((one) => this.#ofTrace(one.log.id))
+        .find((one) => one?.state === "resolved-unsent" && one.cause);
+      return muted ?? (wasDue || routed ? { state: "resolved-unsent" } : undefined);
     }
     if (!hasMatched) return mismatch(registry.find(event.topic, log.id));
     return { state: acks.of(event.topic, event.id) ? "acknowledged" : "nobody-on-call" };

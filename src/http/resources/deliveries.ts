@@ -5,27 +5,32 @@
  * this member.
  */
 
+import { type EventState, eventOf } from "#alert/event.ts";
 import type { HandlerReport } from "#alert/handler-report.ts";
 import type { HistoryEvent } from "#alert/history/entry.ts";
 import { joinEvaluations } from "#alert/history/trace-merge.ts";
-import { levelName } from "#alert/level.ts";
+import { levelBefore } from "#alert/incident.ts";
+import { levelName, OK } from "#alert/level.ts";
 import { takesReassignments } from "#alert/receiver-name.ts";
 import { HEALTH_TOPIC } from "#alert/topic-table.ts";
 import type { TraceEvaluation, TraceStep } from "#alert/trace.ts";
 import { WAIT_REASONS } from "#alert/waits.ts";
 import type { HandlerQueue } from "#api/handlers.ts";
 import type { Evaluation, TraceStep as StepJson } from "#api/topics.ts";
+import { type ExplainedAlert, explanationOf } from "#incidents/explanation.ts";
 import { pendingAlerts } from "#incidents/list/pending-alerts.ts";
 import { handlerNamer } from "#incidents/names.ts";
+import { readNotifications } from "#incidents/notifications.ts";
 import { formatTime } from "#lib/time.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
+import { missedRoute } from "#routes/missed-route.ts";
 import { authorizeOwner } from "#teams/access.ts";
 import { unknown } from "../errors.ts";
 import type { Sent } from "../response.ts";
 import { routesUsing } from "../route.ts";
 import type { Services } from "../services.ts";
 
-type Uses = Services<"alerts" | "definitions" | "history" | "oncall" | "tasks">;
+type Uses = Services<"alerts" | "definitions" | "history" | "oncall" | "routes" | "tasks">;
 const route = routesUsing<Uses>();
 
 /** Older evaluations are available from `/alerts/history`. */
@@ -43,12 +48,13 @@ export const deliveries = [
     }));
     const evaluations = joinEvaluations(stored, inMemory, services.identity.serverId);
     const pending = (await pendingAlerts(services, id)).pending.find((one) => one.topic === topic);
+    const state = await services.topicReads.event(topic, id);
     // The event may have no evaluations if its state came from another member and predates the
     // history.
     if (
       evaluations.length + overruled.length === 0 &&
       pending === undefined &&
-      (await services.topicReads.event(topic, id)) === undefined
+      state === undefined
     ) {
       throw unknown(`unknown event "${id}" in topic "${topic}"`);
     }
@@ -56,6 +62,11 @@ export const deliveries = [
       link: { rel: "self", href: call.uri },
       topic,
       id,
+      explanation: explanationOf({
+        pendingLevel: pending?.level,
+        notifications: state && (await notificationsOf(topic, state, services)),
+        missedRoute: state && missedRouteOf(topic, state, services),
+      }),
       evaluations: evaluations.toReversed().map(evaluationJson),
       overruled: overruled.length > 0 ? overruled.toReversed() : undefined,
       pending,
@@ -175,4 +186,30 @@ function queueJson(report: HandlerReport): Omit<HandlerQueue, "link" | "waits"> 
     slowed,
     perSecond: gapMs === 0 ? null : Math.round(1e5 / gapMs) / 100,
   };
+}
+
+/** Includes the handlers that the alert's script names, which have their own topics. */
+async function notificationsOf(
+  topic: string,
+  state: EventState,
+  services: Uses,
+): Promise<ExplainedAlert["notifications"]> {
+  const { topicReads } = services;
+  const nodes: string[] = [];
+  for (const { id } of state.task ? await topicReads.list(`main:${state.task}:*`, OK) : [])
+    if ((await topicReads.event(id, state.id))?.shownIn === topic) nodes.push(id);
+  const alert = { topic, nodes, state };
+  return (await readNotifications([alert], services)).get(alert);
+}
+
+function missedRouteOf(
+  topic: string,
+  state: EventState,
+  { routes }: Uses,
+): ExplainedAlert["missedRoute"] {
+  const level = state.level || levelBefore(state);
+  const labels = level
+    ? routes.routedLabels(topic, eventOf(topic, { ...state, level }))
+    : undefined;
+  return labels && routes.config && missedRoute(routes.config, labels);
 }

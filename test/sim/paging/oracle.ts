@@ -9,7 +9,7 @@ import { GROUP_INTERVAL, GROUP_WAIT, LATE_HOST, NEXT } from "./story.ts";
 /** In seconds: the rate of calls and of retries, the time until a failing method is passed over. */
 const [MINUTE, FAILING, TOLERANCE] = [60, 12, 6];
 
-export function violationsOf({ setup }, { messages, steps }) {
+export function violationsOf({ setup }, { explanations, messages, steps }) {
   const states = statesOf(setup, steps);
   const has = (...kinds) => steps.some(({ kind }) => kinds.includes(kind));
   const delay = setup.group ? GROUP_INTERVAL + GROUP_WAIT : setup.caller === "nobody" ? 0 : MINUTE;
@@ -41,10 +41,10 @@ export function violationsOf({ setup }, { messages, steps }) {
         one.at <= until &&
         hosts.some((host) => one[list].includes(host)),
     );
-  const facts = { setup, states, got, has, prompt, stateAt, spans, pages };
-  return [escalate, giveTime, stayQuiet, respond, finish, pagers, truth].flatMap((rule) => [
-    ...rule(facts),
-  ]);
+  const facts = { setup, states, got, has, prompt, stateAt, spans, pages, explanations };
+  return [escalate, giveTime, stayQuiet, respond, finish, pagers, truth, explain].flatMap(
+    (rule) => [...rule(facts)],
+  );
 }
 
 /** Everybody's turns, in order. In a loop, the step ends after two people who can be reached. */
@@ -294,4 +294,32 @@ function* truth({ got, pages, setup, stateAt, states }) {
       !alerts.some((one) => one.host === host && one.message.endsWith(`code ${exitCode}`))
     )
       yield `truth: the alert lacks exit code ${exitCode} at ${at}`;
+}
+
+/** Rule 8: the first sentence of a trace is true, and says why the person on call has no page. */
+function* explain({ explanations, has, pages, prompt, setup, stateAt }) {
+  for (const { at, host, text } of explanations) {
+    const { at: since, hosts, line } = stateAt(at);
+    if (at - since < prompt) continue;
+    const one = hosts[host];
+    const causes = Object.entries({
+      "is silenced": isMuted({ ...one, isInhibited: false }),
+      "is inhibited": one.isInhibited,
+      "has acknowledged": one.ack,
+      "route needs severity": !matches(one, setup),
+      "request failed": has("break"),
+      "nobody is on call": false,
+      "does not match": false,
+    }).filter(([words]) => text.includes(words));
+    const named = (clause) => line.filter((who) => clause.exec(text)?.[1].includes(who));
+    const wasPaged = (who, from, list) => pages(who, [host], from, at + 1, list).length > 0;
+    const isFalse =
+      causes.some(([, isTrue]) => !isTrue) ||
+      named(/^(.*?) (?:was|were) notified/).some((who) => !wasPaged(who, 0, "covers")) ||
+      named(/(?:.*, but )?(.*) not notified,/).some(
+        (who) => wasPaged(who, Math.max(since, one.firedAt), "news") && !wasPaged(who, at - 1),
+      );
+    if (isFalse || (!wasPaged(line[0], 0, "covers") && causes.length === 0))
+      yield `explain: "${text}" at ${at}`;
+  }
 }

@@ -56,16 +56,17 @@ export async function play(story) {
   using site = new Site(story.setup);
   const player = new Player(site, story.setup);
   await site.begin();
-  const steps = [];
+  const [steps, explanations] = [[], []];
   const endAt = story.actions.at(-1).at + 5 * NEXT + 100;
   for (const action of [...story.actions, { at: endAt, kind: "finish" }]) {
     await site.until(action.at);
+    explanations.push(...(await player.explain(action.host ?? HOSTS[0])));
     const at = site.now;
     const result = await player.act(action);
     if (result !== false) steps.push({ ...action, at, ...result, ...(await player.observe()) });
   }
   await site.until(endAt + 150);
-  return { steps, messages: site.messages };
+  return { steps, explanations, messages: site.messages };
 }
 
 class Player {
@@ -179,6 +180,16 @@ class Player {
       acks: acks.map((ack) => ({ ...ack, host: hostOf(ack.event) })),
       alerts: await this.#alerts(),
     };
+  }
+
+  /** Returns the first sentence of the trace, if the host has exactly one alert. */
+  async explain(host) {
+    const [alert, other] = (await this.#alerts()).filter((one) => one.host === host);
+    if (alert === undefined || other !== undefined) return [];
+    const [topic, id] = [alert.topic, alert.id].map(encodeURIComponent);
+    const at = this.#site.now;
+    const { explanation } = await this.#site.get(`alerts/topics/${topic}/events/${id}/trace`);
+    return [{ at, host, text: explanation }];
   }
 
   #line() {

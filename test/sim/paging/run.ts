@@ -34,6 +34,7 @@ async function show(story) {
   const run = await play(story);
   const lines = [
     ...run.steps.map(({ at, host, kind, who = "" }) => [at, `# ${kind} ${host ?? ""} ${who}`]),
+    ...run.explanations.map(({ at, host, text }) => [at, `? ${host}: ${text}`]),
     ...run.messages.map(({ at, text, to }) => [at, `${to}: ${text.replaceAll("\n", " | ")}`]),
   ].sort(([a], [b]) => a - b);
   console.log(formatStory(story));

@@ -59,6 +59,12 @@ test.each(Object.entries(CASES))("the right people are paged for %s", async (_, 
   expect(pages.map(({ to }) => to).join(" ")).toBe(paged);
 });
 
+test("a job that fails again half a day after its acknowledgement pages again", async () => {
+  const { messages } = await play(parseStory("source=job: 0 crit, 20 ack, 43300 crit, 43400 ack"));
+  const pages = messages.filter(({ pages, to }) => pages.length > 0 && to === "anna");
+  expect(pages.map(({ at }) => at > 43_300)).toEqual([false, true]);
+});
+
 test("every two kinds of action meet within an escalation", () => {
   const met = new Set();
   for (let seed = 1; seed <= ALL_SEEDS; seed++) {

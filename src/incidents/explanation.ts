@@ -1,0 +1,138 @@
+/**
+ * Answers "why was I not paged?" in one sentence. It decides nothing itself, and only puts the
+ * statuses of delivery (`src/delivery/reports/statuses.ts`) into words.
+ */
+
+import { formatList, hasFailed } from "#api/notification-text.ts";
+import type { AlertNotifications, NotificationState, RecipientStatus } from "#api/notifications.ts";
+
+export interface ExplainedAlert {
+  /** Absent if the alert has never fired. */
+  readonly notifications: AlertNotifications | undefined;
+  /** The level for which the alert is pending. */
+  readonly pendingLevel: string | undefined;
+  readonly missedRoute: { readonly receiver: string; readonly reason: string } | undefined;
+}
+
+/** Somebody who was not notified. `via` is set if the reason applies to only one method. */
+interface Miss {
+  readonly name: string;
+  readonly via: string;
+  readonly reason: string;
+}
+
+const NAMES_MAX = 3;
+
+export function explanationOf({
+  missedRoute,
+  notifications,
+  pendingLevel,
+}: ExplainedAlert): string {
+  const pending = `pending until its ${pendingLevel} condition has lasted long enough`;
+  if (pendingLevel !== undefined && (notifications === undefined || notifications.resolved))
+    return `Nobody was notified, because the alert is ${pending}.`;
+  if (notifications === undefined || notifications.state === "unknown")
+    return "No member that responds has a record of the alert's notifications.";
+
+  const { recipients } = notifications;
+  const reached = recipients.filter(({ sent }) => sent !== undefined);
+  reached.sort((a, b) => Number(!a.person) - Number(!b.person));
+  const misses = missesOf(notifications, reached);
+  // The alert can have paged while it was more severe.
+  const wasRouted = reached.some((one) => one.person || one.name === missedRoute?.receiver);
+  if (missedRoute !== undefined && !wasRouted) {
+    const reason = pendingLevel === undefined ? missedRoute.reason : `the alert is ${pending}`;
+    misses.unshift({ name: missedRoute.receiver, via: "", reason });
+  }
+
+  const notified = reached.length === 0 ? undefined : `${subjectOf(reached)} notified`;
+  const [first] = misses;
+  if (first === undefined)
+    return `${notified ?? `Nobody was notified, because ${reasonOf(notifications, notifications)}`}.`;
+  const alike = misses.filter(({ reason, via }) => reason === first.reason && via === first.via);
+  const missed = `${subjectOf(alike)} not notified${first.via}, because ${first.reason}.`;
+  return notified === undefined ? missed : `${notified}, but ${missed}`;
+}
+
+/** Returns the misses with the most surprising one first. */
+function missesOf(alert: AlertNotifications, reached: readonly RecipientStatus[]): Miss[] {
+  const names = new Set(reached.map(({ name }) => name));
+  const hasRecovered = (one: RecipientStatus): boolean =>
+    alert.resolved === true && one.sent !== undefined;
+  return alert.recipients
+    .filter((one) => one.state !== "sent" && !hasRecovered(one))
+    .sort((a, b) => rankOf(a) - rankOf(b) || (a.next ?? "").localeCompare(b.next ?? ""))
+    .map((one) => {
+      const isOfMethod =
+        hasFailed(one) || one.state === "not-matched" || (names.has(one.name) && !one.sent);
+      const via = isOfMethod && one.method !== "" ? ` via ${one.method}` : "";
+      return { name: one.name, via: one.sent ? ` again${via}` : via, reason: reasonOf(one, alert) };
+    });
+}
+
+/** People come before other receivers. Waiting for a later step is normal, and so comes last. */
+function rankOf(one: RecipientStatus): number {
+  const { person, state } = one;
+  if (hasFailed(one)) return person ? 0 : 4;
+  if (state === "nobody-on-call") return 0;
+  if (state === "not-matched") return person ? 2 : 7;
+  if (state === "scheduled") return 5;
+  if (state === "acknowledged") return 3;
+  return person ? 1 : 6;
+}
+
+function reasonOf(
+  {
+    cause,
+    person,
+    state,
+  }: { readonly state: NotificationState; readonly cause?: string; readonly person?: string },
+  { assignee }: AlertNotifications,
+): string {
+  const detail = cause ? ` (${cause})` : "";
+  switch (state) {
+    case "failed":
+      return `the request failed${detail}`;
+    case "retrying":
+      return `the request failed and is being retried${detail}`;
+    case "acknowledged":
+      return `${assignee?.name ?? "someone"} has acknowledged the alert`;
+    case "silenced":
+    case "inhibited":
+    case "muted":
+      return cause?.startsWith(`${state} by`)
+        ? `the alert is ${cause}`
+        : `the alert is ${state}${detail}`;
+    case "grouping":
+      return "the alert is waiting for the next message of its group";
+    case "sending":
+      return "the request is still being sent";
+    case "scheduled":
+      return "the escalation has not reached that step yet";
+    case "nobody-on-call":
+      return "nobody is on call";
+    case "resolved-unsent":
+      return cause
+        ? `the alert was ${cause}, and has resolved`
+        : "the alert resolved before it was sent";
+    case "discarded":
+      return "that receiver has no integrations";
+    case "not-sent":
+      return "the alert fired before that handler was added";
+    case "not-matched":
+      return person && cause ? cause : `the alert does not match${detail}`;
+    case "sent":
+      return "only the recovery was sent";
+    case "no-route":
+    case "unknown":
+      return "no route or handler takes the alert";
+  }
+}
+
+/** Such as "Anna was" or "Anna and Ben were". */
+function subjectOf(all: readonly { readonly name: string }[]): string {
+  const names = [...new Set(all.map(({ name }) => name))];
+  const others = `${names.length - NAMES_MAX} others`;
+  const shown = names.length > NAMES_MAX + 1 ? [...names.slice(0, NAMES_MAX), others] : names;
+  return `${formatList(shown)} ${names.length === 1 ? "was" : "were"}`;
+}

@@ -1,0 +1,64 @@
+/** Finds the route that would have paged about an alert, and says why the alert did not take it. */
+
+import type { Labels } from "#alert/group-notification.ts";
+import type { AlertmanagerConfig } from "#alertmanager/config/config.ts";
+import { serviceEntryOf } from "#alertmanager/integration.ts";
+import { type LabelMatcher, labelValue } from "#alertmanager/matchers.ts";
+import { matchRoutes, type Route } from "#alertmanager/routes.ts";
+
+const PAGERS = [
+  "opsgenie",
+  "opsgenie2",
+  "pagerduty",
+  "pagerduty2",
+  "pushover",
+  "twilio",
+  "victorops",
+];
+
+export interface MissedRoute {
+  readonly receiver: string;
+  /** A clause that follows "because". */
+  readonly reason: string;
+}
+
+/** Returns `undefined` if the alert takes a route that pages, or if there is no such route. */
+export function missedRoute(config: AlertmanagerConfig, labels: Labels): MissedRoute | undefined {
+  const taken = matchRoutes(config.route, labels);
+  if (taken.some((route) => pages(config, route))) return undefined;
+  const [closest] = withFailedMatchers(config.route, labels, [])
+    .filter(({ route }) => pages(config, route))
+    .sort((a, b) => a.failed.length - b.failed.length);
+  if (closest === undefined) return undefined;
+  const { receiver } = closest.route;
+  const [matcher] = closest.failed;
+  if (matcher === undefined)
+    return { receiver, reason: `the route in line ${taken.at(-1)?.line} takes the alert instead` };
+  const value = labelValue(labels, matcher.name);
+  const actual =
+    value === "" ? `no label ${matcher.name}` : `${matcher.name}=${JSON.stringify(value)}`;
+  return { receiver, reason: `its route needs ${matcher} and the alert has ${actual}` };
+}
+
+function pages({ receivers, rotas }: AlertmanagerConfig, { receiver }: Route): boolean {
+  const { integrations = [] } = receivers.get(receiver) ?? {};
+  return (
+    (rotas.get(receiver)?.length ?? 0) > 0 ||
+    integrations.some(({ options }) =>
+      PAGERS.includes(serviceEntryOf(options)?.kind ?? options.type),
+    )
+  );
+}
+
+/** Lists a route and its descendants. Each has its own failed matchers and those of its ancestors. */
+function withFailedMatchers(
+  route: Route,
+  labels: Labels,
+  inherited: readonly LabelMatcher[],
+): readonly { readonly route: Route; readonly failed: readonly LabelMatcher[] }[] {
+  const failed = [...inherited, ...route.matchers.filter((matcher) => !matcher.matches(labels))];
+  return [
+    { route, failed },
+    ...route.routes.flatMap((child) => withFailedMatchers(child, labels, failed)),
+  ];
+}
