@@ -131,6 +131,7 @@ const errors = optional(
   list(string(), "Those of the advisories that name a skipped file, and make `apply` fail."),
 );
 
+const scriptNotes = optional(list(string(), "Remarks on scripts, which fail no check."));
 const effects = optional(
   list(string(), "The effects on paging that the files state, such as those of a deleted route."),
 );
@@ -140,6 +141,7 @@ export const Plan = named("Plan", {
   files: list(ChangedFile, "The differences, as `kapacitor export` would write them."),
   warnings: list(string()),
   notes,
+  "script-notes": scriptNotes,
   advisories,
   errors,
   effects,
@@ -159,6 +161,7 @@ export const Applied = named("Applied", {
   changes: list(PlannedChange),
   warnings: list(string()),
   notes,
+  "script-notes": scriptNotes,
   advisories,
   errors,
   effects,

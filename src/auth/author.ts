@@ -43,6 +43,10 @@ export function personOf(
   return isTaken === true ? undefined : id;
 }
 
+export function hasUser(person: string, services: Directory): boolean {
+  return services.users?.accounts.list().some((one) => personOf(one, services) === person) === true;
+}
+
 function emailsOf({ ways }: PersonDefinition): readonly string[] {
   return ways
     .flatMap(({ kind, options }) => (kind === "smtp" ? (options?.["to"] ?? []) : []))

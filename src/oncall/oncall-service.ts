@@ -41,6 +41,7 @@ import {
 } from "./notifications/test-notifications.ts";
 import { type NumberChange, numberChanges } from "./number-changes.ts";
 import {
+  absencesOf,
   type ContactMethodDefinition,
   type PersonDefinition,
   readPerson,
@@ -262,6 +263,37 @@ export class OncallService {
       swaps: (id) => this.directory.swaps(id),
     };
     return { ok: true, value: shiftsBetween(records, definition.id, span) };
+  }
+
+  /**
+   * Returns the records that these definitions would give from `nowMs` on. They are listed by ID,
+   * and `undefined` deletes one. Invalid definitions change nothing.
+   */
+  planned(
+    edits: Readonly<Record<"people" | "rotas", ReadonlyMap<string, unknown>>>,
+    nowMs: number,
+  ): ScheduleRecords {
+    const people = new Map<string, ReturnType<ScheduleRecords["person"]>>();
+    const rotas = new Map<string, ReturnType<ScheduleRecords["rota"]>>();
+    const swaps = new Map<string, ReturnType<ScheduleRecords["swaps"]>>();
+    for (const [id, given] of edits.people) {
+      const read = readPerson(given);
+      if (given === undefined) people.set(id, []);
+      if (read.ok) people.set(id, [{ since: nowMs, value: { away: absencesOf(read.value) } }]);
+    }
+    for (const [id, given] of edits.rotas) {
+      const read = readRotaFile(given);
+      if (given === undefined) rotas.set(id, []);
+      if (!read.ok) continue;
+      const record = this.#recordOf(read.value.rota, nowMs);
+      rotas.set(id, rotaRevisions({ ...record, since: nowMs, past: [] }));
+      swaps.set(id, this.swaps.planned(read.value, nowMs));
+    }
+    return {
+      person: (id) => people.get(id) ?? this.directory.person(id),
+      rota: (id) => rotas.get(id) ?? this.directory.rota(id),
+      swaps: (id) => swaps.get(id) ?? this.directory.swaps(id),
+    };
   }
 
   /**

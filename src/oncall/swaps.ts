@@ -15,8 +15,8 @@ import { slotAt } from "./handoff-rule.ts";
 import { SWAP_AHEAD_MAX_MS } from "./limits.ts";
 import { byPrecedence, type Swap } from "./records.ts";
 import { revisionAt } from "./revisions.ts";
-import type { FileSwap } from "./rota-files.ts";
-import { NOBODY, presence, type ScheduleRecords } from "./schedule.ts";
+import type { FileSwap, RotaFile } from "./rota-files.ts";
+import { NOBODY, presence, type ScheduleRecords, type Swapped } from "./schedule.ts";
 import { shiftsBetween } from "./shifts.ts";
 
 export interface SwapDraft {
@@ -126,19 +126,39 @@ export class Swaps {
     swaps: readonly FileSwap[],
     nowMs: number,
   ): Promise<Saved | undefined> {
-    const known = [
-      ...this.of(rota).filter(({ isAsked }) => isAsked !== true),
-      ...this.undone(rota),
-    ];
-    const missing = swaps.filter(
-      (swap) => swap.until > nowMs && !known.some((one) => isSame(one, swap, nowMs)),
-    );
+    const missing = this.#missing(rota, swaps, nowMs);
     let saved: Saved | undefined;
     for (const [i, swap] of missing.entries()) {
       // Of two overlapping swaps the later one wins, so each needs its own time.
       saved = await this.#deps.table.put({ ...this.#created(rota, swap, nowMs), at: nowMs + i });
     }
     return saved;
+  }
+
+  #missing(rota: string, swaps: readonly FileSwap[], nowMs: number): readonly FileSwap[] {
+    const known = [
+      ...this.of(rota).filter(({ isAsked }) => isAsked !== true),
+      ...this.undone(rota),
+    ];
+    return swaps.filter(
+      (swap) => swap.until > nowMs && !known.some((one) => isSame(one, swap, nowMs)),
+    );
+  }
+
+  /** The swaps that `restore` or `replace` would leave, in order of precedence. */
+  planned({ rota: { id }, swaps, prunesSwaps }: RotaFile, nowMs: number): readonly Swapped[] {
+    const current = this.#deps.records.swaps(id);
+    const withId = (swap: FileSwap): Swapped => ({ ...swap, id: "" });
+    const missing = this.#missing(id, swaps, nowMs);
+    if (!prunesSwaps) return [...current, ...missing.map(withId)];
+    const own = this.fromFile(id);
+    const listed = swaps.filter(
+      (swap) => missing.includes(swap) || own.some((one) => isSame(one, swap, nowMs)),
+    );
+    return [
+      ...listed.map(withId),
+      ...current.filter((swap) => !own.some((one) => one.id === swap.id)),
+    ];
   }
 
   /** The current and future swaps that a file has created. */

@@ -288,6 +288,21 @@ export class PrometheusQueries {
     }
   }
 
+  /** Returns why Loki rejects a query now. The error can quote logs, so a team needs access. */
+  async tryLogQuery(spec: PromSpec): Promise<string | undefined> {
+    const { clock } = this.#options;
+    try {
+      const { element } = this.#finder(spec)();
+      if (!isLoki(element) || clock.monoMs() < (this.#silentUntilMs.get(element.name) ?? 0))
+        return undefined;
+      const quick = { ...element, timeout: PROM_CHECK_MS * 1e6 };
+      return await rejectionAt(clock.now(), quick, spec, { clock, signal: NEVER_ABORTED });
+    } catch {
+      // The task's own error reports a store that is missing, slow or not granted.
+      return undefined;
+    }
+  }
+
   /** See `QueryChecks`. The list is cached, because tasks are often defined in bulk. */
   async knownMetrics(cluster: string): Promise<readonly string[]> {
     const { clock } = this.#options;
@@ -407,15 +422,22 @@ async function findLogQueryError(
   written: PromSpec,
   context: { readonly clock: Clock; readonly signal: AbortSignal },
 ): Promise<string | undefined> {
-  const spec = { ...written, schedule: { every: 1e9, cron: "", align: false } };
-  const rejectionAt = (time: Time): Promise<string | undefined> =>
-    runQuery(element, { spec, range: { time } }, () => Promise.resolve(), context).then(
-      () => undefined,
-      (error: unknown) => rejectionOf(error) ?? Promise.reject(error),
-    );
-  const rejection = await rejectionAt({ ms: DAY_MS, ns: 0 });
+  const rejection = await rejectionAt({ ms: DAY_MS, ns: 0 }, element, written, context);
   // A store may reject only that time, which is beyond its retention.
-  return rejection && (await rejectionAt(context.clock.now()));
+  return rejection && (await rejectionAt(context.clock.now(), element, written, context));
+}
+
+function rejectionAt(
+  time: Time,
+  element: PrometheusConfig,
+  written: PromSpec,
+  context: { readonly clock: Clock; readonly signal: AbortSignal },
+): Promise<string | undefined> {
+  const spec = { ...written, schedule: { every: 1e9, cron: "", align: false } };
+  return runQuery(element, { spec, range: { time } }, () => Promise.resolve(), context).then(
+    () => undefined,
+    (error: unknown) => rejectionOf(error) ?? Promise.reject(error),
+  );
 }
 
 function requestOf(

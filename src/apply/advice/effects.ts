@@ -14,6 +14,7 @@ import { DAY_MS } from "#lib/time-units.ts";
 import type { TaskFeature } from "#tasks/feature.ts";
 import { readCurrent, selectionOf } from "../current.ts";
 import type { SampleAlert } from "../effects/paging.ts";
+import { effectsOnPeople, type PeopleDeps } from "../effects/people.ts";
 import type { Planned } from "../effects/report.ts";
 import type { DefinitionFeature } from "../feature.ts";
 
@@ -31,7 +32,11 @@ export interface Effects {
 }
 
 /** Call it before the plan is applied. Never rejects. */
-export async function effectsOf(plan: Planned, services: EffectServices): Promise<Effects> {
+export async function effectsOf(
+  plan: Planned,
+  services: EffectServices,
+  hasUser: PeopleDeps["hasUser"] = () => false,
+): Promise<Effects> {
   try {
     const { reportEffects } = await import("../effects/report.ts");
     const { effects, notified } = await reportEffects(plan, services.transactions.services, {
@@ -40,7 +45,8 @@ export async function effectsOf(plan: Planned, services: EffectServices): Promis
     });
     const texts = (isStated: boolean): readonly string[] =>
       effects.filter((one) => one.isStated === isStated).map(({ text }) => text);
-    return { effects: texts(true), advisories: texts(false), notified };
+    const people = effectsOnPeople(plan.changes, { ...services.transactions.services, hasUser });
+    return { effects: [...texts(true), ...people], advisories: texts(false), notified };
   } catch (error) {
     const advisory = `the effects on paging could not be checked: ${errorMessage(error)}`;
     return { effects: [], advisories: [advisory], notified: [] };

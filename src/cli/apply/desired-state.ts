@@ -142,12 +142,19 @@ async function planLocally(
 
 export async function printWarnings(
   { environment }: CommandContext,
-  { advisories = [], effects = [], notes = [], warnings }: Omit<Applied, "changes">,
+  {
+    advisories = [],
+    effects = [],
+    notes = [],
+    "script-notes": ofScripts = [],
+    warnings,
+  }: Omit<Applied, "changes">,
 ): Promise<void> {
   for (const text of warnings)
     await (notes.includes(text)
       ? printMessage(environment, "info", text, "note: ")
       : printWarning(environment, text));
+  for (const text of ofScripts) await printMessage(environment, "info", text, "note: ");
   for (const text of effects) await printMessage(environment, "info", text, "effect: ");
   for (const text of advisories) await printAdvisory(environment, text);
 }

@@ -9,6 +9,7 @@ import { InputWatch } from "#health/inputs/input-watch.ts";
 import type { Closers } from "#lib/closers.ts";
 import type { RuleFeature } from "#rules/feature.ts";
 import { influxqlAdvisories } from "#rules/lint/influxql-advisories.ts";
+import { tryLogQueries } from "#rules/lint/log-trials.ts";
 import { promqlAdvisories } from "#rules/promql/advisories.ts";
 import { loadQueryNeeds } from "#rules/promql/needs.ts";
 import { SelectorProbes } from "#sources/selector-probes.ts";
@@ -81,11 +82,16 @@ export function openRuleInputs(
     inputWatch,
     acceptedLosses,
     async queryAdvice(saved) {
-      const [prom, influx] = await Promise.all([
+      const [prom, influx, logs] = await Promise.all([
         promqlAdvisories(saved, { ...options, clock, probes, isLogQuery }),
         influxqlAdvisories(saved, { ...options, clock, schemas: influxSchemas }),
+        tryLogQueries(saved, { ...options, clock, store: outside.prometheus }),
       ]);
-      return { blind: prom.blind, advisories: [...prom.advisories, ...influx] };
+      return {
+        blind: prom.blind,
+        advisories: [...prom.advisories, ...influx, ...logs.advisories],
+        warnings: logs.warnings,
+      };
     },
   };
 }

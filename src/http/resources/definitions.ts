@@ -17,10 +17,13 @@ import {
 import { readCurrent } from "#apply/current.ts";
 import { specOf } from "#apply/definition-bodies.ts";
 import { definitionErrors } from "#apply/validate.ts";
+import { hasUser } from "#auth/author.ts";
 import { type Definition, idOf } from "#definitions/definition.ts";
 import { record, text } from "#definitions/json.ts";
 import { DESCRIPTORS, KINDS } from "#definitions/kinds/registry.ts";
 import { type Change, changedFiles, plannedChange } from "#definitions/plan.ts";
+import { TimeSlice } from "#lib/yield.ts";
+import { sharedIdsOfTask } from "#rules/lint/shared-ids.ts";
 import { rowsOf } from "#tasks/definition-set.ts";
 import { checked } from "#tasks/request-body.ts";
 import { authorizeChanges, authorizeTeam } from "#teams/access.ts";
@@ -31,7 +34,9 @@ import { isFromBrowser } from "../middleware/owned-edits.ts";
 import { routesUsing } from "../route.ts";
 import type { Services } from "../services.ts";
 
-type Uses = Services<"alerts" | "definitions" | "history" | "oncall" | "routes" | "tasks">;
+type Uses = Services<
+  "alerts" | "definitions" | "history" | "oncall" | "routes" | "tasks" | "users"
+>;
 const route = routesUsing<Uses>();
 
 const DESIRED_STATE = { exactKeys: true, bytesMax: DESIRED_STATE_BYTES_MAX } as const;
@@ -87,12 +92,13 @@ export const definitions = [
       const subjects = await subjectsOf(check || advise ? examined : [], all);
       const undeclared = await undeclaredEdits(plan, state.team, services);
       const advice = check || advise ? await adviceOf(subjects, all) : NO_ADVICE;
-      const report = await effectsOf({ changes, declared }, all);
+      const report = await effectsOf({ changes, declared }, all, (id) => hasUser(id, all));
       return {
         changes: changes.map(plannedChange),
         files: changes.flatMap(changedFiles),
         warnings: [...warnings, ...(check ? advice.warnings : [])],
         ...(notes.length > 0 && { notes }),
+        ...(await scriptNotes(subjects, all)),
         ...reportJson(report, [...skipped, ...advice.advisories], errors),
         ...(undeclared.length > 0 && {
           undeclared: undeclared.map(({ kind, name }) => `${kind} ${name}`),
@@ -115,7 +121,7 @@ export const definitions = [
       const applied = await applyState(state, transactions, {
         async authorize(plan) {
           await authorizeChanges(call.user, call.body, plan.changes, transactions.services);
-          report = await effectsOf({ ...plan, isEdit }, services);
+          report = await effectsOf({ ...plan, isEdit }, services, (id) => hasUser(id, services));
           if (!plan.changes.some(({ kind }) => kind === "alertmanager")) return;
           const { rememberCurrentRoutes } = await import("#routes/editor/stored-secrets.ts");
           await rememberCurrentRoutes(state.team, services);
@@ -143,6 +149,7 @@ export const definitions = [
         changes: changes.map(plannedChange),
         warnings: [...warnings, ...advice.warnings],
         ...(notes.length > 0 && { notes }),
+        ...(await scriptNotes(subjects, services)),
         ...reportJson(report, [...skipped, ...advice.advisories], errors),
       };
     },
@@ -217,6 +224,16 @@ async function subjectsOf(definitions: readonly Definition[], services: Uses): P
     services.transactions.services,
   );
   return { tasks, handlers, definitions };
+}
+
+/** They are not among the warnings, on which older clients would fail `-strict`. */
+async function scriptNotes({ tasks }: Subjects, { clock, language }: Uses) {
+  const notes: string[] = [];
+  await new TimeSlice(clock).each(tasks, (task) => {
+    for (const { line, message } of sharedIdsOfTask(task, language))
+      notes.push(`task ${task.id}, line ${line}: ${message}`);
+  });
+  return notes.length > 0 ? { "script-notes": notes } : {};
 }
 
 const NO_ADVICE: TaskAdvice = { warnings: [], advisories: [] };

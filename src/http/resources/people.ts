@@ -1,7 +1,8 @@
 /** `/people`: the people who can be on call, and their contact methods. An extension. */
 
 import type { ContactMethod, Person, PersonChange } from "#api/oncall.ts";
-import { authorOf } from "#auth/author.ts";
+import { effectsOnPeople } from "#apply/effects/people.ts";
+import { authorOf, hasUser } from "#auth/author.ts";
 import type { Principal } from "#auth/permissions.ts";
 import type { EditResult } from "#lib/edits.ts";
 import { encodeJson } from "#lib/formats/json.ts";
@@ -58,7 +59,10 @@ export const people = [
     },
     bodyOf("person"),
   ),
-  route("DELETE /people/:id", async ({ params }, { oncall }) => {
+  route("DELETE /people/:id", async ({ params, warn }, services) => {
+    const { clock, oncall } = services;
+    const deps = { clock, oncall, hasUser: (id: string) => hasUser(id, services) };
+    warn(...effectsOnPeople([{ kind: "person", key: params.id, after: undefined }], deps));
     unwrapEdit(await oncall.deletePerson(params.id));
   }),
 ];

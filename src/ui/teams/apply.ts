@@ -5,14 +5,14 @@ import type { Task, TaskBody } from "#api/tasks.ts";
 import { ApiError, call, warn } from "../api/api.ts";
 
 async function apply(body: DesiredState): Promise<void> {
-  const { changes, warnings } = await call("POST /definitions/apply", { body });
+  const { changes, effects = [], warnings } = await call("POST /definitions/apply", { body });
   const undone = changes
     .filter(({ change }) => change !== "create")
     .map(
       ({ kind, name }) =>
         `${kind} ${name} belongs to team ${body.team}, whose next apply undoes this change`,
     );
-  warn([...undone, ...warnings].join("; "));
+  warn([...undone, ...warnings, ...effects].join("; "));
 }
 
 export function saveForTeam(team: string, kind: string, body: object): Promise<void> {

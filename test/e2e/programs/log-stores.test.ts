@@ -125,7 +125,10 @@ describe.skipIf(missingProgram("loki") !== undefined)("on a real Loki", () => {
       group,
     );
     const rules = ruleFile({ NoJson: 'sum by (a) (rate({app="sso"} | json [9m])) > 0' }, group);
-    expect(await server.run(rules, "apply")).toMatchObject({ code: 0 });
+    expect(await server.run(rules, "apply", "-strict")).toMatchObject({
+      code: 0,
+      output: expect.stringContaining("fails on the current logs"),
+    });
     const healthAlerts = async () => {
       const { events = [] } = await server.get("/kapacitor/v1/alerts/topics/kapacitor/events");
       return events.map(({ state }) => state.message).join("\n");

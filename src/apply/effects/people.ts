@@ -1,0 +1,54 @@
+/** The effects of a plan on people: who is on call now, and what a deleted person leaves behind. */
+
+import type { Change } from "#definitions/plan.ts";
+import type { Clock } from "#lib/clock.ts";
+import { pluralize } from "#lib/formats/readable.ts";
+import type { OncallService } from "#oncall/oncall-service.ts";
+import { dutyAt } from "#oncall/schedule.ts";
+
+export interface PeopleDeps {
+  readonly oncall: OncallService;
+  readonly clock: Clock;
+  hasUser(person: string): boolean;
+}
+
+export function effectsOnPeople(
+  changes: readonly Pick<Change, "after" | "key" | "kind">[],
+  { oncall, clock, hasUser }: PeopleDeps,
+): readonly string[] {
+  const edits = (wanted: Change["kind"]) =>
+    new Map(
+      changes.filter(({ kind }) => kind === wanted).map(({ key, after }) => [key, after?.body]),
+    );
+  const [people, rotas] = [edits("person"), edits("rota")];
+  if (people.size + rotas.size === 0) return [];
+  const atMs = oncall.directory.now(clock.now().ms);
+  const planned = oncall.planned({ people, rotas }, atMs);
+  const kept = oncall.rotas().flatMap(({ id }) => (planned.rota(id).length > 0 ? id : []));
+  const handoffs = kept.flatMap((id) => {
+    const [before, after] = [oncall.directory, planned].map(
+      (records) => dutyAt(records, id, atMs).line[0] ?? "nobody",
+    );
+    return before === after
+      ? []
+      : `rota ${id}: this change puts ${after} on call now, instead of ${before}`;
+  });
+  const leftovers = [...people]
+    .filter(([, body]) => body === undefined)
+    .flatMap(([id]) => {
+      const swaps = kept
+        .flatMap((rota) => planned.swaps(rota))
+        .filter(({ who, until }) => who === id && until > atMs);
+      return [
+        ...(hasUser(id)
+          ? [`the deleted person ${id} still has a user who can sign in; see kapacitor help user`]
+          : []),
+        ...(swaps.length > 0
+          ? [
+              `the deleted person ${id} still has ${pluralize(swaps.length, "swap")}; see kapacitor oncall swaps`,
+            ]
+          : []),
+      ];
+    });
+  return [...handoffs, ...leftovers];
+}
