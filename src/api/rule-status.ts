@@ -2,7 +2,7 @@
 
 import type { Static } from "@sinclair/typebox";
 import { type Endpoints, query } from "./endpoint.ts";
-import { integer, number, oneOf, string, time } from "./scalars.ts";
+import { boolean, integer, number, oneOf, string, time } from "./scalars.ts";
 import { Level, list, map, named, object, optional } from "./schema.ts";
 
 const series = {
@@ -64,8 +64,12 @@ export const endpoints = {
     access: "read",
     summary:
       "Lists up to 1000 alerts of the cluster whose condition is true, but whose `for` delay has not passed. `due` is when one fires.",
-    query: query({ filter: string("A filter of the Alerts page, such as host=~web.* critical.") }),
+    query: query({
+      matcher: list(string(), "Only alerts that match all of these silence matchers."),
+      filter: string("A filter of the Alerts page, such as host=~web.* critical."),
+    }),
     response: object({
+      matched: optional(boolean("True if the `matcher` parameter was applied.")),
       total: integer("The number of pending alerts, regardless of the filter."),
       pending: list(PendingAlert),
     }),

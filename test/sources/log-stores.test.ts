@@ -4,6 +4,7 @@ import { afterAll, describe, expect, test } from "bun:test";
 import { loadConfig } from "#config/load.ts";
 import { makeTickEnvironment } from "#engine/tick-environment.ts";
 import { VirtualClock } from "#lib/clock.ts";
+import { tryLogQueries } from "#rules/lint/log-trials.ts";
 import { ruleSettingsOf } from "#rules/prometheus/rule-settings.ts";
 import { ruleTasksOf } from "#rules/prometheus/rule-tasks.ts";
 import { PrometheusMock } from "#scripts/lab/prometheus-mock.ts";
@@ -132,6 +133,21 @@ describe("with a store that responds like the real ones", () => {
     const missing = "missing `| stats ...` pipe";
     expect(errors).toEqual([missing, undefined, undefined, missing]);
   });
+
+  test.each([
+    ["parse error : stage", 400, 1, 0],
+    ["pipeline error", 400, 0, 1],
+    ["too busy", 503, 0, 0],
+  ])(
+    "%s with status %i on current logs gives %i warnings and %i advisories",
+    async (text, status, ...counts) => {
+      store.answer = () => new Response(text, { status });
+      const script = "batch|queryProm('a').cluster('store').every(1m)";
+      const tasks = [{ id: "a", script, status: "enabled", vars: {} }];
+      const found = await tryLogQueries(tasks, { clock, environment, store: open("loki") });
+      expect([found.warnings.length, found.advisories.length]).toEqual(counts);
+    },
+  );
 
   test("a faulty rule is no outage of a Loki whose tenants only the rules name", async () => {
     store.answer = ({ headers, params }) => {

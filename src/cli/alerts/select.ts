@@ -14,6 +14,7 @@ export const SELECTOR_ARGS = { alert: positional("ALERT", "topics") };
 const USAGE = "Must provide an alert's name or label matchers, such as ShopDown or instance=db1.";
 const LISTED_MAX = 10;
 
+type Labelled = Pick<ListedEvent, "id" | "rule" | "tags" | "topic">;
 type AlertId = { readonly topic: string; readonly event: string };
 
 /** The released form has two IDs, which can be patterns. The server resolves them. */
@@ -39,15 +40,33 @@ export async function selectOne(
   isPast = false,
 ): Promise<AlertId> {
   const selection = await select(words, "OK", context);
-  if ("named" in selection) return selection.named;
+  if ("named" in selection) {
+    // A name and a matcher look like two IDs, if no such alert has fired yet.
+    const [only, other] = await findPending(words, context);
+    const isPending =
+      only && !other && (await topicsMatching(context.api, selection.named.topic)).length === 0;
+    return isPending ? { topic: only.topic, event: only.id } : selection.named;
+  }
   const firing = selection.found.filter(({ level }) => level !== "OK");
-  const found = isPast || firing.length === 0 ? selection.found : firing;
+  const known = isPast || firing.length === 0 ? selection.found : firing;
+  const found = known.length > 0 ? known : await findPending(words, context);
   const [first] = found;
   if (first === undefined) throw noMatch("firing or recently resolved", words);
   if (found.length === 1) return { topic: first.topic, event: first.id };
   const choices = choicesOf(found).slice(0, LISTED_MAX).map(escapeCell);
   const headline = `${found.length} alerts match ${textOf(words)}; add matchers to select one, such as:`;
   throw new Error([headline, ...choices].join("\n  "));
+}
+
+async function findPending(
+  words: readonly string[],
+  { api }: CommandContext,
+): Promise<readonly Labelled[]> {
+  const matcher = matchersOf(words);
+  const response =
+    matcher &&
+    (await api.find("GET /alerts/pending", { query: { matcher } }).catch(() => undefined));
+  return response?.matched ? response.pending.map((one) => ({ ...one, rule: one.task })) : [];
 }
 
 /** Returns the matchers that a name and labels stand for, or `undefined` for other words. */
@@ -104,7 +123,7 @@ async function select(
 }
 
 /** For each alert, the matchers that tell it from the others. */
-function choicesOf(alerts: readonly ListedEvent[]): readonly string[] {
+function choicesOf(alerts: readonly Labelled[]): readonly string[] {
   const labels = alerts.map(({ rule = "", tags }) =>
     Object.entries({ alertname: rule, ...tags }).map(([name, value]) => equality(name, value)),
   );

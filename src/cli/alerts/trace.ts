@@ -14,6 +14,7 @@ type Step = Trace["evaluations"][number]["steps"][number];
 export function traceLines(
   { evaluations, overruled = [], pending }: Trace,
   timeZone: CommandContext["environment"]["timeZone"],
+  columns?: number,
 ): readonly string[] {
   const local = (time: string | undefined): string =>
     time === undefined ? "" : formatLocalTime(time, timeZone, true);
@@ -55,6 +56,7 @@ export function traceLines(
         reason,
       ]),
     ],
+    columns,
   );
 }
 

@@ -28,6 +28,7 @@ import { PERIOD_ARGS } from "../arguments/time-flag.ts";
 import type { Command, CommandContext } from "../command.ts";
 import { command, verb } from "../command.ts";
 import { UsageError } from "../errors.ts";
+import { escapeCell } from "../output/escape-controls.ts";
 import { formatLocalTime, report } from "../output/output.ts";
 import { pendingText } from "../output/rule-status.ts";
 import { tableLines } from "../output/table.ts";
@@ -238,8 +239,12 @@ async function showTrace(args: Parsed, context: CommandContext): Promise<void> {
   const { traceLines } = await import("../alerts/trace.ts");
   // Standard error keeps the table as programs read it.
   if (response.explanation && context.output !== "json")
-    context.environment.err(`${response.explanation}\n\n`);
-  report(context, response, traceLines(response, context.environment.timeZone));
+    context.environment.err(`${escapeCell(response.explanation)}\n\n`);
+  report(
+    context,
+    response,
+    traceLines(response, context.environment.timeZone, context.environment.columns),
+  );
 }
 
 async function showQueue(args: Parsed, context: CommandContext): Promise<void> {

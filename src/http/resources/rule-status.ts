@@ -1,13 +1,16 @@
 /** `/rule-status` and `/alerts/pending`: what rules make of their series. Extensions. */
 
 import { matchingPending, pendingAlerts, seriesJson } from "#incidents/list/pending-alerts.ts";
+import { matchersOf } from "#incidents/list/select-alerts.ts";
 import { formatTime } from "#lib/time.ts";
 import { sharedIdsOfTask } from "#rules/lint/shared-ids.ts";
+import { coverageOf } from "#silences/silence.ts";
 import { badRequest } from "../errors.ts";
 import { STATUS_EXAMPLES_MAX, TASK_RUNS_MAX } from "../limits.ts";
 import { scriptFor, varsFor } from "../middleware/redact.ts";
 import { routesUsing } from "../route.ts";
 import type { Services } from "../services.ts";
+import { levelOf } from "./topics.ts";
 
 const route = routesUsing<Services<"tasks">>();
 
@@ -49,6 +52,10 @@ export const ruleStatus = [
   }),
   route("GET /alerts/pending", async ({ query }, services) => {
     const { total, pending } = await pendingAlerts(services);
-    return { total, pending: matchingPending(pending, query.filter ?? "") };
+    const filtered = matchingPending(pending, query.filter ?? "");
+    if (!query.matcher?.length) return { total, pending: filtered };
+    const covers = coverageOf({ matchers: matchersOf(query.matcher) });
+    const matching = filtered.filter((one) => covers({ ...one, level: levelOf(one.level) }));
+    return { total, pending: matching, matched: true };
   }),
 ];

@@ -22,6 +22,7 @@ import { editLink } from "../handlers/edit-link.ts";
 import { InhibitedBy } from "../routes/inhibited-by.tsx";
 import { useRouting } from "../routes/recipients.tsx";
 import { Chart } from "./chart.tsx";
+import { Explanation } from "./explanation.tsx";
 import type { EventData } from "./load-event.ts";
 import { NextSteps } from "./next-steps.tsx";
 import { Note } from "./note.tsx";
@@ -60,12 +61,15 @@ export function IncidentPage({ route }: { route: Route }) {
   const now = polled.at;
   const alert =
     selected?.alert ?? whole?.alerts.find((one) => one.topic === topic && one.id === id);
+  const explained = group.all.find((one) => one.id === id) ?? group.all[0];
   const task = alert?.task || (past?.task ?? "");
   return (
     <>
       <StaleWarning polled={polled} />
       <div class="event-body">
-        <Summary {...{ subject, task, now }} />
+        <Summary {...{ subject, task, now }}>
+          {explained && <Explanation alert={explained} isNamed={!selected} />}
+        </Summary>
         <Chart {...{ subject, alert, task, now }} />
         <div>
           <Response

@@ -1,5 +1,6 @@
 /** The summary sections of the incident page. */
 
+import type { RenderableProps } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { shellWord } from "#lib/formats/shell-word.ts";
 import { formatCount, formatDuration } from "../components/format.ts";
@@ -20,7 +21,12 @@ const TITLE_MAX = 160;
 
 type Alert = EventData["alert"];
 
-export function Summary({ subject, task, now }: { subject: Subject; task: string; now: number }) {
+export function Summary({
+  subject,
+  task,
+  now,
+  children,
+}: RenderableProps<{ subject: Subject; task: string; now: number }>) {
   const { description, labels, links } = subject;
   const title = escapeHidden(subject.title);
   useEffect(() => setTitle(title), [title]);
@@ -49,6 +55,7 @@ export function Summary({ subject, task, now }: { subject: Subject; task: string
           </a>
         )}
       </p>
+      {children}
     </div>
   );
 }

@@ -62,6 +62,7 @@ describe("the status of a rule", () => {
     expect(shown).toMatch(/without data +system:host=blank .* no data for "load1"/);
     expect(cli("alert", "list", "-all")).toMatch(/PENDING .* system:host=rising .*load1=9\.5/);
     expect(cli("alert", "list")).not.toContain("rising");
+    expect(cli("alert", "trace", "host=rising")).toContain("becomes CRITICAL at");
     expect(cli("alert", "trace", "load", "system:host=rising")).toMatch(
       /OK→CRITICAL +pending +becomes CRITICAL at/,
     );

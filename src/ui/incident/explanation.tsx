@@ -1,0 +1,22 @@
+/** The server's sentence on who was notified of an alert, and why somebody was not. */
+
+import { useEffect } from "preact/hooks";
+import type { Alert } from "../alerts/alert.ts";
+import { call } from "../api/api.ts";
+import { usePolled } from "../api/polled.ts";
+import { escapeHidden } from "../components/name.tsx";
+
+/** A trace asks all rules for pending alerts, so it is mainly loaded when something has changed. */
+const EVERY_MS = 30_000;
+
+export function Explanation({ alert, isNamed }: { alert: Alert; isNamed: boolean }) {
+  const { topic, id: event, key, level, notifications, title } = alert;
+  const load = (signal: AbortSignal) =>
+    call("GET /alerts/topics/:topic/events/:event/trace", { params: { topic, event }, signal });
+  const { data, refresh } = usePolled(`trace ${key}`, load, EVERY_MS);
+  const states = notifications.recipients.map(({ state }) => state).join();
+  useEffect(refresh, [level, states, notifications.state, notifications.assignee?.name]);
+  if (!data?.explanation) return null;
+  const text = isNamed ? `${title}: ${data.explanation}` : data.explanation;
+  return <p class="route-notice">{escapeHidden(text)}</p>;
+}
