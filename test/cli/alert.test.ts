@@ -141,6 +141,8 @@ describe("alert", () => {
         "01 Jan 70 00:17:40.000 UTC CRITICAL→OK          not sent                               no route or handler takes this topic",
         "01 Jan 70 00:16:40.000 UTC OK→CRITICAL ok_only  not matched 13 Sep 20 12:26:40.000 UTC the match expression is false",
         "01 Jan 70 00:16:40.000 UTC OK→CRITICAL slack    failed      13 Sep 20 12:26:40.000 UTC bad request",
+        "slack was not notified, because the request failed (bad request).",
+        "",
         "0",
       ].join("\n"),
     );

@@ -113,7 +113,7 @@ describe.skipIf(missing !== undefined)(`pages of the server ${missing ?? ""}`, (
     await page.getByText("No recordings yet.").waitFor();
     await page.getByRole("button", { name: "New recording" }).click();
     await page.getByRole("radio", { name: "1 min" }).check();
-    await page.getByText("kapacitor record stream -task logs -duration 1m").waitFor();
+    await page.getByText("kapacitor record stream -task logs -for 1m").waitFor();
     expect(await accessibilityViolations(page)).toEqual([]);
     await page.getByRole("button", { name: "Start recording" }).click();
     const [recordings, replays] = [0, 1].map((i) => page.locator(".recordings").nth(i));
