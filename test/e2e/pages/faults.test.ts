@@ -206,7 +206,7 @@ describe.skipIf(missing !== undefined)(`the UI under faults ${missing ?? ""}`, (
     await signIn();
     await page.getByRole("heading", { name: "night2 is CRITICAL" }).waitFor();
     await page.getByRole("button", { name: "Silence" }).click();
-    expect(await page.locator(".silence .go code").textContent()).toContain("-author ann");
+    expect(await page.locator(".silence .go code").textContent()).toContain("-user ann");
     await page.close();
   });
 });
