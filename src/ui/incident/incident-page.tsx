@@ -81,7 +81,7 @@ export function IncidentPage({ route }: { route: Route }) {
           ) : (
             <NextSteps answers={group.all.map((one) => one.notifications)} now={now} />
           )}
-          {incident && incident.size > 1 && (
+          {incident && (whole || incident.size > 1) && (
             <Alerts {...{ incident, now }} wholeLink={selected && linkTo("incident", query)} />
           )}
         </div>
