@@ -130,7 +130,7 @@ export interface Sent {
   /** Names the incident's message in a chat, in a form that only the sender understands. */
   readonly messageId?: string;
   /** For a person on call. Reminders and the recovery keep it. */
-  readonly turn?: SentTurn | undefined;
+  readonly page?: SentPage | undefined;
 }
 
 /** When a contact method first accepted a page in its furthest stage, by the wall clock. */
@@ -141,7 +141,7 @@ export interface FirstPage {
 }
 
 /** The facts from which any member can continue an escalation. */
-export interface SentTurn extends FirstPage {
+export interface SentPage extends FirstPage {
   /** When the end of an acknowledgement began the page's round, or 0. */
   readonly roundMs: number;
   /** The method's progress in the whole incident, if it differs. See `escalation/ongoing.ts`. */

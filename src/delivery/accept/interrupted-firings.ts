@@ -12,7 +12,7 @@ import { due } from "../decision/due.ts";
 import { RecordSituation } from "../decision/situation.ts";
 import { lineOf } from "../escalation/timers.ts";
 import type { LogRecord } from "../log/record.ts";
-import type { GroupTarget } from "../routes/group-plan.ts";
+import type { GroupTarget } from "../routes/planned-alerts.ts";
 import { causedMs, type LateFiring } from "./late-firings.ts";
 
 const isFromData = ({ caughtUpFor, fieldTypes, recoverable }: RaisedEvent): boolean =>

@@ -1,5 +1,6 @@
 /**
- * Decides what one handler has to send about one alert. No other code makes this decision.
+ * Decides what one handler has to send about one alert. The integrations of a route send whole
+ * groups instead, which `../routes/group-plan.ts` decides.
  *
  * The function is pure. The selector calls it when an event arrives, the reconciler when an input
  * changes, and the dispatcher once more immediately before a request leaves.
@@ -7,6 +8,7 @@
 
 import { type Level, OK } from "#alert/level.ts";
 import { MINUTE_MS } from "#lib/time-units.ts";
+import { type PagerAction, pagerAction } from "./pager-incident.ts";
 
 const NEVER = Number.POSITIVE_INFINITY;
 
@@ -53,7 +55,7 @@ export interface Situation {
   readonly isGroupStale: boolean;
   /** The receiver keeps incidents, and does not know of the acknowledgement yet. */
   readonly hasAckToForward: boolean;
-  /** When an acknowledgement ends or has ended that the receiver still has. */
+  /** When the acknowledgement that was forwarded to the receiver ends, or has ended. */
   readonly reopenAtMs: number;
 
   /**
@@ -65,7 +67,7 @@ export interface Situation {
   readonly isBackForAssignee: boolean;
   /** When the first notification is due. It is never for a person who is not on call. */
   readonly escalateAtMs: number;
-  /** When it is this handler's turn to notify the person whom the alert was reassigned to. */
+  /** When this handler notifies the person whom the alert was reassigned to. */
   readonly reassignAtMs: number;
   /** When time alone can next change an input, such as at a handoff or an acknowledgement's end. */
   readonly changesAtMs: number;
@@ -121,14 +123,23 @@ export function due(s: Situation): Decision {
   const news = s.escalates ? escalationDue(s) : eventDue(s);
   if (news.action === "send") return news;
   const isOpen = s.level !== OK && s.sent !== OK;
+  const atPager = isOpen ? pagerActionOf(s) : "none";
   // Forwarded acknowledgements and refreshes page nobody, so they are never muted.
-  if (isOpen && s.hasAckToForward && s.isAcknowledged) return send("acknowledgement");
+  if (atPager === "acknowledge") return send("acknowledgement");
   if (s.pending !== "no") return news;
   // Correcting a group must not page about an alert that is acknowledged, or not due yet.
   const isHeld = s.escalates && (s.isAcknowledged || (s.level !== OK && s.sent === OK));
   if (!isHeld && s.isGroupStale && s.matches) return unlessMuted(s, "group");
   if (!isOpen || s.sent !== s.level) return news;
-  return s.reopenAtMs <= s.nowMs ? unlessMuted(s, "reopen") : refreshDue(s, news);
+  return atPager === "reopen" ? unlessMuted(s, "reopen") : refreshDue(s, news);
+}
+
+function pagerActionOf(s: Situation): PagerAction {
+  return pagerAction({
+    hasUnsentAck: s.hasAckToForward,
+    isFullyAcknowledged: s.isAcknowledged,
+    hasEndedAck: s.reopenAtMs <= s.nowMs,
+  });
 }
 
 /** A former receiver gets a recovery for each alert that it may show, whatever its level. */
@@ -153,8 +164,11 @@ function eventDue(s: Situation): Decision {
 /**
  * Handlers with escalation send an alert's state, for as long as nobody has acknowledged it. A
  * person gets it only while the escalation reaches them, whatever they were sent earlier.
+ *
+ * This decides the rule "Stay quiet" of docs/on-call.md: each `send` is one reason for a page.
  */
 function escalationDue(s: Situation): Decision {
+  // Rule "Finish": only those who were paged get the recovery.
   if (s.level === OK) {
     // Hosts that share an alert ID are one alert, so only the first of their recoveries is sent.
     return s.sent !== OK || s.isUnsure ? unlessMuted(s, "recovery") : nothing("never-notified");
@@ -183,7 +197,7 @@ function escalationDue(s: Situation): Decision {
   return unlessMuted(s, isWorse ? "worse" : isNotified ? "repeat" : "escalation");
 }
 
-/** How the alerts of a route's group that are not muted differ from its last message. */
+/** How a route's group differs from its last message. Muted alerts do not count. */
 export interface GroupSituation {
   /** The last notification had a firing alert, or may have had one. */
   readonly hadFiring: boolean;

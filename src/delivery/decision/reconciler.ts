@@ -130,7 +130,7 @@ export class Reconciler {
       this.retries.recordSuccess(record);
       if (record.knownProgress) Object.assign(record.progress, { idleRounds: 0, notBefore: 0 });
       // The page may have been delivered earlier than this member has planned.
-      if (record.sent?.turn) for (const other of lineOf(this.#context, record)) this.wake(other);
+      if (record.sent?.page) for (const other of lineOf(this.#context, record)) this.wake(other);
     }
     this.#wakeUnlessIdle(record);
   }
@@ -170,7 +170,7 @@ export class Reconciler {
       records.save(record, "now");
       this.retries.recordFailure(record, end === "refused");
       Object.assign(record.progress, { idleRounds: 0, notBefore: 0 });
-      // A contact method that fails passes its turn on.
+      // When a contact method fails, the next one becomes due.
       for (const other of lineOf(this.#context, record)) this.wake(other);
     }
     this.#wakeUnlessIdle(record);

@@ -16,7 +16,7 @@ import { type Outcome, SENT } from "#alert/outcome.ts";
 import type { EventPosition } from "#alert/ports.ts";
 import { ANOTHER_OWNER, SENT_ELSEWHERE } from "#alert/trace-reasons.ts";
 import { addDuration, type Time } from "#lib/time.ts";
-import type { ReceiverRate, SendResult, Sent, SentTurn } from "#ownership/contract.ts";
+import type { ReceiverRate, SendResult, Sent, SentPage } from "#ownership/contract.ts";
 import type { Deferrals } from "../accept/deferrals.ts";
 import type { DeliveryContext } from "../context.ts";
 import { type Decision, due, isPostponed } from "../decision/due.ts";
@@ -24,7 +24,7 @@ import { type Explanation, explain, explainEnd, stopped } from "../decision/expl
 import type { Reconciler } from "../decision/reconciler.ts";
 import { ackEndMs, EventSituation, RecordSituation } from "../decision/situation.ts";
 import type { Plan } from "../escalation/plan.ts";
-import { keptTurn } from "../escalation/round.ts";
+import { keptPage } from "../escalation/round.ts";
 import { formerOf } from "../former/former-receiver.ts";
 import type { FormerReceivers } from "../former/former-receivers.ts";
 import type { ActiveHandler } from "../handlers/active-handler.ts";
@@ -47,7 +47,7 @@ interface Request {
   readonly atMs: number;
   readonly groupLevel?: Level | undefined;
   readonly follows?: Time | undefined;
-  readonly turn?: SentTurn | undefined;
+  readonly page?: SentPage | undefined;
   /** The value of `LogRecord.sent` when the request began. */
   readonly before: Sent | undefined;
 }
@@ -221,8 +221,8 @@ export class Dispatcher {
     const { event, record } = send;
     const atMs = clock.now().ms;
     const follows = ownership.isAlone() ? undefined : followsOf(record, send.key, atMs);
-    const turn = send.plan?.turnAt?.(atMs) ?? keptTurn(this.#context, record);
-    send.request = { atMs, before: record.sent, follows, groupLevel, turn };
+    const page = send.plan?.sentPageAt?.(atMs) ?? keptPage(this.#context, record);
+    send.request = { atMs, before: record.sent, follows, groupLevel, page };
     if (isReminder(event)) return;
     // The event is in flight, so newer events can no longer replace it and need their own turn.
     if (record.pending === "deferred" && record.event === event) record.pending = "queued";
@@ -414,7 +414,7 @@ export class Dispatcher {
     // Another member may have sent something newer meanwhile.
     const isNewest = sent === undefined || sent === request?.before || !isLater(sent.key, key);
     if (!isReminder(event) && isNewest) {
-      const { atMs = 0, follows, groupLevel, turn } = request ?? {};
+      const { atMs = 0, follows, groupLevel, page } = request ?? {};
       const receiver = handler.receiverKey;
       const worst = record.worstWith(event.level);
       const { level, time } = position;
@@ -425,7 +425,7 @@ export class Dispatcher {
         groupLevel === undefined
           ? { key: lastKey, time, level, worst, atMs, receiver }
           : { key: lastKey, time, level, worst, atMs, receiver, groupLevel };
-      const paged = turn === undefined ? accepted : { ...accepted, turn };
+      const paged = page === undefined ? accepted : { ...accepted, page };
       const ordered = follows === undefined ? paged : { ...paged, follows };
       const messageId = level === OK ? undefined : mergeMessageIds(sent?.messageId, keptId);
       record.accept(messageId === undefined ? ordered : { ...ordered, messageId });

@@ -10,7 +10,7 @@ import type { Level } from "#alert/level.ts";
 import type { DeliveryContext } from "../context.ts";
 import type { ActiveHandler } from "../handlers/active-handler.ts";
 import type { LogRecord } from "../log/record.ts";
-import { isForLevel } from "./turns.ts";
+import { isForLevel } from "./planned-pages.ts";
 
 /** Returns the handler's delay if the incident outlasted it, or else 0. */
 export function headStartMs(
@@ -69,13 +69,13 @@ export function firstDelayMs({ escalation }: ActiveHandler, level: Level, nowMs:
   return escalation.afterMs() + (steps === undefined ? 0 : firstMethodMs(steps, level));
 }
 
-/** As in `turns.ts`, a contact method for other levels passes its turn on. */
+/** If a contact method is for other levels, the next one is due in its place. */
 function firstMethodMs(steps: readonly EscalationStep[], level: Level): number {
   let delayMs = 0;
   for (const { methods } of steps) {
     const first = methods.findIndex((method) => isForLevel(method, level));
-    const turns = first < 0 ? methods : methods.slice(0, first + 1);
-    if (turns.length > 0) delayMs += Math.min(...turns.map(({ afterMs }) => afterMs));
+    const tried = first < 0 ? methods : methods.slice(0, first + 1);
+    if (tried.length > 0) delayMs += Math.min(...tried.map(({ afterMs }) => afterMs));
     if (first >= 0) return delayMs;
   }
   return Number.POSITIVE_INFINITY;

@@ -2,7 +2,7 @@
  * Finds how far an *ongoing* incident has escalated. Such an incident outlasts its alerts: it is a
  * route's group whose hosts change, or an event with `.noRecoveries()` that keeps recurring.
  *
- * Each page stores its method's progress in the incident (`SentTurn.ongoing`), and the page of the
+ * Each page stores its method's progress in the incident (`SentPage.ongoing`), and the page of the
  * next alert copies it. The progress therefore needs no record of its own.
  */
 
@@ -169,7 +169,7 @@ function storedSince(
 ): FirstPage | undefined {
   const recent = (page: FirstPage | undefined) =>
     page && page.firstMs >= sinceMs ? page : undefined;
-  return furtherOf(order, recent(sent?.turn), recent(sent?.turn?.ongoing));
+  return furtherOf(order, recent(sent?.page), recent(sent?.page?.ongoing));
 }
 
 /** Returns the page of the later stage, or else the earlier page. */

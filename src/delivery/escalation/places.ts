@@ -10,7 +10,7 @@ import { stageIndexOf } from "./stage-ids.ts";
 /** Returns the ID of the stage for which a page would be sent now. */
 export function stageDue(context: PlanContext, record: LogRecord): number | undefined {
   const { handler } = record.log;
-  return handler && planOf(context, record, handler).turnAt?.(context.clock.now().ms).stage;
+  return handler && planOf(context, record, handler).sentPageAt?.(context.clock.now().ms).stage;
 }
 
 /** Returns the people ahead of the record's contact method who were tried in this round. */

@@ -1,15 +1,22 @@
 /**
  * Computes when a handler notifies of an unacknowledged alert. For a person on call, it collects
  * the pages of the current round (`round.ts`) and of the ongoing incident (`ongoing.ts`), and asks
- * `turnsDue` about each. The earlier answer wins.
+ * `planPages` about each. The earlier answer wins.
  */
 
 import type { EscalationOrder, OnCallPosition } from "#alert/escalation-policy.ts";
-import type { FirstPage, SentTurn } from "#ownership/contract.ts";
+import type { FirstPage, SentPage } from "#ownership/contract.ts";
 import type { ActiveHandler } from "../handlers/active-handler.ts";
 import { RECONCILE_TICK_MS, UNDELIVERED_RETRY_MS } from "../limits.ts";
 import { AT_ONCE, type LogRecord } from "../log/record.ts";
 import { ongoingOf } from "./ongoing.ts";
+import {
+  type EscalationFacts,
+  type MethodFacts,
+  type PlannedPage,
+  type PlannedPages,
+  planPages,
+} from "./planned-pages.ts";
 import {
   isUndelivered,
   type PlanContext,
@@ -19,13 +26,6 @@ import {
   unlessFuture,
 } from "./round.ts";
 import { stageIndexOf } from "./stage-ids.ts";
-import {
-  type EscalationFacts,
-  type MethodFacts,
-  type Turn,
-  type Turns,
-  turnsDue,
-} from "./turns.ts";
 
 const NEVER = Number.POSITIVE_INFINITY;
 
@@ -39,12 +39,12 @@ export interface Plan {
   readonly changesAtMs: number;
   /** When the escalation order can next change. */
   readonly handoffAtMs: number;
-  /** The person's next unsent turn. */
-  readonly next?: Turn | undefined;
+  /** The person's next unsent page. */
+  readonly next?: PlannedPage | undefined;
   /** The stage of the next page, if a group's timers must not delay it. */
   readonly urgentStage?: number | undefined;
   /** Returns what a person's page stores if it is sent at `atMs`. */
-  turnAt?(atMs: number): SentTurn;
+  sentPageAt?(atMs: number): SentPage;
 }
 
 export function planOf(context: PlanContext, record: LogRecord, handler: ActiveHandler): Plan {
@@ -62,9 +62,9 @@ export function planOf(context: PlanContext, record: LogRecord, handler: ActiveH
   };
 }
 
-/** True if the turn follows a page or a failure, so that a group's timers must not delay it. */
-export function isEscalated(turn: Turn | undefined): boolean {
-  return turn?.reason === "unanswered" || turn?.reason === "unreachable";
+/** True if the page is a later step of the escalation. A group's timers must not delay those. */
+export function isEscalated(planned: PlannedPage | undefined): boolean {
+  return planned?.reason === "unanswered" || planned?.reason === "unreachable";
 }
 
 /** Returns when the record's escalation begins. */
@@ -90,7 +90,7 @@ function onCallPlan(
   const incident = ongoing
     ? progressOf(context, record, round, (one) => ongoing.pages.get(one))
     : own;
-  const next = earliestOf([...own.turns, ...incident.turns].filter(({ isSent }) => !isSent));
+  const next = earliestOf([...own.pages, ...incident.pages].filter(({ isSent }) => !isSent));
   const isAssignee = isAssigneeFirst(context, record, position);
   const hasPage = record.isNotified && own.page !== undefined;
   const reassignment = reassignmentOf(context, record, position);
@@ -98,7 +98,7 @@ function onCallPlan(
   // The incident's progress does not shorten a new alert's `after`.
   const joinsAtMs = Math.max(round.startMs, ongoing?.isEnding ? 0 : (next?.atMs ?? NEVER));
   const ownAtMs = firstDueMs(context, record, own);
-  // A page that repeats an earlier one, or that prevents a false recovery, is no new turn.
+  // The person has had this step before, so the page can wait for the group's timers.
   const isResent = !hasPage && (own.page !== undefined || ongoing?.isEnding === true);
   const mayJoin = !hasPage && ownAtMs !== NEVER;
   return {
@@ -117,16 +117,16 @@ function onCallPlan(
     handoffAtMs: order.untilMs,
     next,
     urgentStage: isEscalated(next) && !isResent ? next?.stageId : undefined,
-    turnAt(atMs) {
-      const isInTurn = !isAssignee && context.acks.of(record.topic, record.id) === undefined;
-      const shared = pageAfter(incident, order, atMs, isInTurn);
+    sentPageAt(atMs) {
+      const isOfStep = !isAssignee && context.acks.of(record.topic, record.id) === undefined;
+      const shared = pageAfter(incident, order, atMs, isOfStep);
       // A page that only the incident has made due does not advance the alert's own escalation.
       const isAhead = ownAtMs > atMs && joinsAtMs <= atMs;
-      const page = pageAfter(own, order, atMs, isInTurn && !isAhead);
+      const page = pageAfter(own, order, atMs, isOfStep && !isAhead);
       const isSame = shared.firstMs === page.firstMs && shared.stage === page.stage;
       // A handoff follows from the schedule, which an edit can change, and so is not stored.
-      const turn = { ...page, roundMs: roundMs > order.sinceMs ? roundMs : 0 };
-      return isSame ? turn : { ...turn, ongoing: shared };
+      const sent = { ...page, roundMs: roundMs > order.sinceMs ? roundMs : 0 };
+      return isSame ? sent : { ...sent, ongoing: shared };
     },
   };
 }
@@ -138,8 +138,8 @@ interface Round {
   readonly startMs: number;
 }
 
-/** The turns of one contact method, and its furthest page. */
-interface Progress extends Turns {
+/** The planned pages of one contact method, and the furthest one that it has delivered. */
+interface Progress extends PlannedPages {
   readonly page: FirstPage | undefined;
 }
 
@@ -150,11 +150,11 @@ function progressOf(
   pageAt: (record: LogRecord) => FirstPage | undefined,
 ): Progress {
   const { order, records, startMs } = round;
-  if (startMs === NEVER) return { turns: [], changesAtMs: NEVER, page: pageAt(own) };
+  if (startMs === NEVER) return { pages: [], changesAtMs: NEVER, page: pageAt(own) };
   const methods = new Map<string, MethodFacts>();
   for (const record of records)
     methods.set(record.log.id, factsOf(context, record, round, pageAt(record)));
-  const { changesAtMs, turns } = turnsDue({
+  const { changesAtMs, pages } = planPages({
     stages: order.stages,
     isCounted: order.isCounted,
     startMs,
@@ -164,7 +164,7 @@ function progressOf(
     deliveryMs: context.deliveryMs,
   });
   return {
-    turns: turns.filter(({ handler }) => handler === own.log.id),
+    pages: pages.filter(({ handler }) => handler === own.log.id),
     changesAtMs,
     page: pageAt(own),
   };
@@ -211,8 +211,8 @@ function reassignmentOf(
 }
 
 /** Returns when the round's first page is due, or the repetition of an undelivered one. */
-function firstDueMs(context: PlanContext, record: LogRecord, { page, turns }: Progress): number {
-  const atMs = earliestOf(turns)?.atMs ?? NEVER;
+function firstDueMs(context: PlanContext, record: LogRecord, { page, pages }: Progress): number {
+  const atMs = earliestOf(pages)?.atMs ?? NEVER;
   if (atMs === NEVER || page === undefined || !isUndelivered(context, record)) return atMs;
   return retryAtMs(record, Math.min(atMs, page.firstMs));
 }
@@ -224,24 +224,26 @@ function retryAtMs({ log, sent }: LogRecord, firstMs: number): number {
   return sentAtMs + Math.min(delayMs, log.handler?.escalation?.repeatMs ?? NEVER);
 }
 
-/** One page serves all turns that are due. Any other page, such as a reminder, changes nothing. */
+/** Returns the method's progress after a page at `atMs`. The page covers every stage that is due. */
 function pageAfter(
-  { page, turns }: Progress,
+  { page, pages }: Progress,
   { isCounted }: EscalationOrder,
   atMs: number,
-  isInTurn: boolean,
+  isOfStep: boolean,
 ): FirstPage {
-  const due = isInTurn ? turns.findLast((turn) => !turn.isSent && turn.atMs <= atMs) : undefined;
+  const due = isOfStep
+    ? pages.findLast((planned) => !planned.isSent && planned.atMs <= atMs)
+    : undefined;
   // The first page can be ahead of this plan, for example if it was due on another member.
-  const turn = due ?? (isInTurn && page === undefined ? turns[0] : undefined);
-  if (turn === undefined) return { firstMs: page?.firstMs ?? atMs, stage: page?.stage };
+  const planned = due ?? (isOfStep && page === undefined ? pages[0] : undefined);
+  if (planned === undefined) return { firstMs: page?.firstMs ?? atMs, stage: page?.stage };
   // A step waits for the next tick, which must not add up over a long escalation.
   const isOnTime = due?.reason === "unanswered" && atMs - due.atMs < 2 * RECONCILE_TICK_MS;
-  return { firstMs: isOnTime ? due.atMs : atMs, stage: isCounted ? turn.stageId : undefined };
+  return { firstMs: isOnTime ? due.atMs : atMs, stage: isCounted ? planned.stageId : undefined };
 }
 
-function earliestOf(turns: readonly Turn[]): Turn | undefined {
-  return turns.length === 0 ? undefined : turns.reduce((a, b) => (b.atMs < a.atMs ? b : a));
+function earliestOf(pages: readonly PlannedPage[]): PlannedPage | undefined {
+  return pages.length === 0 ? undefined : pages.reduce((a, b) => (b.atMs < a.atMs ? b : a));
 }
 
 /** True if a rising level has ended the acknowledgement of the record's person. */

@@ -8,11 +8,11 @@
 import type { EscalationOrder, EscalationStep } from "#alert/escalation-policy.ts";
 import { isLater } from "#alert/incident.ts";
 import { OK } from "#alert/level.ts";
-import type { FirstPage, SentTurn } from "#ownership/contract.ts";
+import type { FirstPage, Sent, SentPage } from "#ownership/contract.ts";
 import type { DeliveryContext } from "../context.ts";
 import { CLOCK_SKEW_MS } from "../limits.ts";
 import type { LogRecord } from "../log/record.ts";
-import type { EscalationFacts } from "./turns.ts";
+import type { EscalationFacts } from "./planned-pages.ts";
 
 /** What a plan reads. A forecast has its own clock, acknowledgements and records. */
 export interface PlanContext
@@ -48,56 +48,71 @@ export function recordsIn(
 export function roundStartMs(
   context: PlanContext,
   record: LogRecord,
-  { sinceMs, steps }: EscalationOrder,
+  { sinceMs: handoffMs, steps }: EscalationOrder,
   records: readonly LogRecord[] = recordsIn(context, record, steps),
 ): number {
   const nowMs = context.clock.now().ms;
-  // Only the last acknowledgement is kept, so pages store the rounds that earlier ones have begun.
-  let knownMs = sinceMs;
-  for (const { sent } of records)
-    knownMs = Math.max(knownMs, unlessFuture(sent?.turn?.roundMs ?? 0, nowMs));
+  const knownMs = Math.max(handoffMs, storedRoundMs(records, nowMs));
   const lapsed = context.acks.lapsed(record.topic, record.id);
   if (lapsed === undefined) return knownMs;
+
+  // The person on call needs no page about an alert that they have just unacknowledged. The round
+  // continues instead, unless nobody is left to page.
   const { ack, atMs } = lapsed;
-  // The person on call knows of an alert that they have just unacknowledged, so the round
-  // continues if somebody is left to page.
-  if (ack.ended === "given back" && ack.who === steps[0]?.person) {
-    const isLast = ({ log }: LogRecord): boolean =>
-      steps.length > 1 && steps.at(-1)?.methods.some(({ handler }) => handler === log.id) === true;
-    const wasPaged = (one: LogRecord): boolean =>
-      (pageOf(context, one, knownMs)?.firstMs ?? atMs) < atMs;
-    if (!records.filter(isLast).some(wasPaged)) return knownMs;
-  }
-  // A member with a slower clock may record its page with a time before the end.
+  const isGivenBack = ack.ended === "given back" && ack.who === steps[0]?.person;
+  const wasPaged = (one: LogRecord): boolean =>
+    (pageOf(context, one, knownMs)?.firstMs ?? atMs) < atMs;
+  if (isGivenBack && !ofLastPerson(records, steps).some(wasPaged)) return knownMs;
+
+  // Another member may have ended the acknowledgement, and its clock can be ahead of this one.
   const endedMs = ack.ended === undefined ? atMs : Math.max(ack.at.ms, atMs - CLOCK_SKEW_MS);
   return Math.max(knownMs, unlessFuture(endedMs, nowMs));
 }
 
-/**
- * Returns the record's page of the round that began at `roundMs`. A page still counts after its
- * recovery, so an alert that returns within five minutes continues its escalation.
- */
-export function pageOf(
-  { topics }: PlanContext,
-  { escalation, id, sent, topic }: LogRecord,
-  roundMs: number,
-): FirstPage | undefined {
-  if (sent === undefined || escalation?.isRestarted) return undefined;
-  const state = topics.event(topic, id);
-  const { relapse, since = state?.time } = state?.incident ?? {};
-  const page = sent.turn !== undefined && sent.turn.firstMs >= roundMs ? sent.turn : undefined;
-  if (sent.level === OK)
-    return isLater(relapse ?? since ?? sent.time, sent.time) ? undefined : page;
-  // Members can give the same event slightly different times.
-  if (relapse !== undefined && sent.time.ms < relapse.ms - CLOCK_SKEW_MS) return undefined;
-  // Releases before 1.7.0 do not store the turn of every page.
-  return page ?? (sent.atMs >= roundMs ? { firstMs: sent.atMs } : undefined);
+/** An alert keeps only its last acknowledgement, so each page stores when its round began. */
+function storedRoundMs(records: readonly LogRecord[], nowMs: number): number {
+  return records.reduce(
+    (ms, { sent }) => Math.max(ms, unlessFuture(sent?.page?.roundMs ?? 0, nowMs)),
+    0,
+  );
 }
 
-/** Returns the turn that a recovery keeps, for the case that the alert returns. */
-export function keptTurn(context: PlanContext, record: LogRecord): SentTurn | undefined {
-  const turn = record.sent?.turn;
-  return turn && pageOf(context, record, 0) && turn;
+/** Returns the records of the last person in an escalation of several people. */
+function ofLastPerson(
+  records: readonly LogRecord[],
+  steps: readonly EscalationStep[],
+): readonly LogRecord[] {
+  const methods = steps.length > 1 ? (steps.at(-1)?.methods ?? []) : [];
+  return records.filter(({ log }) => methods.some(({ handler }) => handler === log.id));
+}
+
+/** Returns the record's page of the round that began at `roundMs`, if it has one. */
+export function pageOf(
+  context: PlanContext,
+  record: LogRecord,
+  roundMs: number,
+): FirstPage | undefined {
+  const { escalation, sent } = record;
+  if (sent === undefined || escalation?.isRestarted) return undefined;
+  if (hasFiredAnew(context, record, sent)) return undefined;
+  if (sent.page !== undefined && sent.page.firstMs >= roundMs) return sent.page;
+  // Releases before 1.7.0 do not always store `page`.
+  if (sent.level !== OK && sent.atMs >= roundMs) return { firstMs: sent.atMs };
+  return undefined;
+}
+
+/** True if the alert has returned to its severity since `sent`, after five minutes or more. */
+function hasFiredAnew({ topics }: PlanContext, { id, topic }: LogRecord, sent: Sent): boolean {
+  const state = topics.event(topic, id);
+  const { relapse, since = state?.time } = state?.incident ?? {};
+  if (sent.level === OK) return isLater(relapse ?? since ?? sent.time, sent.time);
+  // Members can give the same event slightly different times.
+  return relapse !== undefined && sent.time.ms < relapse.ms - CLOCK_SKEW_MS;
+}
+
+/** A recovery stores the last page, so that the escalation continues if the alert returns soon. */
+export function keptPage(context: PlanContext, record: LogRecord): SentPage | undefined {
+  return pageOf(context, record, 0) === undefined ? undefined : record.sent?.page;
 }
 
 /** True if the receiver has reported that the record's last notification did not arrive. */

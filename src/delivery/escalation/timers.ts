@@ -33,8 +33,8 @@ export function startEscalation(
   const firedForMs = isOnCall || isRewritten ? 0 : Math.max(0, event.time.ms - since.ms);
   const passedMs = event.caughtUpFor ? headStartMs(context, log.handler, event) : firedForMs;
   const began = event.expiry?.isAfterHold ? event.time : (isOnCall && relapse) || since;
-  // Neither kind of event is a live return, which would be paged without `after`.
-  if (isRewritten || event.caughtUpFor) forgetEndedTurn(record);
+  // Old data must not count as an alert that returns, because that would skip `after`.
+  if (isRewritten || event.caughtUpFor) forgetKeptPage(record);
   record.escalation = {
     sinceMs: receivedMs - passedMs,
     // The receiver's notification is from an earlier incident, or from before the relapse.
@@ -150,14 +150,14 @@ export function followDecision(
   if (decision.action === "send") noteQueued(context, record);
   else escalation.queued = undefined;
   // An alert that returns while it is muted does not continue its earlier escalation.
-  if (isPostponed(decision) && forgetEndedTurn(record)) context.records.save(record, "soon");
+  if (isPostponed(decision) && forgetKeptPage(record)) context.records.save(record, "soon");
 }
 
-/** Drops the turn that a recovery has kept. Returns false if there is none. */
-function forgetEndedTurn(record: LogRecord): boolean {
+/** Makes a resolved alert's next escalation begin anew. Returns false if nothing has changed. */
+function forgetKeptPage(record: LogRecord): boolean {
   const { sent } = record;
-  if (sent?.level !== OK || sent.turn === undefined) return false;
-  record.sent = { ...sent, turn: undefined };
+  if (sent?.level !== OK || sent.page === undefined) return false;
+  record.sent = { ...sent, page: undefined };
   return true;
 }
 

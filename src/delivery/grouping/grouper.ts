@@ -272,8 +272,8 @@ export class Grouper {
   }
 
   /** Returns when the message leaves for a record that is due at `dueMs`. Both are wall-clock ms. */
-  sendsAtMs(record: LogRecord, dueMs: number, isLaterTurn = false): number {
-    if (isLaterTurn && !this.#isUnrelated) return Math.min(dueMs, this.sendsAtMs(record, dueMs));
+  sendsAtMs(record: LogRecord, dueMs: number, isLaterStep = false): number {
+    if (isLaterStep && !this.#isUnrelated) return Math.min(dueMs, this.sendsAtMs(record, dueMs));
     const clock = this.#clock;
     const group = this.groupOf(record) ?? this.#groupFor(record, undefined);
     const nowMs = clock.now().ms;

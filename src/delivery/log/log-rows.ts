@@ -127,7 +127,7 @@ function recordRow(record: LogRecord): RecordRow {
   if (record.isUnsure || record.isSending) row.unsure = true;
   if (record.pending !== "no") row.queued = true;
   if (record.escalation?.isRestarted) row.restarted = true;
-  const begunMs = record.isNotified ? record.sent?.turn?.firstMs : undefined;
+  const begunMs = record.isNotified ? record.sent?.page?.firstMs : undefined;
   if (begunMs !== undefined) row.begun = Math.max(0, Math.round(begunMs));
   if (record.reassigned !== "no") row.reassigned = record.reassigned;
   if (record.ackBy !== undefined) row.ackBy = record.ackBy;
@@ -233,8 +233,8 @@ export function loadLog(store: Store, open: (topic: string, handler: string) => 
     const { escalation, sent } = record;
     if (escalation) escalation.isRestarted = restarted;
     // A later `begun` belongs to a page that was still queued.
-    if (begun !== undefined && sent !== undefined && sent.turn === undefined && begun <= sent.atMs)
-      record.sent = { ...sent, turn: { roundMs: 0, firstMs: begun } };
+    if (begun !== undefined && sent !== undefined && sent.page === undefined && begun <= sent.atMs)
+      record.sent = { ...sent, page: { roundMs: 0, firstMs: begun } };
   }
 }
 

@@ -132,13 +132,13 @@ export class NotificationLog {
     if (isNewSend) {
       this.#keepDisplaced(record, sent);
       const local = source === "live" ? this.#byOwnClock(sent, completion) : sent;
-      record.accept(withKnownTurn(local, record), "peer");
+      record.accept(withKnownPage(local, record), "peer");
       this.checkCrossing(record, sent);
     } else if (isUninformed(completion.time, { decided, sent }, record)) record.isUnsure = true;
     else if (completion.entry && sent && own?.level === sent.level && !isLater(own.key, sent.key)) {
       // This is the same notification, so prefer the details that its sender recorded.
       this.#keepDisplaced(record, sent);
-      record.sent = { ...sent, atMs: own.atMs || sent.atMs, ...(own.turn && { turn: own.turn }) };
+      record.sent = { ...sent, atMs: own.atMs || sent.atMs, ...(own.page && { page: own.page }) };
     }
     // The sender skipped the event without knowing what this member knows about the receiver.
     const staysDue = record.isUnsure && !isNewSend && decided.level === record.latest.level;
@@ -328,10 +328,10 @@ export class NotificationLog {
   }
 }
 
-/** A reminder that a release before 1.7.0 has sent has no turn, and must not restart the wait. */
-function withKnownTurn(sent: Sent, { isNotified, log, sent: known }: LogRecord): Sent {
-  if (sent.turn || !known || !isNotified || !log.handler?.escalation?.onCall) return sent;
-  return { ...sent, turn: known.turn ?? { roundMs: 0, firstMs: known.atMs } };
+/** Releases before 1.7.0 send reminders without `page`. Keep the known one, or the wait restarts. */
+function withKnownPage(sent: Sent, { isNotified, log, sent: known }: LogRecord): Sent {
+  if (sent.page || !known || !isNotified || !log.handler?.escalation?.onCall) return sent;
+  return { ...sent, page: known.page ?? { roundMs: 0, firstMs: known.atMs } };
 }
 
 /** True if another member's notification is newer than the one in the record. */

@@ -304,12 +304,12 @@ export class LogRecord {
 
 /** Converts the wall-clock times of a notification to another clock. */
 export function withTimes(sent: Sent, convert: (ms: number) => number): Sent {
-  const { turn } = sent;
+  const { page } = sent;
   const atMs = convert(sent.atMs);
-  if (turn === undefined) return { ...sent, atMs };
-  const ongoing = turn.ongoing && { ...turn.ongoing, firstMs: convert(turn.ongoing.firstMs) };
-  const roundMs = turn.roundMs && convert(turn.roundMs);
-  return { ...sent, atMs, turn: { ...turn, firstMs: convert(turn.firstMs), roundMs, ongoing } };
+  if (page === undefined) return { ...sent, atMs };
+  const ongoing = page.ongoing && { ...page.ongoing, firstMs: convert(page.ongoing.firstMs) };
+  const roundMs = page.roundMs && convert(page.roundMs);
+  return { ...sent, atMs, page: { ...page, firstMs: convert(page.firstMs), roundMs, ongoing } };
 }
 
 export function positionOf({ time, level }: EventPosition): EventPosition {

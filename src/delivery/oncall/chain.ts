@@ -128,7 +128,7 @@ export class Chain implements EscalationChain {
     return { stages, steps, isCounted, sinceMs, untilMs };
   }
 
-  /** Somebody who is paged at the start of the step does not get another turn in it. */
+  /** Somebody who is paged at the start of the step is not paged again in that step. */
   #lanesOf(
     { nextMs, rotas }: StepDefinition,
     duties: readonly CurrentDuty[],

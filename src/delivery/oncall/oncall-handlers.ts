@@ -19,7 +19,7 @@ import { encodeJson } from "#lib/formats/json.ts";
 import type { Read } from "#lib/input/validation.ts";
 import type { ContactMethod, Directory, Person, PolicyUse, RotaUse } from "#oncall/directory.ts";
 import type { Routing } from "../context.ts";
-import { isForLevel } from "../escalation/turns.ts";
+import { isForLevel } from "../escalation/planned-pages.ts";
 import type { Attaching } from "../handlers/handler-manager.ts";
 import type { NotificationLog } from "../log/notification-log.ts";
 import { Bundles } from "./bundles.ts";

@@ -117,7 +117,7 @@ export class PageRecorder {
     const isQueued = order.isCounted && record?.escalation?.queued !== undefined;
     const stage = isQueued
       ? stageDue(this.#context, record)
-      : this.#lastSent(alert, handler)?.turn?.stage;
+      : this.#lastSent(alert, handler)?.page?.stage;
     const place = placeOf(order, handler, stage);
     if (place === undefined) {
       // A reassignment can page someone who is not in line now.

@@ -1,11 +1,12 @@
 /** Passes notifications on to another handler: the fallback of a rota, or the person on call. */
 
-import { type OutgoingEvent, RULES_TOPIC } from "#alert/event.ts";
+import { RULES_TOPIC } from "#alert/event.ts";
 import { assigneeOf, needsAnswer } from "#alert/event-kinds.ts";
 import type { Delivery, HandlerKind, HandlerServices } from "#alert/handler.ts";
 import { OK } from "#alert/level.ts";
 import { type Outcome, SENT } from "#alert/outcome.ts";
 import { isOfRoute } from "#domain/service-names.ts";
+import { pagerAction } from "../decision/pager-incident.ts";
 import { notificationOf } from "../dispatch/notification.ts";
 import type { ActiveHandler } from "../handlers/active-handler.ts";
 import type { Attaching } from "../handlers/handler-manager.ts";
@@ -42,40 +43,38 @@ export function fallbackKind(
         return target?.routed?.groups?.forwardsAcks ?? target?.forwardsAcks ?? false;
       },
       send(delivery, signal) {
-        const event = forIncident(delivery, facts);
-        if (event === undefined) return Promise.resolve(SENT);
-        const reopens = delivery.reopens === true || joinsAcknowledged(delivery, facts);
-        return relay(
-          handlers,
-          topic,
-          id,
-          { ...delivery, event, ...(reopens && { reopens }) },
-          signal,
-        );
+        const adapted = forPager(delivery, facts);
+        return adapted ? relay(handlers, topic, id, adapted, signal) : Promise.resolve(SENT);
       },
     }),
   };
 }
 
-/**
- * A group is one incident, so it is acknowledged only when all of its firing alerts are. Returns
- * `undefined` if a digest has nothing but the acknowledgements of some.
- */
-function forIncident(
-  { event, group }: Delivery,
-  facts: HandlerServices["facts"],
-): OutgoingEvent | undefined {
-  if (event.kind !== "digest" || event.level === OK || needsAnswer(event)) return event;
-  const takenBy = event.parts.flatMap((part) => assigneeOf(part.event) ?? [])[0];
-  if (takenBy === undefined) return event;
-  const firing = (group?.().alerts ?? event.parts).filter((one) => one.event.level !== OK);
+/** A group is one incident at a pager. Returns `undefined` if its digest has no news for the pager. */
+function forPager(delivery: Delivery, facts: HandlerServices["facts"]): Delivery | undefined {
+  const { event, group, reopens = false } = delivery;
+  if (event.kind !== "digest" || event.level === OK) return delivery;
   const { parts, ...incident } = event;
-  if (firing.every(({ event: { topic, id } }) => facts?.acks.of(topic, id) !== undefined))
-    return { ...incident, kind: "ack", takenBy };
-  return parts.some((part) => part.event.level === OK) ? event : undefined;
+  const [takenBy] = parts.flatMap((part) => assigneeOf(part.event) ?? []);
+  const firing = (group?.().alerts ?? parts).filter((one) => one.event.level !== OK);
+  const action = pagerAction({
+    hasUnsentAck: takenBy !== undefined,
+    isFullyAcknowledged: firing.every(({ event: { topic, id } }) => facts?.acks.of(topic, id)),
+    hasEndedAck: reopens,
+    group: {
+      hasUnsentAlert: needsAnswer(event),
+      hidesOpenAlert: joinsAcknowledged(delivery, facts),
+      reopensForOpenAlert: true,
+    },
+  });
+  if (action === "reopen") return { ...delivery, reopens: true };
+  if (takenBy === undefined) return delivery;
+  if (action === "acknowledge")
+    return { ...delivery, event: { ...incident, kind: "ack", takenBy } };
+  return needsAnswer(event) || parts.some((part) => part.event.level === OK) ? delivery : undefined;
 }
 
-/** An acknowledged incident would page nobody for a new alert, and the fallback is the last resort. */
+/** True if the digest adds an alert to a group in which another alert was acknowledged. */
 function joinsAcknowledged({ event, group }: Delivery, facts: HandlerServices["facts"]): boolean {
   if (event.kind !== "digest") return false;
   const isNew = (part: Delivery): boolean => part.previousLevel === OK && needsAnswer(part.event);

@@ -16,9 +16,9 @@ import type { DeliveryContext } from "../context.ts";
 import { due } from "../decision/due.ts";
 import { RecordSituation } from "../decision/situation.ts";
 import { isEscalated, type Plan, planOf } from "../escalation/plan.ts";
+import type { PlannedPage } from "../escalation/planned-pages.ts";
 import type { PlanContext } from "../escalation/round.ts";
 import { lineOf, suspendWhileSilenced } from "../escalation/timers.ts";
-import type { Turn } from "../escalation/turns.ts";
 import type { ActiveHandler } from "../handlers/active-handler.ts";
 import { LogRecord } from "../log/record.ts";
 
@@ -31,7 +31,7 @@ export interface Subject {
   readonly handler: ActiveHandler;
   readonly record: LogRecord;
   /** Returns when a page that becomes due at this time leaves its group. */
-  leavesAtMs(dueMs: number, isLaterTurn?: boolean): number;
+  leavesAtMs(dueMs: number, isLaterStep?: boolean): number;
 }
 
 /** Returns the records of a firing alert at the handlers that escalate. */
@@ -43,8 +43,8 @@ export function subjectsOf(
   return context.registry.of(topic).flatMap((handler) => {
     const record = handler.log.records.get(id);
     if (record?.escalation === undefined || record.latest.level === OK) return [];
-    const leavesAtMs = (dueMs: number, isLaterTurn?: boolean): number =>
-      handler.groups?.sendsAtMs(record, dueMs, isLaterTurn) ?? dueMs;
+    const leavesAtMs = (dueMs: number, isLaterStep?: boolean): number =>
+      handler.groups?.sendsAtMs(record, dueMs, isLaterStep) ?? dueMs;
     return { handler, record, leavesAtMs };
   });
 }
@@ -153,7 +153,8 @@ class Future {
     const byHandler = new Map(this.situations.map((one) => [one.copy.log.id, one]));
     this.planContext = {
       ...context,
-      deliveryMs: (turn, dueMs) => byHandler.get(turn.handler)?.deliveryMs(turn, dueMs) ?? dueMs,
+      deliveryMs: (planned, dueMs) =>
+        byHandler.get(planned.handler)?.deliveryMs(planned, dueMs) ?? dueMs,
       acks: acksAt(context.acks, () => this.startMs),
       clock: { now: () => ({ ms: this.startMs, ns: 0 }), monoMs: () => context.clock.monoMs() },
       records: { logOf: (_, handler) => ({ records: { get: () => this.#copies.get(handler) } }) },
@@ -239,17 +240,17 @@ class FutureSituation extends RecordSituation {
       this.#atMs = Math.max(this.#atMs, atMs);
       const { reason } = due(this);
       if (reason === "silenced" || reason === "off-hours") return NEVER;
-      const isLaterTurn = reason === "escalation" && this.plan.urgentStage !== undefined;
+      const isLaterStep = reason === "escalation" && this.plan.urgentStage !== undefined;
       if (["escalation", "worse", "repeat"].includes(reason))
-        return Math.max(this.#atMs, this.subject.leavesAtMs(this.#atMs, isLaterTurn));
+        return Math.max(this.#atMs, this.subject.leavesAtMs(this.#atMs, isLaterStep));
     }
     return undefined;
   }
 
   /** See `EscalationFacts`. */
-  deliveryMs(turn: Turn, dueMs: number): number {
+  deliveryMs(planned: PlannedPage, dueMs: number): number {
     if (this.#queuedMs >= dueMs) return this.#queuedMs;
-    return Math.max(dueMs, this.subject.leavesAtMs(dueMs, isEscalated(turn)));
+    return Math.max(dueMs, this.subject.leavesAtMs(dueMs, isEscalated(planned)));
   }
 
   /** Call for a page that does not leave before the period ends. */
@@ -261,12 +262,12 @@ class FutureSituation extends RecordSituation {
 
   /** Returns true if the record has advanced to a later stage before `endMs`. */
   assumeSentAgain(endMs: number): boolean {
-    const stage = this.record.sent?.turn?.stage;
+    const stage = this.record.sent?.page?.stage;
     this.#plan = undefined;
     if (this.plan.againAtMs >= endMs || this.isOffHours || this.isInhibited) return false;
     this.#atMs = Math.max(this.#future.startMs, this.plan.againAtMs);
     this.assumeSent(this.#atMs);
-    return this.record.sent?.turn?.stage !== stage;
+    return this.record.sent?.page?.stage !== stage;
   }
 
   assumeSent(atMs: number): void {
@@ -279,7 +280,7 @@ class FutureSituation extends RecordSituation {
       level,
       worst: record.worstWith(level),
       atMs,
-      turn: this.plan.turnAt?.(atMs),
+      page: this.plan.sentPageAt?.(atMs),
     };
     record.accept(sent);
   }

@@ -134,8 +134,8 @@ function peopleOf(
     if (handler.escalation?.onCall?.id !== identity.id) return [];
     const record = Object.assign(new LogRecord(handler.log, event.id), { event, decided: event });
     startEscalation(context, record, event, nowMs);
-    const leavesAtMs = (dueMs: number, isLaterTurn = false): number =>
-      isLaterTurn ? dueMs : dueMs + waitMs;
+    const leavesAtMs = (dueMs: number, isLaterStep = false): number =>
+      isLaterStep ? dueMs : dueMs + waitMs;
     return { handler, record, leavesAtMs };
   });
   const pages = [...forecast(context, subjects, nowMs, true)]

@@ -15,9 +15,10 @@ import { MUTED_RECOVERY, NEVER_NOTIFIED, stopped } from "../decision/explain.ts"
 import { BACKOFF_MAX_MS, BACKOFF_MIN_MS, RECONCILE_SLICE, RECONCILE_TICK_MS } from "../limits.ts";
 import type { AlertGroup } from "./alert-groups.ts";
 import { UNSURE } from "./group-entry.ts";
-import { type GroupPlan, type GroupTarget, NO_RECOVERIES, planOf } from "./group-plan.ts";
+import { type GroupPlan, planOf } from "./group-plan.ts";
 import type { GroupRecord } from "./group-records.ts";
 import { leaveToLegacyOwner } from "./legacy-records.ts";
+import { type GroupTarget, NO_RECOVERIES } from "./planned-alerts.ts";
 import type { RouteGroups } from "./route-groups.ts";
 import { TURN_PREFIX, turnEvent } from "./turn-events.ts";
 

@@ -23,7 +23,7 @@ import type { Route } from "#alertmanager/routes.ts";
 import { ZERO_TIME } from "#lib/time.ts";
 import type { Addresses } from "../outgoing/outgoing-event.ts";
 import type { AlertGroup } from "./alert-groups.ts";
-import type { PlannedAlert } from "./group-plan.ts";
+import type { PlannedAlert } from "./planned-alerts.ts";
 
 export interface MessageAlert extends Pick<PlannedAlert, "state" | "isNews"> {
   readonly alert: Pick<PlannedAlert["alert"], "topic" | "level" | "isFiring" | "formerLabels">;

@@ -1,41 +1,18 @@
 /** Decides what one integration has to send about one group, by comparing it with its record. */
 
 import type { Acknowledgement } from "#alert/acks/acknowledgement.ts";
-import { dataTimeOf, type EventState } from "#alert/event.ts";
 import { isDailySummary } from "#alert/health-alerts.ts";
-import { OK } from "#alert/level.ts";
-import { INHIBITOR_PREFIX, OFF_HOURS_PREFIX } from "#alert/trace-reasons.ts";
-import type { Routable } from "#alertmanager/routed-topics.ts";
-import { mutingIntervals } from "#alertmanager/time-intervals.ts";
-import { afterDelay, type Period } from "../accept/past-muting.ts";
 import type { DeliveryContext } from "../context.ts";
 import { groupDue } from "../decision/due.ts";
-import { type Explanation, inhibited, silencedBy, stopped } from "../decision/explain.ts";
-import type { ActiveHandler } from "../handlers/active-handler.ts";
-import { type AlertGroup, type GroupedAlert, rowKey } from "./alert-groups.ts";
+import { type PagerAction, pagerAction } from "../decision/pager-incident.ts";
+import type { AlertGroup } from "./alert-groups.ts";
 import { isSuperseded } from "./alert-instances.ts";
 import { DROPPED, FIRING, type GroupEntry, isOpen, RESOLVED, UNSURE } from "./group-entry.ts";
 import type { GroupRecord } from "./group-records.ts";
-
-/** A group at one of its integrations. */
-export interface GroupTarget {
-  readonly group: AlertGroup;
-  readonly handler: ActiveHandler;
-  readonly record: GroupRecord;
-}
-
-export interface PlannedAlert {
-  readonly alert: GroupedAlert;
-  readonly state: EventState;
-  /** True if the receiver lacks the alert's status, or may lack it. */
-  readonly isNews: boolean;
-  readonly mutedBy: Explanation | undefined;
-  /** The alert is muted, and its receiver gets its status once that ends. */
-  readonly isPostponed: boolean;
-}
+import { alertsOf, type GroupTarget, NO_RECOVERIES, type PlannedAlert } from "./planned-alerts.ts";
 
 export interface GroupPlan {
-  /** See `groupDue`. */
+  /** Why a message is sent, or `undefined` if none is. */
   readonly reason: string | undefined;
   /** The alerts of the message. It is empty if no request is needed. */
   readonly sent: readonly PlannedAlert[];
@@ -43,55 +20,13 @@ export interface GroupPlan {
   /** True if the record has to change, with or without a request. */
   readonly isDue: boolean;
   /** Set if the request only acknowledges the incident at the receiver. */
-  readonly ack?: Acknowledgement;
-  /** See `Delivery`. */
+  readonly ack?: Acknowledgement | undefined;
+  /** The request makes an acknowledged incident at a pager ring again. */
   readonly reopens?: boolean;
 }
 
-/** Mutes the recovery of an alert for good. */
-export const NO_RECOVERIES = stopped("match", "the script has .noRecoveries()");
-
-/** With these flags, an alert is news whether it is firing or resolved when it is unmuted. */
+/** These flags make the next unmuted message include the alert, whether it is firing or resolved. */
 const POSTPONED = FIRING | UNSURE;
-
-type MutedState = Routable & Pick<EventState, "category">;
-
-/** Returns the function that tells why an alert of the group is muted now. */
-export function mutingOf(
-  context: DeliveryContext,
-  { route }: AlertGroup,
-): (instance: GroupedAlert, state: MutedState, past?: Period) => Explanation | undefined {
-  const now = context.clock.now();
-  const intervals = mutingIntervals(route, now.ms);
-  const offHours =
-    intervals.length === 0
-      ? undefined
-      : stopped("silence", OFF_HOURS_PREFIX + intervals.join(", "));
-  return (instance, state, past) => {
-    const { category = "", id, level, tags = {}, taskName = "", task = taskName } = state;
-    const alert = { topic: instance.topic, category, id, level, tags, task };
-    const silence = context.silences.covering(alert, now);
-    if (silence !== undefined) return silencedBy(silence);
-    return (
-      offHours ??
-      inhibitionOf(context, instance, state, past && afterDelay(past, route.groupWaitMs))
-    );
-  };
-}
-
-export function inhibitionOf(
-  { inhibition, routing }: DeliveryContext,
-  instance: GroupedAlert,
-  state: MutedState,
-  past?: Period,
-): Explanation | undefined {
-  const { category = "", level, tags = {} } = state;
-  // The instance of another level pages nobody, and its receiver needs its recovery.
-  if ((instance.level ?? level) !== level) return undefined;
-  const inhibitor = routing.inhibitorOf(instance.topic, state, past);
-  if (inhibitor !== undefined) return stopped("inhibit", INHIBITOR_PREFIX + inhibitor);
-  return inhibition.inhibits({ category, tags }) ? inhibited({ category }) : undefined;
-}
 
 /** `nowMs` decides whether a repeat is due. */
 export function planOf(
@@ -99,44 +34,33 @@ export function planOf(
   target: GroupTarget,
   nowMs = context.clock.now().ms,
 ): GroupPlan {
-  const { acks } = context;
   const isIncomplete = context.importedLog?.adopt(context, target);
   const { entry } = target.record;
+  const { forwardsAcks = false, sendsResolved = false } = target.handler.routed?.groups ?? {};
   const all = alertsOf(context, target);
   const unmuted = all.filter(({ mutedBy }) => mutedBy === undefined);
   const firing = unmuted.filter(({ alert }) => alert.isFiring);
-  const open = target.handler.routed?.groups?.forwardsAcks
-    ? all.filter(({ alert, isNews }) => alert.isFiring && !isNews)
-    : [];
-  const ack =
-    open.length === 0 || firing.some(({ isNews }) => isNews) ? undefined : ackOfAll(context, open);
-  if (ack !== undefined && ack.at.ms > (entry.ackMs ?? 0))
-    return { reason: "acknowledged", sent: open, others: [], isDue: true, ack };
-  // A message without the alerts that are yet to be posted could resolve their incident.
-  if (isIncomplete && !firing.some(({ isNews }) => isNews))
+  const hasNewFiring = firing.some(({ isNews }) => isNews);
+
+  const atPager = forwardsAcks ? all.filter(({ alert, isNews }) => alert.isFiring && !isNews) : [];
+  const ack = ackOfAll(context, atPager);
+  const action = actionAtPager(context, entry, firing, ack);
+  if (action === "acknowledge")
+    return { reason: "acknowledged", sent: atPager, others: [], isDue: true, ack };
+
+  // After a migration from Alertmanager, some alerts have yet to be posted again. A message without
+  // them could resolve their incident.
+  if (isIncomplete && !hasNewFiring)
     return { reason: undefined, sent: [], others: [], isDue: false };
-  const sendsResolved = target.handler.routed?.groups?.sendsResolved === true;
-  const needsRepeat = (one: PlannedAlert): boolean =>
-    isRepeated(context, one, entry) && acks.of(one.alert.topic, one.state.id) === undefined;
-  const { ackMs } = entry;
-  const reopens =
-    ackMs !== undefined &&
-    firing.some(({ alert: { hash, id, topic }, isNews }) => {
-      const lapsed = acks.lapsed(topic, id);
-      if (lapsed !== undefined && lapsed.ack.at.ms <= ackMs) return true;
-      if (!context.routing.options?.reopensGroups) return false;
-      // An acknowledged incident pages nobody, and a failed reopening may have left it resolved.
-      return acks.of(topic, id) === undefined || (isNews && isOpen(entry.alerts.get(hash)));
-    });
+
+  const reopens = action === "reopen";
   const reason = groupDue({
     sendsResolved,
     hadFiring: unmuted.length > 0 && entry.alerts.values().some((flags) => flags !== RESOLVED),
     hasFiring: firing.length > 0,
-    hasNewFiring: firing.some(({ isNews }) => isNews),
+    hasNewFiring,
     hasNewResolved: unmuted.some(({ alert, isNews }) => isNews && !alert.isFiring),
-    isRepeatDue:
-      reopens ||
-      (nowMs - entry.sentMs > target.group.route.repeatIntervalMs && firing.some(needsRepeat)),
+    isRepeatDue: reopens || isReminderDue(context, target, firing, nowMs),
   });
   if (reason === undefined) {
     const isDue = all.some((one) => flagsWithoutMessage(one, entry) !== undefined);
@@ -144,6 +68,45 @@ export function planOf(
   }
   const others = all.filter(({ alert, mutedBy }) => mutedBy || !(sendsResolved || alert.isFiring));
   return { reason, sent: sendsResolved ? unmuted : firing, others, isDue: true, reopens };
+}
+
+/** `firing` are the unmuted alerts, and `ack` is set if all alerts at the pager are acknowledged. */
+function actionAtPager(
+  { acks, routing }: DeliveryContext,
+  { ackMs, alerts }: GroupEntry,
+  firing: readonly PlannedAlert[],
+  ack: Acknowledgement | undefined,
+): PagerAction {
+  const covered = ackMs === undefined ? [] : firing;
+  const hasEndedAck = ({ alert }: PlannedAlert): boolean => {
+    const lapsed = acks.lapsed(alert.topic, alert.id);
+    return lapsed !== undefined && lapsed.ack.at.ms <= (ackMs ?? 0);
+  };
+  // An alert in doubt counts too, because a failed reopening may have left its incident resolved.
+  const needsResponse = ({ alert, isNews }: PlannedAlert): boolean =>
+    acks.of(alert.topic, alert.id) === undefined || (isNews && isOpen(alerts.get(alert.hash)));
+  return pagerAction({
+    hasUnsentAck: (ack?.at.ms ?? 0) > (ackMs ?? 0),
+    isFullyAcknowledged: ack !== undefined,
+    hasEndedAck: covered.some(hasEndedAck),
+    group: {
+      hasUnsentAlert: firing.some(({ isNews }) => isNews),
+      hidesOpenAlert: covered.some(needsResponse),
+      reopensForOpenAlert: routing.options?.reopensGroups === true,
+    },
+  });
+}
+
+function isReminderDue(
+  context: DeliveryContext,
+  { group, record: { entry } }: GroupTarget,
+  firing: readonly PlannedAlert[],
+  nowMs: number,
+): boolean {
+  if (nowMs - entry.sentMs <= group.route.repeatIntervalMs) return false;
+  return firing.some(
+    (one) => isRepeated(context, one, entry) && !context.acks.of(one.alert.topic, one.state.id),
+  );
 }
 
 /** True if a firing alert gets reminders while it is unacknowledged. */
@@ -154,7 +117,7 @@ export function isRepeated(
 ): boolean {
   return (
     !isSuperseded(alert, state.level) &&
-    // The summary is raised again once a day, and only that is worth a repeat.
+    // The daily summary of health alerts is repeated only when it has been raised again.
     (!isDailySummary(alert.topic, state.id) || state.time.ms > entry.sentMs) &&
     !confirmation.isUnconfirmed(alert.topic, state)
   );
@@ -174,58 +137,6 @@ function ackOfAll(
   return newest;
 }
 
-/** Returns the firing alerts, and the resolved ones that the integration has yet to finish. */
-export function alertsOf(
-  context: DeliveryContext,
-  { group, record }: GroupTarget,
-  among: Iterable<GroupedAlert> = group.alerts,
-): PlannedAlert[] {
-  const { coveredMs, entry } = record;
-  const whyMuted = mutingOf(context, group);
-  const isAlone = context.ownership.isAlone();
-  const planned: PlannedAlert[] = [];
-  for (const current of among) {
-    const latest = context.topics.event(current.topic, current.id);
-    if (latest === undefined) continue;
-    const flags = entry.alerts.get(current.hash) ?? 0;
-    // A member that was away sees changes that the others have long reported.
-    const isFresh =
-      current.changedMs > coveredMs && (isAlone || dataTimeOf(latest).ms >= entry.sentMs);
-    // An incident that gets no recovery message is sent as firing, even if it is already over.
-    const { lastFiring } = current;
-    // So is a caught-up or late alert, whose data time is always old.
-    const isCaughtUp = !current.isFiring && lastFiring && !lastFiring.state.noRecoveries;
-    const isUnsent =
-      (isCaughtUp || (isSilent(latest) && isFresh)) &&
-      flags !== FIRING &&
-      lastFiring &&
-      (lastFiring.sinceIn?.[rowKey(group)] ?? lastFiring.sinceMs) > coveredMs;
-    const alert = isUnsent ? { ...current, isFiring: true } : current;
-    const state = isUnsent ? lastFiring.state : latest;
-    const past = isUnsent ? lastFiring.period : undefined;
-    const isOutdated =
-      (alert.level ?? state.level) !== state.level || alert.formerLabels?.has(group);
-    if (isOutdated && !isOpen(flags)) continue;
-    if (!alert.isFiring && !isFresh && !isOpen(flags)) continue;
-    const isNews = alert.isFiring ? isNewFiring(state, flags, isFresh) : flags !== RESOLVED;
-    const mutedBy = isSilent(state) ? NO_RECOVERIES : whyMuted(alert, state, past);
-    const isKept = mutedBy !== NO_RECOVERIES && !context.routing.options?.dropsMutedRecoveries;
-    const isPostponed = mutedBy !== undefined && isKept && isOpen(flags);
-    planned.push({ alert, state, isNews, mutedBy, isPostponed });
-  }
-  return planned;
-}
-
-function isSilent({ level, noRecoveries }: EventState): boolean {
-  return level === OK && noRecoveries === true;
-}
-
-/** As in Alertmanager, an alert that returns before the receiver got its recovery is not new. */
-function isNewFiring({ expiry, incident }: EventState, flags: number, isFresh: boolean): boolean {
-  if (isFresh && expiry?.isAfterHold === true) return true;
-  return flags === (FIRING | DROPPED) ? incident?.back === undefined : flags !== FIRING;
-}
-
 /** Returns the alert's new flags if its recovery is postponed or dropped, or if it has returned. */
 function flagsWithoutMessage(
   { alert, isNews, isPostponed, mutedBy }: PlannedAlert,
@@ -235,7 +146,7 @@ function flagsWithoutMessage(
   if (alert.isFiring) return !isNews && flags !== FIRING ? FIRING : undefined;
   if (!isOpen(flags)) return undefined;
   if (isPostponed) return flags === FIRING ? POSTPONED : undefined;
-  // Only the message is omitted, so the alert is new when it returns.
+  // `.noRecoveries()` omits only the message. The alert counts as resolved, and is new if it returns.
   if (mutedBy === NO_RECOVERIES) return RESOLVED;
   return flags === FIRING ? FIRING | DROPPED : DROPPED;
 }

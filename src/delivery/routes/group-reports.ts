@@ -10,16 +10,15 @@ import { firstUnmutedMs } from "../reports/forecast.ts";
 import type { FailedNotification } from "../retry/receiver-backoff.ts";
 import { DROPPED, FIRING, type GroupEntry, isOpen } from "./group-entry.ts";
 import { type GroupFlusher, ROUNDING_MS } from "./group-flusher.ts";
+import { isRepeated, planOf } from "./group-plan.ts";
+import type { GroupRecord } from "./group-records.ts";
 import {
   alertsOf,
   type GroupTarget,
   inhibitionOf,
-  isRepeated,
   NO_RECOVERIES,
   type PlannedAlert,
-  planOf,
-} from "./group-plan.ts";
-import type { GroupRecord } from "./group-records.ts";
+} from "./planned-alerts.ts";
 import type { RouteGroups } from "./route-groups.ts";
 
 /** The alerts of one group that wait at one integration for the same reason. */

@@ -24,11 +24,12 @@ import {
 } from "./group-entry.ts";
 import { GroupFlusher } from "./group-flusher.ts";
 import { groupDelivery, type MessageAlert } from "./group-message.ts";
-import { type GroupTarget, mutingOf, planOf } from "./group-plan.ts";
+import { planOf } from "./group-plan.ts";
 import type { GroupRecord } from "./group-records.ts";
 import { GroupReports } from "./group-reports.ts";
 import { GroupSend, type GroupSendDeps } from "./group-send.ts";
 import { exportRecoveries, importCompletion, importRecords } from "./legacy-records.ts";
+import { type GroupTarget, mutingOf } from "./planned-alerts.ts";
 import { RouteGroups, type RouteGroupsDeps, tracedEvent } from "./route-groups.ts";
 import { findStrays, reopenStrays } from "./stray-labels.ts";
 import { decodeReport, type EntryReport, groupIdOf, TURN_PREFIX } from "./turn-events.ts";

@@ -11,8 +11,8 @@ import type { Labels } from "#alert/group-notification.ts";
 import { IMPORTED_ALERTS_WAIT_MS } from "#alertmanager/limits.ts";
 import type { DeliveryContext } from "../context.ts";
 import { FIRING } from "./group-entry.ts";
-import type { GroupTarget } from "./group-plan.ts";
 import type { GroupRecord } from "./group-records.ts";
+import type { GroupTarget } from "./planned-alerts.ts";
 
 export interface LoggedNotification {
   readonly groupKey: string;

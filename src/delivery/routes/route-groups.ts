@@ -28,8 +28,9 @@ import {
 } from "./alert-groups.ts";
 import { type AlertInstance, instanceOf } from "./alert-instances.ts";
 import { DROPPED, FIRING, hashOf, isOpen, mergeEntries, UNSURE } from "./group-entry.ts";
-import { type GroupTarget, type PlannedAlert, unknownHashes } from "./group-plan.ts";
+import { unknownHashes } from "./group-plan.ts";
 import { type GroupRecord, GroupRecords } from "./group-records.ts";
+import type { GroupTarget, PlannedAlert } from "./planned-alerts.ts";
 import { addStrays, hasOverdueStrays } from "./stray-labels.ts";
 import { TURN_PREFIX } from "./turn-events.ts";
 

@@ -20,8 +20,8 @@ import {
   unionOf,
 } from "./group-entry.ts";
 import type { MessageAlert } from "./group-message.ts";
-import type { PlannedAlert } from "./group-plan.ts";
 import type { GroupRecord } from "./group-records.ts";
+import type { PlannedAlert } from "./planned-alerts.ts";
 
 function straysByHash({ strays = [] }: GroupEntry): (hash: number) => readonly Labels[] {
   const known = Map.groupBy(strays, ({ hash }) => hash);

@@ -5,7 +5,7 @@ import type { DeliveryContext } from "../context.ts";
 import type { UnsentFiring } from "../replication/calls/read-last-firings.ts";
 import { type GroupedAlert, rowKey } from "./alert-groups.ts";
 import { instanceOf } from "./alert-instances.ts";
-import { alertsOf } from "./group-plan.ts";
+import { alertsOf } from "./planned-alerts.ts";
 import type { RouteGroups } from "./route-groups.ts";
 
 export class UnsentFirings {

@@ -8,19 +8,19 @@ import { Count, convert, decoder, listOf, nullable, Text, tuple } from "#lib/dec
 import type { Time } from "#lib/time.ts";
 import type { Wire } from "#lib/wire-type.ts";
 import { encodeStamp, PositionSchema } from "../calls/alert-payloads.ts";
-import type { LogEntry, SentTurn } from "../contract.ts";
+import type { LogEntry, SentPage } from "../contract.ts";
 
 /** Later versions may append items, which this one ignores. */
 const ITEMS_MAX = 16;
 
 /**
  * Encodes an entry as `[decided]` or `[decided, key, event, atMs, receiver, groupLevel?, follows?,
- * messageId?, attempt?, turn?]`. The level field of `key` carries the worst level.
+ * messageId?, attempt?, page?]`. The level field of `key` carries the worst level.
  */
 export function encodeLogEntry({ decided, sent }: LogEntry): Wire<typeof LogEntrySchema> {
   const first = stampAt(decided.time, decided.level);
   if (sent === undefined) return [first];
-  const { groupLevel, follows, key, level, messageId, receiver, time, turn, worst } = sent;
+  const { groupLevel, follows, key, level, messageId, receiver, time, page, worst } = sent;
   const atMs = whole(sent.atMs);
   const items: Wire<typeof WithSent>[number][] = [
     first,
@@ -30,9 +30,9 @@ export function encodeLogEntry({ decided, sent }: LogEntry): Wire<typeof LogEntr
     receiver,
   ];
   // Older releases reject null in place of `follows`, and `BEFORE_ALL` means the same to them.
-  if (messageId !== undefined || turn !== undefined) {
+  if (messageId !== undefined || page !== undefined) {
     items.push(groupLevel ?? null, stampAt(follows ?? BEFORE_ALL, OK), messageId ?? "");
-    if (turn !== undefined) items.push(...encodeTurn(turn));
+    if (page !== undefined) items.push(...encodePage(page));
   } else if (follows !== undefined) items.push(groupLevel ?? null, stampAt(follows, OK));
   else if (groupLevel !== undefined) items.push(groupLevel);
   return items;
@@ -41,17 +41,17 @@ export function encodeLogEntry({ decided, sent }: LogEntry): Wire<typeof LogEntr
 /** Release 1.6.0 rejects null in place of `attempt`, so this names a stage that cannot exist. */
 const NO_ATTEMPT = [10, 0];
 
-/** Returns the items `attempt`, which release 1.6.0 reads too, and `turn`. */
-function encodeTurn({ firstMs, ongoing, roundMs, stage }: SentTurn): number[][] {
-  const turn = [whole(roundMs), whole(firstMs)];
-  if (ongoing !== undefined) turn.push(whole(ongoing.firstMs));
-  if (ongoing?.stage !== undefined) turn.push(ongoing.stage);
-  return [stage === undefined ? NO_ATTEMPT : [stage, whole(firstMs)], turn];
+/** Returns the items `attempt`, which release 1.6.0 reads too, and `page`. */
+function encodePage({ firstMs, ongoing, roundMs, stage }: SentPage): number[][] {
+  const page = [whole(roundMs), whole(firstMs)];
+  if (ongoing !== undefined) page.push(whole(ongoing.firstMs));
+  if (ongoing?.stage !== undefined) page.push(ongoing.stage);
+  return [stage === undefined ? NO_ATTEMPT : [stage, whole(firstMs)], page];
 }
 
 const Attempt = tuple({ stage: Count, atMs: Count });
 
-const Turn = tuple(
+const Page = tuple(
   {
     roundMs: Count,
     firstMs: Count,
@@ -61,14 +61,14 @@ const Turn = tuple(
   ITEMS_MAX,
 );
 
-function decodeTurn(
+function decodePage(
   attempt: Static<typeof Attempt> | undefined,
-  turn: Static<typeof Turn> | undefined,
-): { readonly turn?: SentTurn } {
-  const { roundMs = 0, firstMs = attempt?.atMs, ongoingMs, ongoingStage } = turn ?? {};
+  page: Static<typeof Page> | undefined,
+): { readonly page?: SentPage } {
+  const { roundMs = 0, firstMs = attempt?.atMs, ongoingMs, ongoingStage } = page ?? {};
   if (!firstMs) return {};
   const ongoing = ongoingMs === undefined ? undefined : { firstMs: ongoingMs, stage: ongoingStage };
-  return { turn: { roundMs, firstMs, stage: attempt?.atMs ? attempt.stage : undefined, ongoing } };
+  return { page: { roundMs, firstMs, stage: attempt?.atMs ? attempt.stage : undefined, ongoing } };
 }
 
 const whole = (ms: number): number => Math.max(0, Math.round(ms));
@@ -91,11 +91,11 @@ const WithSent = convert(
       follows: Type.Optional(PositionSchema),
       messageId: Type.Optional(Text),
       attempt: Type.Optional(Attempt),
-      turn: Type.Optional(Turn),
+      page: Type.Optional(Page),
     },
     ITEMS_MAX,
   ),
-  ({ decided, key, event, groupLevel, follows, messageId, attempt, turn, ...rest }): LogEntry => ({
+  ({ decided, key, event, groupLevel, follows, messageId, attempt, page, ...rest }): LogEntry => ({
     decided,
     sent: {
       ...event,
@@ -107,7 +107,7 @@ const WithSent = convert(
         ? {}
         : { follows: follows.time }),
       ...(messageId ? { messageId } : {}),
-      ...decodeTurn(attempt, turn),
+      ...decodePage(attempt, page),
     },
   }),
 );

@@ -13,7 +13,7 @@ import { type Stage, stageIdOf } from "./stage-ids.ts";
 const NEVER = Number.POSITIVE_INFINITY;
 
 /** The first page that a contact method has accepted in its furthest stage. */
-export interface Page {
+export interface DeliveredPage {
   readonly firstMs: number;
   /** The stage's index, or -1 if it was removed. Absent for a page outside of any stage. */
   readonly stageIndex: number | undefined;
@@ -21,7 +21,7 @@ export interface Page {
 
 /** What has happened at one contact method. */
 export interface MethodFacts {
-  readonly page: Page | undefined;
+  readonly page: DeliveredPage | undefined;
   /** The provider has reported that the page did not arrive. */
   readonly isUndelivered: boolean;
   /** Set while the method's requests fail. */
@@ -41,7 +41,7 @@ export interface EscalationFacts {
   /** By handler ID. */
   readonly methods: ReadonlyMap<string, MethodFacts>;
   /** For a forecast: returns when a page that becomes due at `dueMs` will be delivered. */
-  readonly deliveryMs?: ((turn: Turn, dueMs: number) => number) | undefined;
+  readonly deliveryMs?: ((planned: PlannedPage, dueMs: number) => number) | undefined;
 }
 
 /**
@@ -50,32 +50,32 @@ export interface EscalationFacts {
  * - `unreachable`: the method before it has failed.
  * - `other-levels`: the method is not used for this level, and so is never due.
  */
-export type TurnReason = "first" | "unanswered" | "unreachable" | "other-levels";
+export type PageReason = "first" | "unanswered" | "unreachable" | "other-levels";
 
 /** The point at which an escalation reaches a contact method. */
-export interface Turn {
+export interface PlannedPage {
   readonly handler: string;
   readonly stageId: number;
   readonly atMs: number;
-  readonly reason: TurnReason;
+  readonly reason: PageReason;
   readonly isSent: boolean;
 }
 
-export interface Turns {
+export interface PlannedPages {
   /** In the order of the stages. */
-  readonly turns: readonly Turn[];
+  readonly pages: readonly PlannedPage[];
   /** When a failing method will be passed over. */
   readonly changesAtMs: number;
 }
 
-export function turnsDue(facts: EscalationFacts): Turns {
+export function planPages(facts: EscalationFacts): PlannedPages {
   const walk = new Walk(facts);
-  const pages = [...facts.methods.values()].flatMap(({ page }) => page ?? []);
+  const delivered = [...facts.methods.values()].flatMap(({ page }) => page ?? []);
   let next: Start = { atMs: facts.startMs, reason: "first" };
   // After an edit, stages can have begun out of order. Each of them still gets its wait.
   let allWaitedMs = 0;
   for (const [index, stage] of facts.stages.entries()) {
-    const begunMs = firstPageFrom(index, pages);
+    const begunMs = firstPageFrom(index, delivered);
     const atMs =
       begunMs === NEVER ? Math.max(next.atMs, allWaitedMs) : Math.min(next.atMs, begunMs);
     next = walk.stage(stage, index, { atMs, reason: next.reason });
@@ -92,7 +92,7 @@ export function isForLevel({ levels }: StepMethod, level: Level): boolean {
  * Returns the time of the first page in this stage or a later one. A page that is older than one of
  * an earlier stage does not count, because an edit has moved its stage.
  */
-function firstPageFrom(index: number, pages: readonly Page[]): number {
+function firstPageFrom(index: number, pages: readonly DeliveredPage[]): number {
   let [earlierMs, firstMs] = [0, NEVER];
   for (const page of pages)
     if ((page.stageIndex ?? 0) < index) earlierMs = Math.max(earlierMs, page.firstMs);
@@ -104,13 +104,13 @@ function firstPageFrom(index: number, pages: readonly Page[]): number {
 }
 
 /** When a stage or a person is due, and why. */
-type Start = Pick<Turn, "atMs" | "reason">;
+type Start = Pick<PlannedPage, "atMs" | "reason">;
 
-/** The turn of a method that can work, and its delay from the start of its person. */
+/** A page through a working contact method. `delayMs` counts from when the person is reached. */
 interface Attempt {
-  readonly turn: { -readonly [Key in keyof Turn]: Turn[Key] };
+  readonly planned: { -readonly [Key in keyof PlannedPage]: PlannedPage[Key] };
   readonly delayMs: number;
-  /** Absent if the turn is unsent, or if the page of a later stage has replaced its time. */
+  /** When the page was sent. A method stores this only for its furthest stage. */
   readonly sentMs: number | undefined;
 }
 
@@ -122,8 +122,8 @@ const NO_RECORD: MethodFacts = {
   leavesAtMs: 0,
 };
 
-class Walk implements Turns {
-  readonly turns: Turn[] = [];
+class Walk implements PlannedPages {
+  readonly pages: PlannedPage[] = [];
   changesAtMs = NEVER;
   readonly #facts: EscalationFacts;
   /** The index of the first stage of each handler whose page has no stage. */
@@ -163,7 +163,7 @@ class Walk implements Turns {
       }
       const pagedMs = this.#pagedAt(attempts, next.atMs);
       const waitMs = Math.min(person.nextMs, leftMs);
-      // The person can have been paged out of turn, which shortens nobody else's wait.
+      // A reassignment may have paged this person early. The people before them keep their waits.
       if (waitMs > 0) next = { atMs: Math.max(next.atMs, pagedMs + waitMs), reason: "unanswered" };
       if (leftMs !== NEVER) leftMs -= waitMs;
       isReached = true;
@@ -173,8 +173,8 @@ class Walk implements Turns {
   }
 
   /**
-   * Adds the turns of a person's methods, and returns those that can work. Any other method passes
-   * its turn on to the next method, and the last method to the next person.
+   * Plans a page for each of a person's methods, and returns those that can work. If a method cannot,
+   * the next one is due in its place. `passedOn` is when the next person is due if none can.
    */
   #methods(
     person: EscalationStep,
@@ -193,17 +193,17 @@ class Walk implements Turns {
       atMs = start.atMs + delayMs;
       passedDelayMs = delayMs;
       if (!isForLevel(method, level)) {
-        this.turns.push({ handler, stageId, atMs: NEVER, reason: "other-levels", isSent: false });
+        this.pages.push({ handler, stageId, atMs: NEVER, reason: "other-levels", isSent: false });
         continue;
       }
       const known = methods.get(handler) ?? NO_RECORD;
       const sentIn = this.#stageOfPage(handler, known, index);
-      const turn = { handler, stageId, atMs, reason, isSent: sentIn >= index };
-      this.turns.push(turn);
-      if (this.#hasFailed(known, turn)) reason = "unreachable";
+      const planned = { handler, stageId, atMs, reason, isSent: sentIn >= index };
+      this.pages.push(planned);
+      if (this.#hasFailed(known, planned)) reason = "unreachable";
       else {
         const sentMs = sentIn === index ? known.page?.firstMs : undefined;
-        attempts.push({ turn, delayMs, sentMs });
+        attempts.push({ planned, delayMs, sentMs });
         passedDelayMs = NEVER;
       }
     }
@@ -215,27 +215,28 @@ class Walk implements Turns {
     const first = attempts.reduce((a, b) => (b.delayMs < a.delayMs ? b : a));
     let sentMs = NEVER;
     for (const attempt of attempts) {
-      if (attempt.turn.isSent) sentMs = Math.min(sentMs, attempt.sentMs ?? startMs + first.delayMs);
+      if (attempt.planned.isSent)
+        sentMs = Math.min(sentMs, attempt.sentMs ?? startMs + first.delayMs);
     }
-    const pagedMs = (sentMs === NEVER ? this.#expectedMs(first.turn) : sentMs) - first.delayMs;
-    for (const { delayMs, turn } of attempts) {
+    const pagedMs = (sentMs === NEVER ? this.#expectedMs(first.planned) : sentMs) - first.delayMs;
+    for (const { delayMs, planned } of attempts) {
       if (delayMs === first.delayMs) continue;
-      turn.atMs = pagedMs + delayMs;
-      turn.reason = "unanswered";
+      planned.atMs = pagedMs + delayMs;
+      planned.reason = "unanswered";
     }
     return pagedMs;
   }
 
   /**
-   * Returns the earliest time at which an unsent page can be delivered, so that it holds later
-   * people back. A page that is stuck in a queue does so only for `PAGE_OVERDUE_MS`.
+   * Estimates when an unsent page will be delivered, because the person's wait begins then. If the
+   * page is stuck in a queue, the wait begins after `PAGE_OVERDUE_MS`, so that others are still paged.
    */
-  #expectedMs(turn: Turn): number {
+  #expectedMs(planned: PlannedPage): number {
     const { deliveryMs, methods, nowMs, startMs } = this.#facts;
-    const { leavesAtMs } = methods.get(turn.handler) ?? NO_RECORD;
-    const dueMs = Math.max(turn.atMs, nowMs);
-    const overdueMs = Math.max(turn.atMs, startMs, leavesAtMs) + PAGE_OVERDUE_MS;
-    return Math.min(deliveryMs?.(turn, dueMs) ?? dueMs, overdueMs);
+    const { leavesAtMs } = methods.get(planned.handler) ?? NO_RECORD;
+    const dueMs = Math.max(planned.atMs, nowMs);
+    const overdueMs = Math.max(planned.atMs, startMs, leavesAtMs) + PAGE_OVERDUE_MS;
+    return Math.min(deliveryMs?.(planned, dueMs) ?? dueMs, overdueMs);
   }
 
   /** A page without a stage, such as that of a reassignment, counts for the method's first stage. */
@@ -247,7 +248,7 @@ class Walk implements Turns {
     return this.#firstStages.getOrInsert(handler, index);
   }
 
-  #hasFailed({ failure, isUndelivered }: MethodFacts, { atMs, isSent }: Turn): boolean {
+  #hasFailed({ failure, isUndelivered }: MethodFacts, { atMs, isSent }: PlannedPage): boolean {
     if (isSent) return isUndelivered;
     if (failure === undefined) return false;
     const failedAtMs = Math.max(atMs, failure.sinceMs) + CONTACT_FAILING_MS;

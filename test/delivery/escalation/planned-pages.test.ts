@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { CRITICAL } from "#alert/level.ts";
-import { turnsDue } from "#delivery/escalation/turns.ts";
+import { planPages } from "#delivery/escalation/planned-pages.ts";
 
 const person = (id) => ({ person: id, nextMs: 180_000, methods: [{ handler: id, afterMs: 0 }] });
 
@@ -13,8 +13,8 @@ test.each([
   ["has failed for five seconds", { failure: { sinceMs: 0 } }, 5, 185],
   ["has failed for ten seconds", { failure: { sinceMs: 0 } }, 10, 0],
   ["was rejected", { failure: { sinceMs: 0, isRefused: true } }, 1, 0],
-])("the second person's turn follows a page that %s", (_, facts, now, due) => {
-  const { turns } = turnsDue({
+])("the second person is due on time after a page that %s", (_, facts, now, due) => {
+  const { pages } = planPages({
     stages: [{ loop: 0, lanes: [[person("anna"), person("ben")]] }],
     isCounted: false,
     startMs: 0,
@@ -22,5 +22,5 @@ test.each([
     nowMs: now * 1000,
     methods: new Map([["anna", { leavesAtMs: Infinity, ...facts }]]),
   });
-  expect(turns.map(({ atMs }) => atMs / 1000)).toEqual([0, due]);
+  expect(pages.map(({ atMs }) => atMs / 1000)).toEqual([0, due]);
 });

@@ -1,0 +1,152 @@
+/** Compares each alert of a route's group with the last message that an integration has sent. */
+
+import { dataTimeOf, type EventState } from "#alert/event.ts";
+import { OK } from "#alert/level.ts";
+import { INHIBITOR_PREFIX, OFF_HOURS_PREFIX } from "#alert/trace-reasons.ts";
+import type { Routable } from "#alertmanager/routed-topics.ts";
+import { mutingIntervals } from "#alertmanager/time-intervals.ts";
+import { afterDelay, type Period } from "../accept/past-muting.ts";
+import type { DeliveryContext } from "../context.ts";
+import { type Explanation, inhibited, silencedBy, stopped } from "../decision/explain.ts";
+import type { ActiveHandler } from "../handlers/active-handler.ts";
+import { type AlertGroup, type GroupedAlert, rowKey } from "./alert-groups.ts";
+import { DROPPED, FIRING, isOpen, RESOLVED } from "./group-entry.ts";
+import type { GroupRecord } from "./group-records.ts";
+
+/** A group at one of its integrations. */
+export interface GroupTarget {
+  readonly group: AlertGroup;
+  readonly handler: ActiveHandler;
+  readonly record: GroupRecord;
+}
+
+export interface PlannedAlert {
+  readonly alert: GroupedAlert;
+  readonly state: EventState;
+  /** True unless the receiver is known to have the alert's current status. */
+  readonly isNews: boolean;
+  readonly mutedBy: Explanation | undefined;
+  /** The alert is muted, and its receiver gets its status once that ends. */
+  readonly isPostponed: boolean;
+}
+
+/** Unlike a silence, this reason drops a recovery instead of postponing it. */
+export const NO_RECOVERIES = stopped("match", "the script has .noRecoveries()");
+
+type MutedState = Routable & Pick<EventState, "category">;
+
+/** Returns the function that tells why an alert of the group is muted now. */
+export function mutingOf(
+  context: DeliveryContext,
+  { route }: AlertGroup,
+): (instance: GroupedAlert, state: MutedState, past?: Period) => Explanation | undefined {
+  const now = context.clock.now();
+  const intervals = mutingIntervals(route, now.ms);
+  const offHours =
+    intervals.length === 0
+      ? undefined
+      : stopped("silence", OFF_HOURS_PREFIX + intervals.join(", "));
+  return (instance, state, past) => {
+    const { category = "", id, level, tags = {}, taskName = "", task = taskName } = state;
+    const alert = { topic: instance.topic, category, id, level, tags, task };
+    const silence = context.silences.covering(alert, now);
+    if (silence !== undefined) return silencedBy(silence);
+    return (
+      offHours ??
+      inhibitionOf(context, instance, state, past && afterDelay(past, route.groupWaitMs))
+    );
+  };
+}
+
+export function inhibitionOf(
+  { inhibition, routing }: DeliveryContext,
+  instance: GroupedAlert,
+  state: MutedState,
+  past?: Period,
+): Explanation | undefined {
+  const { category = "", level, tags = {} } = state;
+  // Each level of an alert is routed as its own instance. Only the current one can be inhibited,
+  // because the others have only their recoveries left to send.
+  if ((instance.level ?? level) !== level) return undefined;
+  const inhibitor = routing.inhibitorOf(instance.topic, state, past);
+  if (inhibitor !== undefined) return stopped("inhibit", INHIBITOR_PREFIX + inhibitor);
+  return inhibition.inhibits({ category, tags }) ? inhibited({ category }) : undefined;
+}
+
+/** Returns the firing alerts, and the resolved ones whose recovery may still have to be sent. */
+export function alertsOf(
+  context: DeliveryContext,
+  target: GroupTarget,
+  among: Iterable<GroupedAlert> = target.group.alerts,
+): PlannedAlert[] {
+  const { coveredMs, entry } = target.record;
+  const whyMuted = mutingOf(context, target.group);
+  const isAlone = context.ownership.isAlone();
+  const planned: PlannedAlert[] = [];
+  for (const current of among) {
+    const latest = context.topics.event(current.topic, current.id);
+    if (latest === undefined) continue;
+    const flags = entry.alerts.get(current.hash) ?? 0;
+    // A member that was down learns of changes that the others sent long ago. Those are not fresh.
+    const isFresh =
+      current.changedMs > coveredMs && (isAlone || dataTimeOf(latest).ms >= entry.sentMs);
+    const unsent = flags === FIRING ? undefined : unsentFiring(target, current, latest, isFresh);
+    const alert = unsent ? { ...current, isFiring: true } : current;
+    const state = unsent?.state ?? latest;
+    if (!isOpen(flags) && isOutdated(alert, state, target.group)) continue;
+    if (!isOpen(flags) && !alert.isFiring && !isFresh) continue;
+
+    const isNews = alert.isFiring ? isNewFiring(state, flags, isFresh) : flags !== RESOLVED;
+    const mutedBy = isSilent(state) ? NO_RECOVERIES : whyMuted(alert, state, unsent?.period);
+    planned.push({
+      alert,
+      state,
+      isNews,
+      mutedBy,
+      isPostponed: isPostponed(context, mutedBy, flags),
+    });
+  }
+  return planned;
+}
+
+/** Returns a firing that has to be sent although its alert has resolved before the group's flush. */
+function unsentFiring(
+  { group, record }: GroupTarget,
+  { isFiring, lastFiring }: GroupedAlert,
+  latest: EventState,
+  isFresh: boolean,
+): GroupedAlert["lastFiring"] {
+  if (lastFiring === undefined) return undefined;
+  const sinceMs = lastFiring.sinceIn?.[rowKey(group)] ?? lastFiring.sinceMs;
+  if (sinceMs <= record.coveredMs) return undefined;
+  // An incident from a backlog or a missed period is often over when it is found.
+  if (!isFiring && !lastFiring.state.noRecoveries) return lastFiring;
+  // An event with `.noRecoveries()` is sent however brief it was.
+  if (isSilent(latest) && isFresh) return lastFiring;
+  return undefined;
+}
+
+/** True if the alert is in this group only because of an earlier level or earlier labels. */
+function isOutdated(alert: GroupedAlert, { level }: EventState, group: AlertGroup): boolean {
+  return (alert.level ?? level) !== level || alert.formerLabels?.has(group) === true;
+}
+
+/** Rule "Finish": a receiver that shows a muted alert gets its recovery once the muting ends. */
+function isPostponed(
+  { routing }: DeliveryContext,
+  mutedBy: Explanation | undefined,
+  flags: number,
+): boolean {
+  if (mutedBy === undefined || mutedBy === NO_RECOVERIES) return false;
+  return isOpen(flags) && !routing.options?.dropsMutedRecoveries;
+}
+
+function isSilent({ level, noRecoveries }: EventState): boolean {
+  return level === OK && noRecoveries === true;
+}
+
+/** As in Alertmanager, an alert that returns before the receiver got its recovery is not new. */
+function isNewFiring({ expiry, incident }: EventState, flags: number, isFresh: boolean): boolean {
+  if (isFresh && expiry?.isAfterHold === true) return true;
+  return flags === (FIRING | DROPPED) ? incident?.back === undefined : flags !== FIRING;
+}
