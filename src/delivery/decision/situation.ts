@@ -221,7 +221,8 @@ export class RecordSituation implements Situation {
 
   get escalateAtMs(): number {
     const { againAtMs, escalateAtMs } = this.plan;
-    if (againAtMs === NEVER) return this.#isDueAtPeer() ? 0 : escalateAtMs;
+    if (againAtMs === NEVER)
+      return escalateAtMs > this.nowMs && this.#isDueAtPeer() ? 0 : escalateAtMs;
     return this.plan.isRestarted ? Math.min(againAtMs, escalateAtMs) : againAtMs;
   }
 
@@ -232,8 +233,8 @@ export class RecordSituation implements Situation {
   get changesAtMs(): number {
     const { ack } = this;
     const { againAtMs, changesAtMs } = this.plan;
-    const nextTurnMs = againAtMs > this.nowMs ? againAtMs : NEVER;
-    return Math.min(changesAtMs, nextTurnMs, ack ? this.context.acks.expiresAtMs(ack) : NEVER);
+    const nextPageMs = againAtMs > this.nowMs ? againAtMs : NEVER;
+    return Math.min(changesAtMs, nextPageMs, ack ? this.context.acks.expiresAtMs(ack) : NEVER);
   }
 
   get repeatAtMs(): number {

@@ -100,8 +100,8 @@ interface Cached {
 
 const cache = new WeakMap<EscalationOrder, WeakMap<NotificationGroup, Cached>>();
 
-/** A changing group is read again once a millisecond has passed for this many of its alerts. */
-const ALERTS_READ_PER_MS = 20;
+/** Larger groups are read less often: each 20 alerts keep the cached result for 5 ms. */
+const [CACHED_ALERTS, CACHED_MS] = [20, 5];
 
 /** Reading a group for each of its alerts would take quadratic time. */
 function cachedProgress(
@@ -115,7 +115,8 @@ function cachedProgress(
   const groups = cache.getOrInsertComputed(order, () => new WeakMap());
   const known = groups.get(group);
   const validMs =
-    known?.version === version ? RECONCILE_TICK_MS : Math.floor(size / ALERTS_READ_PER_MS);
+    Math.floor(size / CACHED_ALERTS) * CACHED_MS +
+    (known?.version === version ? RECONCILE_TICK_MS : 0);
   const isValid = known !== undefined && atMs - known.atMs < validMs;
   if (isValid && known.progress.hasFiring === group.hasFiringAlerts) return known.progress;
   const progress = readProgress(context, group, order);

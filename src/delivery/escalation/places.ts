@@ -24,7 +24,8 @@ export function passedOver(
   const roundMs = roundStartMs(context, record, order);
   const hasPage = (one: LogRecord): boolean =>
     one.isNotified && pageOf(context, one, roundMs) !== undefined && !isUndelivered(context, one);
-  const steps = placeOf(order, log.id, stageDue(context, record))?.ahead ?? [];
+  const steps =
+    placeOf(order, log.id, order.isCounted ? stageDue(context, record) : undefined)?.ahead ?? [];
   const passed = steps.flatMap(({ isStandby, methods, person }) => {
     const records = methods.map(({ handler }) =>
       context.records.logOf(topic, handler)?.records.get(id),

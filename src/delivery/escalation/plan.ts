@@ -9,7 +9,7 @@ import type { FirstPage, SentPage } from "#ownership/contract.ts";
 import type { ActiveHandler } from "../handlers/active-handler.ts";
 import { RECONCILE_TICK_MS, UNDELIVERED_RETRY_MS } from "../limits.ts";
 import { AT_ONCE, type LogRecord } from "../log/record.ts";
-import { ongoingOf } from "./ongoing.ts";
+import { type Ongoing, ongoingOf } from "./ongoing.ts";
 import {
   type EscalationFacts,
   type MethodFacts,
@@ -50,7 +50,7 @@ export interface Plan {
 export function planOf(context: PlanContext, record: LogRecord, handler: ActiveHandler): Plan {
   const position = handler.escalation?.onCall;
   const startMs = startOf(record, handler, context.clock.now().ms);
-  if (position !== undefined) return onCallPlan(context, record, position, startMs);
+  if (position !== undefined) return new OnCallPlan(context, record, position, startMs);
   const isLost = record.isNotified && isUndelivered(context, record);
   return {
     isRestarted: record.escalation?.isRestarted === true || isLost,
@@ -75,60 +75,116 @@ function startOf({ escalation, event }: LogRecord, handler: ActiveHandler, nowMs
   return sinceMs === AT_ONCE ? AT_ONCE : sinceMs + handler.escalation.afterMs();
 }
 
-function onCallPlan(
-  context: PlanContext,
-  record: LogRecord,
-  position: OnCallPosition,
-  timerMs: number,
-): Plan {
-  const order = position.chain.orderAt(context.clock.now().ms);
-  const records = recordsIn(context, record, order.steps);
-  const roundMs = roundStartMs(context, record, order, records);
-  const round = { order, records, roundMs, startMs: Math.max(timerMs, roundMs) };
-  const own = progressOf(context, record, round, (one) => pageOf(context, one, roundMs));
-  const ongoing = ongoingOf(context, record, round);
-  const incident = ongoing
-    ? progressOf(context, record, round, (one) => ongoing.pages.get(one))
-    : own;
-  const next = earliestOf([...own.pages, ...incident.pages].filter(({ isSent }) => !isSent));
-  const isAssignee = isAssigneeFirst(context, record, position);
-  const hasPage = record.isNotified && own.page !== undefined;
-  const reassignment = reassignmentOf(context, record, position);
+/** Most decisions in an alert storm do not depend on the incident, so it is read on demand. */
+class OnCallPlan implements Plan {
+  readonly #context: PlanContext;
+  readonly #record: LogRecord;
+  readonly #round: Round & { readonly order: EscalationOrder };
+  readonly #own: Progress;
+  /** When the alert's own escalation reaches this contact method. */
+  readonly #ownAtMs: number;
+  readonly #hasPage: boolean;
+  readonly #isAssignee: boolean;
+  readonly #reassignment: Progress | undefined;
+  #knownIncident: IncidentProgress | undefined;
 
-  // The incident's progress does not shorten a new alert's `after`.
-  const joinsAtMs = Math.max(round.startMs, ongoing?.isEnding ? 0 : (next?.atMs ?? NEVER));
-  const ownAtMs = firstDueMs(context, record, own);
-  // The person has had this step before, so the page can wait for the group's timers.
-  const isResent = !hasPage && (own.page !== undefined || ongoing?.isEnding === true);
-  const mayJoin = !hasPage && ownAtMs !== NEVER;
-  return {
-    isRestarted:
-      record.escalation?.isRestarted === true ||
-      (record.isNotified && (!hasPage || isUndelivered(context, record))),
-    escalateAtMs: isAssignee ? AT_ONCE : Math.min(ownAtMs, mayJoin ? joinsAtMs : NEVER),
-    againAtMs: hasPage ? (next?.atMs ?? NEVER) : NEVER,
-    reassignAtMs: reassignment ? firstDueMs(context, record, reassignment) : NEVER,
-    changesAtMs: Math.min(
-      order.untilMs,
-      own.changesAtMs,
-      incident.changesAtMs,
-      reassignment?.changesAtMs ?? NEVER,
-    ),
-    handoffAtMs: order.untilMs,
-    next,
-    urgentStage: isEscalated(next) && !isResent ? next?.stageId : undefined,
-    sentPageAt(atMs) {
-      const isOfStep = !isAssignee && context.acks.of(record.topic, record.id) === undefined;
-      const shared = pageAfter(incident, order, atMs, isOfStep);
-      // A page that only the incident has made due does not advance the alert's own escalation.
-      const isAhead = ownAtMs > atMs && joinsAtMs <= atMs;
-      const page = pageAfter(own, order, atMs, isOfStep && !isAhead);
-      const isSame = shared.firstMs === page.firstMs && shared.stage === page.stage;
-      // A handoff follows from the schedule, which an edit can change, and so is not stored.
-      const sent = { ...page, roundMs: roundMs > order.sinceMs ? roundMs : 0 };
-      return isSame ? sent : { ...sent, ongoing: shared };
-    },
-  };
+  constructor(context: PlanContext, record: LogRecord, position: OnCallPosition, timerMs: number) {
+    const order = position.chain.orderAt(context.clock.now().ms);
+    const records = recordsIn(context, record, order.steps);
+    const roundMs = roundStartMs(context, record, order, records);
+    this.#context = context;
+    this.#record = record;
+    this.#round = { order, records, roundMs, startMs: Math.max(timerMs, roundMs) };
+    this.#own = progressOf(context, record, this.#round, (one) => pageOf(context, one, roundMs));
+    this.#ownAtMs = firstDueMs(context, record, this.#own);
+    this.#hasPage = record.isNotified && this.#own.page !== undefined;
+    this.#isAssignee = isAssigneeFirst(context, record, position);
+    this.#reassignment = reassignmentOf(context, record, position);
+  }
+
+  get isRestarted(): boolean {
+    const record = this.#record;
+    if (record.escalation?.isRestarted) return true;
+    return record.isNotified && (!this.#hasPage || isUndelivered(this.#context, record));
+  }
+
+  get escalateAtMs(): number {
+    const ownAtMs = this.#ownAtMs;
+    if (this.#isAssignee) return AT_ONCE;
+    if (this.#hasPage || ownAtMs === NEVER || ownAtMs <= this.#context.clock.now().ms)
+      return ownAtMs;
+    return Math.min(ownAtMs, this.#joinsAtMs);
+  }
+
+  get againAtMs(): number {
+    return this.#hasPage && !this.#isFinished ? (this.next?.atMs ?? NEVER) : NEVER;
+  }
+
+  get reassignAtMs(): number {
+    return this.#reassignment ? firstDueMs(this.#context, this.#record, this.#reassignment) : NEVER;
+  }
+
+  get changesAtMs(): number {
+    return Math.min(
+      this.handoffAtMs,
+      this.#own.changesAtMs,
+      this.#isFinished ? NEVER : this.#incident.progress.changesAtMs,
+      this.#reassignment?.changesAtMs ?? NEVER,
+    );
+  }
+
+  get handoffAtMs(): number {
+    return this.#round.order.untilMs;
+  }
+
+  get next(): PlannedPage | undefined {
+    const pages = this.#own.pages.concat(this.#incident.progress.pages);
+    return earliestOf(pages.filter(({ isSent }) => !isSent));
+  }
+
+  get urgentStage(): number | undefined {
+    const { next } = this;
+    // If the person has had this step before, the page can wait for the group's timers.
+    const isResent = !this.#hasPage && (this.#own.page !== undefined || this.#incident.isEnding);
+    return isEscalated(next) && !isResent ? next?.stageId : undefined;
+  }
+
+  sentPageAt(atMs: number): SentPage {
+    const { id, topic } = this.#record;
+    const { order, roundMs } = this.#round;
+    const isOfStep = !this.#isAssignee && this.#context.acks.of(topic, id) === undefined;
+    const shared = pageAfter(this.#incident.progress, order, atMs, isOfStep);
+    // A page that only the incident has made due does not advance the alert's own escalation.
+    const isAhead = this.#ownAtMs > atMs && this.#joinsAtMs <= atMs;
+    const { firstMs, stage } = pageAfter(this.#own, order, atMs, isOfStep && !isAhead);
+    const ongoing = shared.firstMs === firstMs && shared.stage === stage ? undefined : shared;
+    // The time of a handoff is not stored, because an edit of the schedule can change it.
+    return { roundMs: roundMs > order.sinceMs ? roundMs : 0, firstMs, stage, ongoing };
+  }
+
+  /** Without steps or loops, a contact method gets only one page in each round. */
+  get #isFinished(): boolean {
+    return this.#hasPage && !this.#round.order.isCounted;
+  }
+
+  /** When the incident's escalation makes this alert due. It never shortens the alert's `after`. */
+  get #joinsAtMs(): number {
+    return Math.max(this.#round.startMs, this.#incident.isEnding ? 0 : (this.next?.atMs ?? NEVER));
+  }
+
+  get #incident(): IncidentProgress {
+    if (this.#knownIncident !== undefined) return this.#knownIncident;
+    const ongoing = ongoingOf(this.#context, this.#record, this.#round);
+    const progress = ongoing
+      ? progressOf(this.#context, this.#record, this.#round, (one) => ongoing.pages.get(one))
+      : this.#own;
+    this.#knownIncident = { progress, isEnding: ongoing?.isEnding === true };
+    return this.#knownIncident;
+  }
+}
+
+interface IncidentProgress extends Pick<Ongoing, "isEnding"> {
+  readonly progress: Progress;
 }
 
 interface Round {

@@ -70,7 +70,8 @@ export interface PlannedPages {
 
 export function planPages(facts: EscalationFacts): PlannedPages {
   const walk = new Walk(facts);
-  const delivered = [...facts.methods.values()].flatMap(({ page }) => page ?? []);
+  const delivered: DeliveredPage[] = [];
+  for (const { page } of facts.methods.values()) if (page !== undefined) delivered.push(page);
   let next: Start = { atMs: facts.startMs, reason: "first" };
   // After an edit, stages can have begun out of order. Each of them still gets its wait.
   let allWaitedMs = 0;
@@ -139,7 +140,7 @@ class Walk implements PlannedPages {
    */
   stage(stage: Stage, index: number, start: Start): Start {
     const ends = stage.lanes.map((lane) => this.#lane(lane, stage, index, start));
-    ends.sort((a, b) => a.next.atMs - b.next.atMs);
+    if (ends.length > 1) ends.sort((a, b) => a.next.atMs - b.next.atMs);
     const waited = stage.waitMs === undefined ? undefined : ends.find((end) => end.isReached);
     return (waited ?? ends.at(-1))?.next ?? start;
   }

@@ -205,11 +205,11 @@ export class Grouper {
     this.#collecting.add(group);
     notification.place = group;
     this.#arm(group);
-    if (isAckNotice(notification) || notification.urgency === "reassigned")
-      this.#sendSoon(group, ACK_GATHER_MS);
-    else if (notification.urgency !== undefined && !this.#isUnrelated) {
+    const { urgency } = notification;
+    if (isAckNotice(notification) || urgency === "reassigned") this.#sendSoon(group, ACK_GATHER_MS);
+    else if (urgency !== undefined && !this.#isUnrelated) {
       const isGathering = group.cancelUrgentTimer !== undefined;
-      if (group.beginStage(notification.urgency, record.id, this.#clock.monoMs()) || isGathering)
+      if (group.beginStage(urgency, record.id, this.#clock.monoMs()) || isGathering)
         this.#sendSoon(group, STEP_GATHER_MS);
     }
   }
