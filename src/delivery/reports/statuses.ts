@@ -102,6 +102,8 @@ class StatusReader {
       if (id === "" || found.has(id)) continue;
       // A rota leaves the sending to its people, also under its name before a rename.
       if (!contactOf(id) && isOfRota(id, tracedIds)) continue;
+      // A contact method that an edit has removed matters only if it was used.
+      if (contactOf(id) && this.#ofTrace(id)?.state === "not-matched") continue;
       const integration = registry.find(RULES_TOPIC, id);
       add(id, this.#ofTrace(id), integration?.sendsRouteGroups ? integration : undefined);
     }

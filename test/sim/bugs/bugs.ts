@@ -1,17 +1,21 @@
 /** Deliberate bugs, as replacements in the source. `detection.test.ts` proves that each is found. */
 
 import type { Theme } from "../faults/plan.ts";
+import { PAGING_BUGS } from "./paging-bugs.ts";
 import type { Replacement } from "./replacements.ts";
 
 /** A bug is detected by a seed, by a test, or by the saved runs that name it. */
-interface Bug {
+export interface Bug {
   /** The seed that is tried first. */
   readonly seed?: readonly [Theme, number];
+  /** A seed of `../paging/` whose story breaks a rule. */
+  readonly story?: number;
   readonly failingTest?: readonly [file: string, title: string];
   readonly replacements: readonly Replacement[];
 }
 
 export const BUGS: Readonly<Record<string, Bug>> = {
+  ...PAGING_BUGS,
   // A member never refutes a suspicion.
   "no-refute": {
     seed: ["membership", 2],

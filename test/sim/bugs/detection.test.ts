@@ -6,8 +6,9 @@ import { BUGS } from "./bugs.ts";
 import { runWithBug } from "./replacements.ts";
 
 const SEARCH = `${import.meta.dir}/search.ts`;
+const PAGING = `${import.meta.dir}/../paging/run.ts`;
 
-for (const [bug, { seed, failingTest }] of Object.entries(BUGS)) {
+for (const [bug, { seed, story, failingTest }] of Object.entries(BUGS)) {
   test(`${bug} is detected`, () => {
     expect.hasAssertions();
     if (seed !== undefined) {
@@ -15,6 +16,10 @@ for (const [bug, { seed, failingTest }] of Object.entries(BUGS)) {
       console.log(`${bug}: ${output.trim()}`);
       expect(output).toStartWith("detected by seed");
     }
+    if (story !== undefined)
+      expect(runWithBug(bug, "run", [PAGING, `${story}-${story}`]).output).toStartWith(
+        `seed ${story}: `,
+      );
     if (failingTest !== undefined) {
       const [file, title] = failingTest;
       const { output } = runWithBug(bug, "test", [`./${file}`, "-t", title]);

@@ -90,6 +90,16 @@ function* escalate({ got, has, pages, prompt, setup, spans, states }) {
       isOpen(one, setup) && [one.round, one.firedAt, orderOf(state)];
     for (const span of spans(keyOf)) {
       const { firedAt, givenBackAt = 0, round } = span.hosts[host];
+      const soon = span.at + NEXT + prompt;
+      const isPaged = (to) => pages(to, [host], span.at, soon).length > 0;
+      if (
+        givenBackAt > 0 &&
+        givenBackAt === span.at &&
+        soon < span.until &&
+        !has("break") &&
+        !turnsOf(span).some(isPaged)
+      )
+        yield `reach: nobody got ${host} after it was unacknowledged at ${span.at}`;
       // An alert that returns continues its escalation, unless it was muted or its receiver edited.
       const continues = !has("silence", "inhibit", "button", "rename", "correct");
       yield* deadlines(
@@ -130,8 +140,17 @@ function* giveTime({ got, has, pages, prompt, setup, stateAt, states }) {
       const isAllowed = (state, host) => {
         const { ack, assignee, round } = state.hosts[host];
         const before = turnsOf(state)[turnsOf(state).indexOf(to) - 1];
-        if (!before || ack || assignee === to || pages(to, [host], round, at - 0.01).length > 0)
-          return true;
+        if (!before || ack || assignee === to) return true;
+        const last = pages(to, [host], round, at - 0.01).at(-1);
+        // An event that recurs escalates from the start for those whom it has paged.
+        const recurs =
+          setup.source === "event" && !setup.group && stateAt(at).hosts[host].firedAt > last?.at;
+        if (last)
+          return (
+            !recurs ||
+            has("kill", "correct", "rename", "fallback", "steps", "reassign") ||
+            pages(before, [host], last.at - prompt, at - NEXT + 1).length > 0
+          );
         const rounds = states
           .filter((one) => one.at <= at)
           .reduceRight((since, one, i, all) => {

@@ -10,7 +10,19 @@ export const LATE_HOST = "echo";
 /** A story draws only two or three of these, so that its kinds of action meet often. */
 const THEMES = [
   ...["ok", "ok", "warn", "warn", "replace", "replace replace", "end", "end", "backlog relapse"],
-  ...["ack", "ack", "key", "snooze", "ack unack", "reassign", "silence", "button", "inhibit"],
+  ...[
+    "ack",
+    "ack",
+    "key",
+    "warn key",
+    "snooze",
+    "ack unack",
+    "snooze unack",
+    "reassign",
+    "silence",
+    "button",
+    "inhibit",
+  ],
   ...["handoff", "away", "break", "correct", "steps", "fallback", "rename", "reorder"],
   ...["restart", "kill"],
 ].map((theme) => theme.split(" "));
@@ -46,6 +58,8 @@ export function storyOf(seed) {
   const usable = THEMES.filter(([kind]) => !UNUSED[setup.source].includes(kind));
   const kinds = ["crit", ...Array.from({ length: pick([2, 3]) }, () => pick(usable)).flat()];
   if (members > 1) kinds.push("kill");
+  if (kinds.includes("key")) setup.caller = pick(["anna", "anna", "ben"]);
+  if (kinds.includes("key") && kinds.includes("warn")) setup.route = "all";
   const hosts = HOSTS.slice(0, pick([1, 2, 2, 3]));
   const gaps = pick([GAPS, GAPS, GAPS.slice(0, 5)]);
   const opening = kinds.includes("warn") ? ["crit", "warn"] : ["crit"];
@@ -53,12 +67,15 @@ export function storyOf(seed) {
   let at = 0;
   const times = [];
   const actions = Array.from({ length: 9 }, (_, i) => {
-    // Some stories go on only after the escalation has reached its end.
-    if (i > 0) at += i === longGapAt ? 7_400 : pick(i === 1 ? [...gaps, 620, 620] : gaps);
+    const kind = pick(i === 0 ? opening : kinds);
+    // A key is pressed during a call. Some stories go on only after the escalation has ended.
+    if (kind === "key") at += pick([2, 2, 8, 200]);
+    else if (i > 0 && kind === "crit" && kinds.includes("key")) at += pick([8, 20, 320]);
+    else if (i > 0) at += i === longGapAt ? 7_400 : pick(i === 1 ? [...gaps, 620, 620] : gaps);
     // At exactly five minutes, milliseconds would decide whether an alert has returned.
     while (times.includes(at - 300)) at += 3;
     times.push(at);
-    return { at, kind: pick(i === 0 ? opening : kinds), host: pick(hosts) };
+    return { at, kind, host: pick(hosts) };
   });
   return { setup, actions };
 }
