@@ -301,10 +301,10 @@ export const endpoints = {
   },
   "GET /rotas/:id/calendar": {
     id: "getCalendar",
-    access: "read",
+    access: "api",
     summary: "Returns the URL of a rota's calendar.",
     response: CalendarAddress,
-    errors: [403, 404],
+    errors: [404],
   },
   "POST /rotas/:id/calendar": {
     id: "renewCalendar",

@@ -1,7 +1,6 @@
 /** `/rotas`: on-call schedules. An extension. */
 
 import type { CalendarAddress } from "#api/oncall.ts";
-import { canSeeSecrets } from "#auth/permissions.ts";
 import { CALENDAR_END, CALENDAR_PATH } from "#domain/http/ack-path.ts";
 import { SharedRecordError } from "#lib/shared-records.ts";
 import type { Rota } from "#oncall/rota.ts";
@@ -52,9 +51,6 @@ export const rotas = [
   }),
   route("GET /rotas/:id/calendar", (call, services) => {
     const { id } = rotaOf(call, services);
-    if (!canSeeSecrets(call.user)) {
-      throw new ApiError(403, 'the calendar link is a secret: it needs the "api" permission');
-    }
     return calendarJson(services, services.oncall.calendars.tokenOf(id));
   }),
   route("POST /rotas/:id/calendar", async (call, services) =>
