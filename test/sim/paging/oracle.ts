@@ -101,7 +101,15 @@ function* escalate({ got, has, pages, prompt, setup, spans, states }) {
       )
         yield `reach: nobody got ${host} after it was unacknowledged at ${span.at}`;
       // An alert that returns continues its escalation, unless it was muted or its receiver edited.
-      const continues = !has("silence", "inhibit", "button", "rename", "correct");
+      // Each severity of a pager's alert is an alert of its own.
+      const continues = !has(
+        "silence",
+        "inhibit",
+        "button",
+        "rename",
+        "correct",
+        setup.source === "pager" && "warn",
+      );
       yield* deadlines(
         span,
         [host],

@@ -3,16 +3,23 @@
 import { expect, test } from "bun:test";
 import { seeds } from "#test/support/seeds.ts";
 import { repeats } from "#test/support/tier.ts";
+import { PAGING_BUGS } from "../bugs/paging-bugs.ts";
 import { violationsOf } from "./oracle.ts";
 import { play } from "./play.ts";
 import { KINDS, NEXT, parseStory, storyOf } from "./story.ts";
 
 const ALL_SEEDS = 2_000;
 
-test.each(repeats(seeds(200, ALL_SEEDS), 50))("the rules hold with seed %i", async (seed) => {
-  const story = storyOf(seed);
-  expect(violationsOf(story, await play(story))).toEqual([]);
-});
+/** A story that detects a deliberate bug must pass without it. */
+const DETECTING = Object.values(PAGING_BUGS).flatMap(({ story }) => story ?? []);
+
+test.each(repeats([...new Set([...seeds(200, ALL_SEEDS), ...DETECTING])], 50))(
+  "the rules hold with seed %i",
+  async (seed) => {
+    const story = storyOf(seed);
+    expect(violationsOf(story, await play(story))).toEqual([]);
+  },
+);
 
 /** Each story has the people and services that it pages, in order. */
 const CASES = {
