@@ -5,6 +5,7 @@ import { alertView, ruleOf } from "#alert/alert-view.ts";
 import { levelName } from "#alert/level.ts";
 import { headlineOf, sharedLabels } from "#alert/message/headline.ts";
 import { ACK_PATH } from "#domain/http/ack-path.ts";
+import { pageTitle } from "#domain/page-title.ts";
 import {
   type AckView,
   beganAt,
@@ -133,7 +134,8 @@ function titleOf(alerts: readonly Located[], tags?: Readonly<Record<string, stri
   const views = alerts.map(({ state, topic }) => ({ ...alertView(topic, state), id: state.id }));
   const [only, second] = views;
   if (only === undefined || second !== undefined) return headlineOf(views, tags);
-  return plain(alertTitle({ id: only.id, message: only.summary, rule: only.rule }));
+  const message = alertTitle({ id: only.id, message: only.summary, rule: only.rule });
+  return plain(pageTitle({ id: only.id, message }));
 }
 
 function startOf(alerts: readonly Located[]) {

@@ -4,9 +4,9 @@ import type { HandlerHealth } from "#api/handlers.ts";
 import type { AlertNotifications } from "#api/notifications.ts";
 import type { Level as LevelName } from "#api/schema.ts";
 import type { LevelChange, ListedEvent, ListedIncident } from "#api/topics.ts";
+import { pageTitle } from "#domain/page-title.ts";
 import { durationMs } from "../components/format.ts";
 import type { LevelInterval } from "../components/level-timeline.tsx";
-import { alertTitle } from "./alert-title.ts";
 
 export interface Change extends LevelChange {
   /** Not a real change: the alert already had this level at the start of the time range. */
@@ -41,7 +41,7 @@ export function alertOf(event: ListedEvent): Alert {
   const endedMs = level === "OK" ? lastMs : Number.POSITIVE_INFINITY;
   // The message of a Prometheus alert repeats its level and its description.
   const { summary = id } = event;
-  const title = summary === id ? alertTitle(event) : summary;
+  const title = summary === id ? pageTitle(event) : summary;
   const key = JSON.stringify([topic, id]);
   // A member of an older release sends neither.
   const { rule = shortTopic(topic), incident = { key: topic, labels: {} } } = event;

@@ -2,8 +2,8 @@
 
 import { useEffect, useState } from "preact/hooks";
 import type { HistoryEvent, Mark } from "#api/history.ts";
+import { pageTitle } from "#domain/page-title.ts";
 import { shortTopic } from "../alerts/alert.ts";
-import { alertTitle } from "../alerts/alert-title.ts";
 import { type ApiError, listHistory } from "../api/api.ts";
 import { LevelIcon, StatusIcon, Time } from "../components/level-icon.tsx";
 import { escapeHidden, Name, truncateName } from "../components/name.tsx";
@@ -109,7 +109,7 @@ function Line({ event }: { event: HistoryEvent }) {
       <div class="what-changed">
         <LevelIcon level={level} />
         <a class="plain" href={linkTo("event", { topic, id })} dir="auto">
-          {escapeHidden(alertTitle(event))}
+          {escapeHidden(pageTitle(event))}
         </a>
         <small>
           <a

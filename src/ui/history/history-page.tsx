@@ -2,8 +2,8 @@
 
 import { useEffect } from "preact/hooks";
 import type { HistorySummary, Mark, NoiseStats } from "#api/history.ts";
+import { pageTitle } from "#domain/page-title.ts";
 import { shortTopic } from "../alerts/alert.ts";
-import { alertTitle } from "../alerts/alert-title.ts";
 import { call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { durationMs, formatCount, formatDuration, pluralize } from "../components/format.ts";
@@ -109,7 +109,7 @@ export function HistoryPage({ route }: { route: Route }) {
             {(one) => (
               <>
                 <a class="plain" href={linkTo("event", { topic: one.topic, id: one.id })}>
-                  {escapeHidden(alertTitle(one))}
+                  {escapeHidden(pageTitle(one))}
                 </a>
                 <small>
                   <Name>{showsTopics ? shortTopic(one.topic) : one.task}</Name>

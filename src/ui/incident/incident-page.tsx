@@ -6,10 +6,10 @@
 import { useState } from "preact/hooks";
 import type { Incident, IncidentEntry } from "#api/incidents.ts";
 import type { NotificationState } from "#api/notifications.ts";
+import { pageTitle } from "#domain/page-title.ts";
 import { DAY_MS } from "#lib/time-units.ts";
 import { formatLabels } from "#matchers/label-text.ts";
 import { useAckActions } from "../acks/use-ack-actions.tsx";
-import { alertTitle } from "../alerts/alert-title.ts";
 import { usePolled } from "../api/polled.ts";
 import { useCanRespond } from "../api/user.ts";
 import { CopyButton } from "../components/copy-button.tsx";
@@ -130,7 +130,7 @@ function Alerts({ incident: { alerts, size }, now, wholeLink }: AlertsProps) {
             <li key={`${topic} ${id} ${began}`}>
               <LevelIcon level={ended === null ? level : "OK"} />
               <a class="plain" href={linkTo("event", { topic, id })} dir="auto">
-                {escapeHidden(alertTitle({ id, message: summary }))}
+                {escapeHidden(pageTitle({ id, message: summary }))}
               </a>
               <span>
                 {formatDuration((ended === null ? now : Date.parse(ended)) - Date.parse(began))}

@@ -1,8 +1,8 @@
 /** What the incident page is about: a whole incident, or one of its alerts. */
 
 import type { Incident } from "#api/incidents.ts";
+import { adviceOf, pageTitle } from "#domain/page-title.ts";
 import type { Alert } from "../alerts/alert.ts";
-import { adviceOf, alertTitle } from "../alerts/alert-title.ts";
 import type { EventData } from "./load-event.ts";
 import type { RecentHistory } from "./recent-history.ts";
 
@@ -36,7 +36,7 @@ export function incidentSubject(incident: Incident): Subject {
   );
   return {
     ...incident,
-    title: only ? alertTitle({ ...only, message: only.summary }) : title,
+    title: only ? pageTitle({ ...only, message: only.summary }) : title,
     level: incident.ended === null ? incident.level : "OK",
     beganMs: Date.parse(incident.began),
     endedMs: endOf(incident.ended),

@@ -2,8 +2,8 @@
 
 import { useEffect, useState } from "preact/hooks";
 import type { NightAlert, NightReport, NoisyRule } from "#api/oncall-report.ts";
+import { pageTitle } from "#domain/page-title.ts";
 import { kindName } from "#domain/service-names.ts";
-import { alertTitle } from "../alerts/alert-title.ts";
 import { call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
@@ -173,7 +173,7 @@ function NightAlertList({ alerts }: { alerts: readonly NightAlert[] }) {
                   at: alert.ended ?? "",
                 })}
               >
-                {escapeHidden(alertTitle(alert))}
+                {escapeHidden(pageTitle(alert))}
               </a>
               {alert.task !== "" && <small>{escapeHidden(alert.task)}</small>}
             </span>

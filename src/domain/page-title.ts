@@ -16,7 +16,7 @@ export function adviceOf({ message }: Titled): string {
   return (message.includes(COMMAND) && ADVICE.exec(message)?.[0].trim()) || "";
 }
 
-export function alertTitle({ id, message, title = message }: Titled): string {
+export function pageTitle({ id, message, title = message }: Titled): string {
   const text = title.replace(LEVEL_PREFIX, "") || id;
   if (text.includes(COMMAND)) return text.replace(ADVICE, "");
   if (text !== id) return text;
