@@ -50,7 +50,10 @@ export function explanationOf({
   if (first === undefined)
     return `${notified ?? `Nobody was notified, because ${reasonOf(notifications, notifications)}`}.`;
   const alike = misses.filter(({ reason, via }) => reason === first.reason && via === first.via);
-  const missed = `${subjectOf(alike)} not notified${first.via}, because ${first.reason}.`;
+  const subject = subjectOf(alike);
+  if (subject === subjectOf(reached) && first.via !== "")
+    return `${notified}, but not${first.via}, because ${first.reason}.`;
+  const missed = `${subject} not notified${first.via}, because ${first.reason}.`;
   return notified === undefined ? missed : `${notified}, but ${missed}`;
 }
 

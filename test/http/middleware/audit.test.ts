@@ -119,9 +119,11 @@ test("only reads and data are exempt", () => {
     "POST /v2/alerts/:alias/acknowledge",
     "POST /v2/alerts/:alias/close",
     "POST /v2/alerts/:alias/notes",
+    "POST /v2/alerts/:alias/unacknowledge",
     "POST /v2/enqueue",
     "POST /write",
     "PUT /v2/alerts/:alias/description",
     "PUT /v2/alerts/:alias/message",
+    "PUT /v2/alerts/:alias/priority",
   ]);
 });

@@ -145,7 +145,11 @@ describe("silences", () => {
     const [listed, ...more] = await get("silences?filter=kapacitor_topic=cpu");
     expect([listed.id, more]).toEqual([other.id, []]);
     expect(await save({ ...listed, comment: "edited" })).toBe(other.id);
-    expect(await send("GET", `${native}/${other.id}`)).toEqual({ ...other, comment: "edited" });
+    expect(await send("GET", `${native}/${other.id}`)).toEqual({
+      ...other,
+      comment: "edited",
+      former: [{ author: "bob", comment: "", starts: other.starts, ends: other.ends }],
+    });
   });
 
   test.each([

@@ -17,7 +17,7 @@ export const PAGING_BUGS: Readonly<Record<string, Bug>> = {
   ),
   // 588a8933d
   "action-covers-one-severity": bug(
-    75,
+    178,
     "alert/acks/ack-service.ts",
     "topic === RULES_TOPIC ? otherSeverityIds(id) : []",
     "[]",

@@ -143,7 +143,17 @@ function* escalate({ got, has, pages, prompt, setup, spans, states }) {
 
 /** Rule 3: a first page follows a page to the person before, by the whole wait. */
 function* giveTime({ got, has, pages, prompt, setup, stateAt, states }) {
-  for (const { at, news, pages: listed, to } of has("break") ? [] : got) {
+  for (const { at, news, pages: listed, recoveries, to } of has("break") ? [] : got) {
+    // A person's last recovery in a group names the alerts that go on.
+    const hasOnlyRecoveries = () =>
+      ALL_HOSTS.every(
+        (host) =>
+          recoveries.includes(host) ||
+          !pages(to, ALL_HOSTS, 0, at - 0.01)
+            .at(-1)
+            ?.covers.includes(host),
+      );
+    if (setup.group && recoveries.length > 0 && hasOnlyRecoveries()) continue;
     for (const hosts of news.length > 0 ? news.map((host) => [host]) : [listed]) {
       const isAllowed = (state, host) => {
         const { ack, assignee, round } = state.hosts[host];

@@ -47,6 +47,10 @@ const CASES = {
     "group=false fallback=pagerduty: 0 crit, 600 rename",
     "anna ben chris pagerduty",
   ],
+  "a former person on call whose only alert is replaced": [
+    ": 0 crit, 4 handoff, 6 handoff, 126 replace bravo, 160 ack bravo",
+    "ben chris ben chris",
+  ],
   "a corrected number": ["group=false caller=anna: 0 crit, 10 correct, 20 ack", "anna anna"],
   "an answered reassignment": ["caller=ben: 0 crit, 10 ack, 12 reassign, 30 key", "anna ben"],
   "an unanswered reassignment": [": 0 crit, 10 ack, 12 reassign, 960 ack", "anna ben anna"],

@@ -58,6 +58,7 @@ export function storyOf(seed) {
   const usable = THEMES.filter(([kind]) => !UNUSED[setup.source].includes(kind));
   const kinds = ["crit", ...Array.from({ length: pick([2, 3]) }, () => pick(usable)).flat()];
   if (members > 1) kinds.push("kill");
+  if (setup.source === "pager" && setup.route === "all") kinds.push("warn");
   if (kinds.includes("key")) setup.caller = pick(["anna", "anna", "ben"]);
   if (kinds.includes("key") && kinds.includes("warn")) setup.route = "all";
   const hosts = HOSTS.slice(0, pick([1, 2, 2, 3]));
