@@ -19,7 +19,7 @@ import { formatTargets } from "#domain/escalation-steps.ts";
 import { kindName } from "#domain/service-names.ts";
 import { TEAM_LABEL } from "#domain/teams.ts";
 import type { AlertFeature } from "#incidents/feature.ts";
-import { formatTickDuration, MILLISECOND } from "#lib/duration.ts";
+import { formatTickDuration, MILLISECOND, parseGoDuration } from "#lib/duration.ts";
 import { invalid } from "#lib/request-error.ts";
 import type { Runtime } from "#lib/runtime.ts";
 import { RESERVED_LABELS } from "#matchers/names.ts";
@@ -207,7 +207,9 @@ function routeJson({ receivers, rotas }: AlertmanagerConfig, route: Route, nowMs
   const timers = (rotas.get(receiver) ?? []).map(({ isGrouped = false, name, repeat }) => ({
     name,
     group: isGrouped,
-    ...(repeat !== undefined && { repeat: String(repeat) }),
+    ...(repeat !== undefined && {
+      repeat: formatTickDuration(parseGoDuration(String(repeat)) ?? 0),
+    }),
   }));
 
   return {

@@ -111,9 +111,9 @@ class OnCallPlan implements Plan {
   get escalateAtMs(): number {
     const ownAtMs = this.#ownAtMs;
     if (this.#isAssignee) return AT_ONCE;
-    if (this.#hasPage || ownAtMs === NEVER || ownAtMs <= this.#context.clock.now().ms)
-      return ownAtMs;
-    return Math.min(ownAtMs, this.#joinsAtMs);
+    if (this.#hasPage || ownAtMs === NEVER) return ownAtMs;
+    const isDue = ownAtMs <= this.#context.clock.now().ms;
+    return Math.max(isDue ? ownAtMs : Math.min(ownAtMs, this.#joinsAtMs), this.#notBeforeMs);
   }
 
   get againAtMs(): number {
@@ -167,6 +167,21 @@ class OnCallPlan implements Plan {
     return this.#hasPage && !this.#round.order.isCounted;
   }
 
+  /**
+   * A step can be due at once for an alert that has just returned or joined its group. Steps skip
+   * the group's timers, so this one waits until the first person's page leaves.
+   */
+  get #notBeforeMs(): number {
+    const { records, startMs } = this.#round;
+    const first = records.find(({ log }) => log.id === this.#own.firstHandler);
+    const { groups, routed } = first?.log.handler ?? {};
+    if (first === undefined || first === this.#record || routed?.pages === undefined)
+      return AT_ONCE;
+    if (records.some(({ isNotified }) => isNotified) || this.urgentStage === undefined)
+      return AT_ONCE;
+    return first.escalation?.queued?.leavesAtMs ?? groups?.sendsAtMs(first, startMs) ?? AT_ONCE;
+  }
+
   /** When the incident's escalation makes this alert due. It never shortens the alert's `after`. */
   get #joinsAtMs(): number {
     return Math.max(this.#round.startMs, this.#incident.isEnding ? 0 : (this.next?.atMs ?? NEVER));
@@ -196,6 +211,8 @@ interface Round {
 
 /** The planned pages of one contact method, and the furthest one that it has delivered. */
 interface Progress extends PlannedPages {
+  /** The contact method with which the escalation begins. */
+  readonly firstHandler?: string | undefined;
   readonly page: FirstPage | undefined;
 }
 
@@ -221,6 +238,7 @@ function progressOf(
   });
   return {
     pages: pages.filter(({ handler }) => handler === own.log.id),
+    firstHandler: pages.find(({ atMs }) => atMs !== NEVER)?.handler,
     changesAtMs,
     page: pageAt(own),
   };

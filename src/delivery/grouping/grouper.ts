@@ -268,7 +268,8 @@ export class Grouper {
   /** The time until its message is due, ms; `undefined` once the message is queued. */
   dueMs(notification: Notification): number | undefined {
     const { place } = notification;
-    return place instanceof NotificationGroup ? this.#dueMs(place) : undefined;
+    if (!(place instanceof NotificationGroup)) return undefined;
+    return place.cancelUrgentTimer && !this.#isUnrelated ? 0 : this.#dueMs(place);
   }
 
   /** Returns when the message leaves for a record that is due at `dueMs`. Both are wall-clock ms. */

@@ -154,6 +154,26 @@ function* giveTime({ got, has, pages, prompt, setup, stateAt, states }) {
             ?.covers.includes(host),
       );
     if (setup.group && recoveries.length > 0 && hasOnlyRecoveries()) continue;
+    // A step that is due does not overtake the page about a new or returning alert.
+    const { hosts: now, line } = stateAt(at);
+    const isKnown = (host) =>
+      line.some(
+        (who) =>
+          who !== to &&
+          got.findLast((one) => one.to === who && one.at <= at + 1)?.covers.includes(host),
+      );
+    const isStep =
+      setup.group &&
+      setup.source !== "event" &&
+      line.indexOf(to) > 0 &&
+      !has("handoff", "away", "correct") &&
+      pages(to, ALL_HOSTS, 0, at - 0.01).length === 0;
+    if (
+      isStep &&
+      listed.length > 0 &&
+      !listed.some((host) => now[host].ack || now[host].firedAt < at - prompt || isKnown(host))
+    )
+      yield `give time: ${to} got ${listed} first, at ${at}`;
     for (const hosts of news.length > 0 ? news.map((host) => [host]) : [listed]) {
       const isAllowed = (state, host) => {
         const { ack, assignee, round } = state.hosts[host];

@@ -49,7 +49,13 @@ const CASES = {
   ],
   "a former person on call whose only alert is replaced": [
     ": 0 crit, 4 handoff, 6 handoff, 126 replace bravo, 160 ack bravo",
-    "ben chris ben chris",
+    "ben chris chris ben",
+  ],
+  "a return that is shorter than group_wait": [": 0 crit, 20 ok, 200 crit, 202 ok", "anna"],
+  "a lasting return while a step is due": [": 0 crit, 20 ok, 200 crit, 220 ack", "anna anna ben"],
+  "a return that is inhibited within group_wait": [
+    ": 0 crit, 20 ok, 200 crit, 202 inhibit",
+    "anna",
   ],
   "a corrected number": ["group=false caller=anna: 0 crit, 10 correct, 20 ack", "anna anna"],
   "an answered reassignment": ["caller=ben: 0 crit, 10 ack, 12 reassign, 30 key", "anna ben"],
