@@ -35,7 +35,7 @@ const above = (modules: string): readonly string[] => [...LOWER, ...modules.spli
 /** What the API calls and the daemon wires. */
 const SERVER = [
   ...CORE,
-  ...above("config clients storage cluster ingest sources udf tasks rules catch-up replay"),
+  ...above("config clients storage cluster ingest sources udf tasks rules agreement replay"),
   ...above("posted-alerts orphans handlers incidents apply teams routes auth health"),
 ];
 
@@ -88,7 +88,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     ...above("template tick alert oncall engine config tasks definitions api"),
     ...["ast", "parse", "print"].map((file) => `clients/influx/influxql/${file}.ts`),
   ],
-  "catch-up": above("alert engine storage cluster tasks ownership"),
+  agreement: above("alert engine storage cluster tasks ownership"),
   replay: above(
     "tick alert engine clients storage tasks rules ownership delivery definitions apply api",
   ),

@@ -1,7 +1,7 @@
 /**
  * The stored and wire format of events.
  *
- * It has no `kind`, because older releases know none. Instead, `owedTo` marks a late event, and
+ * It has no `kind`, because older releases know none. Instead, `owedTo` marks a resend, and
  * `isReminder` a refresh or, together with `takenBy`, an acknowledgement.
  */
 
@@ -36,7 +36,7 @@ export function encodeEvent(event: SingleEvent): EncodedEvent {
     encoded["dataTime"] = undefined;
     encoded["toldTime"] = nanosText(dataTime.ms, dataTime.ns);
   }
-  if (event.kind === "late") {
+  if (event.kind === "resend") {
     encoded["carries"] = undefined;
     encoded["resendTo"] = undefined;
     encoded["attempt"] = undefined;
@@ -113,7 +113,7 @@ export function decodeEvent(input: EncodedEvent): SingleEvent {
   const original = originalKindOf(input);
   if (raw["owedTo"] === undefined) event["kind"] = original;
   else {
-    event["kind"] = "late";
+    event["kind"] = "resend";
     event["carries"] = original;
   }
   return event as unknown as SingleEvent;

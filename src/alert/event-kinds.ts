@@ -3,31 +3,31 @@
 import {
   type AlertEvent,
   dataTimeOf,
-  type LateEvent,
   type OriginalEvent,
   type OutgoingEvent,
   type RaisedEvent,
+  type ResendEvent,
   type SingleEvent,
 } from "./event.ts";
 import { OK } from "./level.ts";
 
-/** Wraps an event in a late event for one handler, without changing its time. */
-export function asLate(given: SingleEvent, handler: string): LateEvent {
+/** Wraps an event in a resend for one handler, without changing its time. */
+export function asResend(given: SingleEvent, handler: string): ResendEvent {
   const event = unwrapped(given);
   // The compiler cannot tell that `takenBy` is present whenever `carries` is `ack`.
-  return { ...event, kind: "late", carries: event.kind, resendTo: handler } as LateEvent;
+  return { ...event, kind: "resend", carries: event.kind, resendTo: handler } as ResendEvent;
 }
 
-/** The inverse of `asLate`. The result keeps the time of the attempt, and `resend`. */
+/** The inverse of `asResend`. The result keeps the time of the attempt, and `resend`. */
 export function unwrapped(event: SingleEvent): OriginalEvent {
-  if (event.kind !== "late") return event;
+  if (event.kind !== "resend") return event;
   const { attempt: _, carries, resendTo: __, ...rest } = event;
   return { ...rest, kind: carries } as OriginalEvent;
 }
 
-/** Returns the event that a late event repeats. Any other event is its own original. */
+/** Returns the event that a resend repeats. Any other event is its own original. */
 export function originalOf(event: SingleEvent): OriginalEvent {
-  return event.kind === "late" ? beforeAttempts(unwrapped(event)) : event;
+  return event.kind === "resend" ? beforeAttempts(unwrapped(event)) : event;
 }
 
 /** Like `originalOf`, for an event that the queue of `keep: all` has kept between attempts. */
@@ -46,14 +46,14 @@ export function asRaised(event: AlertEvent): RaisedEvent {
 
 /** True if the event is or carries a refresh or an acknowledgement, which change no level. */
 export function isReminder(event: SingleEvent): boolean {
-  const kind = event.kind === "late" ? event.carries : event.kind;
+  const kind = event.kind === "resend" ? event.carries : event.kind;
   return kind === "refresh" || kind === "ack";
 }
 
 /** Returns the assignee if the event forwards an acknowledgement. */
 export function assigneeOf(event: AlertEvent): string | undefined {
   if (event.kind === "ack" || event.kind === "route-group") return event.takenBy;
-  return event.kind === "late" && event.carries === "ack" ? event.takenBy : undefined;
+  return event.kind === "resend" && event.carries === "ack" ? event.takenBy : undefined;
 }
 
 /** Returns the events of a digest, or else the event itself. */

@@ -24,13 +24,13 @@ export const RULES_TOPIC = "prometheus";
 export type AlertEvent = SingleEvent | DigestEvent | RouteGroupEvent;
 
 /** The kinds that are about one alert. Only these are stored, or sent to other members. */
-export type SingleEvent = OriginalEvent | LateEvent;
+export type SingleEvent = OriginalEvent | ResendEvent;
 
-/** The kinds that a late event can carry. */
+/** The kinds that a resend can carry. */
 export type OriginalEvent = RaisedEvent | RefreshEvent | AckEvent;
 
 /** The kinds that pass through ownership, and get turns. */
-export type OwnedEvent = RaisedEvent | LateEvent;
+export type OwnedEvent = RaisedEvent | ResendEvent;
 
 /** An event that a handler sends. Its links are added just before the request. */
 export type OutgoingEvent = AlertEvent & Links;
@@ -53,16 +53,16 @@ export interface AckEvent extends SingleEventFields {
 }
 
 /** Gives one handler a turn for a notification that has become due after its event. */
-export type LateEvent = SingleEventFields &
+export type ResendEvent = SingleEventFields &
   Carried & {
-    readonly kind: "late";
+    readonly kind: "resend";
     /** The ID of the only handler that sends it. */
     readonly resendTo: string;
     /** Absent if the event was reordered. It is encoded in `time`. */
     readonly attempt?: Attempt;
   };
 
-/** Asks ownership for a late event that carries this event. */
+/** Asks ownership for a resend that carries this event. */
 export type ResendRequest = OriginalEvent & { readonly resend: Resend };
 
 /** The kind of the original event, with the fields that only this kind has. */
@@ -170,7 +170,7 @@ interface SingleEventFields extends EventFields {
   /** In a silent recovery: the firing event, which keeps escalating. See `escalating.ts`. */
   readonly escalating?: Escalating;
   /**
-   * Set when a late event is requested, except by release 1.0.0 and older. The queue of `keep: all`
+   * Set when a resend is requested, except by release 1.0.0 and older. The queue of `keep: all`
    * keeps it between attempts.
    */
   readonly resend?: Resend;
@@ -186,7 +186,7 @@ export interface Expiry {
   readonly isAfterHold?: true;
 }
 
-/** Which attempt of its handler a late event is. */
+/** Which attempt of its handler a resend is. */
 export interface Attempt {
   /** A deferred event is skipped if the handler has sent it meanwhile, and a repeat is not. */
   readonly kind: "deferred" | "repeat";
@@ -194,7 +194,7 @@ export interface Attempt {
   readonly number: number;
 }
 
-/** Extra information in a late event, from the member that raised it. */
+/** Extra information in a resend, from the member that raised it. */
 export interface Resend {
   /** The `time` of the event that it repeats. */
   readonly time: Time;
@@ -317,9 +317,9 @@ export function startOf(state: Pick<EventState, "incident" | "time" | "dataTime"
   return state.incident === undefined ? dataTimeOf(state) : firingSince(state);
 }
 
-/** Like `stateOf`, but a late event gets its original time. */
+/** Like `stateOf`, but a resend gets its original time. */
 export function stateShownBy(event: OwnedEvent): EventState {
-  return stateOf(event.kind === "late" ? { ...event, time: dataTimeOf(event) } : event);
+  return stateOf(event.kind === "resend" ? { ...event, time: dataTimeOf(event) } : event);
 }
 
 /** Returns the original data timestamp, which is the time shown to users. */

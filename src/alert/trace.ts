@@ -7,7 +7,7 @@
  */
 
 import { NS_PER_MS, type Time } from "#lib/time.ts";
-import type { AlertEvent, LateEvent } from "./event.ts";
+import type { AlertEvent, ResendEvent } from "./event.ts";
 import type { HistoryEvent } from "./history/entry.ts";
 import { joinEvaluations } from "./history/trace-merge.ts";
 import type { Level } from "./level.ts";
@@ -55,7 +55,10 @@ export type TracedEvent = Pick<
   AlertEvent,
   "topic" | "shownIn" | "id" | "time" | "level" | "dataTime"
 > &
-  (Pick<LateEvent, "kind" | "carries"> | { readonly kind?: Exclude<AlertEvent["kind"], "late"> });
+  (
+    | Pick<ResendEvent, "kind" | "carries">
+    | { readonly kind?: Exclude<AlertEvent["kind"], "resend"> }
+  );
 
 /** The text of a step, without its time. */
 type StepText = Omit<TraceStep, "at">;
@@ -263,11 +266,11 @@ export class Trace {
   }
 
   /**
-   * A late event exists only in the inline topic, so it maps to the last evaluation of its level.
+   * A resend exists only in the inline topic, so it maps to the last evaluation of its level.
    */
   #twin(event: TracedEvent, topic: string): Evaluation | undefined {
     const same = this.#find({ ...event, topic });
-    if (same !== undefined || event.kind !== "late") return same;
+    if (same !== undefined || event.kind !== "resend") return same;
     const evaluations = this.#topics.get(topic)?.get(event.id)?.evaluations;
     return evaluations?.findLast(({ level }) => level === event.level);
   }

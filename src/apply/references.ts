@@ -14,7 +14,7 @@ type Declared = Pick<Definition, "kind" | "name" | "body">;
 const LISTED_RECEIVERS_MAX = 20;
 
 /** Anything that sends: a handler, a contact method, or an integration of a receiver. */
-export interface Sender extends Pick<HandlerSpec, "kind"> {
+export interface Notifier extends Pick<HandlerSpec, "kind"> {
   /** Its position, for messages. */
   readonly where: string;
   /** Names are in lower case, because handlers ignore their case. */
@@ -24,12 +24,12 @@ export interface Sender extends Pick<HandlerSpec, "kind"> {
 }
 
 /** An invalid definition has none, and is rejected by its validation. */
-export async function sendersOf({ kind, name, body }: Declared): Promise<readonly Sender[]> {
+export async function sendersOf({ kind, name, body }: Declared): Promise<readonly Notifier[]> {
   const senderOf = (
     given: Readonly<Record<string, unknown>>,
     where: string,
     files: readonly string[] = [],
-  ): Sender => ({
+  ): Notifier => ({
     kind: String(given["kind"]),
     options: Object.entries(given["options"] ?? {}).map(([key, value]) => [
       key.toLowerCase(),
@@ -55,12 +55,12 @@ export async function sendersOf({ kind, name, body }: Declared): Promise<readonl
   ]);
 }
 
-export function optionValues({ options }: Sender, wanted: string): readonly unknown[] {
+export function optionValues({ options }: Notifier, wanted: string): readonly unknown[] {
   return options.filter(([name]) => name === wanted).map(([, value]) => value);
 }
 
 /** Returns the rotas and people that an on-call handler names. */
-export function pagedBy({ kind, options }: Sender): ReturnType<typeof targetsOf> {
+export function pagedBy({ kind, options }: Notifier): ReturnType<typeof targetsOf> {
   const all = kind === "oncall" ? options : [];
   return targetsOf(all.flatMap(([name, value]) => stepsIn({ [name]: value })));
 }

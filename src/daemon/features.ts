@@ -86,7 +86,7 @@ export async function startTasks({ delivery, tasks }: Features): Promise<void> {
   await tasks.clusterTasks.open();
   tasks.transactions.open();
   delivery.ownership.recover();
-  tasks.catchUp.recover();
+  tasks.agreement.recover();
   tasks.deletedRules.open();
   tasks.deletedTasks.open();
   tasks.deletedTopics.open();

@@ -116,7 +116,7 @@ export async function wire(
     change: (change) => changeOwnSettings(base.overrides, sharedOverrides, change),
   });
   settingsChanges.open();
-  const listenersOpened = tasks.catchUp.awaitListeners();
+  const listenersOpened = tasks.agreement.awaitListeners();
   await startTasks(features);
   subscribing.spool.recover();
   const replaying = await openReplays(
@@ -162,7 +162,7 @@ export async function wire(
     lacksRoutes: () => load?.missingRoutesFile !== undefined,
     isSuspended: () => cluster.suspension.isSuspended,
     tasksStarted: () => tasks.clusterTasks.settled(),
-    awaitsTaskState: () => tasks.catchUp.awaitedTasks().length > 0,
+    awaitsTaskState: () => tasks.agreement.awaitedTasks().length > 0,
   });
   closers.push(() => readiness.close());
   const reloadStatus: ReloadStatus = { waiting: [], configErrors: [] };

@@ -12,6 +12,7 @@ import type { Result } from "#model/result.ts";
 import type { Series } from "#model/series.ts";
 import type { KnownMeasurement, SeriesTable } from "#model/series-table.ts";
 import type { ScriptResult } from "#tick/environment.ts";
+import { SenderBacklogs } from "./backlogs/sender-backlogs.ts";
 import type { QueryProblem } from "./batches/query-report.ts";
 import type { Evictions } from "./groups/idle-groups.ts";
 import { PartitionSeries } from "./groups/partition-series.ts";
@@ -19,7 +20,6 @@ import type { SourceError } from "./io-ports.ts";
 import { OVERLOAD_WAIT_MS } from "./limits.ts";
 import { Admission } from "./overload/admission.ts";
 import { OverloadRecord } from "./overload/overload-record.ts";
-import { SenderBacklogs } from "./overload/sender-backlogs.ts";
 import type {
   EngineHost,
   EngineServices,
@@ -445,7 +445,7 @@ export class InProcessEngine implements EngineHost, PartitionedEngine {
     return this.#meters.get(id)?.read(received) ?? 0;
   }
 
-  /** The running tasks, for `catch-up/`. */
+  /** The running tasks, for `agreement/`. */
   get replicas(): Pick<
     TaskMaster,
     "fork" | "gate" | "inputs" | "isPartitioned" | "observer" | "push" | "tasks" | "wake"

@@ -17,7 +17,7 @@ import type { Point } from "#model/point.ts";
 import type { Series } from "#model/series.ts";
 import type { TickValue } from "#tick/environment.ts";
 import type { ScheduleSpec } from "./batches/batch-schedule.ts";
-import type { PeriodMark } from "./batches/period-marks.ts";
+import type { PeriodMark } from "./missed-periods/period-marks.ts";
 import type { ActiveAlert } from "./prometheus/rule-report.ts";
 import type { BatchBegin } from "./receiver.ts";
 

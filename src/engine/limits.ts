@@ -71,7 +71,7 @@ export const RESEND_MS = 30_000;
 /** Once writes have been refused for this long, silence counts again. */
 export const SILENCE_HOLD_MS_MAX = 15 * 60_000;
 
-/** How long rules over several hosts wait for backlogs. See overload/sender-backlogs.ts. */
+/** How long rules over several hosts wait for backlogs. See backlogs/sender-backlogs.ts. */
 export const BACKLOG_WAIT_MS_MAX = 15 * 60_000;
 /** The shortest time between two computations of the watermark during that wait. */
 export const BACKLOG_CHECK_MS = 100;

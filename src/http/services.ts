@@ -4,13 +4,13 @@
  * Values that change while the daemon runs (cluster ID, membership, log level) are functions, and are read for each request.
  */
 
+import type { OverruledEvents } from "#agreement/overruled-events.ts";
 import type { HistoryFeature } from "#alert/history/ports.ts";
 import type { AlertmanagerStats } from "#alertmanager/stats.ts";
 import type { DefinitionFeature } from "#apply/feature.ts";
 import type { Grants } from "#auth/external-users.ts";
 import type { Permission } from "#auth/permissions.ts";
 import type { ProviderRules, UserService } from "#auth/user-service.ts";
-import type { OverruledEvents } from "#catch-up/overruled-events.ts";
 import type { OidcClientSettings } from "#clients/oidc.ts";
 import type { JoinTokens } from "#cluster/join-tokens.ts";
 import type { Membership } from "#cluster/ports.ts";

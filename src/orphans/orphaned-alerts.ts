@@ -44,7 +44,7 @@ interface Reason {
 }
 
 /** An alert node that sends to a topic. */
-interface Sender extends Pick<AlertOptions, "templates" | "topic"> {
+interface AlertSender extends Pick<AlertOptions, "templates" | "topic"> {
   readonly name: string;
   excludes(state: OpenAlert["state"]): boolean;
 }
@@ -54,7 +54,7 @@ interface Sending {
   readonly script: string;
   readonly vars: StoredTask["vars"];
   /** `undefined` if the script cannot be evaluated. */
-  readonly nodes: readonly Sender[] | undefined;
+  readonly nodes: readonly AlertSender[] | undefined;
 }
 
 interface Elsewhere {
@@ -213,7 +213,7 @@ export class OrphanedAlerts {
    * Evaluates the script, because topics may come from variables. The result is cached, since every
    * listed alert needs it.
    */
-  #nodesOf(task: StoredTask): readonly Sender[] | undefined {
+  #nodesOf(task: StoredTask): readonly AlertSender[] | undefined {
     const { id, script, team, vars } = task;
     const known = this.#sending.get(id);
     if (known?.script === script && known.team === team && Bun.deepEquals(known.vars, vars))
@@ -224,7 +224,7 @@ export class OrphanedAlerts {
     return nodes;
   }
 
-  #read({ id, script, team, topics, vars }: StoredTask): readonly Sender[] | undefined {
+  #read({ id, script, team, topics, vars }: StoredTask): readonly AlertSender[] | undefined {
     const { language } = this.#deps;
     try {
       const { nodes } = language.evaluate(script, language.parseVars(vars));

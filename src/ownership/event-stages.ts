@@ -1,7 +1,7 @@
 /**
  * The stages that decide whether an event counts, in the order in which they run.
  *
- *   1. held          Does the data of the other members agree?       `catch-up/held-events.ts`
+ *   1. held          Does the data of the other members agree?       `agreement/held-events.ts`
  *   2. out of order  Is it older than the state before a restart?    `dedup/out-of-order-events.ts`
  *   3. startup       Could it overtake events that were missed?      `dedup/startup-events.ts`
  *   4. disputed      Do the members that raise the alert disagree?   `dedup/disputed-events.ts`
@@ -72,7 +72,7 @@ export class EventStages {
     this.deduplicate(scope === "cluster" ? stamps.stamped(placed) : placed, scope);
   }
 
-  /** Drops a duplicate, and makes a new event pending. Late events enter here. */
+  /** Drops a duplicate, and makes a new event pending. Resends enter here. */
   deduplicate(event: OwnedEvent, scope: Scope): void {
     const { deduplicator } = this.#deps;
     const pending = deduplicator.add(event, scope);
@@ -118,9 +118,9 @@ export class EventStages {
 }
 
 /**
- * True if this member's event goes through stages 3 and 4. The original of a late event has already
+ * True if this member's event goes through stages 3 and 4. The original of a resend has already
  * done so, and a solo event or one from a partitioned source has only one producer.
  */
 export function isArbitrated({ isDivided, kind }: OwnedEvent, solo: boolean): boolean {
-  return !solo && kind !== "late" && isDivided !== true;
+  return !solo && kind !== "resend" && isDivided !== true;
 }

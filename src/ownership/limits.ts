@@ -173,7 +173,7 @@ export const RAISED_AT_ONCE_MAX = 1_000;
 /** For this long after a start, an outdated event is assumed to come from a redelivered point. */
 export const REDELIVERY_WINDOW_MS = 15_000;
 
-/** The gap between a reordered event and its predecessor, which leaves room for late events. */
+/** The gap between a reordered event and its predecessor, which leaves room for resends. */
 export const LATE_GAP_MS = 1;
 /**
  * A level change that goes back in time by this much gets a larger gap, with room for 500 repeats.

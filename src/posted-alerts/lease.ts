@@ -1,7 +1,7 @@
 /** How long the senders of one firing alert vouch for it. */
 
 import type { HeapTimer } from "#lib/timer-heap.ts";
-import type { Sender } from "./senders.ts";
+import type { AlertSender } from "./senders.ts";
 
 /** An alert's `endsAt`. Only the deadline decides, so that setting the clock ends no alert. */
 export interface End {
@@ -12,13 +12,13 @@ export interface End {
 }
 
 export interface Claim extends End {
-  readonly sender: Sender;
+  readonly sender: AlertSender;
 }
 
 export class Lease {
   readonly id: string;
   /** The sender that posted the alert last. */
-  sender: Sender;
+  sender: AlertSender;
   endsMs: number;
   deadline: number;
   /** The last `endsAt` that was posted to this member. */
@@ -53,7 +53,7 @@ export class Lease {
   }
 
   /** Returns the alert's sender if no member hears from it. */
-  silentSender(monoMs: number): Sender | undefined {
+  silentSender(monoMs: number): AlertSender | undefined {
     const { current } = this.sender;
     return current.isSilent(monoMs) && !this.isSenderActiveElsewhere ? current : undefined;
   }
@@ -83,14 +83,14 @@ export class Lease {
   }
 
   /** Lets redundant senders vouch for the alert until they have had time to post it. */
-  assumeClaims(senders: readonly Sender[], end: End): void {
+  assumeClaims(senders: readonly AlertSender[], end: End): void {
     this.#others = senders
       .filter((one) => one !== this.sender)
       .map((sender) => ({ sender, ...end }));
   }
 
   /** Applies a sender's recovery. Returns false if a redundant sender still reports the alert. */
-  release(sender: Sender, monoMs: number): boolean {
+  release(sender: AlertSender, monoMs: number): boolean {
     const [next, ...others] = this.#claimsBesides(sender, monoMs)
       .filter((claim) => claim.sender.traits?.isRedundant === true)
       .sort((a, b) => b.endsMs - a.endsMs);
@@ -105,7 +105,7 @@ export class Lease {
     return false;
   }
 
-  #claimsBesides(sender: Sender, monoMs: number): Claim[] {
+  #claimsBesides(sender: AlertSender, monoMs: number): Claim[] {
     const all = [
       { sender: this.sender, endsMs: this.endsMs, deadline: this.deadline },
       ...this.#others,

@@ -24,7 +24,7 @@ import {
   POSTED_REPEATS_PER_LIFETIME,
   POSTED_TIMER_STEP_MS,
 } from "./limits.ts";
-import type { Sender, Senders } from "./senders.ts";
+import type { AlertSender, Senders } from "./senders.ts";
 
 export interface LeasesDeps {
   readonly clock: Clock;
@@ -104,7 +104,7 @@ export class Leases {
   }
 
   /** Applies a sender's recovery. Returns false if another sender still reports the alert. */
-  release(lease: Lease, sender: Sender): boolean {
+  release(lease: Lease, sender: AlertSender): boolean {
     if (!lease.release(sender, this.#deps.clock.monoMs())) {
       this.#schedule(lease, lease.deadline);
       return false;

@@ -45,7 +45,7 @@ import {
   senderOf,
 } from "./posted-alert.ts";
 import { RuleTwins } from "./rule-twins.ts";
-import { type Sender, Senders } from "./senders.ts";
+import { type AlertSender, Senders } from "./senders.ts";
 
 export interface ReceivedAlertsDeps extends Pick<LeasesDeps, "peers"> {
   readonly clock: Clock;
@@ -246,7 +246,7 @@ export class ReceivedAlerts {
     await this.#time.update();
     const [now, monoMs] = [this.#time.now(), clock.monoMs()];
     const lifetimeMs = this.#deps.resolveTimeoutMs?.() || POSTED_LIFETIME_MS;
-    const senders = new Map<string, Sender>();
+    const senders = new Map<string, AlertSender>();
     // If a request has an alert twice, the last one counts.
     const posts = new Map<string, Post>();
     for (const alert of alerts) {
@@ -478,7 +478,7 @@ function isNextIncident({ alert: { starts, status } }: Post, last: EventState): 
   return starts.ms - last.time.ms > INCIDENT_RETURNS_MS;
 }
 
-function whyExpired({ name }: Sender): string {
+function whyExpired({ name }: AlertSender): string {
   return `${name} has not repeated this alert, so it has expired.`;
 }
 

@@ -19,7 +19,7 @@ type Traits = Static<typeof Traits>;
 
 export const alertSenders = exactJsonKind("alert_senders", Traits);
 
-export class Sender {
+export class AlertSender {
   readonly name: string;
   /** `undefined` until the sender has posted to this member. */
   traits: Traits | undefined;
@@ -29,7 +29,7 @@ export class Sender {
   #postedAt = Number.NEGATIVE_INFINITY;
   /** Relative to the successor's `activeMs` while there is a successor. */
   #activeMs = 0;
-  #successor: Sender | undefined;
+  #successor: AlertSender | undefined;
 
   constructor(name: string, traits?: Traits) {
     this.name = name;
@@ -45,7 +45,7 @@ export class Sender {
   }
 
   /** The sender that has replaced this one, or else this one. */
-  get current(): Sender {
+  get current(): AlertSender {
     return this.#successor?.current ?? this;
   }
 
@@ -55,7 +55,7 @@ export class Sender {
   }
 
   /** Returns the sender that had seemed to replace this one, if any. */
-  recordPost(monoMs: number): Sender | undefined {
+  recordPost(monoMs: number): AlertSender | undefined {
     const successor = this.#successor;
     const gapMs = monoMs - this.#postedAt;
     const intervalMs = Math.min(POSTED_GAP_MAX_MS, this.lifetimeMs / POSTED_REPEATS_PER_LIFETIME);
@@ -67,7 +67,7 @@ export class Sender {
     return successor;
   }
 
-  replaceWith(successor: Sender): void {
+  replaceWith(successor: AlertSender): void {
     // A successor that has been replaced itself could close a cycle.
     if (this.#successor === successor || successor.#successor !== undefined) return;
     this.#activeMs = this.activeMs - successor.activeMs;
@@ -78,30 +78,30 @@ export class Sender {
 export class Senders {
   readonly #store: Store;
   /** The least recently heard sender comes first. */
-  readonly #all = new Map<string, Sender>();
+  readonly #all = new Map<string, AlertSender>();
 
   constructor(store: Store) {
     this.#store = store;
     for (const [name, traits] of store.table(alertSenders).entries()) {
-      this.#all.set(name, new Sender(name, traits));
+      this.#all.set(name, new AlertSender(name, traits));
     }
   }
 
-  named(name: string): Sender {
+  named(name: string): AlertSender {
     let sender = this.#all.get(name);
     if (sender === undefined) {
       if (this.#all.size >= POSTED_SENDERS_MAX) this.#forgetOldest();
-      sender = new Sender(name);
+      sender = new AlertSender(name);
       this.#all.set(name, sender);
     }
     return sender;
   }
 
-  redundant(): readonly Sender[] {
+  redundant(): readonly AlertSender[] {
     return [...this.#all.values()].filter(({ traits }) => traits?.isRedundant === true);
   }
 
-  recordPost(name: string, monoMs: number): Sender {
+  recordPost(name: string, monoMs: number): AlertSender {
     const sender = this.named(name);
     this.#all.delete(name);
     this.#all.set(name, sender);
@@ -112,12 +112,12 @@ export class Senders {
     return sender;
   }
 
-  mark(sender: Sender, trait: keyof Traits): void {
+  mark(sender: AlertSender, trait: keyof Traits): void {
     const { traits } = sender;
     if (traits?.[trait] === false) this.#save(sender, { ...traits, [trait]: true });
   }
 
-  #save(sender: Sender, traits: Traits): void {
+  #save(sender: AlertSender, traits: Traits): void {
     sender.traits = traits;
     // The store reports a failing disk, and the traits are learned again after a restart.
     this.#store.commit([put(alertSenders, sender.name, traits)]).catch(() => {});

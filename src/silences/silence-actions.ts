@@ -55,7 +55,7 @@ export function mutedStartAction(
   clock: Clock,
 ): ActionDraft | undefined {
   const { kind, level, time, topic, shownIn = topic } = event;
-  if (previousLevel !== OK || level === OK || kind === "late" || shownIn !== topic)
+  if (previousLevel !== OK || level === OK || kind === "resend" || shownIn !== topic)
     return undefined;
   const [id] = silences.matching(event, 1);
   const silence = id === undefined ? undefined : silences.get(id);

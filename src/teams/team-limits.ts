@@ -9,7 +9,7 @@ import type { HandlerKind } from "#alert/handler.ts";
 import { propertiesOf } from "#alert/option-schema.ts";
 import { INTEGRATION_KIND, serviceEntryOf } from "#alertmanager/integration.ts";
 import type { DefinitionServices } from "#apply/ports.ts";
-import { optionValues, pagedBy, type Sender, sendersOf } from "#apply/references.ts";
+import { type Notifier, optionValues, pagedBy, sendersOf } from "#apply/references.ts";
 import { stepsOf, taskSetOf } from "#apply/steps.ts";
 import type { Definition } from "#definitions/definition.ts";
 import { text } from "#definitions/json.ts";
@@ -70,7 +70,7 @@ const at = (where: string, error: string | undefined): readonly string[] =>
 
 function oncallReferences(
   { kind, body }: Definition,
-  senders: readonly Sender[],
+  senders: readonly Notifier[],
 ): readonly (readonly [Kind, string])[] {
   const paged = targetsOf(senders.map(pagedBy));
   const { people = [], rest, swaps = [] } = kind === "rota" ? body : ({} as Definition["body"]);
@@ -85,7 +85,7 @@ function oncallReferences(
 
 /** `owner` is the kind of the definition that has the sender. */
 function senderLimitError(
-  sender: Sender,
+  sender: Notifier,
   owner: Kind,
   kinds: readonly HandlerKind[],
 ): string | undefined {
@@ -111,7 +111,7 @@ function senderLimitError(
 }
 
 /** A destination must be set, because the default in the server's configuration is somebody else's. */
-function destinationError(sender: Sender, kinds: readonly HandlerKind[]): string | undefined {
+function destinationError(sender: Notifier, kinds: readonly HandlerKind[]): string | undefined {
   const kind = kinds.find((one) => one.kind === sender.kind);
   const options = Object.entries(kind === undefined ? {} : propertiesOf(kind.options));
   const names = options.flatMap(([name, { isDestination }]) => (isDestination ? name : [])).sort();

@@ -1,7 +1,7 @@
 /** Builders and fakes for the alert room's tests. */
 
 import type { AlertEvent, EventState } from "#alert/event.ts";
-import { asLate, isReminder } from "#alert/event-kinds.ts";
+import { asResend, isReminder } from "#alert/event-kinds.ts";
 import type { Delivery, HandlerKind, HandlerServices, HandlerSpec } from "#alert/handler.ts";
 import type { AlertHistory } from "#alert/history/alert-history.ts";
 import { isLater } from "#alert/incident.ts";
@@ -145,7 +145,7 @@ export class LocalOwnership implements Ownership {
     if (isReminder(owed)) this.reminded++;
     const time = { ms: owed.time.ms, ns: owed.time.ns + 1 };
     this.publish(
-      asLate({ ...owed, time, dataTime: owed.dataTime ?? owed.time }, handler),
+      asResend({ ...owed, time, dataTime: owed.dataTime ?? owed.time }, handler),
       "cluster",
     );
   }

@@ -57,7 +57,7 @@ describe("states", () => {
     expect(topics.record(event({ level: OK, time: at(2) }))).toBe(WARNING);
   });
 
-  test("a late event is counted and does not undo a newer state", () => {
+  test("a resend is counted and does not undo a newer state", () => {
     const topics = table();
     topics.record(event({ level: OK, time: at(10) }));
     topics.record(event({ level: CRITICAL, time: at(5) }));

@@ -173,7 +173,7 @@ describe("the level before", () => {
 });
 
 describe("delivery", () => {
-  test("a late event is sent with its data time, and passed unchanged to handlers that republish it", async () => {
+  test("a resend is sent with its data time, and passed unchanged to handlers that republish it", async () => {
     const [outside, inside] = [new FakeKind(), new FakeKind()];
     const { service } = bench([outside.kind("out"), inside.kind("in", false)]);
     service.handlers.set(spec({ id: "a", kind: "out" }));

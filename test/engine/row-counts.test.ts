@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { rangeMsOf } from "#domain/languages/log-queries.ts";
-import { logRowCounts, sqlRowCounts } from "#engine/batches/row-counts.ts";
+import { logRowCounts, sqlRowCounts } from "#engine/missed-periods/row-counts.ts";
 
 test.each([
   ["SELECT shop, count(*) AS n, min(ok) ok FROM t GROUP BY shop", ["n"], false],

@@ -1,7 +1,7 @@
 /** Tasks with many buffered points, whose snapshots have segments. */
 
 import { expect, test } from "bun:test";
-import { OutgoingTransfers } from "#catch-up/transfer-channel.ts";
+import { OutgoingTransfers } from "#agreement/transfer-channel.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import { QueueLog } from "#engine/snapshots/queue-log.ts";
 import { QueueReader } from "#engine/snapshots/queue-reader.ts";

@@ -2,7 +2,7 @@ import { describe, expect, test } from "bun:test";
 import { type AlertEvent, type EventState, eventKey, stateOf } from "#alert/event.ts";
 import type { Level } from "#alert/level.ts";
 import { EventSequencer } from "#ownership/dedup/event-sequencer.ts";
-import { lateEvent, repeatedEvent } from "#ownership/dedup/resend-event.ts";
+import { repeatedEvent, resendEvent } from "#ownership/dedup/resend-event.ts";
 import { RAISED_IDS_MAX } from "#ownership/limits.ts";
 import { compareStamps, stampOf } from "#ownership/stamp.ts";
 import { sampleAlert } from "./sample-alert.ts";
@@ -56,7 +56,7 @@ describe("the order of what a member raises", () => {
       [over, again],
     ] as const) {
       for (const handler of ["a", "second", "a handler with a long name"]) {
-        const late = lateEvent(before, handler);
+        const late = resendEvent(before, handler);
         expect(compareStamps(stampOf(late), stampOf(now))).toBeLessThan(0);
       }
     }
@@ -64,7 +64,7 @@ describe("the order of what a member raises", () => {
 
   test("a higher level at the same time is later than a deferred notification of the previous event", () => {
     const [warning, critical] = placed([raised(20, 2), raised(20, 3)]) as [AlertEvent, AlertEvent];
-    const late = lateEvent(warning, "a");
+    const late = resendEvent(warning, "a");
     expect(compareStamps(stampOf(late), stampOf(critical))).toBeLessThan(0);
   });
 
@@ -93,7 +93,7 @@ describe("the order of what a member raises", () => {
     expect(all.map(({ dataTime = all[0]?.time }) => dataTime?.ms)).toEqual(all.map(() => 1_000));
   });
 
-  test("the same late event again is the same event", () => {
+  test("the same resend again is the same event", () => {
     const [, late, again] = placed([raised(20, 0), raised(15, 3), raised(15, 3)]);
     expect(eventKey(again as AlertEvent)).toBe(eventKey(late as AlertEvent));
   });

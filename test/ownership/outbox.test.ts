@@ -1,14 +1,14 @@
 import { expect, test } from "bun:test";
 import { CRITICAL } from "#alert/level.ts";
-import { lateEvent } from "#ownership/dedup/resend-event.ts";
+import { resendEvent } from "#ownership/dedup/resend-event.ts";
 import { Completions } from "#ownership/pending/completions.ts";
 import { Outbox } from "#ownership/protocol/outbox.ts";
 import { stampOf } from "#ownership/stamp.ts";
 import { event } from "#test/alert/support.ts";
 
 test("a retry that an earlier attempt has made needless is reported as that attempt", () => {
-  const sent = lateEvent(event({ level: CRITICAL }), "h");
-  const retry = lateEvent(sent, "h");
+  const sent = resendEvent(event({ level: CRITICAL }), "h");
+  const retry = resendEvent(sent, "h");
   const completions = new Completions();
   const entry = { decided: sent, sent: { ...sent, key: sent.time, receiver: "old" } };
   const completion = {

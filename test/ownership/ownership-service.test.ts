@@ -628,7 +628,7 @@ describe("two members", () => {
     expect(first.sends.length).toBe(1);
   });
 
-  test("deferring an event defers the newer ones, but an older late event keeps its turn", async () => {
+  test("deferring an event defers the newer ones, but an older resend keeps its turn", async () => {
     const { first } = await linked();
     first.outcome = undefined;
     for (const ms of [20, 30]) first.service.publish(alert("a", ms), "cluster");

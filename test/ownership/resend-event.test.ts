@@ -8,9 +8,9 @@ import { SeededRandom } from "#lib/random.ts";
 import { EventSchema, encodeAlert } from "#ownership/calls/alert-payloads.ts";
 import { Deduplicator } from "#ownership/dedup/deduplicator.ts";
 import {
-  beforeLate,
-  lateEvent,
+  beforeResend,
   repeatedEvent,
+  resendEvent,
   wasSentBefore,
 } from "#ownership/dedup/resend-event.ts";
 import { stampOf } from "#ownership/stamp.ts";
@@ -18,7 +18,7 @@ import { sampleAlert } from "./sample-alert.ts";
 
 const random = new SeededRandom(11);
 const tries = (event: AlertEvent, handler: string, times: number): AlertEvent =>
-  Array.from({ length: times }).reduce<AlertEvent>((late) => lateEvent(late, handler), event);
+  Array.from({ length: times }).reduce<AlertEvent>((late) => resendEvent(late, handler), event);
 const isNewsAfter = (told: AlertEvent, late: AlertEvent): boolean =>
   !wasSentBefore({ event: late, stamp: stampOf(late) }, stampOf(told));
 
@@ -29,16 +29,16 @@ test("a deferred event is not new to a receiver that got it, after any number of
     const event = { ...sampleAlert, time };
     const late = tries(event, handler, 1 + random.below(6));
     expect(isNewsAfter(event, late)).toBe(false);
-    expect(beforeLate(late, handler).time).toEqual(time);
+    expect(beforeResend(late, handler).time).toEqual(time);
     expect(late.dataTime).toEqual(time);
     expect(isNewsAfter({ ...event, time: { ms: time.ms - 1, ns: 0 } }, late)).toBe(true);
   }
 });
 
-test("a late event names its attempt, which other members read from its timestamp", () => {
+test("a resend names its attempt, which other members read from its timestamp", () => {
   const deferred = tries(sampleAlert, "h", 2);
   const repeat = repeatedEvent(deferred, "h");
-  const events = [lateEvent(sampleAlert, "h"), deferred, repeat, lateEvent(repeat, "h")];
+  const events = [resendEvent(sampleAlert, "h"), deferred, repeat, resendEvent(repeat, "h")];
   const attempts = [
     { kind: "deferred", number: 1 },
     { kind: "deferred", number: 2 },
@@ -56,8 +56,8 @@ test("a late event names its attempt, which other members read from its timestam
 
 test("a worse level is news after a step that was placed at the same time", () => {
   const [warning, critical] = [
-    lateEvent({ ...sampleAlert, level: WARNING }, "h"),
-    lateEvent({ ...sampleAlert, level: CRITICAL }, "h"),
+    resendEvent({ ...sampleAlert, level: WARNING }, "h"),
+    resendEvent({ ...sampleAlert, level: CRITICAL }, "h"),
   ];
   expect(isNewsAfter(warning, critical)).toBe(true);
   expect(isNewsAfter(critical, critical)).toBe(false);
@@ -70,14 +70,14 @@ test("a repeat is new to a receiver that got the alert, also when the first atte
     const again = repeatedEvent(told, handler);
     for (const event of [again, tries(again, handler, 1 + random.below(4))]) {
       expect(isNewsAfter(told, event)).toBe(true);
-      expect(beforeLate(event, handler)).toBe(event);
+      expect(beforeResend(event, handler)).toBe(event);
     }
   }
 });
 
-test("a resend is not skipped after a late event that was itself skipped", () => {
+test("a resend is not skipped after a resend that was itself skipped", () => {
   const last = stampOf(sampleAlert);
-  const skipped = lateEvent(sampleAlert, "h");
+  const skipped = resendEvent(sampleAlert, "h");
   expect(wasSentBefore({ event: skipped, stamp: stampOf(skipped) }, last)).toBe(true);
   const published = [];
   const deduplicator = new Deduplicator({

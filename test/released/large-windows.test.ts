@@ -1,7 +1,7 @@
 /** Windows that are large enough for segments, between this build and release 1.2.0. */
 
 import { expect, test } from "bun:test";
-import { GAP_MARGIN_MS } from "#catch-up/limits.ts";
+import { GAP_MARGIN_MS } from "#agreement/limits.ts";
 import { BASE_SECONDS, TestCluster } from "#scripts/lab/cluster-lab.ts";
 import { until } from "#test/support/until.ts";
 import { launcherOf } from "./releases.ts";

@@ -301,7 +301,7 @@ export class AckService implements AckDefinitions {
 
   /** Call it for each event that a topic has accepted. */
   eventAccepted(event: OwnedEvent, previousLevel: Level): void {
-    if (previousLevel !== OK || event.level === OK || event.kind === "late") return;
+    if (previousLevel !== OK || event.level === OK || event.kind === "resend") return;
     const { acks, actions, clock, expiresStale, onCallFor } = this.#deps;
     const ack = acks.last(event.topic, event.id);
     if (ack === undefined || !isLater(event.time, ack.seen)) return;

@@ -91,12 +91,12 @@ export class HistoryRecorder {
   }
 
   /**
-   * Records an event that a topic has accepted. Late events are skipped, because their original is
+   * Records an event that a topic has accepted. Resends are skipped, because their original is
    * already recorded.
    */
   recordEvent(event: OwnedEvent, previousLevel: Level): void {
     const { topic, id, level } = event;
-    if (event.kind === "late") return;
+    if (event.kind === "resend") return;
     if (level === previousLevel) {
       // Record the first repeat after a restart, so that its outcomes have an event to attach to.
       if (level === OK || this.#find(topic, id)?.level === level) return;
@@ -236,7 +236,7 @@ export class HistoryRecorder {
     const { topic, id, level, shownIn = topic } = event;
     const known = this.#find(topic, id);
     // Handler tests and refreshes are not recorded.
-    const isNews = event.kind === "late" && event.carries === "raised";
+    const isNews = event.kind === "resend" && event.carries === "raised";
     if (known === undefined && !isNews) return;
     const atMs = at.ms;
     const change = known?.level === level ? known : new Change(level, event, atMs);

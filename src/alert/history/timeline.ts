@@ -49,7 +49,7 @@ export function changesOf(evaluations: readonly TraceEvaluation[]): AlertTimelin
 }
 
 /**
- * True if both evaluate the same event. A late event has a slightly later timestamp than its
+ * True if both evaluate the same event. A resend has a slightly later timestamp than its
  * original.
  */
 function isSame(a: TraceEvaluation, b: TraceEvaluation | undefined): boolean {

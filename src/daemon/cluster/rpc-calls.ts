@@ -3,19 +3,19 @@
  * never be reused.
  */
 
+import { checkTasks } from "#agreement/calls/check-tasks.ts";
+import { claimSenders } from "#agreement/calls/claim-senders.ts";
+import { fetchSenderState } from "#agreement/calls/fetch-sender-state.ts";
+import { fetchTaskState } from "#agreement/calls/fetch-task-state.ts";
+import { readSourceTimes } from "#agreement/calls/read-source-times.ts";
+import { reportOverruled } from "#agreement/calls/report-overruled.ts";
+import { sampleInputs } from "#agreement/calls/sample-inputs.ts";
+import { sampleSeries } from "#agreement/calls/sample-series.ts";
 import { announceHistory } from "#alert/replication/calls/announce-history.ts";
 import { pullHistory } from "#alert/replication/calls/pull-history.ts";
 import { pushMarks } from "#alert/replication/calls/push-marks.ts";
 import { readHistory } from "#alert/replication/calls/read-history.ts";
 import { syncMarks } from "#alert/replication/calls/sync-marks.ts";
-import { checkTasks } from "#catch-up/calls/check-tasks.ts";
-import { claimSenders } from "#catch-up/calls/claim-senders.ts";
-import { fetchSenderState } from "#catch-up/calls/fetch-sender-state.ts";
-import { fetchTaskState } from "#catch-up/calls/fetch-task-state.ts";
-import { readSourceTimes } from "#catch-up/calls/read-source-times.ts";
-import { reportOverruled } from "#catch-up/calls/report-overruled.ts";
-import { sampleInputs } from "#catch-up/calls/sample-inputs.ts";
-import { sampleSeries } from "#catch-up/calls/sample-series.ts";
 import { autoJoin } from "#cluster/calls/auto-join.ts";
 import { changeSettings } from "#cluster/calls/change-settings.ts";
 import { handOver } from "#cluster/calls/hand-over.ts";

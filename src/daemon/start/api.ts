@@ -125,7 +125,7 @@ function apiServices(parts: ApiDeps): HttpServices {
     tasks: tasks.tasks,
     templates: tasks.templates,
     clusterTasks: tasks.clusterTasks,
-    overruled: tasks.catchUp.overruled,
+    overruled: tasks.agreement.overruled,
     shared: tasks.shared,
     sharesByDefault: config.cluster["share-by-default"],
     hasTaskTopics: config.alert["task-topics"],

@@ -4,21 +4,21 @@
  */
 
 import { existsSync, rmSync, statSync } from "node:fs";
+import { heldEvents } from "#agreement/held-journal.ts";
+import { lostPartitions } from "#agreement/senders/lost-partitions.ts";
 import { ALERT_KINDS } from "#alert/tables/registry.ts";
 import { intentKind } from "#apply/intents.ts";
 import { loadKind } from "#apply/load/load-table.ts";
 import { apiTokenKind, userKind } from "#auth/records.ts";
 import { subscriptionTokenKind } from "#auth/subscription-tokens.ts";
-import { heldEvents } from "#catch-up/held-journal.ts";
-import { lostPartitions } from "#catch-up/senders/lost-partitions.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import { joinAddress } from "#config/cluster-settings.ts";
 import type { DaemonConfig } from "#config/daemon-config.ts";
 import { ConfigService } from "#config/overrides/overrides.ts";
 import { configOverrides } from "#config/overrides/stored-override.ts";
 import { splitAddress } from "#config/sections/shared.ts";
-import { lateAlerts } from "#delivery/accept/late-alerts-table.ts";
 import { chatMessages } from "#delivery/chat/chat-message.ts";
+import { lateAlerts } from "#delivery/late-data/late-alerts-table.ts";
 import { LOG_KINDS } from "#delivery/log/log-rows.ts";
 import { GROUP_KINDS } from "#delivery/routes/group-tables.ts";
 import { ARCHIVE_KINDS } from "#delivery/topics/resolved-archive.ts";

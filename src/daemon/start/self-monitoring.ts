@@ -113,7 +113,7 @@ export function openSelfMonitoring(parts: MonitoredComponents, closers: Closers)
   const futurePoints = new FuturePointCheck();
   const labelsOf = ruleLabels(parts);
   const self = () => localMember(cluster);
-  const silentMember = () => silentMemberIssues(parts.tasks.catchUp.silentInputs(), self());
+  const silentMember = () => silentMemberIssues(parts.tasks.agreement.silentInputs(), self());
   // The alert of a member that gets no points names the cause, so it replaces these symptoms.
   const unlessSilentMember = (issues: readonly FoundIssue[]) =>
     issues.length > 0 && silentMember().length > 0 ? [] : issues;
@@ -124,7 +124,10 @@ export function openSelfMonitoring(parts: MonitoredComponents, closers: Closers)
     dailySummary: summaryCheck(parts),
     degradedSources: () => sources.degradedIssues,
     doubledSenders: () =>
-      doubledIssues(parts.tasks.catchUp.senders.doubled, ownPartition(members.view())?.name ?? ""),
+      doubledIssues(
+        parts.tasks.agreement.senders.doubled,
+        ownPartition(members.view())?.name ?? "",
+      ),
     downPartitions: () => partitionIssues(members.view()),
     downSources: (nowMs) => sources.check(nowMs),
     evictions: () => evictionIssues(engine.evictions(), self()),
@@ -401,7 +404,7 @@ function splitCheck({ base, cluster, tasks }: MonitoredComponents) {
   const periodMs = Math.max(intervalMs, 0.8 * CHECK_INTERVAL_MS);
   return inBackground(intervalMs, async () =>
     splitIssues(
-      await tasks.catchUp.splits.check(periodMs, base.config.stats.database),
+      await tasks.agreement.splits.check(periodMs, base.config.stats.database),
       localMember(cluster).name,
     ),
   );

@@ -1,12 +1,12 @@
 /** Opens the services for tasks and templates, both of this member and of the cluster. */
 
+import type { Agreement } from "#agreement/agreement.ts";
 import type { AckService } from "#alert/acks/ack-service.ts";
 import { type EventState, RULES_TOPIC } from "#alert/event.ts";
 import { OK } from "#alert/level.ts";
 import { Owners } from "#apply/owners.ts";
 import type { DefinitionServices } from "#apply/ports.ts";
 import { Transactions } from "#apply/transactions.ts";
-import type { CatchUp } from "#catch-up/catch-up.ts";
 import { onDeparture } from "#cluster/departures.ts";
 import { partitionTags } from "#cluster/partitions.ts";
 import { milliseconds } from "#config/cluster-settings.ts";
@@ -40,10 +40,10 @@ import { TemplateService } from "#tasks/template-service.ts";
 import { tickLanguage } from "#tasks/tick-language.ts";
 import type { MemberPorts } from "../features.ts";
 import type { Member } from "../member.ts";
+import { openAgreement } from "./agreement.ts";
 import type { Alerting } from "./alerting.ts";
 import { sourcePortOf } from "./alerting.ts";
 import type { Base } from "./base.ts";
-import { openCatchUp } from "./catch-up.ts";
 import type { Delivery } from "./delivery.ts";
 import type { Engine } from "./engine.ts";
 import { openRuleInputs, type RuleInputs } from "./rule-inputs.ts";
@@ -55,7 +55,7 @@ export interface Tasks extends RuleInputs {
   readonly tasks: TaskService;
   readonly templates: TemplateService;
   readonly clusterTasks: ClusterTasks;
-  readonly catchUp: CatchUp;
+  readonly agreement: Agreement;
   readonly shared: SharedTasks;
   readonly openAlerts: OpenAlerts;
   /** The caller must open this service. */
@@ -156,7 +156,7 @@ export function openTasks(
   onFailure.push((task, error) => void tasks.recordFailure(task, error));
   registry.definitions.push(() => sharedDefinitions(delivery.handlers, shared));
   const templates = new TemplateService(services, tasks);
-  const catchUp = openCatchUp(
+  const agreement = openAgreement(
     {
       ...member,
       ...delivery,
@@ -177,7 +177,7 @@ export function openTasks(
   );
   const clusterTasks = new ClusterTasks({
     inputs: ruleInputs.inputWatch,
-    catchUp,
+    agreement,
     ...services,
     shared,
     tasks,
@@ -342,7 +342,7 @@ export function openTasks(
     templates,
     clusterTasks,
     shared,
-    catchUp,
+    agreement,
     openAlerts,
     deletedRules,
     deletedTasks,

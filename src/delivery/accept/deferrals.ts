@@ -84,7 +84,7 @@ export class Deferrals {
       this.#trace(event, handler, BEHIND);
       return true;
     }
-    if (event.kind === "late" || escalation !== undefined) return false;
+    if (event.kind === "resend" || escalation !== undefined) return false;
     return this.#isSilenced(handler, event) || this.#joinsDeferred(record, handler, event);
   }
 

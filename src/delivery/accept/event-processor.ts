@@ -3,9 +3,9 @@
 import {
   type EventState,
   eventOf,
-  type LateEvent,
   type OwnedEvent,
   type RaisedEvent,
+  type ResendEvent,
   stateOf,
   stateShownBy,
 } from "#alert/event.ts";
@@ -15,9 +15,9 @@ import { type Level, OK } from "#alert/level.ts";
 import type { EventOrder } from "#alert/ports.ts";
 import type { DeliveryContext } from "../context.ts";
 import { restartEscalations } from "../escalation/timers.ts";
+import { isFromLateData, keepInterrupted } from "../late-data/interrupted-firings.ts";
 import { otherLevel } from "../log/record.ts";
 import type { HandlerSelector } from "./handler-selector.ts";
-import { isFromLateData, keepInterrupted } from "./interrupted-firings.ts";
 
 export interface EventProcessorDeps {
   readonly selector: HandlerSelector;
@@ -51,9 +51,9 @@ export class EventProcessor {
     if (order === "own") return this.#acceptCopy(event, only);
     if (topics.isDiscarded(event.topic, event.raisedAt)) return this.#discard(event);
     this.#endAck(event);
-    if (event.kind === "late") {
-      if (isShared) this.#learnFromLate(event);
-      // A late event does not change the topic's state.
+    if (event.kind === "resend") {
+      if (isShared) this.#learnFromResend(event);
+      // A resend does not change the topic's state.
       this.#begin(event, event.level);
       return this.#select(event, otherLevel(event.level), only);
     }
@@ -83,8 +83,8 @@ export class EventProcessor {
     if (ack !== undefined) restartEscalations(this.#context, event, ack.via);
   }
 
-  /** Another owner's late event may show a change of level that this member has missed. */
-  #learnFromLate(event: LateEvent): void {
+  /** Another owner's resend may show a change of level that this member has missed. */
+  #learnFromResend(event: ResendEvent): void {
     const known = this.#context.topics.event(event.topic, event.id);
     if (known === undefined || known.level === event.level) return;
     this.#deps.mergeState(event.topic, stateShownBy(event));
@@ -107,7 +107,7 @@ export class EventProcessor {
     if (!isTraced) this.#begin(event, previousLevel);
     // This member may not raise the event itself, but has to resolve the alert if the others are gone.
     // The retry of a caught-up alert is older than its recovery.
-    if (event.kind !== "late" || (event.isDivided === true && !event.caughtUpFor))
+    if (event.kind !== "resend" || (event.isDivided === true && !event.caughtUpFor))
       topics.merge(event.topic, stateOf(event));
     return this.#select(event, previousLevel, only);
   }

@@ -5,7 +5,7 @@
  * record, and the reconciler takes over.
  */
 
-import type { LateEvent, OwnedEvent, RaisedEvent } from "#alert/event.ts";
+import type { OwnedEvent, RaisedEvent, ResendEvent } from "#alert/event.ts";
 import { nonFiniteFields } from "#alert/event-codec.ts";
 import type { Routed } from "#alert/handler-kinds.ts";
 import { isLater } from "#alert/incident.ts";
@@ -25,20 +25,20 @@ import { roundStartMs } from "../escalation/round.ts";
 import { followSilence, noteQueued } from "../escalation/timers.ts";
 import type { FormerReceivers } from "../former/former-receivers.ts";
 import type { ActiveHandler } from "../handlers/active-handler.ts";
-import { CLOCK_SKEW_MS, TIMER_TOLERANCE_MS } from "../limits.ts";
-import { type LogRecord, otherLevel } from "../log/record.ts";
-import type { RecordUpdater } from "../log/record-updater.ts";
-import type { OrderedRetryQueue } from "../retry/ordered-retry-queue.ts";
 import {
   asLateSummary,
   awaitsSummary,
   isForOthers,
   isOfSummary,
   summarizeLate,
-} from "./caught-up-events.ts";
+} from "../late-data/caught-up-events.ts";
+import { interruptedFirings } from "../late-data/interrupted-firings.ts";
+import { type LateFiring, LateFirings } from "../late-data/late-firings.ts";
+import { CLOCK_SKEW_MS, TIMER_TOLERANCE_MS } from "../limits.ts";
+import { type LogRecord, otherLevel } from "../log/record.ts";
+import type { RecordUpdater } from "../log/record-updater.ts";
+import type { OrderedRetryQueue } from "../retry/ordered-retry-queue.ts";
 import type { Deferrals } from "./deferrals.ts";
-import { interruptedFirings } from "./interrupted-firings.ts";
-import { type LateFiring, LateFirings } from "./late-firings.ts";
 
 export interface HandlerSelectorDeps {
   readonly updater: RecordUpdater;
@@ -70,7 +70,7 @@ export class HandlerSelector {
    */
   select(event: OwnedEvent, previousLevel: Level, only?: readonly string[]): readonly string[] {
     this.#traceNonFinite(event);
-    if (event.kind === "late") return this.#selectLate(event);
+    if (event.kind === "resend") return this.#selectResend(event);
     const ended = this.#late.track(event, previousLevel);
     if (this.#context.routing.isRouted(event.topic)) {
       this.#context.routing.attachRotas(event.topic, event);
@@ -133,8 +133,8 @@ export class HandlerSelector {
     return true;
   }
 
-  /** A late event always gets its turn. The dispatcher decides then whether it is still due. */
-  #selectLate(event: LateEvent): readonly string[] {
+  /** A resend always gets its turn. The dispatcher decides then whether it is still due. */
+  #selectResend(event: ResendEvent): readonly string[] {
     const { resendTo: id } = event;
     const { records, registry } = this.#context;
     const { dispatcher, formers, updater } = this.#deps;
@@ -152,7 +152,7 @@ export class HandlerSelector {
     if (handler.sendsRouteGroups) return [id];
     const record = records.openRecord(handler.log, event.id, OK);
     const before = record.latest;
-    updater.observeLate(record, handler, event);
+    updater.observeResend(record, handler, event);
     if (record.latest !== before) records.save(record, "soon");
     if (handler.keepsAll) this.#markOrdered(handler, event);
     if (!handler.external) {

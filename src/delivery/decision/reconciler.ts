@@ -108,7 +108,7 @@ export class Reconciler {
     return sends > 0 || isSending(log) || log.movedFrom.some(isSending);
   }
 
-  /** Like `isBusy`, but not for a late event, which sends the newest event itself. */
+  /** Like `isBusy`, but not for a resend, which sends the newest event itself. */
   hasBacklog(record: LogRecord): boolean {
     return (record.knownProgress?.idleRounds ?? 0) === 0 && this.isBusy(record);
   }
@@ -139,14 +139,14 @@ export class Reconciler {
   ended(record: LogRecord, event: SingleEvent, end: SendEnd, by: string | undefined): void {
     const { clock, records } = this.#context;
     // If a newer event is already queued, as in an alert storm, it has its own turn.
-    const isStream = end === "done" && event.kind !== "late" && record.pending === "queued";
+    const isStream = end === "done" && event.kind !== "resend" && record.pending === "queued";
     const hasNext = isStream && isLater(record.latest.time, event.time);
     if (record.isSending && record.sends === 0 && !(hasNext && this.#marksAhead(record))) {
       record.isSending = false;
       records.save(record, "soon");
     }
     record.log.handler?.groups?.unexpect(record);
-    if (event.kind === "late") {
+    if (event.kind === "resend") {
       const { progress } = record;
       if (isLater(event.time, progress.submitted)) progress.submitted = event.time;
     }
@@ -386,8 +386,8 @@ export class Reconciler {
     else if (original.kind === "refresh") this.#deps.updater.planRefresh(record, original, "peer");
     else if (end === "handed over") {
       record.finish(original);
-      // Only a late event tells the other members that the receiver's level is in doubt.
-      if (record.pending === "no" && event.kind === "late") record.isUnsure = false;
+      // Only a resend tells the other members that the receiver's level is in doubt.
+      if (record.pending === "no" && event.kind === "resend") record.isUnsure = false;
     } else return;
     this.#context.records.save(record, "soon");
   }

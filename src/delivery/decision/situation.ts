@@ -5,9 +5,9 @@ import {
   BEFORE_ALL,
   eventOf,
   firingSince,
-  type LateEvent,
   type OriginalEvent,
   type OwnedEvent,
+  type ResendEvent,
   type SingleEvent,
 } from "#alert/event.ts";
 import { isReminder, originalOf } from "#alert/event-kinds.ts";
@@ -34,8 +34,8 @@ export class RecordSituation implements Situation {
   protected readonly context: DeliveryContext;
   protected readonly record: LogRecord;
   protected readonly handler: ActiveHandler;
-  /** The late event that gave this member its turn. The timers of its sender are trusted. */
-  readonly #late: LateEvent | undefined;
+  /** The resend that gave this member its turn. The timers of its sender are trusted. */
+  readonly #resend: ResendEvent | undefined;
   #event: SingleEvent | undefined;
   #knownPlan: Plan | undefined;
 
@@ -48,7 +48,7 @@ export class RecordSituation implements Situation {
     this.context = context;
     this.record = record;
     this.handler = handler;
-    this.#late = trigger?.kind === "late" ? trigger : undefined;
+    this.#resend = trigger?.kind === "resend" ? trigger : undefined;
   }
 
   /** The newest event of the alert, as far as this member has it. */
@@ -68,7 +68,7 @@ export class RecordSituation implements Situation {
 
   #originalFor(reason: SendReason): SingleEvent {
     const { ackBy, refresh, sent } = this.record;
-    // `keep: all` sends every late event, so owners with different newest states must agree on one.
+    // `keep: all` sends every resend, so owners with different newest states must agree on one.
     const isResent =
       reason === "receiver-changed" && this.handler.keepsAll && this.pending === "no";
     if (isResent && sent?.level === this.level && isLater(sent.time, BEFORE_ALL)) {
@@ -80,7 +80,7 @@ export class RecordSituation implements Situation {
     }
     const isUpkeep = reason === "acknowledgement" || reason === "refresh";
     if (!isUpkeep) return this.event;
-    if (this.#late !== undefined && isReminder(this.#late)) return originalOf(this.#late);
+    if (this.#resend !== undefined && isReminder(this.#resend)) return originalOf(this.#resend);
     if (reason === "refresh") return { ...(refresh?.event ?? this.event), kind: "refresh" };
     return { ...this.event, kind: "ack", takenBy: ackBy ?? "" };
   }
@@ -129,10 +129,10 @@ export class RecordSituation implements Situation {
     return this.ack !== undefined;
   }
 
-  /** A late event is trusted, because the member that raised it may still reach the source. */
+  /** A resend is trusted, because the member that raised it may still reach the source. */
   get isUnconfirmed(): boolean {
     const { topic, id } = this.record;
-    const state = this.#late === undefined ? this.context.topics.event(topic, id) : undefined;
+    const state = this.#resend === undefined ? this.context.topics.event(topic, id) : undefined;
     return state !== undefined && this.context.confirmation.isUnconfirmed(topic, state);
   }
 
@@ -201,7 +201,7 @@ export class RecordSituation implements Situation {
   }
 
   get hasAckToForward(): boolean {
-    return this.record.ackBy !== undefined || this.#late?.carries === "ack";
+    return this.record.ackBy !== undefined || this.#resend?.carries === "ack";
   }
 
   /** People on call are paged again by their escalation. */
@@ -245,12 +245,12 @@ export class RecordSituation implements Situation {
     // Reminders stop at a silent recovery, even while the escalation continues.
     if (this.context.topics.event(record.topic, record.id)?.escalating) return NEVER;
     const atMs = groups?.repeatAtMs(record, repeatMs) ?? record.sent.atMs + repeatMs;
-    return this.#late === undefined ? atMs : atMs - TIMER_TOLERANCE_MS;
+    return this.#resend === undefined ? atMs : atMs - TIMER_TOLERANCE_MS;
   }
 
   get refreshAtMs(): number {
     if (this.handler.remindMs === undefined) return NEVER;
-    const isRequested = this.#late?.level === this.level && isReminder(this.#late);
+    const isRequested = this.#resend?.level === this.level && isReminder(this.#resend);
     return isRequested ? 0 : (this.record.refresh?.atMs ?? NEVER);
   }
 
@@ -268,18 +268,18 @@ export class RecordSituation implements Situation {
   }
 
   /**
-   * True if the late event shows that the escalation is due on the member that raised it. This
+   * True if the resend shows that the escalation is due on the member that raised it. This
    * member's timer can be behind if it learned of the alert later.
    */
   #isDueAtPeer(): boolean {
-    const late = this.#late;
-    if (late === undefined || isReminder(late) || late.level !== this.level) return false;
+    const resend = this.#resend;
+    if (resend === undefined || isReminder(resend) || resend.level !== this.level) return false;
     // Near a handoff, the two members' clocks may disagree about who is on call.
     const { escalateAtMs, handoffAtMs } = this.plan;
     const isOnCall = escalateAtMs !== NEVER && handoffAtMs - this.nowMs > CLOCK_SKEW_MS;
     if (this.handler.escalation?.onCall !== undefined && !isOnCall) return false;
-    const state = this.context.topics.event(late.topic, late.id);
-    const isEarlierAlert = state && isLater(firingSince(state), originalOf(late).time);
+    const state = this.context.topics.event(resend.topic, resend.id);
+    const isEarlierAlert = state && isLater(firingSince(state), originalOf(resend).time);
     return !this.isRestarted && isEarlierAlert !== true;
   }
 

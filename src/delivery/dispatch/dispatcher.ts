@@ -7,7 +7,7 @@
  */
 
 import type { OwnedEvent, SingleEvent } from "#alert/event.ts";
-import { asLate, isReminder, needsAnswer, originalOf, unwrapped } from "#alert/event-kinds.ts";
+import { asResend, isReminder, needsAnswer, originalOf, unwrapped } from "#alert/event-kinds.ts";
 import type { Delivery } from "#alert/handler.ts";
 import { isLater } from "#alert/incident.ts";
 import { type Level, OK } from "#alert/level.ts";
@@ -94,7 +94,7 @@ class Send implements Notification {
   get isStream(): boolean {
     const { escalation, groups, keepsAll } = this.handler;
     if (escalation !== undefined || groups !== undefined) return false;
-    return this.trigger.kind !== "late" || (keepsAll && !isReminder(this.trigger));
+    return this.trigger.kind !== "resend" || (keepsAll && !isReminder(this.trigger));
   }
 
   get urgency(): Notification["urgency"] {
@@ -199,9 +199,9 @@ export class Dispatcher {
     const { event, handler, record, trigger } = send;
     if (handler.log.former !== undefined) return handler.log.former.recoveryOf(event);
     const previousLevel = send.isStream ? this.#levelBefore(send) : record.levelBefore(event.level);
-    const isLate = !send.isStream && trigger.kind === "late";
+    const isResend = !send.isStream && trigger.kind === "resend";
     const delivery = {
-      event: isLate ? asLate(event, trigger.resendTo) : event,
+      event: isResend ? asResend(event, trigger.resendTo) : event,
       previousLevel,
     };
     const ackEndsMs = ackEndMs(this.#context, record, handler);
@@ -354,7 +354,7 @@ export class Dispatcher {
         this.ended(send, SENT, "left out");
         return;
       }
-      if (trigger.kind === "late") this.#traceDecision(send);
+      if (trigger.kind === "resend") this.#traceDecision(send);
     }
     handler.enqueue(send);
     const dueMs = handler.groups?.dueMs(send);
@@ -379,7 +379,7 @@ export class Dispatcher {
     const { handler, record, trigger } = send;
     if (!send.isStream) return new RecordSituation(this.#context, record, handler, trigger);
     const waitedMs = this.#context.clock.monoMs() - send.startedAt;
-    const isDeferred = trigger.kind === "late";
+    const isDeferred = trigger.kind === "resend";
     const previousLevel = this.#levelBefore(send);
     const previousTime = this.#context.levels.predecessor(trigger)?.time;
     const queued = { event: trigger, previousLevel, previousTime, waitedMs, isDeferred };
@@ -387,7 +387,7 @@ export class Dispatcher {
   }
 
   /**
-   * True if another member has sent the trigger or a newer event, or if the trigger is a late event
+   * True if another member has sent the trigger or a newer event, or if the trigger is a resend
    * and a newer one is queued with its own turn.
    */
   #isOvertaken({ handler, isStream, record, trigger }: Send): boolean {
@@ -399,7 +399,7 @@ export class Dispatcher {
   }
 
   #levelBefore({ handler, record, trigger }: Send): Level {
-    if (trigger.kind !== "late") return this.#context.levels.of(trigger);
+    if (trigger.kind !== "resend") return this.#context.levels.of(trigger);
     const queued = this.#deps.ordered.levelBefore(trigger, handler.identity.id);
     return queued ?? record.levelBefore(trigger.level);
   }
@@ -487,12 +487,12 @@ export class Dispatcher {
   }
 }
 
-/** True if the receiver has accepted a newer event, or the original of this late event. */
+/** True if the receiver has accepted a newer event, or the original of this resend. */
 function isCovered(context: DeliveryContext, record: LogRecord, trigger: OwnedEvent): boolean {
   const { isUnsure, sent } = record;
   if (sent === undefined) return false;
   if (isLater(sent.time, trigger.time)) return true;
-  if (trigger.kind !== "late" || isUnsure || formerOf(context, record)) return false;
+  if (trigger.kind !== "resend" || isUnsure || formerOf(context, record)) return false;
   return record.hasSent(trigger.level, originalOf(trigger).time);
 }
 

@@ -6,8 +6,8 @@ import {
   eventOf,
   firingSince,
   hasNoRecoveries,
-  type LateEvent,
   type OriginalEvent,
+  type ResendEvent,
 } from "#alert/event.ts";
 import { asRaised, originalOf } from "#alert/event-kinds.ts";
 import { isLater } from "#alert/incident.ts";
@@ -16,11 +16,11 @@ import { shownState } from "#alert/shown-state.ts";
 import { isSilentRecovery } from "#alert/synthetic-recovery.ts";
 import { STAMPS_PER_MS } from "#lib/hybrid-clock.ts";
 import type { Completion } from "#ownership/contract.ts";
-import { sendsBefore } from "../accept/caught-up-events.ts";
 import type { DeliveryContext } from "../context.ts";
 import { stateFor } from "../escalation/silent-recoveries.ts";
 import { hasRelapsed, sinceBeforeEdit, startEscalation } from "../escalation/timers.ts";
 import type { ActiveHandler } from "../handlers/active-handler.ts";
+import { sendsBefore } from "../late-data/caught-up-events.ts";
 import { REFRESH_MIN_MS } from "../limits.ts";
 import type { HandlerLog } from "./handler-log.ts";
 import { sentOf } from "./log-rows.ts";
@@ -101,9 +101,9 @@ export class RecordUpdater {
     records.save(record, "soon");
   }
 
-  /** Applies a late event. The member that raised it may know more than this one. */
-  observeLate(record: LogRecord, handler: ActiveHandler, late: LateEvent): void {
-    const event = originalOf(late);
+  /** Applies a resend. The member that raised it may know more than this one. */
+  observeResend(record: LogRecord, handler: ActiveHandler, trigger: ResendEvent): void {
+    const event = originalOf(trigger);
     if (event.kind !== "raised") return;
     // A silent recovery is never reopened, even if the record already has its level.
     if (handler.external && isSilentRecovery(event)) {
@@ -112,14 +112,14 @@ export class RecordUpdater {
       if (isCurrent && !this.isUnsent(record)) this.observe(record, handler, event, false);
       return;
     }
-    const unsureAfter = late.resend?.unsureAfter;
+    const unsureAfter = trigger.resend?.unsureAfter;
     // A later notification removes the doubt only if it went to the handler's current receiver.
     const { key = BEFORE_ALL, receiver = "" } = record.sent ?? {};
     const isElsewhere = event.level === OK && receiver !== "" && receiver !== handler.receiverKey;
     if (unsureAfter !== undefined && (isElsewhere || !isLater(key, unsureAfter))) {
       record.isUnsure = true;
     }
-    if (late.resend?.ignoresMatch && record.isOpen) record.reassigned = "sent";
+    if (trigger.resend?.ignoresMatch && record.isOpen) record.reassigned = "sent";
     const isCurrent = event.level === record.latest.level;
     if (isLater(event.time, record.latest.time)) {
       this.observe(record, handler, event, true);

@@ -35,7 +35,7 @@ export interface Progress {
   /** Nothing is submitted before this monotonic time. */
   notBefore: number;
   /**
-   * The number of consecutive late events that changed nothing, for example because the sending
+   * The number of consecutive resends that changed nothing, for example because the sending
    * member found nothing due.
    */
   idleRounds: number;

@@ -1,5 +1,5 @@
 /**
- * A late event is sent by the first owner, which may know less than the member that raises it: it
+ * A resend is sent by the first owner, which may know less than the member that raises it: it
  * may have joined after an edit, or have had other definitions during a partition.
  */
 

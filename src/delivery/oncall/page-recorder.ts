@@ -60,7 +60,7 @@ export class PageRecorder {
   /** Records a trace step if it is the failure of a page. */
   recordStep(event: TracedEvent, step: TraceStep): void {
     if (step.verdict !== "failed" || outcomeOf(step) !== "failed") return;
-    if (event.kind === "late" && event.carries !== "raised") return;
+    if (event.kind === "resend" && event.carries !== "raised") return;
     const { acks, records, topics } = this.#context;
     const { at, handler, reason } = step;
     const details = this.#detailsOf(event, handler);

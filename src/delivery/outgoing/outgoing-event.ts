@@ -107,15 +107,15 @@ export function withAlertLinks(event: OutgoingEvent, isPush: boolean): OutgoingE
   };
 }
 
-function isLate(event: OutgoingEvent): boolean {
-  return event.level !== OK && event.kind === "late" && !isReminder(event);
+function isResend(event: OutgoingEvent): boolean {
+  return event.level !== OK && event.kind === "resend" && !isReminder(event);
 }
 
 /** Adds a note to a late or repeated notification if its alert is orphaned. */
 export function withReason(event: OutgoingEvent, { orphanReason }: Addresses): OutgoingEvent {
-  if (event.kind !== "digest" && !isLate(event)) return event;
-  const late = eventsIn(event).filter(isLate);
-  const reasons = new Set(late.map(orphanReason).filter((reason) => reason !== ""));
+  if (event.kind !== "digest" && !isResend(event)) return event;
+  const resends = eventsIn(event).filter(isResend);
+  const reasons = new Set(resends.map(orphanReason).filter((reason) => reason !== ""));
   if (reasons.size === 0) return event;
   const end = "nothing ends the alert until somebody does";
   return { ...event, message: `${event.message}\n(${[...reasons].join(", ")}: ${end})` };

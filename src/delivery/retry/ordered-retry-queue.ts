@@ -187,7 +187,7 @@ export class OrderedRetryQueue {
   wouldOvertake(event: SingleEvent, handler: string): boolean {
     const [first] = this.#queueOf(event, handler);
     if (first === undefined || first === this.#find(event, handler)) return false;
-    if (first.refusals > 0) return event.kind !== "late" && this.isBehind(event, handler);
+    if (first.refusals > 0) return event.kind !== "resend" && this.isBehind(event, handler);
     return isBefore(first.event, event);
   }
 
@@ -207,7 +207,7 @@ export class OrderedRetryQueue {
     const entry = this.#find(event, handler);
     if (entry === undefined) return;
     markInFlight(entry, this.#deps.clock);
-    entry.isReleased = event.kind === "late";
+    entry.isReleased = event.kind === "resend";
   }
 
   forget(event: SingleEvent, handler: string): void {
@@ -308,12 +308,12 @@ export class OrderedRetryQueue {
     if (queue.length === 0) return undefined;
     const known = this.#table.get(rowOf(event, handler));
     if (known !== undefined || event.resend !== undefined) return known;
-    // Older releases do not include the original time in a late event, which is only slightly later
+    // Older releases do not include the original time in a resend, which is only slightly later
     // than its original. Look for the closest earlier entry with the same level.
     for (let at = indexAfter(queue, event) - 1; at >= 0; at--) {
       const entry = queue[at];
       if (entry === undefined) break;
-      if (event.kind !== "late" && isBefore(entry.event, event)) break;
+      if (event.kind !== "resend" && isBefore(entry.event, event)) break;
       if (entry.event.level === event.level) return entry;
     }
     return undefined;

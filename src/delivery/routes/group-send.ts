@@ -1,6 +1,6 @@
 /** This member's turn for a group. The message is built when its request starts. */
 
-import { type LateEvent, RULES_TOPIC } from "#alert/event.ts";
+import { type ResendEvent, RULES_TOPIC } from "#alert/event.ts";
 import type { Delivery } from "#alert/handler.ts";
 import { type Level, OK } from "#alert/level.ts";
 import { mergeMessageIds } from "#alert/message/message-ids.ts";
@@ -31,7 +31,7 @@ export class GroupSend implements Notification {
   readonly id: string;
   level: Level = OK;
   readonly #deps: GroupSendDeps;
-  readonly #turn: LateEvent;
+  readonly #turn: ResendEvent;
   readonly #record: GroupRecord;
   /** The handler that has started the request. Until then, an edit moves the turn to its successor. */
   #handler: ActiveHandler | undefined;
@@ -42,7 +42,7 @@ export class GroupSend implements Notification {
   #resolved: GroupEntry["resolved"];
   #isPostponed = false;
 
-  constructor(deps: GroupSendDeps, turn: LateEvent, record: GroupRecord) {
+  constructor(deps: GroupSendDeps, turn: ResendEvent, record: GroupRecord) {
     this.id = turn.id;
     this.#deps = deps;
     this.#turn = turn;

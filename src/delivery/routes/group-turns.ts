@@ -1,6 +1,6 @@
 /** Delivers the groups of routes. It is their side of `EventSink`, which documents the methods. */
 
-import { type LateEvent, type RaisedEvent, RULES_TOPIC } from "#alert/event.ts";
+import { type RaisedEvent, type ResendEvent, RULES_TOPIC } from "#alert/event.ts";
 import type { HistoryRecorder } from "#alert/history/recorder.ts";
 import { OK } from "#alert/level.ts";
 import { SENT_ELSEWHERE } from "#alert/trace-reasons.ts";
@@ -169,7 +169,7 @@ export class GroupTurns {
     };
   }
 
-  accept(turn: LateEvent): readonly string[] {
+  accept(turn: ResendEvent): readonly string[] {
     const { resendTo } = turn;
     if (!this.#context.registry.find(RULES_TOPIC, resendTo)?.sendsRouteGroups) return [];
     const report = decodeReport(turn.details);
@@ -179,7 +179,7 @@ export class GroupTurns {
     return [resendTo];
   }
 
-  send(ticket: number, turn: LateEvent, handler: string, mayBeSent: boolean): void {
+  send(ticket: number, turn: ResendEvent, handler: string, mayBeSent: boolean): void {
     const [context, { routeGroups }] = [this.#context, this];
     const finish = (result: SendResult): void => {
       this.sends.delete(ticket);
@@ -205,7 +205,7 @@ export class GroupTurns {
     this.sends.delete(ticket);
   }
 
-  ended(turn: LateEvent, handler: string, end: SendEnd): void {
+  ended(turn: ResendEvent, handler: string, end: SendEnd): void {
     const record = this.#recordOf(turn, handler);
     record.lastTurn = turn.time;
     this.#flusher.ended(record, end);
@@ -222,7 +222,7 @@ export class GroupTurns {
     if (report !== undefined) this.#merge(this.#recordOf(key, key.handler), report, isLive);
   }
 
-  #recordOf(turn: Pick<LateEvent, "id" | "topic">, handler: string): GroupRecord {
+  #recordOf(turn: Pick<ResendEvent, "id" | "topic">, handler: string): GroupRecord {
     return this.routeGroups.records.open(groupIdOf(turn) ?? "", handler);
   }
 

@@ -14,11 +14,11 @@ import type { TracedEvent } from "#alert/trace.ts";
 import { labelsOf } from "#alertmanager/labels.ts";
 import type { Routable } from "#alertmanager/routed-topics.ts";
 import { errorMessage } from "#lib/errors.ts";
-import { type LateFiring, wasDue } from "../accept/late-firings.ts";
-import { afterDelay, wasSilenced, withEarlier } from "../accept/past-muting.ts";
 import type { DeliveryContext } from "../context.ts";
 import { type Explanation, GIVEN_UP } from "../decision/explain.ts";
 import type { ActiveHandler } from "../handlers/active-handler.ts";
+import { type LateFiring, wasDue } from "../late-data/late-firings.ts";
+import { afterDelay, wasSilenced, withEarlier } from "../late-data/past-muting.ts";
 import { DEFERRED_AGE_MAX_MS, DELETED_HANDLER_KEPT_MS } from "../limits.ts";
 import {
   type AlertGroup,
@@ -347,8 +347,8 @@ export class RouteGroups {
 
 type TracedAlert = Pick<PlannedAlert, "alert" | "state">;
 
-/** As a late event, so that the history also takes the outcomes of alerts from before a restart. */
+/** As a resend, so that the history also takes the outcomes of alerts from before a restart. */
 export function tracedEvent({ alert, state }: TracedAlert): TracedEvent {
   const { id, level, time, dataTime = time } = state;
-  return { topic: alert.topic, id, level, time, dataTime, kind: "late", carries: "raised" };
+  return { topic: alert.topic, id, level, time, dataTime, kind: "resend", carries: "raised" };
 }

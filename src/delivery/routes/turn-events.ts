@@ -1,5 +1,5 @@
 /**
- * A group's turn as `Ownership` sees it: a late event of a reserved alert ID, and its completion. Both
+ * A group's turn as `Ownership` sees it: a resend of a reserved alert ID, and its completion. Both
  * carry an entry in a text field, so that members of release 1.1.0 relay it and otherwise ignore it.
  */
 
@@ -7,7 +7,7 @@ import { Type } from "@sinclair/typebox";
 import {
   type AlertEvent,
   eventOf,
-  type LateEvent,
+  type ResendEvent,
   type ResendRequest,
   RULES_TOPIC,
   type SingleEvent,
@@ -42,10 +42,10 @@ export function groupIdOf({ id, topic }: Pick<AlertEvent, "id" | "topic">): stri
     : undefined;
 }
 
-export type GroupTurn = LateEvent & { readonly topic: typeof RULES_TOPIC };
+export type GroupTurn = ResendEvent & { readonly topic: typeof RULES_TOPIC };
 
 export function isGroupTurn(event: SingleEvent): event is GroupTurn {
-  return event.kind === "late" && groupIdOf(event) !== undefined;
+  return event.kind === "resend" && groupIdOf(event) !== undefined;
 }
 
 export function turnEvent(
@@ -63,7 +63,7 @@ export function turnEvent(
  * The completion gets a key of its own. If both sides of a partition used the turn's key, their
  * completions would count as equal, and neither side would learn the other's entry.
  */
-export function turnResult(turn: LateEvent, self: string, report: EntryReport): SendResult {
+export function turnResult(turn: ResendEvent, self: string, report: EntryReport): SendResult {
   const time = { ms: Math.max(report.nowMs, turn.time.ms + 1), ns: hashOf(self) % NS_PER_MS };
   const newest = { time, level: OK } as const;
   const sent = {

@@ -21,8 +21,8 @@ import { OK } from "#alert/level.ts";
 import { recoveryOf } from "#alert/synthetic-recovery.ts";
 import { addDuration, formatTime } from "#lib/time.ts";
 import { escapeHtml } from "#template/html/escapes.ts";
-import type { PeriodCursor } from "../batches/period-cursor.ts";
-import type { Span } from "../batches/period-marks.ts";
+import type { PeriodCursor } from "../missed-periods/period-cursor.ts";
+import type { Span } from "../missed-periods/period-marks.ts";
 import type { NodeContext } from "../node.ts";
 import type { AlertPort } from "../ports.ts";
 

@@ -24,22 +24,22 @@ import {
   type TakeSeries,
 } from "../io-ports.ts";
 import { QUERY_RETRY_FIRST_MS, QUERY_RETRY_MAX_MS } from "../limits.ts";
+import { MissedPeriods } from "../missed-periods/missed-periods.ts";
+import { PeriodCursor, type PeriodSpec } from "../missed-periods/period-cursor.ts";
+import { PresentPeriods } from "../missed-periods/present-periods.ts";
+import { StateRepair } from "../missed-periods/state-repair.ts";
 import type { Counter, NodeContext } from "../node.ts";
 import type { Evaluation } from "../prometheus/rule-report.ts";
 import { ForwardingNode, type NodeInput } from "../receiver.ts";
 import type { OutgoingBatch } from "./batch-gate.ts";
 import { BatchGroups } from "./batch-groups.ts";
 import { makeSchedule, type Schedule, type ScheduleSpec, sharedPhaseOf } from "./batch-schedule.ts";
-import { MissedPeriods } from "./missed-periods.ts";
-import { PeriodCursor, type PeriodSpec } from "./period-cursor.ts";
-import { PresentPeriods } from "./present-periods.ts";
 import {
   isRetryable,
   type PeriodView,
   type QueryReport,
   type ReadOptions,
 } from "./query-report.ts";
-import { StateRepair } from "./state-repair.ts";
 
 /** One execution of a query. */
 export interface BatchQuery {

@@ -15,7 +15,6 @@ import { makeSeries } from "#model/series.ts";
 import type { NodeDefinition, PropertySpec } from "#tick/environment.ts";
 import { type BatchPlan, BatchRunner } from "../batches/batch-runner.ts";
 import type { ScheduleSpec } from "../batches/batch-schedule.ts";
-import { logRowCounts } from "../batches/row-counts.ts";
 import { NO_CATCH_UP, readSchedule, SCHEDULE_PROPERTIES } from "../batches/schedule-properties.ts";
 import { argument, Calls } from "../calls.ts";
 import type {
@@ -27,6 +26,7 @@ import type {
   ResultSeries,
   TakeSeries,
 } from "../io-ports.ts";
+import { logRowCounts } from "../missed-periods/row-counts.ts";
 import { defineNode, type NodeContext, QUIET } from "../node.ts";
 import {
   LabelTemplates,

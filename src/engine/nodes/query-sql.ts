@@ -10,12 +10,12 @@ import { addDuration, formatTime } from "#lib/time.ts";
 import type { NodeDefinition } from "#tick/environment.ts";
 import { type BatchPlan, BatchRunner } from "../batches/batch-runner.ts";
 import type { ScheduleSpec } from "../batches/batch-schedule.ts";
-import { sqlRowCounts } from "../batches/row-counts.ts";
 import { NO_CATCH_UP, readSchedule, SCHEDULE_PROPERTIES } from "../batches/schedule-properties.ts";
 import { usedNamesOf } from "../batches/used-names.ts";
 import { argument, Calls, strings, timerMs } from "../calls.ts";
 import type { BatchSource, QueryStatus, SqlSpec } from "../io-ports.ts";
 import { BASELINE_AHEAD_MS, BASELINE_BEHIND_MS } from "../limits.ts";
+import { sqlRowCounts } from "../missed-periods/row-counts.ts";
 import { defineNode, QUIET } from "../node.ts";
 import { list, value } from "../properties.ts";
 

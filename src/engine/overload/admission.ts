@@ -19,7 +19,7 @@ import type { OverloadRecord } from "./overload-record.ts";
 const SECOND_MS = 1_000;
 
 /** An agent that is known to send a refused write again. */
-export interface Sender {
+export interface RetryingAgent {
   /** Agents of one kind behind one address have the same ID. */
   readonly id: string;
   /** True once the connection has closed. */
@@ -43,7 +43,7 @@ export interface Ticket {
 interface Entry {
   readonly size: number;
   readonly arrivedMs: number;
-  readonly sender: Sender;
+  readonly sender: RetryingAgent;
   decide?: (isAdmitted: boolean) => void;
 }
 
@@ -81,7 +81,7 @@ export class Admission {
   }
 
   /** Returns true if the write is refused before its body is read, which is much cheaper. */
-  refusesAtOnce(sender: Sender): boolean {
+  refusesAtOnce(sender: RetryingAgent): boolean {
     if (!this.#isSaturated) return false;
     this.#advance();
     if (this.#waitingBytes < ADMITTED_BYTES_MIN || this.#isCrowdedOut(sender)) return false;
@@ -90,7 +90,7 @@ export class Admission {
   }
 
   /** `size` is the expected size of the write after decompression. */
-  enter(sender: Sender, size: number): Ticket {
+  enter(sender: RetryingAgent, size: number): Ticket {
     const entry: Entry = { size, arrivedMs: this.#clock.monoMs(), sender };
     let isOpen = true;
     let admitted: Promise<boolean> | undefined;
@@ -132,12 +132,12 @@ export class Admission {
    * A sender that resends its backlog over many connections takes every place that becomes free.
    * While such senders hold most places, any other sender gets one without waiting.
    */
-  #isCrowdedOut({ id }: Sender): boolean {
+  #isCrowdedOut({ id }: RetryingAgent): boolean {
     const senders = this.#placesBySender;
     return senders.size > 0 && this.#places >= 2 * senders.size && !senders.has(id);
   }
 
-  #countPlace({ id }: Sender, change: 1 | -1): void {
+  #countPlace({ id }: RetryingAgent, change: 1 | -1): void {
     const places = (this.#placesBySender.get(id) ?? 0) + change;
     this.#places += change;
     if (places === 0) this.#placesBySender.delete(id);
@@ -182,7 +182,7 @@ export class Admission {
     if (this.#hasRoom() && nowMs - this.#refusedMs >= SECOND_MS) this.#isSaturated = false;
   }
 
-  #refuse({ id }: Sender): void {
+  #refuse({ id }: RetryingAgent): void {
     this.#refusedMs = this.#clock.monoMs();
     this.#overload.recordRefusal(id);
   }

@@ -1,8 +1,8 @@
 /** Remembers since when writes have been delayed or refused, for health alerts and for rules about silence. */
 
 import type { Clock } from "#lib/clock.ts";
+import type { HostKey } from "../backlogs/host-progress.ts";
 import { OVERLOAD_GAP_MS, RESEND_MS, SILENCE_HOLD_MS_MAX } from "../limits.ts";
-import type { HostKey } from "./host-progress.ts";
 
 /** Occurrences that are at most `gapMs` apart. */
 class Episode {
@@ -57,7 +57,7 @@ export class OverloadRecord {
     this.#delays.record(this.#clock.monoMs());
   }
 
-  /** `sender` is the `Sender.id` of an agent that retries. */
+  /** `sender` is the `RetryingAgent.id` of an agent that retries. */
   recordRefusal(sender = ""): void {
     this.#onRefusal?.(sender);
     const nowMs = this.#clock.monoMs();

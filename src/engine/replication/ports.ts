@@ -1,4 +1,4 @@
-/** What the engine offers to `catch-up/`, which keeps a task's replicas in agreement. */
+/** What the engine offers to `agreement/`, which keeps a task's replicas in agreement. */
 
 import type { EventState, RaisedEvent } from "#alert/event.ts";
 import type { Level } from "#alert/level.ts";

@@ -9,9 +9,9 @@ import { messageRequest, CONTRACT as WEBEX } from "../kinds/webex.ts";
 import { enabledSection } from "../options/section-reader.ts";
 import { joinUrl, withoutEmpty } from "../service-handler.ts";
 import { unescapeHtml } from "../text/mail-body.ts";
-import { checkedUrl, httpSender, type Sender } from "./sender.ts";
+import { checkedUrl, httpSender, type IntegrationSender } from "./sender.ts";
 
-export function discord(config: ConfigOf<"discord">): Sender {
+export function discord(config: ConfigOf<"discord">): IntegrationSender {
   return httpSender(config, {
     kind: "discord",
     account: [config.webhook_url],
@@ -36,7 +36,7 @@ export function discord(config: ConfigOf<"discord">): Sender {
   });
 }
 
-export function teams(config: ConfigOf<"msteams"> | ConfigOf<"msteamsv2">): Sender {
+export function teams(config: ConfigOf<"msteams"> | ConfigOf<"msteamsv2">): IntegrationSender {
   const summary = "summary" in config ? config.summary : undefined;
   return httpSender(config, {
     kind: "teams",
@@ -55,7 +55,7 @@ export function teams(config: ConfigOf<"msteams"> | ConfigOf<"msteamsv2">): Send
   });
 }
 
-export function telegram(config: ConfigOf<"telegram">): Sender {
+export function telegram(config: ConfigOf<"telegram">): IntegrationSender {
   const isHtml = config.parse_mode === "HTML";
   const max = TELEGRAM.maxLengths.text;
   const moved = new Map<string, string>();
@@ -92,7 +92,7 @@ export function telegram(config: ConfigOf<"telegram">): Sender {
   });
 }
 
-export function webex(config: ConfigOf<"webex">): Sender {
+export function webex(config: ConfigOf<"webex">): IntegrationSender {
   return httpSender(config, {
     kind: "webex",
     account: [config.api_url, config.http_config.authorization],

@@ -13,7 +13,7 @@ import { IMPLICIT_TLS_PORT, Mailer, threadHeaders } from "../kinds/smtp.ts";
 import { renderEmail, subjectStyleOf, withEmailChart } from "../message/email.ts";
 import type { Attempt } from "./attempt.ts";
 import { socketTls } from "./connection.ts";
-import type { Sender } from "./sender.ts";
+import type { IntegrationSender } from "./sender.ts";
 
 type Config = ConfigOf<"email">;
 
@@ -23,7 +23,7 @@ const IDLE_MS = 30_000;
 /** The structure of the message determines these headers. */
 const MIME_HEADER = /^(content-type|content-transfer-encoding|mime-version)$/i;
 
-export function email(config: Config): Sender {
+export function email(config: Config): IntegrationSender {
   const { to, from, html, text, headers, threading, ...server } = config;
   const serverName = JSON.stringify(server);
   return {

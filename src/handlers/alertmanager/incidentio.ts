@@ -4,7 +4,7 @@ import { type GroupNotification, type NotifiedAlert, statusOf } from "#alert/gro
 import type { ConfigOf } from "#alertmanager/receivers/registry.ts";
 import { dataJson } from "#alertmanager/templates/data.ts";
 import { encodePlainJson } from "#lib/formats/json.ts";
-import { checkedUrl, httpSender, type Sender } from "./sender.ts";
+import { checkedUrl, httpSender, type IntegrationSender } from "./sender.ts";
 
 /** incident.io rejects a larger body, in bytes. */
 const BODY_LIMIT = 512 * 1024;
@@ -27,7 +27,7 @@ interface Progress {
   hasInvalidPart: boolean;
 }
 
-export function incidentio(config: ConfigOf<"incidentio">): Sender {
+export function incidentio(config: ConfigOf<"incidentio">): IntegrationSender {
   // If each retry began with the first part, a rate limit could keep the last one from being sent.
   const unfinished = new Map<string, Progress>();
   return httpSender(config, {

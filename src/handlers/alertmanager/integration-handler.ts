@@ -31,7 +31,7 @@ import { mattermost } from "./mattermost.ts";
 import { opsgenie, pagerduty, pushover, sns, victorops } from "./paging.ts";
 import { rocketchat } from "./rocketchat.ts";
 import { SecretFiles } from "./secret-files.ts";
-import type { Sender } from "./sender.ts";
+import type { IntegrationSender } from "./sender.ts";
 import { slack } from "./slack.ts";
 import { webhook } from "./webhook.ts";
 import { wechat } from "./wechat.ts";
@@ -39,7 +39,9 @@ import { wechat } from "./wechat.ts";
 type Options = Partial<IntegrationOptions>;
 
 const SENDERS: {
-  readonly [Name in Exclude<ReceiverTypeName, "service">]: (config: ConfigOf<Name>) => Sender;
+  readonly [Name in Exclude<ReceiverTypeName, "service">]: (
+    config: ConfigOf<Name>,
+  ) => IntegrationSender;
 } = {
   discord,
   email,
@@ -69,7 +71,7 @@ export const CONFIG_SECRECY: Secrecy = new Map(
 );
 
 interface Integration {
-  readonly sender: Sender;
+  readonly sender: IntegrationSender;
   readonly references: References;
   readonly templates: NotificationTemplates;
 }
@@ -84,7 +86,11 @@ function readIntegration({ type = "", config, templates = [] }: Options): Integr
   return { sender, references, templates: new NotificationTemplates(files) };
 }
 
-function senderOf(type: keyof typeof SENDERS, config: unknown, references: References): Sender {
+function senderOf(
+  type: keyof typeof SENDERS,
+  config: unknown,
+  references: References,
+): IntegrationSender {
   const { shape } = RECEIVER_TYPES[type];
   const map = configFromJson("config", config).map(keysOf(shape));
   return SENDERS[type](readKeys(shape, map, references) as never);

@@ -12,7 +12,7 @@ import { jsonOf, type ReceiverResponse, textAt, valueAt } from "../http/response
 import { JIRA_RESPONSE_BYTES_MAX } from "../limits.ts";
 import { withoutEmpty } from "../service-handler.ts";
 import type { Attempt } from "./attempt.ts";
-import { httpSender, type Sender, type Step, urlBelow } from "./sender.ts";
+import { httpSender, type IntegrationSender, type Step, urlBelow } from "./sender.ts";
 
 type Config = ConfigOf<"jira">;
 
@@ -35,7 +35,7 @@ const NO_ISSUE: Outcome = {
   note: "Jira has no open issue for this group, and none is created for a recovery",
 };
 
-export function jira(config: Config): Sender {
+export function jira(config: Config): IntegrationSender {
   return httpSender(config, {
     kind: "jira",
     account: [config.api_url],

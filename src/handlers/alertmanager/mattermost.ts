@@ -6,13 +6,13 @@ import { truncate } from "#lib/formats/truncate.ts";
 import { CONTRACT, mattermostAttachment, postRequest } from "../kinds/mattermost.ts";
 import { withoutEmpty } from "../service-handler.ts";
 import type { Attempt } from "./attempt.ts";
-import { checkedUrl, httpSender, type Sender } from "./sender.ts";
+import { checkedUrl, httpSender, type IntegrationSender } from "./sender.ts";
 
 type Config = ConfigOf<"mattermost">;
 
 const TEXT_KEYS = Object.keys(ATTACHMENT_TEXTS) as (keyof typeof ATTACHMENT_TEXTS)[];
 
-export function mattermost(config: Config): Sender {
+export function mattermost(config: Config): IntegrationSender {
   // Without `attachments`, the entry itself describes one.
   const hasList = config.attachments.length > 0;
   return httpSender(config, {

@@ -19,7 +19,7 @@ import { sectionElements } from "../options/section-reader.ts";
 import { joinUrl, withoutEmpty } from "../service-handler.ts";
 import { sha256 } from "../text/short-key.ts";
 import type { Attempt } from "./attempt.ts";
-import { checkedUrl, httpSender, type Sender } from "./sender.ts";
+import { checkedUrl, httpSender, type IntegrationSender } from "./sender.ts";
 
 const PAGERDUTY_DETAILS = {
   firing: "{{ toJson .Alerts.Firing }}",
@@ -29,7 +29,7 @@ const PAGERDUTY_DETAILS = {
 };
 
 /** A `service_key` selects version 1 of the Events API. */
-export function pagerduty(config: ConfigOf<"pagerduty">): Sender {
+export function pagerduty(config: ConfigOf<"pagerduty">): IntegrationSender {
   const isV1 = config.service_key !== undefined;
   const key = config.service_key ?? config.routing_key;
   const url = isV1 ? new URL("/generic/2010-04-15/create_event.json", config.url).href : config.url;
@@ -74,7 +74,7 @@ export function pagerduty(config: ConfigOf<"pagerduty">): Sender {
   });
 }
 
-export function opsgenie(config: ConfigOf<"opsgenie">): Sender {
+export function opsgenie(config: ConfigOf<"opsgenie">): IntegrationSender {
   const url = joinUrl(config.api_url, "v2/alerts");
   return httpSender(config, {
     kind: "opsgenie2",
@@ -127,7 +127,7 @@ function respondersOf({ responders }: ConfigOf<"opsgenie">, attempt: Attempt): r
   });
 }
 
-export function victorops(config: ConfigOf<"victorops">): Sender {
+export function victorops(config: ConfigOf<"victorops">): IntegrationSender {
   return httpSender(config, {
     kind: "victorops",
     account: [config.api_url, config.api_key],
@@ -147,7 +147,7 @@ export function victorops(config: ConfigOf<"victorops">): Sender {
   });
 }
 
-export function pushover(config: ConfigOf<"pushover">): Sender {
+export function pushover(config: ConfigOf<"pushover">): IntegrationSender {
   const seconds = (ms: number): string => String(Math.trunc(ms / 1000));
   return httpSender(config, {
     kind: "pushover",
@@ -184,7 +184,7 @@ export function pushover(config: ConfigOf<"pushover">): Sender {
   });
 }
 
-export function sns(config: ConfigOf<"sns">): Sender {
+export function sns(config: ConfigOf<"sns">): IntegrationSender {
   const { access_key: accessKeyId, secret_key: secretAccessKey } = config.sigv4;
   return httpSender(config, {
     kind: "sns",

@@ -6,7 +6,7 @@ import { truncate } from "#lib/formats/truncate.ts";
 import type { ReceiverError } from "../http/http-outcome.ts";
 import { type ReceiverResponse, textAt, valueAt } from "../http/response.ts";
 import { withoutEmpty } from "../service-handler.ts";
-import { httpSender, type Sender, urlBelow } from "./sender.ts";
+import { httpSender, type IntegrationSender, urlBelow } from "./sender.ts";
 
 const TITLE_LENGTH = 1_024;
 
@@ -25,7 +25,7 @@ function parseError({ status, value }: ReceiverResponse): ReceiverError | undefi
   return { kind: "rejected", reason: textAt(value, "error") || "no reason given" };
 }
 
-export function rocketchat(config: ConfigOf<"rocketchat">): Sender {
+export function rocketchat(config: ConfigOf<"rocketchat">): IntegrationSender {
   return httpSender(config, {
     kind: "rocketchat",
     account: [config.api_url, config.token_id],

@@ -21,7 +21,7 @@ import type { Attempt } from "./attempt.ts";
 import { Authorizer } from "./authorizer.ts";
 import { connectionOf, headersOf } from "./connection.ts";
 
-export interface Sender {
+export interface IntegrationSender {
   /** The handler kind for the same service. */
   readonly kind: string;
   /** The values by which the service limits requests. They may contain secrets. */
@@ -54,7 +54,7 @@ export interface Step extends ServiceRequest {
   fallback?(response: ReceiverResponse): Step | undefined;
 }
 
-export interface HttpIntegration extends Omit<Sender, "open"> {
+export interface HttpIntegration extends Omit<IntegrationSender, "open"> {
   readonly rules: ResponseRules &
     Pick<Contract, "rendersMessage" | "editsPerMinute" | "embedsChart">;
   build(attempt: Attempt, services: HandlerServices, chart?: ChartImage): Built | Step;
@@ -63,7 +63,7 @@ export interface HttpIntegration extends Omit<Sender, "open"> {
 export function httpSender(
   config: { readonly http_config: HttpConfig; readonly timeout?: number },
   { rules, build, ...identity }: HttpIntegration,
-): Sender {
+): IntegrationSender {
   const { http_config: http, timeout = 0 } = config;
   // One URL can serve several tenants, each with its own limits.
   const { authorization, basic_auth, bearer_token, oauth2 } = http;

@@ -17,13 +17,13 @@ import { CONTRACT, channelLane, describedAttachment, mentionText } from "../kind
 import { sectionElements } from "../options/section-reader.ts";
 import { afterSuccess, withoutEmpty } from "../service-handler.ts";
 import type { Attempt } from "./attempt.ts";
-import { checkedUrl, httpSender, type Sender } from "./sender.ts";
+import { checkedUrl, httpSender, type IntegrationSender } from "./sender.ts";
 
 type Config = ConfigOf<"slack">;
 
 const TITLE_MAX = 1_024;
 
-export function slack(config: Config): Sender {
+export function slack(config: Config): IntegrationSender {
   const { api_url, app_url, app_token } = config;
   const { authorization, bearer_token } = config.http_config;
   const token = app_token ?? authorization ?? bearer_token;

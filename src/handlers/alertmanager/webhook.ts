@@ -3,9 +3,9 @@
 import type { ConfigOf } from "#alertmanager/receivers/registry.ts";
 import { dataJson } from "#alertmanager/templates/data.ts";
 import { encodeJson, encodePlainJson } from "#lib/formats/json.ts";
-import { checkedUrl, httpSender, type Sender } from "./sender.ts";
+import { checkedUrl, httpSender, type IntegrationSender } from "./sender.ts";
 
-export function webhook(config: ConfigOf<"webhook">): Sender {
+export function webhook(config: ConfigOf<"webhook">): IntegrationSender {
   const { url, max_alerts, payload } = config;
   return httpSender(config, {
     kind: "post",

@@ -7,7 +7,7 @@ import type { ReceiverError } from "../http/http-outcome.ts";
 import { type ReceiverResponse, secondsAt, textAt, valueAt } from "../http/response.ts";
 import { withoutEmpty } from "../service-handler.ts";
 import type { Attempt } from "./attempt.ts";
-import { httpSender, type Sender, type Step, urlBelow } from "./sender.ts";
+import { httpSender, type IntegrationSender, type Step, urlBelow } from "./sender.ts";
 
 type Config = ConfigOf<"wechat">;
 
@@ -39,7 +39,7 @@ function parseError({ status, value }: ReceiverResponse): ReceiverError | undefi
   return { kind: ERROR_KINDS.get(code) ?? "rejected", reason };
 }
 
-export function wechat(config: Config): Sender {
+export function wechat(config: Config): IntegrationSender {
   let token: Token | undefined;
   return httpSender(config, {
     kind: "wechat",

@@ -6,7 +6,7 @@
 import { headerText, WARNING_HEADER } from "#domain/http/warning-header.ts";
 import type { Ticket } from "#engine/overload/admission.ts";
 import type { SentChunk, WriteChunk, WriteOutcome } from "#engine/ports.ts";
-import { ResentWrites } from "#ingest/resent-writes.ts";
+import { ResentWrites } from "#ingest/resent-writes/resent-writes.ts";
 import { routeOf } from "#ingest/subscriptions/write-dedup.ts";
 import { SPOOLED } from "#ingest/subscriptions/write-spool.ts";
 import { errorMessage } from "#lib/errors.ts";

@@ -1,6 +1,6 @@
 /** What a write request reveals about its sender. */
 
-import type { Sender } from "#engine/overload/admission.ts";
+import type { RetryingAgent } from "#engine/overload/admission.ts";
 import type { RouteRequest } from "../route.ts";
 
 const TELEGRAF = /telegraf/i;
@@ -19,7 +19,7 @@ const isGoClient = ({ headers }: Request): boolean => headers.get("accept-encodi
 
 export const isTelegraf = (request: Request): boolean => TELEGRAF.test(userAgentOf(request));
 
-export class WriteSender implements Sender {
+export class WriteSender implements RetryingAgent {
   readonly address: string;
   /** Empty unless the sender may resend. */
   readonly id: string;

@@ -101,7 +101,7 @@ const EncodedEventSchema = openObject({
 export function eventSchema<Kinds extends SingleEvent>() {
   return convert(EncodedEventSchema, (encoded) => {
     const event = decodeEvent(encoded);
-    return (event.kind === "late" ? withAttempt(event) : event) as Kinds;
+    return (event.kind === "resend" ? withAttempt(event) : event) as Kinds;
   });
 }
 

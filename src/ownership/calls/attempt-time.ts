@@ -1,5 +1,5 @@
 /**
- * Encodes a late event's attempt in its timestamp. That is the only form on the wire and on disk,
+ * Encodes a resend's attempt in its timestamp. That is the only form on the wire and on disk,
  * because members up to release 1.3.0 know no other, and a completion has only the timestamp.
  *
  * The timestamp is the data's, moved forward in steps of a few nanoseconds. An odd number of these
@@ -7,7 +7,7 @@
  * size of a move is derived from the handler's ID, so that handlers do not collide.
  */
 
-import type { AlertEvent, Attempt, LateEvent } from "#alert/event.ts";
+import type { AlertEvent, Attempt, ResendEvent } from "#alert/event.ts";
 import { digestOf } from "#cluster/placement/ranking.ts";
 import type { Time } from "#lib/time.ts";
 
@@ -39,13 +39,13 @@ export function timeOfAttempt(
   return moved(time, (movesOf(to) - movesOf(from)) * moveOf(handler));
 }
 
-/** Returns the latest timestamp that the event behind a late event can have had. */
+/** Returns the latest timestamp that the event behind a resend can have had. */
 export function timeBeforeAttempt(time: Time, handler: string): Time {
   return moved(time, -moveOf(handler));
 }
 
-/** Names the attempt in a late event that was decoded. */
-export function withAttempt(event: LateEvent): LateEvent {
+/** Names the attempt in a resend that was decoded. */
+export function withAttempt(event: ResendEvent): ResendEvent {
   const attempt = attemptAt(event, event.resendTo);
   return attempt === undefined ? event : { ...event, attempt };
 }

@@ -108,7 +108,7 @@ export class Acceptance {
   #awaitPredecessor(pending: PendingEvent): void {
     const { counts, delayMs, events, now, recent } = this.#deps;
     const { id, kind, previous, time, topic } = pending.event;
-    if (previous === undefined || kind === "late") return;
+    if (previous === undefined || kind === "resend") return;
     if (time.ms - previous.time.ms > delayMs) return;
     const key = eventKey({ topic, id, ...previous });
     if (events.has(key) || recent.has(key)) return;

@@ -9,9 +9,9 @@
 
 import {
   eventKey,
-  type LateEvent,
   type OriginalEvent,
   type OwnedEvent,
+  type ResendEvent,
   type ResendRequest,
 } from "#alert/event.ts";
 import type { MemberId } from "#cluster/ports.ts";
@@ -22,7 +22,7 @@ import { addSource, type PendingEvent } from "../pending/pending-event.ts";
 import type { PendingRow } from "../ports.ts";
 import type { Before } from "../protocol/peer-messages.ts";
 import { compareStamps, stampOf } from "../stamp.ts";
-import { beforeLate, lateEvent, repeatedEvent } from "./resend-event.ts";
+import { beforeResend, repeatedEvent, resendEvent } from "./resend-event.ts";
 
 type DeduplicatorDeps = Deps<
   | "acceptance"
@@ -65,8 +65,8 @@ export class Deduplicator {
     const local = scope === "local" && !inline;
     const solo = local || alone;
     const isReported = isArbitrated(event, solo);
-    // The original of a late event has already been recorded.
-    if (inline && event.kind !== "late") this.#deps.sink.record(event);
+    // The original of a resend has already been recorded.
+    if (inline && event.kind !== "resend") this.#deps.sink.record(event);
     const key = this.#key(event, solo);
     const known = events.get(key);
     const isSettled = known === undefined && recent.isSettled(key, event, self, undefined);
@@ -93,7 +93,7 @@ export class Deduplicator {
     const { persistence, self } = this.#deps;
     const { event, solo } = pending;
     if (pending.role === "watcher") persistence.watch(pending);
-    if (event.kind === "late" && !solo && this.#deps.isLeaving()) {
+    if (event.kind === "resend" && !solo && this.#deps.isLeaving()) {
       // An owner that gets the event before the news of the departure would wait for this member.
       const handlers = [event.resendTo];
       this.#deps.outbox.messageOwners(pending, { kind: "pass", event, handlers, failed: [self] });
@@ -106,11 +106,11 @@ export class Deduplicator {
   sendDeferred(event: OriginalEvent, handler: string): void {
     const { completions } = this.#deps;
     const last = completions.last(event.topic, event.id, handler);
-    const stamp = stampOf(beforeLate(event, handler));
+    const stamp = stampOf(beforeResend(event, handler));
     const isSent = last !== undefined && compareStamps(stamp, last.stamp) <= 0;
     // On a standalone member, timestamps may run backwards, so a newer completion proves nothing.
     if (isSent && !this.#deps.isAlone()) this.#deps.sink.ended(event, handler, "done");
-    else this.#publishLate(lateEvent(event, handler), handler);
+    else this.#publishResend(resendEvent(event, handler), handler);
   }
 
   /**
@@ -122,22 +122,22 @@ export class Deduplicator {
     const last = this.#deps.completions.last(event.topic, event.id, handler)?.stamp;
     const isDone = ({ ms, ns }: Time): boolean =>
       last !== undefined && compareTime(last.ms, last.ns, ms, ns) >= 0;
-    // `since` can be the key of a late event that was skipped, and so has no completion.
+    // `since` can be the key of a resend that was skipped, and so has no completion.
     const isSent = isDone(since) || isDone(event.time);
     const time = last !== undefined && isDone(since) ? { ms: last.ms, ns: last.ns } : since;
     const placed = { ...event, time, dataTime };
-    // Without a known completion, use a late event, which is skipped if the handler has already
+    // Without a known completion, use a resend, which is skipped if the handler has already
     // sent it.
-    this.#publishLate((isSent ? repeatedEvent : lateEvent)(placed, handler), handler);
+    this.#publishResend((isSent ? repeatedEvent : resendEvent)(placed, handler), handler);
   }
 
-  #publishLate(late: LateEvent, handler: string): void {
+  #publishResend(resend: ResendEvent, handler: string): void {
     const { sink, recent, stages } = this.#deps;
-    const key = eventKey(late);
+    const key = eventKey(resend);
     if (recent.has(key)) {
       // Another owner has already settled this event.
-      sink.ended(late, handler, recent.sentBy(key).includes(handler) ? "done" : "deferred");
-    } else stages.deduplicate(late, this.#deps.isInline(late.topic) ? "local" : "cluster");
+      sink.ended(resend, handler, recent.sentBy(key).includes(handler) ? "done" : "deferred");
+    } else stages.deduplicate(resend, this.#deps.isInline(resend.topic) ? "local" : "cluster");
   }
 
   /** Handles an event from a peer. For `before`, see `Batch`. */
@@ -149,7 +149,7 @@ export class Deduplicator {
   ): void {
     const { events, recent, stages } = this.#deps;
     const key = eventKey(event);
-    if (event.kind !== "late") this.#deps.startupEvents.raisedByPeer(event);
+    if (event.kind !== "resend") this.#deps.startupEvents.raisedByPeer(event);
     if (recent.isSettled(key, event, from, before)) {
       this.#answerSettled(key, from, event, before);
       return;

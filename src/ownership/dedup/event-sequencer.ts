@@ -7,7 +7,7 @@
  * ID and fire at the same time. Such an event is therefore ordered 1 ms after its predecessor,
  * equally on all members. Its notification still shows the original time.
  *
- * The gap leaves room for late events (`resend-event.ts`), which move by up to 0.1 ms, and by 0.2
+ * The gap leaves room for resends (`resend-event.ts`), which move by up to 0.1 ms, and by 0.2
  * ms for each repeat. If the source's clock was set back, a level change gets a gap of 100 ms.
  *
  * A restart or the loss of a partition forgets the order, because sources such as Kafka then

@@ -1,5 +1,5 @@
 /**
- * Builds *late events*, with which one handler sends a deferred event or repeats an event.
+ * Builds *resends*, with which one handler sends a deferred event or repeats an event.
  *
  * The original event is already settled, so each attempt needs a new key that is equal on all
  * owners. It gets a slightly later timestamp. The notification still shows the original time.
@@ -8,23 +8,23 @@
 import {
   type Attempt,
   dataTimeOf,
-  type LateEvent,
   type OriginalEvent,
   type OwnedEvent,
+  type ResendEvent,
 } from "#alert/event.ts";
-import { asLate } from "#alert/event-kinds.ts";
+import { asResend } from "#alert/event-kinds.ts";
 import { attemptAt, timeBeforeAttempt, timeOfAttempt, withAttempt } from "../calls/attempt-time.ts";
 import { compareStamps, type Stamp } from "../stamp.ts";
 
-/** Returns the late event for the next attempt of a deferred event, or of a repeat that failed. */
-export function lateEvent(event: OriginalEvent, handler: string): LateEvent {
+/** Returns the resend for the next attempt of a deferred event, or of a repeat that failed. */
+export function resendEvent(event: OriginalEvent, handler: string): ResendEvent {
   const last = attemptAt(event, handler);
   const number = (last?.number ?? 0) + 1;
   return attempted(event, handler, last, { kind: last?.kind ?? "deferred", number });
 }
 
-/** Returns the late event that repeats an event that the handler has already sent. */
-export function repeatedEvent(event: OriginalEvent, handler: string): LateEvent {
+/** Returns the resend that repeats an event that the handler has already sent. */
+export function repeatedEvent(event: OriginalEvent, handler: string): ResendEvent {
   const last = attemptAt(event, handler);
   return attempted(event, handler, last, { kind: "repeat", number: (last?.number ?? 0) + 1 });
 }
@@ -34,18 +34,18 @@ function attempted(
   handler: string,
   last: Attempt | undefined,
   next: Attempt,
-): LateEvent {
+): ResendEvent {
   const time = timeOfAttempt(event.time, handler, last, next);
   // The attempt is named as the other owners will decode it, so that all of them treat it alike.
-  return withAttempt(asLate({ ...event, time, dataTime: dataTimeOf(event) }, handler));
+  return withAttempt(asResend({ ...event, time, dataTime: dataTimeOf(event) }, handler));
 }
 
 /**
- * True if the handler has already sent the original of this late event. `last` is its newest
+ * True if the handler has already sent the original of this resend. `last` is its newest
  * completion.
  */
 export function wasSentBefore({ event, stamp }: Late, last: Stamp): boolean {
-  if (event.kind !== "late") return false;
+  if (event.kind !== "resend") return false;
   const { attempt, resendTo } = event;
   // Two owners can give escalation steps of different levels the same timestamp.
   if (last.ms === stamp.ms && last.ns === stamp.ns) return last.level >= stamp.level;
@@ -55,7 +55,7 @@ export function wasSentBefore({ event, stamp }: Late, last: Stamp): boolean {
 }
 
 /** Returns a deferred event with the timestamp that the other owners know, before any attempt. */
-export function beforeLate(event: OriginalEvent, handler: string): OriginalEvent {
+export function beforeResend(event: OriginalEvent, handler: string): OriginalEvent {
   const isDeferred = attemptAt(event, handler)?.kind === "deferred";
   return isDeferred ? { ...event, time: dataTimeOf(event) } : event;
 }

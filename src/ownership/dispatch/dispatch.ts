@@ -370,7 +370,7 @@ export class Dispatch {
   #completeReplaced({ handler, pending: { event, solo } }: PendingSend): void {
     const { completions, persistence, sink, self } = this.#deps;
     // A removed member defers everything, while the cluster that it may rejoin still sends it.
-    if (solo || this.#deps.isAlone() || event.kind === "late") return;
+    if (solo || this.#deps.isAlone() || event.kind === "resend") return;
     const entry = sink.entryIfReplacing(event, handler);
     if (entry === undefined) return;
     const { topic, id, time } = event;

@@ -14,7 +14,7 @@ export class AlertChains {
   /** Returns the alert's newest event, if this member has raised it but not accepted it as an owner. */
   unaccepted(topic: string, id: string): PendingEvent | undefined {
     let newest = this.#newest.get(topic)?.get(id);
-    while (newest?.event.kind === "late") newest = newest.older;
+    while (newest?.event.kind === "resend") newest = newest.older;
     return newest?.producer === true && newest.role === "watcher" ? newest : undefined;
   }
 

@@ -118,7 +118,7 @@ export class PendingEvents {
     if (reason !== undefined) counts.add(reason);
     const { event } = pendingEvent;
     // The owners keep a deferred event themselves, so a watcher need not.
-    if (event.kind === "late" && pendingEvent.role === "watcher") {
+    if (event.kind === "resend" && pendingEvent.role === "watcher") {
       this.#deps.sink.ended(event, event.resendTo, "handed over");
     }
     disputes.release(pendingEvent);

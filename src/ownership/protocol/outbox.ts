@@ -101,7 +101,7 @@ export class Outbox {
   ): DoneMessage {
     const { topic, id } = event;
     const last = this.#deps.completions.last(topic, id, handler);
-    // A late event may be done because an earlier one was sent. It must not count as sent itself.
+    // A resend may be done because an earlier one was sent. It must not count as sent itself.
     const isCovered =
       last !== undefined &&
       (compareStamps(last.stamp, stamp) >= 0

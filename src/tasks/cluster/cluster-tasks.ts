@@ -36,7 +36,7 @@ export interface ClusterTasksDeps {
   readonly isDivided: (task: Pick<StoredTask, "dbrps" | "type">) => boolean;
   readonly clock: Clock;
   readonly log: Log;
-  readonly catchUp: {
+  readonly agreement: {
     awaitedTasks(): readonly string[];
     hasOutdatedAlerts(task: string): boolean;
     reasonOf(task: string): string;
@@ -102,11 +102,11 @@ export class ClusterTasks implements LocalTasks {
   }
 
   catchingUp(): readonly string[] {
-    return this.#deps.catchUp.awaitedTasks().filter((id) => this.runs(id));
+    return this.#deps.agreement.awaitedTasks().filter((id) => this.runs(id));
   }
 
   hasOutdatedAlerts(task: string): boolean {
-    return this.#deps.catchUp.hasOutdatedAlerts(task);
+    return this.#deps.agreement.hasOutdatedAlerts(task);
   }
 
   blocked(): readonly string[] {

@@ -9,15 +9,15 @@
 import type { MemberId, Rpc } from "#cluster/ports.ts";
 import { isUnknownCall } from "#cluster/rpc/rpc-error.ts";
 import { callPeer, serve } from "#cluster/rpc/typed-calls.ts";
+import type { PeriodMarks } from "#engine/io-ports.ts";
+import { RESUME_STOPPED_MS } from "#engine/limits.ts";
 import {
   endOf,
   isExpired,
   mergeMarks,
   type PeriodMark,
   spansOf,
-} from "#engine/batches/period-marks.ts";
-import type { PeriodMarks } from "#engine/io-ports.ts";
-import { RESUME_STOPPED_MS } from "#engine/limits.ts";
+} from "#engine/missed-periods/period-marks.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
 import { hash52 } from "#lib/hash.ts";
 import { sharePeriods } from "./calls/share-periods.ts";

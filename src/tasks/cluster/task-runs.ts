@@ -42,7 +42,7 @@ const OWN_MAX = 1_000;
 export interface TaskRunsDeps {
   readonly tasks: TaskService;
   readonly engine: Pick<EngineHost, "nodeErrors" | "sources" | "warnings">;
-  readonly catchUp: { reasonOf(task: string): string };
+  readonly agreement: { reasonOf(task: string): string };
   readonly runners: Pick<TaskRunners, "present" | "askAll">;
 }
 
@@ -63,7 +63,7 @@ export class TaskRuns {
       const { cluster, status, error } = task;
       const warnings = this.#deps.engine.warnings(id);
       const sources = this.#deps.engine.sources(id);
-      const catchingUp = this.#deps.catchUp.reasonOf(id);
+      const catchingUp = this.#deps.agreement.reasonOf(id);
       return {
         id,
         isShared: cluster !== undefined,

@@ -126,7 +126,7 @@ export async function clusterServices(isRouted = false) {
     shared,
     tasks,
     templates,
-    catchUp: CAUGHT_UP,
+    agreement: CAUGHT_UP,
     isDivided: () => false,
   });
   await clusterTasks.open();

@@ -3,7 +3,7 @@
 import { describe, expect, test } from "bun:test";
 import type { Acknowledgement } from "#alert/acks/acknowledgement.ts";
 import { stateOf } from "#alert/event.ts";
-import { asLate } from "#alert/event-kinds.ts";
+import { asResend } from "#alert/event-kinds.ts";
 import type { HandlerSpec } from "#alert/handler.ts";
 import { CRITICAL, INFO, type Level, OK, WARNING } from "#alert/level.ts";
 import { type Outcome, SENT } from "#alert/outcome.ts";
@@ -283,7 +283,7 @@ describe("repeat", () => {
     await pass(30);
     const dataTime = clock.now();
     const time = { ...dataTime, ns: 1 };
-    const late = asLate(event({ id: "i", level: OK, time, dataTime }), "h1");
+    const late = asResend(event({ id: "i", level: OK, time, dataTime }), "h1");
     expect(service.sink.accept(late, "data time", true)).toEqual(["h1"]);
     service.sink.learned({ topic: "t", id: "i", handler: "h1" }, late, true);
     service.sink.ended(late, "h1", "done", "the other owner");

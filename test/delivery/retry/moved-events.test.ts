@@ -5,7 +5,7 @@ import { OK } from "#alert/level.ts";
 import { OrderedRetryQueue } from "#delivery/retry/ordered-retry-queue.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { silentLog } from "#lib/log.ts";
-import { lateEvent } from "#ownership/dedup/resend-event.ts";
+import { resendEvent } from "#ownership/dedup/resend-event.ts";
 import { WriteBuffer } from "#storage/write-buffer.ts";
 import { bench, event } from "../../alert/support.ts";
 
@@ -24,7 +24,7 @@ test("an event that another owner brings as it was raised is the one that failed
   });
   const raised = event({});
   owed.ended(raised, "h", "failed", OK);
-  owed.ended(lateEvent(raised, "h"), "h", "failed", OK);
+  owed.ended(resendEvent(raised, "h"), "h", "failed", OK);
   owed.keep(raised, "h", OK, "refused");
   expect([...owed.waits(raised.topic, "h")].map(({ reason }) => reason)).toEqual(["failed"]);
 });

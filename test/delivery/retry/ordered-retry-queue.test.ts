@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from "bun:test";
 import type { AlertEvent } from "#alert/event.ts";
-import { asLate } from "#alert/event-kinds.ts";
+import { asResend } from "#alert/event-kinds.ts";
 import { CRITICAL, type Level, OK, WARNING } from "#alert/level.ts";
 import { type Outcome, SENT } from "#alert/outcome.ts";
 import { ORDERED_EVENTS_MAX } from "#delivery/limits.ts";
@@ -103,7 +103,7 @@ describe("every event is sent in order", () => {
     clock.advance(300);
     const time = { ms: 1_002_000, ns: 0 };
     const second = event({ level: OK, message: "2", time: { ...time, ns: 7 }, resend: { time } });
-    service.publish(asLate(second, spec().id), "cluster");
+    service.publish(asResend(second, spec().id), "cluster");
     await quiet();
     await pass(3);
     expect(told()).toEqual(["1", "2"]);

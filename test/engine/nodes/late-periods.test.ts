@@ -1,9 +1,9 @@
 /** How the results of late, slow and missed periods are queried and marked. */
 
 import { expect, test } from "bun:test";
-import { ResendWait } from "#engine/batches/resend-wait.ts";
-import { sqlRowCounts } from "#engine/batches/row-counts.ts";
 import { RESEND_WAIT_MS_MIN, RESEND_WAITS_MAX } from "#engine/limits.ts";
+import { ResendWait } from "#engine/missed-periods/resend-wait.ts";
+import { sqlRowCounts } from "#engine/missed-periods/row-counts.ts";
 import { TestEngine, taskOf } from "#test/support/engine.ts";
 import { giving } from "#test/support/fake-ports.ts";
 

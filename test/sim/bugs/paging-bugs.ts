@@ -11,7 +11,7 @@ export const PAGING_BUGS: Readonly<Record<string, Bug>> = {
   // 8c1d6d749
   "backlog-pages-nobody": bug(
     32,
-    "delivery/accept/caught-up-events.ts",
+    "delivery/late-data/caught-up-events.ts",
     "  ended: readonly LateFiring[],\n): boolean {",
     "  ended: readonly LateFiring[],\n): boolean { return false;",
   ),

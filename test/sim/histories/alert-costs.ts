@@ -1,6 +1,6 @@
 /** A simulated cluster with one cluster task and one handler, which counts what its members do. */
 
-import { sampleInputs } from "#catch-up/calls/sample-inputs.ts";
+import { sampleInputs } from "#agreement/calls/sample-inputs.ts";
 import { decodeRpcFrame } from "#cluster/rpc/codec.ts";
 import { FRAME_PREFIX, FrameSplitter, RPC_FRAMES } from "#cluster/transport/frame.ts";
 import { silentLog } from "#lib/log.ts";

@@ -148,7 +148,7 @@ function servicesOf({ alerts, clock, cluster, engine, membership, tasks }) {
     random: cluster.member.random,
     log: silentLog,
     delivery: alerts.reports,
-    overruled: tasks.catchUp.overruled,
+    overruled: tasks.agreement.overruled,
     config: { current: () => config },
     version: { api: "1", build: "1" },
     identity: { names: () => [], clusterId: () => "", serverId: "", hostname: "" },

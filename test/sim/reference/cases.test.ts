@@ -119,10 +119,10 @@ describe("task state", () => {
       fault("restart", 0, 22, 99),
     ];
     const play = new Play(planOf(HOUR, { faults })).runUntil(20.001);
-    const { catchUp } = play.server(1).tasks;
-    play.sim.clock.after(1_000, catchUp.awaitListeners());
+    const { agreement } = play.server(1).tasks;
+    play.sim.clock.after(1_000, agreement.awaitListeners());
     play.runUntil(21.9);
-    expect(catchUp.awaitedTasks()).toEqual([]);
+    expect(agreement.awaitedTasks()).toEqual([]);
     expect(received(play.runUntil(75))).toEqual(["CRITICAL 70", "OK 71"]);
   });
 
@@ -136,7 +136,7 @@ describe("task state", () => {
       },
     );
     const play = new Play(plan).runUntil(18.001);
-    play.sim.clock.after(3_000, play.server(0).tasks.catchUp.awaitListeners());
+    play.sim.clock.after(3_000, play.server(0).tasks.agreement.awaitListeners());
     expect(received(play.runUntil(60))).toEqual(["CRITICAL 42"]);
   });
 
@@ -207,7 +207,7 @@ describe("task state", () => {
     const script = LASTING.replace("|stateDuration", "|httpPost('http://localhost')|stateDuration");
     const play = played(script, { valueAt: badBetween(8, 60), faults: [fault("kill", 1, 5, 30)] });
     expect(received(play)).toEqual(["CRITICAL 18", "OK 60"]);
-    const [healthy, behind] = [0, 1].map((member) => play.server(member).tasks.catchUp);
+    const [healthy, behind] = [0, 1].map((member) => play.server(member).tasks.agreement);
     expect(behind.reasonOf("t")).toEndWith("was not running the task");
     expect(behind.awaitedTasks()).toEqual([]);
     expect(healthy.reasonOf("t")).toBe("");
@@ -297,7 +297,7 @@ describe("the cost of catching up", () => {
     const play = new Play(planOf(rule("2s"), { valueAt: badBetween(from, 99), faults }));
     const before = taskOf(play.runUntil(9), 1);
     expect(taskOf(play.runUntil(30), 1) === before).toBe(isKept);
-    expect(play.server(1).tasks.catchUp.reasonOf("t")).toBe("");
+    expect(play.server(1).tasks.agreement.reasonOf("t")).toBe("");
     expect(received(play.runUntil(75))).toEqual([`CRITICAL ${from + 20}`]);
   });
 });
@@ -340,7 +340,7 @@ describe("members that get different data on purpose", () => {
       faults: [fault("kill", 1, 10, 15)],
     });
     expect(received(play)).toEqual(["CRITICAL 26", "OK 40"]);
-    expect(play.server(0).tasks.catchUp.silentInputs()).toEqual([]);
+    expect(play.server(0).tasks.agreement.silentInputs()).toEqual([]);
   });
 
   test("behind a load balancer, each change is sent once", () => {
@@ -360,7 +360,7 @@ describe("members that get different data on purpose", () => {
 
 test("only the member that stops getting data reports a silent input, until data returns", () => {
   const play = new Play(planOf(THRESHOLD, { faults: [fault("no data", 1, 10, 30)] }));
-  const silent = () => [0, 1].map((member) => play.server(member).tasks.catchUp.silentInputs());
+  const silent = () => [0, 1].map((member) => play.server(member).tasks.agreement.silentInputs());
   play.runUntil(25);
   expect(silent()).toEqual([[], ['"db"."rp"."m"']]);
   play.runUntil(33);

@@ -260,7 +260,7 @@ test("a member that gets no points does not report the hosts that its peer gets"
 });
 
 const doubledOf = (play: Play, second: number) =>
-  [0, 1].map((member) => play.runUntil(second).server(member).tasks.catchUp.senders.doubled);
+  [0, 1].map((member) => play.runUntil(second).server(member).tasks.agreement.senders.doubled);
 
 test("a host that writes to two partitions is reported until it stops, and alerts as before", () => {
   const mean = `${STREAM}|window().period(8s).every(8s)|mean('v').as('v')|alert().crit(lambda: "v" > 1.2)`;

@@ -83,7 +83,7 @@ function splitsOf(plan: Plan): string[][] {
   let found: string[][] = [];
   for (let second = 2; second <= 14; second += 2) {
     found = play.runUntil(second).sim.members.map((member) => {
-      const splits = play.sim.call(({ tasks }) => tasks.catchUp.splits.check(1_500, ""), member);
+      const splits = play.sim.call(({ tasks }) => tasks.agreement.splits.check(1_500, ""), member);
       return [...new Set(splits.flatMap(({ tasks }) => tasks))];
     });
   }

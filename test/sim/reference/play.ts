@@ -162,7 +162,7 @@ export class Play {
     const poll = (waitedMs: number) => {
       const server = serverOf(member);
       if (server === undefined) return;
-      if (server.isReady && server.tasks.catchUp.awaitedTasks().length === 0) return;
+      if (server.isReady && server.tasks.agreement.awaitedTasks().length === 0) return;
       this.unreadyMs = Math.max(this.unreadyMs, waitedMs);
       this.sim.clock.after(250, () => poll(server.isReady ? waitedMs + 250 : 0));
     };

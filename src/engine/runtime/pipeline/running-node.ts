@@ -23,14 +23,14 @@ import type { Inhibitors } from "../../alert-node/inhibitors.ts";
 import type { Scrutiny } from "../../alert-node/row-evidence.ts";
 import type { BatchGate, OutgoingBatch } from "../../batches/batch-gate.ts";
 import type { ClosingWindow } from "../../batches/closing-window.ts";
-import type { PeriodCursor } from "../../batches/period-cursor.ts";
 import type { QueryReport } from "../../batches/query-report.ts";
-import type { TaskCatchUp } from "../../batches/task-catch-up.ts";
 import type { Edge } from "../../edge.ts";
 import type { PointFilter } from "../../filters/point-filters.ts";
 import type { GroupCounts } from "../../groups/group-counts.ts";
 import type { GroupState } from "../../groups/group-state.ts";
 import type { GroupTable } from "../../groups/group-table.ts";
+import type { PeriodCursor } from "../../missed-periods/period-cursor.ts";
+import type { TaskCatchUp } from "../../missed-periods/task-catch-up.ts";
 import {
   type AnyNodeSpec,
   type Counter,

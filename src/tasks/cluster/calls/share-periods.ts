@@ -2,7 +2,7 @@
 
 import { Type } from "@sinclair/typebox";
 import { defineCall, Nothing } from "#cluster/rpc/define-call.ts";
-import { PeriodMarkSchema } from "#engine/batches/period-marks.ts";
+import { PeriodMarkSchema } from "#engine/missed-periods/period-marks.ts";
 import { listOf, Text } from "#lib/decoder.ts";
 import { PERIOD_MARKS_PER_CALL } from "../limits.ts";
 

@@ -1,10 +1,10 @@
 /** What `alert trace` says about an event that another member has overruled. */
 
 import { expect, test } from "bun:test";
+import { CHECKS_PER_CALL_MAX } from "#agreement/limits.ts";
+import { OverruledEvents } from "#agreement/overruled-events.ts";
+import { OverruledReports } from "#agreement/overruled-reports.ts";
 import { CRITICAL, OK, WARNING } from "#alert/level.ts";
-import { CHECKS_PER_CALL_MAX } from "#catch-up/limits.ts";
-import { OverruledEvents } from "#catch-up/overruled-events.ts";
-import { OverruledReports } from "#catch-up/overruled-reports.ts";
 
 const TIME = { ms: 1_000, ns: 0 };
 const PEER = { member: "b" };

@@ -54,7 +54,7 @@ export class HostProgress {
   lagMs: number;
   /** The usual time between writes. 0 until the timestamps have been seen to follow the clock. */
   intervalMs = 0;
-  /** The `Sender.id` of the last write, if it is known. */
+  /** The `RetryingAgent.id` of the last write, if it is known. */
   sender: string | undefined = undefined;
   /** Since when the host could have sent a write that the server may have missed, until it has caught up. */
   disturbedMs: number | undefined = undefined;

@@ -1,6 +1,6 @@
 /** Opens the service that lets this member's tasks catch up with those of other members. */
 
-import { CatchUp } from "#catch-up/catch-up.ts";
+import { Agreement } from "#agreement/agreement.ts";
 import type { AlertService } from "#delivery/alert-service.ts";
 import type { InProcessEngine } from "#engine/engine-host.ts";
 import type { Closers } from "#lib/closers.ts";
@@ -21,11 +21,11 @@ interface Deps
   readonly tasks: TaskService;
 }
 
-export function openCatchUp(
+export function openAgreement(
   { alerts, engine, runners, tasks, ...deps }: Deps,
   closers: Closers,
-): CatchUp {
-  const catchUp = new CatchUp({
+): Agreement {
+  const agreement = new Agreement({
     ...deps,
     links: deps.rpc.links,
     delayMs: deps.settings.delayPerMemberMs,
@@ -39,8 +39,8 @@ export function openCatchUp(
     eventsSettled: () => alerts.settled(),
     progressed: () => runners.report(),
   });
-  alerts.topics.onState((topic, state) => catchUp.stateChanged(topic, state));
-  closers.push(() => catchUp.close());
-  catchUp.open();
-  return catchUp;
+  alerts.topics.onState((topic, state) => agreement.stateChanged(topic, state));
+  closers.push(() => agreement.close());
+  agreement.open();
+  return agreement;
 }

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
+import { SenderBacklogs } from "#engine/backlogs/sender-backlogs.ts";
 import { HOST_INTERVAL_MS_MAX, TRACKED_HOSTS_MAX } from "#engine/limits.ts";
-import { SenderBacklogs } from "#engine/overload/sender-backlogs.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { logTo } from "#lib/log.ts";
 import { point } from "#test/support/points.ts";

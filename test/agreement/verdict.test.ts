@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
-import { isMoreComplete } from "#catch-up/gap.ts";
-import { verdictOf } from "#catch-up/verdict.ts";
+import { isMoreComplete } from "#agreement/gap.ts";
+import { verdictOf } from "#agreement/verdict.ts";
 
 function combinations(choices) {
   return Object.entries(choices).reduce(

@@ -9,6 +9,7 @@
  * the next tick is far, it is read again.
  */
 
+import { isRetryable, type QueryReport } from "../batches/query-report.ts";
 import {
   GAP_CHECK_MS,
   LATE_QUERY_MS,
@@ -21,7 +22,6 @@ import {
 import type { NodeContext } from "../node.ts";
 import type { MissedPeriods } from "./missed-periods.ts";
 import type { PeriodCursor } from "./period-cursor.ts";
-import { isRetryable, type QueryReport } from "./query-report.ts";
 import { ResendWait } from "./resend-wait.ts";
 import type { StateRepair } from "./state-repair.ts";
 import type { TaskCatchUp } from "./task-catch-up.ts";

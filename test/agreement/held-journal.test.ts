@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { HeldJournal } from "#catch-up/held-journal.ts";
+import { HeldJournal } from "#agreement/held-journal.ts";
 import { sampleAlert } from "#test/ownership/sample-alert.ts";
 import { MemoryStore } from "#test/support/memory-store.ts";
 

@@ -9,6 +9,12 @@
 import { decoder } from "#lib/decoder.ts";
 import type { DurationNs } from "#lib/int64.ts";
 import type { Time } from "#lib/time.ts";
+import {
+  type ScheduleSpec,
+  sharedPhaseOf,
+  type TickTimes,
+  tickTimes,
+} from "../batches/batch-schedule.ts";
 import { timerMs } from "../calls.ts";
 import {
   CATCH_UP_GAPS_MAX,
@@ -18,7 +24,6 @@ import {
   RESEND_WAIT_MS_MAX,
 } from "../limits.ts";
 import type { NodeContext } from "../node.ts";
-import { type ScheduleSpec, sharedPhaseOf, type TickTimes, tickTimes } from "./batch-schedule.ts";
 import {
   endOf,
   isExpired,

@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
-import { verdictOf } from "#catch-up/verdict.ts";
+import { verdictOf } from "#agreement/verdict.ts";
 
 const [OK, WARNING, CRITICAL] = [0, 2, 3];
 

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { Outcomes } from "#catch-up/outcomes.ts";
+import { Outcomes } from "#agreement/outcomes.ts";
 
 // If a member that has yielded claimed the event, two members could leave it to each other.
 test.each([

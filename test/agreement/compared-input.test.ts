@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { ComparedInput } from "#catch-up/compared-input.ts";
+import { ComparedInput } from "#agreement/compared-input.ts";
 import { InputLog } from "#engine/replication/input-log.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { makeSeries } from "#model/series.ts";

@@ -10,6 +10,7 @@ import { type Static, Type } from "@sinclair/typebox";
 import { type Cancel, type Clock, untilBoundary } from "#lib/clock.ts";
 import { decoder, Text } from "#lib/decoder.ts";
 import type { Log } from "#lib/log.ts";
+import { PauseDetector } from "#lib/pause-detector.ts";
 import type { Point } from "#model/point.ts";
 import type { Series } from "#model/series.ts";
 import {
@@ -90,7 +91,7 @@ export class SenderBacklogs {
   /** Until then, senders may still resend what the last disturbance has held up. */
   #resendsUntilMs = NEVER;
   #waitedMs = 0;
-  #awakeMs = 0;
+  readonly #pauses = new PauseDetector(OVERLOAD_WAIT_MS);
   #reviewedMs = NEVER;
   #sweptMs = 0;
   #cancelTick: Cancel | undefined = undefined;
@@ -215,8 +216,8 @@ export class SenderBacklogs {
   /** Updates the watermarks. After a stall, writes and timers can run before the next tick. */
   refresh(nowMs = this.#deps.clock.monoMs()): void {
     if (!this.hasHosts) return;
-    const stalledMs = nowMs - this.#awakeMs >= OVERLOAD_WAIT_MS ? this.#awakeMs : undefined;
-    this.#awakeMs = nowMs;
+    const { awakeMs } = this.#pauses;
+    const stalledMs = this.#pauses.wake(nowMs) > 0 ? awakeMs : undefined;
     // A review visits every host, so a large fleet gets fewer of them.
     const pauseMs = Math.min(TICK_MS, Math.max(BACKLOG_CHECK_MS, this.#hosts.size));
     const isDue = nowMs - this.#reviewedMs >= pauseMs;
@@ -315,7 +316,7 @@ export class SenderBacklogs {
 
   #add(key: HostKey, timeMs: number, arrival: Arrival): HostProgress {
     const host = new HostProgress(key, timeMs, arrival);
-    if (!this.hasHosts) this.#awakeMs = arrival.monoMs;
+    if (!this.hasHosts) this.#pauses.awakeMs = arrival.monoMs;
     if (this.#cancelTick === undefined) this.#scheduleTick();
     this.#hosts.set(key, host);
     return host;
@@ -345,7 +346,7 @@ export class SenderBacklogs {
   #tick(): void {
     this.refresh();
     this.#reportLateHosts();
-    const nowMs = this.#awakeMs;
+    const nowMs = this.#pauses.awakeMs;
     if (nowMs - this.#sweptMs < RESEND_MS) return;
     this.#sweptMs = nowMs;
     this.#busy.forgetBefore(nowMs - RESEND_MS);

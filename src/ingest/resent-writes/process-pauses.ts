@@ -1,13 +1,14 @@
 /** Notices long pauses of the process, during which requests wait in their sockets untimed. */
 
 import { type Cancel, type Clock, everyAligned } from "#lib/clock.ts";
-import { AFTER_PAUSE_MS, LATE_RESPONSE_MS, RESENT_WRITES_MS } from "./limits.ts";
+import { PauseDetector } from "#lib/pause-detector.ts";
+import { AFTER_PAUSE_MS, LATE_RESPONSE_MS, RESENT_WRITES_MS } from "../limits.ts";
 
 const TICK_MS = 1_000;
 
 export class ProcessPauses {
   readonly #clock: Clock;
-  #awakeMs = 0;
+  readonly #detector = new PauseDetector(LATE_RESPONSE_MS);
   #watchedMs = 0;
   #resumedMs = Number.NEGATIVE_INFINITY;
   /** `undefined` while no agent writes, so that an idle server has no timer. */
@@ -30,14 +31,13 @@ export class ProcessPauses {
   }
 
   #wake(nowMs: number): void {
-    if (this.#cancelTick !== undefined && nowMs - this.#awakeMs > LATE_RESPONSE_MS)
-      this.#resumedMs = nowMs;
-    this.#awakeMs = nowMs;
+    const pausedMs = this.#detector.wake(nowMs);
+    if (pausedMs > 0 && this.#cancelTick !== undefined) this.#resumedMs = nowMs;
   }
 
   #tick(): void {
     this.#wake(this.#clock.monoMs());
-    if (this.#awakeMs - this.#watchedMs < RESENT_WRITES_MS) return;
+    if (this.#detector.awakeMs - this.#watchedMs < RESENT_WRITES_MS) return;
     this.#cancelTick?.();
     this.#cancelTick = undefined;
   }

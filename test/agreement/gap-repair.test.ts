@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { GapRepair } from "#catch-up/gap-repair.ts";
+import { GapRepair } from "#agreement/gap-repair.ts";
 
 test.each([
   ["has just started", "start", 5_000, ["t"]],

@@ -1,15 +1,15 @@
 /** A write as the filters of resends see it. */
 
-import type { Sender } from "#engine/overload/admission.ts";
+import type { RetryingAgent } from "#engine/overload/admission.ts";
 import type { SentChunk, WriteChunk, WriteOutcome } from "#engine/ports.ts";
 import type { Clock } from "#lib/clock.ts";
-import { PAUSE_MS_MIN } from "./limits.ts";
+import { PAUSE_MS_MIN } from "../limits.ts";
 
 export type Chunk = SentChunk | WriteChunk;
 export type Evaluate = (chunk: Chunk) => Promise<WriteOutcome>;
 
 /** `http/middleware/write-sender.ts` describes the properties. */
-interface Client extends Sender {
+interface Client extends RetryingAgent {
   readonly address: string;
   readonly connection: string;
   readonly isInflux: boolean;
@@ -30,7 +30,7 @@ export interface ReceivedWrite {
  * True if the sender has closed its connection. After a pause of the process, the runtime reads a
  * request before it sees the close, so this waits for one turn of the event loop without a pause.
  */
-export async function hasLeft(sender: Sender, clock: Clock): Promise<boolean> {
+export async function hasLeft(sender: RetryingAgent, clock: Clock): Promise<boolean> {
   while (!sender.hasLeft()) {
     const startMs = clock.monoMs();
     await new Promise((resolve) => setImmediate(() => setImmediate(resolve)));

@@ -6,6 +6,7 @@ import { Inhibitors } from "../alert-node/inhibitors.ts";
 import { type PastEvents, recordingPort } from "../alert-node/past-events.ts";
 import { type Reading, RowEvidence, type Scrutiny } from "../alert-node/row-evidence.ts";
 import { ancestorsOf } from "../alert-node/stateful-ancestors.ts";
+import { isRetryable } from "../batches/query-report.ts";
 import type { IoPorts } from "../io-ports.ts";
 import { BASELINE_AHEAD_MS, BASELINE_KEPT_MS, BASELINE_WAIT_MS } from "../limits.ts";
 import type { NodeContext } from "../node.ts";
@@ -13,7 +14,6 @@ import type { Pipeline, PipelineDeps } from "../runtime/pipeline/pipeline.ts";
 import { type CarriedNodes, CarriedState, carriesState } from "./carried-state.ts";
 import { DoubtfulOutputs } from "./doubtful-outputs.ts";
 import type { PeriodCursor } from "./period-cursor.ts";
-import { isRetryable } from "./query-report.ts";
 import { TaskCopy } from "./task-copy.ts";
 
 /** Marks a pipeline as the copy of a task. */

@@ -16,8 +16,8 @@
 import type { WriteOutcome } from "#engine/ports.ts";
 import { withoutPoints } from "#engine/runtime/retried-writes.ts";
 import type { Clock } from "#lib/clock.ts";
+import { LATE_RESPONSE_MS, SLOW_RESPONSE_MS } from "../limits.ts";
 import { AnsweredWrites } from "./answered-writes.ts";
-import { LATE_RESPONSE_MS, SLOW_RESPONSE_MS } from "./limits.ts";
 import { ProcessPauses } from "./process-pauses.ts";
 import { type Chunk, type Evaluate, hasLeft, type ReceivedWrite } from "./received-write.ts";
 import { ResentRequests } from "./resent-requests.ts";

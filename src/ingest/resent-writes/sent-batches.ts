@@ -1,7 +1,7 @@
 /** How the server remembers the batches of agents without keeping their bytes. */
 
 import type { Clock } from "#lib/clock.ts";
-import { RESENT_WRITES_MAX, RESENT_WRITES_MS } from "./limits.ts";
+import { RESENT_WRITES_MAX, RESENT_WRITES_MS } from "../limits.ts";
 
 const NEWLINE = 0x0a;
 const SPACE = 0x20;

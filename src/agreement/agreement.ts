@@ -14,6 +14,7 @@ import { seriesIdOf } from "#engine/replication/series-tallies.ts";
 import type { Task } from "#engine/runtime/task.ts";
 import { type Cancel, everyAligned } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
+import { PauseDetector } from "#lib/pause-detector.ts";
 import type { Series } from "#model/series.ts";
 import { heldStage, type StageResult } from "#ownership/event-stages.ts";
 import { type Check, type CheckResult, checkTasks } from "./calls/check-tasks.ts";
@@ -44,7 +45,7 @@ import { SplitWatch } from "./split-watch.ts";
 import { StateTransfer, type StateTransferDeps } from "./state-transfer.ts";
 import { storedProposal } from "./stored-proposal.ts";
 
-export interface CatchUpDeps
+export interface AgreementDeps
   extends PeersDeps,
     HeldJournalDeps,
     SendersDeps,
@@ -58,11 +59,11 @@ export interface CatchUpDeps
   progressed(): void;
 }
 
-export class CatchUp implements TaskObserver {
+export class Agreement implements TaskObserver {
   readonly overruled = new OverruledEvents();
   readonly splits: SplitWatch;
   readonly senders: Senders;
-  readonly #deps: CatchUpDeps;
+  readonly #deps: AgreementDeps;
   readonly #peers: Peers;
   readonly #replicas: Replicas;
   readonly #journal: HeldJournal;
@@ -74,7 +75,7 @@ export class CatchUp implements TaskObserver {
   #clusterId: string;
   /** A server that joins a cluster may not have had the cluster's data before. */
   #joinedMs = ALWAYS_MS;
-  #tickMs = 0;
+  readonly #pauses = new PauseDetector(COMPARE_INTERVAL_MS + PAUSE_MIN_MS);
   /** `LostPartitions.expectsReturns` at the last tick. */
   #expectedReturns = false;
   #cancelTick: Cancel = () => {};
@@ -84,7 +85,7 @@ export class CatchUp implements TaskObserver {
   #isReportScheduled = false;
   #isClosed = false;
 
-  constructor(deps: CatchUpDeps) {
+  constructor(deps: AgreementDeps) {
     const peers = new Peers(deps);
     const replicas = new Replicas({
       ...deps,
@@ -346,7 +347,7 @@ export class CatchUp implements TaskObserver {
     this.senders.followMembership();
     if (engine.observer !== undefined) return;
     engine.observer = this;
-    this.#tickMs = clock.monoMs();
+    this.#pauses.awakeMs = clock.monoMs();
     this.#cancelTick = everyAligned(clock, COMPARE_INTERVAL_MS, () => this.#tick());
     for (const task of engine.tasks()) this.started(task);
   }
@@ -367,7 +368,7 @@ export class CatchUp implements TaskObserver {
 
   #tick(): void {
     this.#detectPause();
-    this.#tickMs = this.#deps.clock.monoMs();
+    this.#pauses.awakeMs = this.#deps.clock.monoMs();
     if (this.#peers.clocks.isOwnWrong) this.#missTime("clock", Number.POSITIVE_INFINITY);
     if (!this.#peers.areSlow) this.#saveChanged();
     this.#replicas.review();
@@ -409,11 +410,8 @@ export class CatchUp implements TaskObserver {
   }
 
   #detectPause(): void {
-    const nowMs = this.#deps.clock.monoMs();
-    const pausedMs = nowMs - this.#tickMs;
-    if (pausedMs < COMPARE_INTERVAL_MS + PAUSE_MIN_MS) return;
-    this.#tickMs = nowMs;
-    this.#missTime("pause", pausedMs);
+    const pausedMs = this.#pauses.check(this.#deps.clock.monoMs());
+    if (pausedMs > 0) this.#missTime("pause", pausedMs);
   }
 
   #missTime(reason: GapReason, missedMs: number): void {

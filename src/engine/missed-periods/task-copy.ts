@@ -4,12 +4,12 @@
  */
 
 import type { Time } from "#lib/time.ts";
+import { isTransient, type PeriodView, type QueryReport } from "../batches/query-report.ts";
 import type { BatchSource } from "../io-ports.ts";
 import { PERIOD_FAILURES_MAX, QUERY_RETRY_FIRST_MS } from "../limits.ts";
 import type { Pipeline } from "../runtime/pipeline/pipeline.ts";
 import type { CarriedState } from "./carried-state.ts";
 import type { PeriodCursor } from "./period-cursor.ts";
-import { isTransient, type PeriodView, type QueryReport } from "./query-report.ts";
 
 /** `faulty` means that the query fails only for this period. */
 export type ReadOutcome = "read" | "faulty" | "later";

@@ -1,8 +1,8 @@
 /** When data that is missing in one partition counts as having moved to another. */
 
 import { expect, test } from "bun:test";
+import { MovedSenders } from "#agreement/moved-senders.ts";
 import { CRITICAL } from "#alert/level.ts";
-import { MovedSenders } from "#catch-up/moved-senders.ts";
 
 const NOW_MS = 100_000;
 /** The host's last point in this partition. */

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
-import { RETURN_WAIT_MS } from "#catch-up/limits.ts";
-import { LostPartitions } from "#catch-up/senders/lost-partitions.ts";
+import { RETURN_WAIT_MS } from "#agreement/limits.ts";
+import { LostPartitions } from "#agreement/senders/lost-partitions.ts";
 import { logTo } from "#lib/log.ts";
 import { MemoryStore } from "#test/support/memory-store.ts";
 
