@@ -1,6 +1,8 @@
 /**
- * Delivers what a rule has found in missed periods (`engine/alert-node/past-events.ts`). The summary
- * for people is followed by its recovery at once, so the recovery has to wait for it.
+ * Delivers the alerts that a rule has found in missed periods (`engine/alert-node/past-events.ts`).
+ *
+ * People get a *summary*: one event that stands for an alert's finished incidents. Its recovery is
+ * published right behind it, and has to wait until the summary is sent.
  */
 
 import type { EventState, OriginalEvent, RaisedEvent } from "#alert/event.ts";
@@ -42,14 +44,14 @@ export function isForOthers(
 function wasMuted(context: DeliveryContext, event: RaisedEvent, handler: ActiveHandler): boolean {
   const { id, level, past, topic } = event;
   if (past === undefined) return false;
-  // A silence can reach this member between an alert and its recovery.
+  // A handler that has the alert needs its recovery, even if a silence has reached this member since.
   if (level === OK && (handler.log.records.get(id)?.latest.level ?? OK) !== OK) return false;
   const route = handler.routed && context.routing.routeOf(handler.routed, topic, event);
   const delayMs = level === OK ? 0 : firstDelayMs(handler, level, context.clock.now().ms);
   return wasSilenced(context, event, route, afterDelay(past, delayMs));
 }
 
-/** Like `awaitsSummary`, for a record that has missed the event behind a lower state. */
+/** Like `awaitsSummary`, when the record learns of a lower level from the topic's state, not an event. */
 export function sendsBefore(
   context: DeliveryContext,
   record: LogRecord,
@@ -60,7 +62,7 @@ export function sendsBefore(
   return awaitsSummary(context, record);
 }
 
-/** True while a summary is on its way to the receiver. A muted summary holds nothing back. */
+/** True while a summary is due but unsent. A muted summary is not due, so it delays no recovery. */
 export function awaitsSummary(context: DeliveryContext, record: LogRecord): boolean {
   const { event, latest, log } = record;
   if (event === undefined || !isOfSummary(event) || latest.level === OK || !log.handler?.external)

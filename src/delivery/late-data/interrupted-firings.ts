@@ -26,8 +26,9 @@ export function isFromLateData({ clock }: DeliveryContext, event: RaisedEvent): 
 }
 
 /**
- * When the cluster raised the event, whose data may be repeated or inexact. A single server has no
- * such time, and needs none, because it sends digests and the groups of routes without waiting.
+ * When the cluster raised the event. The data's time is not used, because the data may be repeated or
+ * inexact. On a single server the result is infinite, so nothing counts as interrupted: it sends
+ * digests and the groups of routes without waiting for other members.
  */
 const knownSinceMs = ({ raisedAt = Infinity }: Pick<EventState, "raisedAt">): number =>
   raisedAt / STAMPS_PER_MS;
@@ -59,7 +60,7 @@ export function interruptedFirings(
   return [firingOf(event, firingSince(context.topics.event(end.topic, end.id) ?? end).ms, end)];
 }
 
-/** Makes the groups of routes send the state before `end`, if their flush should have by now. */
+/** Keeps the firing state `before` in each route group that should have sent it before `end` came. */
 export function keepInterrupted(
   context: DeliveryContext,
   before: EventState,

@@ -26,7 +26,7 @@ export interface Durations {
   readonly seenMs: number;
 }
 
-/** A level that an alert has just fallen below. */
+/** The time that an alert has spent at one level, which it has just fallen below. */
 export interface LateFiring {
   /** The first event of the level, and when this member got it. */
   readonly event: RaisedEvent;
@@ -79,7 +79,8 @@ function outlasts({ period, seenMs }: Durations, delayMs: number): boolean {
   const lastedMs = lengthOf(period);
   const lagMs = lastedMs - seenMs;
   if (lastedMs < delayMs || lagMs <= TIMER_TOLERANCE_MS) return false;
-  // A group that is already running waits for its interval instead.
+  // If the server has seen the alert for longer than the delay, its group may just be waiting for
+  // `group_interval`, as it would with punctual data. Only a large lag counts then.
   return seenMs <= delayMs + TIMER_TOLERANCE_MS || lagMs > BACKLOG_LAG_MS;
 }
 
@@ -108,7 +109,8 @@ function firingOf(start: Start, end: Timed, nowMs: number): LateFiring | undefin
   const toMs = Math.min(nowMs, causedMs(end));
   const since = ({ dataMs, raisedAt, receivedMs }: Onset): Durations => ({
     period: { fromMs: dataMs, toMs },
-    // A member that was suspended gets the punctual events of the others all at once.
+    // Prefer the times at which the events were raised. A member that was suspended receives punctual
+    // events all at once, which would look like a backlog.
     seenMs:
       raisedAt !== undefined && end.raisedAt !== undefined
         ? (end.raisedAt - raisedAt) / STAMPS_PER_MS
@@ -145,7 +147,7 @@ export class LateFirings {
     const isFromData = event.fieldTypes !== undefined;
     const isNews = isOverdue || (isFromData && level < previousLevel);
     if (!isNews && this.#alerts.size === 0) return NONE;
-    // Summaries and alerts with `.noRecoveries()` are sent although they have resolved.
+    // Summaries and alerts with `.noRecoveries()` need no tracking, as no recovery cancels them.
     if (event.caughtUpFor !== undefined || !event.recoverable) return NONE;
     const key = keyOf(event);
     const nowMs = this.#context.clock.now().ms;

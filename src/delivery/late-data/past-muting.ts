@@ -16,14 +16,17 @@ export function afterDelay({ fromMs, toMs }: Period, delayMs: number): Period {
   return { fromMs: Math.min(fromMs + delayMs, toMs), toMs };
 }
 
-/** One notification stands for all unsent incidents of an alert, so it is muted only if all were. */
+/**
+ * Extends a period back to the start of an earlier incident. One notification stands for all unsent
+ * incidents of an alert, so muting has to cover them all.
+ */
 export function withEarlier(period: Period, earlier: Period | undefined): Period {
   return earlier === undefined
     ? period
     : { ...period, fromMs: Math.min(earlier.fromMs, period.fromMs) };
 }
 
-/** True if silences and the route's time intervals have covered the whole period between them. */
+/** True if a silence or one of the route's time intervals has muted every moment of the period. */
 export function wasSilenced(
   { silences }: DeliveryContext,
   event: RaisedEvent,

@@ -53,7 +53,7 @@ export class CarriedTimers implements SavedPart {
     const counters = new Set(this.#counters);
     for (const known of groups.allocated) {
       if (known.level === OK) known.delay = undefined;
-      // A counter that has started again in the gap resolves the alert only when its condition ends.
+      // A counter may have restarted in the gap. Its low value must not resolve the firing alert.
       else if (counters.size > 0) warmUp?.begin(known, counters);
     }
     for (const timer of saved as readonly SavedTimer[]) {

@@ -38,23 +38,22 @@ interface Episode {
   end?: { readonly recovery: RaisedEvent; readonly ms: number };
 }
 
-/** Orders the events that are moved behind the alert's state. */
+/** An event that is not newer than the alert's state gets a time this much after the state's. */
 const STEP_NS = 1_000;
 
 export class PastEvents {
-  /** The number of events. */
   size = 0;
   readonly #context: NodeContext;
   readonly #edges: ReadonlySet<number>;
   readonly #cursor: PeriodCursor;
-  /** A present that continues after a gap raises its alert within this time of the gap's end. */
+  /** If an incident continues after a gap, the running task fires within this time of the gap's end. */
   readonly #reachMs: number;
   /** By topic and ID. */
   readonly #alerts = new Map<string, { readonly scope: Scope; readonly episodes: Episode[] }>();
   /** The period that is being read, and where the one before it ended. */
   #period: Span = [0, 0];
   #previousEndMs = 0;
-  /** The starts of the doubtful periods in which the present has taken over an alert. */
+  /** The starts of the periods in which an episode ends because the running task has raised its alert. */
   readonly #takeovers = new Set<number>();
 
   constructor(context: NodeContext, gaps: readonly Span[], cursor: PeriodCursor) {
@@ -160,11 +159,12 @@ export class PastEvents {
         }),
     };
     const summary = reported.length > 0 ? [{ ...summaryOf(reported), ...durations }] : [];
-    // An alert that is firing also needs the texts of the present back.
+    // A firing alert needs a closing event too, which restores its current message and details.
     const lasted = present && { lastedMs: this.#longestMs(episodes, present) };
     const closing = ending && (present || reported.length > 0) ? [{ ...ending, ...lasted }] : [];
     const audience = news.length > 0 ? "people" : known.length > 0 ? "delayed" : "nobody";
-    // The rest of a known incident lies outside the gap, where it may not have been muted.
+    // `past` lets earlier silences mute the summary. A known incident gets none, because it extends
+    // beyond the gap, where it may not have been muted.
     const period = news.length > 0 && known.length === 0 && { past: this.#pastOf(news) };
     return [
       ...events.map((event): RaisedEvent => ({ ...event, caughtUpFor: "programs" })),
@@ -202,7 +202,8 @@ export class PastEvents {
 
   #endsAfter({ end, firing }: Episode, state: EventState): boolean {
     const ms = end?.ms ?? this.#period[1];
-    // The present knows nothing of a higher level that the episode had earlier.
+    // The running task has not reported the episode in full if the episode had a higher level
+    // earlier.
     const lastLevel = firing.at(-1)?.level ?? OK;
     const isTakenOver = this.#takeovers.has(ms) && firing.every(({ level }) => level <= lastLevel);
     return (this.#edges.has(ms) || isTakenOver) && wasFiring(state, ms, this.#reachMs);

@@ -1,10 +1,11 @@
 /**
- * Rule 4 of `docs/late-data.md`: a missed or doubtful period alerts for rows that it has, never for
- * rows that it lacks.
+ * Rule 4 of `docs/late-data.md`: a missed period alerts for rows that it has, never for rows that it
+ * lacks. The same holds for a *doubtful* result, which may still lack rows (`present-periods.ts`).
  *
- * The *baseline* is what the alert node gets for a period without any rows. A condition is backed by
- * rows if it holds for the period's data, but neither for the baseline, nor with its counts at zero
- * (`row-counts.ts`). Each operand of an `OR` counts as a condition of its own.
+ * The *baseline* is what the alert node gets for a period without rows. A condition is *backed* by
+ * rows if it holds for the period's data, but neither for the baseline nor with the counts set to
+ * zero (`row-counts.ts`). With a count of 7, `"count" > 5` is backed and `"count" < 10` is not. Each
+ * operand of an `OR` is tested separately.
  */
 
 import { FIRING_LEVELS, type Level, OK } from "#alert/level.ts";
@@ -22,8 +23,8 @@ import { readAlertOptions } from "./alert-options.ts";
 import { StatefulAncestors } from "./stateful-ancestors.ts";
 
 /**
- * What a result is, if it is not the complete present. A `missed` period is read to report its
- * alerts, and a `replayed` one to repair the task's state.
+ * The kinds of result that are not trusted in full. A `missed` period is read to report its alerts,
+ * and a `replayed` one to repair the task's state.
  */
 export type Reading = "baseline" | "missed" | "replayed" | "doubtful";
 
@@ -42,7 +43,7 @@ export interface Scrutiny {
 interface RowEvidenceDeps {
   readonly node: NodeDefinition;
   readonly above: readonly NodeDefinition[];
-  /** Of the queries above the node. */
+  /** One entry for each query above the node. */
   readonly counts: readonly RowCounts[];
   readonly services: EngineServices;
 }
@@ -67,7 +68,7 @@ const KEEPS_COUNT: ReadonlySet<string> = new Set([
 const OPERANDS_MAX = 64;
 
 export class RowEvidence {
-  /** True below a `changeDetect`, which would not repeat a change that the present has withheld. */
+  /** True below a `changeDetect`. It emits each change once, so a withheld change would be lost. */
   readonly getsChangesOnly: boolean;
   /** The monotonic time until which the windows above the node span a gap. */
   doubtfulUntilMs = 0;
@@ -115,7 +116,10 @@ export class RowEvidence {
     this.#streakFields = new Set(namesOf(STREAK_FIELDS));
   }
 
-  /** Call it after a gap or a repair. Further calls cannot extend the doubt beyond its limit. */
+  /**
+   * Treats results as doubtful while the windows above the node span a gap. Call it after a gap or a
+   * repair. Further calls cannot extend that time beyond `WINDOW_DOUBT_MS_MAX`.
+   */
   doubtWindows(nowMs: number, everyMs: number): void {
     if (nowMs >= this.doubtfulUntilMs) this.#doubtLimitMs = nowMs + WINDOW_DOUBT_MS_MAX;
     const { periodMs = 0, results = 0 } = this.#ancestors?.afterGap() ?? {};
@@ -160,7 +164,7 @@ export class RowEvidence {
     return !(endsPending && meansHealthy && known.level === OK);
   }
 
-  /** A period that is read again does not repeat the level that it has raised as the present. */
+  /** Returns `level`, or OK if an earlier, doubtful result of the period has already raised it. */
   withoutRepeat(
     { reachedPresent, reading }: Scrutiny,
     { group, level: before }: { readonly group: Group; readonly level: Level },
@@ -195,7 +199,8 @@ export class RowEvidence {
   #withoutRows(condition: PointFilter, point: Point, baseline: readonly Point[]): readonly Point[] {
     const { references } = condition.lambda;
     const readsCount = references.some((name) => this.#emptyValues.has(name));
-    // A rate that differs from the baseline's, or a count beside it that does, comes from rows.
+    // For a condition on a measure such as a rate, the period has rows if any measure or count
+    // differs from the baseline's.
     const isMeasured = !readsCount && references.some((name) => this.#measures.has(name));
     const hasRows = (empty: Point): boolean => {
       const without = empty.fields();
@@ -205,13 +210,14 @@ export class RowEvidence {
           value !== (without[name] ?? 0),
       );
     };
-    // The baseline is a single period, so a condition that holds in it has only just begun to hold.
+    // The baseline is one period, so its `stateCount` or `stateDuration` has only just started. Use
+    // the real point's value, as if the rows had been missing for equally long.
     const streakOf = (name: string, value: unknown) =>
       this.#streakFields.has(name) && Number(value) >= 0 ? point.fields()[name] : undefined;
     const empties = baseline
       .filter((empty) => !(isMeasured && hasRows(empty)))
       .map((empty) => edited(empty, point, streakOf));
-    // A group has no baseline, and a sum is NULL in it.
+    // Also test the point with empty counts: the baseline lacks its group, or has NULL for a sum.
     const emptyOf = (name: string, value: unknown) =>
       typeof value === "number" ? this.#emptyValues.get(name) : undefined;
     return readsCount ? [...empties, edited(point, point, emptyOf)] : empties;

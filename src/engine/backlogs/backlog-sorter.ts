@@ -50,13 +50,19 @@ interface Held {
 const byTime = (a: Held, b: Held): number =>
   a.timeMs - b.timeMs || a.timeNs - b.timeNs || a.sequence - b.sequence;
 
-/** Those of `HostProgress.samples` that a branch reads, as of when the host had `count` of them. */
+/**
+ * Caches which of a host's `samples` the branch reads. It is valid while the host has `count`
+ * samples.
+ */
 interface ReadSamples {
   readonly count: number;
   readonly samples: readonly Series[];
 }
 
-/** Sorts the input of one branch. Points with different keys never meet, so they wait separately. */
+/**
+ * Sorts the input of one branch. A point's *key* is its values of `WaitingBranch.tags`. The branch
+ * never combines points with different keys, so each key has its own queue.
+ */
 export class BacklogSorter {
   readonly branch: WaitingBranch;
   /** The edges into the branch, by a name that survives edits. */
@@ -69,7 +75,7 @@ export class BacklogSorter {
   readonly #read = new WeakMap<HostProgress, ReadSamples>();
   /** The time up to which the hosts in `#overdue` have delivered. */
   #deliveredMs = NO_LIMIT;
-  /** The same time for only the hosts with a host tag, for which `#loneKeys` wait too. */
+  /** Like `#deliveredMs`, but only over hosts with a host tag. It is the watermark of `#loneKeys`. */
   #taggedMs = NO_LIMIT;
   #loneKeys: ReadonlySet<string> = new Set();
   #overdue: readonly HostProgress[] = [];
@@ -141,9 +147,9 @@ export class BacklogSorter {
       return;
     }
     this.hold(to, group, this.#context.whole(point));
-    // Input that arrives faster than the timer releases it would never drain.
+    // Release up to two points for each new one, or input that outruns the timer would never drain.
     if (this.#size > RUN_POINTS_MAX) this.#release(key, this.#watermarkMs(key), 2);
-    // The writes are acknowledged, but an overloaded server has no time for extra snapshots.
+    // The agent will not resend a waiting point, so save it, unless the server is overloaded.
     if (!this.#context.services.withheldMs?.()) this.#context.saveSoon();
   }
 
@@ -226,8 +232,8 @@ export class BacklogSorter {
   }
 
   /**
-   * Returns the keys that have a single series without a host tag, and so combine no senders. A
-   * series that is new may be only the first of its key to arrive.
+   * Returns the keys that have exactly one series without a host tag. Such a key need not wait for
+   * other untagged series. The key of a new series is left out, because more may be about to arrive.
    */
   #findLoneKeys(): ReadonlySet<string> {
     const [seen, lone] = [new Set<string>(), new Set<string>()];

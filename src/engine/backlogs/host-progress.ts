@@ -13,7 +13,7 @@ import { seriesIdOf } from "../replication/series-tallies.ts";
 /** The tags by which Telegraf and Prometheus name the origin of a series. */
 export const HOST_TAGS = ["host", "instance"] as const;
 
-/** A series without one of `HOST_TAGS` is a host of its own. */
+/** The value of the host tag. A series without one counts as a host, and its ID is the key. */
 export type HostKey = string | number;
 
 export function hostOf(series: Series): HostKey {
@@ -56,7 +56,7 @@ export class HostProgress {
   intervalMs = 0;
   /** The `RetryingAgent.id` of the last write, if it is known. */
   sender: string | undefined = undefined;
-  /** Since when the host could have sent a write that the server may have missed, until it has caught up. */
+  /** Set while the host is awaited. `hasStopped` counts its silence from this time at the earliest. */
   disturbedMs: number | undefined = undefined;
   /** One series for each database and measurement. Its tags say nothing about the host's next series. */
   samples: Series[] = [];
@@ -66,10 +66,10 @@ export class HostProgress {
   knownSinceMs: number;
   /** True once the timestamps have shown that several senders write this series. */
   isShared = false;
-  /** True from the end of a wait in vain until the host writes again. */
+  /** True from when the wait for the host has timed out until the host writes again. */
   #isGivenUp = false;
   #arrival: Arrival;
-  /** How much lag the host has gained while it waited for the server, and since when that is much. */
+  /** The lag that the host has gained by waiting for the server, and since when it is over the limit. */
   #behindMs = 0;
   #behindSinceMs: number | undefined = undefined;
   #isBehind = false;
@@ -138,7 +138,7 @@ export class HostProgress {
     return this.intervalMs > 0 && !this.#isGivenUp && monoMs - this.arrivedMs <= silentMsMax;
   }
 
-  /** Begins to await the host. If it is awaited already, only `lostMs` is added to its time. */
+  /** Begins to await the host. If it is awaited already, its timeout is extended by `lostMs`. */
   disturb(monoMs: number, lostMs: number): void {
     const sinceMs = Math.max(this.arrivedMs, this.disturbedMs ?? monoMs);
     this.disturbedMs = Math.min(monoMs, sinceMs + lostMs);
@@ -149,7 +149,7 @@ export class HostProgress {
     this.#isGivenUp = true;
   }
 
-  /** True if the host has not used the time in which the server would have taken its writes. */
+  /** True if the host has been silent for too long, although the server would have accepted writes. */
   hasStopped(monoMs: number): boolean {
     return monoMs - Math.max(this.arrivedMs, this.disturbedMs ?? 0) > RESEND_MS + this.intervalMs;
   }
@@ -168,7 +168,10 @@ export class HostProgress {
     return isBehind;
   }
 
-  /** A backfill, or the backlog of a network outage, begins old, and does not get any older. */
+  /**
+   * Returns true if the host's lag has grown while it waited for the server. Only growth counts,
+   * because a backfill or the backlog of a network outage is old from the start.
+   */
   #followBacklog(gapMs: number, stepMs: number, hasWaited: boolean): boolean {
     const gainedMs = gapMs - stepMs;
     const changeMs = hasWaited ? gainedMs : Math.min(gainedMs, -gapMs / LAG_SMOOTHING);
@@ -178,9 +181,9 @@ export class HostProgress {
       this.#isBehind = false;
       return false;
     }
-    // The first batch of a long flush is old too, but the next ones make up for it at once.
+    // The lag has to last, because the first batch of a long flush is old even on a healthy server.
     this.#behindSinceMs ??= this.arrivedMs;
-    // Alerts stay late until the backlog is gone, however fast the responses have become.
+    // The host stays behind until its backlog is gone, even if responses are fast again.
     this.#isBehind ||= hasWaited && this.arrivedMs - this.#behindSinceMs >= OVERLOAD_WAIT_MS;
     return this.#isBehind;
   }
@@ -191,7 +194,7 @@ export class HostProgress {
     else if (this.#behindMs < INTERVAL_MS_MIN) this.lagMs += excessMs / LAG_SMOOTHING;
     // The timestamps of a backfill advance much faster than the clock, or much more slowly.
     if (gapMs < stepMs / 2 || stepMs < gapMs / 2 || gapMs > HOST_INTERVAL_MS_MAX) return;
-    // One pause must not pass for the interval.
+    // The interval at most doubles with each write, so that one pause is not mistaken for it.
     const seenMs = Math.min(gapMs, 2 * this.intervalMs || gapMs);
     this.intervalMs = Math.max(INTERVAL_MS_MIN, seenMs, 0.9 * this.intervalMs);
   }

@@ -1,9 +1,12 @@
 /**
- * Knows which hosts have points waiting on their side because of this server.
+ * Tracks which hosts have a *backlog*: points that this server has kept them from delivering. A
+ * *sender* is the agent or relay that writes the points of one or more hosts.
  *
- * A stall, a restart, or a slow or refused write disturbs the hosts that were writing regularly.
- * Each of them is then awaited until it has caught up, or has failed to retry. A further
- * disturbance only stops the clock for as long as it lasts, so it cannot keep a dead host awaited.
+ * A *disturbance* is a stall, a restart, or a slow or refused write. After one, each affected host
+ * that was writing regularly is *awaited* until it is up to date or has been silent for too long. A
+ * further disturbance pauses that timeout without restarting it, so the wait for a dead host ends.
+ *
+ * The *watermark* is the time up to which all awaited hosts have delivered their points.
  */
 
 import { type Static, Type } from "@sinclair/typebox";
@@ -37,7 +40,7 @@ import {
 const TICK_MS = 1_000;
 /** A tick that is this late shows that the process was busy or had no CPU. */
 const LATE_TICK_MS = 100;
-/** A sender gets through again once it can write this long after its last refusal. */
+/** A sender stops counting as shut out when a write succeeds this long after its last refusal. */
 const REFUSAL_GAP_MS = 5_000;
 const NEVER = Number.NEGATIVE_INFINITY;
 const NO_LIMIT = Number.POSITIVE_INFINITY;
@@ -69,16 +72,19 @@ export class SenderBacklogs {
   readonly #deps: SenderBacklogsDeps;
   readonly #startedMs: number;
   readonly #hosts = new Map<HostKey, HostProgress>();
-  /** Marks the series whose host did not fit into `#hosts`. A new mark makes them try again. */
+  /**
+   * Cached on each series whose host did not fit into `#hosts`. Replacing this object makes those
+   * series look their host up again.
+   */
   #overflow = { isTracked: false };
-  /** By measurement, for those that were asked for since the last review. */
+  /** The watermark of each measurement, cached until the next review. */
   readonly #watermarks = new Map<string, number>();
   /** The senders that were refused or busy since the last review, and how long they were shut out. */
   readonly #refused = new Map<string, number>();
   readonly #busy = new BusySenders();
   /** The last refusal of each sender that has not got through since. */
   readonly #shutOutMs = new Map<string, number>();
-  /** The hosts that have sent a backlog since the last tick without being awaited, and its start. */
+  /** The start of each backlog that has arrived since the last tick from a host that was not awaited. */
   readonly #lateSinceMs = new Map<HostProgress, number>();
   readonly #inspected = new WeakSet<readonly Point[]>();
   readonly #lateListeners = new Set<LateListener>();
@@ -133,7 +139,7 @@ export class SenderBacklogs {
     return ms;
   }
 
-  /** How late the hosts are that the server holds up, even if none of their writes gets through. */
+  /** The largest delay of a host that the server holds up, even if none of its writes gets through. */
   lateMs(): number {
     const { monoMs, wallMs } = this.#arrival(this.#deps.clock.monoMs());
     let mostMs = 0;
@@ -145,7 +151,7 @@ export class SenderBacklogs {
     return mostMs;
   }
 
-  /** A point's time on the scale of the watermark. */
+  /** A point's time, corrected for its host's clock so that it can be compared with a watermark. */
   timeOf({ series, timeMs }: Point): number {
     return timeMs + (this.#hosts.get(hostOf(series))?.skewMs ?? 0);
   }
@@ -247,8 +253,8 @@ export class SenderBacklogs {
   }
 
   /**
-   * Awaits the saved hosts, if the process is too young to know them itself. `savedMs` is the wall
-   * time of the snapshot, or `undefined` if hosts were already awaited then.
+   * Awaits the hosts in a snapshot, unless the process has run long enough to have seen them write.
+   * `savedMs` is the wall time of the snapshot, or `undefined` if hosts were already awaited then.
    */
   load(saved: unknown, savedMs: number | undefined, from: PointReader): void {
     const arrival = this.#arrival(this.#deps.clock.monoMs());
@@ -288,7 +294,8 @@ export class SenderBacklogs {
     const host = this.#hosts.get(key) ?? (hasRoom ? this.#add(key, timeMs, arrival) : undefined);
     if (host === undefined) series.host = this.#overflow;
     else host.addSeries(series);
-    // A long outage makes the table forget a host, but its series still know its habits.
+    // `#hosts` forgets a host during a long outage, but the series still has its usual lag and
+    // interval.
     if (host && cached instanceof HostProgress && cached.isUnexpected(timeMs, arrival.wallMs))
       this.#noteLate(host, timeMs);
     return host;
@@ -298,7 +305,10 @@ export class SenderBacklogs {
     if (!this.#lateSinceMs.has(host)) this.#lateSinceMs.set(host, timeMs);
   }
 
-  /** Senders of the same series cannot be told apart, so the wait ends with the first of them. */
+  /**
+   * Reports a backlog from a second sender of the same series. The senders count as one host, so the
+   * wait has ended when the first of them was up to date.
+   */
   #noteSecondSender(host: HostProgress, timeMs: number): void {
     if (!host.isOvertaken(timeMs) || this.#lateSinceMs.has(host)) return;
     host.isShared = true;
@@ -322,7 +332,7 @@ export class SenderBacklogs {
     return host;
   }
 
-  /** Writes also wait in the socket, where they cannot be timed. The ticks sample that time. */
+  /** The time that writes wait in their sockets cannot be measured, so delayed ticks estimate it. */
   #scheduleTick(): void {
     const { clock } = this.#deps;
     const [startMs, delayMs] = [clock.monoMs(), untilBoundary(clock, TICK_MS)];
@@ -380,7 +390,7 @@ export class SenderBacklogs {
     // A stall between two refusals counts only once.
     if (stallMs > 0)
       for (const [sender, ms] of this.#shutOutMs) this.#shutOutMs.set(sender, ms + stallMs);
-    // After a restart, a host may be behind any sender.
+    // A host from a snapshot has no known sender yet, so any refusal may have affected it.
     const anyMs = refused.size > 0 ? refused.values().reduce((a, b) => Math.max(a, b)) : undefined;
     for (const host of this.#hosts.values()) {
       const refusedMs = host.sender === undefined ? anyMs : refused.get(host.sender);

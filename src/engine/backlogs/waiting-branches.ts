@@ -72,7 +72,8 @@ export function waitingBranchesOf(
     (node) => isTimed(node) && !counted.has(node) && !isPerHost(node),
   );
   if (combining.length === 0) return [];
-  // Only single points with their hosts' times can wait, so other output must wait further up.
+  // A sorter holds only single points with their original timestamps. If a parent emits batches or
+  // changes the timing, the sorter goes above that parent.
   const retimed = fromFirst(script, ({ type }) => /^(barrier|shift|trickle)$/.test(type.method));
   const first = new Set(combining);
   for (const { parents } of first)
@@ -92,7 +93,7 @@ export function waitingBranchesOf(
     const timed = [...feeding].filter(isTimed);
     const separates = (tag: string): boolean => {
       const all = separationsOf(script, tag);
-      // Any batch with another time ends the result that a `groupBy` collects.
+      // A `groupBy` of batches ends its result when any group has a new time, so no tag separates it.
       return timed.every((node) => all.get(node)?.isGrouped && !regroupsBatches(node));
     };
     const filters = script
@@ -131,7 +132,10 @@ function groupingTagsOf({ args, calls, type }: NodeDefinition): readonly string[
   return values.flatMap((value) => (value.kind === "string" ? value.value : []));
 }
 
-/** Only a condition on the host's own tag is certain, because a backlog can contain new series. */
+/**
+ * Returns a test of whether a host's points can pass a `from` or `where` node. Conditions on anything
+ * but the host tag count as true, because a backlog can contain new series.
+ */
 function filterOf(
   { args, calls: made, type }: NodeDefinition,
   changedTags: ReadonlySet<string>,

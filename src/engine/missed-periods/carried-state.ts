@@ -1,4 +1,7 @@
-/** Moves the windows, counters and timers of a rule between a task and its copies, but no levels. */
+/**
+ * Moves a rule's windows, counters and timers between a task and its copies (`task-copy.ts`). Alert
+ * levels do not move.
+ */
 
 import type { NodeDefinition } from "#tick/environment.ts";
 import { readAlertOptions } from "../alert-node/alert-options.ts";
@@ -24,7 +27,10 @@ const CARRYING_METHODS: ReadonlySet<string> = new Set([
   "window",
 ]);
 
-/** True if the node's result depends on earlier periods. Within batches, state starts again. */
+/**
+ * True if the node's result depends on earlier periods. With batches as input, a counter starts again
+ * in each batch, so it carries no state.
+ */
 export function carriesState(node: NodeDefinition): boolean {
   if (node.type.method === "alert") return readAlertOptions(node).forRule !== undefined;
   return CARRYING_METHODS.has(node.type.method) && inputType(node) === "stream";

@@ -1,6 +1,8 @@
 /**
- * Rule 2 of `docs/late-data.md` for periods that are read twice: what a doubtful result has sent to
- * an output is sent again only if it has changed.
+ * Rule 2 of `docs/late-data.md` for queries: each period counts once.
+ *
+ * A period whose result may lack rows (a *doubtful* result) can be read again. The task remembers
+ * what it has sent to its outputs the first time, and sends only what has changed.
  */
 
 import { DOUBTFUL_OUTPUTS_MAX } from "../limits.ts";
@@ -20,7 +22,7 @@ export class DoubtfulOutputs {
     this.#counts.set(hash, (this.#counts.get(hash) ?? 0) + 1);
   }
 
-  /** Returns true if the output was sent before. Each earlier copy excuses one repeat. */
+  /** Returns true if the output was sent before. Each call of `add` suppresses only one repeat. */
   take(text: string): boolean {
     const hash = Bun.hash.xxHash64(text);
     const count = this.#counts.get(hash) ?? 0;

@@ -1,7 +1,9 @@
 /**
- * Reads the gaps of a rule in rounds, while the present goes on. A round runs the missed periods
- * through a copy of the task, publishes what that has found, and only then marks them as read. A
- * round that is interrupted by a restart is therefore repeated, and has notified nobody.
+ * Catches up on a rule's missed periods in rounds, while the task goes on evaluating the present.
+ *
+ * A round runs the periods through a copy of the task, publishes the alerts found, and only then
+ * marks the periods as read. If a restart interrupts the reading, nobody has been notified yet, and
+ * the round is repeated.
  */
 
 import { errorMessage } from "#lib/errors.ts";
@@ -106,7 +108,10 @@ export class MissedPeriods {
     return this.#monoMs < this.#pausedUntilMs;
   }
 
-  /** One member catches up for all. It bids first, so that the others hear of it before it starts. */
+  /**
+   * True if this member is the one that catches up for the cluster. A member first announces that it
+   * is ready (it *bids*), and waits long enough to hear the bids of the others.
+   */
   #hasTurn(isSourceReady: () => boolean): boolean {
     const { context } = this.#deps;
     if (!context.isReplicated()) return true;
@@ -136,7 +141,7 @@ export class MissedPeriods {
     const copy = catchUp.openCopy(context.definition.name, found);
     const [read, skipped]: [Span[], Span[]] = [[], []];
     const endMs = this.#monoMs + CATCH_UP_ROUND_MS;
-    // A round outlasts a short outage, so that people get one notification for all of it.
+    // The round waits through a short outage, because a second round would notify people again.
     const readWhenReady = async (tick: Time): Promise<ReadOutcome> => {
       for (; this.#monoMs < endMs; await catchUp.pause(GAP_CHECK_MS)) {
         const outcome = isSourceReady() ? await copy.read(tick) : "later";
@@ -145,7 +150,8 @@ export class MissedPeriods {
       return "later";
     };
     let isDone = true;
-    // A burst that spans two periods shows only in an overlapping one, so skipping is a last resort.
+    // Overlapping periods are skipped only when time runs short. A burst on the boundary of two
+    // periods may show only in a period that overlaps both.
     const hurryMs = catchUp.needsEveryTick ? Infinity : this.#monoMs + EVERY_TICK_MS;
     const readsEveryTick = (): boolean => this.#monoMs < hurryMs;
     try {
@@ -164,7 +170,7 @@ export class MissedPeriods {
     }
     if (catchUp.isStopped) return true;
     cursor.refresh();
-    // Another member has caught up in the meantime, and begins with the oldest period too.
+    // If the oldest gap has changed, another member has caught up meanwhile and published the alerts.
     if (cursor.gaps()[0]?.[0] !== gaps[0]?.[0]) return true;
     found.publish();
     if (copy.unbackedCount > 0)

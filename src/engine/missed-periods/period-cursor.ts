@@ -120,7 +120,7 @@ export class PeriodCursor {
     this.#share();
   }
 
-  /** Takes over what the other members have read, and follows a clock that was set back. */
+  /** Adds the spans that other members have read. Starts over if the clock was set back. */
   refresh(): void {
     const [mark, nowMs] = [this.#shared(), this.nowMs];
     const isRunning = mark !== undefined && mark.stoppedMs === undefined;
@@ -132,7 +132,7 @@ export class PeriodCursor {
       this.lastMs = nowMs;
       this.#read = [[0, nowMs]];
     }
-    // A member that the task has moved away from marks it as stopped, although it still runs here.
+    // When the task moves away from another member, that member marks it as stopped. Correct that.
     if (!isRunning) this.#share();
   }
 
@@ -228,7 +228,7 @@ export class PeriodCursor {
     return dropped;
   }
 
-  /** For a change that must survive a crash. */
+  /** Shares the position and requests a snapshot. Call it after a change that must survive a crash. */
   save(): void {
     this.#share();
     this.#context.saveSoon();

@@ -1,4 +1,7 @@
-/** Which stretches of time a rule has read. Marks only grow, so members merge them in any order. */
+/**
+ * A *mark* records which spans of time a query has read. The spans only grow, so members can merge
+ * their marks in any order.
+ */
 
 import { type Static, Type } from "@sinclair/typebox";
 import { RESUME_STOPPED_MS } from "../limits.ts";
@@ -19,7 +22,7 @@ export const PeriodMarkSchema = Type.Object({
   read: Type.Optional(Type.Array(Type.Tuple([Float, Float]))),
   /** The end of a later period that was evaluated as the present, but has to be read again. */
   doubtfulMs: Type.Optional(Float),
-  /** When an outage of the source began whose rows may not have been resent yet. */
+  /** When the source's last outage began. Set until shippers should have resent their rows. */
   downMs: Type.Optional(Float),
 });
 export type PeriodMark = Static<typeof PeriodMarkSchema>;
@@ -60,12 +63,15 @@ export function unionOf(a: readonly Span[], b: readonly Span[]): readonly Span[]
   return union;
 }
 
-/** An edit stops a task only briefly. A task that stays disabled owes no periods for that time. */
+/** True if the task was stopped for longer than an edit takes. It does not catch up on that time. */
 export function isExpired({ stoppedMs }: PeriodMark, nowMs: number): boolean {
   return stoppedMs !== undefined && nowMs - stoppedMs > RESUME_STOPPED_MS;
 }
 
-/** The mark that has read further tells whether the task runs. In a tie, that is `next`. */
+/**
+ * Combines the spans. `stoppedMs` and `downMs` come from the mark that has read further, or from
+ * `next` in a tie.
+ */
 export function mergeMarks(known: PeriodMark, next: PeriodMark, nowMs: number): PeriodMark {
   const isNextNewer = endOf(spansOf(known)) <= endOf(spansOf(next));
   const [older, newer] = isNextNewer ? [known, next] : [next, known];

@@ -1,12 +1,14 @@
 /**
- * Rule 1 of `docs/late-data.md` for queries: the present comes first. A rule that reads periods always
- * evaluates the newest tick that is due. What that leaves unread becomes a gap, which
- * `missed-periods.ts` and `state-repair.ts` read on the side.
+ * Rule 1 of `docs/late-data.md` for queries: the present comes first. A rule always evaluates the
+ * newest period that is due, called *the present*. The periods that it skips form a *gap*, which
+ * `missed-periods.ts` and `state-repair.ts` read in the background.
  *
- * A result is *doubtful* if it may lack rows: it is partial, shippers may still be resending, the
- * clocks go back during its period, or it is read late, when rows may have been overwritten. It can
- * only raise alerts because of rows that it has (`row-evidence.ts`). If that withholds a change, and
- * the next tick is far, it is read again.
+ * A result is *doubtful* if it may lack rows. That is so if it is partial, if shippers may still be
+ * resending, or if the clocks go back during its period. It is also so if the query was delayed,
+ * because rows may have been overwritten since.
+ *
+ * A doubtful result alerts only for rows that it has (`row-evidence.ts`). If that withholds a level
+ * change and the next tick is far away, the period is read again.
  */
 
 import { isRetryable, type QueryReport } from "../batches/query-report.ts";
@@ -50,11 +52,11 @@ export class PresentPeriods {
   /** The shortest time that a query has taken. */
   #quickestMs: number | undefined;
   #resends = new ResendWait(undefined);
-  /** Earlier ticks were due while the task was stopped or the process was suspended. */
+  /** When the task started or the process resumed. Earlier ticks could not be read on time. */
   #resumedMs = 0;
-  /** Gaps wait after a partial result, because their results would be partial too. */
+  /** After a partial result, catching up waits until this time, as its results would be partial too. */
   #partialUntilMs = 0;
-  /** Of the last result. See `QueryStatus`. */
+  /** The `QueryStatus.doubtfulUntilMs` of the last result. */
   #doubtfulUntilMs = 0;
   #failure: { stopMs: number; retryAtMs: number; waitMs: number } | undefined;
 
@@ -76,7 +78,7 @@ export class PresentPeriods {
       const nextMs = cursor.next(stopMs) + delayMs;
       const dueMs = this.#dueMs(stopMs, nextMs);
       const reading = dueMs <= nowMs ? this.#read(stopMs, delayMs) : undefined;
-      // The present asks for its connection first.
+      // Catching up starts after the query above, so that the present gets a connection first.
       const hasGaps = missed.review(() => this.#isSourceReady);
       if (reading !== undefined) await reading;
       else {
@@ -115,7 +117,7 @@ export class PresentPeriods {
     const error = await reader.read(cursor.tickOf(stopMs), {
       until: isRepeat ? cursor.tickOf(askedMs) : undefined,
       kind: isLate && !isRepeat ? "past" : undefined,
-      // As for other rules, there is one error per tick.
+      // Retries are not counted, so that a failing rule has one error per tick.
       countsError: !isRetry,
       admit: async (status, isEmpty) => {
         const { doubtfulUntilMs = 0, isWarmingUp = false, isWhole } = status;

@@ -6,7 +6,7 @@
 import { RESEND_WAIT_MS_MAX, RESEND_WAIT_MS_MIN, RESEND_WAITS_MAX } from "../limits.ts";
 
 export class ResendWait {
-  /** When the current outage began, or the one that is still waited for. */
+  /** When the source's outage began. It stays set until the wait for shippers has ended. */
   downMs: number | undefined;
   untilMs = Number.NEGATIVE_INFINITY;
   #failingSinceMs: number | undefined;

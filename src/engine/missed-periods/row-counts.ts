@@ -1,7 +1,8 @@
 /**
- * Finds in the text of a query which fields depend on the number of rows. A group without rows has
- * no count of 0, so the result of an empty period does not show that a condition such as `"n" < 10`
- * is about rows that are missing.
+ * Finds in the text of a query which fields depend on the number of rows.
+ *
+ * `row-evidence.ts` has to know that missing rows can meet a condition such as `"n" < 10`. Querying
+ * an empty period does not show that, because `GROUP BY` then returns no row instead of a count of 0.
  */
 
 import { plainOf } from "#domain/languages/log-queries.ts";
@@ -22,7 +23,7 @@ const STRING_OR_COMMENT = /'[^']*'|--.*|\/\*[\s\S]*?\*\//g;
 const COUNT = /\b(?:count|countIf|sum|sumIf|uniq\w*)\s*\(/i;
 const MEASURE = /\b(?:avg|min|max|median|percentile|quantile)\w*\s*\(/i;
 const NOW = /\$stop\b|\bnow\s*\(|\bcurrent_timestamp\b/i;
-/** A subquery or a bound of its own gives an aggregate other rows than those of the period. */
+/** Matches a subquery or a time bound, with which an aggregate can read rows outside the period. */
 const OTHER_ROWS = /\bselect\b|\$st(?:art|op)\b/i;
 const ALIAS = /(?:\sas\s+|(?<=[\w)"`])\s+)["`]?(\w+)["`]?$/i;
 
@@ -33,7 +34,8 @@ function kindOf(expression: string): Kind | undefined {
     return MEASURE.test(expression) ? "measure" : undefined;
   }
   const divisor = expression.slice(at).split("/").slice(1).join();
-  // A divisor with rows of its own, such as earlier traffic, does not shrink with the count.
+  // A ratio of two counts is a measure only if both count the same rows. A divisor such as
+  // yesterday's traffic does not shrink when today's rows are missing.
   if (COUNT.test(divisor) && !OTHER_ROWS.test(expression)) return "measure";
   return /[\w)]\s*-[\s(]*(?:\w+\s*\(\s*)?$/.test(expression.slice(0, at)) ? "shortfall" : "count";
 }
@@ -128,7 +130,7 @@ export function logRowCounts(text: string): RowCounts {
     ([, offset]) => offset !== undefined,
   );
   const comparesWithEarlier = offsets.includes(true) && offsets.includes(false);
-  // A ratio within one period, or an unwrapped value, can be low because of the lines that there are.
+  // A ratio within one period, or an unwrapped value, can be low although no lines are missing.
   const isMeasure = /\bunwrap\b/.test(query) || (/\/(?!\s*\d)/.test(query) && !comparesWithEarlier);
   if (isMeasure || !(LOGQL_COUNT.test(query) || names.length > 0))
     return { emptyValues: new Map(), measures: [], selectsFew: false };

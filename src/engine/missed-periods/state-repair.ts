@@ -1,11 +1,13 @@
 /**
- * Rule 3 of `docs/late-data.md`: a gap in a rule's periods does not change its windows, counters and
- * timers.
+ * Rule 3 of `docs/late-data.md` for queries: a gap in a rule's periods does not change its windows,
+ * counters and timers.
  *
- * The state from before the gap is kept. A silent copy of the task starts from it, reads every period
- * in order, and gives its state to the task. The present waits only a few seconds for that. If
- * shippers may still be resending, the repair is repeated once their rows should have arrived.
- * Each member repairs its own state. `missed-periods.ts` reports what has happened in the gap.
+ * The state from before the gap is kept as a checkpoint. A copy of the task that sends nothing starts
+ * from there, reads every period in order, and gives its state to the task. The newest result waits
+ * only a few seconds for that. If shippers may still be resending, the repair is repeated once their
+ * rows should have arrived.
+ *
+ * Each member repairs its own state. The alerts of the gap are raised by `missed-periods.ts`.
  */
 
 import {
@@ -73,8 +75,9 @@ export class StateRepair {
   }
 
   /**
-   * True while the task may be about to fire for an incident that began in a gap. A report of the gap
-   * would call that incident resolved. A rule that runs rarely cannot wait for its next result.
+   * True if catching up has to wait for the task's next result. That result may fire for an incident
+   * that began in the gap, which catching up would report as resolved. There is no wait if the next
+   * result is far away.
    */
   get delaysReport(): boolean {
     const { cursor } = this.#deps;
@@ -113,7 +116,10 @@ export class StateRepair {
     return this.#deps.context.services.clock.monoMs();
   }
 
-  /** Saves the state if this result would spoil it. Returns true if periods were skipped before it. */
+  /**
+   * Saves the task's state before a result that is incomplete or follows a gap. Returns true if there
+   * is a gap to repair.
+   */
   #keepCheckpoint({ isComplete, quickestMs, stopMs }: Arrival): boolean {
     const { catchUp, context, cursor, live } = this.#deps;
     const fromMs = this.#reachedMs ?? cursor.restoredMs;
@@ -157,7 +163,7 @@ export class StateRepair {
       await catchUp.loadBaseline(name, { isUrgent: true });
       copy = catchUp.openSilentCopy(name);
       await this.#replay(copy, checkpoint, startMs + REPAIR_MS_MAX);
-      // The results that did not wait were evaluated without the gap.
+      // The task has stopped waiting for the repair, and evaluated results without the gap's rows.
       if (this.#monoMs - startMs > REPAIR_WAIT_MS) this.#reportInexact(checkpoint.stopMs);
     } catch (err) {
       if (catchUp.isStopped) return;
@@ -193,7 +199,8 @@ export class StateRepair {
 
   #handOver(copy: TaskCopy): void {
     const { catchUp, context, live } = this.#deps;
-    // Rule 4: a window or counter that fires for the rows that the gap lacks must stay in the copy.
+    // Rule 4: if missing rows have met an alert condition in the copy, its windows and counters would
+    // make the task fire. The task then gets only the timers.
     live.load(copy.state.save(), { isTimersOnly: copy.unbackedCount > 0 });
     catchUp.doubtWindowsBelow(context.definition.name);
     context.saveSoon();

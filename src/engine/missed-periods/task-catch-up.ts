@@ -52,15 +52,18 @@ const NO_OUTPUTS: Pick<IoPorts, "points" | "posts"> = {
 export class TaskCatchUp {
   /** The cursors of the query nodes that read periods, by name. */
   readonly cursors = new Map<string, PeriodCursor>();
-  /** True if a doubtful result would have changed a level. */
+  /** True if an alert node has withheld a level change because the current result is doubtful. */
   hasWithheld = false;
   isStopped = false;
   readonly #original: Pipeline;
   readonly #script: readonly NodeDefinition[];
   readonly #evidence = new Map<string, RowEvidence>();
-  /** The last reading of each query's baseline. `untilMs` is monotonic, and infinite while it runs. */
+  /**
+   * The baseline of each query, which is its result for a period without rows. It expires at the
+   * monotonic time `untilMs`, which is infinite while the baseline is loading.
+   */
   readonly #baselines = new Map<string, { readonly done: Promise<void>; untilMs: number }>();
-  /** The queries whose baseline has once kept the present waiting in vain. */
+  /** The queries whose baseline was once too slow. The present does not wait for it again. */
   readonly #slowBaselines = new Set<string>();
   readonly #outputs = new DoubtfulOutputs();
   readonly #copies = new Set<Pipeline>();
@@ -85,7 +88,7 @@ export class TaskCatchUp {
     return this.#script.some((node) => node.type.method.startsWith("state") || carriesState(node));
   }
 
-  /** Returns `undefined` while the alert node gets the complete present. */
+  /** Tells an alert node how far to trust the current result. `undefined` means fully. */
   scrutinyOf(node: NodeContext, copyOf: CopyOf | undefined): Scrutiny | undefined {
     const { name } = node.definition;
     if (copyOf !== undefined) {
@@ -133,8 +136,11 @@ export class TaskCatchUp {
   }
 
   /**
-   * The state below a join belongs to the first of its queries. A copy does not read the other
-   * queries of a union, and raises other events than the task, so the state below those stays.
+   * Finds the nodes whose state is repaired after a gap in this query. The state below a join belongs
+   * to the join's first query.
+   *
+   * State below a union is not repaired, because a copy does not read the union's other queries. Nor
+   * is state below an alert node, because a copy raises different events than the task.
    */
   #carriedBy(query: string): CarriedNodes {
     const joined = this.#joinedWith(query);

@@ -11,7 +11,7 @@ import type { Pipeline } from "../runtime/pipeline/pipeline.ts";
 import type { CarriedState } from "./carried-state.ts";
 import type { PeriodCursor } from "./period-cursor.ts";
 
-/** `faulty` means that the query fails only for this period. */
+/** `faulty`: the query fails only for this period. `later`: the period has to be tried again. */
 export type ReadOutcome = "read" | "faulty" | "later";
 
 interface TaskCopyDeps {
@@ -68,13 +68,16 @@ export class TaskCopy {
     await pipeline.stop();
   }
 
-  /** An error belongs to the period if the same query works for the present after each attempt. */
+  /**
+   * Reads one period, with retries. The period is `faulty` if every attempt fails although the same
+   * query works for the present.
+   */
   async #readNode(query: QueryReport, tick: Time): Promise<ReadOutcome> {
     const { kind, pause, pipeline } = this.#deps;
     const { clock } = pipeline.deps.services;
     let ownFailures = 0;
     for (let attempt = 1; attempt <= PERIOD_FAILURES_MAX; attempt++) {
-      // What a result that stays partial does have is better than nothing.
+      // The last attempt accepts a partial result, because some rows are better than none.
       const takesPartial = this.#deps.isUrgent || ownFailures === PERIOD_FAILURES_MAX - 1;
       let isWhole = true;
       const admit = (status: { readonly isWhole: boolean }): boolean => {
@@ -93,7 +96,7 @@ export class TaskCopy {
     return ownFailures === PERIOD_FAILURES_MAX ? "faulty" : "later";
   }
 
-  /** All rules together catch up through one connection of a source. The others serve the present. */
+  /** Runs one query at a time for each source, which leaves its other connections to the present. */
   #inLine<T>(query: QueryReport, run: () => Promise<T>): Promise<T> {
     const { isUrgent, pipeline } = this.#deps;
     if (isUrgent) return run();

@@ -1,10 +1,10 @@
 /**
- * Rule 1 of `docs/late-data.md` for writes: those that nobody waits for stay out of the engine.
+ * Rule 1 of `docs/late-data.md` for writes: the engine spends no time on writes that have timed out.
  *
  * An agent gives up after five seconds and sends its write again, so a longer queue would hold only
- * abandoned writes. The writes of senders that retry therefore enter the engine about a second
- * before their turn. Until then they wait here, still compressed, and are refused before their
- * senders give up. Other senders may never send a write again, so their writes do not come here.
+ * abandoned writes. The engine therefore admits about one second of work from senders that retry.
+ * Their other writes wait here, still compressed, and are refused before the senders give up. Writes
+ * of senders that may not retry bypass this queue.
  */
 
 import type { Clock } from "#lib/clock.ts";
@@ -32,7 +32,7 @@ export interface Ticket {
   readonly arrivedMs: number;
   /** Set if the write must wait before it is decompressed. Resolves to false if it is refused. */
   readonly admitted: Promise<boolean> | undefined;
-  /** True if the write goes before those of other agents, because a few of them fill the queue. */
+  /** True if the write skips the queue, because a few other agents fill it. */
   readonly goesFirst: boolean;
   /** See `WriteDestination.ticket`. */
   begin(): boolean;
@@ -53,7 +53,7 @@ export class Admission {
   /** Oldest first. */
   readonly #waiting = new Set<Entry>();
   #waitingBytes = 0;
-  /** The admitted writes that the engine has not begun. */
+  /** The size of the admitted writes that the engine has not begun. */
   #admittedBytes = 0;
   /** The number of writes that have not ended, in total and by sender. */
   #places = 0;
@@ -63,8 +63,9 @@ export class Admission {
   #bytesPerSecond = 0;
   #secondStartMs = 0;
   /**
-   * A burst may wait in full. Once a write has waited in vain, only a few wait, until there is room
-   * and a second has passed without a refusal. Room alone comes and goes during an overload.
+   * Set once a write has waited too long. The queue, which otherwise takes a whole burst, is then
+   * kept short. Room in the engine does not suffice to reset this, because there is briefly room even
+   * during overload. A second must also have passed without a refusal.
    */
   #isSaturated = false;
   #refusedMs = 0;

@@ -31,7 +31,7 @@ export class CostMeter {
     if (this.#weight !== 0) return false;
     if (points >= TIMED_POINTS_MIN) this.#weight = 1;
     else {
-      // A fixed stride could always meet the same task.
+      // The sample is random, because timing every 16th call could always hit the same task.
       this.#random = (Math.imul(this.#random, 1_664_525) + 1_013_904_223) | 0;
       if (this.#random >>> (32 - SAMPLE_BITS) !== 0) return false;
       this.#weight = 2 ** SAMPLE_BITS;

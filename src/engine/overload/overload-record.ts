@@ -1,4 +1,7 @@
-/** Remembers since when writes have been delayed or refused, for health alerts and for rules about silence. */
+/**
+ * Records since when writes have been delayed or refused, for health alerts and for rules that detect
+ * missing data.
+ */
 
 import type { Clock } from "#lib/clock.ts";
 import type { HostKey } from "../backlogs/host-progress.ts";

@@ -1,10 +1,10 @@
 /**
- * Recognizes the resend of a batch whose agent gave up while the response was leaving.
+ * Recognizes a retried batch whose agent timed out just as the server responded.
  *
  * A busy server sees a closed connection only between two slices of work, and not at all once it has
- * responded. What the agent does next tells: after a response it reuses its connection, and after a
- * timeout it opens a new one and appends newer lines. A copy that is unchanged, or names no host,
- * may come from another agent, so it is evaluated.
+ * responded. The agent's next write shows what happened. After a response, the agent reuses its
+ * connection. After a timeout, it opens a new one and appends newer lines to the batch. A copy that
+ * is unchanged or has no `host` tag may come from another agent, so it is evaluated.
  */
 
 import type { Clock } from "#lib/clock.ts";
@@ -31,9 +31,9 @@ interface Answer {
 export class AnsweredWrites {
   /** The key of the last batch that was written through each connection. */
   readonly #lastKeys: RecentMap<string, bigint>;
-  /** By key, until the connection is reused. */
+  /** The response to each batch, kept until the agent confirms it by reusing the connection. */
   readonly #answers: RecentMap<bigint, Answer>;
-  /** The senders that are several agents with equal batches, which could pass for resends. */
+  /** The sender IDs behind which several agents write equal batches, which would look like retries. */
   readonly #ambiguous: RecentMap<string, true>;
 
   constructor(clock: Clock) {
@@ -56,7 +56,7 @@ export class AnsweredWrites {
 
   /** Call it for each batch that was written. `doubtful` is its body, if the response is slow. */
   record(key: bigint, { connection, id }: Origin, doubtful: Uint8Array | undefined): void {
-    // A resend is the first batch that its connection writes, so this one is another agent's.
+    // A retry uses a new connection, so a known batch on a used one comes from another agent.
     if (this.#lastKeys.get(connection) !== undefined && this.#answers.get(key) !== undefined)
       this.#ambiguous.set(id, true);
     this.#lastKeys.set(connection, key);

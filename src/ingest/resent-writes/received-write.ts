@@ -1,4 +1,4 @@
-/** A write as the filters of resends see it. */
+/** Describes a write for the code that detects whether it was sent before. */
 
 import type { RetryingAgent } from "#engine/overload/admission.ts";
 import type { SentChunk, WriteChunk, WriteOutcome } from "#engine/ports.ts";
@@ -28,7 +28,8 @@ export interface ReceivedWrite {
 
 /**
  * True if the sender has closed its connection. After a pause of the process, the runtime reads a
- * request before it sees the close, so this waits for one turn of the event loop without a pause.
+ * request before it sees the close. This therefore waits until the event loop has run without a
+ * pause.
  */
 export async function hasLeft(sender: RetryingAgent, clock: Clock): Promise<boolean> {
   while (!sender.hasLeft()) {

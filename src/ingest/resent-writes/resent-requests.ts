@@ -1,8 +1,9 @@
 /**
  * Rule 2 of `docs/late-data.md` for clients other than known agents: a retried request counts once.
  *
- * Equal bytes alone prove no retry, because two scripts can write the same line. A connection that
- * closes before its response excuses one identical request from the same address.
+ * Equal bytes alone do not prove a retry, because two scripts can write the same line. If a
+ * connection closes before its response, the server skips one identical request from the same
+ * address.
  */
 
 import type { WriteOutcome } from "#engine/ports.ts";
@@ -42,12 +43,12 @@ export class ResentRequests {
   async #attempt(key: bigint, given: ReceivedWrite, evaluate: Evaluate): Promise<WriteOutcome> {
     const { body, chunk, sender } = given;
     const earlier = this.#inProgress.get(key);
-    // The earlier attempt can still fail, and a script may not retry after a 503.
+    // The earlier attempt can still fail. Wait for it, because a script may not retry after a 503.
     if (earlier !== undefined && (await hasLeft(earlier.sender, this.#clock)))
       await Promise.allSettled([earlier.outcome]);
     const known = this.#unacknowledged.get(key);
     this.#unacknowledged.delete(key);
-    // The response to a remote write has counts that only decoding it gives.
+    // A repeated remote write is still decoded, because the response needs its counts.
     if (known !== undefined && "open" in chunk) await evaluate(withoutPoints(chunk));
     const outcome = known ?? (await evaluate(chunk));
     if (outcome.kind !== "written" || !(await hasLeft(sender, this.#clock))) return outcome;

@@ -1,16 +1,16 @@
 /**
- * Rule 2 of `docs/late-data.md`: an agent's batch counts once, although the agent has timed out and
- * sends it again. `resent-requests.ts` does the same for other clients.
+ * Rule 2 of `docs/late-data.md`: an agent's batch counts once, even if the agent times out and sends
+ * it again. `resent-requests.ts` does the same for other clients.
  *
  * A second evaluation would repeat the batch's level changes, including its recoveries. The server
- * therefore remembers each batch that it has evaluated, but whose response has not reached the agent.
- * Telegraf resends a batch with newer lines appended, and remote write resends it unchanged. A batch
- * is found by its sender and its first line, and compared by a hash of its bytes.
+ * therefore remembers each evaluated batch whose response was lost. Telegraf retries a batch with
+ * newer lines appended, and remote write retries it unchanged. A batch is found by its sender and its
+ * first line, and compared by a hash of its bytes.
  *
- * Different agents can send equal batches. A lost response excuses only one later copy, so a batch
- * is evaluated as often as it is acknowledged. If the connection was seen to close, that copy may
- * come from any address, such as a second proxy. A timeout that is only suspected excuses a copy
- * from the same address, as does a response that the agent has missed (`answered-writes.ts`).
+ * Different agents can send equal batches, so each lost response makes the server skip only one later
+ * copy. If the connection was seen to close, that copy may come from any address, such as a second
+ * proxy. If a timeout is only suspected, here or in `answered-writes.ts`, it must come from the same
+ * address.
  */
 
 import type { WriteOutcome } from "#engine/ports.ts";
@@ -39,14 +39,14 @@ interface Keys {
   readonly shared: bigint;
 }
 
-/** A batch that was evaluated, and whose response was lost. */
+/** An evaluated batch whose response was lost. It lets the server skip one later copy. */
 interface Excuse extends Batch {
   readonly keys: readonly bigint[];
 }
 
 /**
- * It is emptied when its write ends. The replaced tables of a busy `Map` refer to their values until
- * a full garbage collection, which kept a tenth of a large fleet's memory in request bodies.
+ * Holds a write until it ends, and is then emptied to free the request body. Deleting it from a busy
+ * `Map` is not enough: the map's old hash tables keep their values until a full garbage collection.
  */
 interface Slot {
   write: ReceivedWrite | undefined;
@@ -125,9 +125,9 @@ export class ResentWrites {
   }
 
   /**
-   * A proxy can keep its connection open after the agent has left, and need not reveal itself. A late
-   * response therefore counts too, unless a second agent with a direct connection could send the same
-   * batch. Remote write has the labels and the scrape times of its own targets.
+   * True if the agent has probably given up on this write. A proxy, even an undetected one, can keep
+   * the connection open after that, so a very slow response counts as a timeout too. The exception is
+   * a direct write that another agent could have sent as well: line protocol without a `host` tag.
    */
   #hasTimedOut({ arrivedMs, body, chunk, sender }: ReceivedWrite): boolean {
     if (sender.hasLeft()) return true;
@@ -155,7 +155,8 @@ function keysOf({ chunk, body, sender }: ReceivedWrite): Keys | undefined {
   const seed = Bun.hash.xxHash64(`${chunk.db}\n${chunk.rp}`);
   const content = Bun.hash.xxHash64(body.subarray(0, end), seed);
   const own = Bun.hash.xxHash64(sender.id, content);
-  // If another agent's equal batch uses up an excuse, only the resend keeps the total right.
+  // Only agents that are known to retry share a key. If another agent's equal batch is skipped by
+  // mistake, the retry is evaluated in its place.
   return { own, shared: sender.retries ? content : own };
 }
 
