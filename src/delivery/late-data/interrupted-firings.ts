@@ -55,6 +55,9 @@ export function interruptedFirings(
     const isDue = isFromLateData(context, end) && causedMs(end) - knownSinceMs(event) > intervalMs;
     return isDue ? [firingOf(event, knownSinceMs(event), end)] : [];
   }
+  // A page that waits for its group's timers was not interrupted, so a punctual recovery cancels it.
+  if (handler.groups?.groupOf(record)?.expected.has(record) && !isFromLateData(context, end))
+    return [];
   if (pending !== "no" || due(new RecordSituation(context, record, handler)).action !== "send")
     return [];
   return [firingOf(event, firingSince(context.topics.event(end.topic, end.id) ?? end).ms, end)];

@@ -266,7 +266,7 @@ receivers:
     site.rota(["phone"]);
     for (const second of [1, 3, 5, 7])
       site.at(second).raise("db", `h${second}`, CRITICAL, {}, "disk");
-    expect(pagesOf(site.at(40)).map((page) => page.split(" ")[0])).toEqual(["11", "23", "36"]);
+    expect(pagesOf(site.at(40)).map((page) => page.split(" ")[0])).toEqual(["11", "23", "35"]);
   });
 
   test("one escalated page has the whole group, and calls no alert new", () => {

@@ -57,6 +57,7 @@ const CASES = {
     ": 0 crit, 20 ok, 200 crit, 202 inhibit",
     "anna",
   ],
+  "a return that ends within group_interval": [": 0 crit, 100 ok, 108 crit, 128 ok", "anna"],
   "a corrected number": ["group=false caller=anna: 0 crit, 10 correct, 20 ack", "anna anna"],
   "an answered reassignment": ["caller=ben: 0 crit, 10 ack, 12 reassign, 30 key", "anna ben"],
   "an unanswered reassignment": [": 0 crit, 10 ack, 12 reassign, 960 ack", "anna ben anna"],
