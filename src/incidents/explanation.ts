@@ -34,13 +34,19 @@ export function explanationOf({
   if (notifications === undefined || notifications.state === "unknown")
     return "No member that responds has a record of the alert's notifications.";
 
-  const { recipients } = notifications;
+  // A request that failed before the acknowledgement is why its person has no page.
+  const recipients = notifications.recipients.map(
+    (one): RecipientStatus =>
+      one.state === "acknowledged" && one.cause ? { ...one, state: "failed" } : one,
+  );
   const reached = recipients.filter(({ sent }) => sent !== undefined);
   reached.sort((a, b) => Number(!a.person) - Number(!b.person));
-  const misses = missesOf(notifications, reached);
+  const misses = missesOf({ ...notifications, recipients }, reached);
   // The alert can have paged while it was more severe.
   const wasRouted = reached.some((one) => one.person || one.name === missedRoute?.receiver);
-  if (missedRoute !== undefined && !wasRouted) {
+  // Whatever has stopped the alert on its own route matters more than a route that it did not take.
+  const isStopped = recipients.some((one) => one.sent === undefined && isObstacle(one));
+  if (missedRoute !== undefined && !wasRouted && !isStopped) {
     const reason = pendingLevel === undefined ? missedRoute.reason : `the alert is ${pending}`;
     misses.unshift({ name: missedRoute.receiver, via: "", reason });
   }
@@ -55,6 +61,11 @@ export function explanationOf({
     return `${notified}, but not${first.via}, because ${first.reason}.`;
   const missed = `${subject} not notified${first.via}, because ${first.reason}.`;
   return notified === undefined ? missed : `${notified}, but ${missed}`;
+}
+
+function isObstacle({ cause, state }: RecipientStatus): boolean {
+  if (state === "resolved-unsent") return cause !== undefined;
+  return ["failed", "retrying", "silenced", "inhibited", "muted"].includes(state);
 }
 
 /** Returns the misses with the most surprising one first. */
@@ -81,6 +92,7 @@ function rankOf(one: RecipientStatus): number {
   if (state === "not-matched") return person ? 2 : 7;
   if (state === "scheduled") return 5;
   if (state === "acknowledged") return 3;
+  if (state === "discarded") return 7;
   return person ? 1 : 6;
 }
 
@@ -111,7 +123,7 @@ function reasonOf(
     case "sending":
       return "the request is still being sent";
     case "scheduled":
-      return "the escalation has not reached that step yet";
+      return cause ? `they are ${cause}` : "the escalation has not reached that step yet";
     case "nobody-on-call":
       return "nobody is on call";
     case "resolved-unsent":

@@ -28,7 +28,7 @@ export function missedRoute(config: AlertmanagerConfig, labels: Labels): MissedR
   if (taken.some((route) => pages(config, route))) return undefined;
   const [closest] = withFailedMatchers(config.route, labels, [])
     .filter(({ route }) => pages(config, route))
-    .sort((a, b) => a.failed.length - b.failed.length);
+    .sort((a, b) => distanceOf(a.failed) - distanceOf(b.failed));
   if (closest === undefined) return undefined;
   const { receiver } = closest.route;
   const [matcher] = closest.failed;
@@ -38,6 +38,11 @@ export function missedRoute(config: AlertmanagerConfig, labels: Labels): MissedR
   const actual =
     value === "" ? `no label ${matcher.name}` : `${matcher.name}=${JSON.stringify(value)}`;
   return { receiver, reason: `its route needs ${matcher} and the alert has ${actual}` };
+}
+
+/** A route that differs only in severity is closer than another team's or another service's. */
+function distanceOf(failed: readonly LabelMatcher[]): number {
+  return failed.reduce((sum, { name }) => sum + (name === "severity" ? 1 : 2), 0);
 }
 
 function pages({ receivers, rotas }: AlertmanagerConfig, { receiver }: Route): boolean {

@@ -93,6 +93,7 @@ export function stopped(stage: TraceStep["stage"], reason: string): Explanation 
   return { stage, verdict: "stopped", reason };
 }
 
+export const NOT_ON_CALL = NOT_SENT["not-on-call"];
 export const NEVER_NOTIFIED = NOT_SENT["never-notified"];
 export const MUTED_RECOVERY = stopped(
   "answer",

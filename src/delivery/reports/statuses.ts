@@ -12,7 +12,7 @@ import { decodeReason, LEFT_TO_ROUTES } from "#alert/trace-reasons.ts";
 import { serviceEntryOf } from "#alertmanager/integration.ts";
 import type { DeliveryContext } from "../context.ts";
 import { type Decision, due, isPostponed, unlessMuted } from "../decision/due.ts";
-import { type Explanation, explain, OTHER_LEVELS } from "../decision/explain.ts";
+import { type Explanation, explain, NOT_ON_CALL, OTHER_LEVELS } from "../decision/explain.ts";
 import { RecordSituation } from "../decision/situation.ts";
 import { isUndelivered } from "../escalation/round.ts";
 import type { ActiveHandler } from "../handlers/active-handler.ts";
@@ -165,19 +165,30 @@ class StatusReader {
     if (notifies(decision)) {
       const isFailing = record.knownProgress?.retry || handler.report().health === "failing";
       if (isFailing) return { sentMs, state: "retrying", cause: this.#errorOf(handler) };
+      const isInFlight =
+        record.sends > 0 && handler.groups?.groupOf(record)?.expected.has(record) === false;
+      if (isInFlight && decision.reason !== "repeat")
+        return { sentMs, state: "sending", nextMs: this.#nowMs };
       if (decision.reason !== "repeat") return { sentMs, state: this.#queuedState(nextMs), nextMs };
     }
     const isFirstPage = record.escalation !== undefined && record.sentLevel === OK;
     const isInLine = this.#unacknowledgedPages.has(handler);
-    if (isFirstPage && situation.isAcknowledged && !isPostponed(decision))
-      return isInLine ? { sentMs, state: "acknowledged", nextMs } : undefined;
+    if (isFirstPage && situation.isAcknowledged && !isPostponed(decision)) {
+      const { failure } = this.#traced.get(handler.log.id) ?? {};
+      const cause = failure && sentMs === undefined ? errorIn(failure) : undefined;
+      return isInLine ? { sentMs, state: "acknowledged", nextMs, cause } : undefined;
+    }
     const isOwed = isFirstPage
       ? isInLine || Number.isFinite(situation.escalateAtMs)
       : isPostponed(decision) && unmuted.reason !== "known" && !this.#isUpToDate(record);
-    if (!isOwed || decision.reason === "match")
+    // An alert that has become less severe can have left the rota's route.
+    const hasLeftRoute =
+      handler.escalation?.onCall !== undefined && record.event?.level !== situation.level;
+    if (!isOwed || decision.reason === "match" || (isFirstPage && hasLeftRoute))
       return past && nextMs !== undefined ? { ...past, nextMs } : undefined;
     const muting = unlessMuted(situation, "event");
-    if (muting.action === "send") return { sentMs, state: "scheduled", nextMs };
+    const cause = decision.reason === "not-on-call" ? "not on call yet" : undefined;
+    if (muting.action === "send") return { sentMs, state: "scheduled", nextMs, cause };
     return { sentMs, ...mutedStatus(explain(muting, situation)), nextMs };
   }
 
@@ -220,13 +231,26 @@ class StatusReader {
       people.some((one) => one.log.records.get(event.id)?.escalation !== undefined);
     if (event.level === OK) {
       const wasDue = people.some(({ log: { id } }) => this.#traced.get(id)?.firing !== undefined);
-      const muted = people
-        .map((one) => this.#ofTrace(one.log.id))
-        .find((one) => one?.state === "resolved-unsent" && one.cause);
-      return muted ?? (wasDue || routed ? { state: "resolved-unsent" } : undefined);
+      return wasDue || routed
+        ? { state: "resolved-unsent", cause: this.#whyUnpaged(people) }
+        : undefined;
     }
     if (!hasMatched) return mismatch(registry.find(event.topic, log.id));
     return { state: acks.of(event.topic, event.id) ? "acknowledged" : "nobody-on-call" };
+  }
+
+  /** Completes "the alert was …" for a resolved alert. Returns `undefined` if it was only too brief. */
+  #whyUnpaged(people: readonly ActiveHandler[]): string | undefined {
+    const steps = people.flatMap(({ log }) =>
+      this.#traced.has(log.id) ? [this.#traced.get(log.id)?.firing] : [],
+    );
+    const muted = steps.find((step) => step?.stage === "silence" || step?.stage === "inhibit");
+    if (muted !== undefined) return mutedStatus(muted).state;
+    if (steps.every((step) => step?.stage === "match"))
+      return "not routed to that rota while it fired";
+    if (steps.every((step) => step?.reason === NOT_ON_CALL.reason))
+      return "firing while nobody was on call";
+    return undefined;
   }
 
   /** What has happened so far. The log's `loggedMs` also covers reminders and restarts. */

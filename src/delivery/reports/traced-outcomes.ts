@@ -11,6 +11,8 @@ export interface TracedOutcome {
   /** The last step that sent, stopped or failed the alert while it was firing, and afterwards. */
   readonly firing: TraceStep | undefined;
   readonly recovery: TraceStep | undefined;
+  /** The last failed request while the alert was firing. */
+  readonly failure: TraceStep | undefined;
 }
 
 /** Returns the outcomes of the alert's last firing and its recovery, by handler. */
@@ -53,6 +55,7 @@ function outcomeIn(
     recoveredMs: (recovery.findLast(isSent) ?? (isReplaced ? later.at(-1) : undefined))?.at.ms,
     firing: firing.findLast(isOutcome),
     recovery: ended,
+    failure: firing.findLast((step) => step.verdict === "failed" && isOutcome(step)),
   };
 }
 

@@ -2,24 +2,31 @@
 
 import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
-import { RULE_DEFAULTS } from "#config/sections/prometheus-rules.ts";
+import { RECOMMENDED } from "#config/recommended.ts";
+import { play } from "./play.ts";
 import { Site } from "./site.ts";
-import { TUTORIAL } from "./story.ts";
+import { parseStory, TUTORIAL } from "./story.ts";
 
 const CRITICAL = "{matchers: [severity = critical], receiver: pager}";
 
-async function start(routes, levels?) {
-  const site = new Site(TUTORIAL);
+function saveRoutes(site, routes) {
   const text = `route: {receiver: chat, group_wait: 5s, group_interval: 10s, routes: [${routes}]}
 receivers:
   - {name: chat, webhook_configs: [{url: "http://127.0.0.1/chat"}]}
-  - {name: pager, rota_configs: [{rota: ops}]}`;
+  - {name: pager, rota_configs: [{rota: ops, group: true}]}`;
+  site.call(({ cluster }) =>
+    cluster.routes.save({ file: "alertmanager.yml", text, templates: [] }, true),
+  );
+}
+
+async function start(routes, levels?) {
+  const site = new Site(TUTORIAL);
   site.call(async ({ cluster }) => {
     const ways = [{ kind: "ntfy", options: { topic: "anna-0" }, ...(levels && { levels }) }];
     await cluster.oncall.savePerson({ id: "anna", name: "Anna", zone: "UTC", ways });
     await cluster.oncall.saveRota({ id: "ops", zone: "UTC", people: ["anna"], turn: "weekly" });
-    await cluster.routes.save({ file: "alertmanager.yml", text, templates: [] }, true);
   });
+  saveRoutes(site, routes);
   await site.begin();
   return site;
 }
@@ -58,6 +65,11 @@ test.each([
     "critical",
     `${NOT_ROUTED} the route in line 1 takes the alert instead.`,
   ],
+  [
+    `{matchers: [team = db], receiver: pager}, ${CRITICAL}`,
+    "warning",
+    `${NOT_ROUTED} its route needs severity="critical" and the alert has severity="warning".`,
+  ],
   ["", "critical", "chat was notified."],
 ])(
   "with the routes %s, a %s alert has one explanation before and after it resolves",
@@ -81,6 +93,43 @@ test("a contact method for other severities is named", async () => {
   expect(await post(site, "critical")).toBe("Anna was notified.");
 });
 
+test("a failure on the alert's own route comes before a route that it did not take", async () => {
+  using site = await start(CRITICAL);
+  site.broken.add("chat");
+  expect(await post(site, "warning")).toMatch(/^chat was not notified.*the request failed/);
+});
+
+test("a resolved alert still says that nobody was on call", async () => {
+  using site = await start(CRITICAL);
+  await site.request("oncall/swaps", { rota: "ops", nobody: true, user: "anna", duration: "1h" });
+  expect(await post(site, "critical")).toEndWith("because they are not on call yet.");
+  expect(await post(site, "critical", "resolved")).toContain("firing while nobody was on call");
+});
+
+test("a route that was corrected after the recovery is not taken for a brief alert", async () => {
+  using site = await start(CRITICAL);
+  await post(site, "warning");
+  await post(site, "warning", "resolved");
+  saveRoutes(site, "{receiver: pager}");
+  expect(await explain(site, "prometheus", "alertname=disk,severity=warning")).toContain(
+    "not routed to that rota",
+  );
+});
+
+test("an alert that is shorter than group_wait has resolved before it was sent", async () => {
+  using site = await start(CRITICAL.replace("pager", "pager, group_wait: 1m"));
+  await post(site, "critical");
+  expect(await post(site, "critical", "resolved")).toEndWith("resolved before it was sent.");
+});
+
+test.each([
+  [": 0 break, 2 crit, 100 ack", /but anna was not notified via ntfy, because the request failed/],
+  [": 0 crit, 20 warn, 100 reorder", /^anna and direct were notified(?!.*escalation)/],
+])("the story %p ends with a true explanation", async (line, text) => {
+  const { explanations } = await play(parseStory(line));
+  for (const one of explanations.slice(-2)) expect(one.text).toMatch(text);
+});
+
 test("a pending alert says so", async () => {
   using site = await start(CRITICAL);
   const script = `dbrp "db"."rp"\nstream|from().measurement('disk')|alert().id('full').crit(lambda: TRUE).for(5m)`;
@@ -97,7 +146,10 @@ test.each(["on-call", "alertmanager"])(
   async (page) => {
     const [matchers] = /matchers: \['severity.*/.exec(readFileSync(`docs/${page}.md`, "utf8"));
     using site = await start(`{${matchers}, receiver: pager}`);
-    for (const severity of [...RULE_DEFAULTS["critical-severities"], "Page"])
+    for (const severity of [
+      ...Bun.TOML.parse(RECOMMENDED["prometheus-rules"])["critical-severities"],
+      "Page",
+    ])
       expect(await post(site, severity)).toBe("Anna was notified.");
     expect(await post(site, "warning")).toStartWith(NOT_ROUTED);
   },
