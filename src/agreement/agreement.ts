@@ -1,6 +1,6 @@
 /**
- * Keeps a member that has missed data from overruling the others, and lets its tasks catch up.
- * docs/contributing/delivery.md describes the design.
+ * Keeps a member that has missed data from overruling the others, and copies their state to its
+ * tasks. "When an event counts" in `docs/contributing/delivery.md` describes the design.
  */
 
 import type { EventState } from "#alert/event.ts";
@@ -73,7 +73,7 @@ export class Agreement implements TaskObserver {
   /** Tasks whose alerts have changed since the last tick. */
   readonly #changed = new Set<Task>();
   #clusterId: string;
-  /** A server that joins a cluster may not have had the cluster's data before. */
+  /** When this member joined its cluster. It may lack the cluster's data from before then. */
   #joinedMs = ALWAYS_MS;
   readonly #pauses = new PauseDetector(COMPARE_INTERVAL_MS + PAUSE_MIN_MS);
   /** `LostPartitions.expectsReturns` at the last tick. */
@@ -171,8 +171,8 @@ export class Agreement implements TaskObserver {
   }
 
   /**
-   * Delays state transfers until the returned function is called. State that is copied before the
-   * listeners are open lacks the points in between, although the member would report ready.
+   * Delays copying state until the returned function is called. If state were copied before the
+   * listeners are open, the member would miss the points in between and still report ready.
    */
   awaitListeners(): () => void {
     this.#awaitsListeners = true;
@@ -182,7 +182,7 @@ export class Agreement implements TaskObserver {
     };
   }
 
-  /** Held events first get their verdict, because those that are left are decided without peers. */
+  /** Waits for the verdicts on held events first. Any that remain are decided without the peers. */
   async close(): Promise<void> {
     await this.#deps.engine.gate?.released();
     await this.#held.drain();
@@ -190,7 +190,7 @@ export class Agreement implements TaskObserver {
     this.#deactivate();
   }
 
-  /** Why a task is catching up, or "" if it is not. */
+  /** Why a task's state is behind that of other members, or "" if it is not. */
   reasonOf(task: string): string {
     const replica = this.#replicas.get(task);
     return replica && isBehind(replica)
@@ -283,7 +283,10 @@ export class Agreement implements TaskObserver {
     return this.#journal.settled();
   }
 
-  /** A sender that this member has given up must not keep another partition from reporting it. */
+  /**
+   * Responds to a peer's checks. It omits each sender that has moved away from here, so that the
+   * sender's new partition can report it as missing.
+   */
   #check(from: MemberId, checks: readonly Check[]): (CheckResult | null)[] {
     return this.#replicas.check(from, checks).map((result, i) => {
       const { alert, task = "" } = checks[i] ?? {};
@@ -296,8 +299,9 @@ export class Agreement implements TaskObserver {
   }
 
   /**
-   * A task that has moved here during a partition has no state, and nobody to ask. It raises alerts,
-   * but leaves those of the other side firing until its windows have filled.
+   * True if the event lowers a level without the data to justify that. A task that has moved here
+   * during a network partition has no state, and nobody to ask. It may raise alerts, but leaves those
+   * of the unreachable members firing until its windows have filled.
    */
   #isBlindRecovery({ event, isInherited, previousLevel }: Proposal, replica: Replica): boolean {
     if (!isInherited || event.level >= previousLevel || replica.adopted !== undefined) return false;
@@ -326,11 +330,14 @@ export class Agreement implements TaskObserver {
       return (
         status !== "caught up" || event.level !== previousLevel || event.level !== state?.level
       );
-    // The points before this one may have been overtaken.
+    // If the series was just out of order or had a gap, earlier points may still be on their way.
     return nowMs - (causeOf(proposal, input.log)?.disturbedMs ?? ALWAYS_MS) < RESPONSE_WAIT_MS;
   }
 
-  /** A member of an older release cannot be asked, so its events could not be told from wrong ones. */
+  /**
+   * Turns agreement on or off as members change. It is off while a member runs a release that cannot
+   * be asked about events, because right and wrong events could not be told apart.
+   */
   #followMembership(): void {
     const { clock, engine, membership } = this.#deps;
     const { clusterId, members } = membership.view();
@@ -354,7 +361,8 @@ export class Agreement implements TaskObserver {
 
   #deactivate(): void {
     this.senders.stop();
-    // A task without an observer does not record up to when its last snapshot is complete.
+    // Keep the observer during a shutdown. Tasks need it to record up to when their last snapshot is
+    // complete.
     if (!this.#isClosed) this.#deps.engine.observer = undefined;
     this.#cancelTick();
     this.#held.release();
@@ -381,13 +389,16 @@ export class Agreement implements TaskObserver {
     this.#expectedReturns = expectsReturns;
   }
 
-  /** If all members were killed, state from before a level change would undo that change. */
+  /**
+   * Requests snapshots after level changes. If all members were killed, an older snapshot would undo
+   * the change.
+   */
   #saveChanged(): void {
     for (const task of this.#changed) if (task.isStateful) task.pipeline.saveSoon();
     this.#changed.clear();
   }
 
-  /** A report lists all tasks, so the more there are, the more progress one report covers. */
+  /** Each report lists all tasks, so a member with more tasks reports less often. */
   #reportProgress(): void {
     if (this.#isReportScheduled) return;
     this.#isReportScheduled = true;

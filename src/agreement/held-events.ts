@@ -1,4 +1,7 @@
-/** Holds the events that are in doubt until other members were asked. `verdict.ts` has the rule. */
+/**
+ * Holds the events that lost data could have caused, and asks the other members about them.
+ * `verdict.ts` evaluates each response.
+ */
 
 import type { RaisedEvent } from "#alert/event.ts";
 import type { MemberId } from "#cluster/ports.ts";
@@ -107,7 +110,7 @@ export class HeldEvents {
   /** Responds to a member that has raised the event with this hash. */
   statusOf(from: MemberId, alert: AlertKey, hash: number): EventStatus {
     const responses = this.#queue.find(hash)?.responses;
-    // The member has raised the event since it responded.
+    // The peer's earlier response is outdated, because it has raised the event since. Ask again.
     if (responses?.get(from)?.peer?.evidence?.outcome === "none") {
       responses.delete(from);
       this.#schedule(0);
@@ -123,7 +126,10 @@ export class HeldEvents {
       await new Promise<void>((resolve) => clock.after(RECHECK_MS, resolve));
   }
 
-  /** Decides the events of a task, or all events, without asking. In doubt, an alert fires. */
+  /**
+   * Decides the events of one task, or all events, without asking. They are published, except for
+   * `deadman` alerts, and events that lower the level as a repair or in a task that is behind.
+   */
   release(task?: string): void {
     for (const held of this.#queue.all) {
       const { proposal, replica } = held;
@@ -185,14 +191,15 @@ export class HeldEvents {
       proposal.overrule();
       return true;
     }
-    // Each member's sequencer has the overwritten event, and gives this one the same position.
+    // A point that overwrites another needs no verdict. Every member has the overwritten event, and
+    // orders this one after it in the same way.
     if (held.isOverwrite && !held.isReordered) {
       this.#finish(held, "published");
       proposal.accept((event) => event);
       return true;
     }
     if (!held.isReordered && peers.haveEvidence && isOvertakenInTopic(held, topics)) {
-      // The responses do not show which member places the event.
+      // The event now has to be reordered. Ask again, because the responses do not say who does that.
       held.isReordered = true;
       responses.clear();
       [held.sinceMs, held.runningSinceMs] = [nowMs, runningMs];
@@ -200,17 +207,18 @@ export class HeldEvents {
     const waitedMs = nowMs - held.sinceMs;
     const claim = claimOf(held, clock.now().ms);
     const reachedMs = this.#queue.reachedMs(proposal);
-    // Checking a gap brings the levels that the event is compared with.
+    // Wait until the task's gap was checked with the peers, which fetches their alert levels.
     const isUnchecked =
       replica.status === "unchecked" && replica.lacksState && replica.task.isRunning;
     let waits = waitedMs < RESPONSE_WAIT_MS && isUnchecked;
-    // A starved member reads responses late, which must not make its peers look unresponsive.
+    // Count only the time that this process has run. If it lacks CPU, its peers would look
+    // unresponsive.
     const ranMs = runningMs - held.runningSinceMs;
     const patienceMs =
       replica.hasMemory && replica.status !== "caught up" ? delayMs : RESPONSE_WAIT_MS;
     if (ranMs < patienceMs && members.some((id) => !responses.has(id))) waits = true;
     if (ranMs < RESPONSE_WAIT_MS && elsewhere.some((id) => !responses.has(id))) waits = true;
-    // A task without its state is probably wrong, and a busy member may know better.
+    // A task that lacks its state is probably wrong, so it waits longer for a slow peer.
     if (held.lacksState && replica.hasMemory && peers.isAnyLate && waitedMs < delayMs) waits = true;
     for (const { peer } of responses.values()) {
       if (peer === undefined || !members.includes(peer.member)) continue;
@@ -226,7 +234,8 @@ export class HeldEvents {
       const overtakes = reachedMs < (peer.evidence?.stateMs ?? reachedMs);
       if (publishes && waitedMs < RESPONSE_WAIT_MS && overtakes) {
         waits = true;
-        // Only a topic's owners get the events that another member has moved.
+        // Fetch the peer's topics, because only a topic's owners get the events that it has
+        // reordered.
         if (outcomeOf(held) !== "held" && waitedMs >= RECHECK_MS) void syncTopics(peer.member);
       } else if (verdict === "wait") waits = true;
       else if (verdict === "queue") waits ||= responds && waitedMs < delayMs;
@@ -238,7 +247,8 @@ export class HeldEvents {
     if (waits && waitedMs < RESPONSE_WAIT_MS)
       this.#schedule(Math.ceil(RESPONSE_WAIT_MS - waitedMs));
     if (waits) return false;
-    // Delivery may ignore an old event, so no other member must leave its own to this one.
+    // Delivery may ignore an event that is out of order. Report it to peers as dropped, so that they
+    // publish their own copies.
     this.#finish(held, held.isReordered || held.wasInOrder ? "published" : "dropped");
     proposal.accept(placementOf(held, members, this.#queue.of(proposal.event)));
     return true;

@@ -1,4 +1,4 @@
-/** Limits and timeouts for tasks that catch up with other members. */
+/** Limits and timeouts for comparing data with other members, holding events and copying state. */
 
 /** Members compare their inputs at this interval, each with up to this many peers. */
 export const COMPARE_INTERVAL_MS = 1_000;
@@ -23,13 +23,13 @@ export const HAND_OVER_MS_MAX = 10_000;
 /** The old partition keeps a sender's state this long, so that each new member can copy it. */
 export const HANDED_OVER_KEEP_MS = 30_000;
 
-/** A member that is down cannot copy it, so the state is then kept for up to this long. */
+/** The old partition keeps a sender's state for up to this long if a new member is down. */
 export const HANDED_OVER_KEEP_MS_MAX = 15 * 60_000;
 
-/** After a partition that was down is removed, the gaps of returning senders are noticed this long. */
+/** How long members watch for returning senders after a partition that was down is removed. */
 export const RETURN_WAIT_MS = 60 * 60_000;
 
-/** This many senders are claimed together. While this many points wait, so do all writes. */
+/** Maximum senders that are claimed together, and maximum waiting points before all writes wait. */
 export const ARRIVING_SENDERS_PER_ROUND = 200;
 export const ARRIVING_POINTS_MAX = 100_000;
 
@@ -39,7 +39,10 @@ export const SENDER_STATE_LENGTH_MAX = 8 * 1024 * 1024;
 /** A sender writes to two partitions if this many comparisons in a row find new points in both. */
 export const OVERLAPS_MIN = 3;
 
-/** Taking snapshots blocks the engine, so further tasks are left to the next request. */
+/**
+ * The time for taking snapshots in one request, which blocks the engine. Other tasks wait for the
+ * next.
+ */
 export const SNAPSHOT_SLICE_MS = 50;
 
 /** An input that no task reads here is sampled from this many of its points. */
@@ -48,7 +51,7 @@ export const PROBED_POINTS_MAX = 1_024;
 /** A series that only another member gets counts as a sign of a split for this many samples. */
 export const SPLIT_MEMORY_ROUNDS = 10;
 
-/** An input is silent if nothing has arrived since a point that a peer has had for this long. */
+/** An input is silent if a peer got a point this long ago, and none has arrived here since. */
 export const SILENT_AFTER_MS = 1_500;
 
 /** A member has lost contact when no peer has responded for this long. */
@@ -69,7 +72,7 @@ export const CLOCKS_AGREE_MS = 2_000;
 /** Gaps that end within this time of each other count as simultaneous. */
 export const GAP_MARGIN_MS = 1_000;
 
-/** A gap matters for at least this long, and so does a peer's last evaluation of an alert. */
+/** The shortest time for which a gap affects a task, and a peer's evaluation of an alert stays valid. */
 export const HORIZON_MIN_MS = 300_000;
 
 /** The timeout for a peer's response, and the wait for a peer that may be about to agree. */
@@ -78,7 +81,7 @@ export const RESPONSE_WAIT_MS = 2_000;
 /** The interval at which undecided events are checked again. */
 export const RECHECK_MS = 100;
 
-/** A member is asked about an event again after a quarter of the wait so far, and at least this. */
+/** The shortest pause before a peer is asked again. The pause is a quarter of the event's wait so far. */
 export const RECHECK_MIN_MS = 5;
 
 /** Maximum series of one group, and of one request, that members compare for their events. */
@@ -92,7 +95,7 @@ export const OUTCOMES_MAX = 50_000;
 export const IDLE_SERIES_MS = 2 * 3_600_000;
 export const MANY_SERIES = 200_000;
 
-/** Progress is reported to the other members after this time for each running task. */
+/** A progress report to the other members is delayed by this time multiplied by the number of tasks. */
 export const REPORT_DELAY_PER_TASK_MS = 0.5;
 
 /** Maximum held events. Beyond that, they are decided without the other members. */
@@ -105,20 +108,23 @@ export const CHECKS_PER_CALL_MAX = 2_000;
 export const TRANSFER_SLICE_LENGTH = 1024 * 1024;
 export const TRANSFER_TIMEOUT_MS = 20_000;
 
-/** After a transfer, a task waits this many times its duration before the next one. */
+/** The pause between two transfers of a task's state, as a multiple of the first one's duration. */
 export const TRANSFER_BACKOFF = 10;
 
 /** While an input keeps losing points, the pause between its transfers doubles up to this time. */
 export const TRANSFER_PAUSE_MS_MAX = 60_000;
 
-/** A response that takes this long shows overload. Lost points then cause no transfer for a while. */
+/**
+ * A peer whose response takes longer than `OVERLOAD_LAG_MS` counts as overloaded for `OVERLOAD_MS`.
+ * While all peers do, lost points cause no transfer.
+ */
 export const OVERLOAD_LAG_MS = 400;
 export const OVERLOAD_MS = 5_000;
 
 /** Points that a transferred state includes are skipped until none has arrived for this long. */
 export const SKIP_SEEN_MS = 120_000;
 
-/** The longest time for which a task that is catching up delays readiness or its move. */
+/** The longest time for which a task that waits to copy state delays readiness or its move. */
 export const CATCH_UP_WAIT_MS_MAX = 60_000;
 
 /** Maximum alerts whose overruled events are remembered, and maximum events for each of them. */

@@ -1,8 +1,10 @@
 /**
- * The rule by which one member's event yields to another member: of the members that have evaluated
- * the same point, the one with the most complete data of the alert's group decides.
+ * Decides whether a held event (the *claim*) counts, given the response of one peer (the *witness*).
+ * Of the members that have evaluated the same point, the one with the most complete data of the
+ * alert's group decides.
  *
- * docs/contributing/held-events.md has the decision table, in the order of the branches below.
+ * `docs/contributing/held-events.md` defines the terms. The row numbers below refer to its decision
+ * table.
  */
 
 import type { Level } from "#alert/level.ts";
@@ -70,10 +72,11 @@ export function verdictOf(claim: Claim, witness: Witness, isOverdue: boolean): V
   if (outcome === "published") return knowsBetter ? "complete" : "duplicate";
   // If two members yielded to each other, nobody would publish the event.
   if (outcome === "dropped") return "counts";
-  // Only one member may place the event. After a repeated point, each can find the other behind.
+  // Only one member may reorder the event. `standing` cannot choose it, because after a repeated
+  // point each member can find the other behind.
   if (outcome === "held to reorder" && claim.isReordered)
     return isFirst || holdsEarlier ? "queue" : "counts";
-  // Delivery may ignore an old event, so the member that moves it goes first.
+  // Delivery may ignore the witness's copy as too old, so this member publishes its reordered one.
   if (outcome === "held as old" && claim.isReordered) return "counts";
   if (outcome === "held to reorder" && (!claim.wasInOrder || claim.cause === "late point"))
     return "queue";
@@ -100,7 +103,8 @@ function byPoint(claim: Claim, witness: Witness, isOverdue: boolean): Verdict {
   const agrees = view?.level === claim.level;
   const afterWait = (verdict: Verdict): Verdict => (isOverdue ? verdict : "wait");
   if (reach === "evaluated") {
-    // Without state, the same point gives the same level, so only an earlier copy can object.
+    // Without state, the same point gives the same level. The witness can object only if it is ahead
+    // and has already evaluated a point that is late here.
     if (!claim.hasMemory && !(isLate && standing === "ahead")) return "counts";
     // Both have this level now, so the event is needed if the topic lacks it.
     if (agrees && claim.level !== claim.previousLevel && (isLate || claim.isRepair))
@@ -130,7 +134,7 @@ function byLevel(claim: Claim, witness: Witness, isOverdue: boolean): Verdict | 
   const { sharing, standing, view } = witness;
   if (view === undefined || view.level === claim.level) return undefined;
   if (standing === "behind" && sharing !== "other" && !claim.isBehind) return undefined;
-  // With split senders, each member's ungrouped deadman watches that member's own senders.
+  // If members get different senders, an ungrouped `deadman` is only about its own member's senders.
   if (claim.absenceOf === "all data" && sharing === "other") return undefined;
   if (claim.isRepair && view.changedMs >= claim.evaluatedMs) return "newer";
   const lowers = claim.level < claim.previousLevel;

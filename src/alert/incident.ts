@@ -1,9 +1,12 @@
 /**
- * An incident lasts from an alert's first firing event to its recovery.
+ * An incident lasts from an alert's first firing event to its recovery. All times are data
+ * timestamps, so every member computes the same incident.
  *
  * An alert that fires again within five minutes continues the same incident, so that its
- * acknowledgement still applies. All times are data timestamps, so every member computes the same
- * incident.
+ * acknowledgement still applies.
+ *
+ * A *relapse* is the return to a level after five minutes or more below it, such as CRITICAL after
+ * ten minutes of WARNING. It pages the person on call again (rule "Reach" of `docs/on-call.md`).
  */
 
 import { compareTime, type Time } from "#lib/time.ts";
@@ -21,7 +24,7 @@ export interface Incident {
   /** Since when the alert has been below each level, after a drop. */
   readonly leftWarning?: Time;
   readonly leftCritical?: Time;
-  /** When the alert last returned to a level after five minutes below it. Rotas then page again. */
+  /** The time of the last relapse. */
   readonly relapse?: Time;
 }
 

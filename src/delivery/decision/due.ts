@@ -1,6 +1,7 @@
 /**
- * Decides what one handler has to send about one alert. The integrations of a route send whole
- * groups instead, which `../routes/group-plan.ts` decides.
+ * Decides what one handler has to send about one alert. For people, this implements the rules "Stay
+ * quiet" and "Finish" of `docs/on-call.md`. The integrations of a route send whole groups instead,
+ * which `../routes/group-plan.ts` decides.
  *
  * The function is pure. The selector calls it when an event arrives, the reconciler when an input
  * changes, and the dispatcher once more immediately before a request leaves.
@@ -65,7 +66,7 @@ export interface Situation {
   readonly isRestarted: boolean;
   /** The alert fires again after it was acknowledged, and this handler reaches the assignee. */
   readonly isBackForAssignee: boolean;
-  /** When the first notification is due. It is never for a person who is not on call. */
+  /** When the first notification is due. `Infinity` for a person who is not on call. */
   readonly escalateAtMs: number;
   /** When this handler notifies the person whom the alert was reassigned to. */
   readonly reassignAtMs: number;

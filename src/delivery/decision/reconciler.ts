@@ -1,8 +1,8 @@
 /**
- * Evaluates `due` for a record whenever one of its inputs may have changed, and asks `Ownership`
- * for a turn if something is due. The invariant is that nothing is due at rest.
+ * Evaluates `due` for a record whenever one of its inputs may have changed, and raises a resend if
+ * something is due. The invariant is that nothing is due at rest.
  *
- * A missed wake-up only makes a notification late, because `Sweeper` checks every record too.
+ * A missed wake-up only delays a notification, because `Sweeper` checks every record too.
  */
 
 import { ClockJumpDetector } from "#alert/clock-jump.ts";
@@ -108,7 +108,7 @@ export class Reconciler {
     return sends > 0 || isSending(log) || log.movedFrom.some(isSending);
   }
 
-  /** Like `isBusy`, but not for a resend, which sends the newest event itself. */
+  /** Like `isBusy`, but false during a resend, because a resend picks up the newest event. */
   hasBacklog(record: LogRecord): boolean {
     return (record.knownProgress?.idleRounds ?? 0) === 0 && this.isBusy(record);
   }
@@ -129,7 +129,7 @@ export class Reconciler {
     if (isLater(record.sent?.key ?? BEFORE_ALL, before)) {
       this.retries.recordSuccess(record);
       if (record.knownProgress) Object.assign(record.progress, { idleRounds: 0, notBefore: 0 });
-      // The page may have been delivered earlier than this member has planned.
+      // A peer's page starts the person's wait, so the next people may be due earlier than planned.
       if (record.sent?.page) for (const other of lineOf(this.#context, record)) this.wake(other);
     }
     this.#wakeUnlessIdle(record);
@@ -177,8 +177,8 @@ export class Reconciler {
   }
 
   /**
-   * True if a queued event counts as sending, as in the selector. One commit then covers all queued
-   * level changes of an alert, instead of one commit for each request.
+   * True if `isSending` stays set for the alert's next queued event, as in the selector. One commit
+   * then covers all queued level changes, instead of one commit for each request.
    */
   #marksAhead({ log, topic }: LogRecord): boolean {
     return log.handler?.groups === undefined && this.#context.ownership.isFirstOwner(topic);
@@ -189,8 +189,8 @@ export class Reconciler {
     const { handler } = record.log;
     if (handler === undefined) return;
     const state = this.#deps.updater.missedState(record);
-    // The event behind a newer state gets its own turn. Catch up now only if it would replace a
-    // deferred event, or if the handler escalates.
+    // If the topic has a newer state, its event will get its own turn. Apply that state now only if
+    // it replaces a deferred event, or if the handler escalates.
     const replaces = record.pending === "deferred" || handler.escalation !== undefined;
     if (state !== undefined && replaces) this.#deps.updater.catchUp(record, handler, state);
     this.#adjust(record, handler);
@@ -250,9 +250,10 @@ export class Reconciler {
     if (isChange && ownership.holds({ ...state, topic })) return this.#later(record, 0);
     const isMissed = isChange && record.pending !== "deferred";
     const mayArrive = isMissed && handler.escalation === undefined;
-    // A state that `match` rejects sends nothing, and `changed()` needs it for the next event.
+    // Do not wait for an event that `match` rejects. It sends nothing, and `changed()` needs its
+    // level to evaluate the next event.
     if (mayArrive && ownership.isShared(topic) && updater.wantsState(record, handler, state)) {
-      // The regular owners send it, unless only this member knows of a request in doubt.
+      // Leave the event to the regular owners, unless this member's record is unsure.
       if (!ownership.isHomeOwner(topic) && !record.isUnsure) return false;
       const { progress } = record;
       progress.behindSince ??= clock.monoMs();
@@ -285,7 +286,7 @@ export class Reconciler {
     // Time spent silenced does not count towards the age at which a notification is dropped.
     if (progress.retry === undefined && record.deferredAtMs > 0)
       record.deferredAtMs = clock.now().ms;
-    // The queue skips an event that has a completion, so a repeat has to bypass it.
+    // The `keep: all` queue skips an event that has a completion, so a repeat has to bypass it.
     const completion = ownership.lastSent(event, log.id);
     const isRepeat = isReminder(event) || !isLater(event.time, completion?.time ?? BEFORE_ALL);
     if (log.handler?.keepsAll === true && !isRepeat) {
@@ -317,7 +318,8 @@ export class Reconciler {
     if (reason !== "event" && !log.isFormer && !ownership.isHomeOwner(topic)) {
       this.retries.forget(record);
       this.#wakeUps.on(record, "owners");
-      // A former stand-in never learns the outcome, and would report a late notification forever.
+      // A former stand-in never learns the outcome, and would report the notification as overdue
+      // forever.
       if (record.pending === "no" && record.deferredAtMs > 0 && !ownership.isOwner(topic)) {
         record.deferredAtMs = 0;
         this.#context.records.save(record, "soon");
@@ -360,7 +362,7 @@ export class Reconciler {
       else record.deferredAtMs = 0;
       this.#context.records.save(record, "soon");
     }
-    // The selector has traced a silence.
+    // Silences are not traced here, because the selector has already done so.
     const isUntraced = reason !== "silenced" && isPostponed(decision);
     if (isChange && (isUntraced || reason === "unconfirmed"))
       this.#trace(situation, record, decision);

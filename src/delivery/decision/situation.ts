@@ -34,7 +34,7 @@ export class RecordSituation implements Situation {
   protected readonly context: DeliveryContext;
   protected readonly record: LogRecord;
   protected readonly handler: ActiveHandler;
-  /** The resend that gave this member its turn. The timers of its sender are trusted. */
+  /** The resend that gave this member its turn. The timers of the member that raised it are trusted. */
   readonly #resend: ResendEvent | undefined;
   #event: SingleEvent | undefined;
   #knownPlan: Plan | undefined;
@@ -68,13 +68,14 @@ export class RecordSituation implements Situation {
 
   #originalFor(reason: SendReason): SingleEvent {
     const { ackBy, refresh, sent } = this.record;
-    // `keep: all` sends every resend, so owners with different newest states must agree on one.
+    // Owners can have different newest events, and `keep: all` would send each of them. Use the time
+    // of the last notification, on which they agree.
     const isResent =
       reason === "receiver-changed" && this.handler.keepsAll && this.pending === "no";
     if (isResent && sent?.level === this.level && isLater(sent.time, BEFORE_ALL)) {
       return { ...this.event, time: sent.time };
     }
-    // A member that has missed points may have this level only from an earlier firing.
+    // A member that has missed points may have an event of an earlier firing, so use the newer time.
     if (reason === "repeat" && sent?.level === this.level && sent.time.ms > this.event.time.ms) {
       return { ...this.event, time: sent.time, dataTime: sent.time };
     }
@@ -153,7 +154,8 @@ export class RecordSituation implements Situation {
     if (level === OK && (this.escalates || record.reassigned === "sent")) return true;
     if (this.escalates) return record.event?.level === level && this.passes(OK);
     if (this.passes(level)) return true;
-    // `changed()` is false only when the receiver certainly has this level, also for the group.
+    // Evaluate the event as a level change too, unless the receiver certainly has the level of both
+    // the alert and its group. Otherwise, `changed()` would reject a correction.
     return (!record.knows(level) || this.isGroupStale) && this.passes(otherLevel(level));
   }
 
@@ -204,7 +206,7 @@ export class RecordSituation implements Situation {
     return this.record.ackBy !== undefined || this.#resend?.carries === "ack";
   }
 
-  /** People on call are paged again by their escalation. */
+  /** Never for people on call, whose escalation starts a new round when an acknowledgement ends. */
   get reopenAtMs(): number {
     const { context, handler, record } = this;
     return handler.escalation?.onCall ? NEVER : ackEndMs(context, record, handler);

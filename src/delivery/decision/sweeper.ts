@@ -1,6 +1,7 @@
 /**
  * Checks every record of the notification log: after a start, when a handler or the owners change,
- * and once a minute. The periodic sweep should find nothing, so what it finds is counted.
+ * and once a minute. A notification that the periodic sweep finds due was missed by the reconciler,
+ * and is counted as `repaired`.
  */
 
 import { INFO, OK } from "#alert/level.ts";

@@ -1,7 +1,9 @@
 /**
- * Decides which delays the summary of a caught-up alert skips. Its recovery follows at once, so only
- * a receiver without a remaining delay gets it. Nobody could have acknowledged the alert, so its
- * duration counts only for the first person of a rota.
+ * Counts the time for which an alert has fired in missed periods or late data toward a handler's
+ * delay. For example, an incident of 20 minutes has outlasted `after: 15m`, so it is sent at once.
+ *
+ * Nobody could have acknowledged the alert during that time. It therefore counts only for the first
+ * person of a rota, and not for later steps.
  */
 
 import type { EscalationStep } from "#alert/escalation-policy.ts";
@@ -23,12 +25,15 @@ export function headStartMs(
   const { continued, lastedMs = 0 } = event;
   if (delayMs <= lastedMs) return delayMs;
   if (continued === undefined || delayMs > continued.lastedMs) return 0;
-  // The recovery that follows the summary would hide the acknowledgement from the sender.
+  // Check the acknowledgement now. By the time of sending, the summary's recovery will have ended it.
   if (context.acks.of(event.topic, event.id) !== undefined) return 0;
   return wasNotified(context, handler, event, continued.sinceMs) ? 0 : delayMs;
 }
 
-/** Counts what the missed periods add to a firing alert. Returns true if its timer has moved. */
+/**
+ * Moves the timer of a firing alert back, because the alert has already fired for `lastedMs`. It
+ * skips at most the first delay. Returns true if the timer has moved.
+ */
 export function advanceEscalation(
   { clock, records }: DeliveryContext,
   record: LogRecord,

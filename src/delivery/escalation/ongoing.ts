@@ -1,9 +1,10 @@
 /**
- * Finds how far an *ongoing* incident has escalated. Such an incident outlasts its alerts: it is a
- * route's group whose hosts change, or an event with `.noRecoveries()` that keeps recurring.
+ * Rule "Escalate" of `docs/on-call.md` for an *ongoing* incident, which outlasts its alerts. That is
+ * a route's group whose alerts change, or an event with `.noRecoveries()` that keeps recurring. If
+ * host A resolves after host B has joined its group, B continues from the step that A had reached.
  *
- * Each page stores its method's progress in the incident (`SentPage.ongoing`), and the page of the
- * next alert copies it. The progress therefore needs no record of its own.
+ * Each page stores how far the incident has escalated at its contact method (`SentPage.ongoing`), and
+ * the page of the next alert copies that. The incident therefore needs no record of its own.
  */
 
 import type { EscalationOrder } from "#alert/escalation-policy.ts";
@@ -17,9 +18,12 @@ import { type PlanContext, pageOf } from "./round.ts";
 import { stageIndexOf } from "./stage-ids.ts";
 
 export interface Ongoing {
-  /** The furthest page of each record's contact method. */
+  /** For each record's contact method, its first page in the latest stage that has reached it. */
   readonly pages: ReadonlyMap<LogRecord, FirstPage>;
-  /** The method has only recoveries left to send, which would tell it that the incident is over. */
+  /**
+   * All alerts that this contact method knows of have resolved. Their recoveries alone would tell the
+   * person that the incident is over.
+   */
   readonly isEnding: boolean;
 }
 
@@ -34,7 +38,10 @@ interface GroupProgress {
   readonly sinceMs: number;
 }
 
-/** `records` are those of `own`'s alert, and `roundMs` is the start of its round. */
+/**
+ * Returns `undefined` unless the alert of `own` is part of an ongoing incident. `records` are the
+ * alert's records at all contact methods, and `roundMs` is the start of its round.
+ */
 export function ongoingOf(
   context: PlanContext,
   own: LogRecord,
@@ -53,7 +60,8 @@ export function ongoingOf(
     if (further !== undefined) pages.set(record, further);
   };
   if (recurs) {
-    // Whoever has not been paged keeps their timer when the event recurs. See `followRefiring`.
+    // The oldest timer is the incident's start: a recurring event keeps the timers of those who have
+    // not been paged. See `followRefiring`.
     const beganMs = Math.min(...records.flatMap(({ escalation }) => escalation?.sinceMs ?? []));
     for (const record of records)
       add(record, storedSince(order, record, Math.max(roundMs, beganMs)));
@@ -80,7 +88,7 @@ function groupsOf(
 ): ReadonlyMap<LogRecord, GroupProgress> {
   const found = new Map<LogRecord, GroupProgress>();
   if (own.log.handler?.routed?.pages === undefined) return found;
-  // Only a method that the alert has reached knows its group without routing it again.
+  // Prefer a record that is already in a group, to avoid routing the alert again.
   const tracked = records.find((one) => one.log.handler?.groups?.groupOf(one)) ?? own;
   const key = tracked.log.handler?.groups?.keyOf(tracked);
   if (key === undefined) return found;
@@ -111,7 +119,7 @@ function cachedProgress(
 ): GroupProgress {
   const atMs = context.clock.monoMs();
   const { size, version } = group;
-  // Each shift has its own order, and a forecast asks about later shifts too.
+  // The cache has an entry for each shift's order, because a forecast asks about later shifts too.
   const groups = cache.getOrInsertComputed(order, () => new WeakMap());
   const known = groups.get(group);
   const validMs =

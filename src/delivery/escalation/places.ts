@@ -36,7 +36,7 @@ export function passedOver(
   });
   const byPerson = new Map(passed.map((one) => [one.person, one]));
   const ahead = [...byPerson.values()].filter(({ person }) => person !== position.person);
-  // Whoever has acknowledged gets an alert first when it returns, whatever their place.
+  // Whoever had acknowledged the alert is paged first, and not because those ahead were unreachable.
   return record.escalation?.sinceMs === AT_ONCE && isAssigneeOnDuty(context, record, position)
     ? ahead.filter(({ wasReached }) => wasReached)
     : ahead;

@@ -1,7 +1,8 @@
 /**
- * Computes when a handler notifies of an unacknowledged alert. For a person on call, it collects
- * the pages of the current round (`round.ts`) and of the ongoing incident (`ongoing.ts`), and asks
- * `planPages` about each. The earlier answer wins.
+ * Computes when a handler notifies of an unacknowledged alert.
+ *
+ * For a person on call, `planPages` runs twice: with the pages of the alert's current round
+ * (`round.ts`), and with those of its ongoing incident (`ongoing.ts`). The earlier due time applies.
  */
 
 import type { EscalationOrder, OnCallPosition } from "#alert/escalation-policy.ts";
@@ -75,7 +76,10 @@ function startOf({ escalation, event }: LogRecord, handler: ActiveHandler, nowMs
   return sinceMs === AT_ONCE ? AT_ONCE : sinceMs + handler.escalation.afterMs();
 }
 
-/** Most decisions in an alert storm do not depend on the incident, so it is read on demand. */
+/**
+ * The plan of one contact method. It reads the ongoing incident only on demand, because most
+ * decisions in an alert storm do not need it.
+ */
 class OnCallPlan implements Plan {
   readonly #context: PlanContext;
   readonly #record: LogRecord;
@@ -168,8 +172,9 @@ class OnCallPlan implements Plan {
   }
 
   /**
-   * A step can be due at once for an alert that has just returned or joined its group. Steps skip
-   * the group's timers, so this one waits until the first person's page leaves.
+   * Keeps a later step from overtaking the first person's page. The step can be due at once for an
+   * alert that has just returned or joined its group. It skips the group's timers, while the first
+   * page waits for them.
    */
   get #notBeforeMs(): number {
     const { records, startMs } = this.#round;
@@ -256,7 +261,7 @@ function factsOf(
   const stage = order.isCounted ? page?.stage : undefined;
   const stageIndex = stage === undefined ? undefined : stageIndexOf(order.stages, stage);
   return {
-    // An earlier page does not help if the method now fails to send this alert.
+    // A page about another alert does not count while the method fails to send this one.
     page: page && (isNotified || !retry) ? { firstMs: page.firstMs, stageIndex } : undefined,
     isUndelivered: page !== undefined && isUndelivered(context, record),
     // A refusal in an earlier round says nothing about this one.
@@ -308,10 +313,11 @@ function pageAfter(
   const due = isOfStep
     ? pages.findLast((planned) => !planned.isSent && planned.atMs <= atMs)
     : undefined;
-  // The first page can be ahead of this plan, for example if it was due on another member.
+  // A first page can be sent before it is due here, for example if it was due on another member.
   const planned = due ?? (isOfStep && page === undefined ? pages[0] : undefined);
   if (planned === undefined) return { firstMs: page?.firstMs ?? atMs, stage: page?.stage };
-  // A step waits for the next tick, which must not add up over a long escalation.
+  // A step is sent at the tick after it is due. Store the due time, so that these delays do not add
+  // up.
   const isOnTime = due?.reason === "unanswered" && atMs - due.atMs < 2 * RECONCILE_TICK_MS;
   return { firstMs: isOnTime ? due.atMs : atMs, stage: isCounted ? planned.stageId : undefined };
 }

@@ -1,6 +1,9 @@
 /**
- * Computes when each contact method of an escalation is due. This pure function decides the rules
- * "Escalate" and "Give time" of docs/on-call.md, for sending, forecasts and traces alike.
+ * Rules "Escalate" and "Give time" of `docs/on-call.md`: computes when each contact method of an
+ * escalation is due. Sending, forecasts and traces all use this pure function.
+ *
+ * A *stage* is one step in one loop. It has a *lane* for each rota or named person. Lanes run in
+ * parallel, and the people within a lane are paged one after another.
  *
  * Times are wall-clock milliseconds, and `Infinity` means never.
  */
@@ -12,7 +15,7 @@ import { type Stage, stageIdOf } from "./stage-ids.ts";
 
 const NEVER = Number.POSITIVE_INFINITY;
 
-/** The first page that a contact method has accepted in its furthest stage. */
+/** A contact method's first page in the latest stage that has reached it. */
 export interface DeliveredPage {
   readonly firstMs: number;
   /** The stage's index, or -1 if it was removed. Absent for a page outside of any stage. */
@@ -174,8 +177,9 @@ class Walk implements PlannedPages {
   }
 
   /**
-   * Plans a page for each of a person's methods, and returns those that can work. If a method cannot,
-   * the next one is due in its place. `passedOn` is when the next person is due if none can.
+   * Plans a page for each of a person's contact methods. A method that has failed or is for other
+   * levels is skipped, and the next one is due in its place. `attempts` are the remaining methods. If
+   * there are none, the next person is due at `passedOn`.
    */
   #methods(
     person: EscalationStep,

@@ -34,7 +34,10 @@ export class Responses {
     });
   }
 
-  /** People on call only need a record, because their plan reads the reassignment itself. */
+  /**
+   * Makes the alert due at the handler that it was reassigned to. The records of people on call are
+   * not marked, because their plan reads the reassignment from the acknowledgement.
+   */
   reassign(topic: string, id: string, handlerId: string): void {
     const { records, registry, topics } = this.#context;
     const state = topics.shownEvent(topic, id);
@@ -51,7 +54,8 @@ export class Responses {
     for (const { log } of people.length > 0 ? people : [target]) {
       const record = records.openRecord(log, id, state.level);
       if (people.length === 0) record.reassigned = "due";
-      // A handler without escalation has seen the recovery of an event that still escalates.
+      // A `.noRecoveries()` event can still escalate after this record has seen its recovery. Restore
+      // the firing level, so that the reassignment is sent.
       if (record.latest.level === OK && topics.event(topic, id)?.escalating) record.skip(state);
       records.save(record, "now");
       this.#components.reconciler.wake(record);

@@ -1,8 +1,9 @@
 /**
- * Decides which pages count, and so the rule "Reach" of docs/on-call.md.
+ * Rule "Reach" of `docs/on-call.md`: decides whether a person still counts as paged.
  *
- * An escalation runs in *rounds*. A round begins when the alert fires or relapses, at a handoff,
- * and when an acknowledgement ends. A page counts only in its own round.
+ * An escalation runs in *rounds*. A round begins when the alert fires or relapses
+ * (`alert/incident.ts`), at a handoff, and when an acknowledgement ends. A page counts only in its
+ * own round, so each new round pages the person on call again.
  */
 
 import type { EscalationOrder, EscalationStep } from "#alert/escalation-policy.ts";

@@ -1,4 +1,7 @@
-/** Decides how long an event escalates after its silent recovery. See `alert/escalating.ts`. */
+/**
+ * Decides how long an event with `.noRecoveries()` escalates after its *silent recovery*, which the
+ * topic gets but receivers do not. See `alert/escalating.ts`.
+ */
 
 import { type EventState, eventOf, firingSince, type RaisedEvent } from "#alert/event.ts";
 import { OK } from "#alert/level.ts";
@@ -10,13 +13,13 @@ import type { LogRecord } from "../log/record.ts";
 type LastState = (topic: string, id: string) => EventState | undefined;
 
 /**
- * Adds the firing event to a silent recovery, even if it is acknowledged, because that may end. The
- * member that raises the recovery decides, so that all owners agree, also one that has missed the
- * firing event.
+ * Adds the firing event to a silent recovery if it has to keep escalating. That includes an
+ * acknowledged event, because the acknowledgement may end. The member that raises the recovery
+ * decides for all owners, since one of them may have missed the firing event.
  */
 export function withEscalating(
   context: DeliveryContext,
-  // A `publish` handler passes on the decision for another topic.
+  // Ignore an existing value, which a `publish` handler has passed on from another topic.
   { escalating: _, ...recovery }: RaisedEvent,
   lastState: LastState,
 ): RaisedEvent {
@@ -45,7 +48,7 @@ export function withEscalating(
   return { ...recovery, escalating: { level, message, details, time, ...optional } };
 }
 
-/** A handler with only `repeat` has nothing left to send, because reminders stop. */
+/** True if a rota or a handler with `after` matches. `repeat` does not count, as reminders stop. */
 function escalates({ registry, routing }: DeliveryContext, event: RaisedEvent): boolean {
   routing.attachRotas(event.topic, event);
   return registry.of(event.topic).some(

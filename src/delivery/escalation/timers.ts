@@ -1,6 +1,9 @@
 /**
  * Starts and adjusts the timers of handlers with `after` or `repeat`, and of people on call.
  * `plan.ts` computes from them when a notification is due.
+ *
+ * Rule "Edits and restarts cost nothing" of `docs/on-call.md`: a timer is stored with its record, and
+ * `sinceBeforeEdit` carries it over an edit.
  */
 
 import type { Acknowledgement } from "#alert/acks/acknowledgement.ts";
@@ -52,7 +55,7 @@ export function hasRelapsed(
 ): boolean {
   const { escalation, log } = record;
   if (log.handler?.escalation?.onCall === undefined || record.event === undefined) return false;
-  // The same event has ended an acknowledgement, whose assignee is paged without a delay.
+  // Keep the timer if this event has also ended an acknowledgement, so its assignee is paged at once.
   if (escalation?.isRestarted && escalation.sinceMs === AT_ONCE) return false;
   const relapse = topics.event(event.topic, event.id)?.incident?.relapse;
   return (
@@ -113,8 +116,8 @@ export function followSilence(context: DeliveryContext, record: LogRecord): void
 }
 
 /**
- * The timers of people on call start when the silence ends, unless one of them was notified. Returns
- * true if this one has just started.
+ * Suspends a person's timer during a silence, unless somebody of the rota was already paged. The
+ * timer starts again when the silence ends. Returns true if it has just done so.
  */
 export function suspendWhileSilenced(
   { escalation }: LogRecord,
@@ -139,7 +142,7 @@ export function noteQueued({ clock }: DeliveryContext, record: LogRecord): void 
   escalation.queued = { sinceMs, leavesAtMs };
 }
 
-/** Call it with each decision of the reconciler. */
+/** Updates the record's escalation after each decision of the reconciler. */
 export function followDecision(
   context: DeliveryContext,
   record: LogRecord,
@@ -177,7 +180,10 @@ export function isBackForAssignee(
   return reaches(log.handler) || !context.registry.of(topic).some(reaches);
 }
 
-/** Keeps timers running when the wall clock is set back, also while no server was running. */
+/**
+ * Moves a record's times back with the wall clock, so that its timers do not stall. A time in the
+ * future shows that the clock was set back while the server was down. Returns true if it moved them.
+ */
 export function followClock(record: LogRecord, nowMs: number, backMs: number): boolean {
   const { escalation, refresh, sent } = record;
   const latestMs = Math.max(escalation?.sinceMs ?? 0, sent?.atMs ?? 0);

@@ -93,7 +93,10 @@ export class Grouper {
     return group;
   }
 
-  /** A person's last alert has resolved, so the group's other alerts are due. See `ongoing.ts`. */
+  /**
+   * Called when the last alert that a person knows of has resolved. The group's other alerts become
+   * due, so that the person does not get a recovery alone. See `ongoing.ts`.
+   */
   #wakeUpcoming({ key }: NotificationGroup, { log }: LogRecord): void {
     const { handlerId, services, topic, wake } = this.#deps;
     for (const id of services.facts?.pagedInGroup(topic, handlerId, key, true) ?? []) {
@@ -215,9 +218,9 @@ export class Grouper {
   }
 
   /**
-   * Sends a group once nothing urgent has arrived for `gatherMs`, instead of at its timers. Whoever
-   * gets an acknowledgement may be about to respond too, and an escalation must keep its waits. The
-   * rate of a contact method still applies.
+   * Sends a group ahead of its timers, once nothing urgent has arrived for `gatherMs`. An
+   * acknowledgement is urgent because its reader may be about to respond too. An escalation step is
+   * urgent because it has to be on time. The rate limit of a contact method still applies.
    */
   #sendSoon(group: NotificationGroup, gatherMs: number): void {
     group.cancelUrgentTimer?.();
@@ -229,7 +232,7 @@ export class Grouper {
     });
   }
 
-  /** A person's default bundle combines unrelated alerts. */
+  /** True if the group is a contact method's default bundle, whose alerts are not one incident. */
   get #isUnrelated(): boolean {
     const { burst, lastSent } = this.#deps.policy;
     return burst !== undefined || lastSent !== undefined;
@@ -279,7 +282,7 @@ export class Grouper {
     const group = this.groupOf(record) ?? this.#groupFor(record, undefined);
     const nowMs = clock.now().ms;
     const queuedMs = group.expected.has(record) ? nowMs + this.#dueMs(group) : 0;
-    // A record that is muted by then leaves the message, and waits anew.
+    // If the pending message leaves before the record is due, the record waits for a new one.
     if (queuedMs >= dueMs) return queuedMs;
     const offsetMs = nowMs - clock.monoMs();
     return group.dueIfOpenedAt(dueMs - offsetMs) + offsetMs;
@@ -474,9 +477,9 @@ export class Grouper {
   }
 
   /**
-   * Each alert escalates by its own timer. A page also counts, and its link acknowledges, the alerts
-   * of the route's group that have yet to reach this person. A recovery leaves them out, because
-   * the person may never get theirs.
+   * Returns the alerts of the route's group whose escalation has yet to reach this person. A page
+   * includes them in its count, and its link acknowledges them. A recovery leaves them out, because
+   * the person may never get their recoveries.
    */
   #upcoming(group: NotificationGroup, sent: readonly Delivery[]): readonly Delivery[] {
     const { handlerId, services, topic } = this.#deps;
@@ -527,8 +530,8 @@ const isAckNotice = (notification: Notification): boolean => {
 };
 
 /**
- * True if no escalation has reached the record. It then counts for nothing in its group. Each alert has
- * such a record for almost every contact method of a rota.
+ * True if the escalation has not reached the record's contact method. Such records do not affect a
+ * group. They are not tracked, because each alert has one for almost every contact method of a rota.
  */
 function awaitsEscalation({ groupId, isUnsure, log, ownRequest, sent }: LogRecord): boolean {
   const isUntouched = (sent ?? ownRequest ?? groupId) === undefined && !isUnsure;

@@ -57,7 +57,7 @@ export class NotificationGroup {
   /** This member's notifications that are not part of a message yet. */
   readonly waiting = new Set<Notification>();
   readonly #lastSent: { at: number };
-  /** By the ID of an escalation's stage: the alert that last began it, in monotonic ms. */
+  /** For each stage ID, which alert has last skipped the group's timers, and when, in monotonic ms. */
   #stages: Map<number, { readonly id: string; readonly atMs: number }> | undefined;
   gatherUntil: number | undefined;
   cancelTimer: Cancel | undefined;
@@ -71,8 +71,8 @@ export class NotificationGroup {
   /** A message with another level that left at about the same time, and so may have arrived last. */
   #crossed: GroupMessage | undefined;
   /**
-   * This member's last message that ended after a stall or a crash, with the time of that end. It may
-   * have arrived after any message that began until then.
+   * This member's last message whose request ended after a stall or a crash. Its `atMs` is that end,
+   * because it may have reached the receiver after any message that was sent until then.
    */
   #late: GroupMessage | undefined;
   /** When a firing alert was last sent, and when the last reminder began. Wall clock, ms. */
@@ -115,8 +115,8 @@ export class NotificationGroup {
   }
 
   /**
-   * True if the page of an escalation's stage may skip the group's timers. The interval applies to
-   * each stage instead, so that the group's other alerts cause no flood.
+   * True if this alert's page may skip the group's timers. Only one alert may do so for each stage
+   * and interval, so that a large group does not flood the person.
    */
   beginStage(stage: number, id: string, nowMs: number): boolean {
     const last = this.#stages?.get(stage);
@@ -195,7 +195,7 @@ export class NotificationGroup {
       this.firingAtMs = Math.min(this.firingAtMs, nowMs);
       this.reminderAtMs = Math.min(this.reminderAtMs, nowMs);
     }
-    // A page that has moved away with its address does not count towards the new address's rate.
+    // After an edit of the address, a page to the old one does not count towards the new one's rate.
     const hasMoved = sent?.receiver === MOVED && sent.level === OK;
     if (sent !== undefined && sent !== before && !hasMoved) this.#countMessage(record, sent, clock);
     const { endedAtMs = 0, groupLevel } = record.ownRequest ?? {};

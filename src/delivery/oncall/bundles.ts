@@ -1,4 +1,7 @@
-/** Chooses how a contact method combines alerts, unless its handler has `group`. */
+/**
+ * Chooses how a contact method combines alerts if its handler has no `group`. A *bundle* is one call,
+ * text or push message for several alerts, so that an alert storm does not flood a phone.
+ */
 
 import { DigestTexts } from "#alert/digest-texts.ts";
 import type { GroupPolicy } from "#alert/group-policy.ts";
@@ -17,7 +20,7 @@ export function wholeTopicPolicy(): GroupPolicy {
 }
 
 export class Bundles {
-  /** All handlers share the policy of a contact method, and so its rate. */
+  /** All handlers of a contact method share one policy, so that its rate limit covers them together. */
   readonly #policies = new Map<string, GroupPolicy>();
 
   /** `method` identifies the contact method. `ofRoute` is the policy of a route that pages groups. */

@@ -1,4 +1,7 @@
-/** Builds the escalation steps of an on-call handler from the schedule. */
+/**
+ * Builds the escalation steps of an on-call handler from the schedule. This decides who is paged
+ * under the rule "Reach" of `docs/on-call.md`.
+ */
 
 import type {
   EscalationChain,
@@ -108,7 +111,7 @@ export class Chain implements EscalationChain {
           ...step.rotas.map((rota) => directory.duty(rota, nowMs)),
           ...step.people.map((person) => directory.dutyOfPerson(person, nowMs)),
         ];
-        // A handoff in a later step starts a round only while that step is first in line.
+        // Only a handoff in the first step that has somebody on call starts a new round.
         if (steps.length === 0) sinceMs = Math.max(sinceMs, ...duties.map(({ since }) => since));
         untilMs = Math.min(untilMs, ...duties.map(({ until }) => until));
         const targets = [...step.rotas.map((rota) => `rota ${rota}`), ...step.people];
@@ -128,7 +131,10 @@ export class Chain implements EscalationChain {
     return { stages, steps, isCounted, sinceMs, untilMs };
   }
 
-  /** Somebody who is paged at the start of the step is not paged again in that step. */
+  /**
+   * Returns a lane for each rota or person of a step. Whoever is first in one lane is removed from
+   * later places in the others, so that the step does not page them again.
+   */
   #lanesOf(
     { nextMs, rotas }: StepDefinition,
     duties: readonly CurrentDuty[],

@@ -408,9 +408,10 @@ export class OnCallHandlers {
   }
 
   /**
-   * A person who joins while an alert is firing, or to whom it is reassigned, gets the event from
-   * the topic's state, which has no fields. If `match` fails on it, the complete event in another
-   * person's record decides. Without such a record, the alert has not matched.
+   * Evaluates `match` for a person. Somebody who joins while an alert is firing, or to whom it is
+   * reassigned, gets an event that is built from the topic's state and has no fields. If `match`
+   * fails with an error on that event, it is evaluated on the complete event in another person's
+   * record. Without such a record, the alert does not match.
    */
   #match(defined: Defined, event: AlertEvent, previousLevel: Level): MatchVerdict {
     const { match } = defined.checked;

@@ -1,8 +1,8 @@
 /**
  * Records in the history who was paged, how and why, and who could not be reached.
  *
- * Every owner records a page under the key of its notification, so that the record survives the
- * sender and has each page once.
+ * Every owner records each page, so that the entry survives the loss of the member that sent it. They
+ * all use the key of the notification, so the history shows the page once.
  */
 
 import type { OnCallPosition } from "#alert/escalation-policy.ts";
@@ -41,7 +41,8 @@ export class PageRecorder {
     const sent = details && this.#lastSent(event, handler);
     // An earlier key means that this turn has paged nobody.
     if (!details || !sent || isLater(event.time, sent.key)) return;
-    // The turn of a recovery records it as its own outcome, whose handler ID names the person.
+    // The history has a recovery's outcome already. Only a former receiver needs this entry too,
+    // because its handler ID does not name the person.
     if (sent.level === OK && event.level === OK && details.person === undefined) return;
     const { id, shownIn: topic = event.topic } = event;
     const key = keyOf(handler, sent.key);
@@ -70,7 +71,8 @@ export class PageRecorder {
     const text = decodeReason(reason).detail || reason;
     const record = records.logOf(event.topic, handler)?.records.get(event.id);
     const undelivered = record !== undefined && isUndelivered(this.#context, record);
-    // The retries of one page share all of this, on every member.
+    // These values are the same for all retries of a page on all members, so the failure appears
+    // once.
     const ack = acks.last(event.topic, event.id);
     const round = [state.incident?.since ?? state.time, state.level, ack?.at.ms, ack?.asked?.at.ms];
     this.#history.recordPage({
@@ -105,7 +107,7 @@ export class PageRecorder {
     };
   }
 
-  /** In the short form, each person of the rota counts as a step. */
+  /** Finds a page's step. If the handler has only a `rota` and no steps, each person counts as one. */
   #placeOf(
     alert: Alert,
     handler: string,

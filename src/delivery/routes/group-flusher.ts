@@ -24,7 +24,7 @@ import { TURN_PREFIX, turnEvent } from "./turn-events.ts";
 
 const NOT_WANTED = stopped("match", "the receiver has send_resolved: false");
 
-/** Covers rounding, so that a repeat is not due exactly `repeat_interval` after the last flush. */
+/** A margin for rounding errors. A reminder is due only after more than `repeat_interval`. */
 export const ROUNDING_MS = 10;
 
 export class GroupFlusher {
@@ -83,7 +83,7 @@ export class GroupFlusher {
     if (group.isOver) groups.delete(group);
   }
 
-  /** Flushes now if another owner's turn is for the flush that is about to happen here. */
+  /** Aligns this member's timer with an owner that has just flushed, if its own flush is almost due. */
   joinFlush(record: GroupRecord): void {
     const { group } = this.#routeGroups.targetOf(record) ?? {};
     if (group === undefined || record.entryAtRequest !== undefined) return;
@@ -121,7 +121,7 @@ export class GroupFlusher {
     if (record.failure) record.firstFailedAt ??= this.#context.clock.monoMs();
     else if (isDone) record.firstFailedAt = undefined;
     const pauseMs = Math.min(BACKOFF_MAX_MS, BACKOFF_MIN_MS * 2 ** record.attempts++);
-    // The sender has found nothing due, so one of the two members is out of date.
+    // The member that had the turn found nothing due, so either it or this member is out of date.
     if (isDone) void this.#context.others.refresh();
     if (!isDone || record.attempts <= IDLE_TURNS_RETRIED) this.retry(record, pauseMs);
   }
@@ -205,7 +205,10 @@ export class GroupFlusher {
       this.#routeGroups.records.save(record);
   }
 
-  /** With `sharesEntry`, the turn tells its sender what only this member may know. */
+  /**
+   * Raises a resend for the group. With `sharesEntry`, the resend carries this member's entry, which
+   * the member that sends may lack.
+   */
   #request(record: GroupRecord, sharesEntry: boolean): void {
     const { clock, ownership } = this.#context;
     const { entry, handler, id, lastTurn } = record;
@@ -213,7 +216,8 @@ export class GroupFlusher {
     const since = last !== undefined && isLater(last, lastTurn) ? last : lastTurn;
     const report =
       sharesEntry && !ownership.isAlone() ? { entry, nowMs: clock.now().ms } : undefined;
-    // Owners agree on the key of a plain turn. One with an entry must not count as its duplicate.
+    // All owners compute the same key, so their resends are deduplicated. One that carries an entry
+    // gets a newer key, so that it is not dropped as a duplicate.
     const key =
       report && record.failure === undefined
         ? { ...since, ms: Math.max(since.ms + 1, report.nowMs) }

@@ -82,7 +82,8 @@ function actionAtPager(
     const lapsed = acks.lapsed(alert.topic, alert.id);
     return lapsed !== undefined && lapsed.ack.at.ms <= (ackMs ?? 0);
   };
-  // An alert in doubt counts too, because a failed reopening may have left its incident resolved.
+  // An acknowledged alert counts too if its status at the pager is unsure. Reopening first resolves
+  // the incident, so a failed attempt may have left it resolved.
   const needsResponse = ({ alert, isNews }: PlannedAlert): boolean =>
     acks.of(alert.topic, alert.id) === undefined || (isNews && isOpen(alerts.get(alert.hash)));
   return pagerAction({
@@ -123,7 +124,7 @@ export function isRepeated(
   );
 }
 
-/** Returns the newest acknowledgement, if every alert has one. The group is one incident. */
+/** Returns the newest acknowledgement if every alert has one, since a pager sees them as one incident. */
 function ackOfAll(
   { acks }: DeliveryContext,
   alerts: readonly PlannedAlert[],

@@ -1,4 +1,7 @@
-/** Compares each alert of a route's group with the last message that an integration has sent. */
+/**
+ * Compares each alert of a route's group with the last message that an integration has sent. This
+ * decides which recoveries a route still has to send under the rule "Finish" of `docs/on-call.md`.
+ */
 
 import { dataTimeOf, type EventState } from "#alert/event.ts";
 import { OK } from "#alert/level.ts";
@@ -26,7 +29,7 @@ export interface PlannedAlert {
   /** True unless the receiver is known to have the alert's current status. */
   readonly isNews: boolean;
   readonly mutedBy: Explanation | undefined;
-  /** The alert is muted, and its receiver gets its status once that ends. */
+  /** The alert is muted, and the receiver will get its status when the muting ends. */
   readonly isPostponed: boolean;
 }
 
@@ -87,7 +90,8 @@ export function alertsOf(
     const latest = context.topics.event(current.topic, current.id);
     if (latest === undefined) continue;
     const flags = entry.alerts.get(current.hash) ?? 0;
-    // A member that was down learns of changes that the others sent long ago. Those are not fresh.
+    // A change is fresh if no flush has covered it. In a cluster, it must not predate the last
+    // message either, because a member that was down learns of changes that the others sent long ago.
     const isFresh =
       current.changedMs > coveredMs && (isAlone || dataTimeOf(latest).ms >= entry.sentMs);
     const unsent = flags === FIRING ? undefined : unsentFiring(target, current, latest, isFresh);
