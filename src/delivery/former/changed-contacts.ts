@@ -5,6 +5,8 @@
  * A handler that goes away leaves its open alerts with a former receiver, which sends each recovery
  * when the alert resolves. A handler that reaches no other address takes them back. Every member
  * does this with its own records.
+ *
+ * This implements the rule "Edits and restarts cost nothing" of `docs/on-call.md` for people.
  */
 
 import { BEFORE_ALL, eventOf } from "#alert/event.ts";

@@ -1,5 +1,7 @@
 /**
  * Creates the events of an alert node, counts them, and publishes them unless they are inhibited.
+ *
+ * It also marks the events of late data, except for inexact results (rule 6 of `docs/late-data.md`).
  */
 
 import { type AlertEvent, type EventState, eventOf, type RaisedEvent } from "#alert/event.ts";

@@ -1,5 +1,6 @@
 /**
  * Collects the events that missed periods raise in a copy of the task, and publishes them at once.
+ * This implements rule 5 of `docs/late-data.md` for missed periods.
  *
  * Programs get every event. People get one event for each alert, which says when it happened, and
  * then its recovery. The last event leaves the alert at the level that the present has given it, and

@@ -3,6 +3,8 @@
  *
  * A press never replaces an assignee whom the visitor has not seen, and never covers an alert that
  * began after the page was rendered.
+ *
+ * This implements the rule "Act on what was shown" of `docs/on-call.md` for links.
  */
 
 import type { AckDraft, AckEdit, AlertName } from "#alert/acks/ack-service.ts";
