@@ -55,9 +55,9 @@ export function interruptedFirings(
     const isDue = isFromLateData(context, end) && causedMs(end) - knownSinceMs(event) > intervalMs;
     return isDue ? [firingOf(event, knownSinceMs(event), end)] : [];
   }
-  // A page that waits for its group's timers was not interrupted, so a punctual recovery cancels it.
-  if (handler.groups?.groupOf(record)?.expected.has(record) && !isFromLateData(context, end))
-    return [];
+  if (!isFromLateData(context, end) && !isAwaitingPeers(record)) return [];
+  // The recovery has just ended the acknowledgement, so `due` would not see it.
+  if (context.acks.ofIncident(end.topic, end.id) !== undefined) return [];
   if (pending !== "no" || due(new RecordSituation(context, record, handler)).action !== "send")
     return [];
   return [firingOf(event, firingSince(context.topics.event(end.topic, end.id) ?? end).ms, end)];
@@ -77,4 +77,9 @@ export function keepInterrupted(
     entry.sentMs + group.route.groupIntervalMs < end.time.ms;
   const event = eventOf(end.topic, before);
   routeGroups?.keepFiring(event, firingOf(event, fromMs, end), isDue);
+}
+
+/** True if the reconciler has found a notification due, and has not asked for a turn yet. */
+function isAwaitingPeers({ knownProgress }: LogRecord): boolean {
+  return knownProgress?.decision?.action === "send" && knownProgress.idleRounds === 0;
 }

@@ -217,6 +217,12 @@ function* giveTime({ got, has, pages, prompt, setup, stateAt, states }) {
 
 /** Rule 4: nobody is paged about an alert that is not open, or more often than there are reasons. */
 function* stayQuiet({ got, has, pages, setup, spans, states }) {
+  // Only a backlog, an event or an interruption can page about an alert that is over.
+  for (const { at, text, to } of setup.source === "event" ||
+  has("backlog", "relapse", "kill", "restart")
+    ? []
+    : got)
+    if (/already resolved/i.test(text)) yield `quiet: ${to} got a resolved alert at ${at}`;
   for (const to of new Set(got.filter(({ level }) => level).map((one) => one.to))) {
     for (const host of ALL_HOSTS) {
       const isClosed = ({ hosts: { [host]: one } }) =>

@@ -58,6 +58,7 @@ const CASES = {
     "anna",
   ],
   "a return that ends within group_interval": [": 0 crit, 100 ok, 108 crit, 128 ok", "anna"],
+  "an alert that is acknowledged before its page": [": 0 crit, 2 snooze, 100 ok", ""],
   "a corrected number": ["group=false caller=anna: 0 crit, 10 correct, 20 ack", "anna anna"],
   "an answered reassignment": ["caller=ben: 0 crit, 10 ack, 12 reassign, 30 key", "anna ben"],
   "an unanswered reassignment": [": 0 crit, 10 ack, 12 reassign, 960 ack", "anna ben anna"],
