@@ -28,3 +28,6 @@ export class Findings {
 export function subjectOf(type: string, name?: string): string {
   return name === undefined ? type : `${type} ${quoteValue(name)}`;
 }
+
+/** Begins the note about a policy whose receiver is missing or invalid in an edited file. */
+export const NOT_COMPARED = "its steps are not compared";

@@ -18,7 +18,7 @@ import type { Span } from "#oncall/person.ts";
 import { dutyAt, presence, type ScheduleRecords } from "#oncall/schedule.ts";
 import type { Period, Policy, Schedule } from "./account.ts";
 import { RECEIVERS_FILE } from "./files.ts";
-import type { Report } from "./findings.ts";
+import { NOT_COMPARED, type Report } from "./findings.ts";
 import { formatMoment } from "./layers.ts";
 import { nextPeopleOf } from "./next-people.ts";
 import { formatMs } from "./people.ts";
@@ -156,7 +156,7 @@ export class StepProof {
         throw new Error(`${RECEIVERS_FILE} has no receiver ${name} with one entry in rota_configs`);
       return readEscalation(config);
     } catch (error) {
-      report("note", `its steps are not compared: ${errorMessage(error)}`);
+      report("note", `${NOT_COMPARED}: ${errorMessage(error)}`);
       return undefined;
     }
   }
