@@ -177,8 +177,8 @@ export class Reconciler {
   }
 
   /**
-   * True if `isSending` stays set for the alert's next queued event, as in the selector. One commit
-   * then covers all queued level changes, instead of one commit for each request.
+   * True if `isSending` may stay set between an alert's queued events, which saves a commit per
+   * request. Only the topic's first owner does this, for ungrouped handlers.
    */
   #marksAhead({ log, topic }: LogRecord): boolean {
     return log.handler?.groups === undefined && this.#context.ownership.isFirstOwner(topic);

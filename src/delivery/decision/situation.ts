@@ -154,8 +154,8 @@ export class RecordSituation implements Situation {
     if (level === OK && (this.escalates || record.reassigned === "sent")) return true;
     if (this.escalates) return record.event?.level === level && this.passes(OK);
     if (this.passes(level)) return true;
-    // Evaluate the event as a level change too, unless the receiver certainly has the level of both
-    // the alert and its group. Otherwise, `changed()` would reject a correction.
+    // If the receiver may have the wrong level for the alert or its group, also test the event as a
+    // level change, so that `changed()` accepts the correction.
     return (!record.knows(level) || this.isGroupStale) && this.passes(otherLevel(level));
   }
 

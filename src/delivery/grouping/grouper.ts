@@ -72,7 +72,7 @@ export class Grouper {
   #update(record: LogRecord): NotificationGroup {
     const { policy, wake } = this.#deps;
     let entry = this.#entries.get(record);
-    // The key is built only for new tags, because a record changes several times per notification.
+    // A record changes several times per notification, so its group is looked up only if necessary.
     const { level } = record.latest;
     const isRerouted = policy.routeGroupOf !== undefined && entry?.routeLevel !== level;
     if (

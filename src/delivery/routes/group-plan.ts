@@ -176,12 +176,13 @@ export function alertsInDoubt(
   entry: GroupEntry,
 ): GroupEntry["alerts"] {
   const alerts = new Map(entry.alerts);
-  // If the message has arrived, an alert that it omits is new when it returns.
+  // The message may have replaced the previous one, so each earlier alert is new if it returns.
   for (const [hash, flags] of alerts) {
     if ((flags & FIRING) !== 0) alerts.set(hash, isOpen(flags) ? FIRING | UNSURE : DROPPED);
   }
   for (const { alert, isNews } of sent) {
-    // Reopening first resolves the incident, and may have got no further.
+    // To reopen an incident, it is resolved and then triggered again. The second step may have
+    // failed.
     const doubt = isNews || reopens ? UNSURE : 0;
     alerts.set(alert.hash, (alert.isFiring ? FIRING : RESOLVED) | doubt);
   }

@@ -31,7 +31,7 @@ export const PAGING_BUGS: Readonly<Record<string, Bug>> = {
   ),
   // 96cbb3929
   "recurring-event-pages-all": bug(
-    769,
+    788,
     "delivery/escalation/plan.ts",
     "pages.filter(({ isSent }) => !isSent)",
     "pages.filter(({ isSent }) => !isSent || (!this.#record.event?.recoverable && !this.#record.isNotified))",

@@ -121,8 +121,10 @@ function* escalate({ got, has, pages, prompt, setup, spans, states }) {
   const isUnanswered = (state, all = Object.values(state.hosts)) =>
     setup.group &&
     all.some((one) => isOpen(one, setup)) &&
-    all.every((one) => !one.ack && (one.level === 0 || isOpen(one, setup))) &&
-    orderOf(state);
+    all.every(
+      (one) => !one.ack && (one.level === 0 || isOpen(one, setup)),
+    ) && // An event that was acknowledged escalates from the start when it recurs.
+    [orderOf(state), setup.source === "event" && all.map((one) => one.ackId && one.firedAt)];
   for (const span of spans(isUnanswered)) {
     // The incident's escalation begins with its first page.
     const [first] = pages(span.line[0], ALL_HOSTS, span.at, span.until, "pages");
@@ -179,16 +181,7 @@ function* giveTime({ got, has, pages, prompt, setup, stateAt, states }) {
         const { ack, assignee, round } = state.hosts[host];
         const before = turnsOf(state)[turnsOf(state).indexOf(to) - 1];
         if (!before || ack || assignee === to) return true;
-        const last = pages(to, [host], round, at - 0.01).at(-1);
-        // An event that recurs escalates from the start for those whom it has paged.
-        const recurs =
-          setup.source === "event" && !setup.group && stateAt(at).hosts[host].firedAt > last?.at;
-        if (last)
-          return (
-            !recurs ||
-            has("kill", "correct", "rename", "fallback", "steps", "reassign") ||
-            pages(before, [host], last.at - prompt, at - NEXT + 1).length > 0
-          );
+        if (pages(to, [host], round, at - 0.01).length > 0) return true;
         const rounds = states
           .filter((one) => one.at <= at)
           .reduceRight((since, one, i, all) => {
@@ -205,10 +198,13 @@ function* giveTime({ got, has, pages, prompt, setup, stateAt, states }) {
             .length > 0
         );
       };
-      const recent = [
-        stateAt(at - prompt),
-        ...states.filter((one) => one.at <= at && one.at > at - prompt),
-      ];
+      // A page can have waited since an earlier state, unless it is the push message of an event.
+      const since =
+        at -
+        (setup.group || to === setup.caller || has("kill", "restart") || setup.source !== "event"
+          ? prompt
+          : 0.2);
+      const recent = [stateAt(since), ...states.filter((one) => one.at <= at && one.at > since)];
       if (hosts.length > 0 && !recent.some((state) => hosts.some((host) => isAllowed(state, host))))
         yield `give time: ${to} got ${hosts} at ${at}`;
     }
