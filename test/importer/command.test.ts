@@ -168,3 +168,13 @@ test("without a token, nothing is requested", async () => {
   expect([code, site.requests]).toEqual([2, []]);
   expect(err).toContain("Set IMPORT_TOKEN");
 });
+
+test("the summary counts the policies that an edited file lacks", async () => {
+  using site = siteOf();
+  expect((await site.text()).out).not.toContain("not compared");
+  site.edit("receivers.yml", (text) => text.replace(/name: (\w)/, "name: my_$1"));
+  expect(await site.text()).toMatchObject({
+    code: 0,
+    out: expect.stringContaining("may page other people: 1."),
+  });
+});

@@ -25,7 +25,7 @@ export function readRequest(path, body) {
     const link = keyUrl?.replace(/\/key.*/, "");
     return { to: PEOPLE[To.at(-1)], address: Number(To.at(-2)), link, keyUrl, ...readText(text) };
   }
-  const { alerts, dedup_key: key, event_action: action, payload } = JSON.parse(body);
+  const { alerts, dedup_key: key, event_action: action, groupKey, payload } = JSON.parse(body);
   const listed = (status) =>
     hostsIn(
       JSON.stringify(
@@ -39,7 +39,18 @@ export function readRequest(path, body) {
   const text = `${action ?? ""} ${key?.slice(0, 6) ?? ""} +${pages} -${recoveries}`;
   const hosts = [...pages, ...recoveries];
   const isFiring = pages.length > 0;
-  return { to: path.slice(1), address: 0, action, key, text, hosts, pages, recoveries, isFiring };
+  return {
+    to: path.slice(1),
+    address: 0,
+    action,
+    key,
+    incident: key ?? groupKey,
+    text,
+    hosts,
+    pages,
+    recoveries,
+    isFiring,
+  };
 }
 
 function readText(whole) {

@@ -74,6 +74,7 @@ function* escalate({ got, has, pages, prompt, setup, spans, states }) {
       const isRecovered = got.some(
         (one) =>
           one.to === to &&
+          one.incident === last?.incident &&
           one.at > last?.at &&
           one.at <= firedAt &&
           one.recoveries.includes(hosts[0]),
@@ -121,10 +122,12 @@ function* escalate({ got, has, pages, prompt, setup, spans, states }) {
   const isUnanswered = (state, all = Object.values(state.hosts)) =>
     setup.group &&
     all.some((one) => isOpen(one, setup)) &&
-    all.every(
-      (one) => !one.ack && (one.level === 0 || isOpen(one, setup)),
-    ) && // An event that was acknowledged escalates from the start when it recurs.
-    [orderOf(state), setup.source === "event" && all.map((one) => one.ackId && one.firedAt)];
+    all.every((one) => !one.ack && (one.level === 0 || isOpen(one, setup))) && [
+      // After an acknowledgement or such an edit, an event escalates from the start when it recurs.
+      orderOf(state),
+      setup.source === "event" &&
+        all.map((one) => (one.ackId || has("rename", "correct")) && one.firedAt),
+    ];
   for (const span of spans(isUnanswered)) {
     // The incident's escalation begins with its first page.
     const [first] = pages(span.line[0], ALL_HOSTS, span.at, span.until, "pages");
