@@ -35,10 +35,6 @@ export class CarriedTimers implements SavedPart {
     this.#counters = ancestorsOf(node).flatMap((one) => (trackedFieldOf(one) ? one.name : []));
   }
 
-  pauseUntil(ms: number): void {
-    for (const { delay } of this.#deps.groups.allocated) delay?.pauseUntil(ms);
-  }
-
   save(out: SnapshotWriter): readonly SavedTimer[] {
     const { absent, groups } = this.#deps;
     return [...groups.allocated].flatMap((known) => {

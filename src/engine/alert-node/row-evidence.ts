@@ -25,8 +25,9 @@ import { StatefulAncestors } from "./stateful-ancestors.ts";
 /**
  * The kinds of result that are not trusted in full. A `missed` period is read to report its alerts,
  * and a `replayed` one to repair the task's state.
+ * For a `provisional` result, see `state-repair.ts`.
  */
-export type Reading = "baseline" | "missed" | "replayed" | "doubtful";
+export type Reading = "baseline" | "missed" | "replayed" | "doubtful" | "provisional";
 
 /** How an alert node has to treat the result that it is processing. */
 export interface Scrutiny {
@@ -140,6 +141,7 @@ export class RowEvidence {
     known: { readonly evaluated: Level; readonly level: Level },
     { group, level: evaluated, points }: { group: Group; points: readonly Point[]; level: Level },
   ): Level | undefined {
+    if (reading === "provisional") return evaluated;
     const backed = evaluated === OK ? OK : this.#backedLevel(group, points);
     const level = backed < evaluated ? backed : evaluated;
     if (reading !== "doubtful") {
@@ -177,7 +179,8 @@ export class RowEvidence {
       if (level !== OK && before !== OK && before <= known) reachedPresent?.();
       return OK;
     }
-    if (reading !== "doubtful" || level === OK) return level;
+    const isPresent = reading === "doubtful" || reading === "provisional";
+    if (!isPresent || level === OK) return level;
     this.#raised.set(tmaxMs, (raised ?? new Map()).set(group.id, level));
     const [oldest = 0] = this.#raised.keys();
     if (this.#raised.size > CATCH_UP_PERIODS_MAX) this.#raised.delete(oldest);

@@ -133,7 +133,7 @@ export class BatchRunner extends ForwardingNode implements QueryReport {
       const live = plan.periods.catchesUp
         ? catchUp.liveStateOf(context.definition.name)
         : undefined;
-      const repair = live && new StateRepair({ cursor, context, catchUp, live });
+      const repair = live && new StateRepair({ cursor, context, catchUp, live, reader: this });
       const deps = { cursor, context, catchUp, repair };
       const countSkipped = (ticks: number): void => {
         this.#skipped.value += ticks;
@@ -244,7 +244,7 @@ export class BatchRunner extends ForwardingNode implements QueryReport {
       const result: ResultSeries[] = [];
       await ask.run(async (series) => void result.push(series), signal);
       const status = ask.end?.() ?? { isWhole: true, remarks: [] };
-      this.isDoubtful = await options.admit(status, result.length === 0);
+      this.isDoubtful = await options.admit(status, result);
       signal.throwIfAborted();
       result.reverse();
       this.#delivery = {
@@ -277,6 +277,13 @@ export class BatchRunner extends ForwardingNode implements QueryReport {
     const delivery = this.#delivery;
     this.#delivery = undefined;
     delivery?.end();
+  }
+
+  async peek(tick: Time): Promise<readonly ResultSeries[]> {
+    const result: ResultSeries[] = [];
+    const ask = this.#plan.queryAt(tick, { kind: "past" });
+    await ask.run(async (series) => void result.push(series), this.#stop.signal);
+    return result;
   }
 
   async canRead(tick: Time): Promise<boolean> {
@@ -381,6 +388,10 @@ export class BatchRunner extends ForwardingNode implements QueryReport {
 
   get isOverdue(): boolean {
     return this.#present?.isOverdue === true;
+  }
+
+  get isProvisional(): boolean {
+    return this.#present?.isProvisional === true;
   }
 
   get isRepeat(): boolean {

@@ -1,7 +1,7 @@
 /** What a query node tells the rest of the engine about itself. */
 
 import type { Time } from "#lib/time.ts";
-import type { QueryStatus, Retryable, SourceError, SourceName } from "../io-ports.ts";
+import type { QueryStatus, ResultSeries, Retryable, SourceError, SourceName } from "../io-ports.ts";
 import type { SeriesCensus } from "./series-census.ts";
 
 /** How an SQL query reads a period other than the present. */
@@ -15,7 +15,7 @@ export interface PeriodView {
 export interface ReadOptions extends PeriodView {
   readonly countsError?: boolean;
   /** Gets the result's status before the delivery, and returns true if it is doubtful. May throw. */
-  admit(status: QueryStatus, isEmpty: boolean): Promise<boolean> | boolean;
+  admit(status: QueryStatus, result: readonly ResultSeries[]): Promise<boolean> | boolean;
   /** Called after the delivery, before the task can be saved again. */
   delivered?(): void;
 }
@@ -33,6 +33,8 @@ export interface QueryReport {
   readonly isBlind: boolean;
   /** True if the last result may lack rows. See `present-periods.ts`. */
   readonly isDoubtful: boolean;
+  /** True if the last result did not wait for the repair of the state, so that it is read again. */
+  readonly isProvisional: boolean;
   /** True if the last result may end a pending alert although it is doubtful, as a missed one does. */
   readonly endsPending: boolean;
   /** True if the last result's period was read before. */
@@ -53,6 +55,8 @@ export interface QueryReport {
   read(tick: Time, options: ReadOptions): Promise<unknown>;
   /** Runs the query, and discards its result. */
   canRead(tick: Time): Promise<boolean>;
+  /** Returns the result of a past period without delivering it. Rejects if the query fails. */
+  peek(tick: Time): Promise<readonly ResultSeries[]>;
 }
 
 /** A running rule whose queries do not all work. */

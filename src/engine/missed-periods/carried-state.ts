@@ -68,11 +68,6 @@ export class CarriedState {
     reader.read({ moves: [], states: saved.states, tables });
   }
 
-  pauseTimersUntil(ms: number): void {
-    for (const { name, timers } of this.#pipeline.nodes)
-      if (this.#names.carried.has(name)) timers?.pauseUntil(ms);
-  }
-
   #sources(isTimersOnly: boolean): SnapshotSources {
     const { carried, copied } = this.#names;
     const running = this.#pipeline.nodes;

@@ -55,6 +55,8 @@ export class PeriodCursor {
   lastMs: number;
   /** The end of the last period that the restored state includes. Other members may be further. */
   restoredMs = 0;
+  /** The `resultSize` of the last period in the task's state. Unknown if 1.6.0 or older saved it. */
+  lastSize: number | undefined = 0;
   /** See `PeriodMark`. */
   downMs: number | undefined;
   /** True if the last result has withheld a change, so that its tick has to be read again. */
@@ -77,7 +79,10 @@ export class PeriodCursor {
     this.lastMs = this.nowMs;
     this.#read = [[this.lastMs, this.lastMs]];
     context.saved({
-      save: () => this.#mark(),
+      save: () => ({
+        ...this.#mark(),
+        ...(this.lastSize !== undefined && { lastSize: this.lastSize }),
+      }),
       load: (saved) => {
         this.#saved = readMark(saved);
       },
@@ -109,6 +114,7 @@ export class PeriodCursor {
       this.lastMs = isOver ? this.lastMs : Math.max(endOf(this.#read), mark.doubtfulMs ?? 0);
     }
     const isRestored = saved !== undefined && !isExpired(saved, wallMs);
+    if (isRestored) this.lastSize = saved.lastSize;
     this.restoredMs = isRestored
       ? Math.max(endOf(spansOf(saved)), saved.doubtfulMs ?? 0)
       : this.lastMs;

@@ -24,6 +24,8 @@ export const PeriodMarkSchema = Type.Object({
   doubtfulMs: Type.Optional(Float),
   /** When the source's last outage began. Set until shippers should have resent their rows. */
   downMs: Type.Optional(Float),
+  /** See `PeriodCursor.lastSize`. It belongs to the saved state, so members do not share it. */
+  lastSize: Type.Optional(Float),
 });
 export type PeriodMark = Static<typeof PeriodMarkSchema>;
 

@@ -46,6 +46,7 @@ interface PresentDeps {
 export class PresentPeriods {
   /** See `QueryReport`. */
   isOverdue = false;
+  isProvisional = false;
   isRepeat = false;
   endsPending = false;
   readonly #deps: PresentDeps;
@@ -119,17 +120,20 @@ export class PresentPeriods {
       kind: isLate && !isRepeat ? "past" : undefined,
       // Retries are not counted, so that a failing rule has one error per tick.
       countsError: !isRetry,
-      admit: async (status, isEmpty) => {
+      admit: async (status, result) => {
         const { doubtfulUntilMs = 0, isWarmingUp = false, isWhole } = status;
         this.#doubtfulUntilMs = doubtfulUntilMs;
         this.#partialUntilMs = isWhole ? 0 : cursor.nowMs + QUERY_RETRY_MAX_MS;
         isComplete = !this.#resends.recordResult(askedMs, cursor.nowMs, isWarmingUp) && isWhole;
         isDoubtful = !isComplete || doubtfulUntilMs > 0 || (isLate && !isRepeat);
         const queryMs = Math.max(0, cursor.nowMs - askedMs);
-        if (isDoubtful && !isEmpty) await catchUp.offerBaseline(context.definition.name, queryMs);
+        if (isDoubtful && result.length > 0)
+          await catchUp.offerBaseline(context.definition.name, queryMs);
         const quickestMs = Math.min(queryMs, this.#quickestMs ?? queryMs);
-        if (repair) await repair.prepare({ stopMs, isComplete, isDoubtful, isWhole, quickestMs });
-        this.endsPending = repair !== undefined && isWhole && doubtfulUntilMs === 0;
+        if (repair)
+          await repair.prepare({ stopMs, isComplete, isDoubtful, isWhole, quickestMs, result });
+        this.isProvisional = repair?.isRunning === true;
+        this.endsPending = repair?.isPaused === false && isWhole && doubtfulUntilMs === 0;
         this.isRepeat = isRepeat;
         const usualMs = stopMs + delayMs + (this.#quickestMs ?? 0);
         this.isOverdue = cursor.nowMs - usualMs > OVERDUE_RESULT_MS;
@@ -141,7 +145,8 @@ export class PresentPeriods {
         reader.ticks.missed += Math.max(0, cursor.count([cursor.lastMs, stopMs]) - 1);
         cursor.isUndecided =
           isDoubtful && catchUp.hasWithheld && cursor.next(stopMs) - askedMs > RESEND_WAIT_MS_MIN;
-        if (!isRepeat) cursor.advance(stopMs, isComplete, repair?.isRepaired === true);
+        if (!isRepeat)
+          cursor.advance(stopMs, isComplete && !this.isProvisional, repair?.isRepaired === true);
         repair?.recordDelivery(stopMs);
       },
     });

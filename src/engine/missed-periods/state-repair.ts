@@ -7,9 +7,17 @@
  * only a few seconds for that. If shippers may still be resending, the repair is repeated once their
  * rows should have arrived.
  *
+ * A result that did not wait is *provisional*. It counts in full, but its period joins the gap, so that
+ * catching up finds the alerts that the unrepaired state has missed.
+ *
+ * There is no repair if the checkpoint's own period has lost rows, because the gap has then lost its
+ * rows too.
+ *
  * Each member repairs its own state. The alerts of the gap are raised by `missed-periods.ts`.
  */
 
+import type { QueryReport } from "../batches/query-report.ts";
+import type { ResultSeries } from "../io-ports.ts";
 import {
   CATCH_UP_PERIODS_MAX,
   GAP_CHECK_MS,
@@ -23,6 +31,7 @@ import type { NodeContext } from "../node.ts";
 import type { TaskSnapshot } from "../snapshots/snapshot.ts";
 import type { CarriedState } from "./carried-state.ts";
 import type { PeriodCursor } from "./period-cursor.ts";
+import { resultSize } from "./result-size.ts";
 import type { TaskCatchUp } from "./task-catch-up.ts";
 import type { TaskCopy } from "./task-copy.ts";
 
@@ -31,12 +40,15 @@ interface RepairDeps {
   readonly catchUp: TaskCatchUp;
   readonly context: NodeContext;
   readonly live: CarriedState;
+  readonly reader: Pick<QueryReport, "peek">;
 }
 
 /** The task's state after the period that ends at `stopMs`. */
 interface Checkpoint {
   readonly state: TaskSnapshot;
   readonly stopMs: number;
+  /** See `PeriodCursor.lastSize`. */
+  readonly size: number | undefined;
 }
 
 /** A result of the present that has yet to reach the task. */
@@ -48,6 +60,7 @@ interface Arrival {
   readonly isWhole: boolean;
   /** The shortest time that the rule's query has taken. */
   readonly quickestMs: number;
+  readonly result: readonly ResultSeries[];
 }
 
 export class StateRepair {
@@ -57,7 +70,7 @@ export class StateRepair {
   /** The newest state that is known to be right. Set until the repair is done. */
   #checkpoint: Checkpoint | undefined;
   /** The state before the last result, in case that result is read again. */
-  #beforeLast: Checkpoint | undefined;
+  #beforeLast: Omit<Checkpoint, "size"> | undefined;
   /** The states with which the unreported gaps begin, by their start. */
   readonly #gapStates = new Map<number, TaskSnapshot>();
   /** The time up to which the task has seen or skipped all periods. */
@@ -84,13 +97,22 @@ export class StateRepair {
     return this.#isUnsettled && cursor.next(cursor.lastMs) - cursor.nowMs <= RESEND_WAIT_MS_MAX;
   }
 
+  get isRunning(): boolean {
+    return this.#isRunning;
+  }
+
+  /** True for a while after a repair was given up. */
+  get isPaused(): boolean {
+    return this.#monoMs < this.#pausedUntilMs;
+  }
+
   stateBefore(gapStartMs: number): TaskSnapshot | undefined {
     return this.#gapStates.get(gapStartMs);
   }
 
   /** Brings the task's state up to the period before this result. Call `recordDelivery` afterwards. */
   async prepare(arrival: Arrival): Promise<void> {
-    const { catchUp, live } = this.#deps;
+    const { catchUp, cursor, live } = this.#deps;
     const { isComplete, isDoubtful, isWhole, stopMs } = arrival;
     this.isRepaired = false;
     this.#isFinal &&= isComplete;
@@ -98,8 +120,10 @@ export class StateRepair {
     const checkpoint = this.#checkpoint;
     if (checkpoint !== undefined && !this.#isRunning && isWhole && (hasGap || isComplete)) {
       this.#isFinal = isComplete;
-      await Promise.race([this.#repair(checkpoint), catchUp.pause(REPAIR_WAIT_MS)]);
+      await Promise.race([this.#repair(checkpoint), catchUp.pause(this.#waitMs(stopMs))]);
+      if (this.#isRunning) this.#reportInexact(checkpoint.stopMs);
     }
+    cursor.lastSize = resultSize(arrival.result, cursor.spec.counts);
     this.#isDelivering = true;
     this.#beforeLast = undefined;
     if (isDoubtful && this.#checkpoint === undefined)
@@ -110,6 +134,14 @@ export class StateRepair {
     this.#reachedMs = stopMs;
     this.#isDelivering = false;
     this.#isUnsettled = this.#checkpoint !== undefined;
+  }
+
+  /** The wait ends early enough for the next period to be read as the present. */
+  #waitMs(stopMs: number): number {
+    const { cursor } = this.#deps;
+    const nextMs = cursor.next(stopMs);
+    const leftMs = nextMs + (nextMs - stopMs) / 2 - cursor.nowMs;
+    return Math.max(0, Math.min(REPAIR_WAIT_MS, leftMs));
   }
 
   get #monoMs(): number {
@@ -128,7 +160,7 @@ export class StateRepair {
     if (this.#beforeLast?.stopMs === stopMs) live.load(this.#beforeLast.state);
     this.#forgetReportedGaps();
     if (skippedMs === undefined && (isComplete || this.#checkpoint !== undefined)) return false;
-    if (this.#monoMs < this.#pausedUntilMs) return false;
+    if (this.isPaused) return false;
     // A copy cannot reach the present with a query that is slower than its interval.
     if (quickestMs >= cursor.next(stopMs) - stopMs) {
       this.#giveUp(fromMs);
@@ -136,9 +168,8 @@ export class StateRepair {
     }
     const state = live.save();
     if (this.#gapStates.size < GAP_STATES_MAX) this.#gapStates.set(cursor.lastMs, state);
-    this.#checkpoint ??= { state, stopMs: fromMs };
+    this.#checkpoint ??= { state, stopMs: fromMs, size: cursor.lastSize };
     if (skippedMs === undefined) return false;
-    live.pauseTimersUntil(skippedMs);
     catchUp.doubtWindowsBelow(context.definition.name);
     return true;
   }
@@ -160,11 +191,14 @@ export class StateRepair {
     try {
       if (cursor.count([checkpoint.stopMs, cursor.nowMs]) > CATCH_UP_PERIODS_MAX)
         throw new Error("the gap has too many periods");
+      if (!(await this.#hasKeptRows(checkpoint))) {
+        this.#gapStates.clear();
+        this.#giveUp(checkpoint.stopMs);
+        return;
+      }
       await catchUp.loadBaseline(name, { isUrgent: true });
       copy = catchUp.openSilentCopy(name);
       await this.#replay(copy, checkpoint, startMs + REPAIR_MS_MAX);
-      // The task has stopped waiting for the repair, and evaluated results without the gap's rows.
-      if (this.#monoMs - startMs > REPAIR_WAIT_MS) this.#reportInexact(checkpoint.stopMs);
     } catch (err) {
       if (catchUp.isStopped) return;
       context.log("info", "failed to repair the rule's state after a gap", { err });
@@ -173,6 +207,14 @@ export class StateRepair {
       this.#isRunning = false;
       await copy?.close();
     }
+  }
+
+  async #hasKeptRows({ size, stopMs }: Checkpoint): Promise<boolean> {
+    const { cursor, reader } = this.#deps;
+    if (size === undefined) return false;
+    return (
+      size === 0 || resultSize(await reader.peek(cursor.tickOf(stopMs)), cursor.spec.counts) >= size
+    );
   }
 
   async #replay(copy: TaskCopy, checkpoint: Checkpoint, deadlineMs: number): Promise<void> {

@@ -19,7 +19,7 @@ import { TaskCopy } from "./task-copy.ts";
 /** Marks a pipeline as the copy of a task. */
 export interface CopyOf {
   readonly catchUp: TaskCatchUp;
-  readonly reading: Exclude<Reading, "doubtful">;
+  readonly reading: Exclude<Reading, "doubtful" | "provisional">;
   readonly counts: { overruled: number };
   readonly found: PastEvents | undefined;
 }
@@ -100,14 +100,16 @@ export class TaskCatchUp {
     }
     const doubtful = node.queriesAbove().filter(({ isDoubtful }) => isDoubtful);
     const windowsUntilMs = this.#evidence.get(name)?.doubtfulUntilMs ?? 0;
-    if (doubtful.length === 0 && node.services.clock.monoMs() >= windowsUntilMs) return undefined;
+    const isDoubtful = doubtful.length > 0 || node.services.clock.monoMs() < windowsUntilMs;
+    if (!isDoubtful && !node.queriesAbove().some(({ isProvisional }) => isProvisional))
+      return undefined;
     const evidence = this.#evidenceOf(name);
     if (evidence === undefined || evidence.getsChangesOnly) return undefined;
     const overruled = (): void => {
       this.hasWithheld = true;
     };
     const endsPending = doubtful.every((query) => query.endsPending);
-    return { evidence, reading: "doubtful", endsPending, overruled };
+    return { evidence, reading: isDoubtful ? "doubtful" : "provisional", endsPending, overruled };
   }
 
   /** See `NodeContext.repeatsOutput`. */
@@ -116,7 +118,12 @@ export class TaskCatchUp {
     const queries = copyOf ? [] : node.queriesAbove();
     const isReadAgain = copyOf?.reading === "missed" || queries.some(({ isRepeat }) => isRepeat);
     const wasSent = isReadAgain && !outputs.isEmpty && outputs.take(describe());
-    if (queries.some(({ isDoubtful, isRepeat }) => isDoubtful || isRepeat)) outputs.add(describe());
+    if (
+      queries.some(
+        ({ isDoubtful, isProvisional, isRepeat }) => isDoubtful || isProvisional || isRepeat,
+      )
+    )
+      outputs.add(describe());
     return wasSent;
   }
 

@@ -2,7 +2,7 @@
 
 import { ALLOWED_DIFFERENCES, type Expectation, type Incident } from "./allowed-differences.ts";
 import { type Outcome, play } from "./play.ts";
-import { DELAY, type Story, settledAt } from "./story.ts";
+import { DELAY, STEP, type Story, settledAt } from "./story.ts";
 
 const UNDELAYED = ["program", "chat"];
 /** A takeover waits for each member's turn. */
@@ -23,9 +23,23 @@ export function compare(story: Story) {
     ),
   );
   violations.push(...checkOutputs(story, punctual, actual));
+  violations.push(...checkPendingAlert(story, actual));
   if (actual.levels.some((level) => level !== punctual.levels[0]))
     violations.push(`the members end at the levels ${actual.levels}`);
   return { violations, punctual, actual };
+}
+
+/** No allowed difference restarts the `.for(30s)` of a failure that lasts throughout a restart. */
+function checkPendingAlert(story: Story, { messages }: Outcome): string[] {
+  const { bad, disturbance, from, isSql, members, muting, rule, to } = story;
+  if (!isSql || !rule.startsWith("for") || disturbance !== "restart" || muting !== "none")
+    return [];
+  return bad.flatMap(([start, end]) => {
+    const deadline = Math.max(start + 30, to) + STEP + TOLERANCE[members];
+    const isOwed = start < from && end > deadline;
+    const hasFired = messages.program.some(({ at }) => at <= deadline);
+    return isOwed && !hasFired ? `the pending alert has not fired at second ${deadline}` : [];
+  });
 }
 
 function incidentsOf(messages): Incident[] {

@@ -19,7 +19,8 @@ export function databaseOf(story: Story, clock, secondOf: (ms: number) => number
     async run({ start, stop }, take) {
       const asked = secondOf(clock.now().ms);
       const isDisturbed = from <= asked && asked < to;
-      const takesMs = isDisturbed && disturbance === "slow source" ? (to - asked) * 1_000 : 10;
+      const usualMs = user === "slow query" ? 800 : 10;
+      const takesMs = isDisturbed && disturbance === "slow source" ? (to - asked) * 1_000 : usualMs;
       await new Promise((resolve) => clock.after(takesMs, resolve));
       if (isDisturbed && disturbance === "failed source")
         throw Object.assign(new Error("connection refused"), { retryable: true });

@@ -87,6 +87,30 @@ const CASES = {
     { ...STREAM, bad: "55-185", disturbance: "overlapping poller" },
     1,
   ],
+  "a timer that runs out during a slow repair": [
+    { ...SQL, rule: "for", bad: "135-180", user: "slow query" },
+    1,
+  ],
+  "a count that is reached during a slow repair": [
+    { ...SQL, rule: "stateCount", bad: "135-180", user: "slow query" },
+    1,
+  ],
+  "an incident that outlasts a slow repair": [
+    { ...SQL, rule: "for", bad: "40-260", user: "slow query" },
+    1,
+  ],
+  "a steady count of overwritten rows": [
+    { ...SQL, rule: "change of a count", bad: "", user: "table updated in place" },
+    0,
+  ],
+  "a pending failure in overwritten rows": [
+    { ...SQL, rule: "for on selected rows", bad: "45-250", user: "table updated in place" },
+    1,
+  ],
+  "two short failures with empty results between them": [
+    { ...SQL, rule: "for on selected rows", bad: "45-65 155-175" },
+    0,
+  ],
   "a healthy window over overwritten rows": [
     { ...SQL, rule: "missing rows in a window", bad: "", user: "table updated in place" },
     0,

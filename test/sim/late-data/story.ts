@@ -39,6 +39,11 @@ export const SQL_RULES = {
   stateCount: [query(), LAST + COUNT, '.crit(lambda: "state_count" >= 7)'],
   stateDuration: [query(), LAST + DURATION, '.crit(lambda: "state_duration" >= 30)'],
   window: [query(), `${LAST}${SLIDING}|sum('bad')`, '.crit(lambda: "sum" >= 4)'],
+  "change of a count": [
+    query(),
+    "|last('n')|difference('last')",
+    '.crit(lambda: "difference" != 0)',
+  ],
   product: [having("sum(ok) < 0.9 * count(*)"), "", BAD],
   filter: [having("count(*) FILTER (WHERE amount < 0) > 0"), "", BAD],
   "negative sum": [having("sum(amount) < 0"), "", BAD],
@@ -102,7 +107,7 @@ export function storyOf(seed: number, members: number) {
   }
 
   let users = ["ordinary", ...STREAM_USERS];
-  if (isSql) users = ["ordinary", "shipper", "table updated in place"];
+  if (isSql) users = ["ordinary", "shipper", "slow query", "table updated in place"];
   else if (rule === "several hosts") users = ["ordinary", "dead host"];
   else if (rule === "ungrouped window") users = ["ordinary", "reboot"];
   const user = pick(users);
@@ -134,7 +139,9 @@ export const isBad = ({ bad }: Story, second: number): boolean =>
 
 /** When the server has seen all data again, including the wait for shippers or for a dead host. */
 export function settledAt({ disturbance, from, lastBad, to, user }: Story): number {
-  if (disturbance === "failed source") return to + Math.max(30, to - from) + 25;
+  // A slow query takes this long to read the gap twice.
+  const reading = user === "slow query" ? to - from : 0;
+  if (disturbance === "failed source") return to + Math.max(30, to - from) + 25 + reading;
   if (disturbance === "overlapping poller") return Math.max(to, lastBad + 70);
-  return to + (user === "dead host" ? 55 : 30);
+  return to + (user === "dead host" ? 55 : 30) + reading;
 }
