@@ -90,6 +90,15 @@ export const ALLOWED_DIFFERENCES = [
       hasGap(story) && story.user === "table updated in place" ? ["changed", "missing"] : [],
   },
   {
+    name: "the newest missed period of an overwritten table still has rows, which looks like a change",
+    when: (facts) =>
+      facts.disturbance === "failed source" &&
+      facts.rule === "change of a count" &&
+      facts.user === "table updated in place" &&
+      !isMuted(facts),
+    allow: ({ most }) => ({ most: most + 1 }),
+  },
+  {
     name: "recoveries wait after an outage of the source, and while a window spans a gap",
     when: (facts) =>
       (facts.disturbance === "failed source" ||
