@@ -15,6 +15,7 @@ import { opsgenie } from "./providers/opsgenie.ts";
 import { pagerduty } from "./providers/pagerduty.ts";
 
 export { RECEIVERS_FILE } from "./files.ts";
+export { NOT_COMPARED } from "./findings.ts";
 
 export const PROVIDERS = {
   opsgenie,

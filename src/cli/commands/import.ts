@@ -1,6 +1,6 @@
 /** `import`: writes the people, rotas and receivers of a hosted pager's account. Not in upstream. */
 
-import { type Finding, NOT_COMPARED } from "#importer/findings.ts";
+import type { Finding } from "#importer/findings.ts";
 import type { ImportResult, ProviderName } from "#importer/import.ts";
 import { quoteValue } from "#lib/input/validation.ts";
 import { formatTime } from "#lib/time.ts";
@@ -69,7 +69,9 @@ async function runImport(args: Parsed<typeof ARGS>, context: CommandContext): Pr
   }
   const { changes, window, ...listed } = result;
   const differences = result.findings.filter(({ kind }) => kind === "difference").length;
-  const uncompared = result.findings.filter(({ text }) => text.startsWith(NOT_COMPARED)).length;
+  const uncompared = result.findings.filter(({ text }) =>
+    text.startsWith(importer.NOT_COMPARED),
+  ).length;
   const isWritten = differences === 0 || args.force === true;
   if (isWritten) writeAll(directory, changes);
   const [from, until] = [formatTime(window.from, 0), formatTime(window.until, 0)];
