@@ -194,10 +194,11 @@ function* giveTime({ got, has, pages, prompt, setup, stateAt, states }) {
               : Math.min(since, ...others.map((other) => other.round));
           }, round);
         // The waits of a group, or of a recurring event, count for those whom it has not reached.
-        const isUnreached = setup.policy === "loop" || pages(to, [host], 0, at - 0.01).length === 0;
-        const isShared = setup.group || (setup.source === "event" && isUnreached);
+        const lastAt =
+          setup.policy === "loop" ? 0 : (pages(to, [host], 0, at - 0.01).at(-1)?.at ?? 0);
+        const own = setup.source === "event" ? Math.min(round, Math.max(rounds, lastAt)) : round;
         return (
-          pages(before, setup.group ? ALL_HOSTS : [host], isShared ? rounds : round, at - NEXT + 1)
+          pages(before, setup.group ? ALL_HOSTS : [host], setup.group ? rounds : own, at - NEXT + 1)
             .length > 0
         );
       };
