@@ -62,7 +62,8 @@ export class EventProcessor {
     const before =
       isShared && isFromLateData(this.#context, event) && topics.event(event.topic, event.id);
     const stored = topics.record(event, order, isShared);
-    if (before && before.level > event.level) keepInterrupted(this.#context, before, event);
+    if (before && before.level > event.level && this.#deps.selector.isResuming)
+      keepInterrupted(this.#context, before, event);
     const previousLevel = known ?? stored;
     this.#begin(event, previousLevel);
     return this.#select(event, previousLevel, only);

@@ -65,6 +65,11 @@ export class HandlerSelector {
     this.#startedMs = context.clock.now().ms;
   }
 
+  /** Only then can a notification have been interrupted. See `Reconciler.isResuming`. */
+  get isResuming(): boolean {
+    return this.#deps.reconciler.isResuming;
+  }
+
   /**
    * Returns the IDs of the external handlers that get a turn. See `EventSink.accept` for `only`.
    */
@@ -121,7 +126,10 @@ export class HandlerSelector {
     if ((!handler.escalation && !handler.groups) || event.caughtUpFor) return false;
     const record = handler.log.records.get(event.id);
     if (record === undefined) return false;
-    const firings = ended.length > 0 ? ended : interruptedFirings(this.#context, record, event);
+    const firings =
+      ended.length > 0 || !this.isResuming
+        ? ended
+        : interruptedFirings(this.#context, record, event);
     if (firings.length > 0 && summarizeLate(this.#context, record, firings))
       this.#deps.reconciler.wake(record);
     const { isOverdue, lastedMs } = record.event ?? {};

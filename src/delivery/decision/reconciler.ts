@@ -93,6 +93,13 @@ export class Reconciler {
     return this.#runSlice();
   }
 
+  /** True shortly after a start or a pause of the process, when due notifications may still wait. */
+  get isResuming(): boolean {
+    const { clock, ownership } = this.#context;
+    const sinceMs = clock.monoMs() - 2 * CATCH_UP_MS;
+    return (this.#openedAt ?? sinceMs) >= sinceMs || ownership.hasStalledSince(sinceMs);
+  }
+
   waitsForTick(record: LogRecord): boolean {
     return this.#wakeUps.waitsFor(record, "tick");
   }
