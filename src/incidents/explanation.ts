@@ -65,9 +65,10 @@ export function explanationOf({
   return notified === undefined ? missed : `${notified}, but ${missed}`;
 }
 
-function isObstacle({ cause, state }: RecipientStatus): boolean {
-  if (state === "resolved-unsent") return cause !== undefined;
-  return ["failed", "retrying", "silenced", "inhibited", "muted"].includes(state);
+function isObstacle({ state }: RecipientStatus): boolean {
+  return ["resolved-unsent", "failed", "retrying", "silenced", "inhibited", "muted"].includes(
+    state,
+  );
 }
 
 /** Returns the misses with the most surprising one first. */

@@ -117,7 +117,7 @@ class OnCallPlan implements Plan {
     if (this.#isAssignee) return AT_ONCE;
     if (this.#hasPage || ownAtMs === NEVER) return ownAtMs;
     const isDue = ownAtMs <= this.#context.clock.now().ms;
-    return Math.max(isDue ? ownAtMs : Math.min(ownAtMs, this.#joinsAtMs), this.#notBeforeMs);
+    return isDue ? ownAtMs : Math.min(ownAtMs, this.#joinsAtMs);
   }
 
   get againAtMs(): number {
@@ -150,7 +150,14 @@ class OnCallPlan implements Plan {
     const { next } = this;
     // If the person has had this step before, the page can wait for the group's timers.
     const isResent = !this.#hasPage && (this.#own.page !== undefined || this.#incident.isEnding);
-    return isEscalated(next) && !isResent ? next?.stageId : undefined;
+    if (next === undefined || !isEscalated(next) || isResent) return undefined;
+    // A step can be due for an alert that has only just fired. That alert still gets its `group_wait`.
+    const { escalation, log } = this.#record;
+    const firedForMs =
+      Math.max(next.atMs, this.#context.clock.now().ms) - (escalation?.sinceMs ?? 0);
+    return firedForMs < (log.handler?.groups?.waitMsOf(this.#record) ?? 0)
+      ? undefined
+      : next.stageId;
   }
 
   sentPageAt(atMs: number): SentPage {
@@ -169,22 +176,6 @@ class OnCallPlan implements Plan {
   /** Without steps or loops, a contact method gets only one page in each round. */
   get #isFinished(): boolean {
     return this.#hasPage && !this.#round.order.isCounted;
-  }
-
-  /**
-   * Keeps a later step from overtaking the first person's page. The step can be due at once for an
-   * alert that has just returned or joined its group. It skips the group's timers, while the first
-   * page waits for them.
-   */
-  get #notBeforeMs(): number {
-    const { records, startMs } = this.#round;
-    const first = records.find(({ log }) => log.id === this.#own.firstHandler);
-    const { groups, routed } = first?.log.handler ?? {};
-    if (first === undefined || first === this.#record || routed?.pages === undefined)
-      return AT_ONCE;
-    if (records.some(({ isNotified }) => isNotified) || this.urgentStage === undefined)
-      return AT_ONCE;
-    return first.escalation?.queued?.leavesAtMs ?? groups?.sendsAtMs(first, startMs) ?? AT_ONCE;
   }
 
   /** When the incident's escalation makes this alert due. It never shortens the alert's `after`. */
@@ -216,8 +207,6 @@ interface Round {
 
 /** The planned pages of one contact method, and the furthest one that it has delivered. */
 interface Progress extends PlannedPages {
-  /** The contact method with which the escalation begins. */
-  readonly firstHandler?: string | undefined;
   readonly page: FirstPage | undefined;
 }
 
@@ -243,7 +232,6 @@ function progressOf(
   });
   return {
     pages: pages.filter(({ handler }) => handler === own.log.id),
-    firstHandler: pages.find(({ atMs }) => atMs !== NEVER)?.handler,
     changesAtMs,
     page: pageAt(own),
   };

@@ -149,6 +149,11 @@ export class Grouper {
     return (this.groupOf(record) ?? this.#groupFor(record, undefined)).key;
   }
 
+  /** Returns the `group_wait` of the record's route, or 0. */
+  waitMsOf(record: LogRecord): number {
+    return (this.groupOf(record) ?? this.#groupFor(record, undefined)).route?.waitMs ?? 0;
+  }
+
   find(key: string): NotificationGroup | undefined {
     return this.#groups.get(key);
   }

@@ -90,7 +90,7 @@ function* escalate({ got, has, pages, prompt, setup, spans, states }) {
     const keyOf = (state, one = state.hosts[host]) =>
       isOpen(one, setup) && [one.round, one.firedAt, orderOf(state)];
     for (const span of spans(keyOf)) {
-      const { firedAt, givenBackAt = 0, round } = span.hosts[host];
+      const { firedAt, givenBackAt = 0, restartedAt = 0, round } = span.hosts[host];
       const soon = span.at + NEXT + prompt;
       const isPaged = (to) => pages(to, [host], span.at, soon).length > 0;
       if (
@@ -115,7 +115,7 @@ function* escalate({ got, has, pages, prompt, setup, spans, states }) {
         span,
         [host],
         span.hosts[host],
-        Math.max(round, givenBackAt, continues ? 0 : firedAt),
+        Math.max(round, restartedAt, continues ? 0 : firedAt),
       );
     }
   }
@@ -159,26 +159,21 @@ function* giveTime({ got, has, pages, prompt, setup, stateAt, states }) {
             ?.covers.includes(host),
       );
     if (setup.group && recoveries.length > 0 && hasOnlyRecoveries()) continue;
-    // A step that is due does not overtake the page about a new or returning alert.
-    const { hosts: now, line } = stateAt(at);
-    const isKnown = (host) =>
-      line.some(
-        (who) =>
-          who !== to &&
-          got.findLast((one) => one.to === who && one.at <= at + 1)?.covers.includes(host),
-      );
-    const isStep =
+    // A step that is due does not skip the group_wait of a new or returning alert.
+    const isNew = (host) =>
+      stateAt(at).hosts[host].firedAt > at - 1 && !stateAt(at).hosts[host].ack;
+    const isFirst =
       setup.group &&
       setup.source !== "event" &&
-      line.indexOf(to) > 0 &&
-      !has("handoff", "away", "correct") &&
+      to !== "direct" &&
       pages(to, ALL_HOSTS, 0, at - 0.01).length === 0;
     if (
-      isStep &&
+      isFirst &&
       listed.length > 0 &&
-      !listed.some((host) => now[host].ack || now[host].firedAt < at - prompt || isKnown(host))
+      listed.every(isNew) &&
+      stateAt(at - 1).at < at - GROUP_WAIT - 1
     )
-      yield `give time: ${to} got ${listed} first, at ${at}`;
+      yield `give time: ${to} got ${listed} at once, at ${at}`;
     for (const hosts of news.length > 0 ? news.map((host) => [host]) : [listed]) {
       const isAllowed = (state, host) => {
         const { ack, assignee, round } = state.hosts[host];

@@ -211,7 +211,7 @@ class Player {
     this.#levels[host] = level;
     const summary = `${host} is ${PERCENT[level || before]}% full`;
     const exitCode = level && 1 + (at % 97);
-    if (source === "disk") await this.#write(host, [level, 0]);
+    if (source === "disk") await this.#write(host, [level, this.#setup.lag]);
     if (source === "event") await this.#write(host, [level, 0.002], [0, 0]);
     if (source === "webhook") await this.#webhook("disk", host, level > 0, summary);
     if (source === "job")

@@ -59,6 +59,14 @@ const CASES = {
   ],
   "a return that ends within group_interval": [": 0 crit, 100 ok, 108 crit, 128 ok", "anna"],
   "an alert that is acknowledged before its page": [": 0 crit, 2 snooze, 100 ok", ""],
+  "a brief return before the recovery is sent": [
+    ": 0 crit, 160 crit bravo, 170 ok, 171 ok bravo, 187 crit, 189 ok",
+    "anna anna",
+  ],
+  "a brief alert whose points are late": [
+    "lag=10: 0 crit, 8 crit bravo, 30 ok bravo, 60 ack",
+    "anna",
+  ],
   "a corrected number": ["group=false caller=anna: 0 crit, 10 correct, 20 ack", "anna anna"],
   "an answered reassignment": ["caller=ben: 0 crit, 10 ack, 12 reassign, 30 key", "anna ben"],
   "an unanswered reassignment": [": 0 crit, 10 ack, 12 reassign, 960 ack", "anna ben anna"],

@@ -54,6 +54,8 @@ export function storyOf(seed) {
     group: pick([true, true, false]),
     fallback: pick(["none", "hook", "pagerduty", "pagerduty", "rota"]),
     caller: pick(["anna", "ben", "nobody"]),
+    // The age of points, in seconds, as when an agent flushes after each interval.
+    lag: seed % 4 === 1 ? 10 : 0,
   };
   const usable = THEMES.filter(([kind]) => !UNUSED[setup.source].includes(kind));
   const kinds = ["crit", ...Array.from({ length: pick([2, 3]) }, () => pick(usable)).flat()];
@@ -110,6 +112,7 @@ export const TUTORIAL = {
   group: true,
   fallback: "none",
   caller: "nobody",
+  lag: 0,
 };
 
 /** Returns the setup after an edit of the routes. */
