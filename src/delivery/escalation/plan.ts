@@ -8,7 +8,7 @@
 import type { EscalationOrder, OnCallPosition } from "#alert/escalation-policy.ts";
 import type { FirstPage, SentPage } from "#ownership/contract.ts";
 import type { ActiveHandler } from "../handlers/active-handler.ts";
-import { RECONCILE_TICK_MS, UNDELIVERED_RETRY_MS } from "../limits.ts";
+import { RECONCILE_TICK_MS, STEP_GATHER_MS, UNDELIVERED_RETRY_MS } from "../limits.ts";
 import { AT_ONCE, type LogRecord } from "../log/record.ts";
 import { type Ongoing, ongoingOf } from "./ongoing.ts";
 import {
@@ -304,10 +304,16 @@ function pageAfter(
   // A first page can be sent before it is due here, for example if it was due on another member.
   const planned = due ?? (isOfStep && page === undefined ? pages[0] : undefined);
   if (planned === undefined) return { firstMs: page?.firstMs ?? atMs, stage: page?.stage };
-  // A step is sent at the tick after it is due. Store the due time, so that these delays do not add
-  // up.
-  const isOnTime = due?.reason === "unanswered" && atMs - due.atMs < 2 * RECONCILE_TICK_MS;
-  return { firstMs: isOnTime ? due.atMs : atMs, stage: isCounted ? planned.stageId : undefined };
+  return { firstMs: waitStartMs(due, atMs), stage: isCounted ? planned.stageId : undefined };
+}
+
+/**
+ * Returns when the wait after a page begins. A step is sent at the reconciler's next tick, once its
+ * alerts are gathered. These small delays are left out, or they would add up over a long escalation.
+ */
+function waitStartMs(due: PlannedPage | undefined, sentMs: number): number {
+  if (due?.reason !== "unanswered") return sentMs;
+  return sentMs - due.atMs < 2 * RECONCILE_TICK_MS ? due.atMs : sentMs - STEP_GATHER_MS;
 }
 
 function earliestOf(pages: readonly PlannedPage[]): PlannedPage | undefined {
