@@ -34,7 +34,7 @@ export class LevelDelay {
   /** When the alert became pending. The alert's duration is measured from here. */
   since: Time | undefined;
 
-  /** When the rule was last evaluated. Set only in batch tasks. */
+  /** When the rule was last evaluated. Set only for the rules of Prometheus. */
   #evaluatedMs: number | undefined;
 
   /** `level` is effective immediately. */
@@ -70,21 +70,9 @@ export class LevelDelay {
     const missedMs = ms - (this.#evaluatedMs ?? ms) - intervalMs;
     this.#evaluatedMs = ms;
     // A single slow or failed query is no outage, and neither is a short stall.
-    if (missedMs >= Math.max(2 * intervalMs, OUTAGE_MS_MIN))
-      this.#moveTimers((startMs) => (missedMs > OUTAGE_TOLERANCE_MS ? ms : startMs + missedMs));
-  }
-
-  /** The time from the last evaluation until `ms` does not count toward `.for()`. */
-  pauseUntil(ms: number): void {
-    const pausedMs = ms - (this.#evaluatedMs ?? ms);
-    if (pausedMs <= 0) return;
-    this.#moveTimers((startMs) => startMs + pausedMs);
-    this.#evaluatedMs = ms;
-  }
-
-  #moveTimers(move: (startMs: number) => number): void {
+    if (missedMs < Math.max(2 * intervalMs, OUTAGE_MS_MIN)) return;
     const later = (time: Time | undefined): Time | undefined =>
-      time && { ...time, ms: move(time.ms) };
+      time && { ...time, ms: missedMs > OUTAGE_TOLERANCE_MS ? ms : time.ms + missedMs };
     for (const raised of RAISED) this.#reached[raised] = later(this.#reached[raised]);
     if (this.level === OK) this.since = later(this.since);
   }

@@ -10,7 +10,7 @@ export function databaseOf(story: Story, clock, secondOf: (ms: number) => number
 
   function hasRow(stop: number, now: number): boolean {
     if (isAboutMissingRows && isBad(story, stop)) return false;
-    if (user === "table updated in place") return now - stop < STEP;
+    if (user === "table updated in place") return now - stop < (story.overwrittenAfter ?? STEP);
     const isKept = user === "shipper" && disturbance === "failed source" && now < to + 20;
     return !(isKept && stop > from);
   }

@@ -132,3 +132,16 @@ test.each(repeats([1, 3]).flatMap((members) => Object.keys(CASES).map((name) => 
     expect(actual.messages.route.map(({ sign }) => sign).join("")).toBe("+-".repeat(pages));
   },
 );
+
+test("a pending failure pages right after a restart whose first period was overwritten", () => {
+  const story = {
+    ...SQL,
+    members: 1,
+    rule: "for on selected rows",
+    bad: [[55, 250]],
+    user: "table updated in place",
+    overwrittenAfter: 1,
+    lastBad: 250,
+  };
+  expect(compare(story).actual.messages.chat[0]).toMatchObject({ sign: "+", at: 165 });
+});
