@@ -2,7 +2,7 @@
 
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { checkDeclared, SEARCH_PATH } from "./programs.ts";
 import { until } from "./until.ts";
 
@@ -38,7 +38,7 @@ export async function startServer(
   prepare: (directory: string) => readonly string[],
   isUp: (directory: string) => unknown,
 ): Promise<RealServer> {
-  const directory = mkdtempSync(join(tmpdir(), `${program}-`));
+  const directory = mkdtempSync(join(tmpdir(), `${basename(program)}-`));
   const command = [programPath(program) ?? program, ...prepare(directory)];
   const child = Bun.spawn(command, { stdin: "ignore", stdout: "ignore", stderr: "ignore" });
   const close = async (): Promise<void> => {

@@ -14,7 +14,7 @@ import { CLOCK_JUMP_MS } from "#alert/limits.ts";
 import type { DeliveryContext } from "../context.ts";
 import { type Decision, isPostponed } from "../decision/due.ts";
 import type { ActiveHandler } from "../handlers/active-handler.ts";
-import { AT_ONCE, type LogRecord, withTimes } from "../log/record.ts";
+import { AT_ONCE, type LogRecord, MOVED, withTimes } from "../log/record.ts";
 import { headStartMs } from "./head-start.ts";
 
 /**
@@ -159,7 +159,8 @@ export function followDecision(
 /** Makes a resolved alert's next escalation begin anew. Returns false if nothing has changed. */
 function forgetKeptPage(record: LogRecord): boolean {
   const { sent } = record;
-  if (sent?.level !== OK || sent.page === undefined) return false;
+  // A page that has moved to a former address looks like a recovery, but its alert has not resolved.
+  if (sent?.level !== OK || sent.page === undefined || sent.receiver === MOVED) return false;
   record.sent = { ...sent, page: undefined };
   return true;
 }

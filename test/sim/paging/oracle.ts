@@ -75,6 +75,7 @@ function* escalate({ got, has, pages, prompt, setup, spans, states }) {
         (one) =>
           one.to === to &&
           one.incident === last?.incident &&
+          one.address === last?.address &&
           one.at > last?.at &&
           one.at <= firedAt &&
           one.recoveries.includes(hosts[0]),
@@ -231,7 +232,10 @@ function* stayQuiet({ got, has, pages, setup, spans, states }) {
       const reasons = setup.group
         ? ALL_HOSTS.reduce((sum, name) => sum + hosts[name].reasons, 0)
         : hosts[host].reasons;
-      const { length } = pages(to, [host], 0, 1e9, "pages");
+      const own = pages(to, [host], 0, 1e9, "pages");
+      // Someone whom a critical alert has first reached as a warning is paged when it rises again.
+      const isRise = own[0]?.level === 1 && own.some(({ level }) => level === 2);
+      const length = own.length - Number(isRise);
       if (length > reasons * (setup.policy === "loop" ? 2 : 1))
         yield `quiet: ${to} got ${host} ${length} times`;
     }
@@ -377,7 +381,10 @@ function* explain({ explanations, has, pages, prompt, setup, stateAt }) {
       named(/(?:.*, but )?(.*) not notified,/).some(
         (who) => wasPaged(who, Math.max(since, one.firedAt), "news") && !wasPaged(who, at - 1),
       );
-    if (isFalse || (!wasPaged(line[0], 0, "covers") && causes.length === 0))
+    // Once a reassignment has reached somebody, the sentence leaves the routes out.
+    const isReassigned =
+      !matches(one, setup) && has("reassign") && line.some((who) => wasPaged(who, 0, "covers"));
+    if (isFalse || (!wasPaged(line[0], 0, "covers") && causes.length === 0 && !isReassigned))
       yield `explain: "${text}" at ${at}`;
   }
 }

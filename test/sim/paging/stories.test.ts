@@ -67,6 +67,14 @@ const CASES = {
     "lag=10: 0 crit, 8 crit bravo, 30 ok bravo, 60 ack",
     "anna",
   ],
+  "an address that is corrected during an inhibition": [
+    ": 0 crit, 62 inhibit, 262 correct, 282 inhibit, 320 ack",
+    "anna ben anna",
+  ],
+  "a critical that reaches the second person as a warning": [
+    "route=all group=false: 0 crit, 8 warn, 248 crit, 260 ack",
+    "anna ben ben",
+  ],
   "a corrected number": ["group=false caller=anna: 0 crit, 10 correct, 20 ack", "anna anna"],
   "an answered reassignment": ["caller=ben: 0 crit, 10 ack, 12 reassign, 30 key", "anna ben"],
   "an unanswered reassignment": [": 0 crit, 10 ack, 12 reassign, 960 ack", "anna ben anna"],
