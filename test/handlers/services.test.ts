@@ -401,6 +401,11 @@ describe("alertmanager", () => {
     const other = new HttpReceiver();
     try {
       expect(await send(to([receiver.url, other.url]))).toEqual({ kind: "sent" });
+      // The first success ends the send, while the other request may be on its way.
+      await until(
+        "both have the alert",
+        () => receiver.received.length + other.received.length >= 2,
+      );
       expect([receiver.received.length, other.received.length]).toEqual([1, 1]);
       receiver.answer = () => new Response("", { status: 500 });
       expect(await send(to([receiver.url, other.url]))).toEqual({ kind: "sent" });

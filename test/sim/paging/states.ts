@@ -114,6 +114,8 @@ function setLevel({ line, setup }, one, level, at) {
     const isNew = at - one.okAt >= RETURN;
     if (isNew) Object.assign(one, { ack: undefined, round: at, droppedAt: undefined });
     else one.droppedAt ??= one.okAt;
+    // Each severity of a pager's alert is an alert of its own, with its own acknowledgement.
+    if (setup.source === "pager" && level === 1 && !one.hasWarned) one.ack = undefined;
     if (one.ack?.wasOnCall && one.ack.who !== line[0]) restart(one, at);
     Object.assign(one, { firedAt: at, reasons: one.reasons + 1 });
   }
@@ -129,6 +131,7 @@ function setLevel({ line, setup }, one, level, at) {
     Object.assign(one, { droppedAt: undefined, worstAt: at });
   }
   one.level = level;
+  one.hasWarned ||= level === 1;
   // An event is over at once, but escalates unless it was muted.
   if (isEvent) Object.assign(one, { okAt: at, level: isMuted(one) ? 0 : level });
 }
