@@ -35,16 +35,22 @@ export function fallbackKind(
   topic: string,
   id: string,
 ): HandlerKind {
+  const forwardsAcks = (): boolean => {
+    const target = targetOf(handlers, topic, id);
+    return target?.routed?.groups?.forwardsAcks ?? target?.forwardsAcks ?? false;
+  };
   return {
     ...kind,
     open: (_options, { facts }) => ({
       get forwardsAcks(): boolean {
-        const target = targetOf(handlers, topic, id);
-        return target?.routed?.groups?.forwardsAcks ?? target?.forwardsAcks ?? false;
+        return forwardsAcks();
       },
-      send(delivery, signal) {
+      async send(delivery, signal) {
         const adapted = forPager(delivery, facts);
-        return adapted ? relay(handlers, topic, id, adapted, signal) : Promise.resolve(SENT);
+        if (adapted === undefined) return SENT;
+        const outcome = await relay(handlers, topic, id, adapted, signal);
+        const ack = outcome.kind === "sent" && forwardsAcks() && ackAfterRecovery(adapted, facts);
+        return ack ? relay(handlers, topic, id, ack, signal) : outcome;
       },
     }),
   };
@@ -72,6 +78,21 @@ function forPager(delivery: Delivery, facts: HandlerServices["facts"]): Delivery
   if (action === "acknowledge")
     return { ...delivery, event: { ...incident, kind: "ack", takenBy } };
   return needsAnswer(event) || parts.some((part) => part.event.level === OK) ? delivery : undefined;
+}
+
+/** Returns the incident's acknowledgement if the digest's recoveries leave only acknowledged alerts. */
+function ackAfterRecovery(
+  delivery: Delivery,
+  facts: HandlerServices["facts"],
+): Delivery | undefined {
+  const { event, group } = delivery;
+  if (event.kind !== "digest" || event.level === OK || needsAnswer(event)) return undefined;
+  const { parts, ...incident } = event;
+  const firing = (group?.().alerts ?? parts).filter((one) => one.event.level !== OK);
+  const assignees = firing.map(({ event: { id, topic } }) => facts?.acks.of(topic, id)?.who);
+  const [takenBy] = assignees;
+  if (takenBy === undefined || assignees.includes(undefined)) return undefined;
+  return { ...delivery, event: { ...incident, kind: "ack", takenBy } };
 }
 
 /** True if the digest adds an alert to a group in which another alert was acknowledged. */
