@@ -48,9 +48,9 @@ export function explanationOf({
   const wasRouted = reached.some((one) => one.person || one.name === missedRoute?.receiver);
   // Whatever has stopped the alert on its own route matters more than a route that it did not take.
   const isStopped = recipients.some((one) => one.sent === undefined && isObstacle(one));
-  if (missedRoute !== undefined && !wasRouted && !isStopped) {
+  if (missedRoute !== undefined && !isStopped && !(wasRouted && notifications.resolved)) {
     const reason = pendingLevel === undefined ? missedRoute.reason : `the alert is ${pending}`;
-    misses.unshift({ name: missedRoute.receiver, via: "", reason });
+    misses.unshift({ name: missedRoute.receiver, via: wasRouted ? " again" : "", reason });
   }
 
   const notified = reached.length === 0 ? undefined : `${subjectOf(reached)} notified`;
