@@ -1,7 +1,8 @@
 /**
- * Rule "Escalate" of `docs/on-call.md` for an *ongoing* incident, which outlasts its alerts. That is
- * a route's group whose alerts change, or an event with `.noRecoveries()` that keeps recurring. If
- * host A resolves after host B has joined its group, B continues from the step that A had reached.
+ * Rule "Escalate" of `docs/on-call.md` for an *ongoing* incident, which outlasts the rounds of its
+ * alerts. That is a route's group whose alerts change, an event with `.noRecoveries()` that keeps
+ * recurring, or an open alert that relapses. If host A resolves after host B has joined its group, B
+ * continues from the step that A had reached.
  *
  * Each page stores how far the incident has escalated at its contact method (`SentPage.ongoing`), and
  * the page of the next alert copies that. The incident therefore needs no record of its own.
@@ -51,7 +52,8 @@ export function ongoingOf(
     roundMs,
   }: { order: EscalationOrder; records: readonly LogRecord[]; roundMs: number },
 ): Ongoing | undefined {
-  const recurs = own.event !== undefined && hasNoRecoveries(own.event);
+  const hasRelapsed = context.topics.event(own.topic, own.id)?.incident?.relapse !== undefined;
+  const recurs = hasRelapsed || (own.event !== undefined && hasNoRecoveries(own.event));
   const groups = groupsOf(context, own, records, order);
   if (!recurs && groups.size === 0) return undefined;
   const pages = new Map<LogRecord, FirstPage>();
@@ -60,8 +62,8 @@ export function ongoingOf(
     if (further !== undefined) pages.set(record, further);
   };
   if (recurs) {
-    // The oldest timer is the incident's start: a recurring event keeps the timers of those who have
-    // not been paged. See `followRefiring`.
+    // The oldest timer is the incident's start, because those who have not been paged keep their
+    // timers. See `followRefiring` and `followRelapse`.
     const beganMs = Math.min(...records.flatMap(({ escalation }) => escalation?.sinceMs ?? []));
     for (const record of records)
       add(record, storedSince(order, record, Math.max(roundMs, beganMs)));
@@ -157,7 +159,7 @@ function readProgress(
 }
 
 /** True if the alert does not escalate now, or did not when it resolved. */
-function isPaused(context: PlanContext, record: LogRecord): boolean {
+export function isPaused(context: PlanContext, record: LogRecord): boolean {
   const { clock, inhibition, routing, silences, topics } = context;
   const { deferredAtMs, event, id, latest, sentLevel, topic } = record;
   if (event?.level !== latest.level) return true;

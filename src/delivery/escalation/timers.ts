@@ -16,6 +16,7 @@ import { type Decision, isPostponed } from "../decision/due.ts";
 import type { ActiveHandler } from "../handlers/active-handler.ts";
 import { AT_ONCE, type LogRecord, MOVED, withTimes } from "../log/record.ts";
 import { headStartMs } from "./head-start.ts";
+import { isPaused } from "./ongoing.ts";
 
 /**
  * Starts a record's timer. `receivedMs` is when the handler got the event. A handler's `after`
@@ -47,8 +48,23 @@ export function startEscalation(
   };
 }
 
-/** True if the alert has relapsed since the record's last event, so that a rota begins again. */
-export function hasRelapsed(
+/**
+ * Makes a rota page again if the event is a relapse. Call before the record takes the event. An alert
+ * that has stayed open keeps its timer, so that those who have not been paged are still reached on time.
+ */
+export function followRelapse(
+  context: DeliveryContext,
+  record: LogRecord,
+  event: OriginalEvent,
+): void {
+  if (record.escalation === undefined || event.level === OK) return;
+  if (!hasRelapsed(context, record, event)) return;
+  const { sinceMs } = record.escalation;
+  const keepsTimer = sinceMs !== AT_ONCE && !isPaused(context, record);
+  startEscalation(context, record, event, keepsTimer ? sinceMs : undefined);
+}
+
+function hasRelapsed(
   { topics }: DeliveryContext,
   record: LogRecord,
   event: OriginalEvent,

@@ -18,7 +18,7 @@ import { STAMPS_PER_MS } from "#lib/hybrid-clock.ts";
 import type { Completion } from "#ownership/contract.ts";
 import type { DeliveryContext } from "../context.ts";
 import { stateFor } from "../escalation/silent-recoveries.ts";
-import { hasRelapsed, sinceBeforeEdit, startEscalation } from "../escalation/timers.ts";
+import { followRelapse, sinceBeforeEdit, startEscalation } from "../escalation/timers.ts";
 import type { ActiveHandler } from "../handlers/active-handler.ts";
 import { sendsBefore } from "../late-data/caught-up-events.ts";
 import { REFRESH_MIN_MS } from "../limits.ts";
@@ -70,12 +70,12 @@ export class RecordUpdater {
     } else if (handler.escalation === undefined) record.observe(event, isWanted);
     else {
       if (isWanted) this.followRefiring(record, event);
+      if (isWanted) followRelapse(this.#context, record, event);
       record.skip(event);
       if (event.level === OK) record.escalation = undefined;
       else if (!isWanted) return;
-      const begins = !record.escalation || hasRelapsed(this.#context, record, event);
       record.event = event;
-      if (event.level !== OK && begins) startEscalation(this.#context, record, event);
+      if (event.level !== OK && !record.escalation) startEscalation(this.#context, record, event);
     }
   }
 

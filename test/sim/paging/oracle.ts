@@ -3,7 +3,7 @@
  * nothing of the source.
  */
 
-import { ALL_HOSTS, isMuted, isOpen, matches, statesOf } from "./states.ts";
+import { ALL_HOSTS, isMuted, isOpen, matches, openSince, statesOf } from "./states.ts";
 import { GROUP_INTERVAL, GROUP_WAIT, LATE_HOST, NEXT } from "./story.ts";
 
 /** In seconds: the rate of calls and of retries, the time until a failing method is passed over. */
@@ -119,6 +119,12 @@ function* escalate({ got, has, pages, prompt, setup, spans, states }) {
         Math.max(round, restartedAt, continues ? 0 : firedAt),
       );
     }
+    const acrossRelapses = (state, one = state.hosts[host]) =>
+      isOpen(one, setup) && [openSince(one), one.firedAt, orderOf(state)];
+    for (const span of spans(acrossRelapses)) {
+      const { firedAt } = span.hosts[host];
+      yield* deadlines(span, [host], { firedAt, round: openSince(span.hosts[host]) }, span.at);
+    }
   }
   const isUnanswered = (state, all = Object.values(state.hosts)) =>
     setup.group &&
@@ -187,12 +193,13 @@ function* giveTime({ got, has, pages, prompt, setup, stateAt, states }) {
             const others = Object.values(one.hosts).filter((other) => matches(other, setup));
             return (all[i + 1]?.at ?? at) < since - prompt
               ? since
-              : Math.min(since, ...others.map((other) => other.round));
+              : Math.min(since, ...others.map(openSince));
           }, round);
-        // The waits of a group, or of a recurring event, count for those whom it has not reached.
+        // The waits of a group, a recurring event or a relapsed alert count for those whom it has not reached.
         const lastAt =
           setup.policy === "loop" ? 0 : (pages(to, [host], 0, at - 0.01).at(-1)?.at ?? 0);
-        const own = setup.source === "event" ? Math.min(round, Math.max(rounds, lastAt)) : round;
+        const began = setup.source === "event" ? rounds : openSince(state.hosts[host]);
+        const own = Math.min(round, Math.max(began, lastAt));
         return (
           pages(before, setup.group ? ALL_HOSTS : [host], setup.group ? rounds : own, at - NEXT + 1)
             .length > 0
@@ -381,10 +388,7 @@ function* explain({ explanations, has, pages, prompt, setup, stateAt }) {
       named(/(?:.*, but )?(.*) not notified,/).some(
         (who) => wasPaged(who, Math.max(since, one.firedAt), "news") && !wasPaged(who, at - 1),
       );
-    // Once a reassignment has reached somebody, the sentence leaves the routes out.
-    const isReassigned =
-      !matches(one, setup) && has("reassign") && line.some((who) => wasPaged(who, 0, "covers"));
-    if (isFalse || (!wasPaged(line[0], 0, "covers") && causes.length === 0 && !isReassigned))
+    if (isFalse || (!wasPaged(line[0], 0, "covers") && causes.length === 0))
       yield `explain: "${text}" at ${at}`;
   }
 }

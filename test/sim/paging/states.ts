@@ -35,6 +35,9 @@ export const matches = ({ level }, { route }) => level >= (route === "all" ? 1 :
 export const isMuted = ({ buttons, isInhibited, isSilenced, level }) =>
   isInhibited || isSilenced || buttons.some((button) => level <= button.level);
 export const isOpen = (one, setup) => matches(one, setup) && !one.ack && !isMuted(one);
+/** A relapse begins a round, but those whom an open alert has not reached keep their times. */
+export const openSince = ({ relapse, round }) =>
+  relapse?.at === round ? relapse.openSince : round;
 
 function expire(one, at) {
   one.buttons = one.buttons.filter(({ until }) => until > at);
@@ -125,6 +128,8 @@ function setLevel({ line, setup }, one, level, at) {
     restart(one, at);
   }
   if (level === 2) {
+    if (at - one.droppedAt >= RETURN && isOpen(one, setup) && !isEvent)
+      one.relapse = { at, openSince: openSince(one) };
     if (at - one.droppedAt >= RETURN) Object.assign(one, { round: at, reasons: one.reasons + 1 });
     else if (before === 1 && !(one.worstAt >= one.firedAt && one.worstAt >= one.round))
       one.reasons++;

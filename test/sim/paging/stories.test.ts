@@ -24,6 +24,18 @@ test.each(repeats([...new Set([...seeds(200, ALL_SEEDS), ...DETECTING])], 50))(
 /** Each story has the people and services that it pages, in order. */
 const CASES = {
   "a second critical after a warning": [": 0 crit, 20 warn, 400 crit, 430 ack", "anna anna"],
+  "a relapse of an open alert, just before the third person is due": [
+    "route=all group=false: 0 crit, 20 warn, 330 crit, 400 ack",
+    "anna ben anna chris",
+  ],
+  "a relapse after everybody was paged": [
+    "route=all group=false: 0 crit, 20 warn, 400 crit, 500 ack",
+    "anna ben chris anna",
+  ],
+  "a relapse during a silence": [
+    "route=all group=false: 0 crit, 20 warn, 30 silence, 400 crit, 500 silence, 600 ack",
+    "anna anna",
+  ],
   "a value that hovers at the threshold": [
     ": 0 crit, 20 warn, 60 crit, 100 warn, 140 crit, 170 ack",
     "anna",
@@ -92,6 +104,16 @@ test.each(Object.entries(CASES))("the right people are paged for %s", async (_, 
   expect(violationsOf(story, run)).toEqual([]);
   const pages = run.messages.filter(({ pages, to }) => pages.length > 0 && to !== "direct");
   expect(pages.map(({ to }) => to).join(" ")).toBe(paged);
+});
+
+test.each([
+  ["the unacknowledged alert resolves", "700 ok bravo", "acknowledge"],
+  ["the acknowledged alert resolves", "700 ok alpha", "trigger"],
+])("a fallback's incident follows its remaining alert when %s", async (_, recovery, action) => {
+  const story = parseStory(`fallback=pagerduty: 0 crit, 1 crit bravo, 600 snooze, ${recovery}`);
+  const run = await play(story);
+  expect(violationsOf(story, run)).toEqual([]);
+  expect(run.messages.findLast(({ at, to }) => to === "pagerduty" && at < 900).action).toBe(action);
 });
 
 test("a job that fails again half a day after its acknowledgement pages again", async () => {
