@@ -102,8 +102,8 @@ describe.skipIf((realKafkaMissing() ?? telegrafMissing()) !== undefined)(
       });
     }
 
-    /** Writes one point per host and second, from 8 seconds before `fault` until 8 after it. */
-    async function writeDuring(fault: () => Promise<unknown>) {
+    /** Writes one point per host and second, from 8 seconds before `fault` until at least 8 after it. */
+    async function writeDuring(fault: () => Promise<unknown>, isEnough: () => boolean) {
       let last = Number.POSITIVE_INFINITY;
       const writing = (async () => {
         for (; second <= last; second++) {
@@ -119,6 +119,7 @@ describe.skipIf((realKafkaMissing() ?? telegrafMissing()) !== undefined)(
         await Bun.sleep(8_000);
         await fault();
         await balanced();
+        await until("the reference has enough alerts", isEnough);
       } finally {
         last = Math.floor(Date.now() / 1000) + 8;
         await writing;
@@ -131,7 +132,11 @@ describe.skipIf((realKafkaMissing() ?? telegrafMissing()) !== undefined)(
         cluster.webhook.received.length,
         reference.webhook.received.length,
       ];
-      await writeDuring(fault);
+      const isCompared = (key) => only.test(key);
+      const wantedSoFar = () =>
+        reference.webhook.received.slice(wantedBefore).map(keyOf).filter(isCompared);
+      // The last points add two more alerts for each host.
+      await writeDuring(fault, () => wantedSoFar().length > HOSTS.length);
       // Each host's last point changes a level, which shows that its earlier points were evaluated.
       await telegraf.write(HOSTS.map((host) => `m,host=${host} v=3 ${second - 1}500000000`));
       await telegraf.write(HOSTS.map((host) => `m,host=${host} v=0 ${second - 1}600000000`));
@@ -144,8 +149,7 @@ describe.skipIf((realKafkaMissing() ?? telegrafMissing()) !== undefined)(
       }
       await reference.allSent();
       await cluster.allSent();
-      const isCompared = (key) => only.test(key);
-      const wanted = reference.webhook.received.slice(wantedBefore).map(keyOf).filter(isCompared);
+      const wanted = wantedSoFar();
       const got = cluster.webhook.received.slice(sent).map(keyOf).filter(isCompared);
       expect(wanted.length).toBeGreaterThan(3 * HOSTS.length);
       expect({
