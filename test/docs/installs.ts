@@ -30,9 +30,8 @@ export const NOT_HERE: Readonly<Record<string, string>> = {
   "./scripts/bench overload --rounds 1": "takes ten minutes",
   "./scripts/bench rules": "takes minutes and two gigabytes",
   "./scripts/test": "is what runs this",
-  "bun test/sim/run.ts 1-300 --alerts": "takes minutes; test/sim/simulation.test.ts runs a part",
   "docker build -f scripts/packages/Dockerfile -t kapacitor .": "needs a container registry",
-  "docker run -p 9092:9092 -e KAPACITOR_DEFAULTS=1.6 -v kapacitor:/var/lib/kapacitor kapacitor":
+  "docker run -p 9092:9092 -e KAPACITOR_DEFAULTS=1.7 -v kapacitor:/var/lib/kapacitor kapacitor":
     "wants an engine that may make control groups; test/packages/hosts.test.ts runs the image's root",
   "kapacitor backtest cpu.tick -since 24h":
     "wants an InfluxDB with a day of data; test/e2e/recordings/ has one with an hour",
