@@ -120,7 +120,11 @@ function ownIncident(mine: Known | undefined, state: Known): Incident | undefine
   // state's firing began soon enough to belong to the same incident anyway.
   const beganMs = state.time.ms - Number(state.duration) / 1e6;
   const isContinued = order < 0 && beganMs - mine.time.ms < INCIDENT_RETURNS_MS;
-  return mine.incident !== undefined || isContinued ? incidentAfter(mine, state) : undefined;
+  const next = mine.incident !== undefined || isContinued ? incidentAfter(mine, state) : undefined;
+  if (next?.relapse === undefined) return next;
+  // The alert may have returned to its level much earlier, so only the peer can know of a relapse.
+  const { relapse: _, ...certain } = next;
+  return certain;
 }
 
 const compareTimes = (a: Time, b: Time): number => compareTime(a.ms, a.ns, b.ms, b.ns);

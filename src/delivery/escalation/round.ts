@@ -103,12 +103,19 @@ export function pageOf(
 }
 
 /** True if the alert has returned to its severity since `sent`, after five minutes or more. */
-function hasFiredAnew({ topics }: PlanContext, { id, topic }: LogRecord, sent: Sent): boolean {
+function hasFiredAnew(
+  { topics }: PlanContext,
+  { event, id, topic }: LogRecord,
+  sent: Sent,
+): boolean {
   const state = topics.event(topic, id);
   const { relapse, since = state?.time } = state?.incident ?? {};
   if (sent.level === OK) return isLater(relapse ?? since ?? sent.time, sent.time);
+  if (relapse === undefined) return false;
   // Members can give the same event slightly different times.
-  return relapse !== undefined && sent.time.ms < relapse.ms - CLOCK_SKEW_MS;
+  const relapseMs = relapse.ms - CLOCK_SKEW_MS;
+  // If `match` has rejected the relapse, the record still has an older event, and nothing new to send.
+  return sent.time.ms < relapseMs && (event?.time.ms ?? relapseMs) >= relapseMs;
 }
 
 /** A recovery stores the last page, so that the escalation continues if the alert returns soon. */
