@@ -47,8 +47,8 @@ interface RepairDeps {
 interface Checkpoint {
   readonly state: TaskSnapshot;
   readonly stopMs: number;
-  /** See `PeriodCursor.lastSize`. */
-  readonly size: number | undefined;
+  /** A period that shows whether the source keeps its rows. See `PeriodCursor.lastSize`. */
+  sample: { readonly stopMs: number; readonly size: number | undefined };
 }
 
 /** A result of the present that has yet to reach the task. */
@@ -70,7 +70,7 @@ export class StateRepair {
   /** The newest state that is known to be right. Set until the repair is done. */
   #checkpoint: Checkpoint | undefined;
   /** The state before the last result, in case that result is read again. */
-  #beforeLast: Omit<Checkpoint, "size"> | undefined;
+  #beforeLast: Omit<Checkpoint, "sample"> | undefined;
   /** The states with which the unreported gaps begin, by their start. */
   readonly #gapStates = new Map<number, TaskSnapshot>();
   /** The time up to which the task has seen or skipped all periods. */
@@ -124,6 +124,8 @@ export class StateRepair {
       if (this.#isRunning) this.#reportInexact(checkpoint.stopMs);
     }
     cursor.lastSize = resultSize(arrival.result, cursor.spec.counts);
+    // An empty period cannot lose rows, so the first one with rows takes its place.
+    if (checkpoint?.sample.size === 0) checkpoint.sample = { stopMs, size: cursor.lastSize };
     this.#isDelivering = true;
     this.#beforeLast = undefined;
     if (isDoubtful && this.#checkpoint === undefined)
@@ -168,7 +170,11 @@ export class StateRepair {
     }
     const state = live.save();
     if (this.#gapStates.size < GAP_STATES_MAX) this.#gapStates.set(cursor.lastMs, state);
-    this.#checkpoint ??= { state, stopMs: fromMs, size: cursor.lastSize };
+    this.#checkpoint ??= {
+      state,
+      stopMs: fromMs,
+      sample: { stopMs: fromMs, size: cursor.lastSize },
+    };
     if (skippedMs === undefined) return false;
     catchUp.doubtWindowsBelow(context.definition.name);
     return true;
@@ -209,7 +215,7 @@ export class StateRepair {
     }
   }
 
-  async #hasKeptRows({ size, stopMs }: Checkpoint): Promise<boolean> {
+  async #hasKeptRows({ sample: { size, stopMs } }: Checkpoint): Promise<boolean> {
     const { cursor, reader } = this.#deps;
     if (size === undefined) return false;
     return (

@@ -133,6 +133,17 @@ test.each(repeats([1, 3]).flatMap((members) => Object.keys(CASES).map((name) => 
   },
 );
 
+test.each(["ordinary", "table updated in place"])(
+  "a failure that begins soon after an outage pages on time for the user %p",
+  (user) => {
+    for (let start = 165; start < 300; start += 30) {
+      const story = { ...OUTAGE, members: 1, rule: "for on selected rows", user, lastBad: 400 };
+      const [page] = compare({ ...story, bad: [[start, 400]] }).actual.messages.chat;
+      expect([start, page.at - start]).toEqual([start, 30]);
+    }
+  },
+);
+
 test("a pending failure pages right after a restart whose first period was overwritten", () => {
   const story = {
     ...SQL,
