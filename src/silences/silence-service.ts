@@ -139,7 +139,8 @@ export class SilenceService implements SilenceDefinitions {
       return done(change);
     });
     // The old silence expires last, so that no notification leaves in between.
-    if (edit.kind === "done" && edit.silence.id !== id) await this.expire(id, draft.changedBy);
+    if (edit.kind === "done" && edit.silence.id !== id)
+      await this.expire(id, draft.changedBy, "edit");
     return edit;
   }
 
@@ -161,7 +162,7 @@ export class SilenceService implements SilenceDefinitions {
     });
   }
 
-  expire(id: string, by?: string, cause?: "apply"): Promise<SilenceEdit> {
+  expire(id: string, by?: string, cause?: "apply" | "edit"): Promise<SilenceEdit> {
     return this.#edits.edit(async () => {
       const { silences, clock, log } = this.#deps;
       const old = silences.get(id);
@@ -177,7 +178,8 @@ export class SilenceService implements SilenceDefinitions {
         ...(isPending ? { starts: now, startsNow: true } : { starts }),
         ends: now,
         endsByClock: true,
-        former: formerDefinitions(old),
+        // Nobody has asked for a replaced silence to end, so its file may start it again.
+        former: cause === "edit" ? [] : formerDefinitions(old),
         ...(cause === "apply" && { endedByApply: true }),
       };
       const change = await this.#write(silence);

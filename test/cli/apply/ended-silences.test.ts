@@ -63,6 +63,22 @@ test.each(["extended and ended", "shortened"])(
   },
 );
 
+test("a declared silence whose matchers were edited returns with -prune", async () => {
+  await using world = await exported();
+  const [{ id, matchers, starts, ends }] = unexpired(world);
+  const edited = [{ ...matchers[0], value: "web" }];
+  await world.services.silences.replace(id, {
+    matchers: edited,
+    starts,
+    ends,
+    author: "b",
+    comment: "",
+  });
+  world.services.clock.advance(1_000);
+  await world.run("apply DIR -prune");
+  expect(comments(world)).toEqual(["work"]);
+});
+
 test("of two silences with the same matchers and end, only the cancelled one stays ended", async () => {
   await using world = DefinitionWorld.lone();
   const later = "starts: 2098-01-01T00:00:00Z\n";
