@@ -36,13 +36,8 @@ export async function taskAdvice(
   tasks: readonly StoredTask[],
   services: Uses,
 ): Promise<TaskAdvice> {
-  const {
-    blind,
-    advisories,
-    warnings: failing = [],
-  } = await services.queryAdvice(tasks).catch((error: unknown) => ({
+  const { blind, advisories } = await services.queryAdvice(tasks).catch((error: unknown) => ({
     blind: [],
-    warnings: [],
     // The request may already have saved its changes, so it must not fail.
     advisories: [`a check could not be completed: ${errorMessage(error)}`],
   }));
@@ -60,7 +55,6 @@ export async function taskAdvice(
     ofTasks.set(task.id, warningOf({ task: `main:${task.id}` }, hints, services));
   });
   const warnings = tasks.flatMap(({ id }) => ofTasks.get(id) || []);
-  warnings.push(...failing.filter((text) => !warnings.some((known) => known.includes(text))));
   if (blind.length === 0) return { warnings, advisories };
   const summary = describeBlindRules(
     blind.map(({ task, cause }) => ({ task, cause: unknownMetrics.get(task) ?? cause })),

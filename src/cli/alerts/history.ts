@@ -10,6 +10,7 @@ import { positional, string } from "../arguments/definitions.ts";
 import { PERIOD_ARGS, readPastTime } from "../arguments/time-flag.ts";
 import type { CommandContext } from "../command.ts";
 import { UsageError } from "../errors.ts";
+import { printWarning } from "../output/messages.ts";
 import { formatLocalTime, report } from "../output/output.ts";
 import { tableLines } from "../output/table.ts";
 import { matchersOf } from "./select.ts";
@@ -79,7 +80,7 @@ async function selectionOf(words: readonly string[], { api }: CommandContext): P
 }
 
 async function readEvents(
-  { api }: CommandContext,
+  { api, environment }: CommandContext,
   query: Query,
   limit: number,
 ): Promise<{ readonly events: readonly HistoryEvent[]; readonly next: string }> {
@@ -90,8 +91,13 @@ async function readEvents(
     const response = await api.call("GET /alerts/history", {
       query: { ...query, limit: page, after: next },
     });
-    if (query.matcher?.length && !response.matched)
-      throw new Error("this server is too old for names and labels; give a topic ID");
+    if (query.matcher?.length && !response.matched) {
+      await printWarning(
+        environment,
+        "this server is too old for names and labels; give a topic ID",
+      );
+      break;
+    }
     // Events are complete, because `fields` is not set.
     events.push(...(response.events as readonly HistoryEvent[]));
     next = response.next;

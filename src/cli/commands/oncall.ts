@@ -10,6 +10,7 @@ import { FUTURE_PERIOD_ARGS, readFutureTime } from "../arguments/time-flag.ts";
 import type { Command, CommandContext } from "../command.ts";
 import { command, verb } from "../command.ts";
 import { ProblemsFound, UsageError } from "../errors.ts";
+import { printWarning } from "../output/messages.ts";
 import { formatLocalTime, report } from "../output/output.ts";
 import { tableLines } from "../output/table.ts";
 import { userName } from "../user-name.ts";
@@ -306,8 +307,8 @@ async function sendTestNotifications({ rest }: Parsed, context: CommandContext):
     error || "sent",
   ]);
   const headings = ["Person", "Contact method", ...stepsColumn("Escalation steps"), "Result"];
-  const below = response.warnings === undefined ? [] : ["", ...response.warnings];
-  report(context, response, [...tableLines(headings, rows, context.environment.columns), ...below]);
+  report(context, response, tableLines(headings, rows, context.environment.columns));
+  for (const warning of response.warnings ?? []) await printWarning(context.environment, warning);
   if (results.some((result) => result.error)) throw new ProblemsFound();
 }
 

@@ -8,6 +8,7 @@ import { positional, string } from "../arguments/definitions.ts";
 import type { Command, CommandContext } from "../command.ts";
 import { command } from "../command.ts";
 import { UsageError } from "../errors.ts";
+import { printMessage } from "../output/messages.ts";
 import { formatDbrps, formatMembers, formatServerTime, left, report } from "../output/output.ts";
 import { ruleStateLines, ruleStatusLines } from "../output/rule-status.ts";
 import { tableLines } from "../output/table.ts";
@@ -80,6 +81,8 @@ async function showTask(args: Parsed<typeof ARGS>, context: CommandContext) {
   ];
   const isHighlighted = health.isFailing || noDataReason !== "";
   report(context, task, lines, new Map(isHighlighted ? [[summary.length, "red"]] : []));
+  for (const note of rule?.notes ?? [])
+    await printMessage(context.environment, "info", note, "note: ");
 }
 
 /** Suggests the closest task ID. The error text is upstream's and is part of the API. */

@@ -10,15 +10,13 @@ import {
 import { formatLocalTime } from "./output.ts";
 import { tableLines } from "./table.ts";
 
-/** An older server reports neither a state nor a reason. */
+/** Empty if the server reports neither a state nor a reason, as an older one does. */
 export function ruleStateLines(rule: RuleStatus | undefined, timeZone?: string): string[] {
-  const notes = rule?.notes?.map((note) => `Note: ${note}`) ?? [];
-  if (rule === undefined || (rule.state === undefined && !rule.reason)) return notes;
+  if (rule === undefined || (rule.state === undefined && !rule.reason)) return [];
   const { state, reason, "last-input": last } = rule;
   return [
     `State: ${state === undefined ? "unknown" : RULE_STATE_LABELS[state]}${reason ? ` (${reason})` : ""}`,
     ...(last === undefined ? [] : [`Last input: ${formatLocalTime(last, timeZone)}`]),
-    ...notes,
   ];
 }
 

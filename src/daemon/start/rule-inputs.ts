@@ -87,11 +87,7 @@ export function openRuleInputs(
         influxqlAdvisories(saved, { ...options, clock, schemas: influxSchemas }),
         tryLogQueries(saved, { ...options, clock, store: outside.prometheus }),
       ]);
-      return {
-        blind: prom.blind,
-        advisories: [...prom.advisories, ...influx, ...logs.advisories],
-        warnings: logs.warnings,
-      };
+      return { blind: prom.blind, advisories: [...prom.advisories, ...influx, ...logs] };
     },
   };
 }

@@ -16,14 +16,11 @@ export interface LogTrialDeps {
 /** The user is waiting, so no further query starts after this time. */
 const TRYING_MS = 5_000;
 
-/** Loki's error for a stage that it cannot build. Other errors can depend on the logs. */
-const ALWAYS_FAILS = /^parse error/;
-
+/** Returns advisories, because an error can depend on the logs, and must not fail `-strict`. */
 export async function tryLogQueries(
   tasks: readonly Pick<StoredTask, "id" | "script" | "status" | "team" | "vars">[],
   { clock, environment, store }: LogTrialDeps,
-): Promise<Readonly<Record<"warnings" | "advisories", readonly string[]>>> {
-  const warnings: string[] = [];
+): Promise<readonly string[]> {
   const advisories: string[] = [];
   const [slice, endMs] = [new TimeSlice(clock), clock.monoMs() + TRYING_MS];
   for (const task of tasks.filter(({ status }) => status === "enabled")) {
@@ -33,9 +30,8 @@ export async function tryLogQueries(
       const error = clock.monoMs() < endMs && (await store.tryLogQuery({ ...query, ...team }));
       if (!error) continue;
       const where = `task ${task.id}, line ${query.line}`;
-      if (ALWAYS_FAILS.test(error)) warnings.push(`${where}: invalid query: ${error}`);
-      else advisories.push(`${where}: the query fails on the current logs: ${error}`);
+      advisories.push(`${where}: the query fails on the current logs: ${error}`);
     }
   }
-  return { warnings, advisories };
+  return advisories;
 }

@@ -43,8 +43,6 @@ export interface QueryAdvice {
   /** The rules that have no data. See `describeBlindRules`. */
   readonly blind: readonly BlindRule[];
   readonly advisories: readonly string[];
-  /** The queries that can never run. */
-  readonly warnings?: readonly string[];
 }
 
 type Count = (probes: readonly ProbeSpec[]) => Promise<ReadonlyMap<string, number>>;
