@@ -115,6 +115,11 @@ export class HostProgress {
     this.samples.push(series);
   }
 
+  /** "" stands for any measurement. */
+  writes(measurement: string): boolean {
+    return measurement === "" || this.samples.some(({ name }) => name === measurement);
+  }
+
   /** True if the host would usually have sent newer points by now. */
   isOverdue(wallMs: number): boolean {
     return wallMs - this.latestMs > this.lagMs + this.intervalMs;

@@ -31,10 +31,10 @@ import { BusySenders } from "./busy-senders.ts";
 import {
   type Arrival,
   deliveredMsOf,
-  HOST_TAGS,
   type HostKey,
   HostProgress,
   hostOf,
+  hostTagOf,
 } from "./host-progress.ts";
 
 const TICK_MS = 1_000;
@@ -129,8 +129,7 @@ export class SenderBacklogs {
   watermarkMs(measurements: Iterable<string>, tags: Series): number {
     let ms = NO_LIMIT;
     if (!this.isWaiting) return ms;
-    const name = tags.tag(HOST_TAGS[0]);
-    const host = name === undefined ? undefined : this.#hosts.get(name);
+    const host = this.#hostOfGroup(measurements, tags);
     if (host !== undefined) {
       const isAwaited = host.disturbedMs !== undefined && host.isOverdue(this.#deps.clock.now().ms);
       return isAwaited ? host.deliveredMs : ms;
@@ -301,6 +300,15 @@ export class SenderBacklogs {
     return host;
   }
 
+  /** Returns the host that writes all points of a group, if the group's tags name one. */
+  #hostOfGroup(measurements: Iterable<string>, tags: Series): HostProgress | undefined {
+    const tag = hostTagOf(tags);
+    const host = tag === undefined ? undefined : this.#hosts.get(hostOf(tags));
+    if (host === undefined || tag === "host") return host;
+    // A series with both tags belongs to its `host`, such as an agent that probes the instance.
+    return [...measurements].every((name) => host.writes(name)) ? host : undefined;
+  }
+
   #noteLate(host: HostProgress, timeMs: number): void {
     if (!this.#lateSinceMs.has(host)) this.#lateSinceMs.set(host, timeMs);
   }
@@ -428,10 +436,7 @@ export class SenderBacklogs {
   #watermarkOf(measurement: string): number {
     const ms =
       this.#watermarks.get(measurement) ??
-      deliveredMsOf(
-        this.overdue,
-        ({ samples }) => measurement === "" || samples.some(({ name }) => name === measurement),
-      );
+      deliveredMsOf(this.overdue, (host) => host.writes(measurement));
     this.#watermarks.set(measurement, ms);
     return ms;
   }

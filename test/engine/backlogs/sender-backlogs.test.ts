@@ -41,3 +41,29 @@ test("a host beyond the limit is tracked once the others have expired", () => {
   backlogs.recordWrite([late], "relay");
   expect(isTracked()).toBe(true);
 });
+
+test.each([
+  ["a host that is up to date", "m", { host: "a" }, Infinity],
+  ["an instance that is up to date", "m", { instance: "b" }, Infinity],
+  ["an instance that is behind", "m", { instance: "c" }, 20_000],
+  ["an instance whose measurement comes from another host", "probe", { instance: "b" }, 10_000],
+])("after a stall, the group of %s waits only for its own points", (_, name, group, expected) => {
+  let second = 0;
+  const monoMs = () => second * 1_000;
+  const clock = { monoMs, now: () => ({ ms: monoMs(), ns: 0 }), after: () => () => {} };
+  const backlogs = new SenderBacklogs({ clock, log: logTo(() => {}), fellBehind() {} });
+  const write = (measurement, tags, time) => {
+    backlogs.refresh();
+    backlogs.recordWrite([point(measurement, tags, { v: 1 }, time)], "");
+  };
+  for (; second <= 10; second++) {
+    write("m", { host: "a" }, second);
+    for (const instance of "bcd") write("m", { instance }, second);
+    write("probe", { host: "prober", instance: "b" }, second);
+  }
+  second = 30;
+  write("m", { host: "a" }, 30);
+  write("m", { instance: "b" }, 30);
+  write("m", { instance: "c" }, 20);
+  expect(backlogs.watermarkMs([name], point(name, group, { v: 1 }, 0).series)).toBe(expected);
+});
