@@ -382,3 +382,17 @@ describe("equal batches of agents behind one address", () => {
     expect(points()).toBe(3 * 2);
   });
 });
+
+test.each(["Telegraf/1.30", CURL])(
+  "%s gets its response although every iteration of the event loop is slow",
+  async (agent) => {
+    const { start, pause, points } = server();
+    let status = 0;
+    void start(SPIKE, { agent }).status.then((code) => (status = code));
+    for (let i = 0; i < 12; i++) {
+      await settle();
+      pause(300);
+    }
+    expect([status, points()]).toEqual([204, 2]);
+  },
+);

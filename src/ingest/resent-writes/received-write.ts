@@ -28,11 +28,11 @@ export interface ReceivedWrite {
 
 /**
  * True if the sender has closed its connection. After a pause of the process, the runtime reads a
- * request before it sees the close. This therefore waits until the event loop has run without a
- * pause.
+ * request before it sees the close. This therefore waits for the event loop, and once more if a pause
+ * falls into that wait. More waits would withhold all responses for as long as the server is slow.
  */
 export async function hasLeft(sender: RetryingAgent, clock: Clock): Promise<boolean> {
-  while (!sender.hasLeft()) {
+  for (let waits = 0; waits < 2 && !sender.hasLeft(); waits++) {
     const startMs = clock.monoMs();
     await new Promise((resolve) => setImmediate(() => setImmediate(resolve)));
     if (clock.monoMs() - startMs < PAUSE_MS_MIN) break;
