@@ -78,7 +78,10 @@ async function fleet(scale: number): Promise<Figures> {
   await daemon.stop("SIGTERM");
   await daemon.restart();
   const bodies = bodiesOf(hosts, HISTORY, WARM + MEASURED);
-  const agents = Array.from({ length: hosts }, (_, i) => new AgentConnection(writeUrl(daemon), i));
+  const agents = Array.from(
+    { length: hosts },
+    (_, i) => new AgentConnection(writeUrl(daemon), i, "influxdb"),
+  );
   const gapMs = (1000 * FLUSH_SECONDS) / Math.max(hosts, PACED_HOSTS_MIN);
   const warm = await play(agents, bodies.slice(0, WARM * hosts), gapMs);
   daemon.resetPeak();
