@@ -174,14 +174,16 @@ class StatusReader {
       if (decision.reason !== "repeat") return { sentMs, state: this.#queuedState(nextMs), nextMs };
     }
     const isFirstPage = record.escalation !== undefined && record.sentLevel === OK;
-    const isInLine = this.#unacknowledgedPages.has(handler);
+    // The forecast has no pages for an inhibited alert.
+    const isInLine =
+      this.#unacknowledgedPages.has(handler) || Number.isFinite(situation.escalateAtMs);
     if (isFirstPage && situation.isAcknowledged && !isPostponed(decision)) {
       const { failure } = this.#traced.get(handler.log.id) ?? {};
       const cause = failure && sentMs === undefined ? errorIn(failure) : undefined;
       return isInLine ? { sentMs, state: "acknowledged", nextMs, cause } : undefined;
     }
     const isOwed = isFirstPage
-      ? isInLine || Number.isFinite(situation.escalateAtMs)
+      ? isInLine
       : isPostponed(decision) && unmuted.reason !== "known" && !this.#isUpToDate(record);
     // An alert that has become less severe can have left the rota's route.
     const hasLeftRoute =
