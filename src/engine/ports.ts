@@ -61,6 +61,8 @@ export interface WriteDestination {
   readonly isRepeated?: boolean;
   /** Lets the write wait up to `GATHER_MS`, so that it is processed together with later ones. */
   readonly mayWait?: boolean;
+  /** Shortens that wait to the current iteration of the event loop. */
+  readonly hasWaited?: boolean;
   /**
    * Set for the writes of agents that retry. `begin` is called at the write's turn. If it returns
    * false, the write is skipped as `overloaded`.

@@ -287,18 +287,19 @@ const JSON_TYPE = "application/json; charset=utf-8";
 function writeResponseFactory({
   version,
 }: HttpServices): (request: Request, id: string) => Response {
-  const headers = new Headers({
+  const plain = new Headers({
     // A placeholder that keeps the header order the same as in other responses.
     "Request-Id": "",
     "X-Kapacitor-Version": version.api,
     "X-Kapacitor-Build": version.build,
     "Content-Type": JSON_TYPE,
   });
+  const compressed = new Headers(plain);
+  compressed.set("Content-Encoding", "gzip");
   return (request, id) => {
+    const headers = acceptsGzip(request) ? compressed : plain;
     headers.set("Request-Id", id);
-    const response = new Response(null, { status: 204, headers });
-    if (acceptsGzip(request)) response.headers.set("Content-Encoding", "gzip");
-    return response;
+    return new Response(null, { status: 204, headers });
   };
 }
 

@@ -234,8 +234,9 @@ export class WriteQueue {
         gatedBefore: 0,
       };
       this.#lanes.append(lane, job, chunk.ticket?.goesFirst);
-      if (chunk.mayWait === true && this.#bytes < GATHER_BYTES) this.#gather();
-      else this.work();
+      if (chunk.mayWait !== true || this.#bytes >= GATHER_BYTES) this.work();
+      else if (chunk.hasWaited === true) this.wake();
+      else this.#gather();
     });
   }
 

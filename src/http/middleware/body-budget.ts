@@ -68,3 +68,23 @@ export class BodyBudget {
     if (this.#entries.delete(entry)) this.#bytes -= entry.bytes;
   }
 }
+
+/** Limits the bodies that the runtime buffers. They cannot be evicted, so each reserves its size. */
+export class BodyReservations {
+  #freeBytes: number;
+
+  constructor(bytesMax: number) {
+    this.#freeBytes = bytesMax;
+  }
+
+  /** Returns false if there is no room. */
+  reserve(bytes: number): boolean {
+    if (bytes > this.#freeBytes) return false;
+    this.#freeBytes -= bytes;
+    return true;
+  }
+
+  release(bytes: number): void {
+    this.#freeBytes += bytes;
+  }
+}

@@ -18,10 +18,11 @@ import {
   WHOLE_BODIES_BYTES_MAX,
   WHOLE_BODY_BYTES_MAX,
 } from "../limits.ts";
-import { BodyBudget } from "./body-budget.ts";
+import { BodyBudget, BodyReservations } from "./body-budget.ts";
 
 /** Shared by all servers in this process. */
 export const unfinishedBodies = new BodyBudget(BODIES_BYTES_MAX);
+export const wholeBodies = new BodyReservations(WHOLE_BODIES_BYTES_MAX);
 
 /**
  * Reads the whole body. Throws 413 if it exceeds `bytesMax`, and 503 if it is evicted from the
@@ -46,22 +47,17 @@ async function readLarge(
   budget: BodyBudget,
 ): Promise<Uint8Array> {
   if (size !== Number.POSITIVE_INFINITY && size > bytesMax) throw bodyTooLarge(bytesMax);
-  const hasRoom = size <= WHOLE_BODY_BYTES_MAX && reservedBytes + size <= WHOLE_BODIES_BYTES_MAX;
-  if (!hasRoom) {
+  if (!(size <= WHOLE_BODY_BYTES_MAX && wholeBodies.reserve(size))) {
     // Access `body` only here: doing so switches the request to the slower streaming mode.
     const { body } = request;
     return body === null ? readWhole(request, bytesMax) : readChunks(body, bytesMax, budget);
   }
-  reservedBytes += size;
   try {
     return await readWhole(request, bytesMax);
   } finally {
-    reservedBytes -= size;
+    wholeBodies.release(size);
   }
 }
-
-/** The total Content-Length of the larger bodies that are being read in one call. */
-let reservedBytes = 0;
 
 async function readWhole(request: Request, bytesMax: number): Promise<Uint8Array> {
   let buffer: ArrayBuffer;
@@ -81,8 +77,10 @@ const RELEASED_BYTES_MIN = 4_096;
  * Frees a body's memory immediately, so the bytes must not be used afterwards. The garbage
  * collector does not account for these buffers, and at 300 MB/s it can let a gigabyte pile up.
  */
-export function releaseBody({ buffer, byteLength }: Uint8Array): void {
-  if (byteLength < RELEASED_BYTES_MIN) return;
+export function releaseBody(body: Uint8Array): void {
+  // Check the size first, because accessing `buffer` makes the runtime allocate one.
+  if (body.length < RELEASED_BYTES_MIN) return;
+  const { buffer, byteLength } = body;
   // A view into a larger buffer may share it with other data.
   if (buffer instanceof ArrayBuffer && buffer.byteLength === byteLength) buffer.transfer(0);
 }
@@ -103,7 +101,7 @@ async function readChunks(
   });
   try {
     for (;;) {
-      const part = await nextChunk(reader);
+      const part = (await reader.read()).value;
       if (part === undefined && !isEvicted) return Buffer.concat(parts, total);
       if (part === undefined || !reservation.add(part.length)) throw bodyEvicted();
       total += part.length;
@@ -112,22 +110,11 @@ async function readChunks(
     }
   } catch (error) {
     cancel();
-    throw error;
+    throw error instanceof ApiError ? error : badRequest("unexpected EOF");
   } finally {
     reservation.close();
     // Telegraf sends every compressed batch in chunks.
     for (const part of parts) releaseBody(part);
-  }
-}
-
-/** Returns `undefined` at the end of the body, or after eviction. */
-async function nextChunk(
-  reader: ReadableStreamDefaultReader<Uint8Array>,
-): Promise<Uint8Array | undefined> {
-  try {
-    return (await reader.read()).value;
-  } catch {
-    throw badRequest("unexpected EOF");
   }
 }
 

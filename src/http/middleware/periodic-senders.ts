@@ -48,6 +48,13 @@ export class PeriodicSenders {
   #secondStartMs = 0;
   #wereMany = false;
 
+  /** True if the address alone shows that its next write may wait. The body is not needed yet. */
+  isPeriodic(address: string, nowMs: number): boolean {
+    const state = this.#recent.get(address) ?? this.#older.get(address);
+    const pauseMs = nowMs - (state?.lastMs ?? nowMs);
+    return pauseMs >= PERIODIC_PAUSE_MS_MIN && this.#areMany(nowMs, 0);
+  }
+
   /** Records a write. `flush` is its line protocol, if it comes from an agent that writes on a schedule. */
   record(address: string, nowMs: number, flush?: Uint8Array): WaitPermit | undefined {
     const state = this.#stateOf(address, nowMs);
@@ -84,15 +91,15 @@ export class PeriodicSenders {
     return state;
   }
 
-  /** Counts a periodic write. */
-  #areMany(nowMs: number): boolean {
+  /** Counts periodic writes. */
+  #areMany(nowMs: number, writes = 1): boolean {
     const seconds = (nowMs - this.#secondStartMs) / SECOND_MS;
     if (seconds >= 1) {
       this.#wereMany = this.#writes >= GATHERED_WRITES_PER_SECOND_MIN * seconds;
       this.#writes = 0;
       this.#secondStartMs = nowMs;
     }
-    this.#writes++;
+    this.#writes += writes;
     return this.#wereMany || this.#writes > GATHERED_WRITES_PER_SECOND_MIN;
   }
 }

@@ -26,6 +26,7 @@ import { type RouteRequest, V2_WRITE } from "../route.ts";
 import type { Services } from "../services.ts";
 import { authorizeWrite } from "./authenticate.ts";
 import { gunzipBody, readBody, releaseBody } from "./body.ts";
+import { GatheredRequests } from "./gathered-requests.ts";
 import { PeriodicSenders, type WaitPermit } from "./periodic-senders.ts";
 import { likelyUnit, precisionHint, type TimestampUnit } from "./precision-hint.ts";
 import {
@@ -67,6 +68,7 @@ export type Written = Pick<SentChunk, "mark" | "open" | "size"> | Uint8Array;
 interface ActiveWrites {
   bytes: number;
   readonly senders: PeriodicSenders;
+  readonly gathered: GatheredRequests;
   readonly resent: ResentWrites;
 }
 
@@ -102,6 +104,9 @@ export async function handleWrite(
   try {
     if (sender.retries && engine.admission.refusesAtOnce(sender)) return REFUSED;
     checkCapacity(active, sender, services);
+    // Other clients may close without waiting for a response, which can cut an unread body short.
+    const hasWaited = sender.retries && active.senders.isPeriodic(sender.address, arrivedMs);
+    if (hasWaited) await active.gathered.wait();
     const arrived = await readBody(call.request, WRITE_BODY_BYTES_MAX);
     checkCapacity(active, sender, services);
     bytes = WRITE_OVERHEAD_BYTES + arrived.length;
@@ -125,8 +130,8 @@ export async function handleWrite(
     permit = active.senders.record(sender.address, services.clock.monoMs(), flush);
     const mayWait = permit !== undefined && admitted === undefined;
     const chunk = isLines
-      ? { db, rp, mayWait, ticket, precision, body, keepsGood }
-      : { db, rp, mayWait, ticket, ...written };
+      ? { db, rp, mayWait, hasWaited, ticket, precision, body, keepsGood }
+      : { db, rp, mayWait, hasWaited, ticket, ...written };
     if (services.settings.writeTracing) trace(chunk, services);
     outcome = await active.resent.write({ chunk, body, arrivedMs, sender }, (rest) =>
       write(rest, call, sender, services),
@@ -180,6 +185,7 @@ function activeWrites(services: Uses): ActiveWrites {
   const fresh = {
     bytes: 0,
     senders: new PeriodicSenders(),
+    gathered: new GatheredRequests(services.clock),
     resent: new ResentWrites(services.clock),
   };
   inFlight.set(services, fresh);
