@@ -198,7 +198,8 @@ export class HandlerKinds {
 
   #disabledName(kind: HandlerKind, options: unknown): string | undefined {
     const { disabled } = this.#options;
-    return [kind.kind, kind.sendsAs?.(options)].find((name) => name && disabled?.has(name));
+    if (disabled === undefined || disabled.size === 0) return undefined;
+    return [kind.kind, kind.sendsAs?.(options)].find((name) => name && disabled.has(name));
   }
 
   #isDisabled({ kind }: HandlerKind): boolean {

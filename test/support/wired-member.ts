@@ -71,6 +71,7 @@ export function wireMember(ports: TestPorts): WiredMember {
     registry,
     suspension,
     canConnect,
+    isMemoryShort: () => false,
     settings: { ...clusterSettings(config), ...ports.settings },
     leave: () => leave(() => registry.handOver("leaving")),
     deliveryLimits: { ...DELIVERY_LIMITS, ...ports.limits },

@@ -15,7 +15,7 @@ import { defineUdf } from "#engine/points/udf-node.ts";
 import type { EngineServices } from "#engine/ports.ts";
 import type { TaskMasterOptions } from "#engine/runtime/task-master.ts";
 import { makeTickEnvironment } from "#engine/tick-environment.ts";
-import { isMemoryShort, spareMemory } from "#health/free-memory.ts";
+import { isMemoryShort as isProcessMemoryShort, spareMemory } from "#health/free-memory.ts";
 import type { Closers } from "#lib/closers.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Dbrp } from "#model/dbrp.ts";
@@ -60,6 +60,8 @@ export interface EnginePorts {
   readonly io?: Partial<IoPorts>;
   /** By default, the databases that Kafka feeds. */
   readonly partitioned?: readonly Dbrp[];
+  /** Replaces the measurement of the process's and the machine's memory. */
+  readonly isMemoryShort?: (limitBytes: number) => boolean;
 }
 
 export interface Engine {
@@ -85,6 +87,7 @@ export function openEngine(
     functions: { udfs, nodes, infos },
     io,
     partitioned = partitionedDatabases(config),
+    isMemoryShort = isProcessMemoryShort,
   }: EnginePorts,
   closers: Closers,
 ): Engine {

@@ -88,8 +88,9 @@ class Run {
 
   until(end: number): Outcome {
     const { levels, warnings } = this.#outcome;
+    const disturbances = this.#disturbances();
     for (let second = 0; second < end; second++) {
-      this.#disturb(second);
+      disturbances[second]?.();
       if (second % STEP === 0) this.#collect(second);
       this.#runTo(second + 1);
       this.#readReceivers(second);
@@ -195,7 +196,8 @@ class Run {
     }
   }
 
-  #disturb(second: number): void {
+  /** Returns the actions by their second. */
+  #disturbances() {
     const { disturbance, from, to } = this.#story;
     const { members } = this.site.sim;
     const allow = (requests: number): void => {
@@ -225,7 +227,7 @@ class Run {
       "edit inside a backlog": { ...splitBacklog, [to + 5]: edit },
       edit: { [from]: edit },
     };
-    actions[disturbance]?.[second]?.();
+    return actions[disturbance] ?? {};
   }
 
   #stop(member): void {
