@@ -13,13 +13,19 @@ export async function roundOfRelease(
   members: number,
 ): Promise<Figures> {
   const round = Bun.spawn([process.execPath, import.meta.path, name, `${scale}`, `${members}`], {
-    env: { ...process.env, KAPACITOR_BINARY: resolve(binary) },
+    env: { ...process.env, ...settingsOf(binary), KAPACITOR_BINARY: resolve(binary) },
     stdout: "pipe",
     stderr: "inherit",
   });
   const [text, code] = await Promise.all([new Response(round.stdout).text(), round.exited]);
   if (code !== 0) throw new Error(`the round on ${binary} failed`);
   return JSON.parse(text) as Figures;
+}
+
+/** Releases before 1.7.0 rely on the runtime's own timer for garbage collection. */
+function settingsOf(binary: string): Readonly<Record<string, string>> {
+  const [version = ""] = /\d+\.\d+\.\d+/.exec(`${Bun.spawnSync([binary, "version"]).stdout}`) ?? [];
+  return Bun.semver.satisfies(version, "<1.7.0") ? { BUN_GC_TIMER_INTERVAL: "1000", BUN_IDLE_GC_SECONDS: "10,110,480" } : {};
 }
 
 async function main([name, scale, members]: readonly string[]): Promise<void> {

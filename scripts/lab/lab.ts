@@ -178,7 +178,7 @@ export class Member {
   async start(): Promise<void> {
     const log = openSync(this.logPath, "a");
     this.#process = Bun.spawn([...this.launch, BINARY, "kapacitord", "-config", this.configPath], {
-      env: { ...process.env, ...RUNTIME_ENVIRONMENT },
+      env: { ...RUNTIME_ENVIRONMENT, ...process.env },
       stdout: log,
       stderr: log,
       stdin: "ignore",

@@ -14,7 +14,9 @@ import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Random } from "#lib/random.ts";
 import type { DaemonShell } from "./kapacitord.ts";
+import { paceCollections, runtimeCollector } from "./process/gc-pacer.ts";
 import { JitPolicy } from "./process/jit-policy.ts";
+import { hasSlowGcTimer } from "./process/runtime-environment.ts";
 import { serviceManager } from "./process/service-notify.ts";
 
 export interface ServeOptions {
@@ -77,6 +79,7 @@ async function serveWith(
   log.info("kapacitor hostname", { hostname: loaded.config.hostname });
   for (const note of loaded.notes) log.info(note);
   const jitPolicy = new JitPolicy();
+  if (hasSlowGcTimer()) paceCollections(options.clock, runtimeCollector);
   const startFailed = (error: unknown): void => {
     log.error("start failed", { err: errorMessage(error) });
     writer.flush();

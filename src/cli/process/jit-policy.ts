@@ -82,7 +82,7 @@ export class JitPolicy {
 }
 
 /** The CPU time of all threads since the process started. */
-function cpuMs(): number {
+export function cpuMs(): number {
   const { user, system } = process.cpuUsage();
   return (user + system) / 1_000;
 }

@@ -37,6 +37,8 @@ const HTTP_REQUESTS = "65535";
  * - The middle JIT tier starts five times earlier, which saves a twentieth on the first thousands
  *   of alerts, because they spend less time in slow code. That tier inlines only tiny functions,
  *   which saves a tenth of the compile time. The top tier still inlines the others.
+ * - `GC_TIMER_INTERVAL` and `IDLE_GC_SECONDS`: see `gc-pacer.ts`. The gap between two jobs that run
+ *   every minute must not count as idle.
  */
 export const RUNTIME_ENVIRONMENT: Readonly<Record<string, string>> = {
   MIMALLOC_PURGE_DELAY: "10000",
@@ -46,6 +48,8 @@ export const RUNTIME_ENVIRONMENT: Readonly<Record<string, string>> = {
   BUN_JSC_maximumFunctionForCallInlineCandidateBytecodeCostForDFG: "10",
   BUN_JSC_maximumFunctionForConstructInlineCandidateBytecodeCostForDFG: "10",
   BUN_JSC_thresholdForFTLOptimizeAfterWarmUp: "300000",
+  BUN_GC_TIMER_INTERVAL: "20000",
+  BUN_IDLE_GC_SECONDS: "70,50,480",
   UV_THREADPOOL_SIZE: POOL_THREADS,
   BUN_CONFIG_MAX_HTTP_REQUESTS: HTTP_REQUESTS,
 };
@@ -54,6 +58,8 @@ export const RUNTIME_ENVIRONMENT: Readonly<Record<string, string>> = {
 const SERVICE_VARIABLE = "INVOCATION_ID";
 /** The process ID of the service manager; in a container without one, that of the daemon itself. */
 const INIT = 1;
+
+let isGcTimerSlow = false;
 
 /** True if these `kapacitord` arguments start the daemon. */
 export function runsDaemon([first = "run"]: readonly string[]): boolean {
@@ -76,7 +82,14 @@ export async function prepareDaemonRuntime(): Promise<void> {
     }
   }
   if (process.env["UV_THREADPOOL_SIZE"] === undefined) await enlargeThreadPool();
+  isGcTimerSlow =
+    process.env["BUN_GC_TIMER_INTERVAL"] === RUNTIME_ENVIRONMENT["BUN_GC_TIMER_INTERVAL"];
   removeRuntimeVariables(process.env);
+}
+
+/** True if the daemon has to pace garbage collection itself. */
+export function hasSlowGcTimer(): boolean {
+  return isGcTimerSlow;
 }
 
 /**
