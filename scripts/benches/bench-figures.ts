@@ -23,6 +23,7 @@ const BETTER = {
   "MB written per minute": "less",
   "ms CPU of the longest pause": "less",
   "MiB idle": "less",
+  "MiB peak in the last half": "less",
   "MiB growth in the last half": "less",
   "KiB per series": "less",
   "KiB per task": "less",

@@ -37,7 +37,7 @@ import { AGENT_OVERLOAD_BENCHES } from "./overload/bench-agents.ts";
 import { ALERT_LIFE_BENCH } from "./peers/bench-alert-life.ts";
 import { KAFKA_MEMBERS_BENCH } from "./peers/bench-kafka-members.ts";
 import { UPSTREAM_BENCH } from "./peers/bench-upstream.ts";
-import { VMALERT_BENCH } from "./peers/bench-vmalert.ts";
+import { VMALERT_BENCH, VMALERT_VARIANTS } from "./peers/bench-vmalert.ts";
 import { PEER_ARGUMENTS, peerVersions, usePeers } from "./peers/programs.ts";
 import { CHURN_BENCH } from "./scale/bench-churn.ts";
 import { STORM_BENCHES } from "./scale/bench-posts.ts";
@@ -66,7 +66,10 @@ const SUITES = {
   peers: [UPSTREAM_BENCH, ALERT_LIFE_BENCH, ...STORM_BENCHES, VMALERT_BENCH, KAFKA_MEMBERS_BENCH],
 } as const;
 
-export const MEASUREMENTS: readonly Measurement[] = Object.values(SUITES).flat();
+export const MEASUREMENTS: readonly Measurement[] = [
+  ...Object.values(SUITES).flat(),
+  ...VMALERT_VARIANTS,
+];
 
 export const RUN_ARGUMENTS = {
   "--rounds": "how often each bench is run; the table gives medians (3)",

@@ -5,8 +5,8 @@
 
 import { until } from "../lab/lab.ts";
 import { BenchDaemon, DATABASE } from "./bench-daemon.ts";
-import { runQueueMs } from "./bench-process.ts";
 import { Receiver } from "./bench-receiver.ts";
+import { longestPauseMs } from "./longest-pause.ts";
 
 const RULES = 10;
 const PEOPLE = 4;
@@ -46,27 +46,6 @@ export async function benchTeams(teams: number): Promise<void> {
   print("restart", await daemon.restart(), "ms");
   await until("the daemon is ready", async () => (await fetch(`${daemon.url}/-/ready`)).ok, 60_000);
   print("peak memory after the restart", daemon.memoryMiB("peak"), "MiB", 500);
-}
-
-/** Pings during `work`. The time that the daemon waits for a free core does not count. */
-async function longestPauseMs(daemon: BenchDaemon, work: () => Promise<void>): Promise<number> {
-  let isDone = false;
-  let longest = 0;
-  const ping = async (): Promise<void> => {
-    while (!isDone) {
-      const start = performance.now() - runQueueMs(daemon.pid);
-      await daemon.request("/ping");
-      longest = Math.max(longest, performance.now() - runQueueMs(daemon.pid) - start);
-      await Bun.sleep(20);
-    }
-  };
-  await Promise.all([
-    ping(),
-    work().finally(() => {
-      isDone = true;
-    }),
-  ]);
-  return longest;
 }
 
 function definitionsOf(team: string, url: string): object {

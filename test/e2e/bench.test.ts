@@ -34,6 +34,8 @@ const LONG: ReadonlySet<string> = new Set([
   "cluster-partitions",
   "cluster-member",
   "kafka-members",
+  "rules-vmalert-firing",
+  "rules-vmalert-long",
 ]);
 
 /** In CI, one of those that differ only in a number. */

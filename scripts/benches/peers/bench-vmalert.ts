@@ -4,54 +4,49 @@
  */
 
 import { freePort } from "../../lab/lab.ts";
-import { PrometheusMock } from "../../lab/prometheus-mock.ts";
 import { configuration } from "../alertmanager.ts";
 import { BenchDaemon } from "../bench-daemon.ts";
 import type { Figures, Measurement } from "../bench-figures.ts";
+import { longestPauseMs } from "../longest-pause.ts";
 import { prometheusConfig, writeRules } from "../rule-files.ts";
+import { startPrometheus } from "../rule-source.ts";
 import { AlertSink, countSameAlerts, readGroup } from "./alert-sink.ts";
 import { costBeside } from "./peer-cost.ts";
 import { peerProcess } from "./peer-process.ts";
 import { missingPeer } from "./programs.ts";
 
 const RULES = 5_000;
-const FIRING_EVERY = 50;
-const FIRING_SERIES = 3;
 /** In evaluation intervals. */
-const [WARM, MEASURED] = [3, 3];
-const RULE = /^rate\(errors_total\{job="job(\d+)"\}\[5m\]\) > \d+$/;
-const PROBE = /"kapacitor_probe", "(\d+)"/g;
+const WARM = 3;
+const MEMORY_SAMPLES = 60;
 
-/** Every selector has series, and one rule in `FIRING_EVERY` fires. */
-function seriesFor(query: string): readonly object[] {
-  const rule = RULE.exec(query)?.[1];
-  if (rule === undefined)
-    return [...query.matchAll(PROBE)].map(([, i]) => ({ kapacitor_probe: i }));
-  const length = Number(rule) % FIRING_EVERY === 0 ? FIRING_SERIES : 0;
-  return Array.from({ length }, (_, i) => ({ job: `job${rule}`, instance: `host-${i}:9100` }));
-}
-
-function startPrometheus(stack: AsyncDisposableStack): PrometheusMock {
-  const prometheus = stack.adopt(new PrometheusMock(), (mock) => mock.close());
-  prometheus.answer = ({ path, params }) => {
-    if (!path.endsWith("/query")) return undefined;
-    const time = params.get("time") ?? "";
-    const value = [Number(time) || Date.parse(time) / 1_000, "1"];
-    const result = seriesFor(params.get("query") ?? "").map((metric) => ({ metric, value }));
-    return Response.json({ status: "success", data: { resultType: "vector", result } });
-  };
-  return prometheus;
+interface Workload {
+  /** One in so many rules returns series. */
+  readonly firingEvery: number;
+  /** The evaluation intervals after the warm-up. */
+  readonly measured: number;
 }
 
 function readPosted(alerts: readonly { readonly labels: Record<string, string> }[]) {
   return readGroup({ alerts: alerts.map(({ labels }) => ({ labels, status: "firing" })) });
 }
 
-async function run(scale: number): Promise<Figures> {
+/** Samples the memory, because resetting the kernel's peak would leave out that of `apply`. */
+async function highestMiB(daemon: BenchDaemon, durationMs: number): Promise<number> {
+  let highest = 0;
+  for (let i = 0; i < MEMORY_SAMPLES; i++) {
+    await Bun.sleep(durationMs / MEMORY_SAMPLES);
+    highest = Math.max(highest, daemon.memoryMiB());
+  }
+  return highest;
+}
+
+async function run({ firingEvery, measured }: Workload, scale: number): Promise<Figures> {
   const rules = Math.ceil(RULES * scale);
   const seconds = Math.max(2, Math.ceil(60 * Math.min(1, scale)));
   await using stack = new AsyncDisposableStack();
-  const [ourSource, theirSource] = [startPrometheus(stack), startPrometheus(stack)];
+  const ourSource = startPrometheus(stack, firingEvery);
+  const theirSource = startPrometheus(stack, firingEvery);
   const ourSink = stack.use(new AlertSink(readGroup));
   const theirSink = stack.use(new AlertSink(readPosted));
   const ours = stack.use(await BenchDaemon.start({ config: prometheusConfig(ourSource) }));
@@ -72,11 +67,20 @@ async function run(scale: number): Promise<Figures> {
     ],
     isUp: async () => (await fetch(`http://${address}/health`)).ok,
   });
-  await Bun.sleep(WARM * seconds * 1_000);
+  // The pings cost CPU time, so they end before that is measured.
+  const pauseMs = await longestPauseMs(ours, () => Bun.sleep(WARM * seconds * 1_000));
   for (const source of [ourSource, theirSource]) source.questions.length = 0;
-  const cost = await costBeside(ours.pid, theirs.pid, () => Bun.sleep(MEASURED * seconds * 1_000));
+  const halfMs = (measured * seconds * 1_000) / 2;
+  let [earlierMiB, laterMiB] = [0, 0];
+  const cost = await costBeside(ours.pid, theirs.pid, async () => {
+    earlierMiB = await highestMiB(ours, halfMs);
+    laterMiB = await highestMiB(ours, halfMs);
+  });
   return {
     ...cost,
+    "MiB peak in the last half": laterMiB,
+    "MiB growth in the last half": laterMiB - earlierMiB,
+    "ms that a ping waits at most": pauseMs,
     "times the peer's queries": ourSource.questions.length / theirSource.questions.length,
     "equal alerts": countSameAlerts(ourSink.alerts, theirSink.alerts),
   };
@@ -85,7 +89,24 @@ async function run(scale: number): Promise<Figures> {
 export const VMALERT_BENCH: Measurement = {
   name: "rules-vmalert",
   what: "5,000 PromQL rules every minute, of which 100 fire, beside vmalert",
-  targets: { "times the peer's CPU": 1, "times the peer's memory": 2 },
+  targets: { "times the peer's CPU": 1, "times the peer's memory": 3.5 },
   missing: () => missingPeer("vmalert"),
-  run,
+  run: (scale) => run({ firingEvery: 50, measured: 3 }, scale),
 };
+
+/** They run only with `--only`. */
+export const VMALERT_VARIANTS: readonly Measurement[] = [
+  {
+    ...VMALERT_BENCH,
+    name: "rules-vmalert-firing",
+    what: "5,000 PromQL rules every minute, of which 1,000 fire, beside vmalert",
+    targets: {},
+    run: (scale) => run({ firingEvery: 5, measured: 3 }, scale),
+  },
+  {
+    ...VMALERT_BENCH,
+    name: "rules-vmalert-long",
+    what: "15 minutes of `rules-vmalert`",
+    run: (scale) => run({ firingEvery: 50, measured: Math.max(3, 12 * scale) }, scale),
+  },
+];

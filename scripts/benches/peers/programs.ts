@@ -9,7 +9,8 @@ const PEERS = {
     flag: "--version",
     version: /^alertmanager, version \S*/m,
   },
-  vmalert: { command: "vmalert", flag: "-version", version: /\S*v\d+\.\d+\S*/ },
+  // A build from source prints an empty line.
+  vmalert: { command: "vmalert", flag: "-version", version: /\S*v\d+\.\d+\S*|^\n$/ },
 } as const;
 
 export type Peer = keyof typeof PEERS;

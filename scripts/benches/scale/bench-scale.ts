@@ -11,6 +11,7 @@ import { mainThreadMs } from "../bench-process.ts";
 import { prometheusConfig, writeFiles, writeRules } from "../rule-files.ts";
 import { bodies } from "../scenario-data.ts";
 import { POST_BENCHES } from "./bench-posts.ts";
+import { RULE_BENCHES } from "./bench-rule-setup.ts";
 import { AlertCounter, AlertSender, instanceOf } from "./posted-alerts.ts";
 
 const HANDLERS = "/alerts/topics/prometheus/handlers";
@@ -164,6 +165,7 @@ async function latencySpread(scale: number): Promise<Figures> {
 
 export const SCALE_BENCHES: readonly Measurement[] = [
   ...POST_BENCHES,
+  ...RULE_BENCHES,
   {
     name: "alert-list",
     what: "the list of the Alerts page with 50,000 firing alerts",
