@@ -104,7 +104,9 @@ export class TaskBatch {
       await this.#revert(launched);
       throw error;
     }
-    await inGroups(next, (task) => {
+    const slice = new TimeSlice(this.#services.clock);
+    await inGroups(next, async (task) => {
+      if (slice.isDue) await slice.yieldIfDue();
       const old = renames.get(task.id);
       return old === undefined ? this.#settle(task) : this.#rename(old, task);
     });

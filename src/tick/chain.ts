@@ -104,10 +104,9 @@ export class ChainEvaluator {
         ? findDynamic(this.#environment, call.name)
         : findChainMethod(this.#environment, parent.type, call.name);
     if (type === undefined) return undefined;
-    const called = { ...type, name: `${operator}${call.name}` };
     const values = this.#checked(target, call, args, {
       problemOf: (given) => methodProblem(type, given),
-      hintFor: (given) => callHint(called, given),
+      hintFor: (given) => callHint({ ...type, name: `${operator}${call.name}` }, given),
     });
     return { kind: "node", value: this.#add(target, type, parent, values, call) };
   }

@@ -41,8 +41,12 @@ export function shareCalls(
 
 function share(node: MutableNodeCalls, before: NodeCalls | undefined): void {
   if (before === undefined) return;
+  node.calls.forEach((call, i) => {
+    const earlier = before.calls[i];
+    if (earlier !== undefined && isSameCall(call, earlier)) node.calls[i] = earlier;
+  });
   if (!areSame(node.args, before.args, isSameValue)) return;
-  if (!areSame(node.calls, before.calls, isSameCall)) return;
+  if (!areSame(node.calls, before.calls, Object.is)) return;
   node.args = before.args;
   node.calls = before.calls;
 }

@@ -9,6 +9,7 @@
 import { nearestName } from "#lib/did-you-mean.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { neg } from "#lib/int64.ts";
+import { RequestMemo } from "#lib/request-memo.ts";
 import type { Dbrp } from "#model/dbrp.ts";
 import { methodProblem } from "./arguments.ts";
 import { ChainEvaluator } from "./chain.ts";
@@ -80,10 +81,22 @@ export interface EvaluateOptions {
   readonly isToRun?: boolean;
 }
 
+const results = new RequestMemo<ScriptResult>();
+const types = new RequestMemo<TaskType | undefined>();
+
 /** Evaluates a script. Throws `TickError` for the first error. */
 export function evaluateScript(script: string, options: EvaluateOptions): ScriptResult {
   if (script.trim() === "") throw new TickError("must provide TICKscript", { script });
   if (options.isToRun !== true) return evaluated(script, parseScript(script), options);
+  const { environment, services, template, type, vars = {} } = options;
+  const evaluate = (): ScriptResult => evaluateShared(script, options);
+  if (services !== undefined || template || Object.keys(vars).length > 0) return evaluate();
+  // A wrong type must still cause its error.
+  const result = results.of(script, evaluate, environment);
+  return type === undefined || type === result.type ? result : evaluate();
+}
+
+function evaluateShared(script: string, options: EvaluateOptions): ScriptResult {
   const { program, isExact } = scriptTree(script);
   try {
     return evaluated(script, program, options);
@@ -104,7 +117,7 @@ function evaluated(script: string, program: Program, options: EvaluateOptions): 
  * neither or both.
  */
 export function inferTaskType(script: string): TaskType | undefined {
-  return inferTypeOf(firstTree(script).program);
+  return types.of(script, () => inferTypeOf(firstTree(script).program));
 }
 
 /** True if the script declares vars without a default. False if it does not parse. */

@@ -44,7 +44,7 @@ export function findProperty(target: Target, name: string): FoundProperty | unde
   const folded = foldFirst(name);
   let owner: Target | undefined = target;
   while (owner !== undefined) {
-    const spec = specOf(owner).properties.find((property) => isNamed(property, folded));
+    const spec = propertiesByName(specOf(owner)).get(folded);
     if (spec !== undefined) return { spec, owner };
     if (specOf(owner).isOpen === true) return { spec: anyProperty(folded), owner };
     owner = isObject(owner) ? (owner.on ?? owner.node) : undefined;
@@ -52,9 +52,20 @@ export function findProperty(target: Target, name: string): FoundProperty | unde
   return undefined;
 }
 
-/** Accepts `url` and `avatarUrl` as aliases of upstream's `uRL` and `avatarURL`. */
-function isNamed({ name }: PropertySpec, folded: string): boolean {
-  return name === folded || plainUrl(name) === folded;
+const indexes = new WeakMap<readonly PropertySpec[], ReadonlyMap<string, PropertySpec>>();
+
+/**
+ * Has `url` and `avatarUrl` as aliases of upstream's `uRL` and `avatarURL`. Of two properties with
+ * one name, the first counts.
+ */
+function propertiesByName({ properties }: ObjectSpec): ReadonlyMap<string, PropertySpec> {
+  const known = indexes.get(properties);
+  if (known !== undefined) return known;
+  const index = new Map<string, PropertySpec>();
+  for (const spec of properties.toReversed())
+    index.set(spec.name, spec).set(plainUrl(spec.name), spec);
+  indexes.set(properties, index);
+  return index;
 }
 
 const plainUrl = (name: string): string => name.replace("uRL", "url").replace("URL", "Url");
@@ -198,5 +209,6 @@ function memberNames(environment: TickEnvironment, target: Target): readonly str
 
 /** Lowercases the first letter, as in property specs. */
 export function foldFirst(name: string): string {
-  return name.charAt(0).toLowerCase() + name.slice(1);
+  const first = name.charAt(0);
+  return first >= "a" && first <= "z" ? name : first.toLowerCase() + name.slice(1);
 }

@@ -9,6 +9,7 @@ import { unknownMetricHintIn } from "#domain/languages/promql.ts";
 import type { AlertFeature } from "#incidents/feature.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Runtime } from "#lib/runtime.ts";
+import { TimeSlice } from "#lib/yield.ts";
 import type { RuleFeature } from "#rules/feature.ts";
 import { describeBlindRules } from "#rules/promql/advisories.ts";
 import { alertTargets } from "#tasks/alert-targets.ts";
@@ -44,7 +45,9 @@ export async function taskAdvice(
   const blindTasks = new Set(blind.map(({ task }) => task));
   const unknownMetrics = new Map<string, string>();
   const ofTasks = new Map<string, string>();
+  const slice = new TimeSlice(services.clock);
   await inGroups(tasks, async (task) => {
+    await slice.yieldIfDue();
     const hints: string[] = [];
     for (const hint of await services.advice(task)) {
       const cause = blindTasks.has(task.id) ? unknownMetricHintIn(hint) : undefined;

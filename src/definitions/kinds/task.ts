@@ -1,6 +1,7 @@
 /** Tasks as files: a script with optional settings, or settings that name a template. */
 
 import { compareBytes } from "#lib/formats/json.ts";
+import { RequestMemo } from "#lib/request-memo.ts";
 import { type Dbrp, formatDbrp } from "#model/dbrp.ts";
 import { scriptTree } from "#tick/syntax/script-trees.ts";
 import { parseVars, varsToJson } from "#tick/vars.ts";
@@ -87,11 +88,15 @@ function dbrpsOf(row: JsonRecord): readonly Dbrp[] {
   return dbrps.map(record).map((one) => ({ db: text(one, "db"), rp: text(one, "rp") }));
 }
 
+const declaredDbrps = new RequestMemo<readonly Dbrp[]>();
+
 /** The dbrps that a script declares; none if the script does not parse. */
 export function scriptDbrps(script: string): readonly Dbrp[] {
   if (!/\bdbrp\b/.test(script)) return [];
   try {
-    return scriptTree(script).program.statements.filter((one) => one.kind === "dbrp");
+    return declaredDbrps.of(script, () =>
+      scriptTree(script).program.statements.filter((one) => one.kind === "dbrp"),
+    );
   } catch {
     return [];
   }

@@ -9,6 +9,7 @@
 import { ackPlaceholder } from "#alert/acks/ack-url.ts";
 import { CRITICAL, type Level, levelName } from "#alert/level.ts";
 import type { DurationNs } from "#lib/int64.ts";
+import { RequestMemo } from "#lib/request-memo.ts";
 import type { Time } from "#lib/time.ts";
 import { Group, NO_DIMENSIONS } from "#model/group.ts";
 import type { Point } from "#model/point.ts";
@@ -109,9 +110,13 @@ function withHints<T>(source: string, run: () => T): T {
   }
 }
 
+const diagnostics = new RequestMemo<readonly string[]>();
+
 /** Finds template errors that would occur for every event. Such events get the default text. */
 export function templateDiagnostics(name: TextName, source: string): readonly string[] {
-  return staticErrorsIn(name, source).map((error) => withTemplateHint(error, source));
+  return diagnostics.of(`${name} ${source}`, () =>
+    staticErrorsIn(name, source).map((error) => withTemplateHint(error, source)),
+  );
 }
 
 function staticErrorsIn(name: TextName, source: string): readonly TemplateError[] {

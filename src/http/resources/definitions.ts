@@ -22,6 +22,7 @@ import { type Definition, idOf } from "#definitions/definition.ts";
 import { record, text } from "#definitions/json.ts";
 import { DESCRIPTORS, KINDS } from "#definitions/kinds/registry.ts";
 import { type Change, changedFiles, plannedChange } from "#definitions/plan.ts";
+import { withRequestMemos } from "#lib/request-memo.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import { sharedIdsOfTask } from "#rules/lint/shared-ids.ts";
 import { rowsOf } from "#tasks/definition-set.ts";
@@ -78,81 +79,88 @@ export const definitions = [
   })),
   route(
     "POST /definitions/plan",
-    async (call, all) => {
-      const { services } = all.transactions;
-      call.keepOpen();
-      authorizeTeam(call.user, call.body);
-      const { state, skipped, errors } = await withStoredSecrets(call.body, all);
-      const plan = await planState(state, services);
-      const { changes, declared, notes, warnings } = plan;
-      await authorizeChanges(call.user, call.body, changes, services);
-      const { advise, changed, check } = call.query;
-      if (check) await checkedSteps(changes, services);
-      const examined = changed ? affectedBy(plan) : declared;
-      const subjects = await subjectsOf(check || advise ? examined : [], all);
-      const undeclared = await undeclaredEdits(plan, state.team, services);
-      const advice = check || advise ? await adviceOf(subjects, all) : NO_ADVICE;
-      const report = await effectsOf({ changes, declared }, all, (id) => hasUser(id, all));
-      return {
-        changes: changes.map(plannedChange),
-        files: changes.flatMap(changedFiles),
-        warnings: [...warnings, ...(check ? advice.warnings : [])],
-        ...(notes.length > 0 && { notes }),
-        ...(await scriptNotes(subjects, all)),
-        ...reportJson(report, [...skipped, ...advice.advisories], errors),
-        ...(undeclared.length > 0 && {
-          undeclared: undeclared.map(({ kind, name }) => `${kind} ${name}`),
-        }),
-        ...(report.notified.length > 0 && { notified: report.notified }),
-      };
-    },
+    (call, all) =>
+      withRequestMemos(async () => {
+        const { services } = all.transactions;
+        call.keepOpen();
+        authorizeTeam(call.user, call.body);
+        const { state, skipped, errors } = await withStoredSecrets(call.body, all);
+        const plan = await planState(state, services);
+        const { changes, declared, notes, warnings } = plan;
+        await authorizeChanges(call.user, call.body, changes, services);
+        const { advise, changed, check } = call.query;
+        if (check) await checkedSteps(changes, services);
+        const examined = changed ? affectedBy(plan) : declared;
+        const subjects = await subjectsOf(check || advise ? examined : [], all);
+        const undeclared = await undeclaredEdits(plan, state.team, services);
+        const advice = check || advise ? await adviceOf(subjects, all) : NO_ADVICE;
+        const report = await effectsOf({ changes, declared }, all, (id) => hasUser(id, all));
+        return {
+          changes: changes.map(plannedChange),
+          files: changes.flatMap(changedFiles),
+          warnings: [...warnings, ...(check ? advice.warnings : [])],
+          ...(notes.length > 0 && { notes }),
+          ...(await scriptNotes(subjects, all)),
+          ...reportJson(report, [...skipped, ...advice.advisories], errors),
+          ...(undeclared.length > 0 && {
+            undeclared: undeclared.map(({ kind, name }) => `${kind} ${name}`),
+          }),
+          ...(report.notified.length > 0 && { notified: report.notified }),
+        };
+      }),
     DESIRED_STATE,
   ),
   route(
     "POST /definitions/apply",
-    async (call, services) => {
-      call.keepOpen();
-      authorizeTeam(call.user, call.body);
-      const { state, skipped, errors } = await withStoredSecrets(call.body, services);
-      const { transactions } = services;
-      // The web UI saves the definitions of teams with an apply.
-      const isEdit = isFromBrowser(call.request);
-      let report: Effects | undefined;
-      const applied = await applyState(state, transactions, {
-        async authorize(plan) {
-          await authorizeChanges(call.user, call.body, plan.changes, transactions.services);
-          report = await effectsOf({ ...plan, isEdit }, services, (id) => hasUser(id, services));
-          if (!plan.changes.some(({ kind }) => kind === "alertmanager")) return;
-          const { rememberCurrentRoutes } = await import("#routes/editor/stored-secrets.ts");
-          await rememberCurrentRoutes(state.team, services);
-        },
-        origin: { user: call.user.name, address: call.sender() },
-      });
-      const { changes, declared, notes, warnings } = applied;
-      if (!isEdit)
-        await rememberApplied(call.body, applied, call.query.directory, transactions.services);
-      const { uiEdits } = transactions.services.owners;
-      // The changes are saved, so a failure to forget must not fail the request.
-      if (!isEdit) await uiEdits.forget([...declared, ...changes]).catch(() => {});
-      else
-        for (const one of changes) await uiEdits.record(one, call.user.name, transactions.services);
-      if (declared.some(({ kind }) => kind === "alertmanager"))
-        await rememberRoutes(call.body, services);
-      for (const change of changes) {
-        const entry = { user: call.user.name, action: "applyDefinitions", object: pathOf(change) };
-        audit(services.log, call, { ...entry, more: { verb: plannedChange(change).change } });
-      }
-      const saved = changes.flatMap(({ after }) => after ?? []);
-      const subjects = await subjectsOf(saved, services);
-      const advice = await adviceOf(subjects, services);
-      return {
-        changes: changes.map(plannedChange),
-        warnings: [...warnings, ...advice.warnings],
-        ...(notes.length > 0 && { notes }),
-        ...(await scriptNotes(subjects, services)),
-        ...reportJson(report, [...skipped, ...advice.advisories], errors),
-      };
-    },
+    (call, services) =>
+      withRequestMemos(async () => {
+        call.keepOpen();
+        authorizeTeam(call.user, call.body);
+        const { state, skipped, errors } = await withStoredSecrets(call.body, services);
+        const { transactions } = services;
+        // The web UI saves the definitions of teams with an apply.
+        const isEdit = isFromBrowser(call.request);
+        let report: Effects | undefined;
+        const applied = await applyState(state, transactions, {
+          async authorize(plan) {
+            await authorizeChanges(call.user, call.body, plan.changes, transactions.services);
+            report = await effectsOf({ ...plan, isEdit }, services, (id) => hasUser(id, services));
+            if (!plan.changes.some(({ kind }) => kind === "alertmanager")) return;
+            const { rememberCurrentRoutes } = await import("#routes/editor/stored-secrets.ts");
+            await rememberCurrentRoutes(state.team, services);
+          },
+          origin: { user: call.user.name, address: call.sender() },
+        });
+        const { changes, declared, notes, warnings } = applied;
+        if (!isEdit)
+          await rememberApplied(call.body, applied, call.query.directory, transactions.services);
+        const { uiEdits } = transactions.services.owners;
+        // The changes are saved, so a failure to forget must not fail the request.
+        if (!isEdit) await uiEdits.forget([...declared, ...changes]).catch(() => {});
+        else
+          for (const one of changes)
+            await uiEdits.record(one, call.user.name, transactions.services);
+        if (declared.some(({ kind }) => kind === "alertmanager"))
+          await rememberRoutes(call.body, services);
+        for (const change of changes) {
+          const entry = {
+            user: call.user.name,
+            action: "applyDefinitions",
+            object: pathOf(change),
+          };
+          audit(services.log, call, { ...entry, more: { verb: plannedChange(change).change } });
+        }
+        const saved = changes.flatMap(({ after }) => after ?? []);
+        const subjects = await subjectsOf(saved, services);
+        const advice = await adviceOf(subjects, services);
+        return {
+          changes: changes.map(plannedChange),
+          warnings: [...warnings, ...advice.warnings],
+          ...(notes.length > 0 && { notes }),
+          ...(await scriptNotes(subjects, services)),
+          ...reportJson(report, [...skipped, ...advice.advisories], errors),
+        };
+      }),
     DESIRED_STATE,
   ),
 ];

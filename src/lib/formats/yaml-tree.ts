@@ -61,8 +61,12 @@ function treesOf(
 ): readonly YamlTree[] {
   const { isAlias, isScalar } = yamlLibrary();
   const lineOf = (node: Node): number => lineAt(node.range?.[0] ?? 0);
-  const targets = new Map(documents.flatMap((document) => [...aliasesOf(document)]));
-  const resolve = (node: Node): Node | undefined => (isAlias(node) ? targets.get(node) : node);
+  let targets: ReadonlyMap<Alias, Node | undefined> | undefined;
+  const resolve = (node: Node): Node | undefined => {
+    if (!isAlias(node)) return node;
+    targets ??= new Map(documents.flatMap((document) => [...aliasesOf(document)]));
+    return targets.get(node);
+  };
   const maker = new TreeMaker(lineOf, resolve, options);
   return documents.flatMap(({ contents }) => {
     const isEmpty =

@@ -10,6 +10,7 @@ import type { PromSpec } from "#engine/io-ports.ts";
 import { mayChangeTenant, querySourceOf } from "#engine/prometheus/query-source.ts";
 import { msOf } from "#engine/runtime/task-memory.ts";
 import { hasOptionalInput } from "#engine/status/rule-inputs.ts";
+import { RequestMemo } from "#lib/request-memo.ts";
 import type { StoredTask } from "#tasks/task-store.ts";
 import type { TickEnvironment } from "#tick/environment.ts";
 import { evaluateScript } from "#tick/evaluate.ts";
@@ -76,6 +77,18 @@ function readQueries(
   }
 }
 
+const syntaxErrors = new RequestMemo<Promise<string | undefined>>();
+
+/** An `apply` checks each query before it saves the task, and again for its warnings. */
+function validate(
+  query: PromSpec,
+  database: Pick<QueryChecks, "validate">,
+): Promise<string | undefined> {
+  const { cluster, headers, params, tenant, text } = query;
+  const key = JSON.stringify([cluster, headers, params, tenant, text]);
+  return syntaxErrors.of(key, () => database.validate(query), database);
+}
+
 /** Returns the first syntax error that a database finds. One that cannot be asked finds none. */
 export async function queryError(
   environment: TickEnvironment,
@@ -83,7 +96,7 @@ export async function queryError(
   database: Pick<QueryChecks, "validate">,
 ): Promise<string | undefined> {
   for (const query of promQueriesOf(environment, task)) {
-    const error = await database.validate(query).catch(() => undefined);
+    const error = await validate(query, database).catch(() => undefined);
     if (error !== undefined) return `invalid query: ${error}`;
   }
   return undefined;
@@ -96,7 +109,7 @@ export async function queryHints(
 ): Promise<readonly string[]> {
   const hints = promQueriesOf(environment, task).map(async (query) => {
     const { text, cluster, line, isRule } = query;
-    const error = await database.validate(query);
+    const error = await validate(query, database);
     // The list of known metrics is that of the entry's own tenant.
     const metrics = query.isOptional || mayChangeTenant(query) ? [] : await metricNamesIn(text);
     const problem =

@@ -1,7 +1,7 @@
 /** Advises on rules in PromQL that are valid, but cannot fire as intended. */
 
 import type { PromSpec } from "#engine/io-ports.ts";
-import type { Evidence, ProbeSpec, SeriesCount } from "#engine/status/query-needs.ts";
+import type { Evidence, ProbeSpec, QueryNeed, SeriesCount } from "#engine/status/query-needs.ts";
 import type { Clock } from "#lib/clock.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import type { StoredTask } from "#tasks/task-store.ts";
@@ -106,11 +106,10 @@ async function blindRules(
   count: Count,
   slice: TimeSlice,
 ): Promise<readonly BlindRule[]> {
-  const needs = queries
-    .filter(({ isOptional }) => !isOptional)
-    .flatMap(({ task, expression, text }) =>
-      needsOf(expression, text).map((need) => ({ task, need })),
-    );
+  const needs: { readonly task: string; readonly need: QueryNeed }[] = [];
+  await slice.each(queries, ({ task, expression, isOptional, text }) => {
+    if (!isOptional) for (const need of needsOf(expression, text)) needs.push({ task, need });
+  });
   const results = new Map<string, SeriesCount | undefined>();
   const wanted = new Map<string, ProbeSpec>();
   const evidence: Evidence = {
