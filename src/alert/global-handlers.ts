@@ -52,9 +52,15 @@ type Element = Readonly<Record<string, unknown>>;
  */
 function globalElement(services: HandlerServices, kind: HandlerKind): Element | undefined {
   if (kind.globalSection === undefined) return undefined;
-  const elements: readonly unknown[] = [services.section(kind.globalSection)].flat();
+  const section = services.section(kind.globalSection);
+  const elements: readonly unknown[] = Array.isArray(section) ? section : [section];
+  if (!elements.some(isGlobal)) return undefined;
   const isUsable = (element: Element): boolean =>
     kind.globalOptions !== undefined ||
     (element["enabled"] === true && (elements.length === 1 || element["default"] === true));
-  return elements.filter(isRecord).find((one) => one["global"] === true && isUsable(one));
+  return elements.filter(isGlobal).find(isUsable);
+}
+
+function isGlobal(element: unknown): element is Element {
+  return isRecord(element) && element["global"] === true;
 }

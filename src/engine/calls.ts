@@ -20,7 +20,7 @@ export function argument<K extends TickValue["kind"]>(
   kind: K,
 ): KindOf<K> {
   const value = args[index];
-  assert(value !== undefined && value.kind === kind, `argument ${index} is of type ${kind}`);
+  if (value?.kind !== kind) assert(false, `argument ${index} is of type ${kind}`);
   return value as KindOf<K>;
 }
 
@@ -42,12 +42,18 @@ export class Calls {
 
   /** Arguments of the last call, or `undefined`. */
   last(name: string): readonly TickValue[] | undefined {
-    return this.#calls.findLast((call) => call.name === name)?.args;
+    for (let i = this.#calls.length - 1; i >= 0; i--) {
+      const call = this.#calls[i] as PropertyCall;
+      if (call.name === name) return call.args;
+    }
+    return undefined;
   }
 
   /** Arguments of every call, in script order. */
   all(name: string): readonly (readonly TickValue[])[] {
-    return this.#calls.filter((call) => call.name === name).map((call) => call.args);
+    const found: (readonly TickValue[])[] = [];
+    for (const call of this.#calls) if (call.name === name) found.push(call.args);
+    return found;
   }
 
   /** Returns the two string arguments of every call of a property such as `.tag('dc', 'eu')`. */

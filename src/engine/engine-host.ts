@@ -347,7 +347,7 @@ export class InProcessEngine implements EngineHost, PartitionedEngine {
   }
 
   queryProblems(): Iterable<QueryProblem> {
-    return queryProblemsOf(this.#master.tasks());
+    return queryProblemsOf(this.#master.unsettled());
   }
 
   sources(task: string): readonly string[] {

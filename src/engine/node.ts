@@ -134,6 +134,8 @@ export interface NodeContext {
   isInexactAt(dataMs: number): boolean;
   /** Reports that a query was skipped or has failed, so that other members may know more. */
   missedInput(): void;
+  /** Has the health checks visit the task until its queries are settled again. */
+  unsettle(): void;
   /** True while other members may run the same task. */
   isReplicated(): boolean;
   /** Requests a snapshot of the task ahead of the periodic one. */

@@ -85,8 +85,9 @@ export class ConnectionSlots {
   }
 
   #startNext(): boolean {
+    if (this.#running.size >= this.size) return false;
     const queue = this.#nextQueue();
-    const [head] = queue ?? [];
+    const head = queue?.entries().next().value;
     if (head === undefined) return false;
     const [request, { resolve }] = head;
     queue?.delete(request);
@@ -99,14 +100,15 @@ export class ConnectionSlots {
     const nowMs = this.#clock.monoMs();
     let [quickestMs, bestMs, bestRatio] = [Infinity, Infinity, -1];
     for (const [classMs, queue] of this.#queues) {
-      const [head] = queue.values();
-      if (head === undefined || !this.#hasRoom(classMs)) continue;
+      if (queue.size === 0 || !this.#hasRoom(classMs)) continue;
+      const head = queue.values().next().value as Waiter;
       const ratio = (nowMs - head.sinceMs) / classMs;
       if (ratio > bestRatio) [bestMs, bestRatio] = [classMs, ratio];
       quickestMs = Math.min(quickestMs, classMs);
     }
     // Otherwise a quick query would wait in proportion to the backlog.
     const goesFirst =
+      quickestMs !== bestMs &&
       quickestMs < SLOW_QUERY_MS &&
       this.size > 1 &&
       this.#countLasting(2 * quickestMs) === this.#running.size;

@@ -24,6 +24,8 @@ export class PrometheusChoice {
   #added: readonly string[] = [];
   /** The default entry of each type. */
   #defaults = new Map<string, PrometheusConfig>();
+  /** A rule asks several times in a row, for example for each of its alerts. */
+  #last: { readonly query: string; readonly languages: readonly string[] } | undefined;
 
   constructor(deps: SourceAgesDeps & { config(): DaemonConfig }) {
     this.#deps = deps;
@@ -63,7 +65,8 @@ export class PrometheusChoice {
   find(name: string, query: string): PrometheusConfig | undefined {
     const named = this.entries().find((entry) => entry.name === name);
     if (named !== undefined || (name !== "" && !isLogStore(name))) return named;
-    const languages = name === "" ? languagesOf(query) : [name];
+    if (query !== this.#last?.query) this.#last = { query, languages: languagesOf(query) };
+    const languages: readonly string[] = name === "" ? this.#last.languages : [name];
     const types = languages
       .flatMap((type) => (type === "loki" ? [type, UNTYPED_LOKI] : type))
       .filter((type) => this.#defaults.has(type));

@@ -78,6 +78,7 @@ export class PrometheusQueries {
   readonly #writeErrors = new Map<string, string>();
   readonly #options: PrometheusOptions;
   readonly #runner: SourceRunner;
+  readonly #sources = new WeakMap<PrometheusConfig, PrometheusSource>();
   /** The headers and tenant of each entry's last successful query, or else of its first query. */
   readonly #logins = new Map<string, Login>();
   /** After a database fails to respond to a query check, it is skipped until this time. */
@@ -110,7 +111,8 @@ export class PrometheusQueries {
         const status = await client.run(
           ({ element }) =>
             async (taken, signal) => {
-              const result = await runQuery(element, { spec, range }, taken, { clock, signal });
+              const context = { clock, signal, hasDeadline: element.timeout > 0 };
+              const result = await runQuery(element, { spec, range }, taken, context);
               this.#logins.set(element.name, spec);
               return result;
             },
@@ -159,17 +161,21 @@ export class PrometheusQueries {
   }
 
   #sourceOf(element: PrometheusConfig): PrometheusSource {
-    const { config } = this.#options;
-    return {
+    const connections = this.#options.config().task["batch-query-concurrency"];
+    const known = this.#sources.get(element);
+    if (known?.connections === connections) return known;
+    const source: PrometheusSource = {
       element,
       section: "prometheus",
       id: element.name,
       title: `${TITLES[element.type]} source ${element.name}`,
-      connections: config().task["batch-query-concurrency"],
+      connections,
       timeoutMs: milliseconds(element.timeout),
       warmUpMs: milliseconds(element["warm-up"]),
       probe: (signal) => this.#probe(element, signal),
     };
+    this.#sources.set(element, source);
+    return source;
   }
 
   /** A store may reject the entry's own requests, if only the rules name their tenants. */
@@ -384,7 +390,7 @@ function identityOf(
 /** Rejects when a TLS file cannot be read. */
 async function accessOf(element: PrometheusConfig, query: Login = {}): Promise<PrometheusAccess> {
   const { url, token, username, password, headers, timeout } = element;
-  const basic = Buffer.from(`${username}:${password}`).toString("base64");
+  const basic = username && Buffer.from(`${username}:${password}`).toString("base64");
   const login = token !== "" ? `Bearer ${token}` : username !== "" ? `Basic ${basic}` : "";
   return {
     url:

@@ -87,7 +87,10 @@ export class SelectorProbes {
     const asked = this.#probes.values().filter(({ intervalMs }) => intervalMs < Infinity);
     for (const [cluster, probes] of Map.groupBy(asked, ({ source }) => source.cluster)) {
       const due = dueAmong(probes, nowMs, roundMs);
-      for (const probe of probes) Object.assign(probe, { intervalMs: Infinity, isWanted: false });
+      for (const probe of probes) {
+        probe.intervalMs = Infinity;
+        probe.isWanted = false;
+      }
       if (due.length === 0 || this.#busy.has(cluster)) continue;
       this.#busy.add(cluster);
       void this.#sendAll(batchesOf(due).slice(0, PROBE_QUERIES_MAX), this.#stop.signal).finally(
@@ -217,6 +220,8 @@ function dueAmong(probes: readonly Probe[], nowMs: number, roundMs: number): rea
 }
 
 function keyOf({ cluster, params = [], headers = [], tenant, offsetMs }: ProbeSource): string {
+  const isPlain = params.length + headers.length === 0 && tenant === undefined && offsetMs === 0;
+  if (isPlain && cluster === "") return "";
   return JSON.stringify([cluster, params, headers, tenant, offsetMs]);
 }
 

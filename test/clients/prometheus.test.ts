@@ -210,3 +210,14 @@ test("an answer in any pieces gives the same series, and the rest of it", () => 
     { numRuns: sized(30, 2_000) },
   );
 });
+
+test("an invalid series closes the connection of a response that has not ended", async () => {
+  const closed = Promise.withResolvers();
+  const body = new ReadableStream({
+    start: (stream) => stream.enqueue(Buffer.from('{"data":{"result":[{"metric" 1},')),
+    cancel: () => closed.resolve(),
+  });
+  mock.answer = () => new Response(body);
+  expect(await ask().catch(String)).toContain("no series");
+  await closed.promise;
+});

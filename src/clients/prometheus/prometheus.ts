@@ -48,6 +48,8 @@ export interface PrometheusRequest {
 interface QueryContext {
   readonly clock: Clock;
   readonly signal: AbortSignal;
+  /** True if `signal` enforces the timeout, so that the request needs no timer of its own. */
+  readonly hasDeadline?: boolean;
 }
 
 /**
@@ -171,17 +173,19 @@ const BAD_QUERY = /^400: bad_data: (?:invalid parameter "query": )?(.+)/s;
 const BAD_METRICSQL =
   /^4(?:00|22): .*?((?:unexpected token|unparsed data|cannot (?:find|recognize)|(?:unsupported|unknown) func).*)/s;
 
-/** `read` must consume or cancel the body, unless it throws. */
+/** `read` must consume or cancel the body. */
 async function send<T>(
   access: PrometheusAccess,
   path: string,
   request: Pick<HttpOptions, "method" | "headers" | "body">,
-  { clock, signal }: QueryContext,
+  { clock, hasDeadline, signal }: QueryContext,
   read: (response: Response, limit: TimeLimit) => Promise<T>,
 ): Promise<T> {
   const base = access.url.replace(/\/+$/, "");
   const url = base + path;
-  const limit = new TimeLimit(access.timeoutMs, clock, signal);
+  const limit: TimeLimit = hasDeadline
+    ? { signal, wait: (awaited) => awaited }
+    : new WaitingTimeLimit(access.timeoutMs, clock, signal);
   try {
     const { tls } = access;
     const pending = httpRequest(url, { ...request, signal: limit.signal, redirect: "manual", tls });
@@ -191,7 +195,6 @@ async function send<T>(
     return await read(response, limit);
   } catch (error) {
     const { aborted, reason } = limit.signal;
-    limit.abort();
     const isResponseError = error instanceof ResponseError;
     const why = aborted && !isResponseError ? errorMessage(reason) : networkErrorText(error);
     const retryable = !isResponseError || error.retryable;
@@ -230,24 +233,34 @@ async function readResponse(
 ): Promise<QueryStatus> {
   const splitter = new SeriesSplitter();
   if (isTiny(response)) {
-    for (const json of splitter.push(await limit.wait(response.text())))
-      await take(readSeries(json));
+    const text = await limit.wait(response.text());
+    if (EMPTY_RESULT.test(text)) return WHOLE;
+    for (const json of splitter.push(text)) await take(readSeries(json));
     return await endOf(splitter, take);
   }
   const slice = new TimeSlice(clock);
   const decoder = new TextDecoder();
   const reader = (response.body ?? new Blob([]).stream()).getReader();
-  for (;;) {
-    const { done, value } = await limit.wait(reader.read());
-    if (done) break;
-    for (const json of splitter.push(decoder.decode(value, { stream: true }))) {
-      await take(readSeries(json));
-      await slice.yieldIfDue();
+  try {
+    for (;;) {
+      const { done, value } = await limit.wait(reader.read());
+      if (done) break;
+      for (const json of splitter.push(decoder.decode(value, { stream: true }))) {
+        await take(readSeries(json));
+        await slice.yieldIfDue();
+      }
     }
+  } catch (error) {
+    // This releases the connection.
+    reader.cancel().catch(() => {});
+    throw error;
   }
   splitter.push(decoder.decode());
   return await endOf(splitter, take);
 }
+
+const EMPTY_RESULT = /^\{"status":"success","data":\{"resultType":"vector","result":\[\]\}\}\n?$/;
+const WHOLE: QueryStatus = { isWhole: true, remarks: [] };
 
 /** Gzip expands this to at most half a megabyte. */
 const TINY_BYTES = 512;
@@ -327,8 +340,13 @@ function shownUrl(address: string): string {
     : redactUrl(`${url.origin}${url.pathname}`);
 }
 
+interface TimeLimit {
+  readonly signal: AbortSignal;
+  wait<T>(awaited: Promise<T>): Promise<T>;
+}
+
 /** A timeout that runs only while waiting for the server. */
-class TimeLimit {
+class WaitingTimeLimit implements TimeLimit {
   readonly signal: AbortSignal;
   readonly #late = new AbortController();
   readonly #clock: Clock;
@@ -353,10 +371,5 @@ class TimeLimit {
       cancel();
       this.#leftMs -= this.#clock.monoMs() - sinceMs;
     }
-  }
-
-  /** Aborts the request to release its connection. */
-  abort(): void {
-    this.#late.abort(new Error("the request has failed"));
   }
 }

@@ -53,8 +53,7 @@ interface SourceQuery {
   readonly byName: boolean;
   /** The `[[prometheus]]` entry that gets the series `ALERTS`. `undefined` without `alertname`. */
   readonly writesTo: PromTarget | undefined;
-  /** All identifiers in a PromQL query. They include its metric names. */
-  readonly names: readonly string[] | undefined;
+  readonly promql: string | undefined;
 }
 
 /** The measurement name for series without a metric name. */
@@ -158,6 +157,7 @@ export class AbsentSeries {
   compare(siblings: SiblingNodes): Record<"missing" | "replaced", readonly AlertGroup[]> {
     if (!this.#hasLoaded) this.#loadFiring();
     if (this.#foreign.size > 0) this.#trackForeign();
+    if (this.#known.size === 0) return { missing: [], replaced: [] };
     const absent: [AlertGroup, TrackedSeries][] = [];
     const firing = new Set<string>();
     for (const [known, last] of this.#known) {
@@ -257,14 +257,15 @@ export class AbsentSeries {
   #track(state: EventState, isOwn: boolean): AlertGroup | undefined {
     const { task = this.#task } = state;
     if (state.tags === undefined || task !== this.#task) return undefined;
-    const { byName, names } = this.#query;
+    const { byName, promql } = this.#query;
+    const names = promql === undefined ? [state.name ?? ""] : possibleNames(promql);
     const labelSets = possibleDataTags(state.tags).flatMap(
       (tags) => this.#events.rule?.seriesLabels(state.id, tags) ?? [tags],
     );
     const candidates = labelSets.flatMap((tags) => {
       const tagNames = Object.keys(tags).sort(compareBytes);
       const tagValues = tagNames.map((key) => tags[key] ?? "");
-      return (names ?? [state.name ?? ""]).map((name) => ({
+      return names.map((name) => ({
         tags,
         group: new Group(name, { byName, tagNames }, tagValues),
       }));
@@ -321,10 +322,14 @@ function sourceQueryOf(definition: NodeDefinition): SourceQuery | undefined {
   const byName = properties.flag("groupByMeasurement");
   const omitsHealthy = FILTERING_QUERIES.has(type.method);
   if (type.method !== "queryProm")
-    return { omitsHealthy, byName, writesTo: undefined, names: undefined };
+    return { omitsHealthy, byName, writesTo: undefined, promql: undefined };
   const text = argument(args, 0, "string").value;
-  const words = text.match(/[a-zA-Z_:][\w:]*/g) ?? [];
   const isRule = properties.pairs("label").some(([name]) => name === "alertname");
   const writesTo = isRule ? { cluster: properties.string("cluster") ?? "", text } : undefined;
-  return { omitsHealthy, byName, writesTo, names: [...new Set([NAMELESS, ...words])] };
+  return { omitsHealthy, byName, writesTo, promql: text };
+}
+
+/** All identifiers in a PromQL query. They include its metric names. */
+function possibleNames(promql: string): readonly string[] {
+  return [...new Set([NAMELESS, ...(promql.match(/[a-zA-Z_:][\w:]*/g) ?? [])])];
 }

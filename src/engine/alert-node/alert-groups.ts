@@ -15,6 +15,7 @@ import { groupedBy, measurementOf } from "../groups/grouping.ts";
 import type { GroupKeeper, NodeContext } from "../node.ts";
 import type { AlertKey } from "../replication/ports.ts";
 import {
+  type AlertIdentity,
   type SavedNode,
   type SavedPart,
   type SnapshotReader,
@@ -125,16 +126,16 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
     context.addKeeper(this);
     const [, ...topics] = events.names;
     if (topics.some((topic) => topic !== "")) this.#saveNames = () => context.saveSoon();
-    context.saved(this.#names(events.names, context));
+    context.saved(new NamesPart(this, context));
   }
 
   /**
    * Saves the ID template and topics, to detect on the next start that the script has changed them.
    * This must be the last saved part, because older releases do not write it.
    */
-  #names(names: AlertNames, context: NodeContext): SavedPart {
+  namesPart(context: NodeContext): Required<Pick<SavedPart, "alert" | "load" | "moving" | "save">> {
+    const { names } = this.#events;
     return {
-      isBlank: true,
       save: (out) => {
         this.#saveNames = undefined;
         const moved = this.#stillMoved().map(({ group, movedFrom = [] }) => [
@@ -275,7 +276,8 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
       else single.push([number, ...lines.saveRecent()]);
     };
     for (const { group, lines } of this.allocated) save(group, lines);
-    for (const [group, lines] of this.#restoredLines) save(group, lines);
+    if (this.#restoredLines.size > 0)
+      for (const [group, lines] of this.#restoredLines) save(group, lines);
     return { split, single };
   }
 
@@ -347,12 +349,18 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
     this.#moved.add(known);
   }
 
+  get hasPreviousNames(): boolean {
+    return !this.#earlier.isEmpty || !this.#gone.isEmpty;
+  }
+
   get hasMoved(): boolean {
     return this.#stillMoved().length > 0;
   }
 
   /** Firing groups that have received no data since the script changed. */
   #stillMoved(): readonly AlertGroup[] {
+    // Iterating over an empty set or map allocates its table, which every quiet rule would keep.
+    if (this.#moved.size === 0) return [];
     for (const known of this.#moved) {
       const isGone = this.#states.get(known.group) !== known;
       if (isGone || known.movedFrom === undefined) this.#moved.delete(known);
@@ -554,6 +562,38 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
     this.#allocated.add(known);
     this.#stopped?.track(known);
     return known;
+  }
+}
+
+/** Builds `AlertGroups.namesPart` for each use, so that a rule does not hold its closures. */
+class NamesPart implements SavedPart {
+  readonly isBlank = true;
+  readonly #groups: AlertGroups;
+  readonly #context: NodeContext;
+
+  constructor(groups: AlertGroups, context: NodeContext) {
+    this.#groups = groups;
+    this.#context = context;
+  }
+
+  get hasLeftovers(): boolean {
+    return this.#groups.hasPreviousNames;
+  }
+
+  get alert(): AlertIdentity {
+    return this.#groups.namesPart(this.#context).alert;
+  }
+
+  get moving(): Pick<SavedPart, "load" | "save"> {
+    return this.#groups.namesPart(this.#context).moving;
+  }
+
+  save(out: SnapshotWriter): unknown {
+    return this.#groups.namesPart(this.#context).save(out);
+  }
+
+  load(saved: unknown, from: SnapshotReader): void {
+    this.#groups.namesPart(this.#context).load(saved, from);
   }
 }
 

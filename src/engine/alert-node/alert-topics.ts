@@ -39,9 +39,9 @@ export class AlertTopics {
     this.#own = own;
     this.#named = options.topic;
     this.#noRecoveries = options.noRecoveries;
-    context.onStop(() => alerts.taskStopped?.(task.id));
     context.onStop(() => {
       if (hasHandlers || !alerts.isBlank(this.#ownName)) alerts.closeInline(this.#ownName);
+      alerts.taskStopped?.(task.id);
     });
     // Handlers from an earlier script may still have to send recoveries.
     if (!hasHandlers && alerts.isBlank(this.#ownName)) return;

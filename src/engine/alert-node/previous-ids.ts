@@ -18,6 +18,10 @@ export class PreviousNames {
     return this.#all[Symbol.iterator]();
   }
 
+  get isEmpty(): boolean {
+    return this.#all.length === 0;
+  }
+
   /**
    * `now` holds the names in the running script. They are excluded, because they are not previous
    * names.

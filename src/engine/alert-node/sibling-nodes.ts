@@ -28,16 +28,16 @@ export type Owner = "self" | "sibling" | "undecided";
 /** A sibling may never get a result, so the wait ends after this many of the node's own. */
 const AWAITED_RESULTS_MAX = 60;
 
-const running = new WeakMap<NodeContext["task"], Set<SiblingNodes>>();
+const running = new WeakMap<NodeContext["task"], SiblingNodes[]>();
 
 export class SiblingNodes {
-  readonly #all: ReadonlySet<SiblingNodes>;
+  readonly #all: readonly SiblingNodes[] = [];
   readonly #events: AlertEvents;
   readonly #groups: () => Iterable<{ readonly id: string }>;
   /** The tags that the script sets above the node. */
   readonly #tags: readonly (readonly [name: string, value: string])[];
-  /** The words of the queries above the node, which include their measurements. */
-  readonly #words: ReadonlySet<string>;
+  /** The queries above the node, whose words include their measurements. */
+  readonly #queries: readonly string[];
   #results = 0;
 
   constructor(
@@ -53,17 +53,16 @@ export class SiblingNodes {
         new Calls(calls).pairs(type.method === "default" ? "tag" : "label"),
       )
       .filter(([, value]) => value !== "" && !value.includes("{{"));
-    this.#words = new Set(
-      above.flatMap(({ args: [text], type }) =>
-        type.method.startsWith("query") && text?.kind === "string"
-          ? text.value.split(/[^\w:-]+/)
-          : [],
-      ),
+    this.#queries = above.flatMap(({ args: [text], type }) =>
+      type.method.startsWith("query") && text?.kind === "string" ? text.value : [],
     );
-    const all = (context.isCopy ? undefined : running.get(context.task)) ?? new Set();
-    if (!context.isCopy) running.set(context.task, all);
-    this.#all = all.add(this);
-    context.onStop(() => void all.delete(this));
+    const alerts = context.script().filter(({ type }) => type.method === "alert");
+    if (context.isCopy || alerts.length === 1) return;
+    const all = running.get(context.task) ?? [];
+    running.set(context.task, all);
+    all.push(this);
+    this.#all = all;
+    context.onStop(() => void all.splice(all.indexOf(this), 1));
   }
 
   countResult(): void {
@@ -73,7 +72,7 @@ export class SiblingNodes {
   /** Returns a function that is valid until the next data arrives. */
   owners(): (alert: FoundAlert) => Owner {
     const [, topic] = this.#events.names;
-    const siblings = [...this.#all].filter(
+    const siblings = this.#all.filter(
       (one) => one !== this && topic !== "" && one.#events.names[1] === topic,
     );
     const held = new Set(siblings.flatMap((one) => Array.from(one.#groups(), ({ id }) => id)));
@@ -94,7 +93,8 @@ export class SiblingNodes {
   #fit(name: string, tags: Tags): number {
     const equal = this.#tags.filter(([key, value]) => tags[key] === value);
     const lacking = this.#tags.filter(([key]) => tags[key] === undefined);
-    return equal.length - lacking.length + Number(this.#words.has(name));
+    const isNamed = this.#queries.some((text) => text.split(/[^\w:-]+/).includes(name));
+    return equal.length - lacking.length + Number(isNamed);
   }
 }
 

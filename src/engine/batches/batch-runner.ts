@@ -86,6 +86,7 @@ const PARTIAL = "the answer is partial: no alert ends because of what it lacks";
 
 export class BatchRunner extends ForwardingNode implements QueryReport {
   isDoubtful = false;
+  isStopped = false;
   queryErrors = 0;
   error: SourceError | undefined;
   readonly ticks = { answered: 0, missed: 0 };
@@ -93,7 +94,8 @@ export class BatchRunner extends ForwardingNode implements QueryReport {
   readonly #plan: BatchPlan;
   readonly #schedule: Schedule;
   readonly #groups: BatchGroups;
-  readonly #stop = new AbortController();
+  /** Absent between queries, because every garbage collection visits every controller. */
+  #stop: AbortController | undefined;
   readonly #batches: Counter;
   readonly #points: Counter;
   readonly #skipped: Counter;
@@ -144,11 +146,18 @@ export class BatchRunner extends ForwardingNode implements QueryReport {
     }
     context.reportsQuery(this);
     context.onStart(() => this.#start());
-    context.onStop(() => this.#stop.abort(new Error("the task was stopped")));
+    context.onStop(() => this.#abort());
   }
 
-  get isStopped(): boolean {
-    return this.#stop.signal.aborted;
+  #abort(): void {
+    this.isStopped = true;
+    this.#stop?.abort(new Error("the task was stopped"));
+  }
+
+  get #signal(): AbortSignal {
+    this.#stop ??= new AbortController();
+    if (this.isStopped) this.#abort();
+    return this.#stop.signal;
   }
 
   /** A period that has begun is finished, so that the task's successor neither loses nor repeats it. */
@@ -161,7 +170,7 @@ export class BatchRunner extends ForwardingNode implements QueryReport {
       this.endBatch(group);
     }
     this.#endDelivery();
-    this.#stop.abort(new Error("the task was stopped"));
+    this.#abort();
     this.out.finish();
   }
 
@@ -182,7 +191,7 @@ export class BatchRunner extends ForwardingNode implements QueryReport {
   }
 
   #due(tick: Time): void {
-    if (this.#stop.signal.aborted) return;
+    if (this.isStopped) return;
     if (!this.#busy) void this.#work(tick);
     else if (this.#pending === undefined) this.#pending = tick;
     else {
@@ -201,13 +210,15 @@ export class BatchRunner extends ForwardingNode implements QueryReport {
       if (this.ticks.answered === answered) this.ticks.missed++;
     }
     this.#busy = false;
+    // A census can outlast the query that has started it.
+    if (this.#plan.census === undefined) this.#stop = undefined;
   }
 
   async #queryWithRetries(tick: Time): Promise<void> {
     let waitMs = QUERY_RETRY_FIRST_MS;
     for (let isFirst = true; await this.#query(tick, isFirst); isFirst = false) {
       if (this.#pending === undefined) await this.#pause(waitMs);
-      if (this.#pending !== undefined || this.#stop.signal.aborted) return;
+      if (this.#pending !== undefined || this.isStopped) return;
       waitMs = Math.min(2 * waitMs, QUERY_RETRY_MAX_MS);
     }
   }
@@ -223,7 +234,7 @@ export class BatchRunner extends ForwardingNode implements QueryReport {
   }
 
   #takePending(): Time | undefined {
-    const tick = this.#stop.signal.aborted ? undefined : this.#pending;
+    const tick = this.isStopped ? undefined : this.#pending;
     this.#pending = undefined;
     return tick;
   }
@@ -282,14 +293,14 @@ export class BatchRunner extends ForwardingNode implements QueryReport {
   async peek(tick: Time): Promise<readonly ResultSeries[]> {
     const result: ResultSeries[] = [];
     const ask = this.#plan.queryAt(tick, { kind: "past" });
-    await ask.run(async (series) => void result.push(series), this.#stop.signal);
+    await ask.run(async (series) => void result.push(series), this.#signal);
     return result;
   }
 
   async canRead(tick: Time): Promise<boolean> {
     const ask = this.#plan.queryAt(tick);
     return ask
-      .run(() => Promise.resolve(), this.#stop.signal)
+      .run(() => Promise.resolve(), this.#signal)
       .then(
         () => ask.end?.()?.isWhole !== false,
         () => false,
@@ -302,10 +313,11 @@ export class BatchRunner extends ForwardingNode implements QueryReport {
     { countsError = false, ...view }: PeriodView & Pick<ReadOptions, "countsError">,
     work: (ask: BatchQuery, signal: AbortSignal) => Promise<void>,
   ): Promise<unknown> {
-    const { signal } = this.#stop;
+    const signal = this.#signal;
     const { clock } = this.#context.services;
     const sinceMs = clock.monoMs();
     this.#runningSinceMs = sinceMs;
+    this.#context.unsettle();
     let [failure, cause]: [string, unknown] = ["", undefined];
     try {
       const ask = this.#plan.queryAt(tick, view);
@@ -386,6 +398,10 @@ export class BatchRunner extends ForwardingNode implements QueryReport {
     return this.#plan.census;
   }
 
+  get pointsQueried(): number {
+    return this.#points.value;
+  }
+
   get isOverdue(): boolean {
     return this.#present?.isOverdue === true;
   }
@@ -416,6 +432,10 @@ export class BatchRunner extends ForwardingNode implements QueryReport {
     if (this.#runningSinceMs === undefined) return false;
     const runsMs = this.#context.services.clock.monoMs() - this.#runningSinceMs;
     return runsMs > 1000 * (this.#last?.seconds ?? 0);
+  }
+
+  get isSettled(): boolean {
+    return this.#missed === undefined && this.#runningSinceMs === undefined && !this.isBlind;
   }
 
   get isDelivering(): boolean {

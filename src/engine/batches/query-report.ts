@@ -31,6 +31,8 @@ export interface QueryReport {
   readonly withheldAlerts: string;
   /** True while results are missing or late, so that the absence of a series proves nothing. */
   readonly isBlind: boolean;
+  /** True if the node has no problem, and can get none before it calls `NodeContext.unsettle`. */
+  readonly isSettled: boolean;
   /** True if the last result may lack rows. See `present-periods.ts`. */
   readonly isDoubtful: boolean;
   /** True if the last result did not wait for the repair of the state, so that it is read again. */
@@ -41,6 +43,7 @@ export interface QueryReport {
   readonly isRepeat: boolean;
   /** True if the last result came so late that the next one may follow at once. */
   readonly isOverdue: boolean;
+  readonly pointsQueried: number;
   /** How many of the node's errors are about a whole query rather than about a point. */
   readonly queryErrors: number;
   /** The ticks that had a complete result, and those that will never have one. */

@@ -42,7 +42,7 @@ import {
 } from "../prometheus/query-source.ts";
 import { RangeResults } from "../prometheus/range-results.ts";
 import { evaluationRow } from "../prometheus/rule-report.ts";
-import { ruleGroupOf, rulesOfScript } from "../prometheus/script-rules.ts";
+import { queryAbove, ruleGroupOf } from "../prometheus/script-rules.ts";
 import type { PromSample } from "../prometheus/template-functions.ts";
 import { flag, method, value } from "../properties.ts";
 
@@ -178,15 +178,21 @@ function templated(name: string, doc: string): PropertySpec {
 
 function textsIn({ texts, text, group, cluster }: Options, context: NodeContext): LabelTemplates {
   const { clock } = context.services;
-  const { name: node } = context.definition;
   return new LabelTemplates(texts, {
     expr: text,
-    for: rulesOfScript(context.script()).find(({ queryNode }) => queryNode === node)?.for ?? 0,
+    for: pendingPeriodOf(context),
     type: (cluster || logStoreOf(text)) === "victorialogs" ? "vlogs" : "prometheus",
     group,
     now: () => clock.now().ms / 1000,
     failed: (name, why) => context.error(`the text of ${name} cannot be rendered`, why),
   });
+}
+
+function pendingPeriodOf(context: NodeContext): DurationNs {
+  const alert = context
+    .script()
+    .find((node) => node.type.method === "alert" && queryAbove(node) === context.definition);
+  return new Calls(alert?.calls ?? []).duration("for") ?? 0;
 }
 
 function readOptions({ args, calls: made }: NodeDefinition): Options {

@@ -99,15 +99,16 @@ function parsed(name: string, text: string): Template | string {
   );
 }
 
+const NO_LABELS = labelMap({});
+
 type Compiled = readonly [name: string, template: Template | string];
 
 /** The label and annotation templates of one node. */
-export class LabelTemplates {
+export class LabelTemplates implements TemplateDeps {
   readonly #deps: LabelTemplatesDeps;
-  readonly #world: TemplateDeps;
   readonly #labels: readonly Compiled[];
   readonly #annotations: readonly Compiled[];
-  #externalLabels = labelMap({});
+  #externalLabels = NO_LABELS;
   #externalUrl = "";
   /** Cached results of the queries in the templates. */
   readonly #results = new Map<string, readonly PromSample[] | Error>();
@@ -118,28 +119,28 @@ export class LabelTemplates {
   readonly needsIdentity: boolean;
   readonly needsActiveAt: boolean;
   readonly #needsAlertId: boolean;
-  readonly #for: GoDuration;
-  readonly #groupId: number;
+  #groupId: number | undefined;
 
   /** Throws `TemplateError` if a template is invalid. */
   constructor({ labels, annotations }: LabelTemplatesSpec, deps: LabelTemplatesDeps) {
-    this.#world = {
-      externalUrl: () => this.#externalUrl,
-      now: () => deps.now(),
-      query: (text) => this.#resultOf(text),
-    };
     const compiled = ([name, text]: NamedText): Compiled => [name, parsed(name, text)];
     this.#deps = deps;
     this.#labels = labels.map(compiled);
     this.#annotations = annotations.map(compiled);
-    const uses = (word: RegExp): boolean =>
-      [...labels, ...annotations].some(([, text]) => text.includes("{{") && word.test(text));
+    const texts = [...labels, ...annotations].filter(([, text]) => text.includes("{{"));
+    const uses = (word: RegExp): boolean => texts.some(([, text]) => word.test(text));
     this.hasQueries = uses(/\{\{.*\bquery\b/s);
     this.needsIdentity = uses(/[eE]xternal(?:Labels|URL)|pathPrefix/);
     this.needsActiveAt = uses(/[aA]ctiveAt/);
     this.#needsAlertId = uses(/[aA]lertID/);
-    this.#for = new GoDuration(deps.for ?? 0);
-    this.#groupId = hash52(JSON.stringify(deps.group ?? []));
+  }
+
+  externalUrl(): string {
+    return this.#externalUrl;
+  }
+
+  now(): number {
+    return this.#deps.now();
   }
 
   setIdentity({ labels, url }: PromIdentity): void {
@@ -198,7 +199,7 @@ export class LabelTemplates {
     return this.#annotations.map(([name, template]) => this.#rendered(name, template, seen));
   }
 
-  #resultOf(query: string): readonly PromSample[] {
+  query(query: string): readonly PromSample[] {
     const result = this.#results.get(query);
     if (result === undefined) {
       this.#missing.add(query);
@@ -211,6 +212,7 @@ export class LabelTemplates {
   #seen({ labels, value, activeAt = ZERO_TIME }: PromSample): Seen {
     const [externalUrl, { expr }, since] = [this.#externalUrl, this.#deps, new GoTime(activeAt)];
     const [all, number] = [labelMap(labels), new GoFloat(value)];
+    this.#groupId ??= hash52(JSON.stringify(this.#deps.group ?? []));
     // In the order of `VARIABLES` and `VMALERT_VARIABLES`.
     const fields = {
       Labels: all,
@@ -219,7 +221,7 @@ export class LabelTemplates {
       Value: number,
       ActiveAt: since,
       Expr: expr,
-      For: this.#for,
+      For: new GoDuration(this.#deps.for ?? 0),
       Type: this.#deps.type ?? "prometheus",
       AlertID: this.#needsAlertId ? hash52(JSON.stringify([expr, labels])) : 0,
       GroupID: this.#groupId,
@@ -240,7 +242,7 @@ export class LabelTemplates {
 
   #render(template: Template | string, { data, variables }: Seen): string {
     if (typeof template === "string") return template;
-    current = this.#world;
+    current = this;
     try {
       return template.render(data, variables);
     } finally {

@@ -14,7 +14,7 @@ import { queryAbove, ruleGroupOf } from "./script-rules.ts";
 type Tags = AlertEvent["tags"];
 
 /** The running rules of each engine, by team, file, group and name. */
-const running = new WeakMap<EngineServices, Map<string, Set<RuleAlerts>>>();
+const running = new WeakMap<EngineServices, Map<string, RuleAlerts[]>>();
 
 export class RuleAlerts {
   /** 0 for a cron schedule. */
@@ -22,7 +22,7 @@ export class RuleAlerts {
   readonly #expr: string;
   readonly #constantLabels: readonly NamedText[];
   /** The rules of the group that have this rule's name, including this one. */
-  readonly #namesakes: ReadonlySet<RuleAlerts>;
+  readonly #namesakes: readonly RuleAlerts[];
   readonly #identity: () => PromIdentity | undefined;
 
   private constructor(expr: string, calls: Calls, context: NodeContext) {
@@ -57,7 +57,7 @@ export class RuleAlerts {
 
   /** True if another rule of the group could raise an alert with these tags. */
   hasNamesakeFor(tags: Tags): boolean {
-    return [...this.#namesakes].some((rule) => rule !== this && rule.mayProduce(tags));
+    return this.#namesakes.some((rule) => rule !== this && rule.mayProduce(tags));
   }
 
   /** An open alert keeps the labels that it has fired with, so that it stays in its groups. */
@@ -90,12 +90,14 @@ export class RuleAlerts {
   }
 }
 
-function register(rule: RuleAlerts, name: string, context: NodeContext): ReadonlySet<RuleAlerts> {
-  const byName = running.get(context.services) ?? new Map<string, Set<RuleAlerts>>();
-  const rules = byName.get(name) ?? new Set();
-  running.set(context.services, byName.set(name, rules.add(rule)));
+function register(rule: RuleAlerts, name: string, context: NodeContext): readonly RuleAlerts[] {
+  const byName = running.get(context.services) ?? new Map<string, RuleAlerts[]>();
+  const rules = byName.get(name) ?? [];
+  rules.push(rule);
+  running.set(context.services, byName.set(name, rules));
   context.onStop(() => {
-    if (rules.delete(rule) && rules.size === 0) byName.delete(name);
+    rules.splice(rules.indexOf(rule), 1);
+    if (rules.length === 0) byName.delete(name);
   });
   return rules;
 }

@@ -27,6 +27,7 @@ import { PointRun } from "./point-run.ts";
 import { Task, type TaskDeps } from "./task.ts";
 import { NO_LIMITS, type TaskLimits } from "./task-budget.ts";
 import { TaskMemories } from "./task-memory.ts";
+import { isSettled } from "./task-status.ts";
 import { MessageTimer } from "./timer.ts";
 
 export interface TaskMasterOptions {
@@ -98,6 +99,8 @@ export class TaskMaster {
   readonly #tasks = new Map<string, Task>();
   /** Tasks that ran here since the process began. */
   readonly #started = new Set<string>();
+  /** The IDs of `unsettled`, and of tasks that have settled since it was last called. */
+  readonly #unsettled = new Set<string>();
   /** In the order in which the tasks started. */
   readonly #loads: Load[] = [];
   /** Stopped tasks that are still flushing their output. */
@@ -146,6 +149,7 @@ export class TaskMaster {
       },
       isReplicated: () => this.observer !== undefined,
       missedInput: (id) => this.observer?.missedInput(id),
+      unsettle: (id) => void this.#unsettled.add(id),
       ending: (task) => void this.#keeper.save(task, "stop"),
       writeBack: (point) => this.#writeBack(point),
       saveSoon: (id) => this.#keeper.request(id, () => this.#tasks.get(id)),
@@ -181,6 +185,7 @@ export class TaskMaster {
       if (task.death !== undefined) return { kind: "refused", error: task.death.message };
       this.#tasks.set(definition.id, task);
       this.#started.add(definition.id);
+      if (definition.type === "batch") this.#unsettled.add(definition.id);
       if (script.nodes.some(({ type }) => type.method === "kapacitorLoopback"))
         this.#loopbackTasks.add(definition.id);
       this.fork.add(task);
@@ -371,6 +376,17 @@ export class TaskMaster {
 
   tasks(): Iterable<Task> {
     return this.#tasks.values();
+  }
+
+  /** The tasks with a failing node or an unsettled query. Frequent checks need to visit no others. */
+  unsettled(): readonly Task[] {
+    const found: Task[] = [];
+    for (const id of this.#unsettled) {
+      const task = this.#tasks.get(id);
+      if (task === undefined || isSettled(task)) this.#unsettled.delete(id);
+      else found.push(task);
+    }
+    return found;
   }
 
   /** Runs one point through all tasks that want it, except those with these IDs. Never throws. */

@@ -29,7 +29,9 @@ export function workOf(task: Task, nowMs: number): TaskWork {
     Math.max(0, errors - (query?.queryErrors ?? 0));
   const errors = pipeline.nodes.reduce((sum, node) => sum + errorsOf(node), 0);
   const tried = pipeline.nodes.filter(({ hasOutcome }) => hasOutcome);
-  const workingNodes = tried.flatMap(({ currentFailure, name }) => (currentFailure ? [] : name));
+  const workingNodes = tried
+    .filter(({ currentFailure }) => !currentFailure)
+    .map(({ name }) => name);
   const [hasQueried, runsMs] = [tried.length > 0, nowMs - startedMs];
   const lastError = (): string => {
     const worst = pipeline.nodes.reduce((a, b) => (errorsOf(b) > errorsOf(a) ? b : a));
@@ -43,6 +45,12 @@ export function failureOf({ pipeline }: Task): string {
     if (node.currentFailure !== undefined) return `${node.name}: ${node.currentFailure.message}`;
   }
   return "";
+}
+
+export function isSettled({ pipeline }: Task): boolean {
+  return pipeline.nodes.every(
+    ({ currentFailure, query }) => currentFailure === undefined && query?.isSettled !== false,
+  );
 }
 
 export function sourceErrorOf({ pipeline }: Task): SourceError | undefined {

@@ -133,11 +133,14 @@ export class Task implements AgingTask, ForkTarget, PipelineOwner {
     const partitionedBy = deps.services.partitionedBy?.();
     this.selectedTags = partitionedBy && selectedTags(script.nodes, partitionedBy);
     this.memory = memoryOf(script.nodes);
-    this.#needs = sourceNeeds(
-      script.nodes,
-      deps.specs,
-      team ? { ...deps.services, hasTaskTopics: true } : deps.services,
-    );
+    this.#needs =
+      type === "batch"
+        ? []
+        : sourceNeeds(
+            script.nodes,
+            deps.specs,
+            team ? { ...deps.services, hasTaskTopics: true } : deps.services,
+          );
     this.needsLineOrder = script.nodes.some(takesPartInInhibition);
     const skipping = hasOneRoute(this) ? skipByTags(this, script.nodes) : undefined;
     this.condition = skipping?.condition;

@@ -39,6 +39,11 @@ export function mapNodes(
   before: readonly MappedNode[],
   now: readonly MappedNode[],
 ): readonly (Predecessor | undefined)[] {
+  if (before.length === now.length && now.every((node, i) => isUnchanged(before[i], node)))
+    return now.map((node, index) => ({
+      index,
+      keepsState: hasSameInput(before[index] as MappedNode, node),
+    }));
   const free = new Map(before.entries());
   const mapping: (Predecessor | undefined)[] = now.map(() => undefined);
   const match = (keyOf: (node: MappedNode) => string, needsEqualCounts: boolean): void => {
@@ -60,6 +65,15 @@ export function mapNodes(
   }
   if (free.size > 0) match(({ kind }) => kind, true);
   return mapping;
+}
+
+/** The first of the `CRITERIA`, which all nodes meet after a restart. */
+function isUnchanged(old: MappedNode | undefined, { kind, signature }: MappedNode): boolean {
+  return (
+    old?.kind === kind &&
+    old.signature?.settings === signature?.settings &&
+    old.signature?.lineage === signature?.lineage
+  );
 }
 
 function hasSameInput({ signature: old }: MappedNode, { kind, signature }: MappedNode): boolean {

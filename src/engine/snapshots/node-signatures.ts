@@ -1,7 +1,7 @@
 /** Hashes by which a node is recognized in an edited script. Snapshots store them. */
 
 import { hash52 } from "#lib/hash.ts";
-import type { NodeDefinition } from "#tick/environment.ts";
+import type { NodeDefinition, PropertyCall } from "#tick/environment.ts";
 import { referencesOf } from "#tick/syntax/inspect.ts";
 import { Calls, strings } from "../calls.ts";
 import { type GroupingRule, readDimensions } from "../groups/grouping.ts";
@@ -56,16 +56,18 @@ export function signaturesOf(nodes: readonly NodeDefinition[]): readonly NodeSig
   const outputs = new Map<NodeDefinition, Output>();
   return nodes.map((node, index) => {
     const { method } = node.type;
+    const [parent, ...others] = node.parents.map((one) => outputs.get(one));
     const inherit = (key: Exclude<keyof Output, "byName" | "isQueried">): number => {
-      const values = node.parents.map((parent) => outputs.get(parent)?.[key] ?? 0);
-      return values.length > 1 ? hash(...values) : (values[0] ?? 0);
+      if (others.length === 0) return parent?.[key] ?? 0;
+      return hash(...[parent, ...others].map((one) => one?.[key] ?? 0));
     };
     const isQuery = method.startsWith("query");
-    const settings = hash(describe([node.args, node.calls]));
+    const args = describe(node.args);
+    const settings = hash(`[${args},[${node.calls.map(describeCall).join()}]]`);
     const lineage = inherit("lineage");
     const grouping = inherit("grouping");
     let source = inherit("source");
-    if (isQuery) source = hash(describe(node.args));
+    if (isQuery) source = hash(args);
     else if (method === "from") source = hash(new Calls(node.calls).string("measurement"));
     const origin = originOf(node) ?? inherit("origin");
     const isQueried = isQuery || node.parents.some((one) => outputs.get(one)?.isQueried);
@@ -73,7 +75,6 @@ export function signaturesOf(nodes: readonly NodeDefinition[]): readonly NodeSig
     const input =
       method === "stats" ? hash(inherit("input"), node.parents[0]?.type.method) : inherit("input");
     const preserves = PRESERVING.has(method) || onlyAddsFields(node);
-    const [parent, ...others] = node.parents.map((one) => outputs.get(one));
     const { grouper = -1, byName = false } = (others.length === 0 && parent) || {};
     // A join has no single grouper, so its buffered points cannot follow a moved `groupBy`.
     const dimensions = others.length === 0 ? inherit("dimensions") : grouping;
@@ -160,6 +161,15 @@ function onlyAddsFields({ type, args, calls }: NodeDefinition): boolean {
 }
 
 const FORMATTING = new Set(["position", "written", "comments", "parens", "multiLine"]);
+
+/** Similar scripts share most of their calls. See `tick/common-calls.ts`. */
+const callTexts = new WeakMap<PropertyCall, string>();
+
+function describeCall(call: PropertyCall): string {
+  const text = callTexts.get(call) ?? describe(call);
+  callTexts.set(call, text);
+  return text;
+}
 
 function describe(value: unknown): string {
   return JSON.stringify(value, (key, item) => {

@@ -115,6 +115,7 @@ export class SnapshotKeeper {
       const [log, startMs] = [task.state.storedQueues ?? new QueueLog(), clock.monoMs()];
       // If taking the snapshot throws, the log is inconsistent.
       task.state.storedQueues = undefined;
+      task.state.storedVersion = task.state.emptyVersion;
       const groups = occasion === "running" ? SLICE_GROUPS : Number.POSITIVE_INFINITY;
       const save = {
         ...task.state.beginSnapshot(log, groups),
@@ -173,6 +174,7 @@ export class SnapshotKeeper {
   }
 
   #abandon(task: Task): void {
+    task.state.storedVersion = undefined;
     this.#open.get(task)?.writer.cancel();
     this.#open.delete(task);
   }
@@ -253,6 +255,8 @@ export class SnapshotKeeper {
   }
 
   #saveSoon(task: Task): void {
+    const { state } = task;
+    if (state.storedVersion !== undefined && state.storedVersion === state.emptyVersion) return;
     const notBefore = this.#notBefore.get(task.id) ?? 0;
     if (this.#services.clock.monoMs() < notBefore || this.#open.has(task)) return;
     task.betweenMessages(() => this.save(task));
@@ -268,6 +272,7 @@ export class SnapshotKeeper {
     const watched = written
       .catch((error: unknown) => {
         task.state.storedQueues = undefined;
+        task.state.storedVersion = undefined;
         this.#log(task.id, "the state of the task was not stored", error);
       })
       .finally(() => this.#writing.delete(watched));

@@ -115,6 +115,8 @@ export interface SavedPart {
   readonly loadsAllParts?: boolean;
   /** True if the part never holds any state. */
   readonly isBlank?: boolean;
+  /** True while a blank part still has something that a later save may drop. */
+  readonly hasLeftovers?: boolean;
   /** Saves and adds only what belongs to the snapshot's groups. See moved-groups.ts. */
   readonly moving?: Pick<SavedPart, "load" | "save">;
   /** Set on the last part of an alert node. That part is restored even if no other state is. */

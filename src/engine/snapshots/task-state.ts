@@ -35,6 +35,8 @@ export class TaskState {
   #receivedWhenSaved = 0;
   /** Knows the points that the stored segments have. Without it, the next save writes all points. */
   storedQueues: QueueLog | undefined = undefined;
+  /** The `emptyVersion` of the stored snapshot, if this task has saved it. */
+  storedVersion: number | undefined = undefined;
   /** The time of the first save since the last input, and the number of points that it included. */
   #lastInput: { readonly given: number; readonly savedMs: number } | undefined = undefined;
   /** The period whose points were lost in a crash, until it is reported. */
@@ -61,6 +63,12 @@ export class TaskState {
     const runMs = takeCrashedRunMs?.(id);
     if (runMs !== undefined)
       this.#crashGap = { fromMs: Math.max(runMs, saved?.savedMs ?? 0), toMs: clock.now().ms };
+  }
+
+  /** Set while the task has no state. Its snapshots are then equal if this number is. */
+  get emptyVersion(): number | undefined {
+    if (!this.pipeline.isEmpty) return undefined;
+    return 2 * this.#task.given + Number(this.#deps.isReplicated());
   }
 
   get #keepsPoints(): boolean {

@@ -130,6 +130,8 @@ export function ruleInputsOf(nodes: readonly RunningNode[]): readonly RuleInput[
     else if (status !== undefined && !path.omitsHealthy)
       inputs.push({ ...input, ...filter(), kind: "condition", merge: path.merge });
   });
+  // Queries differ from rule to rule, so their keys would only take memory.
+  if (inputs.some(({ prom }) => prom !== undefined)) return inputs;
   return shared.of(JSON.stringify(inputs), () => inputs);
 }
 
@@ -255,5 +257,5 @@ export function countAt(
   const running = nodes[node] as RunningNode;
   if (kind === "stream" || kind === "condition") return running.collected;
   if (kind === "from") return running.emitted;
-  return running.counters.find(([name]) => name === "points_queried")?.[1] ?? 0;
+  return running.query?.pointsQueried ?? 0;
 }

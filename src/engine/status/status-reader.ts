@@ -34,10 +34,12 @@ import { type Stall, StalledTime } from "./stalled-time.ts";
 const FAULT_STALE_MS = 15 * 60_000;
 /** A shorter time would mostly show the cost of the start. */
 const COST_AFTER_MS = 10_000;
+const NO_FAULTS: readonly LastingFault[] = [];
 
 export interface StatusTasks {
   get(task: string): Task | undefined;
   tasks(): Iterable<Task>;
+  unsettled(): Iterable<Task>;
 }
 
 export class StatusReader implements RuleStatuses, InputSamples {
@@ -63,13 +65,13 @@ export class StatusReader implements RuleStatuses, InputSamples {
     for (const task of this.#tasks.tasks()) {
       if (task.given > 0) this.#silentOf(task).observe(this.#clock.monoMs());
       const hasFaults = task.pipeline.nodes.some(({ knownFaults }) => knownFaults !== undefined);
-      yield hasFaults ? lastingFaultsOf(task, this.#clock.now().ms) : [];
+      yield hasFaults ? lastingFaultsOf(task, this.#clock.now().ms) : NO_FAULTS;
     }
   }
 
   exceededLimits(id?: string): readonly ExceededLimit[] {
     const found: ExceededLimit[] = [];
-    for (const task of id === undefined ? this.#tasks.tasks() : [this.#tasks.get(id)]) {
+    for (const task of id === undefined ? this.#tasks.unsettled() : [this.#tasks.get(id)]) {
       if (task?.definition.type !== "batch") continue;
       for (const { currentFailure: error, name } of task.pipeline.nodes) {
         if (!(error instanceof AlertLimitError)) continue;
@@ -89,12 +91,12 @@ export class StatusReader implements RuleStatuses, InputSamples {
     if (task === undefined) return undefined;
     const { dbrps, measurements, received, startedMs, inputs, definition } = task;
     const { nodes } = task.pipeline;
-    const alerts = nodes.flatMap(({ status }) => status ?? []);
+    const alerts = nodes.map(({ status }) => status).filter((status) => status !== undefined);
     const hasFaults = nodes.some(({ knownFaults }) => knownFaults !== undefined);
     let [size, active] = [0, 0];
     for (const status of alerts) {
       size += status.size;
-      for (const _ of status.active()) active++;
+      if (status.size > 0) for (const _ of status.active()) active++;
     }
     const absent = alerts.map((status) => status.absentField(this.#clock.monoMs()));
     const censuses = inputs.map(({ isNeeded, isSelective, node }) =>
@@ -111,7 +113,7 @@ export class StatusReader implements RuleStatuses, InputSamples {
       isRule: alerts.length > 0,
       isOptional: alerts.length > 0 && alerts.every((status) => status.hasOptionalInput),
       failure: failureOf(task),
-      lastingFaults: hasFaults ? lastingFaultsOf(task, this.#clock.now().ms) : [],
+      lastingFaults: hasFaults ? lastingFaultsOf(task, this.#clock.now().ms) : NO_FAULTS,
       absentField: absent.includes(undefined) ? undefined : absent[0],
       stall: inputs[0]?.needsTime === true ? this.#stallOf(task) : undefined,
       ok: size - active,

@@ -36,7 +36,7 @@ export async function failingSeriesIssues(
     for (const fault of faults)
       if (!isReported(fault.task) || isFiring(issueId({ kind: "rule", name: causeOf(fault) })))
         all.push(fault);
-    await slice.yieldIfDue();
+    if (slice.isDue) await slice.yieldIfDue();
   }
   return [...Map.groupBy(all, causeOf)].slice(0, ISSUES_MAX).map(([name, faults]) => {
     const { measurement, reason, example, state } = faults[0] as LastingFault;

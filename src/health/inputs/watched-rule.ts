@@ -210,7 +210,7 @@ export class WatchedRule {
       unusedCounters,
       count: (probe, notBeforeMs) => moment.probes.countOf(prom, probe, intervalMs, notBeforeMs),
     });
-    const size = (counters = {}): number => Object.keys(counters).length;
+    const size = (counters?: object): number => (counters ? Object.keys(counters).length : 0);
     if (verdict.kind === "data") {
       if (size(history.unusedCounters) > 0) history.unusedCounters = {};
     } else if (size(unusedCounters) > size(history.unusedCounters))

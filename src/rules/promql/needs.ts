@@ -46,7 +46,7 @@ export async function loadQueryNeeds(isLogQuery: (query: PromSpec) => boolean): 
 
 export function needsOf(expression: PromExpression, query: string): readonly QueryNeed[] {
   const operands = operandsOf(expression, query);
-  const selectors = operands.flatMap((operand) => [...selectorsOf(operand)]);
+  const selectors = operands.flatMap(selectorsOf);
   const isPerSeries =
     operands.length === 1 &&
     !partsOf(expression).some(({ kind }) => kind === "aggregate") &&
@@ -84,8 +84,8 @@ function keyOf(operand: Operand): string {
   return [...new Set(texts)].sort().join(" or ") + suffix;
 }
 
-function hasOutcomes({ selector }: SelectorOperand): boolean {
-  return withoutOutcomes(selector).matchers.length < selector.matchers.length;
+function hasOutcomes(operand: SelectorOperand): boolean {
+  return operand.hasOutcomes;
 }
 
 /** Results from before `notBeforeMs` cannot explain why a larger operand has become empty. */

@@ -5,6 +5,7 @@
 
 import { MINUTE_MS } from "#lib/time-units.ts";
 import { isScalar } from "./label-matching.ts";
+import { withoutOutcomes } from "./outcomes.ts";
 import {
   type Binary,
   type Call,
@@ -35,6 +36,8 @@ export interface SelectorOperand extends Probed {
   readonly mayBeUnused: boolean;
   /** True for a metric that exists only during trouble. */
   readonly isRare: boolean;
+  /** True if a matcher selects an outcome, such as an error code. */
+  readonly hasOutcomes: boolean;
   /** Gives another selector the history of this one. */
   withHistory(selector: Selector): string;
 }
@@ -95,10 +98,9 @@ export function operandsOf(expression: PromExpression, query: string): readonly 
   return operandsIn(expression, { query, subqueries: [], firesHigh: true, readsNumbers: true });
 }
 
-/** Yields the selectors of an operand. */
-export function* selectorsOf(operand: Operand): Generator<SelectorOperand> {
-  if (operand.kind === "selector") yield operand;
-  else for (const part of operand.parts) yield* selectorsOf(part);
+export function selectorsOf(operand: Operand): readonly SelectorOperand[] {
+  if (operand.kind === "selector") return [operand];
+  return operand.kind === "range" ? operand.parts : operand.parts.flatMap(selectorsOf);
 }
 
 function operandsIn(expression: PromExpression, outer: Context): readonly Operand[] {
@@ -121,6 +123,7 @@ function selectorOperand(selector: Selector, context: Context): SelectorOperand 
     text: withHistory(selector),
     numbersText: withHistory(selector, filterOf(context)),
     recentText: instantText(selector) + filterOf(context),
+    hasOutcomes: withoutOutcomes(selector).matchers.length < selector.matchers.length,
     isRare: TROUBLE_METRIC.test(selector.metric),
     mayBeUnused: context.firesHigh && selector.metric.endsWith("_total"),
     withHistory,

@@ -5,10 +5,9 @@
  * example one from a newer release, is logged once and treated as missing.
  */
 
-import { type Static, type TSchema, Type } from "@sinclair/typebox";
-import { Value } from "@sinclair/typebox/value";
+import { type Static, Type } from "@sinclair/typebox";
+import { DecodeError, decoder } from "#lib/decoder.ts";
 import { errorMessage } from "#lib/errors.ts";
-import { matches, schemaError } from "#lib/formats/schema-error.ts";
 import type { Log } from "#lib/log.ts";
 import { failed, invalid, RequestError } from "#lib/request-error.ts";
 import { StorageError, type Write } from "#storage/store.ts";
@@ -28,6 +27,9 @@ const TaskFields = Type.Composite([
 ]);
 const TemplateFields = Type.Omit(StoredTemplateSchema, ["error", "cluster"]);
 
+const decodeTask = decoder(TaskFields);
+const decodeTemplate = decoder(TemplateFields);
+
 export type SharedTemplate = Readonly<Static<typeof TemplateFields>>;
 
 export interface SharedTasksDeps {
@@ -43,8 +45,6 @@ export class SharedTasks {
   readonly #language: Pick<Language, "evaluateTemplate">;
   readonly #log: Log;
   readonly #unread = new Set<string>();
-  /** Caches parsed definitions by their raw object, which is replaced on every change. */
-  readonly #known = new WeakMap<object, unknown>();
 
   constructor({ table, runners, language, log }: SharedTasksDeps) {
     this.table = table;
@@ -55,14 +55,14 @@ export class SharedTasks {
 
   /** Returns the cluster task as a `StoredTask` with an empty error, or `undefined`. */
   task(id: string): StoredTask | undefined {
-    const fields = this.#read(taskKey(id), TaskFields);
+    const fields = this.#read(taskKey(id), decodeTask);
     if (fields === undefined) return undefined;
     const { run, ...task } = fields;
     return { ...task, error: "", cluster: { run } };
   }
 
   template(id: string): SharedTemplate | undefined {
-    return this.#read(templateKey(id), TemplateFields);
+    return this.#read(templateKey(id), decodeTemplate);
   }
 
   /** True if the task was deleted. False if it is missing because this member left the cluster. */
@@ -169,23 +169,19 @@ export class SharedTasks {
       .sort();
   }
 
-  #read<T extends TSchema>(key: string, schema: T): Static<T> | undefined {
+  #read<T>(key: string, decode: (fields: unknown) => T): T | undefined {
     const fields = this.table.get(key);
     if (fields === undefined || fields === null) return undefined;
-    const known = this.#known.get(fields);
-    // Each definition is always parsed with the same schema, so the cast is safe.
-    if (known !== undefined) return known as Static<T>;
-    if (matches(schema, fields)) {
-      const read = Value.Clean(schema, structuredClone(fields)) as Static<T>;
-      this.#known.set(fields, read);
-      return read;
-    }
-    if (!this.#unread.has(key)) {
+    try {
+      return decode(fields);
+    } catch (error) {
+      if (!(error instanceof DecodeError)) throw error;
+      const entry = { definition: key, err: error.message };
+      if (!this.#unread.has(key))
+        this.#log.error("cannot decode a cluster task or template", entry);
       this.#unread.add(key);
-      const err = schemaError(schema, fields);
-      this.#log.error("cannot decode a cluster task or template", { definition: key, err });
+      return undefined;
     }
-    return undefined;
   }
 }
 

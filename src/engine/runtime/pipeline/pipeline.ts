@@ -66,6 +66,7 @@ export interface PipelineDeps {
   afterBacklog(run: (wasOvertaken: boolean) => void): void;
   saveSoon?(task: string): void;
   missedInput?(task: string): void;
+  unsettle?(task: string): void;
   isReplicated?(): boolean;
 }
 
@@ -169,9 +170,9 @@ export class Pipeline implements NodeDeps {
   }
 
   /** Created lazily, because most tasks never log anything. */
-  get log(): Log {
+  logOf({ name: node }: RunningNode): Log {
     const { services, taskMaster } = this.deps;
-    return services.log.with({ task_master: taskMaster, task: this.task.id });
+    return services.log.with({ task_master: taskMaster, task: this.task.id, node });
   }
 
   get endpoints(): ReadonlyMap<string, () => Result> {
@@ -273,6 +274,16 @@ export class Pipeline implements NodeDeps {
   get isIdle(): boolean {
     if (this.#isAwake) return false;
     return this.nodes.every(({ parts }) => parts.every(({ isBlank }) => isBlank === true));
+  }
+
+  /** True if a snapshot would have nothing but the names of the nodes and of their alerts. */
+  get isEmpty(): boolean {
+    return this.nodes.every(
+      ({ parts, states, tables }) =>
+        tables.every(({ size }) => size === 0) &&
+        states.every(({ size }) => size === 0) &&
+        parts.every(({ hasLeftovers, isBlank }) => isBlank === true && hasLeftovers !== true),
+    );
   }
 
   /**

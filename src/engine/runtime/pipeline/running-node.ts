@@ -60,12 +60,13 @@ export interface NodeDeps {
   readonly nodes: readonly RunningNode[];
   readonly gate: BatchGate;
   readonly budget: TaskBudget;
-  readonly log: Log;
+  logOf(node: RunningNode): Log;
   /** Messages that reached the source from outside. */
   readonly received: number;
   /** Set if a query of the task reads periods. */
   readonly catchUp: TaskCatchUp | undefined;
   openCatchUp(): TaskCatchUp;
+  defer(run: () => void): void;
   isSource(node: RunningNode): boolean;
   groupState<S>(codec?: StateCodec<S>): GroupState<S>;
   touch(group: Group): void;
@@ -198,10 +199,7 @@ export class RunningNode implements NodeContext {
   }
 
   get #openJournal(): NodeJournal {
-    if (this.#journal === undefined) {
-      const { log, deps } = this.#host;
-      this.#journal = new NodeJournal(log.with({ node: this.name }), deps.services.clock);
-    }
+    this.#journal ??= new NodeJournal(this.#host.logOf(this), this.services.clock);
     return this.#journal;
   }
 
@@ -347,6 +345,10 @@ export class RunningNode implements NodeContext {
     this.#host.deps.missedInput?.(this.task.id);
   }
 
+  unsettle(): void {
+    this.#host.deps.unsettle?.(this.task.id);
+  }
+
   /** True if the node's output depends on earlier messages. `httpOut` only keeps a copy. */
   get isStateful(): boolean {
     if (this.definition.type.method === "httpOut") return false;
@@ -409,8 +411,10 @@ export class RunningNode implements NodeContext {
 
   setFailure(error: Error | undefined): void {
     this.hasOutcome = true;
-    if (error !== undefined) this.#openJournal.failure = error;
-    else if (this.#journal !== undefined) this.#journal.failure = undefined;
+    if (error !== undefined) {
+      this.#openJournal.failure = error;
+      this.unsettle();
+    } else if (this.#journal !== undefined) this.#journal.failure = undefined;
   }
 
   log(
@@ -418,7 +422,8 @@ export class RunningNode implements NodeContext {
     message: string,
     fields?: Readonly<Record<string, unknown>>,
   ): void {
-    this.#openJournal.log[level](message, fields);
+    // Each query logs a line, which must not give every rule a journal.
+    (this.#journal?.log ?? this.#host.logOf(this))[level](message, fields);
   }
 
   after(delayMs: number, run: () => void): Cancel {
@@ -456,7 +461,7 @@ export class RunningNode implements NodeContext {
   }
 
   resume(run: () => void): void {
-    this.#host.gate.defer(() => this.#host.run(this, run));
+    this.#host.defer(() => this.#host.run(this, run));
   }
 
   saveSoon(): void {
