@@ -34,30 +34,45 @@ interface RoutedVisit extends Visit {
   postsAlerts?: boolean;
 }
 
-/** What the plugins of one router share. */
+/** What the requests to one router share. */
 interface Shared {
   readonly services: HttpServices;
   readonly cache: ResponseCache;
   readonly throttle: ListThrottle;
-  visitOf(request: Request): RoutedVisit;
+}
+
+interface RequestScope extends Shared {
+  readonly visit: RoutedVisit;
 }
 
 const CONFIG = { strictPath: true, handler: { standardHostname: false } };
 
+const scopes = new WeakMap<Request, RequestScope>();
+/** Compiling the routes is slow, so all routers of a process share one application. */
+const application = createApplication();
+
 export function createRouter(services: HttpServices): Router {
-  const visits = new WeakMap<Request, Visit>();
-  const shared: Shared = {
-    services,
-    cache: new ResponseCache(services.clock),
-    throttle: new ListThrottle(services.clock),
-    visitOf(request) {
-      const visit = visits.get(request);
-      if (visit === undefined) throw new Error("the router was given another request");
-      return visit;
-    },
+  const cache = new ResponseCache(services.clock);
+  const throttle = new ListThrottle(services.clock);
+  return async (visit: RoutedVisit) => {
+    const httpRequest = plainUrl(visit.request);
+    scopes.set(httpRequest, { services, cache, throttle, visit });
+    const response = await application.handle(httpRequest);
+    // Elysia drops the body of this error, and with it the length that upstream reports.
+    if (httpRequest.method === "HEAD" && visit.operation === undefined) throw notFound();
+    return response;
   };
+}
+
+function scopeOf(request: Request): RequestScope {
+  const scope = scopes.get(request);
+  if (scope === undefined) throw new Error("the router was given another request");
+  return scope;
+}
+
+function createApplication(): Pick<Elysia, "handle"> {
   const app = new Elysia(CONFIG).onError(async ({ error, code, request }) => {
-    const visit = shared.visitOf(request);
+    const { services, visit } = scopeOf(request);
     if (code === "NOT_FOUND")
       return (
         rejectUnsupported(visit, services) ??
@@ -78,26 +93,15 @@ export function createRouter(services: HttpServices): Router {
   });
   for (const [name, routes] of Object.entries(resources)) {
     const plugin = new Elysia({ ...CONFIG, name });
-    for (const route of routes) addRoute(plugin, route, shared);
+    for (const route of routes) addRoute(plugin, route);
     app.use(plugin);
   }
-  return async (visit: RoutedVisit) => {
-    const httpRequest = plainUrl(visit.request);
-    visits.set(httpRequest, visit);
-    const response = await app.handle(httpRequest);
-    // Elysia drops the body of this error, and with it the length that upstream reports.
-    if (httpRequest.method === "HEAD" && visit.operation === undefined) throw notFound();
-    return response;
-  };
+  return app;
 }
 
 /** Runs before anything else of a route. Throws `ApiError`. */
-async function admit(
-  request: Request,
-  operation: Operation,
-  { services, visitOf }: Shared,
-): Promise<void> {
-  const visit = visitOf(request);
+async function admit(request: Request, operation: Operation): Promise<void> {
+  const { services, visit } = scopeOf(request);
   if (visit.operation === operation) return;
   // Elysia gives HEAD requests to GET routes.
   if (request.method !== operation.method) throw notFound();
@@ -124,7 +128,7 @@ function plainUrl(request: Request): Request {
 }
 
 /** Hooks name the parts of the context that they use, because Elysia prepares only those. */
-function addRoute(plugin: Elysia, route: Route, shared: Shared): void {
+function addRoute(plugin: Elysia, route: Route): void {
   const operation = operationOf(route.key);
   const { method, path, pattern, query, body, consumes } = operation;
   const edited = kindEditedBy(route.key);
@@ -137,7 +141,7 @@ function addRoute(plugin: Elysia, route: Route, shared: Shared): void {
   for (const served of patterns.flatMap((one) => pathsOf(one, operation))) {
     const template = served.slice(0, served.lastIndexOf(pattern)) + path;
     const callOf = (request: Request) => {
-      const { peer, user, target: sent } = shared.visitOf(request);
+      const { peer, user, target: sent } = scopeOf(request).visit;
       // The route is already chosen, so the query cannot get around a proxy's rules for routes.
       const target = { ...sent, path: restoreSegments(sent.path, sent.query) };
       return {
@@ -154,21 +158,22 @@ function addRoute(plugin: Elysia, route: Route, shared: Shared): void {
     };
     // Clients send JSON with any content type, or with none.
     const parse = async ({ request }: { readonly request: Request }) => {
-      await admit(request, operation, shared);
-      route.before?.(callOf(request), shared.services);
+      await admit(request, operation);
+      route.before?.(callOf(request), scopeOf(request).services);
       return await readJson(request, route.bytesMax);
     };
     // The validator gets the query as sent, because Elysia's parser does not follow Go's rules.
     const transform = async (context: { readonly request: Request; query: unknown }) => {
-      await admit(context.request, operation, shared);
+      await admit(context.request, operation);
       const call = callOf(context.request);
-      if (!validators.body) route.before?.(call, shared.services);
+      if (!validators.body) route.before?.(call, scopeOf(context.request).services);
       context.query = route.ignoresQuery?.(call) ? new URLSearchParams() : call.search;
     };
     plugin.route(
       method,
       served,
       async ({ request, query, body }) => {
+        const shared = scopeOf(request);
         const warnings: string[] = [];
         const warn = (...more: readonly string[]): void => void warnings.push(...more);
         const call = Object.assign(callOf(request), { query, body, warn });
