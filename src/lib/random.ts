@@ -41,7 +41,10 @@ export class SeededRandom implements Random {
 
   u32(): number {
     const s = this.#state;
-    const [a, b, c, d] = [s[0] as number, s[1] as number, s[2] as number, s[3] as number];
+    const a = s[0] as number;
+    const b = s[1] as number;
+    const c = s[2] as number;
+    const d = s[3] as number;
     const five = Math.imul(b, 5);
     const result = Math.imul((five << 7) | (five >>> 25), 9) >>> 0;
     const t = b << 9;

@@ -11,6 +11,7 @@ import { readUserText, TextError } from "#lib/formats/user-text.ts";
 import { LineError, parseYamlTree, type YamlTree } from "#lib/formats/yaml-tree.ts";
 import { isRecord } from "#lib/is-record.ts";
 import { YAML_DEPTH_MAX } from "#lib/limits.ts";
+import { recentResults } from "#lib/recent-results.ts";
 
 /** The message is `FILE:LINE: REASON`, or only the reason for a value that came from JSON. */
 export class ConfigError extends Error {
@@ -38,11 +39,14 @@ export function configProblem(read: () => unknown): string | undefined {
   }
 }
 
+/** Saving a file reads it several times: to check it, to load it and for its capabilities. */
+const parseCached = recentResults(1, (text: string) => parseYamlTree(text));
+
 /** Parses a file. An empty file reads as an empty map. Throws `ConfigError`. */
 export function parseConfig(file: string, content: string | Uint8Array): ConfigValue {
   try {
     const bytes = typeof content === "string" ? new TextEncoder().encode(content) : content;
-    const { tree } = parseYamlTree(readUserText(bytes, file));
+    const { tree } = parseCached(readUserText(bytes, file));
     return new ConfigValue(file, "", tree ?? { kind: "text", text: "", line: 1 });
   } catch (error) {
     if (error instanceof LineError) throw new ConfigError(file, error.line, error.message);

@@ -15,7 +15,8 @@ import {
 } from "#test/cluster/rpc/fake-network.ts";
 import { MemoryStore } from "#test/support/memory-store.ts";
 
-const DAY = 24 * 60 * 60 * 1000;
+const MINUTE = 60 * 1000;
+const DAY = 24 * 60 * MINUTE;
 
 /** A member with handler replication, on disk and network that can be taken up again. */
 class Site {
@@ -27,7 +28,12 @@ class Site {
   readonly member: FakeMember;
   sets = 0;
 
-  constructor(member: FakeMember, clock: VirtualClock, store = new MemoryStore()) {
+  constructor(
+    member: FakeMember,
+    clock: VirtualClock,
+    store = new MemoryStore(),
+    fullSyncMs = 1000,
+  ) {
     this.member = member;
     this.store = store;
     this.replication = new HandlerReplication(
@@ -53,7 +59,7 @@ class Site {
         },
         deleteTopic: async (topic) => void this.deleted.push(topic),
       },
-      { fullSyncMs: 1000 },
+      { fullSyncMs },
     );
     this.replication.open();
   }
@@ -69,11 +75,13 @@ class Sites {
   readonly all: Site[];
 
   /** `behindMs`: of the last one's clock. */
-  constructor(count: number, redundancy = 0, behindMs = 0) {
+  constructor(count: number, redundancy = 0, behindMs = 0, fullSyncMs = 1000) {
     const numbers = Array.from({ length: count }, (_, i) => i + 1);
     const last =
       behindMs === 0 ? this.clock : new VirtualClock({ ms: 100 * DAY - behindMs, ns: 0 });
-    this.all = numbers.map((n) => new Site(this.network.add(n), n === count ? last : this.clock));
+    this.all = numbers.map(
+      (n) => new Site(this.network.add(n), n === count ? last : this.clock, undefined, fullSyncMs),
+    );
     if (count > 1) this.join(numbers, redundancy);
   }
 
@@ -480,7 +488,7 @@ describe("joining and leaving", () => {
   });
 
   test("a member away for more than a week does not bring deleted handlers back", async () => {
-    const sites = new Sites(2);
+    const sites = new Sites(2, 0, 0, MINUTE);
     await sites.link();
     await sites.site(1).replication.create(spec("h"), false);
     await sites.site(1).replication.create(spec("k"), false);
@@ -504,7 +512,7 @@ describe("joining and leaving", () => {
   });
 
   test("the deletion of a topic is not repeated when its tombstone arrives after a week", async () => {
-    const sites = new Sites(2);
+    const sites = new Sites(2, 0, 0, MINUTE);
     sites.site(2).member.reachable = false;
     await sites.site(1).replication.deleteTopic("t");
     sites.clock.advance(8 * DAY);

@@ -1,11 +1,13 @@
 /** Prometheus remote write: routing, sample counts and authorization. */
 
 import { expect, test } from "bun:test";
-import { snappyCompress } from "hysnappy";
+import { snappyCompressor } from "hysnappy";
 import { request1, request2 } from "#test/ingest/support/remote-write.ts";
 import { createApp } from "../support/checked-app.ts";
 import { fakeServices } from "../support/fake-services.ts";
 import { worldOf } from "../support/worlds.ts";
+
+const snappyCompress = snappyCompressor();
 
 const LABELS = { __name__: "up", job: "web" };
 const SAMPLES = [[1, 1_500_000_000_000]] as const;
