@@ -104,7 +104,7 @@ function defaultWorkers(): number {
 
 function check(): readonly Promise<boolean>[] {
   return [
-    step("types", () => command("node_modules/.bin/tsc")),
+    step("types", () => command(process.execPath, "scripts/types.ts")),
     step("format and lint", () =>
       command("node_modules/.bin/biome", "check", "--error-on-warnings"),
     ),
