@@ -1,17 +1,24 @@
 /** Renders rotations with Luxon, so that the timelines of the mocks share no code with the product. */
 
-import { DateTime } from "luxon";
+import { DateTime, Duration } from "luxon";
 
 export const iso = (ms) => new Date(ms).toISOString().replace(".000", "");
 
-/** `length` is a Luxon duration. Whole days follow the wall clock, and so do hours. */
+/** Luxon's time zones are slow, and most tests render the same schedules. */
+const instants = new Map();
+
+/** `wallMs` is a time on the zone's wall clock, read as UTC. */
+function instantOf(wallMs, zone) {
+  return instants.getOrInsertComputed(`${wallMs} ${zone}`, () =>
+    DateTime.fromMillis(wallMs, { zone: "UTC" }).setZone(zone, { keepLocalTime: true }).toMillis(),
+  );
+}
+
+/** `length` is a Luxon duration without months. Whole days follow the wall clock, and so do hours. */
 export function turns({ anchor, zone, length, people }, { from, until }) {
   const wall = DateTime.fromISO(anchor, { zone }).setZone("UTC", { keepLocalTime: true });
-  const begin = (i) =>
-    wall
-      .plus(Object.fromEntries(Object.entries(length).map(([unit, count]) => [unit, count * i])))
-      .setZone(zone, { keepLocalTime: true })
-      .toMillis();
+  const lengthMs = Duration.fromObject(length).toMillis();
+  const begin = (i) => instantOf(wall.toMillis() + i * lengthMs, zone);
   const periods = [];
   for (let i = 0, at = begin(0); at < until; i++) {
     const next = begin(i + 1);
@@ -26,8 +33,7 @@ export function windows({ zone, weekday, minute, minutes }, { from, until }) {
   const spans = [];
   const first = DateTime.fromMillis(from, { zone: "UTC" }).startOf("day").minus({ days: 8 });
   for (let day = first; day.toMillis() < until + 86_400_000; day = day.plus({ days: 1 })) {
-    const at = (offset) =>
-      day.plus({ minutes: offset }).setZone(zone, { keepLocalTime: true }).toMillis();
+    const at = (offset) => instantOf(day.toMillis() + offset * 60_000, zone);
     if (weekday === undefined || day.weekday === weekday)
       spans.push({ from: at(minute), until: at(minute + minutes) });
   }
