@@ -5,6 +5,7 @@ import { leakedLines, logsOf } from "../lab/daemon-log.ts";
 import { timeoutOf } from "../lab/time-limits.ts";
 import { readReport, type TestReport } from "./report.ts";
 import { restrictedEnvironment } from "./restricted-path.ts";
+import { UNIT_TEST_SETTINGS } from "./runtime-settings.ts";
 import { folderOf, needsBinary, needsMorePrograms } from "./tiers.ts";
 
 const OUTPUT = ".cache/test/output";
@@ -41,7 +42,7 @@ export async function runBatch(
   { isDefaultTier, isFullSize, seed, signal }: BatchOptions,
 ): Promise<BatchResult> {
   const [first = ""] = files;
-  const name = files.length === 1 ? first : folderOf(first);
+  const name = files.length === 1 ? first : [...new Set(files.map(folderOf))].join(" ");
   mkdirSync(OUTPUT, { recursive: true });
   const path = `${OUTPUT}/${process.pid}-${++batches}`;
   const output = openSync(`${path}.log`, "w");
@@ -65,8 +66,7 @@ export async function runBatch(
         // Logs and cron schedules use local time. A test that needs another zone sets it itself.
         TZ: "UTC",
         KAPACITOR_TEST_TIER: isDefaultTier ? "default" : "",
-        // Quick tests end before the top JIT tier pays off, and compiling takes a fifth of their CPU.
-        ...(isDefaultTier && !needsBinary(first) ? { BUN_JSC_useFTLJIT: "0" } : {}),
+        ...(isDefaultTier && !needsBinary(first) ? UNIT_TEST_SETTINGS : {}),
         ...(isFullSize ? { KAPACITOR_TEST_FULL: "1" } : {}),
         ...(seed === undefined ? {} : { KAPACITOR_TEST_SEED: String(seed) }),
       },

@@ -97,6 +97,15 @@ const OWN_PROCESS: readonly string[] = [
   "test/http/slow-clients.test.ts",
 ];
 
+/** Folders whose tests run much of the same code, which one process then compiles only once. */
+const SHARED_PROCESS: readonly (readonly string[])[] = [
+  ["sim/edits", "sim/histories", "sim/reference"],
+  ["agreement", "apply", "orphans", "ownership", "posted-alerts", "silences", "tasks"],
+  ["alert", "alertmanager", "delivery", "health", "incidents", "oncall", "routes", "teams"],
+  ["api", "config", "definitions", "importer", "migration", "replay", "rules", "tick"],
+  ["clients", "conformance", "handlers", "sources"],
+];
+
 /** Comparisons with a real server in real time. They run last, when no other test takes the CPU. */
 const REAL_TIME: readonly string[] = [
   "test/e2e/alertmanager/differential.test.ts",
@@ -145,13 +154,18 @@ export function isSeeded(file: string): boolean {
  */
 export function batchesOf(files: readonly string[]): readonly (readonly string[])[] {
   const keyOf = (file: string) =>
-    needsBinary(file) || isSlow(file) || OWN_PROCESS.includes(file) ? file : folderOf(file);
+    needsBinary(file) || isSlow(file) || OWN_PROCESS.includes(file) ? file : groupOf(file);
   return [...Map.groupBy(files, keyOf).values()];
 }
 
+function groupOf(file: string): readonly string[] | string {
+  const folder = folderOf(file);
+  return SHARED_PROCESS.find((names) => names.some((name) => folder === `test/${name}/`)) ?? folder;
+}
+
 /**
- * The large simulators have a process each, because together they would finish long after the rest.
- * So do the engine's largest folders, which together would need too much memory.
+ * The large simulators are split off, because all simulators together would finish long after the
+ * rest. So are the engine's largest folders, which together would need too much memory.
  */
 export function folderOf(file: string): string {
   return (
