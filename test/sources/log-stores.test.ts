@@ -135,19 +135,16 @@ describe("with a store that responds like the real ones", () => {
   });
 
   test.each([
-    ["parse error : stage", 400, 1, 0],
-    ["pipeline error", 400, 0, 1],
-    ["too busy", 503, 0, 0],
-  ])(
-    "%s with status %i on current logs gives %i warnings and %i advisories",
-    async (text, status, ...counts) => {
-      store.answer = () => new Response(text, { status });
-      const script = "batch|queryProm('a').cluster('store').every(1m)";
-      const tasks = [{ id: "a", script, status: "enabled", vars: {} }];
-      const found = await tryLogQueries(tasks, { clock, environment, store: open("loki") });
-      expect([found.warnings.length, found.advisories.length]).toEqual(counts);
-    },
-  );
+    ["parse error : stage", 400, 1],
+    ["pipeline error", 400, 1],
+    ["too busy", 503, 0],
+  ])("%s with status %i on current logs gives %i advisories", async (text, status, count) => {
+    store.answer = () => new Response(text, { status });
+    const script = "batch|queryProm('a').cluster('store').every(1m)";
+    const tasks = [{ id: "a", script, status: "enabled", vars: {} }];
+    const found = await tryLogQueries(tasks, { clock, environment, store: open("loki") });
+    expect(found).toHaveLength(count);
+  });
 
   test("a faulty rule is no outage of a Loki whose tenants only the rules name", async () => {
     store.answer = ({ headers, params }) => {
