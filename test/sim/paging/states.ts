@@ -44,6 +44,12 @@ function expire(one, at) {
   if (one.ack?.until <= at) restart(one, at);
 }
 
+/** An event resolves once it has been both over and acknowledged for five minutes. */
+function resolveAnswered(one, at) {
+  const isLasting = one.ack?.until === Number.POSITIVE_INFINITY;
+  if (isLasting && at - Math.max(one.ack.at, one.okAt) >= RETURN) one.level = 0;
+}
+
 /** A page that somebody got during the acknowledgement can count for the new round. */
 function restart(one, at) {
   if (!(one.ack?.at - one.restartedAt < 60)) one.earlierRound = one.round;
@@ -56,6 +62,7 @@ function apply(now, step) {
   const { at, host, kind, line, page, who } = step;
   const [one, all] = [now.hosts[host], Object.values(now.hosts)];
   const level = { ok: 0, end: 0, warn: 1, crit: 2, replace: 2, relapse: 2 }[kind];
+  for (const other of now.setup.source === "event" ? all : []) resolveAnswered(other, at);
   if (level !== undefined) setLevel(now, one, level, at);
   for (const other of { replace: HOSTS, finish: ALL_HOSTS }[kind] ?? [])
     if (other !== host) setLevel(now, now.hosts[other], 0, at);

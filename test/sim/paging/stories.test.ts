@@ -87,6 +87,14 @@ const CASES = {
     "route=all group=false: 0 crit, 8 warn, 248 crit, 260 ack",
     "anna ben ben",
   ],
+  "time off soon after an event was acknowledged": [
+    "source=event group=false: 0 crit, 8 ack, 200 away, 220 ack",
+    "anna ben",
+  ],
+  "time off long after an event was acknowledged": [
+    "source=event group=false: 0 crit, 8 ack, 450 away",
+    "anna",
+  ],
   "a corrected number": ["group=false caller=anna: 0 crit, 10 correct, 20 ack", "anna anna"],
   "an answered reassignment": ["caller=ben: 0 crit, 10 ack, 12 reassign, 30 key", "anna ben"],
   "an unanswered reassignment": [": 0 crit, 10 ack, 12 reassign, 960 ack", "anna ben anna"],
