@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { CRITICAL, OK, WARNING } from "#alert/level.ts";
-import { type Decision, due, type Situation } from "#delivery/decision/due.ts";
+import { type Decision, due, isPostponed, type Situation } from "#delivery/decision/due.ts";
 
 const NOW = 1_000;
 const FUTURE = 2_000;
@@ -73,7 +73,45 @@ const mayKnowAlert = (s: Situation): boolean => s.sent !== OK || s.isUnsure;
 const isSame = (a: Decision, b: Decision): boolean =>
   a.action === b.action && a.reason === b.reason;
 
+/** What a trace claims when it shows each reason. */
+const CLAIMS = {
+  event: (s) => s.pending !== "no",
+  escalation: (s) => s.escalateAtMs <= NOW && !isNotified(s),
+  worse: (s) => s.level > s.worst && isNotified(s),
+  repeat: (s) => s.repeatAtMs <= NOW && s.level <= s.worst && isNotified(s),
+  recovery: (s) => s.level === OK,
+  back: (s) => s.isBackForAssignee,
+  reassigned: (s) => s.level !== OK && (s.isReassigned || s.reassignAtMs <= NOW),
+  "receiver-changed": (s) => s.isReceiverChanged,
+  group: (s) => s.isGroupStale && (!s.escalates || s.level === OK || s.sent !== OK),
+  acknowledgement: (s) => s.hasAckToForward && s.isAcknowledged,
+  reopen: (s) => s.reopenAtMs <= NOW && s.sent === s.level,
+  refresh: (s) => s.refreshAtMs <= NOW && s.sent === s.level,
+  silenced: (s) => s.isSilenced,
+  inhibited: (s) => s.isInhibited,
+  acknowledged: (s) => s.isAcknowledged,
+  unconfirmed: (s) => s.isUnconfirmed,
+  after: (s) => s.escalateAtMs > NOW && !isNotified(s),
+  "not-on-call": (s) => s.escalateAtMs === NEVER,
+  match: (s) => !s.matches,
+  notified: (s) => s.sent !== OK,
+  "up-to-date": (s) => s.pending === "no",
+  known: (s) => s.sent === s.level,
+  "never-notified": (s) => !mayKnowAlert(s),
+};
+
+const isNotified = (s) => s.sent !== OK && !s.isUnsure && !s.isRestarted;
+
 const PROPERTIES: Readonly<Record<string, Property>> = {
+  "the reason of each decision is true": {
+    when: () => true,
+    holds: (s, d) => CLAIMS[d.reason]?.(s),
+  },
+  "a group whose last message is wrong is corrected through an alert that it knows": {
+    when: (s) => s.isGroupStale && s.pending === "no" && s.matches && isUnmuted(s),
+    holds: (s, d) =>
+      isSend(d) || (s.escalates && (s.isAcknowledged || (s.level > OK && s.sent === OK))),
+  },
   "under a silence, only a reassignment pages": {
     when: (s, d) => s.isSilenced && pages(d),
     holds: (s, d) => (s.isReassigned || s.reassignAtMs <= NOW) && d.reason === "reassigned",
@@ -287,4 +325,12 @@ test("a former receiver gets a recovery unless it has one, is silenced or shares
   expect(reasonOf({ isSilenced: true })).toBe("silenced");
   expect(reasonOf({ sharesIncident: true })).toBe("shared-incident");
   expect(reasonOf({ sharesIncident: true, level: OK })).toBe("former-receiver");
+});
+
+test("outside of its route's hours, a page waits for the next full minute", () => {
+  const page = { escalates: true, level: CRITICAL, sent: OK, matches: true, escalateAtMs: 0 };
+  const decision = due({ ...page, nowMs: 130_000, isOffHours: true });
+  expect(decision).toEqual({ action: "wait", reason: "off-hours", untilMs: 180_000 });
+  expect(isPostponed(decision)).toBe(true);
+  expect(due({ ...page, isDeleted: true })).toEqual({ action: "nothing", reason: "up-to-date" });
 });

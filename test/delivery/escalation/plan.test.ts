@@ -1,0 +1,360 @@
+import { describe, expect, test } from "bun:test";
+import { OK, WARNING } from "#alert/level.ts";
+import { passedOver, placeOf, stageDue } from "#delivery/escalation/places.ts";
+import { keptPage, pageOf, roundStartMs } from "#delivery/escalation/round.ts";
+import { AT_ONCE } from "#delivery/log/record.ts";
+import { eventAt, ms, PagedAlert, secondOf, stepOf, time } from "./paged-alert.ts";
+
+const LANES = { anna: 1, ben: 2, chris: 3 };
+const stage = (people, loop = 0, waitMs = 100_000) => ({
+  lanes: people.map((id) => [stepOf(id, { laneId: LANES[id], rota: id })]),
+  loop,
+  waitMs,
+});
+/** The stages have the IDs 10, 20, 11 and 21. */
+const LOOP = [0, 1].flatMap((loop) => [stage(["anna"], loop), stage(["ben"], loop)]);
+
+describe("a round", () => {
+  test.each([
+    ["expires", {}, 500, [], 500],
+    ["is ended, perhaps by a member whose clock is ahead", { ended: "worse" }, 500, [], 440],
+    ["is ended soon", { ended: "worse" }, 410, [], 400],
+    ["ended before the clock was set back", {}, 561, [], -5],
+    ["ends within the skew of the clocks", {}, 560, [], 560],
+    ["is given back by the person on call", { ended: "given back" }, 500, ["anna", "ben"], -5],
+    ["is given back after the last page", { ended: "given back" }, 500, ["chris"], 440],
+    ["is given back by a colleague", { ended: "given back", who: "ben" }, 500, [], 440],
+  ])("begins at the right time if an acknowledgement %s", (_, more, end, paged, second) => {
+    const a = new PagedAlert();
+    for (const id of paged) a.page(a[id], 10);
+    Object.assign(a, {
+      now: 500,
+      lapsed: { ack: { who: "anna", at: time(400), ...more }, atMs: ms(end) },
+    });
+    expect(secondOf(roundStartMs(a.context, a.anna, { ...a.order, sinceMs: ms(-5) }))).toBe(second);
+  });
+
+  test("is stored with a page, unless a handoff began it", () => {
+    const a = new PagedAlert();
+    a.order.sinceMs = ms(10);
+    expect(a.page(a.anna, 10).anna.sent.page).toEqual({ roundMs: 0, firstMs: ms(10) });
+    a.lapsed = { ack: { at: time(20) }, atMs: ms(50) };
+    a.page(a.anna, 50).lapsed = undefined;
+    expect(roundStartMs(a.context, a.ben, a.order)).toBe(ms(50));
+  });
+
+  test.each([
+    ["a page from its first moment", {}, {}, 100, true],
+    ["an older page", {}, {}, 101, false],
+    ["the page of an older release", { page: undefined }, {}, 100, true],
+    ["the recovery of an older release", { page: undefined, level: OK }, {}, 100, false],
+    ["a page before a brief recovery", { level: OK }, {}, 0, true],
+    ["a page about an earlier incident", { level: OK }, { since: time(1) }, 0, false],
+    ["a page before a recovery and a relapse", { level: OK }, { relapse: time(1) }, 0, false],
+    ["a page about the relapse on another member", {}, { relapse: time(60) }, 0, true],
+    ["a page before a relapse", {}, { relapse: time(61) }, 0, false],
+  ])("counts or ignores %s", (_, sent, incident, round, counts) => {
+    const a = new PagedAlert();
+    a.page(a.anna, 100, sent).state.incident = { since: time(0), ...incident };
+    a.anna.event = eventAt(1);
+    expect(pageOf(a.context, a.anna, ms(round))?.firstMs).toBe(counts ? ms(100) : undefined);
+    if (round === 0) expect(keptPage(a.context, a.anna) !== undefined).toBe(counts);
+  });
+});
+
+test.each([
+  [180.9, 360],
+  [181, 360.995],
+  [200, 379.995],
+])("after a second page at %p s, the third is due at %p s", (sent, due) => {
+  const a = new PagedAlert();
+  expect(a.page(a.anna, 0).page(a.ben, sent).dueAt(a.chris)).toBe(due);
+});
+
+test.each([
+  ["anna", [0], undefined, 300],
+  ["anna", [0, 600], undefined, 1200],
+  ["anna", [0, 600], 60_000, 660],
+  ["hook", [600], undefined, 900],
+  ["hook", [1000], undefined, 1400],
+])(
+  "%s gets the undelivered pages of %j again, with a repeat of %p ms, at %i s",
+  (id, seconds, repeatMs, due) => {
+    const a = new PagedAlert();
+    a[id].log.handler.escalation.repeatMs = repeatMs;
+    for (const second of seconds) a.page(a[id], second);
+    expect(a.plan(a[id]).isRestarted).toBe(false);
+    a.undelivered = [id];
+    expect([a.plan(a[id]).isRestarted, a.dueAt(a[id])]).toEqual([true, due]);
+  },
+);
+
+test.each([
+  ["has just failed", { isRefused: false }, 100, 285, 110],
+  ["was refused", { isRefused: true }, 100, 100, Infinity],
+  ["was refused before the handoff", { isRefused: true }, 99, 285, 110],
+])("the next person is due on time after a page that %s", (_, retry, queued, due, changes) => {
+  const a = Object.assign(new PagedAlert(), { now: 105 });
+  a.order.sinceMs = ms(100);
+  a.anna.progress.retry = retry;
+  a.anna.escalation.queued = { sinceMs: ms(queued), leavesAtMs: ms(queued) };
+  const { changesAtMs, urgentStage } = a.plan(a.ben);
+  expect([a.dueAt(a.ben), secondOf(changesAtMs), urgentStage]).toEqual([due, changes, 0]);
+});
+
+test("a suspended timer stands still, and a record without one holds nobody back", () => {
+  const a = Object.assign(new PagedAlert(), { now: 500 });
+  a.hook.escalation.isSuspended = true;
+  a.anna.escalation = undefined;
+  a.chris.event = undefined;
+  expect([a.hook, a.anna, a.ben, a.chris, a.zoe].map((one) => a.dueAt(one))).toEqual([
+    1100,
+    Infinity,
+    240,
+    Infinity,
+    Infinity,
+  ]);
+});
+
+test.each([
+  ["chris", 10, {}, true],
+  ["chris", 11, {}, false],
+  ["zoe", 10, {}, false],
+  ["chris", 10, { isRestarted: false }, false],
+  ["chris", 10, { isSuspended: true }, false],
+  ["chris", 10, { sinceMs: ms(20) }, false],
+])(
+  "the assignee %s, with a handoff at %i s and the timer %j, is paged first: %p",
+  (id, handoff, timer, isFirst) => {
+    const a = Object.assign(new PagedAlert(), {
+      now: 20,
+      lapsed: { ack: { at: time(10) }, atMs: ms(20) },
+    });
+    a.order.sinceMs = ms(handoff);
+    a.order.steps[2].methods.push({ handler: "call", afterMs: 0 });
+    Object.assign(a[id].escalation, { sinceMs: AT_ONCE, isRestarted: true }, timer);
+    expect(a.plan(a[id]).escalateAtMs === AT_ONCE).toBe(isFirst);
+  },
+);
+
+test("a reassignment is due until it is delivered, and belongs to no step", () => {
+  const a = new PagedAlert(LOOP);
+  Object.assign(a, { now: 50, ack: { who: "ben", asked: { at: time(50) } } });
+  const due = () => [a.anna, a.ben].map((one) => secondOf(a.plan(one).reassignAtMs));
+  expect(due()).toEqual([Infinity, 50]);
+  expect([a.page(a.ben, 50).ben.sent.page.stage, due()]).toEqual([undefined, [Infinity, Infinity]]);
+  a.undelivered = ["ben"];
+  expect(due()).toEqual([Infinity, 350]);
+});
+
+test("each page of a loop stores its stage, and a reminder changes nothing", () => {
+  const a = new PagedAlert(LOOP);
+  const stored = [
+    ["anna", 0],
+    ["anna", 50],
+    ["ben", 99],
+    ["anna", 199],
+  ].map(([id, second]) => {
+    const { firstMs, stage } = a.page(a[id], second)[id].sent.page;
+    return [secondOf(firstMs), stage, secondOf(a.plan(a[id]).againAtMs)];
+  });
+  expect(stored).toEqual([
+    [0, 10, 200],
+    [0, 10, 200],
+    [99, 20, 299],
+    [199, 11, Infinity],
+  ]);
+  a.now = 299;
+  expect([a.ben, a.hook].map((one) => stageDue(a.context, one))).toEqual([21, undefined]);
+});
+
+test.each([
+  ["a relapse", { relapse: time(100) }, {}, 180],
+  ["a recurring event", {}, { recoverable: false }, 180],
+  ["a rising level that ends an acknowledgement", {}, {}, 280],
+])("after %s, the second person is due on time", (_, incident, event, due) => {
+  const a = new PagedAlert();
+  a.page(a.anna, 0).now = 100;
+  a.state.incident = { since: time(0), ...incident };
+  a.anna.escalation.isRestarted = true;
+  a.ben.event = eventAt(100, event);
+  expect(a.dueAt(a.ben)).toBe(due);
+});
+
+describe("in a group", () => {
+  /** The alert `b` joins at second 150, after anna was paged about `a`. */
+  function grouped(stages?) {
+    const a = new PagedAlert(stages);
+    a.reads = 0;
+    for (const log of a.logs) {
+      const sent = () => [...log.records.values()].filter(({ sent }) => sent);
+      const group = {
+        size: 2,
+        version: 0,
+        get hasOpenAlerts() {
+          return sent().length > 0;
+        },
+        get hasFiringAlerts() {
+          return sent().some(({ event }) => event.level !== OK);
+        },
+        records: () => ++a.reads && sent(),
+      };
+      log.handler.routed = { pages: {} };
+      log.handler.groups = {
+        groupOf() {},
+        keyOf: () => "key",
+        find: () => group,
+        waitMsOf: () => 30_000,
+      };
+    }
+    a.page(a.anna, 0).now = 150;
+    const b = Object.fromEntries(a.logs.map((log) => [log.id, a.fire(log, "b", 150)]));
+    return { a, b };
+  }
+  const resolve = (record, more = {}) => {
+    record.skip(eventAt(140, { level: OK }));
+    Object.assign(record, { event: eventAt(140, { level: OK }) }, more);
+  };
+
+  test.each([
+    ["is open", () => {}, 180],
+    ["has just resolved", (a) => resolve(a.anna), 180],
+    ["has resolved while it was muted", (a) => resolve(a.anna, { deferredAtMs: 1 }), 330],
+    [
+      "has resolved as a warning",
+      (a) => {
+        resolve(a.anna);
+        a.state.incident = { leftCritical: time(9) };
+      },
+      330,
+    ],
+    ["has left the route", (a) => Object.assign(a.anna, { decided: { level: WARNING } }), 330],
+    ["is silenced", (a) => Object.assign(a, { isSilenced: true }), 330],
+    [
+      "is inhibited by a rule",
+      (a) => Object.assign(a.context.routing, { inhibitorOf: () => "x" }),
+      330,
+    ],
+    ["is acknowledged", (a) => Object.assign(a, { ack: { at: time(0) } }), 330],
+    ["was paged before a handoff", (a) => Object.assign(a.order, { sinceMs: ms(1) }), 330],
+  ])("a new alert reaches the second person on time if the first alert %s", (_, change, due) => {
+    const { a, b } = grouped();
+    change(a);
+    expect(a.dueAt(b.ben)).toBe(due);
+  });
+
+  test("a page stores the first page of the incident beside its own", () => {
+    const { a, b } = grouped();
+    a.page(b.anna, 150);
+    expect(b.anna.sent.page).toEqual({
+      roundMs: 0,
+      firstMs: ms(150),
+      ongoing: { firstMs: ms(0) },
+    });
+    a.now = 160;
+    expect(a.dueAt(b.ben)).toBe(180);
+    a.anna.log.records.delete("a");
+    a.now = 170;
+    const [, third] = a.logs.map((log) => a.fire(log, "c", 170));
+    expect([a.dueAt(b.ben), a.dueAt(third)]).toEqual([180, 180]);
+  });
+
+  test("a page that only the incident has made due belongs to no step of its alert", () => {
+    const { a, b } = grouped(LOOP);
+    a.page(b.ben, 150);
+    expect(b.ben.sent.page).toMatchObject({ stage: undefined, ongoing: { stage: 20 } });
+  });
+
+  test.each([
+    [150, 0],
+    [151, undefined],
+  ])("a step for an alert from second %i is urgent as stage %p", (second, stage) => {
+    const { a, b } = grouped();
+    b.ben.escalation.sinceMs = ms(second);
+    expect([b.anna, b.ben].map((one) => a.plan(one).urgentStage)).toEqual([undefined, stage]);
+  });
+
+  test.each([
+    [2, 0, 0.499, 1],
+    [2, 0, 0.5, 2],
+    [2, 1, 0, 2],
+    [2_000, 1, 0.499, 1],
+    [2_000, 1, 0.5, 2],
+  ])("of %i alerts, %i changes within %p s cause %i reads", (size, version, seconds, reads) => {
+    const { a, b } = grouped();
+    a.dueAt(b.ben);
+    Object.assign(a.anna.log.handler.groups.find(), { size, version });
+    a.now += seconds;
+    expect([a.dueAt(b.ben), a.reads]).toEqual([180, reads]);
+  });
+});
+
+describe("a message", () => {
+  const fail = (a) => Object.assign(a.anna.progress, { retry: {} });
+
+  test.each([
+    ["was paged", (a) => a.page(a.anna, 0), [true]],
+    ["was not tried", () => {}, []],
+    ["is being retried", fail, [false]],
+    [
+      "is a standby that fails",
+      (a) => fail(a) && Object.assign(a.order.steps[0], { isStandby: true }),
+      [],
+    ],
+    ["did not get the call", (a) => a.page(a.anna, 0).undelivered.push("anna"), [false]],
+    [
+      "has a program that failed",
+      (a) => Object.assign(a.anna, { failedSend: a.page(a.anna, 0).anna.sent }),
+      [false],
+    ],
+    [
+      "was paged before the handoff",
+      (a) => Object.assign(a.page(a.anna, 0).order, { sinceMs: ms(1) }),
+      [],
+    ],
+    ["has got the recovery", (a) => a.page(a.anna, 0, { level: OK }), []],
+    [
+      "fails while the assignee is paged",
+      (a) => fail(a) && Object.assign(a.ben.escalation, { sinceMs: AT_ONCE }),
+      [],
+    ],
+    [
+      "was paged before the assignee",
+      (a) => Object.assign(a.page(a.anna, 0).ben.escalation, { sinceMs: AT_ONCE }),
+      [true],
+    ],
+  ])("is truthful about a first person who %s", (_, change, reached) => {
+    const a = new PagedAlert();
+    a.order.steps[0].methods.push({ handler: "call", afterMs: 0 });
+    change(a.page(a.chris, 0));
+    const passed = passedOver(a.context, a.ben, a.ben.log.handler.escalation.onCall);
+    expect(passed).toEqual(reached.map((wasReached) => ({ person: "anna", wasReached })));
+  });
+
+  test("in a second loop names each other person once", () => {
+    const a = new PagedAlert(LOOP);
+    const names = (one) =>
+      passedOver(a.context, one, one.log.handler.escalation.onCall).map(({ person }) => person);
+    a.page(a.anna, 0).page(a.ben, 100).now = 200;
+    expect([names(a.anna), names(a.zoe)]).toEqual([["ben"], []]);
+    a.page(a.anna, 200).now = 300;
+    expect(names(a.ben)).toEqual(["anna"]);
+  });
+
+  test.each([
+    ["in the same step", [stage(["anna", "ben"])], []],
+    [
+      "in a step without a wait",
+      [stage(["chris"]), stage(["anna"], 0, 0), stage([]), stage(["ben"])],
+      ["chris"],
+    ],
+  ])("does not name those %s", (_, stages, ahead) => {
+    const place = placeOf({ isCounted: true, stages }, "ben");
+    expect(place).toMatchObject({
+      ahead: ahead.map((person) => ({ person })),
+      isFirst: true,
+      rota: "ben",
+    });
+    expect(placeOf(new PagedAlert().order, "ben").isFirst).toBe(false);
+  });
+});
