@@ -259,6 +259,18 @@ describe("in a group", () => {
     expect([a.dueAt(b.ben), a.dueAt(third)]).toEqual([180, 180]);
   });
 
+  test("the earliest page of a step counts, whichever alert is read first", () => {
+    const { a, b } = grouped();
+    a.page(b.anna, 150, { page: { firstMs: ms(150) } }).now = 160;
+    expect(a.dueAt(b.ben)).toBe(180);
+  });
+
+  test("an alert's own earlier page does not count once its escalation has restarted", () => {
+    const { a } = grouped();
+    a.anna.escalation.isRestarted = true;
+    expect(a.dueAt(a.ben)).toBe(330);
+  });
+
   test("a page that only the incident has made due belongs to no step of its alert", () => {
     const { a, b } = grouped(LOOP);
     a.page(b.ben, 150);

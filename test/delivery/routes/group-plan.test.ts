@@ -24,7 +24,7 @@ function plan(alerts, { ackMs, isIncomplete, nowMs = 200, reopensGroups, ...grou
     routing: { inhibitorOf() {}, options: { reopensGroups } },
     confirmation: { isUnconfirmed: (_, { isHeld }) => isHeld },
     acks: {
-      of: (_, id) => at(alerts[id].ackMs),
+      of: (_, id) => alerts[id].ackMs && { ...at(alerts[id].ackMs), who: alerts[id].who },
       lapsed: (_, id) => alerts[id].lapsedMs && { ack: at(alerts[id].lapsedMs) },
     },
   };
@@ -185,6 +185,11 @@ test.each([
   ],
 ])("a group sends and remembers the right alerts if %s", (_, alerts, options, expected) => {
   expect(plan(alerts, options)).toMatchObject(expected);
+});
+
+test("of two simultaneous acknowledgements, the pager gets the last", () => {
+  const alerts = ["anna", "ben"].map((who) => ({ ackMs: 5, who }));
+  expect(plan(alerts).ack.who).toBe("ben");
 });
 
 test("only open alerts that the group lacks are unknown", () => {

@@ -26,14 +26,13 @@ export function readRequest(path, body) {
     return { to: PEOPLE[To.at(-1)], address: Number(To.at(-2)), link, keyUrl, ...readText(text) };
   }
   const { alerts, dedup_key: key, event_action: action, groupKey, payload } = JSON.parse(body);
-  const listed = (status) =>
-    hostsIn(
-      JSON.stringify(
-        alerts?.filter((one) => one.status === status).map((one) => one.labels) ??
-          payload?.custom_details?.[status] ??
-          "",
-      ),
+  const textOf = (status) =>
+    JSON.stringify(
+      alerts?.filter((one) => one.status === status).map((one) => one.labels) ??
+        payload?.custom_details?.[status] ??
+        "",
     );
+  const listed = (status) => hostsIn(textOf(status));
   const pages = action === undefined || action === "trigger" ? listed("firing") : [];
   const recoveries = listed("resolved");
   const text = `${action ?? ""} ${key?.slice(0, 6) ?? ""} +${pages} -${recoveries}`;
@@ -49,6 +48,7 @@ export function readRequest(path, body) {
     hosts,
     pages,
     recoveries,
+    resolvedText: textOf("resolved"),
     isFiring,
   };
 }
@@ -58,13 +58,15 @@ function readText(whole) {
   const [title, ...rest] = text.split("\n");
   const lines = rest.filter((line) => /is \d+|failed with/.test(line));
   const statusOf = (line) => /^(Resolved|Acknowledged|New|Escalated|Changed)\b/.exec(line)?.[1];
-  const named = (...statuses) =>
-    hostsIn(lines.filter((line) => statuses.includes(statusOf(line) ?? statusOf(title))).join());
+  const textOf = (...statuses) =>
+    lines.filter((line) => statuses.includes(statusOf(line) ?? statusOf(title))).join();
+  const named = (...statuses) => hostsIn(textOf(...statuses));
   return {
     text,
     hosts: hostsIn(text),
     pages: named("New", "Escalated", "Changed", undefined),
     recoveries: named("Resolved"),
+    resolvedText: textOf("Resolved"),
     isFiring: statusOf(title) === undefined,
     level: title.startsWith("Critical") ? 2 : 1,
     count: Number(/.*\b(\d) (alert|host|instance|source)s/.exec(title)?.[1] ?? 1),

@@ -60,6 +60,11 @@ function* escalate({ got, has, pages, prompt, setup, spans, states }) {
     const turns = turnsOf(span);
     let due = span.at;
     for (const [i, to] of turns.entries()) {
+      // A rename sends waiting recoveries at once, which counts toward the rate of calls.
+      for (const { at, step } of to === setup.caller ? states : []) {
+        const isSent = (one) => one.to === to && !one.isFiring && Math.abs(one.at - at) < 1;
+        if (step.kind === "rename" && at > due && at < due + prompt && got.some(isSent)) due = at;
+      }
       if (due + prompt >= span.until) return;
       if (span.broken[to]) {
         const earlier = pages(to, ALL_HOSTS, 0, due).at(-1);
@@ -288,8 +293,14 @@ function* finish({ got, setup, stateAt }) {
       const last = own.findLast((one) => [...one.news, ...one.recoveries].includes(host));
       if (action ? action !== "resolve" : isFiring || last?.news.includes(host))
         yield `finish: ${to} still has ${host}`;
-      const isFalse = ({ at, recoveries }) =>
+      // Each severity of a pager's alert is an alert of its own, with its own recovery.
+      const isOfWarning = (text) =>
+        setup.source === "pager" &&
+        text.includes(`${host} is 88`) &&
+        !text.includes(`${host} is 97`);
+      const isFalse = ({ at, recoveries, resolvedText }) =>
         recoveries.includes(host) &&
+        !isOfWarning(resolvedText) &&
         [at - TOLERANCE, at].every((time) => stateAt(time).hosts[host].level === 2);
       if (own.some(isFalse)) yield `finish: ${to} got a false recovery of ${host}`;
     }

@@ -95,6 +95,14 @@ const CASES = {
     "source=event group=false: 0 crit, 8 ack, 450 away",
     "anna",
   ],
+  "a pager's critical right after its warning was resolved": [
+    "source=pager route=all: 0 warn, 10 end, 12 crit, 60 ack",
+    "anna anna",
+  ],
+  "a rename while a call and a recovery wait for the rate": [
+    "group=false caller=anna: 0 crit, 8 replace bravo, 52 rename, 120 ack bravo",
+    "anna anna",
+  ],
   "a corrected number": ["group=false caller=anna: 0 crit, 10 correct, 20 ack", "anna anna"],
   "an answered reassignment": ["caller=ben: 0 crit, 10 ack, 12 reassign, 30 key", "anna ben"],
   "an unanswered reassignment": [": 0 crit, 10 ack, 12 reassign, 960 ack", "anna ben anna"],
