@@ -160,7 +160,10 @@ export class LateFirings {
     const starts = before.filter((start) => start.event.level <= level);
     if (level !== OK && starts.at(-1)?.event.level !== level && (isOverdue || ended.length > 0)) {
       const own = onsetOf(event, endedMs, nowMs);
-      starts.push({ event: { ...event, series: null }, own, whole: ended[0]?.whole ?? own });
+      const first = ended[0]?.whole ?? own;
+      // With repeated points, this level has ended later than the higher ones did.
+      const whole = { ...first, dataMs: Math.max(first.dataMs, endedMs[level - 1] ?? 0) };
+      starts.push({ event: { ...event, series: null }, own, whole });
     }
     const fellFrom = isFromData ? Math.max(previousLevel, last?.level ?? OK) : OK;
     const fellMs = Math.min(nowMs, causedMs(event));

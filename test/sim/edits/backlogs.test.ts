@@ -285,6 +285,19 @@ test("a member that has already flushed the group still sends an incident that i
   expect(own.delayed()).toEqual({ anna: "+-", route: "+-" });
 });
 
+test("a critical that fell to a warning is not sent again when its points are written again", () => {
+  const { site, sim, nowMs, write, backlog, delayed } = open(1);
+  const codes = "021111110";
+  backlog(codes);
+  const endMs = nowMs();
+  expect(delayed()).toMatchObject({ grouped: "+-", escalated: "+-" });
+  site.received.clear();
+  sim.run(200_000);
+  write(codes, endMs);
+  const { anna: _, ...others } = delayed();
+  expect(others).toEqual({});
+});
+
 test("a restart before the incident is sent changes none of its receivers", () => {
   const { site, sim, backlog, delayed } = open(1);
   backlog(MINUTE);
