@@ -1,5 +1,10 @@
 import { expect, test } from "bun:test";
-import { ADMISSION_WAIT_MS_MAX, ADMITTED_BYTES_MIN, RETRIED_WAIT_MS_MAX } from "#engine/limits.ts";
+import {
+  ADMISSION_WAIT_MS_MAX,
+  ADMITTED_BYTES_MIN,
+  AWAITED_AFTER_MS,
+  RETRIED_WAIT_MS_MAX,
+} from "#engine/limits.ts";
 import { Admission } from "#engine/overload/admission.ts";
 import { OverloadRecord } from "#engine/overload/overload-record.ts";
 import { VirtualClock } from "#lib/clock.ts";
@@ -114,4 +119,57 @@ test("a fast engine that has stalled takes few writes ahead, although it has onl
   clock.advance(RETRIED_WAIT_MS_MAX + 1);
   expect(stalled.filter((ticket) => ticket.begin())).toEqual([]);
   expect(enter(100).filter(({ admitted }) => admitted === undefined)).toHaveLength(4);
+});
+
+test.each([
+  [AWAITED_AFTER_MS, true, true],
+  [AWAITED_AFTER_MS + 1, true, false],
+  [RETRIED_WAIT_MS_MAX, false, true],
+  [RETRIED_WAIT_MS_MAX + 1, false, false],
+])("after %i ms, a write whose agent has left (%p) is evaluated: %p", (ms, hasLeft, expected) => {
+  const { admission, clock, overload } = start();
+  clock.advance(10_000);
+  const ticket = admission.enter({ ...AGENT, hasLeft: () => hasLeft }, SIZE);
+  clock.advance(ms);
+  expect([ticket.begin(), overload.refused]).toEqual([expected, expected ? 0 : 1]);
+});
+
+test("the queue's age is that of its oldest write, and a refused write frees no room", () => {
+  const { admission, clock, enter, overload } = start();
+  clock.advance(10_000);
+  enter(4);
+  expect(admission.ageMs).toBe(0);
+  const [refused] = enter(1);
+  clock.advance(ADMISSION_WAIT_MS_MAX);
+  enter(1);
+  expect(admission.ageMs).toBe(ADMISSION_WAIT_MS_MAX);
+  clock.advance(1);
+  enter(1);
+  refused.close();
+  expect([admission.ageMs, overload.refused]).toEqual([1, 1]);
+});
+
+test("a new agent goes first only while the others have two open writes each", () => {
+  const { admission, enter } = start();
+  function goesFirst() {
+    const ticket = admission.enter(senderOf("new"), 1);
+    ticket.close();
+    ticket.close();
+    return ticket.goesFirst;
+  }
+  expect(goesFirst()).toBe(false);
+  const [ticket] = enter(2);
+  expect([goesFirst(), goesFirst()]).toEqual([true, true]);
+  ticket.close();
+  expect(goesFirst()).toBe(false);
+});
+
+test("the engine's rate is averaged over the time since its last measurement", () => {
+  const { clock, enter } = start();
+  for (const count of [100, 40]) {
+    for (let i = 0; i < count; i++) enter(1)[0].begin();
+    clock.advance(2_000);
+  }
+  enter(1)[0].begin();
+  expect(enter(100).filter(({ admitted }) => admitted === undefined)).toHaveLength(20);
 });
