@@ -38,6 +38,8 @@ export interface MessageSubject {
   readonly alerts: readonly MessageAlert[];
   /** Absent if the alerts do not form a group. */
   readonly groupLabels?: Labels | undefined;
+  /** The message asks for a response, even if its only change is an acknowledgement. */
+  readonly isPage?: boolean;
   readonly nowMs: number;
   /** The reader's time zone. */
   readonly zone: string;
@@ -77,7 +79,7 @@ export function describe(subject: MessageSubject): Message {
   const changed = all.filter(({ change }) => change !== "still firing");
   const news = changed.length > 0 ? changed : all;
   const firing = all.filter(({ event }) => event.level !== OK);
-  const isAck = news.every(({ change }) => change === "acknowledged");
+  const isAck = !subject.isPage && news.every(({ change }) => change === "acknowledged");
   const named = isAck || firing.length === 0 ? news : firing;
   const [worst] = named;
   if (worst === undefined) throw new Error("a message needs an alert");

@@ -45,6 +45,7 @@ export function messageOf(
       isEscalated,
     })),
     groupLabels: labels,
+    isPage: event.kind === "digest" && needsAnswer(event),
     nowMs: clock.now().ms,
     zone: facts?.person(person)?.zone ?? "UTC",
     publicUrl,

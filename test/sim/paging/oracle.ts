@@ -247,7 +247,10 @@ function* stayQuiet({ got, has, pages, setup, spans, states }) {
       const own = pages(to, [host], 0, 1e9, "pages");
       // Someone whom a critical alert has first reached as a warning is paged when it rises again.
       const isRise = own[0]?.level === 1 && own.some(({ level }) => level === 2);
-      const length = own.length - Number(isRise);
+      // A person who is added to the steps once more can be paged again.
+      const added = spans((state) => turnsOf(state).includes(to)).slice(1);
+      const length =
+        own.length - Number(isRise) - added.filter(({ step }) => step.kind === "steps").length;
       if (length > reasons * (setup.policy === "loop" ? 2 : 1))
         yield `quiet: ${to} got ${host} ${length} times`;
     }

@@ -103,6 +103,10 @@ const CASES = {
     "group=false caller=anna: 0 crit, 8 replace bravo, 52 rename, 120 ack bravo",
     "anna anna",
   ],
+  "a step that is removed and added several times": [
+    "source=event policy=steps: 0 crit, 620 steps, 820 steps, 923 steps, 1453 steps, 1623 steps, 1625 steps, 1795 steps",
+    "anna ben chris emil emil",
+  ],
   "a corrected number": ["group=false caller=anna: 0 crit, 10 correct, 20 ack", "anna anna"],
   "an answered reassignment": ["caller=ben: 0 crit, 10 ack, 12 reassign, 30 key", "anna ben"],
   "an unanswered reassignment": [": 0 crit, 10 ack, 12 reassign, 960 ack", "anna ben anna"],
@@ -130,6 +134,17 @@ test.each([
   const run = await play(story);
   expect(violationsOf(story, run)).toEqual([]);
   expect(run.messages.findLast(({ at, to }) => to === "pagerduty" && at < 900).action).toBe(action);
+});
+
+test("a reassignment that leaves with an acknowledgement pages only its own person", async () => {
+  const story = parseStory("source=pager route=all: 0 warn, 10 crit, 500 reassign");
+  const sent = (await play(story)).messages.filter(
+    ({ at, level }) => level && at > 500 && at < 600,
+  );
+  expect(sent.map(({ isFiring, text, to }) => [to, isFiring, text.includes("take care")])).toEqual([
+    ["ben", true, true],
+    ["chris", false, false],
+  ]);
 });
 
 test("a job that fails again half a day after its acknowledgement pages again", async () => {
