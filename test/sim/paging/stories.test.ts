@@ -107,6 +107,10 @@ const CASES = {
     "source=event policy=steps: 0 crit, 620 steps, 820 steps, 923 steps, 1453 steps, 1623 steps, 1625 steps, 1795 steps",
     "anna ben chris emil emil",
   ],
+  "a member that returns after a correction and its page": [
+    "members=3 owners=3: 0 crit, 20 kill, 30 correct, 102 kill, 170 ack",
+    "anna anna",
+  ],
   "a corrected number": ["group=false caller=anna: 0 crit, 10 correct, 20 ack", "anna anna"],
   "an answered reassignment": ["caller=ben: 0 crit, 10 ack, 12 reassign, 30 key", "anna ben"],
   "an unanswered reassignment": [": 0 crit, 10 ack, 12 reassign, 960 ack", "anna ben anna"],
