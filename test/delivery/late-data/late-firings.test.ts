@@ -288,3 +288,8 @@ test.each([
     expect(isDue([{ starts: { ms: 65_000 }, ends: { ms: 200_000 } }])).toBe(false);
   },
 );
+
+test("while no alert is tracked, a punctual event needs neither the clock nor the store", () => {
+  const firings = new LateFirings({ buffer: { stored: () => [] } });
+  expect(firings.track(event("C", 10, PUNCTUAL), 0)).toEqual([]);
+});
