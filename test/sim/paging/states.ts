@@ -74,8 +74,12 @@ function apply(now, step) {
   if (kind === "button") {
     const shown = ALL_HOSTS.filter((name) => page.includes(name)).map((name) => now.hosts[name]);
     const later = /later alerts.* severity (critical|warning)/.exec(page)?.[1];
-    for (const other of later ? all : shown.filter(({ level }) => level > 0))
-      other.buttons.push({ until: at + BUTTON_SILENCE, level: later === "warning" ? 1 : 2 });
+    for (const other of later ? all : shown.filter(({ level }) => level > 0)) {
+      // A pager's critical is another alert than its warning.
+      const own = now.setup.source === "pager" ? other.level : 2;
+      const covered = { warning: 1, critical: 2 }[later] ?? own;
+      other.buttons.push({ until: at + BUTTON_SILENCE, level: covered });
+    }
   }
   if (kind === "unack") {
     // A round counts only if it has paged somebody before the acknowledgement.

@@ -111,6 +111,10 @@ const CASES = {
     "members=3 owners=3: 0 crit, 20 kill, 30 correct, 102 kill, 170 ack",
     "anna anna",
   ],
+  "a pager's critical after its warning was silenced": [
+    "source=pager route=all: 0 warn, 8 button, 196 crit, 220 ack",
+    "anna anna",
+  ],
   "a corrected number": ["group=false caller=anna: 0 crit, 10 correct, 20 ack", "anna anna"],
   "an answered reassignment": ["caller=ben: 0 crit, 10 ack, 12 reassign, 30 key", "anna ben"],
   "an unanswered reassignment": [": 0 crit, 10 ack, 12 reassign, 960 ack", "anna ben anna"],
