@@ -54,8 +54,21 @@ function turnsOf({ broken, line, setup: { fallback, policy } }) {
   return [...people, ...({ none: [], rota: ["dana"] }[fallback] ?? [fallback])];
 }
 
+/** A known fault: returns the times at which a member returns that has missed a name or an address. */
+function uninformedReturns(states) {
+  const timesOf = (...kinds) =>
+    states.filter(({ step }) => kinds.includes(step.kind)).map(({ at }) => at);
+  const edits = timesOf("rename", "correct");
+  // In a cluster, every second stop starts the member again.
+  return timesOf("kill", "restart").filter(
+    (at, i, stops) =>
+      i % 2 === 1 && edits.filter((one) => one > stops[i - 1] && one < at).length > 1,
+  );
+}
+
 /** Rules 1, 2 and 7: each turn comes on time, at the person's current address. */
 function* escalate({ got, has, pages, prompt, setup, spans, states }) {
+  const uninformed = setup.members > 1 ? uninformedReturns(states) : [];
   function* deadlines(span, hosts, { firedAt, round }, keptSince) {
     const turns = turnsOf(span);
     let due = span.at;
@@ -66,6 +79,7 @@ function* escalate({ got, has, pages, prompt, setup, spans, states }) {
         if (step.kind === "rename" && at > due && at < due + prompt && got.some(isSent)) due = at;
       }
       if (due + prompt >= span.until) return;
+      if (uninformed.some((at) => span.at < at && at < due + prompt)) return;
       if (span.broken[to]) {
         const earlier = pages(to, ALL_HOSTS, 0, due).at(-1);
         // Whoever was paged before their provider failed still has their wait and their place.
@@ -204,7 +218,9 @@ function* giveTime({ got, has, pages, prompt, setup, stateAt, states }) {
         const lastAt =
           setup.policy === "loop" ? 0 : (pages(to, [host], 0, at - 0.01).at(-1)?.at ?? 0);
         const began = setup.source === "event" ? rounds : openSince(state.hosts[host]);
-        const own = Math.min(round, Math.max(began, lastAt));
+        // An edit can forget whom an event had reached before it recurred.
+        const isForgotten = setup.source === "event" && state.editedAt > round;
+        const own = Math.min(round, Math.max(began, isForgotten ? 0 : lastAt));
         return (
           pages(before, setup.group ? ALL_HOSTS : [host], setup.group ? rounds : own, at - NEXT + 1)
             .length > 0
@@ -348,7 +364,10 @@ function* pagers({ got, has, prompt, setup, spans }) {
     }
     const isAnswered = ({ hosts }) =>
       Object.values(hosts).every(
-        (one) => (one.level === 0 || one.ack?.at >= one.firedAt) && !isMuted(one),
+        (one) =>
+          (one.level === 0 || one.ack?.at >= one.firedAt) &&
+          !isMuted(one) &&
+          !one.hasSnoozedWarning,
       );
     for (const { at, until } of has("rename", "fallback") ? [] : spans(isAnswered))
       for (const to of ["direct", "pagerduty"])

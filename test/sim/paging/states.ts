@@ -136,6 +136,8 @@ function setLevel({ line, setup }, one, level, at) {
   const isLateRise = level > before && before > 0 && at - one.ack?.at >= RETURN;
   if (level > one.ack?.level || isLateRise) {
     one.assignee = one.ack.who;
+    // A pager's warning keeps its own acknowledgement, which can expire before the critical's.
+    one.hasSnoozedWarning = setup.source === "pager" && Number.isFinite(one.ack.until);
     restart(one, at);
   }
   if (level === 2) {

@@ -115,6 +115,10 @@ const CASES = {
     "source=pager route=all: 0 warn, 8 button, 196 crit, 220 ack",
     "anna anna",
   ],
+  "a rename after an event has recurred": [
+    "source=event group=false fallback=hook: 0 crit, 466 crit, 746 rename",
+    "anna ben chris anna hook ben chris",
+  ],
   "a corrected number": ["group=false caller=anna: 0 crit, 10 correct, 20 ack", "anna anna"],
   "an answered reassignment": ["caller=ben: 0 crit, 10 ack, 12 reassign, 30 key", "anna ben"],
   "an unanswered reassignment": [": 0 crit, 10 ack, 12 reassign, 960 ack", "anna ben anna"],
