@@ -103,6 +103,10 @@ const CLAIMS = {
 const isNotified = (s) => s.sent !== OK && !s.isUnsure && !s.isRestarted;
 
 const PROPERTIES: Readonly<Record<string, Property>> = {
+  "a receiver that was notified waits only for a known time": {
+    when: (_, d) => d.action === "wait" && d.reason === "notified",
+    holds: (_, d) => untilOf(d) !== undefined,
+  },
   "the reason of each decision is true": {
     when: () => true,
     holds: (s, d) => CLAIMS[d.reason]?.(s),

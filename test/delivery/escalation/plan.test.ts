@@ -107,6 +107,7 @@ test("a suspended timer stands still, and a record without one holds nobody back
   a.hook.escalation.isSuspended = true;
   a.anna.escalation = undefined;
   a.chris.event = undefined;
+  expect(a.plan(a.anna).isRestarted).toBe(false);
   expect([a.hook, a.anna, a.ben, a.chris, a.zoe].map((one) => a.dueAt(one))).toEqual([
     1100,
     Infinity,
@@ -269,6 +270,13 @@ describe("in a group", () => {
     const { a } = grouped();
     a.anna.escalation.isRestarted = true;
     expect(a.dueAt(a.ben)).toBe(330);
+  });
+
+  test("a page about an alert that has since left the route still counts for the incident", () => {
+    const { a, b } = grouped();
+    a.page(a.ben, 180).ben.decided = { level: WARNING };
+    a.now = 200;
+    expect(a.dueAt(b.chris)).toBe(360);
   });
 
   test("a page that only the incident has made due belongs to no step of its alert", () => {

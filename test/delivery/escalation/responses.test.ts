@@ -1,6 +1,7 @@
 import { expect, test } from "bun:test";
 import { CRITICAL, OK } from "#alert/level.ts";
 import { Responses } from "#delivery/escalation/responses.ts";
+import { withEscalating } from "#delivery/escalation/silent-recoveries.ts";
 import { eventAt, ms, PagedAlert, time } from "./paged-alert.ts";
 
 /** Anna, ben and `hook` were notified. The handler `plain` is a pager. */
@@ -137,4 +138,9 @@ test("an undelivered call is traced, and wakes its rota", () => {
   expect(a.steps).toMatchObject([
     { stage: "send", verdict: "failed", handler: "anna", reason: "busy" },
   ]);
+});
+
+test("the silent recovery of an unknown alert has nothing to escalate", () => {
+  const recovery = eventAt(0, { level: OK });
+  expect(withEscalating(new PagedAlert().context, recovery, () => undefined)).toEqual(recovery);
 });
