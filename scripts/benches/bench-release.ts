@@ -25,7 +25,7 @@ export async function roundOfRelease(
 /** Releases before 1.7.0 rely on the runtime's own timer for garbage collection. */
 function settingsOf(binary: string): Readonly<Record<string, string>> {
   const [version = ""] = /\d+\.\d+\.\d+/.exec(`${Bun.spawnSync([binary, "version"]).stdout}`) ?? [];
-  return Bun.semver.satisfies(version, "<1.7.0") ? { BUN_GC_TIMER_INTERVAL: "1000", BUN_IDLE_GC_SECONDS: "10,110,480" } : {};
+  return Bun.semver.satisfies(version, "<1.7.0") ? { BUN_GC_TIMER_INTERVAL: "1000" } : {};
 }
 
 async function main([name, scale, members]: readonly string[]): Promise<void> {

@@ -79,7 +79,7 @@ async function serveWith(
   log.info("kapacitor hostname", { hostname: loaded.config.hostname });
   for (const note of loaded.notes) log.info(note);
   const jitPolicy = new JitPolicy();
-  if (hasSlowGcTimer()) paceCollections(options.clock, runtimeCollector);
+  const noteInput = hasSlowGcTimer() ? paceCollections(options.clock, runtimeCollector) : undefined;
   const startFailed = (error: unknown): void => {
     log.error("start failed", { err: errorMessage(error) });
     writer.flush();
@@ -105,8 +105,14 @@ async function serveWith(
       disabledHandlers: options.disabled,
       startFailed,
       taskStarting: jitPolicy.taskStarting,
-      written: jitPolicy.written,
-      posted: jitPolicy.posted,
+      written(bytes) {
+        jitPolicy.written(bytes);
+        noteInput?.();
+      },
+      posted(alerts) {
+        jitPolicy.posted(alerts);
+        noteInput?.();
+      },
       raised: jitPolicy.raised,
     });
   } catch {

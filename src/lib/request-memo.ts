@@ -23,6 +23,10 @@ export async function withRequestMemos<T>(run: () => Promise<T>): Promise<T> {
   }
 }
 
+export function isInLargeRequest(): boolean {
+  return requests > 0;
+}
+
 /** Keeps nothing outside of `withRequestMemos`. Callers must not modify the results. */
 export class RequestMemo<T> {
   readonly #values = new WeakMap<object, Map<string, T>>();

@@ -3,24 +3,45 @@
 import { expect, test } from "bun:test";
 import { paceCollections } from "#cli/process/gc-pacer.ts";
 import { VirtualClock } from "#lib/clock.ts";
+import { withRequestMemos } from "#lib/request-memo.ts";
+
+/** Returns a function that advances the time, and counts the collections meanwhile. */
+function pacedAt(cores: number) {
+  const clock = new VirtualClock();
+  let count = 0;
+  const noteInput = paceCollections(clock, {
+    cpuMs: () => cores * clock.monoMs(),
+    collect: () => void count++,
+  });
+  return (seconds: number, hasInput = false) => {
+    count = 0;
+    for (let i = 0; i < 10 * seconds; i++) {
+      if (hasInput) noteInput();
+      clock.advance(100);
+    }
+    return count;
+  };
+}
 
 test.each([
-  ["an idle server", { cores: 0.002, liveMiB: 15, mibPerMinute: 0.1 }, { young: 8, full: 0 }],
-  ["quiet rules", { cores: 0.03125, liveMiB: 120, mibPerMinute: 20 }, { young: 120, full: 5 }],
-  ["a busy server", { cores: 0.5, liveMiB: 120, mibPerMinute: 20 }, { young: 600, full: 0 }],
-  ["a large heap", { cores: 0.03125, liveMiB: 500, mibPerMinute: 20 }, { young: 120, full: 0 }],
-])("the collections in ten minutes of %s", (_, { cores, liveMiB, mibPerMinute }, expected) => {
-  const clock = new VirtualClock();
-  const counts = { young: 0, full: 0 };
-  let fullMs = 0;
-  paceCollections(clock, {
-    cpuMs: () => cores * clock.monoMs(),
-    heapBytes: () => 2 ** 20 * (liveMiB + (mibPerMinute * (clock.monoMs() - fullMs)) / 60_000),
-    collect(isFull) {
-      counts[isFull ? "full" : "young"]++;
-      if (isFull) fullMs = clock.monoMs();
-    },
+  ["an idle server", 0.002, 8],
+  ["quiet rules", 0.03125, 120],
+  ["a busy server", 0.5, 600],
+])("the collections in ten minutes of %s", (_, cores, expected) => {
+  expect(pacedAt(cores)(600)).toBe(expected);
+});
+
+test("a lightly loaded server collects every second while input arrives", () => {
+  const collectionsIn = pacedAt(0.03125);
+  expect(collectionsIn(60, true)).toBe(60);
+  expect(collectionsIn(60)).toBe(12);
+});
+
+test("collections are more frequent only while a large request lasts", async () => {
+  const collectionsIn = pacedAt(1);
+  await withRequestMemos(async () => {
+    collectionsIn(1);
+    expect(collectionsIn(3, true)).toBe(20);
   });
-  clock.advance(600_000);
-  expect(counts).toEqual(expected);
+  expect(collectionsIn(3)).toBe(3);
 });

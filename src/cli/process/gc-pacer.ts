@@ -1,65 +1,49 @@
 /**
- * Paces garbage collection by the work that the daemon does.
+ * Paces the collection of young objects by the work that the daemon does.
  *
- * By default, the runtime collects young objects every second, and the whole heap ten seconds after
- * each burst of work. Both take time in proportion to the heap, which is a third of the CPU time of
- * thousands of quiet rules. `runtime-environment.ts` therefore slows the runtime's timer down.
+ * By default, the runtime collects them every second, which takes time in proportion to the heap
+ * even if the rules are quiet. `runtime-environment.ts` therefore slows the runtime's timer down.
+ * Full collections are left to the runtime, because only its own do not block the event loop.
  */
 
 import { type Clock, everyAligned } from "#lib/clock.ts";
+import { isInLargeRequest } from "#lib/request-memo.ts";
 import { cpuMs } from "./jit-policy.ts";
 
 export interface Collector {
   /** The CPU time of the process. */
   cpuMs(): number;
-  /** The size of the heap after the last collection. */
-  heapBytes(): number;
-  /** A full collection blocks the event loop. */
-  collect(isFull: boolean): void;
+  collect(): void;
 }
 
-const MIB = 1024 * 1024;
-/** Young objects are collected after this much CPU time, so every second on a busy server. */
+/** Without input, young objects are collected after this much CPU time. */
 const YOUNG_CPU_MS = 150;
-const FULL_INTERVAL_MS = 60_000;
-/** A busier server allocates enough for the runtime to start its own, concurrent collections. */
-const QUIET_CPU_MS = 0.05 * FULL_INTERVAL_MS;
-const GARBAGE_BYTES = 32 * MIB;
-/** A larger heap is left to the runtime, because the pause would be too long. */
-const SMALL_HEAP_BYTES = 256 * MIB;
+/** An `apply` is checked this often, because a second of its garbage would set the peak memory. */
+const LARGE_REQUEST_STEP_MS = 25;
 
-export const runtimeCollector: Collector = {
-  cpuMs,
-  heapBytes: () => process.memoryUsage().heapUsed,
-  collect: (isFull) => void Bun.gc(isFull),
-};
+export const runtimeCollector: Collector = { cpuMs, collect: () => void Bun.gc(false) };
 
-/** Runs until the process exits. */
-export function paceCollections(clock: Clock, collector: Collector): void {
-  paceYoung(clock, collector);
-  paceFull(clock, collector);
-}
-
-function paceYoung(clock: Clock, { collect, cpuMs }: Collector): void {
+/**
+ * Runs until the process exits. Call the result when points or alerts arrive. They leave much more
+ * garbage per CPU time than queries do, so a collection follows within a second.
+ */
+export function paceCollections(clock: Clock, { collect, cpuMs }: Collector): () => void {
   let lastMs = 0;
-  everyAligned(clock, 1_000, () => {
-    if (cpuMs() - lastMs < YOUNG_CPU_MS) return;
-    lastMs = cpuMs();
-    collect(false);
-  });
-}
-
-/** Otherwise the garbage of a quiet server would grow to the size of its live objects. */
-function paceFull(clock: Clock, { collect, cpuMs, heapBytes }: Collector): void {
-  let [lastMs, smallest] = [cpuMs(), heapBytes()];
-  everyAligned(clock, FULL_INTERVAL_MS, () => {
-    const bytes = heapBytes();
-    smallest = Math.min(smallest, bytes);
-    const isQuiet = cpuMs() - lastMs < QUIET_CPU_MS;
-    if (isQuiet && bytes - smallest >= GARBAGE_BYTES && bytes <= SMALL_HEAP_BYTES) {
-      collect(true);
-      smallest = heapBytes();
+  let hasInput = false;
+  let hasOwnTimer = false;
+  const check = (): void => {
+    if ((hasInput && !hasOwnTimer) || cpuMs() - lastMs >= YOUNG_CPU_MS) {
+      hasInput = false;
+      lastMs = cpuMs();
+      collect();
     }
-    lastMs = cpuMs();
+    hasOwnTimer = isInLargeRequest();
+    if (hasOwnTimer) clock.after(LARGE_REQUEST_STEP_MS, check);
+  };
+  everyAligned(clock, 1_000, () => {
+    if (!hasOwnTimer) check();
   });
+  return () => {
+    hasInput = true;
+  };
 }

@@ -37,8 +37,7 @@ const HTTP_REQUESTS = "65535";
  * - The middle JIT tier starts five times earlier, which saves a twentieth on the first thousands
  *   of alerts, because they spend less time in slow code. That tier inlines only tiny functions,
  *   which saves a tenth of the compile time. The top tier still inlines the others.
- * - `GC_TIMER_INTERVAL` and `IDLE_GC_SECONDS`: see `gc-pacer.ts`. The gap between two jobs that run
- *   every minute must not count as idle.
+ * - `GC_TIMER_INTERVAL`: see `gc-pacer.ts`.
  */
 export const RUNTIME_ENVIRONMENT: Readonly<Record<string, string>> = {
   MIMALLOC_PURGE_DELAY: "10000",
@@ -49,7 +48,6 @@ export const RUNTIME_ENVIRONMENT: Readonly<Record<string, string>> = {
   BUN_JSC_maximumFunctionForConstructInlineCandidateBytecodeCostForDFG: "10",
   BUN_JSC_thresholdForFTLOptimizeAfterWarmUp: "300000",
   BUN_GC_TIMER_INTERVAL: "20000",
-  BUN_IDLE_GC_SECONDS: "70,50,480",
   UV_THREADPOOL_SIZE: POOL_THREADS,
   BUN_CONFIG_MAX_HTTP_REQUESTS: HTTP_REQUESTS,
 };
