@@ -11,6 +11,8 @@ import type { DurationNs, Int64 } from "#lib/int64.ts";
 import type { PropertyCall, TickValue } from "#tick/environment.ts";
 import type { Expression } from "#tick/syntax/ast.ts";
 
+const NO_PAIRS: readonly never[] = [];
+
 export type KindOf<K extends TickValue["kind"]> = Extract<TickValue, { readonly kind: K }>;
 
 /** Returns the argument at an index, which must be of the given kind. */
@@ -58,6 +60,7 @@ export class Calls {
 
   /** Returns the two string arguments of every call of a property such as `.tag('dc', 'eu')`. */
   pairs(name: string): readonly (readonly [name: string, text: string])[] {
+    if (this.last(name) === undefined) return NO_PAIRS;
     return this.all(name).map((args) => [
       argument(args, 0, "string").value,
       argument(args, 1, "string").value,

@@ -30,13 +30,21 @@ interface Waiter {
   reject(reason: unknown): void;
 }
 
+interface RunningQuery {
+  readonly request: SlotRequest;
+  readonly sinceMs: number;
+}
+
 type Queue = Map<SlotRequest, Waiter>;
 
 export class ConnectionSlots {
   size = 1;
   readonly #clock: Clock;
-  /** When each running query started, oldest first. */
-  readonly #running = new Map<SlotRequest, number>();
+  /**
+   * Oldest first. A long-lived `Map` would keep finished queries in memory until the next full
+   * garbage collection, because each table that it has outgrown refers to the next one.
+   */
+  readonly #running: RunningQuery[] = [];
   /** FIFO queues by `durationClass`, so that a free slot has to compare only their heads. */
   readonly #queues = new Map<number, Queue>();
   #lastQuickMs = Number.NEGATIVE_INFINITY;
@@ -54,11 +62,13 @@ export class ConnectionSlots {
     while (this.#startNext());
     const classMs = durationClass(request.expectedMs);
     if (this.#hasRoom(classMs)) {
-      this.#running.set(request, this.#clock.monoMs());
+      this.#running.push({ request, sinceMs: this.#clock.monoMs() });
       return undefined;
     }
     const { promise, resolve, reject } = Promise.withResolvers<void>();
-    const queue: Queue = this.#queues.get(classMs) ?? new Map();
+    const known = this.#queues.get(classMs);
+    // An empty queue is replaced, for the reason that `#running` gives.
+    const queue: Queue = known?.size ? known : new Map();
     this.#queues.set(classMs, queue);
     queue.set(request, { sinceMs: this.#clock.monoMs(), resolve, reject });
     signal.addEventListener("abort", () => queue.delete(request) && reject(signal.reason));
@@ -68,9 +78,10 @@ export class ConnectionSlots {
 
   /** Returns how long the query has held its slot, or `undefined` if it never had one. */
   release(request: SlotRequest, hasResult: boolean): number | undefined {
-    const [sinceMs, nowMs] = [this.#running.get(request), this.#clock.monoMs()];
+    const index = this.#running.findIndex((one) => one.request === request);
+    const [sinceMs, nowMs] = [this.#running[index]?.sinceMs, this.#clock.monoMs()];
     if (sinceMs === undefined) return undefined;
-    this.#running.delete(request);
+    this.#running.splice(index, 1);
     if (nowMs - sinceMs < SLOW_QUERY_MS) this.#lastQuickMs = nowMs;
     else if (hasResult && request.expectedMs < SLOW_QUERY_MS) this.#lastOverrunMs = nowMs;
     while (this.#startNext());
@@ -85,13 +96,13 @@ export class ConnectionSlots {
   }
 
   #startNext(): boolean {
-    if (this.#running.size >= this.size) return false;
+    if (this.#running.length >= this.size) return false;
     const queue = this.#nextQueue();
     const head = queue?.entries().next().value;
     if (head === undefined) return false;
     const [request, { resolve }] = head;
     queue?.delete(request);
-    this.#running.set(request, this.#clock.monoMs());
+    this.#running.push({ request, sinceMs: this.#clock.monoMs() });
     resolve();
     return true;
   }
@@ -111,12 +122,12 @@ export class ConnectionSlots {
       quickestMs !== bestMs &&
       quickestMs < SLOW_QUERY_MS &&
       this.size > 1 &&
-      this.#countLasting(2 * quickestMs) === this.#running.size;
+      this.#countLasting(2 * quickestMs) === this.#running.length;
     return this.#queues.get(goesFirst ? quickestMs : bestMs);
   }
 
   #hasRoom(classMs: number): boolean {
-    if (this.#running.size >= this.size) return false;
+    if (this.#running.length >= this.size) return false;
     if (classMs < SLOW_QUERY_MS || this.size === 1) return true;
     const hasQuickRules =
       this.#clock.monoMs() - this.#lastQuickMs < QUICK_RULES_REMEMBERED_MS ||
@@ -135,8 +146,8 @@ export class ConnectionSlots {
   #countLasting(ms: number): number {
     const nowMs = this.#clock.monoMs();
     let count = 0;
-    for (const [{ expectedMs }, sinceMs] of this.#running)
-      if (Math.max(expectedMs, nowMs - sinceMs) >= ms) count++;
+    for (const { request, sinceMs } of this.#running)
+      if (Math.max(request.expectedMs, nowMs - sinceMs) >= ms) count++;
     return count;
   }
 
@@ -157,7 +168,7 @@ export class ConnectionSlots {
   #makeRoom(): void {
     const doFinish = this.#clock.monoMs() - this.#lastOverrunMs < OVERRUN_REMEMBERED_MS;
     let wanted = Math.min(this.#quickWaiters(), doFinish ? 1 : Math.floor(this.size / 2));
-    for (const request of [...this.#running.keys()].slice(1).reverse())
+    for (const { request } of this.#running.slice(1).reverse())
       if (wanted > 0 && request.interrupt()) wanted--;
   }
 }

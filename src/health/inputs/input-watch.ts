@@ -373,11 +373,13 @@ export class InputWatch implements Pick<RuleStatuses, "query"> {
       await slice.yieldIfDue();
     }
     if (this.#isClosed) return;
+    const isSweep = monoMs - this.#sweptMs >= HOUR_MS && current.length > 0;
+    // All current rules are watched, so equal numbers mean that none has stopped.
+    if (!isSweep && current.length === this.#watched.size) return;
     const kept = new Set(current.map(({ sample }) => sample.id));
     const stopped = [...this.#watched].filter(([id]) => !kept.has(id) && !rules.sample(id));
     for (const [id] of stopped) this.#watched.delete(id);
     this.#commit(stopped.map(saving));
-    const isSweep = monoMs - this.#sweptMs >= HOUR_MS && current.length > 0;
     if (isSweep) this.#sweptMs = monoMs;
     const unused = isSweep ? store.table(ruleHistories).keys() : stopped.map(([id]) => id);
     const deleted = unused.filter((id) => !kept.has(id) && task(id) === undefined);

@@ -8,8 +8,8 @@ import type { StoredTask } from "#tasks/task-store.ts";
 import type { TickEnvironment } from "#tick/environment.ts";
 import { promQueriesOf, type ScriptQuery } from "../lint/query-hints.ts";
 import { labelMismatch } from "./label-matching.ts";
-import { needsOf } from "./needs.ts";
-import { loadPromParser, type PromExpression } from "./syntax.ts";
+import { compactNeedsOf } from "./needs.ts";
+import { loadPromParser } from "./syntax.ts";
 
 interface SeriesCounter {
   /** Counts the series of each expression. Those without a prompt result are left out. */
@@ -31,7 +31,8 @@ interface TaskQuery extends ScriptQuery {
 }
 
 interface Parsed extends TaskQuery {
-  readonly expression: PromExpression;
+  readonly mismatch: string | undefined;
+  readonly needs: readonly QueryNeed[];
 }
 
 export interface BlindRule {
@@ -68,17 +69,19 @@ export async function promqlAdvisories(
   const parsed: Parsed[] = [];
   await slice.each(queries, (query) => {
     const expression = isLogQuery(query) ? undefined : parse(query.text);
-    if (expression !== undefined) parsed.push({ ...query, expression });
+    if (expression === undefined) return;
+    const needs = query.isOptional ? [] : compactNeedsOf(expression, query.text, parse);
+    parsed.push({ ...query, mismatch: labelMismatch(expression), needs });
   });
   const advisories = [
     ...queries.flatMap((query) => about(query, valueLabel(query))),
-    ...parsed.flatMap((query) => about(query, labelMismatch(query.expression))),
+    ...parsed.flatMap((query) => about(query, query.mismatch)),
   ];
   const blind: BlindRule[] = [];
   const sourceOf = (one: Parsed): string =>
     JSON.stringify([one.cluster, one.params, one.headers, one.tenant, one.offsetMs]);
   // A mismatch that the query itself shows has an advisory already.
-  const probed = parsed.filter(({ expression }) => labelMismatch(expression) === undefined);
+  const probed = parsed.filter(({ mismatch }) => mismatch === undefined);
   for (const some of Map.groupBy(probed, sourceOf).values()) {
     const endMs = clock.monoMs() + PROBING_MS;
     const count: Count = async (specs) =>
@@ -106,10 +109,7 @@ async function blindRules(
   count: Count,
   slice: TimeSlice,
 ): Promise<readonly BlindRule[]> {
-  const needs: { readonly task: string; readonly need: QueryNeed }[] = [];
-  await slice.each(queries, ({ task, expression, isOptional, text }) => {
-    if (!isOptional) for (const need of needsOf(expression, text)) needs.push({ task, need });
-  });
+  const needs = queries.flatMap(({ task, needs }) => needs.map((need) => ({ task, need })));
   const results = new Map<string, SeriesCount | undefined>();
   const wanted = new Map<string, ProbeSpec>();
   const evidence: Evidence = {

@@ -27,6 +27,7 @@ import {
   loadPromParser,
   type Matcher,
   type PromExpression,
+  type PromParser,
   partsOf,
   type Selector,
 } from "./syntax.ts";
@@ -37,14 +38,71 @@ const UNKNOWN: Verdict = { kind: "unknown" };
 export async function loadQueryNeeds(isLogQuery: (query: PromSpec) => boolean): Promise<NeedsOf> {
   const parse = await loadPromParser();
   const known = new SharedValues<readonly QueryNeed[] | undefined>(CACHED_QUERIES_MAX);
-  const read = (text: string): readonly QueryNeed[] | undefined => {
-    const expression = parse(text);
-    return expression && needsOf(expression, text);
-  };
-  return (query) => (isLogQuery(query) ? undefined : known.of(query.text, () => read(query.text)));
+  return (query) =>
+    isLogQuery(query)
+      ? undefined
+      : known.of(query.text, () => {
+          const expression = parse(query.text);
+          return expression && compactNeedsOf(expression, query.text, parse);
+        });
 }
 
-export function needsOf(expression: PromExpression, query: string): readonly QueryNeed[] {
+interface ParsedNeed extends QueryNeed {
+  /** The first probe of `check`, if any series in its result mean that the need has data. */
+  readonly proof?: string | undefined;
+}
+
+/** Gives the verdicts of `needsOf`, but keeps no syntax tree for a rule that has data. */
+export function compactNeedsOf(
+  expression: PromExpression,
+  query: string,
+  parse: PromParser,
+): readonly QueryNeed[] {
+  return needsOf(expression, query).map((need, index) =>
+    need.proof === undefined ? need : new CompactNeed(need, need.proof, { query, index, parse }),
+  );
+}
+
+interface NeedOrigin {
+  readonly query: string;
+  readonly index: number;
+  readonly parse: PromParser;
+}
+
+/** Parses its query again when the first probe finds no series. */
+class CompactNeed implements QueryNeed {
+  readonly key: string;
+  readonly isPerSeries: boolean;
+  readonly #proof: string;
+  readonly #origin: NeedOrigin;
+  #parsed: QueryNeed | undefined;
+
+  constructor({ isPerSeries, key }: QueryNeed, proof: string, origin: NeedOrigin) {
+    this.key = key;
+    this.isPerSeries = isPerSeries;
+    this.#proof = proof;
+    this.#origin = origin;
+  }
+
+  check(evidence: Evidence): Verdict {
+    if (this.#parsed === undefined) {
+      const found = evidence.count({ text: this.#proof }, -Infinity);
+      if (found === undefined) return UNKNOWN;
+      if (found.count > 0) return { kind: "data", found, isQuiet: false };
+      const { index, parse, query } = this.#origin;
+      const expression = parse(query);
+      this.#parsed = expression && needsOf(expression, query)[index];
+    }
+    return this.#parsed?.check(evidence) ?? UNKNOWN;
+  }
+}
+
+function proofOf(operand: Operand): string | undefined {
+  if (!("text" in operand) || operand.kind === "scalar") return undefined;
+  return selectorsOf(operand).some(hasOutcomes) ? undefined : operand.recentText;
+}
+
+export function needsOf(expression: PromExpression, query: string): readonly ParsedNeed[] {
   const operands = operandsOf(expression, query);
   const selectors = operands.flatMap(selectorsOf);
   const isPerSeries =
@@ -52,9 +110,10 @@ export function needsOf(expression: PromExpression, query: string): readonly Que
     !partsOf(expression).some(({ kind }) => kind === "aggregate") &&
     !selectors.some(hasOutcomes);
   const distinct = new Map(operands.map((operand) => [JSON.stringify(textsOf(operand)), operand]));
-  return [...distinct.values()].flatMap((operand): QueryNeed[] => {
+  return [...distinct.values()].flatMap((operand): ParsedNeed[] => {
     const check = (evidence: Evidence): Verdict => verdictOf(operand, evidence, -Infinity);
-    return [{ key: keyOf(operand), isPerSeries, check }, ...steadyParts(operand, check)];
+    const whole = { key: keyOf(operand), isPerSeries, check, proof: proofOf(operand) };
+    return [whole, ...steadyParts(operand, check)];
   });
 }
 
