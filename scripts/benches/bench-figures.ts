@@ -64,6 +64,7 @@ const BETTER = {
   "times the CPU of the first fifth in the last": "less",
   "times the CPU of an empty start": "less",
   "ms that a ping waits at most": "less",
+  "ms that a ping waits at most in apply": "less",
   "ms CPU per request": "less",
   "ms CPU that a ping waits at most": "less",
   "MiB growth": "less",

@@ -1,6 +1,6 @@
 /** Reads a child process's CPU time and memory from /proc, and cleans up at exit. */
 
-import { readFileSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 
 /** The value of CLK_TCK on all current Linux systems. */
 const TICKS_PER_SECOND = 100;
@@ -24,6 +24,12 @@ export function mainThreadMs(pid: number): number {
 /** Returns how long the process's main thread has waited for a core, in ms. */
 export function runQueueMs(pid: number): number {
   return Number(readFileSync(`/proc/${pid}/schedstat`, "utf8").split(" ")[1]) / 1e6;
+}
+
+/** True if the process's main thread waits for events. False if the kernel does not tell. */
+export function awaitsEvents(pid: number): boolean {
+  const path = `/proc/${pid}/wchan`;
+  return existsSync(path) && /ep_poll|epoll/.test(readFileSync(path, "utf8"));
 }
 
 /** Returns the current resident memory, or its peak since `resetPeak`, in MiB. */

@@ -1,9 +1,12 @@
 /** Measures for how long a daemon does not respond. */
 
 import type { BenchDaemon } from "./bench-daemon.ts";
-import { runQueueMs } from "./bench-process.ts";
+import { awaitsEvents, runQueueMs } from "./bench-process.ts";
 
-/** Pings during `work`. The time that the daemon waits for a free core does not count. */
+/**
+ * Pings during `work`. The time that the daemon waits for a free core does not count. An idle daemon
+ * gets no pings, so that they hardly add to its CPU time.
+ */
 export async function longestPauseMs(
   daemon: BenchDaemon,
   work: () => Promise<void>,
@@ -12,9 +15,11 @@ export async function longestPauseMs(
   let longest = 0;
   const ping = async (): Promise<void> => {
     while (!isDone) {
-      const start = performance.now() - runQueueMs(daemon.pid);
-      await daemon.request("/ping");
-      longest = Math.max(longest, performance.now() - runQueueMs(daemon.pid) - start);
+      if (!awaitsEvents(daemon.pid)) {
+        const start = performance.now() - runQueueMs(daemon.pid);
+        await daemon.request("/ping");
+        longest = Math.max(longest, performance.now() - runQueueMs(daemon.pid) - start);
+      }
       await Bun.sleep(20);
     }
   };

@@ -54,7 +54,9 @@ async function run({ firingEvery, measured }: Workload, scale: number): Promise<
   const route = { group_by: ["alertname"], group_wait: "1s" };
   const routes = configuration({ members: 1, route, webhookUrl: ourSink.url });
   await Bun.write(`${directory}/alertmanager.yml`, routes);
-  await ours.command("apply", directory);
+  const applyPauseMs = await longestPauseMs(ours, async () => {
+    await ours.command("apply", directory);
+  });
   const theirs = peerProcess("vmalert", stack);
   const address = `127.0.0.1:${await freePort("127.0.0.1")}`;
   await theirs.start({
@@ -67,20 +69,23 @@ async function run({ firingEvery, measured }: Workload, scale: number): Promise<
     ],
     isUp: async () => (await fetch(`http://${address}/health`)).ok,
   });
-  // The pings cost CPU time, so they end before that is measured.
-  const pauseMs = await longestPauseMs(ours, () => Bun.sleep(WARM * seconds * 1_000));
-  for (const source of [ourSource, theirSource]) source.questions.length = 0;
   const halfMs = (measured * seconds * 1_000) / 2;
   let [earlierMiB, laterMiB] = [0, 0];
-  const cost = await costBeside(ours.pid, theirs.pid, async () => {
-    earlierMiB = await highestMiB(ours, halfMs);
-    laterMiB = await highestMiB(ours, halfMs);
+  let cost: Figures = {};
+  const pauseMs = await longestPauseMs(ours, async () => {
+    await Bun.sleep(WARM * seconds * 1_000);
+    for (const source of [ourSource, theirSource]) source.questions.length = 0;
+    cost = await costBeside(ours.pid, theirs.pid, async () => {
+      earlierMiB = await highestMiB(ours, halfMs);
+      laterMiB = await highestMiB(ours, halfMs);
+    });
   });
   return {
     ...cost,
     "MiB peak in the last half": laterMiB,
     "MiB growth in the last half": laterMiB - earlierMiB,
     "ms that a ping waits at most": pauseMs,
+    "ms that a ping waits at most in apply": applyPauseMs,
     "times the peer's queries": ourSource.questions.length / theirSource.questions.length,
     "equal alerts": countSameAlerts(ourSink.alerts, theirSink.alerts),
   };
