@@ -6,12 +6,15 @@ import { VirtualClock } from "#lib/clock.ts";
 import { withRequestMemos } from "#lib/request-memo.ts";
 
 /** Returns a function that advances the time, and counts the collections meanwhile. */
-function pacedAt(cores: number) {
+function pacedAt(cores: number, heapMiB = 100) {
   const clock = new VirtualClock();
   let count = 0;
   const noteInput = paceCollections(clock, {
     cpuMs: () => cores * clock.monoMs(),
-    collect: () => void count++,
+    collect() {
+      count++;
+      return heapMiB * 2 ** 20;
+    },
   });
   return (seconds: number, hasInput = false) => {
     count = 0;
@@ -37,11 +40,15 @@ test("a lightly loaded server collects every second while input arrives", () => 
   expect(collectionsIn(60)).toBe(12);
 });
 
-test("collections are more frequent only while a large request lasts", async () => {
-  const collectionsIn = pacedAt(1);
+test.each([
+  [100, 120],
+  [3_000, 6],
+])("a heap of %d MiB is collected more often during a large request", async (heapMiB, expected) => {
+  const collectionsIn = pacedAt(1, heapMiB);
   await withRequestMemos(async () => {
     collectionsIn(1);
-    expect(collectionsIn(3, true)).toBe(20);
+    expect(collectionsIn(3, true)).toBe(expected);
   });
+  collectionsIn(1);
   expect(collectionsIn(3)).toBe(3);
 });

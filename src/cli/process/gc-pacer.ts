@@ -13,15 +13,24 @@ import { cpuMs } from "./jit-policy.ts";
 export interface Collector {
   /** The CPU time of the process. */
   cpuMs(): number;
-  collect(): void;
+  /** Returns the size of the heap in bytes. */
+  collect(): number;
 }
 
 /** Without input, young objects are collected after this much CPU time. */
 const YOUNG_CPU_MS = 150;
 /** An `apply` is checked this often, because a second of its garbage would set the peak memory. */
 const LARGE_REQUEST_STEP_MS = 25;
+/** The CPU time between its collections grows with their cost, to 25 ms for a heap of 150 MiB. */
+const HEAP_BYTES_PER_CPU_MS = 6 * 1024 * 1024;
 
-export const runtimeCollector: Collector = { cpuMs, collect: () => void Bun.gc(false) };
+export const runtimeCollector: Collector = {
+  cpuMs,
+  collect() {
+    Bun.gc(false);
+    return process.memoryUsage().heapUsed;
+  },
+};
 
 /**
  * Runs until the process exits. Call the result when points or alerts arrive. They leave much more
@@ -29,13 +38,18 @@ export const runtimeCollector: Collector = { cpuMs, collect: () => void Bun.gc(f
  */
 export function paceCollections(clock: Clock, { collect, cpuMs }: Collector): () => void {
   let lastMs = 0;
+  let heapBytes = 0;
   let hasInput = false;
   let hasOwnTimer = false;
   const check = (): void => {
-    if ((hasInput && !hasOwnTimer) || cpuMs() - lastMs >= YOUNG_CPU_MS) {
+    const workMs = cpuMs() - lastMs;
+    const isDue = hasOwnTimer
+      ? workMs >= Math.max(LARGE_REQUEST_STEP_MS, heapBytes / HEAP_BYTES_PER_CPU_MS)
+      : hasInput || workMs >= YOUNG_CPU_MS;
+    if (isDue) {
       hasInput = false;
       lastMs = cpuMs();
-      collect();
+      heapBytes = collect();
     }
     hasOwnTimer = isInLargeRequest();
     if (hasOwnTimer) clock.after(LARGE_REQUEST_STEP_MS, check);
