@@ -19,7 +19,7 @@ import type { ActiveHandler } from "../handlers/active-handler.ts";
 import { BACKOFF_MAX_MS, BACKOFF_MIN_MS, RECONCILE_SLICE, RECONCILE_TICK_MS } from "../limits.ts";
 import type { HandlerLog } from "../log/handler-log.ts";
 import { reportOutdatedRequest } from "../log/outdated-requests.ts";
-import type { LogRecord } from "../log/record.ts";
+import { type LogRecord, MOVED } from "../log/record.ts";
 import type { RecordUpdater } from "../log/record-updater.ts";
 import { resendOf } from "../log/resend.ts";
 import type { OrderedRetryQueue } from "../retry/ordered-retry-queue.ts";
@@ -310,7 +310,9 @@ export class Reconciler {
     // Key an escalation by the alert's start, because owners may differ on its newest event.
     const state = record.escalation && topics.event(topic, record.id);
     const since = state ? firingSince(state) : event.time;
-    const key = isLater(progress.submitted, since) ? progress.submitted : since;
+    // A moved page has its key from another handler. Peers would ignore a page with an older key.
+    const moved = record.sent?.receiver === MOVED ? record.sent.key : since;
+    const key = [progress.submitted, moved].reduce((a, b) => (isLater(b, a) ? b : a), since);
     const resend = resendOf(record, event, reason, ownership.isHomeOwner(topic));
     ownership.resend({ ...event, resend }, log.id, key);
     return true;

@@ -119,6 +119,10 @@ const CASES = {
     "source=event group=false fallback=hook: 0 crit, 466 crit, 746 rename",
     "anna ben chris anna hook ben chris",
   ],
+  "a takeover after a rename and a handoff": [
+    "members=3 owners=3 policy=loop: 0 crit, 620 rename, 640 handoff, 810 kill, 900 ack",
+    "anna ben anna ben ben chris",
+  ],
   "a corrected number": ["group=false caller=anna: 0 crit, 10 correct, 20 ack", "anna anna"],
   "an answered reassignment": ["caller=ben: 0 crit, 10 ack, 12 reassign, 30 key", "anna ben"],
   "an unanswered reassignment": [": 0 crit, 10 ack, 12 reassign, 960 ack", "anna ben anna"],
