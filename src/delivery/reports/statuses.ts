@@ -184,7 +184,9 @@ class StatusReader {
     }
     const isOwed = isFirstPage
       ? isInLine
-      : isPostponed(decision) && unmuted.reason !== "known" && !this.#isUpToDate(record);
+      : isPostponed(decision) &&
+        unmuted.reason !== "known" &&
+        (unmuted.reason === "escalation" || !this.#isUpToDate(record));
     // An alert that has become less severe can have left the rota's route.
     const hasLeftRoute =
       handler.escalation?.onCall !== undefined && record.event?.level !== situation.level;

@@ -125,6 +125,11 @@ test("an alert that is shorter than group_wait has resolved before it was sent",
 test.each([
   [": 0 break, 2 crit, 100 ack", /but anna was not notified via ntfy, because the request failed/],
   [": 0 crit, 20 warn, 100 reorder", /^anna and direct were notified(?!.*escalation)/],
+  [
+    ": 0 crit, 400 warn, 500 silence, 800 crit, 900 reorder",
+    /but anna.* not notified again, because the alert is silenced/,
+  ],
+  [": 0 crit, 500 silence, 900 reorder", /were notified\.$/],
   [": 0 crit, 20 ack, 30 inhibit, 100 handoff", /because anna has acknowledged/],
   [": 0 crit, 20 warn, 100 handoff", /not notified again, because its route needs severity/],
 ])("the story %p ends with a true explanation", async (line, text) => {
