@@ -101,16 +101,25 @@ function* escalate({ got, has, pages, prompt, setup, spans, states }) {
       );
       if (last === undefined || isRecovered || (isAgain && all.length < 2 && !has("break")))
         return yield `${i === 0 ? "reach" : "escalate"}: ${to} lacks ${hosts} at ${deadline}`;
-      const [first] = isAgain ? [] : pages(to, hosts, keptSince, deadline, "news");
+      const hasRisen = hosts.length === 1 && span.hosts[hosts[0]].risenAt >= firedAt;
+      const first = (isAgain ? [] : pages(to, hosts, keptSince, deadline, "news")).find(
+        ({ text }) => !hasRisen || text.includes(`${hosts} is 97`),
+      );
       due = Math.max(due, (first?.at ?? deadline) + NEXT);
     }
   }
   const orderOf = (state) => [turnsOf(state), state.broken, state.addresses];
   for (const host of ALL_HOSTS) {
     const keyOf = (state, one = state.hosts[host]) =>
-      isOpen(one, setup) && [one.round, one.firedAt, orderOf(state)];
+      isOpen(one, setup) && [one.round, one.firedAt, one.risenAt, orderOf(state)];
     for (const span of spans(keyOf)) {
-      const { firedAt, givenBackAt = 0, restartedAt = 0, round } = span.hosts[host];
+      const {
+        firedAt,
+        givenBackAt = 0,
+        restartedAt = 0,
+        risenAt = firedAt,
+        round,
+      } = span.hosts[host];
       const soon = span.at + NEXT + prompt;
       const isPaged = (to) => pages(to, [host], span.at, soon).length > 0;
       if (
@@ -135,11 +144,11 @@ function* escalate({ got, has, pages, prompt, setup, spans, states }) {
         span,
         [host],
         span.hosts[host],
-        Math.max(round, restartedAt, continues ? 0 : firedAt),
+        Math.max(round, restartedAt, continues ? 0 : Math.max(firedAt, risenAt)),
       );
     }
     const acrossRelapses = (state, one = state.hosts[host]) =>
-      isOpen(one, setup) && [openSince(one), one.firedAt, orderOf(state)];
+      isOpen(one, setup) && [openSince(one), one.firedAt, one.risenAt, orderOf(state)];
     for (const span of spans(acrossRelapses)) {
       const { firedAt } = span.hosts[host];
       yield* deadlines(span, [host], { firedAt, round: openSince(span.hosts[host]) }, span.at);

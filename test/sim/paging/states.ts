@@ -44,7 +44,7 @@ function expire(one, at) {
   if (one.ack?.until <= at) restart(one, at);
 }
 
-/** An event resolves once it has been both over and acknowledged for five minutes. */
+/** An event may resolve once it has been both over and acknowledged for five minutes. */
 function resolveAnswered(one, at) {
   const isLasting = one.ack?.until === Number.POSITIVE_INFINITY;
   if (isLasting && at - Math.max(one.ack.at, one.okAt) >= RETURN) one.level = 0;
@@ -62,7 +62,8 @@ function apply(now, step) {
   const { at, host, kind, line, page, who } = step;
   const [one, all] = [now.hosts[host], Object.values(now.hosts)];
   const level = { ok: 0, end: 0, warn: 1, crit: 2, replace: 2, relapse: 2 }[kind];
-  for (const other of now.setup.source === "event" ? all : []) resolveAnswered(other, at);
+  for (const name of now.setup.source === "event" ? HOSTS : [])
+    if (!step.alerts.some((alert) => alert.host === name)) resolveAnswered(now.hosts[name], at);
   if (level !== undefined) setLevel(now, one, level, at);
   for (const other of { replace: HOSTS, finish: ALL_HOSTS }[kind] ?? [])
     if (other !== host) setLevel(now, now.hosts[other], 0, at);
@@ -140,6 +141,8 @@ function setLevel({ line, setup }, one, level, at) {
     one.hasSnoozedWarning = setup.source === "pager" && Number.isFinite(one.ack.until);
     restart(one, at);
   }
+  // A pager's critical is an alert of its own, with its own waits.
+  if (setup.source === "pager" && level === 2) one.risenAt = at;
   if (level === 2) {
     if (at - one.droppedAt >= RETURN && isOpen(one, setup) && !isEvent)
       one.relapse = { at, openSince: openSince(one) };
