@@ -90,11 +90,11 @@ export const ALLOWED_DIFFERENCES = [
       hasGap(story) && story.user === "table updated in place" ? ["changed", "missing"] : [],
   },
   {
-    name: "the newest missed period of an overwritten table still has rows, which looks like a change",
+    name: "after an outage, rows that follow overwritten or unsent ones look like a change",
     when: (facts) =>
       facts.disturbance === "failed source" &&
       facts.rule === "change of a count" &&
-      facts.user === "table updated in place" &&
+      ["table updated in place", "shipper"].includes(facts.user) &&
       !isMuted(facts),
     allow: ({ most }) => ({ most: most + 1 }),
   },
@@ -155,8 +155,11 @@ export const ALLOWED_DIFFERENCES = [
     }),
   },
   {
-    name: "the time under a silence counts toward the delay of a rota",
-    when: (facts) => hasGap(facts) && facts.receiver === "rota" && facts.muting === "past silence",
+    name: "the time under a silence counts toward the delay of a rota or a digest",
+    when: (facts) =>
+      hasGap(facts) &&
+      ["rota", "digest"].includes(facts.receiver) &&
+      facts.muting === "past silence",
     allow: mayPageFor(isUnsilenced),
   },
 ];

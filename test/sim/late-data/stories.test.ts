@@ -156,3 +156,20 @@ test("a pending failure pages right after a restart whose first period was overw
   };
   expect(compare(story).actual.messages.chat[0]).toMatchObject({ sign: "+", at: 165 });
 });
+
+test.each([
+  ["outlasts", 180, "+-"],
+  ["ends during", 140, ""],
+])("a stalled incident that %s a silence is sent as a digest, or not", (_, end, signs) => {
+  const story = { ...storyOf(30_620, 1), bad: [[50, end]], lastBad: end };
+  expect(
+    compare(story)
+      .actual.messages.digest.map(({ sign }) => sign)
+      .join(""),
+  ).toBe(signs);
+});
+
+test("resent rows that look like a change reach only receivers without a delay", () => {
+  const { chat, rota, route } = compare(storyOf(30_794, 1)).actual.messages;
+  expect([chat, rota, route].map(({ length }) => length)).toEqual([2, 0, 0]);
+});
