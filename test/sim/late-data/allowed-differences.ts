@@ -48,8 +48,10 @@ export const ALLOWED_DIFFERENCES = [
   {
     name: "an alert keeps firing until the data with its recovery arrives",
     when: (facts) => hasGap(facts) && !isMuted(facts),
-    allow: ({ most }, { disturbed, from, incidents }) => {
-      const open = disturbed.filter((one) => one.from <= from).length;
+    allow: ({ most }, { disturbed, from, incidents, user }) => {
+      // The points up to a dead host's last one are evaluated, and later ones wait for that host.
+      const evaluatedUntil = user === "dead host" ? from + STEP : from;
+      const open = disturbed.filter((one) => one.from <= evaluatedUntil).length;
       return { most: Math.max(most, Math.min(incidents.length, most + open)) };
     },
   },

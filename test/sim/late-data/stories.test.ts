@@ -173,3 +173,8 @@ test("resent rows that look like a change reach only receivers without a delay",
   const { chat, rota, route } = compare(storyOf(30_794, 1)).actual.messages;
   expect([chat, rota, route].map(({ length }) => length)).toEqual([2, 0, 0]);
 });
+
+test("a recovery waits for a host that has died in a stall, so a brief alert outlasts its delay", () => {
+  const { actual, violations } = compare(storyOf(31_388, 1));
+  expect([violations, actual.messages.after.map(({ sign }) => sign)]).toEqual([[], ["+", "-"]]);
+});
