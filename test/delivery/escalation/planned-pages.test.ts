@@ -120,6 +120,11 @@ test.each([
     { a: sent(10, 0), c: sent(40, 2) },
     [10, 40, 40, 150],
   ],
+  [
+    "a step was inserted before two that have begun",
+    { a: sent(10, 0), c: sent(20, 2), d: sent(45, 3) },
+    [10, 20, 20, 45],
+  ],
   ["two steps began together", { a: sent(10, 0), c: sent(10, 2) }, [10, 10, 10, 150]],
   ["a step that has paged was moved down", { a: sent(40, 0), c: sent(10, 2) }, [10, 140, 240, 240]],
   ["a later person got a reassignment", { a: sent(10, 0), c: sent(40) }, [10, 110, 210, 210]],

@@ -161,6 +161,35 @@ test("a call without a key press, or for a resolved alert, acknowledges nothing"
   expect(ack()).toBeUndefined();
 });
 
+test("the call of a test notification is confirmed only by a key press", async () => {
+  const { ackLinks, alerts, logged, press } = await called();
+  const claim = { topic: "t", id: "kapacitor-test:1", handler: "phone", person: "anna" };
+  const url = `${ackLinks.urlOf({ ...claim, time: alerts.clock.now() })}/key`;
+  const confirmed = () => logged.filter(({ message }) => message.includes("test notification"));
+  expect([await press(url, { Digits: "" }), confirmed().length]).toEqual([
+    [200, "No key was pressed."],
+    0,
+  ]);
+  expect([await press(url), confirmed().length]).toEqual([
+    [200, "The test was successful. Goodbye."],
+    1,
+  ]);
+});
+
+test("each key press in a group's call is answered with what it has done", async () => {
+  const { ackLinks, alerts, press, raise } = await called();
+  const time = alerts.clock.now();
+  const link = ackLinks.urlOf({ topic: "t", id: "", tags: {}, time, handler: "phone" });
+  const said = async (level, fields?) =>
+    (await press(keyAddress(link, { level, untilMs: time.ms }), fields))[1];
+  expect(await said(1)).toContain("got worse");
+  expect(await said(2, { Digits: "" })).toBe("No key was pressed.");
+  expect(await said(2)).toBe("Alerts acknowledged. Goodbye.");
+  expect(await said(2)).toBe("These alerts are already acknowledged.");
+  await raise(0);
+  expect(await said(2)).toBe("These alerts have been resolved. No action is needed.");
+});
+
 test("a GET request reveals and changes nothing", async () => {
   const { app, urlFor, ack } = await called();
   const url = urlFor("anna").replace(/^https:\/\/[^/]*/, "http://10.0.0.1:9092");
