@@ -237,6 +237,11 @@ describe("in a group", () => {
       330,
     ],
     ["is acknowledged", (a) => Object.assign(a, { ack: { at: time(0) } }), 330],
+    [
+      "has no group at that person, whose handler is broken",
+      (a) => Object.assign(a.ben.log.handler, { groups: undefined }),
+      330,
+    ],
     ["was paged before a handoff", (a) => Object.assign(a.order, { sinceMs: ms(1) }), 330],
   ])("a new alert reaches the second person on time if the first alert %s", (_, change, due) => {
     const { a, b } = grouped();

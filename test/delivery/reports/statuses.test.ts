@@ -11,7 +11,7 @@ route:
   group_interval: 20s
   repeat_interval: 10m
   routes:
-    - {receiver: pager, matchers: [to = pager]}
+    - {receiver: pager, matchers: [to = pager, severity = critical]}
     - {receiver: nobody, matchers: [to = nobody]}
     - {receiver: chat, matchers: [to = never], mute_time_intervals: [always]}
 receivers:
@@ -139,14 +139,15 @@ test("handlers report failed requests, and an acknowledgement that stops an esca
   ]);
 });
 
-test("a reminder that is being sent leaves the status at sent", () => {
-  const { at, raise, read, site } = start("jobs");
+test("a group's first message in flight is reported as sending, and its reminder as sent", () => {
+  const { addHandler, raise, read, site } = start("other");
+  addHandler({ id: "digest", topic: "other", repeat: "1m", group: { wait: "10s" } });
   raise(CRITICAL);
-  at(60);
-  const { length } = site.received;
-  at(89.9);
-  while (site.received.length === length) site.sim.run(5);
-  expect(read().handlers.find(({ handler }) => handler === "late").state).toBe("sent");
+  const states = [1, 2].map((count) => {
+    while (site.received.length < count) site.sim.run(10);
+    return read().handlers[0].state;
+  });
+  expect(states).toEqual(["sending", "sent"]);
 });
 
 test("a route's integration reports its group's wait, its failure and its recovery", () => {
@@ -171,6 +172,16 @@ test("a rota reports each person's page, and omits those whom a resolved alert h
   expect(at(30)).toEqual(["pager/rota-0:anna: sent at 0", "pager/rota-0:ben: acknowledged"]);
   raise(OK);
   expect(at(60)).toEqual(["pager/rota-0:anna: sent at 0 recovered 30"]);
+});
+
+test("the next person is not reported as scheduled once the alert has left the rota's route", () => {
+  const { at, raise } = start("db", { to: "pager" });
+  raise(CRITICAL);
+  at(5);
+  raise(WARNING);
+  expect(at(20).filter((line) => line.startsWith("pager"))).toEqual([
+    "pager/rota-0:anna: sent at 0",
+  ]);
 });
 
 test("an alert that is inhibited, muted or discarded says so, also after its recovery", () => {

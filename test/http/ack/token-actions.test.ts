@@ -60,6 +60,18 @@ test("a token silences only its own alerts, and only once", async () => {
   expect(await act(group, "silence")).toMatchObject({ kind: "refused" });
 });
 
+test("a token reports why its silence or acknowledgement was refused", async () => {
+  const { act, group, services } = await opened();
+  const refusal = { kind: "refused", error: "the table is full" };
+  const refuse = async () => ({ ...refusal, reason: "full" });
+  services.silences.create = refuse;
+  services.acks.take = refuse;
+  expect([await act(group, "silence"), await act(group, "acknowledge")]).toEqual([
+    refusal,
+    refusal,
+  ]);
+});
+
 test("a token does nothing to a later incident of its alert", async () => {
   const { act, single, raise, alerts, assignees } = await opened();
   await raise("web1", 0);

@@ -65,7 +65,7 @@ test.each([
 
 const BY_TEAM = { group_by: ["team"] };
 const WITH_RIVAL = { ...BY_TEAM, routes: [{ matchers: ["env = test"] }] };
-const DB = { team: "db" };
+const DB = { alertname: "disk", team: "db" };
 
 async function silence(alerts, { edit, existing = [], route = BY_TEAM, tags } = {}) {
   const services = servicesOf(existing, route, edit);
