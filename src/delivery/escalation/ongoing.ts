@@ -15,7 +15,7 @@ import type { FirstPage } from "#ownership/contract.ts";
 import type { NotificationGroup } from "../grouping/notification-group.ts";
 import { RECONCILE_TICK_MS } from "../limits.ts";
 import type { LogRecord } from "../log/record.ts";
-import { type PlanContext, pageOf } from "./round.ts";
+import { type PlanContext, pageOf, roundStartMs } from "./round.ts";
 import { stageIndexOf } from "./stage-ids.ts";
 
 export interface Ongoing {
@@ -149,7 +149,9 @@ function readProgress(
     const { id, isNotified, topic } = record;
     const isAnswered = answeredMs(record) > 0 && acks.lapsed(topic, id) === undefined;
     if (!isNotified || isAnswered) continue;
-    const own = pageOf(context, record, Math.max(order.sinceMs, answeredMs(record)));
+    // A page from before an acknowledgement has ended, such as a reassignment, starts no wait.
+    const roundMs = answeredMs(record) > 0 ? roundStartMs(context, record, order) : order.sinceMs;
+    const own = pageOf(context, record, Math.max(roundMs, answeredMs(record)));
     const page = own && furtherOf(order, own, storedSince(order, record, sinceMs));
     if (page === undefined || furtherOf(order, progress.open, page) !== page) continue;
     if (!isPaused(context, record)) progress.open = page;
