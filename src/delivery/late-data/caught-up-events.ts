@@ -11,6 +11,7 @@ import type { DeliveryContext } from "../context.ts";
 import { due } from "../decision/due.ts";
 import { RecordSituation } from "../decision/situation.ts";
 import { advanceEscalation, firstDelayMs, headStartMs } from "../escalation/head-start.ts";
+import { isBackForAssignee } from "../escalation/timers.ts";
 import type { ActiveHandler } from "../handlers/active-handler.ts";
 import type { LogRecord } from "../log/record.ts";
 import { type LateFiring, lateUntil, lengthOf, wasDue } from "./late-firings.ts";
@@ -86,6 +87,7 @@ export function summarizeLate(
   if (event?.level !== latest.level || record.sentLevel === event.level) return false;
   const firing = ended.find((one) => handler.match(one.event, OK).kind === "matches");
   if (firing === undefined) return false;
+  if (handler.escalation && wasAcknowledged(context, record, event)) return false;
   const policy = handler.checked?.group;
   const { waitMs = 0 } = policy?.routeGroupOf?.(id, event.level) ?? policy ?? {};
   const delayMs = firstDelayMs(handler, event.level, context.clock.now().ms);
@@ -96,6 +98,19 @@ export function summarizeLate(
   record.event = { ...asLateSummary(event, lastedMs), past };
   advanceEscalation(context, record, lastedMs);
   return true;
+}
+
+/** True if an acknowledgement kept the event from this receiver, until the recovery ended it. */
+function wasAcknowledged(
+  context: DeliveryContext,
+  record: LogRecord,
+  { level, shownIn }: OriginalEvent,
+): boolean {
+  const { acks, topics } = context;
+  const ack = acks.last(shownIn ?? record.topic, record.id);
+  const state = topics.event(record.topic, record.id);
+  if (ack === undefined || state === undefined) return false;
+  return acks.isInForce(ack, { ...state, level }) && !isBackForAssignee(context, record, ack);
 }
 
 export function asLateSummary<E extends OriginalEvent>(event: E, lastedMs: number): E {

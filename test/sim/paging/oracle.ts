@@ -3,7 +3,7 @@
  * nothing of the source.
  */
 
-import { ALL_HOSTS, isMuted, isOpen, matches, openSince, statesOf } from "./states.ts";
+import { ALL_HOSTS, isMuted, isOpen, isOwedLate, matches, openSince, statesOf } from "./states.ts";
 import { GROUP_INTERVAL, GROUP_WAIT, LATE_HOST, NEXT } from "./story.ts";
 
 /** In seconds: the rate of calls and of retries, the time until a failing method is passed over. */
@@ -218,7 +218,9 @@ function* giveTime({ got, has, pages, prompt, setup, stateAt, states }) {
         const rounds = states
           .filter((one) => one.at <= at)
           .reduceRight((since, one, i, all) => {
-            const others = Object.values(one.hosts).filter((other) => matches(other, setup));
+            const others = Object.values(one.hosts).filter(
+              (other) => matches(other, setup) && !other.ack,
+            );
             return (all[i + 1]?.at ?? at) < since - prompt
               ? since
               : Math.min(since, ...others.map(openSince));
@@ -249,17 +251,19 @@ function* giveTime({ got, has, pages, prompt, setup, stateAt, states }) {
 }
 
 /** Rule 4: nobody is paged about an alert that is not open, or more often than there are reasons. */
-function* stayQuiet({ got, has, pages, setup, spans, states }) {
+function* stayQuiet({ got, has, pages, setup, spans, stateAt, states }) {
   // Only a backlog, an event or an interruption can page about an alert that is over.
-  for (const { at, text, to } of setup.source === "event" ||
-  has("backlog", "relapse", "kill", "restart")
-    ? []
-    : got)
-    if (/already resolved/i.test(text)) yield `quiet: ${to} got a resolved alert at ${at}`;
+  const mayBeOver = setup.source === "event" || has("backlog", "relapse", "kill", "restart");
+  for (const { at, pages: named, text, to } of mayBeOver ? [] : got) {
+    const isLate = named.some((host) => isOwedLate(stateAt(at).hosts[host], setup, to));
+    if (/already resolved/i.test(text) && !isLate)
+      yield `quiet: ${to} got a resolved alert at ${at}`;
+  }
   for (const to of new Set(got.filter(({ level }) => level).map((one) => one.to))) {
     for (const host of ALL_HOSTS) {
       const isClosed = ({ hosts: { [host]: one } }) =>
         !isOpen(one, setup) &&
+        !isOwedLate(one, setup, to) &&
         one.ack?.who !== to &&
         !(one.ack?.asked && (has("break") || one.ack.asked.to === to));
       for (const { at, until } of host === LATE_HOST ? [] : spans(isClosed))

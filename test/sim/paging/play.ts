@@ -17,6 +17,8 @@ import {
 const DISK_RULE = readFileSync(`${import.meta.dir}/../../../docs/recipes/disk.tick`, "utf8");
 const ALL_HOSTS = [...HOSTS, LATE_HOST];
 const PERCENT = [40, 88, 97];
+/** The age of a point that counts as a backlog, in seconds. */
+const LATE_POINT = 45;
 
 /** The route `direct` leads to a second PagerDuty service, without a rota. */
 function routesOf({ fallback, group, isReversed, name = "pager", policy, route, source }) {
@@ -108,6 +110,10 @@ class Player {
       case "warn":
       case "crit":
         return this.#setLevel(host, ["ok", "warn", "crit"].indexOf(kind), at);
+      case "late":
+        this.#levels[host] = 2;
+        await this.#write(host, [2, LATE_POINT]);
+        return {};
       case "replace":
         await this.#setLevel(host, 2, at);
         for (const other of HOSTS) if (other !== host) await this.#setLevel(other, 0);

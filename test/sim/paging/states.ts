@@ -35,6 +35,9 @@ export const matches = ({ level }, { route }) => level >= (route === "all" ? 1 :
 export const isMuted = ({ buttons, isInhibited, isSilenced, level }) =>
   isInhibited || isSilenced || buttons.some((button) => level <= button.level);
 export const isOpen = (one, setup) => matches(one, setup) && !one.ack && !isMuted(one);
+/** An alert with a late point is still sent once it is over. If acknowledged, only to its assignee. */
+export const isOwedLate = (one, setup, to) =>
+  one.wasLate && !matches(one, setup) && (!one.ack || one.ack.who === to);
 /** A relapse begins a round, but those whom an open alert has not reached keep their times. */
 export const openSince = ({ relapse, round }) =>
   relapse?.at === round ? relapse.openSince : round;
@@ -61,13 +64,14 @@ function restart(one, at) {
 function apply(now, step) {
   const { at, host, kind, line, page, who } = step;
   const [one, all] = [now.hosts[host], Object.values(now.hosts)];
-  const level = { ok: 0, end: 0, warn: 1, crit: 2, replace: 2, relapse: 2 }[kind];
+  const level = { ok: 0, end: 0, warn: 1, crit: 2, late: 2, replace: 2, relapse: 2 }[kind];
   for (const name of now.setup.source === "event" ? HOSTS : [])
     if (!step.alerts.some((alert) => alert.host === name)) resolveAnswered(now.hosts[name], at);
   if (level !== undefined) setLevel(now, one, level, at);
   for (const other of { replace: HOSTS, finish: ALL_HOSTS }[kind] ?? [])
     if (other !== host) setLevel(now, now.hosts[other], 0, at);
   if (kind === "backlog") one.reasons++;
+  if (kind === "late") one.wasLate = true;
   if (kind === "silence") one.isSilenced = !one.isSilenced;
   if (kind === "inhibit") one.isInhibited = !one.isInhibited;
   if (kind === "break") now.broken[who] = !now.broken[who];

@@ -126,6 +126,16 @@ const CASES = {
   "a corrected number": ["group=false caller=anna: 0 crit, 10 correct, 20 ack", "anna anna"],
   "an answered reassignment": ["caller=ben: 0 crit, 10 ack, 12 reassign, 30 key", "anna ben"],
   "an unanswered reassignment": [": 0 crit, 10 ack, 12 reassign, 960 ack", "anna ben anna"],
+  "a reassignment whose acknowledgement expires": [
+    ": 0 crit, 10 snooze, 12 reassign, 700 ack",
+    "anna ben anna ben",
+  ],
+  "an acknowledged alert whose first point was late": [": 0 late, 20 ack, 400 ok", "anna"],
+  "a late alert that is over within group_wait": [": 0 late, 2 ok", "anna"],
+  "an acknowledged alert that briefly returns in a backlog": [
+    ": 0 crit, 200 ack, 210 ok, 300 late, 302 ok",
+    "anna ben ben",
+  ],
   "a return after the assignee's shift": [
     ": 0 crit, 20 ack, 40 handoff, 60 ok, 120 crit, 200 ack",
     "anna ben",

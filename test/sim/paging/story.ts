@@ -80,6 +80,9 @@ export function storyOf(seed) {
     times.push(at);
     return { at, kind, host: pick(hosts) };
   });
+  // Some alerts begin with a point from an agent's buffer, and go on with punctual ones.
+  if (seed % 8 === 3 && setup.source === "disk" && actions[0].kind === "crit")
+    actions[0].kind = "late";
   return { setup, actions };
 }
 
