@@ -49,9 +49,10 @@ export function recordsIn(
 export function roundStartMs(
   context: PlanContext,
   record: LogRecord,
-  { sinceMs: handoffMs, steps }: EscalationOrder,
-  records: readonly LogRecord[] = recordsIn(context, record, steps),
+  order: EscalationOrder,
+  records: readonly LogRecord[] = recordsIn(context, record, order.steps),
 ): number {
+  const { sinceMs: handoffMs, steps } = order;
   const nowMs = context.clock.now().ms;
   const knownMs = Math.max(handoffMs, storedRoundMs(records, nowMs));
   const lapsed = context.acks.lapsed(record.topic, record.id);
@@ -63,7 +64,7 @@ export function roundStartMs(
   const isGivenBack = ack.ended === "given back" && ack.who === steps[0]?.person;
   const wasPaged = (one: LogRecord): boolean =>
     (pageOf(context, one, knownMs)?.firstMs ?? atMs) < atMs;
-  if (isGivenBack && !ofLastPerson(records, steps).some(wasPaged)) return knownMs;
+  if (isGivenBack && !ofLastPerson(records, order).some(wasPaged)) return knownMs;
 
   // Another member may have ended the acknowledgement, and its clock can be ahead of this one.
   const endedMs = ack.ended === undefined ? atMs : Math.max(ack.at.ms, atMs - CLOCK_SKEW_MS);
@@ -78,12 +79,19 @@ function storedRoundMs(records: readonly LogRecord[], nowMs: number): number {
   );
 }
 
-/** Returns the records of the last person in an escalation of several people. */
+/**
+ * Returns the records of the last person whom an escalation of several people reaches. A step's
+ * `wait` can end before its rota is exhausted.
+ */
 function ofLastPerson(
   records: readonly LogRecord[],
-  steps: readonly EscalationStep[],
+  { stages, steps }: EscalationOrder,
 ): readonly LogRecord[] {
-  const methods = steps.length > 1 ? (steps.at(-1)?.methods ?? []) : [];
+  const { lanes = [], waitMs = Infinity } = stages.findLast((one) => one.lanes.length > 0) ?? {};
+  const last = lanes
+    .at(-1)
+    ?.findLast(({ isStandby, nextMs }, i) => i === 0 || (!isStandby && i * nextMs < waitMs));
+  const methods = last === steps[0] ? [] : (last?.methods ?? []);
   return records.filter(({ log }) => methods.some(({ handler }) => handler === log.id));
 }
 

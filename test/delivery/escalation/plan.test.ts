@@ -34,6 +34,27 @@ describe("a round", () => {
     expect(secondOf(roundStartMs(a.context, a.anna, { ...a.order, sinceMs: ms(-5) }))).toBe(second);
   });
 
+  test.each([
+    ["the step's wait ends after the second person", 360_000, {}, ["ben"], 440],
+    ["the step's wait also reaches the third person", 360_001, {}, ["ben"], -5],
+    ["the others only stand by", undefined, { isStandby: true }, ["anna", "chris"], -5],
+  ])(
+    "restarts at an unacknowledgement only if nobody is left: %s",
+    (_, waitMs, more, paged, second) => {
+      const lane = [stepOf("anna"), stepOf("ben", more), stepOf("chris", more)];
+      const a = new PagedAlert([
+        { loop: 0, lanes: [lane], waitMs },
+        { loop: 0, lanes: [] },
+      ]);
+      for (const id of paged) a.page(a[id], 10);
+      a.now = 500;
+      a.lapsed = { ack: { who: "anna", at: time(400), ended: "given back" }, atMs: ms(500) };
+      expect(secondOf(roundStartMs(a.context, a.anna, { ...a.order, sinceMs: ms(-5) }))).toBe(
+        second,
+      );
+    },
+  );
+
   test("is stored with a page, unless a handoff began it", () => {
     const a = new PagedAlert();
     a.order.sinceMs = ms(10);

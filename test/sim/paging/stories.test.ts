@@ -126,6 +126,10 @@ const CASES = {
   "a corrected number": ["group=false caller=anna: 0 crit, 10 correct, 20 ack", "anna anna"],
   "an answered reassignment": ["caller=ben: 0 crit, 10 ack, 12 reassign, 30 key", "anna ben"],
   "an unanswered reassignment": [": 0 crit, 10 ack, 12 reassign, 960 ack", "anna ben anna"],
+  "an unacknowledgement after steps that end before their rota does": [
+    "policy=loop: 0 crit, 800 snooze, 810 unack, 900 ack",
+    "anna ben anna ben anna",
+  ],
   "a reassignment whose acknowledgement expires": [
     ": 0 crit, 10 snooze, 12 reassign, 700 ack",
     "anna ben anna ben",
