@@ -82,8 +82,8 @@ export class BacklogSorter {
   /** The first host that the branch was seen to read, and whether it has ever read another. */
   #firstHost: HostKey | undefined = undefined;
   #hasSeveralHosts = false;
-  /** The wall-clock time of the last backlog that the branch did not wait for. */
-  #inexactUntilMs = 0;
+  /** From the start of the last backlogs that the branch did not wait for, until they arrived. */
+  #inexact: Period = { fromMs: 0, toMs: 0 };
   #size = 0;
   #sequence = 0;
   #isScheduled = false;
@@ -117,8 +117,8 @@ export class BacklogSorter {
 
   /** True if results of this time can lack hosts. `points` is the write that is being evaluated. */
   isInexactAt(dataMs: number, points: readonly Point[]): boolean {
-    if (dataMs > this.#inexactUntilMs) this.#backlogs.reportLateHostsNow(points);
-    return dataMs <= this.#inexactUntilMs;
+    if (!covers(this.#inexact, dataMs)) this.#backlogs.reportLateHostsNow(points);
+    return covers(this.#inexact, dataMs);
   }
 
   /** Returns the input that takes the edge's place. */
@@ -202,8 +202,10 @@ export class BacklogSorter {
     if (period === undefined) return;
     const { services, task } = this.#context;
     if (!this.#hasSeveralHosts) for (const host of this.#backlogs.hosts) this.samplesOf(host);
-    if (this.#hasSeveralHosts || hosts.some(({ isShared }) => isShared))
-      this.#inexactUntilMs = services.clock.now().ms;
+    if (this.#hasSeveralHosts || hosts.some(({ isShared }) => isShared)) {
+      const { fromMs } = covers(this.#inexact, period.fromMs) ? this.#inexact : period;
+      this.#inexact = { fromMs, toMs: services.clock.now().ms };
+    }
     const example = hosts.map(({ key }) => key).find((key) => typeof key === "string");
     services.inexact?.report(task.id, "backlog", period, example);
   }
@@ -315,6 +317,8 @@ export class BacklogSorter {
     else this.#hasOverflowed = false;
   }
 }
+
+const covers = ({ fromMs, toMs }: Period, ms: number): boolean => fromMs <= ms && ms <= toMs;
 
 const hasHostTag = ({ key }: HostProgress): boolean => typeof key === "string";
 

@@ -190,6 +190,21 @@ test.each([
 );
 
 test.each([
+  ["one backlog", [5_000], 5_000],
+  ["a backlog and an older one", [5_000, 3_000], 3_000],
+  ["a backlog and a newer one", [3_000, 9_000], 3_000],
+  ["a backlog that begins after the last one was reported", [3_000, 9_001], 9_001],
+])("results from before %s stay exact", (_, starts, firstMs) => {
+  const late = host({ name: "a" });
+  const { backlogs, context, sorter } = start([late], [host({ name: "b" })]);
+  for (const fromMs of starts) {
+    context.services.clock.now = () => ({ ms: Math.max(fromMs, 9_000) });
+    backlogs.onLateHosts.mock.calls[0][0](new Map([[late, { fromMs, toMs: fromMs }]]));
+  }
+  expect([firstMs - 1, firstMs].map((ms) => sorter.isInexactAt(ms, []))).toEqual([false, true]);
+});
+
+test.each([
   [true, [0, 1, 2, 3]],
   [false, [3, 2, 1, 0]],
 ])("while a host is overdue (%p), signals are sorted with the points", (isOverdue, expected) => {

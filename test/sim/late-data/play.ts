@@ -168,6 +168,7 @@ class Run {
     const { clock, members } = this.site.sim;
     const names = rule === "several hosts" ? ["a", "b", "c"] : ["a"];
     if (user === "dead host") names.push("dead");
+    if (user === "repaired host") names.push("repaired");
     if (user === "equal agents") names.push("a");
     const isScript = user === "impatient script";
     const networks = disturbance === "stall behind two proxies" && !isScript ? [1, 2] : [1];
@@ -179,15 +180,16 @@ class Run {
   }
 
   #collect(second: number): void {
-    const { disturbance, flushMs, from, lastBad, user } = this.#story;
+    const { disturbance, flushMs, from, lastBad, to, user } = this.#story;
     const isRebooting = user === "reboot" && second >= lastBad && second < lastBad + 40;
     const isSkipped = isRebooting || (user === "sparse" && second % 10 !== 0);
     const repeats = disturbance === "overlapping poller" && [50, 65].includes(second - lastBad);
     const ms = this.#startMs + second * 1_000 - (user === "skewed clock" ? 600_000 : 0);
     const bad = Number(isBad(this.#story, second));
     for (const [i, { name, senders, sent }] of this.#hosts.entries()) {
-      const isSilent = isSkipped || (name === "dead" && second > from);
-      const good = name === "dead" ? 0 : 1 - bad;
+      const isDown = { dead: second > from, repaired: second > 15 && second < to - 20 }[name];
+      const isSilent = isSkipped || isDown;
+      const good = isDown === undefined ? 1 - bad : 0;
       const fresh = isSilent ? [] : [`m,disk=x,host=${name} bad=${bad},good=${good} ${ms}`];
       sent.push(...fresh);
       const lines = repeats ? [...sent] : fresh;

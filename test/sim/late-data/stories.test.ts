@@ -56,6 +56,10 @@ const CASES = {
   "a healthy service behind a long cut": [{ ...CUT, rule: "several hosts", bad: "", to: 662 }, 0],
   "the incident of a single host behind a cut": [{ ...CUT, rule: "ungrouped window" }, 1],
   "an incident of several hosts in a stall": [{ ...STALL, rule: "several hosts" }, 1],
+  "an incident in a stall, before another host comes back": [
+    { ...STALL, rule: "several hosts", bad: "70-125", user: "repaired host" },
+    1,
+  ],
   "a spike that a script retries": [
     { ...STALL, rule: "stateCount", bad: "65-70", user: "impatient script" },
     0,

@@ -110,10 +110,12 @@ export function storyOf(seed: number, members: number) {
   if (isSql) users = ["ordinary", "shipper", "slow query", "table updated in place"];
   else if (rule === "several hosts") users = ["ordinary", "dead host"];
   else if (rule === "ungrouped window") users = ["ordinary", "reboot"];
-  const user = pick(users);
+  let user = pick(users);
   const muting = pick(["none", "none", "none", "past silence", "silence", "inhibition"]);
   // Agents flush some time after they have collected a point.
   const flushMs = pick([50, 50, 3_400]);
+  // Another host of the service is down for long, and comes back just before the disturbance ends.
+  if (rule === "several hosts" && user === "ordinary") user = pick([user, "repaired host"]);
   return {
     members,
     flushMs,
