@@ -313,6 +313,9 @@ export const CATCH_UP_GAPS_MAX = 500;
 export const CATCH_UP_ROUND_MS = 300_000;
 export const CATCH_UP_EVENTS_MAX = 20_000;
 
+/** Rules whose queries take at least this long catch up beside the others, in ms. */
+export const CATCH_UP_SLOW_QUERY_MS = 500;
+
 /** After a gap, the present waits this long for the repair of the rule's state, in ms. */
 export const REPAIR_WAIT_MS = 3_000;
 

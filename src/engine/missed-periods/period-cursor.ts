@@ -57,6 +57,8 @@ export class PeriodCursor {
   restoredMs = 0;
   /** The `resultSize` of the last period in the task's state. Unknown if 1.6.0 or older saved it. */
   lastSize: number | undefined = 0;
+  /** The shortest time that the query has taken. */
+  quickestMs: number | undefined;
   /** See `PeriodMark`. */
   downMs: number | undefined;
   /** True if the last result has withheld a change, so that its tick has to be read again. */

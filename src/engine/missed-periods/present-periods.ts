@@ -50,8 +50,6 @@ export class PresentPeriods {
   isRepeat = false;
   endsPending = false;
   readonly #deps: PresentDeps;
-  /** The shortest time that a query has taken. */
-  #quickestMs: number | undefined;
   #resends = new ResendWait(undefined);
   /** When the task started or the process resumed. Earlier ticks could not be read on time. */
   #resumedMs = 0;
@@ -129,15 +127,15 @@ export class PresentPeriods {
         const queryMs = Math.max(0, cursor.nowMs - askedMs);
         if (isDoubtful && result.length > 0)
           await catchUp.offerBaseline(context.definition.name, queryMs);
-        const quickestMs = Math.min(queryMs, this.#quickestMs ?? queryMs);
+        const usualMs = stopMs + delayMs + (cursor.quickestMs ?? 0);
+        const quickestMs = Math.min(queryMs, cursor.quickestMs ?? queryMs);
+        cursor.quickestMs = quickestMs;
         if (repair)
           await repair.prepare({ stopMs, isComplete, isDoubtful, isWhole, quickestMs, result });
         this.isProvisional = repair?.isRunning === true;
         this.endsPending = repair?.isPaused === false && isWhole && doubtfulUntilMs === 0;
         this.isRepeat = isRepeat;
-        const usualMs = stopMs + delayMs + (this.#quickestMs ?? 0);
         this.isOverdue = cursor.nowMs - usualMs > OVERDUE_RESULT_MS;
-        this.#quickestMs = quickestMs;
         catchUp.hasWithheld = false;
         return isDoubtful;
       },

@@ -138,10 +138,11 @@ export class StateRepair {
     this.#isUnsettled = this.#checkpoint !== undefined;
   }
 
-  /** The wait ends early enough for the next period to be read as the present. */
+  /** The wait ends early enough for the next period to be read as the present, if it still can be. */
   #waitMs(stopMs: number): number {
     const { cursor } = this.#deps;
     const nextMs = cursor.next(stopMs);
+    if (cursor.next(nextMs) <= cursor.nowMs) return REPAIR_WAIT_MS;
     const leftMs = nextMs + (nextMs - stopMs) / 2 - cursor.nowMs;
     return Math.max(0, Math.min(REPAIR_WAIT_MS, leftMs));
   }

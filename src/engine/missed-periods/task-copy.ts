@@ -6,7 +6,7 @@
 import type { Time } from "#lib/time.ts";
 import { isTransient, type PeriodView, type QueryReport } from "../batches/query-report.ts";
 import type { BatchSource } from "../io-ports.ts";
-import { PERIOD_FAILURES_MAX, QUERY_RETRY_FIRST_MS } from "../limits.ts";
+import { CATCH_UP_SLOW_QUERY_MS, PERIOD_FAILURES_MAX, QUERY_RETRY_FIRST_MS } from "../limits.ts";
 import type { Pipeline } from "../runtime/pipeline/pipeline.ts";
 import type { CarriedState } from "./carried-state.ts";
 import type { PeriodCursor } from "./period-cursor.ts";
@@ -28,7 +28,7 @@ interface TaskCopyDeps {
   pause(ms: number): Promise<void>;
 }
 
-/** The last query in line for each source of an engine. */
+/** The last query in each line of an engine's sources. */
 const lines = new WeakMap<BatchSource, Map<string, Promise<unknown>>>();
 
 export class TaskCopy {
@@ -96,13 +96,17 @@ export class TaskCopy {
     return ownFailures === PERIOD_FAILURES_MAX ? "faulty" : "later";
   }
 
-  /** Runs one query at a time for each source, which leaves its other connections to the present. */
+  /**
+   * Runs one quick and one slow query at a time for each source, which leaves its other connections
+   * to the present. In a single line, each period of a quick rule would wait for every slow rule.
+   */
   #inLine<T>(query: QueryReport, run: () => Promise<T>): Promise<T> {
     const { isUrgent, pipeline } = this.#deps;
     if (isUrgent) return run();
     const { queries } = pipeline.deps.services;
     const bySource = lines.get(queries) ?? new Map<string, Promise<unknown>>();
-    const id = query.source()?.id ?? "";
+    const isSlow = this.cursors.some(({ quickestMs = 0 }) => quickestMs >= CATCH_UP_SLOW_QUERY_MS);
+    const id = `${isSlow} ${query.source()?.id}`;
     const result = (bySource.get(id) ?? Promise.resolve()).then(run, run);
     lines.set(queries, bySource.set(id, result));
     return result;

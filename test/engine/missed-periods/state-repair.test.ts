@@ -130,6 +130,8 @@ test.each([
   [0, 3_000],
   [13_000, 2_000],
   [16_000, 0],
+  [19_999, 0],
+  [20_000, 3_000],
 ])(
   "a result that is %i ms late waits %i ms for a slow repair, which ends later",
   async (lateMs, waitMs) => {

@@ -94,6 +94,28 @@ describe("the present comes first", () => {
     expect(read).toEqual([10, 40, 20, 30, 50]);
   });
 
+  test("slow rules catch up one query at a time, and do not delay a quick rule", async () => {
+    const { t, advance } = open();
+    const quick = new Set();
+    let [running, mostRunning] = [0, 0];
+    t.outside.queries.sql = ({ text }) => ({
+      async run({ stop }) {
+        const isSlow = text.includes("slow");
+        const isSlowGap = Number(isSlow && stop.ms < 200_000);
+        running += isSlowGap;
+        mostRunning = Math.max(mostRunning, running);
+        await new Promise((end) => t.clock.after(isSlow ? 2_000 : 250, end));
+        running -= isSlowGap;
+        if (!isSlow && stop.ms < 200_000) quick.add(stop.ms);
+      },
+    });
+    for (const id of ["slow", "slower", "quick"])
+      t.engine.start(taskOf(id, sql(".every(10s)", `${id} >= $start`), {}, "batch"));
+    await advance(205, 205);
+    await advance(15, 0.25);
+    expect([quick.size, mostRunning]).toEqual([20, 1]);
+  });
+
   test("a query that is slower than its interval skips the periods that overlap", async () => {
     const { t, read, advance, start } = open(
       () => new Promise((end) => t.clock.after(25_000, end)),
