@@ -69,6 +69,15 @@ function uninformedReturns(states) {
 /** Rules 1, 2 and 7: each turn comes on time, at the person's current address. */
 function* escalate({ got, has, pages, prompt, setup, spans, states }) {
   const uninformed = setup.members > 1 ? uninformedReturns(states) : [];
+  /** A rename restarts the wait of a person whose corrected address has had no page yet. */
+  const waitLostAt = (to, hosts, until) =>
+    states.findLast(({ at, step }) => {
+      const corrected = states.findLast(
+        (one) => one.at < at && one.step.kind === "correct" && one.step.who === to,
+      );
+      const isUnpaged = corrected && pages(to, hosts, corrected.at, at).length === 0;
+      return step.kind === "rename" && at <= until && isUnpaged;
+    })?.at ?? 0;
   function* deadlines(span, hosts, { firedAt, round }, keptSince) {
     const turns = turnsOf(span);
     let due = span.at;
@@ -102,7 +111,8 @@ function* escalate({ got, has, pages, prompt, setup, spans, states }) {
       if (last === undefined || isRecovered || (isAgain && all.length < 2 && !has("break")))
         return yield `${i === 0 ? "reach" : "escalate"}: ${to} lacks ${hosts} at ${deadline}`;
       const hasRisen = hosts.length === 1 && span.hosts[hosts[0]].risenAt >= firedAt;
-      const first = (isAgain ? [] : pages(to, hosts, keptSince, deadline, "news")).find(
+      const since = Math.max(keptSince, waitLostAt(to, hosts, deadline));
+      const first = (isAgain ? [] : pages(to, hosts, since, deadline, "news")).find(
         ({ text }) => !hasRisen || text.includes(`${hosts} is 97`),
       );
       due = Math.max(due, (first?.at ?? deadline) + NEXT);

@@ -123,6 +123,14 @@ const CASES = {
     "members=3 owners=3 policy=loop: 0 crit, 620 rename, 640 handoff, 810 kill, 900 ack",
     "anna ben anna ben ben chris",
   ],
+  "a rename after a corrected address was paged": [
+    ": 0 crit, 280 correct, 320 rename, 400 ack",
+    "anna ben anna chris",
+  ],
+  "a rename before a corrected address is paged": [
+    ": 0 crit, 286 correct, 288 rename, 400 ack",
+    "anna ben anna",
+  ],
   "a corrected number": ["group=false caller=anna: 0 crit, 10 correct, 20 ack", "anna anna"],
   "an answered reassignment": ["caller=ben: 0 crit, 10 ack, 12 reassign, 30 key", "anna ben"],
   "an unanswered reassignment": [": 0 crit, 10 ack, 12 reassign, 960 ack", "anna ben anna"],
