@@ -59,9 +59,9 @@ export function roundStartMs(
   if (lapsed === undefined) return knownMs;
 
   // The person on call needs no page about an alert that they have just unacknowledged. The round
-  // continues instead, unless nobody is left to page.
+  // continues instead, unless nobody is left to page. A reassignment is declined by somebody else.
   const { ack, atMs } = lapsed;
-  const isGivenBack = ack.ended === "given back" && ack.who === steps[0]?.person;
+  const isGivenBack = ack.ended === "given back" && ack.who === steps[0]?.person && !ack.asked;
   const wasPaged = (one: LogRecord): boolean =>
     (pageOf(context, one, knownMs)?.firstMs ?? atMs) < atMs;
   if (isGivenBack && !ofLastPerson(records, order).some(wasPaged)) return knownMs;

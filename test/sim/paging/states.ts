@@ -90,7 +90,7 @@ function apply(now, step) {
     // A round counts only if it has paged somebody before the acknowledgement.
     const isBrief = one.ack?.at - one.restartedAt < 60;
     const before = { round: isBrief ? one.earlierRound : one.round, givenBackAt: at };
-    const continues = one.ack?.who === line[0];
+    const continues = one.ack?.who === line[0] && !one.ack.asked;
     restart(one, at);
     if (continues) Object.assign(one, before);
   }

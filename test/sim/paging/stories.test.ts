@@ -138,6 +138,8 @@ const CASES = {
     "policy=loop: 0 crit, 800 snooze, 810 unack, 900 ack",
     "anna ben anna ben anna",
   ],
+  "a declined reassignment": [": 0 crit, 10 reassign, 80 unack, 120 ack", "anna ben anna"],
+  "an unacknowledgement by the person on call": [": 0 crit, 10 ack, 80 unack, 120 ack", "anna"],
   "a reassignment whose acknowledgement expires": [
     ": 0 crit, 10 snooze, 12 reassign, 700 ack",
     "anna ben anna ben",
