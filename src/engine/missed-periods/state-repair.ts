@@ -138,13 +138,9 @@ export class StateRepair {
     this.#isUnsettled = this.#checkpoint !== undefined;
   }
 
-  /** The wait ends early enough for the next period to be read as the present, if it still can be. */
+  /** A wait of more than half an interval could keep skipping periods, and so cause further gaps. */
   #waitMs(stopMs: number): number {
-    const { cursor } = this.#deps;
-    const nextMs = cursor.next(stopMs);
-    if (cursor.next(nextMs) <= cursor.nowMs) return REPAIR_WAIT_MS;
-    const leftMs = nextMs + (nextMs - stopMs) / 2 - cursor.nowMs;
-    return Math.max(0, Math.min(REPAIR_WAIT_MS, leftMs));
+    return Math.min(REPAIR_WAIT_MS, (this.#deps.cursor.next(stopMs) - stopMs) / 2);
   }
 
   get #monoMs(): number {

@@ -127,20 +127,18 @@ test("incomplete results start a repair only after a gap, and partial ones never
 });
 
 test.each([
-  [0, 3_000],
-  [13_000, 2_000],
-  [16_000, 0],
-  [19_999, 0],
-  [20_000, 3_000],
+  [0, 10_000, 3_000],
+  [16_000, 10_000, 3_000],
+  [0, 4_000, 2_000],
 ])(
-  "a result that is %i ms late waits %i ms for a slow repair, which ends later",
-  async (lateMs, waitMs) => {
-    const { deliver, live, repair, report, runUntil } = start({ queryMs: 2_000 });
+  "a result that is %i ms late in an interval of %i ms waits %i ms for a slow repair, which ends later",
+  async (lateMs, everyMs, waitMs) => {
+    const { deliver, live, repair, report, runUntil } = start({ everyMs, queryMs: 2_000 });
     await deliver(1);
     expect(await deliver(4, { lateMs })).toBe(waitMs);
     expect([live.seen, repair.isRunning]).toEqual([[1, 4], true]);
     expect(report.mock.calls).toEqual([
-      ["task", "gap", { fromMs: 10_000, toMs: 40_000 + lateMs + waitMs }],
+      ["task", "gap", { fromMs: everyMs, toMs: 4 * everyMs + lateMs + waitMs }],
     ]);
     await runUntil(70_000);
     expect([live.seen, repair.isRunning]).toEqual([upTo(4), false]);
