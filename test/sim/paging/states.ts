@@ -33,7 +33,9 @@ export function statesOf(setup, steps) {
 
 export const matches = ({ level }, { route }) => level >= (route === "all" ? 1 : 2);
 export const isMuted = ({ buttons, isInhibited, isSilenced, level }) =>
-  isInhibited || isSilenced || buttons.some((button) => level <= button.level);
+  isInhibited ||
+  isSilenced ||
+  buttons.some((button) => level <= button.level && !(level === 1 && button.isOnlyCritical));
 export const isOpen = (one, setup) => matches(one, setup) && !one.ack && !isMuted(one);
 /** An alert with a late point is still sent once it is over. If acknowledged, only to its assignee. */
 export const isOwedLate = (one, setup, to) =>
@@ -83,7 +85,9 @@ function apply(now, step) {
       // A pager's critical is another alert than its warning.
       const own = now.setup.source === "pager" ? other.level : 2;
       const covered = { warning: 1, critical: 2 }[later] ?? own;
-      other.buttons.push({ until: at + BUTTON_SILENCE, level: covered });
+      const isOnlyCritical =
+        !later && own === 2 && now.setup.source === "pager" && !other.isWarning;
+      other.buttons.push({ until: at + BUTTON_SILENCE, level: covered, isOnlyCritical });
     }
   }
   if (kind === "unack") {
@@ -157,6 +161,8 @@ function setLevel({ line, setup }, one, level, at) {
   }
   one.level = level;
   one.hasWarned ||= level === 1;
+  // A pager's warning keeps firing beside its critical.
+  if (level < 2) one.isWarning = level === 1;
   // An event is over at once, but escalates unless it was muted.
   if (isEvent) Object.assign(one, { okAt: at, level: isMuted(one) ? 0 : level });
 }

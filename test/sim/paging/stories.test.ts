@@ -115,6 +115,10 @@ const CASES = {
     "source=pager route=all: 0 warn, 8 button, 196 crit, 220 ack",
     "anna anna",
   ],
+  "a pager's warning after its critical was silenced": [
+    "source=pager route=all: 0 crit, 20 button, 80 ok, 122 warn, 150 ack",
+    "anna anna",
+  ],
   "a rename after an event has recurred": [
     "source=event group=false fallback=hook: 0 crit, 466 crit, 746 rename",
     "anna ben chris anna hook ben chris",
