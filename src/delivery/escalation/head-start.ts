@@ -51,7 +51,7 @@ export function advanceEscalation(
 }
 
 /** True if the handler, or anyone of its rota, was sent an event from `sinceMs` or later. */
-function wasNotified(
+export function wasNotified(
   { ownership, registry }: DeliveryContext,
   handler: ActiveHandler,
   event: OriginalEvent,
@@ -63,7 +63,11 @@ function wasNotified(
       ? [handler]
       : registry.of(event.topic).filter((other) => other.escalation?.onCall?.id === line);
   return handlers
-    .flatMap(({ log }) => [log.records.get(event.id)?.sent, ownership.lastSent(event, log.id)])
+    .flatMap(({ log }) => {
+      // An event is also completed if nothing had to be sent.
+      const done = ownership.lastSent(event, log.id);
+      return [log.records.get(event.id)?.sent, done?.entry ? done.entry.sent : done];
+    })
     .some((sent) => sent !== undefined && sent.time.ms >= sinceMs);
 }
 

@@ -10,7 +10,12 @@ import { OK } from "#alert/level.ts";
 import type { DeliveryContext } from "../context.ts";
 import { due } from "../decision/due.ts";
 import { RecordSituation } from "../decision/situation.ts";
-import { advanceEscalation, firstDelayMs, headStartMs } from "../escalation/head-start.ts";
+import {
+  advanceEscalation,
+  firstDelayMs,
+  headStartMs,
+  wasNotified,
+} from "../escalation/head-start.ts";
 import { isBackForAssignee } from "../escalation/timers.ts";
 import type { ActiveHandler } from "../handlers/active-handler.ts";
 import type { LogRecord } from "../log/record.ts";
@@ -32,6 +37,7 @@ export function isForOthers(
   if (caughtUpFor === undefined || handler.passesTo.length > 0) return false;
   if (wasMuted(context, event, handler)) return true;
   if (caughtUpFor === "delayed") {
+    if (handler.groups && !handler.escalation) return !digestLacks(context, event, handler);
     if (level !== OK) return headStartMs(context, handler, event) === 0;
     return handler.log.records.get(id)?.escalation === undefined;
   }
@@ -39,6 +45,19 @@ export function isForOthers(
   // A handler that escalates or groups sends states rather than events.
   const isProgram = checked?.kind.isForPrograms === true && !escalation && !groups;
   return caughtUpFor !== (isProgram ? "programs" : "people");
+}
+
+/** True if the whole incident has outlasted a digest's wait, but its part outside the gap has not. */
+function digestLacks(
+  context: DeliveryContext,
+  event: RaisedEvent,
+  handler: ActiveHandler,
+): boolean {
+  const { continued, id, level } = event;
+  if (level === OK) return (handler.log.records.get(id)?.latest.level ?? OK) !== OK;
+  const { waitMs = 0 } = handler.checked?.group ?? {};
+  if (continued === undefined || continued.lastedMs < waitMs) return false;
+  return !wasNotified(context, handler, event, continued.sinceMs);
 }
 
 /** True if the handler would have got nothing of the event's incident, had it been punctual. */

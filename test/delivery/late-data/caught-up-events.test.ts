@@ -30,6 +30,8 @@ function contextOf(silencedFromMs = Infinity) {
     clock: { now: () => ({ ms: 100_000 }) },
     silences: { during: () => [{ starts: { ms: silencedFromMs }, ends: { ms: 90_000 } }] },
     routing: { routeOf: () => MUTED_ROUTE },
+    acks: { last() {} },
+    topics: { event() {} },
     buffer: { get() {} },
     records: { save() {} },
   };

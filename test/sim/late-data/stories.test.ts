@@ -173,6 +173,16 @@ test.each([
   ).toBe(signs);
 });
 
+test.each([
+  ["ends right after its repair", 185, 1],
+  ["ends right after its repair on three members", 185, 3],
+  ["goes on for longer than the digest's wait", 205, 1],
+])("a digest gets an incident once if it spans an outage, and %s", (_, end, members) => {
+  const story = { ...OUTAGE, members, rule: "for", to: 122, user: "shipper" };
+  const { actual, violations } = compare({ ...story, bad: [[55, end]], lastBad: end });
+  expect([violations, actual.messages.digest.map(({ sign }) => sign)]).toEqual([[], ["+", "-"]]);
+});
+
 test("resent rows that look like a change reach only receivers without a delay", () => {
   const { chat, rota, route } = compare(storyOf(30_794, 1)).actual.messages;
   expect([chat, rota, route].map(({ length }) => length)).toEqual([2, 0, 0]);
