@@ -72,7 +72,7 @@ export const PAGING_BUGS: Readonly<Record<string, Bug>> = {
   "late-unack-pages-nobody": bug(
     718,
     "delivery/escalation/round.ts",
-    "!ofLastPerson(records, steps).some(wasPaged)",
+    "!ofLastPerson(records, order).some(wasPaged)",
     "true",
   ),
   // c76bd636f
