@@ -135,7 +135,9 @@ export class PresentPeriods {
         this.isProvisional = repair?.isRunning === true;
         this.endsPending = repair?.isPaused === false && isWhole && doubtfulUntilMs === 0;
         this.isRepeat = isRepeat;
-        this.isOverdue = cursor.nowMs - usualMs > OVERDUE_RESULT_MS;
+        // If a gap follows, only catching up can tell how long an alert of this result has lasted.
+        const precedesGap = cursor.next(cursor.next(stopMs)) + delayMs <= cursor.nowMs;
+        this.isOverdue = !precedesGap && cursor.nowMs - usualMs > OVERDUE_RESULT_MS;
         catchUp.hasWithheld = false;
         return isDoubtful;
       },

@@ -78,6 +78,14 @@ const CASES = {
   ],
   "an incident that ends soon after a restart": [{ ...SQL, bad: "100-170" }, 1],
   "an incident that ends soon after an outage": [{ ...OUTAGE, bad: "100-170" }, 1],
+  "a spike in the period whose query hangs": [
+    { ...SQL, bad: "65-70", disturbance: "slow source", to: 122 },
+    0,
+  ],
+  "an incident that begins in the period whose query hangs": [
+    { ...SQL, bad: "65-110", disturbance: "slow source", to: 122 },
+    1,
+  ],
   "a missed incident under a past silence": [{ ...SQL, muting: "past silence" }, 0],
   "a lasting failure in overwritten rows": [
     { ...SQL, rule: "stateCount", bad: "5-250", user: "table updated in place" },
