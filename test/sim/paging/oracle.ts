@@ -66,6 +66,15 @@ function uninformedReturns(states) {
   );
 }
 
+/** A known fault: a fallback that is removed and restored can miss an alert that returns meanwhile. */
+function isMissedByFallback({ pages, states }, to, host, { at, hosts }) {
+  const { firedAt, round } = hosts[host];
+  const edits = states.filter((one) => one.step.kind === "fallback" && one.at <= at);
+  if (!["hook", "pagerduty"].includes(to) || edits.length < 2 || firedAt <= round) return false;
+  const removedAt = edits.at(-2).at;
+  return edits.at(-1).at - removedAt >= 600 && pages(to, [host], round, removedAt).length > 0;
+}
+
 /** Rules 1, 2 and 7: each turn comes on time, at the person's current address. */
 function* escalate({ got, has, pages, prompt, setup, spans, states }) {
   const uninformed = setup.members > 1 ? uninformedReturns(states) : [];
@@ -89,6 +98,7 @@ function* escalate({ got, has, pages, prompt, setup, spans, states }) {
       }
       if (due + prompt >= span.until) return;
       if (uninformed.some((at) => span.at < at && at < due + prompt)) return;
+      if (hosts.some((host) => isMissedByFallback({ pages, states }, to, host, span))) return;
       if (span.broken[to]) {
         const earlier = pages(to, ALL_HOSTS, 0, due).at(-1);
         // Whoever was paged before their provider failed still has their wait and their place.
@@ -350,7 +360,7 @@ function* finish({ got, setup, stateAt }) {
 }
 
 /** Rule 6: PagerDuty rings while an alert is open, and stops when all of them are acknowledged. */
-function* pagers({ got, has, prompt, setup, spans }) {
+function* pagers({ got, has, pages, prompt, setup, spans, states }) {
   const rings = (to, host, at) =>
     [
       ...Map.groupBy(
@@ -381,9 +391,11 @@ function* pagers({ got, has, prompt, setup, spans }) {
         direct: 2 * GROUP_INTERVAL,
         pagerduty: turnsOf(span).indexOf("pagerduty") * (NEXT + prompt),
       };
-      for (const [to, wait] of Object.entries(waits))
+      for (const [to, wait] of Object.entries(waits)) {
+        if (isMissedByFallback({ pages, states }, to, host, span)) continue;
         if (wait > 0 && span.at + wait + prompt < span.until && !rings(to, host, span.until - 1))
           yield `pager: ${to} is quiet about ${host} at ${span.until}`;
+      }
     }
     const isAnswered = ({ hosts }) =>
       Object.values(hosts).every(

@@ -135,6 +135,10 @@ const CASES = {
     ": 0 crit, 286 correct, 288 rename, 400 ack",
     "anna ben anna",
   ],
+  "a new incident after a fallback was removed and restored": [
+    "group=false fallback=pagerduty: 0 crit, 600 fallback, 1300 ok, 1400 fallback, 1700 crit",
+    "anna ben chris pagerduty hook anna ben chris pagerduty",
+  ],
   "a corrected number": ["group=false caller=anna: 0 crit, 10 correct, 20 ack", "anna anna"],
   "an answered reassignment": ["caller=ben: 0 crit, 10 ack, 12 reassign, 30 key", "anna ben"],
   "an unanswered reassignment": [": 0 crit, 10 ack, 12 reassign, 960 ack", "anna ben anna"],
