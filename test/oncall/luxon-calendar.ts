@@ -1,6 +1,6 @@
 /** A naive reference implementation of a rota's schedule, computed shift by shift with luxon. */
 
-import { DateTime } from "luxon";
+import { DateTime } from "#test/support/luxon.ts";
 
 export interface Range {
   /** 1 is Monday. */

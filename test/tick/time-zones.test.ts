@@ -17,6 +17,9 @@ const TIMES = Array.from(
   (_, i) => Date.parse("2027-01-01T00:00:00Z") + (i * HOUR_MS) / 2,
 );
 
+/** By zone and time. The runtime's calendar is slow, and every test reads the same times. */
+const READINGS = new Map();
+
 /** Gives the date and time that the clocks of a zone show. */
 function clocksOf(zone: string): (ms: number) => Readonly<Record<string, number>> {
   const format = new Intl.DateTimeFormat("en-US", {
@@ -30,12 +33,14 @@ function clocksOf(zone: string): (ms: number) => Readonly<Record<string, number>
     minute: "numeric",
   });
   const days = ["Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"];
-  return (ms) =>
+  const read = (ms) =>
     Object.fromEntries(
       format
         .formatToParts(ms)
         .map(({ type, value }) => [type, type === "weekday" ? days.indexOf(value) : Number(value)]),
     );
+  const known = READINGS.getOrInsert(zone, new Map());
+  return (ms) => known.getOrInsertComputed(ms, read);
 }
 
 /** A lambda over the time of a point, on a machine in another zone. */

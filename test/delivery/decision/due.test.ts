@@ -126,8 +126,8 @@ const PROPERTIES: Readonly<Record<string, Property>> = {
   },
   "a missing confirmation stops nothing but reminders": {
     when: (s, d) =>
-      s.isUnconfirmed && due({ ...s, isUnconfirmed: false }).reason !== "repeat" && !isSend(d),
-    holds: (s) => !isSend(due({ ...s, isUnconfirmed: false })),
+      s.isUnconfirmed && dueIf(s, "isUnconfirmed", false).reason !== "repeat" && !isSend(d),
+    holds: (s) => !isSend(dueIf(s, "isUnconfirmed", false)),
   },
   "an inhibited alert does not page": {
     when: (s) => isOrdinary(s) && s.isInhibited && s.level !== OK,
@@ -135,7 +135,7 @@ const PROPERTIES: Readonly<Record<string, Property>> = {
   },
   "inhibition makes no difference to a recovery": {
     when: (s) => s.level === OK && s.isInhibited,
-    holds: (s, d) => isSame(d, due({ ...s, isInhibited: false })),
+    holds: (s, d) => isSame(d, dueIf(s, "isInhibited", false)),
   },
   "an acknowledged alert does not escalate, except to its assignee": {
     when: (s) =>
@@ -144,7 +144,7 @@ const PROPERTIES: Readonly<Record<string, Property>> = {
   },
   "an acknowledgement does not stop a handler without escalation": {
     when: (s, d) => !s.escalates && !s.isAcknowledged && isSend(d),
-    holds: (s) => isSend(due({ ...s, isAcknowledged: true })),
+    holds: (s) => isSend(dueIf(s, "isAcknowledged", true)),
   },
   "an ended acknowledgement pages again, although `changed()` rejects the unchanged alert": {
     when: (s) => s.reopenAtMs <= NOW && s.sent === s.level && s.pending === "no" && isUnmuted(s),
@@ -213,11 +213,11 @@ const PROPERTIES: Readonly<Record<string, Property>> = {
   },
   "a silence delays a notification and does not cancel it": {
     when: (s, d) => !s.isSilenced && isSend(d),
-    holds: (s) => due({ ...s, isSilenced: true }).action !== "nothing",
+    holds: (s) => dueIf(s, "isSilenced", true).action !== "nothing",
   },
   "an inhibition delays a notification and does not cancel it": {
     when: (s, d) => !s.isInhibited && isSend(d),
-    holds: (s) => due({ ...s, isInhibited: true }).action !== "nothing",
+    holds: (s) => dueIf(s, "isInhibited", true).action !== "nothing",
   },
   "a refresh or an acknowledgement goes only to a receiver that has the alert": {
     when: (_, d) => isSend(d) && !pages(d),
@@ -229,13 +229,22 @@ const PROPERTIES: Readonly<Record<string, Property>> = {
   },
   "time alone makes nothing due before the wake-up that was asked for": {
     when: (_, d) => !isSend(d),
-    holds: (s, d) => !isSend(due({ ...s, nowMs: (untilOf(d) ?? 10 * FUTURE) - 1 })),
+    holds: (s, d) => !isSend(dueIf(s, "nowMs", (untilOf(d) ?? 10 * FUTURE) - 1)),
   },
   "sending what is due comes to rest, and repeats nothing": {
     when: (_, d) => isSend(d),
     holds: comesToRest,
   },
 };
+
+/** Changes the situation in place and restores it, because copying millions of them is slow. */
+function dueIf(s, key, value): Decision {
+  const before = s[key];
+  s[key] = value;
+  const decision = due(s);
+  s[key] = before;
+  return decision;
+}
 
 function untilOf(decision: Decision): number | undefined {
   return decision.action === "wait" ? decision.untilMs : undefined;
@@ -280,11 +289,11 @@ function forEachSituation(visit: (s: Situation) => void): void {
   const domains = Object.entries(DOMAINS);
   const draft = Object.fromEntries(domains.map(([key]) => [key, undefined])) as unknown as Draft;
   const fill = (index: number): void => {
-    const [key, valuesOf] = domains[index] ?? [];
-    if (key === undefined || valuesOf === undefined) {
+    if (index === domains.length) {
       visit(draft);
       return;
     }
+    const [key, valuesOf] = domains[index];
     for (const value of valuesOf(draft)) {
       (draft as Record<string, unknown>)[key] = value;
       fill(index + 1);
@@ -293,24 +302,23 @@ function forEachSituation(visit: (s: Situation) => void): void {
   fill(0);
 }
 
-interface Result {
+interface Result extends Property {
   readonly title: string;
-  readonly property: Property;
   cases: number;
   counterexample?: { readonly situation: Situation; readonly decision: Decision };
 }
 
 const results = Object.entries(PROPERTIES).map(
-  ([title, property]): Result => ({ title, property, cases: 0 }),
+  ([title, property]): Result => ({ title, ...property, cases: 0, counterexample: undefined }),
 );
 
 forEachSituation((s) => {
   const decision = due(s);
-  for (const result of results) {
-    if (result.counterexample || !result.property.when(s, decision)) continue;
+  for (let i = 0; i < results.length; i++) {
+    const result = results[i];
+    if (!result.when(s, decision)) continue;
     result.cases++;
-    if (!result.property.holds(s, decision))
-      result.counterexample = { situation: { ...s }, decision };
+    if (!result.holds(s, decision)) result.counterexample ??= { situation: { ...s }, decision };
   }
 });
 

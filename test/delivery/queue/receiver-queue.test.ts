@@ -94,10 +94,10 @@ class World {
     return this.told.map(({ message }) => message);
   }
 
-  async run(ms: number): Promise<void> {
+  async run(ms: number, stepMs = 10): Promise<void> {
     const end = this.clock.monoMs() + ms;
     while (this.clock.monoMs() < end) {
-      this.clock.advance(10);
+      this.clock.advance(stepMs);
       await quiet();
     }
   }
@@ -232,9 +232,9 @@ describe("the line", () => {
     const world = new World();
     const queue = world.handler("slack", () => ({ afterMs: 300_000 }));
     world.push(queue, "a");
-    await world.run(DELIVERY_LIMITS.ageMaxMs - 60_000);
+    await world.run(DELIVERY_LIMITS.ageMaxMs - 60_000, 1_000);
     expect(world.ends).toEqual([]);
-    await world.run(400_000);
+    await world.run(400_000, 1_000);
     expect(world.ends).toEqual(["failed"]);
   });
 });

@@ -1,6 +1,6 @@
 /** Renders rotations with Luxon, so that the timelines of the mocks share no code with the product. */
 
-import { DateTime, Duration } from "luxon";
+import { DateTime, Duration } from "#test/support/luxon.ts";
 
 export const iso = (ms) => new Date(ms).toISOString().replace(".000", "");
 

@@ -1,6 +1,6 @@
 /** An Opsgenie account and its API. `check-mocks.ts` checks it against the published schema. */
 
-import { DateTime } from "luxon";
+import { DateTime } from "#test/support/luxon.ts";
 import { iso, over, spanOf, turns, windows, within } from "./calendar.ts";
 
 const EXPANDABLE = { expandable: [] };

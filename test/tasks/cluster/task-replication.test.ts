@@ -25,13 +25,18 @@ class Site {
   readonly followed: (readonly string[])[] = [];
   readonly log: LogEntry[] = [];
 
-  constructor(member: FakeMember, clock: VirtualClock, store = new MemoryStore()) {
+  constructor(
+    member: FakeMember,
+    clock: VirtualClock,
+    store = new MemoryStore(),
+    fullSyncMs = 1000,
+  ) {
     this.member = member;
     this.store = store;
     const random = new SeededRandom(1);
     const log = logTo((entry) => this.log.push(entry));
     const base = { clock, random, log, store, rpc: member, membership: member };
-    this.table = new TaskReplication(base, { fullSyncMs: 1000 });
+    this.table = new TaskReplication(base, { fullSyncMs });
     this.table.open();
     this.table.follow(async (keys) => void this.followed.push(keys));
   }
@@ -51,9 +56,9 @@ class Sites {
   readonly network = new FakeNetwork();
   readonly all: Site[];
 
-  constructor(count: number) {
+  constructor(count: number, fullSyncMs = 1000) {
     const numbers = Array.from({ length: count }, (_, i) => i + 1);
-    this.all = numbers.map((n) => new Site(this.network.add(n), this.clock));
+    this.all = numbers.map((n) => new Site(this.network.add(n), this.clock, undefined, fullSyncMs));
     if (count > 1) this.join(numbers);
   }
 
@@ -240,7 +245,7 @@ describe("joining and leaving", () => {
   });
 
   test("a member that was away for longer than tombstones live drops what was deleted", async () => {
-    const sites = new Sites(2);
+    const sites = new Sites(2, 60_000);
     await sites.link();
     await sites.site(1).save("task/t", fields("a"));
     await sites.site(1).save("template/k", fields("a"));
