@@ -35,6 +35,8 @@ export interface Scrutiny {
   readonly evidence: RowEvidence;
   /** See `QueryReport.endsPending`. */
   readonly endsPending: boolean;
+  /** True if the result itself is complete, and is doubtful only because a window spans a gap. */
+  readonly isComplete?: boolean;
   /** Call it when a result does not count in full, because it may lack rows. */
   overruled(): void;
   /** Call it when an alert of missed periods ends because the present has already raised it. */
@@ -74,6 +76,8 @@ export class RowEvidence {
   /** The monotonic time until which the windows above the node span a gap. */
   doubtfulUntilMs = 0;
   #doubtLimitMs = 0;
+  /** The groups whose condition was first met while the windows spanned the gap. */
+  readonly #raisedAfterGap = new Set<GroupId>();
   readonly #ancestors: StatefulAncestors | undefined;
   /** The conditions of each level. */
   readonly #conditions: readonly (readonly PointFilter[])[];
@@ -122,7 +126,10 @@ export class RowEvidence {
    * repair. Further calls cannot extend that time beyond `WINDOW_DOUBT_MS_MAX`.
    */
   doubtWindows(nowMs: number, everyMs: number): void {
-    if (nowMs >= this.doubtfulUntilMs) this.#doubtLimitMs = nowMs + WINDOW_DOUBT_MS_MAX;
+    if (nowMs >= this.doubtfulUntilMs) {
+      this.#doubtLimitMs = nowMs + WINDOW_DOUBT_MS_MAX;
+      this.#raisedAfterGap.clear();
+    }
     const { periodMs = 0, results = 0 } = this.#ancestors?.afterGap() ?? {};
     this.doubtfulUntilMs = Math.min(nowMs + periodMs + results * everyMs, this.#doubtLimitMs);
   }
@@ -137,7 +144,7 @@ export class RowEvidence {
 
   /** Limits the level of a result to what its rows show. Returns `undefined` if it must be ignored. */
   limit(
-    { endsPending, overruled, reading }: Scrutiny,
+    { endsPending, isComplete, overruled, reading }: Scrutiny,
     known: { readonly evaluated: Level; readonly level: Level },
     { group, level: evaluated, points }: { group: Group; points: readonly Point[]; level: Level },
   ): Level | undefined {
@@ -147,6 +154,11 @@ export class RowEvidence {
     if (reading !== "doubtful") {
       if (level < evaluated) overruled();
       return level < evaluated && reading === "replayed" ? undefined : level;
+    }
+    if (isComplete && level === evaluated) {
+      if (known.evaluated === OK && level !== OK) this.#raisedAfterGap.add(group.id);
+      // Rule 6: the gap may have caused this alert, and holding it would let it outlast a delay.
+      if (this.#raisedAfterGap.has(group.id)) return level;
     }
     const mayEnd = endsPending && level === evaluated && known.level < known.evaluated;
     const current = mayEnd ? known.level : known.evaluated;

@@ -12,7 +12,7 @@ import { BASELINE_AHEAD_MS, BASELINE_KEPT_MS, BASELINE_WAIT_MS } from "../limits
 import type { NodeContext } from "../node.ts";
 import type { Pipeline, PipelineDeps } from "../runtime/pipeline/pipeline.ts";
 import { type CarriedNodes, CarriedState, carriesState } from "./carried-state.ts";
-import { DoubtfulOutputs } from "./doubtful-outputs.ts";
+import { DoubtfulOutputs, type OutputText } from "./doubtful-outputs.ts";
 import type { PeriodCursor } from "./period-cursor.ts";
 import { TaskCopy } from "./task-copy.ts";
 
@@ -109,22 +109,29 @@ export class TaskCatchUp {
       this.hasWithheld = true;
     };
     const endsPending = doubtful.every((query) => query.endsPending);
-    return { evidence, reading: isDoubtful ? "doubtful" : "provisional", endsPending, overruled };
+    const reading = isDoubtful ? "doubtful" : "provisional";
+    return { evidence, reading, endsPending, isComplete: doubtful.length === 0, overruled };
   }
 
   /** See `NodeContext.repeatsOutput`. */
-  repeatsOutput(node: NodeContext, copyOf: CopyOf | undefined, describe: () => string): boolean {
+  repeatsOutput(node: NodeContext, copyOf: CopyOf | undefined, output: OutputText): boolean {
     const outputs = this.#outputs;
     const queries = copyOf ? [] : node.queriesAbove();
     const isReadAgain = copyOf?.reading === "missed" || queries.some(({ isRepeat }) => isRepeat);
-    const wasSent = isReadAgain && !outputs.isEmpty && outputs.take(describe());
-    if (
-      queries.some(
-        ({ isDoubtful, isProvisional, isRepeat }) => isDoubtful || isProvisional || isRepeat,
-      )
-    )
-      outputs.add(describe());
+    const wasSent =
+      isReadAgain &&
+      !outputs.isEmpty &&
+      (outputs.take(output.whole()) || outputs.take(output.key()));
+    const isProvisional = queries.some((query) => query.isProvisional);
+    // The repair changes the values below windows and counters, which is no reason to send them again.
+    if (isProvisional && this.#followsState(node.definition.name)) outputs.add(output.key());
+    else if (isProvisional || queries.some(({ isDoubtful, isRepeat }) => isDoubtful || isRepeat))
+      outputs.add(output.whole());
     return wasSent;
+  }
+
+  #followsState(name: string): boolean {
+    return this.#script.some((node) => node.name === name && ancestorsOf(node).some(carriesState));
   }
 
   /** Returns `undefined` if no node below the query depends on earlier periods. */

@@ -101,11 +101,22 @@ export const ALLOWED_DIFFERENCES = [
     allow: ({ most }) => ({ most: most + 1 }),
   },
   {
-    name: "recoveries wait after an outage of the source, and while a window spans a gap",
+    name: "an alert that has fired before a gap does not resolve while its window spans the gap",
     when: (facts) =>
-      (facts.disturbance === "failed source" ||
-        (facts.isSql && hasGap(facts) && facts.rule.includes("window"))) &&
-      !isMuted(facts),
+      facts.isSql && hasGap(facts) && facts.rule.includes("window") && !isMuted(facts),
+    allow: mayPageFor(
+      (facts) => (one) => isUnsilenced(facts)(one) && one.from <= facts.from + STEP,
+    ),
+  },
+  {
+    name: "a window that is not repaired can raise a false alert, which shortens no delay",
+    when: (facts) =>
+      facts.rule === "average window" && !facts.hasDelay && facts.actual.log.includes(INEXACT),
+    allow: () => ANYTHING,
+  },
+  {
+    name: "recoveries wait after an outage of the source",
+    when: (facts) => facts.disturbance === "failed source" && !isMuted(facts),
     allow: mayPageFor(isUnsilenced),
     outputs: ({ disturbance, user }) =>
       disturbance === "failed source" && user === "shipper" ? ["changed"] : [],

@@ -114,10 +114,12 @@ class Run {
   }
 
   #script(message: string): string {
-    const { isSql, rule } = this.#story;
+    const { isSql, rule, user } = this.#story;
     const [source, nodes, condition] = (isSql ? SQL_RULES : STREAM_RULES)[rule];
+    const hasTotals = user === "slow query" && nodes !== "";
     return `var data = ${source}
       data|httpPost('http://hooks.test/rows')
+      ${hasTotals ? "data|last('bad')|cumulativeSum('last').as('total')|httpPost('http://hooks.test/rows')" : ""}
       data${nodes}|alert().id('alert').message('${message}')${condition}.stateChangesOnly().topic('web')`;
   }
 
@@ -129,9 +131,12 @@ class Run {
       return SENT;
     };
     const post = async ({ body }) => {
-      const [{ tags, values }] = JSON.parse(body).series;
-      for (const [time, ...fields] of values)
-        outputs.push([this.#secondOf(Date.parse(time)), tags?.host, ...fields].join());
+      const [{ columns, tags, values }] = JSON.parse(body).series;
+      for (const [time, ...fields] of values) {
+        // A total is wrong until its state is repaired, but each period still has only one.
+        const shown = columns.includes("total") ? ["total"] : fields;
+        outputs.push([this.#secondOf(Date.parse(time)), tags?.host, ...shown].join());
+      }
       return { status: 200, body: "" };
     };
     const program = {

@@ -111,6 +111,14 @@ const CASES = {
     { ...SQL, rule: "for", bad: "40-260", user: "slow query" },
     1,
   ],
+  "a spike in a window that waits for a slow repair": [
+    { ...SQL, rule: "average window", bad: "125-130", from: 67, to: 127, user: "slow query" },
+    0,
+  ],
+  "an incident that begins in such a window": [
+    { ...SQL, rule: "average window", bad: "125-195", from: 67, to: 127, user: "slow query" },
+    1,
+  ],
   "a steady count of overwritten rows": [
     { ...SQL, rule: "change of a count", bad: "", user: "table updated in place" },
     0,

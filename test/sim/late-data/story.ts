@@ -39,6 +39,7 @@ export const SQL_RULES = {
   stateCount: [query(), LAST + COUNT, '.crit(lambda: "state_count" >= 7)'],
   stateDuration: [query(), LAST + DURATION, '.crit(lambda: "state_duration" >= 30)'],
   window: [query(), `${LAST}${SLIDING}|sum('bad')`, '.crit(lambda: "sum" >= 4)'],
+  "average window": [query(), `${LAST}${SLIDING}|mean('bad')`, '.crit(lambda: "mean" > 0.6)'],
   "change of a count": [
     query(),
     "|last('n')|difference('last')",

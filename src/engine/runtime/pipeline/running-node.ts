@@ -333,8 +333,9 @@ export class RunningNode implements NodeContext {
     const { copyOf } = this.#host.deps;
     const catchUp = copyOf?.catchUp ?? this.#host.catchUp;
     if (catchUp === undefined) return false;
-    const describe = (): string => [this.name, group.id, ms, ...points.map(pointText)].join("\n");
-    return catchUp.repeatsOutput(this, copyOf, describe);
+    const key = (): string => `${this.name}\n${group.id}\n${ms}`;
+    const whole = (): string => `${key()}\n${points.map(pointText).join("\n")}`;
+    return catchUp.repeatsOutput(this, copyOf, { key, whole });
   }
 
   isReplicated(): boolean {
