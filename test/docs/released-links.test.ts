@@ -18,12 +18,22 @@ async function pagesOf(release: string) {
   return pages;
 }
 
+const responses = new Map();
+
+/** Renders each page once, because the releases have thousands of headings. */
+function responseOf(path: string) {
+  return responses.getOrInsertComputed(path, async () => {
+    const response = await manualResponse("GET", { path: `/docs/${path}`, query: "" });
+    return { location: response.headers.get("location"), html: await response.text() };
+  });
+}
+
 /** Follows a redirect as a browser does: its fragment replaces the fragment of the link. */
 async function opens(path: string, anchor?: string): Promise<boolean> {
-  const response = await manualResponse("GET", { path: `/docs/${path}`, query: "" });
-  const [target, fragment = anchor] = response.headers.get("location")?.split("#") ?? [];
+  const { html, location } = await responseOf(path);
+  const [target, fragment = anchor] = location?.split("#") ?? [];
   if (target !== undefined) return opens(target, fragment);
-  return (await response.text()).includes(anchor === undefined ? "<h1" : `id="${anchor}"`);
+  return html.includes(anchor === undefined ? "<h1" : `id="${anchor}"`);
 }
 
 // The first release had no manual.
