@@ -181,7 +181,18 @@ test.each([
   ["outlasts", 180, "+-"],
   ["ends during", 140, ""],
 ])("a stalled incident that %s a silence is sent as a digest, or not", (_, end, signs) => {
-  const story = { ...storyOf(30_620, 1), bad: [[50, end]], lastBad: end };
+  const story = {
+    ...STREAM,
+    members: 1,
+    flushMs: 3_400,
+    rule: "for",
+    disturbance: "stall behind two proxies",
+    from: 67,
+    to: 167,
+    muting: "past silence",
+    bad: [[50, end]],
+    lastBad: end,
+  };
   expect(
     compare(story)
       .actual.messages.digest.map(({ sign }) => sign)
@@ -200,11 +211,29 @@ test.each([
 });
 
 test("resent rows that look like a change reach only receivers without a delay", () => {
-  const { chat, rota, route } = compare(storyOf(30_794, 1)).actual.messages;
+  const story = {
+    ...OUTAGE,
+    members: 1,
+    rule: "change of a count",
+    from: 67,
+    to: 82,
+    user: "shipper",
+  };
+  const { chat, rota, route } = compare({ ...story, bad: [[40, 170]], lastBad: 170 }).actual
+    .messages;
   expect([chat, rota, route].map(({ length }) => length)).toEqual([2, 0, 0]);
 });
 
 test("a recovery waits for a host that has died in a stall, so a brief alert outlasts its delay", () => {
-  const { actual, violations } = compare(storyOf(31_388, 1));
+  const story = {
+    ...STALL,
+    members: 1,
+    flushMs: 3_400,
+    rule: "several hosts",
+    to: 77,
+    user: "dead host",
+    muting: "inhibition",
+  };
+  const { actual, violations } = compare({ ...story, bad: [[50, 55]], lastBad: 55 });
   expect([violations, actual.messages.after.map(({ sign }) => sign)]).toEqual([[], ["+", "-"]]);
 });
