@@ -22,7 +22,7 @@ export const ON_HOSTS = {
 
 /** Commands that no test runs verbatim, with the reason. */
 export const NOT_HERE: Readonly<Record<string, string>> = {
-  "./scripts/bench --rounds 1 --only fleet,filter,windows,tasks-100,series-100000,latency-20000,start,cluster-partitions,cluster-member":
+  "./scripts/bench --rounds 1 --only fleet,filter,windows,tasks-100,series-100000,latency-20000,start":
     "takes minutes; test/e2e/bench.test.ts runs each bench at a hundredth",
   "./scripts/bench failover": "takes half an hour on a machine that does nothing else",
   "kapacitor alertmanager": "runs a server: see e2e/alertmanager/swap.test.ts",
