@@ -326,7 +326,7 @@ export const REPAIR_PAUSE_MS = 300_000;
 /** A rule keeps the state from before this many gaps. Further gaps are read without it. */
 export const GAP_STATES_MAX = 8;
 
-/** The results of a window that spans a gap are doubtful for at most this long, in ms. */
+/** The results of a window that lacks a gap are doubtful for at most this long, in ms. */
 export const WINDOW_DOUBT_MS_MAX = 300_000;
 
 /** A task remembers this many outputs of doubtful results, so that it does not repeat them. */

@@ -35,10 +35,13 @@ export interface Scrutiny {
   readonly evidence: RowEvidence;
   /** See `QueryReport.endsPending`. */
   readonly endsPending: boolean;
-  /** True if the result itself is complete, and is doubtful only because a window spans a gap. */
+  /** True if the result itself is complete, and is doubtful only because a window is not repaired. */
   readonly isComplete?: boolean;
-  /** Call it when a result does not count in full, because it may lack rows. */
-  overruled(): void;
+  /**
+   * Call it when a result does not count in full, because it may lack rows. `isUnbacked` says that it
+   * meets a condition which missing rows would meet too.
+   */
+  overruled(isUnbacked?: boolean): void;
   /** Call it when an alert of missed periods ends because the present has already raised it. */
   reachedPresent?(): void;
 }
@@ -73,10 +76,12 @@ const OPERANDS_MAX = 64;
 export class RowEvidence {
   /** True below a `changeDetect`. It emits each change once, so a withheld change would be lost. */
   readonly getsChangesOnly: boolean;
-  /** The monotonic time until which the windows above the node span a gap. */
+  /** True if the node's input depends on the rows of earlier periods, as that of a window does. */
+  readonly followsWindow: boolean;
+  /** The monotonic time until which the windows above the node lack a gap. */
   doubtfulUntilMs = 0;
   #doubtLimitMs = 0;
-  /** The groups whose condition was first met while the windows spanned the gap. */
+  /** The groups whose condition was first met while the windows were not repaired. */
   readonly #raisedAfterGap = new Set<GroupId>();
   readonly #ancestors: StatefulAncestors | undefined;
   /** The conditions of each level. */
@@ -100,6 +105,7 @@ export class RowEvidence {
       (one) => one.type.method === "changeDetect" && inputType(one) === "stream",
     );
     this.#ancestors = StatefulAncestors.of(node);
+    this.followsWindow = this.#ancestors?.afterGap() !== undefined;
     this.#conditions = levels.map((one) => operandsOf(one).map((each) => filters.take(each)));
     const namesOf = (defaults: Readonly<Record<string, string>>): readonly string[] =>
       above.flatMap(({ calls, type }) => {
@@ -122,8 +128,8 @@ export class RowEvidence {
   }
 
   /**
-   * Treats results as doubtful while the windows above the node span a gap. Call it after a gap or a
-   * repair. Further calls cannot extend that time beyond `WINDOW_DOUBT_MS_MAX`.
+   * Treats results as doubtful until a gap has left the windows above the node. Further gaps cannot
+   * extend that time beyond `WINDOW_DOUBT_MS_MAX`.
    */
   doubtWindows(nowMs: number, everyMs: number): void {
     if (nowMs >= this.doubtfulUntilMs) {
@@ -132,6 +138,11 @@ export class RowEvidence {
     }
     const { periodMs = 0, results = 0 } = this.#ancestors?.afterGap() ?? {};
     this.doubtfulUntilMs = Math.min(nowMs + periodMs + results * everyMs, this.#doubtLimitMs);
+  }
+
+  trustWindows(): void {
+    this.doubtfulUntilMs = 0;
+    this.#raisedAfterGap.clear();
   }
 
   recordBaseline(group: Group, tmaxMs: number, points: readonly Point[]): void {
@@ -163,7 +174,7 @@ export class RowEvidence {
     const mayEnd = endsPending && level === evaluated && known.level < known.evaluated;
     const current = mayEnd ? known.level : known.evaluated;
     if (evaluated !== known.evaluated && (level < evaluated || level < known.evaluated))
-      overruled();
+      overruled(level < evaluated && known.evaluated < evaluated);
     return level < current || (level === OK && evaluated !== OK) ? undefined : level;
   }
 

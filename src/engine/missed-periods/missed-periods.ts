@@ -40,6 +40,9 @@ interface MissedDeps {
 const UNBACKED =
   "missed periods met an alert condition, but raised no alert because missing rows would meet it too";
 
+const UNBACKED_WINDOW =
+  "a window met an alert condition, but raised no alert because it may lack the rows of missed periods";
+
 export class MissedPeriods {
   readonly #deps: MissedDeps;
   #isRunning = false;
@@ -72,6 +75,12 @@ export class MissedPeriods {
   get withheldAlerts(): string {
     const { atMs, message } = this.#withheld;
     return this.#monoMs - atMs < SKIPPED_PERIODS_SHOWN_MS ? message : "";
+  }
+
+  /** Reports an alert that the present has withheld, although its period will not be read again. */
+  reportWindow(stopMs: number): void {
+    const message = `${UNBACKED_WINDOW} (last at ${formatTime(stopMs, 0)})`;
+    this.#withheld = { message, atMs: this.#monoMs };
   }
 
   get #monoMs(): number {

@@ -108,7 +108,7 @@ export class PresentPeriods {
   }
 
   async #read(stopMs: number, delayMs: number): Promise<void> {
-    const { catchUp, context, cursor, reader, repair } = this.#deps;
+    const { catchUp, context, cursor, missed, reader, repair } = this.#deps;
     const askedMs = cursor.nowMs;
     const [isRetry, isRepeat] = [this.#failure?.stopMs === stopMs, stopMs === cursor.lastMs];
     const isLate = stopMs < this.#resumedMs || (isRetry && askedMs - stopMs > LATE_QUERY_MS);
@@ -139,14 +139,16 @@ export class PresentPeriods {
         const precedesGap = cursor.next(cursor.next(stopMs)) + delayMs <= cursor.nowMs;
         this.isOverdue = !precedesGap && cursor.nowMs - usualMs > OVERDUE_RESULT_MS;
         catchUp.hasWithheld = false;
+        catchUp.hasWithheldAlert = false;
         return isDoubtful;
       },
       delivered: () => {
         reader.ticks.missed += Math.max(0, cursor.count([cursor.lastMs, stopMs]) - 1);
         cursor.isUndecided =
           isDoubtful && catchUp.hasWithheld && cursor.next(stopMs) - askedMs > RESEND_WAIT_MS_MIN;
-        if (!isRepeat)
-          cursor.advance(stopMs, isComplete && !this.isProvisional, repair?.isRepaired === true);
+        const isReadAgain = !isComplete || this.isProvisional;
+        if (catchUp.hasWithheldAlert && !isDoubtful && !isReadAgain) missed.reportWindow(stopMs);
+        if (!isRepeat) cursor.advance(stopMs, !isReadAgain, repair?.isPaused === false);
         repair?.recordDelivery(stopMs);
       },
     });

@@ -7,8 +7,8 @@
  * only a few seconds for that. If shippers may still be resending, the repair is repeated once their
  * rows should have arrived.
  *
- * A result that did not wait is *provisional*. It counts in full, but its period joins the gap, so that
- * catching up finds the alerts that the unrepaired state has missed.
+ * A result that did not wait is *provisional*. Its period joins the gap, so that catching up finds the
+ * alerts that the unrepaired state has missed, and sends the outputs that depend on that state.
  *
  * There is no repair if the checkpoint's own period has lost rows, because the gap has then lost its
  * rows too.
@@ -64,8 +64,6 @@ interface Arrival {
 }
 
 export class StateRepair {
-  /** True if the task's state includes every period before the current result. */
-  isRepaired = false;
   readonly #deps: RepairDeps;
   /** The newest state that is known to be right. Set until the repair is done. */
   #checkpoint: Checkpoint | undefined;
@@ -114,7 +112,6 @@ export class StateRepair {
   async prepare(arrival: Arrival): Promise<void> {
     const { catchUp, cursor, live } = this.#deps;
     const { isComplete, isDoubtful, isWhole, stopMs } = arrival;
-    this.isRepaired = false;
     this.#isFinal &&= isComplete;
     const hasGap = await this.#betweenBatches(() => this.#keepCheckpoint(arrival));
     const checkpoint = this.#checkpoint;
@@ -246,10 +243,10 @@ export class StateRepair {
     const { catchUp, context, live } = this.#deps;
     // Rule 4: if missing rows have met an alert condition in the copy, its windows and counters would
     // make the task fire. The task then gets only the timers.
-    live.load(copy.state.save(), { isTimersOnly: copy.unbackedCount > 0 });
-    catchUp.doubtWindowsBelow(context.definition.name);
+    const isTimersOnly = copy.unbackedCount > 0;
+    live.load(copy.state.save(), { isTimersOnly });
+    if (!isTimersOnly) catchUp.trustWindowsBelow(context.definition.name);
     context.saveSoon();
-    this.isRepaired = true;
     if (this.#isFinal) this.#checkpoint = undefined;
   }
 

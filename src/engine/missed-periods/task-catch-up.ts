@@ -12,7 +12,7 @@ import { BASELINE_AHEAD_MS, BASELINE_KEPT_MS, BASELINE_WAIT_MS } from "../limits
 import type { NodeContext } from "../node.ts";
 import type { Pipeline, PipelineDeps } from "../runtime/pipeline/pipeline.ts";
 import { type CarriedNodes, CarriedState, carriesState } from "./carried-state.ts";
-import { DoubtfulOutputs, type OutputText } from "./doubtful-outputs.ts";
+import { DoubtfulOutputs } from "./doubtful-outputs.ts";
 import type { PeriodCursor } from "./period-cursor.ts";
 import { TaskCopy } from "./task-copy.ts";
 
@@ -54,6 +54,8 @@ export class TaskCatchUp {
   readonly cursors = new Map<string, PeriodCursor>();
   /** True if an alert node has withheld a level change because the current result is doubtful. */
   hasWithheld = false;
+  /** True if that change was an alert about missing rows, rather than a recovery. */
+  hasWithheldAlert = false;
   isStopped = false;
   readonly #original: Pipeline;
   readonly #script: readonly NodeDefinition[];
@@ -68,6 +70,7 @@ export class TaskCatchUp {
   readonly #outputs = new DoubtfulOutputs();
   readonly #copies = new Set<Pipeline>();
   readonly #pauses = new Set<() => void>();
+  #belowCarriedState: ReadonlySet<string> | undefined;
   #turn: Promise<unknown> = Promise.resolve();
 
   /** Call it while the task starts, because the nodes' arguments are dropped later. */
@@ -100,38 +103,44 @@ export class TaskCatchUp {
     }
     const doubtful = node.queriesAbove().filter(({ isDoubtful }) => isDoubtful);
     const windowsUntilMs = this.#evidence.get(name)?.doubtfulUntilMs ?? 0;
-    const isDoubtful = doubtful.length > 0 || node.services.clock.monoMs() < windowsUntilMs;
-    if (!isDoubtful && !node.queriesAbove().some(({ isProvisional }) => isProvisional))
-      return undefined;
+    const lacksGap = windowsUntilMs > 0 && node.services.clock.monoMs() < windowsUntilMs;
+    const isProvisional = node.queriesAbove().some((query) => query.isProvisional);
+    if (doubtful.length === 0 && !lacksGap && !isProvisional) return undefined;
     const evidence = this.#evidenceOf(name);
     if (evidence === undefined || evidence.getsChangesOnly) return undefined;
-    const overruled = (): void => {
+    const isDoubtful = doubtful.length > 0 || lacksGap || evidence.followsWindow;
+    const overruled = (isUnbacked = false): void => {
       this.hasWithheld = true;
+      this.hasWithheldAlert ||= isUnbacked;
     };
     const endsPending = doubtful.every((query) => query.endsPending);
     const reading = isDoubtful ? "doubtful" : "provisional";
     return { evidence, reading, endsPending, isComplete: doubtful.length === 0, overruled };
   }
 
-  /** See `NodeContext.repeatsOutput`. */
-  repeatsOutput(node: NodeContext, copyOf: CopyOf | undefined, output: OutputText): boolean {
+  /** See `NodeContext.skipsOutput`. The text is built on demand, because most results need none. */
+  skipsOutput(node: NodeContext, copyOf: CopyOf | undefined, text: () => string): boolean {
     const outputs = this.#outputs;
     const queries = copyOf ? [] : node.queriesAbove();
-    const isReadAgain = copyOf?.reading === "missed" || queries.some(({ isRepeat }) => isRepeat);
-    const wasSent =
-      isReadAgain &&
-      !outputs.isEmpty &&
-      (outputs.take(output.whole()) || outputs.take(output.key()));
     const isProvisional = queries.some((query) => query.isProvisional);
-    // The repair changes the values below windows and counters, which is no reason to send them again.
-    if (isProvisional && this.#followsState(node.definition.name)) outputs.add(output.key());
-    else if (isProvisional || queries.some(({ isDoubtful, isRepeat }) => isDoubtful || isRepeat))
-      outputs.add(output.whole());
+    if (isProvisional && this.#followsCarriedState(node.definition.name)) return true;
+    const isReadAgain = copyOf?.reading === "missed" || queries.some(({ isRepeat }) => isRepeat);
+    const wasSent = isReadAgain && !outputs.isEmpty && outputs.take(text());
+    if (isProvisional || queries.some(({ isDoubtful, isRepeat }) => isDoubtful || isRepeat))
+      outputs.add(text());
     return wasSent;
   }
 
-  #followsState(name: string): boolean {
-    return this.#script.some((node) => node.name === name && ancestorsOf(node).some(carriesState));
+  /** True if a repair changes the node's input, and a copy reads all of that input. */
+  #followsCarriedState(name: string): boolean {
+    this.#belowCarriedState ??= new Set(
+      [...this.cursors.keys()].flatMap((query) =>
+        this.#ownedBy(query).flatMap((node) =>
+          ancestorsOf(node).some(carriesState) ? node.name : [],
+        ),
+      ),
+    );
+    return this.#belowCarriedState.has(name);
   }
 
   /** Returns `undefined` if no node below the query depends on earlier periods. */
@@ -140,34 +149,51 @@ export class TaskCatchUp {
     return names.carried.size > 0 ? new CarriedState(this.#original, names) : undefined;
   }
 
+  /** Call it after a gap. The windows below the query lack that gap until they are repaired. */
   doubtWindowsBelow(query: string): void {
     const nowMs = this.#original.deps.services.clock.monoMs();
+    const everyMs = this.cursors.get(query)?.everyMs ?? 0;
+    for (const evidence of this.#evidenceBelow(query)) evidence.doubtWindows(nowMs, everyMs);
+  }
+
+  trustWindowsBelow(query: string): void {
+    for (const evidence of this.#evidenceBelow(query)) evidence.trustWindows();
+  }
+
+  #evidenceBelow(query: string): readonly RowEvidence[] {
     const { carried } = this.#carriedBy(query);
-    for (const { name, type } of this.#script) {
-      if (type.method === "alert" && carried.has(name))
-        this.#evidenceOf(name)?.doubtWindows(nowMs, this.cursors.get(query)?.everyMs ?? 0);
-    }
+    return this.#script
+      .filter(({ name, type }) => type.method === "alert" && carried.has(name))
+      .flatMap(({ name }) => this.#evidenceOf(name) ?? []);
   }
 
   /**
-   * Finds the nodes whose state is repaired after a gap in this query. The state below a join belongs
-   * to the join's first query.
-   *
-   * State below a union is not repaired, because a copy does not read the union's other queries. Nor
-   * is state below an alert node, because a copy raises different events than the task.
+   * Finds the nodes whose state is repaired after a gap in this query. State below an alert node is
+   * not repaired, because a copy raises different events than the task.
    */
   #carriedBy(query: string): CarriedNodes {
-    const joined = this.#joinedWith(query);
-    const carried = this.#script.filter((node) => {
+    const carried = this.#ownedBy(query).filter((node) => {
       const above = ancestorsOf(node);
       const hasState =
         carriesState(node) || (node.type.method === "alert" && above.some(carriesState));
-      if (!hasState || above.some(({ type }) => type.method === "alert")) return false;
-      const queries = above.filter(({ parents }) => parents[0]?.type.method === "batch");
-      return queries[0]?.name === query && queries.every(({ name }) => joined.includes(name));
+      return hasState && !above.some(({ type }) => type.method === "alert");
     });
     const namesOf = (nodes: readonly NodeDefinition[]) => new Set(nodes.map(({ name }) => name));
     return { copied: namesOf(this.#script), carried: namesOf(carried) };
+  }
+
+  /**
+   * The nodes that get all their input when a copy reads this query. Those below a join belong to the
+   * join's first query. Those below a union belong to none, because a copy reads only one of its queries.
+   */
+  #ownedBy(query: string): readonly NodeDefinition[] {
+    const joined = this.#joinedWith(query);
+    return this.#script.filter((node) => {
+      const queries = ancestorsOf(node).filter(
+        ({ parents }) => parents[0]?.type.method === "batch",
+      );
+      return queries[0]?.name === query && queries.every(({ name }) => joined.includes(name));
+    });
   }
 
   /** Returns `undefined` for an alert node that copies omit. */

@@ -206,14 +206,14 @@ test.each([
 });
 
 test.each([
-  [true, 50_000],
-  [false, 30_000],
+  [false, 50_000],
+  [true, 30_000],
 ])(
-  "with overlapping periods and repaired state (%p), the gap ends at %i ms",
-  async (isRepaired, endMs) => {
+  "with overlapping periods and paused repairs (%p), the gap ends at %i ms",
+  async (isPaused, endMs) => {
     const rule = start([], {
       startMs: 60_000,
-      repair: { prepare() {}, recordDelivery() {}, isRepaired },
+      repair: { prepare() {}, recordDelivery() {}, isPaused },
     });
     rule.cursor.spec.widthMs = 30_000;
     await rule.runUntil(60_000);

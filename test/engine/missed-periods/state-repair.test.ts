@@ -44,7 +44,13 @@ function start({ everyMs = 10_000, queryMs = 0, keptRows = 2, error, unbackedCou
     }
     return { state, read, close, error, unbackedCount };
   }
-  const catchUp = { pause, openSilentCopy, loadBaseline: mock(), doubtWindowsBelow: mock() };
+  const catchUp = {
+    pause,
+    openSilentCopy,
+    loadBaseline: mock(),
+    doubtWindowsBelow: mock(),
+    trustWindowsBelow: mock(),
+  };
   const peek = mock(() => rows(keptRows));
   const repair = new StateRepair({ catchUp, context, cursor, live, reader: { peek } });
   /** Returns how long the result has waited for the repair. */
@@ -103,14 +109,12 @@ test.each([0, 1])(
   "a repair with %i withheld alerts reads only the gap, and hands over what is safe",
   async (unbackedCount) => {
     const { catchUp, close, context, deliver, live, repair, reread } = start({ unbackedCount });
-    expect([repair.isRepaired, repair.delaysReport]).toEqual([false, false]);
-    for (const period of [1, 4, 5]) {
-      expect(await deliver(period)).toBe(0);
-      expect(repair.isRepaired).toBe(period === 4);
-    }
+    expect(repair.delaysReport).toBe(false);
+    for (const period of [1, 4, 5]) expect(await deliver(period)).toBe(0);
     expect([reread, live.options]).toEqual([[2, 3], { isTimersOnly: unbackedCount === 1 }]);
     expect(catchUp.loadBaseline.mock.calls).toEqual([["query", { isUrgent: true }]]);
-    expect(catchUp.doubtWindowsBelow).toHaveBeenCalledTimes(2);
+    expect(catchUp.doubtWindowsBelow).toHaveBeenCalledTimes(1);
+    expect(catchUp.trustWindowsBelow).toHaveBeenCalledTimes(1 - unbackedCount);
     for (const step of [close, context.saveSoon]) expect(step).toHaveBeenCalledTimes(1);
   },
 );

@@ -101,9 +101,13 @@ export const ALLOWED_DIFFERENCES = [
     allow: ({ most }) => ({ most: most + 1 }),
   },
   {
-    name: "an alert that has fired before a gap does not resolve while its window spans the gap",
+    name: "an alert that has fired before a gap does not resolve while its window lacks the gap",
     when: (facts) =>
-      facts.isSql && hasGap(facts) && facts.rule.includes("window") && !isMuted(facts),
+      facts.isSql &&
+      hasGap(facts) &&
+      facts.rule.includes("window") &&
+      (facts.rule.startsWith("missing rows") || facts.actual.log.includes(INEXACT)) &&
+      !isMuted(facts),
     allow: mayPageFor(
       (facts) => (one) => isUnsilenced(facts)(one) && one.from <= facts.from + STEP,
     ),

@@ -24,6 +24,7 @@ export function compare(story: Story) {
   );
   violations.push(...checkOutputs(story, punctual, actual));
   violations.push(...checkPendingAlert(story, actual));
+  violations.push(...checkRepairedLevels(story, punctual, actual));
   if (actual.levels.some((level) => level !== punctual.levels[0]))
     violations.push(`the members end at the levels ${actual.levels}`);
   return { violations, punctual, actual };
@@ -39,6 +40,26 @@ function checkPendingAlert(story: Story, { messages }: Outcome): string[] {
     const isOwed = start < from && end > deadline;
     const hasFired = messages.program.some(({ at }) => at <= deadline);
     return isOwed && !hasFired ? `the pending alert has not fired at second ${deadline}` : [];
+  });
+}
+
+/** Once a quick SQL rule trusts its source again, its level follows that of punctual data. */
+function checkRepairedLevels(story: Story, punctual: Outcome, actual: Outcome): string[] {
+  const { bad, disturbance, from, isSql, members, muting, rule, to, user } = story;
+  if (!isSql || muting !== "none" || !["ordinary", "shipper"].includes(user)) return [];
+  const shippersWait = disturbance === "failed source" ? Math.max(30, to - from) + 2 * STEP : 0;
+  // Rows that the gap lacks do not count, for as long as a window or a timer would hold them.
+  const lacksRows = bad.some(([start, end]) => start <= to + STEP && end >= from - 40);
+  const memory = rule.startsWith("missing rows") && lacksRows ? 40 : 0;
+  const trustedAt = to + shippersWait + memory;
+  const signAt = ({ messages }: Outcome, second: number) =>
+    messages.program.findLast(({ at }) => at <= second)?.sign ?? "-";
+  return punctual.messages.program.flatMap(({ at, sign }) => {
+    const deadline = Math.max(at, trustedAt) + STEP + TOLERANCE[members];
+    const isOwed = !punctual.messages.program.some((one) => one.at > at && one.at <= deadline);
+    return isOwed && signAt(actual, deadline) !== sign
+      ? `the level of second ${at} is not reached at second ${deadline}`
+      : [];
   });
 }
 

@@ -131,12 +131,9 @@ class Run {
       return SENT;
     };
     const post = async ({ body }) => {
-      const [{ columns, tags, values }] = JSON.parse(body).series;
-      for (const [time, ...fields] of values) {
-        // A total is wrong until its state is repaired, but each period still has only one.
-        const shown = columns.includes("total") ? ["total"] : fields;
-        outputs.push([this.#secondOf(Date.parse(time)), tags?.host, ...shown].join());
-      }
+      const [{ tags, values }] = JSON.parse(body).series;
+      for (const [time, ...fields] of values)
+        outputs.push([this.#secondOf(Date.parse(time)), tags?.host, ...fields].join());
       return { status: 200, body: "" };
     };
     const program = {

@@ -131,6 +131,18 @@ const CASES = {
     { ...SQL, rule: "for on selected rows", bad: "45-65 155-175" },
     0,
   ],
+  "rows that stop while the rule waits for shippers": [
+    { ...OUTAGE, rule: "missing rows in a long window", bad: "115-165", to: 92 },
+    1,
+  ],
+  "a steady number of rows that a shipper keeps": [
+    { ...OUTAGE, rule: "missing rows in a long window", bad: "", user: "shipper" },
+    0,
+  ],
+  "totals of overlapping periods during a slow repair": [
+    { ...SQL, rule: "stateCount of overlapping periods", bad: "65-70", user: "slow query" },
+    0,
+  ],
   "a healthy window over overwritten rows": [
     { ...SQL, rule: "missing rows in a window", bad: "", user: "table updated in place" },
     0,
@@ -175,6 +187,17 @@ test("a pending failure pages right after a restart whose first period was overw
     lastBad: 250,
   };
   expect(compare(story).actual.messages.chat[0]).toMatchObject({ sign: "+", at: 165 });
+});
+
+test.each([
+  [1, [[100, 250]]],
+  [0, []],
+])("after a restart, a window shows %i warnings if rows are missing in %j", (count, bad) => {
+  const story = { ...SQL, members: 1, rule: "missing rows in a long window", bad, lastBad: 250 };
+  const { warnings } = compare(story).actual;
+  expect(warnings).toEqual(
+    Array(count).fill(expect.stringContaining("raised no alert because it may lack")),
+  );
 });
 
 test.each([

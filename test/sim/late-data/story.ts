@@ -37,6 +37,11 @@ export const SQL_RULES = {
   for: [query(), "", `${BAD}.for(30s)`],
   "for on selected rows": [having("sum(failed) > 0"), "", `${BAD}.for(30s)`],
   stateCount: [query(), LAST + COUNT, '.crit(lambda: "state_count" >= 7)'],
+  "stateCount of overlapping periods": [
+    `${query()}.period(15s)`,
+    LAST + COUNT,
+    '.crit(lambda: "state_count" >= 7)',
+  ],
   stateDuration: [query(), LAST + DURATION, '.crit(lambda: "state_duration" >= 30)'],
   window: [query(), `${LAST}${SLIDING}|sum('bad')`, '.crit(lambda: "sum" >= 4)'],
   "average window": [query(), `${LAST}${SLIDING}|mean('bad')`, '.crit(lambda: "mean" > 0.6)'],
@@ -54,6 +59,11 @@ export const SQL_RULES = {
     query(),
     `|last('n')${SLIDING}|max('last')`,
     '.crit(lambda: "max" < 1)',
+  ],
+  "missing rows in a long window": [
+    query(),
+    "|last('n')|window().period(40s).every(5s).align().fillPeriod()|sum('last')",
+    '.crit(lambda: "sum" < 6)',
   ],
   "missing rows by HAVING": [having("count(*) < 1"), "", ".crit(lambda: TRUE)"],
 };
