@@ -132,7 +132,8 @@ export class RouteGroups {
       });
       const firing = {
         state: stateOf(event),
-        sinceMs: late?.receivedMs ?? alert.changedMs,
+        // A flush in the same millisecond may have run first, as overdue timers do after a stall.
+        sinceMs: (late?.receivedMs ?? alert.changedMs) + 1,
         ...(period && { period: withEarlier(period, alert.lastFiring?.period) }),
       };
       if (groups.length > 0) this.groups.keepFiring(alert, firing, groups);

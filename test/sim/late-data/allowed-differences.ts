@@ -119,6 +119,16 @@ export const ALLOWED_DIFFERENCES = [
     allow: () => ANYTHING,
   },
   {
+    name: "after an outage of the source, such a false alert is held, and can outlast a delay",
+    when: (facts) =>
+      facts.rule === "average window" &&
+      facts.disturbance === "failed source" &&
+      facts.actual.log.includes(INEXACT) &&
+      facts.bad.some(([start, end]) => start <= facts.to + 2 * STEP && end > facts.to - STEP) &&
+      !isMuted(facts),
+    allow: ({ most }) => ({ most: Math.max(most, 1) }),
+  },
+  {
     name: "recoveries wait after an outage of the source",
     when: (facts) => facts.disturbance === "failed source" && !isMuted(facts),
     allow: mayPageFor(isUnsilenced),

@@ -66,6 +66,8 @@ const CASES = {
   ],
   "a resend through another proxy": [{ ...STREAM, disturbance: "stall behind two proxies" }, 1],
   "a delay that runs out in a stall": [{ ...STALL, rule: "several hosts", bad: "55-100" }, 1],
+  "an incident in a stall, soon after a spike": [{ ...STALL, bad: "30-40 65-115" }, 1],
+  "a second spike in a stall": [{ ...STALL, bad: "25-30 100-110" }, 0],
   "a restart inside a backlog": [{ ...STREAM, disturbance: "restart inside a backlog" }, 1],
   "a share of failed rows in a restart": [{ ...SQL, rule: "product" }, 1],
   "a failure that is pending before a restart": [{ ...SQL, rule: "for", bad: "40-85" }, 1],
@@ -245,6 +247,18 @@ test("resent rows that look like a change reach only receivers without a delay",
   const { chat, rota, route } = compare({ ...story, bad: [[40, 170]], lastBad: 170 }).actual
     .messages;
   expect([chat, rota, route].map(({ length }) => length)).toEqual([2, 0, 0]);
+});
+
+test("the false alert of an unrepaired window lasts until the shippers have had their time", () => {
+  const story = { ...OUTAGE, members: 1, rule: "average window", bad: [[160, 165]], lastBad: 165 };
+  const pages = ["slow query", "ordinary"].map((user) => {
+    const { actual, violations } = compare({ ...story, user });
+    return [violations, actual.messages.route.map(({ sign }) => sign).join("")];
+  });
+  expect(pages).toEqual([
+    [[], "+-"],
+    [[], ""],
+  ]);
 });
 
 test("a recovery waits for a host that has died in a stall, so a brief alert outlasts its delay", () => {
