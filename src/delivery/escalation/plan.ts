@@ -6,6 +6,7 @@
  */
 
 import type { EscalationOrder, OnCallPosition } from "#alert/escalation-policy.ts";
+import { type Level, OK } from "#alert/level.ts";
 import type { FirstPage, SentPage } from "#ownership/contract.ts";
 import type { ActiveHandler } from "../handlers/active-handler.ts";
 import { RECONCILE_TICK_MS, STEP_GATHER_MS, UNDELIVERED_RETRY_MS } from "../limits.ts";
@@ -13,6 +14,7 @@ import { AT_ONCE, type LogRecord } from "../log/record.ts";
 import { type Ongoing, ongoingOf } from "./ongoing.ts";
 import {
   type EscalationFacts,
+  isForLevel,
   type MethodFacts,
   type PlannedPage,
   type PlannedPages,
@@ -151,6 +153,8 @@ class OnCallPlan implements Plan {
     // If the person has had this step before, the page can wait for the group's timers.
     const isResent = !this.#hasPage && (this.#own.page !== undefined || this.#incident.isEnding);
     if (next === undefined || !isEscalated(next) || isResent) return undefined;
+    // The person on call gets a higher level with the group's timers, and must not be overtaken.
+    if (this.#isForUnsentLevel) return undefined;
     // A step can be due for an alert that has only just fired. That alert still gets its `group_wait`.
     const { escalation, log } = this.#record;
     const firedForMs =
@@ -176,6 +180,19 @@ class OnCallPlan implements Plan {
   /** Without steps or loops, a contact method gets only one page in each round. */
   get #isFinished(): boolean {
     return this.#hasPage && !this.#round.order.isCounted;
+  }
+
+  /** True if the alert has risen to this method's `levels`, and nobody was paged about that yet. */
+  get #isForUnsentLevel(): boolean {
+    const { latest, log } = this.#record;
+    const { order, records } = this.#round;
+    let paged: Level = OK;
+    for (const { isNotified, sent } of records)
+      if (isNotified && sent !== undefined && sent.worst > paged) paged = sent.worst;
+    if (paged === OK || paged >= latest.level) return false;
+    return order.steps.some(({ methods }) =>
+      methods.some((method) => method.handler === log.id && !isForLevel(method, paged)),
+    );
   }
 
   /** When the incident's escalation makes this alert due. It never shortens the alert's `after`. */

@@ -15,7 +15,8 @@ export function readRequest(path, body) {
     const { actions = [], message, title, topic } = JSON.parse(body);
     const link = actions.find(({ label }) => label === "Acknowledge")?.url;
     const [to, address] = topic.split("-");
-    return { to, address: Number(address), link, ...readText(`${title}\n${message}`) };
+    const isAlarm = topic.endsWith("-alarm");
+    return { to, address: Number(address), isAlarm, link, ...readText(`${title}\n${message}`) };
   }
   if (path.startsWith("/twilio")) {
     const { Body, To, Twiml = "" } = Object.fromEntries(new URLSearchParams(body));

@@ -9,7 +9,7 @@ import { GROUP_INTERVAL, GROUP_WAIT, LATE_HOST, NEXT } from "./story.ts";
 /** In seconds: the rate of calls and of retries, the time until a failing method is passed over. */
 const [MINUTE, FAILING, TOLERANCE] = [60, 12, 6];
 
-export function violationsOf({ setup }, { explanations, messages, steps }) {
+export function violationsOf({ setup }, { alarms, explanations, messages, steps }) {
   const states = statesOf(setup, steps);
   const has = (...kinds) => steps.some(({ kind }) => kinds.includes(kind));
   const delay = setup.group ? GROUP_INTERVAL + GROUP_WAIT : setup.caller === "nobody" ? 0 : MINUTE;
@@ -41,10 +41,18 @@ export function violationsOf({ setup }, { explanations, messages, steps }) {
         one.at <= until &&
         hosts.some((host) => one[list].includes(host)),
     );
-  const facts = { setup, states, got, has, prompt, stateAt, spans, pages, explanations };
-  return [escalate, giveTime, stayQuiet, respond, finish, pagers, truth, explain].flatMap(
-    (rule) => [...rule(facts)],
-  );
+  const facts = { setup, states, got, has, prompt, stateAt, spans, pages, explanations, alarms };
+  return [
+    escalate,
+    giveTime,
+    alarmOrder,
+    stayQuiet,
+    respond,
+    finish,
+    pagers,
+    truth,
+    explain,
+  ].flatMap((rule) => [...rule(facts)]);
 }
 
 /** Everybody's turns, in order. In a loop, the step ends after two people who can be reached. */
@@ -270,6 +278,21 @@ function* giveTime({ got, has, pages, prompt, setup, stateAt, states }) {
   }
 }
 
+/** Rule 3: the person on call is the first whose contact method for critical alerts is used. */
+function* alarmOrder({ alarms, has, stateAt, states }) {
+  const [first] = has("break") ? [] : alarms;
+  if (first === undefined) return;
+  const { hosts, line } = stateAt(first.at);
+  const isAssignee = Object.values(hosts).some((one) => one.ack || one.assignee === first.to);
+  // A corrected address gets a group_wait of its own.
+  const correctedAt = states.findLast(
+    ({ at, step }) => step.kind === "correct" && at < first.at,
+  )?.at;
+  const deadline = Math.max(first.at, (correctedAt ?? 0) + GROUP_WAIT) + 1;
+  if (!isAssignee && !alarms.some(({ at, to }) => to === line[0] && at < deadline))
+    yield `give time: the alarm of ${first.to} rang before that of ${line[0]}, at ${first.at}`;
+}
+
 /** Rule 4: nobody is paged about an alert that is not open, or more often than there are reasons. */
 function* stayQuiet({ got, has, pages, setup, spans, stateAt, states }) {
   // Only a backlog, an event or an interruption can page about an alert that is over.
@@ -434,7 +457,7 @@ function* truth({ got, pages, setup, stateAt, states }) {
 }
 
 /** Rule 8: the first sentence of a trace is true, and says why the person on call has no page. */
-function* explain({ explanations, has, pages, prompt, setup, stateAt }) {
+function* explain({ alarms, explanations, has, pages, prompt, setup, stateAt }) {
   for (const { at, host, text } of explanations) {
     const { at: since, hosts, line } = stateAt(at);
     if (at - since < prompt) continue;
@@ -450,9 +473,13 @@ function* explain({ explanations, has, pages, prompt, setup, stateAt }) {
     }).filter(([words]) => text.includes(words));
     const named = (clause) => line.filter((who) => clause.exec(text)?.[1].includes(who));
     const wasPaged = (who, from, list) => pages(who, [host], from, at + 1, list).length > 0;
+    const hadAlarm = (who) =>
+      alarms.some((one) => one.to === who && one.at <= at + 1 && one.pages.includes(host));
     const isFalse =
       causes.some(([, isTrue]) => !isTrue) ||
-      named(/^(.*?) (?:was|were) notified/).some((who) => !wasPaged(who, 0, "covers")) ||
+      named(/^(.*?) (?:was|were) notified/).some(
+        (who) => !wasPaged(who, 0, "covers") && !hadAlarm(who),
+      ) ||
       named(/(?:.*, but )?(.*) not notified,/).some(
         (who) => wasPaged(who, Math.max(since, one.firedAt), "news") && !wasPaged(who, at - 1),
       );

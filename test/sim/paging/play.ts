@@ -68,7 +68,7 @@ export async function play(story) {
     if (result !== false) steps.push({ ...action, at, ...result, ...(await player.observe()) });
   }
   await site.until(endAt + 150);
-  return { steps, explanations, messages: site.messages };
+  return { steps, explanations, messages: site.messages, alarms: site.alarms };
 }
 
 class Player {
@@ -331,9 +331,13 @@ class Player {
       id === this.#setup.caller
         ? { kind: "twilio", options: { call: `+120255501${address}${PEOPLE.indexOf(id)}` } }
         : { kind: "ntfy", options: { topic: `${id}-${address}` } };
-    this.#site.call(({ cluster }) =>
-      cluster.oncall.savePerson({ id, zone: "UTC", ways: [way], away }),
-    );
+    const alarm = {
+      kind: "ntfy",
+      levels: ["CRITICAL"],
+      options: { topic: `${id}-${address}-alarm` },
+    };
+    const ways = this.#setup.alarms ? [way, alarm] : [way];
+    this.#site.call(({ cluster }) => cluster.oncall.savePerson({ id, zone: "UTC", ways, away }));
     return { who: id };
   }
 

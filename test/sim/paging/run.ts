@@ -25,7 +25,7 @@ async function shrink(story, rule) {
   await attempt({ ...story, setup: { ...story.setup, members: 1, owners: 1 } });
   for (let i = story.actions.length - 1; i >= 0; i--)
     await attempt({ ...smallest, actions: smallest.actions.toSpliced(i, 1) });
-  for (const key of ["route", "policy", "fallback", "caller"])
+  for (const key of ["route", "policy", "fallback", "caller", "alarms"])
     await attempt({ ...smallest, setup: { ...smallest.setup, [key]: TUTORIAL[key] } });
   return smallest;
 }
@@ -36,6 +36,7 @@ async function show(story) {
     ...run.steps.map(({ at, host, kind, who = "" }) => [at, `# ${kind} ${host ?? ""} ${who}`]),
     ...run.explanations.map(({ at, host, text }) => [at, `? ${host}: ${text}`]),
     ...run.messages.map(({ at, text, to }) => [at, `${to}: ${text.replaceAll("\n", " | ")}`]),
+    ...run.alarms.map(({ at, text, to }) => [at, `${to} (alarm): ${text.split("\n")[0]}`]),
   ].sort(([a], [b]) => a - b);
   console.log(formatStory(story));
   for (const [at, text] of lines) console.log(at.toFixed(1).padStart(8), text);

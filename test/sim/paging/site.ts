@@ -34,6 +34,8 @@ export class Site {
   readonly sim: SimCluster;
   /** What the receivers have accepted. */
   readonly messages = [];
+  /** What the contact methods for critical alerts have accepted. */
+  readonly alarms = [];
   /** The people whose provider responds with an error. */
   readonly broken = new Set();
   readonly #apps = new WeakMap();
@@ -43,7 +45,8 @@ export class Site {
     this.#hasRequests = true;
     const message = readRequest(new URL(url).pathname, Buffer.from(body).toString());
     if (this.broken.has(message.to)) return new Response("unavailable", { status: 503 });
-    if (message.hosts.length > 0 || message.key) this.messages.push({ at: this.now, ...message });
+    const accepted = message.isAlarm ? this.alarms : this.messages;
+    if (message.hosts.length > 0 || message.key) accepted.push({ at: this.now, ...message });
     return Response.json({ status: "success" });
   });
 

@@ -184,6 +184,24 @@ test.each([
   expect(run.messages.findLast(({ at, to }) => to === "pagerduty" && at < 900).action).toBe(action);
 });
 
+test.each([
+  ["after the second step", "250 crit", { anna: 255, ben: 255, chris: 365 }],
+  ["just before the third step", "363 crit", { anna: 368, ben: 368, chris: 370 }],
+  ["before the second step", "100 crit", { anna: 105, ben: 185, chris: 365 }],
+  ["as an address is corrected", "250 crit, 252 correct", { anna: 257, ben: 255, chris: 365 }],
+])(
+  "if a warning becomes critical %s, each alarm rings once and on time",
+  async (_, actions, times) => {
+    const story = parseStory(`route=all alarms=true: 0 warn, ${actions}, 400 ack`);
+    const run = await play(story);
+    expect(violationsOf(story, run)).toEqual([]);
+    const rung = run.alarms.filter(({ isFiring }) => isFiring);
+    expect(rung.map(({ at, to }) => [to, Math.floor(at)]).sort()).toEqual(Object.entries(times));
+    const third = run.messages.find(({ to }) => to === "chris");
+    expect(Math.floor(third.at)).toBe(365);
+  },
+);
+
 test("a reassignment that leaves with an acknowledgement pages only its own person", async () => {
   const story = parseStory("source=pager route=all: 0 warn, 10 crit, 500 reassign");
   const sent = (await play(story)).messages.filter(

@@ -63,6 +63,8 @@ export function storyOf(seed) {
   if (setup.source === "pager" && setup.route === "all") kinds.push("warn");
   if (kinds.includes("key")) setup.caller = pick(["anna", "anna", "ben"]);
   if (kinds.includes("key") && kinds.includes("warn")) setup.route = "all";
+  // Everybody has a second contact method, which is only for critical alerts.
+  setup.alarms = kinds.includes("warn") && setup.route === "all" && setup.group && seed % 3 !== 1;
   const hosts = HOSTS.slice(0, pick([1, 2, 2, 3]));
   const gaps = pick([GAPS, GAPS, GAPS.slice(0, 5)]);
   const opening = kinds.includes("warn") ? ["crit", "warn"] : ["crit"];
@@ -116,6 +118,7 @@ export const TUTORIAL = {
   fallback: "none",
   caller: "nobody",
   lag: 0,
+  alarms: false,
 };
 
 /** Returns the setup after an edit of the routes. */
