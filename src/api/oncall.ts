@@ -179,7 +179,14 @@ export const endpoints = {
     access: "read",
     summary: "Shows for each rota who is on call now and next, its shifts and its swaps.",
     query: query({ rota: string("A rota ID. Default: all rotas."), ...range }),
-    response: object({ ...span, rotas: list(RotaSchedule), problems: list(CoverageProblem) }),
+    response: object({
+      ...span,
+      rotas: list(RotaSchedule),
+      problems: list(CoverageProblem),
+      "level-gaps": optional(
+        list(CoverageProblem, "People without a contact method for the level of their alerts."),
+      ),
+    }),
     errors: [400, 404],
     cacheable: true,
   },

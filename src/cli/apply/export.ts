@@ -88,7 +88,7 @@ export async function exportTo(
       ...having("keep").map(({ path, name, sides }) =>
         sides.file === undefined
           ? `skipped ${path}: its file is not here; if you have removed or renamed it, apply with -prune, and otherwise get it with -only ${name}`
-          : `kept ${path}: it has changes that were never applied; apply it, or take ${source}'s version with -only ${name}`,
+          : `kept ${path}: it has changes that were never applied`,
       ),
       ...[...teams].sort().map((name) => `skipped team ${name}: export it with -team ${name}`),
       `${counted(plan.count, "definition")}, ${counted(written.length, "file")} written`,

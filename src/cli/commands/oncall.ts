@@ -118,11 +118,13 @@ async function listRotas(
 ): Promise<void> {
   if (rest.length > 0) throw new UsageError(`unexpected argument ${rest[0]}`);
   const isListed = await teamFilter(context.api, "rota", team);
-  const all = await context.api.call("GET /oncall");
+  const { "level-gaps": allGaps = [], ...all } = await context.api.call("GET /oncall");
+  const levelGaps = allGaps.filter(({ rota }) => isListed(rota));
   const response = {
     ...all,
     rotas: all.rotas.filter(({ id }) => isListed(id)),
     problems: (all.problems ?? []).filter(({ rota }) => isListed(rota)),
+    ...(levelGaps.length > 0 && { "level-gaps": levelGaps }),
   };
   const { timeZone } = context.environment;
   const rows = response.rotas.map((rota) => {
@@ -139,6 +141,8 @@ async function listRotas(
   const problems = [...new Set(response.problems.map((one) => problemLine(one, timeZone)))];
   const below = problems.length === 0 ? [] : ["", ...problems];
   report(context, response, rows.length === 0 ? none : [...table, ...below]);
+  for (const text of new Set(levelGaps.map(({ says }) => says)))
+    await printWarning(context.environment, text);
 }
 
 function problemLine(problem: CoverageProblem, timeZone: string | undefined): string {

@@ -8,6 +8,7 @@ import { type Parsed, positional, string } from "../arguments/definitions.ts";
 import { type Command, type CommandContext, command, verb } from "../command.ts";
 import { UsageError } from "../errors.ts";
 import { escapeCell } from "../output/escape-controls.ts";
+import { printMessage } from "../output/messages.ts";
 import { report } from "../output/output.ts";
 
 const TEST_ARGS = {
@@ -61,16 +62,26 @@ async function test(
   const evaluated = found.routes.filter(
     ({ result }) => result !== undefined && result !== "skipped",
   );
+  const selected = evaluated.filter(({ result }) => result === "selected");
   const lines = [
     ...evaluated.map((one) => `${nameOf(one)}: ${resultOf(one)}`),
     ...(evaluated.length === 0
       ? [`The topic ${topic ?? `of ${task}`} is not routed by alertmanager.yml.`]
       : [""]),
-    ...evaluated.filter(({ result }) => result === "selected").flatMap(receiverLines),
+    ...selected.flatMap(receiverLines),
     ...mutingLines(found),
     ...recipientLines(found),
   ];
   report(context, found, lines.map(escapeCell));
+  for (const one of selected) {
+    for (const line of rotaTimers(one))
+      await printMessage(
+        context.environment,
+        "info",
+        `receiver ${one.receiver}: ${line}`,
+        "note: ",
+      );
+  }
 }
 
 async function clear(_: Parsed, context: CommandContext): Promise<void> {
@@ -101,7 +112,6 @@ function receiverLines(one: AlertRoute): readonly string[] {
   return [
     `Receiver ${one.receiver}: ${one.integrations.join(", ") || "no integrations, so nothing is sent"}`,
     ...(usesGroups(one) ? [timers] : []),
-    ...rotaTimers(one).map((line) => `  ${line}`),
     ...(muted.length === 0 ? [] : [`  muted now by the time interval ${muted.join(", ")}`]),
   ];
 }

@@ -55,16 +55,16 @@ export const oncall = [
       if (selected.includes(rota))
         shown.push(rotaJson(service, redacted(user, rota, services), turns, nowMs));
     }
-    for (const gap of span.until > nowMs ? service.levelGaps() : []) {
-      if (wanted === undefined || checked.some(({ id }) => id === gap.rota))
-        problems.push({ ...gap, from: Math.max(nowMs, span.from), until: span.until });
-    }
+    const levelGaps = (span.until > nowMs ? service.levelGaps() : [])
+      .filter(({ rota }) => wanted === undefined || checked.some(({ id }) => id === rota))
+      .map((gap) => problemJson({ ...gap, from: Math.max(nowMs, span.from), until: span.until }));
     if (wanted === undefined) problems.push(...service.missingRotas(span));
     return {
       from: timeText(span.from),
       until: timeText(span.until),
       rotas: shown,
       problems: problems.map(problemJson),
+      ...(levelGaps.length > 0 && { "level-gaps": levelGaps }),
     };
   }),
   route(

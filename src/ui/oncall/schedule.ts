@@ -68,7 +68,8 @@ export async function loadOnCall(
     call("GET /oncall", { query: { from, until }, signal }),
     call("GET /people", { signal }),
   ]);
-  return { rotas: readRotas(response), people, problems: response.problems };
+  const problems = [...response.problems, ...(response["level-gaps"] ?? [])];
+  return { rotas: readRotas(response), people, problems };
 }
 
 /** Returns a person's name, or the ID if the person was deleted. */

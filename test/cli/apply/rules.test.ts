@@ -131,7 +131,7 @@ test("export replaces an unapplied edit of a rule only if -only names its file",
   world.write({ "rules/node.yml": applied });
   await run(world, "apply DIR");
   world.write({ "rules/node.yml": applied.replace("5m", "9m") });
-  expect(await run(world, "export DIR -rules")).toContain("changes that were never applied");
+  expect(await run(world, "export DIR -rules")).toContain("changes that were never applied\n");
   await run(world, "export DIR -only rules/node.yml");
   expect(await Bun.file(`${world.directory}/rules/node.yml`).text()).toBe(applied);
 });
