@@ -48,7 +48,7 @@ export function withoutEndedSilences(
       missing--;
       notes.set(
         file,
-        `${file.path}: silence ${last.definition.name} was ended early, at ${last.endedAt}, and stays ended; delete the file, or change its end or comment to start it again`,
+        `${file.path}: silence ${last.definition.name} was ended early, at ${last.endedAt}, and stays ended; to start it again, change its end or comment; if it is no longer needed, delete the file`,
       );
     }
   }

@@ -23,7 +23,7 @@ async function exported() {
 test("an exported silence stays ended, which fails neither a strict apply nor a diff", async () => {
   await using world = await exported();
   await world.run(`silence expire ${unexpired(world)[0].id}`);
-  const err = expect.stringMatching(/^note: silences.* stays ended/);
+  const err = expect.stringMatching(/^note: silences.* stays ended; to start it again, change its/);
   const noted = { code: 0, out: "no differences\n", err };
   for (const command of ["apply", "apply -strict-all", "diff"])
     expect(await world.run(`${command} DIR`)).toEqual(noted);
