@@ -371,8 +371,9 @@ export class Reconciler {
       else record.deferredAtMs = 0;
       this.#context.records.save(record, "soon");
     }
-    // Silences are not traced here, because the selector has already done so.
-    const isUntraced = reason !== "silenced" && isPostponed(decision);
+    // The selector has traced a silence, unless the handler was still waiting for its `after`.
+    const wasDelayed = !record.isOpen && (record.log.handler?.escalation?.afterMs() ?? 0) > 0;
+    const isUntraced = (reason !== "silenced" || wasDelayed) && isPostponed(decision);
     if (isChange && (isUntraced || reason === "unconfirmed"))
       this.#trace(situation, record, decision);
   }

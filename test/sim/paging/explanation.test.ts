@@ -41,7 +41,9 @@ async function post(site, severity, status = "firing") {
   const endsAt = new Date(site.wallMs + (status === "firing" ? 3_600_000 : 0));
   await site.request(
     "/api/v2/alerts",
-    JSON.stringify([{ labels: { alertname: "disk", severity }, endsAt }]),
+    JSON.stringify([
+      { labels: { alertname: "disk", severity }, annotations: { summary: "alpha" }, endsAt },
+    ]),
   );
   return explain(site, "prometheus", `alertname=disk,severity=${severity}`);
 }
@@ -115,6 +117,28 @@ test("a route that was corrected after the recovery is not taken for a brief ale
     "not routed to that rota",
   );
 });
+
+test.each([
+  ["silenced beyond its delay", true, 60, "the alert was silenced, and has resolved.", 0],
+  ["silenced, but shorter than its delay", true, 0, "the alert resolved before it was sent.", 0],
+  ["not silenced", false, 60, "were notified.", 2],
+])(
+  "a handler with after explains an alert that was %s",
+  async (_, isSilenced, more, text, count) => {
+    using site = await start(CRITICAL);
+    const handler = { id: "late", kind: "ntfy", after: "50s", options: { topic: "ben-0" } };
+    await site.request("alerts/topics/prometheus/handlers", handler);
+    const [startsAt, endsAt] = [0, 3_600_000].map((ms) => new Date(site.wallMs + ms));
+    const matchers = [{ name: "severity", value: isSilenced ? "warning" : "info", isRegex: false }];
+    const silence = { matchers, startsAt, endsAt, createdBy: "anna", comment: "repair" };
+    await site.request("/api/v2/silences", silence);
+    await post(site, "warning");
+    await site.until(site.now + more);
+    const explanation = await post(site, "warning", "resolved");
+    expect(explanation).toMatch(new RegExp(`late[^,]*(, because )?${text}`));
+    expect(site.messages.filter(({ to }) => to === "ben")).toHaveLength(count);
+  },
+);
 
 test("an alert that is shorter than group_wait has resolved before it was sent", async () => {
   using site = await start(CRITICAL.replace("pager", "pager, group_wait: 1m"));
