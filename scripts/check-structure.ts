@@ -315,11 +315,12 @@ function checkCycles(dependencies: ReadonlyMap<string, ReadonlySet<string>>): vo
 }
 
 function checkBans(file: string, text: string): void {
+  const bans = BANS.filter(({ where }) => where(file));
   const lines = text.split("\n");
   lines.forEach((line, i) => {
     if (/^\s*(\*|\/\/|\/\*)/.test(line)) return;
-    for (const { pattern: word, where, instead } of BANS) {
-      if (where(file) && word.test(line)) {
+    for (const { pattern: word, instead } of bans) {
+      if (word.test(line)) {
         findings.push(`${file}:${i + 1}: ${line.trim().slice(0, 60)} — use ${instead}`);
       }
     }

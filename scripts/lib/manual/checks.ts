@@ -26,8 +26,9 @@ export function manualErrors(): readonly string[] {
   const texts = new Map(
     [...manualPages(), ...OTHER_PAGES].map((path) => [path, readFileSync(path, "utf8")]),
   );
+  const anchors = new Map([...texts].map(([path, text]) => [path, anchorsOf(text)]));
   return [
-    ...[...texts].flatMap(([path, text]) => deadLinks(path, text, texts)),
+    ...[...texts].flatMap(([path, text]) => deadLinks(path, text, anchors)),
     ...withoutPage([...texts.values()].join("\n")),
     ...unlisted(`${texts.get(INDEX)}${texts.get(NODE_INDEX)}`),
     ...[...texts]
@@ -44,15 +45,15 @@ const LINK = /\]\(([^)\s]+)\)/g;
 function deadLinks(
   path: string,
   text: string,
-  texts: ReadonlyMap<string, string>,
+  anchors: ReadonlyMap<string, ReadonlySet<string>>,
 ): readonly string[] {
   return [...withoutCode(text).matchAll(LINK)].flatMap(([, link = ""]) => {
     if (/^[a-z]+:/.test(link)) return [];
     const [file = "", anchor = ""] = link.split("#");
     const target = file === "" ? path : normalize(join(dirname(path), file));
     if (!existsSync(target)) return [`${path}: links to ${link}, which does not exist`];
-    const there = texts.get(target);
-    const isFound = anchor === "" || there === undefined || anchorsOf(there).has(anchor);
+    const there = anchors.get(target);
+    const isFound = anchor === "" || there === undefined || there.has(anchor);
     return isFound ? [] : [`${path}: links to ${link}, which has no such heading`];
   });
 }
