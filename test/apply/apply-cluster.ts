@@ -35,6 +35,8 @@ export class ApplySite {
   /** Commits fail from this operation on. */
   failFrom = Number.POSITIVE_INFINITY;
   isKilled = false;
+  /** Called at the moments at which `killAt` can kill. */
+  onOperation: (() => void) | undefined;
 
   constructor(cluster: ApplyCluster, n: number, disk = new MemoryStore()) {
     const { clock, network, numbers, sharesByDefault } = cluster;
@@ -94,6 +96,7 @@ export class ApplySite {
     const { disk } = this;
     const survives = (step: number): boolean => {
       this.operations += step;
+      if (step > 0) this.onOperation?.();
       if (this.operations >= this.killAt) this.kill();
       return !this.isKilled;
     };
@@ -170,9 +173,9 @@ export class ApplyCluster {
     }
   }
 
-  async restart(n: number): Promise<ApplySite> {
+  async restart(n: number, disk = this.at(n).disk): Promise<ApplySite> {
     this.at(n).kill();
-    const site = new ApplySite(this, n, this.at(n).disk);
+    const site = new ApplySite(this, n, disk);
     this.all[n - 1] = site;
     this.detect();
     this.#link(site);

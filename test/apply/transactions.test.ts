@@ -8,6 +8,7 @@ import { KINDS } from "#definitions/kinds/registry.ts";
 import { parseTaskChange, parseTemplateChange } from "#tasks/task-change.ts";
 import { promises } from "#test/cluster/rpc/fake-network.ts";
 import { sized } from "#test/support/full.ts";
+import { MemoryStore } from "#test/support/memory-store.ts";
 import { ApplyCluster, type ApplySite } from "./apply-cluster.ts";
 
 const script = (measurement: string) =>
@@ -68,14 +69,14 @@ async function withOld(members: number): Promise<{ cluster: ApplyCluster; site: 
   return { cluster, site };
 }
 
-/** Kills the first member at every `step`-th operation of an apply, and collects what `after` says. */
+/** Kills the first of three members at every `step`-th operation of an apply, and then asks `after`. */
 async function killEverywhere(
-  { members, state, step }: { members: number; state: DesiredState; step: number },
+  { state, step }: { state: DesiredState; step: number },
   after: (cluster: ApplyCluster) => Promise<string>,
 ): Promise<readonly string[]> {
   const results: string[] = [];
   for (let at = 1; ; at += step) {
-    const { cluster, site } = await withOld(members);
+    const { cluster, site } = await withOld(3);
     site.killAt = at;
     await cluster.run(site.apply(state), site);
     if (!site.isKilled) return results;
@@ -87,26 +88,37 @@ async function killEverywhere(
 const phases = (results: readonly string[]) => results.filter((one, i) => one !== results[i - 1]);
 
 describe("one server", () => {
-  const restart = async (cluster: ApplyCluster): Promise<string> => {
-    const { engine } = await cluster.restart(1);
-    const version = await versionOn(cluster, [1]);
-    // The apply is finished before tasks run, so the old version of a task never starts first.
-    if (version === "new")
-      expect(engine.calls.filter((call) => call.startsWith("stop"))).toEqual([]);
-    return version;
-  };
+  /**
+   * Restarts from the disk as it was at every `step`-th operation of an apply, and collects the
+   * versions. A killed server leaves nothing but its disk, so one apply serves for all kills.
+   */
+  async function restartEverywhere(state: DesiredState, step: number): Promise<readonly string[]> {
+    const { cluster, site } = await withOld(1);
+    const backups: Promise<Blob>[] = [];
+    site.onOperation = () => backups.push(site.disk.backup());
+    await cluster.run(site.apply(state));
+    const versions: string[] = [];
+    for (const backup of await Promise.all(backups.filter((_, i) => i % step === 0))) {
+      const disk = new MemoryStore();
+      disk.restore(await backup.bytes());
+      const { engine } = await cluster.restart(1, disk);
+      const version = await versionOn(cluster, [1]);
+      // The apply is finished before tasks run, so the old version of a task never starts first.
+      if (version === "new")
+        expect(engine.calls.filter((call) => call.startsWith("stop"))).toEqual([]);
+      versions.push(version);
+    }
+    return versions;
+  }
 
   test("killed at any storage operation, it has the new definitions once the intent is stored", async () => {
-    const results = await killEverywhere({ members: 1, state: NEW, step: 1 }, restart);
+    const results = await restartEverywhere(NEW, 1);
     expect(results.length).toBeGreaterThan(25);
     expect(phases(results)).toEqual(["old", "new"]);
   });
 
   test("killed during an apply that fails, or during its rollback, it has the old definitions", async () => {
-    const results = await killEverywhere(
-      { members: 1, state: REFUSED, step: sized(3, 1) },
-      restart,
-    );
+    const results = await restartEverywhere(REFUSED, sized(3, 1));
     expect(phases(results)).toEqual(["old"]);
   });
 
@@ -167,14 +179,14 @@ describe("three members", () => {
   });
 
   test("the others finish the apply of a member that dies, and it agrees when it returns", async () => {
-    const results = await killEverywhere({ members: 3, state: NEW, step }, takeOverAndReturn);
+    const results = await killEverywhere({ state: NEW, step }, takeOverAndReturn);
     // Between the two, only the dead member's disk has the intent.
     const whole = results.filter((one) => one !== "old, then new");
     expect(phases(whole)).toEqual(["old, then old", "new, then new"]);
   });
 
   test("the others roll back an apply that fails, and so does the member when it returns", async () => {
-    const results = await killEverywhere({ members: 3, state: REFUSED, step }, takeOverAndReturn);
+    const results = await killEverywhere({ state: REFUSED, step }, takeOverAndReturn);
     expect(phases(results)).toEqual(["old, then old"]);
   });
 
