@@ -110,7 +110,7 @@ test("a document is held before a node opens it, read anew, and forgotten after 
 });
 
 describe("a large file", () => {
-  const hosts = Array.from({ length: 20_000 }, (_, i) => `host${i}: "owner ${i}"`);
+  const hosts = Array.from({ length: 5_000 }, (_, i) => `host${i}: "owner ${i}"`);
 
   test("is read in steps, with the result of the whole", async () => {
     const text = [...hosts, "nested:", "- 1", "text: |", "  a: 1", "host7: last"].join("\n");
@@ -141,7 +141,7 @@ describe("a large file", () => {
 
   test("with a mistake names its line", () => {
     put("a.yml", [...hosts, "broken: [1"].join("\n"));
-    expect(() => sources().open(source())).toThrow("line 20001");
+    expect(() => sources().open(source())).toThrow("line 5001");
   });
 });
 

@@ -13,6 +13,8 @@ export const STEP_S = 10;
 export const source = (name, more = "") =>
   `stream|from().measurement('${name}').groupBy('host')${more}`;
 export const WINDOW = "|window().period(1m).every(30s)";
+/** For forecasts, where fitting one window costs more than the whole run of another script. */
+const RARE_WINDOW = "|window().period(1m).every(90s)";
 const ALERT = `|alert().crit(lambda: "v" > 20.0).topic('t').levelField('level')`;
 
 const FUNCTIONS = [
@@ -39,8 +41,8 @@ const BOUNDED = [
   "|window().periodCount(4).everyCount(1)|max('v')",
   ...FUNCTIONS,
   ...FUNCTIONS.map((call) => WINDOW + call),
-  `${WINDOW}|holtWinters('v', 1, 0, 10s)`,
-  `${WINDOW}|holtWintersWithFit('v', 1, 0, 10s)`,
+  `${RARE_WINDOW}|holtWinters('v', 1, 0, 10s)`,
+  `${RARE_WINDOW}|holtWintersWithFit('v', 1, 0, 10s)`,
   `${WINDOW}|cumulativeSum('v')`,
   `${WINDOW}|trickle()`,
   `${WINDOW}|derivative('v')`,

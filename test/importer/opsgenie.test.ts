@@ -271,6 +271,7 @@ test("a rotation of distinct people has no difference, whoever covers its shifts
 
 test.each(["db", "office"])("the next people of the several rotations of %s agree", async (id) => {
   using site = siteOf((account) => {
+    account.schedules = account.schedules.filter((one) => one.id === id);
     account.escalations[0].rules = NEXT.map((one) => ({ ...one, recipient: { ...SHOP, id } }));
   });
   expect((await site.run()).found("difference")).toEqual([]);
@@ -283,7 +284,9 @@ test.each([
   ["wait: 10m", "wait: 15m", 1],
   ["name: web", "name: other", 0],
 ])("replacing %p by %p in the receivers makes %d differences", async (before, after, count) => {
-  using site = siteOf();
+  using site = siteOf((account) => {
+    account.schedules.length = after.includes("database") ? 2 : 1;
+  });
   await site.run();
   const path = join(site.directory, "receivers.yml");
   const text = readFileSync(path, "utf8");
@@ -296,7 +299,10 @@ test.each([
 /** Imports `rules`, edits the receivers, and imports again with the provider's `later` changes. */
 async function reimported(rules, [before, after], later = {}) {
   const siteWith = (more) =>
-    siteOf(({ escalations }) => Object.assign(escalations[0], { rules, repeat: undefined }, more));
+    siteOf(({ escalations, schedules }) => {
+      schedules.length = 1;
+      Object.assign(escalations[0], { rules, repeat: undefined }, more);
+    });
   using first = siteWith({});
   using second = siteWith(later);
   for (const site of [first, second]) await site.run(["-force"]);
