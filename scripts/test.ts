@@ -46,8 +46,10 @@ const isFullSize = FULL || flags.has("--full-size");
 const isOnlySlow = flags.has("--slow") || flags.has("--slow-units");
 const isDefaultTier = rest.length === 0 && !isFullSize && !isOnlySlow && !flags.has("--full");
 const batches =
-  shardOf(slowestFirst(batchesOf(selectedFiles())), values.get("--shard") ?? "1/1") ??
-  usageError("--shard takes a part and the number of parts, such as 2/4");
+  shardOf(
+    slowestFirst(batchesOf(selectedFiles(), isDefaultTier)),
+    values.get("--shard") ?? "1/1",
+  ) ?? usageError("--shard takes a part and the number of parts, such as 2/4");
 const files = batches.flat();
 if (files.length === 0) usageError("no test file matches");
 const workers = Math.ceil(positiveNumber("--workers") ?? defaultWorkers());

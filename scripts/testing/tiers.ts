@@ -106,6 +106,16 @@ const SHARED_PROCESS: readonly (readonly string[])[] = [
   ["clients", "conformance", "handlers", "sources"],
 ];
 
+/**
+ * Groups that the default tier joins, each named by its first folder. With few repeats, compiling
+ * is a large part of their time. No process should take longer than `test/sim/`, which ends last.
+ */
+const JOINED_IN_DEFAULT_TIER: readonly (readonly string[])[] = [
+  ["agreement", "alert", "sim/edits"],
+  ["api", "clients"],
+  ["auth", "cli", "http"],
+];
+
 /** Comparisons with a real server in real time. They run last, when no other test takes the CPU. */
 const REAL_TIME: readonly string[] = [
   "test/e2e/alertmanager/differential.test.ts",
@@ -152,15 +162,22 @@ export function isSeeded(file: string): boolean {
  * Groups the files that share a process. The unit tests of one module do, because loading and
  * compiling the source for each file would take longer than most tests.
  */
-export function batchesOf(files: readonly string[]): readonly (readonly string[])[] {
-  const keyOf = (file: string) =>
-    needsBinary(file) || isSlow(file) || OWN_PROCESS.includes(file) ? file : groupOf(file);
+export function batchesOf(
+  files: readonly string[],
+  isDefaultTier: boolean,
+): readonly (readonly string[])[] {
+  const keyOf = (file: string): string => {
+    if (needsBinary(file) || isSlow(file) || OWN_PROCESS.includes(file)) return file;
+    const group = groupOf(folderOf(file), SHARED_PROCESS);
+    return isDefaultTier ? groupOf(group, JOINED_IN_DEFAULT_TIER) : group;
+  };
   return [...Map.groupBy(files, keyOf).values()];
 }
 
-function groupOf(file: string): readonly string[] | string {
-  const folder = folderOf(file);
-  return SHARED_PROCESS.find((names) => names.some((name) => folder === `test/${name}/`)) ?? folder;
+/** Returns the first folder of the group that has this folder, or else the folder itself. */
+function groupOf(folder: string, groups: readonly (readonly string[])[]): string {
+  const group = groups.find((names) => names.some((name) => folder === `test/${name}/`));
+  return group === undefined ? folder : `test/${group[0]}/`;
 }
 
 /**
