@@ -14,4 +14,6 @@ export const UNIT_TEST_SETTINGS: Readonly<Record<string, string>> = {
   MIMALLOC_PURGE_DELAY: "10000",
   MIMALLOC_PURGE_HOLES: "0",
   MIMALLOC_PURGE_HOLES_MIN_INTERVAL: "10000",
+  // Bun turns transparent huge pages off. They save most page faults and many TLB misses.
+  MIMALLOC_ALLOW_THP: "1",
 };
