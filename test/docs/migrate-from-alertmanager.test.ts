@@ -27,7 +27,7 @@ until curl "$KAPACITOR_URL/api/v2/alerts" | grep Down | grep -q Known; do /bin/s
 /** Keeps the page's daemon running until it has sent the alert. */
 const AFTERWARDS = `
 \`\`\`console
-$ until kapacitor alert trace prometheus alertname=Down,severity=critical | grep -q '(webhook) *sent '; do sleep 0.2; done
+$ until kapacitor alert trace prometheus alertname=Down,severity=critical 2>&1 | grep -q '(webhook) *sent '; do sleep 0.2; done
 \`\`\`
 `;
 
