@@ -194,20 +194,22 @@ export class PastEvents {
   /** True if the episode only extends the incident that people know from before or after the gap. */
   #continues(episode: Episode, state: EventState | undefined): boolean {
     if (state?.incident?.over === undefined) return false;
-    return this.#beganBefore(episode, state) || this.#endsAfter(episode, state);
+    const { firing } = episode;
+    // People know only the level that the episode has at the edge of the gap.
+    const isWorst = ({ level }: RaisedEvent): boolean => firing.every((one) => one.level <= level);
+    return (
+      (this.#beganBefore(episode, state) && isWorst(firing[0])) ||
+      (this.#endsAfter(episode, state) && isWorst(firing.at(-1) ?? firing[0]))
+    );
   }
 
   #beganBefore({ fromMs }: Episode, state: EventState): boolean {
     return this.#edges.has(fromMs) && wasFiring(state, fromMs, 0);
   }
 
-  #endsAfter({ end, firing }: Episode, state: EventState): boolean {
+  #endsAfter({ end }: Episode, state: EventState): boolean {
     const ms = end?.ms ?? this.#period[1];
-    // The running task has not reported the episode in full if the episode had a higher level
-    // earlier.
-    const lastLevel = firing.at(-1)?.level ?? OK;
-    const isTakenOver = this.#takeovers.has(ms) && firing.every(({ level }) => level <= lastLevel);
-    return (this.#edges.has(ms) || isTakenOver) && wasFiring(state, ms, this.#reachMs);
+    return (this.#edges.has(ms) || this.#takeovers.has(ms)) && wasFiring(state, ms, this.#reachMs);
   }
 
   /** The duration of the longest episode, with the parts outside the gap that `state` shows. */
