@@ -128,8 +128,8 @@ export interface NodeContext {
   readonly isCopy: boolean;
   /** Set while an alert node gets results that are not the complete present. */
   scrutiny(): Scrutiny | undefined;
-  /** Call it before each output. True if another reading of the period has sent it, or will. */
-  skipsOutput(ms: number, points: readonly Point[], group: Group): boolean;
+  /** Call it before each output. True if an earlier reading of the period has sent the same one. */
+  repeatsOutput(ms: number, points: readonly Point[], group: Group): boolean;
   /** True if the node combines hosts whose points of this time have arrived out of order. */
   isInexactAt(dataMs: number): boolean;
   /** Reports that a query was skipped or has failed, so that other members may know more. */

@@ -35,8 +35,8 @@ export interface Scrutiny {
   readonly evidence: RowEvidence;
   /** See `QueryReport.endsPending`. */
   readonly endsPending: boolean;
-  /** True if the result itself is complete, and is doubtful only because a window is not repaired. */
-  readonly isComplete?: boolean;
+  /** True if a window above the node lacks a gap. */
+  readonly lacksGap?: boolean;
   /**
    * Call it when a result does not count in full, because it may lack rows. `isUnbacked` says that it
    * meets a condition which missing rows would meet too.
@@ -76,8 +76,6 @@ const OPERANDS_MAX = 64;
 export class RowEvidence {
   /** True below a `changeDetect`. It emits each change once, so a withheld change would be lost. */
   readonly getsChangesOnly: boolean;
-  /** True if the node's input depends on the rows of earlier periods, as that of a window does. */
-  readonly followsWindow: boolean;
   /** The monotonic time until which the windows above the node lack a gap. */
   doubtfulUntilMs = 0;
   #doubtLimitMs = 0;
@@ -105,7 +103,6 @@ export class RowEvidence {
       (one) => one.type.method === "changeDetect" && inputType(one) === "stream",
     );
     this.#ancestors = StatefulAncestors.of(node);
-    this.followsWindow = this.#ancestors?.afterGap() !== undefined;
     this.#conditions = levels.map((one) => operandsOf(one).map((each) => filters.take(each)));
     const namesOf = (defaults: Readonly<Record<string, string>>): readonly string[] =>
       above.flatMap(({ calls, type }) => {
@@ -142,7 +139,6 @@ export class RowEvidence {
 
   trustWindows(): void {
     this.doubtfulUntilMs = 0;
-    this.#raisedAfterGap.clear();
   }
 
   recordBaseline(group: Group, tmaxMs: number, points: readonly Point[]): void {
@@ -155,7 +151,7 @@ export class RowEvidence {
 
   /** Limits the level of a result to what its rows show. Returns `undefined` if it must be ignored. */
   limit(
-    { endsPending, isComplete, overruled, reading }: Scrutiny,
+    { endsPending, lacksGap, overruled, reading }: Scrutiny,
     known: { readonly evaluated: Level; readonly level: Level },
     { group, level: evaluated, points }: { group: Group; points: readonly Point[]; level: Level },
   ): Level | undefined {
@@ -166,11 +162,12 @@ export class RowEvidence {
       if (level < evaluated) overruled();
       return level < evaluated && reading === "replayed" ? undefined : level;
     }
-    if (isComplete && level === evaluated) {
-      if (known.evaluated === OK && level !== OK) this.#raisedAfterGap.add(group.id);
-      // Rule 6: the gap may have caused this alert, and holding it would let it outlast a delay.
-      if (this.#raisedAfterGap.has(group.id)) return level;
+    if (known.evaluated === OK) {
+      if (lacksGap && level !== OK) this.#raisedAfterGap.add(group.id);
+      else this.#raisedAfterGap.delete(group.id);
     }
+    // Rule 6: the gap may have caused this alert, and holding it would let it outlast a delay.
+    if (level === evaluated && this.#raisedAfterGap.has(group.id)) return level;
     const mayEnd = endsPending && level === evaluated && known.level < known.evaluated;
     const current = mayEnd ? known.level : known.evaluated;
     if (evaluated !== known.evaluated && (level < evaluated || level < known.evaluated))

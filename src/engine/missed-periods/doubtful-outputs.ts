@@ -7,6 +7,14 @@
 
 import { DOUBTFUL_OUTPUTS_MAX } from "../limits.ts";
 
+/** Describes one output. The texts are built on demand, because most results are not doubtful. */
+export interface OutputText {
+  /** Its node, group and time. */
+  key(): string;
+  /** The key and the points. */
+  whole(): string;
+}
+
 export class DoubtfulOutputs {
   /** How often each output was sent, by its hash, oldest first. */
   #counts = new Map<bigint, number>();

@@ -7,8 +7,8 @@
  * only a few seconds for that. If shippers may still be resending, the repair is repeated once their
  * rows should have arrived.
  *
- * A result that did not wait is *provisional*. Its period joins the gap, so that catching up finds the
- * alerts that the unrepaired state has missed, and sends the outputs that depend on that state.
+ * A result that did not wait is *provisional*. It counts in full, but its period joins the gap, so that
+ * catching up finds the alerts that the unrepaired state has missed.
  *
  * There is no repair if the checkpoint's own period has lost rows, because the gap has then lost its
  * rows too.

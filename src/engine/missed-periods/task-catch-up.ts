@@ -12,7 +12,7 @@ import { BASELINE_AHEAD_MS, BASELINE_KEPT_MS, BASELINE_WAIT_MS } from "../limits
 import type { NodeContext } from "../node.ts";
 import type { Pipeline, PipelineDeps } from "../runtime/pipeline/pipeline.ts";
 import { type CarriedNodes, CarriedState, carriesState } from "./carried-state.ts";
-import { DoubtfulOutputs } from "./doubtful-outputs.ts";
+import { DoubtfulOutputs, type OutputText } from "./doubtful-outputs.ts";
 import type { PeriodCursor } from "./period-cursor.ts";
 import { TaskCopy } from "./task-copy.ts";
 
@@ -70,7 +70,7 @@ export class TaskCatchUp {
   readonly #outputs = new DoubtfulOutputs();
   readonly #copies = new Set<Pipeline>();
   readonly #pauses = new Set<() => void>();
-  #belowCarriedState: ReadonlySet<string> | undefined;
+  #belowState: ReadonlySet<string> | undefined;
   #turn: Promise<unknown> = Promise.resolve();
 
   /** Call it while the task starts, because the nodes' arguments are dropped later. */
@@ -104,43 +104,42 @@ export class TaskCatchUp {
     const doubtful = node.queriesAbove().filter(({ isDoubtful }) => isDoubtful);
     const windowsUntilMs = this.#evidence.get(name)?.doubtfulUntilMs ?? 0;
     const lacksGap = windowsUntilMs > 0 && node.services.clock.monoMs() < windowsUntilMs;
-    const isProvisional = node.queriesAbove().some((query) => query.isProvisional);
-    if (doubtful.length === 0 && !lacksGap && !isProvisional) return undefined;
+    const isDoubtful = doubtful.length > 0 || lacksGap;
+    if (!isDoubtful && !node.queriesAbove().some(({ isProvisional }) => isProvisional))
+      return undefined;
     const evidence = this.#evidenceOf(name);
     if (evidence === undefined || evidence.getsChangesOnly) return undefined;
-    const isDoubtful = doubtful.length > 0 || lacksGap || evidence.followsWindow;
     const overruled = (isUnbacked = false): void => {
       this.hasWithheld = true;
       this.hasWithheldAlert ||= isUnbacked;
     };
     const endsPending = doubtful.every((query) => query.endsPending);
     const reading = isDoubtful ? "doubtful" : "provisional";
-    return { evidence, reading, endsPending, isComplete: doubtful.length === 0, overruled };
+    return { evidence, reading, endsPending, lacksGap, overruled };
   }
 
-  /** See `NodeContext.skipsOutput`. The text is built on demand, because most results need none. */
-  skipsOutput(node: NodeContext, copyOf: CopyOf | undefined, text: () => string): boolean {
+  /** See `NodeContext.repeatsOutput`. */
+  repeatsOutput(node: NodeContext, copyOf: CopyOf | undefined, output: OutputText): boolean {
     const outputs = this.#outputs;
     const queries = copyOf ? [] : node.queriesAbove();
-    const isProvisional = queries.some((query) => query.isProvisional);
-    if (isProvisional && this.#followsCarriedState(node.definition.name)) return true;
     const isReadAgain = copyOf?.reading === "missed" || queries.some(({ isRepeat }) => isRepeat);
-    const wasSent = isReadAgain && !outputs.isEmpty && outputs.take(text());
-    if (isProvisional || queries.some(({ isDoubtful, isRepeat }) => isDoubtful || isRepeat))
-      outputs.add(text());
+    const wasSent =
+      isReadAgain &&
+      !outputs.isEmpty &&
+      (outputs.take(output.whole()) || outputs.take(output.key()));
+    const isProvisional = queries.some((query) => query.isProvisional);
+    // The repair changes the values below windows and counters, which is no reason to send them again.
+    if (isProvisional && this.#followsState(node.definition.name)) outputs.add(output.key());
+    else if (isProvisional || queries.some(({ isDoubtful, isRepeat }) => isDoubtful || isRepeat))
+      outputs.add(output.whole());
     return wasSent;
   }
 
-  /** True if a repair changes the node's input, and a copy reads all of that input. */
-  #followsCarriedState(name: string): boolean {
-    this.#belowCarriedState ??= new Set(
-      [...this.cursors.keys()].flatMap((query) =>
-        this.#ownedBy(query).flatMap((node) =>
-          ancestorsOf(node).some(carriesState) ? node.name : [],
-        ),
-      ),
+  #followsState(name: string): boolean {
+    this.#belowState ??= new Set(
+      this.#script.flatMap((node) => (ancestorsOf(node).some(carriesState) ? node.name : [])),
     );
-    return this.#belowCarriedState.has(name);
+    return this.#belowState.has(name);
   }
 
   /** Returns `undefined` if no node below the query depends on earlier periods. */

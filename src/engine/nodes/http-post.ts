@@ -142,8 +142,8 @@ class HttpPost extends BatchCollectingNode {
       tags: tags(),
       points: [point],
     });
-    const isSkipped = this.#context.skipsOutput(point.timeMs, [point], group);
-    this.#post(group, 1, isSkipped ? undefined : content, (code) =>
+    const isRepeat = this.#context.repeatsOutput(point.timeMs, [point], group);
+    this.#post(group, 1, isRepeat ? undefined : content, (code) =>
       this.out.point(group, this.#coded(point, code)),
     );
   }
@@ -156,8 +156,8 @@ class HttpPost extends BatchCollectingNode {
       tags: group.series.tags(),
       points,
     });
-    const isSkipped = this.#context.skipsOutput(begin.tmaxMs, points, group);
-    this.#post(group, points.length, isSkipped ? undefined : content, (code) => {
+    const isRepeat = this.#context.repeatsOutput(begin.tmaxMs, points, group);
+    this.#post(group, points.length, isRepeat ? undefined : content, (code) => {
       this.out.beginBatch(group, begin);
       for (const point of points) this.out.batchPoint(group, this.#coded(point, code));
       this.out.endBatch(group);
@@ -179,7 +179,7 @@ class HttpPost extends BatchCollectingNode {
     if (this.#queue.waiting > 0) this.#context.drains(this.#queue.emptied());
   }
 
-  /** Without `content`, the message is only forwarded, because another reading of its period posts it. */
+  /** Without `content`, the message was posted before, and is only forwarded. */
   #post(
     group: Group,
     points: number,

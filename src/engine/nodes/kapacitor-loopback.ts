@@ -77,7 +77,7 @@ class Loopback extends TerminalNode {
   }
 
   override point(group: Group, point: Point): void {
-    if (this.#context.skipsOutput(point.timeMs, [point], group)) return;
+    if (this.#context.repeatsOutput(point.timeMs, [point], group)) return;
     const { measurement } = this.#options;
     this.#write(point, measurement === "" ? point.series.name : measurement);
   }
@@ -87,7 +87,7 @@ class Loopback extends TerminalNode {
   }
 
   override batchPoint(group: Group, point: Point): void {
-    if (this.#context.skipsOutput(point.timeMs, [point], group)) return;
+    if (this.#context.repeatsOutput(point.timeMs, [point], group)) return;
     this.#write(point, this.#batchName);
   }
 

@@ -15,7 +15,7 @@ export interface Expectation {
 }
 
 const ANYTHING = { least: 0, most: Infinity, isPunctual: false };
-const INEXACT = "the results of a rule can be wrong";
+export const INEXACT = "the results of a rule can be wrong";
 
 const hasGap = ({ disturbance }) =>
   !["none", "edit", "takeover", "overlapping poller"].includes(disturbance);
@@ -113,20 +113,12 @@ export const ALLOWED_DIFFERENCES = [
     ),
   },
   {
-    name: "a window that is not repaired can raise a false alert, which shortens no delay",
+    name: "a window or a difference that is not repaired can raise a false alert, which shortens no delay",
     when: (facts) =>
-      facts.rule === "average window" && !facts.hasDelay && facts.actual.log.includes(INEXACT),
+      ["average window", "growth of a counter"].includes(facts.rule) &&
+      !facts.hasDelay &&
+      facts.actual.log.includes(INEXACT),
     allow: () => ANYTHING,
-  },
-  {
-    name: "after an outage of the source, such a false alert is held, and can outlast a delay",
-    when: (facts) =>
-      facts.rule === "average window" &&
-      facts.disturbance === "failed source" &&
-      facts.actual.log.includes(INEXACT) &&
-      facts.bad.some(([start, end]) => start <= facts.to + 2 * STEP && end > facts.to - STEP) &&
-      !isMuted(facts),
-    allow: ({ most }) => ({ most: Math.max(most, 1) }),
   },
   {
     name: "recoveries wait after an outage of the source",

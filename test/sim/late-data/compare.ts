@@ -1,6 +1,11 @@
 /** Compares a story with one server that gets the same data punctually and once. */
 
-import { ALLOWED_DIFFERENCES, type Expectation, type Incident } from "./allowed-differences.ts";
+import {
+  ALLOWED_DIFFERENCES,
+  type Expectation,
+  INEXACT,
+  type Incident,
+} from "./allowed-differences.ts";
 import { type Outcome, play } from "./play.ts";
 import { DELAY, STEP, type Story, settledAt } from "./story.ts";
 
@@ -115,7 +120,14 @@ function checkReceiver(story: Story, receiver: string, { actual, incidents, punc
 /** Each member sends the rows that it evaluates. */
 function checkOutputs(story: Story, punctual: Outcome, actual: Outcome): string[] {
   const allowed = ALLOWED_DIFFERENCES.flatMap(({ outputs }) => outputs?.(story) ?? []);
-  const [wanted, got] = [punctual, actual].map(({ outputs }) => Map.groupBy(outputs, String));
+  // The totals of periods that do not wait for a repair can be wrong, but each is still sent once.
+  const isUnrepaired = (second: number) =>
+    actual.log.includes(INEXACT) && second >= story.to - STEP && second <= settledAt(story);
+  const checkedPart = (row: string) =>
+    row.replace(/^(\d+),total,.*/, (all, second) =>
+      isUnrepaired(Number(second)) ? `${second},total` : all,
+    );
+  const [wanted, got] = [punctual, actual].map(({ outputs }) => Map.groupBy(outputs, checkedPart));
   const wrong = [...new Set([...wanted.keys(), ...got.keys()])].filter((row) => {
     const [once, count] = [wanted, got].map((rows) => rows.get(row)?.length ?? 0);
     if (once === 0) return !allowed.includes("changed");

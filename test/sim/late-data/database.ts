@@ -19,7 +19,7 @@ export function databaseOf(story: Story, clock, secondOf: (ms: number) => number
     async run({ start, stop }, take) {
       const asked = secondOf(clock.now().ms);
       const isDisturbed = from <= asked && asked < to;
-      const usualMs = user === "slow query" ? 800 : 10;
+      const usualMs = user === "slow query" ? (story.queryMs ?? 800) : 10;
       const takesMs = isDisturbed && disturbance === "slow source" ? (to - asked) * 1_000 : usualMs;
       await new Promise((resolve) => clock.after(takesMs, resolve));
       if (isDisturbed && disturbance === "failed source")

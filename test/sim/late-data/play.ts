@@ -33,7 +33,7 @@ const RECEIVERS = {
 export interface Outcome {
   /** By receiver. `+` is a firing notification, and `-` a recovery. */
   readonly messages: Record<string, { sign: string; at: number }[]>;
-  /** The rows that `httpPost` has sent, each as its time, host and values. */
+  /** The rows that `httpPost` has sent, each as its time, its host or `total`, and its values. */
   readonly outputs: string[];
   readonly log: string[];
   /** Each member's level and warnings at the end. */
@@ -114,8 +114,8 @@ class Run {
   }
 
   #script(message: string): string {
-    const { isSql, rule, user } = this.#story;
-    const [source, nodes, condition] = (isSql ? SQL_RULES : STREAM_RULES)[rule];
+    const { isSql, parts, rule, user } = this.#story;
+    const [source, nodes, condition] = parts ?? (isSql ? SQL_RULES : STREAM_RULES)[rule];
     const hasTotals = user === "slow query" && nodes !== "";
     return `var data = ${source}
       data|httpPost('http://hooks.test/rows')
@@ -131,9 +131,10 @@ class Run {
       return SENT;
     };
     const post = async ({ body }) => {
-      const [{ tags, values }] = JSON.parse(body).series;
+      const [{ columns, tags, values }] = JSON.parse(body).series;
+      const name = columns.includes("total") ? "total" : tags?.host;
       for (const [time, ...fields] of values)
-        outputs.push([this.#secondOf(Date.parse(time)), tags?.host, ...fields].join());
+        outputs.push([this.#secondOf(Date.parse(time)), name, ...fields].join());
       return { status: 200, body: "" };
     };
     const program = {

@@ -4,7 +4,7 @@ import { expect, test } from "bun:test";
 import { seeds } from "#test/support/seeds.ts";
 import { repeats } from "#test/support/tier.ts";
 import { compare } from "./compare.ts";
-import { storyOf } from "./story.ts";
+import { storyOf, TWO_LEVELS } from "./story.ts";
 
 const SEEDS = seeds(200, 3_000);
 
@@ -249,16 +249,50 @@ test("resent rows that look like a change reach only receivers without a delay",
   expect([chat, rota, route].map(({ length }) => length)).toEqual([2, 0, 0]);
 });
 
-test("the false alert of an unrepaired window lasts until the shippers have had their time", () => {
-  const story = { ...OUTAGE, members: 1, rule: "average window", bad: [[160, 165]], lastBad: 165 };
-  const pages = ["slow query", "ordinary"].map((user) => {
-    const { actual, violations } = compare({ ...story, user });
-    return [violations, actual.messages.route.map(({ sign }) => sign).join("")];
-  });
-  expect(pages).toEqual([
-    [[], "+-"],
-    [[], ""],
+test("a repair that takes a minute holds a recovery only until the gap has left the window", () => {
+  const story = { ...SQL, members: 1, rule: "window", to: 127, user: "slow query", queryMs: 2_400 };
+  const { chat } = compare({ ...story, from: 67, bad: [[30, 65]], lastBad: 200 }).actual.messages;
+  expect(chat).toEqual([
+    { sign: "+", at: 52 },
+    { sign: "-", at: 152 },
   ]);
+});
+
+test.each([
+  ["restart", "growth of a counter"],
+  ["failed source", "growth of a counter"],
+  ["failed source", "average window"],
+])(
+  "after a %s, the false alert of an unrepaired %s reaches no delayed receiver",
+  (disturbance, rule) => {
+    const story = { ...SQL, members: 1, disturbance, rule, user: "slow query", queryMs: 1_500 };
+    const { after, chat, digest, rota, route } = compare({
+      ...story,
+      bad: [[160, 170]],
+      lastBad: 170,
+    }).actual.messages;
+    expect([chat, after, digest, rota, route].map(({ length }) => length)).toEqual([2, 0, 0, 0, 0]);
+  },
+);
+
+test.each([
+  ["stall", 135],
+  ["failed source", 137],
+])("a warning that is critical only during a %s is sent as critical", (disturbance, to) => {
+  const story = {
+    ...SQL,
+    members: 1,
+    rule: "stateCount",
+    parts: TWO_LEVELS,
+    disturbance,
+    from: 67,
+    to,
+  };
+  const count = (bad) =>
+    compare({ ...story, bad: [bad], lastBad: 200 }).actual.messages.chat.filter(
+      ({ sign }) => sign === "+",
+    ).length;
+  expect([count([35, 115]), count([60, 95])]).toEqual([2, 1]);
 });
 
 test("a recovery waits for a host that has died in a stall, so a brief alert outlasts its delay", () => {

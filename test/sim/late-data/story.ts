@@ -50,6 +50,11 @@ export const SQL_RULES = {
     "|last('n')|difference('last')",
     '.crit(lambda: "difference" != 0)',
   ],
+  "growth of a counter": [
+    query(),
+    `|last('n')|eval(lambda: unixNano("time") / 1000000000).as('c')|difference('c')`,
+    '.crit(lambda: "difference" > 7)',
+  ],
   product: [having("sum(ok) < 0.9 * count(*)"), "", BAD],
   filter: [having("count(*) FILTER (WHERE amount < 0) > 0"), "", BAD],
   "negative sum": [having("sum(amount) < 0"), "", BAD],
@@ -67,6 +72,13 @@ export const SQL_RULES = {
   ],
   "missing rows by HAVING": [having("count(*) < 1"), "", ".crit(lambda: TRUE)"],
 };
+
+/** Only chosen stories have this rule, because the oracle counts each firing message as an incident. */
+export const TWO_LEVELS = [
+  query(),
+  LAST + COUNT,
+  '.warn(lambda: "bad" > 0).crit(lambda: "state_count" >= 9)',
+];
 
 /** The lengths of alternating bad and good stretches. */
 const DATA = {

@@ -329,12 +329,13 @@ export class RunningNode implements NodeContext {
     return (copyOf?.catchUp ?? this.#host.catchUp)?.scrutinyOf(this, copyOf);
   }
 
-  skipsOutput(ms: number, points: readonly Point[], group: Group): boolean {
+  repeatsOutput(ms: number, points: readonly Point[], group: Group): boolean {
     const { copyOf } = this.#host.deps;
     const catchUp = copyOf?.catchUp ?? this.#host.catchUp;
     if (catchUp === undefined) return false;
-    const text = (): string => [this.name, group.id, ms, ...points.map(pointText)].join("\n");
-    return catchUp.skipsOutput(this, copyOf, text);
+    const key = (): string => `${this.name}\n${group.id}\n${ms}`;
+    const whole = (): string => `${key()}\n${points.map(pointText).join("\n")}`;
+    return catchUp.repeatsOutput(this, copyOf, { key, whole });
   }
 
   isReplicated(): boolean {
