@@ -153,12 +153,14 @@ class OnCallPlan implements Plan {
     // If the person has had this step before, the page can wait for the group's timers.
     const isResent = !this.#hasPage && (this.#own.page !== undefined || this.#incident.isEnding);
     if (next === undefined || !isEscalated(next) || isResent) return undefined;
-    // The person on call gets a higher level with the group's timers, and must not be overtaken.
-    if (this.#isForUnsentLevel) return undefined;
-    // A step can be due for an alert that has only just fired. That alert still gets its `group_wait`.
     const { escalation, log } = this.#record;
-    const firedForMs =
-      Math.max(next.atMs, this.#context.clock.now().ms) - (escalation?.sinceMs ?? 0);
+    const nowMs = this.#context.clock.now().ms;
+    // The person on call gets a higher level with the group's timers. A page that is overdue because
+    // it has waited for that level must not overtake theirs.
+    const isOverdue = (escalation?.queued?.sinceMs ?? nowMs) - next.atMs > 2 * RECONCILE_TICK_MS;
+    if (isOverdue && this.#isForUnsentLevel) return undefined;
+    // A step can be due for an alert that has only just fired. That alert still gets its `group_wait`.
+    const firedForMs = Math.max(next.atMs, nowMs) - (escalation?.sinceMs ?? 0);
     return firedForMs < (log.handler?.groups?.waitMsOf(this.#record) ?? 0)
       ? undefined
       : next.stageId;
