@@ -191,12 +191,9 @@ export function isBackForAssignee(
   if (back === undefined || since === undefined || sent?.level !== OK) return false;
   if (isLater(since, sent.time) || !isLater(back, seen)) return false;
   if (via !== undefined) return via === log.id;
-  // If no handler is known to have paged the assignee, any handler might, so all of them send.
-  const reaches = (handler: ActiveHandler | undefined): boolean => {
-    if (handler?.escalation?.onCall?.person !== who) return false;
-    const last = handler.log.records.get(id)?.sent;
-    return last !== undefined && !isLater(since, last.time);
-  };
+  // If no handler is known to reach the assignee, any handler might, so all of them send.
+  const reaches = (handler: ActiveHandler | undefined): boolean =>
+    handler?.escalation?.onCall?.person === who;
   return reaches(log.handler) || !context.registry.of(topic).some(reaches);
 }
 

@@ -157,7 +157,6 @@ test.each([
   [{ who: "anna" }, {}, ["anna"]],
   [{ who: "anna", via: "hook" }, {}, ["hook"]],
   [{ who: "eva" }, {}, ["anna", "ben", "hook"]],
-  [{ who: "chris" }, {}, []],
   [{ who: "anna", seen: time(90) }, {}, []],
   [{ who: "anna" }, { since: time(70) }, []],
   [{ who: "anna" }, { back: undefined }, []],

@@ -131,8 +131,6 @@ class Player {
         return this.#respond(action);
       case "snooze":
         return this.#post("acks", host, { user: onCall, duration: `${ACK_DURATION}s` });
-      case "volunteer":
-        return this.#post("acks", host, { user: second });
       case "unack":
         return this.#post("acks", host, { user: onCall, action: "unack" });
       case "reassign":

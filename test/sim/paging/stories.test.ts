@@ -175,20 +175,6 @@ test.each(Object.entries(CASES))("the right people are paged for %s", async (_, 
 });
 
 test.each([
-  ["before", ": 0 crit, 20 volunteer, 60 ok, 120 crit", "anna anna"],
-  ["before", "group=false: 0 crit, 20 volunteer, 60 ok, 120 crit", "anna anna"],
-  ["after", ": 0 crit, 200 volunteer, 240 ok, 300 crit", "anna ben ben"],
-  ["after", "group=false: 0 crit, 200 volunteer, 240 ok, 300 crit", "anna ben ben"],
-])(
-  "if the next person acknowledges %s their page, a return pages one person (%s)",
-  async (_, line, paged) => {
-    const { messages } = await play(parseStory(line));
-    const pages = messages.filter(({ pages, to }) => pages.length > 0 && to !== "direct");
-    expect(pages.map(({ to }) => to).join(" ")).toBe(paged);
-  },
-);
-
-test.each([
   ["the unacknowledged alert resolves", "700 ok bravo", "acknowledge"],
   ["the acknowledged alert resolves", "700 ok alpha", "trigger"],
 ])("a fallback's incident follows its remaining alert when %s", async (_, recovery, action) => {
