@@ -18,7 +18,7 @@ import {
   stateOf,
 } from "#alert/event.ts";
 import { isLater } from "#alert/incident.ts";
-import { OK } from "#alert/level.ts";
+import { CRITICAL, type Level, OK, WARNING } from "#alert/level.ts";
 import { recoveryOf } from "#alert/synthetic-recovery.ts";
 import { addDuration, formatTime } from "#lib/time.ts";
 import { escapeHtml } from "#template/html/escapes.ts";
@@ -147,7 +147,7 @@ export class PastEvents {
     if (ending && events.at(-1)?.level !== level) events.push(ending);
     const news = episodes.filter((episode) =>
       present
-        ? episode.firing.some((one) => one.level > level)
+        ? episode.firing.some((one) => one.level > shownLevel(present, episode))
         : !recovers || !this.#continues(episode, state),
     );
     const known = present || !recovers ? [] : episodes.filter((one) => !news.includes(one));
@@ -233,6 +233,14 @@ export class PastEvents {
 function wasFiring(state: EventState, ms: number, reachMs: number): boolean {
   const overMs = state.incident?.over?.ms ?? Number.POSITIVE_INFINITY;
   return firingSince(state).ms - reachMs <= ms && ms < overMs;
+}
+
+/** The level that people know of a firing alert. It can have dropped since the episode began. */
+function shownLevel(state: EventState, { fromMs }: Episode): Level {
+  const { leftCritical, leftWarning } = state.incident ?? {};
+  if (!wasFiring(state, fromMs, 0)) return state.level;
+  if ((leftCritical?.ms ?? 0) > fromMs) return CRITICAL;
+  return (leftWarning?.ms ?? 0) > fromMs ? WARNING : state.level;
 }
 
 function presentEvent(topic: string, state: EventState): RaisedEvent {

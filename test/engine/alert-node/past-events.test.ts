@@ -166,6 +166,18 @@ test.each([
 );
 
 test.each([
+  ["after the gap began", { leftCritical: at(200) }, "nobody"],
+  ["before the gap", { leftCritical: at(90) }, "people"],
+  ["after a start that follows the gap", { since: at(150), leftCritical: at(200) }, "people"],
+])(
+  "the critical part of a warning that left that level %s is sent only if it is news",
+  (_, incident, audience) => {
+    const state = { ...firing("W", 50), incident: { since: at(50), ...incident } };
+    expect(catchUp("CCWW", { state }).at(-1).caughtUpFor).toBe(audience);
+  },
+);
+
+test.each([
   ["--CC", 170],
   ["-C--", 10],
 ])(

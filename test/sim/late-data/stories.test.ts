@@ -295,6 +295,28 @@ test.each([
   expect([count([35, 115]), count([60, 95])]).toEqual([2, 1]);
 });
 
+test.each([
+  ["is not sent as critical again if it was before", 25, "slow query"],
+  ["is sent as critical if it was only inside", 50, "ordinary"],
+])("an alert that is a warning after a restart %s the gap", (_, start, user) => {
+  const parts = [
+    ...TWO_LEVELS.slice(0, 2),
+    '.warn(lambda: "bad" > 0).crit(lambda: "state_count" >= 5 AND "state_count" <= 12)',
+  ];
+  const story = {
+    ...SQL,
+    members: 1,
+    rule: "stateCount",
+    parts,
+    from: 67,
+    to: 127,
+    user,
+  };
+  const { chat } = compare({ ...story, bad: [[start, 200]], lastBad: 200 }).actual.messages;
+  // The first warning is followed by the critical, and by the warning that replaces it.
+  expect(chat.filter(({ at, sign }) => sign === "+" && at > start).length).toBe(2);
+});
+
 test("a recovery waits for a host that has died in a stall, so a brief alert outlasts its delay", () => {
   const story = {
     ...STALL,
