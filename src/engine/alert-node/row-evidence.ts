@@ -79,6 +79,8 @@ export class RowEvidence {
   /** The monotonic time until which the windows above the node lack a gap. */
   doubtfulUntilMs = 0;
   #doubtLimitMs = 0;
+  /** The end of the last gap's last period. */
+  #gapEndMs = 0;
   /** The groups whose condition was first met while the windows were not repaired. */
   readonly #raisedAfterGap = new Set<GroupId>();
   readonly #ancestors: StatefulAncestors | undefined;
@@ -128,7 +130,8 @@ export class RowEvidence {
    * Treats results as doubtful until a gap has left the windows above the node. Further gaps cannot
    * extend that time beyond `WINDOW_DOUBT_MS_MAX`.
    */
-  doubtWindows(nowMs: number, everyMs: number): void {
+  doubtWindows(nowMs: number, everyMs: number, gapEndMs: number): void {
+    this.#gapEndMs = gapEndMs;
     if (nowMs >= this.doubtfulUntilMs) {
       this.#doubtLimitMs = nowMs + WINDOW_DOUBT_MS_MAX;
       this.#raisedAfterGap.clear();
@@ -201,6 +204,9 @@ export class RowEvidence {
     }
     const isPresent = reading === "doubtful" || reading === "provisional";
     if (!isPresent || level === OK) return level;
+    // An unrepaired window first emits a result whose time lies in the gap. If that only continues an
+    // alert, catching up has to see it too, or it would take the rest for a new incident.
+    if (tmaxMs <= this.#gapEndMs && level <= before) return level;
     this.#raised.set(tmaxMs, (raised ?? new Map()).set(group.id, level));
     const [oldest = 0] = this.#raised.keys();
     if (this.#raised.size > CATCH_UP_PERIODS_MAX) this.#raised.delete(oldest);

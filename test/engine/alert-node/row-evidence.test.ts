@@ -227,7 +227,7 @@ test.each([
   ["|window().periodCount(3).everyCount(1)", 30],
 ])("after a gap, results below %p are doubtful for %i seconds", (chain, seconds) => {
   const evidence = evidenceOf(chain + LEVELED);
-  evidence.doubtWindows(500, 10_000);
+  evidence.doubtWindows(500, 10_000, 0);
   expect(evidence.doubtfulUntilMs).toBe(500 + seconds * 1_000);
 });
 
@@ -238,7 +238,7 @@ test("further gaps do not extend the doubt about a long window beyond the limit"
     [WINDOW_DOUBT_MS_MAX - 1, 1],
     [WINDOW_DOUBT_MS_MAX, 2],
   ]) {
-    evidence.doubtWindows(nowMs, 10_000);
+    evidence.doubtWindows(nowMs, 10_000, 0);
     expect(evidence.doubtfulUntilMs).toBe(limits * WINDOW_DOUBT_MS_MAX);
   }
 });

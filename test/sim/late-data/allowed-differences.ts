@@ -66,6 +66,16 @@ export const ALLOWED_DIFFERENCES = [
     allow: mayPageFor(() => () => true),
   },
   {
+    name: "a silence mutes an incident whose data it covers, even if punctual points lag beyond it",
+    when: (facts) =>
+      hasGap(facts) &&
+      facts.muting === "past silence" &&
+      facts.incidents.some(
+        ({ to }) => to >= facts.to - 1 && to - facts.flushMs / 1_000 < facts.to - 1,
+      ),
+    allow: ({ least }) => ({ least: least - 1, isPunctual: false }),
+  },
+  {
     name: "missed periods ignore group_wait",
     when: (facts) =>
       hasGap(facts) &&

@@ -117,7 +117,11 @@ const CASES = {
     { ...SQL, rule: "average window", bad: "125-130", from: 67, to: 127, user: "slow query" },
     0,
   ],
-  "an incident that begins in such a window": [
+  "a window that has resolved before its slow gap is read": [
+    { ...SQL, rule: "window", bad: "30-95", from: 67, to: 127, user: "slow query", queryMs: 1_900 },
+    1,
+  ],
+  "an incident that begins in an unrepaired window": [
     { ...SQL, rule: "average window", bad: "125-195", from: 67, to: 127, user: "slow query" },
     1,
   ],
@@ -315,6 +319,19 @@ test.each([
   const { chat } = compare({ ...story, bad: [[start, 200]], lastBad: 200 }).actual.messages;
   // The first warning is followed by the critical, and by the warning that replaces it.
   expect(chat.filter(({ at, sign }) => sign === "+" && at > start).length).toBe(2);
+});
+
+test("an incident whose data ends inside a silence is not sent, although punctual data lags", () => {
+  const story = {
+    ...STREAM,
+    members: 1,
+    flushMs: 3_400,
+    rule: "flatten",
+    to: 122,
+    muting: "past silence",
+  };
+  const { actual, punctual, violations } = compare({ ...story, bad: [[70, 115]], lastBad: 115 });
+  expect([violations, punctual.messages.route.length, actual.messages.route]).toEqual([[], 2, []]);
 });
 
 test("a recovery waits for a host that has died in a stall, so a brief alert outlasts its delay", () => {
