@@ -36,7 +36,12 @@ interface Episode {
   /** The end of the period that has raised the alert. */
   readonly firedMs: number;
   /** Unset while the alert fires. */
-  end?: { readonly recovery: RaisedEvent; readonly ms: number };
+  end?: {
+    readonly recovery: RaisedEvent;
+    readonly ms: number;
+    /** True if the episode ends only because the running task has raised its level from there on. */
+    readonly isTakenOver: boolean;
+  };
 }
 
 /** An event that is not newer than the alert's state gets a time this much after the state's. */
@@ -54,8 +59,8 @@ export class PastEvents {
   /** The period that is being read, and where the one before it ended. */
   #period: Span = [0, 0];
   #previousEndMs = 0;
-  /** The starts of the periods in which an episode ends because the running task has raised its alert. */
-  readonly #takeovers = new Set<number>();
+  /** The `isTakenOver` of the next event. */
+  #isTakenOver = false;
 
   constructor(context: NodeContext, gaps: readonly Span[], cursor: PeriodCursor) {
     this.#context = context;
@@ -68,20 +73,24 @@ export class PastEvents {
     [this.#previousEndMs, this.#period] = [this.#period[1], span];
   }
 
+  /** Call it right before the recovery of an alert that the running task has raised in this period. */
   recordPresent(): void {
-    this.#takeovers.add(this.#period[0]);
+    this.#isTakenOver = true;
   }
 
   add(event: RaisedEvent, scope: Scope): void {
     const key = JSON.stringify([event.topic, event.id]);
     const { episodes } = this.#alerts.get(key) ?? { episodes: [] as Episode[] };
     const last = episodes.at(-1);
+    const isTakenOver = this.#isTakenOver;
+    this.#isTakenOver = false;
     this.#alerts.set(key, { scope, episodes });
     this.size++;
     if (last === undefined || last.end !== undefined) {
       const [fromMs, firedMs] = this.#period;
       if (event.level !== OK) episodes.push({ firing: [event], fromMs, firedMs });
-    } else if (event.level === OK) last.end = { recovery: event, ms: this.#previousEndMs };
+    } else if (event.level === OK)
+      last.end = { recovery: event, ms: this.#previousEndMs, isTakenOver };
     else last.firing.push(event);
   }
 
@@ -194,13 +203,14 @@ export class PastEvents {
   /** True if the episode only extends the incident that people know from before or after the gap. */
   #continues(episode: Episode, state: EventState | undefined): boolean {
     if (state?.incident?.over === undefined) return false;
-    const { firing } = episode;
+    const { end, firing } = episode;
     // People know only the level that the episode has at the edge of the gap.
     const isWorst = ({ level }: RaisedEvent): boolean => firing.every((one) => one.level <= level);
-    return (
-      (this.#beganBefore(episode, state) && isWorst(firing[0])) ||
-      (this.#endsAfter(episode, state) && isWorst(firing.at(-1) ?? firing[0]))
-    );
+    const beganBefore = this.#beganBefore(episode, state);
+    if (beganBefore && isWorst(firing[0])) return true;
+    // An alert from before the gap fires until the next result, whatever the level of that result.
+    if (beganBefore && !end?.isTakenOver) return false;
+    return this.#endsAfter(episode, state) && isWorst(firing.at(-1) ?? firing[0]);
   }
 
   #beganBefore({ fromMs }: Episode, state: EventState): boolean {
@@ -209,7 +219,9 @@ export class PastEvents {
 
   #endsAfter({ end }: Episode, state: EventState): boolean {
     const ms = end?.ms ?? this.#period[1];
-    return (this.#edges.has(ms) || this.#takeovers.has(ms)) && wasFiring(state, ms, this.#reachMs);
+    return (
+      (this.#edges.has(ms) || end?.isTakenOver === true) && wasFiring(state, ms, this.#reachMs)
+    );
   }
 
   /** The duration of the longest episode, with the parts outside the gap that `state` shows. */

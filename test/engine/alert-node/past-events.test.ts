@@ -134,7 +134,14 @@ test.each([
   ["fired again long after the gap", "people", "--CC", resolved(161, 200), 10, undefined],
   ["was a warning before the gap", "people", "WC--", resolved(50, 200), 20, undefined],
   ["was a warning after the gap", "people", "--CW", resolved(160, 200), 10, undefined],
-  ["has stayed critical after the gap", "delayed", "WWCC", resolved(50, 200), undefined, 150],
+  [
+    "was a warning before the gap, and critical at its end",
+    "people",
+    "WWCC",
+    resolved(50, 200),
+    30,
+    undefined,
+  ],
   ["spans the gap", "delayed", "CCCC", resolved(50, 200), undefined, 150],
   ["follows a known one in the same gap", "people", "C-C-", resolved(50, 200), 10, 70],
   ["follows a state without an incident", "people", "CC--", stateAt("-", 50), 20, undefined],
@@ -164,6 +171,12 @@ test.each([
     );
   },
 );
+
+test("a critical level that the present has raised counts only for its own alert", () => {
+  const events = catchUp("WCC--", { state: resolved(50, 200), takeover: 3, ids: "ab" });
+  const audienceOf = (id) => events.findLast((one) => one.id === id).caughtUpFor;
+  expect([..."ab"].map(audienceOf)).toEqual(["delayed", "people"]);
+});
 
 test.each([
   ["after the gap began", { leftCritical: at(200) }, "nobody"],

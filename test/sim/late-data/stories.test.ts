@@ -4,6 +4,7 @@ import { expect, test } from "bun:test";
 import { seeds } from "#test/support/seeds.ts";
 import { repeats } from "#test/support/tier.ts";
 import { compare } from "./compare.ts";
+import { play } from "./play.ts";
 import { storyOf, TWO_LEVELS } from "./story.ts";
 
 const SEEDS = seeds(200, 3_000);
@@ -280,9 +281,13 @@ test.each([
 );
 
 test.each([
-  ["stall", 135],
-  ["failed source", 137],
-])("a warning that is critical only during a %s is sent as critical", (disturbance, to) => {
+  ["is never critical in the gap", "stall", 135, [60, 95], "+-"],
+  ["is critical only in the gap", "stall", 135, [35, 115], "+-+-"],
+  ["is critical until the gap ends", "stall", 135, [35, 135], "+-+-"],
+  ["stays critical after the gap", "stall", 135, [35, 140], "++-"],
+  ["is critical only in the gap", "failed source", 137, [35, 115], "+-+-"],
+  ["stays critical after the gap", "failed source", 137, [35, 150], "++-"],
+])("a warning that %s of a %s is sent once at each level", (_, disturbance, to, bad, signs) => {
   const story = {
     ...SQL,
     members: 1,
@@ -292,11 +297,8 @@ test.each([
     from: 67,
     to,
   };
-  const count = (bad) =>
-    compare({ ...story, bad: [bad], lastBad: 200 }).actual.messages.chat.filter(
-      ({ sign }) => sign === "+",
-    ).length;
-  expect([count([35, 115]), count([60, 95])]).toEqual([2, 1]);
+  const { chat } = play({ ...story, bad: [bad] }, 260).messages;
+  expect(chat.map(({ sign }) => sign).join("")).toBe(signs);
 });
 
 test.each([
