@@ -1,3 +1,4 @@
+import { until } from "#test/support/until.ts";
 /** The write buffer: batches, order, retries, bounds; and a real InfluxDB that goes away for a while. */
 
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
@@ -261,6 +262,8 @@ describe.skipIf(missing !== undefined)(
         }
       }
       await influxd.restart();
+      // `close` gives up after a time limit, which a busy machine can exceed.
+      await until("the buffer is empty", () => buffer.waiting === 0);
       await buffer.close();
       expect(buffer.counters.points_written).toBe(count + 1);
       expect(buffer.counters.write_errors).toBeGreaterThan(0);
