@@ -3,6 +3,7 @@
 import { OK } from "#alert/level.ts";
 import type { Group } from "#model/group.ts";
 import type { Point } from "#model/point.ts";
+import type { FiringAlert } from "../missed-periods/shown-levels.ts";
 import type { NodeContext } from "../node.ts";
 import type { SeriesState, SeriesStatus } from "../status/rule-status.ts";
 import type { SeriesFault } from "../status/series-faults.ts";
@@ -43,6 +44,29 @@ export class AlertStatus {
 
   has(group: Group): boolean {
     return this.#deps.groups.has(group);
+  }
+
+  /** The alerts that fire after the query's period that ends at `stopMs`. */
+  firingAfter(stopMs: number): readonly FiringAlert[] {
+    const { absent, topics } = this.#deps;
+    return (absent?.groups() ?? []).flatMap((known) => {
+      const { evaluatedMs, id, isFlapping, publishedLevel: level = known.level } = known;
+      // The level of a flapping alert is not published.
+      if (level === OK || isFlapping) return [];
+      const ms = Math.min(evaluatedMs, stopMs);
+      return { topics: topics.names, id, level, span: [ms, ms] };
+    });
+  }
+
+  /** Like `firingAfter` when the task starts. After a crash, the topics are newer than the groups. */
+  firingAtStart(stopMs: number): readonly FiringAlert[] {
+    const { context, topics } = this.#deps;
+    const { named, own } = topics.open();
+    return [...named, ...own].flatMap(({ id, level, task, time }) =>
+      task === context.task.id
+        ? { topics: topics.names, id, level, span: [time.ms, Math.max(time.ms, stopMs)] }
+        : [],
+    );
   }
 
   /** True if another member has changed the group's level since its last data here. */

@@ -5,6 +5,9 @@
  * Programs get every event. People get one event for each alert, which says when it happened, and
  * then its recovery. The last event leaves the alert at the level that the present has given it, and
  * no event is below that level.
+ *
+ * An incident is *known* if the running task has published it at its worst level. It then goes only
+ * to the receivers whose delay has kept it from them.
  */
 
 import { DESCRIPTIVE_ANNOTATIONS, isFromPrometheus } from "#alert/alert-view.ts";
@@ -18,12 +21,13 @@ import {
   stateOf,
 } from "#alert/event.ts";
 import { isLater } from "#alert/incident.ts";
-import { CRITICAL, type Level, OK, WARNING } from "#alert/level.ts";
+import { type Level, OK } from "#alert/level.ts";
 import { recoveryOf } from "#alert/synthetic-recovery.ts";
 import { addDuration, formatTime } from "#lib/time.ts";
 import { escapeHtml } from "#template/html/escapes.ts";
 import type { PeriodCursor } from "../missed-periods/period-cursor.ts";
 import type { Span } from "../missed-periods/period-marks.ts";
+import type { ShownLevels } from "../missed-periods/shown-levels.ts";
 import type { NodeContext } from "../node.ts";
 import type { AlertPort } from "../ports.ts";
 
@@ -36,12 +40,7 @@ interface Episode {
   /** The end of the period that has raised the alert. */
   readonly firedMs: number;
   /** Unset while the alert fires. */
-  end?: {
-    readonly recovery: RaisedEvent;
-    readonly ms: number;
-    /** True if the episode ends only because the running task has raised its level from there on. */
-    readonly isTakenOver: boolean;
-  };
+  end?: { readonly recovery: RaisedEvent; readonly ms: number };
 }
 
 /** An event that is not newer than the alert's state gets a time this much after the state's. */
@@ -52,6 +51,7 @@ export class PastEvents {
   readonly #context: NodeContext;
   readonly #edges: ReadonlySet<number>;
   readonly #cursor: PeriodCursor;
+  readonly #shown: ShownLevels;
   /** If an incident continues after a gap, the running task fires within this time of the gap's end. */
   readonly #reachMs: number;
   /** By topic and ID. */
@@ -59,13 +59,17 @@ export class PastEvents {
   /** The period that is being read, and where the one before it ended. */
   #period: Span = [0, 0];
   #previousEndMs = 0;
-  /** The `isTakenOver` of the next event. */
-  #isTakenOver = false;
 
-  constructor(context: NodeContext, gaps: readonly Span[], cursor: PeriodCursor) {
+  constructor(
+    context: NodeContext,
+    gaps: readonly Span[],
+    cursor: PeriodCursor,
+    shown: ShownLevels,
+  ) {
     this.#context = context;
     this.#edges = new Set(gaps.flat());
     this.#cursor = cursor;
+    this.#shown = shown;
     this.#reachMs = cursor.widthMs + cursor.everyMs;
   }
 
@@ -73,24 +77,16 @@ export class PastEvents {
     [this.#previousEndMs, this.#period] = [this.#period[1], span];
   }
 
-  /** Call it right before the recovery of an alert that the running task has raised in this period. */
-  recordPresent(): void {
-    this.#isTakenOver = true;
-  }
-
   add(event: RaisedEvent, scope: Scope): void {
     const key = JSON.stringify([event.topic, event.id]);
     const { episodes } = this.#alerts.get(key) ?? { episodes: [] as Episode[] };
     const last = episodes.at(-1);
-    const isTakenOver = this.#isTakenOver;
-    this.#isTakenOver = false;
     this.#alerts.set(key, { scope, episodes });
     this.size++;
     if (last === undefined || last.end !== undefined) {
       const [fromMs, firedMs] = this.#period;
       if (event.level !== OK) episodes.push({ firing: [event], fromMs, firedMs });
-    } else if (event.level === OK)
-      last.end = { recovery: event, ms: this.#previousEndMs, isTakenOver };
+    } else if (event.level === OK) last.end = { recovery: event, ms: this.#previousEndMs };
     else last.firing.push(event);
   }
 
@@ -122,12 +118,15 @@ export class PastEvents {
     const isOfPeer =
       (state.raisedBy ?? services.server.serverId) !== services.server.serverId &&
       services.periods?.get(task.id, definition.name) === undefined;
-    // A period is read again after a crash, or after a restart while its result was doubtful.
-    return episodes.filter(
-      ({ firing }) =>
-        firing.some(({ time }) => isLater(time, until)) ||
-        !(isOfPeer || firing[0].time.ms === since.ms),
-    );
+    return episodes.filter((episode) => {
+      const { firing } = episode;
+      if (firing.some(({ time }) => isLater(time, until))) return true;
+      if (isOfPeer) return false;
+      // A period is read again after a crash, or after a restart while its result was doubtful.
+      if (firing[0].time.ms !== since.ms) return true;
+      const recorded = this.#recordedLevel(episode);
+      return recorded !== OK && recorded < worstOf(episode);
+    });
   }
 
   #eventsOf(
@@ -154,18 +153,19 @@ export class PastEvents {
       }));
     });
     if (ending && events.at(-1)?.level !== level) events.push(ending);
-    const news = episodes.filter((episode) =>
-      present
-        ? episode.firing.some((one) => one.level > shownLevel(present, episode))
-        : !recovers || !this.#continues(episode, state),
+    const worse = episodes.filter((episode) => worstOf(episode) > level);
+    const { known = [], news = [] } = Object.groupBy(worse, (episode) =>
+      recovers && worstOf(episode) <= this.#shownLevel(episode, state) ? "known" : "news",
     );
-    const known = present || !recovers ? [] : episodes.filter((one) => !news.includes(one));
     const reported = news.length > 0 ? news : known;
     const durations = {
-      ...(news.length > 0 && { lastedMs: this.#longestMs(news, undefined) }),
+      ...(news.length > 0 && { lastedMs: this.#longestMs(news, recovers ? state : undefined) }),
       ...(state &&
-        known.length > 0 && {
-          continued: { sinceMs: firingSince(state).ms, lastedMs: this.#longestMs(known, state) },
+        known[0] && {
+          continued: {
+            sinceMs: this.#firingSinceMs(known[0], state),
+            lastedMs: this.#longestMs(known, state),
+          },
         }),
     };
     const summary = reported.length > 0 ? [{ ...summaryOf(reported), ...durations }] : [];
@@ -200,28 +200,38 @@ export class PastEvents {
     return end?.recovery ?? recoveryOf(last.topic, stateOf(last), ending);
   }
 
-  /** True if the episode only extends the incident that people know from before or after the gap. */
-  #continues(episode: Episode, state: EventState | undefined): boolean {
-    if (state?.incident?.over === undefined) return false;
-    const { end, firing } = episode;
-    // People know only the level that the episode has at the edge of the gap.
-    const isWorst = ({ level }: RaisedEvent): boolean => firing.every((one) => one.level <= level);
-    const beganBefore = this.#beganBefore(episode, state);
-    if (beganBefore && isWorst(firing[0])) return true;
-    // An alert from before the gap fires until the next result, whatever the level of that result.
-    if (beganBefore && !end?.isTakenOver) return false;
-    return this.#endsAfter(episode, state) && isWorst(firing.at(-1) ?? firing[0]);
+  /** The highest level at which the running task has published the episode's incident. */
+  #shownLevel(episode: Episode, state: EventState | undefined): Level {
+    const { firing } = episode;
+    const level = this.#recordedLevel(episode);
+    if (level !== OK || state?.incident?.over === undefined) return level;
+    // A task that has started since has no record. The alert's state shows only when it fired.
+    if (this.#beganBefore(episode, state)) return firing[0].level;
+    return this.#endsAfter(episode, state) ? (firing.at(-1) ?? firing[0]).level : OK;
   }
 
-  #beganBefore({ fromMs }: Episode, state: EventState): boolean {
-    return this.#edges.has(fromMs) && wasFiring(state, fromMs, 0);
+  #recordedLevel({ end, firing, fromMs }: Episode): Level {
+    const untilMs = end?.ms ?? this.#period[1] + this.#cursor.everyMs;
+    return this.#shown.worstIn(firing[0], [fromMs, untilMs]);
   }
 
-  #endsAfter({ end }: Episode, state: EventState): boolean {
+  /** The start of a known incident. The state does not have it if the alert has fired again since. */
+  #firingSinceMs(episode: Episode, state: EventState): number {
+    const { ms } = firingSince(state);
+    return this.#endsAfter(episode, state) ? ms : Math.min(ms, episode.firedMs);
+  }
+
+  #beganBefore({ firing, fromMs }: Episode, state: EventState): boolean {
+    const isShown = this.#shown.worstIn(firing[0], [fromMs, fromMs]) !== OK;
+    return (isShown || this.#edges.has(fromMs)) && wasFiring(state, fromMs, 0);
+  }
+
+  #endsAfter({ end, firing, fromMs }: Episode, state: EventState): boolean {
     const ms = end?.ms ?? this.#period[1];
-    return (
-      (this.#edges.has(ms) || end?.isTakenOver === true) && wasFiring(state, ms, this.#reachMs)
-    );
+    if (!wasFiring(state, ms, this.#reachMs)) return false;
+    if (this.#shown.worstIn(firing[0], [ms, ms]) !== OK) return true;
+    // An alert from before the gap fires until the next result, whatever the level of that result.
+    return this.#edges.has(ms) && firingSince(state).ms > fromMs;
   }
 
   /** The duration of the longest episode, with the parts outside the gap that `state` shows. */
@@ -243,17 +253,12 @@ export class PastEvents {
 
 /** True if the state's alert was firing at `ms`, or began within `reachMs` of it. */
 function wasFiring(state: EventState, ms: number, reachMs: number): boolean {
-  const overMs = state.incident?.over?.ms ?? Number.POSITIVE_INFINITY;
+  const overMs = state.level === OK ? (state.incident?.over?.ms ?? 0) : Infinity;
   return firingSince(state).ms - reachMs <= ms && ms < overMs;
 }
 
-/** The level that people know of a firing alert. It can have dropped since the episode began. */
-function shownLevel(state: EventState, { fromMs }: Episode): Level {
-  const { leftCritical, leftWarning } = state.incident ?? {};
-  if (!wasFiring(state, fromMs, 0)) return state.level;
-  if ((leftCritical?.ms ?? 0) > fromMs) return CRITICAL;
-  return (leftWarning?.ms ?? 0) > fromMs ? WARNING : state.level;
-}
+const worstOf = ({ firing }: Episode): number =>
+  firing.reduce((worst, { level }) => Math.max(worst, level), 0);
 
 function presentEvent(topic: string, state: EventState): RaisedEvent {
   const { raisedAt: _at, raisedBy: _by, ...own } = state;

@@ -42,8 +42,6 @@ export interface Scrutiny {
    * meets a condition which missing rows would meet too.
    */
   overruled(isUnbacked?: boolean): void;
-  /** Call it when an alert of missed periods ends because the present has already raised it. */
-  reachedPresent?(): void;
 }
 
 interface RowEvidenceDeps {
@@ -79,8 +77,6 @@ export class RowEvidence {
   /** The monotonic time until which the windows above the node lack a gap. */
   doubtfulUntilMs = 0;
   #doubtLimitMs = 0;
-  /** The end of the last gap's last period. */
-  #gapEndMs = 0;
   /** The groups whose condition was first met while the windows were not repaired. */
   readonly #raisedAfterGap = new Set<GroupId>();
   readonly #ancestors: StatefulAncestors | undefined;
@@ -130,8 +126,7 @@ export class RowEvidence {
    * Treats results as doubtful until a gap has left the windows above the node. Further gaps cannot
    * extend that time beyond `WINDOW_DOUBT_MS_MAX`.
    */
-  doubtWindows(nowMs: number, everyMs: number, gapEndMs: number): void {
-    this.#gapEndMs = gapEndMs;
+  doubtWindows(nowMs: number, everyMs: number): void {
     if (nowMs >= this.doubtfulUntilMs) {
       this.#doubtLimitMs = nowMs + WINDOW_DOUBT_MS_MAX;
       this.#raisedAfterGap.clear();
@@ -190,23 +185,11 @@ export class RowEvidence {
   }
 
   /** Returns `level`, or OK if an earlier, doubtful result of the period has already raised it. */
-  withoutRepeat(
-    { reachedPresent, reading }: Scrutiny,
-    { group, level: before }: { readonly group: Group; readonly level: Level },
-    tmaxMs: number,
-    level: Level,
-  ): Level {
+  withoutRepeat({ reading }: Scrutiny, group: Group, tmaxMs: number, level: Level): Level {
     const raised = this.#raised.get(tmaxMs);
-    const known = raised?.get(group.id) ?? OK;
-    if (reading === "missed" && level <= known) {
-      if (level !== OK && before !== OK && before <= known) reachedPresent?.();
-      return OK;
-    }
+    if (reading === "missed" && level <= (raised?.get(group.id) ?? OK)) return OK;
     const isPresent = reading === "doubtful" || reading === "provisional";
     if (!isPresent || level === OK) return level;
-    // An unrepaired window first emits a result whose time lies in the gap. If that only continues an
-    // alert, catching up has to see it too, or it would take the rest for a new incident.
-    if (tmaxMs <= this.#gapEndMs && level <= before) return level;
     this.#raised.set(tmaxMs, (raised ?? new Map()).set(group.id, level));
     const [oldest = 0] = this.#raised.keys();
     if (this.#raised.size > CATCH_UP_PERIODS_MAX) this.#raised.delete(oldest);

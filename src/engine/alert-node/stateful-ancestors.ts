@@ -182,6 +182,12 @@ function memoryOf(node: NodeDefinition): Memory | undefined {
   }
 }
 
+/** The longest interval of the windows above the node, or 0. */
+export function windowEveryMs(node: NodeDefinition): number {
+  const windows = ancestorsOf(node).filter(({ type }) => type.method === "window");
+  return Math.max(0, ...windows.map(({ calls }) => msOf(calls, "every")));
+}
+
 function windowMemoryOf({ calls }: NodeDefinition): Memory {
   const properties = new Calls(calls);
   const periodMs = msOf(calls, "period");

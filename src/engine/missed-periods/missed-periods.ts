@@ -146,7 +146,7 @@ export class MissedPeriods {
     const gaps = cursor.gaps();
     if (gaps.length === 0) return true;
     await catchUp.loadBaseline(context.definition.name, { isUrgent: false });
-    const found = new PastEvents(context, gaps, cursor);
+    const found = new PastEvents(context, gaps, cursor, catchUp.shown);
     const copy = catchUp.openCopy(context.definition.name, found);
     const [read, skipped]: [Span[], Span[]] = [[], []];
     const endMs = this.#monoMs + CATCH_UP_ROUND_MS;

@@ -65,8 +65,9 @@ export class PresentPeriods {
 
   /** Each query runs `delayMs` after its tick. Never resolves once the task has stopped. */
   async run(delayMs: number): Promise<void> {
-    const { context, cursor, missed, reader } = this.#deps;
+    const { catchUp, context, cursor, missed, reader } = this.#deps;
     cursor.start();
+    catchUp.recordLevels(context.definition.name, (node) => node.firingAtStart(cursor.restoredMs));
     this.#resumedMs = cursor.nowMs;
     this.#resends = new ResendWait(cursor.downMs);
     while (!reader.isStopped) {
@@ -149,6 +150,7 @@ export class PresentPeriods {
         const isReadAgain = !isComplete || this.isProvisional;
         if (catchUp.hasWithheldAlert && !isDoubtful && !isReadAgain) missed.reportWindow(stopMs);
         if (!isRepeat) cursor.advance(stopMs, !isReadAgain, repair?.isPaused === false);
+        catchUp.recordLevels(context.definition.name, (node) => node.firingAfter(stopMs));
         repair?.recordDelivery(stopMs);
       },
     });

@@ -170,7 +170,7 @@ export class StateRepair {
       sample: { stopMs: fromMs, size: cursor.lastSize },
     };
     if (skippedMs === undefined) return false;
-    catchUp.doubtWindowsBelow(context.definition.name, skippedMs);
+    catchUp.doubtWindowsBelow(context.definition.name);
     return true;
   }
 

@@ -2,10 +2,11 @@
 
 import { silentLog } from "#lib/log.ts";
 import type { NodeDefinition } from "#tick/environment.ts";
+import type { AlertStatus } from "../alert-node/alert-status.ts";
 import { Inhibitors } from "../alert-node/inhibitors.ts";
 import { type PastEvents, recordingPort } from "../alert-node/past-events.ts";
 import { type Reading, RowEvidence, type Scrutiny } from "../alert-node/row-evidence.ts";
-import { ancestorsOf } from "../alert-node/stateful-ancestors.ts";
+import { ancestorsOf, windowEveryMs } from "../alert-node/stateful-ancestors.ts";
 import { isRetryable } from "../batches/query-report.ts";
 import type { IoPorts } from "../io-ports.ts";
 import { BASELINE_AHEAD_MS, BASELINE_KEPT_MS, BASELINE_WAIT_MS } from "../limits.ts";
@@ -14,6 +15,7 @@ import type { Pipeline, PipelineDeps } from "../runtime/pipeline/pipeline.ts";
 import { type CarriedNodes, CarriedState, carriesState } from "./carried-state.ts";
 import { DoubtfulOutputs, type OutputText } from "./doubtful-outputs.ts";
 import type { PeriodCursor } from "./period-cursor.ts";
+import { type FiringAlert, ShownLevels } from "./shown-levels.ts";
 import { TaskCopy } from "./task-copy.ts";
 
 /** Marks a pipeline as the copy of a task. */
@@ -21,7 +23,6 @@ export interface CopyOf {
   readonly catchUp: TaskCatchUp;
   readonly reading: Exclude<Reading, "doubtful" | "provisional">;
   readonly counts: { overruled: number };
-  readonly found: PastEvents | undefined;
 }
 
 /** These nodes act on the present or on the clock, so copies omit them and their descendants. */
@@ -52,6 +53,7 @@ const NO_OUTPUTS: Pick<IoPorts, "points" | "posts"> = {
 export class TaskCatchUp {
   /** The cursors of the query nodes that read periods, by name. */
   readonly cursors = new Map<string, PeriodCursor>();
+  readonly shown = new ShownLevels();
   /** True if an alert node has withheld a level change because the current result is doubtful. */
   hasWithheld = false;
   /** True if that change was an alert about missing rows, rather than a recovery. */
@@ -97,9 +99,8 @@ export class TaskCatchUp {
     if (copyOf !== undefined) {
       const evidence = this.#evidenceOf(name);
       const overruled = (): void => void copyOf.counts.overruled++;
-      const reachedPresent = (): void => copyOf.found?.recordPresent();
       const { reading } = copyOf;
-      return evidence && { evidence, reading, endsPending: true, overruled, reachedPresent };
+      return evidence && { evidence, reading, endsPending: true, overruled };
     }
     const doubtful = node.queriesAbove().filter(({ isDoubtful }) => isDoubtful);
     const windowsUntilMs = this.#evidence.get(name)?.doubtfulUntilMs ?? 0;
@@ -116,6 +117,20 @@ export class TaskCatchUp {
     const endsPending = doubtful.every((query) => query.endsPending);
     const reading = isDoubtful ? "doubtful" : "provisional";
     return { evidence, reading, endsPending, lacksGap, overruled };
+  }
+
+  /** Records the firing alerts of each alert node below the query. */
+  recordLevels(query: string, firingOf: (node: AlertStatus) => readonly FiringAlert[]): void {
+    const { everyMs = 0, widthMs = 0 } = this.cursors.get(query) ?? {};
+    const unread = this.cursors.values().map((one) => one.gaps()[0]?.[0] ?? one.lastMs);
+    this.shown.forgetBefore(Math.min(...unread));
+    for (const { name, status } of this.#original.nodes) {
+      const firing = status ? firingOf(status) : [];
+      const node = firing.length > 0 && this.#script.find((one) => one.name === name);
+      if (!node || !ancestorsOf(node).some((one) => one.name === query)) continue;
+      const stepMs = Math.max(everyMs, windowEveryMs(node));
+      for (const alert of firing) this.shown.record(alert, widthMs, stepMs);
+    }
   }
 
   /** See `NodeContext.repeatsOutput`. */
@@ -149,11 +164,10 @@ export class TaskCatchUp {
   }
 
   /** Call it after a gap. The windows below the query lack that gap until they are repaired. */
-  doubtWindowsBelow(query: string, gapEndMs: number): void {
+  doubtWindowsBelow(query: string): void {
     const nowMs = this.#original.deps.services.clock.monoMs();
     const everyMs = this.cursors.get(query)?.everyMs ?? 0;
-    for (const evidence of this.#evidenceBelow(query))
-      evidence.doubtWindows(nowMs, everyMs, gapEndMs);
+    for (const evidence of this.#evidenceBelow(query)) evidence.doubtWindows(nowMs, everyMs);
   }
 
   trustWindowsBelow(query: string): void {
@@ -286,7 +300,7 @@ export class TaskCatchUp {
     const services = isSilent && { ...NO_OUTPUTS, log: silentLog };
     const counts = { overruled: 0 };
     const changes: Partial<PipelineDeps> = {
-      copyOf: { catchUp: this, reading, counts, found },
+      copyOf: { catchUp: this, reading, counts },
       services: { ...deps.services, ...services, alerts },
       inhibitors: new Inhibitors(),
       takesBatches: true,

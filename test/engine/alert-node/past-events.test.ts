@@ -3,6 +3,7 @@
 import { expect, test } from "bun:test";
 import { eventOf } from "#alert/event.ts";
 import { PastEvents, recordingPort } from "#engine/alert-node/past-events.ts";
+import { ShownLevels } from "#engine/missed-periods/shown-levels.ts";
 import fc from "#test/support/fc.ts";
 
 const LEVELS = "-IWC";
@@ -29,7 +30,7 @@ const firing = (level, since) => ({
 /** Each letter is a period of 10 seconds in a gap that starts at 100. Returns the published events. */
 function catchUp(
   levels,
-  { state, event, takeover, alerts, periods, isReplicated, now = 300, ids = "a" } = {},
+  { state, event, shown = [], alerts, periods, isReplicated, now = 300, ids = "a" } = {},
 ) {
   const published = [];
   const publish = (one, scope) => published.push({ ...one, scope });
@@ -51,11 +52,22 @@ function catchUp(
     next: (ms) => ms + 10_000,
     tickOf: (ms) => ({ ms }),
   };
-  const found = new PastEvents(context, [[100_000, 100_000 + levels.length * 10_000]], cursor);
+  const record = new ShownLevels();
+  for (const [level, end] of shown)
+    record.record(
+      { topics: ["topic"], id: "a", level: LEVELS.indexOf(level), span: [at(end).ms, at(end).ms] },
+      10_000,
+      10_000,
+    );
+  const found = new PastEvents(
+    context,
+    [[100_000, 100_000 + levels.length * 10_000]],
+    cursor,
+    record,
+  );
   for (const [i, level] of [...levels].entries()) {
     const end = 110 + 10 * i;
     found.beginPeriod([at(end - 10).ms, at(end).ms]);
-    if (i === takeover) found.recordPresent();
     for (const id of ids)
       recordingPort({}, found).publish(
         { ...eventOf("topic", stateAt(level, end)), id, ...event },
@@ -132,17 +144,17 @@ test.each([
   ["touches neither end of the gap", "people", "-C--", resolved(50, 200), 10, undefined],
   ["fired again right after the gap", "delayed", "--CC", resolved(160, 200), undefined, 70],
   ["fired again long after the gap", "people", "--CC", resolved(161, 200), 10, undefined],
-  ["was a warning before the gap", "people", "WC--", resolved(50, 200), 20, undefined],
-  ["was a warning after the gap", "people", "--CW", resolved(160, 200), 10, undefined],
+  ["was a warning before the gap", "people", "WC--", resolved(50, 200), 80, undefined],
+  ["was a warning after the gap", "people", "--CW", resolved(160, 200), 70, undefined],
   [
     "was a warning before the gap, and critical at its end",
     "people",
     "WWCC",
     resolved(50, 200),
-    30,
+    90,
     undefined,
   ],
-  ["spans the gap", "delayed", "CCCC", resolved(50, 200), undefined, 150],
+  ["lasts until the end of the gap", "delayed", "CCCC", resolved(50, 200), undefined, 90],
   ["follows a known one in the same gap", "people", "C-C-", resolved(50, 200), 10, 70],
   ["follows a state without an incident", "people", "CC--", stateAt("-", 50), 20, undefined],
 ])(
@@ -160,35 +172,34 @@ test.each([
 );
 
 test.each([
-  ["-WC--", "delayed"],
-  ["-CC--", "delayed"],
-  ["-CW--", "people"],
+  ["-WC--", "C", 140, "delayed"],
+  ["-CW--", "W", 140, "people"],
+  ["-CC--", "C", 150, "people"],
+  ["CC---", "C", 100, "delayed"],
+  ["CC---", "W", 100, "people"],
+  ["-CC--", "C", 100, "people"],
+  ["---CC", "C", 170, "delayed"],
+  ["---CC", "W", 170, "people"],
 ])(
-  "the levels %s, whose end the present has reported, are summarized for the audience %p",
-  (levels, audience) => {
-    expect(catchUp(levels, { state: resolved(140, 200), takeover: 3 }).at(-1).caughtUpFor).toBe(
-      audience,
-    );
+  "the levels %s of an alert that was %s at second %i are summarized for the audience %p",
+  (levels, level, second, audience) => {
+    for (const state of [resolved(50, 200), resolved(180, 200), firing("W", 180)])
+      expect(catchUp(levels, { state, shown: [[level, second]] }).at(-1).caughtUpFor).toBe(
+        audience,
+      );
   },
 );
 
+test("an incident that the present has raised on both sides of the gap lasts until its recovery", () => {
+  const events = catchUp("CCCC", { state: resolved(50, 200), shown: [["C", 150]] });
+  expect(events.at(-2).continued).toEqual({ sinceMs: 50_000, lastedMs: 150_000 });
+});
+
 test("a critical level that the present has raised counts only for its own alert", () => {
-  const events = catchUp("WCC--", { state: resolved(50, 200), takeover: 3, ids: "ab" });
+  const events = catchUp("WCC--", { state: resolved(50, 200), shown: [["C", 140]], ids: "ab" });
   const audienceOf = (id) => events.findLast((one) => one.id === id).caughtUpFor;
   expect([..."ab"].map(audienceOf)).toEqual(["delayed", "people"]);
 });
-
-test.each([
-  ["after the gap began", { leftCritical: at(200) }, "nobody"],
-  ["before the gap", { leftCritical: at(90) }, "people"],
-  ["after a start that follows the gap", { since: at(150), leftCritical: at(200) }, "people"],
-])(
-  "the critical part of a warning that left that level %s is sent only if it is news",
-  (_, incident, audience) => {
-    const state = { ...firing("W", 50), incident: { since: at(50), ...incident } };
-    expect(catchUp("CCWW", { state }).at(-1).caughtUpFor).toBe(audience);
-  },
-);
 
 test.each([
   ["--CC", 170],
@@ -223,6 +234,8 @@ test.each([
   ["a peer without shared marks has read further", { state: OF_PEER }, false],
   ["a peer has no mark for the task", { state: OF_PEER, periods: new Map() }, false],
   ["a peer shares its marks", { state: OF_PEER, periods: new Map([["task", {}]]) }, true],
+  ["it is known at its level", { state: resolved(120, 140), shown: [["C", 120]] }, false],
+  ["it is known only as a warning", { state: resolved(120, 140), shown: [["W", 120]] }, true],
   ["only its start was published", { state: resolved(120, 125) }, true],
   ["another task has set the state", { state: { ...resolved(120, 140), task: "other" } }, true],
 ])("an incident is published only once if %s", (_, options, isNew) => {

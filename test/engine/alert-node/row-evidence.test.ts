@@ -195,27 +195,20 @@ test.each(["doubtful", "provisional"])(
       [A, OK],
       [B, CRITICAL],
     ])
-      expect(evidence.withoutRepeat({ reading }, { group: one, level: OK }, 1, level)).toBe(level);
-    const reported = [INFO, WARNING];
-    for (const before of [OK, INFO, WARNING, CRITICAL])
-      for (const level of [OK, INFO, WARNING, CRITICAL]) {
-        const [reachedPresent, alert] = [mock(), { group: A, level: before }];
-        expect(evidence.withoutRepeat({ reading: "replayed" }, alert, 1, level)).toBe(level);
-        expect(evidence.withoutRepeat({ reading: "missed" }, alert, 2, level)).toBe(level);
-        expect(evidence.withoutRepeat({ reading: "missed", reachedPresent }, alert, 1, level)).toBe(
-          level === CRITICAL ? level : OK,
-        );
-        expect(reachedPresent).toHaveBeenCalledTimes(
-          Number(reported.includes(before) && reported.includes(level)),
-        );
-      }
+      expect(evidence.withoutRepeat({ reading }, one, 1, level)).toBe(level);
+    for (const level of [OK, INFO, WARNING, CRITICAL]) {
+      expect(evidence.withoutRepeat({ reading: "replayed" }, A, 1, level)).toBe(level);
+      expect(evidence.withoutRepeat({ reading: "missed" }, A, 2, level)).toBe(level);
+      expect(evidence.withoutRepeat({ reading: "missed" }, A, 1, level)).toBe(
+        level === CRITICAL ? level : OK,
+      );
+    }
   },
 );
 
 test("raised levels are remembered for as many periods as a rule catches up on", () => {
   const evidence = evidenceOf(LEVELED);
-  const read = (reading, period) =>
-    evidence.withoutRepeat({ reading }, { group: A, level: WARNING }, period, WARNING);
+  const read = (reading, period) => evidence.withoutRepeat({ reading }, A, period, WARNING);
   for (let period = 1; period <= CATCH_UP_PERIODS_MAX + 1; period++) read("doubtful", period);
   expect([read("missed", 1), read("missed", 2)]).toEqual([WARNING, OK]);
 });
@@ -227,7 +220,7 @@ test.each([
   ["|window().periodCount(3).everyCount(1)", 30],
 ])("after a gap, results below %p are doubtful for %i seconds", (chain, seconds) => {
   const evidence = evidenceOf(chain + LEVELED);
-  evidence.doubtWindows(500, 10_000, 0);
+  evidence.doubtWindows(500, 10_000);
   expect(evidence.doubtfulUntilMs).toBe(500 + seconds * 1_000);
 });
 
@@ -238,7 +231,7 @@ test("further gaps do not extend the doubt about a long window beyond the limit"
     [WINDOW_DOUBT_MS_MAX - 1, 1],
     [WINDOW_DOUBT_MS_MAX, 2],
   ]) {
-    evidence.doubtWindows(nowMs, 10_000, 0);
+    evidence.doubtWindows(nowMs, 10_000);
     expect(evidence.doubtfulUntilMs).toBe(limits * WINDOW_DOUBT_MS_MAX);
   }
 });

@@ -4,6 +4,7 @@ import { expect, mock, test } from "bun:test";
 import { eventOf } from "#alert/event.ts";
 import { CATCH_UP_EVENTS_MAX } from "#engine/limits.ts";
 import { MissedPeriods } from "#engine/missed-periods/missed-periods.ts";
+import { ShownLevels } from "#engine/missed-periods/shown-levels.ts";
 import { queryNode } from "./query-node.ts";
 
 const HOUR_MS = 3_600_000;
@@ -47,7 +48,13 @@ function start(respond = () => "read", { nowMs = 60_000, widthMs, repair } = {})
     rule.found = found;
     return copy;
   }
-  const catchUp = { pause, openCopy, loadBaseline: mock(), inTurn: (run) => pause(0).then(run) };
+  const catchUp = {
+    pause,
+    openCopy,
+    shown: new ShownLevels(),
+    loadBaseline: mock(),
+    inTurn: (run) => pause(0).then(run),
+  };
   const missed = new MissedPeriods({
     catchUp,
     context,

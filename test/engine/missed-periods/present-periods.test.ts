@@ -12,7 +12,7 @@ function start(responses, { everyMs, delayMs = 0, repair, hasGaps = false, start
   const node = queryNode({ everyMs });
   const { clock, context, cursor } = node;
   const queries = [];
-  const catchUp = { offerBaseline: mock(), hasWithheld: true };
+  const catchUp = { offerBaseline: mock(), recordLevels() {}, hasWithheld: true };
   const missed = { review: mock(() => hasGaps) };
   async function read(tick, { admit, delivered, ...options }) {
     const {

@@ -18,12 +18,7 @@ export function databaseOf(story: Story, clock, secondOf: (ms: number) => number
   const sql = ({ text }) => ({
     async run({ start, stop }, take) {
       const asked = secondOf(clock.now().ms);
-      const isDisturbed = from <= asked && asked < to;
-      const usualMs = user === "slow query" ? (story.queryMs ?? 800) : 10;
-      const takesMs = isDisturbed && disturbance === "slow source" ? (to - asked) * 1_000 : usualMs;
-      await new Promise((resolve) => clock.after(takesMs, resolve));
-      if (isDisturbed && disturbance === "failed source")
-        throw Object.assign(new Error("connection refused"), { retryable: true });
+      await respond(story, clock, asked, user === "slow query" ? (story.queryMs ?? 800) : 10);
       const n = Number(start.ms < stop.ms && hasRow(secondOf(stop.ms), asked));
       const bad = n * Number(isBad(story, secondOf(stop.ms)));
       if (text.includes("HAVING") && (isAboutMissingRows ? n > 0 : bad === 0)) return;
@@ -32,4 +27,13 @@ export function databaseOf(story: Story, clock, secondOf: (ms: number) => number
     },
   });
   return { jitterMs: 0, sql };
+}
+
+/** Takes as long as a query that is sent at the second `asked`, and fails if the source is down. */
+export async function respond({ disturbance, from, to }, clock, asked: number, usualMs: number) {
+  const isDisturbed = from <= asked && asked < to;
+  const takesMs = isDisturbed && disturbance === "slow source" ? (to - asked) * 1_000 : usualMs;
+  await new Promise((resolve) => clock.after(takesMs, resolve));
+  if (isDisturbed && disturbance === "failed source")
+    throw Object.assign(new Error("connection refused"), { retryable: true });
 }

@@ -114,8 +114,8 @@ class Run {
   }
 
   #script(message: string): string {
-    const { isSql, parts, rule, user } = this.#story;
-    const [source, nodes, condition] = parts ?? (isSql ? SQL_RULES : STREAM_RULES)[rule];
+    const { isSql, rule, user } = this.#story;
+    const [source, nodes, condition] = (isSql ? SQL_RULES : STREAM_RULES)[rule];
     const hasTotals = user === "slow query" && nodes !== "";
     return `var data = ${source}
       data|httpPost('http://hooks.test/rows')

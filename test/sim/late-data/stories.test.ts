@@ -4,8 +4,8 @@ import { expect, test } from "bun:test";
 import { seeds } from "#test/support/seeds.ts";
 import { repeats } from "#test/support/tier.ts";
 import { compare } from "./compare.ts";
-import { play } from "./play.ts";
-import { storyOf, TWO_LEVELS } from "./story.ts";
+import { compareLevels, levelStoryOf } from "./levels.ts";
+import { storyOf } from "./story.ts";
 
 const SEEDS = seeds(200, 3_000);
 
@@ -17,6 +17,13 @@ test.each(repeats([SEEDS.slice(0, 20), SEEDS.slice(20)]).flat())(
 test.each(repeats(seeds(30, 500)))(
   "three members differ from punctual data only as allowed, with seed %i",
   (seed) => expect(compare(storyOf(seed, 3)).violations).toEqual([]),
+);
+
+const LEVEL_SEEDS = seeds(60, 1_000);
+
+test.each(repeats([LEVEL_SEEDS.slice(0, 5), LEVEL_SEEDS.slice(5)]).flat())(
+  "each incident of many series is sent once at its worst level, with seed %i",
+  (seed) => expect(compareLevels(levelStoryOf(seed, seed % 10 === 0 ? 3 : 1))).toEqual([]),
 );
 
 const STREAM = {
@@ -279,49 +286,6 @@ test.each([
     expect([chat, after, digest, rota, route].map(({ length }) => length)).toEqual([2, 0, 0, 0, 0]);
   },
 );
-
-test.each([
-  ["is never critical in the gap", "stall", 135, [60, 95], "+-"],
-  ["is critical only in the gap", "stall", 135, [35, 115], "+-+-"],
-  ["is critical until the gap ends", "stall", 135, [35, 135], "+-+-"],
-  ["stays critical after the gap", "stall", 135, [35, 140], "++-"],
-  ["is critical only in the gap", "failed source", 137, [35, 115], "+-+-"],
-  ["stays critical after the gap", "failed source", 137, [35, 150], "++-"],
-])("a warning that %s of a %s is sent once at each level", (_, disturbance, to, bad, signs) => {
-  const story = {
-    ...SQL,
-    members: 1,
-    rule: "stateCount",
-    parts: TWO_LEVELS,
-    disturbance,
-    from: 67,
-    to,
-  };
-  const { chat } = play({ ...story, bad: [bad] }, 260).messages;
-  expect(chat.map(({ sign }) => sign).join("")).toBe(signs);
-});
-
-test.each([
-  ["is not sent as critical again if it was before", 25, "slow query"],
-  ["is sent as critical if it was only inside", 50, "ordinary"],
-])("an alert that is a warning after a restart %s the gap", (_, start, user) => {
-  const parts = [
-    ...TWO_LEVELS.slice(0, 2),
-    '.warn(lambda: "bad" > 0).crit(lambda: "state_count" >= 5 AND "state_count" <= 12)',
-  ];
-  const story = {
-    ...SQL,
-    members: 1,
-    rule: "stateCount",
-    parts,
-    from: 67,
-    to: 127,
-    user,
-  };
-  const { chat } = compare({ ...story, bad: [[start, 200]], lastBad: 200 }).actual.messages;
-  // The first warning is followed by the critical, and by the warning that replaces it.
-  expect(chat.filter(({ at, sign }) => sign === "+" && at > start).length).toBe(2);
-});
 
 test("an incident whose data ends inside a silence is not sent, although punctual data lags", () => {
   const story = {

@@ -73,13 +73,6 @@ export const SQL_RULES = {
   "missing rows by HAVING": [having("count(*) < 1"), "", ".crit(lambda: TRUE)"],
 };
 
-/** Only chosen stories have this rule, because the oracle counts each firing message as an incident. */
-export const TWO_LEVELS = [
-  query(),
-  LAST + COUNT,
-  '.warn(lambda: "bad" > 0).crit(lambda: "state_count" >= 9)',
-];
-
 /** The lengths of alternating bad and good stretches. */
 const DATA = {
   healthy: [],
