@@ -6,7 +6,6 @@
  */
 
 import type { EscalationOrder, OnCallPosition } from "#alert/escalation-policy.ts";
-import { type Level, OK } from "#alert/level.ts";
 import type { FirstPage, SentPage } from "#ownership/contract.ts";
 import type { ActiveHandler } from "../handlers/active-handler.ts";
 import { RECONCILE_TICK_MS, STEP_GATHER_MS, UNDELIVERED_RETRY_MS } from "../limits.ts";
@@ -14,7 +13,6 @@ import { AT_ONCE, type LogRecord } from "../log/record.ts";
 import { type Ongoing, ongoingOf } from "./ongoing.ts";
 import {
   type EscalationFacts,
-  isForLevel,
   type MethodFacts,
   type PlannedPage,
   type PlannedPages,
@@ -100,7 +98,8 @@ class OnCallPlan implements Plan {
     const roundMs = roundStartMs(context, record, order, records);
     this.#context = context;
     this.#record = record;
-    this.#round = { order, records, roundMs, startMs: Math.max(timerMs, roundMs) };
+    const atLevelSinceMs = atLevelSince(context, record, order);
+    this.#round = { order, records, roundMs, startMs: Math.max(timerMs, roundMs), atLevelSinceMs };
     this.#own = progressOf(context, record, this.#round, (one) => pageOf(context, one, roundMs));
     this.#ownAtMs = firstDueMs(context, record, this.#own);
     this.#hasPage = record.isNotified && this.#own.page !== undefined;
@@ -154,13 +153,10 @@ class OnCallPlan implements Plan {
     const isResent = !this.#hasPage && (this.#own.page !== undefined || this.#incident.isEnding);
     if (next === undefined || !isEscalated(next) || isResent) return undefined;
     const { escalation, log } = this.#record;
-    const nowMs = this.#context.clock.now().ms;
-    // The person on call gets a higher level with the group's timers. A page that is overdue because
-    // it has waited for that level must not overtake theirs.
-    const isOverdue = (escalation?.queued?.sinceMs ?? nowMs) - next.atMs > 2 * RECONCILE_TICK_MS;
-    if (isOverdue && this.#isForUnsentLevel) return undefined;
-    // A step can be due for an alert that has only just fired. That alert still gets its `group_wait`.
-    const firedForMs = Math.max(next.atMs, nowMs) - (escalation?.sinceMs ?? 0);
+    // A step can be due for an alert that has only just fired, or risen to the method's `levels`.
+    // That alert still gets its `group_wait`.
+    const sinceMs = this.#round.atLevelSinceMs ?? escalation?.sinceMs ?? 0;
+    const firedForMs = Math.max(next.atMs, this.#context.clock.now().ms) - sinceMs;
     return firedForMs < (log.handler?.groups?.waitMsOf(this.#record) ?? 0)
       ? undefined
       : next.stageId;
@@ -182,19 +178,6 @@ class OnCallPlan implements Plan {
   /** Without steps or loops, a contact method gets only one page in each round. */
   get #isFinished(): boolean {
     return this.#hasPage && !this.#round.order.isCounted;
-  }
-
-  /** True if the alert has risen to this method's `levels`, and nobody was paged about that yet. */
-  get #isForUnsentLevel(): boolean {
-    const { latest, log } = this.#record;
-    const { order, records } = this.#round;
-    let paged: Level = OK;
-    for (const { isNotified, sent } of records)
-      if (isNotified && sent !== undefined && sent.worst > paged) paged = sent.worst;
-    if (paged === OK || paged >= latest.level) return false;
-    return order.steps.some(({ methods }) =>
-      methods.some((method) => method.handler === log.id && !isForLevel(method, paged)),
-    );
   }
 
   /** When the incident's escalation makes this alert due. It never shortens the alert's `after`. */
@@ -222,6 +205,30 @@ interface Round {
   readonly records: readonly LogRecord[];
   readonly roundMs: number;
   readonly startMs: number;
+  readonly atLevelSinceMs?: number | undefined;
+}
+
+/** For the first page of a method with `levels`: since when the alert is open at such a level. */
+function atLevelSince(
+  { clock }: PlanContext,
+  { escalation, isNotified, log }: LogRecord,
+  { steps }: EscalationOrder,
+): number | undefined {
+  if (isNotified || log.handler?.routed?.pages === undefined) return undefined;
+  const hasLevels = steps.some(({ methods }) =>
+    methods.some(({ handler, levels }) => handler === log.id && levels !== undefined),
+  );
+  return hasLevels ? (escalation?.plannedSinceMs ?? clock.now().ms) : undefined;
+}
+
+/**
+ * Postpones a step to the end of the `group_wait` that began at `sinceMs`. A step that was already
+ * due then is queued at once, and waits in its group.
+ */
+function afterGroupWait(page: PlannedPage, record: LogRecord, sinceMs = NEVER): PlannedPage {
+  if (page.atMs <= sinceMs || !isEscalated(page)) return page;
+  const waitMs = record.log.handler?.groups?.waitMsOf(record) ?? 0;
+  return { ...page, atMs: Math.max(page.atMs, sinceMs + waitMs) };
 }
 
 /** The planned pages of one contact method, and the furthest one that it has delivered. */
@@ -250,7 +257,9 @@ function progressOf(
     deliveryMs: context.deliveryMs,
   });
   return {
-    pages: pages.filter(({ handler }) => handler === own.log.id),
+    pages: pages
+      .filter(({ handler }) => handler === own.log.id)
+      .map((page) => afterGroupWait(page, own, round.atLevelSinceMs)),
     changesAtMs,
     page: pageAt(own),
   };

@@ -168,6 +168,9 @@ export function followDecision(
   if (escalation === undefined) return;
   if (decision.action === "send") noteQueued(context, record);
   else escalation.queued = undefined;
+  if (decision.action === "send" || decision.reason === "after")
+    escalation.plannedSinceMs ??= context.clock.now().ms;
+  else escalation.plannedSinceMs = undefined;
   // An alert that returns while it is muted does not continue its earlier escalation.
   if (isPostponed(decision) && forgetKeptPage(record)) context.records.save(record, "soon");
 }
@@ -208,7 +211,10 @@ export function followClock(record: LogRecord, nowMs: number, backMs: number): b
   if (escalation !== undefined && escalation.sinceMs !== AT_ONCE) {
     escalation.sinceMs = Math.min(nowMs, escalation.sinceMs - backMs);
   }
-  if (escalation !== undefined) escalation.queued = undefined;
+  if (escalation !== undefined) {
+    escalation.queued = undefined;
+    escalation.plannedSinceMs = undefined;
+  }
   if (sent !== undefined) record.sent = withTimes(sent, (ms) => Math.min(nowMs, ms - backMs));
   if (refresh !== undefined) record.refresh = { ...refresh, atMs: refresh.atMs - backMs };
   return true;

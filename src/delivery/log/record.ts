@@ -22,6 +22,8 @@ export interface Escalation {
   isRestarted: boolean;
   /** Since when a person's page is due, and when it should leave its group. It is not stored. */
   queued: { readonly sinceMs: number; readonly leavesAtMs: number } | undefined;
+  /** Since when a page has been waiting for its step, or has been due. It is not stored. */
+  plannedSinceMs?: number | undefined;
   /** True while a silence prevents the on-call timers from starting. */
   isSuspended: boolean;
 }

@@ -222,6 +222,8 @@ class FutureSituation extends RecordSituation {
   /** Returns the time until which the plan holds. */
   beginPeriod(): number {
     this.#atMs = this.#future.startMs;
+    const { escalation } = this.record;
+    if (escalation && !this.isSilenced) escalation.plannedSinceMs ??= this.#atMs;
     this.#plan = undefined;
     return Math.min(
       this.plan.handoffAtMs,

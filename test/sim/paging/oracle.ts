@@ -279,11 +279,8 @@ function* giveTime({ got, has, pages, prompt, setup, stateAt, states }) {
 }
 
 /** Rule 3: the person on call is the first whose contact method for critical alerts is used. */
-function* alarmOrder({ alarms, got, has, stateAt, states }) {
-  // A step that is due just after the alert has become critical uses all of its methods on time.
-  const isOfStep = ({ at, to }) =>
-    got.some((one) => one.to === to && one.pages.length > 0 && Math.abs(one.at - at) < 1);
-  const first = has("break") ? undefined : alarms.find((one) => !isOfStep(one));
+function* alarmOrder({ alarms, has, stateAt, states }) {
+  const [first] = has("break") ? [] : alarms;
   if (first === undefined) return;
   const { hosts, line } = stateAt(first.at);
   const isAssignee = Object.values(hosts).some((one) => one.ack || one.assignee === first.to);

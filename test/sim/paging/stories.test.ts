@@ -186,7 +186,8 @@ test.each([
 
 test.each([
   ["after the second step", "250 crit", { anna: 255, ben: 255, chris: 365 }],
-  ["just before the third step", "363 crit", { anna: 368, ben: 368, chris: 365 }],
+  ["just before the third step", "363 crit", { anna: 368, ben: 368, chris: 368 }],
+  ["a group_wait before the third step", "359 crit", { anna: 364, ben: 364, chris: 365 }],
   ["before the second step", "100 crit", { anna: 105, ben: 185, chris: 365 }],
   ["as an address is corrected", "250 crit, 252 correct", { anna: 257, ben: 255, chris: 365 }],
 ])(
