@@ -42,6 +42,8 @@ export interface Plan {
   readonly handoffAtMs: number;
   /** The person's next unsent page. */
   readonly next?: PlannedPage | undefined;
+  /** True if the contact method is reached only after an earlier page has gone unanswered. */
+  readonly isLaterStep?: boolean;
   /** The stage of the next page, if a group's timers must not delay it. */
   readonly urgentStage?: number | undefined;
   /** Returns what a person's page stores if it is sent at `atMs`. */
@@ -145,6 +147,10 @@ class OnCallPlan implements Plan {
   get next(): PlannedPage | undefined {
     const pages = this.#own.pages.concat(this.#incident.progress.pages);
     return earliestOf(pages.filter(({ isSent }) => !isSent));
+  }
+
+  get isLaterStep(): boolean {
+    return earliestOf(this.#own.pages)?.reason === "unanswered";
   }
 
   get urgentStage(): number | undefined {

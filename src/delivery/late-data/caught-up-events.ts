@@ -88,7 +88,10 @@ export function awaitsSummary(context: DeliveryContext, record: LogRecord): bool
   if (event === undefined || !isOfSummary(event) || latest.level === OK || !log.handler?.external)
     return false;
   if (record.sentLevel === event.level) return false;
-  return due(new RecordSituation(context, record, log.handler)).action === "send";
+  const situation = new RecordSituation(context, record, log.handler);
+  const { action, reason } = due(situation);
+  // A finished incident does not escalate, however long ago the first person was paged.
+  return action === "send" && !(reason === "escalation" && situation.plan.isLaterStep);
 }
 
 /**

@@ -5,6 +5,7 @@
  */
 
 import { type EventState, eventOf, firingSince, type RaisedEvent } from "#alert/event.ts";
+import { OK } from "#alert/level.ts";
 import { PROCESS_PAUSE_MS } from "#alert/limits.ts";
 import { STAMPS_PER_MS } from "#lib/hybrid-clock.ts";
 import type { DeliveryContext } from "../context.ts";
@@ -48,8 +49,10 @@ export function interruptedFirings(
   const { handler } = log;
   if (event?.kind !== "raised" || event.caughtUpFor || end.level >= event.level) return [];
   if (handler === undefined || pending === "deferred" || !isFromData(end)) return [];
-  // Only the first person of a rota gets a finished incident.
-  if ([record, ...lineOf(context, record)].some((one) => one.isNotified)) return [];
+  // Nothing was interrupted if a request has begun, or if the rota has got the alert or its recovery.
+  if (record.isSending || record.knownProgress?.retry !== undefined) return [];
+  const line = [record, ...lineOf(context, record)];
+  if (line.some((one) => one.isNotified || one.hasSent(OK, event.time))) return [];
   if (!handler.escalation) {
     const { intervalMs = 0 } = handler.checked?.group ?? {};
     const isDue = isFromLateData(context, end) && causedMs(end) - knownSinceMs(event) > intervalMs;

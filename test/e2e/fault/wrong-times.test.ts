@@ -108,25 +108,18 @@ describe("two hosts that share an event ID, and a handler for unacknowledged ale
     expect(levels(webhook)).toEqual(["CRITICAL", "OK", "CRITICAL"]);
   });
 
-  // In the first seconds after a start, an alert that has lasted in data time is sent before its end.
-  test.each([
-    [0, ["CRITICAL OK OK"]],
-    [10, ["CRITICAL OK OK", "CRITICAL OK CRITICAL OK"]],
-  ])(
-    "it sends the end of an alert of %i s that the receiver answered with 503",
-    async (seconds, allowed) => {
-      const { webhook, write } = await site({ after: "0s" });
-      await write(...both(95, 0));
-      await until("the alert is sent", () => webhook.received.length === 1);
-      await write(...both(5, 10));
-      await until("its end is sent", () => webhook.received.length === 2);
-      webhook.status = 503;
-      await write(...both(95, 20));
-      await until("it is tried", () => webhook.requests === 3);
-      await write(...both(5, 20 + seconds));
-      webhook.status = 200;
-      await until("the end is sent", () => levels(webhook).lastIndexOf("OK") > 1);
-      expect(allowed).toContain(levels(webhook).join(" "));
-    },
-  );
+  test("it sends the end of an alert that may have reached the receiver, though that answered 503", async () => {
+    const { webhook, write } = await site({ after: "0s" });
+    await write(...both(95, 0));
+    await until("the alert is sent", () => webhook.received.length === 1);
+    await write(...both(5, 10));
+    await until("its end is sent", () => webhook.received.length === 2);
+    webhook.status = 503;
+    await write(...both(95, 20));
+    await until("it is tried", () => webhook.requests === 3);
+    await write(...both(5, 30));
+    webhook.status = 200;
+    await until("the end is sent", () => webhook.received.length === 3);
+    expect(levels(webhook)).toEqual(["CRITICAL", "OK", "OK"]);
+  });
 });

@@ -1,0 +1,79 @@
+/** Escalations across a pause of the process. Times are seconds since the first point. */
+
+import { expect, spyOn, test } from "bun:test";
+import { TopicSync } from "#delivery/replication/topic-sync.ts";
+import { repeats } from "#test/support/tier.ts";
+import { Site } from "../edits/site.ts";
+import { DBRP } from "../histories/definitions.ts";
+import { serverOf } from "../histories/sim-cluster.ts";
+
+const ALERT = `|alert().id('{{ index .Tags "host" }}').crit(lambda: "bad" > 0).topic('web')`;
+const STREAM = `stream|from().groupBy('host')${ALERT}`;
+const routesOf = (keys: string) => `
+route: {receiver: team, group_by: [host], group_wait: 1s, group_interval: 4s}
+receivers: [{name: team, rota_configs: [{rota: routed, ${keys}}]}]`;
+
+const signsOf = (site: Site, to: string, id: string) =>
+  site.received.get(to)?.get(id)?.join("") ?? "";
+
+function write(member, lines: string[]): void {
+  const body = new TextEncoder().encode(lines.join("\n"));
+  member.run(() => void serverOf(member).engine.write({ ...DBRP, precision: "ms", body }));
+}
+
+/** When each host fails and recovers, and the ms after the pause at which its backlog begins. */
+const HOSTS = {
+  before: [0, 12, 0],
+  "before-slow": [0, 12, 500],
+  inside: [24, 36, 0],
+  "inside-soon": [24, 36, 50],
+  "inside-slow": [24, 36, 500],
+  "inside-later": [24, 36, 2_000],
+  lasting: [32, 68, 500],
+};
+
+test.each(repeats([false, true]))(
+  "after a pause, a member escalates only the alert that still fires (group: %p)",
+  (group) => {
+    const site = new Site(3);
+    const { sim } = site;
+    // This member is the first owner of the topic, so it sends.
+    const paused = sim.members[2];
+    site.rota("routed", "ben", "cleo");
+    site.routes(routesOf(`next: 20s, group: ${group}`));
+    for (site.editor of [0, 1, 2]) site.createTask({ script: STREAM, cluster: false });
+    sim.run(12_000);
+    const startMs = Math.floor(serverOf(paused).clock.now().ms);
+    const lineOf = (host: string, second: number) => {
+      const [from, to] = HOSTS[host];
+      return `m,host=${host} bad=${Number(from <= second && second < to)} ${startMs + second * 1_000}`;
+    };
+    // A busy member learns what its peers have sent before it gets the alerts' states.
+    const { sync } = TopicSync.prototype;
+    using _ = spyOn(TopicSync.prototype, "sync").mockImplementation(async function (peer) {
+      await new Promise((resolve) => sim.clock.after(1_500, resolve));
+      return sync.call(this, peer);
+    });
+    const missed: number[] = [];
+    for (let second = 0; second <= 68; second += 4) {
+      if (second === 4) paused.pause();
+      if (paused.paused) missed.push(second);
+      const lines = Object.keys(HOSTS).map((host) => lineOf(host, second));
+      for (const member of sim.members) if (!member.paused) write(member, lines);
+      if (second === 52) {
+        paused.resume();
+        for (const [host, [, , delayMs]] of Object.entries(HOSTS))
+          for (const [i, at] of missed.entries())
+            sim.clock.after(delayMs + 20 * i, () => write(paused, [lineOf(host, at)]));
+      }
+      sim.run(4_000);
+    }
+    sim.run(8_000);
+    const got = Object.keys(HOSTS).map(
+      (id) => `${id}: ${signsOf(site, "ben", id)}, ${signsOf(site, "cleo", id)}`,
+    );
+    expect(got).toEqual(
+      Object.keys(HOSTS).map((id) => `${id}: +-, ${id === "lasting" ? "+-" : ""}`),
+    );
+  },
+);
