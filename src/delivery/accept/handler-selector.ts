@@ -105,10 +105,14 @@ export class HandlerSelector {
     return external;
   }
 
-  #advance({ groups, log }: ActiveHandler, id: string, lastedMs: number): void {
+  #advance({ escalation, groups, log }: ActiveHandler, id: string, lastedMs: number): void {
     const record = log.records.get(id);
-    // The part of the incident that follows the missed periods may be shorter than a digest's wait.
-    if (groups && record?.event !== undefined && record.event.level > record.sentLevel)
+    // The part of the incident that follows the missed periods may be shorter than the delay.
+    if (
+      (escalation || groups) &&
+      record?.event !== undefined &&
+      record.event.level > record.sentLevel
+    )
       record.event = asLateSummary(record.event, lastedMs);
     if (record !== undefined && advanceEscalation(this.#context, record, lastedMs))
       this.#deps.reconciler.wake(record);

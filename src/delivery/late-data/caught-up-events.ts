@@ -88,6 +88,8 @@ export function awaitsSummary(context: DeliveryContext, record: LogRecord): bool
   if (event === undefined || !isOfSummary(event) || latest.level === OK || !log.handler?.external)
     return false;
   if (record.sentLevel === event.level) return false;
+  if (event.isOverdue && log.handler.escalation && wasAcknowledged(context, record, event))
+    return false;
   const situation = new RecordSituation(context, record, log.handler);
   const { action, reason } = due(situation);
   // A finished incident does not escalate, however long ago the first person was paged.
@@ -109,7 +111,6 @@ export function summarizeLate(
   if (event?.level !== latest.level || record.sentLevel === event.level) return false;
   const firing = ended.find((one) => handler.match(one.event, OK).kind === "matches");
   if (firing === undefined) return false;
-  if (handler.escalation && wasAcknowledged(context, record, event)) return false;
   const policy = handler.checked?.group;
   const { waitMs = 0 } = policy?.routeGroupOf?.(id, event.level) ?? policy ?? {};
   const delayMs = firstDelayMs(handler, event.level, context.clock.now().ms);

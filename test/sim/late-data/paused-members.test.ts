@@ -6,9 +6,12 @@ import { repeats } from "#test/support/tier.ts";
 import { Site } from "../edits/site.ts";
 import { DBRP } from "../histories/definitions.ts";
 import { serverOf } from "../histories/sim-cluster.ts";
+import { databaseOf } from "./database.ts";
+import { SQL_RULES } from "./story.ts";
 
 const ALERT = `|alert().id('{{ index .Tags "host" }}').crit(lambda: "bad" > 0).topic('web')`;
 const STREAM = `stream|from().groupBy('host')${ALERT}`;
+const ACK = { who: "anna", isVerified: true, comment: "" };
 const routesOf = (keys: string) => `
 route: {receiver: team, group_by: [host], group_wait: 1s, group_interval: 4s}
 receivers: [{name: team, rota_configs: [{rota: routed, ${keys}}]}]`;
@@ -75,5 +78,43 @@ test.each(repeats([false, true]))(
     expect(got).toEqual(
       Object.keys(HOSTS).map((id) => `${id}: +-, ${id === "lasting" ? "+-" : ""}`),
     );
+  },
+);
+
+test.each([
+  ["has outlasted the delay", [20, 65], false, "+-"],
+  ["is shorter than the delay", [50, 65], false, ""],
+  ["is acknowledged at once", [20, 65], true, ""],
+])(
+  "an SQL incident that ends just after a stall, and %s, is sent or not",
+  (_, bad, isAcknowledged, signs) => {
+    let startMs = Infinity;
+    const story = { rule: "threshold", bad: [bad] };
+    const queries = (clock) => databaseOf(story, clock, (ms) => (ms - startMs) / 1_000);
+    const site = new Site(1, { server: { queries } });
+    const [member] = site.sim.members;
+    const nowMs = () => member.wallOffsetMs + site.sim.clock.now;
+    const runTo = (second: number) => site.sim.run(startMs + second * 1_000 - nowMs());
+    site.rota("routed", "ben", "cleo");
+    site.routes(routesOf("after: 30s, next: 5s"));
+    site.handler("escalated", { after: "30s" });
+    site.createTask({ script: `${SQL_RULES.threshold[0]}${ALERT}.id('sql')` });
+    // The server notices a pause only while some alert has a timer.
+    site.createTask({ id: "other", script: STREAM });
+    write(member, ["m,host=other bad=1"]);
+    startMs = Math.ceil(nowMs() / 5_000) * 5_000;
+    runTo(12);
+    member.pause();
+    runTo(62);
+    member.resume();
+    runTo(63);
+    if (isAcknowledged)
+      site.call(({ cluster }) => cluster.acks.take({ topic: "web", id: "sql" }, ACK));
+    runTo(90);
+    expect(["escalated", "ben", "cleo"].map((to) => signsOf(site, to, "sql"))).toEqual([
+      signs,
+      signs,
+      "",
+    ]);
   },
 );
