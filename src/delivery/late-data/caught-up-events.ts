@@ -5,6 +5,7 @@
  * published right behind it, and has to wait until the summary is sent.
  */
 
+import type { Acknowledgement } from "#alert/acks/acknowledgement.ts";
 import type { EventState, OriginalEvent, RaisedEvent } from "#alert/event.ts";
 import { OK } from "#alert/level.ts";
 import type { DeliveryContext } from "../context.ts";
@@ -88,12 +89,14 @@ export function awaitsSummary(context: DeliveryContext, record: LogRecord): bool
   if (event === undefined || !isOfSummary(event) || latest.level === OK || !log.handler?.external)
     return false;
   if (record.sentLevel === event.level) return false;
-  if (event.isOverdue && log.handler.escalation && wasAcknowledged(context, record, event))
-    return false;
   const situation = new RecordSituation(context, record, log.handler);
   const { action, reason } = due(situation);
+  if (action !== "send") return false;
+  const ack =
+    event.isOverdue && log.handler.escalation && ackBeforeRecovery(context, record, event);
+  if (ack) return isBackForAssignee(context, record, ack);
   // A finished incident does not escalate, however long ago the first person was paged.
-  return action === "send" && !(reason === "escalation" && situation.plan.isLaterStep);
+  return reason !== "escalation" || !situation.plan.isLaterStep;
 }
 
 /**
@@ -123,17 +126,15 @@ export function summarizeLate(
   return true;
 }
 
-/** True if an acknowledgement kept the event from this receiver, until the recovery ended it. */
-function wasAcknowledged(
-  context: DeliveryContext,
+/** Returns the acknowledgement that covers the event, or did until the recovery ended it. */
+function ackBeforeRecovery(
+  { acks, topics }: DeliveryContext,
   record: LogRecord,
   { level, shownIn }: OriginalEvent,
-): boolean {
-  const { acks, topics } = context;
+): Acknowledgement | undefined {
   const ack = acks.last(shownIn ?? record.topic, record.id);
   const state = topics.event(record.topic, record.id);
-  if (ack === undefined || state === undefined) return false;
-  return acks.isInForce(ack, { ...state, level }) && !isBackForAssignee(context, record, ack);
+  return ack && state && acks.isInForce(ack, { ...state, level }) ? ack : undefined;
 }
 
 export function asLateSummary<E extends OriginalEvent>(event: E, lastedMs: number): E {
