@@ -10,10 +10,13 @@ export const UNIT_TEST_SETTINGS: Readonly<Record<string, string>> = {
   // Other test processes keep the cores busy, so more collector threads only add coordination.
   BUN_JSC_numberOfGCMarkers: "1",
   BUN_JSC_useConcurrentGC: "0",
-  // Memory that is returned to the system costs page faults in the next test.
-  MIMALLOC_PURGE_DELAY: "10000",
+  // Memory that is returned to the system splits huge pages, and costs page faults in the next test.
+  BUN_JSC_decommitUnusedMarkedBlockPages: "0",
+  MIMALLOC_PURGE_DELAY: "-1",
   MIMALLOC_PURGE_HOLES: "0",
   MIMALLOC_PURGE_HOLES_MIN_INTERVAL: "10000",
   // Bun turns transparent huge pages off. They save most page faults and many TLB misses.
   MIMALLOC_ALLOW_THP: "1",
+  // Huge pages need no thread that touches them in advance.
+  BUN_JSC_useWarmUpMarkedBlocks: "0",
 };
