@@ -113,9 +113,15 @@ export class SimMembership {
   }
 
   stepped(actions: readonly Action[]): void {
-    this.#isGone ||= actions.some(({ kind }) => kind === "gone");
-    if (actions.some((one) => one.kind === "reset" && one.othersGoOn)) this.#deps.onRemoved();
-    if (!actions.some(({ kind }) => kind === "view")) return;
+    let isRemoved = false;
+    let hasNewView = false;
+    for (const action of actions) {
+      if (action.kind === "gone") this.#isGone = true;
+      else if (action.kind === "reset") isRemoved ||= action.othersGoOn;
+      else if (action.kind === "view") hasNewView = true;
+    }
+    if (isRemoved) this.#deps.onRemoved();
+    if (!hasNewView) return;
     this.#view = undefined;
     for (const listener of this.#listeners) listener(this.view());
   }

@@ -154,12 +154,12 @@ export class Network {
 
   /** Sends bytes from one side; they arrive in order, cut anywhere. */
   write(wire: Wire, side: 0 | 1, bytes: Uint8Array): void {
-    let rest = bytes;
-    while (rest.length > 0) {
-      const whole = rest.length < 2 || this.#random.below(4) > 0;
-      const size = whole ? rest.length : 1 + this.#random.below(rest.length - 1);
-      const part = rest.slice(0, size);
-      rest = rest.subarray(size);
+    for (let at = 0; at < bytes.length; ) {
+      const left = bytes.length - at;
+      const whole = left < 2 || this.#random.below(4) > 0;
+      const size = whole ? left : 1 + this.#random.below(left - 1);
+      const part = bytes.slice(at, at + size);
+      at += size;
       this.#carry(wire, side, (end) => end.data(part));
     }
   }

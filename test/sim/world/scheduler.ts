@@ -1,5 +1,5 @@
 /**
- * Virtual time: one heap of things to do, ordered by time and then by the order of asking.
+ * Virtual time: a queue of things to do, ordered by time and then by the order of asking.
  *
  * Time jumps to the next entry. A running hash over everything that members take in shows whether two
  * runs of one seed were the same.
@@ -8,6 +8,8 @@
 const NOTED_WHOLE = 48;
 const NOTED_EVERY = 31;
 const NOTED_END = 8;
+const SOON_MS = 1_001;
+const SOON_ENTRIES_MAX = 64;
 
 interface Entry {
   readonly at: number;
@@ -16,12 +18,17 @@ interface Entry {
 }
 
 export class Scheduler {
+  /**
+   * Ticks and packets, sorted with the next one last. They are most of the entries, and each would
+   * pass through every level of the heap twice.
+   */
+  readonly #soon: Entry[] = [];
   readonly #heap: Entry[] = [];
   #order = 0;
   /** Milliseconds since the run began. */
   now = 0;
   steps = 0;
-  #hashHigh = 0x811c9dc5;
+  #hashHigh = 0x811c9dc5 | 0;
   #hashLow = 0x2545f491;
 
   after(delayMs: number, run: () => void): void {
@@ -29,8 +36,20 @@ export class Scheduler {
   }
 
   at(at: number, run: () => void): void {
-    const heap = this.#heap;
+    const soon = this.#soon;
     const entry = { at: Math.max(at, this.now), order: this.#order++, run };
+    let i = soon.length;
+    if (at > this.now + SOON_MS || i >= SOON_ENTRIES_MAX) {
+      this.#push(entry);
+      return;
+    }
+    soon.push(entry);
+    for (; i > 0 && soon[i - 1].at <= entry.at; i--) soon[i] = soon[i - 1];
+    soon[i] = entry;
+  }
+
+  #push(entry: Entry): void {
+    const heap = this.#heap;
     let i = heap.length;
     heap.push(entry);
     while (i > 0) {
@@ -45,8 +64,15 @@ export class Scheduler {
 
   /** Runs everything due until `end`, then stands at `end`. */
   runUntil(end: number): void {
-    for (let top = this.#heap[0]; top !== undefined && top.at <= end; top = this.#heap[0]) {
-      this.#pop();
+    const soon = this.#soon;
+    const heap = this.#heap;
+    for (;;) {
+      const isSoon =
+        soon.length > 0 && (heap.length === 0 || before(soon[soon.length - 1], heap[0]));
+      const top = isSoon ? soon[soon.length - 1] : heap[0];
+      if (top === undefined || top.at > end) break;
+      if (isSoon) soon.pop();
+      else this.#pop();
       this.now = top.at;
       this.steps++;
       top.run();
