@@ -6,8 +6,9 @@ import { join } from "node:path";
 const main = join(import.meta.dir, "../../src/main.ts");
 const client = `'${process.execPath}' '${main}'`;
 
-/** Far more than a pipe holds. */
-const script = Array.from({ length: 50_000 }, (_, i) => `var x${i} = 1`).join("\n");
+/** Far more than a pipe holds. Long lines are cheaper to format than many lines. */
+const VALUE = `'${"x".repeat(1_500)}'`;
+const script = Array.from({ length: 500 }, (_, i) => `var x${i} = ${VALUE}`).join("\n");
 
 async function sh(line: string): Promise<{ out: string; err: string }> {
   const child = Bun.spawn(["bash", "-c", line], {
@@ -25,12 +26,12 @@ async function sh(line: string): Promise<{ out: string; err: string }> {
 
 test("a closed pipe is not reported as an error", async () => {
   const ran = await sh(`${client} fmt - | head -1; echo "\${PIPESTATUS[0]}"`);
-  expect(ran).toEqual({ out: "var x0 = 1\n141\n", err: "" });
+  expect(ran).toEqual({ out: `var x0 = ${VALUE}\n141\n`, err: "" });
 });
 
 test("all output arrives when the reader keeps reading", async () => {
   const ran = await sh(`${client} fmt - | tail -1; echo "\${PIPESTATUS[0]}"`);
-  expect(ran).toEqual({ out: "var x49999 = 1\n0\n", err: "" });
+  expect(ran).toEqual({ out: `var x499 = ${VALUE}\n0\n`, err: "" });
 });
 
 test("a full disk is reported", async () => {

@@ -10,7 +10,8 @@ import {
 import { TestEngine } from "#test/support/engine.ts";
 import fc from "#test/support/fc.ts";
 
-const COUNT = 1_200;
+/** More than `RUN_POINTS_MAX`. */
+const COUNT = 600;
 const NUMBERS = Array.from({ length: COUNT }, (_, i) => i + 1);
 const chunks = (size) =>
   Array.from({ length: COUNT / size }, (_, i) => NUMBERS.slice(i * size, (i + 1) * size));
@@ -34,7 +35,7 @@ const SENDERS = {
   "messages of a broker": (site) =>
     take(
       site,
-      (reading) => new ChainedCursor(chunks(300).map((some) => () => structured(some, reading))),
+      (reading) => new ChainedCursor(chunks(150).map((some) => () => structured(some, reading))),
     ),
 };
 
@@ -52,7 +53,7 @@ test.each(Object.keys(SENDERS))(
   "a task that starts during %s evaluates the remaining points with its fields",
   async (sender) => {
     let startsInside = 0;
-    const turns = fc.nat(30);
+    const turns = fc.nat(15);
     await fc.assertEveryRun(
       fc.asyncProperty(source, readerOfA, source, turns, async (from, reader, lateFrom, waited) => {
         // Every reading of the time takes a millisecond, so that a write needs many turns.

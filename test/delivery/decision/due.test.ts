@@ -250,10 +250,10 @@ function untilOf(decision: Decision): number | undefined {
   return decision.action === "wait" ? decision.untilMs : undefined;
 }
 
-function comesToRest(first: Situation): boolean {
+function comesToRest(first: Situation, firstDecision: Decision): boolean {
   const reasons: string[] = [];
   let s = first;
-  for (let decision = due(s); isSend(decision); decision = due(s)) {
+  for (let decision = firstDecision; isSend(decision); decision = due(s)) {
     if (reasons.includes(decision.reason)) return false;
     reasons.push(decision.reason);
     s = afterSending(s, decision);

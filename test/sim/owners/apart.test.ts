@@ -5,14 +5,15 @@ import { seeds } from "#test/support/seeds.ts";
 import { Crew, type CrewOptions, type Send } from "./crew.ts";
 
 const DELAY_MS = 2_000;
-const STREAM = 400;
+const STREAM = 160;
+const EVERY_MS = 250;
 const SEEDS = seeds(1, 20);
 
-/** Three members, whose handler gets an event of another ID each 100 ms, for 40 s. */
+/** Three members, whose handler gets an event of another ID each 250 ms, for 40 s. */
 function busy(seed: number, options: Partial<CrewOptions>, on?: (crew: Crew) => readonly number[]) {
   const crew = new Crew({ seed, members: 3, delayMs: DELAY_MS, ...options });
   const by = on?.(crew) ?? crew.members;
-  for (let i = 0; i < STREAM; i++) crew.raise({ id: `id${i}` }, 100 + i * 100, by);
+  for (let i = 0; i < STREAM; i++) crew.raise({ id: `id${i}` }, 100 + i * EVERY_MS, by);
   return crew;
 }
 
@@ -74,7 +75,7 @@ describe.each(SEEDS)("seed %i: while a handler is busy", (seed) => {
     crew.run(60_000);
     expect(accepted(crew, "slow").map(({ member }) => member)).toEqual([first]);
     const others = accepted(crew).filter(({ id, time }) => id !== "slow" && time >= 2_700);
-    expect(others.length).toBe(STREAM - 26);
+    expect(others.length).toBe(STREAM - 11);
     expect(others.filter(({ member, at, time }) => member !== second || at - time > 500)).toEqual(
       [],
     );

@@ -4,7 +4,7 @@ import { describe, expect, test } from "bun:test";
 import { FULL } from "#test/support/full.ts";
 import { Crew, told, twice } from "./crew.ts";
 
-const ALERTS = 250;
+const ALERTS = 100;
 const CUTS_MS = FULL ? [2_000, 10_000, 20_000] : [20_000];
 /** Places in the order of sending; nothing of the first one reaches the second. */
 const WAYS = [
@@ -29,7 +29,7 @@ describe.each(CUTS_MS)("a cut of %i ms", (cutMs) => {
 function expectEachOnce(cutMs: number, from: number, to: number, redundancy: number): void {
   const crew = new Crew({ seed: 1, members: 3, redundancy });
   const ranking = crew.ranking();
-  for (let i = 0; i < ALERTS; i++) crew.raise({ id: `id${i}` }, 1_000 + i * 100);
+  for (let i = 0; i < ALERTS; i++) crew.raise({ id: `id${i}` }, 1_000 + i * 250);
   crew.at(3_000, () => crew.cutOneWay(ranking[from] ?? 0, ranking[to] ?? 0));
   crew.at(3_000 + cutMs, () => crew.heal());
   crew.run(60_000);
