@@ -38,6 +38,9 @@ function textOf(path: string, source: string): string {
 /** A Prometheus user must get through the tutorials without learning these. */
 const UPSTREAM_TERMS = /\b(?<!top-|--log\.)(topics?|events?|handlers?|levels?|service_configs)\b/i;
 
+/** The run of `docs/on-call.md` begins with all steps of this page, and checks them. */
+const FIRST_TUTORIAL = "docs/getting-started.md";
+
 const ON_CALL = [
   /\/OPS .*The shop is down.*@U01ANNA0001/,
   ...[1, 2, 3].map((n) => new RegExp(`\\+1202555010${n} .*<Say>The test was successful`)),
@@ -46,14 +49,12 @@ const ON_CALL = [
 /** What the receivers must get, because the page promises it. */
 const FROM_TELEGRAF: Readonly<Record<string, readonly RegExp[]>> = {
   "README.md": [/\/OPS .*db1:\/data is 97% full/, /\/OPS .*resolved/i],
-  "docs/getting-started.md": [/\/WEB .*shop responds in 3.5 s/, /\/WEB .*resolved/i],
-  "docs/on-call.md": ON_CALL,
+  "docs/on-call.md": [/\/WEB .*shop responds in 3.5 s/, /\/WEB .*resolved/i, ...ON_CALL],
   "docs/teams.md": [/\/TEAM .*wiki responds in 4.5 s/],
 };
 
 const FROM_PROMETHEUS: Readonly<Record<string, readonly RegExp[]>> = {
-  "docs/getting-started.md": [/\/WEB .*responds slowly/, /\/WEB .*resolved/i],
-  "docs/on-call.md": ON_CALL,
+  "docs/on-call.md": [/\/WEB .*responds slowly/, /\/WEB .*resolved/i, ...ON_CALL],
   "docs/teams.md": [/\/TEAM .*responds slowly/],
   "docs/migrate-from-prometheus.md": [/\/OPS .*web1:9100 is down/],
 };
@@ -84,6 +85,7 @@ async function follow(
 describe("commands print what the page says", () => {
   const pages = ["README.md", ...manualPages()]
     .filter((path) => !APART.includes(path) && path !== "docs/migrate-from-prometheus.md")
+    .filter((path) => path !== FIRST_TUTORIAL)
     .filter((path) => stepsOf(textOf(path, "telegraf")).some((step) => "commands" in step));
   test.concurrent.each(pages)("%s", (path) => follow(path, "telegraf", FROM_TELEGRAF[path]));
 });
@@ -122,6 +124,14 @@ scrape_configs:
     follow(path, "prometheus", FROM_PROMETHEUS[path], url),
   );
 });
+
+test.each(["telegraf", "prometheus"])(
+  "the on-call tutorial begins with all steps of the first tutorial, from %s",
+  (source) => {
+    const first = stepsOf(textOf(FIRST_TUTORIAL, source));
+    expect(stepsOf(textOf("docs/on-call.md", source)).slice(0, first.length)).toEqual(first);
+  },
+);
 
 test("the tutorials only add to the routes that init writes", () => {
   const written = starterRoutes(readReceiver("https://hooks.slack.com/services/T/B/X"));
