@@ -112,8 +112,7 @@ const SHARED_PROCESS: readonly (readonly string[])[] = [
  */
 const JOINED_IN_DEFAULT_TIER: readonly (readonly string[])[] = [
   ["agreement", "alert", "sim/edits"],
-  ["api", "clients"],
-  ["auth", "cli", "http"],
+  ["api", "auth", "cli", "clients", "http"],
 ];
 
 /** Comparisons with a real server in real time. They run last, when no other test takes the CPU. */
