@@ -19,16 +19,15 @@ export interface TracedOutcome {
 export function tracedOutcomes(
   evaluations: readonly TraceEvaluation[],
 ): ReadonlyMap<string, TracedOutcome> {
-  const lastFiring = evaluations.findLastIndex(({ level }) => level !== OK);
-  const first = evaluations.findLastIndex(({ level }, i) => level === OK && i < lastFiring) + 1;
+  const isResolved = evaluations.at(-1)?.level === OK;
+  const own = evaluations.slice(startOfLastFiring(evaluations, isResolved));
   const stepsOf = (some: readonly TraceEvaluation[]) =>
     Map.groupBy(
       some.flatMap(({ steps }) => steps),
       ({ handler }) => handler,
     );
-  const firing = stepsOf(evaluations.slice(first, lastFiring + 1));
-  const recovery = stepsOf(evaluations.slice(lastFiring + 1));
-  const isResolved = lastFiring < evaluations.length - 1;
+  const firing = stepsOf(own.filter(({ level }) => level !== OK));
+  const recovery = stepsOf(own.filter(({ level }) => level === OK));
   const outcomes = new Map<string, TracedOutcome>();
   for (const handler of new Set([...firing.keys(), ...recovery.keys()]))
     outcomes.set(
@@ -36,6 +35,19 @@ export function tracedOutcomes(
       outcomeIn(firing.get(handler) ?? [], recovery.get(handler) ?? [], isResolved),
     );
   return outcomes;
+}
+
+/**
+ * Catching up publishes the missed part of a resolved incident behind its recovery. Events that are
+ * not newer than a recovery therefore belong to the firing before it.
+ */
+function startOfLastFiring(evaluations: readonly TraceEvaluation[], isResolved: boolean): number {
+  let firedMs: number | undefined;
+  const recovery = evaluations.findLastIndex(({ level, time }) => {
+    if (level !== OK) firedMs = Math.min(time.ms, firedMs ?? time.ms);
+    return level === OK && firedMs !== undefined && (!isResolved || time.ms < firedMs);
+  });
+  return recovery + 1;
 }
 
 /**

@@ -119,6 +119,30 @@ describe.each(repeats([3, 1]))("on %i members", (members) => {
     expect([site.histories(), program.join("")]).toEqual([ONCE, "+-".repeat(5)]);
   });
 
+  test("an incident that ends in a gap is reported as sent, and a later spike is not", () => {
+    const { site, fail, duringOutage } = open(members);
+    site.handler("escalated", { after: "10s" });
+    const reached = () =>
+      serverOf(site.sim.members[0])
+        .alerts.reports.status("web", "jobs")
+        .handlers.flatMap(({ handler, sentMs }) => (sentMs === undefined ? [] : handler))
+        .sort();
+    fail(20);
+    const whileFiring = reached();
+    expect(whileFiring).toContain("escalated");
+    duringOutage(() => {
+      fail(10);
+      site.sim.run(10_000);
+    });
+    site.sim.run(60_000);
+    expect([site.histories(), reached()]).toEqual([ONCE, whileFiring]);
+    site.sim.run(300_000);
+    fail(1);
+    site.sim.run(20_000);
+    expect(reached()).toContain("plain");
+    expect(reached()).not.toContain("escalated");
+  });
+
   test("an alert that is firing now is not resolved by old periods", () => {
     const { site, program, insert, flap, duringOutage, levels } = open(members);
     duringOutage(flap);
