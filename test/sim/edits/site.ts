@@ -54,7 +54,13 @@ export class Site {
 
   constructor(
     members: number,
-    { keepsIncidents = false, redundancy = 0, routeTopics = ["web", "task*"], server = {} } = {},
+    {
+      keepsIncidents = false,
+      redundancy = 0,
+      routeTopics = ["web", "task*"],
+      routes = ROUTES,
+      server = {},
+    } = {},
   ) {
     this.#keepsIncidents = keepsIncidents;
     const log = logTo(({ level, message, fields }) => {
@@ -83,7 +89,7 @@ export class Site {
     for (const id of ["anna", "ben", "cleo"]) this.person(id, hook(id));
     this.rota("ops", "anna");
     this.rota("routed", "ben");
-    this.routes(ROUTES);
+    this.routes(routes);
     for (const id of Object.keys(HANDLERS)) this.createHandler(id);
   }
 

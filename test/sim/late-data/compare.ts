@@ -13,14 +13,20 @@ const UNDELAYED = ["program", "chat"];
 /** A takeover waits for each member's turn. */
 const TOLERANCE = { 1: 3, 3: 12 };
 
+const endOf = (story: Story): number =>
+  Math.max(story.lastBad + (story.user === "reboot" ? 55 : 15), settledAt(story)) + 45;
+
+/** Plays a story without its oracle. */
+export const outcomeOf = (story: Story): Outcome => play(story, endOf(story));
+
 export function compare(story: Story) {
-  const end = Math.max(story.lastBad + (story.user === "reboot" ? 55 : 15), settledAt(story)) + 45;
+  const end = endOf(story);
   const calm = { ...story, members: 1, disturbance: "none" };
   const punctual = play(calm, end);
   const unmuted = story.muting.includes("silence")
     ? play({ ...calm, muting: "none" }, end)
     : punctual;
-  const actual = play(story, end);
+  const actual = Bun.deepEquals(story, calm) ? punctual : play(story, end);
   const incidents = incidentsOf(unmuted.messages.program);
   const violations = Object.keys(punctual.messages).flatMap((receiver) =>
     checkReceiver(story, receiver, { actual, incidents, punctual }).map(

@@ -73,9 +73,8 @@ class Run {
 
   constructor(story: Story) {
     this.#story = story;
-    const site = new Site(story.members, { server: this.#ports() });
+    const site = new Site(story.members, { routes: ROUTES, server: this.#ports() });
     this.site = site;
-    site.routes(ROUTES);
     site.handler("night", { kind: "program", options: {} });
     site.handler("escalated", { after: WAIT });
     site.handler("grouped", { group: { by: ["host"], wait: WAIT, interval: "2s" } });

@@ -3,7 +3,7 @@
 import { expect, test } from "bun:test";
 import { seeds } from "#test/support/seeds.ts";
 import { repeats } from "#test/support/tier.ts";
-import { compare } from "./compare.ts";
+import { compare, outcomeOf } from "./compare.ts";
 import { compareLevels, levelStoryOf } from "./levels.ts";
 import { storyOf } from "./story.ts";
 
@@ -184,7 +184,7 @@ test.each(["ordinary", "table updated in place"])(
   (user) => {
     for (let start = 165; start < 300; start += 30) {
       const story = { ...OUTAGE, members: 1, rule: "for on selected rows", user, lastBad: 400 };
-      const [page] = compare({ ...story, bad: [[start, 400]] }).actual.messages.chat;
+      const [page] = outcomeOf({ ...story, bad: [[start, 400]] }).messages.chat;
       expect([start, page.at - start]).toEqual([start, 30]);
     }
   },
@@ -200,7 +200,7 @@ test("a pending failure pages right after a restart whose first period was overw
     overwrittenAfter: 1,
     lastBad: 250,
   };
-  expect(compare(story).actual.messages.chat[0]).toMatchObject({ sign: "+", at: 165 });
+  expect(outcomeOf(story).messages.chat[0]).toMatchObject({ sign: "+", at: 165 });
 });
 
 test.each([
@@ -208,7 +208,7 @@ test.each([
   [0, []],
 ])("after a restart, a window shows %i warnings if rows are missing in %j", (count, bad) => {
   const story = { ...SQL, members: 1, rule: "missing rows in a long window", bad, lastBad: 250 };
-  const { warnings } = compare(story).actual;
+  const { warnings } = outcomeOf(story);
   expect(warnings).toEqual(
     Array(count).fill(expect.stringContaining("raised no alert because it may lack")),
   );
@@ -231,8 +231,8 @@ test.each([
     lastBad: end,
   };
   expect(
-    compare(story)
-      .actual.messages.digest.map(({ sign }) => sign)
+    outcomeOf(story)
+      .messages.digest.map(({ sign }) => sign)
       .join(""),
   ).toBe(signs);
 });
@@ -256,14 +256,13 @@ test("resent rows that look like a change reach only receivers without a delay",
     to: 82,
     user: "shipper",
   };
-  const { chat, rota, route } = compare({ ...story, bad: [[40, 170]], lastBad: 170 }).actual
-    .messages;
+  const { chat, rota, route } = outcomeOf({ ...story, bad: [[40, 170]], lastBad: 170 }).messages;
   expect([chat, rota, route].map(({ length }) => length)).toEqual([2, 0, 0]);
 });
 
 test("a repair that takes a minute holds a recovery only until the gap has left the window", () => {
   const story = { ...SQL, members: 1, rule: "window", to: 127, user: "slow query", queryMs: 2_400 };
-  const { chat } = compare({ ...story, from: 67, bad: [[30, 65]], lastBad: 200 }).actual.messages;
+  const { chat } = outcomeOf({ ...story, from: 67, bad: [[30, 65]], lastBad: 200 }).messages;
   expect(chat).toEqual([
     { sign: "+", at: 52 },
     { sign: "-", at: 152 },
@@ -278,11 +277,11 @@ test.each([
   "after a %s, the false alert of an unrepaired %s reaches no delayed receiver",
   (disturbance, rule) => {
     const story = { ...SQL, members: 1, disturbance, rule, user: "slow query", queryMs: 1_500 };
-    const { after, chat, digest, rota, route } = compare({
+    const { after, chat, digest, rota, route } = outcomeOf({
       ...story,
       bad: [[160, 170]],
       lastBad: 170,
-    }).actual.messages;
+    }).messages;
     expect([chat, after, digest, rota, route].map(({ length }) => length)).toEqual([2, 0, 0, 0, 0]);
   },
 );
