@@ -186,7 +186,7 @@ export const ALLOWED_DIFFERENCES = [
   {
     name: "the time under a silence counts toward the delay of a rota or a digest",
     when: (facts) =>
-      hasGap(facts) &&
+      (hasGap(facts) || (facts.disturbance === "takeover" && facts.receiver === "rota")) &&
       ["rota", "digest"].includes(facts.receiver) &&
       facts.muting === "past silence",
     allow: mayPageFor(isUnsilenced),

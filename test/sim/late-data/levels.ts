@@ -70,8 +70,8 @@ export type LevelStory = ReturnType<typeof levelStoryOf>;
 
 export function compareLevels(story: LevelStory): string[] {
   const dataEnd = STEP * Math.max(...story.hosts.map(({ length }) => length)) + 40;
-  const punctual = play({ ...story, members: 1, disturbance: "none", queryMs: 10 }, dataEnd);
-  const actual = play(story, Math.max(dataEnd, story.to + 100 + story.queryMs / 10));
+  const punctual = playLevels({ ...story, members: 1, disturbance: "none", queryMs: 10 }, dataEnd);
+  const actual = playLevels(story, Math.max(dataEnd, story.to + 100 + story.queryMs / 10));
   return story.hosts.flatMap((_, host) => {
     const [wanted, got] = [punctual, actual].map((all) =>
       Object.groupBy(
@@ -104,13 +104,16 @@ function violationsOf(story: LevelStory, receiver: string, levels, got): string[
     // A crash loses the newest timers, and delivery is then only at least once.
     if (first !== summary && story.disturbance !== "crash")
       violations.push(`gets a repeat of incident ${summary.incident}`);
-    if (receiver !== "chat" && levels.at(-1).at - levels[0].at < DELAY - WINDOW_STEP)
-      violations.push("gets a spike");
+    // An alert from before the gap keeps firing until its recovery arrives.
+    const isSpike =
+      levels[0].at > story.from && levels.at(-1).at - levels[0].at < DELAY - WINDOW_STEP;
+    if (receiver !== "chat" && isSpike) violations.push("gets a spike");
   }
-  for (const { at, level } of levels) {
+  const rises = levels.filter(({ level }, i) => level > (levels[i - 1]?.level ?? OK));
+  for (const { at, level } of rises) {
     // A delayed receiver that has the alert is not told that its level was higher before.
     const owed = { chat: level, after: WARNING, pager: CRITICAL }[receiver];
-    if (level === OK || level < owed) continue;
+    if (level < owed) continue;
     const until = levels.find((one) => one.at > at && one.level < owed).at;
     if (receiver !== "chat" && until - at < DELAY + WINDOW_STEP) continue;
     // Incidents merge into one summary, or into an alert that is firing for another incident.
@@ -120,7 +123,7 @@ function violationsOf(story: LevelStory, receiver: string, levels, got): string[
   return violations;
 }
 
-function play(story: LevelStory, end: number) {
+export function playLevels(story: LevelStory, end: number) {
   const messages = [];
   const send = async (receiver, { event: { id, level, message } }) => {
     const [incident, isSummary] = [Number(message[1]), message.includes("catching up")];

@@ -23,11 +23,11 @@ const { values, positionals } = parseArgs({
 const [first = 1, last = first] = (positionals[0] ?? "1").split("-").map(Number);
 
 let [played, failed] = [0, 0];
-for (let seed = first; seed <= last; seed++) (values.levels ? playLevels : playStory)(seed);
+for (let seed = first; seed <= last; seed++) (values.levels ? checkLevels : checkStory)(seed);
 console.log(`${played} stories, ${failed} with a violation`);
 process.exitCode = failed === 0 ? 0 : 1;
 
-function playLevels(seed: number): void {
+function checkLevels(seed: number): void {
   const story = levelStoryOf(seed, Number(values.members));
   const description = JSON.stringify({ ...story, hosts: undefined });
   if (!new RegExp(values.only).test(description)) return;
@@ -38,7 +38,7 @@ function playLevels(seed: number): void {
   console.log([`seed ${seed}: ${description}`, ...violations].join("\n  "));
 }
 
-function playStory(seed: number): void {
+function checkStory(seed: number): void {
   const story = storyOf(seed, Number(values.members));
   if (!new RegExp(values.only).test(describe(story))) return;
   played++;

@@ -1,10 +1,11 @@
 /** Stories of late, repeated and missed data. `run.ts` replays a seed, and prints what happened. */
 
 import { expect, test } from "bun:test";
+import { CRITICAL, OK } from "#alert/level.ts";
 import { seeds } from "#test/support/seeds.ts";
 import { repeats } from "#test/support/tier.ts";
 import { compare, outcomeOf } from "./compare.ts";
-import { compareLevels, levelStoryOf } from "./levels.ts";
+import { compareLevels, levelStoryOf, playLevels } from "./levels.ts";
 import { storyOf } from "./story.ts";
 
 const SEEDS = seeds(200, 3_000);
@@ -25,6 +26,22 @@ test.each(repeats([LEVEL_SEEDS.slice(0, 5), LEVEL_SEEDS.slice(5)]).flat())(
   "each incident of many series is sent once at its worst level, with seed %i",
   (seed) => expect(compareLevels(levelStoryOf(seed, seed % 10 === 0 ? 3 : 1))).toEqual([]),
 );
+
+test.each([
+  ["a spike that fires just before a stall outlasts a delay", 1_220_068, 3, "after"],
+  [
+    "an unrepaired window can resolve without the warning that follows its critical",
+    1_220_157,
+    14,
+    "chat",
+  ],
+])("%s", (_, seed, host, receiver) => {
+  const story = levelStoryOf(seed, 1);
+  const messages = playLevels(story, 200).filter(
+    (one) => one.host === host && one.receiver === receiver,
+  );
+  expect(messages.map(({ level }) => level)).toEqual([CRITICAL, OK]);
+});
 
 const STREAM = {
   flushMs: 50,
@@ -297,6 +314,12 @@ test("an incident whose data ends inside a silence is not sent, although punctua
   };
   const { actual, punctual, violations } = compare({ ...story, bad: [[70, 115]], lastBad: 115 });
   expect([violations, punctual.messages.route.length, actual.messages.route]).toEqual([[], 2, []]);
+});
+
+test("a member that is down when a silence ends counts the silenced time toward a rota's delay", () => {
+  const { actual, punctual, violations } = compare(storyOf(1_210_064, 3));
+  expect([violations, punctual.messages.rota]).toEqual([[], []]);
+  expect(actual.messages.rota.map(({ sign }) => sign)).toEqual(["+", "-"]);
 });
 
 test("a recovery waits for a host that has died in a stall, so a brief alert outlasts its delay", () => {
