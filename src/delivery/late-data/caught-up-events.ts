@@ -95,8 +95,9 @@ export function awaitsSummary(context: DeliveryContext, record: LogRecord): bool
   const ack =
     event.isOverdue && log.handler.escalation && ackBeforeRecovery(context, record, event);
   if (ack) return isBackForAssignee(context, record, ack);
-  // A finished incident does not escalate, however long ago the first person was paged.
-  return reason !== "escalation" || !situation.plan.isLaterStep;
+  if (reason !== "escalation" || !situation.plan.isLaterStep) return true;
+  // A finished incident reaches only the steps that were due before it ended.
+  return (situation.plan.next?.atMs ?? Infinity) < (event.past?.toMs ?? 0);
 }
 
 /**

@@ -3,7 +3,7 @@
 import { expect, spyOn, test } from "bun:test";
 import { TopicSync } from "#delivery/replication/topic-sync.ts";
 import { repeats } from "#test/support/tier.ts";
-import { Site } from "../edits/site.ts";
+import { hook, Site } from "../edits/site.ts";
 import { DBRP } from "../histories/definitions.ts";
 import { serverOf } from "../histories/sim-cluster.ts";
 import { databaseOf } from "./database.ts";
@@ -80,6 +80,25 @@ test.each(repeats([false, true]))(
     );
   },
 );
+
+test.each([
+  ["has passed", 60, "+-"],
+  ["has not reached", 16, ""],
+])("a finished critical whose warning %s the step of a call rings, or not", (_, end, signs) => {
+  const site = new Site(1);
+  const [member] = site.sim.members;
+  site.person("ben", hook("ben"), hook("call", { after: "20s", levels: ["CRITICAL"] }));
+  site.routes(routesOf("group: true"));
+  site.createTask({ script: `${STREAM}.warn(lambda: "bad" < 0)` });
+  site.sim.run(12_000);
+  const startMs = Math.floor(serverOf(member).clock.now().ms);
+  const lineOf = (bad: number, second: number) => `m,host=a bad=${bad} ${startMs + second * 1_000}`;
+  write(member, [lineOf(-1, 0)]);
+  site.sim.run(90_000);
+  write(member, [lineOf(1, end - 10), lineOf(0, end)]);
+  site.sim.run(30_000);
+  expect(["ben", "call"].map((to) => signsOf(site, to, "a"))).toEqual(["++-", signs]);
+});
 
 test.each([
   ["has outlasted the delay", [20, 65], false, "+-"],
