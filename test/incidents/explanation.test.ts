@@ -5,14 +5,24 @@ const SENT = "2020-01-01T00:00:00Z";
 
 /** A capitalized name is a person, and any other name is a receiver. */
 const to = (name, state, more = {}) => ({
-  ...{ name, state, method: "SMS" },
+  ...{ name, state, method: "SMS", handler: "ops" },
   ...(/^[A-Z]/.test(name) && { person: name.toLowerCase() }),
   ...(state === "sent" && { sent: SENT }),
   ...more,
 });
 
-const explain = (recipients, { missedRoute, pendingLevel, ...alert } = {}) =>
+const traced = (level, handler, stage, verdict) => ({
+  level,
+  steps: [{ handler, stage, verdict }],
+});
+const WAITED = traced(3, "ops:anna", "answer", "stopped");
+
+const explain = (
+  recipients,
+  { evaluations = [WAITED], missedRoute, pendingLevel, ...alert } = {},
+) =>
   explanationOf({
+    evaluations,
     missedRoute,
     pendingLevel,
     notifications: { state: "sent", recipients, ...alert },
@@ -41,6 +51,33 @@ test.each([
 ])("the state %s with the cause %p is explained in words", (state, cause, text) => {
   expect(explain([to("Anna", state, { cause })])).toBe(`Anna was not notified${text}.`);
 });
+
+test.each([
+  [
+    "shows a message to that rota",
+    [WAITED, traced(0, "ops:ben", "send", "sent")],
+    undefined,
+    false,
+  ],
+  ["has no step of the firing", [traced(0, "ops:anna", "answer", "stopped")], undefined, false],
+  ["shows only a mismatch", [traced(2, "ops:anna", "match", "stopped")], undefined, false],
+  [
+    "shows a message to another receiver",
+    [WAITED, traced(3, "chat", "send", "sent")],
+    undefined,
+    true,
+  ],
+  ["has recorded a silence", [traced(3, "ops:anna", "send", "sent")], "silenced", true],
+])(
+  "a resolved alert whose trace %s is called unsent, or not",
+  (_, evaluations, cause, isUnsent) => {
+    expect(
+      explain([to("pager", "resolved-unsent", { cause })], { evaluations, resolved: true }),
+    ).toStartWith(
+      isUnsent ? "pager was not notified" : "The alert has resolved, and its trace shows",
+    );
+  },
+);
 
 const PENDING = "the alert is pending until its CRITICAL condition has lasted long enough";
 const missedRoute = { receiver: "pager", reason: "its route needs a team" };

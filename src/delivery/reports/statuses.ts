@@ -25,6 +25,9 @@ import { type TracedOutcome, tracedOutcomes } from "./traced-outcomes.ts";
 
 type Status = Omit<HandlerStatus, "handler" | "method">;
 
+/** Catching up leaves no step for a muted incident, so the trace cannot tell these causes apart. */
+export const UNSEEN_BY_ROTA = "muted or not routed to that rota while it fired";
+
 const FOR_OTHER_LEVELS: Status = { state: "not-matched", cause: OTHER_LEVELS.reason };
 
 /** Returns `undefined` if this member does not know the alert, or how it has ended. */
@@ -252,8 +255,7 @@ class StatusReader {
     );
     const muted = steps.find((step) => step?.stage === "silence" || step?.stage === "inhibit");
     if (muted !== undefined) return mutedStatus(muted).state;
-    if (steps.every((step) => step?.stage === "match"))
-      return "not routed to that rota while it fired";
+    if (steps.every((step) => step?.stage === "match")) return UNSEEN_BY_ROTA;
     if (steps.every((step) => step?.reason === NOT_ON_CALL.reason))
       return "firing while nobody was on call";
     return undefined;

@@ -71,7 +71,7 @@ function outcomeIn(
   };
 }
 
-function isSent({ reason, stage, verdict }: TraceStep): boolean {
+export function isSent({ reason, stage, verdict }: TraceStep): boolean {
   return verdict === "sent" || (stage === "own" && reasonCode(reason) === "sent-elsewhere");
 }
 
