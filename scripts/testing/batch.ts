@@ -53,7 +53,7 @@ export async function runBatch(
       "--only-failures",
       "--reporter=junit",
       `--reporter-outfile=${path}.xml`,
-      `--timeout=${timeoutOf(first, isFullSize)}`,
+      `--timeout=${Math.max(...files.map((file) => timeoutOf(file, isFullSize)))}`,
       ...(signal === undefined ? [] : ["--no-orphans"]),
       ...files.map((file) => `./${file}`),
     ],

@@ -108,10 +108,13 @@ const SHARED_PROCESS: readonly (readonly string[])[] = [
 
 /**
  * Groups that the default tier joins, each named by its first folder. With few repeats, compiling
- * is a large part of their time. No process should take longer than `test/sim/`, which ends last.
+ * is a large part of their time.
  */
 const JOINED_IN_DEFAULT_TIER: readonly (readonly string[])[] = [
-  ["agreement", "alert", "sim/edits"],
+  ["agreement", "alert", "sim", "sim/edits"],
+  ["cluster", "daemon", "ingest", "udf"],
+  ["domain", "lib", "matchers", "template", "ui"],
+  ["engine/nodes", "engine/overload"],
   ["api", "auth", "cli", "clients", "http"],
 ];
 
