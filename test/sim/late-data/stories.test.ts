@@ -322,6 +322,19 @@ test("a member that is down when a silence ends counts the silenced time toward 
   expect(actual.messages.rota.map(({ sign }) => sign)).toEqual(["+", "-"]);
 });
 
+test.each(
+  repeats([
+    ["skewed clock", 0],
+    ["ordinary", 2],
+  ]),
+)(
+  "if group_wait runs out while all members stall, a route sends the user %p %i messages",
+  (user, count) => {
+    const { rota, route } = outcomeOf({ ...storyOf(1_310_032, 3), user }).messages;
+    expect([rota.length, route.length]).toEqual([2, count]);
+  },
+);
+
 test("a recovery waits for a host that has died in a stall, so a brief alert outlasts its delay", () => {
   const story = {
     ...STALL,
