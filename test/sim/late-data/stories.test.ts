@@ -330,7 +330,7 @@ test.each(
 )(
   "if group_wait runs out while all members stall, a route sends the user %p %i messages",
   (user, count) => {
-    const { rota, route } = outcomeOf({ ...storyOf(1_310_032, 3), user }).messages;
+    const { rota, route } = outcomeOf({ ...storyOf(1_310_032, 3), user, bad: [[25, 90]] }).messages;
     expect([rota.length, route.length]).toEqual([2, count]);
   },
 );
