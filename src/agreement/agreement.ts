@@ -3,7 +3,7 @@
  * tasks. "When an event counts" in `docs/contributing/delivery.md` describes the design.
  */
 
-import type { EventState } from "#alert/event.ts";
+import type { EventState, RaisedEvent } from "#alert/event.ts";
 import { firstMissingCapability } from "#cluster/capabilities/peer-capabilities.ts";
 import { isAway } from "#cluster/placement/task-placement.ts";
 import type { MemberId } from "#cluster/ports.ts";
@@ -273,6 +273,10 @@ export class Agreement implements TaskObserver {
     this.#held.add(proposal, replica, pointsBehind(proposal, replica, isFromPoint), isFromPoint);
     if (replica.lacksState) this.#schedule(0);
     return "wait";
+  }
+
+  isHolding(event: RaisedEvent): boolean {
+    return this.#held.has(event);
   }
 
   setBackFrom(task: string, series: Series): number | undefined {

@@ -65,9 +65,14 @@ export class HeldEvents {
     this.#running = new RunningTime(deps.clock, 2 * RECHECK_MS);
   }
 
+  /** True if an event of the same alert is held here. */
+  has(event: RaisedEvent): boolean {
+    return this.#queue.lastOf(event) !== undefined;
+  }
+
   /** True if an earlier event of the alert is held here, or may be held by a peer. */
   hasEarlier(event: RaisedEvent): boolean {
-    return this.#queue.lastOf(event) !== undefined || this.#queue.wasAskedAboutOther(event);
+    return this.has(event) || this.#queue.wasAskedAboutOther(event);
   }
 
   /** Records an event that is published without asking. */

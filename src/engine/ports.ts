@@ -263,6 +263,8 @@ export interface AlertPort extends EventPublisher {
   /** Returns true if other members must be asked before the event is published. */
   hold?(propose: () => Proposal): boolean;
   /** See `TaskObserver`. */
+  isHolding?(event: RaisedEvent): boolean;
+  /** See `TaskObserver`. */
   setBackFrom?(task: string, series: Series): number | undefined;
   /** Records an event from a reprocessed point. It was already sent, so no handler is notified. */
   repeated?(event: RaisedEvent, scope: "cluster" | "local"): void;

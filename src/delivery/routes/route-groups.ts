@@ -124,7 +124,8 @@ export class RouteGroups {
       const groups = alert.groups.filter((group) => {
         const { route } = group;
         if (only && !this.targetsOf(group).some(only)) return false;
-        if (event.caughtUpFor === "delayed") return !this.#wasSent(group, event.continued?.sinceMs);
+        if (event.caughtUpFor === "delayed" && this.#wasSent(group, event.continued?.sinceMs))
+          return false;
         if (durations) return wasDue(context, event, durations, route.groupWaitMs, route);
         return (
           !period || !wasSilenced(context, event, route, afterDelay(period, route.groupWaitMs))

@@ -3,7 +3,7 @@
 import type { EventState, RaisedEvent } from "#alert/event.ts";
 import { stateOf } from "#alert/event.ts";
 import type { HistoryRecorder } from "#alert/history/recorder.ts";
-import { isLater } from "#alert/incident.ts";
+import { incidentAfter, isLater } from "#alert/incident.ts";
 import type { Level } from "#alert/level.ts";
 import { INFO, OK } from "#alert/level.ts";
 import type { EventPublisher, InhibitingAlert } from "#alert/ports.ts";
@@ -100,7 +100,8 @@ export class NodeTopics implements EventPublisher {
   lastState(topic: string, id: string): EventState | undefined {
     const state = this.#context.topics.event(topic, id);
     const own = this.#context.ownership.unaccepted(topic, id);
-    return own && (state === undefined || isLater(own.time, state.time)) ? stateOf(own) : state;
+    if (own === undefined || (state !== undefined && !isLater(own.time, state.time))) return state;
+    return stateOf(own, incidentAfter(state, own));
   }
 
   deletedState(topic: string, id: string): EventState | undefined {

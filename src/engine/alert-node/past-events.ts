@@ -90,6 +90,17 @@ export class PastEvents {
     else last.firing.push(event);
   }
 
+  /**
+   * True while the running task waits for other members to confirm an event of these alerts. Their
+   * states do not show the present until then, and `publish` would make that event look outdated.
+   */
+  get awaitsPresent(): boolean {
+    const { alerts } = this.#context.services;
+    return this.#alerts
+      .values()
+      .some(({ episodes: [first] }) => first !== undefined && alerts.isHolding?.(first.firing[0]));
+  }
+
   publish(): void {
     const { alerts } = this.#context.services;
     // No other member raises these events, so none can confirm them.
@@ -173,9 +184,8 @@ export class PastEvents {
     const lasted = present && { lastedMs: this.#longestMs(episodes, present) };
     const closing = ending && (present || reported.length > 0) ? [{ ...ending, ...lasted }] : [];
     const audience = news.length > 0 ? "people" : known.length > 0 ? "delayed" : "nobody";
-    // `past` lets earlier silences mute the summary. A known incident gets none, because it extends
-    // beyond the gap, where it may not have been muted.
-    const period = news.length > 0 && known.length === 0 && { past: this.#pastOf(news) };
+    // `past` lets earlier silences mute the summary.
+    const period = worse.length > 0 && { past: this.#wholePastOf(worse, known, state) };
     return [
       ...events.map((event): RaisedEvent => ({ ...event, caughtUpFor: "programs" })),
       ...[...summary, ...closing].map(
@@ -194,6 +204,20 @@ export class PastEvents {
     };
   }
 
+  /** Adds the parts of known incidents that lie outside the gap, where they may not have been muted. */
+  #wholePastOf(
+    episodes: readonly Episode[],
+    known: readonly Episode[],
+    state: EventState | undefined,
+  ): NonNullable<RaisedEvent["past"]> {
+    const { fromMs, toMs } = this.#pastOf(episodes);
+    const edges = known.flatMap((episode) => this.#spanOf(episode, state));
+    return {
+      fromMs: Math.min(fromMs, edges[0] ?? fromMs),
+      toMs: Math.max(toMs, edges.at(-1) ?? toMs),
+    };
+  }
+
   #recoveryOf({ end, firing }: Episode): RaisedEvent {
     const last = firing.at(-1) ?? firing[0];
     const ending = { at: { ms: this.#period[1], ns: 0 }, why: "The alert is not firing now." };
@@ -203,8 +227,11 @@ export class PastEvents {
   /** The highest level at which the running task has published the episode's incident. */
   #shownLevel(episode: Episode, state: EventState | undefined): Level {
     const { firing } = episode;
+    // The other members may have overruled the running task, so that its level was never published.
+    if (state === undefined || (state.level === OK && isLater(firing[0].time, state.time)))
+      return OK;
     const level = this.#recordedLevel(episode);
-    if (level !== OK || state?.incident?.over === undefined) return level;
+    if (level !== OK || state.incident?.over === undefined) return level;
     // A task that has started since has no record. The alert's state shows only when it fired.
     if (this.#beganBefore(episode, state)) return firing[0].level;
     return this.#endsAfter(episode, state) ? (firing.at(-1) ?? firing[0]).level : OK;
@@ -234,20 +261,22 @@ export class PastEvents {
     return this.#edges.has(ms) && firingSince(state).ms > fromMs;
   }
 
-  /** The duration of the longest episode, with the parts outside the gap that `state` shows. */
   #longestMs(episodes: readonly Episode[], state: EventState | undefined): number {
-    const readUntilMs = this.#period[1];
-    const durationOf = (episode: Episode): number => {
-      const { end, firing } = episode;
-      const beganBefore = state !== undefined && this.#beganBefore(episode, state);
-      const endsAfter = state !== undefined && this.#endsAfter(episode, state);
-      const startMs = beganBefore ? firingSince(state).ms : firing[0].time.ms;
-      const endMs = endsAfter
-        ? (state.incident?.over?.ms ?? this.#context.services.clock.now().ms)
-        : (end?.recovery.time.ms ?? readUntilMs);
-      return endMs - startMs;
-    };
-    return episodes.reduce((ms, episode) => Math.max(ms, durationOf(episode)), 0);
+    return episodes
+      .map((episode) => this.#spanOf(episode, state))
+      .reduce((ms, [startMs, endMs]) => Math.max(ms, endMs - startMs), 0);
+  }
+
+  /** The start and end of an episode, with the parts outside the gap that `state` shows. */
+  #spanOf(episode: Episode, state: EventState | undefined): Span {
+    const { end, firing } = episode;
+    const beganBefore = state !== undefined && this.#beganBefore(episode, state);
+    const endsAfter = state !== undefined && this.#endsAfter(episode, state);
+    const startMs = beganBefore ? firingSince(state).ms : firing[0].time.ms;
+    const endMs = endsAfter
+      ? (state.incident?.over?.ms ?? this.#context.services.clock.now().ms)
+      : (end?.recovery.time.ms ?? this.#period[1]);
+    return [startMs, endMs];
   }
 }
 

@@ -177,6 +177,7 @@ export class MissedPeriods {
     } finally {
       await copy.close();
     }
+    while (found.awaitsPresent && this.#monoMs < endMs) await catchUp.pause(GAP_CHECK_MS);
     if (catchUp.isStopped) return true;
     cursor.refresh();
     // If the oldest gap has changed, another member has caught up meanwhile and published the alerts.

@@ -105,6 +105,8 @@ export interface TaskObserver {
    * if a timer or a query has caused it.
    */
   hold(proposal: Proposal, isFromPoint: boolean): boolean;
+  /** True if a proposal for the event's alert is neither accepted nor overruled yet. */
+  isHolding(event: RaisedEvent): boolean;
   /** Returns the highest timestamp of a series before its sender's clock was last set back. */
   setBackFrom(task: string, series: Series): number | undefined;
   /** Resolves when the held proposals that points have caused are stored. */

@@ -30,6 +30,7 @@ export function engineAlerts(alerts: AlertPort, engine: EngineParts, isReplay: b
       if (isHeld) engine.writes().held++;
       return isHeld;
     },
+    isHolding: (event) => engine.master().observer?.isHolding(event) === true,
     setBackFrom: (task, series) => engine.master().observer?.setBackFrom(task, series),
     revise: (topic, revision) => {
       if (!isReplay) alerts.revise?.(topic, revision);

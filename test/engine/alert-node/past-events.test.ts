@@ -167,7 +167,9 @@ test.each([
     expect(continued).toEqual(
       whole && { sinceMs: state.incident.since.ms, lastedMs: whole * 1_000 },
     );
-    expect(past === undefined).toBe(whole !== undefined);
+    const firedMs = at(110 + 10 * levels.search(/\w/)).ms;
+    expect(past.fromMs).toBe(Math.min(firedMs, continued?.sinceMs ?? firedMs));
+    expect(past.toMs - past.fromMs).toBeGreaterThanOrEqual(continued?.lastedMs ?? 1);
   },
 );
 

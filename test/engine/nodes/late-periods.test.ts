@@ -18,6 +18,7 @@ async function eventsOf(every: string, seconds: number, hasRow, isReplicated = f
       started() {},
       stopping() {},
       missedInput() {},
+      isHolding: () => false,
       hold: () => false,
     };
   t.outside.queries.sql = () => ({
