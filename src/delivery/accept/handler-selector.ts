@@ -112,8 +112,12 @@ export class HandlerSelector {
       (escalation || groups) &&
       record?.event !== undefined &&
       record.event.level > record.sentLevel
-    )
+    ) {
       record.event = asLateSummary(record.event, lastedMs);
+      // A queued event is stored as it was raised, so only a deferred one is a summary after a restart.
+      if (record.pending === "queued") record.defer(this.#context.clock.now().ms);
+      this.#context.records.save(record, "soon");
+    }
     if (record !== undefined && advanceEscalation(this.#context, record, lastedMs))
       this.#deps.reconciler.wake(record);
   }
@@ -126,7 +130,7 @@ export class HandlerSelector {
     );
   }
 
-  /** True if the event has to wait for a late alert. The rest of a backlog must not replace that. */
+  /** True if the event has to wait for an unsent summary, which a later recovery must not cancel. */
   #followsLate(handler: ActiveHandler, event: RaisedEvent, ended: readonly LateFiring[]): boolean {
     if ((!handler.escalation && !handler.groups) || event.caughtUpFor) return false;
     const record = handler.log.records.get(event.id);
@@ -137,9 +141,13 @@ export class HandlerSelector {
         : interruptedFirings(this.#context, record, event);
     if (firings.length > 0 && summarizeLate(this.#context, record, firings))
       this.#deps.reconciler.wake(record);
-    const { isOverdue, lastedMs } = record.event ?? {};
-    if (!isOverdue || lastedMs === undefined || !awaitsSummary(this.#context, record)) return false;
-    if (event.level > record.latest.level && handler.match(event, OK).kind === "matches") {
+    if (!awaitsSummary(this.#context, record)) return false;
+    const { isOverdue, lastedMs = 0 } = record.event ?? {};
+    // A summary of missed periods says that its incident is finished, so a new firing takes its place.
+    const replaces = isOverdue
+      ? event.level > record.latest.level
+      : event.level >= record.latest.level;
+    if (replaces && handler.match(event, OK).kind === "matches") {
       this.#observe(record, handler, asLateSummary(event, lastedMs), true);
       this.#deps.reconciler.wake(record);
     }

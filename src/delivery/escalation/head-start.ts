@@ -22,12 +22,22 @@ export function headStartMs(
 ): number {
   if (handler === undefined) return 0;
   const delayMs = firstDelayMs(handler, event.level, context.clock.now().ms);
-  const { continued, lastedMs = 0 } = event;
-  if (delayMs <= lastedMs) return delayMs;
-  if (continued === undefined || delayMs > continued.lastedMs) return 0;
+  const isDue = delayMs <= (event.lastedMs ?? 0) || hasMissed(context, handler, event, delayMs);
+  return isDue ? delayMs : 0;
+}
+
+/** True if a summary extends a known incident beyond this delay, and the handler has not sent it. */
+export function hasMissed(
+  context: DeliveryContext,
+  handler: ActiveHandler,
+  event: OriginalEvent,
+  delayMs: number,
+): boolean {
+  const { continued, id, topic } = event;
+  if (continued === undefined || delayMs > continued.lastedMs) return false;
   // Check the acknowledgement now. By the time of sending, the summary's recovery will have ended it.
-  if (context.acks.of(event.topic, event.id) !== undefined) return 0;
-  return wasNotified(context, handler, event, continued.sinceMs) ? 0 : delayMs;
+  if (handler.escalation && context.acks.of(topic, id) !== undefined) return false;
+  return !wasNotified(context, handler, event, continued.sinceMs);
 }
 
 /**
@@ -51,7 +61,7 @@ export function advanceEscalation(
 }
 
 /** True if the handler, or anyone of its rota, was sent an event from `sinceMs` or later. */
-export function wasNotified(
+function wasNotified(
   { ownership, registry }: DeliveryContext,
   handler: ActiveHandler,
   event: OriginalEvent,

@@ -11,12 +11,7 @@ import { OK } from "#alert/level.ts";
 import type { DeliveryContext } from "../context.ts";
 import { due } from "../decision/due.ts";
 import { RecordSituation } from "../decision/situation.ts";
-import {
-  advanceEscalation,
-  firstDelayMs,
-  headStartMs,
-  wasNotified,
-} from "../escalation/head-start.ts";
+import { advanceEscalation, firstDelayMs, hasMissed } from "../escalation/head-start.ts";
 import { isBackForAssignee } from "../escalation/timers.ts";
 import type { ActiveHandler } from "../handlers/active-handler.ts";
 import type { LogRecord } from "../log/record.ts";
@@ -34,31 +29,39 @@ export function isForOthers(
   event: RaisedEvent,
   handler: ActiveHandler,
 ): boolean {
-  const { caughtUpFor, id, level } = event;
+  const { caughtUpFor } = event;
   if (caughtUpFor === undefined || handler.passesTo.length > 0) return false;
   if (wasMuted(context, event, handler)) return true;
-  if (caughtUpFor === "delayed") {
-    if (handler.groups && !handler.escalation) return !digestLacks(context, event, handler);
-    if (level !== OK) return headStartMs(context, handler, event) === 0;
-    return handler.log.records.get(id)?.escalation === undefined;
-  }
+  if (caughtUpFor === "delayed") return !lacksKnownIncident(context, event, handler);
   const { checked, escalation, groups } = handler;
   // A handler that escalates or groups sends states rather than events.
   const isProgram = checked?.kind.isForPrograms === true && !escalation && !groups;
   return caughtUpFor !== (isProgram ? "programs" : "people");
 }
 
-/** True if the whole incident has outlasted a digest's wait, but its part outside the gap has not. */
-function digestLacks(
+/** True if the whole incident has outlasted the handler's delay, but the handler has not sent it. */
+function lacksKnownIncident(
   context: DeliveryContext,
   event: RaisedEvent,
   handler: ActiveHandler,
 ): boolean {
-  const { continued, id, level } = event;
-  if (level === OK) return (handler.log.records.get(id)?.latest.level ?? OK) !== OK;
-  const { waitMs = 0 } = handler.checked?.group ?? {};
-  if (continued === undefined || continued.lastedMs < waitMs) return false;
-  return !wasNotified(context, handler, event, continued.sinceMs);
+  const { escalation, groups, log } = handler;
+  if (!escalation && !groups) return false;
+  if (event.level !== OK)
+    return hasMissed(context, handler, event, wholeDelayMs(context, handler, event));
+  const record = log.records.get(event.id);
+  return escalation ? record?.escalation !== undefined : (record?.latest.level ?? OK) !== OK;
+}
+
+/** The time from an alert's start to the handler's first message, including the wait of its group. */
+function wholeDelayMs(
+  { clock }: DeliveryContext,
+  handler: ActiveHandler,
+  { id, level }: OriginalEvent,
+): number {
+  const policy = handler.checked?.group;
+  const { waitMs = 0 } = policy?.routeGroupOf?.(id, level) ?? policy ?? {};
+  return firstDelayMs(handler, level, clock.now().ms) + waitMs;
 }
 
 /** True if the handler would have got nothing of the event's incident, had it been punctual. */
@@ -109,20 +112,21 @@ export function summarizeLate(
   record: LogRecord,
   ended: readonly LateFiring[],
 ): boolean {
-  const { event, id, latest, log } = record;
+  const { event, latest, log } = record;
   const { handler } = log;
   if (handler === undefined || (!handler.escalation && !handler.groups)) return false;
   if (event?.level !== latest.level || record.sentLevel === event.level) return false;
   const firing = ended.find((one) => handler.match(one.event, OK).kind === "matches");
   if (firing === undefined) return false;
-  const policy = handler.checked?.group;
-  const { waitMs = 0 } = policy?.routeGroupOf?.(id, event.level) ?? policy ?? {};
-  const delayMs = firstDelayMs(handler, event.level, context.clock.now().ms);
+  const delayMs = wholeDelayMs(context, handler, event);
   const route = handler.routed && context.routing.routeOf(handler.routed, record.topic, event);
-  if (!wasDue(context, firing.event, firing.whole, delayMs + waitMs, route)) return false;
+  // Only a group's interval can explain why an alert that was seen for its whole delay is unsent.
+  const durations = handler.groups ? firing.whole : { ...firing.whole, seenMs: 0 };
+  if (!wasDue(context, firing.event, durations, delayMs, route)) return false;
   const lastedMs = lengthOf(firing.whole.period);
-  const past = withEarlier(afterDelay(firing.whole.period, delayMs + waitMs), event.past);
+  const past = withEarlier(afterDelay(firing.whole.period, delayMs), event.past);
   record.event = { ...asLateSummary(event, lastedMs), past };
+  context.records.save(record, "soon");
   advanceEscalation(context, record, lastedMs);
   return true;
 }

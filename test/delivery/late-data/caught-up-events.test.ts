@@ -22,7 +22,7 @@ const MUTED_ROUTE = {
 const after = (seconds) => ({ escalation: { afterMs: () => seconds * 1_000 } });
 const groupWait = (seconds, more) => ({
   groups: {},
-  checked: { group: { waitMs: seconds * 1_000, ...more } },
+  checked: { kind: {}, group: { waitMs: seconds * 1_000, ...more } },
 });
 
 function contextOf(silencedFromMs = Infinity) {
@@ -30,7 +30,8 @@ function contextOf(silencedFromMs = Infinity) {
     clock: { now: () => ({ ms: 100_000 }) },
     silences: { during: () => [{ starts: { ms: silencedFromMs }, ends: { ms: 90_000 } }] },
     routing: { routeOf: () => MUTED_ROUTE },
-    acks: { last() {} },
+    acks: { last() {}, of() {} },
+    ownership: { lastSent() {} },
     topics: { event() {} },
     buffer: { get() {} },
     records: { save() {} },
@@ -56,20 +57,23 @@ function recordOf(handler, more) {
 test.each([
   ["a chat", ["people"], { checked: { kind: {} } }],
   ["a program", ["programs"], PROGRAM],
-  ["a program with groups", ["people"], { ...PROGRAM, groups: {} }],
+  ["a program with groups", ["people", "delayed"], { ...PROGRAM, groups: {} }],
+  ["a group with a longer wait", ["people"], groupWait(61)],
+  ["a delay and a group that are longer together", ["people"], { ...after(31), ...groupWait(30) }],
   ["a program with an outlasted delay", ["people", "delayed"], { ...PROGRAM, ...after(60) }],
   ["a handler with a longer delay", ["people"], after(61)],
   ["a handler that publishes to another topic", AUDIENCES, { passesTo: ["other"] }],
 ])("%s gets ordinary events and those for %j", (_, expected, handler) => {
+  const continued = { sinceMs: 0, lastedMs: 60_000 };
   const gets = (caughtUpFor) =>
-    !isForOthers(contextOf(), { ...EVENT, caughtUpFor, lastedMs: 60_000 }, handlerOf(handler));
+    !isForOthers(contextOf(), { ...EVENT, caughtUpFor, continued }, handlerOf(handler));
   expect(AUDIENCES.filter(gets)).toEqual(expected);
   expect(gets(undefined)).toBe(true);
 });
 
 test("the recovery of a known incident reaches only handlers that are escalating it", () => {
   const event = { ...EVENT, level: OK, caughtUpFor: "delayed" };
-  const gets = (record) => !isForOthers(contextOf(), event, handlerOf({ record }));
+  const gets = (record) => !isForOthers(contextOf(), event, handlerOf({ record, ...after(1) }));
   expect([undefined, {}, { escalation: {} }].map(gets)).toEqual([false, false, true]);
 });
 

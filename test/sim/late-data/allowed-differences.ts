@@ -15,13 +15,14 @@ export interface Expectation {
 }
 
 const ANYTHING = { least: 0, most: Infinity, isPunctual: false };
+const GROUPED = ["route", "digest", "grouped rota"];
 export const INEXACT = "the results of a rule can be wrong";
 
 const hasGap = ({ disturbance }) =>
   !["none", "edit", "takeover", "overlapping poller"].includes(disturbance);
 const isCut = ({ disturbance }) => /network cut|inside a backlog/.test(disturbance);
 const isMuted = ({ muting, receiver }) =>
-  muting === "silence" || (muting === "inhibition" && ["route", "rota"].includes(receiver));
+  muting === "silence" || (muting === "inhibition" && /route|rota/.test(receiver));
 const isUnsilenced = (story) => (one: Incident) =>
   story.muting !== "past silence" || one.to >= story.to - 1;
 
@@ -36,7 +37,8 @@ const mayPageFor =
 export const ALLOWED_DIFFERENCES = [
   {
     name: "people get one notification for the finished incidents of an alert",
-    when: (facts) => hasGap(facts) && (facts.isSql || facts.hasDelay),
+    when: (facts) =>
+      hasGap(facts) && (facts.isSql || facts.hasDelay || facts.receiver === "prompt rota"),
     allow: ({ least }, { undisturbedPages }) => ({ least: Math.min(least, undisturbedPages + 1) }),
   },
   {
@@ -44,6 +46,22 @@ export const ALLOWED_DIFFERENCES = [
     when: (facts) =>
       /restart|takeover/.test(facts.disturbance) && facts.receiver === "digest" && !isMuted(facts),
     allow: mayPageFor(() => () => true),
+  },
+  {
+    name: "when all members restart, a grouped rota waits for group_wait again",
+    when: (facts) =>
+      facts.members > 1 &&
+      !facts.isSql &&
+      facts.disturbance === "restart" &&
+      facts.receiver === "grouped rota" &&
+      facts.incidents.some(
+        ({ from, to }) =>
+          from <= facts.from &&
+          from + DELAY > facts.from &&
+          to >= facts.to &&
+          to <= facts.to + STEP + DELAY,
+      ),
+    allow: mayMiss,
   },
   {
     name: "an alert keeps firing until the data with its recovery arrives",
@@ -81,7 +99,7 @@ export const ALLOWED_DIFFERENCES = [
       facts.members > 1 &&
       facts.user === "skewed clock" &&
       facts.disturbance.startsWith("stall") &&
-      ["route", "digest"].includes(facts.receiver) &&
+      GROUPED.includes(facts.receiver) &&
       facts.incidents.some(
         ({ from, to }) => from <= facts.from && from + DELAY > facts.from && to <= facts.to,
       ),
@@ -90,10 +108,7 @@ export const ALLOWED_DIFFERENCES = [
   {
     name: "missed periods ignore group_wait",
     when: (facts) =>
-      hasGap(facts) &&
-      facts.isSql &&
-      ["route", "digest"].includes(facts.receiver) &&
-      !isMuted(facts),
+      hasGap(facts) && facts.isSql && GROUPED.includes(facts.receiver) && !isMuted(facts),
     allow: mayPageFor(isUnsilenced),
   },
   {
@@ -199,7 +214,7 @@ export const ALLOWED_DIFFERENCES = [
     name: "the time under a silence counts toward the delay of a rota or a digest",
     when: (facts) =>
       (hasGap(facts) || (facts.disturbance === "takeover" && facts.receiver === "rota")) &&
-      ["rota", "digest"].includes(facts.receiver) &&
+      ["rota", "grouped rota", "digest"].includes(facts.receiver) &&
       facts.muting === "past silence",
     allow: mayPageFor(isUnsilenced),
   },

@@ -9,7 +9,7 @@ import {
 import { type Outcome, play } from "./play.ts";
 import { DELAY, STEP, type Story, settledAt } from "./story.ts";
 
-const UNDELAYED = ["program", "chat"];
+const UNDELAYED = ["program", "chat", "prompt rota"];
 /** A takeover waits for each member's turn. */
 const TOLERANCE = { 1: 3, 3: 12 };
 

@@ -2,10 +2,11 @@
 
 import { drainMicrotasks } from "bun:jsc";
 import { defineHandler } from "#alert/handler.ts";
-import { OK } from "#alert/level.ts";
+import { CRITICAL, OK } from "#alert/level.ts";
 import { optionsSchema } from "#alert/option-schema.ts";
 import { SENT } from "#alert/outcome.ts";
 import { logTo } from "#lib/log.ts";
+import { SeededRandom } from "#lib/random.ts";
 import { event } from "#test/alert/support.ts";
 import { Site } from "../edits/site.ts";
 import { serverOf } from "../histories/sim-cluster.ts";
@@ -13,12 +14,16 @@ import { databaseOf } from "./database.ts";
 import { Sender } from "./senders.ts";
 import { DELAY, isBad, SQL_RULES, STEP, STREAM_RULES, type Story } from "./story.ts";
 
+/** How long the members are short of CPU time after a slow restart. */
+const SLOW_START_MS = 30_000;
 const WAIT = `${DELAY * 1_000}ms`;
 const ROUTES = `route:
   {receiver: team, group_wait: ${WAIT}, group_interval: 2s, routes: [{receiver: void, matchers: [kind = root]}]}
 receivers:
   - {name: void}
-  - {name: team, webhook_configs: [{url: "http://hooks.test/route"}], rota_configs: [{rota: routed, after: ${WAIT}}]}
+  - name: team
+    webhook_configs: [{url: "http://hooks.test/route"}]
+    rota_configs: [{rota: routed, after: ${WAIT}}, {rota: grouped, group: true}, {rota: ops}]
 inhibit_rules: [{source_matchers: [kind = root], target_matchers: [alertname = web]}]`;
 
 /** By their address in `Site`. */
@@ -28,6 +33,8 @@ const RECEIVERS = {
   grouped: "digest",
   route: "route",
   ben: "rota",
+  cleo: "grouped rota",
+  anna: "prompt rota",
 };
 
 export interface Outcome {
@@ -73,8 +80,10 @@ class Run {
 
   constructor(story: Story) {
     this.#story = story;
-    const site = new Site(story.members, { routes: ROUTES, server: this.#ports() });
+    const site = new Site(story.members, { server: this.#ports() });
     this.site = site;
+    site.rota("grouped", "cleo");
+    site.routes(ROUTES);
     site.handler("night", { kind: "program", options: {} });
     site.handler("escalated", { after: WAIT });
     site.handler("grouped", { group: { by: ["host"], wait: WAIT, interval: "2s" } });
@@ -87,9 +96,12 @@ class Run {
 
   until(end: number): Outcome {
     const { levels, warnings } = this.#outcome;
+    const { mutedUntil, muting, restartsAt } = this.#story;
     const disturbances = this.#disturbances();
     for (let second = 0; second < end; second++) {
       disturbances[second]?.();
+      if (second === restartsAt) this.#restart();
+      if (second === mutedUntil && muting === "inhibition") this.#setRootCause(OK);
       if (second % STEP === 0) this.#collect(second);
       this.#runTo(second + 1);
       this.#readReceivers(second);
@@ -151,18 +163,22 @@ class Run {
   }
 
   #mute(): void {
-    const { muting, to } = this.#story;
-    if (muting === "none") return;
-    this.site.call(async ({ alerts, clock, silences }) => {
+    const { muting, to, mutedUntil = muting === "past silence" ? to - 1 : 3_600 } = this.#story;
+    if (muting === "inhibition") this.#setRootCause(CRITICAL);
+    if (!muting.includes("silence")) return;
+    this.site.call(async ({ clock, silences }) => {
       const starts = clock.now();
-      if (muting === "inhibition") {
-        const root = { topic: "task.root", id: "root", tags: { kind: "root" }, time: starts };
-        return alerts.nodes.publish(event({ ...root, level: 3 }), "cluster");
-      }
-      const ends = { ms: this.#startMs + (muting === "silence" ? 3_600 : to - 1) * 1_000, ns: 0 };
+      const ends = { ms: this.#startMs + mutedUntil * 1_000, ns: 0 };
       const matchers = [{ name: "id", value: "alert", isEqual: true, isRegex: false }];
       return silences.create({ matchers, starts, ends, startsNow: true, author: "a", comment: "" });
     });
+  }
+
+  #setRootCause(level: number): void {
+    const root = { topic: "task.root", id: "root", tags: { kind: "root" }, level };
+    this.site.call(async ({ alerts, clock }) =>
+      alerts.nodes.publish(event({ ...root, time: clock.now() }), "cluster"),
+    );
   }
 
   #addHosts(): void {
@@ -226,12 +242,36 @@ class Run {
       "stall behind two proxies": stall,
       "network cut": { [from]: () => allow(0), [to]: () => allow(Infinity) },
       restart: restart(members, from, to),
+      "slow restart": { ...restart(members, from, to), [to]: () => this.#startSlowly() },
       takeover: restart([members[to % members.length]], from, to),
       "restart inside a backlog": { ...splitBacklog, ...restart(members, to + 5, to + 6) },
       "edit inside a backlog": { ...splitBacklog, [to + 5]: edit },
       edit: { [from]: edit },
     };
     return actions[disturbance] ?? {};
+  }
+
+  /** On busy hosts, the members start at different times, and then run only now and then. */
+  #startSlowly(): void {
+    const { clock, members } = this.site.sim;
+    const { pauseMs, seed } = this.#story;
+    const random = new SeededRandom(seed);
+    for (const member of members) {
+      let ms = random.float() * 3 * pauseMs;
+      clock.after(ms, () => member.start());
+      while (ms < SLOW_START_MS) {
+        ms += 1 + random.float() * 200;
+        clock.after(ms, () => member.pause());
+        ms += random.float() * pauseMs;
+        clock.after(ms, () => member.resume());
+      }
+    }
+  }
+
+  #restart(): void {
+    const { members } = this.site.sim;
+    for (const member of members) this.#stop(member);
+    for (const member of members) member.start();
   }
 
   #stop(member): void {

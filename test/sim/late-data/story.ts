@@ -6,7 +6,6 @@ import { SeededRandom } from "#lib/random.ts";
 export const STEP = 5;
 /** The delay of the receivers that have one. No incident's length is close to it. */
 export const DELAY = 22.5;
-
 const BY_HOST = "stream|from().measurement('m').groupBy('host')";
 const WINDOW = "|window().period(10s).every(10s).align()";
 const BAD = '.crit(lambda: "bad" > 0)';
@@ -132,6 +131,8 @@ export function storyOf(seed: number, members: number) {
   const flushMs = pick([50, 50, 3_400]);
   // Another host of the service is down for long, and comes back just before the disturbance ends.
   if (rule === "several hosts" && user === "ordinary") user = pick([user, "repaired host"]);
+  // The next result can come before the gap is read.
+  const extra = isSql ? pick([0, 2]) : 0;
   return {
     members,
     flushMs,
@@ -140,7 +141,7 @@ export function storyOf(seed: number, members: number) {
     bad,
     disturbance,
     from,
-    to,
+    to: to + extra,
     user,
     muting,
     lastBad: second,

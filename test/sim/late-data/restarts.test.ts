@@ -1,0 +1,140 @@
+/** One incident begins in an interruption, and ends around the time at which all members restart. */
+
+import { expect, test } from "bun:test";
+import { SeededRandom } from "#lib/random.ts";
+import { seeds } from "#test/support/seeds.ts";
+import { repeats } from "#test/support/tier.ts";
+import { play } from "./play.ts";
+import { STEP } from "./story.ts";
+
+const STORY = {
+  members: 3,
+  isSql: true,
+  rule: "threshold",
+  disturbance: "restart",
+  from: 17,
+  to: 99,
+  flushMs: 50,
+  user: "ordinary",
+  muting: "none",
+};
+
+/** Returns what each receiver for people gets, such as `+-`. */
+function signsOf(changes): Record<string, string> {
+  const story = { ...STORY, ...changes };
+  const { program: _, ...messages } = play(story, story.to + 100).messages;
+  return Object.fromEntries(
+    Object.entries(messages).map(([name, got]) => [name, got.map(({ sign }) => sign).join("")]),
+  );
+}
+
+const receiversWithout = (pattern: RegExp, changes): string[] =>
+  Object.entries(signsOf(changes)).flatMap(([name, signs]) => (pattern.test(signs) ? [] : name));
+
+const ONCE = /^\+-$/;
+const AT_LEAST_ONCE = /^\+.*-$/;
+
+function pickerOf(seed: number) {
+  const random = new SeededRandom(seed);
+  return (items) => items[Math.floor(random.float() * items.length)];
+}
+
+test.each([
+  ["has outlasted the wait", 25, "+-"],
+  ["is shorter than the wait", 85, ""],
+])(
+  "a grouped rota is paged, or not, for an incident that resolves before catching up, and %s",
+  (_, start, signs) =>
+    expect(signsOf({ bad: [[start, 100]] })).toMatchObject({
+      "grouped rota": signs,
+      "prompt rota": "+-",
+    }),
+);
+
+test.each([
+  [
+    "does not cancel a finished incident in a waiting group",
+    [
+      [25, 70],
+      [105, 110],
+    ],
+    "+-",
+  ],
+  ["reaches no group by itself", [[105, 110]], ""],
+])("a spike after a restart %s", (_, bad, signs) =>
+  expect(signsOf({ members: 1, bad })).toMatchObject({
+    digest: signs,
+    "grouped rota": signs,
+    route: signs,
+  }),
+);
+
+test.each(
+  repeats([
+    [115, ""],
+    [135, "+-"],
+  ]),
+)(
+  "a grouped rota waits again after a restart, so an incident that ends at second %i is sent as %p",
+  (end, signs) => expect(signsOf({ isSql: false, bad: [[10, end]] })["grouped rota"]).toBe(signs),
+);
+
+test.each(
+  repeats(["silence", "inhibition"]).flatMap((muting) => [
+    [muting, "covers", [25, 110], ""],
+    [muting, "covers", [10, 80], ""],
+    [muting, "ends before the end of", [25, 115], "+-"],
+  ]),
+)("a past %s that %s the incident %j at the edge of a gap leaves %p", (muting, _, bad, signs) => {
+  const stall = { members: 1, disturbance: "stall", to: 106, user: "slow query" };
+  const got = signsOf({ ...stall, muting, mutedUntil: 112, bad: [bad] });
+  expect([got.route, got.rota, got["grouped rota"], got["prompt rota"]]).toEqual(
+    Array(4).fill(signs),
+  );
+});
+
+test.each(repeats(seeds(40, 500)))(
+  "each receiver gets the incident once despite a restart while its groups wait, with seed %i",
+  (seed) => {
+    const pick = pickerOf(seed);
+    const isSql = pick([true, false]);
+    const to = pick([96, 99]);
+    const story = {
+      isSql,
+      to,
+      rule: pick(["threshold", "for", "stateCount", "window"]),
+      disturbance: pick(["restart", "stall", isSql ? "slow source" : "network cut"]),
+      bad: [[25, pick([90, 95, 100, 105, 110, 115])]],
+      restartsAt: to + pick([2, 5, 8, 13, 19]),
+    };
+    expect(receiversWithout(ONCE, story)).toEqual([]);
+  },
+);
+
+/** On busy hosts, the present, the missed periods and the news of peers arrive in any order. */
+function slowRestartOf(seed: number) {
+  const pick = pickerOf(seed);
+  const isSql = pick([true, false]);
+  const to = pick([46, 49, 76, 79]);
+  const pauseMs = pick([500, 1_500, 4_000]);
+  const end = to - (to % STEP) + pick([-5, 0, 5, 10, 15, 20]);
+  const bad = [[Math.max(5, end - pick([10, 35, 35, 60])), end]];
+  return { disturbance: "slow restart", isSql, to, pauseMs, seed, bad };
+}
+
+// This does not hold for every receiver. See "Known faults" in `docs/known-limits.md`.
+test.each(repeats(seeds(40, 500)))(
+  "after a slow restart, a plain handler gets the incident, with seed %i",
+  (seed) => expect(signsOf(slowRestartOf(seed)).chat).toMatch(AT_LEAST_ONCE),
+);
+
+test.each(
+  repeats([
+    ["the other members overrule the present", 18],
+    ["the gap is read while the present waits for the other members", 95],
+    ["the gap is read before the topic has the recovery", 357],
+    ["the events of a backlog are raised seconds apart", 53],
+  ]),
+)("after a slow restart, every receiver gets the incident if %s", (_, seed) =>
+  expect(receiversWithout(AT_LEAST_ONCE, slowRestartOf(seed))).toEqual([]),
+);
