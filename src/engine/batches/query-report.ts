@@ -27,7 +27,7 @@ export interface QueryReport {
   readonly error: SourceError | undefined;
   /** Says that the rule is far behind, or which periods it has skipped in the last hour, or is "". */
   readonly periodProblem: string;
-  /** Says which missed periods have raised no alert because they may lack rows, or is "". */
+  /** Says which periods have raised no alert because they may lack rows, or is "". */
   readonly withheldAlerts: string;
   /** True while results are missing or late, so that the absence of a series proves nothing. */
   readonly isBlind: boolean;

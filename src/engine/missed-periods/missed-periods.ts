@@ -43,6 +43,9 @@ const UNBACKED =
 const UNBACKED_WINDOW =
   "a window met an alert condition, but raised no alert because it may lack the rows of missed periods";
 
+const UNBACKED_PRESENT =
+  "the newest result met an alert condition, but raised no alert because rows may still be on their way";
+
 export class MissedPeriods {
   readonly #deps: MissedDeps;
   #isRunning = false;
@@ -74,7 +77,8 @@ export class MissedPeriods {
   /** See `QueryReport.withheldAlerts`. */
   get withheldAlerts(): string {
     const { atMs, message } = this.#withheld;
-    return this.#monoMs - atMs < SKIPPED_PERIODS_SHOWN_MS ? message : "";
+    if (message !== "" && this.#monoMs - atMs < SKIPPED_PERIODS_SHOWN_MS) return message;
+    return this.#deps.catchUp.hasWithheldAlert ? UNBACKED_PRESENT : "";
   }
 
   /** Reports an alert that the present has withheld, although its period will not be read again. */

@@ -6,6 +6,7 @@ import { seeds } from "#test/support/seeds.ts";
 import { repeats } from "#test/support/tier.ts";
 import { compare, outcomeOf } from "./compare.ts";
 import { compareLevels, levelStoryOf, playLevels } from "./levels.ts";
+import { play } from "./play.ts";
 import { storyOf } from "./story.ts";
 
 const SEEDS = seeds(200, 3_000);
@@ -230,6 +231,22 @@ test.each([
     Array(count).fill(expect.stringContaining("raised no alert because it may lack")),
   );
 });
+
+test.each([
+  ["rows are missing", "ordinary", [[95, 250]], 110, 1],
+  ["no rows are missing", "ordinary", [], 110, 0],
+  ["a shipper has resent the missing rows", "shipper", [], 150, 0],
+])(
+  "after an outage, the status tells whether an alert is withheld if %s",
+  (_, user, bad, end, count) => {
+    const story = { ...OUTAGE, members: 1, rule: "missing rows", to: 92, user, bad };
+    const { messages, warnings } = play(story, end);
+    expect(messages.chat).toEqual([]);
+    expect(warnings).toEqual(
+      Array(count).fill(expect.stringContaining("rows may still be on their way")),
+    );
+  },
+);
 
 test.each([
   ["outlasts", 180, "+-"],
