@@ -158,6 +158,17 @@ export const ALLOWED_DIFFERENCES = [
     allow: () => ANYTHING,
   },
   {
+    name: "a timer that is not repaired can join short failures on both sides of an outage",
+    when: (facts) =>
+      facts.disturbance === "failed source" &&
+      facts.rule.startsWith("for") &&
+      facts.user === "table updated in place" &&
+      facts.actual.log.includes(INEXACT) &&
+      facts.bad.slice(0, -1).some(([start, end]) => start < facts.from && facts.from < end) &&
+      !isMuted(facts),
+    allow: ({ most }) => ({ most: most + 1 }),
+  },
+  {
     name: "recoveries wait after an outage of the source",
     when: (facts) => facts.disturbance === "failed source" && !isMuted(facts),
     allow: mayPageFor(isUnsilenced),

@@ -44,6 +44,24 @@ test.each([
   expect(messages.map(({ level }) => level)).toEqual([CRITICAL, OK]);
 });
 
+test.each(repeats(["failed source", "restart"].flatMap((one) => [10, 800].map((ms) => [one, ms]))))(
+  "after a %s with queries of %i ms, a missed critical is sent once, even if it returns",
+  (disturbance, queryMs) => {
+    const hosts = [3, 5, 7, 9].flatMap((warnings) =>
+      [0, 4, 6].map((criticals) =>
+        [
+          [10, 0],
+          [4, 31],
+          [warnings, 21],
+          [criticals, 31],
+        ].flatMap(([count, value]) => Array(count).fill(value)),
+      ),
+    );
+    const story = { members: 1, from: 47, to: 102, rule: "for", disturbance, queryMs, hosts };
+    expect(compareLevels(story)).toEqual([]);
+  },
+);
+
 const STREAM = {
   flushMs: 50,
   isSql: false,
@@ -364,4 +382,12 @@ test("a recovery waits for a host that has died in a stall, so a brief alert out
   };
   const { actual, violations } = compare({ ...story, bad: [[50, 55]], lastBad: 55 });
   expect([violations, actual.messages.after.map(({ sign }) => sign)]).toEqual([[], ["+", "-"]]);
+});
+
+test.each([
+  ["table updated in place", 2],
+  ["ordinary", 0],
+])("two spikes around an outage send the user %p %i messages despite .for()", (user, count) => {
+  const { actual, violations } = compare({ ...storyOf(1_400_951, 1), user });
+  expect([violations, actual.messages.chat.length]).toEqual([[], count]);
 });
