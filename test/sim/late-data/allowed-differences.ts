@@ -158,6 +158,19 @@ export const ALLOWED_DIFFERENCES = [
     allow: () => ANYTHING,
   },
   {
+    name: "a window that is not repaired can briefly resolve an alert that it raises right after the gap",
+    when: (facts) =>
+      facts.isSql &&
+      facts.rule === "window" &&
+      facts.actual.log.includes(INEXACT) &&
+      facts.incidents.some(
+        ({ from, to }) => from > facts.from && from <= facts.from + STEP && to > facts.to,
+      ) &&
+      !facts.hasDelay &&
+      !isMuted(facts),
+    allow: ({ most }) => ({ most: Math.max(most, 2), isPunctual: false }),
+  },
+  {
     name: "a timer that is not repaired can join short failures on both sides of an outage",
     when: (facts) =>
       facts.disturbance === "failed source" &&
@@ -188,8 +201,9 @@ export const ALLOWED_DIFFERENCES = [
       const firings = actual.messages.program.filter(({ sign }) => sign === "+").length;
       const silenced = muting === "past silence" ? incidents.length : 0;
       const returns = receiver !== "digest" && firings + silenced > Math.max(1, incidents.length);
-      const isFlushed = receiver === "digest" && disturbance.includes("restart");
-      return { most: returns || isFlushed ? Math.max(most, firings) : most };
+      const spansRestart =
+        ["digest", "grouped rota"].includes(receiver) && disturbance.includes("restart");
+      return { most: returns || spansRestart ? Math.max(most, firings) : most };
     },
   },
   {
@@ -224,7 +238,7 @@ export const ALLOWED_DIFFERENCES = [
   {
     name: "the time under a silence counts toward the delay of a rota or a digest",
     when: (facts) =>
-      (hasGap(facts) || (facts.disturbance === "takeover" && facts.receiver === "rota")) &&
+      (hasGap(facts) || (facts.disturbance === "takeover" && facts.receiver !== "digest")) &&
       ["rota", "grouped rota", "digest"].includes(facts.receiver) &&
       facts.muting === "past silence",
     allow: mayPageFor(isUnsilenced),

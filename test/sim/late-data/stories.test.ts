@@ -391,3 +391,17 @@ test.each([
   const { actual, violations } = compare({ ...storyOf(1_400_951, 1), user });
   expect([violations, actual.messages.chat.length]).toEqual([[], count]);
 });
+
+test.each(
+  repeats([
+    ["an unrepaired window resolves briefly", 1_430_194, 1, "chat", "+-+-"],
+    ["an inexact alert spans a restart", 1_440_051, 3, "grouped rota", "+-"],
+    ["a member is down when a silence ends", 1_440_132, 3, "grouped rota", "+-"],
+  ]),
+)("one more page is sent if %s", (_, seed, members, receiver, signs) => {
+  const { actual, violations } = compare(storyOf(seed, members));
+  expect([violations, actual.messages[receiver].map(({ sign }) => sign).join("")]).toEqual([
+    [],
+    signs,
+  ]);
+});
