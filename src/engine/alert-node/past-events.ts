@@ -135,7 +135,7 @@ export class PastEvents {
       if (isOfPeer) return false;
       // A period is read again after a crash, or after a restart while its result was doubtful.
       if (firing[0].time.ms !== since.ms) return true;
-      const recorded = this.#recordedLevel(episode, state);
+      const recorded = this.#recordedLevel(episode);
       return recorded !== OK && recorded < worstOf(episode);
     });
   }
@@ -230,18 +230,15 @@ export class PastEvents {
     // The other members may have overruled the running task, so that its level was never published.
     if (state === undefined || (state.level === OK && isLater(firing[0].time, state.time)))
       return OK;
-    const level = this.#recordedLevel(episode, state);
+    const level = this.#recordedLevel(episode);
     if (level !== OK || state.incident?.over === undefined) return level;
     // A task that has started since has no record. The alert's state shows only when it fired.
     if (this.#beganBefore(episode, state)) return firing[0].level;
     return this.#endsAfter(episode, state) ? (firing.at(-1) ?? firing[0]).level : OK;
   }
 
-  /** An incident that continues after the gap can reach its worst level again there. */
-  #recordedLevel(episode: Episode, state: EventState): Level {
-    const { end, firing, fromMs } = episode;
-    const overMs = this.#endsAfter(episode, state) ? this.#spanOf(episode, state)[1] : 0;
-    const untilMs = Math.max(overMs, end?.ms ?? this.#period[1] + this.#cursor.everyMs);
+  #recordedLevel({ end, firing, fromMs }: Episode): Level {
+    const untilMs = end?.ms ?? this.#period[1] + this.#cursor.everyMs;
     return this.#shown.worstIn(firing[0], [fromMs, untilMs]);
   }
 

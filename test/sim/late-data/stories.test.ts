@@ -45,7 +45,7 @@ test.each([
 });
 
 test.each(repeats(["failed source", "restart"].flatMap((one) => [10, 800].map((ms) => [one, ms]))))(
-  "after a %s with queries of %i ms, a missed critical is sent once, even if it returns",
+  "after a %s with queries of %i ms, a missed critical is sent, and repeated only if it returns",
   (disturbance, queryMs) => {
     const hosts = [3, 5, 7, 9].flatMap((warnings) =>
       [0, 4, 6].map((criticals) =>
@@ -58,7 +58,9 @@ test.each(repeats(["failed source", "restart"].flatMap((one) => [10, 800].map((m
       ),
     );
     const story = { members: 1, from: 47, to: 102, rule: "for", disturbance, queryMs, hosts };
-    expect(compareLevels(story)).toEqual([]);
+    const isAllowed = (violation) =>
+      hosts[/gets a repeat of incident 1 of host (\d+)/.exec(violation)?.[1]]?.at(-1) === 31;
+    expect(compareLevels(story).filter((one) => !isAllowed(one))).toEqual([]);
   },
 );
 
