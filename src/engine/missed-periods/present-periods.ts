@@ -113,6 +113,7 @@ export class PresentPeriods {
     const askedMs = cursor.nowMs;
     const [isRetry, isRepeat] = [this.#failure?.stopMs === stopMs, stopMs === cursor.lastMs];
     const isLate = stopMs < this.#resumedMs || (isRetry && askedMs - stopMs > LATE_QUERY_MS);
+    const isDelayed = isLate || stopMs < (repair?.waitedUntilMs ?? 0);
     let [isComplete, isDoubtful] = [true, false];
     const error = await reader.read(cursor.tickOf(stopMs), {
       until: isRepeat ? cursor.tickOf(askedMs) : undefined,
@@ -124,7 +125,7 @@ export class PresentPeriods {
         this.#doubtfulUntilMs = doubtfulUntilMs;
         this.#partialUntilMs = isWhole ? 0 : cursor.nowMs + QUERY_RETRY_MAX_MS;
         isComplete = !this.#resends.recordResult(askedMs, cursor.nowMs, isWarmingUp) && isWhole;
-        isDoubtful = !isComplete || doubtfulUntilMs > 0 || (isLate && !isRepeat);
+        isDoubtful = !isComplete || doubtfulUntilMs > 0 || (isDelayed && !isRepeat);
         const queryMs = Math.max(0, cursor.nowMs - askedMs);
         if (isDoubtful && result.length > 0)
           await catchUp.offerBaseline(context.definition.name, queryMs);

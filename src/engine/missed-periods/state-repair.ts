@@ -64,6 +64,8 @@ interface Arrival {
 }
 
 export class StateRepair {
+  /** When a result last stopped waiting for a repair. Earlier ticks could not be read on time. */
+  waitedUntilMs = 0;
   readonly #deps: RepairDeps;
   /** The newest state that is known to be right. Set until the repair is done. */
   #checkpoint: Checkpoint | undefined;
@@ -118,6 +120,7 @@ export class StateRepair {
     if (checkpoint !== undefined && !this.#isRunning && isWhole && (hasGap || isComplete)) {
       this.#isFinal = isComplete;
       await Promise.race([this.#repair(checkpoint), catchUp.pause(this.#waitMs(stopMs))]);
+      this.waitedUntilMs = cursor.nowMs;
       if (this.#isRunning) this.#reportInexact(checkpoint.stopMs);
     }
     cursor.lastSize = resultSize(arrival.result, cursor.spec.counts);

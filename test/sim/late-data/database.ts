@@ -18,7 +18,7 @@ export function databaseOf(story: Story, clock, secondOf: (ms: number) => number
   const sql = ({ text }) => ({
     async run({ start, stop }, take) {
       const asked = secondOf(clock.now().ms);
-      await respond(story, clock, asked, user === "slow query" ? (story.queryMs ?? 800) : 10);
+      await respond(story, clock, asked, story.queryMs ?? (user === "slow query" ? 800 : 10));
       const n = Number(start.ms < stop.ms && hasRow(secondOf(stop.ms), asked));
       const bad = n * Number(isBad(story, secondOf(stop.ms)));
       if (text.includes("HAVING") && (isAboutMissingRows ? n > 0 : bad === 0)) return;

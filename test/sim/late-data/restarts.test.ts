@@ -138,3 +138,15 @@ test.each(
 )("after a slow restart, every receiver gets the incident if %s", (_, seed) =>
   expect(receiversWithout(AT_LEAST_ONCE, slowRestartOf(seed))).toEqual([]),
 );
+
+test.each(repeats([93, 92, 94, 91, 90]))(
+  "after a start at second %i, a query that has waited for a repair does not resolve overwritten rows",
+  (to) => {
+    const table = { user: "table updated in place", overwrittenAfter: 3, queryMs: 2_000 };
+    const story = { ...STORY, ...table, members: 1, rule: "for", from: 63, to, bad: [[5, 115]] };
+    expect(play(story, 130).messages.chat).toEqual([
+      { sign: "+", at: 37 },
+      { sign: "-", at: 117 },
+    ]);
+  },
+);
