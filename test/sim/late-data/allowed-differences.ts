@@ -42,9 +42,11 @@ export const ALLOWED_DIFFERENCES = [
     allow: ({ least }, { undisturbedPages }) => ({ least: Math.min(least, undisturbedPages + 1) }),
   },
   {
-    name: "a shutdown sends the digests that are waiting",
+    name: "a shutdown sends the groups of handlers that are waiting",
     when: (facts) =>
-      /restart|takeover/.test(facts.disturbance) && facts.receiver === "digest" && !isMuted(facts),
+      /restart|takeover/.test(facts.disturbance) &&
+      (facts.receiver === "digest" || (facts.receiver === "grouped rota" && facts.members === 1)) &&
+      !isMuted(facts),
     allow: mayPageFor(() => () => true),
   },
   {
@@ -200,7 +202,7 @@ export const ALLOWED_DIFFERENCES = [
     allow: ({ most }, { actual, disturbance, incidents, muting, receiver }) => {
       const firings = actual.messages.program.filter(({ sign }) => sign === "+").length;
       const silenced = muting === "past silence" ? incidents.length : 0;
-      const returns = receiver !== "digest" && firings + silenced > Math.max(1, incidents.length);
+      const returns = firings + silenced > Math.max(1, incidents.length);
       const spansRestart =
         ["digest", "grouped rota"].includes(receiver) && disturbance.includes("restart");
       return { most: returns || spansRestart ? Math.max(most, firings) : most };

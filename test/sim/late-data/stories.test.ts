@@ -397,6 +397,8 @@ test.each([
 test.each(
   repeats([
     ["an unrepaired window resolves briefly", 1_430_194, 1, "chat", "+-+-"],
+    ["an inexact alert returns while its group waits", 1_470_153, 1, "digest", "+-"],
+    ["the server shuts down while a group waits", 1_470_861, 1, "grouped rota", "+-"],
     ["an inexact alert spans a restart", 1_440_051, 3, "grouped rota", "+-"],
     ["a member is down when a silence ends", 1_440_132, 3, "grouped rota", "+-"],
   ]),
