@@ -158,14 +158,8 @@ class OnCallPlan implements Plan {
     // If the person has had this step before, the page can wait for the group's timers.
     const isResent = !this.#hasPage && (this.#own.page !== undefined || this.#incident.isEnding);
     if (next === undefined || !isEscalated(next) || isResent) return undefined;
-    const { escalation, log } = this.#record;
-    // A step can be due for an alert that has only just fired, or risen to the method's `levels`.
-    // That alert still gets its `group_wait`.
-    const sinceMs = this.#round.atLevelSinceMs ?? escalation?.sinceMs ?? 0;
-    const firedForMs = Math.max(next.atMs, this.#context.clock.now().ms) - sinceMs;
-    return firedForMs < (log.handler?.groups?.waitMsOf(this.#record) ?? 0)
-      ? undefined
-      : next.stageId;
+    const dueMs = Math.max(next.atMs, this.#context.clock.now().ms);
+    return dueMs < groupWaitEndMs(next, this.#record, this.#round) ? undefined : next.stageId;
   }
 
   sentPageAt(atMs: number): SentPage {
@@ -228,13 +222,24 @@ function atLevelSince(
 }
 
 /**
- * Postpones a step to the end of the `group_wait` that began at `sinceMs`. A step that was already
- * due then is queued at once, and waits in its group.
+ * An alert that has only just fired, or risen to the method's `levels`, gets its `group_wait` even if
+ * a step is due. There is no wait if it has returned before the step, and before its recovery was sent.
  */
-function afterGroupWait(page: PlannedPage, record: LogRecord, sinceMs = NEVER): PlannedPage {
-  if (page.atMs <= sinceMs || !isEscalated(page)) return page;
-  const waitMs = record.log.handler?.groups?.waitMsOf(record) ?? 0;
-  return { ...page, atMs: Math.max(page.atMs, sinceMs + waitMs) };
+function groupWaitEndMs(step: PlannedPage, own: LogRecord, round: Round): number {
+  const sinceMs = round.atLevelSinceMs ?? own.escalation?.sinceMs ?? 0;
+  const hasKeptAlert = ({ isNotified, sent }: LogRecord): boolean =>
+    isNotified && sent !== undefined && sent.level >= own.latest.level && sent.atMs < sinceMs;
+  if (sinceMs < step.atMs && round.records.some(hasKeptAlert)) return sinceMs;
+  return sinceMs + (own.log.handler?.groups?.waitMsOf(own) ?? 0);
+}
+
+/**
+ * Postpones the step of a method with `levels` to the end of its `group_wait`. A step that was already
+ * due when that wait began is queued at once, and waits in its group.
+ */
+function afterGroupWait(page: PlannedPage, record: LogRecord, round: Round): PlannedPage {
+  if (page.atMs <= (round.atLevelSinceMs ?? NEVER) || !isEscalated(page)) return page;
+  return { ...page, atMs: Math.max(page.atMs, groupWaitEndMs(page, record, round)) };
 }
 
 /** The planned pages of one contact method, and the furthest one that it has delivered. */
@@ -265,7 +270,7 @@ function progressOf(
   return {
     pages: pages
       .filter(({ handler }) => handler === own.log.id)
-      .map((page) => afterGroupWait(page, own, round.atLevelSinceMs)),
+      .map((page) => afterGroupWait(page, own, round)),
     changesAtMs,
     page: pageAt(own),
   };

@@ -75,6 +75,11 @@ const CASES = {
     ": 0 crit, 160 crit bravo, 170 ok, 171 ok bravo, 187 crit, 189 ok",
     "anna anna",
   ],
+  "a brief return around a step, after the recovery was sent": [
+    ": 0 crit, 100 ok, 183 crit, 187 ok",
+    "anna",
+  ],
+  "a brief new alert around a step": [": 0 crit, 182 ok, 183 crit bravo, 186 ok bravo", "anna"],
   "a brief alert whose points are late": [
     "lag=10: 0 crit, 8 crit bravo, 30 ok bravo, 60 ack",
     "anna",
@@ -200,6 +205,25 @@ test.each([
     expect(rung.map(({ at, to }) => [to, Math.floor(at)]).sort()).toEqual(Object.entries(times));
     const third = run.messages.find(({ to }) => to === "chris");
     expect(Math.floor(third.at)).toBe(365);
+  },
+);
+
+test.each([
+  ["177 ok, 180 crit", 1],
+  ["179 ok, 182 crit", 1],
+  ["183 ok, 184 crit", 1],
+  ["181 ok, 183 crit", 3],
+])(
+  "a step is on time if its alert returns before the recovery is sent (%s), on %i members",
+  async (actions, members) => {
+    const setup = `members=${members} owners=${members} route=all alarms=true`;
+    const story = parseStory(`${setup}: 0 crit, ${actions}, 220 ack`);
+    const run = await play(story);
+    expect(violationsOf(story, run)).toEqual([]);
+    const pages = [...run.messages, ...run.alarms].filter(
+      (one) => one.to === "ben" && one.isFiring,
+    );
+    expect(pages.map(({ at }) => Math.floor(at))).toEqual([185, 185]);
   },
 );
 
