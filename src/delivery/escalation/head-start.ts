@@ -8,7 +8,7 @@
 
 import type { EscalationStep } from "#alert/escalation-policy.ts";
 import type { OriginalEvent } from "#alert/event.ts";
-import type { Level } from "#alert/level.ts";
+import { type Level, OK } from "#alert/level.ts";
 import type { DeliveryContext } from "../context.ts";
 import type { ActiveHandler } from "../handlers/active-handler.ts";
 import type { LogRecord } from "../log/record.ts";
@@ -60,7 +60,10 @@ export function advanceEscalation(
   return true;
 }
 
-/** True if the handler, or anyone of its rota, was sent an event from `sinceMs` or later. */
+/**
+ * True if the handler, or anyone of its rota, was sent an event from `sinceMs` or later. A group's
+ * lower level does not count, because the higher one may have ended while the group waited.
+ */
 function wasNotified(
   { ownership, registry }: DeliveryContext,
   handler: ActiveHandler,
@@ -78,7 +81,12 @@ function wasNotified(
       const done = ownership.lastSent(event, log.id);
       return [log.records.get(event.id)?.sent, done?.entry ? done.entry.sent : done];
     })
-    .some((sent) => sent !== undefined && sent.time.ms >= sinceMs);
+    .some(
+      (sent) =>
+        sent !== undefined &&
+        sent.time.ms >= sinceMs &&
+        (!handler.groups || sent.level === OK || sent.level >= event.level),
+    );
 }
 
 /** The time until the handler, or the first person of its rota, is notified of a new alert. */

@@ -27,7 +27,7 @@ import {
   type GroupedAlert,
 } from "./alert-groups.ts";
 import { type AlertInstance, instanceOf } from "./alert-instances.ts";
-import { DROPPED, FIRING, hashOf, isOpen, mergeEntries, UNSURE } from "./group-entry.ts";
+import { DROPPED, FIRING, hashOf, isOpen, mergeEntries, RESOLVED, UNSURE } from "./group-entry.ts";
 import { unknownHashes } from "./group-plan.ts";
 import { type GroupRecord, GroupRecords } from "./group-records.ts";
 import type { GroupTarget, PlannedAlert } from "./planned-alerts.ts";
@@ -124,8 +124,7 @@ export class RouteGroups {
       const groups = alert.groups.filter((group) => {
         const { route } = group;
         if (only && !this.targetsOf(group).some(only)) return false;
-        if (event.caughtUpFor === "delayed" && this.#wasSent(group, event.continued?.sinceMs))
-          return false;
+        if (event.caughtUpFor === "delayed" && this.#wasSent(group, alert, event)) return false;
         if (durations) return wasDue(context, event, durations, route.groupWaitMs, route);
         return (
           !period || !wasSilenced(context, event, route, afterDelay(period, route.groupWaitMs))
@@ -141,8 +140,20 @@ export class RouteGroups {
     }
   }
 
-  #wasSent(group: AlertGroup, sinceMs = 0): boolean {
-    return this.targetsOf(group).some(({ record }) => record.entry.sentMs >= sinceMs);
+  /**
+   * Only a group's last message is stored, so any message during the summary's incident counts. It
+   * does not if it has the alert only at a lower level, or has resolved this level before it returned.
+   */
+  #wasSent(group: AlertGroup, { hash, id, topic }: GroupedAlert, summary: RaisedEvent): boolean {
+    const lower = FIRING_LEVELS.filter((level) => level < summary.level).map((level) =>
+      hashOf(instanceOf(topic, id, level).key),
+    );
+    return this.targetsOf(group).some(({ record }) => {
+      const { alerts, sentMs } = record.entry;
+      if (!alerts.has(hash) && lower.some((one) => alerts.has(one))) return false;
+      if (alerts.get(hash) === RESOLVED && sentMs < dataTimeOf(summary).ms) return false;
+      return sentMs >= (summary.continued?.sinceMs ?? 0);
+    });
   }
 
   openIntegrations(topic: string, state: EventState): OpenIntegration[] {

@@ -38,6 +38,13 @@ const RECEIVERS = {
   pager: { after: WAIT, match: "level() == CRITICAL" },
 };
 
+/** The receivers that a story with `hasGroups` adds. */
+export const GROUPED = ["digest", "rota", "route"];
+const DIGEST = { group: { by: ["host"], wait: WAIT, interval: "10s" } };
+const ROUTES = `route: {receiver: team, group_by: [host], group_wait: ${WAIT}, group_interval: 10s}
+receivers:
+  - {name: team, webhook_configs: [{url: "http://hooks.test/route"}], rota_configs: [{rota: routed, group: true}]}`;
+
 export function levelStoryOf(seed: number, members: number) {
   const random = new SeededRandom(seed);
   const pick = (items) => items[Math.floor(random.float() * items.length)];
@@ -125,7 +132,8 @@ function violationsOf(story: LevelStory, receiver: string, levels, got): string[
 
 export function playLevels(story: LevelStory, end: number) {
   const messages = [];
-  const send = async (receiver, { event: { id, level, message } }) => {
+  const send = async (receiver, { event }) => {
+    const { id, level, message } = event.parts?.[0].event ?? event;
     const [incident, isSummary] = [Number(message[1]), message.includes("catching up")];
     const at = Math.floor(secondOf(nowMs()));
     messages.push({ receiver, host: Number(id), level, incident, isSummary, at });
@@ -141,15 +149,20 @@ export function playLevels(story: LevelStory, end: number) {
     });
   const secondOf = (ms) => (ms - startMs) / 1_000;
   const site = new Site(story.members, {
-    routeTopics: [],
+    routeTopics: story.hasGroups ? ["levels"] : [],
     server: {
-      moreKinds: Object.keys(RECEIVERS).map(kindOf),
+      moreKinds: [...Object.keys(RECEIVERS), "digest", "rota"].map(kindOf),
       queries: (clock) => databaseOf(story, clock, secondOf),
     },
   });
   const { sim } = site;
   const nowMs = () => sim.members[0].wallOffsetMs + sim.clock.now;
-  for (const [id, settings] of Object.entries(RECEIVERS)) {
+  if (story.hasGroups) {
+    site.person("ben", { kind: "rota", options: {} });
+    site.routes(ROUTES);
+  }
+  const handlers = story.hasGroups ? { ...RECEIVERS, digest: DIGEST } : RECEIVERS;
+  for (const [id, settings] of Object.entries(handlers)) {
     const handler = { id, topic: "levels", match: "", kind: id, options: {}, ...settings };
     site.call(({ tasks }) => tasks.handlers.create(handler, true));
   }
@@ -170,7 +183,19 @@ export function playLevels(story: LevelStory, end: number) {
     if (isDown) member.start();
   }
   runTo(end);
-  return messages;
+  return [...messages, ...routedCriticals(site)];
+}
+
+/** A route has one alert for each severity. Returns the messages about the critical ones. */
+function routedCriticals({ received }: Site) {
+  return [...(received.get("route") ?? [])].flatMap(([key, signs]) => {
+    const [, { host, severity }] = JSON.parse(key);
+    return (severity === "critical" ? signs : []).map((sign) => ({
+      receiver: "route",
+      host: Number(host),
+      level: sign === "+" ? CRITICAL : OK,
+    }));
+  });
 }
 
 function scriptOf({ hasInlineHandler, rule }: LevelStory): string {

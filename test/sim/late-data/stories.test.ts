@@ -5,7 +5,7 @@ import { CRITICAL, OK } from "#alert/level.ts";
 import { seeds } from "#test/support/seeds.ts";
 import { repeats } from "#test/support/tier.ts";
 import { compare, outcomeOf } from "./compare.ts";
-import { compareLevels, levelStoryOf, playLevels } from "./levels.ts";
+import { compareLevels, GROUPED, levelStoryOf, playLevels } from "./levels.ts";
 import { play } from "./play.ts";
 import { storyOf } from "./story.ts";
 
@@ -63,6 +63,48 @@ test.each(repeats(["failed source", "restart"].flatMap((one) => [10, 800].map((m
     expect(compareLevels(story).filter((one) => !isAllowed(one))).toEqual([]);
   },
 );
+
+test.each(
+  repeats([1, 3]).flatMap((members) =>
+    ["slow source", "stall", "restart", "failed source"].map((one) => [one, members]),
+  ),
+)(
+  "after a %s, groups that have a warning get its critical once, on %i members",
+  (disturbance, members) => {
+    // In periods: the critical begins before or in the gap, and ends in it, at its edge or after it.
+    const hosts = [2, 10, 11, 13].flatMap((rise) =>
+      [19, 20, 21, 22, 23, 27].flatMap((fall) =>
+        [fall, 34].map((length) => [0, ...Array(length - 1).fill(21)].fill(31, rise, fall)),
+      ),
+    );
+    const story = {
+      members,
+      from: 47,
+      to: 104,
+      rule: "threshold",
+      disturbance,
+      queryMs: 10,
+      hosts,
+    };
+    const criticals = playLevels({ ...story, hasGroups: true }, 280).filter(
+      ({ level, receiver }) => level === CRITICAL && GROUPED.includes(receiver),
+    );
+    expect(criticals.map(({ host, receiver }) => `${receiver} ${host}`).sort()).toEqual(
+      GROUPED.flatMap((receiver) => hosts.map((_, host) => `${receiver} ${host}`)).sort(),
+    );
+  },
+);
+
+test.each([
+  ["a second critical in the gap", 31, 2],
+  ["no critical if the gap has only the warning", 21, 1],
+])("a route whose last message has resolved a critical gets %s", (_, value, count) => {
+  const hosts = [Array(40).fill(21).fill(31, 0, 7).fill(value, 10, 20)];
+  const story = { members: 1, from: 47, to: 104, rule: "threshold", queryMs: 10, hosts };
+  const messages = playLevels({ ...story, disturbance: "slow source", hasGroups: true }, 280);
+  const routed = messages.filter(({ receiver }) => receiver === "route");
+  expect(routed.map(({ level }) => level)).toEqual(Array(count).fill([CRITICAL, OK]).flat());
+});
 
 const STREAM = {
   flushMs: 50,
