@@ -223,6 +223,7 @@ export const MOVED_ANCHORS: ReadonlyMap<string, string> = new Map([
   ["operations.md#upgrade", "upgrading.md#upgrade"],
   ["performance.md#placement-in-large-clusters", "operations.md#sizing"],
   ["data-sources.md#missed-periods", "late-data.md#missed-periods"],
+  ["performance.md#results-that-can-be-wrong", "late-data.md#results-that-can-be-wrong"],
   ["performance.md#rules-over-several-hosts", "late-data.md#rules-over-several-hosts"],
   ["web-ui.md#pages", "web-ui.md"],
   ["production.md#add-rules-and-handlers", "production.md#add-rules-and-routes"],
