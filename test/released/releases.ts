@@ -17,6 +17,7 @@ const COMMITS: Readonly<Record<string, string>> = {
   "1.4.0": "da2b886",
   "1.5.0": "a6af5d8",
   "1.6.0": "cc973e3",
+  "1.7.0": "37a87e1",
 };
 
 export const RELEASED = Object.keys(COMMITS);
