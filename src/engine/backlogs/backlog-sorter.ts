@@ -26,7 +26,8 @@ import { ItemQueue, POINT_ITEMS } from "../snapshots/saved-queue.ts";
 import type { SnapshotWriter } from "../snapshots/snapshot.ts";
 import { type Period, spanning } from "../status/inexact-results.ts";
 import type { Fault } from "../status/series-faults.ts";
-import { deliveredMsOf, type HostKey, type HostProgress } from "./host-progress.ts";
+import { GroupWriters } from "./group-writers.ts";
+import { deliveredMsOf, type HostProgress } from "./host-progress.ts";
 import type { SenderBacklogs } from "./sender-backlogs.ts";
 import type { WaitingBranch } from "./waiting-branches.ts";
 
@@ -52,7 +53,7 @@ const byTime = (a: Held, b: Held): number =>
 
 /**
  * Caches which of a host's `samples` the branch reads. It is valid while the host has `count`
- * samples.
+ * samples and varying tags.
  */
 interface ReadSamples {
   readonly count: number;
@@ -79,9 +80,7 @@ export class BacklogSorter {
   #taggedMs = NO_LIMIT;
   #loneKeys: ReadonlySet<string> = new Set();
   #overdue: readonly HostProgress[] = [];
-  /** The first host that the branch was seen to read, and whether it has ever read another. */
-  #firstHost: HostKey | undefined = undefined;
-  #hasSeveralHosts = false;
+  readonly #writers: GroupWriters;
   /** From the start of the last backlogs that the branch did not wait for, until they arrived. */
   #inexact: Period = { fromMs: 0, toMs: 0 };
   #size = 0;
@@ -91,6 +90,7 @@ export class BacklogSorter {
 
   constructor(branch: WaitingBranch, context: NodeContext, backlogs: SenderBacklogs) {
     this.branch = branch;
+    this.#writers = new GroupWriters(branch.tags);
     this.#context = context;
     this.#backlogs = backlogs;
     context.onStop(backlogs.onLateHosts((late) => this.#reportLate(late)));
@@ -130,13 +130,11 @@ export class BacklogSorter {
   /** Returns one series for each of the host's measurements that the branch reads. */
   samplesOf(host: HostProgress): readonly Series[] {
     const known = this.#read.get(host);
-    if (known?.count === host.samples.length) return known.samples;
+    const count = host.samples.length + host.varyingTags.length;
+    if (known?.count === count) return known.samples;
     const samples = host.samples.filter(this.branch.reads);
-    this.#read.set(host, { count: host.samples.length, samples });
-    if (samples.length > 0) {
-      this.#firstHost ??= host.key;
-      this.#hasSeveralHosts ||= host.key !== this.#firstHost;
-    }
+    this.#read.set(host, { count, samples });
+    this.#writers.record(host, samples);
     return samples;
   }
 
@@ -201,8 +199,10 @@ export class BacklogSorter {
     const period = spanning(hosts.map((host) => late.get(host) as Period));
     if (period === undefined) return;
     const { services, task } = this.#context;
-    if (!this.#hasSeveralHosts) for (const host of this.#backlogs.hosts) this.samplesOf(host);
-    if (this.#hasSeveralHosts || hosts.some(({ isShared }) => isShared)) {
+    const areAlone = (): boolean =>
+      hosts.every((host) => this.#writers.isOnlyWriter(host, this.samplesOf(host)));
+    if (areAlone()) for (const host of this.#backlogs.hosts) this.samplesOf(host);
+    if (!areAlone()) {
       const { fromMs } = covers(this.#inexact, period.fromMs) ? this.#inexact : period;
       this.#inexact = { fromMs, toMs: services.clock.now().ms };
     }

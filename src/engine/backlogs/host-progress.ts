@@ -58,10 +58,12 @@ export class HostProgress {
   sender: string | undefined = undefined;
   /** Set while the host is awaited. `hasStopped` counts its silence from this time at the earliest. */
   disturbedMs: number | undefined = undefined;
-  /** One series for each database and measurement. Its tags say nothing about the host's next series. */
+  /** One series for each database and measurement. See `varyingTags` for its other series. */
   samples: Series[] = [];
-  /** The keys of `samples`. It is created for the second series, because many hosts have only one. */
-  #sampleKeys: Set<string> | undefined = undefined;
+  /** The tags in which some series of the host differs from the sample of its measurement. */
+  varyingTags: readonly string[] = [];
+  /** `samples` by key. It is created for the second series, because many hosts have only one. */
+  #samplesByKey: Map<string, Series> | undefined = undefined;
   /** When the host was first seen. */
   knownSinceMs: number;
   /** True once the timestamps have shown that several senders write this series. */
@@ -109,10 +111,16 @@ export class HostProgress {
       return;
     }
     const key = sampleKeyOf(series);
-    this.#sampleKeys ??= new Set(this.samples.map(sampleKeyOf));
-    if (this.#sampleKeys.has(key)) return;
-    this.#sampleKeys.add(key);
-    this.samples.push(series);
+    this.#samplesByKey ??= new Map(this.samples.map((one) => [sampleKeyOf(one), one]));
+    const sample = this.#samplesByKey.get(key);
+    if (sample === undefined) {
+      this.#samplesByKey.set(key, series);
+      this.samples.push(series);
+      return;
+    }
+    for (const tag of [...series.tagKeys, ...sample.tagKeys])
+      if (series.tag(tag) !== sample.tag(tag) && !this.varyingTags.includes(tag))
+        this.varyingTags = [...this.varyingTags, tag];
   }
 
   /** "" stands for any measurement. */

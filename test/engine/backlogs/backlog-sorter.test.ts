@@ -14,7 +14,7 @@ const pointAt = (second, service = "web", name = "m") => point(name, { service }
 /** A host has a name if its series have a host tag. */
 function host({ name = {}, second = 0, services = ["web"], measurement = "m", ...flags } = {}) {
   const samples = services.map((service) => pointAt(0, service, measurement).series);
-  return { key: name, deliveredMs: second * 1_000, samples, ...flags };
+  return { key: name, deliveredMs: second * 1_000, samples, varyingTags: [], ...flags };
 }
 
 function start(overdue = [host({ name: "a" })], others = []) {
@@ -166,6 +166,14 @@ test.each([
     [{}, {}],
     [],
     false,
+  ],
+  ["the only host of its service", [{ name: "a" }], [{ name: "b", ...DB }], ["a"], false],
+  [
+    "a host whose service another may write",
+    [{ name: "a" }],
+    [{ name: "b", ...DB, varyingTags: ["service"] }],
+    ["a"],
+    true,
   ],
   ["a lone untagged series", [{}], [DB], [], false],
   ["one of two untagged series", [{ services: ["web", "db"] }], [{}], [undefined], true],
