@@ -342,8 +342,12 @@ export const PEER_MARKS_WAIT_MS = 3_000;
 export const RESEND_WAIT_MS_MIN = 30_000;
 export const RESEND_WAIT_MS_MAX = 300_000;
 
-/** Brief failures extend that wait at most this many times in a row. */
+/** Brief failures extend that wait this many times in a row, and longer outages twice as often. */
 export const RESEND_WAITS_MAX = 3;
+
+/** State is repaired after this many outages in a row. A calm time of this length ends the row. */
+export const REPAIRED_OUTAGES_MAX = 2;
+export const SOURCE_CALM_MS = 900_000;
 
 /** A query that starts this long after its tick may miss rows that were overwritten, in ms. */
 export const LATE_QUERY_MS = 5_000;

@@ -132,9 +132,10 @@ export class BatchRunner extends ForwardingNode implements QueryReport {
     if (plan.periods !== undefined && !context.isCopy) {
       const cursor = new PeriodCursor(plan.schedule, plan.periods, context);
       const catchUp = context.catchesUp(cursor);
-      const live = plan.periods.catchesUp
-        ? catchUp.liveStateOf(context.definition.name)
-        : undefined;
+      const live =
+        plan.periods.catchesUp && !plan.periods.lacksStart
+          ? catchUp.liveStateOf(context.definition.name)
+          : undefined;
       const repair = live && new StateRepair({ cursor, context, catchUp, live, reader: this });
       const deps = { cursor, context, catchUp, repair };
       const countSkipped = (ticks: number): void => {

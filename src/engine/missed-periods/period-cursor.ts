@@ -47,6 +47,8 @@ export interface PeriodSpec {
   readonly widthMs: number;
   /** False with `.noCatchUp()`. */
   readonly catchesUp: boolean;
+  /** True if the query has no lower bound. It usually reads the present, so a replay would differ. */
+  readonly lacksStart?: boolean;
   readonly counts: RowCounts;
 }
 

@@ -132,8 +132,9 @@ export class PresentPeriods {
         const usualMs = stopMs + delayMs + (cursor.quickestMs ?? 0);
         const quickestMs = Math.min(queryMs, cursor.quickestMs ?? queryMs);
         cursor.quickestMs = quickestMs;
-        if (repair)
-          await repair.prepare({ stopMs, isComplete, isDoubtful, isWhole, quickestMs, result });
+        const { isFlapping } = this.#resends;
+        const arrival = { stopMs, isComplete, isDoubtful, isWhole, isFlapping, quickestMs, result };
+        if (repair) await repair.prepare(arrival);
         this.isProvisional = repair?.isRunning === true;
         this.endsPending = repair?.isPaused === false && isWhole && doubtfulUntilMs === 0;
         this.isRepeat = isRepeat;

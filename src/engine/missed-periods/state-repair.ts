@@ -11,7 +11,8 @@
  * catching up finds the alerts that the unrepaired state has missed.
  *
  * There is no repair if the checkpoint's own period has lost rows, because the gap has then lost its
- * rows too.
+ * rows too. Nor is there one while the source keeps failing: each repair can restart a timer or
+ * withhold the alert of a window, so the rule would never fire.
  *
  * Each member repairs its own state. The alerts of the gap are raised by `missed-periods.ts`.
  */
@@ -58,6 +59,8 @@ interface Arrival {
   readonly isComplete: boolean;
   readonly isDoubtful: boolean;
   readonly isWhole: boolean;
+  /** True if the source keeps failing. */
+  readonly isFlapping: boolean;
   /** The shortest time that the rule's query has taken. */
   readonly quickestMs: number;
   readonly result: readonly ResultSeries[];
@@ -151,7 +154,7 @@ export class StateRepair {
    * Saves the task's state before a result that is incomplete or follows a gap. Returns true if there
    * is a gap to repair.
    */
-  #keepCheckpoint({ isComplete, quickestMs, stopMs }: Arrival): boolean {
+  #keepCheckpoint({ isComplete, isFlapping, quickestMs, stopMs }: Arrival): boolean {
     const { catchUp, context, cursor, live } = this.#deps;
     const fromMs = this.#reachedMs ?? cursor.restoredMs;
     const skippedMs = cursor.newest(fromMs, stopMs - 1);
@@ -160,8 +163,9 @@ export class StateRepair {
     this.#forgetReportedGaps();
     if (skippedMs === undefined && (isComplete || this.#checkpoint !== undefined)) return false;
     if (this.isPaused) return false;
+    if (isFlapping) catchUp.trustWindowsBelow(context.definition.name);
     // A copy cannot reach the present with a query that is slower than its interval.
-    if (quickestMs >= cursor.next(stopMs) - stopMs) {
+    if (isFlapping || quickestMs >= cursor.next(stopMs) - stopMs) {
       this.#giveUp(fromMs);
       return false;
     }

@@ -102,7 +102,13 @@ function planOf(options: Options, queries: BatchSource): BatchPlan {
     byName: false,
     open,
     periods: readsPeriod(text)
-      ? { offset, catchesUp, widthMs: Math.floor(timerMs(period)), counts: sqlRowCounts(text) }
+      ? {
+          offset,
+          catchesUp,
+          lacksStart: !/\$start\b/.test(text),
+          widthMs: Math.floor(timerMs(period)),
+          counts: sqlRowCounts(text),
+        }
       : undefined,
     queryAt(tick, { kind, until = tick } = {}) {
       const stop = addDuration(tick.ms, tick.ns, neg(options.offset));
