@@ -182,7 +182,7 @@ describe("misbehaving servers", () => {
     );
   });
 
-  test("urls take turns, starting with the second, and a dead one is passed over and counted", async () => {
+  test("a dead server causes one failover, and later requests avoid it", async () => {
     const dead = `http://127.0.0.1:${await freePort("127.0.0.1")}`;
     await serving(
       () => new Response(null, { status: 204 }),
@@ -190,7 +190,7 @@ describe("misbehaving servers", () => {
         const influx = client([dead, url]);
         for (let i = 0; i < 4; i++) await influx.ping();
         expect(requests.length).toBe(4);
-        expect(influx.counters).toEqual({ requests: 4, errors: 0, failovers: 2 });
+        expect(influx.counters).toEqual({ requests: 4, errors: 0, failovers: 1 });
       },
     );
     const error = await failure(client([dead, dead]).ping());

@@ -18,6 +18,7 @@ import {
   InfluxHttp,
   type InfluxHttpOptions,
   type InfluxRequest,
+  PING,
   readText,
   responseError,
 } from "./influx-http.ts";
@@ -84,17 +85,17 @@ export class InfluxClient {
     return this.#http.counters;
   }
 
+  isResponsive(): Promise<boolean> {
+    return this.#http.isResponsive();
+  }
+
   /** Returns the version reported by the first server that responds. */
   async ping(signal?: AbortSignal): Promise<string> {
-    return await this.#http.send(
-      { method: "GET", path: "/ping", params: {} },
-      signal,
-      async (sent) => {
-        const response = await readPing(sent);
-        if (this.#versionIn(response) === undefined) throw await responseError(response);
-        return response.headers.get("X-Influxdb-Version") ?? "";
-      },
-    );
+    return await this.#http.send(PING, signal, async (sent) => {
+      const response = await readPing(sent);
+      if (this.#versionIn(response) === undefined) throw await responseError(response);
+      return response.headers.get("X-Influxdb-Version") ?? "";
+    });
   }
 
   /**
@@ -105,8 +106,7 @@ export class InfluxClient {
     const { version = 1 } = this.#options;
     const known = version === 0 ? this.#version : version;
     if (known !== undefined) return known;
-    const ping = { method: "GET", path: "/ping", params: {} } as const;
-    return await this.#http.send(ping, signal, async (sent) => {
+    return await this.#http.send(PING, signal, async (sent) => {
       const response = await readPing(sent);
       await response.body?.cancel();
       const detected = this.#versionIn(response);

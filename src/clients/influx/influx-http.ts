@@ -4,13 +4,22 @@
  * Requests are distributed round-robin over the URLs. If a connection fails, the next URL is tried
  * immediately, each at most once. Repeating a write is safe because InfluxDB overwrites identical
  * points. An error response does not cause a failover.
+ *
+ * A timeout cannot tell a hung server from a slow query, but a ping can. A request therefore also
+ * fails over if its server ignores a ping while another server responds.
  */
 
-import type { Clock } from "#lib/clock.ts";
+import { type Cancel, type Clock, every } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { jsonDocuments } from "#lib/formats/json-documents.ts";
 import { boundedText, type HttpOptions, httpRequest } from "../http.ts";
-import { CHUNK_BYTES_MAX, ERROR_BODY_BYTES_MAX, RESPONSE_BYTES_MAX } from "./limits.ts";
+import {
+  CHUNK_BYTES_MAX,
+  ERROR_BODY_BYTES_MAX,
+  FAILED_SERVER_SKIP_MS,
+  HUNG_SERVER_MS,
+  RESPONSE_BYTES_MAX,
+} from "./limits.ts";
 
 /** A failed request. If `status` is `undefined`, InfluxDB may or may not have executed it. */
 export class InfluxError extends Error {
@@ -61,6 +70,8 @@ export interface InfluxRequest {
   readonly body?: Uint8Array;
 }
 
+export const PING: InfluxRequest = { method: "GET", path: "/ping", params: {} };
+
 const USER_AGENT = "KapacitorInfluxDBClient";
 
 export class InfluxHttp {
@@ -68,6 +79,10 @@ export class InfluxHttp {
   readonly #options: InfluxHttpOptions;
   readonly #clock: Clock;
   readonly #urls: readonly URL[];
+  /** When each server last gave no response, in monotonic ms. */
+  readonly #failedMs = new Map<URL, number>();
+  /** The pings in flight, which all waiting requests share. */
+  readonly #pings = new Map<URL, Promise<boolean>>();
   #next = 0;
 
   /** Throws `TypeError` if a URL is invalid. */
@@ -87,11 +102,8 @@ export class InfluxHttp {
     read: (response: Response) => Promise<T>,
   ): Promise<T> {
     this.counters.requests += 1;
-    this.#next = (this.#next + 1) % this.#urls.length;
-    const first = this.#next;
     let last: unknown;
-    for (let attempt = 0; attempt < this.#urls.length; attempt++) {
-      const url = this.#urls[(first + attempt) % this.#urls.length] as URL;
+    for (const [attempt, url] of this.#nextOrder().entries()) {
       if (attempt > 0) this.counters.failovers += 1;
       try {
         return await this.#attempt(url, request, signal, read);
@@ -99,10 +111,57 @@ export class InfluxHttp {
         last = error;
         if (error instanceof InfluxError && error.status !== undefined) break;
         if (signal?.aborted === true) break;
+        this.#failedMs.set(url, this.#clock.monoMs());
       }
     }
     this.counters.errors += 1;
     throw last;
+  }
+
+  /** True if any server responds to a ping in time, whatever the status. */
+  async isResponsive(): Promise<boolean> {
+    return (await Promise.all(this.#urls.map((url) => this.#responds(url)))).includes(true);
+  }
+
+  #nextOrder(): readonly URL[] {
+    const urls = this.#urls;
+    if (urls.length === 1) return urls;
+    this.#next = (this.#next + 1) % urls.length;
+    const sinceMs = this.#clock.monoMs() - FAILED_SERVER_SKIP_MS;
+    const rank = (url: URL): number => Number((this.#failedMs.get(url) ?? sinceMs) > sinceMs);
+    const rotated = [...urls.slice(this.#next), ...urls.slice(0, this.#next)];
+    return rotated.sort((a, b) => rank(a) - rank(b));
+  }
+
+  #responds(base: URL): Promise<boolean> {
+    const ping = this.#pings.get(base) ?? this.#ping(base).finally(() => this.#pings.delete(base));
+    this.#pings.set(base, ping);
+    return ping;
+  }
+
+  async #ping(base: URL): Promise<boolean> {
+    const guard = new AbortController();
+    const cancel = this.#clock.after(HUNG_SERVER_MS, () => guard.abort());
+    try {
+      const init = this.#init(base, PING, guard.signal);
+      await (await httpRequest(base.origin + PING.path, init)).body?.cancel();
+      return true;
+    } catch {
+      return false;
+    } finally {
+      cancel();
+    }
+  }
+
+  #abortIfHung(base: URL, guard: AbortController): Cancel {
+    const check = async (): Promise<void> => {
+      const [responds, anyResponds] = await Promise.all([
+        this.#responds(base),
+        this.isResponsive(),
+      ]);
+      if (!responds && anyResponds) guard.abort(new Error("the server does not respond to pings"));
+    };
+    return every(this.#clock, HUNG_SERVER_MS, () => void check());
   }
 
   async #attempt<T>(
@@ -120,6 +179,7 @@ export class InfluxHttp {
     const { timeoutMs = 0 } = this.#options;
     const expire = (): void => guard.abort(new Error(`timed out after ${timeoutMs} ms`));
     const cancel = timeoutMs > 0 ? this.#clock.after(timeoutMs, expire) : undefined;
+    const stopPings = this.#urls.length > 1 ? this.#abortIfHung(base, guard) : undefined;
     try {
       const response = await httpRequest(url.href, this.#init(base, request, guard.signal));
       return await read(response);
@@ -131,6 +191,7 @@ export class InfluxHttp {
     } finally {
       signal?.removeEventListener("abort", abort);
       cancel?.();
+      stopPings?.();
     }
   }
 

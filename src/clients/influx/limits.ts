@@ -56,3 +56,9 @@ export const BISECT_REQUESTS_MAX = 100;
 /** Maximum rejected points logged per batch, and the maximum length of each. */
 export const REJECTED_POINTS_LOGGED = 5;
 export const REJECTED_POINT_LOG_LENGTH = 300;
+
+/** With several URLs, a server is pinged at this interval during a request, and has as long to respond. */
+export const HUNG_SERVER_MS = 5_000;
+
+/** A server that gave no response is tried last for this long. */
+export const FAILED_SERVER_SKIP_MS = 60_000;
