@@ -22,6 +22,7 @@ import type { UdfInfo } from "#engine/io-ports.ts";
 import type { RejectedWrites } from "#health/checks/rejected-writes.ts";
 import type { ClusterDoctor } from "#health/doctor/report.ts";
 import type { AlertFeature } from "#incidents/feature.ts";
+import type { ReplicaDedup } from "#ingest/subscriptions/replica-dedup.ts";
 import type { WriteDedup } from "#ingest/subscriptions/write-dedup.ts";
 import type { WriteSpool } from "#ingest/subscriptions/write-spool.ts";
 import type { Cancel } from "#lib/clock.ts";
@@ -163,6 +164,7 @@ export interface Subscriptions {
   relink(): Promise<void>;
   /** Deduplicates writes that InfluxDB may send twice. */
   readonly doubled: WriteDedup;
+  readonly replicas: ReplicaDedup;
   /** Returns `undefined` for a retention policy without a subscription. */
   spoolFor(policy: Dbrp): Pick<WriteSpool, "write"> | undefined;
 }

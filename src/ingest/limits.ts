@@ -96,6 +96,10 @@ export const DEDUP_WINDOW_MS = 60_000;
 /** Maximum writes tracked for deduplication. Older ones may be processed twice. */
 export const DEDUP_WRITES_MAX = 100_000;
 
+/** A line's copy from another InfluxDB server is recognized for at least this long, or this many lines. */
+export const REPLICA_WINDOW_MS = 600_000;
+export const REPLICA_LINES_MAX = 250_000;
+
 /** Subscription writes are spooled while the oldest unfinished one has waited this long. */
 export const SPOOL_AFTER_MS = 500;
 

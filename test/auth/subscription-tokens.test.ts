@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { SUBSCRIPTION_TOKEN_LENGTH_MAX } from "#auth/limits.ts";
 import { SubscriptionTokenStore, subscriptionTokenKind } from "#auth/subscription-tokens.ts";
-import type { SubscriptionTokens } from "#ingest/subscriptions/link.ts";
+import type { SubscriptionTokens } from "#ingest/subscriptions/server-subscriptions.ts";
 import { DecodeError } from "#lib/decoder.ts";
 import { put } from "#storage/store.ts";
 import { MemoryStore } from "#test/support/memory-store.ts";

@@ -1,10 +1,10 @@
 /** Subscriptions against a real InfluxDB: what it shows, what it sends, and what is repaired. */
 
-import { afterAll, beforeAll, beforeEach, describe, expect, test } from "bun:test";
+import { afterAll, beforeAll, beforeEach, describe, expect, mock, test } from "bun:test";
 import type { InfluxdbSection } from "#clients/influx/section-client.ts";
 import type { WriteChunk, WriteOutcome } from "#engine/ports.ts";
 import { tokenOwner } from "#ingest/subscriptions/destination.ts";
-import type { SubscriptionTokens } from "#ingest/subscriptions/link.ts";
+import type { SubscriptionTokens } from "#ingest/subscriptions/server-subscriptions.ts";
 import { Subscriptions, type SubscriptionsOptions } from "#ingest/subscriptions/subscriptions.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { MINUTE, SECOND } from "#lib/duration.ts";
@@ -114,6 +114,54 @@ describe.skipIf(missing !== undefined)(
     }
     const ours = (db: string, to = "http://127.0.0.1:9092", rp = "autogen", name = OURS): string =>
       `${db}.${rp} ${name} ANY ["${to}"]`;
+
+    test("each point of a pair of servers arrives once, also while one is down", async () => {
+      const second = await startInfluxd();
+      await using _ = { [Symbol.asyncDispose]: () => second.close() };
+      const pair = [influxd, second];
+      for (const one of pair) await one.query("CREATE DATABASE d");
+      const more = { urls: pair.map(({ url }) => url), "subscription-protocol": "udp" };
+      const { chunks, subscriptions } = build({}, more);
+      const count = (name) => chunks.filter(({ text }) => text.startsWith(name)).length;
+      const isForwarding = (server, name) =>
+        found(`a point of ${name}`, async () => {
+          await server.write("d", `${name} v=1`);
+          return count(name) > 0 || undefined;
+        });
+      await subscriptions.start();
+      await second.kill();
+      await subscriptions.relink();
+      await isForwarding(influxd, "alone");
+      await second.restart();
+      await subscriptions.relink();
+      await isForwarding(second, "returned");
+      for (const one of pair) await one.write("d", "both v=1 1");
+      for (const [i, one] of pair.entries()) await isForwarding(one, `barrier${i}`);
+      expect(count("both")).toBe(1);
+      expect(subscriptions.counters().default).toMatchObject({ created: 2, dropped: 0 });
+    });
+
+    test("nodes of InfluxDB Enterprise keep one subscription and token, and equal points all count", async () => {
+      async function asEnterprise(request) {
+        const { pathname, search } = new URL(request.url);
+        const headers = { "X-Influxdb-Version": "1.6.2-c1.6.2" };
+        if (pathname === "/ping") return new Response(null, { status: 204, headers });
+        const response = await fetch(influxd.url + pathname + search, { method: "POST" });
+        return new Response(await response.text());
+      }
+      using a = Bun.serve({ port: 0, hostname: "127.0.0.1", fetch: asEnterprise });
+      using b = Bun.serve({ port: 0, hostname: "127.0.0.1", fetch: asEnterprise });
+      await influxd.query("CREATE DATABASE d");
+      const tokens = new Tokens();
+      const { subscriptions } = build({ tokens }, { urls: [a.url.href, b.url.href] });
+      await subscriptions.start();
+      await subscriptions.relink();
+      expect(subscriptions.counters().default).toMatchObject({ created: 1, dropped: 0 });
+      const chunk = { db: "d", rp: "autogen", body: Buffer.from("m v=1 1\n") };
+      const write = mock(async () => ({ kind: "written" }));
+      for (let i = 0; i < 2; i++) await subscriptions.replicas.write(chunk, { write });
+      expect([tokens.all.size, write.mock.calls.length]).toEqual([1, 2]);
+    });
 
     test("writes that InfluxDB could not deliver are counted", async () => {
       await influxd.query("CREATE DATABASE refused");

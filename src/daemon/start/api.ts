@@ -205,6 +205,7 @@ function apiServices(parts: ApiDeps): HttpServices {
       count: () => subscriptions.count,
       relink: () => subscriptions.relink(),
       doubled: subscriptions.dedup,
+      replicas: subscriptions.replicas,
       spoolFor: (policy) => (subscriptions.isSubscribed(policy) ? subscribing.spool : undefined),
       permissionOf: (token) => tokens.permission(token),
       hasTokens: () => !tokens.isEmpty,

@@ -166,11 +166,11 @@ function write(
 ): Promise<WriteOutcome> {
   if ("open" in chunk) return engine.take(chunk);
   // Other senders retry, and need to hear of invalid lines, so they get backpressure.
-  const writer = (isInflux && chunk.precision === "ns" && subscriptions.spoolFor(chunk)) || engine;
-  const { doubled } = subscriptions;
-  return doubled.isOpen
-    ? doubled.write(routeOf(call.search), chunk, (one) => writer.write(one))
-    : writer.write(chunk);
+  const isForwarded = isInflux && chunk.precision === "ns";
+  const { doubled, replicas } = subscriptions;
+  const accept = (one: WriteChunk): Promise<WriteOutcome> =>
+    isForwarded ? replicas.write(one, subscriptions.spoolFor(one) ?? engine) : engine.write(one);
+  return doubled.isOpen ? doubled.write(routeOf(call.search), chunk, accept) : accept(chunk);
 }
 
 function rejectionOf(outcome: Exclude<WriteOutcome, { readonly kind: "written" }>): ApiError {

@@ -26,7 +26,7 @@ import {
 } from "../limits.ts";
 import { dataAddress } from "./config.ts";
 import { addressOf, parseDestination, tokenOwner } from "./destination.ts";
-import { SubscriptionLink, type SubscriptionTokens } from "./link.ts";
+import { SubscriptionLink } from "./link.ts";
 import {
   isNameOf,
   type OtherSubscribers,
@@ -34,7 +34,9 @@ import {
   type SubscriptionNames,
   subscriptionNames,
 } from "./names.ts";
+import { ReplicaDedup } from "./replica-dedup.ts";
 import type { Policy } from "./rows.ts";
+import type { SubscriptionTokens } from "./server-subscriptions.ts";
 import { WriteDedup } from "./write-dedup.ts";
 
 /** The IDs of this member and its cluster. `clusterId` may change at run time. */
@@ -103,6 +105,7 @@ interface ManagedLink {
 export class Subscriptions {
   /** Deduplicates writes while a subscription is being replaced. */
   readonly dedup: WriteDedup;
+  readonly replicas: ReplicaDedup;
   readonly #options: SubscriptionsOptions;
   #links: ManagedLink[] = [];
   #linkedClusterId: string;
@@ -115,6 +118,9 @@ export class Subscriptions {
     this.#options = options;
     this.#isAssumed = options.isAssumed ?? false;
     this.dedup = new WriteDedup(options.clock);
+    this.replicas = new ReplicaDedup(options.clock, (policy) =>
+      this.#links.reduce((most, { link }) => Math.max(most, link.copiesOf(policy)), 1),
+    );
     this.#linkedClusterId = options.identity.clusterId();
     this.#links = options.sections.flatMap((section) => this.#manage(section));
   }
@@ -249,7 +255,7 @@ export class Subscriptions {
   async dropped(signal: AbortSignal): Promise<readonly { name: string; writes: number }[]> {
     const counts = this.#links.map(async ({ link }) => ({
       name: link.section.name,
-      writes: await link.droppedWrites(signal).catch(() => 0),
+      writes: await link.droppedWrites(signal),
     }));
     return (await Promise.all(counts)).filter(({ writes }) => writes > 0);
   }
@@ -271,11 +277,15 @@ export class Subscriptions {
 
   #manage(section: InfluxdbSection): ManagedLink[] {
     if (!section.enabled || section["disable-subscriptions"]) return [];
-    const { hostname, httpPort, tokens, random, clock, write } = this.#options;
+    const { hostname, httpPort, tokens, random, clock, sharedSecret = "" } = this.#options;
     const { dedup } = this;
-    const client = influxClientOf(section, clock, this.#options.sharedSecret ?? "");
+    const write = (chunk: WriteChunk): Promise<WriteOutcome> =>
+      this.replicas.write(chunk, this.#options);
+    const clients = [...new Set(section.urls)].map((url) =>
+      influxClientOf({ ...section, urls: [url] }, clock, sharedSecret),
+    );
     const log = this.#options.log.with({ influxdb: section.name });
-    const options = { client, hostname, httpPort, tokens, dedup, random, log, write };
+    const options = { clients, hostname, httpPort, tokens, dedup, random, log, write };
     const link = new SubscriptionLink(section, options);
     const stop = new AbortController();
     const life = { cancelTick: () => {}, turn: Promise.resolve(), pending: 0 };

@@ -21,6 +21,10 @@ export class UdpListeners {
     this.#options = options;
   }
 
+  portOf(policy: Policy): number | undefined {
+    return this.#open.get(keyOf(policy))?.port;
+  }
+
   /**
    * Ensures that a listener is open on the subscription's port. Returns false if the port cannot be
    * bound.

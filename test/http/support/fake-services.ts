@@ -27,6 +27,7 @@ import type {
   WriteOutcome,
 } from "#engine/ports.ts";
 import type { HttpServices, Profiler, TimedEntry } from "#http/services.ts";
+import { ReplicaDedup } from "#ingest/subscriptions/replica-dedup.ts";
 import { WriteDedup } from "#ingest/subscriptions/write-dedup.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { compareBytes } from "#lib/formats/json.ts";
@@ -436,6 +437,7 @@ export function fakeServices(settings: Partial<HttpServices["settings"]> = {}): 
       hasTokens: () => false,
       relink: async () => {},
       doubled: new WriteDedup(clock),
+      replicas: new ReplicaDedup(clock, () => 1),
       spoolFor: () => undefined,
     },
     udfs: new Map([
