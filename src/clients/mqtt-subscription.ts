@@ -23,7 +23,7 @@ export interface SubscriptionOptions {
    * Processes a message. The next message, and with QoS 1 the acknowledgement, wait for the
    * returned promise.
    */
-  readonly take: (topic: string, payload: Uint8Array) => Promise<void>;
+  readonly take: (topic: string, payload: Uint8Array, isRetained: boolean) => Promise<void>;
   readonly tooLarge: (topic: string, bytes: number) => void;
   /** Called with `undefined` on connecting, and with the reason when the connection fails. */
   readonly state: (problem: string | undefined) => void;
@@ -95,11 +95,11 @@ export class MqttSubscription {
       void this.#subscribePending(connection);
     });
     const messages = boundMessages(connection, messageBytesMax);
-    connection.handleMessage = ({ topic, payload }, done) => {
+    connection.handleMessage = ({ topic, payload, retain }, done) => {
       const bytes = typeof payload === "string" ? Buffer.from(payload) : payload;
       const size = messages.droppedSize(bytes);
       if (size === undefined) {
-        take(topic, bytes).then(
+        take(topic, bytes, retain).then(
           () => done(),
           () => done(),
         );

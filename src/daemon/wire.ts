@@ -28,6 +28,7 @@ import { errorMessage } from "#lib/errors.ts";
 import { STARTUP_WAIT_MS } from "#ownership/limits.ts";
 import { ruleSettingsOf } from "#rules/prometheus/rule-settings.ts";
 import { canConnect } from "./adapters/can-connect.ts";
+import { streamRules } from "./adapters/stream-rules.ts";
 import { clusterStatistics } from "./cluster/cluster-statistics.ts";
 import { openCluster } from "./cluster/open-cluster.ts";
 import { changeOwnSettings } from "./cluster/own-settings.ts";
@@ -147,6 +148,8 @@ export async function wire(
     log,
     memberId,
     engine: engine.engine,
+    store: base.store,
+    streamRules: (db: string) => streamRules(engine.engine, tasks.tasks, db),
     takesPart: () => !cluster.suspension.isSuspended,
   };
   const inputs = await openPointInputs(config, inputParts, closers);

@@ -59,6 +59,8 @@ export interface WriteDestination {
    * been sent.
    */
   readonly isRepeated?: boolean;
+  /** The IDs of tasks that have already evaluated these points, and do not get them. */
+  readonly except?: ReadonlySet<string> | undefined;
   /** Lets the write wait up to `GATHER_MS`, so that it is processed together with later ones. */
   readonly mayWait?: boolean;
   /** Shortens that wait to the current iteration of the event loop. */

@@ -60,6 +60,12 @@ export const SCRAPE_BYTES_MAX = 64 * 1024 * 1024;
 /** Maximum size of an MQTT message. A larger one is dropped with a warning. */
 export const MQTT_MESSAGE_BYTES_MAX = 16 * 1024 * 1024;
 
+/** Maximum topics per MQTT input whose last message is remembered. */
+export const MQTT_TOPICS_MAX = 100_000;
+
+/** The last message of an MQTT topic is stored once the topic has been quiet for this long. */
+export const MQTT_QUIET_MS = 15_000;
+
 /** Maximum bytes of MQTT messages per engine write. */
 export const MQTT_WRITE_BYTES = 1024 * 1024;
 

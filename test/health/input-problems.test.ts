@@ -6,6 +6,7 @@ import { systemClock } from "#daemon/process/system.ts";
 import { openPointInputs, type PointInputDeps } from "#ingest/inputs/point-inputs.ts";
 import { Closers } from "#lib/closers.ts";
 import { silentLog } from "#lib/log.ts";
+import { MemoryStore } from "../support/memory-store.ts";
 import { NOBODY_PORT } from "../support/nobody.ts";
 import { until } from "../support/until.ts";
 
@@ -14,7 +15,13 @@ test("an unreachable broker is reported", async () => {
   const at = `127.0.0.1:${NOBODY_PORT}`;
   const text = `data_dir = "/d"\n[storage]\n  boltdb = "/d/k.db"\n[replay]\n  dir = "/d/r"\n[task]\n  dir = "/d/t"\n[[mqtt-input]]\n  enabled = true\n  url = "tcp://user:secret@${at}"\n  topics = ["a"]\n  database = "d"\n`;
   const { config } = loadConfig({ environment: {}, flags: {}, file: { path: "k.conf", text } });
-  const parts = { clock: systemClock, log: silentLog, memberId: "m" } as PointInputDeps;
+  const parts = {
+    clock: systemClock,
+    log: silentLog,
+    memberId: "m",
+    store: new MemoryStore(),
+    streamRules: () => () => new Map(),
+  } as unknown as PointInputDeps;
   const inputs = await openPointInputs(config, parts, closers);
   try {
     await until("the broker's name", () => inputs.problems?.().length === 1);

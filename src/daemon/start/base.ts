@@ -30,6 +30,7 @@ import {
 } from "#health/doctor/restored-settings.ts";
 import { healthIssueKind } from "#health/inherited-issues.ts";
 import { ruleHistories } from "#health/inputs/input-history.ts";
+import { mqttRuleSets, mqttTopics } from "#ingest/messages/retained-messages.ts";
 import { spooledWrites } from "#ingest/subscriptions/write-spool.ts";
 import type { Closers } from "#lib/closers.ts";
 import type { Log } from "#lib/log.ts";
@@ -113,6 +114,8 @@ export const STORED_KINDS: readonly AnyTableCodec[] = [
   heldEvents,
   lostPartitions,
   spooledWrites,
+  mqttTopics,
+  mqttRuleSets,
   backupTimes,
   backupSettings,
   ruleHistories,

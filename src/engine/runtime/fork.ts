@@ -92,6 +92,8 @@ export class Fork {
   /** The targets that read the empty retention policy, by database. */
   readonly #emptyRpReaders = new Map<string, Set<ForkTarget>>();
   #version = 0;
+  /** Counts the additions and removals of targets. */
+  changes = 0;
 
   /** Changes whenever the fields that the targets read may have changed. */
   get version(): number {
@@ -104,6 +106,7 @@ export class Fork {
   }
 
   add(target: ForkTarget): void {
+    this.changes++;
     for (const { db, rp } of target.dbrps) {
       if (rp !== "") continue;
       this.#emptyRpReaders.set(db, (this.#emptyRpReaders.get(db) ?? new Set()).add(target));
@@ -122,6 +125,7 @@ export class Fork {
   }
 
   remove(target: ForkTarget): void {
+    this.changes++;
     for (const { db } of target.dbrps) {
       const readers = this.#emptyRpReaders.get(db);
       if (readers?.delete(target) && readers.size === 0) this.#emptyRpReaders.delete(db);

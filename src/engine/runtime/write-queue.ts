@@ -349,13 +349,17 @@ export class WriteQueue {
     points: readonly Point[],
     first: number,
     parsed: ParsedPoints | undefined,
-    { forkVersion }: Job,
+    { chunk: { except }, forkVersion }: Job,
   ): number {
     const { clock } = this.#services;
     const limit = Math.min(points.length, first + this.#run.points);
     const end = this.#master.fork.runEnd(points, first, limit);
     const start = clock.monoMs();
-    if (forkVersion === this.#master.fork.version) this.#master.pushRun(points, first, end, parsed);
+    if (except !== undefined) {
+      for (let i = first; i < end; i++)
+        this.#master.push(parsed?.whole?.(i) ?? (points[i] as Point), except);
+    } else if (forkVersion === this.#master.fork.version)
+      this.#master.pushRun(points, first, end, parsed);
     else {
       // A task that has started since may read fields that the parser has skipped.
       const whole = points.slice(first, end).map((point, i) => parsed?.whole?.(first + i) ?? point);
@@ -375,7 +379,8 @@ export class WriteQueue {
   #canJoin(job: Job | undefined): boolean {
     if (job === undefined || job.points !== undefined || this.#master.hasLoopbackTasks)
       return false;
-    const { part, isRepeated } = job.chunk;
+    const { except, part, isRepeated } = job.chunk;
+    if (except !== undefined) return false;
     if (part !== undefined || isRepeated === true || job.size > JOINED_WRITE_BYTES_MAX)
       return false;
     // Joined writes do not yield to others of their lane, and costly points gain nothing from it.

@@ -5,11 +5,13 @@ import type { MqttInputConfig } from "#config/sections/inputs.ts";
 import type { PartitionedEngine } from "#engine/ports.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
+import type { Store } from "#storage/store.ts";
 import { Batches } from "../batches.ts";
 import { type InputProblem, InputProblems } from "../input-problems.ts";
 import { MQTT_MESSAGE_BYTES_MAX, MQTT_WRITE_BYTES } from "../limits.ts";
-import { type Message, messageWriter } from "../messages/message-chunks.ts";
+import { messageWriter } from "../messages/message-chunks.ts";
 import { messageFormat } from "../messages/message-format.ts";
+import { type MqttMessage, RetainedMessages, type RuleSet } from "../messages/retained-messages.ts";
 
 /** The batch size, the maximum number of pending batches, and the batch timeout in ms. */
 const [MESSAGES, PENDING, WAIT_MS] = [1_000, 10, 100];
@@ -19,6 +21,9 @@ export interface MqttInputDeps {
   readonly log: Log;
   readonly rp: string;
   readonly engine: PartitionedEngine;
+  readonly store: Store;
+  /** See `RetainedMessagesDeps`. */
+  rules(): RuleSet;
   /** The default client ID. */
   readonly clientId: string;
 }
@@ -27,7 +32,8 @@ export class MqttInput {
   readonly #section: MqttInputConfig;
   readonly #deps: MqttInputDeps;
   readonly #subscription: MqttSubscription;
-  readonly #messages: Batches<Message>;
+  readonly #messages: Batches<MqttMessage>;
+  readonly #retained: RetainedMessages;
   /** `undefined` until the first attempt has ended. */
   #isConnected: boolean | undefined;
   readonly #problems = new InputProblems();
@@ -38,7 +44,14 @@ export class MqttInput {
     const { clock, log, rp, engine } = deps;
     this.#section = section;
     this.#deps = deps;
-    const write = messageWriter(engine, messageFormat(section));
+    const format = messageFormat(section);
+    const write = messageWriter(engine, format);
+    this.#retained = new RetainedMessages({
+      ...deps,
+      // Another format makes other points of the same message.
+      input: JSON.stringify([URL.parse(url)?.host ?? url, db, rp, format, section.tags]),
+      write: (messages, except) => write(messages, { db, rp, except }),
+    });
     this.#messages = new Batches({
       clock,
       log,
@@ -47,7 +60,7 @@ export class MqttInput {
       timeoutMs: WAIT_MS,
       bytes: MQTT_WRITE_BYTES,
       bytesOf: ({ value }) => value.length,
-      write: (messages) => write(messages, { db, rp }),
+      write: (messages) => this.#retained.write(messages),
     });
     this.#subscription = new MqttSubscription({
       settings: {
@@ -66,7 +79,7 @@ export class MqttInput {
       topics,
       messageBytesMax: MQTT_MESSAGE_BYTES_MAX,
       qos: qos === "0" ? 0 : 1,
-      take: (topic, value) => this.#take(topic, value),
+      take: (topic, value, isRetained) => this.#take(topic, value, isRetained),
       tooLarge: (topic, bytes) => this.#tooLarge(topic, bytes),
       state: (problem) => this.#reportStatus(problem),
       refused: (topic, problem) => this.#reportTopic(topic, problem),
@@ -75,12 +88,14 @@ export class MqttInput {
 
   async open(): Promise<number> {
     await this.#subscription.open();
+    this.#retained.open();
     return 0;
   }
 
   async close(): Promise<void> {
     await this.#subscription.close();
     await this.#messages.close();
+    await this.#retained.close();
   }
 
   problems(): readonly InputProblem[] {
@@ -91,9 +106,9 @@ export class MqttInput {
     return { ...this.#messages.counters, ...this.#counters };
   }
 
-  async #take(topic: string, value: Uint8Array): Promise<void> {
+  async #take(topic: string, value: Uint8Array, isRetained: boolean): Promise<void> {
     this.#counters.messages++;
-    this.#messages.add({ topic, value, timeMs: this.#deps.clock.now().ms });
+    this.#messages.add({ topic, value, isRetained, timeMs: this.#deps.clock.now().ms });
     await this.#messages.capacity();
   }
 

@@ -12,8 +12,10 @@ import type { Closers } from "#lib/closers.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 import type { Statistic } from "#lib/statistic.ts";
+import type { Store } from "#storage/store.ts";
 import { GraphiteTemplates } from "../graphite/templates.ts";
 import type { InputProblem } from "../input-problems.ts";
+import type { RuleSet } from "../messages/retained-messages.ts";
 import { PointBatches } from "../point-batches.ts";
 
 export interface PointInputDeps {
@@ -22,6 +24,9 @@ export interface PointInputDeps {
   readonly clock: Clock;
   readonly log: Log;
   readonly engine: PartitionedEngine;
+  readonly store: Store;
+  /** Returns a function that lists the running stream tasks of a database. */
+  readonly streamRules: (db: string) => () => RuleSet;
   /** False while this member must not consume partitioned sources. */
   readonly takesPart: () => boolean;
 }
@@ -158,6 +163,8 @@ function listenerSpecs(sections: Sections, deps: PointInputDeps): readonly Liste
           log,
           rp,
           engine,
+          store: deps.store,
+          rules: deps.streamRules(section.database),
           clientId: `${deps.memberId}-${index}`,
         });
       },
