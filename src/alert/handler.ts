@@ -10,6 +10,7 @@ import type { TSchema } from "@sinclair/typebox";
 import type { StepDefinition } from "#domain/escalation-steps.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
+import type { SharedRecord, SharedTable } from "#lib/shared-records.ts";
 import type { Time } from "#lib/time.ts";
 import type { PropertyCall, PropertySpec } from "#tick/environment.ts";
 import type { AckTarget } from "./acks/ack-url.ts";
@@ -178,6 +179,8 @@ export interface HandlerServices {
   section(name: string): unknown;
   /** Raises an event in another topic (publish, aggregate). */
   publish(event: RaisedEvent): void;
+  /** Returns the replicated table of a kind. Offline commands have none. */
+  sharedTable?<T extends object>(kind: SharedRecord<T>): SharedTable<T>;
   /** Stores the events that `aggregate` has buffered. If absent, they are lost on restart. */
   readonly aggregated?: AggregateStore;
   /** Counts an attempt to notify an integration of `alertmanager.yml`, for `/metrics`. */

@@ -29,6 +29,8 @@ const LIFETIME_DEFAULT_S = 60;
 /** Maximum length of a token response, in characters. */
 const RESPONSE_LENGTH_MAX = 65_536;
 
+const REASON_LENGTH_MAX = 300;
+
 /** Sends the form of a token request. */
 export type PostForm = (
   url: string,
@@ -39,13 +41,33 @@ export type PostForm = (
 const postDirectly: PostForm = (url, body, signal) =>
   httpRequest(url, { method: "POST", redirect: "follow", body, signal });
 
+/** Keeps the refresh token with which the provider has replaced the configured one. */
+export interface RefreshTokenStore {
+  load(): string | undefined;
+  /** Never rejects. */
+  save(token: string): Promise<void>;
+}
+
+interface Grant {
+  readonly token: string;
+  readonly lifetimeMs: number;
+  readonly refreshToken: string;
+}
+
 export class OauthToken {
+  readonly #store: RefreshTokenStore | undefined;
   readonly #post: PostForm;
   readonly #settings: OauthSettings;
   readonly #clock: Clock;
   #cached: { readonly token: string; readonly until: number } | undefined;
 
-  constructor(settings: OauthSettings, clock: Clock, post = postDirectly) {
+  constructor(
+    settings: OauthSettings,
+    clock: Clock,
+    post = postDirectly,
+    store?: RefreshTokenStore,
+  ) {
+    this.#store = store;
     this.#post = post;
     this.#settings = settings;
     this.#clock = clock;
@@ -55,7 +77,7 @@ export class OauthToken {
   async get(): Promise<string> {
     const now = this.#clock.monoMs();
     if (this.#cached !== undefined && now < this.#cached.until) return this.#cached.token;
-    const { token, lifetimeMs } = await this.#fetch();
+    const { token, lifetimeMs } = await this.#renew();
     this.#cached = { token, until: now + lifetimeMs - this.#settings.expiryMarginMs };
     return token;
   }
@@ -65,8 +87,22 @@ export class OauthToken {
     this.#cached = undefined;
   }
 
-  async #fetch(): Promise<{ readonly token: string; readonly lifetimeMs: number }> {
-    const { tokenUrl, clientId, clientSecret, refreshToken = "", scopes } = this.#settings;
+  async #renew(): Promise<Grant> {
+    const { refreshToken: configured = "" } = this.#settings;
+    if (configured === "") return this.#fetch("");
+    const newest = this.#store?.load() ?? configured;
+    const grant = await this.#fetch(newest).catch((error: SendError) => {
+      // A token from a restored backup may have expired, while the configured one is still valid.
+      if (error.retryable || newest === configured) throw error;
+      return this.#fetch(configured);
+    });
+    if (grant.refreshToken !== "" && grant.refreshToken !== newest)
+      await this.#store?.save(grant.refreshToken);
+    return grant;
+  }
+
+  async #fetch(refreshToken: string): Promise<Grant> {
+    const { tokenUrl, clientId, clientSecret, scopes } = this.#settings;
     const body = new URLSearchParams({
       ...this.#settings.parameters,
       ...(refreshToken === ""
@@ -82,7 +118,8 @@ export class OauthToken {
       const response = await this.#post(tokenUrl, body, abort.signal);
       const text = await truncatedText(response, RESPONSE_LENGTH_MAX);
       if (response.ok) return tokenIn(text);
-      const error = `the token server answered with status ${response.status}`;
+      const reason = reasonIn(text, [clientSecret, refreshToken]);
+      const error = `the token server answered with status ${response.status}${reason && `: ${reason}`}`;
       throw response.status === 429 || response.status >= 500
         ? retryableError(error)
         : permanentError(error);
@@ -95,16 +132,36 @@ export class OauthToken {
   }
 }
 
-function tokenIn(text: string): { readonly token: string; readonly lifetimeMs: number } {
+function propertiesIn(text: string): ReadonlyMap<string, unknown> {
   const parsed = parseJson(text);
   const value: unknown = parsed.ok ? parsed.value : undefined;
-  const response = new Map(
-    typeof value === "object" && value !== null ? Object.entries(value) : [],
-  );
+  return new Map(typeof value === "object" && value !== null ? Object.entries(value) : []);
+}
+
+/** Reads an error response of RFC 6749. Microsoft appends trace IDs, which differ each time. */
+function reasonIn(text: string, secrets: readonly string[]): string {
+  const response = propertiesIn(text);
+  const reason = [response.get("error"), response.get("error_description")]
+    .filter((part) => typeof part === "string")
+    .join(": ");
+  return secrets
+    .filter(Boolean)
+    .reduce((rest, secret) => rest.replaceAll(secret, "REDACTED"), reason)
+    .replace(/(?:[\r\n]| Trace ID:).*/s, "")
+    .slice(0, REASON_LENGTH_MAX);
+}
+
+function tokenIn(text: string): Grant {
+  const response = propertiesIn(text);
   const token: unknown = response.get("access_token");
   if (typeof token !== "string" || token === "") {
     throw permanentError("the token server's answer holds no access_token");
   }
   const expires = Number(response.get("expires_in") ?? LIFETIME_DEFAULT_S);
-  return { token, lifetimeMs: (expires > 0 ? expires : LIFETIME_DEFAULT_S) * 1000 };
+  const refreshToken = response.get("refresh_token");
+  return {
+    token,
+    lifetimeMs: (expires > 0 ? expires : LIFETIME_DEFAULT_S) * 1000,
+    refreshToken: typeof refreshToken === "string" ? refreshToken : "",
+  };
 }

@@ -1,7 +1,8 @@
-/** SMTP authentication with separate credentials for each mechanism, as Alertmanager has them. */
+/** The SMTP logins that nodemailer lacks: Alertmanager's choice of mechanism, and OAuth tokens. */
 
 import { createHmac } from "node:crypto";
 import type { SMTPConnectionCustomAuthContext } from "nodemailer/lib/smtp-connection";
+import type { OauthToken } from "./oauth-token.ts";
 
 export interface SaslSettings {
   /** The authorization identity of PLAIN. Usually empty. */
@@ -43,4 +44,43 @@ export function negotiateLogin(
       throw new Error(`the credentials fit no login mechanism; the server offers ${offered}`);
     }
   };
+}
+
+/** Returns nodemailer's handler for XOAUTH2. If that fails, it uses the password, if there is one. */
+export function tokenLogin(
+  token: OauthToken,
+  password: string,
+): (context: SMTPConnectionCustomAuthContext) => Promise<void> {
+  return async (context) => {
+    try {
+      await xoauth2(token, context);
+    } catch (error) {
+      if (password === "") throw error;
+      await negotiateLogin({ identity: "", cramSecret: password }, password, () => true)(context);
+    }
+  };
+}
+
+async function xoauth2(
+  token: OauthToken,
+  { auth, authMethods, sendCommand }: SMTPConnectionCustomAuthContext,
+): Promise<void> {
+  if (!authMethods.includes("XOAUTH2"))
+    throw new Error(
+      `OAuth needs XOAUTH2, but the server offers ${authMethods.join(", ") || "no known login"}`,
+    );
+  // nodemailer reports status 0 for a reply of several lines, such as Gmail's refusal.
+  const statusOf = async (command: string): Promise<number> =>
+    Number.parseInt((await sendCommand(command)).response, 10);
+  for (const isLast of [false, true]) {
+    const plain = `user=${auth.user}\x01auth=Bearer ${await token.get()}\x01\x01`;
+    let status = await statusOf(`AUTH XOAUTH2 ${base64(plain)}`);
+    // On failure, the server sends a challenge, and expects an empty line before its final error.
+    if (status === 334) status = await statusOf("");
+    if (status === 235) return;
+    // The token may have been revoked, so fetch a new one.
+    token.invalidate();
+    // nodemailer appends the server's reply to this message.
+    if (isLast || status < 500) throw new Error("the token was refused");
+  }
 }

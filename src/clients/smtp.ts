@@ -9,9 +9,14 @@
 
 import type { ConnectionOptions } from "node:tls";
 import type SMTPConnection from "nodemailer/lib/smtp-connection";
-import type { SMTPConnectionCustomAuthContext } from "nodemailer/lib/smtp-connection";
 import type { Clock } from "#lib/clock.ts";
-import { type OauthSettings, OauthToken } from "./oauth-token.ts";
+import { httpRequest } from "./http.ts";
+import {
+  type OauthSettings,
+  OauthToken,
+  type PostForm,
+  type RefreshTokenStore,
+} from "./oauth-token.ts";
 import {
   networkErrorText,
   numberOf,
@@ -21,7 +26,7 @@ import {
   textOf,
 } from "./send-error.ts";
 import { abortable, SharedConnection } from "./shared-connection.ts";
-import { negotiateLogin, type SaslSettings } from "./smtp-login.ts";
+import { negotiateLogin, type SaslSettings, tokenLogin } from "./smtp-login.ts";
 import { type MailContent, type MimePart, structureOf } from "./smtp-structure.ts";
 
 export interface SmtpSettings {
@@ -32,7 +37,7 @@ export interface SmtpSettings {
   /** Empty disables authentication. */
   readonly username: string;
   readonly password: string;
-  /** If set, XOAUTH2 is used instead of the password. */
+  /** If set, XOAUTH2 is tried before the password. */
   readonly oauth?: OauthSettings;
   /** Accept any certificate. */
   readonly insecureSkipVerify: boolean;
@@ -83,8 +88,12 @@ const QUIT_TIMEOUT_MS = 2_000;
 /** Maximum size of a server reply. */
 const REPLY_BYTES_MAX = 65_536;
 
-/** The name under which nodemailer knows `negotiateLogin`. */
+/** The name of our login handlers. nodemailer replaces `XOAUTH2` with any other offered mechanism. */
 const NEGOTIATED = "NEGOTIATED";
+
+/** A redirect would take the client secret and the refresh token to another host. */
+const postForm: PostForm = (url, body, signal) =>
+  httpRequest(url, { method: "POST", redirect: "manual", body, signal });
 
 export class SmtpClient {
   readonly #settings: SmtpSettings;
@@ -94,10 +103,10 @@ export class SmtpClient {
   /** Settles when the most recently queued message is finished. */
   #lastMail: Promise<unknown> = Promise.resolve();
 
-  constructor(settings: SmtpSettings, clock: Clock) {
+  constructor(settings: SmtpSettings, clock: Clock, refreshTokens?: RefreshTokenStore) {
     this.#settings = settings;
     this.#clock = clock;
-    this.#token = settings.oauth && new OauthToken(settings.oauth, clock);
+    this.#token = settings.oauth && new OauthToken(settings.oauth, clock, postForm, refreshTokens);
     this.#shared = new SharedConnection({
       clock,
       idleMs: settings.idleMs,
@@ -152,7 +161,7 @@ export class SmtpClient {
       socketTimeout: SILENCE_TIMEOUT_MS,
       maxResponseSize: REPLY_BYTES_MAX,
       allowInternalNetworkInterfaces: true,
-      ...(this.#token && { customAuth: { XOAUTH2: xoauth2(this.#token) } }),
+      ...(this.#token && { customAuth: { [NEGOTIATED]: tokenLogin(this.#token, password) } }),
     });
     try {
       await connected(connection);
@@ -171,7 +180,7 @@ export class SmtpClient {
     }
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     connection.once("error", reject);
-    const method = sasl ? NEGOTIATED : this.#token && "XOAUTH2";
+    const method = (sasl ?? this.#token) && NEGOTIATED;
     connection.login({ user: username, pass: password, ...(method && { method }) }, (error) =>
       error ? reject(error) : resolve(),
     );
@@ -276,24 +285,6 @@ function rejectedRecipients(
     const { retryable: later } = asSendError(error);
     return { address, reason: textOf(error, "response"), later };
   });
-}
-
-/** Implements the XOAUTH2 SASL mechanism of Microsoft 365 and Google. */
-function xoauth2(token: OauthToken) {
-  return async ({ auth, sendCommand }: SMTPConnectionCustomAuthContext): Promise<void> => {
-    for (const isLast of [false, true]) {
-      const plain = `user=${auth.user}\x01auth=Bearer ${await token.get()}\x01\x01`;
-      let reply = await sendCommand(`AUTH XOAUTH2 ${Buffer.from(plain).toString("base64")}`);
-      // On failure, the server sends a 334 challenge and expects an empty line before its final
-      // error.
-      if (reply.status === 334) reply = await sendCommand("");
-      if (reply.status === 235) return;
-      // The token may have been revoked, so fetch a new one.
-      token.invalidate();
-      // nodemailer appends the server's reply to this message.
-      if (isLast || reply.status < 500) throw new Error("the token was refused");
-    }
-  };
 }
 
 function asSendError(error: unknown): SendError {

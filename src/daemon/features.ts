@@ -45,7 +45,7 @@ export type Features = ReturnType<typeof openFeatures>;
 
 export function openFeatures(base: Base, ports: MemberPorts, closers: Closers) {
   const member = openMember(base, ports);
-  const alerting = openAlerting(base, ports, closers);
+  const alerting = openAlerting(base, member, ports, closers);
   followSuspension(ports, alerting.alerts);
   const delivery = openDelivery(member, alerting, ports.startupWaitMs);
   const history = openHistory(member, alerting, delivery);

@@ -31,15 +31,16 @@ export interface ClientLease<Settings, C> {
 }
 
 export class SharedClients<Settings, C extends Closable> {
-  readonly #make: (settings: Settings, clock: Clock) => C;
+  readonly #make: (settings: Settings, clock: Clock, services: HandlerServices) => C;
   /** Keyed by configuration, so that two daemons in one process do not share clients. */
   readonly #pools = new WeakMap<HandlerServices["section"], Pool<C>>();
 
-  constructor(make: (settings: Settings, clock: Clock) => C) {
+  constructor(make: (settings: Settings, clock: Clock, services: HandlerServices) => C) {
     this.#make = make;
   }
 
-  lease({ section, clock }: HandlerServices): ClientLease<Settings, C> {
+  lease(services: HandlerServices): ClientLease<Settings, C> {
+    const { section } = services;
     const pool = this.#pools.get(section) ?? {
       handlers: 0,
       clients: new Map<string, PooledClient<C>>(),
@@ -50,7 +51,7 @@ export class SharedClients<Settings, C extends Closable> {
     return {
       client: (element, settings) => {
         if (!open) throw new Error("the handler was closed");
-        return this.#client(pool, element, settings, clock);
+        return this.#client(pool, element, settings, services);
       },
       close: async () => {
         if (!open) return;
@@ -64,11 +65,11 @@ export class SharedClients<Settings, C extends Closable> {
     };
   }
 
-  #client(pool: Pool<C>, element: string, settings: Settings, clock: Clock): C {
+  #client(pool: Pool<C>, element: string, settings: Settings, services: HandlerServices): C {
     const text = JSON.stringify(settings);
     const pooled = pool.clients.get(element);
     if (pooled?.settings === text) return pooled.client;
-    const client = this.#make(settings, clock);
+    const client = this.#make(settings, services.clock, services);
     pool.clients.set(element, { settings: text, client });
     void pooled?.client.close();
     return client;

@@ -21,6 +21,7 @@ import type { Closers } from "#lib/closers.ts";
 import { NOTIFICATION_MARK } from "#lib/http/http-headers.ts";
 import type { ReceivedAlertsDeps } from "#posted-alerts/received-alerts.ts";
 import { isBlocked } from "../adapters/cidrs.ts";
+import type { Member } from "../member.ts";
 import type { Base } from "./base.ts";
 
 /** The services that handlers use, except `publish`, which the alert service adds. */
@@ -48,7 +49,12 @@ export interface Alerting {
   readonly charts: { source?: ChartSource };
 }
 
-export function openAlerting(base: Base, ports: AlertPorts, closers: Closers): Alerting {
+export function openAlerting(
+  base: Base,
+  { shared }: Member,
+  ports: AlertPorts,
+  closers: Closers,
+): Alerting {
   const { run } = base;
   const { clock, random } = run;
   const { publicUrl } = base.server;
@@ -59,6 +65,7 @@ export function openAlerting(base: Base, ports: AlertPorts, closers: Closers): A
   const chartOf: ChartSource["chartOf"] = async (...args) => charts.source?.chartOf(...args);
   const services: AlertServices = {
     ...alertServicesOf(base),
+    sharedTable: (kind) => shared.of(kind),
     recordNotification: (type, outcome, ms) => alertmanagerStats.of(type).record(outcome, ms),
     ackUrl: (...alert) => ackLinks.urlOf(claimOf(...alert)),
     ackToken: (...alert) => ackLinks.shortTokenOf(claimOf(...alert)),

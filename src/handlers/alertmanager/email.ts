@@ -34,7 +34,7 @@ export function email(config: Config): IntegrationSender {
     advisories: () =>
       to.source.includes("{{") ? [] : knownProblems("to", addressesIn(to.source), EMAIL_ADDRESS),
     open(services) {
-      const mailer = new Mailer(services);
+      const mailer = new Mailer(services, [config.smarthost, to, html, text, ...headers]);
       return {
         send(attempt, signal) {
           const { delivery } = attempt;

@@ -7,7 +7,7 @@
  */
 
 import { templateFields } from "#alert/data.ts";
-import { eventKey, type OutgoingEvent, startOf } from "#alert/event.ts";
+import { type OutgoingEvent, startOf } from "#alert/event.ts";
 import type { Delivery, HandlerServices } from "#alert/handler.ts";
 import {
   type HandlerTemplates,
@@ -44,7 +44,8 @@ import { ACK_LABEL } from "../text/ack-button.ts";
 import { hasOwnDetails, mailBody } from "../text/mail-body.ts";
 import { messageOf } from "../text/message.ts";
 import { sha256 } from "../text/short-key.ts";
-import { RecipientTracker, type SendGroup } from "./smtp-progress.ts";
+import { mailKey, RecipientTracker, type SendGroup } from "./smtp-progress.ts";
+import { refreshTokenStore } from "./smtp-refresh-tokens.ts";
 
 /** Recipients per email. A limit is needed because templates can produce them. */
 const RECIPIENTS_MAX = 1_000;
@@ -56,7 +57,8 @@ export const IMPLICIT_TLS_PORT = 465;
 const TOKEN_MARGIN_MS = 60_000;
 
 const clients = new SharedClients<SmtpSettings, SmtpClient>(
-  (settings, clock) => new SmtpClient(settings, clock),
+  (settings, clock, services) =>
+    new SmtpClient(settings, clock, settings.oauth && refreshTokenStore(settings.oauth, services)),
 );
 
 /** Each call of the property adds its arguments. */
@@ -135,7 +137,7 @@ export const smtp = defineService({
     return templateErrors(toTemplates(section?.texts("toTemplates") ?? [], "[smtp] to-templates"));
   },
   open({ given, services }) {
-    const mailer = new Mailer(services);
+    const mailer = new Mailer(services, given);
     const own = { to: given.to ?? [], templates: parseAll(given["to-field"] ?? []) };
     return {
       rendersMessage: true,
@@ -182,9 +184,10 @@ export class Mailer {
   readonly #lease: ClientLease<SmtpSettings, SmtpClient>;
   readonly #tracker: RecipientTracker;
 
-  constructor(services: HandlerServices) {
+  /** `definition` tells the handler from others with the same recipients, on every member. */
+  constructor(services: HandlerServices, definition: object) {
     this.#lease = clients.lease(services);
-    this.#tracker = new RecipientTracker(services.clock);
+    this.#tracker = new RecipientTracker(services, definition);
   }
 
   /** An address that is invalid, or that the server refuses for good, is left out. */
@@ -209,8 +212,7 @@ export class Mailer {
       sasl?.cramSecret ?? "",
     ];
     const { event, onOmitted } = delivery;
-    const group = event.kind === "route-group" ? event.groupNotification : undefined;
-    const key = sha256(JSON.stringify([eventKey(event), group]));
+    const key = mailKey(event);
     const send: SendGroup = async (group, only, startMs) => {
       // A retry keeps its Message-ID, so that servers can drop duplicates. A reminder gets a new one.
       const id = sha256(JSON.stringify([key, group, startMs])).slice(0, 32);
@@ -221,7 +223,7 @@ export class Mailer {
       });
       return outcome.kind === "sent" ? { unreached } : outcome;
     };
-    return await this.#tracker.deliver(key, to, send, onOmitted);
+    return await this.#tracker.deliver(event, to, send, onOmitted);
   }
 
   close(): Promise<void> {
