@@ -81,6 +81,7 @@ export interface ServiceRequest
     | "optionalStep"
     | "optionalFields"
     | "method"
+    | "quota"
     | "responseBytesMax"
   > {
   /** See `HttpRequest`. */

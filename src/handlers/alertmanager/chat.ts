@@ -1,9 +1,10 @@
 /** Posts an alert group to Discord, Microsoft Teams, Telegram and Webex. */
 
 import type { ConfigOf } from "#alertmanager/receivers/registry.ts";
+import { stringsIn } from "#alertmanager/secret-references.ts";
 import { truncate } from "#lib/formats/truncate.ts";
 import { CONTRACT as DISCORD, embedOf, webhookRequest } from "../kinds/discord.ts";
-import { cardRequest, CONTRACT as TEAMS } from "../kinds/teams.ts";
+import { cardRequest, CONTRACT as TEAMS, urlAdvisories } from "../kinds/teams.ts";
 import { CONTRACT as TELEGRAM, telegramRequest } from "../kinds/telegram.ts";
 import { messageRequest, CONTRACT as WEBEX } from "../kinds/webex.ts";
 import { enabledSection } from "../options/section-reader.ts";
@@ -42,6 +43,7 @@ export function teams(config: ConfigOf<"msteams"> | ConfigOf<"msteamsv2">): Inte
     kind: "teams",
     account: [config.webhook_url],
     rules: TEAMS,
+    advisories: () => stringsIn(config.webhook_url).flatMap((url) => urlAdvisories(url)),
     build(attempt) {
       const url = checkedUrl("webhook_url", attempt.value(config.webhook_url));
       const content = attempt.messageFor(config.title, config.text, summary ?? config.text) ?? {

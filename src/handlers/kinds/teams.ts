@@ -8,6 +8,7 @@ import { encodeJson } from "#lib/formats/json.ts";
 import { cutBytes, fittingBody, truncate } from "#lib/formats/truncate.ts";
 import { isSuccess } from "../http/http-outcome.ts";
 import { CHAT, jsonBytes, renderText } from "../message/text.ts";
+import { enabledSection } from "../options/section-reader.ts";
 import { EVENT } from "../self-test.ts";
 import { defineService } from "../service.ts";
 import { type Contract, firstText, jsonBody, type ServiceRequest } from "../service-handler.ts";
@@ -31,6 +32,9 @@ export const CONTRACT = {
     return { kind, reason: body.trim() };
   },
 } as const satisfies Contract;
+
+/** Microsoft's limit for posts of the Flow bot. The webhook responds with 202 beyond it too. */
+const WORKFLOW_QUOTA = { requests: 25, periodMs: 300_000 };
 
 /** Bytes of the summary, which phones show as the notification. */
 const SUMMARY_BYTES_MAX = 70;
@@ -62,6 +66,8 @@ export const teams = defineService({
     }),
   },
   reachesPeople: true,
+  advisories: (given, services) =>
+    urlAdvisories(given["channel-url"] || enabledSection(services, "teams")?.text("channel-url")),
   test: {
     defaults: ({ message, level }) => ({
       channel_url: "",
@@ -110,7 +116,7 @@ export function cardRequest(
       ? jsonBody(templatedLayout({ ...card, text }, isAdaptive))
       : encodeJson(layout({ ...card, text }, isAdaptive)),
   );
-  return { url, body };
+  return { url, body, ...(isWorkflow(url) && { quota: WORKFLOW_QUOTA }) };
 }
 
 /** Half of the size limit is left for the title and the structure of the card. */
@@ -123,6 +129,16 @@ function cardOf(message: Message): Card {
     summary: message.title,
     text,
   };
+}
+
+/** The advisory does not quote the URL, which is a secret. */
+export function urlAdvisories(url = ""): readonly string[] {
+  const host = URL.parse(url)?.hostname ?? "";
+  return /(^|\.)webhook\.office\.com$|^outlook\.office(365)?\.com$/.test(host)
+    ? [
+        "the Teams URL belongs to an Office 365 connector, which Microsoft has retired; use the URL of a workflow, in routes with msteamsv2_configs",
+      ]
+    : [];
 }
 
 /** True for a Power Automate webhook. Other URLs get the legacy connector format. */
