@@ -85,6 +85,29 @@ describe("calls", () => {
     expect(t.heard()).toEqual([]);
   });
 
+  test.each([
+    ["acknowledges the alert", "1", false, "told"],
+    ["follows a teammate's acknowledgement", "1", true, "told"],
+    ["is missing", "", false, "failed"],
+  ])(
+    "a key press that %s decides whether a machine has answered",
+    async (_, Digits, isTaken, outcome) => {
+      using t = await team({ anna: [call(ANNA)], ben: [push("ben")] });
+      await t.raise();
+      await t.pass(3);
+      const [sent] = t.sent();
+      if (isTaken) await t.ack("ben");
+      await t.twilio(keyUrl(sent), { CallSid: "CA1", Digits });
+      await t.twilio(sent.body["StatusCallback"], {
+        CallSid: "CA1",
+        CallStatus: "completed",
+        AnsweredBy: "machine_start",
+      });
+      const { handlers } = t.service.reports.timeline("t", "db1");
+      expect(handlers.find(({ handler }) => handler === "night:anna").outcome).toBe(outcome);
+    },
+  );
+
   test("a call that a person has answered counts as a notification", async () => {
     using t = await team({ anna: [call(ANNA)], ben: [push("ben")] });
     await t.raise();

@@ -115,6 +115,19 @@ export async function unansweredOf(
   return { firing: alerts.length, unheard: open.length - told.length, waiting };
 }
 
+/** True if the call has acknowledged an alert of its notification, through any member. */
+export async function hasAcknowledged(
+  claim: AckClaim,
+  callback: string,
+  services: Uses,
+): Promise<boolean> {
+  const call = callId(callback);
+  const alerts = await loadOwnAlerts(claim, services);
+  return [claim, ...alerts.map(({ state, topic }) => ({ topic, id: state.id }))].some(
+    (name) => services.acks.last(name)?.calls?.includes(call) === true,
+  );
+}
+
 /** A token's time is rounded up to the minute, and it has no level. */
 function wasHeard(alert: FiringAlert, heard: Heard | undefined): boolean {
   if (heard === undefined) return true;

@@ -20,6 +20,7 @@ import {
   acknowledgeAll,
   acknowledgeClaim,
   type CallbackRequest,
+  hasAcknowledged,
   readCallbackForm,
   unansweredOf,
 } from "./callbacks.ts";
@@ -27,6 +28,15 @@ import {
 type Uses = Services<"alerts" | "routes" | "config" | "history" | "oncall" | "silences">;
 
 const HEADERS = { "Content-Type": "text/xml; charset=utf-8", "Cache-Control": "no-store" } as const;
+
+/** The latest calls in which a key was pressed, even if nothing was left to acknowledge. */
+const answeredCalls = new WeakMap<Uses["clock"], readonly string[]>();
+const ANSWERED_CALLS_KEPT = 100;
+
+/** A key press proves that a person was reached, whatever Twilio's machine detection says. */
+async function wasAnswered(sid: string, claim: AckClaim, services: Uses): Promise<boolean> {
+  return answeredCalls.get(services.clock)?.includes(sid) || hasAcknowledged(claim, sid, services);
+}
 
 export function handleVoiceKey(
   call: CallbackRequest,
@@ -39,6 +49,9 @@ export function handleVoiceKey(
       isConfirmed: (form.get("Digits") ?? "") !== "",
       heard: heardIn(call.request.url),
     };
+    const earlier = answeredCalls.get(services.clock) ?? [];
+    if (key.isConfirmed)
+      answeredCalls.set(services.clock, [...earlier, key.id].slice(-ANSWERED_CALLS_KEPT));
     return new Response(sayOnce(await acknowledgeClaim(claim, key, services)), {
       headers: HEADERS,
     });
@@ -53,7 +66,11 @@ export function handleStatus(
   return ifSigned(call, "a status callback", services, async (form) => {
     const failure = failureOf(form);
     const sentAtMs = Number(new URL(call.request.url).searchParams.get("at") ?? Number.NaN);
-    if (failure !== undefined && Number.isSafeInteger(sentAtMs)) {
+    if (
+      failure !== undefined &&
+      Number.isSafeInteger(sentAtMs) &&
+      !(await wasAnswered(failure.key, claim, services))
+    ) {
       const { handler, id, tags, topic } = claim;
       services.log.warn("a notification was not delivered", {
         topic,
