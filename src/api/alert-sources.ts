@@ -71,6 +71,11 @@ export const CheckInQuery = query({
     "How late a run may be. Default: 1h with a schedule, or else a tenth of every and at least 1m.",
   ),
   exit: integer("The exit code of the run. Default: 0."),
+  "allowed-failures": Type.Integer({
+    minimum: 0,
+    description: "How many failed runs in a row raise no alert. Default: 0.",
+  }),
+  "max-runtime": duration("How long a run may take after it has reported its start."),
   instance,
   label,
 });
@@ -84,7 +89,8 @@ export const CheckInJob = named("CheckInJob", {
   exit: integer(),
   last: time(),
   due: time("When the next run counts as missed."),
-  state: optional(oneOf(["ok", "failed", "missed"])),
+  state: optional(oneOf(["ok", "failed", "missed", "hung"])),
+  started: optional(time("The start of a run that has not checked in yet.")),
   every: optional(string("The time between runs, if the job has no cron schedule.")),
   schedule: optional(string("The cron schedule.")),
   zone: optional(string("The time zone of the cron schedule.")),
@@ -100,6 +106,8 @@ export const CheckInDeclaration = Type.Object(
     schedule: optional(string()),
     zone: optional(string()),
     grace: optional(Type.String({ hint: "grace: 10m" })),
+    "max-runtime": optional(Type.String({ hint: "max-runtime: 2h" })),
+    "allowed-failures": optional(Type.Integer({ minimum: 0 })),
     labels: optional(map(string())),
   },
   { additionalProperties: false },
@@ -120,6 +128,13 @@ export const endpoints = {
     ...submission,
     summary:
       "Records a run of a periodic job. A failed or missed run raises an alert. The parameters can also be in a form body.",
+    query: CheckInQuery,
+  },
+  "POST /check-ins/:job/start": {
+    id: "startRun",
+    ...submission,
+    summary:
+      "Records the start of a run. An alert fires unless the job checks in within max-runtime. The schedule and labels only register a new job.",
     query: CheckInQuery,
   },
   "GET /check-ins/:job": {

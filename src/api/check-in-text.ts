@@ -3,7 +3,7 @@
 import type { CheckInJob } from "./alert-sources.ts";
 
 /** A server before 1.5 reports no state. */
-const ORDER = ["missed", "failed", undefined, "ok"];
+const ORDER = ["missed", "hung", "failed", undefined, "ok"];
 
 /** Sorts the jobs that need attention first, and then by name. */
 export function sortJobs(jobs: readonly CheckInJob[]): readonly CheckInJob[] {

@@ -34,6 +34,13 @@ export function expectedFromMs(schedule: Schedule, lastMs: number): number {
   }
 }
 
+/** Reads `max-runtime`. Throws `invalid`. */
+export function runtimeAllowedMs(text = ""): number {
+  const runtimeMs = durationMs("max-runtime", text);
+  if (runtimeMs === 0) throw invalid("max-runtime must be greater than zero");
+  return runtimeMs;
+}
+
 function nextRunMs(schedule: string, zone: string, nowMs: number): number {
   try {
     const next = parseCron(schedule, schedule, readZone(zone)).nextRun(new Date(nowMs + EARLY_MS));

@@ -31,6 +31,11 @@ const CheckIn = Type.Object({
   schedule: Type.Optional(Text),
   zone: Type.Optional(Text),
   exitCode: Type.Number(),
+  /** The number of failed runs in a row, and how many of them raise no alert. */
+  failures: Type.Optional(Type.Number()),
+  allowedFailures: Type.Optional(Type.Number()),
+  /** The first start that was reported after a check-in, and when that run counts as hung. */
+  start: Type.Optional(Type.Object({ atMs: Type.Number(), dueMs: Type.Number() })),
   /** True for a declared job that has never run. `atMs` is then when it was declared. */
   isAwaited: Type.Optional(Type.Boolean()),
   /** When the job checked in, and when its next run counts as missed, in Unix ms. */
@@ -44,6 +49,8 @@ type JobName = Pick<CheckIn, "job" | "instance">;
 /** Older releases ignore the record of an instance, because its key is not the name of its job. */
 export const keyOf = ({ job, instance }: JobName): string =>
   instance ? `${job}\n${instance}` : job;
+
+const JOB_ALERTS = ["JobFailed", "JobMissed", "JobHung"] as const;
 
 const EARLIER_LABELS_KEPT = 8;
 const ALTERNATING =
@@ -65,6 +72,8 @@ const Declaration = Type.Object({
   schedule: Type.Optional(Text),
   zone: Type.Optional(Text),
   grace: Type.Optional(Text),
+  "max-runtime": Type.Optional(Text),
+  "allowed-failures": Type.Optional(Type.Number()),
   labels: Type.Optional(mapOf(Text)),
 });
 export type Declaration = Static<typeof Declaration>;
@@ -82,13 +91,20 @@ export function scheduleOf({ every, schedule = "", zone }: Schedule): Schedule {
   return every ? { every } : { schedule, zone: zone || "UTC" };
 }
 
-/** A job that failed and then missed a run counts as missed. */
-export function stateOfJob(
-  { dueMs, exitCode }: CheckIn,
-  nowMs: number,
-): "ok" | "failed" | "missed" {
-  if (dueMs <= nowMs) return "missed";
-  return exitCode === 0 ? "ok" : "failed";
+/** A member before 1.8 keeps `start` when it records the end of the run. */
+export function unfinishedRunOf({ atMs, start }: CheckIn): CheckIn["start"] {
+  return start !== undefined && start.atMs > atMs ? start : undefined;
+}
+
+function isHung(checkIn: CheckIn, nowMs: number): boolean {
+  return (unfinishedRunOf(checkIn)?.dueMs ?? Number.POSITIVE_INFINITY) <= nowMs;
+}
+
+/** A job that failed or hung, and then missed a run, counts as missed. */
+export function stateOfJob(checkIn: CheckIn, nowMs: number): "ok" | "failed" | "hung" | "missed" {
+  if (checkIn.dueMs <= nowMs) return "missed";
+  if (isHung(checkIn, nowMs)) return "hung";
+  return checkIn.exitCode === 0 ? "ok" : "failed";
 }
 
 export interface CheckInsDeps {
@@ -106,7 +122,7 @@ export interface CheckInsDeps {
 
 /** The status that one alert of a job has as of `atMs`. */
 interface Condition {
-  readonly alertname: string;
+  readonly alertname: (typeof JOB_ALERTS)[number];
   readonly isFiring: boolean;
   readonly atMs: number;
   readonly summary: string;
@@ -114,8 +130,8 @@ interface Condition {
 
 export class CheckIns {
   readonly #deps: CheckInsDeps;
-  /** The records whose alerts are up to date, and whether they were overdue then. */
-  readonly #evaluated = new WeakMap<CheckIn, boolean>();
+  /** The records whose alerts are up to date, and the job's state then. */
+  readonly #evaluated = new WeakMap<CheckIn, string>();
   #cancel: Cancel | undefined;
   #isSweeping = false;
   /** Monotonic, ms. */
@@ -209,7 +225,7 @@ export class CheckIns {
     const { clock, log, table } = this.#deps;
     const before = table.get(keyOf(run));
     // Runs must be ordered despite clock skew, with room for a recovery 1 ms after an alert.
-    const atMs = Math.max(clock.now().ms, (before?.atMs ?? 0) + 2);
+    const atMs = Math.max(clock.now().ms, (before?.atMs ?? 0) + 2, before?.start?.atMs ?? 0);
     const [previous, current] = [hashOfLabels(before ?? run), hashOfLabels(run)];
     const { earlierLabels: earlier = [] } = before ?? {};
     const isAlternating = earlier.includes(current);
@@ -224,11 +240,38 @@ export class CheckIns {
     if (warning !== "" && warning !== before?.warning)
       log.warn("suspicious check-in", { job: run.job, warning });
     const dueMs = clock.now().ms + withinMs;
-    const checkIn = { ...run, earlierLabels, warning, atMs, dueMs };
+    const failuresBefore = before?.exitCode ? before.failures || 1 : 0;
+    const failures = run.exitCode === 0 ? 0 : failuresBefore + 1;
+    const checkIn = { ...run, earlierLabels, warning, failures, atMs, dueMs };
     await (await table.put(checkIn)).everywhere();
     if (before && previous !== current) await this.#resolveAll(before);
     await this.#evaluate(checkIn, false);
     return warning;
+  }
+
+  /**
+   * Records that a run has begun, and is hung after `runtimeMs`. `timing` registers an unknown job.
+   * Rejects like `record`, or with `invalid`.
+   */
+  async start(
+    job: JobName & Pick<CheckIn, "labels">,
+    timing: Schedule,
+    runtimeMs: number,
+  ): Promise<void> {
+    const { clock, table } = this.#deps;
+    const nowMs = clock.now().ms;
+    const before = table.get(keyOf(job)) ?? {
+      ...job,
+      ...scheduleOf(timing),
+      exitCode: 0,
+      isAwaited: true,
+      atMs: nowMs,
+      dueMs: nowMs + timeAllowedMs(timing, nowMs),
+    };
+    // Otherwise a job that starts often and never finishes would keep moving its deadline.
+    if (unfinishedRunOf(before) !== undefined) return;
+    const atMs = Math.max(nowMs, before.atMs + 1);
+    await (await table.put({ ...before, start: { atMs, dueMs: atMs + runtimeMs } })).everywhere();
   }
 
   /**
@@ -260,9 +303,10 @@ export class CheckIns {
         const checkIn = table.get(key);
         if (checkIn === undefined || this.#cancel === undefined) continue;
         const isOverdue = checkIn.dueMs <= clock.now().ms;
-        if (this.#evaluated.get(checkIn) === isOverdue) continue;
+        const state = `${isOverdue} ${isHung(checkIn, clock.now().ms)}`;
+        if (this.#evaluated.get(checkIn) === state) continue;
         await this.#evaluate(checkIn, isOverdue);
-        this.#evaluated.set(checkIn, isOverdue);
+        this.#evaluated.set(checkIn, state);
       }
     } catch (error) {
       log.error("cannot evaluate check-ins", { err: errorMessage(error) });
@@ -272,8 +316,13 @@ export class CheckIns {
   }
 
   async #evaluate(checkIn: CheckIn, isOverdue: boolean): Promise<void> {
-    const { deletedState, post, reads } = this.#deps;
-    const conditions = conditionsOf(checkIn, isOverdue, isOverdue && this.#wasDown(checkIn));
+    const { clock, deletedState, post, reads } = this.#deps;
+    const conditions = conditionsOf(
+      checkIn,
+      clock.now().ms,
+      isOverdue,
+      isOverdue && this.#wasDown(checkIn),
+    );
     for (const { alertname, atMs, isFiring, summary } of conditions) {
       const alert = alertOf(checkIn, alertname);
       const id = idOf(alert);
@@ -300,25 +349,38 @@ export class CheckIns {
   }
 
   #resolveAll(checkIn: CheckIn): Promise<void> {
-    return this.#deps.post(
-      conditionsOf(checkIn, false).map(({ alertname }) => alertOf(checkIn, alertname)),
-    );
+    return this.#deps.post(JOB_ALERTS.map((alertname) => alertOf(checkIn, alertname)));
   }
 }
 
 function conditionsOf(
-  { atMs, dueMs, exitCode, instance, isAwaited, job: name }: CheckIn,
+  checkIn: CheckIn,
+  nowMs: number,
   isOverdue: boolean,
-  wasDown = false,
+  wasDown: boolean,
 ): readonly Condition[] {
+  const { atMs, dueMs, exitCode, instance, isAwaited, job: name } = checkIn;
+  const { allowedFailures = 0, failures = 0 } = checkIn;
+  const hung = isHung(checkIn, nowMs) ? checkIn.start : undefined;
   const job = instance ? `${name} on ${instance}` : name;
-  const since = `since ${isAwaited ? "it was declared at " : ""}${formatTime(atMs - (atMs % 1000), 0)}`;
+  const since = `since ${isAwaited ? "it was declared at " : ""}${formatSeconds(atMs)}`;
+  const failed: Condition = {
+    alertname: "JobFailed",
+    isFiring: exitCode !== 0,
+    atMs,
+    summary: `${job} failed with exit code ${exitCode}${allowedFailures > 0 ? `, ${failures} times in a row` : ""}`,
+  };
+  // A tolerated failure is no success, so it resolves nothing either.
+  const isTolerated = exitCode !== 0 && (failures || 1) <= allowedFailures;
   return [
+    ...(isTolerated ? [] : [failed]),
     {
-      alertname: "JobFailed",
-      isFiring: exitCode !== 0,
-      atMs,
-      summary: `${job} failed with exit code ${exitCode}`,
+      alertname: "JobHung",
+      isFiring: hung !== undefined,
+      atMs: hung?.dueMs ?? atMs,
+      summary: hung
+        ? `${job} started at ${formatSeconds(hung.atMs)} and has not checked in since`
+        : "",
     },
     {
       alertname: "JobMissed",
@@ -330,6 +392,8 @@ function conditionsOf(
     },
   ];
 }
+
+const formatSeconds = (ms: number): string => formatTime(ms - (ms % 1000), 0);
 
 /** Returns the alert as resolved. */
 function alertOf(

@@ -11,6 +11,13 @@ export interface PostedAlertFeature {
   >;
   readonly checkIns: Pick<
     CheckIns,
-    "record" | "delete" | "list" | "declare" | "undeclare" | "declarations" | "declarationOf"
+    | "record"
+    | "start"
+    | "delete"
+    | "list"
+    | "declare"
+    | "undeclare"
+    | "declarations"
+    | "declarationOf"
   >;
 }

@@ -197,6 +197,44 @@ describe.each(repeats([1, 3]))("%d members behind a load balancer", (members) =>
     ]);
   });
 
+  const start = (site, member) =>
+    site.call(
+      ({ tasks }) => tasks.checkIns.start({ job: "backup", labels: {} }, { every: "1d" }, 60_000),
+      member,
+    );
+
+  test("a hung job fires once despite a kill and further starts, until it checks in", () => {
+    const site = new RoutedCluster(members, FILE);
+    start(site, 0);
+    killAll(site.at(10));
+    start(site.at(50), 1);
+    expect(sent(site.at(55))).toEqual([]);
+    start(site.at(90), 2);
+    expect(sent(site.at(105))).toEqual(["+JobHung"]);
+    checkIn(site, 1);
+    start(site.at(120), 0);
+    expect(sent(site.at(200))).toEqual(["+JobHung", "-JobHung", "+JobHung"]);
+  });
+
+  test("runs that finish in time raise nothing, and a start does not resolve a failure", () => {
+    const site = new RoutedCluster(members, FILE);
+    for (const i of [0, 1, 2]) {
+      start(site.at(80 * i), i);
+      checkIn(site.at(80 * i + 10 * i), i + 1, i);
+    }
+    expect(sent(site.at(260))).toEqual(["+JobFailed"]);
+  });
+
+  test("allowed failures raise nothing and resolve nothing, and a success resets the count", () => {
+    const site = new RoutedCluster(members, FILE);
+    const counts = [1, 1, 0, 1, 1, 1, 1, 0].map((exitCode, i) => {
+      const run = { job: "backup", labels: {}, exitCode, allowedFailures: i < 6 ? 2 : 9 };
+      site.call(({ tasks }) => tasks.checkIns.record(run, 100_000), i);
+      return sent(site.at(30 * (i + 1))).length;
+    });
+    expect(counts).toEqual([0, 0, 0, 0, 0, 1, 1, 2]);
+  });
+
   test("a failed run fires until a run succeeds", () => {
     const site = new RoutedCluster(members, FILE);
     for (const [i, code] of [0, 1, 2, 0, 1].entries()) checkIn(site.at(30 * i), i, code);

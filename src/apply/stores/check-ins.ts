@@ -3,7 +3,7 @@
 import { CheckInDeclaration } from "#api/alert-sources.ts";
 import type { JsonRecord } from "#definitions/json.ts";
 import { readShape } from "#lib/formats/schema-error.ts";
-import { timeAllowedMs } from "#posted-alerts/check-in-schedule.ts";
+import { runtimeAllowedMs, timeAllowedMs } from "#posted-alerts/check-in-schedule.ts";
 import { keyOf } from "#posted-alerts/check-ins.ts";
 import { checkEach, type DefinitionStore } from "../store.ts";
 
@@ -32,5 +32,6 @@ function errorOf(body: JsonRecord, nowMs: number): string | undefined {
   if ((every === undefined) === (schedule === undefined)) return "set either every or schedule";
   if (every !== undefined && zone !== undefined) return "zone works only with schedule";
   timeAllowedMs(declared, nowMs);
+  if (declared["max-runtime"] !== undefined) runtimeAllowedMs(declared["max-runtime"]);
   return undefined;
 }

@@ -17,7 +17,13 @@ export function checkInLines(
     scheduleText(one),
     one.awaited ? "never" : formatLocalTime(one.last, timeZone),
     formatLocalTime(one.due, timeZone),
-    [one.exit !== 0 && `exit code ${one.exit}`, one.warning].filter(Boolean).join("; "),
+    [
+      one.exit !== 0 && `exit code ${one.exit}`,
+      one.started && `running since ${formatLocalTime(one.started, timeZone)}`,
+      one.warning,
+    ]
+      .filter(Boolean)
+      .join("; "),
   ]);
   return tableLines(
     ["Job", "Instance", "State", "Schedule", "Last run", "Due by", "Note"],

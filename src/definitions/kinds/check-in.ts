@@ -11,7 +11,17 @@ export const checkIn: KindDescriptor = {
   folder: {
     name: "check-ins",
     isApplyOnly: true,
-    keys: ["job", "instance", "every", "schedule", "zone", "grace", "labels"],
+    keys: [
+      "job",
+      "instance",
+      "every",
+      "schedule",
+      "zone",
+      "grace",
+      "max-runtime",
+      "allowed-failures",
+      "labels",
+    ],
     decode: ({ path, stem, content }) => ({ job: stem, ...readOncall(path, content) }),
     fileName: ({ name }, names) => names.ofId(name.replace("/", ".")),
   },
@@ -27,8 +37,19 @@ export const checkIn: KindDescriptor = {
 
 /** Accepts the API's JSON or a file. Unknown keys are passed on for the server to reject. */
 function checkInOf(given: JsonRecord): Definition {
-  const { job, instance, every, schedule, zone, grace, labels, ...unknownKeys } = given;
-  const known = { job, instance, every, schedule, zone, grace, labels: sortedDeep(labels) };
+  const { job, instance, every, schedule, zone, grace, labels, ...others } = given;
+  const { "max-runtime": runtime, "allowed-failures": failures, ...unknownKeys } = others;
+  const known = {
+    job,
+    instance,
+    every,
+    schedule,
+    zone,
+    grace,
+    "max-runtime": runtime,
+    "allowed-failures": failures,
+    labels: sortedDeep(labels),
+  };
   const isSet = (value: unknown): boolean =>
     value != null && value !== "" && !Bun.deepEquals(value, {});
   const body = {

@@ -2,15 +2,15 @@
 
 import { SharedRecordError } from "#lib/shared-records.ts";
 import { formatTime } from "#lib/time.ts";
-import { timeAllowedMs } from "#posted-alerts/check-in-schedule.ts";
-import { scheduleOf, stateOfJob } from "#posted-alerts/check-ins.ts";
+import { runtimeAllowedMs, timeAllowedMs } from "#posted-alerts/check-in-schedule.ts";
+import { scheduleOf, stateOfJob, unfinishedRunOf } from "#posted-alerts/check-ins.ts";
 import { labelsOf, readCheckIn } from "../alertmanager/check-in-request.ts";
 import { admitSender, submitAlerts } from "../alertmanager/submit.ts";
 import { webhookAlerts } from "../alertmanager/webhook-alerts.ts";
 import { badRequest, unknown } from "../errors.ts";
 import { bodyOf } from "../middleware/validate.ts";
 import { jsonResponse } from "../response.ts";
-import { routesUsing } from "../route.ts";
+import { type RouteRequest, routesUsing, type WithParams } from "../route.ts";
 import type { Services } from "../services.ts";
 
 const route = routesUsing<Services<"prometheus">>();
@@ -30,21 +30,22 @@ export const alertSources = [
   ),
   route(
     "POST /check-ins/:job",
-    async (call, { checkIns, clock }) => {
-      // A line break separates the job from the instance in the key of a check-in.
-      if (call.params.job.includes("\n")) throw badRequest("a job's name cannot have a line break");
-      const given = await readCheckIn(call, clock.now().ms);
-      const { exit: exitCode = 0, instance, label, warning } = given;
-      const name = { job: call.params.job, ...(instance && { instance }) };
-      const declared = checkIns.declarationOf(name);
-      const timing = declared ?? given;
-      const labels = { ...labelsOf(label), ...declared?.labels };
-      const run = { ...name, labels, ...scheduleOf(timing), exitCode, warning };
-      try {
-        call.warn(await checkIns.record(run, timeAllowedMs(timing, clock.now().ms)));
-      } catch (error) {
-        throw error instanceof SharedRecordError ? badRequest(error.message) : error;
-      }
+    async (call, services) => {
+      const { checkIns, clock } = services;
+      const { job, settings, timing } = await readJob(call, services);
+      const { "allowed-failures": allowedFailures = 0, exit: exitCode = 0, warning } = settings;
+      const run = { ...job, ...scheduleOf(timing), allowedFailures, exitCode, warning };
+      call.warn(await checkIns.record(run, timeAllowedMs(timing, clock.now().ms)).catch(rethrow));
+    },
+    { before: admitSender },
+  ),
+  route(
+    "POST /check-ins/:job/start",
+    async (call, services) => {
+      const { job, settings, timing } = await readJob(call, services);
+      await services.checkIns
+        .start(job, timing, runtimeAllowedMs(settings["max-runtime"]))
+        .catch(rethrow);
     },
     { before: admitSender },
   ),
@@ -66,6 +67,7 @@ export const alertSources = [
       last: formatTime(one.atMs, 0),
       due: formatTime(one.dueMs, 0),
       state: stateOfJob(one, clock.now().ms),
+      started: one.start && unfinishedRunOf(one) && formatTime(one.start.atMs, 0),
       every: one.every,
       schedule: one.schedule,
       zone: one.zone,
@@ -78,3 +80,25 @@ export const alertSources = [
       throw unknown(`unknown job: ${JSON.stringify(job)}`);
   }),
 ];
+
+/** A job's declaration takes precedence over its request. Throws 400. */
+async function readJob(
+  call: RouteRequest & WithParams<"job">,
+  { checkIns, clock }: Services<"prometheus">,
+) {
+  // A line break separates the job from the instance in the key of a check-in.
+  if (call.params.job.includes("\n")) throw badRequest("a job's name cannot have a line break");
+  const given = await readCheckIn(call, clock.now().ms);
+  const name = { job: call.params.job, ...(given.instance && { instance: given.instance }) };
+  const declared = checkIns.declarationOf(name);
+  const labels = { ...labelsOf(given.label), ...declared?.labels };
+  return {
+    job: { ...name, labels },
+    settings: { ...given, ...declared },
+    timing: declared ?? given,
+  };
+}
+
+function rethrow(error: unknown): never {
+  throw error instanceof SharedRecordError ? badRequest(error.message) : error;
+}

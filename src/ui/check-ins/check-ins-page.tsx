@@ -75,7 +75,7 @@ function EmptyState() {
         misses a run:
       </p>
       <Command
-        text={`curl --retry 30 --retry-delay 10 --retry-connrefused -X POST "${url.origin}${url.pathname}?every=1d&exit=$?"`}
+        text={`curl -fsS --retry 30 --retry-delay 10 --retry-connrefused -X POST "${url.origin}${url.pathname}?every=1d&exit=$?"`}
       />
     </>
   );
@@ -124,6 +124,11 @@ function JobRow({ one, now, remove }: RowProps) {
       <span class="pale">
         {one.awaited ? "Never ran, declared" : "Last run"}{" "}
         <Time at={last} text={`${formatRoughDuration(Math.max(0, now - last))} ago`} />
+        {one.started !== undefined && (
+          <small>
+            Running for {formatRoughDuration(Math.max(0, now - Date.parse(one.started)))}
+          </small>
+        )}
         {exit !== 0 && <small class="failure">Exit code {exit}</small>}
       </span>
       {canRespond && (

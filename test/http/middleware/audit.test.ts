@@ -104,6 +104,7 @@ test("only reads and data are exempt", () => {
     "POST /backtests",
     "POST /backtests/case",
     "POST /check-ins/:job",
+    "POST /check-ins/:job/start",
     "POST /definitions/check",
     "POST /definitions/plan",
     "POST /integration/:key/enqueue",
