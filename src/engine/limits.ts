@@ -187,6 +187,14 @@ export const IDLE_SWEEPS_UNKNOWN = 15 * 24 * 60;
 export const IDLE_GROUPS_MAX = 100_000;
 export const IDLE_SWEEPS_SOON = 3;
 
+/**
+ * A task has churn if `CHURN_GROUPS_PER_SWEEP` groups expire in each of `CHURN_SWEEPS` sweeps in a
+ * row. It then keeps at most `BRIEF_GROUPS_MAX` idle groups that were seen in only one sweep.
+ */
+export const CHURN_GROUPS_PER_SWEEP = 10;
+export const CHURN_SWEEPS = 5;
+export const BRIEF_GROUPS_MAX = 1_000;
+
 /** How long the health alert about evictions keeps firing after the last eviction, in ms. */
 export const EVICTION_REPORTED_MS = 15 * 60_000;
 

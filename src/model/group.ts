@@ -49,8 +49,8 @@ export class Group {
   #state3: unknown;
   /** When the group last received a message, in ticks of its task. */
   seen = 0;
-  /** The value of `seen` at the last idle check, or −1 before the first check. */
-  known = -1;
+  /** The value of `seen` at the last idle check, if there was one. */
+  known: number | undefined = undefined;
   /** The longest recent interval between messages, in ticks. 0 if unknown. */
   gap = 0;
   /** Measurement of the group's first message. */

@@ -3,6 +3,7 @@
 import { describe, expect, test } from "bun:test";
 import { SeriesRenewal } from "#engine/groups/series-renewal.ts";
 import {
+  BRIEF_GROUPS_MAX,
   EVICTION_REPORTED_MS,
   IDLE_GAPS,
   IDLE_GROUPS_MAX,
@@ -22,7 +23,19 @@ class Hosts {
   readonly t: TestEngine;
 
   constructor(script: string, isMemoryShort = () => false, forgetsSilent = true) {
-    this.t = new TestEngine({ idleGroups: { forgetsSilent, isMemoryShort } });
+    let saved: string | undefined;
+    const snapshots = {
+      load: () => saved && JSON.parse(saved),
+      async save(_, snapshot) {
+        saved = JSON.stringify(snapshot);
+      },
+    };
+    this.t = new TestEngine({ snapshots, idleGroups: { forgetsSilent, isMemoryShort } });
+    expect(this.t.start("a", script)).toEqual({ kind: "started" });
+  }
+
+  async edit(script: string): Promise<void> {
+    await this.t.engine.stop("a");
     expect(this.t.start("a", script)).toEqual({ kind: "started" });
   }
 
@@ -383,4 +396,34 @@ test("with forget-silent, the groups stop growing while pods come and go", async
     if (minute % 120 === 119) sizes.push([...hosts.t.engine.replicas.tasks()][0].groups);
   }
   expect(sizes).toEqual([sizes[0], sizes[0], sizes[0]]);
+});
+
+const named = (prefix, count) => Array.from({ length: count }, (_, i) => `${prefix}-${i}`);
+
+test("a rule that is edited often still frees pods that are gone, and keeps its daily series", async () => {
+  const hosts = new Hosts(COUNT);
+  await hosts.send(["daily"]);
+  for (let edit = 0; edit < 40; edit++) {
+    await hosts.go(5, named(`pod${edit}`, 10));
+    await hosts.edit(`${COUNT} // ${edit}`);
+  }
+  await hosts.send(["daily"]);
+  expect([hosts.groups, hosts.shown["daily"]]).toEqual([31, 2]);
+});
+
+test("pods that live for less than a minute do not pile up beside others that come and go", async () => {
+  const hosts = new Hosts(COUNT);
+  for (let minute = 0; minute < 120; minute++)
+    await hosts.go(
+      1,
+      [`job${minute}`, `pod${minute}`, `pod${minute + 1}`].flatMap((one) => named(one, 25)),
+    );
+  expect(hosts.groups).toBeWithin(BRIEF_GROUPS_MAX, BRIEF_GROUPS_MAX + 500);
+});
+
+test("thousands of daily series keep their state when all pods of their rule are replaced", async () => {
+  const hosts = new Hosts(COUNT);
+  await hosts.send(named("daily", 2 * BRIEF_GROUPS_MAX));
+  for (const release of ["old", "new"]) await hosts.go(30, named(release, 200));
+  expect(hosts.groups).toBe(2 * BRIEF_GROUPS_MAX + 200);
 });

@@ -7,12 +7,16 @@
  *
  * - after many times their own longest gap, or when there are too many idle ones, if that cannot
  *   change a result or the user set `forget-silent`;
+ * - likewise if they were seen too briefly to have a gap, and pile up in a task with constant churn;
  * - under memory pressure, the longest-idle half in each sweep. Lost state is reported.
  */
 
 import { type Cancel, type Clock, everyAligned } from "#lib/clock.ts";
 import type { Group } from "#model/group.ts";
 import {
+  BRIEF_GROUPS_MAX,
+  CHURN_GROUPS_PER_SWEEP,
+  CHURN_SWEEPS,
   EXPIRY_SLICE_GROUPS,
   IDLE_GAPS,
   IDLE_GROUPS_MAX,
@@ -21,6 +25,7 @@ import {
   IDLE_SWEEPS_UNKNOWN,
   SWEEP_MS,
 } from "../limits.ts";
+import { learnGap } from "./group-age.ts";
 import type { TaskTicks } from "./group-expiry.ts";
 
 export interface AgingTask {
@@ -68,6 +73,8 @@ export class IdleGroups<T extends AgingTask> {
   readonly #stop: Cancel;
   /** The number of messages that each task had received at the last sweep. */
   readonly #given = new WeakMap<T, number>();
+  /** The number of sweeps in a row in which many groups of each task have expired. */
+  readonly #churn = new WeakMap<T, number>();
   #sweep: Generator<undefined> | undefined;
   #steps = 0;
 
@@ -125,14 +132,27 @@ export class IdleGroups<T extends AgingTask> {
   }
 
   /** Learns the gaps of a task's groups, evicts expired ones, and counts the other idle ones. */
-  #age(task: T, idle: Histogram, expires: boolean): Generator<undefined, number> {
+  *#age(task: T, idle: Histogram, expires: boolean): Generator<undefined> {
     const isExpired = (group: Group): boolean => expires && idleOf(task, group) > longestOf(group);
-    return this.#evict(task, isExpired, (group) => {
-      learn(group);
-      if (isExpired(group) || !isEvictable(task, group)) return;
-      const sweeps = idleOf(task, group);
-      idle.set(sweeps, (idle.get(sweeps) ?? 0) + 1);
+    const brief: Histogram = new Map();
+    let expired = 0;
+    yield* this.#evict(task, isExpired, (group) => {
+      learnGap(group);
+      if (!isEvictable(task, group)) return;
+      if (isExpired(group)) expired++;
+      else addTo(group.gap === 0 ? brief : idle, idleOf(task, group), 1);
     });
+    // Without churn, groups that were seen only once may all be daily or weekly series.
+    const cut = this.#hasChurn(task, expired) ? cutOf(brief, BRIEF_GROUPS_MAX) : Infinity;
+    for (const [sweeps, count] of brief) if (sweeps < cut) addTo(idle, sweeps, count);
+    if (cut < Infinity)
+      yield* this.#evict(task, (group) => group.gap === 0 && idleOf(task, group) >= cut);
+  }
+
+  #hasChurn(task: T, expired: number): boolean {
+    const sweeps = expired >= CHURN_GROUPS_PER_SWEEP ? (this.#churn.get(task) ?? 0) + 1 : 0;
+    this.#churn.set(task, sweeps);
+    return sweeps >= CHURN_SWEEPS;
   }
 
   /** Returns the number of groups for which `isResolved` held. */
@@ -176,12 +196,8 @@ function isEvictable(task: AgingTask, group: Group): boolean {
   return idleOf(task, group) > IDLE_SWEEPS_SOON * Math.max(1, group.gap) && !task.isNeeded(group);
 }
 
-/** Tracks the longest gap between two messages, with a slow decay. */
-function learn(group: Group): void {
-  const { seen, known, gap } = group;
-  if (seen === known) return;
-  group.known = seen;
-  if (known >= 0) group.gap = Math.max(seen - known, gap - Math.ceil(gap / 32));
+function addTo(idle: Histogram, sweeps: number, groups: number): void {
+  idle.set(sweeps, (idle.get(sweeps) ?? 0) + groups);
 }
 
 /** The idle sweeps after which a group expires. */

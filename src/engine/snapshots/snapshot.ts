@@ -13,6 +13,8 @@ import { decoder, Text } from "#lib/decoder.ts";
 import type { Time } from "#lib/time.ts";
 import type { Group } from "#model/group.ts";
 import type { Point } from "#model/point.ts";
+import { restoreAge, type SavedAge, saveAge } from "../groups/group-age.ts";
+import type { TaskTicks } from "../groups/group-expiry.ts";
 import type { GroupState } from "../groups/group-state.ts";
 import type { GroupTable } from "../groups/group-table.ts";
 import { ROLLBACK_POINTS_MAX, SEGMENTED_LIST_MIN } from "../limits.ts";
@@ -81,6 +83,7 @@ type SavedGroup = readonly [
   name: string,
   dimensions: number,
   tagValues: readonly string[],
+  age?: SavedAge,
 ];
 export interface SavedNode {
   readonly version: number;
@@ -156,6 +159,8 @@ export interface SnapshotSources {
   readonly loose: readonly Group[];
   readonly nodes: readonly NodeStates[];
   readonly stateId: string | undefined;
+  /** Set if the ages of groups are saved and restored. */
+  readonly ticks?: TaskTicks | undefined;
 }
 
 const LOOSE = -1;
@@ -347,7 +352,13 @@ export class SnapshotWriter extends PointWriter {
 
   #add(group: Group, table: number): number {
     const dimensions = this.#dimensions.numberOf(group.dimensions);
-    this.#rows.push([table, group.name, dimensions, group.tagValues]);
+    const { name, tagValues } = group;
+    const { ticks } = this.#sources;
+    this.#rows.push(
+      ticks
+        ? [table, name, dimensions, tagValues, saveAge(group, ticks)]
+        : [table, name, dimensions, tagValues],
+    );
     this.#isSaved.push(false);
     return this.#groups.numberOf(group);
   }
@@ -467,8 +478,11 @@ export class SnapshotReader extends PointReader {
 
   #restoreGroup(index: number, table: GroupTable | undefined): Group | undefined {
     if (this.#isKept?.(index) === false) return undefined;
-    const [, name, at, tagValues] = itemAt(this.#saved.groups, index, "group");
-    return table?.find(name, itemAt(this.#dimensions, at, "dimensions"), tagValues);
+    const [, name, at, tagValues, age] = itemAt(this.#saved.groups, index, "group");
+    const group = table?.find(name, itemAt(this.#dimensions, at, "dimensions"), tagValues);
+    const { ticks } = this.#sources;
+    if (group && age && ticks) restoreAge(group, age, ticks);
+    return group;
   }
 
   #readNode({ version, groups, parts }: NodeStates, saved: SavedNode | undefined): void {

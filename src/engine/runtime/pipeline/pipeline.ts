@@ -301,6 +301,7 @@ export class Pipeline implements NodeDeps {
       tables: this.nodes.flatMap((node) => node.tables),
       loose,
       stateId: this.task.stateId,
+      ticks: this.expiry === undefined && this.deps.tracksIdleGroups ? this.ticks : undefined,
       nodes: this.nodes.map((node, i) => ({
         layout: {
           ...(this.#signatures[i] as NodeSignature),
