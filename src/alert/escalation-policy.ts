@@ -29,6 +29,7 @@ export interface OnCallPosition {
 export interface EscalationChain {
   /** Returns lines with the steps of the on-call handlers that it falls back to, if any has steps. */
   fallbackSteps(): readonly string[];
+  contactOf(person: string): Omit<EscalationStep, "nextMs"> | undefined;
   orderAt(nowMs: number): EscalationOrder;
   /**
    * Returns the people for an alert that `assignee` has reassigned to `handler`. There are none if

@@ -131,6 +131,8 @@ export interface Sent {
   readonly messageId?: string;
   /** For a person on call. Reminders and the recovery keep it. */
   readonly page?: SentPage | undefined;
+  /** It only said that an acknowledged alert has returned, and so was no turn in the escalation. */
+  readonly isNotice?: true;
 }
 
 /** When a contact method first accepted a page in its furthest stage, by the wall clock. */

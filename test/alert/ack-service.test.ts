@@ -10,6 +10,7 @@ import { bench, event } from "./support.ts";
 test("a second acknowledgement at a lower level still covers the higher one", async () => {
   const { service, clock } = bench([]);
   const acks = new AckService({
+    isPosted: () => false,
     clock,
     log: silentLog,
     random: new SeededRandom(1),

@@ -144,6 +144,8 @@ export interface AckServiceDeps {
   /** See `stale-acks.ts`. */
   readonly expiresStale?: boolean | undefined;
   readonly onCallFor: OnCallFor;
+  /** True if another tool has raised the alert, rather than a rule. */
+  readonly isPosted: (state: EventState) => boolean;
   /** Makes a handler send the alert once, even if several owners call this. */
   ask(alert: AlertName, handler: string): void;
   /** Forwards the acknowledgement, once, to incident services such as PagerDuty. */
@@ -302,14 +304,16 @@ export class AckService implements AckDefinitions {
   /** Call it for each event that a topic has accepted. */
   eventAccepted(event: OwnedEvent, previousLevel: Level): void {
     if (previousLevel !== OK || event.level === OK || event.kind === "resend") return;
-    const { acks, actions, clock, expiresStale, onCallFor } = this.#deps;
+    const { acks, actions, clock, expiresStale, isPosted, onCallFor } = this.#deps;
     const ack = acks.last(event.topic, event.id);
     if (ack === undefined || !isLater(event.time, ack.seen)) return;
     // The topic's state is updated after this call.
     queueMicrotask(() => {
       if (acks.of(event.topic, event.id) !== ack) return;
       const nowMs = clock.now().ms;
-      if (expiresStale && hasShiftEnded(ack, stateOf(event), nowMs, onCallFor)) {
+      const state = stateOf(event);
+      const endsWithShift = expiresStale || (event.topic === RULES_TOPIC && isPosted(state));
+      if (endsWithShift && hasShiftEnded(ack, state, nowMs, onCallFor)) {
         // Every owner writes this change, and the event's time is equal on all of them.
         const ended = endingAt(ack, Math.max(ack.at.ms, Math.min(dataTimeOf(event).ms, nowMs)));
         acks.put(ended);

@@ -6,6 +6,7 @@ import type { TopicOwners } from "#cluster/placement/ranking.ts";
 import type { ClusterView } from "#cluster/ports.ts";
 import { BY_NAME } from "#delivery/oncall/oncall-handlers.ts";
 import { people } from "#oncall/records.ts";
+import { isPosted } from "#posted-alerts/posted-alert.ts";
 import type { Member } from "../member.ts";
 import { unsupported } from "../member.ts";
 import type { Alerting } from "./alerting.ts";
@@ -39,6 +40,7 @@ export function openAcks(
     escalationOf: (...about) => alerts.handlers.onCall.escalationOf(...about),
     timeoutMs: (topic, state) => alerts.handlers.onCall.ackTimeoutMs(topic, state),
     expiresStale: member.settings.expiresStaleAcks,
+    isPosted,
     onCallFor: (...about) => alerts.handlers.onCall.onCallFor(...about),
     ask: ({ topic, id }, handler) => alerts.ask(topic, id, handler),
     taken: (ack) => alerts.taken(ack),

@@ -64,7 +64,7 @@ export interface Situation {
    * at a handoff, or the notification was not delivered.
    */
   readonly isRestarted: boolean;
-  /** The alert fires again after it was acknowledged, and this handler reaches the assignee. */
+  /** The alert fires again after it was acknowledged, and this handler has to say so. */
   readonly isBackForAssignee: boolean;
   /** When the first notification is due. `Infinity` for a person who is not on call. */
   readonly escalateAtMs: number;

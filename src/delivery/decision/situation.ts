@@ -18,8 +18,8 @@ import { isSilentRecovery, messageWithLevel } from "#alert/synthetic-recovery.ts
 import type { Time } from "#lib/time.ts";
 import type { DeliveryContext } from "../context.ts";
 import { type Plan, planOf } from "../escalation/plan.ts";
+import { type ReturnNotice, returnNoticeOf } from "../escalation/return-notice.ts";
 import { stateFor } from "../escalation/silent-recoveries.ts";
-import { isBackForAssignee } from "../escalation/timers.ts";
 import { formerOf } from "../former/former-receiver.ts";
 import type { ActiveHandler } from "../handlers/active-handler.ts";
 import { CLOCK_SKEW_MS, INHIBIT_QUEUED_AFTER_MS, TIMER_TOLERANCE_MS } from "../limits.ts";
@@ -38,6 +38,7 @@ export class RecordSituation implements Situation {
   readonly #resend: ResendEvent | undefined;
   #event: SingleEvent | undefined;
   #knownPlan: Plan | undefined;
+  #knownNotice: ReturnNotice | undefined;
 
   constructor(
     context: DeliveryContext,
@@ -217,8 +218,12 @@ export class RecordSituation implements Situation {
   }
 
   get isBackForAssignee(): boolean {
-    const { ack } = this;
-    return ack !== undefined && isBackForAssignee(this.context, this.record, ack);
+    return this.#notice.isDue;
+  }
+
+  get #notice(): ReturnNotice {
+    this.#knownNotice ??= returnNoticeOf(this.context, this.record, this.ack);
+    return this.#knownNotice;
   }
 
   get escalateAtMs(): number {
@@ -236,7 +241,8 @@ export class RecordSituation implements Situation {
     const { ack } = this;
     const { againAtMs, changesAtMs } = this.plan;
     const nextPageMs = againAtMs > this.nowMs ? againAtMs : NEVER;
-    return Math.min(changesAtMs, nextPageMs, ack ? this.context.acks.expiresAtMs(ack) : NEVER);
+    const ackEndsMs = ack ? this.context.acks.expiresAtMs(ack) : NEVER;
+    return Math.min(changesAtMs, nextPageMs, ackEndsMs, this.#notice.changesAtMs);
   }
 
   get repeatAtMs(): number {

@@ -48,6 +48,7 @@ interface Request {
   readonly groupLevel?: Level | undefined;
   readonly follows?: Time | undefined;
   readonly page?: SentPage | undefined;
+  readonly isNotice?: boolean;
   /** The value of `LogRecord.sent` when the request began. */
   readonly before: Sent | undefined;
 }
@@ -221,8 +222,10 @@ export class Dispatcher {
     const { event, record } = send;
     const atMs = clock.now().ms;
     const follows = ownership.isAlone() ? undefined : followsOf(record, send.key, atMs);
-    const page = send.plan?.sentPageAt?.(atMs) ?? keptPage(this.#context, record);
-    send.request = { atMs, before: record.sent, follows, groupLevel, page };
+    const isNotice = send.plan !== undefined && send.decision.reason === "back";
+    const turn = isNotice ? undefined : send.plan?.sentPageAt?.(atMs);
+    const page = turn ?? keptPage(this.#context, record);
+    send.request = { atMs, before: record.sent, follows, groupLevel, page, isNotice };
     if (isReminder(event)) return;
     // The event is in flight, so newer events can no longer replace it and need their own turn.
     if (record.pending === "deferred" && record.event === event) record.pending = "queued";
@@ -414,7 +417,7 @@ export class Dispatcher {
     // Another member may have sent something newer meanwhile.
     const isNewest = sent === undefined || sent === request?.before || !isLater(sent.key, key);
     if (!isReminder(event) && isNewest) {
-      const { atMs = 0, follows, groupLevel, page } = request ?? {};
+      const { atMs = 0, follows, groupLevel, isNotice, page } = request ?? {};
       const receiver = handler.receiverKey;
       const worst = record.worstWith(event.level);
       const { level, time } = position;
@@ -426,7 +429,8 @@ export class Dispatcher {
           ? { key: lastKey, time, level, worst, atMs, receiver }
           : { key: lastKey, time, level, worst, atMs, receiver, groupLevel };
       const paged = page === undefined ? accepted : { ...accepted, page };
-      const ordered = follows === undefined ? paged : { ...paged, follows };
+      const marked = isNotice ? { ...paged, isNotice } : paged;
+      const ordered = follows === undefined ? marked : { ...marked, follows };
       const messageId = level === OK ? undefined : mergeMessageIds(sent?.messageId, keptId);
       record.accept(messageId === undefined ? ordered : { ...ordered, messageId });
     }

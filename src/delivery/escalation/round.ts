@@ -105,6 +105,7 @@ export function pageOf(
   if (sent === undefined || escalation?.isRestarted) return undefined;
   if (hasFiredAnew(context, record, sent)) return undefined;
   if (sent.page !== undefined && sent.page.firstMs >= roundMs) return sent.page;
+  if (sent.isNotice) return undefined;
   // Releases before 1.7.0 do not always store `page`.
   if (sent.level !== OK && sent.atMs >= roundMs) return { firstMs: sent.atMs };
   return undefined;

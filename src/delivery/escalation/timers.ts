@@ -6,14 +6,12 @@
  * `sinceBeforeEdit` carries it over an edit.
  */
 
-import type { Acknowledgement } from "#alert/acks/acknowledgement.ts";
 import { type EventState, firingSince, type OriginalEvent, type OwnedEvent } from "#alert/event.ts";
 import { isLater } from "#alert/incident.ts";
 import { OK } from "#alert/level.ts";
 import { CLOCK_JUMP_MS } from "#alert/limits.ts";
 import type { DeliveryContext } from "../context.ts";
 import { type Decision, isPostponed } from "../decision/due.ts";
-import type { ActiveHandler } from "../handlers/active-handler.ts";
 import { AT_ONCE, type LogRecord, MOVED, withTimes } from "../log/record.ts";
 import { headStartMs } from "./head-start.ts";
 import { isPaused } from "./ongoing.ts";
@@ -182,22 +180,6 @@ function forgetKeptPage(record: LogRecord): boolean {
   if (sent?.level !== OK || sent.page === undefined || sent.receiver === MOVED) return false;
   record.sent = { ...sent, page: undefined };
   return true;
-}
-
-/** True if the assignee was sent the recovery, and the alert has fired again since. */
-export function isBackForAssignee(
-  context: DeliveryContext,
-  { id, log, sent, topic }: LogRecord,
-  { seen, via, who }: Acknowledgement,
-): boolean {
-  const { back, since } = context.topics.event(topic, id)?.incident ?? {};
-  if (back === undefined || since === undefined || sent?.level !== OK) return false;
-  if (isLater(since, sent.time) || !isLater(back, seen)) return false;
-  if (via !== undefined) return via === log.id;
-  // If no handler is known to reach the assignee, any handler might, so all of them send.
-  const reaches = (handler: ActiveHandler | undefined): boolean =>
-    handler?.escalation?.onCall?.person === who;
-  return reaches(log.handler) || !context.registry.of(topic).some(reaches);
 }
 
 /**

@@ -12,7 +12,7 @@ import type { DeliveryContext } from "../context.ts";
 import { due } from "../decision/due.ts";
 import { RecordSituation } from "../decision/situation.ts";
 import { advanceEscalation, firstDelayMs, hasMissed } from "../escalation/head-start.ts";
-import { isBackForAssignee } from "../escalation/timers.ts";
+import { returnNoticeOf } from "../escalation/return-notice.ts";
 import type { ActiveHandler } from "../handlers/active-handler.ts";
 import type { LogRecord } from "../log/record.ts";
 import { type LateFiring, lateUntil, lengthOf, wasDue } from "./late-firings.ts";
@@ -97,7 +97,7 @@ export function awaitsSummary(context: DeliveryContext, record: LogRecord): bool
   if (action !== "send") return false;
   const ack =
     event.isOverdue && log.handler.escalation && ackBeforeRecovery(context, record, event);
-  if (ack) return isBackForAssignee(context, record, ack);
+  if (ack) return returnNoticeOf(context, record, ack).isDue;
   if (reason !== "escalation" || !situation.plan.isLaterStep) return true;
   // A finished incident reaches only the steps that were due before it ended.
   return (situation.plan.next?.atMs ?? Infinity) < (event.past?.toMs ?? 0);

@@ -330,7 +330,8 @@ export class NotificationLog {
 
 /** Releases before 1.7.0 send reminders without `page`. Keep the known one, or the wait restarts. */
 function withKnownPage(sent: Sent, { isNotified, log, sent: known }: LogRecord): Sent {
-  if (sent.page || !known || !isNotified || !log.handler?.escalation?.onCall) return sent;
+  if (sent.page || sent.isNotice || !known || !isNotified || !log.handler?.escalation?.onCall)
+    return sent;
   return { ...sent, page: known.page ?? { roundMs: 0, firstMs: known.atMs } };
 }
 

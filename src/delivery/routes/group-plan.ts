@@ -82,10 +82,10 @@ function actionAtPager(
     const lapsed = acks.lapsed(alert.topic, alert.id);
     return lapsed !== undefined && lapsed.ack.at.ms <= (ackMs ?? 0);
   };
-  // An acknowledged alert counts too if its status at the pager is unsure. Reopening first resolves
-  // the incident, so a failed attempt may have left it resolved.
-  const needsResponse = ({ alert, isNews }: PlannedAlert): boolean =>
-    acks.of(alert.topic, alert.id) === undefined || (isNews && isOpen(alerts.get(alert.hash)));
+  // An acknowledged alert counts too if a failed request may have resolved its incident.
+  const mayBeResolved = (flags = 0): boolean => isOpen(flags) && (flags & FIRING) === 0;
+  const needsResponse = ({ alert }: PlannedAlert): boolean =>
+    acks.of(alert.topic, alert.id) === undefined || mayBeResolved(alerts.get(alert.hash));
   return pagerAction({
     hasUnsentAck: (ack?.at.ms ?? 0) > (ackMs ?? 0),
     isFullyAcknowledged: ack !== undefined,
@@ -184,7 +184,7 @@ export function alertsInDoubt(
     // To reopen an incident, it is resolved and then triggered again. The second step may have
     // failed.
     const doubt = isNews || reopens ? UNSURE : 0;
-    alerts.set(alert.hash, (alert.isFiring ? FIRING : RESOLVED) | doubt);
+    alerts.set(alert.hash, (alert.isFiring && !reopens ? FIRING : RESOLVED) | doubt);
   }
   return alerts;
 }

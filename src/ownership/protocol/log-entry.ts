@@ -15,7 +15,7 @@ const ITEMS_MAX = 16;
 
 /**
  * Encodes an entry as `[decided]` or `[decided, key, event, atMs, receiver, groupLevel?, follows?,
- * messageId?, attempt?, page?]`. The level field of `key` carries the worst level.
+ * messageId?, attempt?, page?, isNotice?]`. The level field of `key` carries the worst level.
  */
 export function encodeLogEntry({ decided, sent }: LogEntry): Wire<typeof LogEntrySchema> {
   const first = stampAt(decided.time, decided.level);
@@ -30,9 +30,10 @@ export function encodeLogEntry({ decided, sent }: LogEntry): Wire<typeof LogEntr
     receiver,
   ];
   // Older releases reject null in place of `follows`, and `BEFORE_ALL` means the same to them.
-  if (messageId !== undefined || page !== undefined) {
+  if (messageId !== undefined || page !== undefined || sent.isNotice) {
     items.push(groupLevel ?? null, stampAt(follows ?? BEFORE_ALL, OK), messageId ?? "");
-    if (page !== undefined) items.push(...encodePage(page));
+    if (sent.isNotice) items.push(...encodePage(page ?? NO_PAGE), 1);
+    else if (page !== undefined) items.push(...encodePage(page));
   } else if (follows !== undefined) items.push(groupLevel ?? null, stampAt(follows, OK));
   else if (groupLevel !== undefined) items.push(groupLevel);
   return items;
@@ -40,6 +41,7 @@ export function encodeLogEntry({ decided, sent }: LogEntry): Wire<typeof LogEntr
 
 /** Release 1.6.0 rejects null in place of `attempt`, so this names a stage that cannot exist. */
 const NO_ATTEMPT = [10, 0];
+const NO_PAGE: SentPage = { roundMs: 0, firstMs: 0 };
 
 /** Returns the items `attempt`, which release 1.6.0 reads too, and `page`. */
 function encodePage({ firstMs, ongoing, roundMs, stage }: SentPage): number[][] {
@@ -92,10 +94,22 @@ const WithSent = convert(
       messageId: Type.Optional(Text),
       attempt: Type.Optional(Attempt),
       page: Type.Optional(Page),
+      isNotice: Type.Optional(Count),
     },
     ITEMS_MAX,
   ),
-  ({ decided, key, event, groupLevel, follows, messageId, attempt, page, ...rest }): LogEntry => ({
+  ({
+    decided,
+    key,
+    event,
+    groupLevel,
+    follows,
+    messageId,
+    attempt,
+    page,
+    isNotice,
+    ...rest
+  }): LogEntry => ({
     decided,
     sent: {
       ...event,
@@ -108,6 +122,7 @@ const WithSent = convert(
         : { follows: follows.time }),
       ...(messageId ? { messageId } : {}),
       ...decodePage(attempt, page),
+      ...(isNotice ? { isNotice: true } : {}),
     },
   }),
 );

@@ -63,7 +63,11 @@ export class PagedAlert {
   constructor(stages = [{ loop: 0, lanes: [["anna", "ben", "chris"].map((id) => stepOf(id))] }]) {
     const steps = stages.flatMap(({ lanes }) => lanes.flat());
     this.order = { stages, steps, isCounted: stages.length > 1, sinceMs: 0, untilMs: Infinity };
-    const chain = { orderAt: () => this.order, reassignedTo: (_, who) => [stepOf(who)] };
+    const chain = {
+      contactOf: (person) => this.order.steps.find((step) => step.person === person),
+      orderAt: () => this.order,
+      reassignedTo: (_, who) => [stepOf(who)],
+    };
     for (const person of ["anna", "ben", "chris", "zoe"]) {
       const id = person === "zoe" ? "other" : "rota";
       this.#add(person, { afterMs: () => 0, onCall: { id, person, chain } });

@@ -1,6 +1,7 @@
 import { expect, test } from "bun:test";
 import { CRITICAL, OK, WARNING } from "#alert/level.ts";
 import { advanceEscalation, firstDelayMs, headStartMs } from "#delivery/escalation/head-start.ts";
+import { returnNoticeOf } from "#delivery/escalation/return-notice.ts";
 import * as timers from "#delivery/escalation/timers.ts";
 import { AT_ONCE, MOVED } from "#delivery/log/record.ts";
 import { eventAt, ms, PagedAlert, secondOf, stepOf, time } from "./paged-alert.ts";
@@ -164,7 +165,7 @@ test.each([
   const a = new PagedAlert();
   for (const id of ["anna", "ben", "hook"]) a.page(a[id], 60, { level: OK, time: time(60) });
   a.page(a.chris, 60).state.incident = { since: time(0), back: time(90), ...incident };
-  const isBack = (id) => timers.isBackForAssignee(a.context, a[id], { seen: time(0), ...ack });
+  const isBack = (id) => returnNoticeOf(a.context, a[id], { seen: time(0), ...ack }).isDue;
   expect(a.logs.map(({ id }) => id).filter(isBack)).toEqual(expected);
 });
 

@@ -156,7 +156,7 @@ test.each([
     "a forwarded acknowledgement ends",
     [{ lapsedMs: 5 }, { ackMs: 5 }],
     { ackMs: 5 },
-    { ...REOPEN, inDoubt: [DOUBT, DOUBT] },
+    { ...REOPEN, inDoubt: [RESOLVED | UNSURE, RESOLVED | UNSURE] },
   ],
   ["an unsent acknowledgement ends", [{ lapsedMs: 6 }], { ackMs: 5 }, QUIET],
   [
@@ -179,9 +179,15 @@ test.each([
   ],
   [
     "a reopening may have failed",
-    [{ ackMs: 5, flags: DOUBT }],
+    [{ ackMs: 5, flags: RESOLVED | UNSURE }],
     { ackMs: 5, reopensGroups: true },
     REOPEN,
+  ],
+  [
+    "an acknowledged alert has returned during a silence",
+    [{ ackMs: 5, flags: DOUBT }],
+    { ackMs: 5, reopensGroups: true },
+    { reopens: false },
   ],
 ])("a group sends and remembers the right alerts if %s", (_, alerts, options, expected) => {
   expect(plan(alerts, options)).toMatchObject(expected);

@@ -86,6 +86,7 @@ export function alertWorld(publicUrl = "", more: MoreHandlers = {}): AlertWorld 
     self: () => "m1",
   });
   const acks = new AckService({
+    isPosted: () => false,
     ...fakes,
     clock,
     actions,

@@ -386,6 +386,7 @@ export function fakeServices(settings: Partial<HttpServices["settings"]> = {}): 
     ackLinks: new AckLinks({ clock, random, log, publicUrl: "" }),
     actions: NO_ACTIONS,
     acks: new AckService({
+      isPosted: () => false,
       clock,
       random,
       actions: NO_ACTIONS,

@@ -3,6 +3,7 @@
  * nothing of the source.
  */
 
+import { PEOPLE } from "./messages.ts";
 import { ALL_HOSTS, isMuted, isOpen, isOwedLate, matches, openSince, statesOf } from "./states.ts";
 import { GROUP_INTERVAL, GROUP_WAIT, LATE_HOST, NEXT } from "./story.ts";
 
@@ -48,6 +49,8 @@ export function violationsOf({ setup }, { alarms, explanations, messages, steps 
     alarmOrder,
     stayQuiet,
     respond,
+    announceReturn,
+    keepAcknowledged,
     finish,
     pagers,
     truth,
@@ -308,6 +311,7 @@ function* stayQuiet({ got, has, pages, setup, spans, stateAt, states }) {
         !isOpen(one, setup) &&
         !isOwedLate(one, setup, to) &&
         one.ack?.who !== to &&
+        !(one.ack?.at < one.firedAt && (has("break") || one.ack.who === "olga")) &&
         !(one.ack?.asked && (has("break") || one.ack.asked.to === to));
       for (const { at, until } of host === LATE_HOST ? [] : spans(isClosed))
         for (const page of pages(to, [host], at + TOLERANCE, until, "news"))
@@ -326,6 +330,35 @@ function* stayQuiet({ got, has, pages, setup, spans, stateAt, states }) {
       if (length > reasons * (setup.policy === "loop" ? 2 : 1))
         yield `quiet: ${to} got ${host} ${length} times`;
     }
+  }
+}
+
+/** Rule 1: if an acknowledged alert returns, its assignee or the person on call knows that it fires. */
+function* announceReturn({ got, prompt, setup, spans }) {
+  for (const host of ALL_HOSTS) {
+    const keyOf = ({ broken, line, hosts: { [host]: one } }) =>
+      one.ack?.at < one.firedAt &&
+      !one.ack.asked &&
+      matches(one, setup) &&
+      !isMuted(one) && [one.firedAt, broken, line];
+    for (const { at, until } of spans(keyOf)) {
+      const last = (to) =>
+        got.findLast((one) => one.to === to && one.at <= at + prompt && one.hosts.includes(host));
+      const knows = (to) => last(to)?.recoveries.includes(host) === false;
+      if (at + prompt < until && !PEOPLE.some(knows))
+        yield `return: nobody knows of ${host} at ${at + prompt}`;
+    }
+  }
+}
+
+/** Rule 4: an incident at PagerDuty is not reopened while all its alerts are acknowledged. */
+function* keepAcknowledged({ got, stateAt }) {
+  for (const { at, key, pages, to } of got.filter(({ action }) => action === "trigger")) {
+    const reopens = got.some(
+      (one) => one.key === key && one.action === "resolve" && Math.abs(one.at - at) < 0.6,
+    );
+    if (reopens && pages.every((host) => stateAt(at).hosts[host].ack))
+      yield `pager: ${to} rang again for ${pages} at ${at}`;
   }
 }
 

@@ -131,6 +131,10 @@ class Player {
         return this.#respond(action);
       case "snooze":
         return this.#post("acks", host, { user: onCall, duration: `${ACK_DURATION}s` });
+      case "volunteer":
+        return this.#post("acks", host, { user: second });
+      case "outsider":
+        return this.#post("acks", host, { user: "olga" });
       case "unack":
         return this.#post("acks", host, { user: onCall, action: "unack" });
       case "reassign":

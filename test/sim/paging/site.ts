@@ -15,11 +15,14 @@ const PUBLIC_URL = "http://127.0.0.1:9092";
 export const TWILIO_TOKEN = "token";
 const STEP_MS = 500;
 
-const config = configOf(`${sectionsText({
-  ...RECOMMENDED,
-  http: `public-url = "${PUBLIC_URL}"`,
-  alert: RECOMMENDED["alert"].replace("charts = true", ""),
-})}
+const configWith = (expires) =>
+  configOf(`${sectionsText({
+    ...RECOMMENDED,
+    http: `public-url = "${PUBLIC_URL}"`,
+    alert: RECOMMENDED["alert"]
+      .replace("charts = true", "")
+      .replace("stale-acks = true", `stale-acks = ${expires}`),
+  })}
 [ntfy]
 enabled = true
 url = "http://127.0.0.1/ntfy"
@@ -39,6 +42,7 @@ export class Site {
   /** The people whose provider responds with an error. */
   readonly broken = new Set();
   readonly #apps = new WeakMap();
+  readonly #config;
   #beganMs = 0;
   #hasRequests = false;
   readonly #fetch = spyOn(globalThis, "fetch").mockImplementation(async (url, { body }) => {
@@ -50,7 +54,9 @@ export class Site {
     return Response.json({ status: "success" });
   });
 
-  constructor({ members, owners, source }) {
+  constructor({ expires, members, owners, source }) {
+    const config = configWith(expires);
+    this.#config = config;
     // Every member owns the topics of scripts that go through routes.
     const isPosted = source !== "disk" && source !== "event";
     this.sim = new SimCluster(1, members, () => ({
@@ -100,7 +106,9 @@ export class Site {
   /** Returns the response's text. An error is thrown unless its status is `allowed`. */
   async request(url, body?, { headers = {}, member = this.sim.ready().at(-1), allowed = 0 } = {}) {
     const server = serverOf(member);
-    const app = this.#apps.getOrInsertComputed(server, () => createApp(servicesOf(server)));
+    const app = this.#apps.getOrInsertComputed(server, () =>
+      createApp(servicesOf(server, this.#config)),
+    );
     const text = body?.constructor === Object ? JSON.stringify(body) : body?.toString();
     const init = { method: text === undefined ? "GET" : "POST", body: text, headers };
     const response = app.handle(new Request(new URL(url, `${PUBLIC_URL}/kapacitor/v1/`), init));
@@ -138,7 +146,7 @@ export class Site {
   }
 }
 
-function servicesOf({ alerts, clock, cluster, engine, membership, tasks }) {
+function servicesOf({ alerts, clock, cluster, engine, membership, tasks }, config) {
   return {
     ...cluster,
     ...cluster.alerting,

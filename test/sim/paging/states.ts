@@ -105,7 +105,8 @@ function apply(now, step) {
   }
   if (["rename", "steps", "fallback"].includes(kind)) now.editedAt = at;
   Object.assign(now, { line, setup: edited(now.setup, step) });
-  if (["ack", "key", "snooze", "reassign"].includes(kind)) acknowledge(now, step);
+  if (["ack", "key", "snooze", "reassign", "volunteer", "outsider"].includes(kind))
+    acknowledge(now, step);
 }
 
 /** The API says which alerts an action has covered. The oracle checks that they were shown. */
@@ -121,7 +122,7 @@ function acknowledge(now, { acks, at, host, kind, to }) {
   const one = now.hosts[host];
   if (kind !== "reassign" || !one.ack) return;
   const own = one.ack.asked && one.ack.until === one.ack.asked.at + REASSIGNMENT;
-  if (matches(one, now.setup))
+  if (matches(one, now.setup) && now.setup.expires)
     one.ack.until = Math.min(own ? 1e9 : one.ack.until, at + REASSIGNMENT);
   one.ack.asked = { to, at };
   one.reasons++;
@@ -139,7 +140,8 @@ function setLevel({ line, setup }, one, level, at) {
     else one.droppedAt ??= one.okAt;
     // Each severity of a pager's alert is an alert of its own, with its own acknowledgement.
     if (setup.source === "pager" && level === 1 && !one.hasWarned) one.ack = undefined;
-    if (one.ack?.wasOnCall && one.ack.who !== line[0]) restart(one, at);
+    const endsWithShift = setup.expires || !["disk", "event"].includes(setup.source);
+    if (endsWithShift && one.ack?.wasOnCall && one.ack.who !== line[0]) restart(one, at);
     Object.assign(one, { firedAt: at, reasons: one.reasons + 1 });
   }
   const isLateRise = level > before && before > 0 && at - one.ack?.at >= RETURN;

@@ -168,6 +168,45 @@ const CASES = {
     "anna ben",
   ],
   "a return during the assignee's shift": [": 0 crit, 20 ack, 60 ok, 120 crit", "anna anna"],
+  "a return whose assignee was never paged": [
+    ": 0 crit, 20 volunteer, 60 ok, 120 crit",
+    "anna ben",
+  ],
+  "a return that was acknowledged before any page": [
+    ": 0 crit, 2 volunteer, 60 ok, 120 crit",
+    "ben",
+  ],
+  "a return before anybody got the recovery": [": 0 crit, 8 volunteer, 10 ok, 12 crit", "anna"],
+  "a return whose assignee cannot be reached": [
+    ": 0 crit, 20 volunteer, 60 ok, 100 break bravo, 120 crit, 300 ok",
+    "anna anna",
+  ],
+  "a return whose assignee is in no rota": [": 0 crit, 20 outsider, 60 ok, 120 crit", "anna anna"],
+  "a handoff after a return was announced": [
+    ": 0 crit, 20 outsider, 60 ok, 120 crit, 200 handoff",
+    "anna anna",
+  ],
+  "a return after a rename": [": 0 crit, 20 ack, 60 ok, 100 rename, 120 crit", "anna anna"],
+  "an unacknowledgement right after a return was announced": [
+    ": 0 crit, 20 outsider, 60 ok, 120 crit, 140 unack, 200 ack",
+    "anna anna anna",
+  ],
+  "the turn of someone who has only had the notice of a return": [
+    "group=false: 0 crit, 20 volunteer, 60 ok, 120 crit, 140 unack, 400 ack",
+    "anna ben anna ben",
+  ],
+  "a posted alert that returns after the shift, without expire-stale-acks": [
+    "source=webhook expires=false: 0 crit, 20 ack, 40 handoff, 60 ok, 120 crit, 200 ack",
+    "anna ben",
+  ],
+  "a rule's alert that returns after the shift, without expire-stale-acks": [
+    "expires=false: 0 crit, 20 ack, 40 handoff, 60 ok, 120 crit, 200 ack",
+    "anna anna",
+  ],
+  "an acknowledged alert that returns during a silence": [
+    ": 0 crit, 20 ack, 30 silence, 60 ok, 120 crit, 200 silence",
+    "anna",
+  ],
   "a job that fails again at once": ["source=job: 0 crit, 20 ack, 600 crit", "anna"],
 };
 

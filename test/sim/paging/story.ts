@@ -56,7 +56,11 @@ export function storyOf(seed) {
     caller: pick(["anna", "ben", "nobody"]),
     // The age of points, in seconds, as when an agent flushes after each interval.
     lag: seed % 4 === 1 ? 10 : 0,
+    // The setting `expire-stale-acks`.
+    expires: true,
+    alarms: false,
   };
+  if (seed % 10 === 7 && seed % 50 !== 7) return returnStory(setup, pick);
   const usable = THEMES.filter(([kind]) => !UNUSED[setup.source].includes(kind));
   const kinds = ["crit", ...Array.from({ length: pick([2, 3]) }, () => pick(usable)).flat()];
   if (members > 1) kinds.push("kill");
@@ -86,6 +90,22 @@ export function storyOf(seed) {
   if (seed % 8 === 3 && setup.source === "disk" && actions[0].kind === "crit")
     actions[0].kind = "late";
   return { setup, actions };
+}
+
+/** An acknowledged alert resolves and returns, with another action before and after that. */
+function returnStory(setup, pick) {
+  const before = pick(["silence", "silence", "handoff", "handoff", "break", "crit"]);
+  const between = pick([[], [], "rename", "correct", "restart"]);
+  const after = before === "silence" ? before : pick(["unack", "unack", "handoff", "reassign"]);
+  const response = pick(["ack", "ack", "volunteer", "volunteer", "outsider"]);
+  const kinds = ["crit", response, before, "ok", between, "crit", after, "ok", "crit"].flat();
+  let at = 0;
+  const actions = kinds.map((kind, i) => {
+    if (i > 0) at += pick(i === 1 ? [2, 20, 200, 620] : [8, 42, 42, 130]);
+    return { at, kind, host: kind === "break" ? pick(HOSTS) : HOSTS[0] };
+  });
+  const source = pick(["disk", "disk", "webhook", "pager", "job"]);
+  return { setup: { ...setup, source, expires: pick([true, false]) }, actions };
 }
 
 /** Returns a line such as `source=disk group=true: 0 crit alpha, 20 ack alpha`. */
@@ -119,6 +139,7 @@ export const TUTORIAL = {
   caller: "nobody",
   lag: 0,
   alarms: false,
+  expires: true,
 };
 
 /** Returns the setup after an edit of the routes. */
