@@ -8,8 +8,8 @@ import type { Replacement } from "./replacements.ts";
 export interface Bug {
   /** The seed that is tried first. */
   readonly seed?: readonly [Theme, number];
-  /** A seed of `../paging/` whose story breaks a rule. */
-  readonly story?: number;
+  /** A story of `../paging/` that breaks a rule. */
+  readonly story?: string;
   readonly failingTest?: readonly [file: string, title: string];
   readonly replacements: readonly Replacement[];
 }

@@ -17,9 +17,7 @@ for (const [bug, { seed, story, failingTest }] of Object.entries(BUGS)) {
       expect(output).toStartWith("detected by seed");
     }
     if (story !== undefined)
-      expect(runWithBug(bug, "run", [PAGING, `${story}-${story}`]).output).toStartWith(
-        `seed ${story}: `,
-      );
+      expect(runWithBug(bug, "run", [PAGING, story]).output).toContain("\nViolates ");
     if (failingTest !== undefined) {
       const [file, title] = failingTest;
       const { output } = runWithBug(bug, "test", [`./${file}`, "-t", title]);

@@ -6,7 +6,7 @@
  */
 
 import { parseArgs } from "node:util";
-import { violationsOf } from "./oracle.ts";
+import { ExceptionCounts, violationsOf } from "./oracle.ts";
 import { play } from "./play.ts";
 import { formatStory, parseStory, storyOf, TUTORIAL } from "./story.ts";
 
@@ -43,19 +43,21 @@ async function show(story) {
   return violationsOf(story, run);
 }
 
+const counts = new ExceptionCounts();
 for (const argument of positionals) {
   const [first, last] = argument.split("-").map(Number);
   if (last === undefined) {
     const violations = await show(first ? storyOf(first) : parseStory(argument));
-    for (const text of violations) console.log(text);
+    for (const text of violations) console.log(`Violates ${text}`);
     if (violations.length > 0) process.exitCode = 1;
   }
   for (let seed = first; seed <= last && !(values.first && process.exitCode); seed++) {
     const story = storyOf(seed);
-    const [text] = violationsOf(story, await play(story));
+    const [text] = counts.check(story, await play(story));
     if (text === undefined) continue;
     const shown = values.shrink ? await shrink(story, text.split(":")[0]) : story;
     console.log(`seed ${seed}: ${text}\n  '${formatStory(shown)}'`);
     process.exitCode = 1;
   }
 }
+if (positionals.some((one) => /^\d+-\d+$/.test(one))) counts.print();

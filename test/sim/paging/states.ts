@@ -1,6 +1,6 @@
 /** Derives the state of each alert from a story, by the manual. Times are in seconds. */
 
-import { ACK_DURATION, edited, HOSTS, LATE_HOST } from "./story.ts";
+import { ACK_DURATION, edited, GROUP_INTERVAL, GROUP_WAIT, HOSTS, LATE_HOST } from "./story.ts";
 
 const [RETURN, REASSIGNMENT, BUTTON_SILENCE] = [300, 900, 7_200];
 const LONG_AGO = -1e9;
@@ -28,6 +28,9 @@ export function statesOf(setup, steps) {
     apply(now, step);
     states.push({ ...structuredClone(now), at: step.at, step });
   }
+  // The last action ends all muting a little after the alerts.
+  for (const one of all) Object.assign(one, { buttons: [], isInhibited: false, isSilenced: false });
+  states.push({ ...now, at: steps.at(-1).at + GROUP_INTERVAL + GROUP_WAIT, step: {} });
   return states;
 }
 
@@ -73,10 +76,11 @@ function apply(now, step) {
   for (const other of { replace: HOSTS, finish: ALL_HOSTS }[kind] ?? [])
     if (other !== host) setLevel(now, now.hosts[other], 0, at);
   if (kind === "backlog") one.reasons++;
-  if (kind === "late") one.wasLate = true;
+  if (["late", "backlog", "relapse"].includes(kind)) one.wasLate = true;
   if (kind === "silence") one.isSilenced = !one.isSilenced;
   if (kind === "inhibit") one.isInhibited = !one.isInhibited;
   if (kind === "break") now.broken[who] = !now.broken[who];
+  if (kind === "finish") now.broken = {};
   if (kind === "correct") now.addresses[who] = (now.addresses[who] ?? 0) + 1;
   if (kind === "button") {
     const shown = ALL_HOSTS.filter((name) => page.includes(name)).map((name) => now.hosts[name]);
@@ -101,7 +105,6 @@ function apply(now, step) {
   for (const other of all) {
     if (kind === "away" && other.ack?.who === who) restart(other, at);
     if (line[0] !== now.line[0]) Object.assign(other, { round: at, reasons: other.reasons + 1 });
-    if (["correct", "kill", "rename", "fallback"].includes(kind)) other.reasons++;
   }
   if (["rename", "steps", "fallback"].includes(kind)) now.editedAt = at;
   Object.assign(now, { line, setup: edited(now.setup, step) });
@@ -153,6 +156,7 @@ function setLevel({ line, setup }, one, level, at) {
   }
   // A pager's critical is an alert of its own, with its own waits.
   if (setup.source === "pager" && level === 2) one.risenAt = at;
+  if (setup.source === "pager" && level > 0 && (level === 1 || one.hasWarned)) one.severityAt = at;
   if (level === 2) {
     if (at - one.droppedAt >= RETURN && isOpen(one, setup) && !isEvent)
       one.relapse = { at, openSince: openSince(one) };

@@ -1,10 +1,10 @@
 /** The rules of paging, for generated stories and for chosen ones. `run.ts` prints a story. */
 
-import { expect, test } from "bun:test";
+import { afterAll, expect, test } from "bun:test";
 import { seeds } from "#test/support/seeds.ts";
 import { repeats } from "#test/support/tier.ts";
 import { PAGING_BUGS } from "../bugs/paging-bugs.ts";
-import { violationsOf } from "./oracle.ts";
+import { ExceptionCounts, violationsOf } from "./oracle.ts";
 import { play } from "./play.ts";
 import { KINDS, NEXT, parseStory, storyOf } from "./story.ts";
 
@@ -13,13 +13,18 @@ const ALL_SEEDS = 2_000;
 /** A story that detects a deliberate bug must pass without it. */
 const DETECTING = Object.values(PAGING_BUGS).flatMap(({ story }) => story ?? []);
 
-test.each(repeats([...new Set([...seeds(200, ALL_SEEDS), ...DETECTING])], 50))(
-  "the rules hold with seed %i",
-  async (seed) => {
-    const story = storyOf(seed);
-    expect(violationsOf(story, await play(story))).toEqual([]);
-  },
-);
+const counts = new ExceptionCounts();
+afterAll(() => counts.print());
+
+test.each(repeats(seeds(200, ALL_SEEDS), 50))("the rules hold with seed %i", async (seed) => {
+  const story = storyOf(seed);
+  expect(counts.check(story, await play(story))).toEqual([]);
+});
+
+test.each(repeats(DETECTING))("the rules hold in the story '%s'", async (line) => {
+  const story = parseStory(line);
+  expect(counts.check(story, await play(story))).toEqual([]);
+});
 
 /** Each story has the people and services that it pages, in order. */
 const CASES = {
@@ -143,6 +148,10 @@ const CASES = {
   "a new incident after a fallback was removed and restored": [
     "group=false fallback=pagerduty: 0 crit, 600 fallback, 1300 ok, 1400 fallback, 1700 crit",
     "anna ben chris pagerduty hook anna ben chris pagerduty",
+  ],
+  "a wait that begins with an alarm, while the call waits for group_interval": [
+    "route=all caller=anna alarms=true: 0 warn, 20 ack, 100 ok, 116 crit bravo, 320 ack bravo",
+    "anna anna ben",
   ],
   "a corrected number": ["group=false caller=anna: 0 crit, 10 correct, 20 ack", "anna anna"],
   "an answered reassignment": ["caller=ben: 0 crit, 10 ack, 12 reassign, 30 key", "anna ben"],

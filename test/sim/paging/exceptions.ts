@@ -1,0 +1,310 @@
+/**
+ * The exceptions to the rules of paging. Each is limited to the receiver, the alert and the time that
+ * it concerns, and works in one of three ways:
+ *
+ * - `delays` returns until when a message that is due at `at` may wait. These apply in order.
+ * - `restartsWait` returns a time before which pages do not start their person's wait.
+ * - `excuses` accepts a violation of one of its `rules`. The violation covers `from` to `at`.
+ */
+
+import { INSTANT, isPerson, TOLERANCE, turnsOf } from "./history.ts";
+import { isMuted } from "./states.ts";
+import { GROUP_INTERVAL, GROUP_WAIT, NEXT } from "./story.ts";
+
+const [MINUTE, TAKEOVER] = [60, 15];
+const ESCALATE = ["escalateAlert", "escalateAcrossRelapses", "escalateGroup"];
+const STOPS = ["kill", "restart"];
+
+const lastStep = (history, ...query) => history.stepsIn(...query).at(-1);
+const alertAt = (history, host, at) => history.stateAt(at).hosts[host];
+const wasBroken = (history, who, from, until) =>
+  history.statesIn(from, until).some(({ broken }) => broken[who]);
+const wasMuted = (history, host, from, until) =>
+  history.statesIn(from, until).some(({ hosts }) => isMuted(hosts[host]));
+
+export const EXCEPTIONS = [
+  {
+    name: "A contact method that works again waits for its next retry",
+    delays(history, { at, to }) {
+      const last = history.spans(({ broken }) => broken[to]).findLast(({ until }) => until <= at);
+      return last?.until + MINUTE;
+    },
+  },
+  {
+    name: "A message waits for group_interval after the one before it",
+    delays: (history, { at, isUrgent, to }) =>
+      history.setup.group &&
+      !isUrgent &&
+      history.messagesTo(to, 0, at - GROUP_WAIT + 1).at(-1)?.at + GROUP_INTERVAL,
+  },
+  {
+    name: "A route's group is flushed once per group_interval",
+    delays(history, { at, to }) {
+      const due = at - GROUP_WAIT;
+      const exists = history.states.some(
+        (state, i, all) =>
+          state.at < due &&
+          all[i + 1]?.at >= due - GROUP_INTERVAL &&
+          Object.values(state.hosts).some((one) => one.level > 0 || one.wasLate || isMuted(one)),
+      );
+      return to === "direct" && exists && due + GROUP_INTERVAL;
+    },
+  },
+  {
+    name: "A flush sends either an acknowledgement or the alerts, and the other waits for the next one",
+    delays: (history, { at, behind, to }) =>
+      to === "direct" &&
+      history
+        .messagesTo(to, at - GROUP_INTERVAL + 0.5, at + 1)
+        .findLast(({ action }) => action === behind)?.at + GROUP_INTERVAL,
+  },
+  {
+    name: "Without grouping, a phone gets one call or text message per minute",
+    delays: (history, { at, to }) =>
+      !history.setup.group &&
+      to === history.setup.caller &&
+      history.messagesTo(to, 0, at + 1).at(-1)?.at + MINUTE,
+  },
+  {
+    name: "A rename sends waiting recoveries at once, which counts toward that rate",
+    delays(history, { at, to }) {
+      const renamedAt = lastStep(history, ["rename"], at - MINUTE, at)?.at;
+      return (
+        to === history.setup.caller &&
+        history.messagesTo(to, renamedAt ?? at, renamedAt + 1).at(-1)?.at + MINUTE
+      );
+    },
+  },
+  {
+    name: "A message waits for a restart or a takeover",
+    delays: (history, { at }) =>
+      history
+        .stepsIn(STOPS, at - TAKEOVER, Infinity)
+        .reduce((due, stop) => (stop.at < due + TOLERANCE ? stop.at + TAKEOVER : due), at),
+  },
+  {
+    name: "An alert that returns while muted, or after an edit, can escalate from the start",
+    restartsWait(history, { at, hosts, until }) {
+      const { firedAt, risenAt = firedAt } = alertAt(history, hosts[0], until);
+      const backAt = Math.max(firedAt, risenAt);
+      const isEdited = lastStep(history, ["rename", "correct"], at, until) !== undefined;
+      return (
+        hosts.length === 1 && (isEdited || wasMuted(history, hosts[0], backAt, until)) && backAt
+      );
+    },
+  },
+  {
+    name: "A rename restarts the wait of a person whose corrected address has had no page",
+    restartsWait: (history, { hosts, to, until }) =>
+      history.stepsIn(["rename"], 0, until).findLast(({ at }) => {
+        const corrected = history.stepsIn(["correct"], 0, at).findLast(({ who }) => who === to);
+        return corrected && history.pages(to, hosts, corrected.at, at).length === 0;
+      })?.at,
+  },
+  {
+    name: "A person whose corrected address has failed gets a new wait once it works",
+    restartsWait: (history, { at, to, until }) =>
+      history
+        .stepsIn(["correct"], at, until)
+        .findLast((step) => step.who === to && wasBroken(history, to, step.at, until))?.at,
+  },
+  {
+    name: "An event that recurs after an acknowledgement or an edit can escalate from the start",
+    rules: ["escalateGroup"],
+    excuses: (history, { at, from }) =>
+      history.setup.source === "event" &&
+      history
+        .stepsIn(["crit"], from, at)
+        .some(
+          (step) =>
+            alertAt(history, step.host, step.at).ackId ||
+            lastStep(history, ["rename", "correct"], 0, at),
+        ),
+  },
+  {
+    name: "An edit can forget whom an event had reached before it recurred",
+    rules: ["giveTime"],
+    excuses: (history, { at, hosts, to }) =>
+      history.setup.source === "event" &&
+      history.stateAt(at).editedAt > alertAt(history, hosts[0], at).round &&
+      history.wasPaged(to, hosts, 0, at - INSTANT),
+  },
+  {
+    name: "A person's last recovery in a group names the alerts that go on",
+    rules: ["giveTime"],
+    excuses: ({ setup }, { message: { recoveries, shownBefore } }) =>
+      setup.group &&
+      recoveries.length > 0 &&
+      shownBefore.every((host) => recoveries.includes(host)),
+  },
+  {
+    name: "Later people can be paged before a failed contact method works again",
+    rules: ["giveTime", "alarmOrder"],
+    excuses: (history, { at, to }) =>
+      history
+        .stateAt(at)
+        .line.some((who) => who !== to && wasBroken(history, who, at - NEXT - MINUTE, at)),
+  },
+  {
+    name: "A contact method that fails or recovers during a loop changes whom the loop pages",
+    rules: [...ESCALATE, "giveTime", "pageOnce"],
+    excuses: (history, { at, hosts, to }) =>
+      history.setup.policy === "loop" &&
+      (to !== history.stateAt(at).line[0] || history.wasPaged(to, hosts, 0, at - INSTANT)) &&
+      hosts.some((host) =>
+        history
+          .stateAt(at)
+          .line.some((who) => wasBroken(history, who, alertAt(history, host, at).round, at)),
+      ),
+  },
+  {
+    name: "A failing contact method gets nothing, and a finished incident is not passed on",
+    rules: ["sendRecovery", "announceAcknowledgement", "reachWithBacklog"],
+    excuses: (history, { at, from, to }) => wasBroken(history, to, from, at),
+  },
+  {
+    name: "A corrected address gets a group_wait of its own",
+    rules: ["alarmOrder"],
+    excuses: (history, { at }) => lastStep(history, ["correct"], at - GROUP_WAIT, at),
+  },
+  {
+    name: "Only those who were paged since the escalation last restarted are told of an acknowledgement",
+    rules: ["announceAcknowledgement"],
+    excuses(history, { from, hosts, to }) {
+      const { firedAt, restartedAt = 0, round } = alertAt(history, hosts[0], from);
+      const since = Math.max(round, restartedAt, history.setup.source === "event" ? firedAt : 0);
+      const isTurn = ({ at }) => !alertAt(history, hosts[0], at).ack;
+      return !history.pages(to, hosts, since, from, "news").some(isTurn);
+    },
+  },
+  {
+    name: "A person whom an edit has removed is not told of an acknowledgement",
+    rules: ["announceAcknowledgement"],
+    excuses: (history, { from, to }) =>
+      history.stateAt(from).editedAt > 0 && !turnsOf(history.stateAt(from)).includes(to),
+  },
+  {
+    name: "An alert that a group's page has only listed is resolved with the group",
+    rules: ["sendRecovery"],
+    excuses(history, { at, hosts, message, to }) {
+      const page = history.pages(to, hosts, 0, at, "pages").at(-1);
+      const goesOn = (host) =>
+        history
+          .statesIn(at - MINUTE, at)
+          .some(
+            ({ hosts: { [host]: one } }) =>
+              isMuted(one) || (one.level > 0 && alertAt(history, host, at).level > 0),
+          );
+      return (
+        to !== "direct" &&
+        page.news.length === 0 &&
+        (!message.isFiring || message.shown.some(goesOn))
+      );
+    },
+  },
+  {
+    name: "A failed request may have arrived, so its recovery is sent",
+    rules: ["recoverOnce", "pageOnce"],
+    excuses: (history, { at, from, to }) =>
+      wasBroken(history, to, Math.min(from, at - 2 * MINUTE), at),
+  },
+  {
+    name: "In a group, each alert also has loops of its own",
+    rules: ["pageOnce"],
+    excuses: (history, { at, to }) =>
+      history.setup.group &&
+      history.setup.policy === "loop" &&
+      history
+        .messagesTo(to, at - 3 * NEXT, at)
+        .some((one) => one.count > 1 || one.hosts.length > 1),
+  },
+  {
+    name: "A pager's warning and critical are two alerts, each with its own messages",
+    rules: ["pageOnce", "recoverOnce", "acknowledgeOnce"],
+    excuses: (history, { at, from, hosts }) =>
+      history.setup.source === "pager" &&
+      history
+        .statesIn(from - MINUTE, at)
+        .some((state) =>
+          hosts.some((host) => state.hosts[host].isWarning && state.hosts[host].risenAt >= 0),
+        ),
+  },
+  {
+    name: "After a rename or an edit of the fallback, the fallback can get a second incident",
+    rules: ["pageOnce", "recoverOnce"],
+    excuses: (history, { at, hosts, to }) =>
+      ["hook", "pagerduty"].includes(to) &&
+      lastStep(history, ["rename", "fallback"], history.pages(to, hosts, 0, at)[0]?.at, at),
+  },
+  {
+    name: "Known fault: two members can each announce an acknowledgement",
+    rules: ["acknowledgeOnce"],
+    excuses: (history, { at, from }) =>
+      history.setup.members > 1 &&
+      (at - from < TOLERANCE || lastStep(history, STOPS, at - MINUTE, at)),
+  },
+  {
+    name: "The recovery of a finished incident follows its page",
+    rules: ["sendRecovery"],
+    excuses: (history, { at, from, hosts, to }) =>
+      alertAt(history, hosts[0], from).wasLate &&
+      history.pages(to, hosts, from, at, "pages").length > 0,
+  },
+  {
+    name: "A crash can repeat the last message",
+    rules: ["pageOnce", "recoverOnce", "acknowledgeOnce"],
+    excuses: (history, { from }) => lastStep(history, ["kill"], from - INSTANT, from + 1),
+  },
+  {
+    name: "A page that a restart has delayed is sent even if its alert has resolved",
+    rules: ["pageOnlyFiringAlerts"],
+    excuses: (history, { at }) => lastStep(history, STOPS, at - TAKEOVER - GROUP_INTERVAL, at),
+  },
+  {
+    name: "If the assignee is in no rota, a fallback gets the return and rings",
+    rules: ["stopRingingWhenAcknowledged"],
+    excuses(history, { at, hosts, to }) {
+      const { ack, firedAt } = alertAt(history, hosts[0], at);
+      return to === "pagerduty" && ack.at < firedAt && !isPerson(ack.who);
+    },
+  },
+  {
+    name: "A fallback's incident from before an edit is not acknowledged",
+    rules: ["stopRingingWhenAcknowledged"],
+    excuses: (history, { at, from, to }) =>
+      to === "pagerduty" && lastStep(history, ["rename", "fallback"], from, at),
+  },
+  {
+    name: "Known fault: a finished incident can be lost in a restart, an edit or a later silence",
+    rules: ["reachWithBacklog"],
+    excuses: (history, { at, from }) =>
+      lastStep(history, [...STOPS, "button", "rename", "handoff", "away"], from, at),
+  },
+  {
+    name: "Known fault: a member that has missed two edits can repeat or delay the messages of an open alert",
+    rules: [...ESCALATE, "pageOnce", "recoverOnce", "sendRecovery"],
+    excuses: (history, { at, from, hosts }) =>
+      history.setup.members > 1 &&
+      // In a cluster, every second stop starts the member again.
+      history
+        .stepsIn(STOPS, 0, at)
+        .some(
+          (stop, i, all) =>
+            i % 2 === 1 &&
+            hosts.some((host) => stop.at > alertAt(history, host, from).firedAt) &&
+            history.stepsIn(["rename", "correct"], all[i - 1].at, stop.at).length > 1,
+        ),
+  },
+  {
+    name: "Known fault: a fallback that is removed and restored can miss an alert that returns",
+    rules: [...ESCALATE, "ringWhileOpen"],
+    excuses(history, { from, hosts, to }) {
+      const [removed, restored] = history.stepsIn(["fallback"], 0, from).slice(-2);
+      if (isPerson(to) || to === "direct" || !(restored?.at - removed?.at >= 600)) return false;
+      return hosts.some((host) => {
+        const { firedAt, round } = alertAt(history, host, from);
+        return firedAt > round && history.wasPaged(to, [host], round, removed.at);
+      });
+    },
+  },
+];
