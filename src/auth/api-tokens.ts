@@ -15,6 +15,7 @@ import { isIntegrationPermission, isPermission, type Principal } from "./permiss
 import { apiTokenKind, type StoredToken } from "./records.ts";
 import { type Scope, type Scoped, ScopedTable } from "./scoped-table.ts";
 import { hashOf, randomToken } from "./secret-token.ts";
+import { type TokenUse, TokenUses } from "./token-uses.ts";
 import { checkName, invalid, readPermissions } from "./user-error.ts";
 
 /** The prefix lets the server tell a token from a password, and secret scanners find it. */
@@ -52,13 +53,17 @@ export interface ApiTokensDeps {
   isAdmin(user: string): boolean;
 }
 
+export type UsedToken = StoredToken & TokenUse;
+
 export class ApiTokens {
   readonly table: ScopedTable<StoredToken>;
   readonly #deps: ApiTokensDeps;
+  readonly #uses: TokenUses;
 
   constructor(deps: ApiTokensDeps) {
     this.#deps = deps;
     const { store, cluster } = deps;
+    this.#uses = new TokenUses(store);
     this.table = new ScopedTable<StoredToken>({
       store,
       kind: apiTokenKind,
@@ -108,9 +113,21 @@ export class ApiTokens {
     if (stored?.hash !== hash) return undefined;
     // Covers a token that was created on one member while its owner was deleted on another.
     if (stored.owner !== "" && !this.#deps.isAdmin(stored.owner)) return undefined;
-    if (this.isExpired(stored)) return "expired";
+    const isExpired = this.isExpired(stored);
+    if (stored.expiresMs !== undefined)
+      this.#uses.record(id, isExpired ? "refusedMs" : "acceptedMs", this.#deps.clock.now().ms);
+    if (isExpired) return "expired";
     const permissions = stored.permissions.filter(isPermission);
     return { name: tokenUserName(stored), isAdmin: false, permissions };
+  }
+
+  /** Returns the tokens with an expiry that were sent to this member, and forgets revoked ones. */
+  used(): readonly UsedToken[] {
+    return [...this.#uses.all()].flatMap(([id, use]) => {
+      const [found] = this.table.find(id);
+      if (found === undefined) this.#uses.forget(id);
+      return found ? { ...found.value, ...use } : [];
+    });
   }
 
   isExpired({ expiresMs }: StoredToken): boolean {

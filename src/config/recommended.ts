@@ -92,12 +92,24 @@ const SINCE_1_7: Sections = {
 `,
 };
 
+const SINCE_1_8: Sections = {
+  http: `  # Successful writes, pings and reads of the web UI are not logged.
+  log-routine-requests = false
+`,
+  alert: `  # A token or certificate that is about to expire sends a health alert, and so does a request with an expired token.
+  report-expiring-credentials = true
+  # The daily summary lists firing alerts whose data has stopped, and rules that resolve missing series report lost input.
+  report-stale-data = true
+`,
+};
+
 /** The settings that each value of `defaults` adds to those before it. Released entries never change. */
 const ADDED: readonly (readonly [defaults: string, sections: Sections])[] = [
   ["1.4", SINCE_1_4],
   ["1.5", SINCE_1_5],
   ["1.6", SINCE_1_6],
   ["1.7", SINCE_1_7],
+  ["1.8", SINCE_1_8],
 ];
 
 /** Returns the settings that a value of `defaults` implies. */

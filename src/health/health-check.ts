@@ -7,6 +7,7 @@ import type { FoundIssue } from "./health-issue.ts";
 export type SendKey =
   | "notify-all-health-alerts"
   | "report-doubled-senders"
+  | "report-expiring-credentials"
   | "report-lost-input"
   | "report-unreached"
   | "report-unusable-input"

@@ -28,6 +28,7 @@ import { CsrfGuard } from "./middleware/csrf.ts";
 import { ForwardedPeer } from "./middleware/forwarded.ts";
 import { HostCheck } from "./middleware/host-check.ts";
 import { loggedUrl } from "./middleware/logged-url.ts";
+import { PAGE_HEADER } from "./middleware/page-session.ts";
 import { pathPrefixOf, withoutPrefix } from "./middleware/path-prefix.ts";
 import {
   belowRoot,
@@ -173,7 +174,12 @@ export function createApp(services: HttpServices): App {
       const finished = isPrepared ? response : finish(request, response, requestId, version);
       csrf.addCorsHeaders(visit, response);
       response = finished instanceof Promise ? await finished : finished;
-      if (services.settings.logEnabled) {
+      const { logEnabled, omitsRoutineRequests } = services.settings;
+      const isOmitted =
+        omitsRoutineRequests &&
+        response.status < 400 &&
+        (directs.has(target.path) || isRoutineRead(visit));
+      if (logEnabled && !isOmitted) {
         log.info(REQUEST_LOG_MESSAGE, {
           host: peer.address,
           username: visit.user.name,
@@ -199,6 +205,14 @@ const PING = new Set([`${API_ROOT}/ping`, `${PREVIEW_ROOT}/ping`]);
 /** Pings bypass the router, because load balancers send them constantly. */
 function isPing({ request: { method }, target }: Visit): boolean {
   return (method === "GET" || method === "HEAD") && PING.has(target.path);
+}
+
+const PROBES = new Set([...PING, "/ping", "/-/healthy", "/-/ready"]);
+
+/** True for the requests that load balancers and open browser tabs repeat all day. */
+function isRoutineRead({ request: { headers, method }, target }: Visit): boolean {
+  if (method !== "GET" && method !== "HEAD") return false;
+  return PROBES.has(target.path) || headers.has(PAGE_HEADER);
 }
 
 function pingResponse({ query }: RequestPath): Response {

@@ -65,6 +65,7 @@ export interface HttpSettings {
   readonly defaultRetentionPolicy: string;
   /** Writes the access log. */
   readonly logEnabled: boolean;
+  readonly omitsRoutineRequests?: boolean;
   readonly authEnabled: boolean;
   /** `anonymous-access` is `alerts`. It has no effect with authentication. */
   readonly limitsAnonymous?: boolean;

@@ -32,7 +32,7 @@ test("every recommended setting is named when it is missing", () => {
 });
 
 test("the same settings do not differ, however they are written and wherever the server runs", () => {
-  const moved = 'defaults = "1.7"\nhostname = "new"\n[http]\nbind-address = ":1234"\n';
+  const moved = 'defaults = "1.8"\nhostname = "new"\n[http]\nbind-address = ":1234"\n';
   expect(changes(sectionsText(RECOMMENDED) + SERVICES, moved + SERVICES)).toEqual([]);
 });
 

@@ -4,6 +4,7 @@ import { CRITICAL, WARNING } from "#alert/level.ts";
 import { chatButtonIssues } from "#health/checks/chat-buttons.ts";
 import { evictionIssues, idleGroupIssues } from "#health/checks/evictions.ts";
 import { exceededLimitIssues } from "#health/checks/exceeded-limits.ts";
+import { certificateIssues, tokenIssues } from "#health/checks/expiry.ts";
 import { failingSeriesIssues } from "#health/checks/failing-series.ts";
 import { fileIssues } from "#health/checks/files.ts";
 import { FuturePointCheck } from "#health/checks/future-points.ts";
@@ -65,6 +66,13 @@ export const PROBLEMS = {
   chatButtons: () => chatButtonIssues([{ name: "Slack", problem: "refused" }], SELF.name),
   combiningRules: () => combiningIssues(new Map([["sum", "it combines partitions"]])),
   dailySummary: () => [recorded("rule", "unreached:summary")],
+  expiringCertificates: () => [
+    ...certificateIssues(new Map([["rpc.tls-ca", { fromMs: 0, untilMs: 1 }]]), SELF, 2),
+  ],
+  expiringTokens() {
+    const times = { createdMs: 0, acceptedMs: 1, expiresMs: 1e10, refusedMs: 1e10 };
+    return [...tokenIssues([{ name: "cron", permissions: ["post_alerts"], ...times }], 1e10)];
+  },
   degradedSources() {
     const error = { isPartial: true, source: SOURCE };
     const check = sourceCheck({

@@ -240,6 +240,21 @@ describe("authentication", () => {
   });
 });
 
+const FROM_WEB_UI = { "X-Kapacitor-Page": "1" };
+
+test.each([
+  ["a ping", "ping", {}, 0],
+  ["a write", "write?db=d&rp=r", { method: "POST", body: "m v=1" }, 0],
+  ["a poll of the web UI", "tasks", { headers: FROM_WEB_UI }, 0],
+  ["a refused write", "write", { method: "POST", body: "m v=1" }, 1],
+  ["a change in the web UI", "tasks/a", { method: "DELETE", headers: FROM_WEB_UI }, 1],
+  ["another client's read", "tasks", {}, 1],
+])("without log-routine-requests, %s (%s, %j) logs %d lines", async (_, path, init, lines) => {
+  const services = fakeServices({ logEnabled: true, omitsRoutineRequests: true });
+  await createApp(services).handle(new Request(`${root}/${path}`, init));
+  expect(services.logged.filter(({ message }) => message === "http request")).toHaveLength(lines);
+});
+
 test("the access log names the request and hides the password", async () => {
   const services = fakeServices({ logEnabled: true });
   const request = new Request(`${root}/ping?u=bob&p=secret`, {

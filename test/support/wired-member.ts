@@ -10,6 +10,7 @@ import { type Member, Registry } from "#daemon/member.ts";
 import { openSelfMonitoring } from "#daemon/start/self-monitoring.ts";
 import { DELIVERY_LIMITS, type DeliveryLimits } from "#delivery/limits.ts";
 import { RejectedWrites } from "#health/checks/rejected-writes.ts";
+import { ServerCertificates } from "#health/server-certificates.ts";
 import { Closers } from "#lib/closers.ts";
 import { STARTUP_WAIT_MS } from "#ownership/limits.ts";
 import { Suspension } from "#ownership/suspension.ts";
@@ -57,6 +58,7 @@ export function wireMember(ports: TestPorts): WiredMember {
   const suspension = new Suspension({ store, log, clock });
   const base = {
     run: { clock, random, alertmanager: ports.isAlertmanager ? {} : undefined },
+    certificates: new ServerCertificates(),
     log,
     store,
     config,

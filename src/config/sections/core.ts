@@ -111,6 +111,12 @@ export const alert = defineSection({
     "report-doubled-senders": flag(false, {
       doc: "Send a health alert when a sender keeps writing to two partitions. Otherwise it is only listed.",
     }),
+    "report-expiring-credentials": flag(false, {
+      doc: "Send a health alert when a token that is in use or a certificate of the server is about to expire, and when a sender uses an expired token. Otherwise it is only listed.",
+    }),
+    "report-stale-data": flag(false, {
+      doc: "The daily summary of `report-unreached` lists firing alerts that have had no data for a week. `report-lost-input` also covers stream rules with `.missingData('resolve', DURATION)`.",
+    }),
     "disk-free-min": text("256m", {
       numbers: true,
       doc: "Raise a health alert when free disk space falls below this size. Give bytes, or a number with the suffix k, m or g.",
@@ -178,7 +184,10 @@ export const http = defineSection({
       oneOf: ["full", "alerts"],
       doc: "What clients may do without `auth-enabled`. With `alerts`, they have the permissions `respond` and `post_alerts`, and may reload the server's files.",
     }),
-    "log-enabled": flag(true, { doc: "Log every request." }),
+    "log-enabled": flag(true, { doc: "Log requests." }),
+    "log-routine-requests": flag(true, {
+      doc: "Also log successful writes of points, pings, health probes, and reads that say they come from the web UI. 200 hosts log about 500 MB a day.",
+    }),
     "write-tracing": flag(false, { doc: "Log the body of every write request." }),
     "partial-writes": flag(false, {
       doc: "Accept the valid lines of a write that also has invalid lines, as InfluxDB does. The status is still 400.",

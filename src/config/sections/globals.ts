@@ -13,8 +13,8 @@ export const globals = defineSection({
     }),
     data_dir: text("", { doc: "Directory for all data. It is created if it does not exist." }),
     defaults: text("1.0", {
-      oneOf: ["1.0", "1.4", "1.5", "1.6", "1.7"],
-      doc: "Selects the recommended settings of that release, which `kapacitord config` shows. Use `1.7` for new installations, on all members.",
+      oneOf: ["1.0", "1.4", "1.5", "1.6", "1.7", "1.8"],
+      doc: "Selects the recommended settings of that release, which `kapacitord config` shows. Use `1.8` for new installations, on all members.",
     }),
     "skip-config-overrides": flag(false, {
       doc: "Ignore settings that were changed through the API.",

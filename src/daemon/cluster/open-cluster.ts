@@ -205,7 +205,7 @@ function addressProblem(settings: ClusterSettings, membership: Cluster): Error |
 }
 
 function makeRpc(
-  { settings, run }: OpenClusterOptions,
+  { certificates, settings, run }: OpenClusterOptions,
   log: Log,
   membership: Cluster,
   closers: Closers,
@@ -222,6 +222,11 @@ function makeRpc(
     ...(tls === undefined ? {} : { tls }),
   });
   if (files !== undefined && tls !== undefined) {
+    const watch = ({ ca, cert }: typeof tls): void => {
+      certificates.record("rpc.tls-certificate", cert);
+      certificates.recordCa("rpc.tls-ca", ca);
+    };
+    watch(tls);
     closers.push(
       keepReloading({
         clock: run.clock,
@@ -229,7 +234,10 @@ function makeRpc(
         what: "TLS certificate",
         initial: tls,
         read: () => readRpcTls(files),
-        apply: (next) => rpc.setTls(next),
+        apply(next) {
+          rpc.setTls(next);
+          watch(next);
+        },
       }),
     );
   }

@@ -83,6 +83,9 @@ export async function openApi(
   );
   const httpLog = log.with({ service: "http" });
   if (tls !== undefined) {
+    const watch = ({ cert }: ServerTls): void =>
+      parts.base.certificates.record("http.https-certificate", cert);
+    watch(tls);
     closers.push(
       keepReloading({
         clock: run.clock,
@@ -90,7 +93,10 @@ export async function openApi(
         what: "TLS certificate",
         initial: tls,
         read: () => serverTls(config) ?? tls,
-        apply: (next) => listening.setTls(next),
+        apply(next) {
+          listening.setTls(next);
+          watch(next);
+        },
       }),
     );
   }
@@ -240,6 +246,7 @@ function apiServices(parts: ApiDeps): HttpServices {
     settings: {
       defaultRetentionPolicy: config["default-retention-policy"],
       logEnabled: config.http["log-enabled"],
+      omitsRoutineRequests: !config.http["log-routine-requests"],
       authEnabled: config.http["auth-enabled"],
       limitsAnonymous: config.http["anonymous-access"] === "alerts",
       alertmanager: base.run.alertmanager,

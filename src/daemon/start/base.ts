@@ -11,6 +11,7 @@ import { intentKind } from "#apply/intents.ts";
 import { loadKind } from "#apply/load/load-table.ts";
 import { apiTokenKind, userKind } from "#auth/records.ts";
 import { subscriptionTokenKind } from "#auth/subscription-tokens.ts";
+import { tokenUseKind } from "#auth/token-uses.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import { joinAddress } from "#config/cluster-settings.ts";
 import type { DaemonConfig } from "#config/daemon-config.ts";
@@ -30,6 +31,7 @@ import {
 } from "#health/doctor/restored-settings.ts";
 import { healthIssueKind } from "#health/inherited-issues.ts";
 import { ruleHistories } from "#health/inputs/input-history.ts";
+import { ServerCertificates } from "#health/server-certificates.ts";
 import { mqttRuleSets, mqttTopics } from "#ingest/messages/retained-messages.ts";
 import { spooledWrites } from "#ingest/subscriptions/write-spool.ts";
 import type { Closers } from "#lib/closers.ts";
@@ -90,6 +92,7 @@ export interface Base {
   readonly config: DaemonConfig;
   readonly overrides: ConfigService;
   readonly server: ServerNames;
+  readonly certificates: ServerCertificates;
 }
 
 /** Every kind of row that the database may hold. */
@@ -108,6 +111,7 @@ export const STORED_KINDS: readonly AnyTableCodec[] = [
   ...REPLICATION_KINDS,
   suspensionTable,
   healthIssueKind,
+  tokenUseKind,
   sourceAges,
   alertSenders,
   heldAlerts,
@@ -137,7 +141,16 @@ export async function openBase(
   watchRestoredSettings(store, overrides, log.with({ service: "storage" }));
   const config = overrides.current();
   setLocalZone(machineZone(process.env["TZ"]));
-  return { run, log, identity, store, config, overrides, server: serverNames(config, identity) };
+  return {
+    run,
+    log,
+    identity,
+    store,
+    config,
+    overrides,
+    server: serverNames(config, identity),
+    certificates: new ServerCertificates(),
+  };
 }
 
 function openStore(

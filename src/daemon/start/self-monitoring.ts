@@ -5,6 +5,7 @@ import { OK } from "#alert/level.ts";
 import { HEALTH_TOPIC } from "#alert/topic-table.ts";
 import { serviceEntryOf } from "#alertmanager/integration.ts";
 import type { LoadStatus } from "#apply/load/load-directory.ts";
+import type { ApiTokens } from "#auth/api-tokens.ts";
 import { ownPartition } from "#cluster/partitions.ts";
 import { milliseconds } from "#config/cluster-settings.ts";
 import { byteSize } from "#config/sections/shared.ts";
@@ -14,6 +15,7 @@ import { inBackground } from "#health/background-check.ts";
 import { chatButtonIssues } from "#health/checks/chat-buttons.ts";
 import { evictionIssues, idleGroupIssues } from "#health/checks/evictions.ts";
 import { exceededLimitIssues } from "#health/checks/exceeded-limits.ts";
+import { certificateIssues, tokenIssues } from "#health/checks/expiry.ts";
 import { failingSeriesIssues } from "#health/checks/failing-series.ts";
 import { fileIssues } from "#health/checks/files.ts";
 import { FuturePointCheck } from "#health/checks/future-points.ts";
@@ -70,6 +72,7 @@ export interface MonitoredComponents extends Features {
   /** Replaces the checks of the real disk and memory. */
   readonly machine?: Pick<MachineCheck, "check"> & Pick<HeartbeatDeps, "isDiskWritable">;
   readonly load: LoadStatus | undefined;
+  readonly users: { readonly tokens: Pick<ApiTokens, "used"> } | undefined;
   readonly subscribing: Subscribing;
   readonly inputs: PointInputs;
   readonly udp: Pick<PointInputs, "statistics">;
@@ -132,6 +135,9 @@ export function openSelfMonitoring(parts: MonitoredComponents, closers: Closers)
     downSources: (nowMs) => sources.check(nowMs),
     evictions: () => evictionIssues(engine.evictions(), self()),
     exceededLimits: () => exceededLimitIssues(reportedLimits(parts), labelsOf),
+    expiringCertificates: () =>
+      certificateIssues(base.certificates.loaded, self(), run.clock.now().ms),
+    expiringTokens: () => tokenIssues(parts.users?.tokens.used() ?? [], run.clock.now().ms),
     failingHandlers: () =>
       failingHandlerIssues(reports.handlerIssues(lateMs), run.clock.now().ms, subjectOf),
     failingSeries: failingSeriesCheck(parts, tasks),

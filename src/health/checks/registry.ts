@@ -6,6 +6,7 @@ import type { HealthAlertType } from "../health-check.ts";
 import { chatButtons } from "./chat-buttons.ts";
 import { evictions, idleGroups } from "./evictions.ts";
 import { exceededLimits } from "./exceeded-limits.ts";
+import { expiringCertificates, expiringTokens } from "./expiry.ts";
 import { failingSeries } from "./failing-series.ts";
 import { files } from "./files.ts";
 import { futurePoints } from "./future-points.ts";
@@ -38,6 +39,8 @@ export const HEALTH_CHECKS = {
   evictions,
   fullQueues,
   rotas,
+  expiringCertificates,
+  expiringTokens,
   noisyRules,
   failingHandlers,
   failingTasks,

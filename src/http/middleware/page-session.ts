@@ -16,7 +16,7 @@ import { usesHttps } from "./forwarded.ts";
 type Uses = Services<"users">;
 
 /** The web UI sends this with every request (`src/ui/api/api.ts`). */
-const PAGE_HEADER = "X-Kapacitor-Page";
+export const PAGE_HEADER = "X-Kapacitor-Page";
 
 /** Cookies are shared across the ports of a host, so each cluster and member has its own name. */
 export function sessionCookieName(scope: OpenedSession["scope"], { identity }: Uses): string {
