@@ -59,6 +59,14 @@ export const endpoints = {
     response: object({ rules: list(RuleStatus) }),
     errors: [400],
   },
+  "GET /alerts/stale": {
+    id: "listStaleAlerts",
+    access: "read",
+    summary: "Lists the firing alerts whose series has had no data for a week, oldest first.",
+    response: object({
+      alerts: list(object({ topic: string(), id: string(), title: string(), "last-data": time() })),
+    }),
+  },
   "GET /alerts/pending": {
     id: "listPendingAlerts",
     access: "read",

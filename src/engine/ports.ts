@@ -359,6 +359,8 @@ export interface EngineServices extends IoPorts {
   isDivided?(task: Pick<RunningTask, "dbrps">): boolean;
   /** `[task] compare-hosts`. */
   readonly comparesHosts?: boolean;
+  /** `[alert] report-stale-data`. */
+  readonly reportsStaleData?: boolean;
   /** `[alert] source-alerts`. */
   readonly holdsDeadman?: boolean;
   /** If absent, a task knows only the periods that it has read here. */

@@ -16,7 +16,7 @@ export interface AlertFeature {
   readonly delivery: DeliveryReports;
   readonly acks: AckDefinitions;
   /** Finds and resolves firing alerts. */
-  readonly openAlerts: Pick<OpenAlerts, "isOver" | "of" | "whole" | "end" | "deletedState">;
+  readonly openAlerts: Pick<OpenAlerts, "all" | "isOver" | "of" | "whole" | "end" | "deletedState">;
   readonly orphans: Pick<OrphanedAlerts, "why" | "learn">;
   /** Makes a lost input the new normal, so that its health alert stays resolved. */
   readonly acceptedLosses?: {

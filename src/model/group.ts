@@ -53,6 +53,8 @@ export class Group {
   known: number | undefined = undefined;
   /** The longest recent interval between messages, in ticks. 0 if unknown. */
   gap = 0;
+  /** The Unix minute of the idle check that set `known`. Ticks stand still while a task is idle. */
+  knownMinute = 0;
   /** Measurement of the group's first message. */
   readonly name: string;
   readonly dimensions: Dimensions;

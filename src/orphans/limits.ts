@@ -44,3 +44,9 @@ export const HANDLER_DELETE_WAIT_MS = 3_000;
 export const ORPHAN_CACHE_MS = 30_000;
 
 export const ORPHAN_CACHE_MAX = 10_000;
+
+/** A firing alert is stale once its series has had no data for this long. */
+export const STALE_AFTER_MS = 7 * 24 * 60 * 60_000;
+
+/** Firing alerts of one rule that are checked for staleness. */
+export const STALE_CHECKED_MAX = 1_000;

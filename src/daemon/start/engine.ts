@@ -119,6 +119,7 @@ export function openEngine(
     hasTaskTopics: config.alert["task-topics"],
     partitionedBy: () => ownPartition(member.membership.view())?.tags,
     comparesHosts: config.task["compare-hosts"],
+    reportsStaleData: config.alert["report-stale-data"],
     holdsDeadman: config.alert["source-alerts"],
     ...outside,
     ...io,

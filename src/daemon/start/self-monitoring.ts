@@ -1,6 +1,7 @@
 /** Opens self-monitoring: health alerts on the topic `kapacitor`, and the heartbeat. */
 
 import { dirname } from "node:path";
+import { eventOf } from "#alert/event.ts";
 import { OK } from "#alert/level.ts";
 import { HEALTH_TOPIC } from "#alert/topic-table.ts";
 import { serviceEntryOf } from "#alertmanager/integration.ts";
@@ -40,7 +41,7 @@ import { silentMemberIssues } from "#health/checks/silent-member.ts";
 import { skippedWorkIssues } from "#health/checks/skipped-work.ts";
 import { SourceCheck } from "#health/checks/sources.ts";
 import { TaskCheck } from "#health/checks/tasks.ts";
-import { summaryIntervalMs, withResolved } from "#health/checks/unreached.ts";
+import { summaryIntervalMs, withResolved, withStale } from "#health/checks/unreached.ts";
 import { type HandlerSubject, handlerSubject } from "#health/handler-subject.ts";
 import { backgroundIntervalMs, type FindIssues } from "#health/health-check.ts";
 import { type FoundIssue, ISSUES_MAX } from "#health/health-issue.ts";
@@ -56,6 +57,7 @@ import type { Closers } from "#lib/closers.ts";
 import { MINUTE_MS } from "#lib/time-units.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
+import { type StaleAlert, staleAlerts } from "#orphans/stale-alerts.ts";
 import { type AlertTarget, alertTargets } from "#tasks/alert-targets.ts";
 import { CombiningTasks } from "#tasks/combining-tasks.ts";
 import type { OpenCluster } from "../cluster/open-cluster.ts";
@@ -229,14 +231,20 @@ function summaryCheck(parts: MonitoredComponents): FindIssues {
   const unreached = unreachedCheck(parts, clock, coversDay);
   const watch = coversDay ? watchResolvedAlerts(parts, clock, troubleAfterMs(base)) : undefined;
   let hasResolved = false;
-  const firing = inBackground(summaryIntervalMs(troubleAfterMs(base)), () =>
-    unreached.check(hasResolved),
-  );
+  let stale: readonly StaleAlert[] = [];
+  const firing = inBackground(summaryIntervalMs(troubleAfterMs(base)), async () => {
+    if (base.config.alert["report-stale-data"]) {
+      const { isSummarized } = parts.alerting.alerts.reports.reach();
+      const all = await staleAlerts({ ...parts.tasks, clock });
+      stale = all.filter(({ state, topic }) => isSummarized(eventOf(topic, state)));
+    }
+    return unreached.check(hasResolved);
+  });
   return (nowMs) => {
     const resolved = watch?.list() ?? [];
     const hadResolved = hasResolved;
     hasResolved = resolved.length > 0;
-    return withResolved(firing(nowMs, hasResolved !== hadResolved), resolved);
+    return withStale(withResolved(firing(nowMs, hasResolved !== hadResolved), resolved), stale);
   };
 }
 

@@ -3,8 +3,10 @@
 import { OK } from "#alert/level.ts";
 import type { Group } from "#model/group.ts";
 import type { Point } from "#model/point.ts";
+import { idleSinceMs } from "../groups/group-age.ts";
 import type { FiringAlert } from "../missed-periods/shown-levels.ts";
 import type { NodeContext } from "../node.ts";
+import { firesOnSilence } from "../nodes/deadman.ts";
 import type { SeriesState, SeriesStatus } from "../status/rule-status.ts";
 import type { SeriesFault } from "../status/series-faults.ts";
 import type { AbsentSeries } from "./absent-series.ts";
@@ -32,9 +34,12 @@ interface AlertStatusDeps {
 
 export class AlertStatus {
   readonly #deps: AlertStatusDeps;
+  /** The counts of a `deadman` keep its groups active, but its alert tells since when they are empty. */
+  readonly #firesOnSilence: boolean;
 
   constructor(deps: AlertStatusDeps) {
     this.#deps = deps;
+    this.#firesOnSilence = firesOnSilence(deps.context.definition);
   }
 
   /** The number of groups that have reached the node. */
@@ -89,7 +94,11 @@ export class AlertStatus {
 
   /** False if the end of the node's input is a recovery, or is expected. */
   get needsInput(): boolean {
-    return !this.hasOptionalInput && this.#deps.options.missingData !== "resolve";
+    const { context, options } = this.#deps;
+    if (this.hasOptionalInput) return false;
+    if (options.missingData !== "resolve") return true;
+    // With a duration, a series resolves only while others still arrive.
+    return options.missingAfter !== undefined && context.services.reportsStaleData === true;
   }
 
   /** True if the node's query returns only the series that have a problem. */
@@ -128,6 +137,7 @@ export class AlertStatus {
     const series = context.task.type === "stream" && point ? point.series : group.series;
     const tags = series.tags();
     const sinceMs = sinceMsOf(state, known) ?? fault?.sinceMs;
+    const idleMs = this.#firesOnSilence ? sinceMs : idleSinceMs(group);
     const waitMs = Number(options.forRule?.before ?? 0) / 1e6;
     return {
       state,
@@ -139,6 +149,7 @@ export class AlertStatus {
       reason: fault?.reason ?? "",
       values: point === undefined ? {} : this.#valuesOf(point),
       ...(sinceMs !== undefined && { sinceMs }),
+      ...(state === "firing" && idleMs !== undefined && { idleSinceMs: idleMs }),
       ...(state === "pending" && sinceMs !== undefined && { dueMs: sinceMs + waitMs }),
     };
   }

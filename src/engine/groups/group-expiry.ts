@@ -15,6 +15,8 @@ import type { GroupTable } from "./group-table.ts";
 /** The task's current tick number. */
 export interface TaskTicks {
   now: number;
+  /** The Unix minute of the last sweep, if `idle-groups.ts` sweeps the task. */
+  minute?: number;
 }
 
 export interface ExpiringTable {

@@ -25,7 +25,7 @@ import {
   IDLE_SWEEPS_UNKNOWN,
   SWEEP_MS,
 } from "../limits.ts";
-import { learnGap } from "./group-age.ts";
+import { learnGap, minuteOf } from "./group-age.ts";
 import type { TaskTicks } from "./group-expiry.ts";
 
 export interface AgingTask {
@@ -104,11 +104,13 @@ export class IdleGroups<T extends AgingTask> {
   *#sweepAll(): Generator<undefined> {
     const { forgetsSilent, isMemoryShort, lostState, swept, tasks } = this.#deps;
     const isShort = isMemoryShort();
+    const minute = minuteOf(this.#deps.clock);
     const active: T[] = [];
     const expendable: Histogram = new Map();
     const stateful: Histogram = new Map();
     for (const task of tasks()) {
       if (++this.#steps % EXPIRY_SLICE_GROUPS === 0) yield undefined;
+      task.ticks.minute = minute;
       if (task.groups === 0 || !this.#hasWorked(task)) continue;
       active.push(task);
       const isExpendable = forgetsSilent || task.isEvictionLossless;
@@ -137,7 +139,7 @@ export class IdleGroups<T extends AgingTask> {
     const brief: Histogram = new Map();
     let expired = 0;
     yield* this.#evict(task, isExpired, (group) => {
-      learnGap(group);
+      learnGap(group, task.ticks);
       if (!isEvictable(task, group)) return;
       if (isExpired(group)) expired++;
       else addTo(group.gap === 0 ? brief : idle, idleOf(task, group), 1);

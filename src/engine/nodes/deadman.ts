@@ -60,6 +60,13 @@ export function isDeadman(alert: NodeDefinition): boolean {
   return stats?.calls.some(({ name }) => name === UNGROUPED_THRESHOLD) === true;
 }
 
+/** True for a `deadman` that fires only while no point arrives at all. */
+export function firesOnSilence(alert: NodeDefinition): boolean {
+  const stats = alert.parents[0]?.parents[0];
+  const args = stats?.calls.find(({ name }) => name === UNGROUPED_THRESHOLD)?.args;
+  return args !== undefined && argument(args, 0, "float").value === 0;
+}
+
 function expand(call: ExpandCall, texts: DeadmanTexts): NodeDefinition {
   const threshold = argument(call.args, 0, "float").value;
   const interval = argument(call.args, 1, "duration");

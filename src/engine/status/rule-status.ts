@@ -29,6 +29,8 @@ export const SeriesStatus = Type.Object({
   /** The last values of the fields that the rule reads, as text. */
   values: mapOf(Text),
   sinceMs: Type.Optional(Type.Number()),
+  /** When the series of a firing alert last had data, unless that was in the last minute. */
+  idleSinceMs: Type.Optional(Type.Number()),
   /** When a pending alert fires, if its condition stays true. */
   dueMs: Type.Optional(Type.Number()),
   /** See `series-census.ts`. */

@@ -8,8 +8,10 @@ import { isInlineTopicId } from "#alert/topic-table.ts";
 import type { DeliveryReports, Reach } from "#delivery/ports.ts";
 import type { RuleStatuses } from "#engine/status/rule-status.ts";
 import type { Clock } from "#lib/clock.ts";
+import { pluralize } from "#lib/formats/readable.ts";
 import { DAY_MS } from "#lib/time-units.ts";
 import { TimeSlice } from "#lib/yield.ts";
+import type { StaleAlert } from "#orphans/stale-alerts.ts";
 import type { AlertTarget } from "#tasks/alert-targets.ts";
 import { NEVER, type StoredTask } from "#tasks/task-store.ts";
 import { backgroundIntervalMs, type HealthCheck } from "../health-check.ts";
@@ -22,7 +24,7 @@ export const dailySummary: HealthCheck = {
     {
       id: "rule:unreached:summary",
       fires:
-        "Critical alerts have [reached nobody](#alerts-that-reach-nobody), or a rule stays disabled.",
+        "Critical alerts have [reached nobody](#alerts-that-reach-nobody), a rule stays disabled, or a firing alert has had no data for a week.",
       advice:
         "remove the cause, or leave the alerts out of the summary; see kapacitor help self-monitoring",
     },
@@ -78,6 +80,23 @@ export function withResolved(
     ],
     [...(firing?.subjects ?? []), ...ended.map(({ rule }) => rule)],
     firing?.message ?? MESSAGE,
+  );
+}
+
+/** Adds the rules whose firing alerts have no data any more. */
+export function withStale(
+  [summary]: readonly HealthIssue[],
+  stale: readonly StaleAlert[],
+): readonly HealthIssue[] {
+  const byRule = Map.groupBy(stale, ({ state, topic }) => ruleOf(topic, state));
+  const items = [...byRule].map(
+    ([rule, { length }]) =>
+      `${rule} has ${pluralize(length, "firing alert")} without data for over a week, which you can resolve on the Alerts page`,
+  );
+  return summaryOf(
+    [...(summary?.items ?? []), ...items],
+    [...(summary?.subjects ?? []), ...byRule.keys()],
+    summary && items.length === 0 ? summary.message : "Daily summary",
   );
 }
 

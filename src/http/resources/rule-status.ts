@@ -1,8 +1,11 @@
-/** `/rule-status` and `/alerts/pending`: what rules make of their series. Extensions. */
+/** `/rule-status`, `/alerts/stale` and `/alerts/pending`: what rules make of their series. Extensions. */
 
+import { alertTitle } from "#alert/alert-title.ts";
+import { ruleOf } from "#alert/alert-view.ts";
 import { matchingPending, pendingAlerts, seriesJson } from "#incidents/list/pending-alerts.ts";
 import { matchersOf } from "#incidents/list/select-alerts.ts";
 import { formatTime } from "#lib/time.ts";
+import { staleAlerts } from "#orphans/stale-alerts.ts";
 import { sharedIdsOfTask } from "#rules/lint/shared-ids.ts";
 import { coverageOf } from "#silences/silence.ts";
 import { badRequest } from "../errors.ts";
@@ -12,7 +15,7 @@ import { routesUsing } from "../route.ts";
 import type { Services } from "../services.ts";
 import { levelOf } from "./topics.ts";
 
-const route = routesUsing<Services<"tasks">>();
+const route = routesUsing<Services<"alerts" | "tasks">>();
 
 const EXAMPLES_DEFAULT = 5;
 
@@ -50,6 +53,14 @@ export const ruleStatus = [
       })),
     };
   }),
+  route("GET /alerts/stale", async (_call, services) => ({
+    alerts: (await staleAlerts(services)).map(({ lastDataMs, state, topic }) => ({
+      topic,
+      id: state.id,
+      title: alertTitle({ id: state.id, message: state.message, rule: ruleOf(topic, state) }),
+      "last-data": formatTime(lastDataMs, 0),
+    })),
+  })),
   route("GET /alerts/pending", async ({ query }, services) => {
     const { total, pending } = await pendingAlerts(services);
     const filtered = matchingPending(pending, query.filter ?? "");

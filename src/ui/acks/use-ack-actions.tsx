@@ -22,7 +22,7 @@ export interface AckActions {
   readonly unacknowledge: (alerts: readonly Alert[]) => void;
   /** The note is sent with the page. */
   readonly reassign: (alerts: readonly Alert[], handler: string, note: string) => void;
-  readonly resolve: (alerts: readonly Alert[]) => void;
+  readonly resolve: (alerts: readonly AlertId[], options?: { readonly force: true }) => void;
   /** Adds to the acknowledgement if there is one, or else to the incident at the time `at`. */
   readonly addNote: (about: NoteTarget, comment: string) => void;
   /** Errors, warnings about unreachable members, and the name prompt. The page must render it. */
@@ -57,7 +57,7 @@ export function useAckActions(refresh: () => void): AckActions {
   const [unreached, setUnreached] = useState<readonly string[]>([]);
   const change = (errorPrefix: string, alerts: readonly AlertId[], what: Change): void =>
     void runAction(errorPrefix, async () => setUnreached(await postChange(alerts, what)));
-  const all = (alerts: readonly Alert[]): string =>
+  const all = (alerts: readonly AlertId[]): string =>
     alerts.length === 1 ? "the alert" : `all ${pluralize(alerts.length, "alert")}`;
   return {
     name,
@@ -82,11 +82,11 @@ export function useAckActions(refresh: () => void): AckActions {
           comment,
         }),
       ),
-    resolve: (alerts) =>
+    resolve: (alerts, options) =>
       run((user) =>
         runAction(`Could not resolve ${all(alerts)}`, async () => {
           for (const batch of batchesOf(alerts))
-            await call("POST /alerts/ends", { body: { alerts: batch, user } });
+            await call("POST /alerts/ends", { body: { alerts: batch, user, ...options } });
         }),
       ),
     addNote: (alert, comment) =>

@@ -37,6 +37,7 @@ import { Pager } from "./pager.tsx";
 import { type Pending, PendingAlerts, usePendingAlerts } from "./pending-alerts.tsx";
 import { BulkActions } from "./selection/bulk-actions.tsx";
 import { useSelection } from "./selection/use-selection.ts";
+import { StaleAlerts } from "./stale-alerts.tsx";
 import { Crosshair, TableHeader } from "./table-header.tsx";
 import { UnackedBanner } from "./unacked-banner.tsx";
 import { useListing } from "./use-listing.ts";
@@ -135,6 +136,7 @@ function AlertList({ alerts, now, refresh, route, pending }: ListProps) {
   return (
     <>
       {!isQuiet && <Summary {...{ alerts, filter, filtered, now, ackActions }} />}
+      {counts.all.firing + counts.all.silenced > 0 && <StaleAlerts onResolved={done} />}
       <div class="page">
         <ErrorMessage text={errorText} />
         {ackActions.feedback}

@@ -16,6 +16,7 @@ import type { TaskSorters } from "../../backlogs/task-sorters.ts";
 import { BatchGate } from "../../batches/batch-gate.ts";
 import { ClosingWindow } from "../../batches/closing-window.ts";
 import type { PointFilter, PointFilters } from "../../filters/point-filters.ts";
+import { minuteOf } from "../../groups/group-age.ts";
 import type { GroupCounts } from "../../groups/group-counts.ts";
 import { type ExpiringTable, GroupExpiry, type TaskTicks } from "../../groups/group-expiry.ts";
 import { GroupState } from "../../groups/group-state.ts";
@@ -125,7 +126,9 @@ export class Pipeline implements NodeDeps {
     this.deps = deps;
     this.budget = new TaskBudget(deps.limits);
     this.expiry = this.#makeExpiry();
-    this.ticks = this.expiry?.ticks ?? (deps.tracksIdleGroups ? { now: 0 } : STILL);
+    this.ticks =
+      this.expiry?.ticks ??
+      (deps.tracksIdleGroups ? { now: 0, minute: minuteOf(deps.services.clock) } : STILL);
     this.#builder = new PipelineBuilder(this, definitions);
     this.sorters = this.#builder.sorters;
     this.nodes = this.#builder.nodes;
