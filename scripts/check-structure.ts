@@ -47,6 +47,7 @@ const API_CLIENT = [
   "api/level-counts.ts",
   "api/notification-text.ts",
   "api/route-timers.ts",
+  "api/history-text.ts",
   "api/rule-status-text.ts",
   "api/backtest-findings.ts",
   "api/rule-terms.ts",

@@ -204,7 +204,7 @@ export interface HandlerServices {
 
 /** What messages say beyond their events. */
 export interface MessageFacts {
-  readonly acks: Pick<Acknowledgements, "of" | "ofIncident">;
+  readonly acks: Pick<Acknowledgements, "lapsed" | "of" | "ofIncident">;
   stateOf(topic: string, id: string): EventState | undefined;
   /** Returns the silence that covers the alert now. */
   silenceOf(event: OutgoingEvent): { readonly author: string; readonly ends: Time } | undefined;

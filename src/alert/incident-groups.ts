@@ -22,14 +22,29 @@ export interface Firing {
   readonly overMs?: number;
   /** When a person was first paged, in wall-clock ms, if that is known. */
   readonly pagedMs?: number | undefined;
+  /** When the alert was first acknowledged or silenced, if that is known. */
+  readonly handledMs?: number | undefined;
 }
 
 /** Without this limit, one alert that fires for a week would absorb every outage of its rule. */
 const JOIN_WITHIN_MS = HOUR_MS;
 
+/** An alert that nobody handles is still an old problem by the next day or night. */
+export const UNHANDLED_MS = 12 * HOUR_MS;
+
+/** Until this time, a new alert of the same route group belongs to the alert's incident. */
+export function currentUntilMs({
+  beganMs,
+  handledMs = Infinity,
+  overMs = Infinity,
+}: Omit<Firing, "group">): number {
+  return Math.min(overMs, Math.max(beganMs, handledMs) + JOIN_WITHIN_MS, beganMs + UNHANDLED_MS);
+}
+
 interface OpenIncident<T> extends Firing {
   readonly alerts: [T, ...T[]];
   readonly overMs: number;
+  readonly untilMs: number;
 }
 
 /** Incidents and their alerts are sorted oldest first. */
@@ -41,15 +56,21 @@ export function splitIntoIncidents<T extends Firing>(
   const latest = new Map<string, OpenIncident<T>>();
   for (const alert of alerts.toSorted((a, b) => a.beganMs - b.beganMs)) {
     const { group, beganMs, overMs = Number.POSITIVE_INFINITY, pagedMs } = alert;
+    const untilMs = currentUntilMs(alert);
     const open = latest.get(group.key);
     if (open !== undefined && joins(alert, open)) {
       open.alerts.push(alert);
       const times = { pagedMs: pagedMs ?? open.pagedMs, overMs: Math.max(open.overMs, overMs) };
-      latest.set(group.key, { ...open, ...times, beganMs });
+      latest.set(group.key, {
+        ...open,
+        ...times,
+        beganMs,
+        untilMs: Math.max(open.untilMs, untilMs),
+      });
     } else {
       const started: [T] = [alert];
       incidents.push(started);
-      latest.set(group.key, { alerts: started, group, beganMs, overMs, pagedMs });
+      latest.set(group.key, { alerts: started, group, beganMs, overMs, pagedMs, untilMs });
     }
   }
   return incidents;
@@ -57,7 +78,8 @@ export function splitIntoIncidents<T extends Firing>(
 
 function joins({ beganMs, group, pagedMs }: Firing, open: OpenIncident<Firing>): boolean {
   if (beganMs >= open.overMs) return false;
-  if (group.isOfRoute || beganMs - open.beganMs < JOIN_WITHIN_MS) return true;
+  if (group.isOfRoute && beganMs < open.untilMs) return true;
+  if (beganMs - open.beganMs < JOIN_WITHIN_MS) return true;
   // Alerts that began hours apart page together if their data is late, or when a silence ends.
   if (pagedMs === undefined || open.pagedMs === undefined) return false;
   return Math.abs(pagedMs - open.pagedMs) < JOIN_WITHIN_MS;

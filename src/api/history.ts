@@ -53,6 +53,10 @@ export type NoiseStats = Static<typeof NoiseStats>;
 export const HistorySummary = named("HistorySummary", {
   since: time(),
   until: time(),
+  recordedSince: optional(time("When the history begins, if that is after `since`.")),
+  completeSince: optional(
+    time("Before this time, the size limit has left only the alerts that involved a person."),
+  ),
   step: duration(),
   alerts: integer("Each alert counts once, at its start and with its highest level."),
   recoveries: integer(),

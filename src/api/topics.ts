@@ -77,6 +77,11 @@ export const AlertLinks = list(
 export const ListedIncident = named("ListedIncident", {
   key: string("Equal for the alerts of one route group, or else of one rule and topic."),
   labels: map(string()),
+  since: optional(
+    time(
+      "With by-state, if the group's firing alerts form several incidents: when this one began.",
+    ),
+  ),
   size: optional(
     integer("With by-state, if there are several pages: its matching alerts with this state."),
   ),

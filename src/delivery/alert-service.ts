@@ -58,6 +58,7 @@ import { PageRecorder } from "./oncall/page-recorder.ts";
 import { PeopleHandlers } from "./oncall/people-handlers.ts";
 import { OwnedEvents } from "./owned-events.ts";
 import { KindCounts } from "./reports/kind-counts.ts";
+import type { LocalHistory } from "./reports/past-outcomes.ts";
 import { Reports } from "./reports/reports.ts";
 import { AggregateBuffer } from "./retry/aggregate-buffer.ts";
 import type { ImportedLog } from "./routes/imported-log.ts";
@@ -85,6 +86,7 @@ export interface AlertServiceOptions {
   readonly log: Log;
   /** If absent, no alert history is recorded. */
   readonly history?: HistoryRecorder;
+  readonly historyReads?: LocalHistory;
   /** Called once for each event, with the level before it. */
   readonly raised?: (event: OwnedEvent, previousLevel: Level) => void;
   /** Defaults to `DELIVERY_LIMITS`. `[alert] topic-buffer-length` sets `waitingMax`. */
@@ -157,6 +159,7 @@ export class AlertService {
       count: (name, tags, counter) => this.#counts.add(name, tags, counter),
       facts: {
         acks: {
+          lapsed: (topic, id) => this.#acks.lapsed(topic, id),
           of: (topic, id) => this.#acks.of(topic, id),
           ofIncident: (topic, id) => this.#acks.ofIncident(topic, id),
         },
@@ -316,6 +319,7 @@ export class AlertService {
       ...this.#components,
       kinds: this.#kinds,
       counts: this.#counts,
+      history: options.historyReads,
       disabledServices: this.#disabledServices,
       missingRota: (spec) => this.handlers.onCall.missingRota(spec),
       inspectInline: (script) => this.handlers.inspectInline(script),

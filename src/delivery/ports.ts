@@ -114,8 +114,8 @@ export interface DeliveryReports {
    * trace.
    */
   timeline(topic: string, id: string): AlertTimeline | undefined;
-  /** Returns what each handler has sent and sends next, or `undefined` if that is unknown here. */
-  status(topic: string, id: string): AlertStatus | undefined;
+  /** Returns what each handler has sent and sends next, for the alerts where that is known here. */
+  statuses(topic: string, ids: readonly string[]): Promise<ReadonlyMap<string, AlertStatus>>;
   /**
    * Returns the reports of all attached handlers, including inline ones, or of one topic's
    * handlers.

@@ -5,17 +5,10 @@
  * This implements the rule "Tell the truth" of `docs/on-call.md`.
  */
 
-import { OK } from "#alert/level.ts";
-import { isOfRota } from "#alert/receiver-name.ts";
-import type { TraceEvaluation } from "#alert/trace.ts";
 import { formatList, hasFailed } from "#api/notification-text.ts";
 import type { AlertNotifications, NotificationState, RecipientStatus } from "#api/notifications.ts";
-import { UNSEEN_BY_ROTA } from "#delivery/reports/statuses.ts";
-import { isSent } from "#delivery/reports/traced-outcomes.ts";
 
 export interface ExplainedAlert {
-  /** The trace that is shown with the sentence, including the stored history. */
-  readonly evaluations: readonly TraceEvaluation[];
   /** Absent if the alert has never fired. */
   readonly notifications: AlertNotifications | undefined;
   /** The level for which the alert is pending. */
@@ -33,7 +26,6 @@ interface Miss {
 const NAMES_MAX = 3;
 
 export function explanationOf({
-  evaluations,
   missedRoute,
   notifications,
   pendingLevel,
@@ -44,9 +36,8 @@ export function explanationOf({
   if (notifications === undefined || notifications.state === "unknown")
     return "No member that responds has a record of the alert's notifications.";
 
-  const certain = notifications.recipients.filter((one) => isCertain(one, evaluations));
   // A request that failed before the acknowledgement is why its person has no page.
-  const recipients = certain.map(
+  const recipients = notifications.recipients.map(
     (one): RecipientStatus =>
       one.state === "acknowledged" && one.cause ? { ...one, state: "failed" } : one,
   );
@@ -57,21 +48,13 @@ export function explanationOf({
   const wasRouted = reached.some((one) => one.person || one.name === missedRoute?.receiver);
   // Whatever has stopped the alert on its own route matters more than a route that it did not take.
   const isStopped = recipients.some((one) => one.sent === undefined && isObstacle(one));
-  const isComplete = certain.length === notifications.recipients.length;
-  if (
-    missedRoute !== undefined &&
-    isComplete &&
-    !isStopped &&
-    !(wasRouted && notifications.resolved)
-  ) {
+  if (missedRoute !== undefined && !isStopped && !(wasRouted && notifications.resolved)) {
     const reason = pendingLevel === undefined ? missedRoute.reason : `the alert is ${pending}`;
     misses.unshift({ name: missedRoute.receiver, via: wasRouted ? " again" : "", reason });
   }
 
   const notified = reached.length === 0 ? undefined : `${subjectOf(reached)} notified`;
   const [first] = misses;
-  if (first === undefined && notified === undefined && !isComplete)
-    return "The alert has resolved, and its trace shows what each receiver got.";
   if (first === undefined)
     return `${notified ?? `Nobody was notified, because ${reasonOf(notifications, notifications)}`}.`;
   const alike = misses.filter(({ reason, via }) => reason === first.reason && via === first.via);
@@ -80,23 +63,6 @@ export function explanationOf({
     return `${notified}, but not${first.via}, because ${first.reason}.`;
   const missed = `${subject} not notified${first.via}, because ${first.reason}.`;
   return notified === undefined ? missed : `${notified}, but ${missed}`;
-}
-
-/**
- * A member can have forgotten or missed the pages of a resolved alert. Without a recorded cause, the
- * sentence says "not notified" only if the whole trace agrees.
- */
-function isCertain(
-  { cause, handler, state }: RecipientStatus,
-  evaluations: readonly TraceEvaluation[],
-): boolean {
-  if (state !== "resolved-unsent" || (cause !== undefined && cause !== UNSEEN_BY_ROTA)) return true;
-  const stepsOf = ({ steps }: TraceEvaluation) =>
-    steps.filter((step) => step.handler === handler || isOfRota(handler, [step.handler]));
-  if (evaluations.flatMap(stepsOf).some(isSent)) return false;
-  if (cause === UNSEEN_BY_ROTA) return true;
-  const firing = evaluations.filter(({ level }) => level !== OK).flatMap(stepsOf);
-  return firing.some(({ stage, verdict }) => stage !== "match" || verdict === "passed");
 }
 
 function isObstacle({ state }: RecipientStatus): boolean {

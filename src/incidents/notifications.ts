@@ -96,15 +96,14 @@ async function readTopic(
   { delivery, topicReads }: Uses,
   slice: TimeSlice,
 ): Promise<ReadonlyMap<string, AlertStatus | undefined>> {
-  const statuses = new Map<string, AlertStatus | undefined>();
-  if (topicReads.isLocal?.(topic))
-    await slice.each(ids, (id) => statuses.set(id, delivery.status(topic, id)));
+  const local = await delivery.statuses(topic, ids);
+  const statuses = new Map(topicReads.isLocal?.(topic) ? local : []);
   const isGrouping = ({ state }: HandlerStatus): boolean => state === "grouping";
   const open = ids.filter((id) => statuses.get(id)?.handlers.some(isGrouping) !== false);
   const responses = open.length === 0 ? [] : await topicReads.statuses(topic, open);
   await slice.each(open, (id) => {
     const others = responses.flatMap((response) => response.get(id) ?? []);
-    const status = statuses.get(id) ?? others[0] ?? delivery.status(topic, id);
+    const status = statuses.get(id) ?? others[0] ?? local.get(id);
     if (status === undefined) return;
     const waiting = [status, ...others].flatMap(({ handlers }) => handlers.filter(isGrouping));
     const handlers = status.handlers.map((own) => {

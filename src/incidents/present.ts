@@ -4,7 +4,12 @@ import { asResponse } from "#alert/acks/acknowledgement.ts";
 import { alertTitle } from "#alert/alert-title.ts";
 import { alertView } from "#alert/alert-view.ts";
 import type { ActionDetails } from "#alert/history/action.ts";
-import { assigneesIn, isAttempt, recordOf } from "#alert/history/firing-record.ts";
+import {
+  assigneesIn,
+  isAttempt,
+  type RecordEntry,
+  recordOf,
+} from "#alert/history/firing-record.ts";
 import { type AlertFiring, noteFinder } from "#alert/history/firings.ts";
 import type { HistoryFeature } from "#alert/history/ports.ts";
 import { levelName, OK } from "#alert/level.ts";
@@ -128,7 +133,27 @@ function responseOf(
     sinceMs,
     people,
   );
-  return text.charAt(0).toUpperCase() + text.slice(1);
+  const ends = firings.flatMap((one, i) => lastAckChange(one, records[i] ?? []) ?? []);
+  const hasEnded = assignee !== undefined && ends.every(({ verb }) => verb !== "acknowledged");
+  return (
+    text.charAt(0).toUpperCase() +
+    text.slice(1) +
+    (hasEnded ? ", but that acknowledgement ended" : "")
+  );
+}
+
+/** An acknowledgement that expires after the recovery has lasted for the whole firing. */
+function lastAckChange(
+  { events }: AlertFiring,
+  record: readonly RecordEntry[],
+): RecordEntry | undefined {
+  const last = events.at(-1);
+  const overMs = last?.level === OK ? last.atMs : Infinity;
+  return record.findLast(
+    ({ atMs, verb }) =>
+      verb === "acknowledged" ||
+      (atMs < overMs && (verb === "lapsed" || verb === "unacknowledged")),
+  );
 }
 
 function countsOf(firings: readonly AlertFiring[]): Incident["counts"] {

@@ -1,11 +1,12 @@
 /** Finds the alerts of one incident in the cluster's history. */
 
 import type { AlertSource } from "#alert/alert-view.ts";
-import { type EventState, eventOf, startOf } from "#alert/event.ts";
-import { comparePositions, fieldsOf, type HistoryEvent, historyKey } from "#alert/history/entry.ts";
+import { startOf } from "#alert/event.ts";
+import { comparePositions, type HistoryEvent, historyKey } from "#alert/history/entry.ts";
 import { type AlertFiring, alertKey, firingsOf } from "#alert/history/firings.ts";
+import { startEvent, withMissingStart } from "#alert/history/missing-start.ts";
 import type { HistoryFeature, HistoryQuery } from "#alert/history/ports.ts";
-import { type IncidentGroupOf, splitIntoIncidents } from "#alert/incident-groups.ts";
+import { type IncidentGroupOf, splitIntoIncidents, UNHANDLED_MS } from "#alert/incident-groups.ts";
 import { INFO, OK } from "#alert/level.ts";
 import { HISTORY_READ_MAX } from "#alert/limits.ts";
 import { HEALTH_TOPIC } from "#alert/topic-table.ts";
@@ -14,7 +15,6 @@ import { incidentGroupOf } from "#alertmanager/incident-group.ts";
 import { invalid, notFound } from "#lib/request-error.ts";
 import type { Runtime } from "#lib/runtime.ts";
 import { timeParam } from "#lib/time-parameter.ts";
-import { DAY_MS } from "#lib/time-units.ts";
 import type { AlertFeature } from "./feature.ts";
 
 type Uses = Runtime & AlertFeature & HistoryFeature & RouteReads;
@@ -26,7 +26,7 @@ interface AlertAt {
 }
 
 /** Other alerts are looked for this long before and after those that are known to belong to it. */
-const REACH_MS = DAY_MS;
+const REACH_MS = 2 * UNHANDLED_MS;
 /** With more IDs, their topics are read instead, which keeps requests to other members small. */
 const FILTER_IDS_MAX = 500;
 
@@ -56,7 +56,7 @@ export async function readFiring({ topic, id, at }: AlertAt, services: Uses): Pr
     : timeParam(at ?? "", "at", services.clock.now());
   const find = (events: readonly HistoryEvent[]): AlertFiring | undefined =>
     firingsOf(events, grouping(services)).findLast(({ beganMs }) => beganMs <= (given ?? beganMs));
-  const recorded = find(await readAll({ topics: [topic], ids: [id] }, services));
+  const recorded = find(withMissingStart(await readAll({ topics: [topic], ids: [id] }, services)));
   const state = recorded ? undefined : await services.topicReads.event(topic, id);
   const found = recorded ?? (state && find([startEvent(topic, state)]));
   if (found !== undefined) return found;
@@ -72,28 +72,12 @@ export async function readRecentFirings(
 ): Promise<readonly AlertFiring[]> {
   if (!topic || id === undefined) throw invalid("the topic and id of an alert are required");
   const query = { ...WHOLE_HISTORY, topics: [topic], ids: [id], limit: TIMELINE_EVENTS_MAX };
-  const { events } = await services.history.read(query);
+  const { events, isWhole } = await services.history.read(query);
   const state = events.length === 0 ? await services.topicReads.event(topic, id) : undefined;
-  const known = state ? [startEvent(topic, state)] : events;
+  const known = state ? [startEvent(topic, state)] : isWhole ? withMissingStart(events) : events;
   const sinceMs = known.at(-1)?.time.ms ?? Number.POSITIVE_INFINITY;
   const actions = await services.actions.read({ topics: [topic], ids: [id], sinceMs });
   return firingsOf(known, grouping(services), actions);
-}
-
-/** An alert can fire for longer than the history is kept. */
-function startEvent(topic: string, state: EventState): HistoryEvent {
-  const event = eventOf(topic, state);
-  const time = startOf(state);
-  return {
-    ...event,
-    fields: fieldsOf(event.fields),
-    time,
-    dataTime: time,
-    atMs: time.ms,
-    previousLevel: OK,
-    ends: [],
-    isUnrecorded: true,
-  };
 }
 
 type Incident = readonly [AlertFiring, ...AlertFiring[]];
@@ -102,16 +86,12 @@ type Incident = readonly [AlertFiring, ...AlertFiring[]];
 export async function readIncident(own: AlertFiring, services: Uses): Promise<Incident> {
   const isRouted = services.routes.routedLabels(own.topic, own.worst) !== undefined;
   const topics = isRouted ? [] : [own.topic];
-  const nowMs = services.clock.now().ms;
   let events: readonly HistoryEvent[] = [];
   let incident: Incident = [own];
   let [sinceMs, untilMs] = [own.beganMs, own.beganMs];
   for (;;) {
     const firstMs = incident[0].beganMs;
-    const lastMs = incident.reduce(
-      (ms, one) => Math.max(ms, one.group.isOfRoute ? (one.overMs ?? nowMs) : one.beganMs),
-      firstMs,
-    );
+    const lastMs = incident.at(-1)?.beganMs ?? firstMs;
     // Nothing joins an incident across a gap of half the reach.
     if (sinceMs <= firstMs - REACH_MS / 2 && untilMs >= lastMs + REACH_MS / 2) return incident;
     const [fromMs, toMs] = [Math.min(sinceMs, firstMs - REACH_MS), lastMs + REACH_MS];

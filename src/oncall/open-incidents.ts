@@ -1,6 +1,8 @@
 /** Lists what a person inherits with a shift: the firing incidents that page its rota. */
 
 import { alertView } from "#alert/alert-view.ts";
+import { startOf } from "#alert/event.ts";
+import { splitIntoIncidents } from "#alert/incident-groups.ts";
 import { INFO, levelName } from "#alert/level.ts";
 import { headlineOf } from "#alert/message/headline.ts";
 import { incidentGroupOf } from "#alertmanager/incident-group.ts";
@@ -37,13 +39,21 @@ export async function openIncidents(
         const pages = steps.some(({ handler }) =>
           uses.some((use) => handler.startsWith(`${use.handler}:`)),
         );
-        return pages ? { ...state, topic, group: incidentGroupOf(topic, state, services) } : [];
+        if (!pages) return [];
+        const times = {
+          beganMs: startOf(state).ms,
+          handledMs: acks.of({ topic, id: state.id }, state)?.at.ms,
+        };
+        return { ...state, ...times, topic, group: incidentGroupOf(topic, state, services) };
       });
     }),
   );
   const people = new Map(oncall.people().map((one) => [one.id, one]));
   const sorted = found.flat().sort((a, b) => b.level - a.level);
-  return [...Map.groupBy(sorted, ({ group }) => group.key).values()].flatMap((alerts) => {
+  const incidentOf = new Map(
+    splitIntoIncidents(sorted).flatMap((all, i) => all.map((one) => [one, i] as const)),
+  );
+  return [...Map.groupBy(sorted, (one) => incidentOf.get(one)).values()].flatMap((alerts) => {
     const assignees = alerts.flatMap((alert) => acks.of(alert, alert)?.who ?? []);
     const names = listed([...new Set(assignees)].map((who) => nameOf(who, people)));
     return alerts.slice(0, 1).map(({ group, id, level, topic }) => ({

@@ -345,6 +345,7 @@ test("history shows changes and marks, for all events or one", async () => {
     "Incidents: 1",
     "Recoveries: 0",
     "Mean time to recovery: -",
+    "The history begins on 13 Sep 20 12:26 UTC.",
     "",
     "Alerts Time firing Max level Event ",
     "1      43m20s      CRITICAL  t     cpu:host=h1",

@@ -11,18 +11,8 @@ const to = (name, state, more = {}) => ({
   ...more,
 });
 
-const traced = (level, handler, stage, verdict) => ({
-  level,
-  steps: [{ handler, stage, verdict }],
-});
-const WAITED = traced(3, "ops:anna", "answer", "stopped");
-
-const explain = (
-  recipients,
-  { evaluations = [WAITED], missedRoute, pendingLevel, ...alert } = {},
-) =>
+const explain = (recipients, { missedRoute, pendingLevel, ...alert } = {}) =>
   explanationOf({
-    evaluations,
     missedRoute,
     pendingLevel,
     notifications: { state: "sent", recipients, ...alert },
@@ -53,31 +43,13 @@ test.each([
 });
 
 test.each([
-  [
-    "shows a message to that rota",
-    [WAITED, traced(0, "ops:ben", "send", "sent")],
-    undefined,
-    false,
-  ],
-  ["has no step of the firing", [traced(0, "ops:anna", "answer", "stopped")], undefined, false],
-  ["shows only a mismatch", [traced(2, "ops:anna", "match", "stopped")], undefined, false],
-  [
-    "shows a message to another receiver",
-    [WAITED, traced(3, "chat", "send", "sent")],
-    undefined,
-    true,
-  ],
-  ["has recorded a silence", [traced(3, "ops:anna", "send", "sent")], "silenced", true],
-])(
-  "a resolved alert whose trace %s is called unsent, or not",
-  (_, evaluations, cause, isUnsent) => {
-    expect(
-      explain([to("pager", "resolved-unsent", { cause })], { evaluations, resolved: true }),
-    ).toStartWith(
-      isUnsent ? "pager was not notified" : "The alert has resolved, and its trace shows",
-    );
-  },
-);
+  [undefined, "the alert resolved before it was sent"],
+  ["acknowledged", "the alert was acknowledged, and has resolved"],
+])("a resolved alert that was not sent, with the recorded cause %p, says that %s", (cause, why) => {
+  expect(explain([to("pager", "resolved-unsent", { cause })], { resolved: true })).toBe(
+    `pager was not notified, because ${why}.`,
+  );
+});
 
 const PENDING = "the alert is pending until its CRITICAL condition has lasted long enough";
 const missedRoute = { receiver: "pager", reason: "its route needs a team" };

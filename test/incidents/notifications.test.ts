@@ -18,6 +18,7 @@ import { RoutedCluster } from "#test/delivery/routes/routed-cluster.ts";
 import { serverOf } from "#test/sim/histories/sim-cluster.ts";
 import { seeds } from "#test/support/seeds.ts";
 import { repeats } from "#test/support/tier.ts";
+import { configOf } from "#test/support/wired-member.ts";
 
 const PEOPLE = ["anna", "ben", "chris"];
 const HOSTS = ["a", "b", "c"];
@@ -52,6 +53,8 @@ const HANDLERS = [
   { id: "archived", topic: "archive" },
 ];
 
+const WITH_HISTORY = configOf('alert = { delay-per-member = "5s", full-sync-interval = "20s" }');
+
 function start(seed, members, group) {
   // With a redundancy of two, one member of three has to ask an owner.
   const isRouted = seed % 2 === 0;
@@ -61,6 +64,8 @@ function start(seed, members, group) {
     seed,
     isRouted ? 0 : 2,
     isRouted ? ["db"] : [],
+    // The other seeds have the history turned off.
+    seed % 5 === 0 ? {} : { config: WITH_HISTORY, isMonitored: false },
   );
   site.rota(PEOPLE);
   for (const one of HANDLERS) {

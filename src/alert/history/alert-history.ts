@@ -34,6 +34,7 @@ import { LastAttempts } from "./last-attempts.ts";
 import { headOfLine, idOfLine, type LineHead, withTime } from "./line-head.ts";
 import type {
   ActionQuery,
+  Coverage,
   HistoryPage,
   HistoryQuery,
   HistoryReads,
@@ -114,9 +115,21 @@ export class AlertHistory implements HistoryReads {
     this.#log.add({ kind: "copy", line: own, timeMs: head.timeMs, atMs });
   }
 
-  /** Returns the wall-clock time of the oldest entry, in ms. */
-  async sinceMs(): Promise<number | undefined> {
+  async coverage(): Promise<Pick<Coverage, "completeSinceMs" | "sinceMs">> {
     const parts = await this.#log.parts();
+    const sinceMs = this.#oldestIn(parts);
+    if (sinceMs === undefined) return {};
+    const whole = parts.filter(({ isThinned }) => !isThinned);
+    if (whole.length === parts.length) return { sinceMs };
+    const thinnedMs = parts.reduce(
+      (ms, one) => (one.isThinned ? Math.max(ms, one.writtenMs) : ms),
+      0,
+    );
+    return { sinceMs, completeSinceMs: Math.max(thinnedMs, this.#oldestIn(whole) ?? 0) };
+  }
+
+  /** Returns the wall-clock time of the oldest entry, in ms. */
+  #oldestIn(parts: readonly ReadablePart[]): number | undefined {
     // Copies can put the oldest entry into any part, but its data is usually the oldest too.
     const [byWriting] = parts.toSorted((a, b) => a.writtenMs - b.writtenMs);
     const [byData] = parts.toSorted((a, b) => a.fromMs - b.fromMs);

@@ -8,7 +8,7 @@ import { OK } from "../level.ts";
 import { INCIDENT_RETURNS_MS } from "../limits.ts";
 import { type Action, recipientOf } from "./action.ts";
 import type { HistoryEvent } from "./entry.ts";
-import { isAttempt, type RecordEntry, type Recorded, recordOf } from "./firing-record.ts";
+import { isAttempt, type RecordEntry, recordOf } from "./firing-record.ts";
 import type { Mark } from "./mark.ts";
 
 export interface AlertFiring extends Firing {
@@ -77,15 +77,28 @@ export function firingsOf(
     const { id, topic } = worst;
     const isOver = last.level === OK;
     const group = (isOver ? recordedGroup(own.actions) : undefined) ?? groupOf(topic, worst);
-    const pagedMs = pagesIn(own).find(isAttempt)?.atMs;
-    const firing = { ...own, topic, id, worst, group, beganMs: first.dataTime.ms, pagedMs };
+    const record = recordOf(own);
+    const pagedMs = pagesIn(record).find(isAttempt)?.atMs;
+    const handledMs = record.find(
+      ({ verb }) => verb === "acknowledged" || verb === "silenced",
+    )?.atMs;
+    const firing = {
+      ...own,
+      topic,
+      id,
+      worst,
+      group,
+      beganMs: first.dataTime.ms,
+      pagedMs,
+      handledMs,
+    };
     return isOver ? { ...firing, overMs: last.dataTime.ms } : firing;
   });
 }
 
 /** Returns what was sent to people or has failed to reach them, including recoveries. */
-function pagesIn(firing: Recorded): readonly RecordEntry[] {
-  return recordOf(firing).filter(
+function pagesIn(record: readonly RecordEntry[]): readonly RecordEntry[] {
+  return record.filter(
     ({ details, verb }) => verb !== "reassigned" && recipientOf(details) !== undefined,
   );
 }
@@ -107,7 +120,7 @@ function withFlapsJoined(all: readonly Stretch[]): readonly Stretch[] {
       before.events.push(...firing.events);
       before.actions.push(...firing.actions);
     } else unresolved.delete(key);
-    const sent = pagesIn(firing).filter(({ verb }) => verb === "paged");
+    const sent = pagesIn(recordOf(firing)).filter(({ verb }) => verb === "paged");
     if (sent.some(({ level }) => level === OK)) unresolved.delete(key);
     else if (sent.length > 0 && !isFlap) unresolved.set(key, firing);
     return !isFlap;

@@ -83,6 +83,7 @@ export interface ReadablePart {
   readonly toMs: number;
   /** See `HistoryHead`. */
   readonly writtenMs: number;
+  readonly isThinned?: true;
   /** Returns no lines if the part has been deleted in the meantime. */
   lines(): readonly string[];
 }
@@ -346,7 +347,7 @@ export class HistoryLog {
     if (old === undefined) return;
     const lines = this.#lines(id);
     const kept = lines.filter(isKept);
-    if (kept.length === lines.length && kept.length > 0) return;
+    if (kept.length === lines.length && kept.length > 0 && old.isThinned) return;
     const small = this.#fullParts.find(({ part }) => part.head.id === id)?.small ?? [];
     if (kept.length === 0) {
       this.#forget(id, old.length);
@@ -354,7 +355,7 @@ export class HistoryLog {
       return;
     }
     const text = kept.join("\n");
-    const head = { ...old, length: text.length + 1 };
+    const head: HistoryHead = { ...old, length: text.length + 1, isThinned: true };
     const others = this.#fullParts.filter(({ part }) => part.head.id !== id);
     this.#fullParts = [...others, { part: { head, text }, small }];
     this.#heads.set(id, head);

@@ -33,6 +33,8 @@ export interface HistoryHead {
   readonly toMs: number;
   /** The wall-clock time of the part's newest entry, in ms. */
   readonly writtenMs: number;
+  /** Set if the size limit has left only the alerts that involved a person. */
+  readonly isThinned?: true;
 }
 
 export interface HistoryPart {
@@ -111,6 +113,8 @@ export interface Coverage {
   readonly isOff?: true;
   /** The wall-clock time of the oldest entry. Absent if there is none. */
   readonly sinceMs?: number;
+  /** Set if, before this time, the size limit has left only the alerts that involved a person. */
+  readonly completeSinceMs?: number;
   /** The API addresses of the members whose latest entries this member could not copy. */
   readonly unreachable: readonly string[];
 }

@@ -15,6 +15,7 @@ import {
 } from "../incident-groups.ts";
 import { type Level, OK } from "../level.ts";
 import { effectiveTime, type HistoryEvent } from "./entry.ts";
+import { beganMsOf } from "./missing-start.ts";
 
 export interface SummaryOptions {
   /** The time range in ms. The start is inclusive and the end exclusive. */
@@ -60,6 +61,9 @@ interface Track {
   /** When the current alert was resolved. */
   endMs: number;
   hasEnded: boolean;
+  /** The oldest event so far. Its duration tells the start, should the history lack that. */
+  oldest: HistoryEvent;
+  handledMs?: number | undefined;
   /** True from an alert's start until the scan reaches the recovery of the previous alert. */
   hasBegun: boolean;
   /** The worst level of the current alert, or OK between alerts. */
@@ -101,11 +105,12 @@ export class HistorySummarizer {
     if (event.ends.some(({ stage, handler }) => stage === "inhibit" && handler === "")) return;
     const { topic, id, level, previousLevel, time, message, taskName } = event;
     const key = JSON.stringify([topic, id]);
-    const track = this.#tracks.get(key) ?? {
+    const track: Track & Pick<Noise, "topic" | "id"> = this.#tracks.get(key) ?? {
       topic,
       id,
       endMs: this.#options.toMs,
       hasEnded: false,
+      oldest: event,
       hasBegun: false,
       worst: OK,
       message: "",
@@ -113,6 +118,8 @@ export class HistorySummarizer {
       rule: ruleOf(topic, event),
     };
     this.#tracks.set(key, track);
+    track.oldest = event;
+    track.handledMs = level === OK ? undefined : (event.assignees?.[0]?.atMs ?? track.handledMs);
     if (level === OK) {
       const ended = { hasEnded: true, hasBegun: false, worst: previousLevel, message: "" };
       // Releases before 1.5.0 stored the recovery of a posted alert at the alert's start.
@@ -135,10 +142,11 @@ export class HistorySummarizer {
 
   /** Returns the summary, with up to `most` of the noisiest events and tasks. */
   summary(most: number): HistorySummary {
-    // An alert that began before the range adds to the firing time, but not to the count.
+    // An alert that began before the range or the history adds to the firing time, but not to the count.
     for (const track of this.#tracks.values()) {
       if (track.worst === OK || this.#options.isCounted?.(track) === false) continue;
-      this.#note(track, track.endMs - this.#options.fromMs, 0);
+      const sinceMs = Math.max(this.#options.fromMs, beganMsOf(track.oldest));
+      this.#note(track, Math.max(0, track.endMs - sinceMs), 0);
       track.worst = OK;
     }
     const top = (all: Map<string, Sum>): readonly Noise[] =>
@@ -171,7 +179,13 @@ export class HistorySummarizer {
     const found = this.#groupOf(event.topic, event);
     const group = this.#groups.get(found.key) ?? found;
     this.#groups.set(group.key, group);
-    this.#firings.push({ group, rule: track.rule, beganMs: atMs, overMs: track.endMs });
+    this.#firings.push({
+      group,
+      rule: track.rule,
+      beganMs: atMs,
+      overMs: track.endMs,
+      handledMs: track.handledMs,
+    });
     if (track.hasEnded) {
       this.#recoveries++;
       this.#recoveryMs += lasted;

@@ -26,7 +26,7 @@ export function joinEvaluations(
   ];
 }
 
-function evaluationOf(event: HistoryEvent, self: string): TraceEvaluation {
+export function evaluationOf(event: HistoryEvent, self: string): TraceEvaluation {
   const { dataTime, level, previousLevel, ends } = event;
   return { time: dataTime, level, previousLevel, steps: ends.map((end) => stepOf(end, self)) };
 }

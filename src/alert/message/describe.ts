@@ -15,6 +15,7 @@ import { incidentPageUrl, topicPageUrl } from "../page-url.ts";
 import { PAGES_TOPIC } from "../topic-table.ts";
 import { headlineOf, sharedLabels, shownLabels, valuesOf } from "./headline.ts";
 import type { Action, Message } from "./message.ts";
+import { olderAlerts } from "./older-alerts.ts";
 
 export interface MessageAlert {
   readonly event: OutgoingEvent;
@@ -27,6 +28,7 @@ export interface MessageAlert {
   readonly isEscalated?: boolean;
   /** Such as `Anna`, or `Anna, then Chris` after a handover. Empty if nobody has acknowledged. */
   readonly acknowledgedBy: string;
+  readonly acknowledgedMs?: number;
   /** A sentence about why the alert is sent, or an empty string. */
   readonly remark: string;
   /** The remark is about a reassignment to the reader. */
@@ -58,7 +60,7 @@ const CHANGES = [
   "acknowledged",
   "still firing",
 ] as const;
-type Change = (typeof CHANGES)[number];
+export type Change = (typeof CHANGES)[number];
 type Viewed = MessageAlert & AlertView & { readonly change: Change };
 
 /** Up to this many alerts get a line each. */
@@ -73,9 +75,11 @@ const TEXT_MAX = 4_000;
 const DEADMAN_FIELD = "emitted";
 
 export function describe(subject: MessageSubject): Message {
-  const all = subject.alerts
+  const group = subject.alerts
     .map((one) => ({ ...one, ...alertView(one.event.topic, one.event), change: changeOf(one) }))
     .sort((a, b) => b.event.level - a.event.level);
+  const older = olderAlerts(group, subject.isPage === true);
+  const all = group.filter((one) => !older.has(one));
   const changed = all.filter(({ change }) => change !== "still firing");
   const news = changed.length > 0 ? changed : all;
   const firing = all.filter(({ event }) => event.level !== OK);
@@ -97,7 +101,7 @@ export function describe(subject: MessageSubject): Message {
     level,
     title: line(`${capitalized(word)}: ${headline}`),
     ...(all.length === 1 ? summaryOfOne(worst) : summaryOfMany(news, all, shared)),
-    status: truncate(statusOf(all, named, subject), 2 * LINE_MAX),
+    status: truncate(statusOf(all, named, subject), 2 * LINE_MAX) + noteOn([...older]),
     ...(named.every(({ resolvedMs }) => resolvedMs !== undefined) && { hasResolved: true }),
     ...(request && { request: line(request) }),
     actions: actionsOf(worst, named, !isAck && level !== OK, subject),
@@ -213,6 +217,13 @@ function statusOf(all: readonly Viewed[], named: readonly Viewed[], at: MessageS
   ]
     .flatMap((sentence) => (sentence ? `${capitalized(sentence)}.` : []))
     .join(" ");
+}
+
+function noteOn(older: readonly Viewed[]): string {
+  if (older.length === 0) return "";
+  const isHandled = older.every(({ acknowledgedBy }) => acknowledgedBy !== "");
+  const count = pluralize(older.length, isHandled ? "older, acknowledged alert" : "older alert");
+  return ` ${count} ${older.length === 1 ? "is" : "are"} still firing.`;
 }
 
 function timeOf(alerts: readonly Viewed[], { nowMs, zone }: MessageSubject): string {

@@ -122,12 +122,12 @@ export class SharedHistory implements ActionLog {
   }
 
   async coverage(): Promise<Coverage> {
-    const sinceMs = await this.#deps.history.sinceMs();
+    const times = await this.#deps.history.coverage();
     const unreachable = this.#others()
       .filter(({ id, status }) => isAway(status) || this.#peers.get(id)?.isComplete !== true)
       .map(({ apiAddress }) => apiAddress);
     const off = !this.isEnabled && ({ isOff: true } as const);
-    return { ...off, ...(sinceMs !== undefined && { sinceMs }), unreachable };
+    return { ...off, ...times, unreachable };
   }
 
   /** Never rejects. */

@@ -25,8 +25,8 @@ export function historyKeys(id: number): { readonly head: string; readonly part:
   return { head: HEADS + number, part: `part ${number}` };
 }
 
-export function encodeHead({ length, fromMs, toMs, writtenMs }: HistoryHead): string {
-  return JSON.stringify([length, fromMs, toMs, writtenMs]);
+export function encodeHead({ length, fromMs, toMs, writtenMs, isThinned }: HistoryHead): string {
+  return JSON.stringify([length, fromMs, toMs, writtenMs, ...(isThinned ? [1] : [])]);
 }
 
 const readNumbers = jsonReader(listOf(Integer));
@@ -36,6 +36,6 @@ export function decodeHead(key: string, text: string): HistoryHead {
   const numbers = readNumbers(text);
   if (numbers === undefined || !Number.isSafeInteger(id))
     throw new StorageError("stored history of an unknown form");
-  const [length = 0, fromMs = 0, toMs = 0, writtenMs = 0] = numbers;
-  return { id, length, fromMs, toMs, writtenMs };
+  const [length = 0, fromMs = 0, toMs = 0, writtenMs = 0, thinned] = numbers;
+  return { id, length, fromMs, toMs, writtenMs, ...(thinned === 1 && { isThinned: true }) };
 }

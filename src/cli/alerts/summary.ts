@@ -3,6 +3,7 @@
  */
 
 import type { NoiseStats } from "#api/history.ts";
+import { formatCoverage } from "#api/history-text.ts";
 import type { Parsed } from "../arguments/definitions.ts";
 import { type PERIOD_ARGS, readPastTime } from "../arguments/time-flag.ts";
 import type { CommandContext } from "../command.ts";
@@ -36,6 +37,7 @@ export async function showSummary(
     ...(response.incidents === undefined ? [] : [`Incidents: ${response.incidents}`]),
     `Recoveries: ${response.recoveries}`,
     `Mean time to recovery: ${response.meanTimeToRecovery || "-"}`,
+    ...formatCoverage(response, (time) => formatLocalTime(time, environment.timeZone)),
     ...(events.length === 0 ? [] : ["", ...tableLines([...headers, "Event", ""], events, columns)]),
     ...(tasks.length === 0 ? [] : ["", ...tableLines([...headers, "Task"], tasks, columns)]),
     ...(rules.length === 0

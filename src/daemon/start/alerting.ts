@@ -127,6 +127,7 @@ function openAlerts(
     store: config.alert["persist-topics"] ? undefined : NULL_TOPIC_STORE,
     database: store,
     history: history.recorder,
+    historyReads: history,
     raised: (event, previousLevel) => {
       run.raised?.();
       for (const listener of eventListeners) listener(event, previousLevel);

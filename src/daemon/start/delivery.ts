@@ -170,7 +170,7 @@ function makeTopicReads(parts: Deps, ownership: OwnershipService): ClusterTopics
     }),
     health: () => alerts.reports.handlerHealth(),
     timelines: (topic, ids) => alerts.reports.timelines(topic, ids),
-    status: (topic, id) => alerts.reports.status(topic, id),
+    statuses: (topic, ids) => alerts.reports.statuses(topic, ids),
     isShared,
   });
 }

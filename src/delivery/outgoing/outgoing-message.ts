@@ -136,7 +136,11 @@ function responseTo(
   const nameOf = (who: string): string => person(who)?.name ?? who;
   const { asked, who } = ack;
   const response = asResponse(ack);
-  if (level !== OK && acks.of(topic, id) === undefined)
+  const hasEnded =
+    level === OK
+      ? (acks.lapsed(shownIn, id)?.atMs ?? Infinity) < dataTimeOf(event).ms
+      : acks.of(topic, id) === undefined;
+  if (hasEnded)
     return response ? { remark: `the acknowledgement by ${nameOf(who)} has ended` } : {};
   // The assignee is notified when the alert returns, although somebody else was asked.
   const isAsked =
@@ -148,6 +152,7 @@ function responseTo(
   if (response === undefined) return {};
   return {
     acknowledgedBy: [...new Set([response.firstBy ?? who, who])].map(nameOf).join(", then "),
+    acknowledgedMs: response.at.ms,
   };
 }
 

@@ -62,7 +62,10 @@ export interface ClusterTopicsDeps {
     topic: string,
     ids?: readonly string[],
   ) => ReadonlyMap<string, AlertTimeline>;
-  readonly status?: (topic: string, id: string) => AlertStatus | undefined;
+  readonly statuses?: (
+    topic: string,
+    ids: readonly string[],
+  ) => Promise<ReadonlyMap<string, AlertStatus>>;
 }
 
 export class ClusterTopics implements TopicReads {
@@ -84,7 +87,7 @@ export class ClusterTopics implements TopicReads {
     serve(this.#deps.rpc, readTopics, async (member, request) => {
       if (request.what === "events" && request.minLevel === OK)
         await this.#deps.local.preload?.(request.topic);
-      return encodeReadResponse(this.#handle(member, request));
+      return encodeReadResponse(await this.#handle(member, request));
     });
   }
 
@@ -256,7 +259,7 @@ export class ClusterTopics implements TopicReads {
     return callPeer(this.#deps.rpc, readTopics, member, options).catch(() => undefined);
   }
 
-  #handle(member: MemberId, request: ReadRequest): ReadResponse {
+  async #handle(member: MemberId, request: ReadRequest): Promise<ReadResponse> {
     const { local, isShared } = this.#deps;
     const nothing: ReadResponse = { known: false, topics: [], states: [] };
     if (request.what === "topics") {
@@ -281,10 +284,8 @@ export class ClusterTopics implements TopicReads {
       return timelines === undefined ? nothing : { ...nothing, known: true, stories: timelines };
     }
     if (request.what === "statuses") {
-      const statuses = request.ids.flatMap((id) => {
-        const status = this.#deps.status?.(topic, id);
-        return status === undefined ? [] : { id, ...status };
-      });
+      const found = (await this.#deps.statuses?.(topic, request.ids)) ?? [];
+      const statuses = [...found].map(([id, status]) => ({ id, ...status }));
       return { ...nothing, known: statuses.length > 0, statuses };
     }
     if (request.what === "topic") {

@@ -37,10 +37,11 @@ import { handlerKey } from "../retry/receiver-backoff.ts";
 import { draftRecipients } from "./draft-recipients.ts";
 import { testHandler } from "./handler-tests.ts";
 import type { KindCounts } from "./kind-counts.ts";
+import type { LocalHistory } from "./past-outcomes.ts";
 import { reachOf } from "./reach.ts";
 import { recipientsOf } from "./recipients.ts";
 import { deferredCounts, failureAges, plannedOf, waitsOf } from "./record-reports.ts";
-import { statusOf } from "./statuses.ts";
+import { statusesOf } from "./statuses.ts";
 
 /** Counters in the shape of `debug/vars`. */
 export interface AlertStatistic {
@@ -53,6 +54,7 @@ export interface ReportsDeps
   extends Pick<DeliveryComponents, "ordered" | "reconciler" | "sweeper"> {
   readonly kinds: HandlerKinds;
   readonly counts: KindCounts;
+  readonly history: LocalHistory | undefined;
   readonly disabledServices: DisabledServices;
   /** See `OnCallHandlers`. */
   missingRota(spec: HandlerSpec): readonly string[];
@@ -239,8 +241,8 @@ export class Reports implements DeliveryReports {
     return error ?? "this member cannot run the handler";
   }
 
-  status(topic: string, id: string): AlertStatus | undefined {
-    return statusOf(this.#context, topic, id);
+  statuses(topic: string, ids: readonly string[]): Promise<ReadonlyMap<string, AlertStatus>> {
+    return statusesOf(this.#context, this.#deps.history, topic, ids);
   }
 
   /** Returns the timelines of the topic's traced alerts by event ID, or those of `only`. */

@@ -12,6 +12,7 @@ import { contactOf, isOfRota, methodName } from "#alert/receiver-name.ts";
 import type { TraceStep } from "#alert/trace.ts";
 import { decodeReason, LEFT_TO_ROUTES } from "#alert/trace-reasons.ts";
 import { serviceEntryOf } from "#alertmanager/integration.ts";
+import { TimeSlice } from "#lib/yield.ts";
 import type { DeliveryContext } from "../context.ts";
 import { type Decision, due, isPostponed, unlessMuted } from "../decision/due.ts";
 import { type Explanation, explain, NOT_ON_CALL, OTHER_LEVELS } from "../decision/explain.ts";
@@ -21,47 +22,63 @@ import type { ActiveHandler } from "../handlers/active-handler.ts";
 import type { LogRecord } from "../log/record.ts";
 import type { GroupOutlook } from "../routes/group-reports.ts";
 import { firstUnmutedMs, forecast, subjectsOf, UnmutedSituation } from "./forecast.ts";
-import { type TracedOutcome, tracedOutcomes } from "./traced-outcomes.ts";
+import {
+  type LocalHistory,
+  type PastOutcomes,
+  recordedOutcomes,
+  tracedOutcomes,
+} from "./past-outcomes.ts";
 
 type Status = Omit<HandlerStatus, "handler" | "method">;
 
 /** Catching up leaves no step for a muted incident, so the trace cannot tell these causes apart. */
-export const UNSEEN_BY_ROTA = "muted or not routed to that rota while it fired";
+const UNSEEN_BY_ROTA = "muted or not routed to that rota while it fired";
 
 const FOR_OTHER_LEVELS: Status = { state: "not-matched", cause: OTHER_LEVELS.reason };
 
-/** Returns `undefined` if this member does not know the alert, or how it has ended. */
-export function statusOf(
+/** Leaves an alert out if this member does not know it, or how it has ended. */
+export async function statusesOf(
   context: DeliveryContext,
+  history: LocalHistory | undefined,
   topic: string,
-  id: string,
-): AlertStatus | undefined {
-  const state = context.topics.shownEvent(topic, id);
-  const evaluations = context.trace.of(topic, id);
-  if (state === undefined || (state.level === OK && evaluations.length === 0)) return undefined;
-  return new StatusReader(context, topic, state, tracedOutcomes(evaluations)).read();
+  ids: readonly string[],
+): Promise<ReadonlyMap<string, AlertStatus>> {
+  const { clock, topics, trace } = context;
+  const states = ids.flatMap((id) => topics.shownEvent(topic, id) ?? []);
+  const resolved = states.filter(({ level }) => level === OK);
+  const recorded = history?.isEnabled
+    ? await recordedOutcomes(topic, resolved, history)
+    : undefined;
+  const pastOf = ({ id, level }: EventState): PastOutcomes | undefined => {
+    if (level === OK && recorded) return recorded.get(id);
+    const evaluations = trace.of(topic, id);
+    return level === OK && evaluations.length === 0 ? undefined : tracedOutcomes(evaluations);
+  };
+  const statuses = new Map<string, AlertStatus>();
+  await new TimeSlice(clock).each(states, (state) => {
+    const past = pastOf(state);
+    if (past) statuses.set(state.id, new StatusReader(context, topic, state, past).read());
+  });
+  return statuses;
 }
 
 class StatusReader {
   readonly #context: DeliveryContext;
   readonly #event: RaisedEvent;
   readonly #state: EventState;
-  readonly #traced: ReadonlyMap<string, TracedOutcome>;
+  readonly #past: PastOutcomes["byHandler"];
+  readonly #handled: PastOutcomes["handled"];
   readonly #nowMs: number;
   /** The next pages, and those that there would be without the acknowledgement. */
   readonly #pages: ReadonlyMap<ActiveHandler, number>;
   readonly #unacknowledgedPages: ReadonlyMap<ActiveHandler, number>;
 
-  constructor(
-    context: DeliveryContext,
-    topic: string,
-    state: EventState,
-    traced: ReadonlyMap<string, TracedOutcome>,
-  ) {
+  constructor(context: DeliveryContext, topic: string, state: EventState, past: PastOutcomes) {
     this.#context = context;
     this.#event = eventOf(topic, state);
     this.#state = state;
-    this.#traced = traced;
+    this.#past = past.byHandler;
+    this.#handled = past.handled;
     this.#nowMs = context.clock.now().ms;
     const subjects = subjectsOf(context, topic, state.id);
     const pagesFrom = (ms: number) =>
@@ -102,15 +119,15 @@ class StatusReader {
     }
     for (const rota of rotas)
       add(rota.log.id, activeRotas.has(rota.log.id) ? undefined : this.#ofIdleRota(rota));
-    const tracedIds = [...this.#traced.keys()];
+    const tracedIds = [...this.#past.keys()];
     for (const id of tracedIds) {
       if (id === "" || found.has(id)) continue;
       // A rota leaves the sending to its people, also under its name before a rename.
       if (!contactOf(id) && isOfRota(id, tracedIds)) continue;
       // A contact method that an edit has removed matters only if it was used.
-      if (contactOf(id) && this.#ofTrace(id)?.state === "not-matched") continue;
+      if (contactOf(id) && this.#ofPast(id)?.state === "not-matched") continue;
       const integration = registry.find(RULES_TOPIC, id);
-      add(id, this.#ofTrace(id), integration?.sendsRouteGroups ? integration : undefined);
+      add(id, this.#ofPast(id), integration?.sendsRouteGroups ? integration : undefined);
     }
     for (const name of routing.isRouted(topic) ? routing.emptyReceiversOf(this.#event) : [])
       add(name, { state: "discarded" });
@@ -126,7 +143,7 @@ class StatusReader {
     sentMs,
   }: GroupOutlook): Status | undefined {
     const { id } = handler.log;
-    const past = this.#ofTrace(id, sentMs);
+    const past = this.#ofPast(id, sentMs);
     if (!isNews) return past && { ...past, nextMs };
     const sent = { sentMs: past?.sentMs };
     if (mutedBy !== undefined) return { ...sent, ...mutedStatus(mutedBy), nextMs };
@@ -138,10 +155,10 @@ class StatusReader {
     const { escalation, log, routed } = handler;
     const record = log.records.get(this.#event.id);
     const sent = record?.sent ?? this.#context.ownership.lastSent(this.#event, log.id)?.entry?.sent;
-    const traced = this.#ofTrace(log.id, sent && sent.level !== OK ? sent.atMs : undefined);
+    const known = this.#ofPast(log.id, sent && sent.level !== OK ? sent.atMs : undefined);
     const isRecovered =
-      this.#event.level === OK && sent?.level === OK && sent.atMs > (traced?.sentMs ?? sent.atMs);
-    const past = traced && isRecovered ? { ...traced, recoveredMs: sent.atMs } : traced;
+      this.#event.level === OK && sent?.level === OK && sent.atMs > (known?.sentMs ?? sent.atMs);
+    const past = known && isRecovered ? { ...known, recoveredMs: sent.atMs } : known;
     const status = record && this.#ofRecord(handler, record, past);
     if (status !== undefined) return status;
     // Most people of a rota have nothing to do with an alert.
@@ -181,7 +198,7 @@ class StatusReader {
     const isInLine =
       this.#unacknowledgedPages.has(handler) || Number.isFinite(situation.escalateAtMs);
     if (isFirstPage && situation.isAcknowledged && !isPostponed(decision)) {
-      const { failure } = this.#traced.get(handler.log.id) ?? {};
+      const { failure } = this.#past.get(handler.log.id) ?? {};
       const cause = failure && sentMs === undefined ? errorIn(failure) : undefined;
       return isInLine ? { sentMs, state: "acknowledged", nextMs, cause } : undefined;
     }
@@ -203,7 +220,7 @@ class StatusReader {
 
   #isForOtherLevels(handler: ActiveHandler, record: LogRecord | undefined): boolean {
     if (this.#event.level === OK)
-      return this.#traced.get(handler.log.id)?.firing?.reason === OTHER_LEVELS.reason;
+      return this.#past.get(handler.log.id)?.firing?.reason === OTHER_LEVELS.reason;
     const situation = record && new RecordSituation(this.#context, record, handler);
     return situation?.plan.next?.reason === "other-levels" && situation.matches;
   }
@@ -239,7 +256,7 @@ class StatusReader {
       first === undefined ||
       people.some((one) => one.log.records.get(event.id)?.escalation !== undefined);
     if (event.level === OK) {
-      const wasDue = people.some(({ log: { id } }) => this.#traced.get(id)?.firing !== undefined);
+      const wasDue = people.some(({ log: { id } }) => this.#past.get(id)?.firing !== undefined);
       return wasDue || routed
         ? { state: "resolved-unsent", cause: this.#whyUnpaged(people) }
         : undefined;
@@ -251,19 +268,19 @@ class StatusReader {
   /** Completes "the alert was …" for a resolved alert. Returns `undefined` if it was only too brief. */
   #whyUnpaged(people: readonly ActiveHandler[]): string | undefined {
     const steps = people.flatMap(({ log }) =>
-      this.#traced.has(log.id) ? [this.#traced.get(log.id)?.firing] : [],
+      this.#past.has(log.id) ? [this.#past.get(log.id)?.firing] : [],
     );
     const muted = steps.find((step) => step?.stage === "silence" || step?.stage === "inhibit");
     if (muted !== undefined) return mutedStatus(muted).state;
     if (steps.every((step) => step?.stage === "match")) return UNSEEN_BY_ROTA;
     if (steps.every((step) => step?.reason === NOT_ON_CALL.reason))
       return "firing while nobody was on call";
-    return undefined;
+    return this.#handled;
   }
 
   /** What has happened so far. The log's `loggedMs` also covers reminders and restarts. */
-  #ofTrace(handler: string, loggedMs?: number): Status | undefined {
-    const traced = this.#traced.get(handler);
+  #ofPast(handler: string, loggedMs?: number): Status | undefined {
+    const traced = this.#past.get(handler);
     const { firing, recoveredMs, recovery, sentMs: tracedMs } = traced ?? {};
     const sentMs = loggedMs ?? tracedMs;
     const last = sentMs === undefined ? firing : (recovery ?? firing);
@@ -278,11 +295,15 @@ class StatusReader {
     }
     if (this.#event.level !== OK) return undefined;
     const wasMuted = firing?.stage === "silence" || firing?.stage === "inhibit";
-    return { state: "resolved-unsent", cause: wasMuted ? mutedStatus(firing).state : undefined };
+    // An acknowledgement keeps back only the steps of an escalation.
+    const isStep =
+      this.#context.registry.find(this.#event.topic, handler)?.escalation !== undefined;
+    const handled = isStep && this.#handled === "acknowledged" ? this.#handled : undefined;
+    return { state: "resolved-unsent", cause: wasMuted ? mutedStatus(firing).state : handled };
   }
 
   #errorOf({ log, reason }: ActiveHandler): string {
-    const { firing, recovery } = this.#traced.get(log.id) ?? {};
+    const { firing, recovery } = this.#past.get(log.id) ?? {};
     const last = recovery ?? firing;
     return reason || (last?.verdict === "failed" ? errorIn(last) : "");
   }

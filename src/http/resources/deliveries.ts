@@ -63,7 +63,6 @@ export const deliveries = [
       topic,
       id,
       explanation: explanationOf({
-        evaluations,
         pendingLevel: pending?.level,
         notifications: state && (await notificationsOf(topic, state, services)),
         missedRoute: state && missedRouteOf(topic, state, services),

@@ -48,7 +48,7 @@ export const events = [
       isWanted,
       services,
     );
-    const { counts, page, sizes } = await selectAlerts(found, call.query, services);
+    const { counts, page, sizes, starts } = await selectAlerts(found, call.query, services);
     const slice = new TimeSlice(services.clock);
     const [timelines, notifications] = await Promise.all([
       timelinesOf(page, services, slice),
@@ -61,7 +61,7 @@ export const events = [
     const text = new LongText();
     text.add(`${encodeJson(counts).slice(0, -1)},"events":[`);
     await slice.each(page, (alert) => {
-      const event = show(alert, sizes.get(alert));
+      const event = show(alert, sizes.get(alert), starts?.get(alert));
       text.add(`${alert === page[0] ? "" : ","}${encode(event)}`);
     });
     text.add("]}");
@@ -104,7 +104,11 @@ function presenter(
   services: Uses,
   timelines: ReadonlyMap<string, ReadonlyMap<string, AlertTimeline>>,
   answers: ReadonlyMap<ListedAlert, AlertNotifications> | undefined,
-): (found: ListedAlert, sizes: Sizes | undefined) => Sent<ListedEvent> {
+): (
+  found: ListedAlert,
+  sizes: Sizes | undefined,
+  sinceMs: number | undefined,
+) => Sent<ListedEvent> {
   const { acks, delivery, silences, orphans, routes } = services;
   const health = new Map(
     delivery.handlerHealth().map((one) => [JSON.stringify([one.topic, one.id]), one]),
@@ -126,7 +130,7 @@ function presenter(
     );
     return others.length === 0 ? (outcomes ?? null) : [...(outcomes ?? []), ...others];
   };
-  return (alert, sizes) => {
+  return (alert, sizes, sinceMs) => {
     const { topic, state } = alert;
     const { id, level, message, duration, tags } = state;
     const time = dataTimeOf(state);
@@ -154,6 +158,7 @@ function presenter(
       incident: {
         key,
         labels,
+        ...(sinceMs !== undefined && { since: formatTime(sinceMs, 0) }),
         ...(sizes && { size: sizes.incident }),
       },
       similar: sizes?.similar,

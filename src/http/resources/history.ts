@@ -129,9 +129,12 @@ export const history = [
       for (const event of page.events) summer.add(event);
       after = page.isWhole ? undefined : page.events.at(-1);
     } while (after !== undefined);
-    return compactJsonResponse(
-      summaryJson(summer.summary(SUMMARY_NOISE_MAX), { fromMs, toMs, stepMs }),
-    );
+    const { completeSinceMs = fromMs, sinceMs = fromMs } = await services.actions.coverage();
+    return compactJsonResponse({
+      ...summaryJson(summer.summary(SUMMARY_NOISE_MAX), { fromMs, toMs, stepMs }),
+      ...(sinceMs > fromMs && { recordedSince: formatTime(sinceMs, 0) }),
+      ...(completeSinceMs > fromMs && { completeSince: formatTime(completeSinceMs, 0) }),
+    });
   }),
 ];
 

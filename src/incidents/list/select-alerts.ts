@@ -20,6 +20,7 @@ import { Regex } from "#tick/lambda/regex.ts";
 import type { AlertFeature } from "../feature.ts";
 import { EVENTS_LISTED_MAX, FILTER_TERMS_MAX } from "../limits.ts";
 import type { ListedAlert } from "./find-alerts.ts";
+import { incidentStarts } from "./incident-starts.ts";
 
 type Uses = Runtime & AlertFeature & RouteReads & SilenceFeature;
 
@@ -29,7 +30,11 @@ export interface Selection {
   readonly page: readonly ListedAlert[];
   /** Empty if everything fits on one page. */
   readonly sizes: ReadonlyMap<ListedAlert, Sizes>;
+  /** See `ListedIncident.since`. */
+  readonly starts?: Starts;
 }
+
+type Starts = ReadonlyMap<ListedAlert, number>;
 
 /** See `ListedEvent.similar` and `ListedIncident.size`. */
 export interface Sizes {
@@ -85,9 +90,10 @@ export async function selectAlerts(
     return { counts, page: sorted.slice(offset, offset + limit), sizes };
   }
   const { firing, silenced, resolved, health } = lists;
+  const starts = await incidentStarts(limit === 0 ? [] : firing, services, slice);
   let page = limit === 0 ? [] : health;
   for (const list of limit === 0 ? [] : [firing, silenced, resolved]) {
-    page = page.concat(await fairPage(list, { offset, limit }, sizes, { services, slice }));
+    page = page.concat(await fairPage(list, { offset, limit }, sizes, { services, slice, starts }));
   }
   const matching = { firing: firing.length, silenced: silenced.length, resolved: resolved.length };
   const states = { ...tally.counts(), matching };
@@ -95,6 +101,7 @@ export async function selectAlerts(
     counts: { ...counts, states: { ...states, "matching-unacknowledged": unacknowledged } },
     page: await sortInSlices(page, compareAlerts, slice),
     sizes,
+    starts,
   };
 }
 
@@ -207,14 +214,18 @@ async function fairPage(
   alerts: readonly ListedAlert[],
   { offset, limit }: { readonly offset: number; readonly limit: number },
   sizes: Map<ListedAlert, Sizes>,
-  { services, slice }: { readonly services: Uses; readonly slice: TimeSlice },
+  {
+    services,
+    slice,
+    starts,
+  }: { readonly services: Uses; readonly slice: TimeSlice; readonly starts: Starts },
 ): Promise<readonly ListedAlert[]> {
   if (offset === 0 && alerts.length <= limit) return alerts;
   const [topics, incidents, rules, parts] = [new Tally(), new Tally(), new Tally(), new Tally()];
   const topicOf = ({ topic, state }: ListedAlert): string => `${state.level}${topic}`;
   const ranked: { alert: ListedAlert; key: string; rank: number; rankInRule: number }[] = [];
   await slice.each(await sortInSlices(alerts, compareAlerts, slice), (alert) => {
-    const { key } = incidentGroupOf(alert.topic, alert.state, services);
+    const key = `${starts.get(alert)} ${incidentGroupOf(alert.topic, alert.state, services).key}`;
     const rule = `${topicOf(alert)} ${ruleOf(alert.topic, alert.state)}`;
     topics.add(topicOf(alert));
     incidents.add(key);

@@ -73,7 +73,7 @@ export function summaryOf(report: Report): Summary {
 /** Says which part of its period the report may lack. */
 export function gapsOf({ coverage, fromMs, zone }: Report): readonly string[] {
   if (coverage === undefined) return [];
-  const { sinceMs, unreachable } = coverage;
+  const { completeSinceMs = fromMs, sinceMs, unreachable } = coverage;
   const start =
     sinceMs === undefined
       ? "The history is empty or turned off."
@@ -82,7 +82,10 @@ export function gapsOf({ coverage, fromMs, zone }: Report): readonly string[] {
   const members =
     unreachable.length > 0 &&
     `The latest history of ${listed(unreachable)} could not be copied, so pages may be missing.`;
-  return [start, members].filter((text) => text !== false);
+  const channels =
+    completeSinceMs > fromMs &&
+    `Alerts that went to channels only are counted from ${formatLocalTime(zone, completeSinceMs)}, because the history has reached its size limit.`;
+  return [start, channels, members].filter((text) => text !== false);
 }
 
 function responseLines({ people, rotas, total }: ResponseReview): readonly string[] {

@@ -114,8 +114,15 @@ export class InterruptionReader {
     const attempts = recordOf(firing).filter(isAttempt);
     const sent = attempts.find(({ verb }) => verb === "paged");
     const isPaged = attempts.some((page) => this.#recipientOf(firing, page));
-    const { beganMs, group, overMs = Number.POSITIVE_INFINITY, pagedMs } = firing;
-    this.#firings.push({ beganMs, group, overMs, pagedMs, ...(isPaged && { paged: firing }) });
+    const { beganMs, group, handledMs, overMs = Number.POSITIVE_INFINITY, pagedMs } = firing;
+    this.#firings.push({
+      beganMs,
+      group,
+      handledMs,
+      overMs,
+      pagedMs,
+      ...(isPaged && { paged: firing }),
+    });
     if (!isPaged && sent !== undefined) this.#others.push(sent.atMs);
   }
 

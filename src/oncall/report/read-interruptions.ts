@@ -2,10 +2,11 @@
 
 import { startOf } from "#alert/event.ts";
 import type { HandlerSpec } from "#alert/handler.ts";
-import type { HistoryEvent } from "#alert/history/entry.ts";
+import { comparePositions, type HistoryEvent } from "#alert/history/entry.ts";
 import { isAttempt } from "#alert/history/firing-record.ts";
 import { FiringStream } from "#alert/history/firing-stream.ts";
 import { alertKey, noteFinder } from "#alert/history/firings.ts";
+import { startBefore, startEvent } from "#alert/history/missing-start.ts";
 import type { HistoryFeature, HistoryQuery } from "#alert/history/ports.ts";
 import { INFO, OK } from "#alert/level.ts";
 import { HISTORY_READ_MAX } from "#alert/limits.ts";
@@ -93,7 +94,7 @@ async function addEarlierStarts(
     .flatMap(({ id: topic }) =>
       (services.topics.events(topic, INFO) ?? [])
         .filter((state) => startOf(state).ms < untilMs && (state.shownIn ?? topic) === topic)
-        .map(({ id }) => ({ topic, id })),
+        .map((state) => startEvent(topic, state)),
     );
   const alerts = [...stream.unfinished(), ...firingNow, ...paged];
   const keys = new Set(alerts.map(alertKey));
@@ -113,7 +114,13 @@ async function addEarlierStarts(
     }
     if (missing.size === 0) break;
   }
-  const sinceMs = found.at(-1)?.time.ms;
+  // The oldest event that the history still has tells more than today's state.
+  const oldest = new Map(
+    [...firingNow, ...stream.unfinished(), ...found].map((event) => [alertKey(event), event]),
+  );
+  for (const [key, event] of oldest)
+    if (missing.has(key)) found.push(event.isUnrecorded ? event : startBefore(event));
+  const sinceMs = found.sort(comparePositions).at(-1)?.time.ms;
   if (sinceMs === undefined) return;
   const actions = await services.actions.read({ ...filter, sinceMs });
   stream.addActions(actions.filter((one) => one.time.ms < untilMs && keys.has(alertKey(one))));

@@ -105,9 +105,10 @@ function AckButton({
   if (size > alerts.length) {
     // An alert that began after the row was drawn has not been seen, so it keeps escalating.
     const newestMs = Math.max(...alerts.map(({ beganMs }) => beganMs));
+    const sinceMs = first.incident.since ? Date.parse(first.incident.since) : -Infinity;
     const load = async () =>
       (await loadUnacknowledged({ incident: first.incident.key, filter })).filter(
-        ({ beganMs }) => beganMs <= newestMs,
+        ({ beganMs }) => sinceMs <= Math.ceil(beganMs) && beganMs <= newestMs,
       );
     return (
       <button type="button" class="act acknowledge" onClick={() => ackActions.acknowledgeAll(load)}>

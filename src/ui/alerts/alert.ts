@@ -145,7 +145,7 @@ export function foldIncidents(
   unfolded: ReadonlySet<string>,
   section?: string,
 ): readonly Fold[] {
-  const incidents = Map.groupBy(alerts, ({ incident }) => incident.key);
+  const incidents = Map.groupBy(alerts, ({ incident }) => incident.key + (incident.since ?? ""));
   const folds = [...incidents].flatMap(([incident, members]): Fold[] => {
     const all = members.sort((a, b) => rankOf(b) - rankOf(a));
     const [first] = all;

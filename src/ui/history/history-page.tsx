@@ -2,6 +2,7 @@
 
 import { useEffect } from "preact/hooks";
 import type { HistorySummary, Mark, NoiseStats } from "#api/history.ts";
+import { formatCoverage } from "#api/history-text.ts";
 import { pageTitle } from "#domain/page-title.ts";
 import { shortTopic } from "../alerts/alert.ts";
 import { call } from "../api/api.ts";
@@ -26,6 +27,8 @@ const EVERY_MS = 120_000;
 
 /** The length of each "Noisiest" list. */
 const SHOWN = 8;
+
+const COVERAGE_TIME = { dateStyle: "medium", timeStyle: "short" } as const;
 
 interface Loaded {
   readonly summary: HistorySummary;
@@ -86,6 +89,13 @@ export function HistoryPage({ route }: { route: Route }) {
         {formatIncidents(summary)}
         {formatRecoveries(summary)}
       </p>
+      {formatCoverage(summary, (time) =>
+        new Date(time).toLocaleString(undefined, COVERAGE_TIME),
+      ).map((text) => (
+        <p key={text} class="aside">
+          {text}
+        </p>
+      ))}
       {summary.counts.length + marks.length > 0 && <Chart summary={summary} marks={marks} />}
       {summary.events.length > 0 && (
         <div class="noisiest">

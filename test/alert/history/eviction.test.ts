@@ -44,6 +44,9 @@ test("a storm that pages nobody does not evict an older firing that did, also af
   expect(await passing(again.readActions(EVERYTHING), clock)).toHaveLength(1);
   expect((await read(again, clock, { ids: ["storm0"] })).events).toEqual([]);
   expect((await read(again, clock, { ids: ["storm3999"] })).events).toHaveLength(2);
+  const { completeSinceMs, sinceMs } = await passing(again.coverage(), clock);
+  const all = (await read(again, clock, { limit: 10_000 })).events;
+  expect([completeSinceMs, sinceMs]).toEqual([all.at(-3).atMs, all.at(-1).atMs]);
 });
 
 test("the size limit also holds if every alert has paged", async () => {

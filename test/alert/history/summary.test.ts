@@ -15,7 +15,8 @@ const change = (
   id: "a",
   level,
   previousLevel,
-  duration: 0,
+  // By default, an alert without a start began just before the range.
+  duration: previousLevel === OK ? 0 : (at + 1) * 1e6,
   tags: {},
   fields: {},
   ends: [],
@@ -92,7 +93,12 @@ test("an alert that began before the range adds firing time, but is not counted"
   ]);
 });
 
-test("tasks gather their events, the noisiest first; what was inhibited does not count", () => {
+test("an alert whose start the history has lost adds only its own duration", () => {
+  const { rules } = summaryOf(change(90, CRITICAL, OK, { duration: 5e6 }));
+  expect(rules).toMatchObject([{ firingMs: 5 }]);
+});
+
+test("the noisiest task is first, and inhibited events do not count", () => {
   const inhibited = {
     stage: "inhibit",
     handler: "",

@@ -40,7 +40,7 @@ function start(topic, tags = {}) {
   if (topic === "jobs") for (const one of HANDLERS) addHandler(one);
   const startMs = site.call(async ({ clock }) => clock.now().ms);
   const startSecond = site.nowMs / 1_000;
-  const read = () => site.call(async ({ alerts }) => alerts.reports.status(topic, "a"));
+  const read = () => site.call(({ alerts }) => alerts.reports.statuses(topic, ["a"])).get("a");
   function lineOf({ cause, handler, nextMs, recoveredMs, sentMs, state }) {
     const times = Object.entries({ at: sentMs, recovered: recoveredMs, next: nextMs })
       .filter(([, ms]) => ms !== undefined)

@@ -80,16 +80,17 @@ test("an alert that joins a firing group hours later is in its incident only if 
   expect(await incidentOf(alerts, "a", 1)).toEqual(alerts.slice(0, 1));
 });
 
-test("an incident of a route has the alerts that began days before and after the linked one", async () => {
+test("an incident of a route goes on while new alerts keep joining, but not with an old alert alone", async () => {
   const alerts = [
     ["a", 1, 110],
-    ["b", 100, 300],
-    ["c", 290, 310],
-    ["d", 320, 321],
+    ["b", 12, 300],
+    ["c", 23, 310],
+    ["d", 34, 310],
+    ["e", 47, 48],
   ];
   const route = { key: "{}", receiver: "ops", groupBy: ["alertname"], matchers: [], routes: [] };
   const config = { route, rotas: new Map([["ops", ["primary"]]]), receivers: new Map() };
   const routes = { config, routedLabels: () => ({ alertname: "disk" }) };
-  for (const [id, hour] of alerts.slice(0, 3))
-    expect(await incidentOf(alerts, id, hour, routes)).toEqual(alerts.slice(0, 3));
+  for (const [id, hour] of alerts.slice(0, 4))
+    expect(await incidentOf(alerts, id, hour, routes)).toEqual(alerts.slice(0, 4));
 });

@@ -123,8 +123,9 @@ describe.each(repeats([3, 1]))("on %i members", (members) => {
     const { site, fail, duringOutage } = open(members);
     site.handler("escalated", { after: "10s" });
     const reached = () =>
-      serverOf(site.sim.members[0])
-        .alerts.reports.status("web", "jobs")
+      site.sim
+        .call(({ alerts }) => alerts.reports.statuses("web", ["jobs"]))
+        .get("jobs")
         .handlers.flatMap(({ handler, sentMs }) => (sentMs === undefined ? [] : handler))
         .sort();
     fail(20);

@@ -1,0 +1,150 @@
+/**
+ * What each handler has done with an alert's last firing. The notification log forgets a resolved
+ * alert, so its outcomes are read from the history.
+ */
+
+import { type EventState, startOf } from "#alert/event.ts";
+import { outcomeOf } from "#alert/history/entry.ts";
+import { type Recorded, recordOf } from "#alert/history/firing-record.ts";
+import { firingsOf } from "#alert/history/firings.ts";
+import type { ActionLog, HistoryReads } from "#alert/history/ports.ts";
+import { evaluationOf } from "#alert/history/trace-merge.ts";
+import { OK } from "#alert/level.ts";
+import type { TraceEvaluation, TraceStep } from "#alert/trace.ts";
+import { reasonCode } from "#alert/trace-reasons.ts";
+
+export interface PastOutcome {
+  sentMs?: number;
+  recoveredMs?: number;
+  /** The last step that sent, stopped or failed the alert while it was firing, and afterwards. */
+  firing?: TraceStep;
+  recovery?: TraceStep;
+  /** The last failed request while the alert was firing. */
+  failure?: TraceStep;
+}
+
+export interface PastOutcomes {
+  readonly byHandler: ReadonlyMap<string, Readonly<PastOutcome>>;
+  /** What a person had done that kept further pages back until the recovery. */
+  readonly handled?: "acknowledged" | "silenced" | undefined;
+}
+
+export interface LocalHistory extends HistoryReads {
+  readonly isEnabled: boolean;
+  readonly readActions: ActionLog["read"];
+}
+
+/** For a firing alert, and for any alert if the history is turned off. */
+export function tracedOutcomes(evaluations: readonly TraceEvaluation[]): PastOutcomes {
+  return { byHandler: outcomesIn(evaluations.slice(startOfLastFiring(evaluations))) };
+}
+
+/**
+ * Catching up publishes the missed part of a resolved incident behind its recovery. Events that are
+ * not newer than a recovery therefore belong to the firing before it.
+ */
+function startOfLastFiring(evaluations: readonly TraceEvaluation[]): number {
+  const isResolved = evaluations.at(-1)?.level === OK;
+  let firedMs: number | undefined;
+  const recovery = evaluations.findLastIndex(({ level, time }) => {
+    if (level !== OK) firedMs = Math.min(time.ms, firedMs ?? time.ms);
+    return level === OK && firedMs !== undefined && (!isResolved || time.ms < firedMs);
+  });
+  return recovery + 1;
+}
+
+/** Returns the outcomes by ID. An alert is left out if the history lacks its recovery. */
+export async function recordedOutcomes(
+  topic: string,
+  resolved: readonly EventState[],
+  history: LocalHistory,
+): Promise<ReadonlyMap<string, PastOutcomes>> {
+  const found = new Map<string, PastOutcomes>();
+  if (resolved.length === 0) return found;
+  const sinceMs = resolved.reduce(
+    (ms, one) => Math.min(ms, (one.incident?.since ?? startOf(one)).ms),
+    Infinity,
+  );
+  const filter = { topics: [topic], ids: resolved.map(({ id }) => id), sinceMs };
+  const [{ events }, actions] = await Promise.all([
+    history.read({ ...filter, levels: [], match: "", untilMs: Infinity, limit: Infinity }),
+    history.readActions(filter),
+  ]);
+  const actionsById = Map.groupBy(actions, ({ id }) => id);
+  for (const [id, own] of Map.groupBy(events, (event) => event.id)) {
+    if (own[0]?.level !== OK) continue;
+    const accepted = own.toReversed().sort((a, b) => a.atMs - b.atMs);
+    found.set(id, outcomesOfLastFiring({ events: accepted, actions: actionsById.get(id) ?? [] }));
+  }
+  return found;
+}
+
+const NO_GROUP = { key: "", labels: {} };
+
+function outcomesOfLastFiring({ actions, events }: Recorded): PastOutcomes {
+  const evaluations = events.map((event) => evaluationOf(event, ""));
+  // As in the timeline, an alert that returned before anyone got its recovery is one firing.
+  const joined = firingsOf(events.toReversed(), () => NO_GROUP, actions).at(-1)?.events ?? [];
+  const start = Math.min(startOfLastFiring(evaluations), events.length - joined.length);
+  const afterMs = events[start - 1]?.time.ms ?? -Infinity;
+  const firing = {
+    events: events.slice(start),
+    actions: actions.filter(({ time }) => time.ms > afterMs),
+  };
+  const byHandler = outcomesIn(evaluations.slice(start));
+  const overMs = events.at(-1)?.atMs ?? Infinity;
+  const handled = new Set<PastOutcomes["handled"]>();
+  for (const { atMs, details, level, verb } of recordOf(firing)) {
+    const { handler = "", untilMs = Infinity } = details;
+    if (verb === "paged") {
+      const known = byHandler.get(handler);
+      byHandler.set(
+        handler,
+        level === OK ? { ...known, recoveredMs: atMs } : { sentMs: atMs, ...known },
+      );
+    }
+    if (atMs > overMs) continue;
+    if ((verb === "acknowledged" || verb === "silenced") && untilMs >= overMs) handled.add(verb);
+    else if (verb === "unsilenced") handled.delete("silenced");
+    else if (verb === "unacknowledged" || verb === "lapsed") handled.delete("acknowledged");
+  }
+  return { byHandler, handled: [...handled][0] };
+}
+
+/** A resolved alert shows its first page, and a firing one its latest. */
+function outcomesIn(evaluations: readonly TraceEvaluation[]): Map<string, PastOutcome> {
+  const isResolved = evaluations.at(-1)?.level === OK;
+  const outcomes = new Map<string, PastOutcome>();
+  for (const { level, steps } of evaluations) {
+    for (const step of steps) {
+      const own = outcomes.get(step.handler) ?? {};
+      outcomes.set(step.handler, own);
+      if (isOutcome(step)) addStep(own, step, level !== OK, isResolved);
+    }
+  }
+  return outcomes;
+}
+
+function addStep(
+  outcome: PastOutcome,
+  step: TraceStep,
+  isFiring: boolean,
+  keepsFirst: boolean,
+): void {
+  outcome[isFiring ? "firing" : "recovery"] = step;
+  if (isFiring && step.verdict === "failed") outcome.failure = step;
+  if (!isSent(step)) return;
+  if (!isFiring) outcome.recoveredMs = step.at.ms;
+  else if (!keepsFirst || outcome.sentMs === undefined) outcome.sentMs = step.at.ms;
+}
+
+function isSent({ reason, stage, verdict }: TraceStep): boolean {
+  return verdict === "sent" || (stage === "own" && reasonCode(reason) === "sent-elsewhere");
+}
+
+function isOutcome(step: TraceStep): boolean {
+  return (
+    isSent(step) ||
+    (step.stage !== "own" && step.verdict !== "passed" && outcomeOf(step) !== "overtaken")
+  );
+}
