@@ -82,6 +82,7 @@ const SLOW: readonly string[] = [
   "test/sim/sending/escalation.test.ts",
   "test/sim/sending/final-state.test.ts",
   "test/sim/sending/storms.test.ts",
+  "test/sim/year/year.test.ts",
   "test/storage/sqlite.test.ts",
 ];
 

@@ -1,0 +1,29 @@
+/** After a year, the reports still show what the generator has planted. */
+
+import { expect, test } from "bun:test";
+import { diskId } from "./team.ts";
+import { playYear } from "./year.ts";
+
+test("a year's report has every outage as one incident with one page", async () => {
+  const { planted, team } = await playYear({ endMs: Date.UTC(2027, 0, 1) });
+  using _ = team;
+  const { site } = team;
+  const pages = team.pages();
+  expect(pages).toHaveLength(planted.outages.length);
+
+  const report = await site.get("oncall/report?from=8760h");
+  const sizeOf = ({ message }) => Number(/\((\d+) alerts\)/.exec(message)?.[1] ?? 1);
+  const incidents = report.incidents.toReversed();
+  expect(incidents.map(sizeOf)).toEqual(planted.outages.map(({ length }) => length));
+  expect(incidents.map(({ notified }) => notified.map(({ who }) => who))).toEqual(
+    pages.map(({ to }) => [to]),
+  );
+
+  const summary = await site.get("alerts/history/summary?since=8760h&step=24h");
+  expect([summary.alerts, summary.recoveries]).toEqual([
+    planted.alerts,
+    planted.alerts - planted.retired.length,
+  ]);
+  const stale = await site.get("alerts/stale");
+  expect(stale.alerts.map(({ id }) => id)).toEqual(planted.retired.map(diskId));
+});
