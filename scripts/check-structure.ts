@@ -94,7 +94,9 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "tick alert engine clients storage tasks rules ownership delivery definitions apply api",
   ),
   alert: above("template tick api/definition-shapes.ts"),
-  "posted-alerts": above("alert engine storage cluster delivery orphans"),
+  "posted-alerts": above(
+    "template alert alertmanager clients engine storage cluster delivery orphans",
+  ),
   orphans: above("tick alert engine clients storage tasks delivery"),
   silences: above("tick alert storage cluster api/definition-shapes.ts"),
   alertmanager: above("template tick alert"),

@@ -113,15 +113,94 @@ export const CheckInDeclaration = Type.Object(
   { additionalProperties: false },
 );
 
+const template = (description: string) =>
+  Type.String({ description, minLength: 1, hint: "a template in quotes, such as '{{ .title }}'" });
+
+export const AlertSource = Type.Object(
+  {
+    id: string(),
+    alerts: optional(
+      string("The path of the list of alerts, such as data.items. Default: the body."),
+    ),
+    name: template("The label alertname."),
+    labels: optional(map(string(), "Further labels.")),
+    key: optional(template("Identifies the alert. Default: its name and labels.")),
+    severity: optional(template("critical, warning or info.")),
+    summary: optional(template("Default: the name.")),
+    description: optional(template("A longer text.")),
+    url: optional(template("A link to the tool.")),
+    resolved: optional(template("true for a recovery.")),
+    ignore: optional(template("true for a message that changes nothing.")),
+    time: optional(template("When the change happened.")),
+    lifetime: optional(string("The alert resolves this long after its last message.")),
+  },
+  { title: "AlertSource", additionalProperties: false },
+);
+export type AlertSource = Static<typeof AlertSource>;
+
+const SourceSample = object({
+  sample: string("The body of a request, or an email with its headers."),
+  email: optional(boolean("True if the sample is an email.")),
+  source: optional(string("The ID of an applied definition.")),
+  definition: optional(AlertSource),
+  label: optional(label),
+});
+export type SourceSample = Static<typeof SourceSample>;
+
+const SourcePreview = object({
+  alerts: list(
+    object({ status, labels: map(string()), annotations: map(string()), url: string() }),
+  ),
+  error: optional(string("Why the definition cannot map the sample, or a part of it.")),
+});
+export type SourcePreview = Static<typeof SourcePreview>;
+
 export const endpoints = {
   "POST /alerts/webhook": {
     id: "postWebhook",
     ...submission,
     summary:
-      "Receives alerts from Grafana, Uptime Kuma or a script. They fire until they are resolved.",
+      "Receives alerts from Grafana, Uptime Kuma or a script, and in the formats of Amazon SNS, Azure Monitor and Google Cloud Monitoring. They fire until they are resolved.",
     query: query({ label, tag: list(string(), "The tags of Uptime Kuma that become labels.") }),
     body: WebhookBody,
     examples: { body: { name: "ShopDown", summary: "The shop is down" } },
+  },
+  "POST /alerts/webhook/:source": {
+    id: "postToAlertSource",
+    ...submission,
+    errors: [400, 404, 503],
+    summary: "Receives any JSON, and maps it to alerts with the definition of an alert source.",
+    query: query({ label }),
+    body: Type.Unknown(),
+  },
+  "GET /alert-sources": {
+    id: "listAlertSources",
+    access: "read",
+    summary: "Lists the definitions of alert sources.",
+    response: object({ sources: list(AlertSource) }),
+  },
+  "POST /alert-sources/preview": {
+    id: "previewAlertSource",
+    access: "team",
+    summary: "Shows the alerts that a body or an email would become, without raising them.",
+    body: SourceSample,
+    response: SourcePreview,
+    errors: [400, 404],
+  },
+  "GET /alert-sources/rejections": {
+    id: "listRejectedAlerts",
+    access: "read",
+    summary:
+      "Lists the senders with valid credentials whose alerts could not be read in the last week.",
+    response: object({
+      rejections: list(object({ sender: string(), time: time(), reason: string() })),
+    }),
+  },
+  "DELETE /alert-sources/rejections": {
+    id: "dismissRejectedAlerts",
+    access: "respond",
+    summary: "Dismisses the reports of rejected alerts.",
+    query: query({ sender: string("Default: all senders.") }),
   },
   "POST /check-ins/:job": {
     id: "checkIn",

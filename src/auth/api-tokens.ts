@@ -5,13 +5,19 @@
  * as long as that user is an administrator.
  */
 
+import { EMAIL_TOKEN_BYTES, emailTokenOf } from "#domain/email-tokens.ts";
 import type { Clock } from "#lib/clock.ts";
 import { compareBytes } from "#lib/formats/json.ts";
 import type { Random } from "#lib/random.ts";
 import type { Store } from "#storage/store.ts";
 import type { AuthCluster } from "./auth-cluster.ts";
 import { API_TOKENS_MAX } from "./limits.ts";
-import { isIntegrationPermission, isPermission, type Principal } from "./permissions.ts";
+import {
+  isEmailPermission,
+  isIntegrationPermission,
+  isPermission,
+  type Principal,
+} from "./permissions.ts";
 import { apiTokenKind, type StoredToken } from "./records.ts";
 import { type Scope, type Scoped, ScopedTable } from "./scoped-table.ts";
 import { hashOf, randomToken } from "./secret-token.ts";
@@ -90,13 +96,19 @@ export class ApiTokens {
     if (permissions.length === 0) throw invalid("a token needs at least one permission");
     if (words.some(isIntegrationPermission) && new Set(words).size > 1)
       throw invalid("an integration key cannot have a second permission");
+    const isAddress = words.some(isEmailPermission);
+    if (isAddress && new Set(words).size > 1)
+      throw invalid("an email address cannot have a second permission");
     if (expiresMs !== undefined && expiresMs <= createdMs)
       throw invalid("the expiry must be in the future");
     if (this.table.all().some(({ value }) => value.name === name))
       throw invalid(`token ${name} already exists`);
     if (this.table.size >= API_TOKENS_MAX)
       throw invalid(`too many tokens, the limit is ${API_TOKENS_MAX}`);
-    const token = PREFIX + randomToken(this.#deps.random);
+    const { random } = this.#deps;
+    const token = isAddress
+      ? emailTokenOf(random.bytes(EMAIL_TOKEN_BYTES))
+      : PREFIX + randomToken(random);
     const hash = hashOf(token);
     const expiry = expiresMs === undefined ? {} : { expiresMs };
     const id = hash.slice(0, ID_LENGTH);

@@ -11,6 +11,8 @@
  * - `post_alerts` (an extension): only submits alerts and check-ins.
  * - `integration`, `integration:TEAM` (an extension): makes an API token the key of a tool that sends
  *   to the APIs of PagerDuty or Opsgenie. Older releases drop it.
+ * - `email`, `email:TEAM` (an extension): makes a token an address of `[email-input]`, which the API
+ *   does not accept. Older releases drop it.
  *
  * Each of them allows ping. Unlike in upstream, only administrators can manage users and API
  * tokens, which prevents privilege escalation.
@@ -29,6 +31,7 @@ export const PERMISSIONS = [
   "write_points",
   "post_alerts",
   "integration",
+  "email",
   "all",
 ] as const;
 
@@ -43,6 +46,7 @@ export type Permission =
   | (typeof PERMISSIONS)[number]
   | DatabaseWrite
   | `team:${string}`
+  | `email:${string}`
   | `${typeof TEAM_INTEGRATION}${string}`;
 
 export function isIntegrationPermission(word: string): boolean {
@@ -53,6 +57,16 @@ export function isIntegrationPermission(word: string): boolean {
 export function integrationTeamOf(word: string): string | undefined {
   const team = word.slice(TEAM_INTEGRATION.length);
   return word.startsWith(TEAM_INTEGRATION) && teamNameError(team) === undefined ? team : undefined;
+}
+
+export function isEmailPermission(word: string): boolean {
+  return word === "email" || emailTeamOf(word) !== undefined;
+}
+
+/** Returns the team of `email:TEAM`. */
+export function emailTeamOf(word: string): string | undefined {
+  const team = word.slice("email:".length);
+  return word.startsWith("email:") && teamNameError(team) === undefined ? team : undefined;
 }
 
 export function isTeamPermission(word: string): boolean {
@@ -83,6 +97,7 @@ export function isPermission(word: string): word is Permission {
     PERMISSIONS.some((known) => known === word) ||
     isDatabaseWrite(word) ||
     isTeamPermission(word) ||
+    isEmailPermission(word) ||
     isIntegrationPermission(word)
   );
 }
@@ -109,7 +124,7 @@ export function collapse(permissions: readonly Permission[]): readonly Permissio
   const parts = PERMISSIONS.filter((part) => part !== "none" && given.has(part));
   const databases = [...given].filter(isDatabaseWrite).sort(compareBytes);
   const teams = given.has("api") ? [] : [...given].filter(isTeamPermission).sort(compareBytes);
-  const integrations = [...given].filter((word) => integrationTeamOf(word) !== undefined);
+  const integrations = [...given].filter((word) => integrationTeamOf(word) ?? emailTeamOf(word));
   return [...parts, ...(given.has("write_points") ? [] : databases), ...teams, ...integrations];
 }
 

@@ -10,6 +10,7 @@
 import type { ConnectionOptions } from "node:tls";
 import type SMTPConnection from "nodemailer/lib/smtp-connection";
 import type { Clock } from "#lib/clock.ts";
+import { NOTIFICATION_MARK } from "#lib/http/http-headers.ts";
 import { httpRequest } from "./http.ts";
 import {
   type OauthSettings,
@@ -204,6 +205,8 @@ export class SmtpClient {
       { key: "To", value: [...mail.to] },
       { key: "Subject", value: mail.subject },
       { key: "Message-ID", value: `<${mail.id}@${domain}>` },
+      // An email that is forwarded to `[email-input]` must not raise another alert.
+      { key: NOTIFICATION_MARK.name, value: NOTIFICATION_MARK.value },
     ]);
     for (const [key, value] of Object.entries(mail.headers ?? {})) node.setHeader(key, value);
     const fill = (

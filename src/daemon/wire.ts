@@ -191,6 +191,8 @@ export async function wire(
   const doctor = openDoctor(parts);
   await users.caughtUp;
   const api = await openApi({ ...parts, doctor }, tls, closers);
+  if (config["email-input"].enabled)
+    await (await import("./start/email-input.ts")).openEmailInput(base, api, closers);
   listenersOpened();
   const clicks = openClickListeners(parts, api, closers);
   openSelfMonitoring({ ...parts, clicks }, closers);

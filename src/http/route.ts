@@ -58,6 +58,8 @@ export interface RouteOptions<K extends EndpointKey, Also, Uses = HttpServices> 
   readonly also?: readonly Also[];
   /** Throws the errors that take precedence over an invalid query or body. */
   before?(call: Omit<Call<K>, "query" | "body" | "warn">, services: Uses): unknown;
+  /** The handler reads the body itself, because it also accepts formats without a schema. */
+  readonly readsBody?: true;
   /** True if the query is not validated, and counts as empty. */
   ignoresQuery?(call: RouteRequest): boolean;
 }

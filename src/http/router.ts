@@ -8,14 +8,28 @@ import { receivesAlerts } from "#api/access.ts";
 import { type Operation, operationOf } from "#api/operations.ts";
 import { restoreSegments } from "#domain/http/query-segments.ts";
 import { headerText, WARNING_HEADER } from "#domain/http/warning-header.ts";
-import { asJsonString, errorResponse, isUnexpected, notFound, reworded } from "./errors.ts";
+import {
+  asApiError,
+  asJsonString,
+  errorResponse,
+  isUnexpected,
+  notFound,
+  reworded,
+  unknown,
+} from "./errors.ts";
 import { checkAccess, checksAccess, type Visit } from "./middleware/access.ts";
 import { auditRequest, isAudited } from "./middleware/audit.ts";
 import { readJson } from "./middleware/body.ts";
 import { ListThrottle } from "./middleware/list-throttle.ts";
 import { loggedUrl } from "./middleware/logged-url.ts";
 import { editOwned, kindEditedBy } from "./middleware/owned-edits.ts";
-import { pathParams, requestPath, restParts, stableUri } from "./middleware/request-path.ts";
+import {
+  belowRoot,
+  pathParams,
+  requestPath,
+  restParts,
+  stableUri,
+} from "./middleware/request-path.ts";
 import { ResponseCache } from "./middleware/response-cache.ts";
 import { bodyValidator, queryValidator } from "./middleware/validate.ts";
 import { recordRejection } from "./middleware/write-errors.ts";
@@ -24,6 +38,13 @@ import { resources } from "./resources/registry.ts";
 import { jsonResponse } from "./response.ts";
 import { pathsOf, type Route, type RouteRequest } from "./route.ts";
 import type { HttpServices } from "./services.ts";
+import {
+  awaitsChallenge,
+  CHALLENGE,
+  keyHolders,
+  noteUnreadable,
+  senderName,
+} from "./sources/rejections.ts";
 
 export type Router = (visit: Visit) => Promise<Response>;
 
@@ -84,12 +105,19 @@ function createApplication(): Pick<Elysia, "handle"> {
     if (isUnexpected(cause)) {
       services.log.error("request failed", { service: "http", uri: loggedUrl(path), err: cause });
     }
-    if (visit.postsAlerts && services.rejectedAlerts)
+    const isChallenged =
+      belowRoot(path).startsWith("/alerts/webhook") && asApiError(cause).status === 401;
+    const sender =
+      visit.operation?.access === "post_alerts" ? senderName(visit) : keyHolders.get(request);
+    if (request.method !== "GET") await noteUnreadable(sender, cause, services);
+    if (visit.postsAlerts && services.rejectedAlerts && !(isChallenged && awaitsChallenge(visit)))
       recordRejection(thrown, visit.peer.address, services, services.rejectedAlerts);
     const pager = pagerAt(path);
     if (pager !== undefined) return pagerErrorResponse(pager, cause, services);
     const isString = visit.operation?.stringErrors;
-    return errorResponse(isString ? asJsonString(cause) : cause);
+    const response = errorResponse(isString ? asJsonString(cause) : cause);
+    if (isChallenged) response.headers.set(...CHALLENGE);
+    return response;
   });
   for (const [name, routes] of Object.entries(resources)) {
     const plugin = new Elysia({ ...CONFIG, name });
@@ -113,6 +141,10 @@ async function admit(request: Request, operation: Operation): Promise<void> {
 /** An unknown path needs credentials too, except with HEAD. */
 async function rejectUnknown(visit: Visit, services: HttpServices): Promise<never> {
   const { method } = visit.request;
+  if (visit.target.path === "/v1/metrics")
+    throw unknown(
+      "OTLP is not supported; send OpenTelemetry metrics through Telegraf or the Collector's remote write, as described in docs/data-sources.md#opentelemetry",
+    );
   if (services.settings.authEnabled && method !== "HEAD") {
     visit.user = await checkAccess(visit, { access: method === "GET" ? "read" : "api" }, services);
   }
@@ -134,7 +166,7 @@ function addRoute(plugin: Elysia, route: Route): void {
   const edited = kindEditedBy(route.key);
   const validators = {
     ...(query && { query: queryValidator(query) }),
-    ...(body && consumes === undefined && { body: bodyValidator(body, route) }),
+    ...(body && consumes === undefined && !route.readsBody && { body: bodyValidator(body, route) }),
   };
   // The clients of hosted pagers add a trailing slash, which those services accept.
   const patterns = operation.access === "integration" ? [pattern, `${pattern}/`] : [pattern];

@@ -7,6 +7,7 @@
 
 import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
+import type { SecureContextOptions, SecureVersion } from "node:tls";
 import { ConfigError } from "#config/config-error.ts";
 import type { DaemonConfig } from "#config/daemon-config.ts";
 import { errorMessage } from "#lib/errors.ts";
@@ -60,19 +61,47 @@ export function serverTls({
   tls,
 }: Pick<DaemonConfig, "http" | "tls">): ServerTls | undefined {
   if (!http["https-enabled"]) return undefined;
-  const certificate = http["https-certificate"];
-  const privateKey = http["https-private-key"] || certificate;
-  const cert = readPem("https-certificate", certificate);
-  const key = privateKey === certificate ? cert : readPem("https-private-key", privateKey);
-  checkPair({ cert, certificate, key, privateKey });
-  return { cert, key, ...versionsAndCiphers(tls) };
+  return {
+    ...readPair("http", http["https-certificate"], http["https-private-key"]),
+    ...versionsAndCiphers(tls),
+  };
 }
 
-function readPem(key: string, path: string): string {
+/** The options of STARTTLS, which uses the certificate of HTTPS by default. Throws `ConfigError`. */
+export function emailTls(config: DaemonConfig): SecureContextOptions | undefined {
+  const { certificate, "private-key": privateKey } = config["email-input"];
+  const pair =
+    certificate === "" ? serverTls(config) : readPair("email-input", certificate, privateKey);
+  if (pair === undefined) return undefined;
+  const options = versionsAndCiphers(config.tls);
+  const nameOf = (version: number) => `TLSv${Number(formatVersion(version))}` as SecureVersion;
+  return {
+    ...pair,
+    ...options,
+    minVersion: nameOf(options.minVersion),
+    maxVersion: nameOf(options.maxVersion),
+  };
+}
+
+type Section = "http" | "email-input";
+
+function readPair(
+  section: Section,
+  certificate: string,
+  keyFile: string,
+): Pick<ServerTls, "cert" | "key"> {
+  const privateKey = keyFile || certificate;
+  const cert = readPem(section, "certificate", certificate);
+  const key = privateKey === certificate ? cert : readPem(section, "private-key", privateKey);
+  checkPair(section, { cert, certificate, key, privateKey });
+  return { cert, key };
+}
+
+function readPem(section: Section, key: string, path: string): string {
   try {
     return readFileSync(path, "utf8");
   } catch (error) {
-    throw configError(key, `cannot read ${path}: ${reasonOf(error)}`);
+    throw configError(section, key, `cannot read ${path}: ${reasonOf(error)}`);
   }
 }
 
@@ -95,22 +124,23 @@ interface Pair {
   readonly privateKey: string;
 }
 
-function checkPair({ cert, certificate, key, privateKey }: Pair): void {
+function checkPair(section: Section, { cert, certificate, key, privateKey }: Pair): void {
   let leaf: X509Certificate;
   try {
     leaf = new X509Certificate(cert);
   } catch {
-    throw configError("https-certificate", `${certificate} contains no PEM certificate`);
+    throw configError(section, "certificate", `${certificate} contains no PEM certificate`);
   }
-  const keyName = privateKey === certificate ? "https-certificate" : "https-private-key";
+  const keyName = privateKey === certificate ? "certificate" : "private-key";
   let secret: KeyObject;
   try {
     secret = createPrivateKey(key);
   } catch {
-    throw configError(keyName, `${privateKey} contains no unencrypted PEM private key`);
+    throw configError(section, keyName, `${privateKey} contains no unencrypted PEM private key`);
   }
   if (!leaf.checkPrivateKey(secret))
     throw configError(
+      section,
       keyName,
       `the private key in ${privateKey} does not match the certificate in ${certificate}`,
     );
@@ -160,6 +190,7 @@ function formatVersion(version: number): string {
   return VERSIONS[version - FIRST_VERSION] ?? String(version);
 }
 
-function configError(key: string, problem: string): ConfigError {
-  return new ConfigError(`section [http], key ${key}: ${problem}`, { section: "http", key });
+function configError(section: Section, name: string, problem: string): ConfigError {
+  const key = section === "http" ? `https-${name}` : name;
+  return new ConfigError(`section [${section}], key ${key}: ${problem}`, { section, key });
 }

@@ -24,6 +24,7 @@ import {
   POSTED_REPEATS_PER_LIFETIME,
   POSTED_TIMER_STEP_MS,
 } from "./limits.ts";
+import { WEBHOOK_SENDER } from "./posted-alert.ts";
 import type { AlertSender, Senders } from "./senders.ts";
 
 export interface LeasesDeps {
@@ -119,7 +120,9 @@ export class Leases {
     const sender = senders.named(name);
     const { atMs = 0, lifetimeMs = POSTED_LIFETIME_MS, isTimeout = false } = expiry ?? {};
     const nowMs = time.now().ms;
-    const repeats = expiry === undefined || sender.traits?.repeats !== false;
+    // Any message to a webhook can renew an alert with a lifetime.
+    const repeats =
+      expiry === undefined || name === WEBHOOK_SENDER || sender.traits?.repeats !== false;
     // Repeats are not stored, so the last one may have come just now.
     const latest = this.#endAt(repeats ? nowMs + lifetimeMs : atMs);
     const end = this.#endAt(held.endsMs(id) ?? latest.endsMs);

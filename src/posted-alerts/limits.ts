@@ -76,3 +76,28 @@ export const POSTED_TWINS_INDEX_MS = 1_000;
 
 /** After a rule has resolved its alert, Prometheus may post that alert as firing for this long. */
 export const POSTED_TWIN_LAG_MS = 2 * 60_000;
+
+/** Maximum definitions of alert sources. */
+export const ALERT_SOURCES_MAX = 1_000;
+
+/** Maximum alerts in a body that a definition maps. */
+export const SOURCE_ALERTS_MAX = 1_000;
+
+/** Maximum characters of an annotation from a cloud, an email or a defined source. */
+export const SOURCE_TEXT_LENGTH_MAX = 4_000;
+
+/** Maximum firings and recoveries that are remembered, to recognize repeated and late messages. */
+export const SOURCE_RECEIPTS_MAX = 10_000;
+
+/** Maximum senders whose last rejected alert is shown. */
+export const REJECTED_SENDERS_MAX = 100;
+
+/** The rest of an email is discarded. */
+export const EMAIL_BYTES_MAX = 512 * 1024;
+
+export const EMAIL_CONNECTIONS_MAX = 100;
+
+export const EMAIL_RECIPIENTS_MAX = 100;
+
+/** The HTML parser is quadratic in the depth of tags, so the text ends after this many. */
+export const EMAIL_TAGS_MAX = 2_000;

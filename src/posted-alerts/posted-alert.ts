@@ -22,8 +22,12 @@ export interface PostedAlert {
   readonly ends?: Time | undefined;
   /** The alert's URL at the sender. Its origin names the sender. */
   readonly generatorUrl: string;
-  /** Replaces `ends` for a sender that reports each change once. Such an alert never expires. */
+  /** Replaces `ends` for a sender that reports each change once. */
   readonly status?: "firing" | "resolved";
+  /** An alert with a `status` expires only if it has this. */
+  readonly lifetimeMs?: number | undefined;
+  /** If the alert is still firing, that incident ended at this Unix time, and a new one begins. */
+  readonly previousEndMs?: number;
 }
 
 /**
@@ -66,8 +70,11 @@ function generatorOf(url: string): RuleLink {
   return generator;
 }
 
+/** The sender of all alerts that have a `status`. */
+export const WEBHOOK_SENDER = "webhook";
+
 export function senderOf({ generatorUrl, status }: PostedAlert): string {
-  return status ? "webhook" : generatorOf(generatorUrl).sender;
+  return status ? WEBHOOK_SENDER : generatorOf(generatorUrl).sender;
 }
 
 /** Events from `aggregate` handlers also have no task, but they have no name either. */

@@ -323,7 +323,11 @@ export class ReceivedAlerts {
       this.#fireAgain(post, last, lease);
     else if (isNextIncident(post, last)) {
       const why = "The sender has reported a new incident, without a recovery of this one.";
-      this.#fire(post, this.#resolve(last, (post.alert.starts ?? now).ms - 1, why), true);
+      this.#fire(
+        post,
+        this.#resolve(last, post.alert.previousEndMs ?? (post.alert.starts ?? now).ms - 1, why),
+        true,
+      );
     } else this.#repeat(post, last);
   }
 
@@ -459,9 +463,10 @@ export class ReceivedAlerts {
 /** Far ahead, but within the range of nanosecond timestamps. */
 const NEVER_MS = Date.UTC(2200, 0);
 
-function endOf({ ends, status }: PostedAlert, now: Time, lifetimeMs: number): number {
-  if (status === undefined) return ends?.ms ?? now.ms + lifetimeMs;
-  return status === "firing" ? NEVER_MS : now.ms;
+function endOf({ ends, lifetimeMs, status }: PostedAlert, now: Time, timeoutMs: number): number {
+  if (status === undefined) return ends?.ms ?? now.ms + timeoutMs;
+  if (status === "resolved") return now.ms;
+  return lifetimeMs === undefined ? NEVER_MS : now.ms + lifetimeMs;
 }
 
 /** True if the lease has run out, and the post is of a firing that began afterwards. */
@@ -473,7 +478,11 @@ function beginsAfter({ alert, monoMs, now }: Post, { deadline, endsMs }: Lease):
  * True if a sender that reports each change once has begun another incident. Starts that are closer
  * together would be one incident even with a recovery between them.
  */
-function isNextIncident({ alert: { starts, status } }: Post, last: EventState): boolean {
+function isNextIncident(
+  { alert: { previousEndMs, starts, status } }: Post,
+  last: EventState,
+): boolean {
+  if (previousEndMs !== undefined) return true;
   if (status !== "firing" || starts === undefined || !isPosted(last)) return false;
   return starts.ms - last.time.ms > INCIDENT_RETURNS_MS;
 }

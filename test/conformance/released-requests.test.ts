@@ -44,6 +44,11 @@ const CORRECTIONS = [
         /References: (<alert-\w+@kapacitor>)⏎In-Reply-To: \1⏎/.exec(now)?.[0],
       ),
   ],
+  // The listener for email recognizes our own notifications by this header.
+  [
+    /^((handler|person|test) smtp|route email)/,
+    (text) => text.replace(/(?<=Message-ID: [^⏎]*⏎)/g, "X-Forwarded-Notification: kapacitor⏎"),
+  ],
   // A person reads the message instead of the data as JSON.
   [
     /^person (jsm|opsgenie2?) /,

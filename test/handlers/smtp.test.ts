@@ -73,6 +73,7 @@ describe("the mail", () => {
       "To: ops@example.com, Night <night@example.com>",
       `Subject: ${subject}`,
       `Message-ID: <${id}@example.com>`,
+      "X-Forwarded-Notification: kapacitor",
       "References: <alert-b2d5dd8019303fb4@kapacitor>",
       "In-Reply-To: <alert-b2d5dd8019303fb4@kapacitor>",
       "Content-Transfer-Encoding: quoted-printable",

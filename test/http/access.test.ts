@@ -86,6 +86,7 @@ test("for every operation, a team's caller is admitted like a reader, except for
     "GET /measurements/values",
     "GET /rule-files",
     "PATCH /alerts/routes/file",
+    "POST /alert-sources/preview",
     "POST /alerts/routes/preview",
     "POST /alerts/routes/tests",
     "POST /alerts/tests",

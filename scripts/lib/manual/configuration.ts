@@ -12,7 +12,7 @@ import { keyDoc } from "./key-docs.ts";
 import { code, prose, splitDefault, table } from "./markdown.ts";
 
 const SOURCES =
-  "influxdb sql prometheus scraper mqtt-input kafka-input graphite collectd opentsdb udp".split(
+  "influxdb sql prometheus scraper mqtt-input kafka-input email-input graphite collectd opentsdb udp".split(
     " ",
   );
 const RECEIVERS = [...HANDLER_KINDS.map(({ kind }) => kind), "httppost"];

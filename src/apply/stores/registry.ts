@@ -2,6 +2,7 @@
 
 import type { Kind } from "#definitions/kinds/registry.ts";
 import type { DefinitionStore } from "../store.ts";
+import { alertSource } from "./alert-sources.ts";
 import { alertmanager } from "./alertmanager.ts";
 import { checkIn } from "./check-ins.ts";
 import { handler } from "./handler.ts";
@@ -19,4 +20,5 @@ export const STORES: Readonly<Record<Kind, DefinitionStore>> = {
   rota,
   alertmanager,
   "check-in": checkIn,
+  "alert-source": alertSource,
 };

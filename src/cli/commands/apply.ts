@@ -38,7 +38,9 @@ tasks keep running.
   rules/NAME.yml        Prometheus alerting rules. Each becomes a cluster task, NAME.GROUP.RULE.
   people/ID.yaml        A person who can be on call: zone; optional name, ways, away.
   rotas/ID.yaml         A rota (on-call schedule): zone, people, turn; optional hours, rest.
-  check-ins/JOB.yaml    A periodic job: every or schedule; optional job, instance, zone, grace, labels.
+  check-ins/JOB.yaml    A periodic job: every or schedule; optional job, instance, zone, grace, labels,
+                        max-runtime, allowed-failures.
+  alert-sources/ID.yaml  Maps a tool's JSON or email to alerts: name; optional labels, severity, resolved and more.
   kapacitor-team.yaml   The team that owns these definitions, as team: NAME.
   alertmanager.yml      Alertmanager's configuration, with its templates. It can also be given instead of DIRECTORY.
 

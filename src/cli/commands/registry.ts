@@ -46,6 +46,7 @@ import { showTemplate } from "./show-template.ts";
 import { showTopic } from "./show-topic.ts";
 import { showTopicHandler } from "./show-topic-handler.ts";
 import { silence } from "./silence.ts";
+import { source } from "./source.ts";
 import { stats } from "./stats.ts";
 import { test } from "./test.ts";
 import { token } from "./token.ts";
@@ -76,7 +77,7 @@ export const COMMAND_GROUPS: readonly (readonly [title: string, commands: readon
       showTemplate,
     ],
   ],
-  ["Topics and handlers", [defineTopicHandler, showTopicHandler, showTopic, serviceTests]],
+  ["Topics and handlers", [defineTopicHandler, showTopicHandler, showTopic, serviceTests, source]],
   ["Testing scripts", [test, recordCommand, replay, replayLive]],
   ["Migration", [convert, importCommand]],
   ["Server", [ping, config, member, user, token, logs, level, stats, vars, backup, restore]],

@@ -68,9 +68,7 @@ async function test(
     ...(evaluated.length === 0
       ? [`The topic ${topic ?? `of ${task}`} is not routed by alertmanager.yml.`]
       : [""]),
-    ...selected.flatMap(receiverLines),
-    ...mutingLines(found),
-    ...recipientLines(found),
+    ...destinationLines(found),
   ];
   report(context, found, lines.map(escapeCell));
   for (const one of selected) {
@@ -82,6 +80,12 @@ async function test(
         "note: ",
       );
   }
+}
+
+/** Says who would get the tested alert, and what would mute it. */
+export function destinationLines(found: AlertRoutes): readonly string[] {
+  const selected = found.routes.filter(({ result }) => result === "selected");
+  return [...selected.flatMap(receiverLines), ...mutingLines(found), ...recipientLines(found)];
 }
 
 async function clear(_: Parsed, context: CommandContext): Promise<void> {

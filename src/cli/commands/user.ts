@@ -49,6 +49,7 @@ Permissions:
   config_api       View and change the configuration.
   write_points     Write points; write_points:DB only to the database DB.
   post_alerts      Submit alerts and check-ins.
+  email[:TEAM]     For tokens only: makes TOKEN@HOST an email address that raises alerts.
   integration      Only for tokens: be the key of a tool that sends to PagerDuty or Opsgenie; integration:TEAM for one team.
   all              Everything except changing users.`,
   examples: [

@@ -128,6 +128,7 @@ export const CAPABILITIES: readonly (string | readonly string[])[] = [
     "route-key receivers.rota_configs.steps",
     "swaps to nobody",
   ],
+  "alert sources",
 ];
 
 /**

@@ -69,6 +69,9 @@ export const alert = defineSection({
     "merge-exports": flag(false, {
       doc: "Make `export` remove the files of deleted definitions, and fail if both a file and the server have changed.",
     }),
+    "sns-endpoints": texts([], {
+      doc: "URLs besides Amazon's own at which SNS subscriptions are confirmed, such as that of an emulator.",
+    }),
     "hold-posted-alerts": duration(24 * HOUR, {
       doc: "How long the alerts of a Prometheus that has stopped posting keep firing past their `endsAt`. 0 resolves them at `endsAt`, as Alertmanager does.",
     }),

@@ -94,6 +94,21 @@ export const opentsdb = defineSection({
   },
 });
 
+export const emailInput = defineSection({
+  name: "email-input",
+  doc: "SMTP listener that turns emails into alerts. It requires `[auth]` to be enabled.",
+  fields: {
+    enabled: flag(),
+    "bind-address": text(":2525", { doc: "Address to listen on for SMTP." }),
+    certificate: text("", {
+      doc: "PEM file with the certificate for STARTTLS. If it is not set, the certificate of HTTPS is used, if that is enabled.",
+    }),
+    "private-key": text("", {
+      doc: "PEM file with the private key, unless the certificate's file contains it.",
+    }),
+  },
+});
+
 export const graphite = defineListSection({
   name: "graphite",
   doc: "Listeners for the Graphite plaintext protocol.",

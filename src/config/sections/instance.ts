@@ -26,6 +26,7 @@ const ADDRESSES: readonly (readonly [section: string, key: string])[] = [
   ["collectd", "bind-address"],
   ["opentsdb", "bind-address"],
   ["graphite", "bind-address"],
+  ["email-input", "bind-address"],
 ];
 
 /** Parses `-instance`. Returns `undefined` if it is invalid. */

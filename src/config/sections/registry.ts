@@ -40,7 +40,7 @@ import {
   triton,
 } from "./discovery.ts";
 import { influxdb } from "./influxdb.ts";
-import { collectd, graphite, kafkaInput, mqttInput, opentsdb, udp } from "./inputs.ts";
+import { collectd, emailInput, graphite, kafkaInput, mqttInput, opentsdb, udp } from "./inputs.ts";
 import { prometheus } from "./prometheus.ts";
 import { prometheusRules } from "./prometheus-rules.ts";
 import { SERVICE_SECTIONS } from "./services.ts";
@@ -115,4 +115,5 @@ export const SECTIONS = [
   sql,
   oidc,
   authProxy,
+  emailInput,
 ] as const;

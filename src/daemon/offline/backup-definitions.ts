@@ -18,6 +18,7 @@ import type { SharedRecord } from "#lib/shared-records.ts";
 import { people, rotas, swaps } from "#oncall/records.ts";
 import { exportedRota } from "#oncall/rota-files.ts";
 import { declarationRecords } from "#posted-alerts/check-ins.ts";
+import { sourceRecords } from "#posted-alerts/sources/definition.ts";
 import { exportKeys, hasSecrets } from "#routes/editor/stored-secrets.ts";
 import { silencePlans } from "#silences/recurring-silence.ts";
 import { SqliteStore } from "#storage/sqlite.ts";
@@ -89,6 +90,7 @@ function definitionsIn(store: Store): BackupContents {
       .entries()
       .flatMap(([, { value }]) => (value === null ? [] : [{ ...value }])),
     plan: shared(silencePlans).map((plan) => ({ ...plan })),
+    "alert-source": shared(sourceRecords).map((one) => ({ ...one })),
     "check-in": shared(declarationRecords).map((one) => ({ ...one })),
     person: persons.map((person) => ({ ...person })),
     rota: shared(rotas)

@@ -166,6 +166,7 @@ function apiServices(parts: ApiDeps): HttpServices {
     ruleSettings: ruleSettingsOf(config),
     receivedAlerts: tasks.receivedAlerts,
     checkIns: tasks.checkIns,
+    records: parts.member.shared,
     alertmanagerStats: alerting.alertmanagerStats,
     load: parts.load,
     oncall: parts.oncall,

@@ -19,6 +19,7 @@ import { levelNotes } from "#health/doctor/rota-findings.ts";
 import { userInventory } from "#health/doctor/user-findings.ts";
 import type { PointInputs } from "#ingest/inputs/point-inputs.ts";
 import { errorMessage } from "#lib/errors.ts";
+import { recentRejections, rejectionRecords } from "#posted-alerts/rejections.ts";
 import { sqlChecks } from "#sources/sql-queries.ts";
 import type { OpenCluster } from "../cluster/open-cluster.ts";
 import type { Features } from "../features.ts";
@@ -83,6 +84,8 @@ export function openDoctor(parts: DoctorParts): ClusterDoctor {
       withTimeout(parts.base.run.clock, SOURCE_CHECK_MS, undefined, (signal) =>
         parts.subscribing.subscriptions.dropped(signal),
       ),
+    rejectedAlerts: () =>
+      recentRejections(parts.member.shared.of(rejectionRecords), parts.base.run.clock.now().ms),
     levelNotes: () => levelNotes(parts.oncall),
     healthLosses: () =>
       healthAlertLosses(parts.alerting.alerts.reports.reach(), parts.base.run.clock.now()),

@@ -1,6 +1,7 @@
 /** All kinds of definitions. */
 
 import type { Folder, KindDescriptor } from "../kind.ts";
+import { alertSource } from "./alert-source.ts";
 import { alertmanager } from "./alertmanager.ts";
 import { checkIn } from "./check-in.ts";
 import { handler } from "./handler.ts";
@@ -22,6 +23,7 @@ export const DESCRIPTORS = {
   alertmanager,
   task,
   "check-in": checkIn,
+  "alert-source": alertSource,
 };
 
 export type Kind = keyof typeof DESCRIPTORS;

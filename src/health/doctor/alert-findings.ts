@@ -2,6 +2,7 @@
 
 import { PAGES_TOPIC } from "#alert/topic-table.ts";
 import { HEALTH_LOSS_ADVICE } from "#delivery/reports/reach.ts";
+import { formatTime } from "#lib/time.ts";
 import type { OpenAlert, OpenAlerts } from "#orphans/open-alerts.ts";
 import type { OrphanedAlerts } from "#orphans/orphaned-alerts.ts";
 import { few } from "./few.ts";
@@ -14,6 +15,12 @@ interface DroppedWrites {
   readonly writes: number;
 }
 
+interface Rejection {
+  readonly sender: string;
+  readonly atMs: number;
+  readonly reason: string;
+}
+
 export interface AlertFindingsDeps {
   readonly openAlerts: Pick<OpenAlerts, "all">;
   readonly orphans: Pick<OrphanedAlerts, "learn" | "why">;
@@ -21,6 +28,8 @@ export interface AlertFindingsDeps {
   refreshStates?(): Promise<void>;
   /** See `healthAlertLosses`. */
   healthLosses?(): readonly string[];
+  /** Only notes, because an error in the past must not change the exit code. */
+  rejectedAlerts?(): readonly Rejection[];
   levelNotes?(): readonly Problem[];
   /** The InfluxDBs that have dropped writes of subscriptions since their start. */
   droppedWrites?(): Promise<readonly DroppedWrites[]>;
@@ -42,6 +51,7 @@ export function withAlertFindings(doctor: ClusterDoctor, deps: AlertFindingsDeps
         ...listed,
         ...(deps.healthLosses?.() ?? []).map(lossFinding),
         ...(deps.levelNotes?.() ?? []),
+        ...(deps.rejectedAlerts?.() ?? []).map(rejectionFinding),
         ...dropped.map(droppedFinding),
         ...(await unfedRuleFindings(deps.clusterTasks)),
       ];
@@ -60,6 +70,12 @@ function droppedFinding({ name, writes }: DroppedWrites): Problem {
   const problem = `the InfluxDB ${JSON.stringify(name)} has dropped the points of ${writes} writes to its subscribers since it started`;
   const advice =
     "if the number grows, a subscriber is overloaded or unreachable; see the InfluxDB log, and write-buffer-size in its [subscriber] section";
+  return { from: "all", to: "all", check: "source", problem, advice };
+}
+
+function rejectionFinding({ atMs, reason, sender }: Rejection): Problem {
+  const problem = `an alert from ${sender} was rejected at ${formatTime(atMs - (atMs % 1000), 0)}: ${reason}`;
+  const advice = "correct the sender or its definition, and dismiss the report on the Alerts page";
   return { from: "all", to: "all", check: "source", problem, advice };
 }
 

@@ -4,20 +4,17 @@ import { SEVERITIES, type WebhookBody } from "#api/alert-sources.ts";
 import { redactUrl } from "#lib/http/redact-url.ts";
 import { isRecord } from "#lib/is-record.ts";
 import type { PostedAlert } from "#posted-alerts/posted-alert.ts";
-import { badRequest } from "../errors.ts";
 import { parseApiTime } from "./time.ts";
 
-/** `tags` names the tags of Uptime Kuma that become labels. Throws 400 for a body of another format. */
+/** `tags` names the tags of Uptime Kuma that become labels. Returns `undefined` for another format. */
 export function webhookAlerts(
   body: WebhookBody,
   tags: readonly string[] = [],
-): readonly PostedAlert[] {
+): readonly PostedAlert[] | undefined {
   if (body.alerts !== undefined) return body.alerts.map(fromGrafana);
   if (body.name) return fromScript(body.name, body);
   if (body.msg !== undefined && body.heartbeat !== undefined) return fromUptimeKuma(body, tags);
-  throw badRequest(
-    'expected the webhook body of Grafana or Uptime Kuma, or an alert such as {"name": "ShopDown"}',
-  );
+  return undefined;
 }
 
 function fromGrafana(alert: NonNullable<WebhookBody["alerts"]>[number]): PostedAlert {

@@ -17,7 +17,7 @@ import { belowRoot } from "./request-path.ts";
 const READ_ONLY: ReadonlySet<string> = new Set([
   ...["vetScript", "formatScript", "adviseOnScript", "checkDefinitions", "planDefinitions"],
   ...["previewRota", "runBacktest", "createTestCase", "previewRouteEdit", "listScriptRecipients"],
-  ...["previewSilence", "vetRuleFile", "previewSummary", "previewRuleForm"],
+  ...["previewSilence", "vetRuleFile", "previewSummary", "previewRuleForm", "previewAlertSource"],
 ]);
 
 /** The properties of a request body that identify an object or an action, and hold no secrets. */

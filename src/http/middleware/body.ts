@@ -231,7 +231,8 @@ export async function readJson(
   return firstJson(bodyText(await readBody(request, bytesMax)));
 }
 
-function bodyText(bytes: Uint8Array): string {
+/** Throws 400 for an unknown encoding. */
+export function bodyText(bytes: Uint8Array): string {
   try {
     return readUserText(bytes, "request body");
   } catch (error) {

@@ -24,6 +24,7 @@ const EDITS: Readonly<Record<Kind, readonly EndpointKey[]>> = {
   alertmanager: ["DELETE /alerts/routes"],
   // One request can delete several instances, and most jobs are not definitions.
   "check-in": [],
+  "alert-source": [],
 };
 
 export function kindEditedBy(endpoint: EndpointKey): Kind | undefined {

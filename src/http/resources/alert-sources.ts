@@ -1,33 +1,51 @@
-/** `/alerts/webhook` and `/check-ins`: alerts from other tools and from periodic jobs. */
+/** `/alerts/webhook`, `/alert-sources` and `/check-ins`: alerts from other tools and from periodic jobs. */
 
 import { SharedRecordError } from "#lib/shared-records.ts";
 import { formatTime } from "#lib/time.ts";
 import { runtimeAllowedMs, timeAllowedMs } from "#posted-alerts/check-in-schedule.ts";
 import { scheduleOf, stateOfJob, unfinishedRunOf } from "#posted-alerts/check-ins.ts";
+import { recentRejections, rejectionRecords } from "#posted-alerts/rejections.ts";
+import { sourceRecords } from "#posted-alerts/sources/definition.ts";
 import { labelsOf, readCheckIn } from "../alertmanager/check-in-request.ts";
-import { admitSender, submitAlerts } from "../alertmanager/submit.ts";
-import { webhookAlerts } from "../alertmanager/webhook-alerts.ts";
+import { admitSender } from "../alertmanager/submit.ts";
 import { badRequest, unknown } from "../errors.ts";
-import { bodyOf } from "../middleware/validate.ts";
+import { definitionBody } from "../middleware/validate.ts";
 import { jsonResponse } from "../response.ts";
 import { type RouteRequest, routesUsing, type WithParams } from "../route.ts";
 import type { Services } from "../services.ts";
 
-const route = routesUsing<Services<"prometheus">>();
+const route = routesUsing<Services<"cluster" | "config" | "prometheus">>();
+
+const webhooks = () => import("../sources/webhook.ts");
+const WEBHOOK = { readsBody: true, before: admitSender } as const;
 
 export const alertSources = [
   route(
     "POST /alerts/webhook",
-    ({ body, query }, services) => {
-      const added = labelsOf(query.label);
-      const alerts = webhookAlerts(body, query.tag).map((one) => ({
-        ...one,
-        labels: { ...one.labels, ...added },
-      }));
-      return submitAlerts(alerts, services);
-    },
-    { ...bodyOf("alert"), before: admitSender },
+    async (call, services) => (await webhooks()).receiveWebhook(call, undefined, services),
+    WEBHOOK,
   ),
+  route(
+    "POST /alerts/webhook/:source",
+    async (call, services) => (await webhooks()).receiveWebhook(call, call.params.source, services),
+    WEBHOOK,
+  ),
+  route("GET /alert-sources", (_, { records }) => ({ sources: records.of(sourceRecords).list() })),
+  route(
+    "POST /alert-sources/preview",
+    async ({ body }, services) => (await webhooks()).previewSample(body, services),
+    definitionBody("sample"),
+  ),
+  route("GET /alert-sources/rejections", (_, { clock, records }) => ({
+    rejections: recentRejections(records.of(rejectionRecords), clock.now().ms).map(
+      ({ atMs, reason, sender }) => ({ sender, time: formatTime(atMs, 0), reason }),
+    ),
+  })),
+  route("DELETE /alert-sources/rejections", ({ query }, { records }) => {
+    const table = records.of(rejectionRecords);
+    const senders = table.list().map(({ sender }) => sender);
+    return table.deleteAll(senders.filter((one) => one === (query.sender ?? one)));
+  }),
   route(
     "POST /check-ins/:job",
     async (call, services) => {

@@ -22,6 +22,7 @@ import {
 import { fromOpsgenie, fromPagerDuty, textOf } from "../pagers/pager-bodies.ts";
 import { type RouteRequest, routesUsing, type WithParams } from "../route.ts";
 import type { Services } from "../services.ts";
+import { keyHolders } from "../sources/rejections.ts";
 
 type Uses = Services<"alerts" | "prometheus" | "users">;
 const route = routesUsing<Uses>();
@@ -34,13 +35,14 @@ export const pagerApis = [
     "POST /v2/enqueue",
     ({ body, query, request }, services) => {
       const key = body.routing_key || request.headers.get("x-routing-key");
-      return enqueue(key, body, query.label, services);
+      return enqueue(request, key, body, query.label, services);
     },
     PAGERDUTY,
   ),
   route(
     "POST /integration/:key/enqueue",
-    ({ body, params, query }, services) => enqueue(params.key, body, query.label, services),
+    ({ body, params, query, request }, services) =>
+      enqueue(request, params.key, body, query.label, services),
     PAGERDUTY,
   ),
   route(
@@ -111,12 +113,14 @@ export const pagerApis = [
 ];
 
 async function enqueue(
+  request: Request,
   key: unknown,
   body: PagerDutyEvent,
   labels: Parameters<typeof labelsOf>[0],
   services: Uses,
 ): Promise<{ status: string; message: string; dedup_key: string }> {
   const integration = integrationOf(key, "routing_key", services);
+  keyHolders.set(request, `token:${integration.name}`);
   const [action, given] = [body.event_action, textOf(body.dedup_key)];
   if (given === "" && action !== "trigger")
     throw badRequest(`dedup_key is required to ${action} an alert`);
@@ -145,7 +149,13 @@ function genieKey({ request, search }: RouteRequest): string {
 }
 
 function genieIntegration(call: RouteRequest, services: Uses): Integration {
-  return integrationOf(genieKey(call), 'the header "Authorization: GenieKey KEY"', services);
+  const integration = integrationOf(
+    genieKey(call),
+    'the header "Authorization: GenieKey KEY"',
+    services,
+  );
+  keyHolders.set(call.request, `token:${integration.name}`);
+  return integration;
 }
 
 function annotate(

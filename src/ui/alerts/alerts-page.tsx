@@ -35,6 +35,7 @@ import { allOf, countByLevel, formatAnnouncement, type Group } from "./listing.t
 import { type Alerts, useAlerts } from "./load-alerts.ts";
 import { Pager } from "./pager.tsx";
 import { type Pending, PendingAlerts, usePendingAlerts } from "./pending-alerts.tsx";
+import { RejectedAlerts } from "./rejected-alerts.tsx";
 import { BulkActions } from "./selection/bulk-actions.tsx";
 import { useSelection } from "./selection/use-selection.ts";
 import { StaleAlerts } from "./stale-alerts.tsx";
@@ -139,6 +140,7 @@ function AlertList({ alerts, now, refresh, route, pending }: ListProps) {
       {counts.all.firing + counts.all.silenced > 0 && <StaleAlerts onResolved={done} />}
       <div class="page">
         <ErrorMessage text={errorText} />
+        <RejectedAlerts />
         {ackActions.feedback}
       </div>
       {!isQuiet && (

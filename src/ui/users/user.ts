@@ -66,6 +66,8 @@ export function formatPermissions({
       return `write to ${permission.slice(DATABASE_PREFIX.length)}`;
     if (permission.startsWith(TEAM_PREFIX))
       return `edit for team ${permission.slice(TEAM_PREFIX.length)}`;
+    if (permission.startsWith("email"))
+      return permission.replace("email", "send alerts by email").replace(":", " to team ");
     if (permission.startsWith("integration"))
       return permission.replace("integration", "send its own alerts").replace(":", " to team ");
     return PARTS.find(([known]) => known === permission)?.[1] ?? "";

@@ -52,6 +52,10 @@ const SUBJECTS = {
     body: (v) => ({ matchers: [MATCHER], ends: ENDS, author: "a", comment: v }),
   },
   "check-in": { path: "check-ins/c.yaml", body: (v) => ({ job: "c", every: "1d", labels: { v } }) },
+  "alert-source": {
+    path: "alert-sources/s.yaml",
+    body: (v) => ({ id: "s", name: "{{ .a }}", labels: { v } }),
+  },
   alertmanager: {
     path: "alertmanager.yml",
     text: (v) => `route: {receiver: a}\nreceivers: [{name: a}, {name: ${v}}]\n`,

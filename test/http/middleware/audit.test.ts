@@ -93,9 +93,11 @@ test("only reads and data are exempt", () => {
     (key) => !/^(GET|HEAD) /.test(key) && !isAudited(operationOf(key)),
   );
   expect(exempt.sort()).toEqual([
+    "POST /alert-sources/preview",
     "POST /alerts/routes/preview",
     "POST /alerts/silences/preview",
     "POST /alerts/webhook",
+    "POST /alerts/webhook/:source",
     "POST /api/v1/prom/write",
     "POST /api/v1/write",
     "POST /api/v2/alerts",

@@ -521,7 +521,7 @@ export function withTransactions<S extends Omit<HttpServices, "transactions">>(s
     owners,
     syncWith: async () => true,
   });
-  return { ...services, owners, transactions };
+  return { ...services, owners, records, transactions };
 }
 
 /** Returns immediately. Requesting a 13-second profile simulates one that is already running. */

@@ -1,0 +1,73 @@
+/** Opens `[email-input]`. It is imported only if that section is enabled. */
+
+import { ConfigError } from "#config/config-error.ts";
+import { splitAddress } from "#config/sections/shared.ts";
+import type { HttpServices } from "#http/services.ts";
+import { mailboxOf } from "#http/sources/mailbox.ts";
+import { emailTls } from "#http/tls.ts";
+import { binding } from "#lib/bind-error.ts";
+import type { Closers } from "#lib/closers.ts";
+import { keepReloading } from "#lib/reloading.ts";
+import { listenSmtp, type Mailbox } from "#posted-alerts/sources/smtp-listener.ts";
+import type { Base } from "./base.ts";
+
+export async function openEmailInput(
+  { config }: Base,
+  services: HttpServices,
+  closers: Closers,
+): Promise<void> {
+  if (services.users === undefined)
+    throw new ConfigError(
+      "section [email-input]: its addresses are tokens, so set [auth] enabled = true",
+      { section: "email-input", key: "enabled" },
+    );
+  const log = services.log.with({ service: "email-input" });
+  const address = splitAddress(config["email-input"]["bind-address"]);
+  const tls = emailTls(config);
+  const listener = await binding("tcp", address, () =>
+    listenSmtp(
+      { ...address, name: config.hostname, tls, log },
+      collectingGarbage(mailboxOf(services)),
+    ),
+  );
+  closers.push(() => listener.close());
+  log.info("receiving email", { addr: `${address.host}:${listener.port}` });
+  if (tls === undefined)
+    log.warn("STARTTLS is off, so addresses travel unencrypted; set [email-input] certificate");
+  else
+    closers.push(
+      keepReloading({
+        clock: services.clock,
+        log,
+        what: "TLS certificate",
+        initial: tls,
+        read: () => emailTls(config) ?? tls,
+        apply: listener.setTls,
+      }),
+    );
+}
+
+const COLLECT_EVERY_BYTES = 1024 * 1024;
+const FULL_COLLECTION_EVERY = 10;
+/** A full collection blocks the event loop, so a larger heap is left to the runtime. */
+const SMALL_HEAP_BYTES = 128 * 1024 * 1024;
+
+/** Parsing leaves many times an email's size in garbage, and the daemon collects only once a second. */
+function collectingGarbage(mailbox: Mailbox): Mailbox {
+  let bytes = 0;
+  let collections = 0;
+  return {
+    ...mailbox,
+    receive(email) {
+      bytes += email.bytes.length;
+      if (bytes >= COLLECT_EVERY_BYTES) {
+        bytes = 0;
+        Bun.gc(
+          ++collections % FULL_COLLECTION_EVERY === 0 &&
+            process.memoryUsage().heapUsed < SMALL_HEAP_BYTES,
+        );
+      }
+      return mailbox.receive(email);
+    },
+  };
+}

@@ -1,0 +1,195 @@
+/**
+ * Turns the reports of clouds, emails and defined sources into posted alerts.
+ *
+ * As in `pagers/pager-alerts.ts`, the labels of a firing alert never change, and a higher severity is
+ * a second alert. The receipt is saved after the alert, so a retry after a crash is not ignored.
+ */
+
+import { dataTimeOf, type EventState } from "#alert/event.ts";
+import { OK } from "#alert/level.ts";
+import { INCIDENT_RETURNS_MS } from "#alert/limits.ts";
+import { SEVERITIES } from "#api/alert-sources.ts";
+import { pagerAlertId } from "#domain/pager-alert-ids.ts";
+import { groupIdOfTags } from "#model/group.ts";
+import { PAGER_LABEL_LENGTH_MAX, SOURCE_TEXT_LENGTH_MAX } from "#posted-alerts/limits.ts";
+import { type PostedAlert, postedAlertOf } from "#posted-alerts/posted-alert.ts";
+import {
+  isOlder,
+  isRetry,
+  type Receipt,
+  receiptsOf,
+  saveReceipt,
+} from "#posted-alerts/sources/receipts.ts";
+import {
+  type Report,
+  type Severity,
+  STATE_QUIET_MS,
+  type Texts,
+} from "#posted-alerts/sources/report.ts";
+import { KeyedLock } from "#tasks/keyed-lock.ts";
+import { checkCapacity, cut, submitAlerts } from "../alertmanager/submit.ts";
+import { shortened } from "../pagers/pager-alerts.ts";
+import type { Services } from "../services.ts";
+
+type Uses = Services<"cluster" | "prometheus">;
+
+/** Well below `RECEIVED_WAITING_MAX`, so that one long list does not lock other senders out. */
+const REPORTS_AT_ONCE = 16;
+
+/** Bounds the work of one request while other members keep changing its alert. */
+const REPAIRS = 5;
+
+const locks = new WeakMap<Uses["receivedAlerts"], KeyedLock>();
+
+/** Adds the labels of a URL or an email address, and applies the limits. */
+export function completed(report: Report, added: Texts): Report {
+  const { severity: wanted, ...others } = added;
+  const { annotations, key, labels, source, url = "" } = report;
+  const severity = SEVERITIES.find((one) => one === wanted) ?? report.severity;
+  return {
+    ...report,
+    // One topic can have a subscription for each team.
+    key: shortened([key, groupIdOfTags(others)].filter(Boolean).join(",")),
+    severity,
+    labels: limited(
+      { ...labels, source: labels["source"] || source, severity, ...added },
+      PAGER_LABEL_LENGTH_MAX,
+    ),
+    annotations: limited(annotations, SOURCE_TEXT_LENGTH_MAX),
+    url: /^https?:\/\/\S+$/i.test(url) ? url : "",
+  };
+}
+
+function limited(texts: Texts, lengthMax: number): Texts {
+  return Object.fromEntries(
+    Object.entries(texts).flatMap(([name, text]) =>
+      text === "" ? [] : [[name, cut(text, lengthMax)]],
+    ),
+  );
+}
+
+/** Resolves when the alerts are stored. Throws 503 under overload. */
+export async function submitReports(
+  reports: readonly Report[],
+  added: Texts,
+  services: Uses,
+): Promise<void> {
+  checkCapacity(services);
+  const lock = locks.get(services.receivedAlerts) ?? new KeyedLock();
+  locks.set(services.receivedAlerts, lock);
+  for (let i = 0; i < reports.length; i += REPORTS_AT_ONCE) {
+    const batch = reports.slice(i, i + REPORTS_AT_ONCE).map((one) => completed(one, added));
+    await Promise.all(
+      batch.map((one) => lock.run([idOf(one, "critical")], () => submit(one, services))),
+    );
+  }
+}
+
+async function submit(report: Report, services: Uses): Promise<void> {
+  const firing = await findFiring(report, services);
+  const { own, opposite } = receiptsOf(report, services);
+  if (isRetry(report, own) || isOlder(report, opposite)) return;
+  if (isOlder(report, own) && firing.length > 0) return;
+  const firings =
+    report.status === "firing"
+      ? [firingOf(report, firing, own, services.clock.now().ms)]
+      : firing.map((state) => refiringOf(state, report));
+  await apply(report, firings, services);
+}
+
+/**
+ * Fires `firings`, or resolves them. Every change is followed by a receipt. If two members make
+ * opposite changes at once, at least one therefore sees the other's, and restores the newer state.
+ */
+async function apply(
+  report: Report,
+  firings: readonly PostedAlert[],
+  services: Uses,
+  repairsLeft = REPAIRS,
+): Promise<void> {
+  const { opposite: before } = receiptsOf(report, services);
+  await submitAlerts(
+    firings.map((alert) => ({ ...alert, status: report.status })),
+    services,
+  );
+  await saveReceipt(report, services);
+  const isContested = receiptsOf(report, services).opposite.count !== before.count;
+  if (!isContested || report.atMs === undefined || repairsLeft === 0) return;
+
+  const current = await findFiring(report, services);
+  const { own: fired, opposite: resolved } = receiptsOf({ ...report, status: "firing" }, services);
+  const mustFire = fired.atMs >= resolved.atMs;
+  const isFiring = current.length > 0;
+  if (mustFire === isFiring) return;
+  const repair: Report = {
+    ...report,
+    status: mustFire ? "firing" : "resolved",
+    atMs: (mustFire ? fired : resolved).atMs,
+    messageId: undefined,
+  };
+  await apply(
+    repair,
+    mustFire ? firings : current.map((state) => refiringOf(state, report)),
+    services,
+    repairsLeft - 1,
+  );
+}
+
+function refiringOf(state: EventState, { lifetimeMs }: Report): PostedAlert {
+  return { ...postedAlertOf(state), id: state.id, status: "firing", lifetimeMs };
+}
+
+/** No integration key has a colon in its name, so none can change these alerts. */
+const idOf = ({ key, source }: Report, severity: Severity): string =>
+  pagerAlertId(`source:${source}`, severity, key);
+
+/** Returns the alert's firing states, with the highest severity first. */
+async function findFiring(
+  report: Report,
+  { receivedAlerts }: Uses,
+): Promise<readonly EventState[]> {
+  const ids = SEVERITIES.map((severity) => idOf(report, severity));
+  await receivedAlerts.refresh(ids);
+  const states = await Promise.all(ids.map((id) => receivedAlerts.read(id)));
+  return states.flatMap((state) => (state === undefined || state.level === OK ? [] : state));
+}
+
+function firingOf(
+  report: Report,
+  firing: readonly EventState[],
+  last: Receipt,
+  nowMs: number,
+): PostedAlert {
+  const { annotations, labels, lifetimeMs, quietMs, severity, url = "" } = report;
+  const id = idOf(report, severity);
+  const alert = {
+    id,
+    status: "firing",
+    labels,
+    annotations,
+    generatorUrl: url,
+    lifetimeMs,
+  } as const;
+  const atLeast = SEVERITIES.slice(0, SEVERITIES.indexOf(severity) + 1).map((one) =>
+    idOf(report, one),
+  );
+  const [same, highest] = [
+    firing.find((one) => one.id === id),
+    firing.find((one) => atLeast.includes(one.id)),
+  ];
+  if (highest === undefined) return alert;
+  const firedMs = Math.max(dataTimeOf(highest).ms, dataTimeOf(same ?? highest).ms);
+  const lastMs = Math.max(firedMs, last.receivedMs);
+  // Even events that never pause must not hide behind yesterday's acknowledgement.
+  const isEndless = quietMs < STATE_QUIET_MS && nowMs - firedMs > STATE_QUIET_MS;
+  if (nowMs - lastMs <= quietMs && !isEndless) {
+    const repeated = same ?? highest;
+    return { ...alert, id: repeated.id, labels: repeated.tags ?? labels };
+  }
+  // The gap makes it a new incident, to which no acknowledgement applies.
+  return {
+    ...alert,
+    labels: same?.tags ?? labels,
+    previousEndMs: Math.min(lastMs, nowMs - 2 * INCIDENT_RETURNS_MS),
+  };
+}

@@ -1,0 +1,160 @@
+/** Recognizes the format of a webhook's body, and receives or previews its alerts. */
+
+import {
+  type AlertSource,
+  type SourcePreview,
+  type SourceSample,
+  WebhookBody,
+} from "#api/alert-sources.ts";
+import { errorMessage } from "#lib/errors.ts";
+import { matches, schemaError } from "#lib/formats/schema-error.ts";
+import type { PostedAlert } from "#posted-alerts/posted-alert.ts";
+import { fromAzure } from "#posted-alerts/sources/azure.ts";
+import { sourceRecords } from "#posted-alerts/sources/definition.ts";
+import { fromGoogleCloud } from "#posted-alerts/sources/google-cloud.ts";
+import { type Mapping, mappingOf } from "#posted-alerts/sources/mapping.ts";
+import type { Decoded } from "#posted-alerts/sources/report.ts";
+import { fromCloudWatch, fromSns, snsMessageOf } from "#posted-alerts/sources/sns.ts";
+import { confirmSubscription } from "#posted-alerts/sources/sns-subscription.ts";
+import { labelsOf } from "../alertmanager/check-in-request.ts";
+import { submitAlerts } from "../alertmanager/submit.ts";
+import { webhookAlerts } from "../alertmanager/webhook-alerts.ts";
+import { badRequest, unknown } from "../errors.ts";
+import { JSON_BODY_BYTES_MAX } from "../limits.ts";
+import { bodyText, firstJson, readBody } from "../middleware/body.ts";
+import type { RouteRequest } from "../route.ts";
+import type { Services } from "../services.ts";
+import { completed, submitReports } from "./intake.ts";
+import { noteRejection, senderName } from "./rejections.ts";
+
+type Uses = Services<"cluster" | "config" | "prometheus">;
+
+interface Webhook extends Decoded {
+  /** From Grafana, Uptime Kuma and scripts, whose alerts are identified by their labels. */
+  readonly alerts?: readonly PostedAlert[];
+  readonly subscribeUrl?: string;
+}
+
+const UNKNOWN_FORMAT =
+  'expected the webhook body of Grafana or Uptime Kuma, or an alert such as {"name": "ShopDown"}; Amazon SNS, Azure Monitor and Google Cloud are also recognized, and other JSON needs a file in alert-sources/';
+
+/** Throws 400 or `invalid`. */
+export function decodeWebhook(
+  text: string,
+  headers: Headers,
+  mapping?: Mapping,
+  tags?: readonly string[],
+): Webhook {
+  const json = firstJson(text);
+  const body = json.ok ? json.value : undefined;
+  // These formats were released first, so they win even inside a raw delivery of SNS.
+  const alerts = !mapping && matches(WebhookBody, body) && webhookAlerts(body, tags);
+  if (alerts) return { alerts, reports: [] };
+  const sns = snsMessageOf(text, body, headers);
+  if (sns?.type === "SubscriptionConfirmation")
+    return { subscribeUrl: sns.subscribeUrl, reports: [] };
+  if (sns?.type === "UnsubscribeConfirmation") return { reports: [] };
+  if (mapping) {
+    const decoded = mapping.mapJson(sns?.text ?? text);
+    return {
+      ...decoded,
+      reports: decoded.reports.map((one) => ({ messageId: sns?.id || undefined, ...one })),
+    };
+  }
+  const reports = sns
+    ? fromSns(sns)
+    : (fromCloudWatch(body) ?? fromAzure(body) ?? fromGoogleCloud(body));
+  if (reports !== undefined) return { reports };
+  if (matches(WebhookBody, body)) throw badRequest(UNKNOWN_FORMAT);
+  throw badRequest(`invalid alert json: ${json.ok ? schemaError(WebhookBody, body) : json.error}`);
+}
+
+/** `source` names a definition. Stores what can be read, and then throws 400 for the rest. */
+export async function receiveWebhook(
+  call: RouteRequest,
+  source: string | undefined,
+  services: Uses,
+): Promise<void> {
+  const { request, search } = call;
+  const mapping = findMapping(source, services);
+  const bytes = await readBody(request, JSON_BODY_BYTES_MAX);
+  const text = mapping ? new TextDecoder().decode(bytes) : bodyText(bytes);
+  const added = labelsOf(search.getAll("label"));
+  const { alerts, error, reports, subscribeUrl } = decodeWebhook(
+    text,
+    request.headers,
+    mapping,
+    search.getAll("tag"),
+  );
+  if (alerts)
+    return submitAlerts(
+      alerts.map((one) => ({ ...one, labels: { ...one.labels, ...added } })),
+      services,
+    );
+  if (subscribeUrl !== undefined) return subscribe(subscribeUrl, senderName(call), services);
+  await submitReports(reports, added, services);
+  if (error !== undefined) throw badRequest(`alert source ${source}: ${error}`);
+}
+
+async function subscribe(url: string, sender: string, services: Uses): Promise<void> {
+  try {
+    await confirmSubscription(
+      url,
+      services.config.current().alert["sns-endpoints"],
+      services.clock,
+    );
+    services.log.info("confirmed an SNS subscription", { service: "http", sender });
+  } catch (error) {
+    // SNS shows our response to nobody.
+    await noteRejection(sender, errorMessage(error), services);
+    throw error;
+  }
+}
+
+function findMapping(
+  source: string | AlertSource | undefined,
+  { clock, records }: Uses,
+): Mapping | undefined {
+  if (source === undefined) return undefined;
+  const definition = typeof source === "string" ? records.of(sourceRecords).get(source) : source;
+  if (definition === undefined)
+    throw unknown(
+      `unknown alert source ${JSON.stringify(source)}; define it in alert-sources/, and apply that file`,
+    );
+  return mappingOf(definition, clock);
+}
+
+/** Stores nothing, and confirms no subscription. */
+export async function previewSample(
+  { definition, email, label, sample, source }: SourceSample,
+  services: Uses,
+): Promise<SourcePreview> {
+  const mapping = findMapping(definition ?? source, services);
+  const added = labelsOf(label);
+  const decodeEmail = async (): Promise<Webhook> => {
+    const { fromEmail, readEmail } = await import("#posted-alerts/sources/email.ts");
+    return fromEmail(
+      await readEmail(Buffer.from(sample), false, services.clock.now().ms),
+      "email",
+      mapping,
+    );
+  };
+  const {
+    alerts = [],
+    error,
+    reports,
+  } = email ? await decodeEmail() : decodeWebhook(sample, new Headers(), mapping);
+  const all = [
+    ...alerts.map((one) => ({ ...one, url: one.generatorUrl })),
+    ...reports.map((one) => completed(one, added)),
+  ];
+  return {
+    alerts: all.map(({ annotations, labels, status = "firing", url = "" }) => ({
+      status,
+      labels: { ...labels, ...added },
+      annotations,
+      url,
+    })),
+    ...(error !== undefined && { error }),
+  };
+}

@@ -1,0 +1,87 @@
+/** Decodes the common alert schema of Azure Monitor. */
+
+import { invalid } from "#lib/request-error.ts";
+import {
+  EVENT_QUIET_MS,
+  formatDimensions,
+  listAt,
+  type Report,
+  type Severity,
+  TEST_MESSAGE,
+  textAt,
+  textsAt,
+  timeMsOf,
+  valueAt,
+} from "./report.ts";
+
+const SEVERITIES: ReadonlyMap<string, Severity> = new Map([
+  ["Sev2", "warning"],
+  ["Sev3", "info"],
+  ["Sev4", "info"],
+]);
+
+/** The samples of "Test action group" have this subscription, and a rule that starts with `test-`. */
+const TEST_SUBSCRIPTION = "11111111-1111-1111-1111-111111111111";
+
+/** Returns `undefined` for a body of another format. Throws `invalid`. */
+export function fromAzure(body: unknown): readonly Report[] | undefined {
+  const schema = textAt(body, "schemaId");
+  if (schema === "") return undefined;
+  if (schema !== "azureMonitorCommonAlertSchema")
+    throw invalid("Azure alert: enable the common alert schema in the action group's webhook");
+  const field = (name: string): string => textAt(body, `data.essentials.${name}`);
+  const [id, condition] = [field("alertId"), field("monitorCondition")];
+  const alertname = field("alertRule") || field("monitoringService");
+  if (alertname === "" || (condition !== "Fired" && condition !== "Resolved"))
+    throw invalid(
+      "Azure alert: data.essentials needs an alertRule, and a monitorCondition of Fired or Resolved",
+    );
+  // Azure varies the case of resource IDs.
+  const target = field("alertTargetIDs.0").toLowerCase();
+  const account = /^\/subscriptions\/([^/]+)/.exec(target || id)?.[1] ?? "";
+  const context = valueAt(body, "data.alertContext");
+  const dimensions = dimensionsOf(context);
+  const time = field(condition === "Fired" ? "firedDateTime" : "resolvedDateTime");
+  return [
+    {
+      source: "azure",
+      key: [target, alertname, dimensions.toLowerCase()].filter(Boolean).join("/"),
+      status: condition === "Fired" ? "firing" : "resolved",
+      severity: SEVERITIES.get(field("severity")) ?? "critical",
+      labels: {
+        alertname,
+        resource: target.split("/").at(-1) ?? "",
+        resource_group: /\/resourcegroups\/([^/]+)/.exec(target)?.[1] ?? "",
+        account,
+        region:
+          field("targetResourceRegion") ||
+          textAt(context, "properties.region") ||
+          textAt(body, "data.customProperties.region"),
+        dimensions,
+      },
+      annotations: {
+        summary: textAt(context, "properties.title") || field("description") || alertname,
+        value: textAt(context, "condition.allOf.0.metricValue"),
+        ...textsAt(body, "data.customProperties"),
+      },
+      url: `https://portal.azure.com/#blade/Microsoft_Azure_Monitoring/AlertDetailsTemplateBlade/alertId/${encodeURIComponent(id)}`,
+      atMs: timeMsOf(time),
+      messageId: time === "" ? undefined : id + time,
+      // A stateless rule fires with a new ID at each evaluation, and never resolves.
+      quietMs: EVENT_QUIET_MS,
+      ...(account === TEST_SUBSCRIPTION && alertname.startsWith("test-") && TEST_MESSAGE),
+    },
+  ];
+}
+
+/** A rule has one alert for each time series, and for each incident of Service Health. */
+function dimensionsOf(context: unknown): string {
+  const others = {
+    ...textsAt(context, "labels"),
+    trackingId: textAt(context, "properties.trackingId"),
+  };
+  return formatDimensions([
+    ...listAt(context, "condition.allOf").flatMap((one) => listAt(one, "dimensions")),
+    ...Object.entries(others).flatMap(([name, value]) => (value === "" ? [] : { name, value })),
+  ]);
+}

@@ -1,0 +1,131 @@
+/** Decodes an email. Import it lazily, because its libraries are large. */
+
+import { compile } from "html-to-text";
+import PostalMime, { type Email } from "postal-mime";
+import { withoutEmailTokens } from "#domain/email-tokens.ts";
+import { errorMessage } from "#lib/errors.ts";
+import { NOTIFICATION_MARK } from "#lib/http/http-headers.ts";
+import { invalid } from "#lib/request-error.ts";
+import { DAY_MS, MINUTE_MS } from "#lib/time-units.ts";
+import { EMAIL_BYTES_MAX, EMAIL_TAGS_MAX } from "../limits.ts";
+import type { Mapping } from "./mapping.ts";
+import { type Decoded, EVENT_QUIET_MS, firstLine, type Report } from "./report.ts";
+
+export interface ReceivedEmail extends Pick<Report, "atMs" | "messageId"> {
+  /** What the templates of a definition see. */
+  readonly fields: Readonly<Record<"subject" | "from" | "text" | "attachments", string>>;
+  /** Why the email raises nothing. */
+  readonly ignored: string | undefined;
+}
+
+const htmlToText = compile({
+  wordwrap: false,
+  limits: { maxDepth: 100 },
+  selectors: [
+    { selector: "a", options: { hideLinkHrefIfSameAsText: true } },
+    { selector: "img", format: "skip" },
+    ...["h1", "h2", "h3", "h4", "h5", "h6", "td", "th", "blockquote"].map((selector) => ({
+      selector,
+      format: "block",
+      options: { leadingLineBreaks: 1, trailingLineBreaks: 1 },
+    })),
+  ],
+});
+
+/** `hasNullSender` stands for `MAIL FROM:<>`. Throws `invalid`. */
+export async function readEmail(
+  bytes: Uint8Array,
+  hasNullSender: boolean,
+  nowMs: number,
+): Promise<ReceivedEmail> {
+  try {
+    const email = await PostalMime.parse(bytes.subarray(0, EMAIL_BYTES_MAX));
+    const { attachments, date, from, html = "", messageId, subject = "", text } = email;
+    const dateMs = Date.parse(date ?? "");
+    // A device whose clock was reset must not have its alerts taken for late messages.
+    const isPlausible = dateMs > nowMs - DAY_MS && dateMs < nowMs + 5 * MINUTE_MS;
+    const fields = {
+      subject: clean(subject).replace(/\s+/g, " "),
+      from: clean(from?.address || from?.name || ""),
+      text: clean(text?.trim() || htmlToText(html.split("<", EMAIL_TAGS_MAX).join("<"))),
+      attachments: clean(attachments.flatMap(({ filename }) => filename ?? []).join(", ")),
+    };
+    return {
+      fields,
+      ignored: whyIgnored(email, hasNullSender),
+      atMs: isPlausible ? dateMs : undefined,
+      // Some devices reuse one Message-ID, and start with the same date after each power cut.
+      messageId:
+        messageId && dateMs > nowMs - 7 * DAY_MS ? `${messageId} ${date} ${subject}` : undefined,
+    };
+  } catch (error) {
+    throw invalid(`the email cannot be read: ${clean(errorMessage(error))}`);
+  }
+}
+
+const clean = (text: string): string =>
+  withoutEmailTokens(text.replace(/[^\P{Cc}\n\t]/gu, "")).trim();
+
+/** Cron sends `Auto-Submitted: auto-generated`, and some devices have no sender, so neither decides alone. */
+function whyIgnored(
+  { from, headers, subject = "" }: Email,
+  hasNullSender: boolean,
+): string | undefined {
+  const header = (name: string): string =>
+    headers.find(({ key }) => key === name.toLowerCase())?.value.toLowerCase() ?? "";
+  if (
+    header(NOTIFICATION_MARK.name) === NOTIFICATION_MARK.value ||
+    header("References").includes("@kapacitor>")
+  )
+    return "a notification from Kapacitor, or a reply to one";
+  const isFromMailer =
+    hasNullSender && /^(mailer-daemon|postmaster)\b/i.test(from?.address || from?.name || "");
+  if (
+    isFromMailer ||
+    header("Content-Type").startsWith("multipart/report") ||
+    header("X-Failed-Recipients")
+  )
+    return "a bounce";
+  const submitted = header("Auto-Submitted");
+  const isReply =
+    submitted.startsWith("auto-replied") ||
+    header("Precedence") === "auto_reply" ||
+    header("X-Autoreply") + header("X-Autorespond") !== "" ||
+    // Exchange marks its out-of-office replies as generated.
+    (submitted.startsWith("auto-") && hasNullSender && header("In-Reply-To") !== "") ||
+    /^(automatic reply|auto-?reply|out of office( autoreply)?):/i.test(subject);
+  return isReply ? "an automatic reply" : undefined;
+}
+
+/** `source` names the recipient's address. Without a mapping, the subject is the alert. */
+export function fromEmail(
+  { atMs, fields, ignored, messageId }: ReceivedEmail,
+  source: string,
+  mapping?: Mapping,
+): Decoded {
+  if (ignored !== undefined) return { reports: [] };
+  const { attachments, from, subject, text } = fields;
+  const alertname = subject || firstLine(text) || "Email without a subject";
+  const plain: Report = {
+    source,
+    key: `${from}/${alertname}`,
+    status: "firing",
+    severity: "critical",
+    labels: { alertname, sender: from },
+    annotations: { summary: alertname },
+    quietMs: EVENT_QUIET_MS,
+  };
+  const decoded = mapping?.map(fields) ?? { reports: [plain] };
+  const fallback = decoded.error === undefined ? text : `${subject}\n${text}`;
+  const reports = decoded.reports.map(({ annotations, ...report }) => ({
+    atMs,
+    messageId,
+    ...report,
+    annotations: {
+      ...annotations,
+      description: annotations["description"] || fallback,
+      attachments,
+    },
+  }));
+  return { ...decoded, reports };
+}

@@ -1,0 +1,174 @@
+/** Maps a body to alerts with the templates of a source's definition. */
+
+import { notificationFunctions } from "#alertmanager/templates/functions.ts";
+import type { Clock } from "#lib/clock.ts";
+import { parsePrometheusDuration } from "#lib/duration.ts";
+import { errorMessage } from "#lib/errors.ts";
+import { parseJson } from "#lib/formats/json.ts";
+import { invalid } from "#lib/request-error.ts";
+import { DAY_MS } from "#lib/time-units.ts";
+import { groupIdOfTags } from "#model/group.ts";
+import { parseTextTemplate, type Template } from "#template/template.ts";
+import { SOURCE_ALERTS_MAX } from "../limits.ts";
+import type { SourceDefinition } from "./definition.ts";
+import {
+  type Decoded,
+  EVENT_QUIET_MS,
+  type Report,
+  STATE_QUIET_MS,
+  severityOf,
+  timeMsOf,
+  valueAt,
+} from "./report.ts";
+
+/** What a template prints for a missing property. */
+const NO_VALUE = "<no value>";
+
+const mappings = new WeakMap<SourceDefinition, Mapping>();
+
+/** Compiles a definition once. Throws `invalid`. */
+export function mappingOf(definition: SourceDefinition, clock: Clock): Mapping {
+  const mapping = mappings.get(definition) ?? new Mapping(definition, clock);
+  mappings.set(definition, mapping);
+  return mapping;
+}
+
+export class Mapping {
+  readonly #definition: SourceDefinition;
+  readonly #templates = new Map<string, Template>();
+  readonly #lifetimeMs: number | undefined;
+
+  constructor(definition: SourceDefinition, clock: Clock) {
+    const { id, alerts = "", labels = {}, lifetime, ...texts } = definition;
+    if (!/^\w[\w.-]{0,99}$/.test(id))
+      throw invalid("the ID must have up to 100 letters, digits, dots, dashes or underscores");
+    if (/[{[$]/.test(alerts)) throw invalid("alerts must be a path such as data.items");
+    if ("alertname" in labels || "severity" in labels)
+      throw invalid("set the labels alertname and severity with the keys name and severity");
+    if (texts.severity !== undefined && !/^(critical|warning|info)$|\{\{/.test(texts.severity))
+      throw invalid("severity must be critical, warning, info or a template");
+    this.#definition = definition;
+    this.#lifetimeMs = lifetime === undefined ? undefined : lifetimeMsOf(lifetime);
+    const functions = notificationFunctions(() => ({ now: clock.now(), routeLabels: {} }));
+    const ofLabels = Object.entries(labels).map(
+      ([name, text]) => [`labels.${name}`, text] as const,
+    );
+    try {
+      for (const [name, text] of [...Object.entries(texts), ...ofLabels])
+        if (text !== undefined)
+          this.#templates.set(
+            name,
+            parseTextTemplate(text, { name, functions, variables: ["$body"] }),
+          );
+    } catch (error) {
+      throw invalid(errorMessage(error));
+    }
+  }
+
+  mapJson(text: string): Decoded {
+    const json = parseJson(text);
+    return json.ok ? this.map(json.value) : this.failure(`the body is not JSON: ${json.error}`);
+  }
+
+  /** Never throws. All items that cannot be mapped become one alert, and the others still count. */
+  map(body: unknown): Decoded {
+    const { alerts: path = "" } = this.#definition;
+    const found = valueAt(body, path);
+    if (typeof found !== "object" || found === null)
+      return this.failure(`${path || "the body"} is not a list or an object`);
+    const items = [found].flat();
+    const reports: Report[] = [];
+    let error =
+      items.length > SOURCE_ALERTS_MAX
+        ? `only the first ${SOURCE_ALERTS_MAX} alerts of the body are read`
+        : "";
+    for (const [i, item] of items.slice(0, SOURCE_ALERTS_MAX).entries()) {
+      try {
+        reports.push(...this.#reportsOf(item, body));
+      } catch (thrown) {
+        error ||= `${items.length > 1 ? `alert ${i + 1}: ` : ""}${errorMessage(thrown)}`;
+      }
+    }
+    return error === ""
+      ? { reports }
+      : { error, reports: [...reports, ...this.failure(error).reports] };
+  }
+
+  /** The alert has the definition's constant labels, so that it is routed like the lost one. */
+  failure(error: string): Decoded {
+    const { id, labels = {}, severity = "" } = this.#definition;
+    const constants = Object.entries(labels).filter(([, text]) => !text.includes("{{"));
+    const report: Report = {
+      source: id,
+      key: "AlertSourceError",
+      status: "firing",
+      severity: severityOf(severity),
+      labels: { ...Object.fromEntries(constants), alertname: "AlertSourceError" },
+      annotations: { summary: `A message from ${id} could not be mapped to an alert: ${error}` },
+      quietMs: STATE_QUIET_MS,
+    };
+    return { error, reports: [report] };
+  }
+
+  #reportsOf(item: unknown, body: unknown): readonly Report[] {
+    const { id, key, labels: declared = {}, resolved } = this.#definition;
+    const render = (name: string): string =>
+      this.#templates.get(name)?.render(item, [body]).trim() ?? "";
+    const optional = (name: string): string => render(name).replaceAll(NO_VALUE, "").trim();
+    const required = (name: string): string => {
+      const text = render(name);
+      if (text === "" || text.includes(NO_VALUE))
+        throw new Error(`${name} is empty, or uses a property that the message lacks`);
+      return text;
+    };
+    const isTrue = (name: string): boolean => {
+      const text = optional(name);
+      if (!["", "true", "false"].includes(text))
+        throw new Error(`${name} must be true, false or empty`);
+      return text === "true";
+    };
+    if (isTrue("ignore")) return [];
+    const status = isTrue("resolved") ? "resolved" : "firing";
+    // Some tools send only the key with a recovery.
+    const alertname = status === "resolved" && key ? optional("name") : required("name");
+    const labels = {
+      ...Object.fromEntries(
+        Object.keys(declared).map((name) => [name, optional(`labels.${name}`)]),
+      ),
+      alertname,
+    };
+    // Constant labels identify nothing, so that editing them does not strand firing alerts.
+    const identifying = Object.entries(labels).filter(
+      ([name, text]) => text !== "" && declared[name] !== text,
+    );
+    const time = optional("time");
+    const atMs = timeMsOf(time);
+    if (atMs === undefined && time !== "" && time !== "0")
+      throw new Error("time must be ISO 8601, or Unix time in seconds or milliseconds");
+    const severity = severityOf(optional("severity"));
+    return [
+      {
+        source: id,
+        key: key ? required("key") : groupIdOfTags(Object.fromEntries(identifying)),
+        status,
+        severity,
+        labels,
+        annotations: {
+          summary: optional("summary") || alertname,
+          description: optional("description"),
+        },
+        url: optional("url"),
+        ...(atMs !== undefined && { atMs, messageId: `${time} ${severity}` }),
+        quietMs: resolved ? STATE_QUIET_MS : EVENT_QUIET_MS,
+        lifetimeMs: this.#lifetimeMs,
+      },
+    ];
+  }
+}
+
+function lifetimeMsOf(text: string): number {
+  const ms = Number(parsePrometheusDuration(text) ?? 0) / 1e6;
+  if (ms < 1000 || ms > 365 * DAY_MS)
+    throw invalid("lifetime must be a duration from 1s to 365d, such as 4h");
+  return ms;
+}

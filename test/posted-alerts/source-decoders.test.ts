@@ -1,0 +1,287 @@
+import { describe, expect, test } from "bun:test";
+import { isUnexpected } from "#http/errors.ts";
+import { completed } from "#http/sources/intake.ts";
+import { decodeWebhook } from "#http/sources/webhook.ts";
+import { VirtualClock } from "#lib/clock.ts";
+import { fromEmail, readEmail } from "#posted-alerts/sources/email.ts";
+import { mappingOf } from "#posted-alerts/sources/mapping.ts";
+import { confirmSubscription } from "#posted-alerts/sources/sns-subscription.ts";
+import fc from "#test/support/fc.ts";
+import { alarm, azure, datadog, example, google, sentry, sns, TOPIC } from "./source-samples.ts";
+
+const NOW = 1.7e12;
+const clock = new VirtualClock({ ms: NOW, ns: 0 });
+const RAW = {
+  "x-amz-sns-rawdelivery": "true",
+  "x-amz-sns-topic-arn": TOPIC,
+  "x-amz-sns-message-id": "m1",
+};
+const decode = (body, definition?, headers = {}) =>
+  decodeWebhook(
+    typeof body === "string" ? body : JSON.stringify(body),
+    new Headers(headers),
+    definition && mappingOf(definition, clock),
+  );
+const first = (...args) => completed(decode(...args).reports[0], {});
+
+describe("clouds", () => {
+  test.each([
+    [
+      "console.aws.amazon.com",
+      sns(alarm(true)),
+      { account: "123456789012", region: "eu-west-1", resource: "InstanceId=i-1" },
+    ],
+    ["portal.azure.com", azure(true), { account: "s1", resource: "vm1", resource_group: "shop" }],
+    [
+      "console.cloud.google.com",
+      google(true),
+      { account: "shop", region: "europe-west1", resource: "vm1" },
+    ],
+  ])("an alarm has its place as labels, and a link to %s", (host, body, labels) => {
+    expect(first(body).labels).toMatchObject({
+      ...labels,
+      alertname: "HighCPU",
+      severity: "critical",
+    });
+    expect(new URL(first(body).url).host).toBe(host);
+  });
+
+  test.each([
+    [alarm(true)],
+    [alarm(true, 0, { Trigger: undefined, AlarmRule: "ALARM(a)" })],
+    ["Backup failed\nDisk full"],
+    [{ status: 3 }],
+  ])("raw delivery %# raises the same alert as an envelope", (message) => {
+    expect(first(message, undefined, RAW)).toEqual(first(sns(message)));
+  });
+
+  test("a script's body keeps its meaning in a raw delivery, and beside a cloud's properties", () => {
+    expect(decode({ ...alarm(true), name: "Shop" }, undefined, RAW).alerts[0].labels).toEqual({
+      alertname: "Shop",
+      severity: "critical",
+    });
+  });
+
+  test("INSUFFICIENT_DATA and the end of a subscription change nothing", () => {
+    for (const body of [
+      sns(alarm(false, 0, { NewStateValue: "INSUFFICIENT_DATA" })),
+      sns("", { Type: "UnsubscribeConfirmation", SubscribeURL: "x" }),
+    ])
+      expect(decode(body)).toEqual({ reports: [] });
+  });
+
+  test("Azure's time series are separate alerts, and its old schemas get advice", () => {
+    expect(first(azure(false, 0, "D")).key).not.toBe(first(azure(true)).key);
+    expect(() => decode({ schemaId: "AzureMonitorMetricAlert" })).toThrow(
+      "enable the common alert schema",
+    );
+  });
+
+  test("Google's test message is a warning that expires, and can be repeated", () => {
+    expect(first({ ...google(true), version: "test" })).toMatchObject({
+      severity: "warning",
+      lifetimeMs: 300_000,
+      messageId: undefined,
+    });
+  });
+});
+
+describe("SNS subscriptions", () => {
+  const QUERY = "/?Action=ConfirmSubscription&TopicArn=t&Token=k";
+  async function confirm(url, status = 200) {
+    const requests = [];
+    const client = async (address, { redirect }) => {
+      requests.push([address, redirect]);
+      return new Response("", { status });
+    };
+    const error = await confirmSubscription(
+      url,
+      ["http://emulator.test:4566/"],
+      clock,
+      client,
+    ).catch(({ reason }) => reason);
+    return { error, requests };
+  }
+
+  test.each([
+    "https://sns.eu-west-1.amazonaws.com",
+    "https://sns.us-gov-west-1.amazonaws.com",
+    "https://sns.cn-north-1.amazonaws.com.cn",
+    "http://emulator.test:4566",
+  ])("are confirmed at %s, without redirects", async (origin) => {
+    const requests = [[origin + QUERY, "manual"]];
+    expect(await confirm(origin + QUERY)).toEqual({ requests });
+    expect(await confirm(origin + QUERY, 302)).toEqual({ requests, error: "unavailable" });
+  });
+
+  test.each([
+    "http://sns.eu-west-1.amazonaws.com",
+    "https://sns.eu-west-1.amazonaws.com:8443",
+    "https://sns.eu-west-1.amazonaws.com.other.test",
+    "https://sns.eu-west-1.amazonaws.com@other.test",
+    "https://sns.s3-us-west-2.amazonaws.com",
+    "http://emulator.test",
+    "file://",
+    "",
+  ])("are not confirmed at %p", async (origin) => {
+    expect(await confirm(origin + QUERY)).toEqual({ requests: [], error: "invalid" });
+  });
+});
+
+describe("definitions", () => {
+  test("the Sentry example maps an issue alert, and ignores an installation", () => {
+    const event = {
+      title: "TypeError",
+      issue_id: "9",
+      level: "warning",
+      culprit: null,
+      web_url: "https://sentry.io/9",
+      datetime: "2026-08-19T21:06:17.677000Z",
+    };
+    expect(first({ action: "triggered", data: { event } }, example("sentry"))).toMatchObject({
+      key: "9",
+      severity: "warning",
+      url: event.web_url,
+      labels: { alertname: "TypeError" },
+    });
+    expect(
+      decode({ action: "created", data: { installation: { uuid: "1" } } }, example("sentry")),
+    ).toEqual({ reports: [] });
+  });
+
+  test("unmappable items become one alert for the team, and the other items count", () => {
+    const definition = {
+      id: "x",
+      alerts: "all",
+      name: "{{ .n }}",
+      labels: { team: "web", site: "{{ $body.site }}" },
+    };
+    const { error, reports } = decode({ site: "fra", all: [{}, { n: "A" }, null] }, definition);
+    expect(error).toStartWith("alert 1: name is empty");
+    expect(reports.map(({ labels }) => labels)).toEqual([
+      { alertname: "A", team: "web", site: "fra" },
+      { alertname: "AlertSourceError", team: "web" },
+    ]);
+    expect(decode("a=b", definition).error).toStartWith("the body is not JSON");
+  });
+
+  test("a sender's text is not a template, and only HTTP URLs become links", () => {
+    expect(
+      first({ n: "{{ 1 }}", u: "javascript:x" }, { id: "x", name: "{{ .n }}", url: "{{ .u }}" }),
+    ).toMatchObject({ labels: { alertname: "{{ 1 }}" }, url: "" });
+  });
+
+  test.each([
+    ["name", "{{ .a"],
+    ["lifetime", "soon"],
+    ["severity", "high"],
+    ["alerts", "{{ .a }}"],
+  ])("an invalid %s is rejected by name", (key, value) => {
+    expect(() => mappingOf({ id: "x", name: "X", [key]: value }, clock)).toThrow(key);
+  });
+});
+
+test("a body with any one value replaced gives named alerts or a clear error", () => {
+  const samples = [
+    [alarm(true)],
+    [sns("a")],
+    [azure(true)],
+    [google(true)],
+    [datadog(true), example("datadog")],
+    [sentry(true), example("sentry")],
+  ];
+  fc.assert(
+    fc.property(
+      fc.constantFrom(...samples),
+      fc.nat(25),
+      fc.jsonValue(),
+      ([body, definition], index, other) => {
+        let at = 0;
+        const text = JSON.stringify(body, (_key, value) => (at++ === index ? other : value));
+        let reports = [];
+        try {
+          ({ reports } = decode(text, definition));
+        } catch (error) {
+          expect([isUnexpected(error), definition]).toEqual([false, undefined]);
+        }
+        for (const report of reports)
+          expect(completed(report, {})).toMatchObject({
+            status: "firing",
+            labels: { alertname: expect.any(String) },
+          });
+      },
+    ),
+    { numRuns: 1000 },
+  );
+});
+
+describe("email", () => {
+  const read = (headers, body = "text", hasNullSender = false) =>
+    readEmail(Buffer.from(`${headers}\n\n${body}`, "latin1"), hasNullSender, NOW);
+
+  test.each([
+    ["Auto-Submitted: auto-generated\nPrecedence: bulk\nX-Cron-Env: <A=b>", false, 1],
+    ["From: ups@example.com", true, 1],
+    ["From: postmaster@example.com", false, 1],
+    ["Auto-Submitted: auto-generated\nIn-Reply-To: <1@zabbix>", false, 1],
+    ["From: MAILER-DAEMON@example.com", true, 0],
+    ["Content-Type: multipart/report; boundary=b", false, 0],
+    ["Auto-Submitted: auto-replied (vacation)", false, 0],
+    ["Auto-Submitted: auto-generated\nIn-Reply-To: <1@a>", true, 0],
+    ["Subject: Automatic reply: Disk", false, 0],
+    ["X-Forwarded-Notification: kapacitor", false, 0],
+  ])("%j with null sender %p raises %d alerts", async (headers, hasNullSender, count) => {
+    expect(fromEmail(await read(headers, "text", hasNullSender), "ups").reports).toHaveLength(
+      count,
+    );
+  });
+
+  test("HTML in Latin-1 becomes text", async () => {
+    const { fields } = await read(
+      "Subject: =?iso-8859-1?Q?L=FCfter?=\nContent-Type: text/html; charset=iso-8859-1",
+      "<style>p{}</style><h1>Zu heiß</h1><script>x</script><table><tr><td>a</td><td>&lt;b</td></tr></table>",
+    );
+    expect(fields).toMatchObject({ subject: "Lüfter", text: "Zu heiß\na\n<b" });
+  });
+
+  test("deeply nested HTML still raises its alert", async () => {
+    expect(
+      (await read("Subject: Hot\nContent-Type: text/html", "<div>".repeat(200_000))).fields.subject,
+    ).toBe("Hot");
+  });
+
+  test.each([
+    [NOW - 60_000, NOW - 60_000],
+    [0, undefined],
+    [NOW + 3_600_000, undefined],
+  ])("the date %d orders messages only if it is plausible", async (ms, atMs) => {
+    expect((await read(`Date: ${new Date(ms).toUTCString()}`)).atMs).toBe(atMs);
+  });
+
+  test("any content raises one alert, which never contains the address", async () => {
+    const secret = "0123456789ABCDEF".repeat(2);
+    await fc.assert(
+      fc.asyncProperty(
+        fc.string({ unit: "binary" }),
+        fc.string(),
+        fc.constantFrom(
+          "text/plain",
+          "text/html",
+          "text/plain; charset=x",
+          "multipart/mixed",
+          "message/rfc822",
+        ),
+        async (before, after, type) => {
+          const encoded = Buffer.from(`${before} kap-${secret}@example.com${after}`).toBase64();
+          const email = await read(
+            `From: kap-${secret}@a\nSubject: =?utf-8?B?${encoded}?=\nContent-Type: ${type}\nContent-Transfer-Encoding: base64`,
+            encoded,
+          );
+          const { reports } = fromEmail(email, "ups");
+          expect(reports).toHaveLength(1);
+          expect(JSON.stringify(reports).toUpperCase()).not.toContain(secret);
+        },
+      ),
+    );
+  });
+});
