@@ -28,7 +28,7 @@ const LONG_DELAY_MS = 20_000;
 const HOSTS = ["127.0.0.1", "127.0.0.2", "127.0.0.3", "127.0.0.4", "127.0.0.5"];
 /** The data time of second 0. */
 export const BASE_SECONDS = 1_700_000_000;
-const VALUES = { OK: 0, WARNING: 2, CRITICAL: 3 } as const;
+export const VALUES = { OK: 0, WARNING: 2, CRITICAL: 3 } as const;
 
 export type LevelName = keyof typeof VALUES;
 

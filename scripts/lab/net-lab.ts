@@ -34,6 +34,8 @@ interface Filter {
   readonly from: Set<number>;
   /** Members whose packets to one port are dropped: `udp 9090`. */
   readonly ports: Map<string, Set<number>>;
+  /** A port of the gateway that the member cannot reach. */
+  endpoint?: number | undefined;
   udp: boolean;
   lostPercent: number;
 }
@@ -111,6 +113,12 @@ export class NetLab {
     this.#apply(to);
   }
 
+  /** Drops the member's packets to one port of the gateway, or to none. */
+  blockEndpoint(member: number, port: number | undefined): void {
+    this.#filterOf(member).endpoint = port;
+    this.#apply(member);
+  }
+
   /** Drops all UDP datagrams. */
   dropUdp(): void {
     for (const [member, filter] of this.#filters.entries()) {
@@ -181,7 +189,7 @@ export class NetLab {
 
   /** Replaces a host's rules atomically. */
   #apply(member: number): void {
-    const { from, ports, udp, lostPercent } = this.#filterOf(member);
+    const { endpoint, from, ports, udp, lostPercent } = this.#filterOf(member);
     const set = (members: Iterable<number>): string =>
       `{ ${[...members].map((other) => this.host(other)).join(", ")} }`;
     const all = set([...this.#members.keys()]);
@@ -197,6 +205,10 @@ table inet lab {
   chain arriving {
     type filter hook input priority 0; policy accept;
     ${rules.join("\n    ")}
+  }
+  chain leaving {
+    type filter hook output priority 0; policy accept;
+    ${endpoint === undefined ? "" : `ip daddr ${this.gateway} tcp dport ${endpoint} drop`}
   }
 }
 `;

@@ -321,6 +321,7 @@ export class Agreement implements TaskObserver {
     const { hasMemory, input, status } = replica;
     const nowMs = this.#deps.clock.monoMs();
     if (isRepair || replica.lacksState || replica.isSilent(nowMs)) return true;
+    if (this.#peers.cannotConfirm(proposal)) return true;
     if (this.#peers.areAwaited || this.#held.hasEarlier(event)) return true;
     const state = this.#deps.topics.lastState(event.topic, event.id);
     // The result of a slow query can be older than the one behind the topic's level.

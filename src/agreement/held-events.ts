@@ -188,6 +188,10 @@ export class HeldEvents {
   #decide(held: HeldEvent, witnesses: Witnesses, nowMs: number, runningMs: number): boolean {
     const { clock, delayMs, peers, syncTopics, topics } = this.#deps;
     const { proposal, replica, responses } = held;
+    if (peers.cannotConfirm(proposal)) {
+      [held.sinceMs, held.runningSinceMs] = [nowMs, runningMs];
+      return false;
+    }
     const members = replica.input === undefined ? witnesses.all : witnesses.own;
     const elsewhere = isAboutAbsence(held) ? witnesses.other : [];
     const others = elsewhere.flatMap((id) => responses.get(id)?.peer ?? []);

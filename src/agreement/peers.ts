@@ -5,7 +5,9 @@ import { isAway } from "#cluster/placement/task-placement.ts";
 import type { MemberId, Membership, Rpc } from "#cluster/ports.ts";
 import { askMembers } from "#cluster/rpc/ask-members.ts";
 import { callPeer } from "#cluster/rpc/typed-calls.ts";
+import type { Proposal } from "#engine/replication/ports.ts";
 import type { Clock } from "#lib/clock.ts";
+import type { Standing } from "#ownership/standing.ts";
 import { type Check, type CheckResult, checkTasks } from "./calls/check-tasks.ts";
 import { type Overruled, reportOverruled } from "./calls/report-overruled.ts";
 import { type InputReport, sampleInputs } from "./calls/sample-inputs.ts";
@@ -31,6 +33,7 @@ export interface PeersDeps {
   readonly delayMs: number;
   /** False if receivers have network addresses, and none is reachable. Never rejects. */
   canConnect(): Promise<boolean>;
+  readonly standing: Pick<Standing, "holdsEvents" | "mayReportAbsence">;
 }
 
 export class Peers {
@@ -94,8 +97,14 @@ export class Peers {
 
   /** True while members that may be running are expected to respond soon. */
   get areAwaited(): boolean {
+    if (this.#deps.standing.holdsEvents) return true;
     if (!this.contact.shouldWait(this.#deps.clock.monoMs())) return false;
     return this.#partners().some((id) => this.#deps.links.get(id) !== "refused");
+  }
+
+  /** True if the event says that data is missing, which this member cannot tell now. */
+  cannotConfirm({ isDeadman, isMissing }: Pick<Proposal, "isDeadman" | "isMissing">): boolean {
+    return (isDeadman || isMissing === true) && !this.#deps.standing.mayReportAbsence;
   }
 
   /** True if the last check lacks a member that may only be busy, for up to `delay-per-member`. */

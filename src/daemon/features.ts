@@ -38,7 +38,7 @@ export interface MemberPorts
   /** Hands off this member's work, announces its departure, and closes its connections. */
   leave(): Promise<void>;
   /** False if there are URLs, and none of their hosts is reachable. */
-  canConnect(urls: readonly string[]): Promise<boolean>;
+  canConnect(urls: readonly string[], timeoutMs?: number): Promise<boolean>;
 }
 
 export type Features = ReturnType<typeof openFeatures>;
@@ -47,7 +47,7 @@ export function openFeatures(base: Base, ports: MemberPorts, closers: Closers) {
   const member = openMember(base, ports);
   const alerting = openAlerting(base, member, ports, closers);
   followSuspension(ports, alerting.alerts);
-  const delivery = openDelivery(member, alerting, ports.startupWaitMs);
+  const delivery = openDelivery(member, alerting, ports);
   const history = openHistory(member, alerting, delivery);
   const replicated = {
     member,
@@ -80,7 +80,7 @@ export function openFeatures(base: Base, ports: MemberPorts, closers: Closers) {
 
 /** Starts the tasks with the cluster's alert levels, and then resumes pending notifications. */
 export async function startTasks({ delivery, tasks }: Features): Promise<void> {
-  await delivery.topicSync.settled();
+  await delivery.standing.settled();
   await tasks.transactions.recover();
   await tasks.tasks.startEnabled();
   await tasks.clusterTasks.open();

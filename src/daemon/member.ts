@@ -47,6 +47,8 @@ export class Registry {
   readonly findings: (() => readonly Problem[] | Promise<readonly Problem[]>)[] = [];
   /** The tables that a new member must have, by their names in error messages. */
   readonly tables = new Map<string, ReplicatedTable>();
+  /** What a returning member fetches after those tables. Each returns false if it fails. */
+  readonly returnSyncs: ((peer: MemberId) => Promise<boolean>)[] = [];
   /** The replicated definitions, with the capabilities that they need. */
   readonly definitions: (() => Iterable<Defined>)[] = [];
   /** These run in reverse order before this member leaves. */
@@ -89,6 +91,12 @@ export class Registry {
 
   async syncWith(member: string, boundMs: number): Promise<boolean> {
     return (await this.syncTables(member, boundMs)).length === 0;
+  }
+
+  /** Definitions come first, because the deletion of a topic must precede its states. */
+  async syncForReturn(peer: MemberId, boundMs: number): Promise<boolean> {
+    if (!(await this.syncWith(peer, boundMs))) return false;
+    return (await Promise.all(this.returnSyncs.map((sync) => sync(peer)))).every(Boolean);
   }
 
   async handOver(why: "leaving" | "removed"): Promise<void> {

@@ -57,6 +57,7 @@ import { NotificationLog } from "./log/notification-log.ts";
 import { PageRecorder } from "./oncall/page-recorder.ts";
 import { PeopleHandlers } from "./oncall/people-handlers.ts";
 import { OwnedEvents } from "./owned-events.ts";
+import type { Reachability } from "./queue/reachability.ts";
 import { KindCounts } from "./reports/kind-counts.ts";
 import type { LocalHistory } from "./reports/past-outcomes.ts";
 import { Reports } from "./reports/reports.ts";
@@ -367,6 +368,10 @@ export class AlertService {
 
   setOtherOwners(others: OtherOwners): void {
     this.#context.others = others;
+  }
+
+  get reachability(): Reachability {
+    return this.#registry.reachability;
   }
 
   /** Connects `Ownership`, and passes it the events that were buffered until now. */

@@ -198,3 +198,23 @@ export const OMISSION_REPORTED_MS = 24 * 3_600_000;
 
 /** With more rotas and contact methods that have sent nothing, the statistics leave them all out. */
 export const IDLE_CONTACT_METRICS_MAX = 1_000;
+
+/** How a cluster member probes the hosts of its receivers. See `queue/reachability.ts`. */
+export const PROBES = {
+  /** TCP repeats its first packet after a second, so one lost packet fails no probe. */
+  timeoutMs: 2_500,
+  /** A request that has had no response for this long starts a probe. */
+  hangingMs: 1_500,
+  /** The pause between probes of a host that is cut off, that hangs, or that has never responded. */
+  cutOffMs: 500,
+  doubtedMs: 5_000,
+  unverifiedMs: 600_000,
+  /** How often the hosts are listed, and probed again while all peers are silent. */
+  scanMs: 60_000,
+  /** How long the first probes may take, including their DNS lookups. */
+  unknownMaxMs: 30_000,
+} as const;
+export const PROBED_HOSTS_MAX = 64;
+/** How long probes alone can hold notifications back: if some receiver works, and if none does. */
+export const PARTLY_CUT_OFF_MS_MAX = 1_200_000;
+export const CUT_OFF_MS_MAX = 21_600_000;

@@ -10,6 +10,7 @@ import type { EventSink, LogEntry, ReceiverRate, SendEnd } from "#ownership/cont
 import type { EventProcessor } from "./accept/event-processor.ts";
 import type { DeliveryComponents } from "./components.ts";
 import type { DeliveryContext } from "./context.ts";
+import type { ActiveHandler } from "./handlers/active-handler.ts";
 import type { LogMaintenance } from "./log/log-maintenance.ts";
 import type { PageRecorder } from "./oncall/page-recorder.ts";
 import { isGroupTurn } from "./routes/turn-events.ts";
@@ -79,11 +80,42 @@ export class OwnedEvents implements EventSink {
   }
 
   send(ticket: number, event: OwnedEvent, handlerId: string, mayBeSent = false): void {
-    if (isGroupTurn(event)) this.#context.routing.turns?.send(ticket, event, handlerId, mayBeSent);
+    const kind = this.#withoutRequest(ticket, event, handlerId);
+    if (kind) queueMicrotask(() => this.#context.ownership.sendFinished(ticket, { kind }));
+    else if (isGroupTurn(event))
+      this.#context.routing.turns?.send(ticket, event, handlerId, mayBeSent);
     else this.#deps.components.dispatcher.send(ticket, event, handlerId, mayBeSent);
   }
 
+  /**
+   * Returns how a turn ends if this member cannot connect to the receiver. The last owner always tries,
+   * and so does every owner once all have failed, because a probe can be wrong.
+   */
+  #withoutRequest(
+    ticket: number,
+    event: OwnedEvent,
+    handlerId: string,
+  ): "deferred" | "refused" | undefined {
+    const handler = this.#impaired(event, handlerId);
+    if (handler === undefined) return undefined;
+    // The queue of `keep: all` needs a failure to back off.
+    if (handler.holdsBack(event)) return handler.keepsAll ? undefined : "deferred";
+    if (handler.hasFailedEverywhere || !this.#context.ownership.canPass(ticket)) return undefined;
+    handler.recordSkipped(event);
+    // Unlike a failure, this tells the next owner that nothing has arrived.
+    return "refused";
+  }
+
+  #impaired({ topic }: SingleEvent, handlerId: string): ActiveHandler | undefined {
+    const { registry } = this.#context;
+    const handler = registry.reachability.isClear ? undefined : registry.find(topic, handlerId);
+    return handler?.connection === "open" ? undefined : handler;
+  }
+
   ended(event: SingleEvent, handlerId: string, end: SendEnd, by?: string): void {
+    const impaired = this.#impaired(event, handlerId);
+    if (impaired?.connection === "unreachable")
+      impaired.hasFailedEverywhere = end === "failed" || end === "refused";
     if (isGroupTurn(event)) {
       this.#context.routing.turns?.ended(event, handlerId, end);
       return;

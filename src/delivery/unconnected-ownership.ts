@@ -21,6 +21,7 @@ export const UNCONNECTED: Ownership = {
   hasStalledSince: () => false,
   mayBePartitioned: () => false,
   peersKeepLog: () => true,
+  canPass: () => false,
   sendFinished() {},
   sendThrottled() {},
   settled: () => Promise.resolve(),

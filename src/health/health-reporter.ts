@@ -17,6 +17,7 @@ import { type HealthIssue, ISSUES_MAX } from "./health-issue.ts";
 
 /** The interval between health checks, in ms. */
 export const CHECK_INTERVAL_MS = 5_000;
+const RETRY_MS = 500;
 const REPORT_TIMEOUT_MS = 2_000;
 /**
  * Interval for probing whether a member on an older release was upgraded, in ms. It must be less
@@ -40,11 +41,14 @@ export interface HealthReporterDeps {
   /** The members in ownership order for the health topic. */
   readonly ranking: () => readonly MemberId[];
   readonly followUps: FollowUps;
+  /** See `ownership/standing.ts`. */
+  readonly standing?: { readonly mayReportAbsence: boolean; readonly offlineAtMs: number };
 }
 
 /** This member's health checks and alerts. Provided once the rest of the daemon has started. */
 export interface HealthSource {
-  check(): readonly HealthIssue[];
+  /** `offlineAtMs` is when this member was last offline, in monotonic ms. */
+  check(offlineAtMs?: number): readonly HealthIssue[];
   /** The firing health alerts. */
   raised(): readonly FiringIssue[];
   raise(change: HealthChange): void;
@@ -66,6 +70,7 @@ export class HealthReporter {
   #first: MemberId | undefined;
   #isAggregator = false;
   #cancel: Cancel = () => {};
+  #cancelRetry: Cancel = () => {};
 
   constructor(deps: HealthReporterDeps) {
     this.#deps = deps;
@@ -88,16 +93,26 @@ export class HealthReporter {
 
   close(): void {
     this.#cancel();
+    this.#cancelRetry();
   }
 
   #tick(watch: HealthSource): void {
-    const nowMs = this.#deps.clock.monoMs();
+    const { clock, standing } = this.#deps;
+    const nowMs = clock.monoMs();
+    if (standing?.mayReportAbsence === false) {
+      // The reports of the others are outdated by the time this member is back.
+      if (nowMs - standing.offlineAtMs < CHECK_INTERVAL_MS) this.#setAggregator(false);
+      // On a starved machine, every tick follows a stall, so the check must not wait for the next one.
+      this.#cancelRetry();
+      this.#cancelRetry = clock.after(RETRY_MS, () => this.#tick(watch));
+      return;
+    }
     const { members, localId } = this.#deps.membership.view();
     const all = members.map(({ id, status }) => ({ id, isThere: isThere(status) }));
     const there = new Set(all.filter((one) => one.isThere).map(({ id }) => id));
     for (const [id, nextMs] of this.#unsupported) if (nowMs >= nextMs) void this.#report(id, []);
     const first = this.#deps.ranking().find((id) => there.has(id) && !this.#unsupported.has(id));
-    const issues = watch.check().slice(0, ISSUES_MAX);
+    const issues = watch.check(standing?.offlineAtMs).slice(0, ISSUES_MAX);
     if (issues.length > 0 || first !== this.#first) this.#emptyReportsLeft = EMPTY_REPORTS;
     this.#first = first;
     const isFirst = first === undefined || first === localId;

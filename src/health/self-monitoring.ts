@@ -46,6 +46,7 @@ export interface SelfMonitoringDeps {
 export class SelfMonitoring implements HealthSource {
   readonly #deps: SelfMonitoringDeps;
   readonly #debouncer = new Debouncer();
+  #reported: ReadonlySet<string> = new Set();
   readonly #inherited: InheritedIssues;
 
   constructor(deps: SelfMonitoringDeps) {
@@ -54,7 +55,7 @@ export class SelfMonitoring implements HealthSource {
     this.#inherited = new InheritedIssues({ ...deps.restarts, isResolved }, deps.clock.monoMs());
   }
 
-  check(): readonly HealthIssue[] {
+  check(offlineAtMs = Number.NEGATIVE_INFINITY): readonly HealthIssue[] {
     const { checks, clock, troubleAfterMs } = this.#deps;
     const nowMs = clock.monoMs();
     const results = checks.map((check) => ({ check, issues: this.#issuesOf(check, nowMs) }));
@@ -65,7 +66,13 @@ export class SelfMonitoring implements HealthSource {
     const found = results.flatMap(({ check, issues }) =>
       check.delay === "none" ? issues : issues.filter((issue) => lasting.has(issueId(issue))),
     );
-    return this.#inherited.addTo(found.slice(0, ISSUES_MAX), nowMs);
+    // Time spent offline does not count, so only issues from before it can have lasted long enough.
+    const isRecovering = nowMs - offlineAtMs < troubleAfterMs;
+    const certain = isRecovering
+      ? found.filter((issue) => this.#reported.has(issueId(issue)))
+      : found;
+    this.#reported = new Set(certain.map(issueId));
+    return this.#inherited.addTo(certain.slice(0, ISSUES_MAX), nowMs);
   }
 
   raised(): readonly FiringIssue[] {

@@ -73,6 +73,8 @@ export interface Ownership {
    * immediately.
    */
   sendFinished(ticket: number, result: SendResult): void;
+  /** True if a connected owner has yet to try the send with this ticket. */
+  canPass(ticket: number): boolean;
   /** The receiver has throttled the request, so the event has to wait and is written to disk. */
   sendThrottled(ticket: number): void;
   /**
@@ -133,6 +135,8 @@ export interface Sent {
   readonly page?: SentPage | undefined;
   /** It only said that an acknowledged alert has returned, and so was no turn in the escalation. */
   readonly isNotice?: true;
+  /** The time of the newest acknowledgement that the receiver has been told of since. */
+  readonly ackMs?: number;
 }
 
 /** When a contact method first accepted a page in its furthest stage, by the wall clock. */

@@ -244,3 +244,9 @@ export const RATE_LIMITS = {
 
 /** Writes that the disk refused are retried after this time, ms. */
 export const DISK_RETRY_MS = 1_000;
+
+/** A returning member syncs with at most this many peers at once. */
+export const RETURN_SYNCS_MAX = 2;
+/** It waits for a sync in vain at most this often within so many times `delay-per-member`. */
+export const UNSYNCED_WAITS_MAX = 2;
+export const UNSYNCED_WINDOW_DELAYS = 12;

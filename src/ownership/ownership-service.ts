@@ -56,6 +56,8 @@ export interface OwnershipDeps {
   readonly settledByOwners: (event: OwnedEvent) => void;
   /** See `CorePorts`. */
   readonly peersKnowKeys: () => boolean;
+  /** See `Standing`. Call `resume` when it has become false. */
+  readonly isReturning?: () => boolean;
 }
 
 export interface OwnershipOptions extends Omit<CoreOptions, "boot"> {
@@ -92,6 +94,7 @@ export class OwnershipService implements Ownership {
         sink,
         settledByOwners: (...settled) => deps.settledByOwners(...settled),
         peersKnowKeys: () => deps.peersKnowKeys(),
+        isReturning: () => deps.isReturning?.() === true,
         stateOf: (event) => deps.order.stateOf(event),
       },
       random,
@@ -286,6 +289,25 @@ export class OwnershipService implements Ownership {
     if (isAlone()) return true;
     const metAt = inlineMembers.quietUntil(topic) - INLINE_QUIET_MS + INLINE_MEET_MS;
     return dispatch.runner.mayClaim() === "yes" && this.#runner.now() >= metAt;
+  }
+
+  /** Decides everything again after a return. */
+  resume(): void {
+    this.#epochSeen = -1;
+    this.#runner.update(({ dispatch }) => dispatch.runner.runBlocked());
+  }
+
+  /** Fetches a member's completions. Returns false if that fails. */
+  syncLog(member: MemberId): Promise<boolean> {
+    return new Promise((resolve) =>
+      this.#runner.update(({ logSync }) => logSync.sync(member, resolve)),
+    );
+  }
+
+  canPass(ticket: number): boolean {
+    const { dispatch, isLinked } = this.#core.parts;
+    const send = dispatch.sends.get(ticket);
+    return send?.pending.solo === false && dispatch.takeoverDelay.candidates(send).some(isLinked);
   }
 
   get epoch(): number {

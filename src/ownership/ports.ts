@@ -28,6 +28,8 @@ export interface CorePorts {
   >;
   /** Called when the owners have settled an event that this member raised. */
   settledByOwners(event: OwnedEvent): void;
+  /** See `Standing`. */
+  isReturning?(): boolean;
   /** False while a member lacks the messages `raised` and `want`. */
   peersKnowKeys(): boolean;
   /** Returns the topic's state for the event's alert. */

@@ -114,6 +114,8 @@ export interface CheckInsDeps {
   readonly declarations: SharedTable<Declaration>;
   /** See `ReceivedAlertsDeps`. */
   deletedState?(id: string): EventState | undefined;
+  /** See `ownership/standing.ts`. */
+  readonly standing?: { readonly mayReportAbsence: boolean } | undefined;
   readonly reads: Pick<TopicReads, "event">;
   post(alerts: readonly PostedAlert[]): Promise<void>;
   /** The job of a firing alert has failed again at `atMs`. Every member reports that. */
@@ -303,7 +305,9 @@ export class CheckIns {
         const checkIn = table.get(key);
         if (checkIn === undefined || this.#cancel === undefined) continue;
         const isOverdue = checkIn.dueMs <= clock.now().ms;
-        const state = `${isOverdue} ${isHung(checkIn, clock.now().ms)}`;
+        const hangs = isHung(checkIn, clock.now().ms);
+        if ((isOverdue || hangs) && this.#deps.standing?.mayReportAbsence === false) continue;
+        const state = `${isOverdue} ${hangs}`;
         if (this.#evaluated.get(checkIn) === state) continue;
         await this.#evaluate(checkIn, isOverdue);
         this.#evaluated.set(checkIn, state);

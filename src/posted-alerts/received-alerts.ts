@@ -47,7 +47,7 @@ import {
 import { RuleTwins } from "./rule-twins.ts";
 import { type AlertSender, Senders } from "./senders.ts";
 
-export interface ReceivedAlertsDeps extends Pick<LeasesDeps, "peers"> {
+export interface ReceivedAlertsDeps extends Pick<LeasesDeps, "peers" | "standing"> {
   readonly clock: Clock;
   readonly store: Store;
   /** Cluster-wide topic reads, which cost an RPC on a member that does not own the topic. */
@@ -124,6 +124,7 @@ export class ReceivedAlerts {
       clock,
       peers,
       senders: this.#senders,
+      standing: deps.standing,
       isOver: (id) => this.#local(id)?.level === OK,
       ruleStatus: (id) => this.#ruleStatus(id),
       expired: (leases) => this.#enqueue(() => this.#expire(leases)).catch(() => {}),

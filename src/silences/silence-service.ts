@@ -72,6 +72,8 @@ export class SilenceService implements SilenceDefinitions {
   readonly #clockJumps: ClockJumpDetector;
   /** The IDs of the silences that have not started. */
   readonly #pending = new Set<string>();
+  /** The IDs of the silences from other members that are not on disk. */
+  readonly #unwritten = new Set<string>();
   #cancelSweep: Cancel = () => {};
   #cancelClock: Cancel = () => {};
 
@@ -91,6 +93,7 @@ export class SilenceService implements SilenceDefinitions {
     this.#cancelClock = everyAligned(clock, SILENCES_CLOCK_MS, () => {
       this.#followClock();
       this.#announceStarts();
+      if (this.#unwritten.size > 0) this.#edits.run(() => this.#writeAgain()).catch(() => {});
     });
     sweep();
   }
@@ -192,14 +195,16 @@ export class SilenceService implements SilenceDefinitions {
 
   /**
    * Applies a change from another member and stores it. Resolves to false if it is not newer than
-   * ours.
+   * ours. If the disk is full, it rejects, but the silence is in force and is stored later.
    */
   apply(change: SilenceChange): Promise<boolean> {
     return this.#edits.run(async () => {
       const { silences, clock, store } = this.#deps;
       if (!silences.wants(change, clock.now())) return false;
-      await store.put(change);
       this.#update(change);
+      this.#unwritten.add(change.silence.id);
+      await store.put(change);
+      this.#unwritten.delete(change.silence.id);
       return true;
     });
   }
@@ -243,6 +248,14 @@ export class SilenceService implements SilenceDefinitions {
     await store.put(change);
     this.#update(change);
     return change;
+  }
+
+  async #writeAgain(): Promise<void> {
+    const { silences, store } = this.#deps;
+    for (const change of silences.all()) {
+      if (this.#unwritten.has(change.silence.id)) await store.put(change);
+    }
+    this.#unwritten.clear();
   }
 
   #stamped({ periodSetMs: _, ...silence }: Silence): Silence {

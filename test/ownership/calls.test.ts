@@ -74,6 +74,7 @@ test("numbers and names of calls are unique, and never change", () => {
     "45 pull-history",
     "46 announce-history",
     "47 read-last-firings",
+    "48 read-standing",
   ]);
 });
 

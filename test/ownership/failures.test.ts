@@ -14,10 +14,9 @@ test("an owner that restarts gets the pass again, and does not wait for the owne
   await second.kill("lost");
   cluster.respond = ({ member }) => (member === first ? FAILED : SENT);
   await cluster.restart(second);
-  // It declines the pass during its log sync, and has its turn in the first retry.
   await cluster.pass(0.8 * DELAY_MS);
   expect(cluster.requests.map(({ member }) => member.number)).toEqual(
-    [first, second, first, second].map(({ number }) => number),
+    [first, second, second].map(({ number }) => number),
   );
   expect([first.pending, second.pending]).toEqual([0, 0]);
 });

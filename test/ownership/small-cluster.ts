@@ -260,10 +260,10 @@ export class SmallCluster {
     });
   }
 
-  async request(member: Member, handler: string, { level, message, time }): Promise<Outcome> {
+  async request(member: Member, handler: string, { kind, level, message, time }): Promise<Outcome> {
     // A late notification may add that no task owns the alert.
     const event = Number.parseInt(message, 10);
-    const request = { member, handler, event, level, atMs: this.clock.monoMs() };
+    const request = { member, handler, event, kind, level, atMs: this.clock.monoMs() };
     this.requests.push(request);
     this.lastTime = time;
     return this.respond(request);

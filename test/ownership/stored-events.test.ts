@@ -29,8 +29,12 @@ test("an owner does not route a forwarded event to a handler that had finished i
   cluster.requests.length = 0;
   await cluster.restart(first, second);
   await cluster.pass(1_000);
-  expect(cluster.requests.map(({ handler, member }) => [handler, member === first])).toEqual([
-    ["hangs", true],
+  // The rejected notification is retried from its record.
+  expect(
+    cluster.requests.map(({ handler, kind, member }) => [handler, kind, member === first]),
+  ).toEqual([
+    ["hangs", "raised", true],
+    ["rejects", "resend", true],
   ]);
 });
 

@@ -60,7 +60,7 @@ export class RecordReplication<Change> {
   readonly #deps: RecordReplicationDeps;
   readonly #table: RecordTable<Change>;
   readonly #codec: RecordCodec<Change>;
-  readonly #syncing = new Map<MemberId, Promise<void>>();
+  readonly #syncing = new Map<MemberId, Promise<boolean>>();
   readonly #connected = new Set<MemberId>();
   readonly #counters = { pushed: 0, pushesFailed: 0, taken: 0, syncs: 0, syncsFailed: 0 };
 
@@ -88,8 +88,8 @@ export class RecordReplication<Change> {
     });
   }
 
-  /** Exchanges records with a member. Never rejects, because the next sync repairs a failure. */
-  sync(member: MemberId): Promise<void> {
+  /** Exchanges records with a member. Returns false after a failure, which the next sync repairs. */
+  sync(member: MemberId): Promise<boolean> {
     const running = this.#syncing.get(member) ?? this.#exchange(member);
     this.#syncing.set(member, running);
     return running;
@@ -100,7 +100,7 @@ export class RecordReplication<Change> {
     await Promise.all(this.#reachable().map((member) => this.sync(member)));
   }
 
-  async #exchange(member: MemberId): Promise<void> {
+  async #exchange(member: MemberId): Promise<boolean> {
     try {
       const theirs = await this.#pullAll(member);
       if (theirs !== "same") {
@@ -108,10 +108,12 @@ export class RecordReplication<Change> {
         await this.#pushMissing(member, theirs);
       }
       this.#counters.syncs++;
+      return true;
     } catch (error) {
-      if (isUnknownCall(error)) return;
+      if (isUnknownCall(error)) return true;
       this.#counters.syncsFailed++;
       this.#deps.log.debug(`${this.#codec.name}s not synced`, { member, err: errorMessage(error) });
+      return false;
     } finally {
       this.#syncing.delete(member);
     }

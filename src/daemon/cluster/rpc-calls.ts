@@ -44,6 +44,7 @@ import { reportHealthIssues } from "#health/calls/report-troubles.ts";
 import { announceInline } from "#ownership/calls/announce-inline.ts";
 import { deliverAlerts } from "#ownership/calls/deliver-alerts.ts";
 import { pullCompletions } from "#ownership/calls/pull-completions.ts";
+import { readStanding } from "#ownership/calls/read-standing.ts";
 import { readLeases } from "#posted-alerts/calls/read-leases.ts";
 import { pushSilences } from "#silences/calls/push-silences.ts";
 import { syncSilences } from "#silences/calls/sync-silences.ts";
@@ -100,4 +101,5 @@ export const CALLS: readonly Call[] = [
   pullHistory, // 45
   announceHistory, // 46
   readLastFirings, // 47
+  readStanding, // 48
 ];

@@ -12,7 +12,7 @@ import type { Delivery } from "./delivery.ts";
 
 interface Deps
   extends Member,
-    Pick<Delivery, "ownership" | "topicSync">,
+    Pick<Delivery, "ownership" | "standing" | "topicSync">,
     Pick<MemberPorts, "canConnect"> {
   readonly alerts: AlertService;
   readonly engine: InProcessEngine;
@@ -29,7 +29,7 @@ export function openAgreement(
     ...deps,
     links: deps.rpc.links,
     delayMs: deps.settings.delayPerMemberMs,
-    syncTopics: (member) => deps.topicSync.sync(member),
+    syncTopics: async (member) => void (await deps.topicSync.sync(member)),
     canConnect: () => deps.canConnect(alerts.reports.receiverUrls()),
     engine: engine.replicas,
     awaitsResends: () => engine.overload.withheldMs > 0,

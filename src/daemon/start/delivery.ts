@@ -3,6 +3,7 @@
 import { deliveryFailures } from "#alert/acks/delivery-failures.ts";
 import type { Topics } from "#alert/ports.ts";
 import { missingCapabilityError } from "#cluster/capabilities/peer-capabilities.ts";
+import type { MemberId } from "#cluster/ports.ts";
 import type { AlertService } from "#delivery/alert-service.ts";
 import { ClusterHandlerStates } from "#delivery/replication/cluster-handler-states.ts";
 import { ClusterTopics } from "#delivery/replication/cluster-topics.ts";
@@ -14,12 +15,15 @@ import type { Statistic } from "#lib/statistic.ts";
 import { EventSequencer } from "#ownership/dedup/event-sequencer.ts";
 import { EventStamps } from "#ownership/event-stamps.ts";
 import { OwnershipService } from "#ownership/ownership-service.ts";
+import { Standing } from "#ownership/standing.ts";
+import type { MemberPorts } from "../features.ts";
 import type { Member } from "../member.ts";
 import { isKnownToAll, unsupported } from "../member.ts";
 import type { Alerting } from "./alerting.ts";
 
 export interface Delivery {
   readonly ownership: OwnershipService;
+  readonly standing: Standing;
   readonly stamps: EventStamps;
   readonly handlers: HandlerReplication;
   readonly topicSync: TopicSync;
@@ -40,11 +44,21 @@ const isShared = (topic: string): boolean => !isInline(topic);
 export function openDelivery(
   member: Member,
   { alerts, history }: Alerting,
-  startupWaitMs: number,
+  { canConnect, startupWaitMs }: Pick<MemberPorts, "canConnect" | "startupWaitMs">,
 ): Delivery {
   const { registry, settings } = member;
   const parts = { ...member, alerts, stamps: new EventStamps(member) };
-  const ownership = makeOwnership(parts, startupWaitMs);
+  alerts.reachability.canConnect = canConnect;
+  const standing: Standing = new Standing({
+    ...member,
+    receivers: alerts.reachability,
+    delayMs: settings.delayPerMemberMs,
+    sync: (peer) => registry.syncForReturn(peer, settings.delayPerMemberMs),
+    resumed: () => ownership.resume(),
+  });
+  const ownership = makeOwnership(parts, standing, startupWaitMs);
+  // Its listeners come first, so that nothing is sent between a reconnect and the return.
+  registry.add(standing);
   registry.add({ open: () => alerts.setOwnership(ownership) });
   registry.add(ownership);
   const fullSyncMs = settings.fullSyncIntervalMs;
@@ -82,9 +96,15 @@ export function openDelivery(
   const lastFirings = registry.add(
     new LastFiringSync({ ...member, firings: () => alerts.unsentFirings }),
   );
+  const syncStates = async (peer: MemberId): Promise<boolean> => {
+    const isSynced = await topicSync.sync(peer);
+    await lastFirings.sync(peer);
+    return isSynced;
+  };
+  registry.returnSyncs.push(syncStates, (peer) => ownership.syncLog(peer));
   handlers.onSynced((peer) => {
     ownership.handlersKnown();
-    void topicSync.sync(peer).then(() => lastFirings.sync(peer));
+    void syncStates(peer);
   });
   registry.tables.set("handlers", handlers);
   registry.handoffs.push((why) => ownership.handOver(why));
@@ -101,6 +121,7 @@ export function openDelivery(
   const topicReads = registry.add(makeTopicReads(parts, ownership));
   return {
     ownership,
+    standing,
     handlers,
     topicSync,
     topics: replicatedTopics(alerts.topics.shown, handlers),
@@ -129,13 +150,14 @@ function syncStatistics({ membership }: Member, ownership: OwnershipService): re
     }));
 }
 
-function makeOwnership(parts: Deps, startupWaitMs: number): OwnershipService {
+function makeOwnership(parts: Deps, standing: Standing, startupWaitMs: number): OwnershipService {
   const { alerts, clock, log, membership, settings } = parts;
   return new OwnershipService(
     {
       ...parts,
       log: log.with({ service: "alert" }),
       sink: alerts.sink,
+      isReturning: () => standing.isReturning,
       peersKeepLog: () => isKnownToAll(parts, "notification log"),
       peersKnowKeys: () => isKnownToAll(parts, "event keys"),
       order: new EventSequencer({

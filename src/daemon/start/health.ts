@@ -20,7 +20,11 @@ export interface Health {
   readonly unreachedRules: SharedTable<UnreachedRule>;
 }
 
-export function openHealth({ config }: Base, member: Member, { ownership }: Delivery): Health {
+export function openHealth(
+  { config }: Base,
+  member: Member,
+  { ownership, standing }: Delivery,
+): Health {
   const { clock, registry, shared } = member;
   const followUps = new FollowUps({
     clock,
@@ -33,7 +37,7 @@ export function openHealth({ config }: Base, member: Member, { ownership }: Deli
   });
   const ranking = (): readonly MemberId[] => ownership.owners(HEALTH_TOPIC).ranking;
   return {
-    reporter: registry.add(new HealthReporter({ ...member, ranking, followUps })),
+    reporter: registry.add(new HealthReporter({ ...member, ranking, followUps, standing })),
     watch: registry.add(new MemberWatch(member)),
     unreachedRules: shared.of(unreachedRules),
   };

@@ -54,6 +54,7 @@ export function openSilences(
     });
   const replication = registry.add(new RecordReplication(member, silences, SILENCES));
   handlers.onSynced((peer) => void replication.sync(peer));
+  registry.returnSyncs.push((peer) => replication.sync(peer));
   registry.count("silences", () => replication.counters());
   const plans = new RecurringSilenceService({
     ...member,

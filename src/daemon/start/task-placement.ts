@@ -43,7 +43,7 @@ export function openPlacement(
   const runners = new TaskRunners(
     {
       ...member,
-      fetchStates: (peer) => topicSync.sync(peer),
+      fetchStates: async (peer) => void (await topicSync.sync(peer)),
       firstIdOf: (task) => firstIdOf(table, task),
     },
     { goneMs: settings.delayPerMemberMs, returnMs: RETURN_DELAYS * settings.delayPerMemberMs },

@@ -225,6 +225,7 @@ export function openTasks(
   closers.push(() => deletedTasks.close());
   const deletedState = (id: string): EventState | undefined => alerts.deleted.get(RULES_TOPIC, id);
   const receivedAlerts = new ReceivedAlerts({
+    standing: delivery.standing,
     deletedState,
     clock,
     reads: delivery.topicReads,
@@ -240,6 +241,7 @@ export function openTasks(
   });
   closers.push(() => receivedAlerts.close());
   const checkIns = new CheckIns({
+    standing: delivery.standing,
     clock,
     log,
     table: member.shared.of(checkInRecords),

@@ -10,7 +10,6 @@ import { nonFiniteFields } from "#alert/event-codec.ts";
 import type { Routed } from "#alert/handler-kinds.ts";
 import { isLater } from "#alert/incident.ts";
 import { type Level, OK } from "#alert/level.ts";
-import { CATCH_UP_MS } from "#alert/limits.ts";
 import type { MatchVerdict } from "#alert/match.ts";
 import { isSilentRecovery } from "#alert/synthetic-recovery.ts";
 import { MATCH_FALSE, NO_INTEGRATIONS } from "#alert/trace-reasons.ts";
@@ -300,12 +299,7 @@ export class HandlerSelector {
     const decision = due(situation);
     const isChange = before !== event.level && event.level === situation.level;
     const isDue = decision.action === "send" && isChange;
-    // This member may know of a peer's page, but not yet that the alert has resolved since.
-    const mayBeOver =
-      decision.reason === "escalation" && this.isResuming && ownership.isShared(event.topic);
-    if (isDue && mayBeOver && situation.plan.isLaterStep) {
-      record.progress.notBefore = this.#context.clock.monoMs() + CATCH_UP_MS;
-    } else if (isDue && reconciler.mayRetry(record)) {
+    if (isDue && reconciler.mayRetry(record)) {
       if (handler.external) this.#queue(record, handler, event);
       this.#trace(event, handler, WANTED);
       return true;

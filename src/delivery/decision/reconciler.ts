@@ -27,7 +27,7 @@ import { RetryBudget } from "../retry/retry-budget.ts";
 import { RetryScheduler } from "../retry/retry-scheduler.ts";
 import { type Decision, due, isPostponed, type SendReason } from "./due.ts";
 import { explain } from "./explain.ts";
-import { RecordSituation } from "./situation.ts";
+import { knowsAck, RecordSituation } from "./situation.ts";
 import { WakeUps } from "./wake-ups.ts";
 
 export interface ReconcilerDeps {
@@ -160,7 +160,9 @@ export class Reconciler {
     if (hasNext) return;
     // A send under a renamed handler's old ID can time out after a newer event was delivered.
     const isSuperseded = isLater(record.sent?.key ?? BEFORE_ALL, event.time);
-    if (end === "failed" && !isSuperseded) record.markUnsure(event);
+    // The dispatcher has marked a request that began before its receiver was cut off.
+    const isCutOff = end === "failed" && record.log.handler?.connection === "cut off";
+    if (end === "failed" && !isSuperseded && !isCutOff) record.markUnsure(event);
     // The completion may have reached this member before the event did, so apply it again.
     if (record.pending !== "no" && (end === "done" || end === "superseded")) records.sync(record);
     // Finishing an event with an unchanged level writes nothing, so clear its deferred row here.
@@ -275,6 +277,7 @@ export class Reconciler {
     const { clock, records } = this.#context;
     records.learnTags(record);
     this.#deps.updater.normalize(record, handler);
+    if (record.ackBy !== undefined && knowsAck(this.#context, record)) record.ackBy = undefined;
     if (record.escalation === undefined) return;
     if (followClock(record, clock.now().ms, 0)) records.save(record, "soon");
     if (handler.escalation?.onCall !== undefined) followSilence(this.#context, record);
@@ -321,6 +324,7 @@ export class Reconciler {
   #maySubmit(record: LogRecord, reason: SendReason, isRetry: boolean): boolean {
     const { clock, ownership } = this.#context;
     const { log, progress, topic } = record;
+    if (log.handler?.holdsBack(record)) return this.#awaitConnection(record);
     if (progress.retry !== undefined && !isRetry) return false;
     // Any member may pass a pending event to the owners. Other reasons depend on earlier
     // notifications, which only the regular owners know.
@@ -335,16 +339,23 @@ export class Reconciler {
       }
       return false;
     }
-    // After a restart or a process pause, this member may not know yet that the alert is resolved.
-    const isStarting = clock.monoMs() - (this.#openedAt ?? 0) < CATCH_UP_MS;
-    const isPaused = reason !== "event" && this.#clockJumps.isBehind;
-    const isEarly =
-      isPaused || !ownership.isReady(topic) || (isStarting && ownership.isShared(topic));
+    // After a pause, the points that resolve the alert may be unread. No sync would bring those.
+    const awaitsData = reason !== "event" && this.#clockJumps.isBehind;
+    const isEarly = awaitsData || !ownership.isReady(topic);
     if (isEarly && log.former?.isAwaited(record) !== true) return this.#later(record, 0);
     const leftMs = progress.notBefore - clock.monoMs();
     if (leftMs > 0) return this.#later(record, leftMs);
     if (clock.monoMs() - this.#budgetAt >= RECONCILE_TICK_MS) this.#budget = this.#newBudget();
     return this.#budget.take(topic, log.id) || this.#later(record, 0);
+  }
+
+  /** No resend is raised meanwhile, because the other members would trust it when they reconnect. */
+  #awaitConnection(record: LogRecord): false {
+    this.retries.forget(record);
+    Object.assign(record.progress, { idleRounds: 0, notBefore: 0 });
+    // The escalation passes over a contact method that is cut off.
+    for (const other of lineOf(this.#context, record)) this.#later(other, 0);
+    return this.#later(record, 0);
   }
 
   #wait(

@@ -204,7 +204,8 @@ export class RecordSituation implements Situation {
   }
 
   get hasAckToForward(): boolean {
-    return this.record.ackBy !== undefined || this.#resend?.carries === "ack";
+    const isOwed = this.record.ackBy !== undefined || this.#resend?.carries === "ack";
+    return isOwed && !knowsAck(this.context, this.record);
   }
 
   /** Never for people on call, whose escalation starts a new round when an acknowledgement ends. */
@@ -307,6 +308,11 @@ export class RecordSituation implements Situation {
       message: messageWithLevel(known, level),
     });
   }
+}
+
+/** True if any member has told the receiver of the alert's current acknowledgement. */
+export function knowsAck({ acks }: DeliveryContext, { id, sent, topic }: LogRecord): boolean {
+  return sent?.ackMs !== undefined && sent.ackMs === acks.of(topic, id)?.at.ms;
 }
 
 /** Returns the end of a forwarded acknowledgement, unless the alert has been sent since. */

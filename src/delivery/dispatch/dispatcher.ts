@@ -49,6 +49,7 @@ interface Request {
   readonly follows?: Time | undefined;
   readonly page?: SentPage | undefined;
   readonly isNotice?: boolean;
+  readonly ackMs?: number | undefined;
   /** The value of `LogRecord.sent` when the request began. */
   readonly before: Sent | undefined;
 }
@@ -225,7 +226,9 @@ export class Dispatcher {
     const isNotice = send.plan !== undefined && send.decision.reason === "back";
     const turn = isNotice ? undefined : send.plan?.sentPageAt?.(atMs);
     const page = turn ?? keptPage(this.#context, record);
-    send.request = { atMs, before: record.sent, follows, groupLevel, page, isNotice };
+    const isAck = send.decision.reason === "acknowledgement";
+    const ackMs = isAck ? this.#context.acks.of(record.topic, record.id)?.at.ms : undefined;
+    send.request = { atMs, before: record.sent, follows, groupLevel, page, isNotice, ackMs };
     if (isReminder(event)) return;
     // The event is in flight, so newer events can no longer replace it and need their own turn.
     if (record.pending === "deferred" && record.event === event) record.pending = "queued";
@@ -413,6 +416,8 @@ export class Dispatcher {
     const position = positionOf(original);
     reconciler.succeeded(record);
     if (original.kind === "ack") record.ackBy = undefined;
+    if (request?.ackMs !== undefined && record.sent)
+      record.sent = { ...record.sent, ackMs: request.ackMs };
     const { decided, isUnsure, rows, sent } = record;
     // Another member may have sent something newer meanwhile.
     const isNewest = sent === undefined || sent === request?.before || !isLater(sent.key, key);

@@ -282,9 +282,8 @@ function factsOf(
   { order, roundMs }: Round,
   page: FirstPage | undefined,
 ): MethodFacts {
-  const { escalation, isNotified, knownProgress } = record;
+  const { escalation, failure: retry, isNotified } = record;
   const { leavesAtMs = NEVER, sinceMs = 0 } = escalation?.queued ?? {};
-  const retry = knownProgress?.retry;
   const stage = order.isCounted ? page?.stage : undefined;
   const stageIndex = stage === undefined ? undefined : stageIndexOf(order.stages, stage);
   return {

@@ -127,8 +127,7 @@ function withoutEscalation(
 }
 
 function factsOf(context: DeliveryContext, record: LogRecord): MethodFacts {
-  const { escalation, knownProgress } = record;
-  const retry = knownProgress?.retry;
+  const { escalation, failure: retry } = record;
   return {
     page: hasFiring(record) ? { firstMs: 0, stageIndex: undefined } : undefined,
     isUndelivered: isUndelivered(context, record),

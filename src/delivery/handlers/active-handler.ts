@@ -49,7 +49,8 @@ export interface HandlerIdentity {
 }
 
 /** All handlers share one object. */
-export interface ActiveHandlerDeps extends Pick<HandlerQueueDeps, "limits" | "receiverQueues"> {
+export interface ActiveHandlerDeps
+  extends Pick<HandlerQueueDeps, "limits" | "reachability" | "receiverQueues"> {
   /** See `NotificationLog.committed`. */
   committed(): Promise<void> | undefined;
   wake(record: LogRecord): void;
@@ -93,6 +94,8 @@ export class ActiveHandler {
   readonly receiverKey: string;
   /** `undefined` if the handler has no `group` setting. */
   readonly groups: Grouper | undefined;
+  /** True if every owner has failed with the last notification. */
+  hasFailedEverywhere = false;
   readonly #running: Running | undefined;
   #sending: Sending | undefined;
   /** The reason why the handler cannot run here; empty when it can. */
@@ -175,7 +178,7 @@ export class ActiveHandler {
   #startSending({ checked, deps, fit, opened, services }: Running): Sending {
     if (this.#sending !== undefined) return this.#sending;
     const { identity, log: records } = this;
-    const { committed, receiverQueues } = deps;
+    const { committed, reachability, receiverQueues } = deps;
     const { clock, log } = services;
     const { kind } = checked;
     const own = { identity, checked, opened, services, records, fit, committed };
@@ -183,7 +186,7 @@ export class ActiveHandler {
     const limits = kind.oneByOne ? { ...deps.limits, inFlightMax: 1 } : deps.limits;
     // Events for other topics stay unchanged.
     const handler = kind.external ? sender : opened;
-    const queue = new HandlerQueue({ clock, log, receiverQueues, limits, handler });
+    const queue = new HandlerQueue({ clock, log, reachability, receiverQueues, limits, handler });
     this.#sending = { sender, queue };
     return this.#sending;
   }
@@ -336,6 +339,24 @@ export class ActiveHandler {
   /** See `Handler.url`. */
   get url(): string {
     return this.#running?.opened.url?.() ?? "";
+  }
+
+  /** See `Reachability`. */
+  get connection(): "open" | "unreachable" | "cut off" {
+    const { reachability } = this.#running?.deps ?? {};
+    return reachability?.isClear === false ? reachability.statusOf(this.url) : "open";
+  }
+
+  /** See `HandlerQueue`. */
+  recordSkipped(event: Pick<AlertEvent, "id">): void {
+    this.#started?.queue.recordSkipped(event);
+  }
+
+  /** True if the receiver is cut off. The handler then counts as failing. */
+  holdsBack(event: Pick<AlertEvent, "id">): boolean {
+    if (this.connection !== "cut off") return false;
+    if (this.#failure() === "") this.recordSkipped(event);
+    return true;
   }
 
   /** See `Handler.receiver`. Each file or program counts as a separate receiver. */

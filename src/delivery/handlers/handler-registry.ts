@@ -20,6 +20,7 @@ import type { DeliveryLimits } from "../limits.ts";
 import { HandlerLog } from "../log/handler-log.ts";
 import type { NotificationLog } from "../log/notification-log.ts";
 import type { LogRecord } from "../log/record.ts";
+import { Reachability } from "../queue/reachability.ts";
 import { ReceiverQueues } from "../queue/receiver-queue.ts";
 import { ActiveHandler, type ActiveHandlerDeps, type HandlerIdentity } from "./active-handler.ts";
 import { inlineId } from "./inline-handler-ids.ts";
@@ -43,6 +44,7 @@ export interface HandlerRegistryDeps {
 }
 
 export class HandlerRegistry {
+  readonly reachability: Reachability;
   readonly #deps: HandlerRegistryDeps;
   readonly #handlers = new Map<string, readonly ActiveHandler[]>();
   readonly #ofStoppedTasks: StoppedTaskHandlers;
@@ -52,7 +54,13 @@ export class HandlerRegistry {
   constructor(deps: HandlerRegistryDeps) {
     this.#deps = deps;
     const { clock, limits } = deps;
+    this.reachability = new Reachability(clock, () =>
+      this.all()
+        .filter(reachesPeople)
+        .map(({ url }) => url),
+    );
     this.#handlerDeps = {
+      reachability: this.reachability,
       limits,
       receiverQueues: new ReceiverQueues(clock, limits.inFlightMax),
       committed: () => deps.records.committed(),
@@ -272,6 +280,7 @@ export class HandlerRegistry {
       ...(person && { person }),
       ...(!kind.external && { aggregated: this.#deps.aggregated(identity.topic, identity.id) }),
     };
+    this.reachability.handlersChanged();
     return ActiveHandler.open(identity, records, checked, { services, deps: this.#handlerDeps });
   }
 
@@ -312,4 +321,9 @@ function indexOf(id: string, handlers: readonly ActiveHandler[]): number {
     else until = middle;
   }
   return from;
+}
+
+/** An on-call handler only passes its notifications to other handlers. */
+function reachesPeople({ checked }: ActiveHandler): boolean {
+  return checked?.kind.external === true && !checked.kind.isLog && checked.kind.kind !== "oncall";
 }

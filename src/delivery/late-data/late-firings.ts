@@ -7,7 +7,14 @@
  * after the alert's newest recovery counts, so points that are written again page nobody again.
  */
 
-import { dataTimeOf, type EventState, eventOf, type RaisedEvent, stateOf } from "#alert/event.ts";
+import {
+  dataTimeOf,
+  type EventState,
+  eventOf,
+  firingSince,
+  type RaisedEvent,
+  stateOf,
+} from "#alert/event.ts";
 import { isLater } from "#alert/incident.ts";
 import { CRITICAL, INFO, type Level, OK, WARNING } from "#alert/level.ts";
 import { OVERDUE_AGE_MAX_MS } from "#alert/limits.ts";
@@ -105,6 +112,21 @@ export function lateUntil(
   return firing === undefined ? NONE : [firing];
 }
 
+/** Adds the recoveries that this member knows only from the replicated state of the alert. */
+function withClusterRecoveries(
+  { ownership, topics }: DeliveryContext,
+  event: RaisedEvent,
+  endedMs: readonly number[],
+): readonly number[] {
+  const state = ownership.isAlone() ? undefined : topics.event(event.topic, event.id);
+  if (state === undefined || !isLater(state.time, event.time)) return endedMs;
+  return [INFO, WARNING, CRITICAL].map((level) => {
+    // If the alert fires again, its earlier firings have ended before that.
+    const end = state.level < level ? dataTimeOf(state) : firingSince(state);
+    return Math.max(endedMs[level - 1] ?? 0, end.ms);
+  });
+}
+
 function firingOf(start: Start, end: Timed, nowMs: number): LateFiring | undefined {
   const toMs = Math.min(nowMs, causedMs(end));
   const since = ({ dataMs, raisedAt, receivedMs }: Onset): Durations => ({
@@ -152,10 +174,11 @@ export class LateFirings {
     const key = keyOf(event);
     const nowMs = this.#context.clock.now().ms;
     this.#forgetOld(nowMs);
-    const { endedMs = [], starts: before = [] } = this.#alerts.get(key) ?? {};
+    const { endedMs: seenMs = [], starts: before = [] } = this.#alerts.get(key) ?? {};
     const last = before.at(-1)?.event;
     if (last ? last.level === level || isLater(last.time, event.time) : !isNews) return NONE;
 
+    const endedMs = withClusterRecoveries(this.#context, event, seenMs);
     const ended = before.filter((start) => start.event.level > level);
     const starts = before.filter((start) => start.event.level <= level);
     if (level !== OK && starts.at(-1)?.event.level !== level && (isOverdue || ended.length > 0)) {

@@ -138,7 +138,13 @@ export class NotificationLog {
     else if (completion.entry && sent && own?.level === sent.level && !isLater(own.key, sent.key)) {
       // This is the same notification, so prefer the details that its sender recorded.
       this.#keepDisplaced(record, sent);
-      record.sent = { ...sent, atMs: own.atMs || sent.atMs, ...(own.page && { page: own.page }) };
+      const ackMs = Math.max(own.ackMs ?? 0, sent.ackMs ?? 0);
+      record.sent = {
+        ...sent,
+        atMs: own.atMs || sent.atMs,
+        ...(ackMs > 0 && { ackMs }),
+        ...(own.page && { page: own.page }),
+      };
     }
     // The sender skipped the event without knowing what this member knows about the receiver.
     const staysDue = record.isUnsure && !isNewSend && decided.level === record.latest.level;

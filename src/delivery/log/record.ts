@@ -190,6 +190,12 @@ export class LogRecord {
     return this.#progress;
   }
 
+  /** Set while the record's requests fail, or its receiver is cut off. */
+  get failure(): { readonly isRefused: boolean } | undefined {
+    const isCutOff = this.escalation?.queued && this.log.handler?.connection === "cut off";
+    return isCutOff ? { isRefused: false } : this.#progress?.retry;
+  }
+
   resetProgress(): void {
     if (this.#progress?.timer !== undefined) this.#progress.timer.live = false;
     this.#progress = undefined;

@@ -45,6 +45,7 @@ export function fallbackKind(
       get forwardsAcks(): boolean {
         return forwardsAcks();
       },
+      url: () => targetOf(handlers, topic, id)?.url ?? "",
       async send(delivery, signal) {
         const adapted = forPager(delivery, facts);
         if (adapted === undefined) return SENT;

@@ -111,6 +111,10 @@ export class OutgoingSender implements Handler {
     return this.#deps.opened.receiver?.() ?? "";
   }
 
+  url(): string {
+    return this.#deps.opened.url?.() ?? "";
+  }
+
   lane(preview: () => Delivery | undefined): string {
     return this.#deps.opened.lane?.(preview) ?? "";
   }

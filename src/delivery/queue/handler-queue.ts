@@ -19,6 +19,7 @@ import { CONSECUTIVE_FAILURES, type DeliveryLimits } from "../limits.ts";
 import { Attempt } from "./attempt.ts";
 import { HandlerHealth } from "./handler-health.ts";
 import type { QueueEntry } from "./priority.ts";
+import type { Reachability, WatchedQueue } from "./reachability.ts";
 import type { ReceiverQueue, ReceiverQueues } from "./receiver-queue.ts";
 
 export interface HandlerQueueDeps {
@@ -27,6 +28,7 @@ export interface HandlerQueueDeps {
   readonly log: Log;
   readonly limits: DeliveryLimits;
   readonly receiverQueues: ReceiverQueues;
+  readonly reachability?: Reachability | undefined;
 }
 
 interface Job {
@@ -43,7 +45,9 @@ interface Job {
 
 const REMOVED: Outcome = { kind: "retry", error: "the handler was removed" };
 
-export class HandlerQueue {
+const NO_CONNECTION = "this member cannot connect to the receiver";
+
+export class HandlerQueue implements WatchedQueue {
   readonly #deps: HandlerQueueDeps;
   readonly health: HandlerHealth;
   /** The private queue of a handler without a receiver key. */
@@ -52,6 +56,8 @@ export class HandlerQueue {
   readonly #jobs = new Map<Notification, Job>();
   /** Jobs by alert ID. The first of each list is in flight or in the receiver queue. */
   readonly #ids = new Map<string, Job[]>();
+  /** When each request in flight began, oldest first. */
+  readonly #inFlight = new Map<Job, number>();
   /** The number of consecutive failed attempts, across all alerts. */
   #failures = 0;
   /** When the receiver last accepted a notification, in wall-clock ms, or 0. */
@@ -78,9 +84,34 @@ export class HandlerQueue {
     return oldest === undefined ? 0 : this.#deps.clock.monoMs() - oldest.cameAt;
   }
 
+  get inFlightMs(): number | undefined {
+    const [begunAt] = this.#inFlight.values();
+    return begunAt === undefined ? undefined : this.#deps.clock.monoMs() - begunAt;
+  }
+
+  url(): string {
+    return this.#deps.handler.url?.() ?? "";
+  }
+
+  abortRequests(): void {
+    for (const { attempt } of this.#inFlight.keys()) attempt?.stop(NO_CONNECTION);
+  }
+
+  /** Reports the handler as failing, because no request was made to its unreachable receiver. */
+  recordSkipped(event: Pick<AlertEvent, "id">): void {
+    this.#counters.lastError = NO_CONNECTION;
+    this.health.failed(event, NO_CONNECTION);
+    this.#deps.reachability?.recordSkipped(this);
+  }
+
+  forgetFailure(): void {
+    this.#failures = 0;
+    this.health.worked();
+  }
+
   counters(): Readonly<DeliveryCounters> {
     let inFlight = 0;
-    for (const job of this.#jobs.values()) if (job.attempt !== undefined) inFlight++;
+    for (const job of this.#inFlight.keys()) if (!job.isCancelled) inFlight++;
     return { ...this.#counters, waiting: this.#jobs.size - inFlight, inFlight };
   }
 
@@ -227,19 +258,27 @@ export class HandlerQueue {
       this.#enter(job, notification.level);
       return;
     }
+    const { clock, handler, limits, reachability } = this.#deps;
+    if (reachability?.isClear === false && reachability.statusOf(this.url()) === "cut off") {
+      this.recordSkipped(notification);
+      this.#end(job, { kind: "retry", error: NO_CONNECTION }, "failed");
+      return;
+    }
     const delivery = notification.delivery();
     if (delivery === undefined) {
       this.#end(job, SENT, "left out");
       return;
     }
-    const { clock, handler, limits } = this.#deps;
     notification.begun?.(delivery);
     const { event } = delivery;
     const group = event.kind === "route-group" ? event.groupNotification : undefined;
     const alerts = event.kind === "digest" ? event.parts : group?.alerts;
     const begunAt = receiverQueue.begin(alerts?.length);
     const timeoutMs = Math.max(limits.attemptTimeoutMs, group?.timeoutMs ?? 0);
+    this.#inFlight.set(job, begunAt);
+    reachability?.recordRequest(this);
     job.attempt = new Attempt(clock, timeoutMs, (outcome) => {
+      this.#inFlight.delete(job);
       job.attempt = undefined;
       receiverQueue.end(begunAt, outcome);
       if (job.isCancelled) this.#leave(job);

@@ -66,7 +66,7 @@ interface SyncProgress {
 
 export class TopicSync {
   readonly #deps: TopicSyncDeps;
-  readonly #syncing = new Map<MemberId, Promise<void>>();
+  readonly #syncing = new Map<MemberId, Promise<boolean>>();
   readonly #unreachable = new Set<MemberId>();
   /** For each member, the time before which it has all our recoveries, in monotonic ms. */
   readonly #knownUntil = new Map<MemberId, number>();
@@ -76,7 +76,6 @@ export class TopicSync {
     topic_states_fetched: 0,
     topic_states_merged: 0,
   };
-  #settled: (() => void)[] = [];
   #refreshedAt = Number.NEGATIVE_INFINITY;
   /** The hashes of large topics from the last sync, by topic. */
   readonly #hashed = new Map<string, HashedStates>();
@@ -97,25 +96,11 @@ export class TopicSync {
       if (state === "refused") this.#pages.forget(member);
       if (state === "refused") this.#unreachable.add(member);
       else this.#unreachable.delete(member);
-      if (this.#isAlone()) this.#wake();
     });
   }
 
   close(): void {
     this.#closed = true;
-    this.#wake();
-  }
-
-  /** Resolves after the first successful sync, when no member is reachable, or after one second. */
-  settled(): Promise<void> {
-    if (this.#closed || this.#counters.topic_syncs > 0 || this.#isAlone()) return Promise.resolve();
-    const { promise, resolve } = Promise.withResolvers<void>();
-    const cancel: Cancel = this.#deps.clock.after(READ_TIMEOUT_MS, resolve);
-    this.#settled.push(() => {
-      cancel();
-      resolve();
-    });
-    return promise;
   }
 
   /**
@@ -140,10 +125,10 @@ export class TopicSync {
     this.#refreshedAt = clock.monoMs();
   }
 
-  /** Fetches the member's newer states. Never rejects, because the next sync repairs a failure. */
-  sync(member: MemberId): Promise<void> {
+  /** Fetches the member's newer states. Returns false after a failure, which the next sync repairs. */
+  sync(member: MemberId): Promise<boolean> {
     const running = this.#syncing.get(member);
-    if (this.#closed || running !== undefined) return running ?? Promise.resolve();
+    if (this.#closed || running !== undefined) return running ?? Promise.resolve(false);
     const sync = this.#sync(member);
     this.#syncing.set(member, sync);
     return sync;
@@ -160,7 +145,7 @@ export class TopicSync {
     return Math.min(clock.monoMs(), ...known);
   }
 
-  async #sync(member: MemberId): Promise<void> {
+  async #sync(member: MemberId): Promise<boolean> {
     const progress: SyncProgress = {
       pages: STATE_PAGES_MAX,
       knownUntil: this.#deps.clock.monoMs(),
@@ -171,13 +156,14 @@ export class TopicSync {
       }
       if (!this.#closed && progress.pages > 0) this.#knownUntil.set(member, progress.knownUntil);
       this.#counters.topic_syncs++;
-      this.#wake();
+      return true;
     } catch (error) {
       this.#counters.topic_syncs_failed++;
       this.#deps.log.debug("failed to sync alert states with another member", {
         member,
         err: errorMessage(error),
       });
+      return false;
     } finally {
       this.#syncing.delete(member);
     }
@@ -185,10 +171,6 @@ export class TopicSync {
 
   counters(): Readonly<Record<string, number>> {
     return { ...this.#counters };
-  }
-
-  #wake(): void {
-    for (const wake of this.#settled.splice(0)) wake();
   }
 
   #isAlone(): boolean {

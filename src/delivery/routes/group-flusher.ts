@@ -195,7 +195,10 @@ export class GroupFlusher {
     this.#traceUnsent(target, plan);
     if (plan.isDue || plan.others.some(({ isNews }) => isNews)) group.isQuiet = false;
     if (others.hasLegacyOwner(RULES_TOPIC)) leaveToLegacyOwner(this.#context, record, plan);
-    else if (plan.isDue) {
+    else if (plan.isDue && target.handler.holdsBack(record)) {
+      this.retry(record, RECONCILE_TICK_MS);
+      return;
+    } else if (plan.isDue) {
       this.#request(record, record.attempts > 0 || hasDoubts(record));
       return;
     }

@@ -30,6 +30,7 @@ export function email(config: Config): IntegrationSender {
     kind: "smtp",
     rendersMessage: true,
     account: [config.smarthost, config.auth_username],
+    url: () => `smtp://${config.smarthost.host}:${config.smarthost.port}`,
     destination: [to],
     advisories: () =>
       to.source.includes("{{") ? [] : knownProblems("to", addressesIn(to.source), EMAIL_ADDRESS),

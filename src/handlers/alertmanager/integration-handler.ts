@@ -182,7 +182,8 @@ export function open(options: Options, services: HandlerServices): Handler {
     editsPerMinute: sender.editsPerMinute,
     missingSecret: () => readFiles().then(() => undefined, errorMessage),
     receiver: () => sender.receiver ?? account,
-    url: () => /https?:\/\/[^"/]+/.exec(JSON.stringify(sender.account))?.[0] ?? "",
+    url: () =>
+      sender.url?.(services) ?? /https?:\/\/[^"/]+/.exec(JSON.stringify(sender.account))?.[0] ?? "",
     receivers: () => [recipient],
     send,
     close: () => opened.close?.(),

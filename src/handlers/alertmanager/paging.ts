@@ -152,6 +152,7 @@ export function pushover(config: ConfigOf<"pushover">): IntegrationSender {
   return httpSender(config, {
     kind: "pushover",
     account: [config.token],
+    url: (services) => sectionElements(services, "pushover")[0]?.text("url") ?? "",
     destination: [config.user_key, config.device],
     rules: PUSHOVER,
     build(attempt, services, chart) {

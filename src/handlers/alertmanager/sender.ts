@@ -28,6 +28,8 @@ export interface IntegrationSender {
   readonly account: readonly unknown[];
   /** See `Handler`. By default, it follows from `account`. */
   readonly receiver?: string;
+  /** See `Handler`. By default, it is the first URL in `account`. */
+  url?(services: HandlerServices): string;
   /** Further values that identify the recipient within the account. */
   readonly destination?: readonly unknown[];
   /** The key whose value names the `Handler.lane`, and how to normalize that value. */

@@ -22,6 +22,15 @@ export function isRestricted(services: AddressGuard): boolean {
 
 /** Resolves a host to an allowed address. Throws `BlockedAddress` or the DNS error. */
 export async function allowedAddress(services: AddressGuard, host: string): Promise<string> {
+  const [first] = await allowedAddresses(services, host);
+  if (first === undefined) throw new Error(`no address found for ${host}`);
+  return first;
+}
+
+export async function allowedAddresses(
+  services: AddressGuard,
+  host: string,
+): Promise<readonly string[]> {
   const literal = ipLiteral(host);
   const found =
     literal === undefined
@@ -29,9 +38,7 @@ export async function allowedAddress(services: AddressGuard, host: string): Prom
       : [literal];
   const blocked = found.find((address) => services.isBlocked?.(address) === true);
   if (blocked !== undefined) throw new BlockedAddress(`address ${blocked} is blocked`);
-  const [first] = found;
-  if (first === undefined) throw new Error(`no address found for ${host}`);
-  return first;
+  return found;
 }
 
 /**

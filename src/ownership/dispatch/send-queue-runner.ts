@@ -190,9 +190,9 @@ export class SendQueueRunner {
    * member is leaving.
    */
   mayClaim(): "yes" | "held" | "never" {
-    const { isLeaving, logSync } = this.#deps;
+    const { isLeaving, logSync, ports } = this.#deps;
     if (isLeaving()) return "never";
-    return logSync.isShut || this.awaitsStoredEvents ? "held" : "yes";
+    return ports.isReturning?.() || logSync.isShut || this.awaitsStoredEvents ? "held" : "yes";
   }
 
   /**

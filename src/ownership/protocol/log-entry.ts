@@ -15,7 +15,7 @@ const ITEMS_MAX = 16;
 
 /**
  * Encodes an entry as `[decided]` or `[decided, key, event, atMs, receiver, groupLevel?, follows?,
- * messageId?, attempt?, page?, isNotice?]`. The level field of `key` carries the worst level.
+ * messageId?, attempt?, page?, isNotice?, ackMs?]`. The level field of `key` carries the worst level.
  */
 export function encodeLogEntry({ decided, sent }: LogEntry): Wire<typeof LogEntrySchema> {
   const first = stampAt(decided.time, decided.level);
@@ -29,10 +29,12 @@ export function encodeLogEntry({ decided, sent }: LogEntry): Wire<typeof LogEntr
     atMs,
     receiver,
   ];
+  const marks =
+    sent.isNotice || sent.ackMs ? [sent.isNotice ? 1 : 0, whole(sent.ackMs ?? 0)] : undefined;
   // Older releases reject null in place of `follows`, and `BEFORE_ALL` means the same to them.
-  if (messageId !== undefined || page !== undefined || sent.isNotice) {
+  if (messageId !== undefined || page !== undefined || marks) {
     items.push(groupLevel ?? null, stampAt(follows ?? BEFORE_ALL, OK), messageId ?? "");
-    if (sent.isNotice) items.push(...encodePage(page ?? NO_PAGE), 1);
+    if (marks) items.push(...encodePage(page ?? NO_PAGE), ...marks);
     else if (page !== undefined) items.push(...encodePage(page));
   } else if (follows !== undefined) items.push(groupLevel ?? null, stampAt(follows, OK));
   else if (groupLevel !== undefined) items.push(groupLevel);
@@ -95,6 +97,7 @@ const WithSent = convert(
       attempt: Type.Optional(Attempt),
       page: Type.Optional(Page),
       isNotice: Type.Optional(Count),
+      ackMs: Type.Optional(Count),
     },
     ITEMS_MAX,
   ),
@@ -108,6 +111,7 @@ const WithSent = convert(
     attempt,
     page,
     isNotice,
+    ackMs,
     ...rest
   }): LogEntry => ({
     decided,
@@ -122,6 +126,7 @@ const WithSent = convert(
         : { follows: follows.time }),
       ...(messageId ? { messageId } : {}),
       ...decodePage(attempt, page),
+      ...(ackMs ? { ackMs } : {}),
       ...(isNotice ? { isNotice: true } : {}),
     },
   }),

@@ -62,6 +62,7 @@ export class LogSyncClient {
   readonly #cursors = new Map<MemberId, Cursor>();
   readonly #runs = new Map<MemberId, Run>();
   readonly #syncedAt = new Map<MemberId, number>();
+  readonly #waiters = new Map<MemberId, ((isSynced: boolean) => void)[]>();
   /** The gate deadline that the timer is set for. */
   #armedFor: number | undefined;
   /** Incremented when the members or groups change, which outdates the syncs in flight. */
@@ -156,7 +157,7 @@ export class LogSyncClient {
       const { counts, timers } = this.#deps;
       counts.add("pull_failed");
       this.#runs.delete(from);
-      this.#deps.answered(from);
+      this.#finished(from, false);
       this.openIfAllowed();
       timers.set(this.#deps.now() + LOG_SYNC_RETRY_MS, () => this.#requestAgain(from));
       return;
@@ -176,7 +177,7 @@ export class LogSyncClient {
       return;
     }
     if (!this.#deps.sameOwners(response)) {
-      this.#deps.answered(from);
+      this.#finished(from, true);
       this.#gate.heard(this.#deps.now());
       this.#armGate();
       this.#deps.timers.set(this.#deps.now() + LOG_SYNC_RETRY_MS, () => this.#requestAgain(from));
@@ -186,7 +187,7 @@ export class LogSyncClient {
       if (boot === response.boot) this.#cursors.set(from, { boot, upTo });
       this.#syncedAt.set(from, this.#deps.now());
     }
-    this.#deps.answered(from);
+    this.#finished(from, true);
     this.#gate.heard(this.#deps.now());
     this.#gate.answered(from);
     this.#armGate();
@@ -259,6 +260,19 @@ export class LogSyncClient {
     const nothing = { boot: undefined, upTo: undefined };
     this.#runs.set(member, { ...nothing, pages: 1, request, table: this.#table });
     this.#deps.ask(member, request);
+  }
+
+  /** Like `ask`, and reports whether the member has responded. */
+  sync(member: MemberId, done: (isSynced: boolean) => void): void {
+    this.ask(member);
+    if (this.#runs.has(member)) this.#waiters.getOrInsert(member, []).push(done);
+    else done(false);
+  }
+
+  #finished(member: MemberId, isSynced: boolean): void {
+    for (const done of this.#waiters.get(member) ?? []) done(isSynced);
+    this.#waiters.delete(member);
+    this.#deps.answered(member);
   }
 
   #requestAgain(member: MemberId): void {

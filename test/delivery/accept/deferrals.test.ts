@@ -51,10 +51,12 @@ describe.each(KEEP)(
       const { cluster, first, second, third } = await SmallCluster.start({ handlers });
       cluster.silence(2 * DELAY_MS, [first, second, third].slice(0, count));
       await cluster.raise(CRITICAL);
+      // An owner without the silence asks for a resend, which is deferred too.
+      await cluster.pass(100);
       for (const member of cluster.members) {
         expect([member.count("all_failed") > 0, member.pending]).toEqual([true, 0]);
       }
-      await cluster.pass(2 * DELAY_MS - 100);
+      await cluster.pass(2 * DELAY_MS - 200);
       expect(cluster.sent()).toEqual([]);
       await cluster.pass(2 * DELAY_MS);
       expect([cluster.sent(), cluster.sent(first)]).toEqual([[0], [0]]);

@@ -22,7 +22,7 @@ const textOf = (firings) =>
   firings.map((one) => `${LEVELS[one.event.level]} ${secondsOf(one.own).join("-")}`).join(", ");
 
 /** The clock starts at 1000 seconds. */
-function start() {
+function start(clusterState) {
   const [clock, rows] = [new VirtualClock({ ms: 1_000_000, ns: 0 }), new Map()];
   const buffer = {
     stored: () => [...rows],
@@ -33,7 +33,12 @@ function start() {
       else rows.delete(key);
     },
   };
-  const context = { buffer, clock };
+  const context = {
+    buffer,
+    clock,
+    ownership: { isAlone: () => !clusterState },
+    topics: { event: () => clusterState },
+  };
   const levels = new Map();
   let firings = new LateFirings(context);
   function track(...args) {
@@ -292,4 +297,14 @@ test.each([
 test("while no alert is tracked, a punctual event needs neither the clock nor the store", () => {
   const firings = new LateFirings({ buffer: { stored: () => [] } });
   expect(firings.track(event("C", 10, PUNCTUAL), 0)).toEqual([]);
+});
+
+test.each([
+  ["has resolved it", event("-", 50), ""],
+  ["has it firing again", event("C", 400), ""],
+  ["has resolved only an earlier incident", event("-", 5), "C 10-50"],
+])("a buffered incident is late only if it is new: the cluster %s", (_, state, expected) => {
+  const { track } = start(state);
+  track("C", 10);
+  expect(textOf(track("-", 50))).toBe(expected);
 });

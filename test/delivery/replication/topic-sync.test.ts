@@ -323,24 +323,6 @@ describe("states of two members", () => {
     await a.sync.sync(b.member.id);
     expect(a.states.get("main:task:alert2")).toBeUndefined();
   });
-
-  test("a starting member waits for states for at most a second", async () => {
-    const { a, b, clock } = pair();
-    b.states.mergeState("t", state("i", 1));
-    let settled = false;
-    void a.sync.settled().then(() => {
-      settled = true;
-    });
-    clock.advance(999);
-    await promises();
-    expect(settled).toBe(false);
-    clock.advance(1);
-    await promises();
-    expect(settled).toBe(true);
-    void b.sync.sync(a.member.id);
-    await b.sync.settled();
-    expect(b.sync.counters()["topic_syncs"]).toBe(1);
-  });
 });
 
 describe("a large topic of which a few alerts have changed", () => {

@@ -109,7 +109,11 @@ export const BUGS: Readonly<Record<string, Bug>> = {
   "no-pull-gate": {
     seed: ["alerts", 8],
     replacements: [
-      ["ownership/dispatch/send-queue-runner.ts", "return logSync.isShut ||", "return"],
+      [
+        "ownership/dispatch/send-queue-runner.ts",
+        "return ports.isReturning?.() || logSync.isShut ||",
+        "return",
+      ],
     ],
   },
   // Events are sent although a newer one of their ID was sent already.

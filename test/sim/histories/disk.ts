@@ -5,7 +5,13 @@
 
 import type { Clock } from "#lib/clock.ts";
 import { type EncodedWrite, encodeWrites } from "#storage/encode.ts";
-import type { Store, Table, TableCodec, Write } from "#storage/store.ts";
+import {
+  StorageError,
+  type Store,
+  type Table,
+  type TableCodec,
+  type Write,
+} from "#storage/store.ts";
 import { MemoryStore } from "#test/support/memory-store.ts";
 import type { Platter } from "../world/member-store.ts";
 
@@ -18,6 +24,7 @@ export class KillableStore implements Store {
   readonly #onOperation: (name: string) => void;
   #volatile: (readonly EncodedWrite[])[] = [];
   #isKilled = false;
+  isFull = (): boolean => false;
 
   /** `onOperation` is called after each operation has taken effect, and may kill the process. */
   constructor(platter: Platter, clock: Clock, onOperation: (name: string) => void) {
@@ -34,6 +41,7 @@ export class KillableStore implements Store {
 
   commit(writes: readonly Write[]): Promise<void> {
     if (writes.length === 0) return Promise.resolve();
+    if (this.isFull()) return Promise.reject(new StorageError("database or disk is full"));
     const encoded = encodeWrites(writes, () => true);
     const tables = [...new Set(encoded.map(({ table }) => table))].join(", ");
     const { promise, resolve } = Promise.withResolvers<void>();

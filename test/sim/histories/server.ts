@@ -40,7 +40,8 @@ export interface ServerDeps {
   readonly log: Log;
   queries?(clock: MemberClock): BatchSource;
   readonly posts?: IoPorts["posts"];
-  canConnect?(): Promise<boolean>;
+  canConnect?(urls: readonly string[], timeoutMs: number): Promise<boolean>;
+  isDiskFull?(): boolean;
   onStorageOperation(name: string): void;
 }
 
@@ -64,6 +65,7 @@ export class Server implements Program {
     const clock = new MemberClock(world.clock, member, member.boot);
     const random = new SeededRandom(world.seed * 31 + member.index * 7907 + member.boot);
     const store = new KillableStore(member.platter, clock, onStorageOperation);
+    if (deps.isDiskFull) store.isFull = deps.isDiskFull;
     const common = { clock, random, log };
     this.clock = clock;
     this.#store = store;

@@ -11,8 +11,16 @@ import { INSTANT, isPerson, TOLERANCE, turnsOf } from "./history.ts";
 import { isMuted } from "./states.ts";
 import { GROUP_INTERVAL, GROUP_WAIT, NEXT } from "./story.ts";
 
-const [MINUTE, TAKEOVER] = [60, 15];
+const [MINUTE, TAKEOVER, NOTICED] = [60, 15, 30];
 const ESCALATE = ["escalateAlert", "escalateAcrossRelapses", "escalateGroup"];
+const UNWANTED = [
+  "giveTime",
+  "pageOnlyOpenAlerts",
+  "pageOnce",
+  "recoverOnce",
+  "acknowledgeOnce",
+  "reportNothingHealthy",
+];
 const STOPS = ["kill", "restart"];
 
 const lastStep = (history, ...query) => history.stepsIn(...query).at(-1);
@@ -81,6 +89,38 @@ export const EXCEPTIONS = [
       history
         .stepsIn(STOPS, at - TAKEOVER, Infinity)
         .reduce((due, stop) => (stop.at < due + TOLERANCE ? stop.at + TAKEOVER : due), at),
+  },
+  {
+    name: "A message waits while the others notice that a member is impaired, and while it syncs",
+    delays({ outage }, { at }) {
+      const isNear = (time) => at + TOLERANCE > time && at < time + NOTICED;
+      if (outage === undefined || outage.kind === "fill") return at;
+      if (at + TOLERANCE > outage.lostAt && at < outage.until + NOTICED)
+        return outage.until + NOTICED;
+      return isNear(outage.at) || isNear(outage.until) ? at + TAKEOVER : at;
+    },
+  },
+  {
+    name: "A member that reaches receivers but no other member acts on what it last knew",
+    rules: UNWANTED,
+    excuses: ({ outage }, { at }) =>
+      outage?.kind === "split"
+        ? at > outage.at && at < outage.until + MINUTE
+        : at > outage?.lostAt && at < outage.until + MINUTE,
+  },
+  {
+    name: "A member may have sent a page just as it became impaired, so the page is repeated or resolved",
+    rules: ["pageOnce", "recoverOnce", "acknowledgeOnce"],
+    excuses: (history, { from, hosts }, began = history.outage?.at) =>
+      Math.abs(from - began) < 1 ||
+      hosts.some(
+        (host) => Math.abs(alertAt(history, host, began + TAKEOVER).firedAt - began) < TAKEOVER,
+      ),
+  },
+  {
+    name: "Members that have died are reported",
+    rules: ["reportNothingHealthy"],
+    excuses: ({ outage }, { at, problem }) => at > outage?.lostAt && problem.startsWith("member:"),
   },
   {
     name: "An alert that returns while muted, or after an edit, can escalate from the start",
@@ -235,13 +275,6 @@ export const EXCEPTIONS = [
     excuses: (history, { at, hosts, to }) =>
       ["hook", "pagerduty"].includes(to) &&
       lastStep(history, ["rename", "fallback"], history.pages(to, hosts, 0, at)[0]?.at, at),
-  },
-  {
-    name: "Known fault: two members can each announce an acknowledgement",
-    rules: ["acknowledgeOnce"],
-    excuses: (history, { at, from }) =>
-      history.setup.members > 1 &&
-      (at - from < TOLERANCE || lastStep(history, STOPS, at - MINUTE, at)),
   },
   {
     name: "The recovery of a finished incident follows its page",

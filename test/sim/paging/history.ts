@@ -2,6 +2,7 @@
 
 import { PEOPLE } from "./messages.ts";
 import { ALL_HOSTS, statesOf } from "./states.ts";
+import { OUTAGES } from "./story.ts";
 
 /** How long the server may take for anything that is due. */
 export const TOLERANCE = 3;
@@ -22,6 +23,10 @@ export class History {
     Object.assign(this, run, { setup, states: statesOf(setup, run.steps) });
     this.messages = withContext(setup, run.messages);
     this.alarms = withContext(setup, run.alarms);
+    const [begin] = this.stepsIn(Object.keys(OUTAGES), 0, Infinity);
+    const timeOf = (kind) => this.stepsIn([kind], 0, Infinity)[0]?.at ?? Infinity;
+    /** A story impairs at most one member. `lostAt` is when all others have died. */
+    this.outage = begin && { ...begin, until: timeOf("heal"), lostAt: timeOf("lose") };
   }
 
   stateAt(at) {

@@ -54,6 +54,12 @@ export function readRequest(path, body) {
   };
 }
 
+/** Returns the IDs of a webhook's firing health alerts, and the names of its other alerts. */
+export function readReport(body) {
+  const firing = JSON.parse(body).alerts.filter(({ status }) => status === "firing");
+  return firing.map(({ labels }) => labels.kapacitor_id ?? labels.alertname);
+}
+
 function readText(whole) {
   const text = whole.replace(/http\S+/g, "");
   const [title, ...rest] = text.split("\n");

@@ -8,13 +8,14 @@ import { History, TOLERANCE } from "./history.ts";
 import * as escalate from "./rules/escalate.ts";
 import * as finish from "./rules/finish.ts";
 import * as giveTime from "./rules/give-time.ts";
+import * as health from "./rules/health.ts";
 import * as pagers from "./rules/pagers.ts";
 import * as respond from "./rules/respond.ts";
 import * as stayQuiet from "./rules/stay-quiet.ts";
 import * as truth from "./rules/truth.ts";
 import { GROUP_WAIT } from "./story.ts";
 
-const RULES = [escalate, giveTime, stayQuiet, respond, finish, pagers, truth].flatMap(
+const RULES = [escalate, giveTime, stayQuiet, respond, finish, pagers, truth, health].flatMap(
   Object.values,
 );
 

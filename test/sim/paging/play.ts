@@ -12,6 +12,7 @@ import {
   HOSTS,
   LATE_HOST,
   NEXT,
+  OUTAGES,
 } from "./story.ts";
 
 const DISK_RULE = readFileSync(`${import.meta.dir}/../../../docs/recipes/disk.tick`, "utf8");
@@ -21,7 +22,7 @@ const PERCENT = [40, 88, 97];
 const LATE_POINT = 45;
 
 /** The route `direct` leads to a second PagerDuty service, without a rota. */
-function routesOf({ fallback, group, isReversed, name = "pager", policy, route, source }) {
+function routesOf({ fallback, group, health, isReversed, name = "pager", policy, route, source }) {
   const rota = `rota: ops, next: ${NEXT}s`;
   const steps = {
     short: rota,
@@ -33,7 +34,7 @@ function routesOf({ fallback, group, isReversed, name = "pager", policy, route, 
   const pagerduty = (path) =>
     `pagerduty_configs: [{url: "http://127.0.0.1/${path}", routing_key: k}]`;
   const receivers = [
-    "{name: chat}",
+    health ? '{name: chat, webhook_configs: [{url: "http://127.0.0.1/health"}]}' : "{name: chat}",
     `{name: ${name}, rota_configs: [{${steps}, group: ${group}${otherwise}}]}`,
     '{name: hook, webhook_configs: [{url: "http://127.0.0.1/hook"}]}',
     `{name: pagerduty, ${pagerduty("pagerduty")}}`,
@@ -61,14 +62,20 @@ export async function play(story) {
   const [steps, explanations] = [[], []];
   const endAt = story.actions.at(-1).at + 5 * NEXT + 100;
   for (const action of [...story.actions, { at: endAt, kind: "finish" }]) {
-    await site.until(action.at);
+    await player.until(action.at);
     explanations.push(...(await player.explain(action.host ?? HOSTS[0])));
     const at = site.now;
     const result = await player.act(action);
     if (result !== false) steps.push({ ...action, at, ...result, ...(await player.observe()) });
   }
-  await site.until(endAt + 150);
-  return { steps, explanations, messages: site.messages, alarms: site.alarms };
+  await player.until(endAt + 150);
+  return {
+    steps,
+    explanations,
+    messages: site.messages,
+    alarms: site.alarms,
+    reports: site.reports,
+  };
 }
 
 class Player {
@@ -78,6 +85,7 @@ class Player {
   readonly #levels = {};
   readonly #silences = new Map();
   readonly #down = new Set();
+  #checkInAt = 0;
 
   constructor(site, setup) {
     this.#site = site;
@@ -101,11 +109,37 @@ class Player {
     if (script) site.call(({ tasks }) => tasks.tasks.create(task));
   }
 
+  /** Meanwhile, a job checks in on time, and agents send what they have kept for a member. */
+  async until(second) {
+    const site = this.#site;
+    while (this.#setup.health && site.now < second - 1) {
+      if (site.now >= this.#checkInAt && !site.lacks(site.entrance, "agents")) {
+        this.#checkInAt = site.now + 20;
+        await site.request("check-ins/punctual?every=20s&grace=15s", "");
+      }
+      const { buffer = [], member } = site.outage ?? {};
+      if (buffer.length > 0 && !site.lacks(member, "agents"))
+        await this.#send(member, buffer.splice(0));
+      await site.until(site.now + 1);
+    }
+    await site.until(second);
+  }
+
   /** Returns false if the action is not possible now, or else what only the player knows of it. */
   async act(action) {
     const [site, { at, host, kind }] = [this.#site, action];
     const [onCall, second] = this.#line();
+    if (kind in OUTAGES) {
+      const topic = (await this.#alerts())[0]?.topic ?? "prometheus";
+      return site.impair(kind, topic, HOSTS.indexOf(host));
+    }
     switch (kind) {
+      case "heal":
+        return site.outage ? site.outage.heal(at) : false;
+      case "lose":
+        for (const member of site.outage ? site.sim.members : [])
+          if (member !== site.outage.member) member.crash(true);
+        return {};
       case "ok":
       case "warn":
       case "crit":
@@ -251,10 +285,14 @@ class Player {
       ([level, age]) =>
         `disk,host=${host},path=/data used_percent=${PERCENT[level]} ${wallMs - age * 1000}`,
     );
-    for (const member of sim.ready())
-      await this.#site.request("write?db=telegraf&rp=autogen&precision=ms", lines.join("\n"), {
-        member,
-      });
+    for (const member of sim.ready()) await this.#send(member, lines);
+  }
+
+  async #send(member, lines) {
+    const site = this.#site;
+    if (site.lacks(member, "agents")) return void site.outage.buffer.push(...lines);
+    const options = { member, allowed: site.lacks(member, "disk") ? 500 : 0 };
+    await site.request("write?db=telegraf&rp=autogen&precision=ms", lines.join("\n"), options);
   }
 
   #webhook(name, host, isFiring, summary = name) {
@@ -324,7 +362,7 @@ class Player {
     const site = this.#site;
     site.broken.clear();
     for (const host of ALL_HOSTS) await this.#setLevel(host, 0);
-    await site.until(site.now + GROUP_INTERVAL + GROUP_WAIT);
+    await this.until(site.now + GROUP_INTERVAL + GROUP_WAIT);
     for (const host of [...this.#down]) await this.#toggleInhibition(host);
     site.call(({ silences }) => Promise.all(silences.list().map(({ id }) => silences.expire(id))));
   }

@@ -22,7 +22,8 @@ async function shrink(story, rule) {
     const run = await play(smaller);
     if (violationsOf(smaller, run).some((text) => text.startsWith(rule))) smallest = smaller;
   };
-  await attempt({ ...story, setup: { ...story.setup, members: 1, owners: 1 } });
+  if (!story.setup.health)
+    await attempt({ ...story, setup: { ...story.setup, members: 1, owners: 1 } });
   for (let i = story.actions.length - 1; i >= 0; i--)
     await attempt({ ...smallest, actions: smallest.actions.toSpliced(i, 1) });
   for (const key of ["route", "policy", "fallback", "caller", "alarms"])
@@ -36,6 +37,7 @@ async function show(story) {
     ...run.steps.map(({ at, host, kind, who = "" }) => [at, `# ${kind} ${host ?? ""} ${who}`]),
     ...run.explanations.map(({ at, host, text }) => [at, `? ${host}: ${text}`]),
     ...run.messages.map(({ at, text, to }) => [at, `${to}: ${text.replaceAll("\n", " | ")}`]),
+    ...run.reports.map(({ at, by, ids }) => [at, `health, from member ${by}: ${ids}`]),
     ...run.alarms.map(({ at, text, to }) => [at, `${to} (alarm): ${text.split("\n")[0]}`]),
   ].sort(([a], [b]) => a - b);
   console.log(formatStory(story));

@@ -1,6 +1,7 @@
 /** Members on virtual time with the settings of `init`, the HTTP API, and the real handlers. */
 
 import { spyOn } from "bun:test";
+import { AsyncLocalStorage } from "node:async_hooks";
 import { RECOMMENDED, sectionsText } from "#config/recommended.ts";
 import { alertmanagerReceiver } from "#handlers/kinds/alertmanager-receiver.ts";
 import { ntfy } from "#handlers/kinds/ntfy.ts";
@@ -9,7 +10,8 @@ import { createApp } from "#http/app.ts";
 import { silentLog } from "#lib/log.ts";
 import { configOf } from "#test/support/wired-member.ts";
 import { SimCluster, serverOf } from "../histories/sim-cluster.ts";
-import { readRequest } from "./messages.ts";
+import { readReport, readRequest } from "./messages.ts";
+import { Outage } from "./outage.ts";
 
 const PUBLIC_URL = "http://127.0.0.1:9092";
 export const TWILIO_TOKEN = "token";
@@ -33,40 +35,64 @@ account-sid = "AC1"
 auth-token = "${TWILIO_TOKEN}"
 from = "+12025550199"`);
 
+/** The member whose handler is making a request. */
+const requester = new AsyncLocalStorage();
+
+function ofMember(member, kind) {
+  const open = (...args) => {
+    const handler = kind.open(...args);
+    const send = handler.send.bind(handler);
+    return Object.assign(handler, { send: (...sent) => requester.run(member, send, ...sent) });
+  };
+  return { ...kind, open };
+}
+
 export class Site {
   readonly sim: SimCluster;
   /** What the receivers have accepted. */
   readonly messages = [];
   /** What the contact methods for critical alerts have accepted. */
   readonly alarms = [];
+  /** The health alerts and missed jobs that were sent as firing. */
+  readonly reports = [];
+  outage: Outage | undefined;
   /** The people whose provider responds with an error. */
   readonly broken = new Set();
   readonly #apps = new WeakMap();
   readonly #config;
   #beganMs = 0;
   #hasRequests = false;
-  readonly #fetch = spyOn(globalThis, "fetch").mockImplementation(async (url, { body }) => {
+  readonly #fetch = spyOn(globalThis, "fetch").mockImplementation(async (url, { body, signal }) => {
+    const member = requester.getStore();
+    if (this.lacks(member, "receivers")) await this.outage.hang(signal);
     this.#hasRequests = true;
+    const sent = { at: this.now, by: member?.index };
+    if (url.endsWith("/health")) {
+      this.reports.push({ ...sent, ids: readReport(Buffer.from(body).toString()) });
+      return new Response();
+    }
     const message = readRequest(new URL(url).pathname, Buffer.from(body).toString());
     if (this.broken.has(message.to)) return new Response("unavailable", { status: 503 });
     const accepted = message.isAlarm ? this.alarms : this.messages;
-    if (message.hosts.length > 0 || message.key) accepted.push({ at: this.now, ...message });
+    if (message.hosts.length > 0 || message.key) accepted.push({ ...sent, ...message });
     return Response.json({ status: "success" });
   });
 
-  constructor({ expires, members, owners, source }) {
+  constructor({ expires, health = false, members, owners, source }) {
     const config = configWith(expires);
     this.#config = config;
     // Every member owns the topics of scripts that go through routes.
     const isPosted = source !== "disk" && source !== "event";
-    this.sim = new SimCluster(1, members, () => ({
+    this.sim = new SimCluster(1, members, (member) => ({
       config,
       settings: owners < members && isPosted ? { routeTopics: [] } : {},
-      isMonitored: false,
+      isMonitored: health,
+      isDiskFull: () => this.lacks(member, "disk"),
+      canConnect: (_urls, timeoutMs = 900) => this.#canConnect(member, timeoutMs),
       log: silentLog,
       onStorageOperation() {},
-      receivers: { kindFor: () => alertmanagerReceiver },
-      moreKinds: [ntfy, twilio],
+      receivers: { kindFor: () => ofMember(member, alertmanagerReceiver) },
+      moreKinds: [ntfy, twilio].map((kind) => ofMember(member, kind)),
     }));
     if (owners < members)
       for (const member of this.sim.members)
@@ -81,6 +107,37 @@ export class Site {
 
   get wallMs(): number {
     return serverOf(this.sim.ready()[0]).clock.now().ms;
+  }
+
+  /** The member that people and jobs use. */
+  get entrance() {
+    const ready = this.sim.ready();
+    return ready.findLast((one) => one !== this.outage?.member) ?? ready[0];
+  }
+
+  lacks(member, part): boolean {
+    return (
+      this.outage !== undefined && this.outage.member === member && this.outage.lacks.has(part)
+    );
+  }
+
+  /** Impairs the member that sends for the topic, or the next one. */
+  impair(kind, topic, rank) {
+    const id = serverOf(this.entrance).cluster.ownership.owners(topic).acting[rank];
+    const member = this.sim.members.find((one) => one.id === id);
+    const { members } = serverOf(member).membership.view();
+    this.outage = new Outage(this, member, kind);
+    return { member: member.index, address: members.find((one) => one.id === id).apiAddress };
+  }
+
+  /** Like TCP, it repeats its first packet after a second. */
+  async #canConnect(member, timeoutMs) {
+    const { clock } = serverOf(member);
+    for (let leftMs = timeoutMs; leftMs > 0; leftMs -= 1000) {
+      if (!this.lacks(member, "receivers")) return true;
+      await new Promise((resolve) => clock.after(Math.min(1000, leftMs), resolve));
+    }
+    return false;
   }
 
   async begin() {
@@ -100,11 +157,11 @@ export class Site {
   }
 
   call(work) {
-    return this.sim.call(work, this.sim.ready().at(-1));
+    return this.sim.call(work, this.entrance);
   }
 
   /** Returns the response's text. An error is thrown unless its status is `allowed`. */
-  async request(url, body?, { headers = {}, member = this.sim.ready().at(-1), allowed = 0 } = {}) {
+  async request(url, body?, { headers = {}, member = this.entrance, allowed = 0 } = {}) {
     const server = serverOf(member);
     const app = this.#apps.getOrInsertComputed(server, () =>
       createApp(servicesOf(server, this.#config)),

@@ -29,6 +29,15 @@ const THEMES = [
 
 export const KINDS = [...new Set(THEMES.flat())];
 
+/** The actions that impair a member, each with what the member then lacks. */
+export const OUTAGES = {
+  cut: ["peers", "receivers", "agents"],
+  pause: ["process", "agents"],
+  split: ["peers"],
+  block: ["receivers"],
+  fill: ["disk"],
+};
+
 /** Just before and after each timer and the five minutes in which an alert returns. */
 const GAPS = [2, 8, 20, 42, 100, 170, 200, 280, 320, 430, 610];
 
@@ -61,6 +70,7 @@ export function storyOf(seed) {
     alarms: false,
   };
   if (seed % 10 === 7 && seed % 50 !== 7) return returnStory(setup, pick);
+  if (seed % 10 === 5) return outageStory(setup, pick);
   const usable = THEMES.filter(([kind]) => !UNUSED[setup.source].includes(kind));
   const kinds = ["crit", ...Array.from({ length: pick([2, 3]) }, () => pick(usable)).flat()];
   if (members > 1) kinds.push("kill");
@@ -108,6 +118,40 @@ function returnStory(setup, pick) {
   return { setup: { ...setup, source, expires: pick([true, false]) }, actions };
 }
 
+/**
+ * A member is impaired while people handle alerts. With the first host it is the sender, and with the
+ * second a standby. In some stories, all other members die before it is healed.
+ */
+function outageStory(setup, pick) {
+  const members = pick([2, 2, 3]);
+  const outage = pick(["cut", "cut", "cut", "cut", "pause", "pause", "split", "block", "fill"]);
+  const actions = [{ at: 0, kind: "crit", host: HOSTS[0] }];
+  const add = (kind, gaps, host = pick(HOSTS.slice(0, 2))) => {
+    let at = actions.at(-1).at + pick(gaps);
+    while (actions.some((one) => one.at === at - 300)) at += 3;
+    actions.push({ at, kind, host });
+  };
+  add(pick(["crit", "crit", "ack", "silence"]), [2, 20, 42]);
+  add(outage, [2, 8, 42, 100, 150], pick([HOSTS[0], HOSTS[0], HOSTS[1]]));
+  const gaps = pick([[5], [8, 20, 42], [8, 20, 42], [20, 100, 170], [170, 225]]);
+  const during = pick([
+    "ack crit ok",
+    "silence crit ok",
+    "crit ok crit",
+    "ok crit ack",
+    "crit ack handoff",
+    "crit silence ack",
+  ]);
+  const host = pick(HOSTS.slice(0, 2));
+  if (outage === "cut" && pick([true, false, false, false, false])) add("lose", [20, 100]);
+  else
+    for (const kind of during.split(" ")) add(kind, gaps, pick([host, host, HOSTS[0], HOSTS[2]]));
+  add("heal", gaps);
+  add(pick(["crit", "crit", "ok", "ack"]), [12, 42, 200]);
+  const source = pick(["disk", "disk", "webhook", "job"]);
+  return { setup: { ...setup, members, owners: members, source, health: true }, actions };
+}
+
 /** Returns a line such as `source=disk group=true: 0 crit alpha, 20 ack alpha`. */
 export function formatStory({ setup, actions }) {
   const keys = Object.entries(setup).filter(([key, value]) => TUTORIAL[key] !== value);
@@ -140,6 +184,7 @@ export const TUTORIAL = {
   lag: 0,
   alarms: false,
   expires: true,
+  health: false,
 };
 
 /** Returns the setup after an edit of the routes. */

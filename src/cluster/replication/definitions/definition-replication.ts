@@ -384,7 +384,8 @@ export class DefinitionReplication<V> {
     this.count("syncs");
     if (this.#contactAt - this.#contactStoredAt >= CONTACT_EVERY_MS) {
       this.#isStateUnwritten = true;
-      await this.#write([]);
+      // A full disk must not stop the syncs that follow this one. `#write` retries.
+      await this.#write([]).catch(() => {});
     }
     for (const listener of this.#syncListeners) listener(member);
   }

@@ -1,0 +1,92 @@
+import { expect, test } from "bun:test";
+import { CUT_OFF_MS_MAX, PARTLY_CUT_OFF_MS_MAX, PROBES } from "#delivery/limits.ts";
+import { Reachability } from "#delivery/queue/reachability.ts";
+import { VirtualClock } from "#lib/clock.ts";
+
+const [PAGER, CHAT, LOCAL, EXEC] = [
+  "https://pager.test",
+  "https://chat.test",
+  "smtp://localhost:25",
+  "",
+];
+
+/** Starts with a connected peer. Probes of the hosts in `down` fail. */
+async function watched(urls, down = []) {
+  const clock = new VirtualClock({ ms: 0, ns: 0 });
+  const reachability = new Reachability(clock, () => urls);
+  reachability.canConnect = async ([url]) => !down.includes(url);
+  const tick = async (isIsolated, ms = 1_000) => {
+    clock.advance(ms);
+    reachability.watch(isIsolated);
+    await new Promise(setImmediate);
+    reachability.watch(isIsolated);
+  };
+  await tick(false);
+  return { down, reachability, tick };
+}
+
+test.each([
+  ["every receiver works", [PAGER, CHAT], [], "remote"],
+  ["one of two receivers works", [PAGER, CHAT], [PAGER], "remote"],
+  ["no receiver works", [PAGER, CHAT], [PAGER, CHAT], "none"],
+  ["only local email works", [PAGER, LOCAL], [PAGER], "local"],
+  ["only a command works", [PAGER, EXEC], [PAGER], "local"],
+  ["there is only a command", [EXEC], [], "remote"],
+])("without peers, only unreachable receivers are cut off if %s", async (_, urls, lost, reach) => {
+  const { down, reachability, tick } = await watched(urls);
+  down.push(...lost);
+  await tick(true);
+  expect(reachability.reach).toBe(reach);
+  expect(urls.filter((url) => reachability.statusOf(url) === "cut off")).toEqual(lost);
+});
+
+test("a receiver behind a proxy is never cut off, and keeps the member online", async () => {
+  const { down, reachability, tick } = await watched([PAGER, CHAT], [PAGER]);
+  down.push(CHAT);
+  await tick(true);
+  expect([reachability.statusOf(PAGER), reachability.reach]).toEqual(["open", "remote"]);
+});
+
+test("a receiver that is back stays cut off until the member has synced", async () => {
+  const { down, reachability, tick } = await watched([PAGER]);
+  down.push(PAGER);
+  await tick(true);
+  down.pop();
+  await tick(true);
+  expect([reachability.hasReturned, reachability.statusOf(PAGER)]).toEqual([true, "cut off"]);
+  reachability.release();
+  expect([reachability.hasReturned, reachability.statusOf(PAGER)]).toEqual([false, "open"]);
+});
+
+test.each([
+  [[PAGER, EXEC], PARTLY_CUT_OFF_MS_MAX],
+  [[PAGER], CUT_OFF_MS_MAX],
+])("with the receivers %j, failing probes hold requests back for only %i ms", async (urls, ms) => {
+  const { down, reachability, tick } = await watched(urls);
+  down.push(PAGER);
+  const statuses = [];
+  for (const step of [1_000, ms - 1_000, 1_000]) {
+    await tick(true, step);
+    reachability.release();
+    statuses.push(reachability.statusOf(PAGER));
+  }
+  expect([...statuses, reachability.reach]).toEqual(["cut off", "cut off", "open", "remote"]);
+});
+
+test.each([
+  ["is aborted if its host accepts no connection", [PAGER], 0, 1],
+  ["continues if its host accepts connections", [], 0, 0],
+  ["continues if its host responds to other requests", [PAGER], Infinity, 0],
+])("a request that hangs %s", async (_, lost, sentMs, expected) => {
+  const { down, reachability, tick } = await watched([PAGER]);
+  let aborts = 0;
+  reachability.recordRequest({
+    url: () => PAGER,
+    inFlightMs: 2_000,
+    sentMs,
+    abortRequests: () => aborts++,
+  });
+  down.push(...lost);
+  await tick(false, PROBES.doubtedMs);
+  expect(aborts).toBe(expected);
+});

@@ -1,0 +1,116 @@
+/** What people get while a member is impaired, and when it returns. */
+
+import { expect, test } from "bun:test";
+import { serverOf } from "../histories/sim-cluster.ts";
+import { violationsOf } from "./oracle.ts";
+import { play } from "./play.ts";
+import { Site } from "./site.ts";
+import { parseStory, TUTORIAL } from "./story.ts";
+
+/** Each story has the messages that people get before it ends, by their first letter. */
+const CASES = {
+  "an alert that is acknowledged during a cut": [": 0 crit, 100 cut, 130 ack, 200 heal", "anna:C"],
+  "an alert that is silenced during a pause": [
+    ": 0 crit, 100 pause, 130 silence, 400 heal",
+    "anna:C",
+  ],
+  "an acknowledgement that was announced during a cut": [
+    ": 0 crit, 200 cut, 230 ack, 300 heal",
+    "anna:C ben:C anna:A",
+  ],
+  "a finished incident in an agent's buffer": [
+    ": 0 pause, 30 crit, 90 ok, 200 heal",
+    "anna:C anna:R",
+  ],
+  "a finished incident in a buffer whose alert fires again": [
+    ": 0 cut, 30 crit, 90 ok, 420 crit, 440 ack, 500 heal",
+    "anna:C anna:R anna:C",
+  ],
+  "a brief incident while the sender reaches no receiver": [
+    "source=webhook: 0 block, 10 crit, 40 ack, 100 crit bravo, 108 ack bravo",
+    "anna:C anna:C",
+  ],
+  "a silenced alert while the sender's disk is full": [
+    "source=webhook: 0 fill, 10 silence, 20 crit, 100 heal",
+    "",
+  ],
+  "an open alert if all others have died during the cut": [
+    ": 0 crit, 100 cut, 120 lose, 200 heal, 260 ack",
+    "anna:C ben:C anna:A",
+  ],
+};
+
+test.each(Object.entries(CASES))("people get the right messages for %s", async (_, [line, got]) => {
+  const story = parseStory(`members=2 owners=2 health=true ${line}`);
+  const run = await play(story);
+  expect(violationsOf(story, run)).toEqual([]);
+  const sent = run.messages.filter(({ at, level }) => level && at < run.steps.at(-1).at);
+  expect(sent.map(({ text, to }) => `${to}:${text[0]}`).join(" ")).toBe(got);
+});
+
+const ROUTES = `route: {receiver: hook, group_wait: 1s, group_interval: 5s}
+receivers: [{name: hook, webhook_configs: [{url: "http://127.0.0.1/hook"}]}]`;
+
+async function impaired(kind) {
+  const site = new Site({ ...TUTORIAL, members: 2, owners: 2 });
+  const source = { file: "alertmanager.yml", text: ROUTES, templates: [] };
+  site.call(({ cluster }) => cluster.routes.save(source, true));
+  await site.begin();
+  site.impair(kind, "prometheus", 0);
+  await site.until(30);
+  return site;
+}
+
+const post = (site) =>
+  site.request(
+    "alerts/webhook",
+    { name: "disk", labels: { host: "alpha" } },
+    { member: site.outage.member },
+  );
+
+test("an alert that only an offline member knows is sent once when it returns", async () => {
+  using site = await impaired("cut");
+  await post(site);
+  await site.until(100);
+  site.outage.heal(1);
+  await site.until(130);
+  expect(site.messages.map(({ pages }) => pages)).toEqual([["alpha"]]);
+});
+
+test("a member that is alone sends without delay", async () => {
+  using site = await impaired("split");
+  await post(site);
+  await site.until(32);
+  expect(site.messages.length).toBe(1);
+});
+
+test("a member that is alone still sends if it stalls again and again", async () => {
+  using site = await impaired("split");
+  await post(site);
+  while (site.now < 60) {
+    site.outage.member.pause();
+    await site.until(site.now + 4);
+    site.outage.member.resume();
+    await site.until(site.now + 1);
+  }
+  expect(site.messages.length).toBe(1);
+});
+
+test("a silence that arrived while the disk was full is stored once there is space", async () => {
+  using site = await impaired("fill");
+  const [startsAt, endsAt] = [0, 3_600_000].map((ms) => new Date(site.wallMs + ms));
+  const matchers = [{ name: "host", value: "alpha", isRegex: false }];
+  await site.request("/api/v2/silences", {
+    matchers,
+    startsAt,
+    endsAt,
+    createdBy: "anna",
+    comment: "repair",
+  });
+  site.outage.heal(1);
+  await site.until(50);
+  for (const member of site.sim.members) member.crash(false);
+  site.outage.member.start();
+  await site.until(60);
+  expect(serverOf(site.outage.member).silences.list().length).toBe(1);
+});
