@@ -8,9 +8,16 @@ import { availableParallelism } from "node:os";
 import { scriptArguments } from "./arguments.ts";
 import { FULL } from "./lab/time-limits.ts";
 import { installServers } from "./lib/servers.ts";
-import { type BatchResult, runBatch } from "./testing/batch.ts";
+import { type BatchResult, begunFiles, runBatch } from "./testing/batch.ts";
+import { stopDescendantsOnSignal } from "./testing/descendants.ts";
 import { slowest } from "./testing/report.ts";
-import { inParallel, recordTimes, shardOf, slowestFirst } from "./testing/schedule.ts";
+import {
+  inParallel,
+  recordTimes,
+  shardOf,
+  slowestFirst,
+  splitForCores,
+} from "./testing/schedule.ts";
 import {
   batchesOf,
   hasRepeats,
@@ -45,20 +52,22 @@ const soakMinutes = positiveNumber("--soak");
 const isFullSize = FULL || flags.has("--full-size");
 const isOnlySlow = flags.has("--slow") || flags.has("--slow-units");
 const isDefaultTier = rest.length === 0 && !isFullSize && !isOnlySlow && !flags.has("--full");
-const batches =
+const shard =
   shardOf(
     slowestFirst(batchesOf(selectedFiles(), isDefaultTier)),
     values.get("--shard") ?? "1/1",
   ) ?? usageError("--shard takes a part and the number of parts, such as 2/4");
+// Shards are chosen first, because their machines can have different numbers of cores.
+const batches = slowestFirst(splitForCores(shard, availableParallelism()));
 const files = batches.flat();
 if (files.length === 0) usageError("no test file matches");
 const workers = Math.ceil(positiveNumber("--workers") ?? defaultWorkers());
 
 const results: BatchResult[] = [];
 const failures: string[] = [];
-const running = new Set<readonly string[]>();
 let passed = 0;
 
+stopDescendantsOnSignal();
 const checks = rest.length > 0 || isOnlySlow || soakMinutes !== undefined ? [] : check();
 const advice = installServers({
   tier: soakMinutes === undefined && files.some(needsMorePrograms) ? "slow" : "default",
@@ -139,9 +148,7 @@ async function command(...args: string[]): Promise<void> {
 async function runOnce(): Promise<void> {
   const run = async (batch: readonly string[]): Promise<void> => {
     if (batch.some(needsBinary) && !(await built)) return;
-    running.add(batch);
     record(await runBatch(batch, { isDefaultTier, isFullSize }));
-    running.delete(batch);
   };
   await inParallel(readyFirst(batches.filter((batch) => !isRealTime(batch))), workers, run);
   await inParallel(batches.filter(isRealTime).values(), workers, run);
@@ -188,10 +195,11 @@ function elapsed(): string {
 }
 
 function printProgress(): void {
-  const done = results.reduce((sum, { report }) => sum + report.files.length, 0);
+  const begun = begunFiles();
+  const reported = results.reduce((sum, { report }) => sum + report.files.length, 0);
+  const done = reported + begun.flat().length - begun.length;
   const total = soakMinutes === undefined ? ` of ${files.length}` : "";
-  const [oldest] = running;
-  const waiting = oldest?.length === 1 ? `; running ${oldest[0]}` : "";
+  const waiting = begun[0] ? `; running ${begun[0].at(-1)}` : "";
   console.log(`${elapsed()} ${done}${total} files, ${failures.length} failures${waiting}`);
 }
 

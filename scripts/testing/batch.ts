@@ -1,6 +1,7 @@
 /** Runs test files in one process, and collects its results. */
 
 import { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmSync } from "node:fs";
+import { relative, resolve } from "node:path";
 import { leakedLines, logsOf } from "../lab/daemon-log.ts";
 import { timeoutOf } from "../lab/time-limits.ts";
 import { readReport, type TestReport } from "./report.ts";
@@ -36,6 +37,18 @@ export interface BatchResult {
 }
 
 let batches = 0;
+/** The files to which `test/support/preload.ts` writes in each running process, oldest first. */
+const progressFiles = new Set<string>();
+
+/** Returns the test files that each running process has begun. The last one is still running. */
+export function begunFiles(): readonly (readonly string[])[] {
+  return [...progressFiles].filter(existsSync).map((path) =>
+    readFileSync(path, "utf8")
+      .trim()
+      .split("\n")
+      .map((file) => relative(".", file)),
+  );
+}
 
 export async function runBatch(
   files: readonly string[],
@@ -46,6 +59,8 @@ export async function runBatch(
   mkdirSync(OUTPUT, { recursive: true });
   const path = `${OUTPUT}/${process.pid}-${++batches}`;
   const output = openSync(`${path}.log`, "w");
+  const progress = resolve(`${path}.progress`);
+  progressFiles.add(progress);
   const child = Bun.spawn(
     [
       process.execPath,
@@ -65,6 +80,7 @@ export async function runBatch(
         ...(needsMorePrograms(first) ? {} : restrictedEnvironment()),
         // Logs and cron schedules use local time. A test that needs another zone sets it itself.
         TZ: "UTC",
+        KAPACITOR_TEST_PROGRESS: progress,
         KAPACITOR_TEST_TIER: isDefaultTier ? "default" : "",
         ...(isDefaultTier && !needsBinary(first) ? UNIT_TEST_SETTINGS : {}),
         ...(isFullSize ? { KAPACITOR_TEST_FULL: "1" } : {}),
@@ -75,6 +91,8 @@ export async function runBatch(
   );
   closeSync(output);
   const code = await child.exited;
+  progressFiles.delete(progress);
+  rmSync(progress, { force: true });
   const usage = child.resourceUsage();
   const memoryMib = Math.round((usage?.maxRSS ?? 0) / 2 ** 20);
   const report = existsSync(`${path}.xml`) ? readReport(`${path}.xml`) : NO_REPORT;

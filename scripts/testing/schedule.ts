@@ -12,11 +12,32 @@ type Batch = readonly string[];
 
 const readTimes = (): Record<string, number> => JSON.parse(readFileSync(TIMES, "utf8"));
 
+export function secondsOf(batch: Batch, times: Record<string, number> = readTimes()): number {
+  return batch.reduce((sum, file) => sum + (times[file] ?? UNRECORDED_SECONDS), 0);
+}
+
 export function slowestFirst(batches: readonly Batch[]): readonly Batch[] {
   const times = readTimes();
-  const secondsOf = (batch: Batch): number =>
-    batch.reduce((sum, file) => sum + (times[file] ?? UNRECORDED_SECONDS), 0);
-  return batches.toSorted((a, b) => secondsOf(b) - secondsOf(a));
+  return batches.toSorted((a, b) => secondsOf(b, times) - secondsOf(a, times));
+}
+
+/**
+ * Splits the batches that would keep one core busy after the others have finished. Each process
+ * compiles the source again, so batches stay as large as the number of cores allows.
+ */
+export function splitForCores(batches: readonly Batch[], cores: number): readonly Batch[] {
+  const times = readTimes();
+  // The recorded times are estimates, so leave room for a batch that takes longer.
+  const limit = secondsOf(batches.flat(), times) / (cores <= 2 ? cores : 2 * cores);
+  return batches.flatMap((batch) => {
+    const parts: string[][] = [];
+    for (const file of batch) {
+      const last = parts.at(-1);
+      if (last !== undefined && secondsOf([...last, file], times) <= limit) last.push(file);
+      else parts.push([file]);
+    }
+    return parts;
+  });
 }
 
 /** Returns the batches of a shard such as `2/4`, or `undefined` if the text is not a shard. */

@@ -1,0 +1,36 @@
+/** The runner of `./scripts/test` uses the machine's cores, and leaves no process behind. */
+
+import { expect, test } from "bun:test";
+import { secondsOf, splitForCores } from "#scripts/testing/schedule.ts";
+import { batchesOf, isSlow, testFiles } from "#scripts/testing/tiers.ts";
+
+const BATCHES = batchesOf(
+  testFiles().filter((file) => !isSlow(file)),
+  true,
+);
+
+test.each([4, 8, 64])(
+  "with %d cores, every file runs once, and no process has over a quarter of the work",
+  (cores) => {
+    const batches = splitForCores(BATCHES, cores);
+    expect(batches.flat()).toEqual(BATCHES.flat());
+    expect(Math.max(...batches.map((one) => secondsOf(one)))).toBeLessThan(
+      secondsOf(BATCHES.flat()) / 4,
+    );
+  },
+);
+
+test("with two cores, no further process has to compile the source", () => {
+  expect(splitForCores(BATCHES, 2)).toEqual(BATCHES);
+});
+
+test("SIGTERM to the runner also stops its children and theirs", async () => {
+  const script = `require("./scripts/testing/descendants.ts").stopDescendantsOnSignal();
+    Bun.spawn(["sh", "-c", "sleep 600 & echo started; wait"], { stdout: "inherit" });`;
+  const runner = Bun.spawn([process.execPath, "-e", script]);
+  const output = runner.stdout.getReader();
+  await output.read();
+  runner.kill("SIGTERM");
+  // The pipe closes only when its last writer has exited.
+  expect([await runner.exited, (await output.read()).done]).toEqual([143, true]);
+});
