@@ -149,6 +149,7 @@ export async function wire(
     memberId,
     engine: engine.engine,
     store: base.store,
+    certificates: base.certificates,
     streamRules: (db: string) => streamRules(engine.engine, tasks.tasks, db),
     takesPart: () => !cluster.suspension.isSuspended,
   };

@@ -19,6 +19,7 @@ test.each([
   ["a token for reading that was tried once", "read", 90, [1], 89, []],
   ["a short-lived token that is left to expire", "write_points", 1, [0.5], 0.99, []],
   ["an expired token that a sender uses", "integration", 90, [200], 201, ["CRITICAL"]],
+  ["an expired address that gets an email", "email", 90, [200], 201, ["CRITICAL"]],
   ["an expired token that a reader uses", "read", 90, [200], 201, []],
 ])(
   "%s (%s, valid for %d days, used on %j) has on day %d the health alerts %j",

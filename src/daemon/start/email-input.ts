@@ -12,7 +12,7 @@ import { listenSmtp, type Mailbox } from "#posted-alerts/sources/smtp-listener.t
 import type { Base } from "./base.ts";
 
 export async function openEmailInput(
-  { config }: Base,
+  { certificates, config }: Base,
   services: HttpServices,
   closers: Closers,
 ): Promise<void> {
@@ -32,19 +32,28 @@ export async function openEmailInput(
   );
   closers.push(() => listener.close());
   log.info("receiving email", { addr: `${address.host}:${listener.port}` });
-  if (tls === undefined)
+  if (tls === undefined) {
     log.warn("STARTTLS is off, so addresses travel unencrypted; set [email-input] certificate");
-  else
-    closers.push(
-      keepReloading({
-        clock: services.clock,
-        log,
-        what: "TLS certificate",
-        initial: tls,
-        read: () => emailTls(config) ?? tls,
-        apply: listener.setTls,
-      }),
-    );
+    return;
+  }
+  const watch = ({ cert }: typeof tls): void => {
+    if (config["email-input"].certificate !== "")
+      certificates.record("email-input.certificate", String(cert));
+  };
+  watch(tls);
+  closers.push(
+    keepReloading({
+      clock: services.clock,
+      log,
+      what: "TLS certificate",
+      initial: tls,
+      read: () => emailTls(config) ?? tls,
+      apply(next) {
+        listener.setTls(next);
+        watch(next);
+      },
+    }),
+  );
 }
 
 const COLLECT_EVERY_BYTES = 1024 * 1024;

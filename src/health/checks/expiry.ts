@@ -2,7 +2,12 @@
 
 import { CRITICAL, WARNING } from "#alert/level.ts";
 import type { UsedToken } from "#auth/api-tokens.ts";
-import { isAllowed, isIntegrationPermission, isPermission } from "#auth/permissions.ts";
+import {
+  isAllowed,
+  isEmailPermission,
+  isIntegrationPermission,
+  isPermission,
+} from "#auth/permissions.ts";
 import { DAY_MS } from "#lib/time-units.ts";
 import type { HealthCheck } from "../health-check.ts";
 import type { HealthIssue } from "../health-issue.ts";
@@ -79,7 +84,11 @@ export function* tokenIssues(tokens: readonly UsedToken[], nowMs: number): Gener
 
 function canSend({ name, permissions: words }: UsedToken): boolean {
   const holder = { name, isAdmin: false, permissions: words.filter(isPermission) };
-  return isAllowed(holder, "post_alerts") || words.some(isIntegrationPermission);
+  return (
+    isAllowed(holder, "post_alerts") ||
+    words.some(isIntegrationPermission) ||
+    words.some(isEmailPermission)
+  );
 }
 
 export function* certificateIssues(

@@ -29,6 +29,8 @@ export interface PointInputDeps {
   readonly streamRules: (db: string) => () => RuleSet;
   /** False while this member must not consume partitioned sources. */
   readonly takesPart: () => boolean;
+  /** Gets each certificate that a listener loads, with its configuration key. */
+  readonly certificates?: { record(key: string, pem: string): void };
 }
 
 export interface PointInputs {
@@ -148,6 +150,7 @@ function listenerSpecs(sections: Sections, deps: PointInputDeps): readonly Liste
           clock,
           points: batches(section, log),
           tls: section["tls-enabled"] ? { path: section.certificate, log } : undefined,
+          onCertificate: (pem) => deps.certificates?.record("opentsdb.certificate", pem),
           refused: section["log-point-errors"] ? firstFew(log) : () => {},
         });
       },

@@ -17,6 +17,7 @@ export interface OpentsdbOptions {
   readonly clock: Clock;
   /** Enables TLS. The PEM file holds both the certificate and its key. */
   readonly tls: { readonly path: string; readonly log: Log } | undefined;
+  readonly onCertificate?: (pem: string) => void;
   /** Called with the reason when a point is rejected. */
   readonly refused: (error: string) => void;
 }
@@ -27,7 +28,7 @@ export class OpentsdbListener {
   readonly #refused: (error: string) => void;
   readonly #cancelReload: Cancel = () => {};
 
-  constructor({ bind, points, clock, tls, refused }: OpentsdbOptions) {
+  constructor({ bind, points, clock, tls, onCertificate, refused }: OpentsdbOptions) {
     const http = new OpentsdbHttp(points, clock, refused);
     this.#points = points;
     this.#refused = refused;
@@ -40,13 +41,17 @@ export class OpentsdbListener {
       takesOver: (socket: Socket, first) => http.takesOver(socket, first),
     });
     if (tls === undefined || initial === undefined) return;
+    onCertificate?.(initial.cert);
     this.#cancelReload = keepReloading({
       clock,
       log: tls.log,
       what: "TLS certificate",
       initial,
       read: () => readPem(tls.path),
-      apply: (next) => this.#server.setTls(next),
+      apply: (next) => {
+        this.#server.setTls(next);
+        onCertificate?.(next.cert);
+      },
     });
   }
 
