@@ -1,4 +1,7 @@
-/** The only ways in which a story may differ from punctual data. `docs/late-data.md` lists them too. */
+/**
+ * The only ways in which a story may differ from punctual data. `docs/late-data.md` lists them too.
+ * Whether one applies follows from the story alone, so that the product cannot excuse itself.
+ */
 
 import { DELAY, STEP } from "./story.ts";
 
@@ -14,9 +17,7 @@ export interface Expectation {
   isPunctual: boolean;
 }
 
-const ANYTHING = { least: 0, most: Infinity, isPunctual: false };
 const GROUPED = ["route", "digest", "grouped rota"];
-export const INEXACT = "the results of a rule can be wrong";
 
 const hasGap = ({ disturbance }) =>
   !["none", "edit", "takeover", "overlapping poller"].includes(disturbance);
@@ -26,7 +27,42 @@ const isMuted = ({ muting, receiver }) =>
 const isUnsilenced = (story) => (one: Incident) =>
   story.muting !== "past silence" || one.to >= story.to - 1;
 
-const mayMiss = (_, { undisturbedPages }) => ({ least: undisturbedPages, isPunctual: false });
+/** Overwritten rows cannot be read again, and a slow query takes longer than a result waits. */
+export const isUnrepaired = ({ disturbance, isSql, user }) =>
+  isSql && disturbance !== "edit" && ["slow query", "table updated in place"].includes(user);
+
+/** How long the rule must see a problem before it fires. */
+function memoryOf({ rule }): number {
+  if (rule.includes("long window")) return 40;
+  if (/for|state/.test(rule)) return 30;
+  return /window|several hosts/.test(rule) ? 20 : 0;
+}
+
+const shippersWaitOf = ({ from, to }) => Math.max(30, to - from) + STEP;
+
+/** When the rule can fire again, at the latest, if it has learned nothing from the gap. */
+function blindUntil(facts): number {
+  const { disturbance, from, rule, to, user } = facts;
+  const lacksRows = rule.startsWith("missing rows");
+  const shippersWait = lacksRows && disturbance === "failed source" ? shippersWaitOf(facts) : 0;
+  const backlog = disturbance.includes("inside a backlog") ? 2 * STEP : 0;
+  const reading = lacksRows && user === "slow query" && memoryOf(facts) > 0 ? (to - from) / 4 : 0;
+  return to + shippersWait + backlog + reading + memoryOf(facts) + STEP;
+}
+
+/** A page that precedes the disturbance, or whose incident outlasts it, is still owed. */
+function mayMiss({ least }, facts) {
+  const { disturbed, disturbedPages, from, hasDelay, members, undisturbedPages } = facts;
+  const wait = (hasDelay ? DELAY : 0) + (members > 1 ? 2 * STEP : 0);
+  const isOwed =
+    disturbedPages.some((page) => page.from < from - 1) ||
+    disturbed.some((one) => one.to > Math.max(one.from, blindUntil(facts)) + wait);
+  return { least: Math.min(least, undisturbedPages + Number(isOwed)), isPunctual: false };
+}
+
+/** Incidents may merge, but not disappear. */
+const mayMerge = ({ least }) => ({ least: Math.min(least, 1), isPunctual: false });
+
 /** Each disturbed incident that `selects` accepts may page once, however short it is. */
 const mayPageFor =
   (selects) =>
@@ -145,7 +181,7 @@ export const ALLOWED_DIFFERENCES = [
       facts.isSql &&
       hasGap(facts) &&
       facts.rule.includes("window") &&
-      (facts.rule.startsWith("missing rows") || facts.actual.log.includes(INEXACT)) &&
+      (facts.rule.startsWith("missing rows") || isUnrepaired(facts)) &&
       !isMuted(facts),
     allow: mayPageFor(
       (facts) => (one) => isUnsilenced(facts)(one) && one.from <= facts.from + STEP,
@@ -156,15 +192,15 @@ export const ALLOWED_DIFFERENCES = [
     when: (facts) =>
       ["average window", "growth of a counter"].includes(facts.rule) &&
       !facts.hasDelay &&
-      facts.actual.log.includes(INEXACT),
-    allow: () => ANYTHING,
+      isUnrepaired(facts),
+    allow: ({ most }) => ({ most: most + 1, isPunctual: false }),
   },
   {
     name: "a window that is not repaired can briefly resolve an alert that it raises right after the gap",
     when: (facts) =>
       facts.isSql &&
       facts.rule === "window" &&
-      facts.actual.log.includes(INEXACT) &&
+      isUnrepaired(facts) &&
       facts.incidents.some(
         ({ from, to }) => from > facts.from && from <= facts.from + STEP && to > facts.to,
       ) &&
@@ -173,13 +209,18 @@ export const ALLOWED_DIFFERENCES = [
     allow: ({ most }) => ({ most: Math.max(most, 2), isPunctual: false }),
   },
   {
-    name: "a timer that is not repaired can join short failures on both sides of an outage",
+    name: "a timer that is not repaired can join short failures across an outage, or while recoveries wait after it",
     when: (facts) =>
       facts.disturbance === "failed source" &&
       facts.rule.startsWith("for") &&
       facts.user === "table updated in place" &&
-      facts.actual.log.includes(INEXACT) &&
-      facts.bad.slice(0, -1).some(([start, end]) => start < facts.from && facts.from < end) &&
+      facts.bad
+        .slice(0, -1)
+        .some(
+          ([start, end]) =>
+            (start < facts.from && facts.from < end) ||
+            (end > facts.to && start < facts.to + shippersWaitOf(facts)),
+        ) &&
       !isMuted(facts),
     allow: ({ most }) => ({ most: most + 1 }),
   },
@@ -192,9 +233,11 @@ export const ALLOWED_DIFFERENCES = [
   },
   {
     name: "after a network cut, a rule over several hosts is wrong, which shortens no delay",
-    when: (facts) =>
-      isCut(facts) && facts.rule === "several hosts" && facts.actual.log.includes(INEXACT),
-    allow: (expected, facts) => (facts.hasDelay ? mayMiss(expected, facts) : ANYTHING),
+    when: (facts) => isCut(facts) && facts.rule === "several hosts",
+    allow: (expected, facts) =>
+      facts.hasDelay
+        ? mayMiss(expected, facts)
+        : { ...mayMerge(expected), most: expected.most + 2 },
   },
   {
     name: "such a wrong alert reaches a delayed receiver if it returns, or if the server shuts down",
@@ -219,7 +262,10 @@ export const ALLOWED_DIFFERENCES = [
   {
     name: "the backlogs of agents that write the same series are evaluated one after another",
     when: (facts) => hasGap(facts) && facts.user === "equal agents" && !isMuted(facts),
-    allow: () => ANYTHING,
+    allow: (expected, facts) => ({
+      ...(facts.hasDelay || facts.muting === "past silence" ? mayMiss : mayMerge)(expected, facts),
+      most: Infinity,
+    }),
   },
   {
     name: "a short incident that follows another may or may not continue its delay",
@@ -228,8 +274,11 @@ export const ALLOWED_DIFFERENCES = [
       facts.hasDelay &&
       facts.incidents.length > 1 &&
       !isMuted(facts),
-    allow: (expected, { incidents }) => ({
-      least: Math.min(expected.least, incidents.filter(({ from, to }) => to - from > DELAY).length),
+    allow: (expected, { disturbed, incidents, members }) => ({
+      least:
+        disturbed.length === 0 && members === 1
+          ? expected.least
+          : Math.min(expected.least, incidents.filter(({ from, to }) => to - from > DELAY).length),
       most: Math.max(
         expected.most,
         Math.min(incidents.length, expected.most + incidents.length - 1),

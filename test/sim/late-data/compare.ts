@@ -3,8 +3,8 @@
 import {
   ALLOWED_DIFFERENCES,
   type Expectation,
-  INEXACT,
   type Incident,
+  isUnrepaired,
 } from "./allowed-differences.ts";
 import { type Outcome, play } from "./play.ts";
 import { DELAY, STEP, type Story, settledAt } from "./story.ts";
@@ -27,18 +27,27 @@ export function compare(story: Story) {
     ? play({ ...calm, muting: "none" }, end)
     : punctual;
   const actual = Bun.deepEquals(story, calm) ? punctual : play(story, end);
+  return { ...judge(story, { actual, punctual, unmuted }), punctual, actual };
+}
+
+/** `owed` has an entry for each receiver that punctual data pages. */
+export function judge(story: Story, { actual, punctual, unmuted }) {
   const incidents = incidentsOf(unmuted.messages.program);
-  const violations = Object.keys(punctual.messages).flatMap((receiver) =>
-    checkReceiver(story, receiver, { actual, incidents, punctual }).map(
-      (text) => `${receiver} ${text}`,
-    ),
-  );
+  const violations: string[] = [];
+  const owed: { isExcused: boolean; isPaged: boolean }[] = [];
+  for (const receiver of Object.keys(punctual.messages)) {
+    const expected = expectationOf(story, receiver, { actual, incidents, punctual });
+    for (const text of checkReceiver(story, receiver, { actual, expected, incidents, punctual }))
+      violations.push(`${receiver} ${text}`);
+    if (punctual.messages[receiver].length > 0)
+      owed.push({ isExcused: expected.least <= 0, isPaged: actual.messages[receiver].length > 0 });
+  }
   violations.push(...checkOutputs(story, punctual, actual));
   violations.push(...checkPendingAlert(story, actual));
   violations.push(...checkRepairedLevels(story, punctual, actual));
   if (actual.levels.some((level) => level !== punctual.levels[0]))
     violations.push(`the members end at the levels ${actual.levels}`);
-  return { violations, punctual, actual };
+  return { violations, owed };
 }
 
 /** No allowed difference restarts the `.for(30s)` of a failure that lasts throughout a restart. */
@@ -80,8 +89,12 @@ function incidentsOf(messages): Incident[] {
   );
 }
 
-function checkReceiver(story: Story, receiver: string, { actual, incidents, punctual }): string[] {
-  const [wanted, got] = [punctual, actual].map(({ messages }) => incidentsOf(messages[receiver]));
+function expectationOf(
+  story: Story,
+  receiver: string,
+  { actual, incidents, punctual },
+): Expectation {
+  const wanted = incidentsOf(punctual.messages[receiver]);
   const hasDelay = !UNDELAYED.includes(receiver);
   const settled = settledAt(story);
   const isDisturbed = ({ from, to }) => to >= story.from && from <= settled + DELAY;
@@ -93,11 +106,22 @@ function checkReceiver(story: Story, receiver: string, { actual, incidents, punc
     actual,
     incidents,
     disturbed: incidents.filter(isDisturbed),
+    disturbedPages: wanted.filter(isDisturbed),
     undisturbedPages: wanted.filter((one) => !isDisturbed(one)).length,
   };
   for (const { allow, when } of ALLOWED_DIFFERENCES)
     if (when(facts)) Object.assign(expected, allow(expected, facts));
+  return expected;
+}
 
+function checkReceiver(
+  story: Story,
+  receiver: string,
+  { actual, expected, incidents, punctual },
+): string[] {
+  const [wanted, got] = [punctual, actual].map(({ messages }) => incidentsOf(messages[receiver]));
+  const hasDelay = !UNDELAYED.includes(receiver);
+  const settled = settledAt(story);
   const violations: string[] = [];
   // The oracle runs the same code, so it could share a fault that shortens a delay.
   if (hasDelay && wanted.length > 0 && incidents.at(-1)?.to - incidents[0]?.from < DELAY - 1)
@@ -127,11 +151,11 @@ function checkReceiver(story: Story, receiver: string, { actual, incidents, punc
 function checkOutputs(story: Story, punctual: Outcome, actual: Outcome): string[] {
   const allowed = ALLOWED_DIFFERENCES.flatMap(({ outputs }) => outputs?.(story) ?? []);
   // The totals of periods that do not wait for a repair can be wrong, but each is still sent once.
-  const isUnrepaired = (second: number) =>
-    actual.log.includes(INEXACT) && second >= story.to - STEP && second <= settledAt(story);
+  const mayBeWrong = (second: number) =>
+    isUnrepaired(story) && second >= story.to - STEP && second <= settledAt(story);
   const checkedPart = (row: string) =>
     row.replace(/^(\d+),total,.*/, (all, second) =>
-      isUnrepaired(Number(second)) ? `${second},total` : all,
+      mayBeWrong(Number(second)) ? `${second},total` : all,
     );
   const [wanted, got] = [punctual, actual].map(({ outputs }) => Map.groupBy(outputs, checkedPart));
   const wrong = [...new Set([...wanted.keys(), ...got.keys()])].filter((row) => {

@@ -23,8 +23,16 @@ const { values, positionals } = parseArgs({
 const [first = 1, last = first] = (positionals[0] ?? "1").split("-").map(Number);
 
 let [played, failed] = [0, 0];
+const receivers: { isExcused: boolean; isPaged: boolean }[] = [];
 for (let seed = first; seed <= last; seed++) (values.levels ? checkLevels : checkStory)(seed);
 console.log(`${played} stories, ${failed} with a violation`);
+if (receivers.length > 0) {
+  const excused = receivers.filter(({ isExcused }) => isExcused).length;
+  const unpaged = receivers.filter(({ isPaged }) => !isPaged).length;
+  console.log(
+    `${receivers.length} receivers are owed a page; ${excused} may get none, and ${unpaged} got none`,
+  );
+}
 process.exitCode = failed === 0 ? 0 : 1;
 
 function checkLevels(seed: number): void {
@@ -42,7 +50,8 @@ function checkStory(seed: number): void {
   const story = storyOf(seed, Number(values.members));
   if (!new RegExp(values.only).test(describe(story))) return;
   played++;
-  const { actual, punctual, violations } = compare(story);
+  const { actual, owed, punctual, violations } = compare(story);
+  receivers.push(...owed);
   if (violations.length > 0) failed++;
   else if (first !== last) return;
   console.log(`seed ${seed}: ${describe(story)}`);
