@@ -6,7 +6,7 @@ import { CRITICAL, WARNING } from "#alert/level.ts";
 import { sourcePortOf } from "#daemon/start/alerting.ts";
 import { unreachedCheck } from "#daemon/start/unreached-check.ts";
 import { healthAlertLosses } from "#delivery/reports/reach.ts";
-import { withResolved } from "#health/checks/unreached.ts";
+import { withResolved, withStale } from "#health/checks/unreached.ts";
 import { HealthAggregator } from "#health/health-aggregator.ts";
 import { SelfMonitoring } from "#health/self-monitoring.ts";
 import { countUnreachable } from "#health/unreachable-alerts.ts";
@@ -269,4 +269,12 @@ describe("health alerts", () => {
     expect(warnings(level, matcher("topic", "kapacitor", false))).toBe("");
     expect(warnings(matcher("tag:host", "db1"))).toBe("");
   });
+});
+
+test("the summary counts each rule's alerts that have no data, and is not sent without any", () => {
+  const stale = ["a", "b"].map((id) => ({ topic: "task.disk", state: { id, taskName: "disk" } }));
+  expect(withStale([], stale).flatMap(({ items }) => items)).toEqual([
+    expect.stringContaining("disk has 2 firing alerts without data for over a week"),
+  ]);
+  expect(withStale([], [])).toEqual([]);
 });

@@ -56,6 +56,7 @@ export interface TestEngineOptions {
   readonly takesBatches?: boolean;
   readonly isReplay?: boolean;
   readonly comparesHosts?: boolean;
+  readonly reportsStaleData?: boolean;
   readonly holdsDeadman?: boolean;
   readonly partitioned?: readonly Dbrp[];
   taskFailed?(task: string, error: string): void;
@@ -82,6 +83,7 @@ export class TestEngine {
       holdsDeadman: options.holdsDeadman === true,
       ...this.outside,
       periods: options.periods,
+      reportsStaleData: options.reportsStaleData === true,
       comparesHosts: options.comparesHosts === true,
       zoneOffsetMs: (ms) => options.zoneOffsetMs?.(ms) ?? 0,
       taskFailed: (task, error) => {

@@ -195,6 +195,22 @@ test("input that is optional, that a deadman watches, or that only some series h
   expect(site.reported.size).toBe(0);
 });
 
+test.each([
+  [true, 1],
+  [false, 0],
+])(
+  "with report-stale-data = %p, a rule that resolves single series reports %i lost inputs",
+  async (reportsStaleData, count) => {
+    const site = new Site(
+      { r: streamRule("cpu", ".missingData('resolve', 24h)") },
+      { reportsStaleData },
+    );
+    await site.run(20 * MINUTE, CPU);
+    await site.run(25 * MINUTE, NO_CPU);
+    expect(site.reported.size).toBe(count);
+  },
+);
+
 test("an InfluxQL fleet may shrink, also beside old and new series that never had the field", async () => {
   const site = new Site({ r: queryRule("query", INFLUXQL) });
   for (const [size, others] of [

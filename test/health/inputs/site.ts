@@ -111,7 +111,10 @@ class Member {
   constructor(site: Site, store = new MemoryStore()) {
     this.#site = site;
     this.store = store;
-    this.t = new TestEngine({ start: { ms: site.nowMs, ns: 0 } });
+    this.t = new TestEngine({
+      start: { ms: site.nowMs, ns: 0 },
+      reportsStaleData: site.settings.reportsStaleData,
+    });
     const { clock, engine, outside } = this.t;
     const open = ({ text }) => ({
       sources: [],
