@@ -11,7 +11,7 @@ import { INSTANT, isPerson, TOLERANCE, turnsOf } from "./history.ts";
 import { isMuted } from "./states.ts";
 import { GROUP_INTERVAL, GROUP_WAIT, NEXT } from "./story.ts";
 
-const [MINUTE, TAKEOVER, NOTICED] = [60, 15, 30];
+const [MINUTE, TAKEOVER, NOTICED, PROBE] = [60, 15, 30, 5];
 const ESCALATE = ["escalateAlert", "escalateAcrossRelapses", "escalateGroup"];
 const UNWANTED = [
   "giveTime",
@@ -35,7 +35,7 @@ export const EXCEPTIONS = [
     name: "A contact method that works again waits for its next retry",
     delays(history, { at, to }) {
       const last = history.spans(({ broken }) => broken[to]).findLast(({ until }) => until <= at);
-      return last?.until + MINUTE;
+      return last?.until + MINUTE + GROUP_WAIT;
     },
   },
   {
@@ -99,6 +99,15 @@ export const EXCEPTIONS = [
         return outage.until + NOTICED;
       return isNear(outage.at) || isNear(outage.until) ? at + TAKEOVER : at;
     },
+  },
+  {
+    name: "The first request to a blocked receiver hangs until a probe has failed",
+    delays: ({ messages, outage }, { at }) =>
+      outage?.kind === "block" &&
+      at > outage.at &&
+      at < outage.until + TAKEOVER &&
+      !messages.some((one) => one.at > outage.at && one.at < at && one.to !== "direct") &&
+      at + PROBE,
   },
   {
     name: "A member that reaches receivers but no other member acts on what it last knew",
@@ -247,6 +256,19 @@ export const EXCEPTIONS = [
     rules: ["recoverOnce", "pageOnce"],
     excuses: (history, { at, from, to }) =>
       wasBroken(history, to, Math.min(from, at - 2 * MINUTE), at),
+  },
+  {
+    name: "A fallback gets its group again at the turn of an alert that it had only listed",
+    rules: ["pageOnce"],
+    excuses(history, { at, from, hosts, to }) {
+      const wait = turnsOf(history.stateAt(at)).indexOf(to) * NEXT;
+      const turnOf = (host) => alertAt(history, host, at).round + wait;
+      return (
+        !isPerson(to) &&
+        hosts.length > 1 &&
+        hosts.some((host) => from < turnOf(host) + MINUTE && turnOf(host) < at)
+      );
+    },
   },
   {
     name: "In a group, each alert also has loops of its own",
