@@ -3,6 +3,7 @@
 import type { Labels } from "#alert/group-notification.ts";
 import { asLabelMatcher, isSameMatcher, type Matcher } from "#matchers/matcher.ts";
 import { matcherNameOf } from "#matchers/names.ts";
+import { LevelMatcher } from "./level-matcher.ts";
 import { LabelMatcher, labelValue } from "./matchers.ts";
 import type { Route } from "./routes.ts";
 
@@ -58,6 +59,7 @@ function rivalsOf(path: readonly Route[]): readonly Route[] {
 
 /** Prefers the value that all members share, because one such matcher excludes every team. */
 function exclusionOf(rival: LabelMatcher, members: readonly Labels[]): LabelMatcher {
+  if (rival instanceof LevelMatcher) return new LevelMatcher(rival.levels, false);
   const [first = {}] = members;
   const same = equalTo(first, rival.name);
   if (!rival.matches(first) && members.every((labels) => same.matches(labels))) return same;

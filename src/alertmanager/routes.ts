@@ -4,6 +4,7 @@ import type { Labels } from "#alert/group-notification.ts";
 import { quoteGo } from "#lib/formats/go-quote.ts";
 import { compareBytes } from "#lib/formats/json.ts";
 import { literalOf } from "#matchers/matcher.ts";
+import { LevelMatcher } from "./level-matcher.ts";
 import { type LabelMatcher, labelValue, matchesAll } from "./matchers.ts";
 import type { TimeInterval } from "./time-intervals.ts";
 
@@ -93,7 +94,9 @@ function candidatesOf(route: Route, labels: Labels): readonly Route[] {
 
 function indexChildren(route: Route): ChildIndex {
   const equalities = ({ matchers }: Route) =>
-    matchers.filter(({ matcher }) => matcher.isEqual && !matcher.isRegex);
+    matchers.filter(
+      (one) => one.matcher.isEqual && !one.matcher.isRegex && !(one instanceof LevelMatcher),
+    );
   const byLabel = Map.groupBy(route.routes.flatMap(equalities), ({ name }) => name);
   const [label = ""] = [...byLabel]
     .sort(([, a], [, b]) => b.length - a.length)

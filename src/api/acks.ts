@@ -32,6 +32,7 @@ export const AckBody = named("AckBody", {
   ),
   handler: maybe(string("The handler or the person to whom the alerts are reassigned.")),
   duration: maybe(duration()),
+  until: maybe(time("Instead of duration: when the acknowledgement ends.")),
   comment: maybe(string()),
   user: maybe(string("Ignored if authentication is enabled.")),
 });

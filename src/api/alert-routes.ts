@@ -3,7 +3,7 @@
 import type { Static } from "@sinclair/typebox";
 import { type Endpoints, query } from "./endpoint.ts";
 import { ReceiverList } from "./receivers.ts";
-import { boolean, duration, integer, oneOf, string } from "./scalars.ts";
+import { boolean, duration, integer, oneOf, string, time } from "./scalars.ts";
 import { list, map, named, nullable, object, optional } from "./schema.ts";
 
 export const AlertRoute = named("AlertRoute", {
@@ -64,6 +64,7 @@ export type AlertRecipient = Static<typeof AlertRecipient>;
 const RoutesQuery = query({
   label: list(string(), "A label of the alert, as NAME=VALUE."),
   topic: string("The alert's topic. Default: prometheus."),
+  at: time("Evaluates schedules, time intervals and silences at this future time."),
   id: string("An existing alert, which replaces the labels and the task."),
   task: string("The task that raises the alert."),
   level: string("Default: from the severity label for Prometheus, and otherwise CRITICAL."),

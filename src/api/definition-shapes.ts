@@ -8,6 +8,7 @@ import {
   CONTACT_METHODS_MAX,
   FILE_SWAPS_MAX,
   GROUP_TAGS_MAX,
+  HOLIDAYS_MAX,
   ROTA_PEOPLE_MAX,
   TIME_OFF_MAX,
 } from "./limits.ts";
@@ -69,6 +70,10 @@ const rota = {
   from: hinted(maybe(string("The first day or time at which it applies.")), "from: 2027-03-01"),
   until: hinted(maybe(string("Its last day, or the time of its end.")), "until: 2027-06-30"),
   hours: maybe(hours("When the rota applies. Default: around the clock.")),
+  holidays: hinted(
+    maybe(list(string(), "Dates that count as outside the hours.", { maxItems: HOLIDAYS_MAX })),
+    "holidays: [2027-05-01, 2027-12-24/2027-12-26]",
+  ),
   rest: hinted(maybe(string("The ID of the off-hours rota.")), "rest: web"),
   announce: hinted(
     maybe(closed({ kind, options: maybe(options()) })),

@@ -13,3 +13,6 @@ export const GROUP_TAGS_MAX = 16;
 
 /** Operations in one JSON Patch. */
 export const PATCH_OPERATIONS_MAX = 1000;
+
+/** Maximum dates and date ranges in a rota's `holidays`. */
+export const HOLIDAYS_MAX = 200;

@@ -27,6 +27,12 @@ export type Person = Static<typeof Person>;
 
 export const PersonChange = named("PersonChange", {
   away: optional(list(string(), "Replaces the time off.")),
+  methods: optional(
+    list(
+      ContactMethod,
+      "Replaces `ways`. Only addresses at the services of `/oncall/contact-services`, their delays and levels, and the order can change.",
+    ),
+  ),
   phones: optional(
     list(
       object({ way: integer("The number of a twilio contact method, from 1."), number: string() }),
@@ -44,6 +50,7 @@ export const Rota = named("Rota", {
   from: optional(string("The first day or time at which the rota applies.")),
   until: optional(string("The rota's last day, or the time of its end.")),
   hours: optional(string("When the rota applies. Default: around the clock.")),
+  holidays: optional(list(string(), "Dates that count as outside the hours.")),
   rest: optional(string("The ID of the off-hours rota.")),
   announce: optional(
     object({
@@ -91,7 +98,11 @@ export type Swap = Static<typeof Swap>;
 
 export const SwapResult = named("SwapResult", {
   ...Swap.properties,
-  warning: optional(string("Present if the person has time off during the swap.")),
+  warning: optional(
+    string(
+      "Present if the person has time off during the swap or holds two escalation steps, or if nobody is paged.",
+    ),
+  ),
   alerts: optional(
     list(
       object({ topic: string(), event: string() }),
@@ -132,6 +143,13 @@ export const CoverageProblem = named("CoverageProblem", {
 });
 export type CoverageProblem = Static<typeof CoverageProblem>;
 
+export const EscalationGap = named("EscalationGap", {
+  rota: string(),
+  ...span,
+  who: optional(string("The person who holds two steps. Absent if nobody is paged.")),
+  says: string(),
+});
+
 export const Handoff = named("Handoff", {
   count: integer("The shift length, in units."),
   unit: oneOf(["hours", "days", "weeks", "months"]),
@@ -171,6 +189,10 @@ const exported = query({
   export: boolean("Adds the start and the swaps that reproduce the schedule."),
 });
 
+const calendarQuery = query({
+  rota: string("Selects all shifts of a rota. Default: the person's own shifts in all rotas."),
+});
+
 const range = { from: time("Default: now."), until: time("Default: four weeks after from.") };
 
 export const endpoints = {
@@ -183,6 +205,7 @@ export const endpoints = {
       ...span,
       rotas: list(RotaSchedule),
       problems: list(CoverageProblem),
+      "escalation-gaps": optional(list(EscalationGap)),
       "level-gaps": optional(
         list(CoverageProblem, "People without a contact method for the level of their alerts."),
       ),
@@ -243,10 +266,65 @@ export const endpoints = {
   "PATCH /people/:id": {
     id: "updatePerson",
     access: "respond",
-    summary: "Changes time off and phone numbers. Responders can change only their own.",
+    summary: "Changes time off and contact methods. Responders can change only their own.",
     body: PersonChange,
     response: Person,
     errors: [400, 404],
+  },
+  "GET /oncall/contact-services": {
+    id: "listContactServices",
+    access: "respond",
+    summary: "Lists the configured services that people can add to their own contact methods.",
+    response: object({
+      services: list(
+        object({
+          id: string(),
+          kind: string(),
+          option: string("The option that takes the address."),
+        }),
+      ),
+    }),
+  },
+  "POST /people/:id/tests": {
+    id: "testContactMethod",
+    access: "respond",
+    summary:
+      "Sends a test notification through a contact method. Responders can test only their own.",
+    body: object({ way: integer("The number of the contact method, from 1.") }),
+    response: TestNotification,
+    errors: [400, 404],
+    statuses: { 429: "The person has had too many tests in the last hour." },
+  },
+  "GET /people/:id/calendar": {
+    id: "getPersonalCalendar",
+    access: "respond",
+    summary: "Returns one of your own calendar URLs.",
+    query: calendarQuery,
+    response: CalendarAddress,
+    errors: [404],
+  },
+  "POST /people/:id/calendar": {
+    id: "renewPersonalCalendar",
+    access: "respond",
+    summary: "Creates or replaces one of your own calendar URLs, which works without signing in.",
+    query: calendarQuery,
+    response: CalendarAddress,
+    errors: [404, 503],
+  },
+  "DELETE /people/:id/calendar": {
+    id: "revokePersonalCalendar",
+    access: "respond",
+    summary: "Revokes one of your own calendar URLs.",
+    query: calendarQuery,
+    errors: [404],
+  },
+  "GET /people/:id/steps": {
+    id: "listStepsOfPerson",
+    access: "api",
+    summary:
+      "Lists the receivers and handlers whose escalation steps name a person, and so prevent deleting them.",
+    response: object({ steps: list(string()) }),
+    errors: [404],
   },
   "DELETE /people/:id": {
     id: "deletePerson",

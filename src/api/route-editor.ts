@@ -10,6 +10,7 @@ const path = list(integer(), "The index of the route at each depth. Empty for th
 
 export const RouteSettings = named("RouteSettings", {
   matchers: optional(list(string())),
+  level: optional(list(string(), "critical, warning or info. Empty for all levels.")),
   receiver: optional(string()),
   continue: optional(boolean()),
   teams: optional(string("`also` or `instead`, in a top-level route of the main file.")),

@@ -131,8 +131,11 @@ function factsOf(definition: Definition | undefined): ReadonlySet<string> {
 function leavesOf(value: unknown, path: string): readonly string[] {
   if (Array.isArray(value))
     return value.flatMap((item) => {
-      const { match, match_re, matchers, name } = Object(isRecord(item) ? item : {});
-      return leavesOf(item, path + JSON.stringify([name, matchers, match, match_re]));
+      const { level, match, match_re, matchers, name } = Object(isRecord(item) ? item : {});
+      return leavesOf(
+        item,
+        path + JSON.stringify([name, matchers, match, match_re, ...(level ? [level] : [])]),
+      );
     });
   if (!isRecord(value)) return [`${path}=${value}`];
   return Object.entries(value).flatMap(([key, item]) => leavesOf(item, `${path}.${key}`));

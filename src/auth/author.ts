@@ -1,7 +1,6 @@
 /** Maps a user, however they signed in, to a person in the on-call directory. */
 
 import type { OncallFeature } from "#oncall/feature.ts";
-import type { PersonDefinition } from "#oncall/person.ts";
 import type { Identity } from "./accounts.ts";
 import type { Principal } from "./permissions.ts";
 import type { UserService } from "./user-service.ts";
@@ -32,7 +31,7 @@ export function personOf(
   const username = (external?.username ?? name).toLowerCase();
   const isAddress = username.includes("@") && external?.isUsernameUnverified !== true;
   for (const email of [external?.email.toLowerCase(), isAddress && username]) {
-    const [owner, other] = email ? people.filter((one) => emailsOf(one).includes(email)) : [];
+    const [owner, other] = email ? people.filter((one) => oncall.isLinkedEmail(one.id, email)) : [];
     if (owner !== undefined && other === undefined) return owner.id;
   }
   const id = people.find((one) => one.id.toLowerCase() === username)?.id;
@@ -45,10 +44,4 @@ export function personOf(
 
 export function hasUser(person: string, services: Directory): boolean {
   return services.users?.accounts.list().some((one) => personOf(one, services) === person) === true;
-}
-
-function emailsOf({ ways }: PersonDefinition): readonly string[] {
-  return ways
-    .flatMap(({ kind, options }) => (kind === "smtp" ? (options?.["to"] ?? []) : []))
-    .map((address) => String(address).toLowerCase());
 }

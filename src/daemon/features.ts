@@ -3,6 +3,7 @@
  * reverse order. All RPC handlers are registered here, before the member accepts connections.
  */
 
+import { setSeverityLevels } from "#alertmanager/level-matcher.ts";
 import { SharedRecords } from "#cluster/replication/shared/shared-records.ts";
 import type { AlertService } from "#delivery/alert-service.ts";
 import type { RouteService } from "#delivery/routes/route-service.ts";
@@ -44,6 +45,9 @@ export interface MemberPorts
 export type Features = ReturnType<typeof openFeatures>;
 
 export function openFeatures(base: Base, ports: MemberPorts, closers: Closers) {
+  const ruleSettings = ruleSettingsOf(base.config);
+  const levelOf = (severity: string) => levelOfSeverity(severity, ruleSettings);
+  setSeverityLevels(levelOf);
   const member = openMember(base, ports);
   const alerting = openAlerting(base, member, ports, closers);
   followSuspension(ports, alerting.alerts);
@@ -58,7 +62,7 @@ export function openFeatures(base: Base, ports: MemberPorts, closers: Closers) {
     acks: openAcks(member, alerting, delivery, history),
     oncall: openOncall(member, alerting, delivery, {
       routes: (): RouteService => replicated.routes,
-      levelOf: (severity) => levelOfSeverity(severity, ruleSettingsOf(base.config)),
+      levelOf,
     }),
     routes: openRoutes(member, alerting, delivery, base.run.alertmanager !== undefined),
     silencing: openSilences(member, alerting, delivery, history),

@@ -43,6 +43,7 @@ const KEY_ORDER = [
   "from",
   "until",
   "hours",
+  "holidays",
   "rest",
   "announce",
   "prune-swaps",
@@ -54,7 +55,10 @@ const KEY_ORDER = [
 function isDefault(key: string, value: unknown, id: string): boolean {
   if (value === null || value === undefined) return true;
   const isEmpty = Array.isArray(value) && value.length === 0;
-  return (key === "name" && value === id) || (isEmpty && ["ways", "away", "swaps"].includes(key));
+  return (
+    (key === "name" && value === id) ||
+    (isEmpty && ["ways", "away", "swaps", "holidays"].includes(key))
+  );
 }
 
 function contactMethodsOf(methods: readonly unknown[]): readonly unknown[] {

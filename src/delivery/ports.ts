@@ -106,6 +106,8 @@ export interface DeliveryReports {
   audit(): Promise<DeliveryAudit>;
   /** Returns what each handler and route would do with the event. `draft` is the handlers of an unsaved script. */
   recipients(event: RaisedEvent, draft?: readonly PropertyCall[]): readonly Recipient[];
+  /** Like `recipients`, for an alert that begins at a future time. */
+  recipientsAt(event: RaisedEvent, atMs: number): readonly Recipient[];
   reach(): Reach;
   /** The last evaluations of an event ID, oldest first; empty when nothing is remembered. */
   trace(topic: string, id: string): readonly TraceEvaluation[];

@@ -5,6 +5,7 @@ import alertmanagerPage from "../../docs/alertmanager.md" with { type: "text" };
 import apiPage from "../../docs/api.md" with { type: "text" };
 import apiReferencePage from "../../docs/api-reference.md" with { type: "text" };
 import authenticationPage from "../../docs/authentication.md" with { type: "text" };
+import beingOnCallPage from "../../docs/being-on-call.md" with { type: "text" };
 import chatPage from "../../docs/chat.md" with { type: "text" };
 import clusterPage from "../../docs/cluster.md" with { type: "text" };
 import clusterEncryptionPage from "../../docs/cluster-encryption.md" with { type: "text" };
@@ -92,6 +93,7 @@ export const PAGES: ReadonlyMap<string, string> = new Map([
   ["api.md", apiPage],
   ["api-reference.md", apiReferencePage],
   ["authentication.md", authenticationPage],
+  ["being-on-call.md", beingOnCallPage],
   ["chat.md", chatPage],
   ["cluster.md", clusterPage],
   ["cluster-encryption.md", clusterEncryptionPage],

@@ -112,6 +112,14 @@ export class DirectoryService implements Directory, ScheduleRecords {
     return participants;
   }
 
+  /** The rotas in which a person has or had shifts, through the rotation or a swap. */
+  rotasOf(person: string): readonly string[] {
+    return [...this.#rotas].flatMap(([id, revisions]) => {
+      const isMember = revisions.some(({ value }) => value?.people.includes(person));
+      return isMember || this.swaps(id).some(({ who }) => who === person) ? id : [];
+    });
+  }
+
   channels(): readonly Person[] {
     return this.#tables.rotas
       .list()

@@ -41,6 +41,12 @@ export interface PolicyUse extends Omit<RotaUse, "rota"> {
   readonly steps: readonly StepDefinition[];
 }
 
+/** An on-call handler with all its steps, including those of the rotas that it falls back to. */
+export interface Escalation extends PolicyUse {
+  /** True if a receiver other than a rota follows the steps. */
+  readonly hasFallback: boolean;
+}
+
 /** A rota's escalation order. Times are wall-clock ms. */
 export interface CurrentDuty {
   /** Person IDs, starting with the person on call. Empty if nobody is on call. */

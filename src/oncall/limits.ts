@@ -53,3 +53,9 @@ export const SWAP_NOTIFICATION_MS = HOUR_MS;
 
 /** How often on-call records older than `ONCALL_PAST_KEPT_MS` are deleted. */
 export const ONCALL_SWEEP_MS = 6 * HOUR_MS;
+
+/** Maximum tests of one person's contact methods per hour, on each member. */
+export const OWN_TESTS_MAX = 10;
+
+/** Maximum calendar links of all people together. */
+export const PERSONAL_CALENDARS_MAX = 20_000;

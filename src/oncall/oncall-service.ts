@@ -10,6 +10,7 @@ import type { HandlerHealth } from "#alert/ports.ts";
 import { handlerCapabilities } from "#alert/required-capabilities.ts";
 import type { StepDefinition } from "#domain/escalation-steps.ts";
 import { withNames } from "#domain/gap-text.ts";
+import type { OwnEdits } from "#domain/own-edits.ts";
 import { isOfRoute } from "#domain/service-names.ts";
 import { type Cancel, type Clock, everyFrom } from "#lib/clock.ts";
 import { type EditResult, Edits, type Refused, refused, saving } from "#lib/edits.ts";
@@ -22,16 +23,18 @@ import type { Random } from "#lib/random.ts";
 import type { SharedTable } from "#lib/shared-records.ts";
 import { DAY_MS } from "#lib/time-units.ts";
 import { type CoverageGap, CoverageGapFinder, withRealEnds } from "./coverage-gaps.ts";
-import type { PolicyUse, RotaUse } from "./directory.ts";
+import type { Escalation, PolicyUse, RotaUse } from "./directory.ts";
 import { DirectoryService, type OncallTables } from "./directory-service.ts";
 import { isDailyOrWeekly } from "./handoff-rule.ts";
 import { type CalendarLink, CalendarLinks } from "./ical/calendar-links.ts";
+import { type PersonalCalendar, PersonalCalendars } from "./ical/personal-calendars.ts";
 import {
   ONCALL_PAST_KEPT_MS,
   ONCALL_SWEEP_MS,
   ONCALL_WARNED_MS,
   SWAP_AHEAD_MAX_MS,
 } from "./limits.ts";
+import { linkedEmails } from "./linked-emails.ts";
 import { type MayPage, planRehearsal } from "./notifications/rehearsal.ts";
 import { contactMethodId, PEOPLE_TOPIC } from "./notifications/shift-notification-event.ts";
 import {
@@ -39,7 +42,7 @@ import {
   type TestNotifierDeps,
   type TestResult,
 } from "./notifications/test-notifications.ts";
-import { type NumberChange, numberChanges } from "./number-changes.ts";
+import type { NumberChange } from "./number-changes.ts";
 import {
   absencesOf,
   type ContactMethodDefinition,
@@ -47,6 +50,7 @@ import {
   readPerson,
   type Span,
 } from "./person.ts";
+import { type EditSource, editedPerson } from "./person-edits.ts";
 import { neededLevels, type PagedLevel, peopleWithShifts } from "./reachability.ts";
 import {
   enteredTimeOff,
@@ -68,6 +72,7 @@ export interface OncallDeps extends OncallTables {
   readonly random: Random;
   readonly log: Log;
   readonly calendarLinks: SharedTable<CalendarLink>;
+  readonly personalCalendars: SharedTable<PersonalCalendar>;
   /** Returns a handler's validation error, or `undefined`. */
   check(handler: HandlerSpec): string | undefined;
   /** Returns why a valid handler cannot send from this member, or `undefined`. */
@@ -79,6 +84,7 @@ export interface OncallDeps extends OncallTables {
   policies?(): readonly PolicyUse[];
   /** The steps of all receivers, including those that no route names yet. */
   receiverPolicies?(): readonly PolicyUse[];
+  escalations?(): readonly Escalation[];
   pagedLevels?(): readonly PagedLevel[];
   /** Returns an error that names a member which lacks the capability, or `undefined`. */
   unsupported(capabilities: readonly string[]): string | undefined;
@@ -99,16 +105,18 @@ export class OncallService {
   readonly directory: DirectoryService;
   readonly swaps: Swaps;
   readonly calendars: CalendarLinks;
+  readonly personalCalendars: PersonalCalendars;
+  readonly tests: TestNotifier;
   readonly #deps: OncallDeps;
   readonly #edits: Edits;
-  readonly #testNotifier: TestNotifier;
   #cancelSweep: Cancel = () => {};
 
   constructor(deps: OncallDeps) {
     this.#deps = deps;
     this.directory = new DirectoryService(deps);
     this.calendars = new CalendarLinks({ random: deps.random, table: deps.calendarLinks });
-    this.#testNotifier = new TestNotifier(deps);
+    this.personalCalendars = new PersonalCalendars({ ...deps, table: deps.personalCalendars });
+    this.tests = new TestNotifier(deps);
     this.#edits = new Edits(() => this.directory.now(deps.clock.now().ms));
     const shared = { edits: this.#edits, records: this.directory };
     this.swaps = new Swaps({ ...deps, ...shared, table: deps.swaps });
@@ -150,37 +158,48 @@ export class OncallService {
     });
   }
 
-  savePerson(
-    given: unknown,
-    source: "api" | "file" = "api",
-  ): Promise<EditResult<PersonDefinition>> {
+  savePerson(given: unknown, source: EditSource = "api"): Promise<EditResult<PersonDefinition>> {
     return this.#edits.edit(readPerson(given), (definition, nowMs) => {
       const { people } = this.#deps;
       const known = people.get(definition.id);
       if (isSame(known, definition)) return saving(definition);
-      const problem = this.#contactMethodsError(definition);
+      // An older member would link users by the email addresses that people enter.
+      const problem =
+        this.#contactMethodsError(definition) ??
+        (source === "own" ? this.#deps.unsupported(["own contact methods"]) : undefined);
       if (problem !== undefined) return refused("invalid", problem);
-      const entered = enteredTimeOff(known);
-      const awayFromFile = definition.away.filter((days) =>
-        source === "file" ? !entered.includes(days) : known?.awayFromFile.includes(days),
-      );
-      const generation = (known?.generation ?? 0) + (known?.isGone ? 1 : 0);
-      const before = source === "api" && !known?.isGone ? known?.definition : undefined;
-      const newNumbers = numberChanges(this.newNumbers(definition.id), before, definition);
-      const record = {
-        definition,
-        awayFromFile,
-        generation,
-        newNumbers,
-        ...personEdit(known, nowMs),
-      };
-      return saving(definition, people.put(record));
+      return saving(definition, people.put(editedPerson(known, definition, source, nowMs)));
     });
   }
 
-  newNumbers(id: string): readonly NumberChange[] {
+  /** The changes of a person's contact methods that their file does not undo. */
+  contactEdits(id: string): readonly (NumberChange | OwnEdits)[] {
+    const { newNumbers = [], ownEdits } = this.#deps.people.get(id) ?? {};
+    return ownEdits === undefined ? newNumbers : [...newNumbers, ownEdits];
+  }
+
+  /** `email` is in lower case. */
+  isLinkedEmail(id: string, email: string): boolean {
     const known = this.#deps.people.get(id);
-    return known?.isGone === false ? (known.newNumbers ?? []) : [];
+    return known !== undefined && linkedEmails(known).has(email);
+  }
+
+  isConfigured(method: ContactMethodDefinition): boolean {
+    const handler = handlerOf(method);
+    return (this.#deps.check(handler) ?? this.#deps.whyMute(handler)) === undefined;
+  }
+
+  /** By a description such as `the receiver shop`. */
+  escalations(): readonly (readonly [string, Escalation])[] {
+    const keyOf = ({ handler, topic }: Escalation): string =>
+      isOfRoute(handler) ? handler : `${topic} ${handler}`;
+    const distinct = new Map(this.#deps.escalations?.().map((one) => [keyOf(one), one]));
+    return Array.from(distinct.values(), (one) => [handlerText(one), one]);
+  }
+
+  /** Describes the receivers and handlers whose steps name a person. */
+  stepsNaming(id: string): readonly string[] {
+    return this.#policiesWith((step) => step.people.includes(id)).map(handlerText);
   }
 
   /** Names each contact method of a declared person whose service is not configured. */
@@ -395,7 +414,7 @@ export class OncallService {
       ({ rota, who = "" }) => people.has(who) && (rota === "" || rotas.has(rota)),
     );
     const tested = { id, people: [...people.keys()] };
-    const sent = (await this.#testNotifier.sendTests(tested, this.people())).map((result) => {
+    const sent = (await this.tests.sendTests(tested, this.people())).map((result) => {
       const steps = [...(people.get(result.who) ?? [])];
       return steps.length === 0 ? result : { ...result, steps };
     });
@@ -431,12 +450,15 @@ export class OncallService {
       if (known === undefined || known.isGone) return unknown("person", id);
       const uses = this.rotas().filter((rota) => rota.people.includes(id));
       if (uses.length > 0) return inUse(`${id} is a member of`, uses);
-      const naming = this.#policiesWith((step) => step.people.includes(id));
-      const steps = [...new Set(naming.map(handlerText))].join(", ");
+      const steps = this.stepsNaming(id).join(", ");
       if (steps !== "")
         return refused("in use", `${id} is in a step of ${steps}; change that first`);
       const gone = { ...known, ...personEdit(known, nowMs), isGone: true };
-      return saving(id, people.put(gone));
+      const ending = this.personalCalendars.end(({ person }) => person === id);
+      return saving(
+        id,
+        ending.then(() => people.put(gone)),
+      );
     });
   }
 
@@ -456,7 +478,10 @@ export class OncallService {
       const saved = rotas.put(gone);
       return saving(
         id,
-        saved.then(() => this.calendars.end(id)).then(() => saved),
+        saved
+          .then(() => this.calendars.end(id))
+          .then(() => this.personalCalendars.end(({ rota }) => rota === id))
+          .then(() => saved),
       );
     });
   }
@@ -497,6 +522,7 @@ export class OncallService {
       ...(isDailyOrWeekly(turn) ? [] : ["shifts in hours, days or months"]),
       ...((rota.from ?? rota.until) === undefined ? [] : ["dates of rotas"]),
       ...(swaps.some(({ who }) => who === NOBODY) ? [SWAPS_TO_NOBODY] : []),
+      ...(rota.holidays === undefined ? [] : ["holidays of rotas"]),
       ...(announce === undefined ? [] : ["handoff announcements"]),
     ];
     return rotaError(rota, known) ?? this.#deps.unsupported(capabilities);

@@ -57,7 +57,7 @@ export function readPerson(given: unknown): Read<PersonDefinition> {
         ...(levels == null ? {} : { levels }),
         ...(options == null ? {} : { options }),
       })),
-      away: (away ?? []).map((text, i) => readDays(text.trim(), i).text),
+      away: (away ?? []).map((text, i) => readDays(text.trim(), `away[${i}]`).text),
     };
   });
 }
@@ -65,7 +65,7 @@ export function readPerson(given: unknown): Read<PersonDefinition> {
 /** Returns a person's time off as time ranges. */
 export function absencesOf({ zone, away }: Pick<PersonDefinition, "zone" | "away">): Span[] {
   return away.map((text, i) => {
-    const { first, last } = readDays(text, i);
+    const { first, last } = readDays(text, `away[${i}]`);
     return { from: momentOf(zone, first, 0), until: momentOf(zone, last + 1, 0) };
   });
 }
@@ -93,17 +93,16 @@ function readAfter(key: string, given: string): string {
   throw new ValidationError(`${key}: ${quoteValue(given)} ${why}; write after: 3m`);
 }
 
-function readDays(text: string, i: number): { text: string; first: number; last: number } {
+/** Reads a date or an inclusive range. Throws `ValidationError`. */
+export function readDays(text: string, key: string): { text: string; first: number; last: number } {
   const [from = "", until = from, ...more] = text.split("/");
   const [first, last] = [readDay(from), readDay(until)];
   const right = "write 2027-04-02/2027-04-09, both days included";
   if (first === undefined || last === undefined || more.length > 0) {
-    throw new ValidationError(
-      `away[${i}]: ${quoteValue(text)} is not a date or date range; ${right}`,
-    );
+    throw new ValidationError(`${key}: ${quoteValue(text)} is not a date or date range; ${right}`);
   }
   if (first <= last) return { text, first, last };
-  throw new ValidationError(`away[${i}]: ${quoteValue(text)} ends before it begins; ${right}`);
+  throw new ValidationError(`${key}: ${quoteValue(text)} ends before it begins; ${right}`);
 }
 
 /** Returns the names by ID. People with the same name have their ID added to it. */

@@ -2,6 +2,7 @@
 
 import { Type } from "@sinclair/typebox";
 import { PersonBody, RotaDraft } from "#api/definition-shapes.ts";
+import type { OwnEdits } from "#domain/own-edits.ts";
 import {
   convert,
   Flag,
@@ -17,6 +18,7 @@ import { accepted } from "#lib/input/validation.ts";
 import { hoursMeanings, upgradeStoredHours } from "#lib/input/weekly-hours.ts";
 import { sharedRecord } from "#lib/shared-records.ts";
 import { PEOPLE_MAX, ROTA_LENGTH_MAX, ROTAS_MAX, SWAPS_MAX } from "./limits.ts";
+import { OwnEmails } from "./linked-emails.ts";
 import { NumberChange } from "./number-changes.ts";
 import { absencesOf, type PersonDefinition, readPerson, type Span } from "./person.ts";
 import { nextRevisionTime, pastAt, type Revisions } from "./revisions.ts";
@@ -26,6 +28,7 @@ import {
   restoredMethods,
   restoredTurn,
   StoredDates,
+  StoredHolidays,
   StoredLevels,
   StoredShift,
   storedDates,
@@ -52,6 +55,8 @@ export interface PersonRecord extends Edited<PersonDays> {
   readonly generation: number;
   /** The phone numbers that were changed through the API. A file does not restore the old ones. */
   readonly newNumbers?: readonly NumberChange[] | undefined;
+  readonly ownEdits?: OwnEdits | undefined;
+  readonly ownEmails?: OwnEmails | undefined;
 }
 
 /**
@@ -108,6 +113,7 @@ function storedEdits<T>(past: Schema<T>) {
     value: Type.Optional(nullable(past)),
     shift: Type.Optional(StoredShift),
     dates: Type.Optional(StoredDates),
+    daysOff: Type.Optional(StoredHolidays),
   });
   return { since: Integer, isGone: Flag, past: withDefault(listOf(revision), []) };
 }
@@ -118,6 +124,8 @@ const StoredPerson = Type.Object({
   levels: StoredLevels,
   awayFromFile: withDefault(listOf(Text), []),
   newNumbers: Type.Optional(listOf(NumberChange)),
+  ownEdits: Type.Optional(Type.Object({ added: listOf(Integer), replaced: listOf(Integer) })),
+  ownEmails: Type.Optional(OwnEmails),
   generation: withDefault(Integer, 0),
   ...storedEdits(StoredDays),
 });
@@ -128,6 +136,7 @@ const StoredRota = Type.Object({
   ambiguousHours: Type.Optional(Text),
   shift: Type.Optional(StoredShift),
   dates: Type.Optional(StoredDates),
+  daysOff: Type.Optional(StoredHolidays),
   ...storedEdits(Type.Object(anchoredRota)),
 });
 
@@ -142,7 +151,20 @@ export const people = sharedRecord<PersonRecord>({
   }),
   schema: convert(
     StoredPerson,
-    ({ levels, awayFromFile, generation, newNumbers, since, isGone, past, ...person }) => ({
+    ({
+      levels,
+      awayFromFile,
+      generation,
+      newNumbers,
+      ownEdits,
+      ownEmails,
+      since,
+      isGone,
+      past,
+      ...person
+    }) => ({
+      ownEdits,
+      ownEmails,
       awayFromFile,
       generation,
       newNumbers,
@@ -166,20 +188,32 @@ export const rotas = sharedRecord<RotaRecord>({
   encode: ({ definition, start, past, ...edited }) => ({
     ...storedDates(definition).rota,
     dates: storedDates(definition).dates,
+    daysOff: storedDates(definition).daysOff,
     ...storedTurn(definition.turn),
     ...start,
     ...edited,
     past: past.map(({ since, value }) => {
       if (value === undefined) return { since };
       const { shift, turn } = storedTurn(value.turn);
-      const { dates, rota } = storedDates(value);
-      return { since, value: { ...rota, turn }, shift, dates };
+      const { dates, daysOff, rota } = storedDates(value);
+      return { since, value: { ...rota, turn }, shift, dates, daysOff };
     }),
   }),
   schema: convert(StoredRota, (row) => {
-    const { day, place, shift, since, isGone, past, start, ambiguousHours, dates, ...undated } =
-      row;
-    const stored = { ...dates, ...undated };
+    const {
+      day,
+      place,
+      shift,
+      since,
+      isGone,
+      past,
+      start,
+      ambiguousHours,
+      dates,
+      daysOff,
+      ...undated
+    } = row;
+    const stored = { ...daysOff, ...dates, ...undated };
     const read = (rota: typeof stored, length: typeof shift, more?: object) =>
       readRota({
         ...rota,
@@ -201,7 +235,9 @@ export const rotas = sharedRecord<RotaRecord>({
       past: past.map((revision) => {
         if (revision.value == null) return { since: revision.since };
         const { day: first, place: at, ...rota } = revision.value;
-        const { id: _, ...before } = accepted(read({ ...revision.dates, ...rota }, revision.shift));
+        const { id: _, ...before } = accepted(
+          read({ ...revision.daysOff, ...revision.dates, ...rota }, revision.shift),
+        );
         return { since: revision.since, value: { ...before, day: first, place: at } };
       }),
     };

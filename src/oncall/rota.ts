@@ -12,7 +12,7 @@ import {
 import { normalizeHours, parseWeeklyHours, type WeeklyHours } from "#lib/input/weekly-hours.ts";
 import { readZone } from "#lib/input/zone.ts";
 import { type HandoffRule, readHandoffRule } from "./handoff-rule.ts";
-import type { ContactMethodDefinition, Span } from "./person.ts";
+import { absencesOf, type ContactMethodDefinition, readDays, type Span } from "./person.ts";
 import { periodOf } from "./rota-dates.ts";
 import { daysWithHours } from "./rota-hours.ts";
 import { readStart } from "./rota-start.ts";
@@ -33,6 +33,8 @@ export interface Rota {
   readonly until?: string;
   /** If absent, the rota applies around the clock. */
   readonly hours?: string;
+  /** Days and inclusive ranges of days that count as outside `hours`. */
+  readonly holidays?: readonly string[];
   /** The ID of the off-hours rota, which also applies before `from` and after `until`. */
   readonly rest?: string;
   /** The channel in which each handoff is announced. */
@@ -45,6 +47,7 @@ export interface RotaRule {
   readonly turn: HandoffRule;
   readonly period: Span;
   readonly hours: WeeklyHours | undefined;
+  readonly holidays: readonly Span[];
   readonly rest: string | undefined;
   /**
    * For each weekday from Monday, whether its daily shift counts in the rotation. A shift without
@@ -55,10 +58,8 @@ export interface RotaRule {
 
 export function readRota(given: unknown): Read<Rota> {
   return validating(() => {
-    const { id, zone, people, turn, start, from, until, hours, rest, announce } = readShape(
-      RotaDraft,
-      given,
-    );
+    const { id, zone, people, turn, start, from, until, hours, holidays, rest, announce } =
+      readShape(RotaDraft, given);
     const rota = {
       id: readId("id", id, "storage"),
       zone: readZone(zone),
@@ -68,6 +69,9 @@ export function readRota(given: unknown): Read<Rota> {
       ...(from == null ? {} : { from: from.trim() }),
       ...(until == null ? {} : { until: until.trim() }),
       ...(hours == null ? {} : { hours: normalizeHours(hours) }),
+      ...(holidays?.length
+        ? { holidays: holidays.map((text, i) => readDays(text.trim(), `holidays[${i}]`).text) }
+        : {}),
       ...(rest == null ? {} : { rest: readId("rest", rest, "web") }),
       ...(announce == null
         ? {}
@@ -82,7 +86,7 @@ export function readRota(given: unknown): Read<Rota> {
     if (start != null) readStart(start, rule, rota.zone);
     periodOf(rota, rota.zone);
     if (rest == null) return rota;
-    if ((hours ?? from ?? until) == null) {
+    if ((hours ?? from ?? until ?? rota.holidays) == null) {
       throw new ValidationError(
         "rest: an off-hours rota needs hours; also write hours: mon-fri 08:00-18:00",
       );
@@ -99,7 +103,8 @@ export function ruleOf(rota: Omit<Rota, "id">): RotaRule {
   const countedDays =
     hours === undefined ? Array<boolean>(7).fill(true) : daysWithHours(hours, turn);
   const { people, rest, zone } = rota;
-  return { zone, people, turn, period: periodOf(rota, zone), hours, rest, countedDays };
+  const holidays = absencesOf({ zone, away: rota.holidays ?? [] });
+  return { zone, people, turn, period: periodOf(rota, zone), hours, holidays, rest, countedDays };
 }
 
 function readPersonId(id: string, i: number, people: readonly string[]): string {

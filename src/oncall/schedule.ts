@@ -61,6 +61,8 @@ export interface Duty {
   readonly gap?: string;
   /** Set if the gap is there because the rota has ended. */
   readonly hasEnded?: true;
+  /** Set if the gap is there because of a holiday. */
+  readonly isHoliday?: true;
 }
 
 export interface Missing {
@@ -82,11 +84,14 @@ function findDuty(
   if (state === undefined) return { line: [], until, rota, gap: `there is no rota ${rota}` };
   const { period, rest } = state;
   const open = appliesAt(state, ms);
-  const ends = Math.min(until, open.until);
-  if (open.isOpen) return inHours(records, { id: rota, state, ends }, ms);
+  const holiday = spanAt(open.isOpen ? state.holidays : [], ms);
+  const ends = Math.min(until, open.until, holiday.until);
+  if (open.isOpen && !holiday.isWithin) return inHours(records, { id: rota, state, ends }, ms);
   const visited = [...before, rota];
   if (rest === undefined) {
     const empty = { line: [], until: ends, rota };
+    if (holiday.isWithin)
+      return { ...empty, gap: `${rota} has a holiday and no off-hours rota`, isHoliday: true };
     if (ms >= period.until) return { ...empty, gap: `${rota} has ended`, hasEnded: true };
     if (ms < period.from) return { ...empty, gap: `${rota} has not begun yet` };
     return { ...empty, gap: `${rota} does not cover these hours and has no off-hours rota` };
@@ -97,7 +102,8 @@ function findDuty(
     return { line: [], until: ends, rota, gap };
   }
   const other = findDuty(records, rest, ms, visited);
-  return { ...other, until: Math.min(ends, other.until) };
+  const isHoliday = holiday.isWithin && other.line.length === 0;
+  return { ...other, until: Math.min(ends, other.until), ...(isHoliday && { isHoliday }) };
 }
 
 function appliesAt({ hours, period, zone }: RotaRule, ms: number): ReturnType<typeof hoursAt> {
@@ -182,16 +188,22 @@ export function presence(
 ): { readonly until: number; readonly why?: Missing["why"] } {
   const { value: person, until } = revisionAt(revisions, ms);
   if (person === undefined) return { until, why: "gone" };
-  let change = until;
-  let isAway = false;
-  for (const span of person.away) {
-    if (span.from > ms) change = Math.min(change, span.from);
+  const away = spanAt(person.away, ms);
+  const change = Math.min(until, away.until);
+  return away.isWithin ? { until: change, why: "away" } : { until: change };
+}
+
+/** Says whether a time is within one of the spans, and when that can next change. */
+function spanAt(spans: readonly Span[], ms: number): { isWithin: boolean; until: number } {
+  let [isWithin, until] = [false, Number.POSITIVE_INFINITY];
+  for (const span of spans) {
+    if (span.from > ms) until = Math.min(until, span.from);
     else if (span.until > ms) {
-      isAway = true;
-      change = Math.min(change, span.until);
+      isWithin = true;
+      until = Math.min(until, span.until);
     }
   }
-  return isAway ? { until: change, why: "away" } : { until: change };
+  return { isWithin, until };
 }
 
 function formatMissing({ who, why }: Missing): string {

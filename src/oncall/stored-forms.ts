@@ -46,14 +46,23 @@ export function storedTurn(turn: string) {
   return { turn: daily, shift: { of: daily, turn } };
 }
 
-/** Releases before 1.6.0 cannot read a rota's dates, or `rest` without `hours`. */
-export function storedDates<T extends Pick<Rota, "from" | "until" | "hours" | "rest">>(rota: T) {
-  const { from, until, rest, ...others } = rota;
-  if ((from ?? until) === undefined) return { rota, dates: undefined };
-  return rota.hours === undefined
-    ? { rota: others, dates: { from, until, rest } }
-    : { rota: { ...others, rest }, dates: { from, until } };
+/**
+ * Releases before 1.6.0 cannot read a rota's dates, and those before 1.8.0 its holidays. They reject
+ * `rest` without a key that needs it, so it is stored with the oldest such key.
+ */
+export function storedDates<T extends Pick<Rota, "from" | "until" | "holidays" | "hours" | "rest">>(
+  rota: T,
+) {
+  const { from, until, holidays, rest, ...others } = rota;
+  const [hasHours, hasDates] = [rota.hours !== undefined, (from ?? until) !== undefined];
+  return {
+    rota: hasHours ? { ...others, rest } : others,
+    dates: hasDates ? { from, until, ...(!hasHours && { rest }) } : undefined,
+    daysOff: holidays && { holidays, ...(!hasHours && !hasDates && { rest }) },
+  };
 }
+
+export const StoredHolidays = Type.Object({ holidays: listOf(Text), rest: Type.Optional(Text) });
 
 export const StoredDates = Type.Object({
   from: Type.Optional(Text),

@@ -22,11 +22,14 @@ import type { AlertFeature } from "#incidents/feature.ts";
 import { formatTickDuration, MILLISECOND, parseGoDuration } from "#lib/duration.ts";
 import { invalid } from "#lib/request-error.ts";
 import type { Runtime } from "#lib/runtime.ts";
+import { parseTime, type Time } from "#lib/time.ts";
+import { MINUTE_MS } from "#lib/time-units.ts";
 import { RESERVED_LABELS } from "#matchers/names.ts";
 import type { OncallFeature } from "#oncall/feature.ts";
 import type { PostedAlertFeature } from "#posted-alerts/feature.ts";
 import { idOf } from "#posted-alerts/posted-alert.ts";
 import type { SilenceFeature } from "#silences/feature.ts";
+import { coverageOf, silenceStatus } from "#silences/silence.ts";
 import { alertTargets } from "#tasks/alert-targets.ts";
 import type { TaskFeature } from "#tasks/feature.ts";
 import type { RouteFeature } from "./feature.ts";
@@ -46,7 +49,7 @@ export async function explainRoutes(
   given: Labels | undefined,
   services: Uses,
 ): Promise<AlertRoutes> {
-  const { clock, delivery, routes, silences } = services;
+  const { clock, delivery, routes } = services;
   const { config } = routes;
   const team = query.task ? services.tasks.get(query.task)?.team : undefined;
   const event = await eventAbout(
@@ -55,19 +58,41 @@ export async function explainRoutes(
     services,
   );
   const labels = event && routes.routedLabels(event.topic, event);
-  const found = labels && (await inhibitionOf(services)).inhibitorOf(labels);
+  const at = query.at === undefined ? undefined : futureTime(query.at, clock.now());
+  // The alerts that fire now say nothing about a later time.
+  const found = labels && !at && (await inhibitionOf(services)).inhibitorOf(labels);
   const recipients =
     event === undefined
       ? []
-      : delivery.recipients(event).map((one) => recipientJson(one, services));
+      : (at ? delivery.recipientsAt(event, at.ms) : delivery.recipients(event)).map((one) =>
+          recipientJson(one, services),
+        );
   return {
     file: config?.source.file ?? "",
-    routes: config === undefined ? [] : treeJson(config, labels, clock.now().ms),
+    routes: config === undefined ? [] : treeJson(config, labels, (at ?? clock.now()).ms),
     "inhibited-by": found ? inhibitorJson(found) : null,
-    "silenced-by": event === undefined ? [] : silences.matching(event),
+    "silenced-by": event === undefined ? [] : silencesAt(event, at, services),
     ...(labels && { labels }),
     ...(recipients.length > 0 && { recipients }),
   };
+}
+
+function futureTime(text: string, now: Time): Time {
+  const time = parseTime(text);
+  if (time === undefined)
+    throw invalid(`at: invalid time ${JSON.stringify(text)}; expected RFC 3339`);
+  if (time.ms < now.ms - MINUTE_MS) throw invalid(`at: ${text} is in the past`);
+  return time.ms < now.ms ? now : time;
+}
+
+function silencesAt(
+  event: RaisedEvent,
+  at: Time | undefined,
+  { silences }: Uses,
+): readonly string[] {
+  if (at === undefined) return silences.matching(event);
+  const active = silences.list().filter((one) => silenceStatus(one, at) === "active");
+  return active.filter((one) => coverageOf(one)(event)).map(({ id }) => id);
 }
 
 /** The script need not be saved. The tags of its data are unknown. */

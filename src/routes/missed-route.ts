@@ -3,6 +3,7 @@
 import type { Labels } from "#alert/group-notification.ts";
 import type { AlertmanagerConfig } from "#alertmanager/config/config.ts";
 import { serviceEntryOf } from "#alertmanager/integration.ts";
+import { LevelMatcher, levelNameOf } from "#alertmanager/level-matcher.ts";
 import { type LabelMatcher, labelValue } from "#alertmanager/matchers.ts";
 import { matchRoutes, type Route } from "#alertmanager/routes.ts";
 
@@ -34,6 +35,11 @@ export function missedRoute(config: AlertmanagerConfig, labels: Labels): MissedR
   const [matcher] = closest.failed;
   if (matcher === undefined)
     return { receiver, reason: `the route in line ${taken.at(-1)?.line} takes the alert instead` };
+  if (matcher instanceof LevelMatcher)
+    return {
+      receiver,
+      reason: `its route needs ${matcher} and the alert's level is ${levelNameOf(labels).toLowerCase()}`,
+    };
   const value = labelValue(labels, matcher.name);
   const actual =
     value === "" ? `no label ${matcher.name}` : `${matcher.name}=${JSON.stringify(value)}`;
@@ -42,7 +48,10 @@ export function missedRoute(config: AlertmanagerConfig, labels: Labels): MissedR
 
 /** A route that differs only in severity is closer than another team's or another service's. */
 function distanceOf(failed: readonly LabelMatcher[]): number {
-  return failed.reduce((sum, { name }) => sum + (name === "severity" ? 1 : 2), 0);
+  return failed.reduce(
+    (sum, one) => sum + (one.name === "severity" || one instanceof LevelMatcher ? 1 : 2),
+    0,
+  );
 }
 
 function pages({ receivers, rotas }: AlertmanagerConfig, { receiver }: Route): boolean {

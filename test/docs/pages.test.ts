@@ -35,8 +35,9 @@ function textOf(path: string, source: string): string {
     .replace(FOR_SOURCE, (part, only) => (only === source ? part : ""));
 }
 
-/** A Prometheus user must get through the tutorials without learning these. */
-const UPSTREAM_TERMS = /\b(?<!top-|--log\.)(topics?|events?|handlers?|levels?|service_configs)\b/i;
+/** A Prometheus user must get through the tutorials without learning these, apart from a route's key. */
+const UPSTREAM_TERMS =
+  /\b(?<!top-|--log\.)(topics?|events?|handlers?|levels?(?!: critical)|service_configs)\b/i;
 
 /** The run of `docs/on-call.md` begins with all steps of this page, and checks them. */
 const FIRST_TUTORIAL = "docs/getting-started.md";

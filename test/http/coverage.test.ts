@@ -58,7 +58,7 @@ const ELSEWHERE: ReadonlyMap<string, string> = new Map([
   ["GET /cluster/tasks 200", "other members with tasks: resources/cluster-tasks.test.ts"],
   ["GET /cluster/tasks 400", "the same"],
   ["GET /backtests/:name 200", "a backtest that runs: replay/backtest/"],
-  ["GET /rotas/:id/calendar 403", "a read-only user: resources/deleted-users.test.ts"],
+  ["POST /people/:id/tests 429", "an hour's tests: resources/self-service.test.ts"],
   ["POST /api/v2/alerts 503", "as many posts as may wait"],
   ["POST /v2/alerts/:alias/acknowledge 503", "too many acknowledgements: pager-apis.test.ts"],
   ["POST /v2/alerts/:alias/unacknowledge 503", "too many acknowledgements: pager-apis.test.ts"],

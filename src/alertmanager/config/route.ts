@@ -1,6 +1,7 @@
 /** Reads the route tree, and fills in the settings that each route inherits. */
 
 import { HOUR_MS, MINUTE_MS } from "#lib/time-units.ts";
+import { LevelMatcher } from "../level-matcher.ts";
 import { allRoutes, type Route } from "../routes.ts";
 import type { TimeInterval } from "../time-intervals.ts";
 import { readMatchers } from "./matchers.ts";
@@ -26,6 +27,7 @@ export const KEYS = [
   "routes",
   "teams",
   "daily_summary",
+  "level",
 ] as const;
 
 type RouteMap = ConfigMap<(typeof KEYS)[number]>;
@@ -65,6 +67,7 @@ export function readRouteTree(value: ConfigValue, targets: RouteTargets): Route 
   const map = value.map(KEYS);
   if (map.get("receiver") === undefined) map.fail("the root route must have a receiver");
   if (map.flag("continue") === true) map.fail("not allowed in the root route", "continue");
+  if (map.get("level")) map.fail("not allowed in the root route, which takes every alert", "level");
   for (const key of CHILD_KEYS) {
     const given = map.get(key);
     const count = given?.kind === "map" ? given.entries().size : map.list(key).length;
@@ -77,7 +80,8 @@ export function readRouteTree(value: ConfigValue, targets: RouteTargets): Route 
 type Lanes = ReadonlyMap<string, number>;
 
 function readRoute(map: RouteMap, parent: Inherited, targets: RouteTargets, lanes: Lanes): Route {
-  const matchers = readMatchers(map);
+  const levels = readLevels(map);
+  const matchers = [...readMatchers(map), ...(levels.length > 0 ? [new LevelMatcher(levels)] : [])];
   const receiver = map.text("receiver") || parent.receiver;
   if (!targets.receivers.has(receiver))
     map.fail(`there is no receiver named ${JSON.stringify(receiver)}`, "receiver");
@@ -121,6 +125,20 @@ function readChildren(
       lanes.set(receiver, Math.max(lanes.get(receiver) ?? 0, lane + 1));
     return child;
   });
+}
+
+const LEVELS = ["CRITICAL", "WARNING", "INFO"];
+
+/** Returns the names of the route's `level`, the highest first. */
+export function readLevels(map: RouteMap): readonly string[] {
+  const value = map.get("level");
+  if (value === undefined) return [];
+  const given = (value.kind === "list" ? value.list() : [value]).map((one) =>
+    one.text().toUpperCase(),
+  );
+  if (given.length === 0 || given.some((name) => !LEVELS.includes(name)))
+    map.fail("expected critical, warning or info, or a list of them", "level");
+  return LEVELS.filter((name) => given.includes(name));
 }
 
 function readTeams(map: RouteMap, { team }: RouteTargets): Pick<Route, "teams"> {

@@ -19,6 +19,7 @@ import { silenceAdvisories, silentHostAdvisories } from "./missed-page-advisorie
 import { pagingAdvisories } from "./paging-advisories.ts";
 import { rotaStartAdvisories } from "./rota-advisories.ts";
 import { senderAdvisories } from "./sender-advisories.ts";
+import { severityTagAdvisories } from "./severity-advisories.ts";
 
 export type AdvisorServices = Runtime &
   AlertFeature &
@@ -67,6 +68,7 @@ const ADVISORS: readonly Advisor[] = [
   pagingAdvisories,
   fallbackAdvisories,
   rotaStartAdvisories,
+  severityTagAdvisories,
   silenceAdvisories,
   silentHostAdvisories,
   checkSources,

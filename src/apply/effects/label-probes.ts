@@ -6,6 +6,7 @@
  */
 
 import type { Labels } from "#alert/group-notification.ts";
+import { LevelMatcher } from "#alertmanager/level-matcher.ts";
 import type { LabelMatcher } from "#alertmanager/matchers.ts";
 import { allRoutes, type Route } from "#alertmanager/routes.ts";
 import type { RouteVisitor } from "./paging.ts";
@@ -60,6 +61,10 @@ export class LabelProbes {
   constructor(roots: readonly Route[]) {
     const matchers = roots.flatMap((root) => [...allRoutes(root)].flatMap((one) => one.matchers));
     for (const matcher of matchers) {
+      if (matcher instanceof LevelMatcher) {
+        this.#values.getOrInsert("severity", new Set()).add("critical").add("info");
+        continue;
+      }
       const values = this.#values.get(matcher.name) ?? new Set();
       for (const value of examplesOf(matcher)) if (value !== "") values.add(value);
       // A value that no matcher mentions differs from a missing label only for such a matcher.
@@ -73,14 +78,17 @@ export class LabelProbes {
    * its visitor before it asks for the next.
    */
   *search(fixed: ReadonlySet<string>, most: number): Generator<readonly [Labels, RouteVisitor]> {
+    // The level of a posted alert follows from its severity.
+    const nameOf = (one: LabelMatcher): string =>
+      one instanceof LevelMatcher && !fixed.has(one.name) ? "severity" : one.name;
     // An empty value marks a label that is known to be absent.
     const queue: Labels[] = [{}];
     for (const probe of queue) {
       const open = new Set<string>();
       const isKnown = (name: string): boolean => Object.hasOwn(probe, name) || fixed.has(name);
       const visit: RouteVisitor = ({ matchers }, labels) => {
-        if (matchers.some((one) => isKnown(one.name) && !one.matches(labels))) return;
-        for (const { name } of matchers) if (!isKnown(name)) open.add(name);
+        if (matchers.some((one) => isKnown(nameOf(one)) && !one.matches(labels))) return;
+        for (const name of matchers.map(nameOf)) if (!isKnown(name)) open.add(name);
       };
       yield [Object.fromEntries(Object.entries(probe).filter(([, value]) => value !== "")), visit];
       let absent = probe;

@@ -3,6 +3,7 @@
 import type { Change } from "#definitions/plan.ts";
 import type { Clock } from "#lib/clock.ts";
 import { pluralize } from "#lib/formats/readable.ts";
+import { gapsOfEdits } from "#oncall/escalation-gaps.ts";
 import type { OncallService } from "#oncall/oncall-service.ts";
 import { dutyAt } from "#oncall/schedule.ts";
 
@@ -50,5 +51,5 @@ export function effectsOnPeople(
           : []),
       ];
     });
-  return [...handoffs, ...leftovers];
+  return [...handoffs, ...leftovers, ...gapsOfEdits(oncall, { people, rotas }, atMs)];
 }

@@ -8,7 +8,7 @@ export const person: DefinitionStore = {
   rows: (keys, { oncall }) =>
     selected(keys, oncall.people()).map((one) => ({
       ...one,
-      kept: [...oncall.enteredTimeOff(one.id), ...oncall.newNumbers(one.id)],
+      kept: [...oncall.enteredTimeOff(one.id), ...oncall.contactEdits(one.id)],
     })),
   set: ({ key, body }, { oncall }) =>
     (body ? oncall.savePerson(body, "file") : oncall.deletePerson(key)).then(errorOfEdit),

@@ -3,9 +3,10 @@
 import type { AckBody } from "#api/acks.ts";
 import type { Parsed } from "../arguments/definitions.ts";
 import { positional, string } from "../arguments/definitions.ts";
+import { readFutureTime } from "../arguments/time-flag.ts";
 import type { CommandContext } from "../command.ts";
 import { UsageError } from "../errors.ts";
-import { report } from "../output/output.ts";
+import { formatLocalTime, report } from "../output/output.ts";
 import { USER_FLAG, userName } from "../user-name.ts";
 import { hasEvent, SELECTOR_ARGS, selectFiring } from "./select.ts";
 
@@ -15,7 +16,8 @@ const AUTHOR_ARGS = {
 };
 export const ACK_ARGS = {
   ...SELECTOR_ARGS,
-  for: string("DURATION", "Let the acknowledgement expire after this time, such as 4h."),
+  for: string("DURATION", "Snooze: let the acknowledgement expire after this time, such as 4h."),
+  until: string("TIME", 'Snooze until this time, such as 08:00 or "monday 09:00".'),
   ...AUTHOR_ARGS,
 };
 export const UNACK_ARGS = { ...SELECTOR_ARGS, user: USER_FLAG };
@@ -31,9 +33,22 @@ export async function acknowledgeAlerts(
   args: Parsed<typeof ACK_ARGS>,
   context: CommandContext,
 ): Promise<void> {
-  const body = { ...userAndComment(args, context), duration: args.for ?? null };
+  if (args.for && args.until) throw new UsageError("-for and -until cannot be used together.");
+  const until = args.until && readFutureTime(args.until, context.environment);
+  const body = {
+    ...userAndComment(args, context),
+    duration: args.for ?? null,
+    ...(until && { until }),
+  };
   const alerts = await selectFiring(args.rest, context);
-  await postAck(alerts, body, context, (user) => `acknowledged by ${user}`);
+  await postAck(alerts, body, context, (user, end) => {
+    if (!until) return `acknowledged by ${user}`;
+    if (!end)
+      throw new Error(
+        "this server is too old for -until, so the acknowledgement has no end; use -for",
+      );
+    return `acknowledged by ${user} until ${formatLocalTime(end, context.environment.timeZone)}`;
+  });
 }
 
 /** `give back` and `hand` are the only names of these actions that released servers know. */
@@ -93,10 +108,10 @@ async function postAck(
   alerts: AckBody["alerts"],
   body: Omit<AckBody, "alerts">,
   context: CommandContext,
-  formatResult: (user: string) => string,
+  formatResult: (user: string, until: string | null) => string,
 ): Promise<void> {
   const response = await context.api.call("POST /alerts/acks", { body: { alerts, ...body } });
-  const lines = response.acks.map((ack) => `${ack.event}: ${formatResult(ack.user)}`);
+  const lines = response.acks.map((ack) => `${ack.event}: ${formatResult(ack.user, ack.until)}`);
   const unreached = response.unreached ?? [];
   const warning = `These members were not reached and may still send notifications: ${unreached.join(", ")}`;
   report(context, response, unreached.length === 0 ? lines : [...lines, warning]);

@@ -31,7 +31,7 @@ import { UsageError } from "../errors.ts";
 import { escapeCell } from "../output/escape-controls.ts";
 import { formatLocalTime, report } from "../output/output.ts";
 import { pendingText } from "../output/rule-status.ts";
-import { tableLines } from "../output/table.ts";
+import { clippedTableLines, tableLines } from "../output/table.ts";
 
 const LIST_ARGS = {
   all: boolean("Also list pending alerts, and alerts that resolved in the last day."),
@@ -186,8 +186,27 @@ async function listAlerts(args: Parsed<typeof LIST_ARGS>, context: CommandContex
   const headers = ["Level", "Time", "Topic", "Event", "Notified"];
   if (hasAssignees) headers.push("Acknowledged by");
   const json = pending.length === 0 ? response : { ...response, pending };
-  report(context, json, tableLines([...headers, "Message"], rows, context.environment.columns));
+  report(context, json, listLines([...headers, "Message"], rows, response.events, context));
   await warnOfOrphans(context, response.events);
+}
+
+/** A narrow terminal gets the alert's name, which commands also accept, instead of its topic and ID. */
+function listLines(
+  headers: readonly string[],
+  rows: readonly (readonly string[])[],
+  events: readonly ListedEvent[],
+  { environment: { columns } }: CommandContext,
+): readonly string[] {
+  const whole = tableLines(headers, rows);
+  if (!columns || whole.every((line) => Bun.stringWidth(line) <= columns)) return whole;
+  const names = new Map(events.map(({ id, rule, topic }) => [`${topic} ${id}`, rule]));
+  const short = rows.map(([level = "", time = "", topic, id = "", ...rest]) => [
+    level,
+    time.replace(/ \d\d( \d\d:\d\d).*/, "$1"),
+    names.get(`${topic} ${id}`) ?? id,
+    ...rest,
+  ]);
+  return clippedTableLines(headers.toSpliced(2, 2, "Alert"), short, columns);
 }
 
 function formatNotified(event: ListedEvent): string {

@@ -10,6 +10,9 @@ import { FUTURE_PERIOD_ARGS, readFutureTime } from "../arguments/time-flag.ts";
 import type { Command, CommandContext } from "../command.ts";
 import { command, verb } from "../command.ts";
 import { ProblemsFound, UsageError } from "../errors.ts";
+import { CALENDAR_ARGS, showCalendar } from "../oncall/calendar.ts";
+import { HOLIDAYS_ARGS, importHolidays } from "../oncall/holidays.ts";
+import { AWAY_ARGS, changeTimeOff } from "../oncall/time-off.ts";
 import { printWarning } from "../output/messages.ts";
 import { formatLocalTime, report } from "../output/output.ts";
 import { tableLines } from "../output/table.ts";
@@ -35,12 +38,6 @@ const PAGE_ARGS = {
   user: SWAP_ARGS.user,
 };
 
-const CALENDAR_ARGS = {
-  ...ROTA,
-  renew: boolean("Replace the calendar URL."),
-  end: boolean("Revoke the calendar URL."),
-};
-
 export const oncall: Command = command({
   name: "oncall",
   summary: "Show who is on call, swap shifts, and page people.",
@@ -55,12 +52,15 @@ The exit code of rehearse is 1 if a test notification failed.`,
     "kapacitor oncall take storage -for 4h",
     "kapacitor oncall give storage ben -from friday -until monday",
     'kapacitor oncall page ben "The database is down, please join the call"',
+    "kapacitor oncall away 2027-08-02 2027-08-13",
     "kapacitor oncall rehearse storage",
     "kapacitor oncall report storage -since 1d",
   ],
   json: `no arguments, swaps: the response of GET /kapacitor/v1/oncall
 take, give, pause: {"id", "rota", "who", "from", "until", "by", "asked", "warning", "alerts"}
 page: {"topic", "event"}
+away: {"away"}
+holidays: {"holidays"}
 calendar: {"path", "url"}
 report: the response of GET /kapacitor/v1/oncall/report
 rehearse: {"sent": [{"who", "way", "kind", "error", "steps"}]}`,
@@ -83,7 +83,7 @@ rehearse: {"sent": [{"who", "way", "kind", "error", "steps"}]}`,
       giveShift,
     ),
     pause: verb(
-      "Puts nobody on call, for example on a public holiday. Alerts go to the next escalation step or the fallback.",
+      "Puts nobody on call. Alerts go to the next escalation step or the fallback, and not to the off-hours rota.",
       SWAP_ARGS,
       pauseRota,
     ),
@@ -92,9 +92,19 @@ rehearse: {"sent": [{"who", "way", "kind", "error", "steps"}]}`,
       PAGE_ARGS,
       pagePerson,
     ),
+    away: verb(
+      "Lists, adds or cancels your time off. A day is today, tomorrow or a date, and both days are included.",
+      AWAY_ARGS,
+      changeTimeOff,
+    ),
+    holidays: verb(
+      "Reads the all-day events of the next two years from an .ics file. Prints them for a rota's file, or adds them to ROTA on the server.",
+      HOLIDAYS_ARGS,
+      importHolidays,
+    ),
     swaps: verb("Lists shift swaps.", {}, listSwaps),
     calendar: verb(
-      "Prints the rota's iCalendar URL. Anyone with the URL can see names and times without logging in.",
+      "Prints the iCalendar URL of your shifts, or of a rota. Without the api permission, you get a URL of your own for the rota. Anyone with the URL can see names and times without logging in.",
       CALENDAR_ARGS,
       showCalendar,
     ),
@@ -118,10 +128,16 @@ async function listRotas(
 ): Promise<void> {
   if (rest.length > 0) throw new UsageError(`unexpected argument ${rest[0]}`);
   const isListed = await teamFilter(context.api, "rota", team);
-  const { "level-gaps": allGaps = [], ...all } = await context.api.call("GET /oncall");
+  const {
+    "level-gaps": allGaps = [],
+    "escalation-gaps": ofSteps = [],
+    ...all
+  } = await context.api.call("GET /oncall");
   const levelGaps = allGaps.filter(({ rota }) => isListed(rota));
+  const stepGaps = ofSteps.filter(({ rota }) => isListed(rota));
   const response = {
     ...all,
+    ...(stepGaps.length > 0 && { "escalation-gaps": stepGaps }),
     rotas: all.rotas.filter(({ id }) => isListed(id)),
     problems: (all.problems ?? []).filter(({ rota }) => isListed(rota)),
     ...(levelGaps.length > 0 && { "level-gaps": levelGaps }),
@@ -143,6 +159,14 @@ async function listRotas(
   report(context, response, rows.length === 0 ? none : [...table, ...below]);
   for (const text of new Set(levelGaps.map(({ says }) => says)))
     await printWarning(context.environment, text);
+  for (const [first, ...later] of Map.groupBy(stepGaps, ({ says }) => says).values()) {
+    const more = later.length > 0 ? ", and again later" : "";
+    if (first)
+      await printWarning(
+        context.environment,
+        problemLine({ ...first, kind: "gap" }, timeZone) + more,
+      );
+  }
 }
 
 function problemLine(problem: CoverageProblem, timeZone: string | undefined): string {
@@ -314,19 +338,4 @@ async function sendTestNotifications({ rest }: Parsed, context: CommandContext):
   report(context, response, tableLines(headings, rows, context.environment.columns));
   for (const warning of response.warnings ?? []) await printWarning(context.environment, warning);
   if (results.some((result) => result.error)) throw new ProblemsFound();
-}
-
-async function showCalendar(
-  args: Parsed<typeof CALENDAR_ARGS>,
-  context: CommandContext,
-): Promise<void> {
-  const [rota, ...more] = args.rest;
-  if (rota === undefined || more.length > 0) throw new UsageError("Must provide a rota ID.");
-  if (args.renew && args.end) throw new UsageError("-renew and -end cannot be used together.");
-  const { api } = context;
-  const params = { id: rota };
-  if (args.end) return api.call("DELETE /rotas/:id/calendar", { params });
-  const known = args.renew ? undefined : await api.call("GET /rotas/:id/calendar", { params });
-  const address = known?.path ? known : await api.call("POST /rotas/:id/calendar", { params });
-  report(context, address, [address.url || `${api.base}${address.path}`]);
 }

@@ -5,6 +5,7 @@ import { recipientOutcome, recipientReason } from "#api/recipient-text.ts";
 import { rotaTimers, usesGroups } from "#api/route-timers.ts";
 import { spellDuration } from "#lib/formats/readable.ts";
 import { type Parsed, positional, string } from "../arguments/definitions.ts";
+import { readFutureTime } from "../arguments/time-flag.ts";
 import { type Command, type CommandContext, command, verb } from "../command.ts";
 import { UsageError } from "../errors.ts";
 import { escapeCell } from "../output/escape-controls.ts";
@@ -22,6 +23,10 @@ const TEST_ARGS = {
     "LEVEL",
     "The alert's level. Default: CRITICAL, or from the severity label for Prometheus.",
     ["INFO", "WARNING", "CRITICAL"],
+  ),
+  at: string(
+    "TIME",
+    'Test a future time, such as "saturday 03:00" or "2027-12-25 10:00". Inhibition is left out, as are recurring silences over a day ahead.',
   ),
   labels: positional("NAME=VALUE..."),
 };
@@ -48,7 +53,7 @@ async function show(_: Parsed, context: CommandContext): Promise<void> {
 }
 
 async function test(
-  { level, rest, task, topic }: Parsed<typeof TEST_ARGS>,
+  { at, level, rest, task, topic }: Parsed<typeof TEST_ARGS>,
   context: CommandContext,
 ): Promise<void> {
   if (rest.length === 0 && !topic && !task)
@@ -58,6 +63,7 @@ async function test(
     ...(topic && { topic }),
     ...(task && { task }),
     ...(level && { level }),
+    ...(at && { at: readFutureTime(at, context.environment) }),
   });
   const evaluated = found.routes.filter(
     ({ result }) => result !== undefined && result !== "skipped",
@@ -68,7 +74,7 @@ async function test(
     ...(evaluated.length === 0
       ? [`The topic ${topic ?? `of ${task}`} is not routed by alertmanager.yml.`]
       : [""]),
-    ...destinationLines(found),
+    ...destinationLines(found, at ? "then" : "now"),
   ];
   report(context, found, lines.map(escapeCell));
   for (const one of selected) {
@@ -83,9 +89,9 @@ async function test(
 }
 
 /** Says who would get the tested alert, and what would mute it. */
-export function destinationLines(found: AlertRoutes): readonly string[] {
+export function destinationLines(found: AlertRoutes, when = "now"): readonly string[] {
   const selected = found.routes.filter(({ result }) => result === "selected");
-  return [...selected.flatMap(receiverLines), ...mutingLines(found), ...recipientLines(found)];
+  return [...selected.flatMap((one) => receiverLines(one, when)), ...mutingLines(found), ...recipientLines(found)];
 }
 
 async function clear(_: Parsed, context: CommandContext): Promise<void> {
@@ -108,7 +114,7 @@ function resultOf(one: AlertRoute): string {
   return one.result === "selected" ? `matches, sends to ${one.receiver}` : "matches";
 }
 
-function receiverLines(one: AlertRoute): readonly string[] {
+function receiverLines(one: AlertRoute, when: string): readonly string[] {
   const labels = Object.entries(one["group-labels"] ?? {});
   const group = labels.map(([name, value]) => `${name}=${JSON.stringify(value)}`).join(", ");
   const timers = `  group {${group}}, wait ${one["group-wait"]}, interval ${one["group-interval"]}, repeat ${one["repeat-interval"]}`;
@@ -116,7 +122,7 @@ function receiverLines(one: AlertRoute): readonly string[] {
   return [
     `Receiver ${one.receiver}: ${one.integrations.join(", ") || "no integrations, so nothing is sent"}`,
     ...(usesGroups(one) ? [timers] : []),
-    ...(muted.length === 0 ? [] : [`  muted now by the time interval ${muted.join(", ")}`]),
+    ...(muted.length === 0 ? [] : [`  muted ${when} by the time interval ${muted.join(", ")}`]),
   ];
 }
 

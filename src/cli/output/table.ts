@@ -35,6 +35,29 @@ export function tableLines(
   return ["", ...all.slice(1).map(record)];
 }
 
+/** Gives each row one line, by cutting the widest cells. The last column gets a double share. */
+export function clippedTableLines(
+  headers: Row,
+  rows: readonly Row[],
+  columns: number,
+): readonly string[] {
+  const all = [headers, ...rows].map((row) => row.map(escapeCell));
+  const natural = headers.map((_, i) =>
+    columnWidth(
+      all.map((row) => row[i] ?? ""),
+      0,
+    ),
+  );
+  const widthsAt = (limit: number): readonly number[] =>
+    natural.map((width, i) => Math.min(width, i === natural.length - 1 ? 2 * limit : limit));
+  let limit = columns;
+  while (limit > 2 && sum(widthsAt(limit)) > columns + 1) limit--;
+  const widths = widthsAt(limit);
+  const clip = (cell: string, i: number): string =>
+    Bun.sliceAnsi(cell, 0, (widths[i] ?? 1) - 1, "…");
+  return all.map((row) => joined(row.map(clip), widths));
+}
+
 const sum = (widths: readonly number[]): number => widths.reduce((a, b) => a + b, 0);
 
 /** Narrows the widest columns first. */

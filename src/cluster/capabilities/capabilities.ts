@@ -129,6 +129,7 @@ export const CAPABILITIES: readonly (string | readonly string[])[] = [
     "swaps to nobody",
   ],
   "alert sources",
+  ["holidays of rotas", "own contact methods", "route-key route.level"],
 ];
 
 /**

@@ -54,6 +54,7 @@ export function emptyServer(environment: TickEnvironment): ValidationDeps {
       rotas: emptyTable(),
       swaps: emptyTable(),
       calendarLinks: emptyTable(),
+      personalCalendars: emptyTable(),
       check,
       whyMute: none,
       unsupported: none,

@@ -6,6 +6,7 @@ import { levelOfHandler } from "#delivery/reports/paged-levels.ts";
 import type { RouteService } from "#delivery/routes/route-service.ts";
 import { rotaFindings } from "#health/doctor/rota-findings.ts";
 import { calendarLinks } from "#oncall/ical/calendar-links.ts";
+import { personalCalendars } from "#oncall/ical/personal-calendars.ts";
 import type { ShiftNotificationSender } from "#oncall/notifications/shift-notification-service.ts";
 import { ShiftNotificationService } from "#oncall/notifications/shift-notification-service.ts";
 import { OncallService } from "#oncall/oncall-service.ts";
@@ -34,6 +35,8 @@ export function openOncall(
     rotas: shared.of(rotas),
     swaps: shared.of(swaps),
     calendarLinks: shared.of(calendarLinks),
+    personalCalendars: shared.of(personalCalendars),
+    escalations: () => alerts.handlers.onCall.escalations(),
     check: (handler) => alerts.handlers.check(handler),
     send: (...args) => alerts.people.try(...args),
     uses: () => alerts.handlers.onCall.uses(),

@@ -1,5 +1,6 @@
 /** People who can be on call, as files. */
 
+import { type Method, type OwnEdits, withOwnEdits } from "#domain/own-edits.ts";
 import { isRecord } from "#lib/is-record.ts";
 import type { Definition } from "../definition.ts";
 import { decodeNamedFile, type KindDescriptor } from "../kind.ts";
@@ -12,7 +13,10 @@ export const person: KindDescriptor = {
   actual: (row) => actualOncallOf("person", row),
   desired(body) {
     const file = oncallOf("person", body);
-    return { key: file.key, complete: (actual) => withNewNumbers(personOf(file, actual), actual) };
+    return {
+      key: file.key,
+      complete: (actual) => withNewNumbers(withOwnMethods(personOf(file, actual), actual), actual),
+    };
   },
   forExport: ({ kept: _, ...actual }) => ({ ...actual, body: { ...actual.body, away: undefined } }),
 };
@@ -25,6 +29,22 @@ function personOf(file: Definition, actual: Definition | undefined): Definition 
   const remaining = known.filter((days) => kept.includes(days) || away.includes(days));
   const added = away.filter((days) => !known.includes(days));
   return oncallOf("person", { ...file.body, away: [...remaining, ...added] });
+}
+
+const isMethod = (one: unknown): one is Method =>
+  isRecord(one) && isRecord(one["options"] ?? {}) && Array.isArray(one["levels"] ?? []);
+
+const isOwnEdits = (one: unknown): one is OwnEdits => isRecord(one) && "replaced" in one;
+
+/** Keeps what the person has changed about their contact methods, while the file lacks it. */
+function withOwnMethods(file: Definition, actual: Definition | undefined): Definition {
+  const edits = actual?.kept?.find(isOwnEdits);
+  const [ways = [], known = []] = [file.body["ways"], actual?.body["ways"]];
+  if (!edits || !Array.isArray(ways) || !Array.isArray(known) || !ways.every(isMethod)) return file;
+  const merged = withOwnEdits(ways, known, edits);
+  if (Bun.deepEquals(merged, ways)) return file;
+  const warning = `person ${file.name} keeps contact methods that were changed on the server; update the file with kapacitor export`;
+  return { ...oncallOf("person", { ...file.body, ways: merged }), warning };
 }
 
 /** Keeps a phone number that was changed on the server, while the file still has the old one. */

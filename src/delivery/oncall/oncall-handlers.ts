@@ -17,7 +17,14 @@ import { targetsOf } from "#domain/escalation-steps.ts";
 import { isOfRoute } from "#domain/service-names.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import type { Read } from "#lib/input/validation.ts";
-import type { ContactMethod, Directory, Person, PolicyUse, RotaUse } from "#oncall/directory.ts";
+import type {
+  ContactMethod,
+  Directory,
+  Escalation,
+  Person,
+  PolicyUse,
+  RotaUse,
+} from "#oncall/directory.ts";
 import type { Routing } from "../context.ts";
 import { isForLevel } from "../escalation/planned-pages.ts";
 import type { Attaching } from "../handlers/handler-manager.ts";
@@ -149,6 +156,16 @@ export class OnCallHandlers {
       [...handlers.values()].flatMap(({ onCall, spec: { id, topic } }) =>
         onCall?.isShortForm === false ? { topic, handler: id, steps: onCall.steps } : [],
       ),
+    );
+  }
+
+  escalations(): readonly Escalation[] {
+    return [...this.#topics].flatMap(([topic, handlers]) =>
+      [...handlers].flatMap(([handler, defined]) => {
+        const { last, rotas } = this.#fallbacksOf(defined);
+        const steps = rotas.flatMap((one) => one.steps);
+        return steps.length === 0 ? [] : { topic, handler, steps, hasFallback: last.length > 0 };
+      }),
     );
   }
 

@@ -71,11 +71,11 @@ export class PeopleHandlers implements ShiftNotificationSender {
     return this.#isOpen && this.#deps.ownership()?.isHomeOwner(PEOPLE_TOPIC) === true;
   }
 
-  send(person: string, event: RaisedEvent): boolean {
+  send(handler: string, event: RaisedEvent): boolean {
     const ownership = this.#deps.ownership();
     if (ownership === undefined || this.#deps.isSilenced(event)) return false;
-    if (this.#find(person, 0) === undefined) return false;
-    if (ownership.lastSent(event, person) === undefined) ownership.sendDeferred(event, person);
+    if (this.#find(handler) === undefined) return false;
+    if (ownership.lastSent(event, handler) === undefined) ownership.sendDeferred(event, handler);
     return true;
   }
 
@@ -84,14 +84,13 @@ export class PeopleHandlers implements ShiftNotificationSender {
    * `TestNotifierDeps`.
    */
   async try(person: string, method: number, event: RaisedEvent): Promise<string> {
-    const handler = this.#find(person, method);
+    const handler = this.#find(contactMethodId(person, method));
     if (handler === undefined) return "the contact method no longer exists";
     return sendOnce(handler, event, this.#deps.clock);
   }
 
-  #find(person: string, method: number): ActiveHandler | undefined {
+  #find(id: string): ActiveHandler | undefined {
     this.#sync();
-    const id = contactMethodId(person, method);
     const waiting = this.#waiting.get(id);
     if (waiting !== undefined) this.#attach(id, waiting);
     return this.#deps.find(PEOPLE_TOPIC, id);

@@ -137,6 +137,17 @@ export class Reports implements DeliveryReports {
     return recipientsOf(this.#context, event);
   }
 
+  recipientsAt(event: RaisedEvent, atMs: number): readonly Recipient[] {
+    const { clock } = this.#context;
+    const time = { ms: atMs, ns: 0 };
+    const later: typeof clock = {
+      now: () => time,
+      monoMs: () => clock.monoMs(),
+      after: (ms, run) => clock.after(ms, run),
+    };
+    return recipientsOf({ ...this.#context, clock: later }, { ...event, time });
+  }
+
   reach(): Reach {
     return reachOf(this.#context);
   }

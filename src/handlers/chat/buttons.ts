@@ -1,4 +1,4 @@
-/** The Acknowledge and Silence buttons that work inside a chat. */
+/** The Acknowledge, Silence and Snooze buttons that work inside a chat. */
 
 import type { IncidentContext } from "#alert/message/incident-context.ts";
 import type { Message } from "#alert/message/message.ts";
@@ -6,7 +6,13 @@ import { setting } from "#alert/option-schema.ts";
 import { formatLocalTime } from "#lib/zones/wall-time.ts";
 import { ACK_LABEL } from "../text/ack-button.ts";
 
-export type ButtonAction = "acknowledge" | "silence";
+export type ButtonAction = "acknowledge" | "silence" | "snooze";
+
+const ACTIONS: Readonly<Record<string, ButtonAction>> = {
+  a: "acknowledge",
+  s: "silence",
+  z: "snooze",
+};
 
 export interface ChatButton {
   readonly action: ButtonAction;
@@ -32,6 +38,8 @@ export function chatButtonsOf(
     buttons.push({ action: "acknowledge", label: ACK_LABEL, data: `a:${token}` });
   if (silence === undefined)
     buttons.push({ action: "silence", label: "Silence", data: `s:${token}` });
+  if (acknowledgedBy.length === 0)
+    buttons.push({ action: "snooze", label: "Snooze until 08:00", data: `z:${token}` });
   return buttons;
 }
 
@@ -57,9 +65,9 @@ export function silencedText(by: string, untilMs: number, zone: string): string 
 export function readButton(
   data: string,
 ): { readonly action: ButtonAction; readonly token: string } | undefined {
-  const [, letter, token] = /^([as]):(\w+)$/.exec(data) ?? [];
-  if (token === undefined) return undefined;
-  return { action: letter === "a" ? "acknowledge" : "silence", token };
+  const [, letter = "", token = ""] = /^([a-z]):(\w+)$/.exec(data) ?? [];
+  const action = ACTIONS[letter];
+  return action && { action, token };
 }
 
 /** Removes the links that the buttons replace. */

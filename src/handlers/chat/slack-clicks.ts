@@ -39,7 +39,8 @@ async function handle(listening: Listening, payload: unknown): Promise<void> {
   const userId = textAt(payload, "user", "id");
   const userName = textAt(payload, "user", "username") || userId;
   const { kind, text } = await listening.click({ ...button, userId, userName });
-  if (kind === "done") return;
+  // The edited message does not say when a snooze ends.
+  if (kind === "done" && button.action !== "snooze") return;
   const { section } = listening;
   const to = { url: section.text("url") || WEB_API, token: section.text("token") };
   const channel = textAt(payload, "channel", "id");

@@ -295,7 +295,9 @@ const linkButtons = (described: Described): readonly Action[] =>
 
 function keyRows(callbacks: readonly object[], links: readonly Action[]): readonly object[] {
   const keys = links.map((one) => ({ text: buttonLabel(one), url: one.url }));
-  return [callbacks, keys.slice(0, 2), keys.slice(2)].filter(({ length }) => length > 0);
+  return [callbacks.slice(0, 2), callbacks.slice(2), keys.slice(0, 2), keys.slice(2)].filter(
+    ({ length }) => length > 0,
+  );
 }
 
 function buttonOf({ ackUrl }: OutgoingEvent): object | undefined {

@@ -6,6 +6,7 @@ import { levelName } from "#alert/level.ts";
 import { contactOf } from "#alert/receiver-name.ts";
 import { sparedNames, type Upcoming, upcoming, wasSent } from "#api/notification-text.ts";
 import type { AlertNotifications } from "#api/notifications.ts";
+import { SNOOZES } from "#domain/snooze.ts";
 import { ACK_SILENCE_MS, LINK_NOTE_LENGTH_MAX } from "#incidents/limits.ts";
 import {
   type FiringAlert,
@@ -20,6 +21,7 @@ import {
   reassignable,
   seenText,
   shownText,
+  snoozable,
 } from "#incidents/links/changes.ts";
 import { type SilenceOptions, shownLevel } from "#incidents/links/silencing.ts";
 import type { Time } from "#lib/time.ts";
@@ -192,6 +194,7 @@ type Control = readonly [button: string, choices?: string];
 
 function secondaryActions(view: OpenView, context: ControlsContext): string {
   const controls = [
+    snoozeControl(view, context),
     silenceControl(view, context),
     reassignControl(view, context),
     noteControl(context),
@@ -199,6 +202,16 @@ function secondaryActions(view: OpenView, context: ControlsContext): string {
   const buttons = controls.map(([first]) => first).join("");
   const choices = controls.map(([, second = ""]) => second).join("");
   return buttons === "" ? "" : `<div class="pair actions">${buttons}</div>${choices}`;
+}
+
+function snoozeControl({ all }: OpenView, context: ControlsContext): Control {
+  const { length } = snoozable(all, context.claim, context);
+  const choices = SNOOZES.map(({ id, label }) => button(`snooze ${id}`, label));
+  return menu(
+    "snooze",
+    length > 1 ? `Snooze ${length} alerts…` : "Snooze…",
+    length === 0 ? [] : choices,
+  );
 }
 
 function noteField(form: string, name: string, label: string, more = ""): string {

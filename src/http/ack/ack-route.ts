@@ -62,7 +62,7 @@ export function createAckHandler(services: Uses): AckRouteHandler {
     const { method } = request;
     if (method !== "GET" && method !== "HEAD" && method !== "POST") throw notFound();
     if (path.startsWith(CALENDAR_PATH) && method !== "POST") {
-      const calendar = calendarResponse(method, path, services);
+      const calendar = await calendarResponse(method, path, services);
       if (calendar !== undefined) return calendar;
     }
     const audited = (person?: string): Uses =>

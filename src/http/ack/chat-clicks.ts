@@ -4,6 +4,7 @@ import { acknowledgedText, silencedText } from "#handlers/chat/buttons.ts";
 import type { ClickOrigin } from "#handlers/chat/click-listeners.ts";
 import type { Click, ClickResult } from "#handlers/chat/click-source.ts";
 import { errorMessage } from "#lib/errors.ts";
+import { formatLocalTime } from "#lib/zones/wall-time.ts";
 import type { PersonDefinition } from "#oncall/person.ts";
 import { actOnToken, type TokenActionServices, type TokenResult } from "./token-actions.ts";
 
@@ -27,9 +28,14 @@ export async function actOnClick(
   // The suffix keeps a chat name from being taken for a person's ID.
   const who = person?.id ?? `${userName} (${kind})`;
   try {
-    const actor = { who, isVerified: person !== undefined, source: kind };
+    const actor = {
+      who,
+      isVerified: person !== undefined,
+      source: kind,
+      zone: person?.zone ?? "UTC",
+    };
     const result = await actOnToken(token, action, actor, services);
-    return resultOf(result, who, people, person?.zone ?? "UTC");
+    return resultOf(result, who, people, actor.zone);
   } catch (error) {
     services.log.error("failed to act on a click", { chat: kind, err: errorMessage(error) });
     return { kind: "refused", text: "Kapacitor could not save this. Try again." };
@@ -46,6 +52,11 @@ function resultOf(
   switch (result.kind) {
     case "acknowledged":
       return { kind: "done", text: acknowledgedText(result.by.map(nameOf)) };
+    case "snoozed":
+      return {
+        kind: "done",
+        text: `Snoozed by ${nameOf(who)} until ${formatLocalTime(zone, result.until.ms)} (${zone}).`,
+      };
     case "silenced": {
       const by = result.count === 0 ? "" : nameOf(who);
       const scope = result.coversGroup

@@ -1,8 +1,8 @@
-/** `/ack/calendar/<token>.ics`: a rota as an iCalendar feed. */
+/** `/ack/calendar/<token>.ics`: the shifts of a rota or a person as an iCalendar feed. */
 
 import { CALENDAR_END, CALENDAR_PATH } from "#domain/http/ack-path.ts";
 import { calendarText } from "#oncall/ical/calendar-text.ts";
-import { rotaCalendar } from "#oncall/ical/rota-calendar.ts";
+import { personCalendar, rotaCalendar } from "#oncall/ical/rota-calendar.ts";
 import type { Services } from "../services.ts";
 
 const HEADERS = {
@@ -13,15 +13,20 @@ const HEADERS = {
 } as const;
 
 /** Returns `undefined` for an invalid token. */
-export function calendarResponse(
+export async function calendarResponse(
   method: string,
   path: string,
   { clock, oncall }: Services<"oncall">,
-): Response | undefined {
+): Promise<Response | undefined> {
   if (!path.endsWith(CALENDAR_END)) return undefined;
   const token = path.slice(CALENDAR_PATH.length, -CALENDAR_END.length);
-  const rota = oncall.calendars.rotaOf(token);
-  if (rota === undefined || !oncall.directory.has(rota)) return undefined;
-  const calendar = rotaCalendar(oncall.directory, rota, oncall.people(), clock.now().ms);
+  const { calendars, directory, personalCalendars } = oncall;
+  const own = personalCalendars.subjectOf(token);
+  const rota = own?.rota ?? calendars.rotaOf(token) ?? "";
+  const person = own?.rota === "" && oncall.people().find(({ id }) => id === own.person);
+  if (!person && !directory.has(rota)) return undefined;
+  const calendar = person
+    ? await personCalendar(directory, directory.rotasOf(person.id), person, clock)
+    : rotaCalendar(directory, rota, oncall.people(), clock.now().ms);
   return new Response(method === "HEAD" ? null : calendarText(calendar), { headers: HEADERS });
 }

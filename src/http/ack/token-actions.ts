@@ -1,5 +1,5 @@
 /**
- * `actOnToken` acknowledges or silences the alert or group of an acknowledgement token. It needs no
+ * `actOnToken` acknowledges, snoozes or silences the alert or group of an acknowledgement token. It needs no
  * HTTP request and no public URL, so that a button in a chat can use it.
  *
  * This implements the rule "Act on what was shown" of `docs/on-call.md` for chat buttons.
@@ -7,6 +7,7 @@
 
 import type { AckDraft } from "#alert/acks/ack-service.ts";
 import type { AckClaim } from "#alert/acks/ack-url.ts";
+import { nextMorningMs } from "#domain/morning.ts";
 import { type FiringAlert, isOpenToAnswer, loadAckView } from "#incidents/links/ack-view.ts";
 import { openToken } from "#incidents/links/open-token.ts";
 import { silenceAlerts, silenceOptions } from "#incidents/links/silencing.ts";
@@ -18,7 +19,7 @@ import { confirmTest } from "./people-pages.ts";
 
 export type TokenActionServices = Services<"alerts" | "history" | "oncall" | "routes" | "silences">;
 
-export type TokenAction = "acknowledge" | "silence";
+export type TokenAction = "acknowledge" | "snooze" | "silence";
 
 /** Who acts. The caller has established that, so it replaces the token's recipient. */
 export interface Actor {
@@ -27,6 +28,8 @@ export interface Actor {
   readonly isVerified: boolean;
   /** The address in the audit log, such as `slack`. */
   readonly source: string;
+  /** A snooze lasts until 08:00 in this time zone. The default is UTC. */
+  readonly zone?: string;
 }
 
 export type TokenResult =
@@ -40,6 +43,7 @@ export type TokenResult =
    * assignees of all the token's alerts, as person IDs or names.
    */
   | { readonly kind: "acknowledged"; readonly count: number; readonly by: readonly string[] }
+  | { readonly kind: "snoozed"; readonly until: Time }
   /** `count` is 0 if all alerts were silenced already. */
   | {
       readonly kind: "silenced";
@@ -67,7 +71,11 @@ export async function actOnToken(
   if (alerts.length === 0) return { kind: "resolved" };
   const origin = { request: { headers: new Headers() }, sender: () => actor.source };
   const audited = auditedServices(services, origin, actor.who);
-  return (action === "silence" ? silence : acknowledge)(claim, alerts, actor, audited);
+  if (action === "silence") return silence(claim, alerts, actor, audited);
+  if (action === "acknowledge") return acknowledge(claim, alerts, actor, audited);
+  const until = { ms: nextMorningMs(actor.zone ?? "UTC", services.clock.now().ms), ns: 0 };
+  const result = await acknowledge(claim, alerts, { ...actor, until }, audited);
+  return result.kind === "acknowledged" && result.count > 0 ? { kind: "snoozed", until } : result;
 }
 
 /** A group's token also covers the alerts that have joined the group since. */
@@ -83,16 +91,23 @@ async function firingAlertsOf(
 async function acknowledge(
   claim: AckClaim,
   alerts: readonly FiringAlert[],
-  { who, isVerified }: Actor,
+  { who, isVerified, until }: Actor & Pick<AckDraft, "until">,
   { acks }: TokenActionServices,
 ): Promise<TokenResult> {
   const draft: AckDraft = {
     who,
     isVerified,
     comment: "",
+    ...(until && { until }),
     ...(claim.handler && { via: claim.handler }),
   };
-  const open = new Set(alerts.filter(({ ack }) => isOpenToAnswer(ack, { ...claim, person: who })));
+  const open = new Set(
+    alerts.filter(
+      ({ ack }) =>
+        isOpenToAnswer(ack, { ...claim, person: who }) ||
+        (until && ack?.who === who && ack.until?.ms !== until.ms),
+    ),
+  );
   const edits = await Promise.all(
     [...open].map(({ topic, state }) => acks.take({ topic, id: state.id }, draft)),
   );

@@ -6,7 +6,7 @@ import { levelName } from "#alert/level.ts";
 import type { Ack, AckBody } from "#api/acks.ts";
 import { authorOf } from "#auth/author.ts";
 import { parseInfluxDuration } from "#lib/duration.ts";
-import { addDuration, formatTime, type Time } from "#lib/time.ts";
+import { addDuration, formatTime, parseTime, type Time } from "#lib/time.ts";
 import { ApiError, badRequest, unknown } from "../errors.ts";
 import { findFiringAlerts } from "../middleware/named-alerts.ts";
 import { bodyOf } from "../middleware/validate.ts";
@@ -65,7 +65,7 @@ function changeOf(
 
 function draftOf(body: AckBody, call: RouteRequest, services: Uses): AckDraft {
   const { clock, settings } = services;
-  const until = untilOf(body.duration ?? "", clock.now());
+  const until = untilOf(body, clock.now());
   return {
     who: settings.authEnabled ? authorOf(call.user, services) : (body.user ?? ""),
     isVerified: settings.authEnabled,
@@ -74,8 +74,17 @@ function draftOf(body: AckBody, call: RouteRequest, services: Uses): AckDraft {
   };
 }
 
-function untilOf(duration: string, now: Time): Time | undefined {
-  if (duration === "") return undefined;
+function untilOf({ duration, until }: AckBody, now: Time): Time | undefined {
+  if (until) {
+    if (duration)
+      throw badRequest("invalid acknowledgement: set either until or duration, not both");
+    const end = parseTime(until);
+    if (end !== undefined && end.ms > now.ms) return end;
+    throw badRequest(
+      `invalid acknowledgement: until ${JSON.stringify(until)} is not a future time in RFC 3339`,
+    );
+  }
+  if (!duration) return undefined;
   const length = parseInfluxDuration(duration);
   if (length !== undefined && Number(length) > 0) return addDuration(now.ms, now.ns, length);
   const given = JSON.stringify(duration);

@@ -14,6 +14,12 @@ import { formatTickDuration, MILLISECOND, parseInfluxDuration } from "#lib/durat
 import { formatTime, parseTime } from "#lib/time.ts";
 import { DAY_MS } from "#lib/time-units.ts";
 import type { CoverageGap } from "#oncall/coverage-gaps.ts";
+import {
+  type EscalationGap,
+  escalationGaps,
+  gapsOfSwap,
+  rotasIn,
+} from "#oncall/escalation-gaps.ts";
 import { FALLBACK_AFTER_MS } from "#oncall/fallback-delay.ts";
 import { formatMinute, readHandoffRule } from "#oncall/handoff-rule.ts";
 import { pagePerson } from "#oncall/manual-pages.ts";
@@ -59,11 +65,19 @@ export const oncall = [
       .filter(({ rota }) => wanted === undefined || checked.some(({ id }) => id === rota))
       .map((gap) => problemJson({ ...gap, from: Math.max(nowMs, span.from), until: span.until }));
     if (wanted === undefined) problems.push(...service.missingRotas(span));
+    const gaps = await gapsOf(wanted, { ...span, from: Math.max(nowMs, span.from) }, services);
     return {
       from: timeText(span.from),
       until: timeText(span.until),
       rotas: shown,
       problems: problems.map(problemJson),
+      ...(gaps.length > 0 && {
+        "escalation-gaps": gaps.map((gap) => ({
+          ...gap,
+          from: timeText(gap.from),
+          until: timeText(gap.until),
+        })),
+      }),
       ...(levelGaps.length > 0 && { "level-gaps": levelGaps }),
     };
   }),
@@ -102,6 +116,20 @@ export const oncall = [
   ),
 ];
 
+/** The gaps of all escalations, or of those that page a rota. */
+async function gapsOf(
+  rota: string | undefined,
+  span: Span,
+  { clock, oncall: service }: Uses,
+): Promise<readonly EscalationGap[]> {
+  const gaps: EscalationGap[] = [];
+  for await (const escalation of withYields(service.escalations(), clock)) {
+    if (rota === undefined || rotasIn(service.directory, escalation[1].steps).includes(rota))
+      gaps.push(...escalationGaps(service.directory, escalation, span));
+  }
+  return gaps;
+}
+
 /** Completes a swap that was made or accepted. */
 async function resultOf(
   swap: Swap,
@@ -109,9 +137,10 @@ async function resultOf(
   keepsAlerts = false,
 ): Promise<Sent<SwapResult>> {
   const moved = keepsAlerts ? [] : await moveAlerts(swap, services.settings.authEnabled, services);
+  const warnings = [services.oncall.swaps.warningOf(swap), ...gapsOfSwap(services.oncall, swap)];
   return {
     ...swapJson(swap),
-    warning: services.oncall.swaps.warningOf(swap),
+    warning: warnings.filter(Boolean).join("; ") || undefined,
     alerts: moved.length === 0 ? undefined : moved.map(({ topic, id }) => ({ topic, event: id })),
   };
 }

@@ -1,64 +1,103 @@
 /** `/people`: the people who can be on call, and their contact methods. An extension. */
 
-import type { ContactMethod, Person, PersonChange } from "#api/oncall.ts";
+import type { Person, PersonChange } from "#api/oncall.ts";
 import { effectsOnPeople } from "#apply/effects/people.ts";
-import { authorOf, hasUser } from "#auth/author.ts";
-import type { Principal } from "#auth/permissions.ts";
+import { hasUser, personOf } from "#auth/author.ts";
+import { canSeeSecrets, isAllowed, type Principal } from "#auth/permissions.ts";
+import { addressOptions, CONTACT_SERVICES, personalAddressOf } from "#domain/contact-services.ts";
 import type { EditResult } from "#lib/edits.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import { parsePhoneNumber } from "#lib/input/phone-number.ts";
-import type { PersonDefinition } from "#oncall/person.ts";
+import { accepted, validating } from "#lib/input/validation.ts";
+import { gapsOfEdits } from "#oncall/escalation-gaps.ts";
+import { OWN_TESTS_MAX } from "#oncall/limits.ts";
+import { ownMethods } from "#oncall/own-methods.ts";
+import { type ContactMethodDefinition, type PersonDefinition, readPerson } from "#oncall/person.ts";
+import type { EditSource } from "#oncall/person-edits.ts";
 import { asViewerOf, mayEdit, teamOf } from "#teams/access.ts";
 import { ApiError, badRequest, unknown } from "../errors.ts";
 import { optionsFor } from "../middleware/redact.ts";
 import { bodyOf, definitionBody } from "../middleware/validate.ts";
 import { type Sent, sortedDeep } from "../response.ts";
-import { routesUsing, type WithParams } from "../route.ts";
+import { type Call, type RouteRequest, routesUsing, type WithParams } from "../route.ts";
 import type { Services } from "../services.ts";
 
 type Uses = Services<"definitions" | "oncall" | "users">;
 const route = routesUsing<Uses>();
 
 export const people = [
-  route("GET /people", ({ user }, services) => ({
-    people: services.oncall.people().map((person) => personJson(user, person, services)),
-  })),
-  route("GET /people/:id", ({ user, params }, services) => {
-    const person = services.oncall.people().find(({ id }) => id === params.id);
-    if (person === undefined) throw unknown(`there is no person ${params.id}`);
-    return personJson(user, person, services);
+  route("GET /people", ({ user }, services) => {
+    const own = ownPerson(user, services);
+    return { people: services.oncall.people().map((one) => personJson(user, one, services, own)) };
   }),
+  route("GET /people/:id", ({ user, params }, services) =>
+    personJson(user, findPerson(params.id, services), services),
+  ),
   route(
     "PUT /people/:id",
-    async (call, services) =>
-      personJson(
-        call.user,
-        unwrapEdit(await services.oncall.savePerson(definitionOf(call))),
-        services,
-      ),
+    (call, services) => save(call, definitionOf(call), "api", services),
     definitionBody("person"),
   ),
   route(
     "PATCH /people/:id",
-    async ({ body, params: { id }, user }, services) => {
-      if (
-        !mayEdit(user, teamOf({ kind: "person", key: id }, services)) &&
-        authorOf(user, services) !== id
-      )
-        throw new ApiError(
-          403,
-          `user ${user.name} can change only their own time off and phone numbers`,
+    (call, services) => {
+      const { body, user } = call;
+      if (body.methods == null) {
+        const person = changeable(
+          call,
+          "change only their own time off and phone numbers",
+          services,
         );
-      const person = services.oncall.people().find((one) => one.id === id);
-      if (person === undefined) throw unknown(`there is no person ${id}`);
-      return personJson(
-        user,
-        unwrapEdit(await services.oncall.savePerson(changed(person, body))),
+        return save(call, changed(person, body), "api", services);
+      }
+      const person = changeable(call, "change only their own contact methods", services);
+      if (body.phones != null) throw badRequest("set either methods or phones, not both");
+      const ways = validating(() =>
+        ownMethods(person, accepted(readPerson({ ...person, ways: body.methods })).ways, {
+          people: services.oncall.people(),
+          shown: methodViewer(user, person.id, services),
+          isConfigured: (method) => services.oncall.isConfigured(method),
+        }),
+      );
+      if (!ways.ok) throw badRequest(ways.error);
+      return save(
+        call,
+        { ...person, ways: ways.value, away: body.away ?? person.away },
+        "own",
         services,
       );
     },
     bodyOf("person"),
   ),
+  route("GET /oncall/contact-services", (_, { oncall }) => ({
+    services: CONTACT_SERVICES.filter((one) =>
+      oncall.isConfigured({ kind: one.kind, options: addressOptions(one, one.example) }),
+    ).map(({ id, kind, option }) => ({ id, kind, option })),
+  })),
+  route(
+    "POST /people/:id/tests",
+    async (call, services) => {
+      const person = changeable(call, "test only their own contact methods", services);
+      const { way } = call.body;
+      const method = person.ways[way - 1];
+      if (method === undefined) throw badRequest(`${person.id} has no contact method ${way}`);
+      const result = await services.oncall.tests.sendOne(person, way - 1);
+      if (result === undefined)
+        throw new ApiError(
+          429,
+          `a person can get ${OWN_TESTS_MAX} tests per hour; try again later`,
+        );
+      // The error of a webhook or command can quote its URL or its output.
+      const isHidden = result.error && !personalAddressOf(method) && !canSeeSecrets(call.user);
+      return isHidden
+        ? { ...result, error: "ask an administrator to test this contact method" }
+        : result;
+    },
+    bodyOf("test"),
+  ),
+  route("GET /people/:id/steps", ({ params }, services) => ({
+    steps: services.oncall.stepsNaming(findPerson(params.id, services).id),
+  })),
   route("DELETE /people/:id", async ({ params, warn }, services) => {
     const { clock, oncall } = services;
     const deps = { clock, oncall, hasUser: (id: string) => hasUser(id, services) };
@@ -67,10 +106,47 @@ export const people = [
   }),
 ];
 
+export function findPerson(id: string, { oncall }: Uses): PersonDefinition {
+  const person = oncall.people().find((one) => one.id === id);
+  if (person === undefined) throw unknown(`there is no person ${id}`);
+  return person;
+}
+
+/** The ID of the person whom the user may manage as their own, or an empty string. */
+function ownPerson(user: Principal, services: Uses): string {
+  return (isAllowed(user, "respond") && personOf(user, services)) || "";
+}
+
+function changeable(
+  { params: { id }, user }: RouteRequest & WithParams<"id">,
+  limit: string,
+  services: Uses,
+): PersonDefinition {
+  if (
+    !mayEdit(user, teamOf({ kind: "person", key: id }, services)) &&
+    ownPerson(user, services) !== id
+  )
+    throw new ApiError(403, `user ${user.name} can ${limit}`);
+  return findPerson(id, services);
+}
+
+async function save<T extends { readonly id: string }>(
+  { user, warn }: Pick<Call<"PUT /people/:id">, "user" | "warn">,
+  given: T,
+  source: EditSource,
+  services: Uses,
+): Promise<Sent<Person>> {
+  const { clock, oncall } = services;
+  const gaps = gapsOfEdits(oncall, { people: new Map([[given.id, given]]) }, clock.now().ms);
+  const saved = unwrapEdit(await oncall.savePerson(given, source));
+  warn(...gaps);
+  return personJson(user, saved, services);
+}
+
 /** Only dates and digits are taken from the request, so it cannot name a program or a URL. */
 function changed(person: PersonDefinition, { away, phones }: PersonChange): PersonDefinition {
   if (away == null && phones == null)
-    throw badRequest("set away or phones; other changes need PUT and the api permission");
+    throw badRequest("set away, methods or phones; other changes need PUT and the api permission");
   const ways = [...person.ways];
   for (const { way, number } of phones ?? []) {
     const method = ways[way - 1];
@@ -104,16 +180,29 @@ export function unwrapEdit<T>(edit: EditResult<T>): T {
   }
 }
 
-function personJson(user: Principal, person: PersonDefinition, services: Uses): Sent<Person> {
-  const { id, name, zone, ways, away } = person;
+/** Returns a function that redacts a person's methods. People see their own addresses. */
+function methodViewer(
+  user: Principal,
+  id: string,
+  services: Uses,
+  own = ownPerson(user, services),
+): (method: ContactMethodDefinition) => ContactMethodDefinition {
   const viewer = asViewerOf(teamOf({ kind: "person", key: id }, services), user);
-  const shown = ways.map(
-    ({ kind, after, levels, options }): Sent<ContactMethod> => ({
-      kind,
-      after,
-      levels,
-      options: options && sortedDeep(optionsFor(viewer, kind, options)),
-    }),
-  );
-  return { id, name, zone, ways: shown, away };
+  return (method) => {
+    const { kind, options } = method;
+    if (options === undefined) return method;
+    const name = own === id ? personalAddressOf(method)?.service.option : undefined;
+    const address = name === undefined ? {} : { [name]: options[name] };
+    return { ...method, options: sortedDeep({ ...optionsFor(viewer, kind, options), ...address }) };
+  };
+}
+
+function personJson(
+  user: Principal,
+  person: PersonDefinition,
+  services: Uses,
+  own?: string,
+): Sent<Person> {
+  const { id, name, zone, ways, away } = person;
+  return { id, name, zone, ways: ways.map(methodViewer(user, id, services, own)), away };
 }

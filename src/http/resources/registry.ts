@@ -7,6 +7,7 @@ import { alertSources } from "./alert-sources.ts";
 import { alertmanager } from "./alertmanager.ts";
 import { alertmanagerApi } from "./alertmanager-api.ts";
 import { backtests } from "./backtests.ts";
+import { calendars } from "./calendars.ts";
 import { cluster } from "./cluster.ts";
 import { clusterDoctor } from "./cluster-doctor.ts";
 import { config } from "./config.ts";
@@ -101,6 +102,7 @@ const listed = {
   recordings,
   replays,
   rotas,
+  calendars,
   ruleStatus,
   scripts,
   ruleFiles,

@@ -109,6 +109,7 @@ export async function revokeIssuedTo(
   for (const name of names) {
     joinTokens.revokeIssuedTo(name);
     await oncall.calendars.endIssuedTo(name);
+    await oncall.personalCalendars.end(({ issuedTo }) => issuedTo === name);
   }
 }
 

@@ -13,7 +13,12 @@ import { ANONYMOUS_USER } from "#alert/acks/acknowledgement.ts";
 import type { HistoryFeature } from "#alert/history/ports.ts";
 import { contactOf } from "#alert/receiver-name.ts";
 import type { RouteReads } from "#alertmanager/incident-group.ts";
+import { nextMorningMs } from "#domain/morning.ts";
+import { SNOOZES } from "#domain/snooze.ts";
 import type { Runtime } from "#lib/runtime.ts";
+import type { Time } from "#lib/time.ts";
+import { isZone } from "#lib/zones/wall-time.ts";
+import type { OncallFeature } from "#oncall/feature.ts";
 import type { SilenceFeature } from "#silences/feature.ts";
 import type { AlertFeature } from "../feature.ts";
 import {
@@ -27,7 +32,12 @@ import {
 import { addLinkNote, withinNoteLimits } from "./notes.ts";
 import { silenceAlerts, silenceOptions } from "./silencing.ts";
 
-type Uses = Runtime & AlertFeature & HistoryFeature & RouteReads & SilenceFeature;
+type Uses = Runtime &
+  AlertFeature &
+  HistoryFeature &
+  Pick<OncallFeature, "oncall"> &
+  RouteReads &
+  SilenceFeature;
 
 export interface ActionResult {
   /** The error message. Empty on success, or if there was nothing to change. */
@@ -65,7 +75,12 @@ export async function applyAction(
   const own = claim.tags !== undefined && form.has("shown") ? all : view.own;
   const isYours = ({ ack }: FiringAlert): boolean => isAssignee(ack, claim, visitor);
   const yours = view.all.filter(isYours);
-  const take = (alert: FiringAlert) => acks.take(nameOf(alert), draftOf(claim, alert, visitor));
+  const takeUntil = (alert: FiringAlert, until?: Time) =>
+    acks.take(nameOf(alert), { ...draftOf(claim, alert, visitor), ...(until && { until }) });
+  const take = (alert: FiringAlert) => takeUntil(alert);
+  const until = snoozeEnd(form, claim, services);
+  if (until !== undefined)
+    return resultOf(snoozable(all, claim, visitor).map((alert) => takeUntil(alert, until)));
   const handler = form.get("hand") ?? "";
   const action = handler === "" ? form.get("do") : "hand";
   const { who } = draftOf(claim, { ack: undefined }, visitor);
@@ -83,7 +98,7 @@ export async function applyAction(
       return resultOf((isTakeover ? alerts.filter((one) => !isYours(one)) : open).map(take));
     }
     case "name":
-      return resultOf(yours.map(take));
+      return resultOf(yours.map((alert) => takeUntil(alert, alert.ack?.until)));
     case "give back":
       return resultOf(yours.map((alert) => acks.unacknowledge(nameOf(alert), who)));
     case "hand": {
@@ -126,6 +141,31 @@ export async function applyAction(
     default:
       return { ...DONE, problem: "unknown action" };
   }
+}
+
+/** The link of a channel has no person, so it uses the time zone that the page's script sends. */
+function snoozeEnd(
+  form: URLSearchParams,
+  { person }: AckClaim,
+  { clock, oncall }: Uses,
+): Time | undefined {
+  const snooze = SNOOZES.find(({ id }) => form.get("do") === `snooze ${id}`);
+  if (snooze === undefined) return undefined;
+  const zone = oncall.people().find(({ id }) => id === person)?.zone ?? form.get("zone") ?? "";
+  const nowMs = clock.now().ms;
+  return {
+    ms: snooze.ms ? nowMs + snooze.ms : nextMorningMs(isZone(zone) ? zone : "UTC", nowMs),
+    ns: 0,
+  };
+}
+
+/** A snooze takes no alert away from a colleague. */
+export function snoozable(
+  alerts: readonly FiringAlert[],
+  claim: AckClaim,
+  visitor: Pick<Visitor, "browser">,
+): readonly FiringAlert[] {
+  return alerts.filter(({ ack }) => isOpenToAnswer(ack, claim) || isAssignee(ack, claim, visitor));
 }
 
 /** The visitor's alerts, or else those that are unacknowledged or were reassigned to the visitor. */

@@ -29,6 +29,10 @@ export const calendarLinks = sharedRecord<CalendarLink>({
 /** Long enough to be unguessable. The token is hex, so that no client cuts the URL short. */
 const TOKEN_BYTES = 24;
 
+export function newCalendarToken(random: Random): string {
+  return Buffer.from(random.bytes(TOKEN_BYTES)).toString("hex");
+}
+
 export interface CalendarLinksDeps {
   readonly random: Random;
   readonly table: SharedTable<CalendarLink>;
@@ -53,7 +57,7 @@ export class CalendarLinks {
   /** Creates or replaces the rota's token. Rejects like `SharedTable.put`. */
   async renew(rota: string, user?: string): Promise<string> {
     const { random, table } = this.#deps;
-    const token = Buffer.from(random.bytes(TOKEN_BYTES)).toString("hex");
+    const token = newCalendarToken(random);
     await (await table.put({ rota, token, issuedTo: user ?? "" })).everywhere();
     return token;
   }

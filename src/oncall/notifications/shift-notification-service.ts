@@ -28,18 +28,19 @@ import {
   type ShiftNotification,
   shiftReminders,
 } from "./shift-notification.ts";
-import { shiftNotificationEvent } from "./shift-notification-event.ts";
+import { contactMethodId, shiftNotificationEvent } from "./shift-notification-event.ts";
 import { swapNotifications } from "./swap-notifications.ts";
+import { timeOffNotifications } from "./time-off-notifications.ts";
 
 /** Implemented by the alert service. */
 export interface ShiftNotificationSender {
   /** True if this member is an owner of the notification topic. */
   readonly isOwner: boolean;
   /**
-   * Sends an event through the person's first contact method, deduplicated across owners. Returns
+   * Sends an event through the handler of a contact method, deduplicated across owners. Returns
    * false if it must be retried later.
    */
-  send(person: string, event: RaisedEvent): boolean;
+  send(handler: string, event: RaisedEvent): boolean;
 }
 
 export interface ShiftNotificationDeps {
@@ -95,7 +96,12 @@ export class ShiftNotificationService {
     for (const notification of this.#planned) {
       const isDue = notification.from <= nowMs && nowMs < notification.until;
       if (!isDue || this.#submitted.has(notification.id)) continue;
-      if (sender.send(notification.who, eventOf(notification)))
+      if (
+        sender.send(
+          contactMethodId(notification.who, notification.method ?? 0),
+          eventOf(notification),
+        )
+      )
         this.#submitted.set(notification.id, notification.until);
     }
   }
@@ -108,7 +114,10 @@ export class ShiftNotificationService {
     const people = oncall.people();
     const named = namesOf(people);
     const changed = directory.changedSwaps(nowMs - SWAP_NOTIFICATION_MS);
-    const notifications = [...swapNotifications(directory, changed, named)];
+    const notifications = [
+      ...swapNotifications(directory, changed, named),
+      ...timeOffNotifications(directory, people, nowMs),
+    ];
     const pruned = Map.groupBy(
       changed.filter(({ isPruned }) => isPruned),
       ({ rota }) => rota,

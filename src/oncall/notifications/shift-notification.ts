@@ -22,6 +22,8 @@ export interface ShiftNotification extends Span {
   readonly rota: string;
   /** ID of the person or channel. */
   readonly who: string;
+  /** The index of the contact method. The default is the first. */
+  readonly method?: number;
   /** The event's timestamp, in ms. It may be sent between `from` and `until`. */
   readonly at: number;
   readonly message: string;

@@ -6,6 +6,8 @@
 import type { RaisedEvent } from "#alert/event.ts";
 import { CRITICAL } from "#alert/level.ts";
 import type { Clock } from "#lib/clock.ts";
+import { HOUR_MS } from "#lib/time-units.ts";
+import { OWN_TESTS_MAX } from "../limits.ts";
 import type { PersonDefinition } from "../person.ts";
 import type { Rota } from "../rota.ts";
 import { shiftNotificationEvent } from "./shift-notification-event.ts";
@@ -39,6 +41,8 @@ export class TestNotifier {
    * notified twice.
    */
   readonly #running = new Map<string, Promise<readonly TestResult[]>>();
+  /** By person, the monotonic times of their recent single tests. */
+  readonly #recent = new Map<string, readonly number[]>();
 
   constructor(deps: TestNotifierDeps) {
     this.#deps = deps;
@@ -58,22 +62,38 @@ export class TestNotifier {
     return begun;
   }
 
-  #try(rota: string, { id: who, name, ways }: PersonDefinition): readonly Promise<TestResult>[] {
+  /** Tests one contact method, by 0-based index. Returns `undefined` at the rate limit. */
+  sendOne(person: PersonDefinition, at: number): Promise<TestResult> | undefined {
+    const nowMs = this.#deps.clock.monoMs();
+    const recent = (this.#recent.get(person.id) ?? []).filter((ms) => ms > nowMs - HOUR_MS);
+    if (recent.length >= OWN_TESTS_MAX) return undefined;
+    this.#recent.set(person.id, [...recent, nowMs]);
+    return this.#send("", person, at);
+  }
+
+  #try(rota: string, person: PersonDefinition): readonly Promise<TestResult>[] {
+    const { id: who, ways } = person;
     if (ways.length === 0) {
       const error = "this person has no contact method; add one under ways";
       return [Promise.resolve({ who, way: 0, kind: "", error })];
     }
-    return ways.map(async ({ kind }, at) => {
-      const place = ways.length === 1 ? "" : ` This is contact method ${at + 1} of ${ways.length}.`;
-      const event = shiftNotificationEvent({
-        id: `rehearsal:${rota}:${who}:${at + 1}`,
-        time: this.#deps.clock.now(),
-        level: CRITICAL,
-        tags: { rota, person: who },
-        message: `TEST for ${name}: this is a test notification for the rota ${rota}. Acknowledge it to test the return path.${place}`,
-      });
-      const error = await this.#deps.send(who, at, event);
-      return { who, way: at + 1, kind, ...(error === "" ? {} : { error }) };
+    return ways.map((_, at) => this.#send(rota, person, at));
+  }
+
+  async #send(
+    rota: string,
+    { id: who, name, ways }: PersonDefinition,
+    at: number,
+  ): Promise<TestResult> {
+    const place = ways.length === 1 ? "" : ` This is contact method ${at + 1} of ${ways.length}.`;
+    const event = shiftNotificationEvent({
+      id: `rehearsal:${rota}:${who}:${at + 1}`,
+      time: this.#deps.clock.now(),
+      level: CRITICAL,
+      tags: { rota, person: who },
+      message: `TEST for ${name}: this is a test notification${rota && ` for the rota ${rota}`}. Acknowledge it to test the return path.${place}`,
     });
+    const error = await this.#deps.send(who, at, event);
+    return { who, way: at + 1, kind: ways[at]?.kind ?? "", ...(error === "" ? {} : { error }) };
   }
 }

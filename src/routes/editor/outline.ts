@@ -5,7 +5,7 @@ import { configOf, readRoot } from "#alertmanager/config/config.ts";
 import { readMatchers } from "#alertmanager/config/matchers.ts";
 import { type ConfigValue, configFromJson } from "#alertmanager/config/reader.ts";
 import type { Integration } from "#alertmanager/config/receivers.ts";
-import { KEYS } from "#alertmanager/config/route.ts";
+import { KEYS, readLevels } from "#alertmanager/config/route.ts";
 import { serviceEntryOf } from "#alertmanager/integration.ts";
 import { allRoutes } from "#alertmanager/routes.ts";
 import { stringsIn } from "#alertmanager/secret-references.ts";
@@ -57,6 +57,7 @@ function routesOf(value: ConfigValue, path: readonly number[]): Outline["routes"
   const map = value.map(KEYS);
   const settings = {
     matchers: readMatchers(map).map(String),
+    ...(map.get("level") && { level: readLevels(map).map((name) => name.toLowerCase()) }),
     receiver: map.text("receiver") ?? "",
     continue: map.flag("continue") ?? false,
     ...(map.text("teams") && { teams: map.text("teams") ?? "" }),

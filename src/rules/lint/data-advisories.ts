@@ -27,28 +27,40 @@ import {
 import { didYouMean, type SeenData } from "./seen-data.ts";
 
 /** An invalid script has no advisories, because its errors are reported elsewhere. */
-export function dataAdvisories(
+export function dataAdvisories(...args: Parameters<typeof checkData>): readonly ScriptWarning[] {
+  return checkData(...args)?.advisories() ?? [];
+}
+
+/** Returns what each alert node gets, in order, as far as the received data tells. */
+export function alertInputs(
+  ...args: Parameters<typeof checkData>
+): readonly (PointSchema | undefined)[] {
+  return checkData(...args)?.alertInputs ?? [];
+}
+
+function checkData(
   { script, vars, dbrps }: Pick<StoredTask, "script" | "vars"> & { dbrps: readonly Dbrp[] },
   seen: SeenData,
   language: Pick<Language, "evaluate" | "parseVars">,
-): readonly ScriptWarning[] {
-  if (seen.isEmpty) return [];
+): DataCheck | undefined {
+  if (seen.isEmpty) return undefined;
   let evaluated: ReturnType<Language["evaluate"]>;
   try {
     evaluated = language.evaluate(script, language.parseVars(vars));
   } catch {
-    return [];
+    return undefined;
   }
   const read = evaluated.dbrps.length > 0 ? evaluated.dbrps : dbrps;
   const check = new DataCheck(seen, read, script.includes(".optionalInput()"));
   for (const node of evaluated.nodes) check.visit(node);
-  return check.advisories();
+  return check;
 }
 
 const FIELD_ARGUMENTS = new Set([...AGGREGATES, "derivative", "changeDetect"]);
 const ANY_TYPE = new Set(["count", "distinct", "first", "last", "elapsed", "changeDetect"]);
 
 class DataCheck {
+  readonly alertInputs: (PointSchema | undefined)[] = [];
   readonly #seen: SeenData;
   readonly #dbrps: readonly Dbrp[];
   readonly #isOptional: boolean;
@@ -70,6 +82,7 @@ class DataCheck {
   /** Parents must be visited first. */
   visit(node: NodeDefinition): void {
     const input = this.#inputOf(node);
+    if (node.type.method === "alert") this.alertInputs.push(input);
     if (input === undefined) return;
     const { method } = node.type;
     const output = method === "join" ? input : schemaAfter(node, input);

@@ -86,6 +86,7 @@ export function ackScript(): void {
     event.preventDefault();
     if (isSending || !(event.target instanceof HTMLFormElement)) return;
     const form = new FormData(event.target, event.submitter);
+    form.set("zone", new Intl.DateTimeFormat().resolvedOptions().timeZone);
     const fields = [...form].map(([name, value]): [string, string] => [name, String(value)]);
     void send(new URLSearchParams(fields));
   });

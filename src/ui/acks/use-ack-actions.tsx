@@ -6,11 +6,14 @@ import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import type { AckBody } from "#api/acks.ts";
 import { formatList } from "#api/notification-text.ts";
+import type { Snooze } from "#domain/snooze.ts";
 import type { Alert } from "../alerts/alert.ts";
 import { call } from "../api/api.ts";
 import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
 import { pluralize } from "../components/format.ts";
 import { StatusIcon } from "../components/level-icon.tsx";
+import { findPerson } from "../oncall/schedule.ts";
+import { browserZone, nextMorning } from "../oncall/zone.ts";
 import { useNamePrompt } from "./name-prompt.tsx";
 
 export interface AckActions {
@@ -19,6 +22,7 @@ export interface AckActions {
   readonly acknowledge: (alerts: readonly Alert[]) => void;
   /** Acknowledges alerts that have to be loaded first. */
   readonly acknowledgeAll: (load: () => Promise<readonly Alert[]>) => void;
+  readonly snooze: (alerts: readonly Alert[], length: Snooze) => void;
   readonly unacknowledge: (alerts: readonly Alert[]) => void;
   /** The note is sent with the page. */
   readonly reassign: (alerts: readonly Alert[], handler: string, note: string) => void;
@@ -51,6 +55,12 @@ async function postChange(alerts: readonly AlertId[], change: Change): Promise<r
   return [...unreached];
 }
 
+async function endOf({ ms }: Snooze, user: string): Promise<Change> {
+  if (ms !== undefined) return { duration: `${ms}ms` };
+  const zone = findPerson((await call("GET /people")).people, user)?.zone ?? browserZone();
+  return { until: new Date(nextMorning(zone, Date.now())).toISOString() };
+}
+
 export function useAckActions(refresh: () => void): AckActions {
   const { name, run, prompt } = useNamePrompt();
   const { errorText, runAction } = useActionRunner(refresh);
@@ -69,6 +79,12 @@ export function useAckActions(refresh: () => void): AckActions {
       run((user) =>
         runAction("Could not acknowledge all alerts", async () =>
           setUnreached(await postChange(await load(), { action: "take", user })),
+        ),
+      ),
+    snooze: (alerts, length) =>
+      run((user) =>
+        runAction(`Could not snooze ${all(alerts)}`, async () =>
+          setUnreached(await postChange(alerts, { user, ...(await endOf(length, user)) })),
         ),
       ),
     unacknowledge: (alerts) =>

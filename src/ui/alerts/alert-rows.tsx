@@ -4,12 +4,14 @@ import type { Silence } from "#api/silences.ts";
 import { silencesOf } from "#matchers/by-id.ts";
 import { isUnacknowledged } from "../acks/ack-format.ts";
 import type { AckActions } from "../acks/use-ack-actions.tsx";
+import { useCanRespond } from "../api/user.ts";
 import { ConfirmButton } from "../components/confirm-button.tsx";
 import { formatFutureTime, formatRoughDuration, pluralize } from "../components/format.ts";
 import { StatusIcon, Time } from "../components/level-icon.tsx";
 import { Name } from "../components/name.tsx";
+import { Permitted } from "../components/permitted.tsx";
 import { AlertSilence } from "../silences/alert-silence.tsx";
-import { covers, defaultMatchers, groupMatchers } from "../silences/draft.ts";
+import { covers, groupMatchers, THIS_ALERT } from "../silences/draft.ts";
 import { SilenceForm } from "../silences/silence-form.tsx";
 import { type Alert, type Fold, singleRow } from "./alert.ts";
 import { AlertRow, type TimeRange } from "./alert-row.tsx";
@@ -45,6 +47,7 @@ interface FiringRowProps extends SharedRowProps {
 
 export function FiringRow(props: FiringRowProps) {
   const { fold, filter, selection, ackActions, isFresh, draft, change, onDone, ...parts } = props;
+  const canRespond = useCanRespond();
   const isFormOpen = draft?.fold.key === fold.key;
   const isCovered =
     draft?.chosen === undefined ? isFormOpen : covers(draft.fold.first, draft.chosen, fold.first);
@@ -54,19 +57,27 @@ export function FiringRow(props: FiringRowProps) {
     fold.isMember ? "member" : "",
   ].join(" ");
   const toggleForm = (): void => {
-    const chosen = fold.size === 1 ? defaultMatchers(fold.first) : groupMatchers(fold);
+    const chosen = fold.size === 1 ? THIS_ALERT : groupMatchers(fold);
     change(isFormOpen ? undefined : { fold, chosen });
   };
   return (
     <AlertRow
       {...{ fold, marks, ...parts }}
-      pick={{ isPicked: selection.has(fold.all), toggle: () => selection.toggle(fold.all) }}
+      pick={
+        canRespond
+          ? { isPicked: selection.has(fold.all), toggle: () => selection.toggle(fold.all) }
+          : undefined
+      }
       action={
         <span class="acts">
-          <AckButton {...{ fold, filter, ackActions }} />
-          <button type="button" class="act" aria-expanded={isFormOpen} onClick={toggleForm}>
-            Silence
-          </button>
+          <Permitted to="respond">
+            <AckButton {...{ fold, filter, ackActions }} />
+          </Permitted>
+          <Permitted to="respond">
+            <button type="button" class="act" aria-expanded={isFormOpen} onClick={toggleForm}>
+              Silence
+            </button>
+          </Permitted>
         </span>
       }
     >
@@ -164,13 +175,15 @@ export function SilencedRow({ alert, silence, covered, end, ...parts }: Silenced
       }
       action={
         <span class="acts">
-          <ConfirmButton
-            action="Expire"
-            target={`silence for ${alert.title}`}
-            warning={`This silence matches ${pluralize(covered, "alert")}.`}
-            skipsConfirmation={covered < 2}
-            onConfirm={() => end(alert.silence)}
-          />
+          <Permitted to="respond">
+            <ConfirmButton
+              action="Expire"
+              target={`silence for ${alert.title}`}
+              warning={`This silence matches ${pluralize(covered, "alert")}.`}
+              skipsConfirmation={covered < 2}
+              onConfirm={() => end(alert.silence)}
+            />
+          </Permitted>
         </span>
       }
     />

@@ -7,6 +7,7 @@ import { isOfRoute } from "#domain/service-names.ts";
 import { pluralize } from "../components/format.ts";
 import { StatusIcon } from "../components/level-icon.tsx";
 import { escapeHidden, Name, truncateMessage, truncateName } from "../components/name.tsx";
+import { Permitted } from "../components/permitted.tsx";
 import { linkTo } from "../components/route.ts";
 import { editLink } from "../handlers/edit-link.ts";
 import { useRoutedTopics } from "../routes/use-routed-topics.ts";
@@ -96,9 +97,11 @@ export function HandlerWarnings({
               no handler.
             </strong>{" "}
             Nobody was notified.{" "}
-            <a class="link" href={editLink(alone[0].topic)}>
-              Add handler
-            </a>
+            <Permitted to="api">
+              <a class="link" href={editLink(alone[0].topic)}>
+                Add handler
+              </a>
+            </Permitted>
           </span>
         </p>
       )}

@@ -3,6 +3,7 @@
 import { formatDuration } from "../components/format.ts";
 import { LevelIcon, Time } from "../components/level-icon.tsx";
 import { escapeHidden } from "../components/name.tsx";
+import { Permitted } from "../components/permitted.tsx";
 import { linkTo } from "../components/route.ts";
 import { editLink } from "../handlers/edit-link.ts";
 import { useShowsTopics } from "../layout/topic-usage.ts";
@@ -40,9 +41,11 @@ export function SingleReceiverTip() {
   return (
     <p class="aside page tip">
       Tip: all health alerts go to the same receiver, so nobody is notified if that receiver fails.{" "}
-      <a class="link" href={showsTopics ? editLink(HEALTH_TOPIC) : linkTo("routes")}>
-        Add a second {showsTopics ? "handler" : "receiver"}
-      </a>
+      <Permitted to="api">
+        <a class="link" href={showsTopics ? editLink(HEALTH_TOPIC) : linkTo("routes")}>
+          Add a second {showsTopics ? "handler" : "receiver"}
+        </a>
+      </Permitted>
     </p>
   );
 }

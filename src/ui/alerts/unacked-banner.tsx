@@ -6,6 +6,7 @@ import type { AckActions } from "../acks/use-ack-actions.tsx";
 import { pluralize } from "../components/format.ts";
 import { StatusIcon } from "../components/level-icon.tsx";
 import { Name, truncateMessage } from "../components/name.tsx";
+import { Permitted } from "../components/permitted.tsx";
 import type { Alert } from "./alert.ts";
 import { type Alerts, loadUnacknowledged } from "./load-alerts.ts";
 
@@ -63,9 +64,11 @@ export function UnackedBanner({
             {formatDue(next.next, now)}.{" "}
           </>
         )}
-        <button type="button" class="act acknowledge" onClick={take}>
-          {isOne ? "Acknowledge" : `Acknowledge all ${count.toLocaleString("en")}`}
-        </button>
+        <Permitted to="respond">
+          <button type="button" class="act acknowledge" onClick={take}>
+            {isOne ? "Acknowledge" : `Acknowledge all ${count.toLocaleString("en")}`}
+          </button>
+        </Permitted>
       </span>
     </p>
   );

@@ -12,11 +12,26 @@ export function useUserName(): string {
   return user?.authentication === true ? (user.person ?? user.name) : "";
 }
 
+/** As in the `access` of an endpoint. */
+export type Need = "read" | "respond" | "team" | "api" | "config_api" | "admin";
+
+/** With `team`, membership of that team is enough. */
+export function usePermits(): (need: Need, team?: string) => boolean {
+  const user = useContext(CurrentUser);
+  return (need, team = "") => {
+    // Without authentication, there are no users to administer.
+    if (need === "admin") return user?.authentication === true && user.type === "admin";
+    if (user === undefined || user.type === "admin" || need === "read") return true;
+    const enough = ["all", need, `team:${team}`, ...(need === "config_api" ? [] : ["api"])];
+    return user.permissions.some(
+      (one) => enough.includes(one) || (need === "team" && one.startsWith("team:")),
+    );
+  };
+}
+
 /** Whether the user may edit this team's definitions or, without a team, all definitions. */
 export function useCanEdit(team = ""): boolean {
-  const user = useContext(CurrentUser);
-  if (user === undefined || user.type === "admin") return true;
-  return user.permissions.some((permission) => ["api", "all", `team:${team}`].includes(permission));
+  return usePermits()("api", team);
 }
 
 /** The teams to which the user is limited. */
@@ -26,13 +41,12 @@ export function useOwnTeams(): readonly string[] {
 }
 
 export function useCanCreate(): boolean {
-  return useCanEdit(useOwnTeams()[0]);
+  return usePermits()("team");
 }
 
 /** Whether the user may acknowledge, silence, page people and swap shifts. */
 export function useCanRespond(): boolean {
-  const user = useContext(CurrentUser);
-  return useCanEdit() || user?.permissions.includes("respond") === true;
+  return usePermits()("respond");
 }
 
 /** The localStorage key of the name that is used when authentication is disabled. */

@@ -12,6 +12,7 @@ import { ConfirmButton } from "../components/confirm-button.tsx";
 import { pluralize } from "../components/format.ts";
 import { Loading, StaleWarning } from "../components/loading.tsx";
 import { escapeHidden, Name } from "../components/name.tsx";
+import { Permitted } from "../components/permitted.tsx";
 import { linkTo, type Route } from "../components/route.ts";
 import { setTitle } from "../components/title.ts";
 import { ReceiverRow, receiverKey } from "../receivers/receiver-row.tsx";
@@ -98,29 +99,37 @@ export function HandlersPage({ route }: { route: Route }) {
         {handlers.length > 0 && <p class="aside">{pluralize(handlers.length, "handler")}</p>}
         {opened === undefined && (
           <span class="go">
-            <a
-              class={handlers.length === 0 && !usesRoutes ? "primary" : "act"}
-              href="#handlers?topic="
-            >
-              New handler
-            </a>
+            <Permitted to="api">
+              <a
+                class={handlers.length === 0 && !usesRoutes ? "primary" : "act"}
+                href="#handlers?topic="
+              >
+                New handler
+              </a>
+            </Permitted>
           </span>
         )}
       </div>
       <ErrorMessage text={errorText} />
-      {service !== "" && <ServiceForm key={service} name={service} onClose={close} />}
+      {service !== "" && (
+        <Permitted to="config_api">
+          <ServiceForm key={service} name={service} onClose={close} />
+        </Permitted>
+      )}
       {opened !== undefined && (
-        <HandlerForm
-          key={handlerKey(opened.topic, opened.id)}
-          from={opened}
-          topics={data.topics}
-          onCancel={close}
-          onDone={(handler) => {
-            setTested(handler && handlerKey(handler.topic, handler.id));
-            refresh();
-            close();
-          }}
-        />
+        <Permitted to="api">
+          <HandlerForm
+            key={handlerKey(opened.topic, opened.id)}
+            from={opened}
+            topics={data.topics}
+            onCancel={close}
+            onDone={(handler) => {
+              setTested(handler && handlerKey(handler.topic, handler.id));
+              refresh();
+              close();
+            }}
+          />
+        </Permitted>
       )}
       <Unreachable unreachable={data.unreachable} />
       {handlers.length === 0 && opened === undefined && (
@@ -233,7 +242,9 @@ function HandlerLine({ one, defined, isTested, onDelete }: LineProps) {
           <>
             <Queue topic={topic} handler={handler} defined={defined} />
             {defined !== undefined && (
-              <ConfirmButton action="Delete" target={handler} onConfirm={onDelete} />
+              <Permitted to="api">
+                <ConfirmButton action="Delete" target={handler} onConfirm={onDelete} />
+              </Permitted>
             )}
           </>
         )}
@@ -249,16 +260,20 @@ function HandlerLine({ one, defined, isTested, onDelete }: LineProps) {
         >
           {isOpen ? "Hide" : "Details"}
         </button>
-        <a
-          class="link"
-          href={editLink(topic, handler)}
-          aria-label={`Edit ${escapeHidden(handler)}`}
-        >
-          Edit
-        </a>
-        <button type="button" class="act" onClick={test}>
-          Send test
-        </button>
+        <Permitted to="api">
+          <a
+            class="link"
+            href={editLink(topic, handler)}
+            aria-label={`Edit ${escapeHidden(handler)}`}
+          >
+            Edit
+          </a>
+        </Permitted>
+        <Permitted to="api">
+          <button type="button" class="act" onClick={test}>
+            Send test
+          </button>
+        </Permitted>
       </span>
     </li>
   );

@@ -2,6 +2,7 @@
 
 import { useEffect, useRef, useState } from "preact/hooks";
 import { kindName } from "#domain/service-names.ts";
+import { Permitted } from "../components/permitted.tsx";
 import { loadKinds } from "./kinds.ts";
 import { ServiceForm } from "./service-form.tsx";
 
@@ -33,9 +34,11 @@ export function ServiceNotice({ kind, onChange }: Props) {
   return (
     <div class="covers">
       <strong>{kindName(kind)} is not configured yet, so its notifications wait.</strong>{" "}
-      <button type="button" class="link" onClick={() => setOpen(true)}>
-        Configure service
-      </button>
+      <Permitted to="config_api">
+        <button type="button" class="link" onClick={() => setOpen(true)}>
+          Configure service
+        </button>
+      </Permitted>
       {isOpen && (
         <dialog
           ref={dialog}

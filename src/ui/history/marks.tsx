@@ -8,6 +8,7 @@ import { useInitialFocus, useRestoreFocus } from "../components/focus.ts";
 import { formatTimeField } from "../components/format.ts";
 import { StatusIcon, Time } from "../components/level-icon.tsx";
 import { Name } from "../components/name.tsx";
+import { Permitted } from "../components/permitted.tsx";
 import { checkTimeField, parseTimeField } from "../components/time-field.ts";
 
 /** The localStorage key of the author name, which silences also use. */
@@ -37,9 +38,11 @@ export function MarkList({ marks, isKnown, refresh }: Props) {
       <div class="heading part">
         <h2>Marks</h2>
         {!isCreating && (
-          <button type="button" class="act" onClick={() => setCreating(true)}>
-            New mark
-          </button>
+          <Permitted to="api">
+            <button type="button" class="act" onClick={() => setCreating(true)}>
+              New mark
+            </button>
+          </Permitted>
         )}
       </div>
       {errorText !== "" && (
@@ -76,9 +79,11 @@ export function MarkList({ marks, isKnown, refresh }: Props) {
                 </small>
               )}
             </div>
-            <button type="button" class="act" onClick={() => end(mark)}>
-              Remove<span class="unseen"> {mark.text}</span>
-            </button>
+            <Permitted to="api">
+              <button type="button" class="act" onClick={() => end(mark)}>
+                Remove<span class="unseen"> {mark.text}</span>
+              </button>
+            </Permitted>
           </li>
         ))}
       </ol>

@@ -4,6 +4,7 @@ import { useState } from "preact/hooks";
 import { MINUTE_MS } from "#lib/time-units.ts";
 import type { ApiError } from "../api/api.ts";
 import { escapeHidden } from "../components/name.tsx";
+import { Permitted } from "../components/permitted.tsx";
 import { Lanes } from "./lanes.tsx";
 import type { Subject } from "./subject.ts";
 import { loadValues, type Values } from "./values.tsx";
@@ -50,7 +51,9 @@ export function Chart({ subject, alert, task, now }: Props) {
         )}
       </Lanes>
       {values === undefined && alert && task !== "" && (
-        <ShowChartButton ask={() => loadValues(task, alert, range)} onFound={setValues} />
+        <Permitted to="team">
+          <ShowChartButton ask={() => loadValues(task, alert, range)} onFound={setValues} />
+        </Permitted>
       )}
     </div>
   );

@@ -17,6 +17,7 @@ import { formatDuration, pluralize } from "../components/format.ts";
 import { LevelIcon } from "../components/level-icon.tsx";
 import { Loading, StaleWarning } from "../components/loading.tsx";
 import { escapeHidden } from "../components/name.tsx";
+import { Permitted } from "../components/permitted.tsx";
 import { linkTo, type Route } from "../components/route.ts";
 import { editLink } from "../handlers/edit-link.ts";
 import { InhibitedBy } from "../routes/inhibited-by.tsx";
@@ -171,9 +172,11 @@ function AlertSteps({ data, now, refresh }: AlertProps & { refresh: () => void }
         </a>
       )}
       {found && !routed && notifications.state === "no-route" && (
-        <a class="primary" href={found.labels ? "#routes" : editLink(topic)}>
-          {found.labels ? "Open Routes" : "Add handler"}
-        </a>
+        <Permitted to="api">
+          <a class="primary" href={found.labels ? "#routes" : editLink(topic)}>
+            {found.labels ? "Open Routes" : "Add handler"}
+          </a>
+        </Permitted>
       )}
     </NextSteps>
   );

@@ -5,12 +5,14 @@ import { assigneeStatement, formatList } from "#api/notification-text.ts";
 import { silencesOf } from "#matchers/by-id.ts";
 import { timeWords } from "../acks/ack-format.ts";
 import { ReassignButton } from "../acks/reassign-button.tsx";
+import { SnoozeButton } from "../acks/snooze-button.tsx";
 import type { AckActions } from "../acks/use-ack-actions.tsx";
 import { call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
 import { ConfirmButton } from "../components/confirm-button.tsx";
 import { pluralize } from "../components/format.ts";
 import { escapeHidden } from "../components/name.tsx";
+import { Permitted } from "../components/permitted.tsx";
 import { AlertSilence } from "../silences/alert-silence.tsx";
 import { SilenceForm } from "../silences/silence-form.tsx";
 import { Notified } from "./next-steps.tsx";
@@ -47,7 +49,11 @@ export function Response(props: Props) {
       </p>
       <Notified answers={group.all.map(({ notifications }) => notifications)} />
       {stuck && <p>No rule will resolve this alert: {escapeHidden(stuck)}.</p>}
-      {subject.level !== "OK" && <Actions {...props} />}
+      {subject.level !== "OK" && (
+        <Permitted to="respond">
+          <Actions {...props} />
+        </Permitted>
+      )}
       {actions.feedback}
     </section>
   );
@@ -100,6 +106,9 @@ function Actions({ group: { all, proposed }, actions, now, startsSilence, refres
           <button type="button" class="act" onClick={() => actions.acknowledge(others)}>
             {mine.length === all.length ? "Keep assigned to me" : "Assign to me"}
           </button>
+        )}
+        {open.length + mine.length > 0 && (
+          <SnoozeButton snooze={(length) => actions.snooze([...open, ...mine], length)} />
         )}
         <ReassignButton
           alerts={all}

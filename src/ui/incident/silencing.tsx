@@ -6,6 +6,7 @@ import { ConfirmButton } from "../components/confirm-button.tsx";
 import { pluralize } from "../components/format.ts";
 import { StatusIcon, Time } from "../components/level-icon.tsx";
 import { escapeHidden, Name } from "../components/name.tsx";
+import { Permitted } from "../components/permitted.tsx";
 import type { EventData } from "./load-event.ts";
 
 interface Props {
@@ -33,13 +34,15 @@ export function ActiveSilence({ silence, refresh }: Props) {
           </>
         )}
       </span>
-      <ConfirmButton
-        action="Expire"
-        target="silence"
-        warning={`This silence matches ${pluralize(covered, "alert")}.`}
-        skipsConfirmation={covered < 2}
-        onConfirm={() => end(silence.id)}
-      />
+      <Permitted to="respond">
+        <ConfirmButton
+          action="Expire"
+          target="silence"
+          warning={`This silence matches ${pluralize(covered, "alert")}.`}
+          skipsConfirmation={covered < 2}
+          onConfirm={() => end(silence.id)}
+        />
+      </Permitted>
       {errorText !== "" && (
         <span class="failure">Could not expire the silence: {escapeHidden(errorText)}</span>
       )}

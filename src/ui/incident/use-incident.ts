@@ -6,7 +6,7 @@ import { formatMatcher } from "#matchers/syntax.ts";
 import { type Alert, alertOf } from "../alerts/alert.ts";
 import { type ApiError, call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
-import { defaultMatchers, groupMatchers, matchersOf } from "../silences/draft.ts";
+import { groupMatchers, matchersOf, THIS_ALERT } from "../silences/draft.ts";
 import { loadEvent } from "./load-event.ts";
 
 const ALERT_MS = 2000;
@@ -46,7 +46,7 @@ export function useIncident(query: Record<"topic" | "id" | "at", string>, select
     GROUP_MS,
   );
   const group: Group = selected
-    ? { all: [selected.alert], proposed: defaultMatchers(selected.alert) }
+    ? { all: [selected.alert], proposed: THIS_ALERT }
     : (members.data ?? { all: [] });
   return {
     incident,
@@ -78,9 +78,7 @@ async function loadGroup({ alerts, key, size }: Incident, signal: AbortSignal): 
   const [first] = all;
   if (first === undefined) return { all };
   const proposed =
-    all.length === 1
-      ? defaultMatchers(first)
-      : groupMatchers({ key, first, all, size: all.length });
+    all.length === 1 ? THIS_ALERT : groupMatchers({ key, first, all, size: all.length });
   if (proposed === undefined) return { all };
   const { total } = await list({
     matcher: matchersOf(first, proposed).map((one) => formatMatcher(one)),

@@ -6,11 +6,11 @@ import type { Cluster } from "#api/cluster.ts";
 import type { Session } from "#api/users.ts";
 import { call } from "../api/api.ts";
 import { clearResponseCache, useConnectionState, usePolled } from "../api/polled.ts";
-import { useCanRespond } from "../api/user.ts";
+import { useCanRespond, usePermits } from "../api/user.ts";
 import { formatZone, pluralize } from "../components/format.ts";
 import { linkTo } from "../components/route.ts";
 import { useShortcuts } from "../components/shortcuts.ts";
-import { Navigation, PARENT_PAGES } from "./navigation.tsx";
+import { Navigation, PAGE_NEEDS, PARENT_PAGES } from "./navigation.tsx";
 import { TopicUsage, useTopicUsage, wereTopicsUsed } from "./topic-usage.ts";
 import { NotifySwitch, StaleBanner, useCriticalAlerts, WarningBanner } from "./watch.tsx";
 
@@ -28,7 +28,6 @@ const RULE_TABS = [
   ["tasks", "Queries and scripts"],
   ["check-ins", "Check-ins"],
 ] as const;
-const ADMIN_TABS: readonly string[] = ["users", "tokens"];
 
 /** The equivalent CLI command, for pages that do not show one themselves. */
 const CLI_COMMANDS: Readonly<Record<string, string>> = {
@@ -50,7 +49,7 @@ const MANUAL_PAGES: Readonly<Record<string, readonly [page: string, title: strin
   event: ["web-ui.md#incidents", "Incidents"],
   oncall: ["on-call.md", "On-call schedules"],
   rota: ["on-call.md", "On-call schedules"],
-  person: ["on-call.md", "On-call schedules"],
+  person: ["being-on-call.md", "Being on call"],
   morning: ["on-call.md#on-call-report", "On-call report"],
   silences: ["silences.md", "Silences and inhibition"],
   tasks: ["getting-started.md", "Getting started"],
@@ -131,6 +130,8 @@ export function Layout({ page, user, onSignOut, children }: Props) {
   const connectionState = useConnectionState();
   const showsTopics = useTopicUsage();
   const news = useCriticalAlerts();
+  const permits = usePermits();
+  const isRefused = user?.authentication === true && !permits(PAGE_NEEDS[page] ?? "read");
   const cluster = usePolled("cluster", (signal) => call("GET /cluster", { signal }), EVERY_MS);
   useShortcuts({ "?": () => help.current?.showModal() });
   const [manual, title] = MANUAL_PAGES[page] ?? ["web-ui.md", "Web UI"];
@@ -174,7 +175,7 @@ export function Layout({ page, user, onSignOut, children }: Props) {
         <Tabs
           label="Server"
           page={page}
-          tabs={SERVER_TABS.filter(([name]) => !ADMIN_TABS.includes(name) || isAdmin(user))}
+          tabs={SERVER_TABS.filter(([name]) => permits(PAGE_NEEDS[name] ?? "read"))}
         />
       )}
       {RULE_TABS.some(([name]) => name === page) && (
@@ -185,7 +186,13 @@ export function Layout({ page, user, onSignOut, children }: Props) {
         {page === "alerts" ? "" : news}
       </p>
       <main id="main" ref={main} tabIndex={-1}>
-        <TopicUsage.Provider value={showsTopics}>{children}</TopicUsage.Provider>
+        <TopicUsage.Provider value={showsTopics}>
+          {isRefused ? (
+            <p class="none page">Your permissions do not include this page.</p>
+          ) : (
+            children
+          )}
+        </TopicUsage.Provider>
         <p class="aside in-shell page">
           {CLI_COMMANDS[page] !== undefined && (
             <>
@@ -259,11 +266,6 @@ function Tabs({ label, page, tabs }: TabsProps) {
   );
 }
 
-/** False if authentication is disabled, because there are then no users to manage. */
-function isAdmin(user: Session | undefined): boolean {
-  return user?.authentication === true && user.type === "admin";
-}
-
 /** Shows one bar per member: vertical if it is up, and horizontal if it is down. */
 function Members({ cluster }: { cluster: Cluster }) {
   const { members } = cluster;
@@ -310,7 +312,7 @@ function UserMenu({ user, onSignOut }: { user: Session; onSignOut: () => void })
           </a>
         ) : (
           <a class="link" href={linkTo("person", { id: user.person ?? user.name })}>
-            Your contact methods
+            My on-call page
           </a>
         )}
         <br />

@@ -1,6 +1,7 @@
 /** The main navigation. On a phone it is a bottom bar, with less common pages under "More". */
 
 import { useEffect, useRef } from "preact/hooks";
+import { type Need, usePermits } from "../api/user.ts";
 
 const PAGES = [
   ["alerts", "Alerts"],
@@ -34,14 +35,30 @@ export const PARENT_PAGES: Readonly<Record<string, string>> = {
   tokens: "log",
 };
 
+/** The pages that show nothing without a permission. */
+export const PAGE_NEEDS: Readonly<Record<string, Need>> = {
+  editor: "team",
+  log: "api",
+  config: "config_api",
+  users: "admin",
+  tokens: "admin",
+};
+
+/** The Server section opens with a tab that the user may see. */
+function useHrefOf(): (page: string) => string {
+  const permits = usePermits();
+  return (page) => (page === "log" && !permits("api") ? "#recordings" : `#${page}`);
+}
+
 export function Navigation({ page, showsTopics }: { page: string; showsTopics: boolean }) {
+  const hrefOf = useHrefOf();
   const pages = PAGES.filter(([name]) => name !== "handlers" || showsTopics || page === name);
   return (
     <nav aria-label="Pages">
       {pages.map(([name, title], at) => (
         <a
           key={name}
-          href={`#${name}`}
+          href={hrefOf(name)}
           class={at < FIRST ? "" : "rarer"}
           {...currentOf(name, page)}
         >
@@ -54,6 +71,7 @@ export function Navigation({ page, showsTopics }: { page: string; showsTopics: b
 }
 
 function More({ page, rarer }: { page: string; rarer: readonly (typeof PAGES)[number][] }) {
+  const hrefOf = useHrefOf();
   const menu = useRef<HTMLDetailsElement>(null);
   const close = (): void => {
     if (menu.current !== null) menu.current.open = false;
@@ -79,7 +97,7 @@ function More({ page, rarer }: { page: string; rarer: readonly (typeof PAGES)[nu
       <summary>More</summary>
       <div>
         {rarer.map(([name, title]) => (
-          <a key={name} href={`#${name}`} onClick={close} {...currentOf(name, page)}>
+          <a key={name} href={hrefOf(name)} onClick={close} {...currentOf(name, page)}>
             {title}
           </a>
         ))}

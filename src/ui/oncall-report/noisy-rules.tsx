@@ -5,6 +5,7 @@ import { call } from "../api/api.ts";
 import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
 import { formatCount, formatTime } from "../components/format.ts";
 import { escapeHidden } from "../components/name.tsx";
+import { Permitted } from "../components/permitted.tsx";
 import { linkTo } from "../components/route.ts";
 import { keepDraft } from "../editor/drafts.ts";
 
@@ -49,17 +50,19 @@ export function NoisyRules({
             {change?.edit == null ? (
               <span />
             ) : (
-              <button
-                type="button"
-                class="act"
-                onClick={() =>
-                  runAction(`Could not open ${task} in the editor`, () =>
-                    openWith(task, change.edit),
-                  )
-                }
-              >
-                Open in editor
-              </button>
+              <Permitted to="team">
+                <button
+                  type="button"
+                  class="act"
+                  onClick={() =>
+                    runAction(`Could not open ${task} in the editor`, () =>
+                      openWith(task, change.edit),
+                    )
+                  }
+                >
+                  Open in editor
+                </button>
+              </Permitted>
             )}
           </li>
         ))}

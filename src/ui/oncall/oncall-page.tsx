@@ -9,6 +9,7 @@ import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
 import { Command } from "../components/level-icon.tsx";
 import { Loading, StaleWarning } from "../components/loading.tsx";
 import { escapeHidden } from "../components/name.tsx";
+import { Permitted } from "../components/permitted.tsx";
 import { linkTo, type Route } from "../components/route.ts";
 import { setTitle } from "../components/title.ts";
 import { updateRoute } from "../components/use-route.ts";
@@ -154,6 +155,11 @@ function Rotas({ data, calendar, route, refresh }: Props) {
           <OwnShifts {...{ self, data, calendar, canEdit }} />
           <div class="go">
             <Zones {...{ rotas, route }} zone={calendar.zone} />
+            {self.person !== undefined && (
+              <a class="act" href={linkTo("person", { id: self.person.id })}>
+                My page
+              </a>
+            )}
             <a class="act" href="#morning">
               On-call report
             </a>
@@ -165,7 +171,9 @@ function Rotas({ data, calendar, route, refresh }: Props) {
           </div>
         </div>
         <ErrorMessage text={errorText} />
-        <SwapRequests {...{ rotas, people, self, calendar, refresh, runAction }} />
+        <Permitted to="respond">
+          <SwapRequests {...{ rotas, people, self, calendar, refresh, runAction }} />
+        </Permitted>
         <Problems
           {...{ problems, people }}
           zone={calendar.zone}

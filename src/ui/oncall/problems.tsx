@@ -2,6 +2,7 @@
 
 import type { CoverageProblem, Person } from "#api/oncall.ts";
 import { withNames } from "#domain/gap-text.ts";
+import { useCanCreate, useUserName } from "../api/user.ts";
 import { pluralize } from "../components/format.ts";
 import { StatusIcon } from "../components/level-icon.tsx";
 import { escapeHidden } from "../components/name.tsx";
@@ -20,6 +21,7 @@ interface Props {
 }
 
 export function Problems({ problems: all, people, zone, fill }: Props) {
+  const [canEdit, userName] = [useCanCreate(), useUserName()];
   // A person without contact methods is reported once per rota, so remove the duplicates.
   const problems = all.filter(
     ({ kind, who }, i) =>
@@ -31,14 +33,16 @@ export function Problems({ problems: all, people, zone, fill }: Props) {
       <StatusIcon name={problem.kind === "gap" ? "failure" : "waiting"} />
       <span>
         <strong class={problem.kind === "absence" ? "mild" : ""}>
-          {escapeHidden(withNames(problem.says, people))}
+          {escapeHidden(withNames(problem.says, people).replace("; add one under ways", ""))}
         </strong>
         {problem.kind !== "no-way" && `, ${timesOf(problem, zone)}`}.{" "}
-        {fill !== undefined && problem.kind === "no-way" && (
-          <a class="link" href={linkTo("person", { id: problem.who ?? "" })}>
-            Add contact method
-          </a>
-        )}
+        {fill !== undefined &&
+          problem.kind === "no-way" &&
+          (canEdit || problem.who === userName) && (
+            <a class="link" href={linkTo("person", { id: problem.who ?? "" })}>
+              Add contact method
+            </a>
+          )}
         {fill !== undefined && problem.kind !== "no-way" && (
           <button type="button" class="link" onClick={() => fill(problem)}>
             {problem.kind === "gap" ? "Fill gap" : "Find cover"}

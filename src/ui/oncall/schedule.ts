@@ -68,7 +68,11 @@ export async function loadOnCall(
     call("GET /oncall", { query: { from, until }, signal }),
     call("GET /people", { signal }),
   ]);
-  const problems = [...response.problems, ...(response["level-gaps"] ?? [])];
+  // Only the first period of each gap is listed, because it can recur every day.
+  const ofSteps = (response["escalation-gaps"] ?? [])
+    .filter(({ says }, i, all) => i === all.findIndex((one) => one.says === says))
+    .map((gap): CoverageProblem => ({ ...gap, kind: gap.who === undefined ? "gap" : "absence" }));
+  const problems = [...response.problems, ...ofSteps, ...(response["level-gaps"] ?? [])];
   return { rotas: readRotas(response), people, problems };
 }
 

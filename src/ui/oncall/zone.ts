@@ -21,6 +21,12 @@ export function fromWallTime(zone: string, wall: number): number {
 /** Converts a timestamp to the wall-clock time in a time zone, encoded as if it were UTC. */
 export const toWallTime = (zone: string, at: number): number => at + utcOffsetMs(zone, at);
 
+/** Returns the first 08:00 after a time. */
+export function nextMorning(zone: string, at: number): number {
+  const day = Math.floor((toWallTime(zone, at) - 8 * HOUR_MS) / DAY_MS) + 1;
+  return fromWallTime(zone, day * DAY_MS + 8 * HOUR_MS);
+}
+
 /** 0 is Monday. */
 export const weekday = (wall: number): number => (((Math.floor(wall / DAY_MS) + 3) % 7) + 7) % 7;
 

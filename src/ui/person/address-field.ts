@@ -1,6 +1,7 @@
 /** The one thing that a person knows about a contact method: an address, a number or an ID. */
 
 import type { ContactMethod } from "#api/oncall.ts";
+import { CONTACT_SERVICES, serviceOf } from "#domain/contact-services.ts";
 import type { Kind } from "../handlers/kinds.ts";
 
 interface AddressField {
@@ -11,28 +12,12 @@ interface AddressField {
   readonly help?: string;
 }
 
-const PHONE = { label: "Phone number", example: "+12025550123" };
-const EMAIL = { label: "Email address", example: "anna@example.org" };
-
-const FIELDS: Readonly<Record<string, AddressField>> = {
-  smtp: { name: "to", ...EMAIL },
-  webex: { name: "to-person-email", ...EMAIL },
-  twilio: { name: "text", ...PHONE },
-  slack: {
-    name: "channel",
-    label: "Member ID",
-    example: "U012AB3CD",
-    help: "In Slack, open your profile and choose “Copy member ID”. A channel works too.",
-  },
-  ntfy: { name: "topic", label: "ntfy topic", help: "Subscribe to this topic in the ntfy app." },
-  post: { name: "url", label: "URL", example: "https://example.org/page" },
-};
-
-export function addressFieldOf(
-  { options = {} }: ContactMethod,
-  kind: Kind,
-): AddressField | undefined {
-  if (kind.name === "twilio" && "call" in options) return { name: "call", ...PHONE };
+export function addressFieldOf(method: ContactMethod, kind: Kind): AddressField | undefined {
+  if (kind.name === "post")
+    return { name: "url", label: "URL", example: "https://example.org/page" };
+  // Twilio without a number to call sends a text message.
+  const service = serviceOf(method) ?? CONTACT_SERVICES.findLast((one) => one.kind === kind.name);
+  if (service !== undefined) return { ...service, name: service.option };
   const destination = kind.options.find((one) => one.destination);
-  return FIELDS[kind.name] ?? (destination && { name: destination.name, label: destination.label });
+  return destination && { name: destination.name, label: destination.label };
 }

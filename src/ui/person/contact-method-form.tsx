@@ -85,7 +85,7 @@ export function ContactMethodForm({ method, kind, change, close, onServiceChange
 const LEVELS = ["CRITICAL", "WARNING", "INFO"] as const;
 
 /** At least one level stays selected. With all of them, the method has no `levels`. */
-function LevelsField({ method, change }: Pick<Props, "method" | "change">) {
+export function LevelsField({ method, change }: Pick<Props, "method" | "change">) {
   const { levels = LEVELS, ...unlimited } = method;
   const toggle = (level: (typeof LEVELS)[number]): void => {
     const next = LEVELS.filter((one) => levels.includes(one) !== (one === level));

@@ -13,7 +13,7 @@ import { ContactMethodForm } from "./contact-method-form.tsx";
 import { DELAYS, inOrder } from "./draft.ts";
 import type { TestResult } from "./use-tests.ts";
 
-interface Props {
+export interface ContactMethodsProps {
   readonly ways: readonly ContactMethod[];
   readonly change: (ways: readonly ContactMethod[]) => void;
   readonly validationError: ValidationError | undefined;
@@ -28,7 +28,7 @@ interface Props {
 /** The services that reach one person, most intrusive first. Configured ones get a button. */
 const PERSONAL = ["ntfy", "pushover", "twilio", "smtp", "slack", "telegram", "discord", "teams"];
 
-export function ContactMethods(props: Props) {
+export function ContactMethods(props: ContactMethodsProps) {
   const { ways, change, validationError, canEdit } = props;
   const [kinds, setKinds] = useState<readonly Kind[]>([]);
   const [opened, open] = useState<number>();
@@ -64,7 +64,7 @@ export function ContactMethods(props: Props) {
   );
 }
 
-interface LineProps extends Props {
+interface LineProps extends ContactMethodsProps {
   readonly at: number;
   readonly method: ContactMethod;
   readonly kind: Kind | undefined;
@@ -75,13 +75,9 @@ interface LineProps extends Props {
 }
 
 function ContactMethodRow(props: LineProps) {
-  const { at, method, ways, kind, change, tests, test, whyNoTest, isOpen, open, validationError } =
-    props;
-  const tested = tests.get(method);
+  const { at, method, ways, kind, change, tests, canEdit, isOpen, open, validationError } = props;
   const word = methodLabel(method);
-  const { after = "", options } = method;
-  const isKnown = DELAYS.some(([value]) => value === after);
-  const { after: _, ...atOnce } = method;
+  const { options } = method;
   const replace = (next: ContactMethod): void => change(ways.with(at, next));
   const levels = method.levels ? [`${method.levels.join(" and ").toLowerCase()} alerts only`] : [];
   const values = Object.values(
@@ -89,23 +85,7 @@ function ContactMethodRow(props: LineProps) {
   );
   return (
     <li onKeyDown={({ key }) => key === "Escape" && isOpen && open()}>
-      <label>
-        <span class="unseen">{escapeHidden(word)}, delay</span>
-        <select
-          class="field"
-          value={after}
-          onChange={({ currentTarget: { value } }) =>
-            replace(value === "" ? atOnce : { ...method, after: value })
-          }
-        >
-          {DELAYS.map(([value, words]) => (
-            <option key={value} value={value}>
-              {words}
-            </option>
-          ))}
-          {!isKnown && <option value={after}>after {after}</option>}
-        </select>
-      </label>
+      <DelayField method={method} change={replace} />
       <span>
         <b>{escapeHidden(methodTitle(method))}</b>
         <small>
@@ -124,34 +104,21 @@ function ContactMethodRow(props: LineProps) {
           )}
         </small>
       </span>
-      <span class={`status-label ${tested?.icon ?? ""}`} role="status">
-        {tested !== undefined && (
-          <>
-            <StatusIcon name={tested.icon} />
-            <span>{escapeHidden(tested.text)}</span>
-          </>
-        )}
-      </span>
-      <span class="go">
-        {kind !== undefined && (
-          <button type="button" class="link" aria-expanded={isOpen} onClick={open}>
-            {isOpen ? "Close" : "Edit"}
-            <span class="unseen"> {escapeHidden(word)}</span>
+      <TestStatus tested={tests.get(method)} />
+      {canEdit && (
+        <span class="go">
+          {kind !== undefined && (
+            <button type="button" class="link" aria-expanded={isOpen} onClick={open}>
+              {isOpen ? "Close" : "Edit"}
+              <span class="unseen"> {escapeHidden(word)}</span>
+            </button>
+          )}
+          <button type="button" class="link" onClick={props.leave}>
+            Remove<span class="unseen"> {escapeHidden(word)}</span>
           </button>
-        )}
-        <button type="button" class="link" onClick={props.leave}>
-          Remove<span class="unseen"> {escapeHidden(word)}</span>
-        </button>
-        <button
-          type="button"
-          class="act"
-          disabled={whyNoTest !== "" || tested?.icon === "waiting"}
-          title={whyNoTest}
-          onClick={() => test(method)}
-        >
-          {word === "call" ? "Test call" : "Send test"}
-        </button>
-      </span>
+          <TestButton {...props} />
+        </span>
+      )}
       <FieldError validationError={validationError} of={["ways"]} at={at} />
       {isOpen && kind !== undefined && (
         <ContactMethodForm
@@ -163,6 +130,67 @@ function ContactMethodRow(props: LineProps) {
         />
       )}
     </li>
+  );
+}
+
+export function DelayField({
+  method,
+  change,
+}: {
+  method: ContactMethod;
+  change: (method: ContactMethod) => void;
+}) {
+  const { after = "", ...atOnce } = method;
+  return (
+    <label>
+      <span class="unseen">{escapeHidden(methodLabel(method))}, delay</span>
+      <select
+        class="field"
+        value={after}
+        onChange={({ currentTarget: { value } }) =>
+          change(value === "" ? atOnce : { ...method, after: value })
+        }
+      >
+        {DELAYS.map(([value, words]) => (
+          <option key={value} value={value}>
+            {words}
+          </option>
+        ))}
+        {!DELAYS.some(([value]) => value === after) && <option value={after}>after {after}</option>}
+      </select>
+    </label>
+  );
+}
+
+export function TestButton({
+  method,
+  test,
+  tests,
+  whyNoTest,
+}: ContactMethodsProps & { method: ContactMethod }) {
+  return (
+    <button
+      type="button"
+      class="act"
+      disabled={whyNoTest !== "" || tests.get(method)?.icon === "waiting"}
+      title={whyNoTest}
+      onClick={() => test(method)}
+    >
+      {methodLabel(method) === "call" ? "Test call" : "Send test"}
+    </button>
+  );
+}
+
+export function TestStatus({ tested }: { tested: TestResult | undefined }) {
+  return (
+    <span class={`status-label ${tested?.icon ?? ""}`} role="status">
+      {tested !== undefined && (
+        <>
+          <StatusIcon name={tested.icon} />
+          <span>{escapeHidden(tested.text)}</span>
+        </>
+      )}
+    </span>
   );
 }
 

@@ -3,7 +3,7 @@
 import type { ContactMethod, Person } from "#api/oncall.ts";
 import { DAY_MS } from "#lib/time-units.ts";
 import { durationMs } from "../components/format.ts";
-import { beginOf, type Calendar, endOf } from "../oncall/calendar.ts";
+import { beginOf, type Calendar } from "../oncall/calendar.ts";
 import type { Schedule, Shift } from "../oncall/schedule.ts";
 import { type Days, daysOf, daysText } from "../oncall/time-off.ts";
 import { browserZone } from "../oncall/zone.ts";
@@ -75,7 +75,7 @@ export interface PersonShift extends Shift {
 
 /**
  * The API truncates the last shift at the end of the requested range. So request as much as it
- * allows, and list only the shifts that start within the calendar.
+ * allows.
  */
 export const LOADED_MS = 100 * DAY_MS;
 
@@ -90,7 +90,7 @@ export function shiftsOf(
       turns.map((shift, at) => ({ ...shift, in: id, follower: turns[at + 1]?.who ?? "" })),
     )
     .filter((shift) => shift.who === who && shift.rota === shift.in)
-    .filter(({ from, until }) => until > calendar.now && from < endOf(calendar))
+    .filter(({ until }) => until > calendar.now)
     .map((shift) =>
       shift.until < beginOf(calendar) + LOADED_MS
         ? shift

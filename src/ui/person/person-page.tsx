@@ -4,7 +4,7 @@ import { useEffect, useState } from "preact/hooks";
 import type { Person } from "#api/oncall.ts";
 import { call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
-import { useCanCreate, useCanRespond, useUserName } from "../api/user.ts";
+import { useCanCreate, useCanEdit, useCanRespond, useUserName } from "../api/user.ts";
 import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
 import { ConfirmButton } from "../components/confirm-button.tsx";
 import { durationMs } from "../components/format.ts";
@@ -22,9 +22,11 @@ import { Avatar } from "../oncall/legend.tsx";
 import { Problems } from "../oncall/problems.tsx";
 import type { OnCall } from "../oncall/schedule.ts";
 import { loadOnCall } from "../oncall/schedule.ts";
+import { useSelf } from "../oncall/self.tsx";
 import { browserZone, clockIn, formatEnd, zoneCity } from "../oncall/zone.ts";
 import { optionOf, useOnCallHandlers } from "../rota/referring-handlers.tsx";
 import { ZoneField } from "../rota/rota-form.tsx";
+import { Subscription } from "../rota/subscription.tsx";
 import { TeamField } from "../teams/team-field.tsx";
 import { ContactMethods } from "./contact-methods.tsx";
 import {
@@ -36,9 +38,11 @@ import {
   type PersonShift,
   shiftsOf,
 } from "./draft.ts";
+import { type Joining, JoiningFields, join } from "./joining.tsx";
 import { NotificationTimeline } from "./notification-timeline.tsx";
+import { OwnMethods } from "./own-methods.tsx";
 import { PageForm } from "./page-form.tsx";
-import { PhoneNumbers, type Phones } from "./phone-numbers.tsx";
+import { Removal } from "./removal.tsx";
 import { TimeOff } from "./time-off.tsx";
 import { UpcomingShifts } from "./upcoming-shifts.tsx";
 import { useTests } from "./use-tests.ts";
@@ -96,10 +100,17 @@ interface Props {
 function PersonForm({ id: wanted, saved, onCreated, data, at, refresh }: Props) {
   const { canEdit, setTeam, store, team } = useOwner(PEOPLE, saved?.id);
   const [canRespond, userName] = [useCanRespond(), useUserName()];
-  /** A responder can change their own time off and phone numbers. */
+  /** A responder can change their own time off and contact methods. */
   const isSelfService = !canEdit && canRespond && userName === wanted;
   const canSave = canEdit || isSelfService;
-  const [phones, setPhones] = useState<Phones>([]);
+  const canEditAll = useCanEdit();
+  const self = useSelf(data.people);
+  const isOwn =
+    userName === "" ? canEditAll && self.person?.id === wanted : canRespond && userName === wanted;
+  const [joining, setJoining] = useState<Joining | undefined>(
+    saved ? undefined : { password: "", rotas: [] },
+  );
+  const [isRemoving, setRemoving] = useState(false);
   /** The version that the edit started from, for detecting conflicts. */
   const [base, setBase] = useState(saved);
   const [draft, setDraft] = useState(() => draftOf(saved, wanted));
@@ -109,10 +120,24 @@ function PersonForm({ id: wanted, saved, onCreated, data, at, refresh }: Props) 
     setBase(from);
     setDraft(draftOf(from));
   };
-  const saveOwn = ({ id, away }: Person) =>
-    call("PATCH /people/:id", { params: { id }, body: { away, phones } });
-  const saving = useSaving(isSelfService ? { ...PEOPLE, save: saveOwn } : store, (made) => {
-    setPhones([]);
+  const save = async (person: Person): Promise<Person> => {
+    const { id, away, ways } = person;
+    const methods = JSON.stringify(ways) === JSON.stringify(base?.ways) ? {} : { methods: ways };
+    if (isSelfService)
+      return call("PATCH /people/:id", { params: { id }, body: { away, ...methods } });
+    const made = await store.save(person);
+    if (joining === undefined) return made;
+    try {
+      await join(id, joining);
+    } catch (error) {
+      // The next attempt edits the person that now exists.
+      begin(made);
+      throw error;
+    }
+    return made;
+  };
+  const saving = useSaving({ ...store, save }, (made) => {
+    setJoining(undefined);
     onCreated(made);
     refresh();
     // A new person gets a new URL, which remounts the form.
@@ -126,15 +151,29 @@ function PersonForm({ id: wanted, saved, onCreated, data, at, refresh }: Props) 
     setDraft({ ...draft, ...more });
   };
   const definition = definitionOf(draft);
-  const isChanged = phones.length > 0 || JSON.stringify(definition) !== JSON.stringify(base);
+  const isChanged = joining !== undefined || JSON.stringify(definition) !== JSON.stringify(base);
   const id = base?.id ?? "";
-  const tests = useTests(id);
+  const tests = useTests(id, isSelfService);
   const calendar = calendarOf(browserZone(), at);
   const turns = shiftsOf(data.rotas, id, calendar);
   const problems = data.problems.filter(
     ({ who, from }) => who === id && Date.parse(from) < endOf(calendar),
   );
   const whyNoTest = id === "" || isChanged ? "Save your changes before you send a test" : "";
+  const methods = {
+    validationError,
+    whyNoTest,
+    canEdit,
+    ways: draft.ways,
+    change: (ways: Draft["ways"]) => change({ ways }),
+    tests: tests.of,
+    test: (method: Draft["ways"][number]) => tests.send(method, draft.ways.indexOf(method)),
+  };
+  const saveButton = (
+    <button type="submit" class="primary" disabled={draft.id === "" || !isChanged || saving.isBusy}>
+      Save
+    </button>
+  );
 
   return (
     <form
@@ -159,10 +198,19 @@ function PersonForm({ id: wanted, saved, onCreated, data, at, refresh }: Props) 
           {base !== undefined && team !== "" && `Team ${team}. `}
           {base !== undefined && formatStatus(base, turns[0], at)}
         </p>
-        {canSave && (
+        {canEdit && (
           <div class="go">
-            {" "}
-            {canEdit && id !== "" && (
+            {canEditAll && id !== "" && (
+              <button
+                type="button"
+                class="act"
+                aria-expanded={isRemoving}
+                onClick={() => setRemoving(!isRemoving)}
+              >
+                Delete<span class="unseen"> {escapeHidden(draft.name)}</span>
+              </button>
+            )}
+            {!canEditAll && id !== "" && (
               <ConfirmButton
                 action="Delete"
                 target={draft.name}
@@ -174,18 +222,13 @@ function PersonForm({ id: wanted, saved, onCreated, data, at, refresh }: Props) 
                 }
               />
             )}
-            <button
-              type="submit"
-              class="primary"
-              disabled={draft.id === "" || !isChanged || saving.isBusy}
-            >
-              Save
-            </button>
+            {saveButton}
           </div>
         )}
       </div>
       <ErrorMessage text={errorText} />
-      <FieldError validationError={validationError} of={["", "id"]} />
+      {isRemoving && base && <Removal person={base} close={() => setRemoving(false)} />}
+      <FieldError validationError={validationError} of={["", "id", "password", "people"]} />
       {saving.conflicting !== undefined && (
         <EditConflict
           conflicting={saving.conflicting}
@@ -199,7 +242,7 @@ function PersonForm({ id: wanted, saved, onCreated, data, at, refresh }: Props) 
       )}
       <Problems people={data.people} problems={problems} zone={browserZone()} />
       <NotificationTimeline ways={draft.ways} tests={tests.of} nextMs={useNextMs(data, id)} />
-      <fieldset class="whole narrow" disabled={!canEdit}>
+      <fieldset class="whole narrow" disabled={!canEdit} hidden={isSelfService}>
         <p class="person-summary">
           <label>
             Name{" "}
@@ -233,17 +276,15 @@ function PersonForm({ id: wanted, saved, onCreated, data, at, refresh }: Props) 
           </ZoneField>
         </p>
         <FieldError validationError={validationError} of={["name", "zone"]} />
-        <h2 class="part">Contact methods</h2>
-        <ContactMethods
-          {...{ validationError, whyNoTest, canEdit }}
-          ways={draft.ways}
-          change={(ways) => change({ ways })}
-          tests={tests.of}
-          test={(method) => tests.send(method, draft.ways.indexOf(method))}
-        />
       </fieldset>
       <fieldset class="whole narrow" disabled={!canSave}>
-        {isSelfService && <PhoneNumbers ways={draft.ways} phones={phones} change={setPhones} />}
+        <h2 class="part">Contact methods</h2>
+        {isSelfService ? (
+          <OwnMethods {...methods} saved={base?.ways ?? []} />
+        ) : (
+          <ContactMethods {...methods} />
+        )}
+        {joining && <JoiningFields joining={joining} rotas={data.rotas} change={setJoining} />}
         <h2 class="part">Time off</h2>
         <TimeOff
           {...{ turns, validationError }}
@@ -253,8 +294,25 @@ function PersonForm({ id: wanted, saved, onCreated, data, at, refresh }: Props) 
           shownIn={browserZone()}
           change={(away) => change({ away })}
         />
+        {isSelfService && isChanged && (
+          <p class="go unsaved">
+            {saveButton}
+            <span role="status">
+              {validationError
+                ? "Not saved. Correct the error above."
+                : "You have unsaved changes."}
+            </span>
+          </p>
+        )}
       </fieldset>
-      {id !== "" && <UpcomingShifts {...{ turns, canEdit }} people={data.people} now={at} />}
+      {id !== "" && (
+        <UpcomingShifts turns={turns} canSwap={canRespond} people={data.people} now={at} />
+      )}
+      {id !== "" && isOwn && (
+        <div class="narrow">
+          <Subscription person={id} />
+        </div>
+      )}
     </form>
   );
 }

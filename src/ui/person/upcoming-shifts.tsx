@@ -1,9 +1,10 @@
 /** Lists a person's current and upcoming shifts. */
 
 import type { Person } from "#api/oncall.ts";
+import { WEEK_MS } from "#lib/time-units.ts";
 import { escapeHidden, Name } from "../components/name.tsx";
 import { linkTo } from "../components/route.ts";
-import { changeOf } from "../oncall/calendar.ts";
+import { beginOf, calendarOf, changeOf, endOf } from "../oncall/calendar.ts";
 import { tintOf } from "../oncall/person-colors.ts";
 import { nameOf } from "../oncall/schedule.ts";
 import { browserZone, formatEnd, longTime } from "../oncall/zone.ts";
@@ -15,17 +16,26 @@ interface Props {
   readonly turns: readonly PersonShift[];
   readonly people: readonly Person[];
   readonly now: number;
-  readonly canEdit: boolean;
+  readonly canSwap: boolean;
 }
 
-export function UpcomingShifts({ turns, people, now, canEdit }: Props) {
+export function UpcomingShifts({ turns, people, now, canSwap }: Props) {
   const zone = browserZone();
+  const calendar = calendarOf(zone, now);
+  const weekOf = (at: number): number => Math.floor((at - beginOf(calendar)) / WEEK_MS) - 1;
+  // A daily rota must not hide the next shift in another one.
+  // A shift whose end is unknown is listed only if it is the next.
+  const shown = turns.filter(
+    (shift, i) =>
+      (i < SHOWN_MAX && Number.isFinite(shift.until)) ||
+      shift === turns.find((one) => one.in === shift.in),
+  );
   return (
     <div class="narrow">
       <h2 class="part">Upcoming shifts</h2>
-      {turns.length === 0 && <p class="aside lonely">No shifts in these four weeks.</p>}
+      {turns.length === 0 && <p class="aside lonely">No shifts in the next three months.</p>}
       <ul class="lines upcoming-shifts">
-        {turns.slice(0, SHOWN_MAX).map((shift) => (
+        {shown.map((shift) => (
           <li key={`${shift.in} ${shift.from}`}>
             <span class="cut">
               <i
@@ -45,11 +55,12 @@ export function UpcomingShifts({ turns, people, now, canEdit }: Props) {
               {shift.instead !== "" && shift.follower !== "" && ", "}
               {shift.follower !== "" && `then ${escapeHidden(nameOf(people, shift.follower))}`}
             </span>
-            {canEdit && (
+            {canSwap && (
               <a
                 class="link"
                 href={linkTo("oncall", {
                   rota: shift.in,
+                  ...(shift.from >= endOf(calendar) && { week: String(weekOf(shift.from)) }),
                   from: new Date(Math.max(now, shift.from)).toISOString(),
                 })}
               >

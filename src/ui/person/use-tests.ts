@@ -13,7 +13,21 @@ export interface TestResult {
 /** This internal topic has one handler for each contact method. */
 const TOPIC = "kapacitor:oncall";
 
-export function useTests(person: string) {
+/** Resolves to the error, if there is one. */
+async function sendTest(
+  id: string,
+  at: number,
+  isSelfService: boolean,
+): Promise<string | undefined> {
+  if (isSelfService)
+    return (await call("POST /people/:id/tests", { params: { id }, body: { way: at + 1 } })).error;
+  const { success, message } = await call("POST /alerts/tests", {
+    body: { topic: TOPIC, handler: at === 0 ? id : `${id}:${at + 1}` },
+  });
+  return success ? undefined : message;
+}
+
+export function useTests(person: string, isSelfService: boolean) {
   const [of, setAll] = useState<ReadonlyMap<ContactMethod, TestResult>>(new Map());
   const send = async (method: ContactMethod, at: number): Promise<void> => {
     const setResult = (icon: TestResult["icon"], text: string): void =>
@@ -21,10 +35,9 @@ export function useTests(person: string) {
     setResult("waiting", "Sending test…");
     const begun = performance.now();
     try {
-      const { success, message } = await call("POST /alerts/tests", {
-        body: { topic: TOPIC, handler: at === 0 ? person : `${person}:${at + 1}` },
-      });
-      if (success) setResult("success", `Sent in ${formatDuration(performance.now() - begun)}`);
+      const message = await sendTest(person, at, isSelfService);
+      if (message === undefined)
+        setResult("success", `Sent in ${formatDuration(performance.now() - begun)}`);
       else setResult("failure", `Failed: ${message}`);
     } catch (error) {
       setResult("failure", `Could not send the test: ${(error as ApiError).message}`);

@@ -9,6 +9,7 @@ import { pluralize } from "../components/format.ts";
 import { Command, StatusIcon, Time } from "../components/level-icon.tsx";
 import { Loading, StaleWarning } from "../components/loading.tsx";
 import { escapeHidden, Name } from "../components/name.tsx";
+import { Permitted } from "../components/permitted.tsx";
 import { linkTo } from "../components/route.ts";
 import { setTitle } from "../components/title.ts";
 import { Windowed } from "../components/windowed.tsx";
@@ -54,9 +55,11 @@ export function RecordingsPage() {
           </p>
         )}
         {!isCreating && (
-          <button type="button" class="primary" onClick={() => setCreating(true)}>
-            New recording
-          </button>
+          <Permitted to="api">
+            <button type="button" class="primary" onClick={() => setCreating(true)}>
+              New recording
+            </button>
+          </Permitted>
         )}
       </div>
       <ErrorMessage text={errorText} />
@@ -168,11 +171,20 @@ function RecordingLine({ one, tasks, now, refresh, onDelete }: RecordingProps) {
       </span>
       <span class="go">
         {one.status === "finished" && (
-          <button type="button" class="act" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
-            Replay<span class="unseen"> {escapeHidden(one.id)}</span>
-          </button>
+          <Permitted to="api">
+            <button
+              type="button"
+              class="act"
+              aria-expanded={isOpen}
+              onClick={() => setOpen(!isOpen)}
+            >
+              Replay<span class="unseen"> {escapeHidden(one.id)}</span>
+            </button>
+          </Permitted>
         )}
-        <ConfirmButton action="Delete" target={one.id} onConfirm={onDelete} />
+        <Permitted to="api">
+          <ConfirmButton action="Delete" target={one.id} onConfirm={onDelete} />
+        </Permitted>
       </span>
       {isOpen && (
         <ReplayForm
@@ -213,7 +225,9 @@ function ReplayLine({ one, now, onDelete }: ReplayProps) {
         <Time at={Date.parse(one.date)} />
       </span>
       <span class="go">
-        <ConfirmButton action="Delete" target={one.id} onConfirm={onDelete} />
+        <Permitted to="api">
+          <ConfirmButton action="Delete" target={one.id} onConfirm={onDelete} />
+        </Permitted>
       </span>
     </li>
   );

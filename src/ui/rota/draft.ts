@@ -27,6 +27,8 @@ export interface Draft {
   readonly until: string;
   /** The active hours. Empty for 24/7. */
   readonly hours: string;
+  /** Dates and ranges, separated by commas or spaces. */
+  readonly holidays: string;
   /** The off-hours rota, or an empty string. */
   readonly rest: string;
 }
@@ -42,7 +44,8 @@ export function draftOf(known: Rota | undefined, handoff = WEEKLY): Draft {
   const shifts = { unit, count, ...days, time };
   const { id = "", zone = browserZone(), people = [], turn = formatHandoff(shifts) } = known ?? {};
   const { start = "", from = "", until = "", hours = "", rest = "" } = known ?? {};
-  return { id, zone, people, turn, ...shifts, start, from, until, hours, rest };
+  const holidays = known?.holidays?.join(", ") ?? "";
+  return { id, zone, people, turn, ...shifts, start, from, until, hours, holidays, rest };
 }
 
 export function edited(draft: Draft, changes: Partial<Draft>): Draft {
@@ -67,6 +70,7 @@ function formatHandoff({ count, monthDay, time, unit, weekday }: Shifts): string
 /** Builds the definition to save. It keeps the channel of `known`. */
 export function definitionOf(draft: Draft, known?: Rota): Rota {
   const { id, zone, people, turn, start, from, until, hours, rest } = draft;
+  const holidays = draft.holidays.split(/[\s,]+/).filter(Boolean);
   return {
     id,
     zone,
@@ -76,7 +80,8 @@ export function definitionOf(draft: Draft, known?: Rota): Rota {
     ...(from === "" ? {} : { from }),
     ...(until === "" ? {} : { until }),
     ...(hours === "" ? {} : { hours }),
-    ...(hours + from + until === "" || rest === "" ? {} : { rest }),
+    ...(holidays.length === 0 ? {} : { holidays }),
+    ...(hours + from + until + holidays.join() === "" || rest === "" ? {} : { rest }),
     ...(known?.announce === undefined ? {} : { announce: known.announce }),
   };
 }

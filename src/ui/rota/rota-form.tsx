@@ -71,7 +71,16 @@ export function RotaFields(props: Props) {
             />
           </label>
         ))}
-        {draft.hours + draft.from + draft.until !== "" && (
+        <label>
+          Holidays{" "}
+          <input
+            class="field other-hours"
+            placeholder="2027-05-01, 2027-12-24/2027-12-26"
+            value={draft.holidays}
+            onInput={({ currentTarget }) => change({ holidays: currentTarget.value })}
+          />
+        </label>
+        {draft.hours + draft.from + draft.until + draft.holidays !== "" && (
           <label>
             Off-hours rota{" "}
             <select
@@ -88,7 +97,10 @@ export function RotaFields(props: Props) {
             </select>
           </label>
         )}
-        <FieldError validationError={validationError} of={["hours", "from", "until", "rest"]} />
+        <FieldError
+          validationError={validationError}
+          of={["hours", "from", "until", "holidays", "rest"]}
+        />
       </div>
     </div>
   );

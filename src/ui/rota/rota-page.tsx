@@ -4,12 +4,13 @@ import { useEffect, useMemo, useState } from "preact/hooks";
 import type { Rota } from "#api/oncall.ts";
 import { call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
-import { useCanEdit } from "../api/user.ts";
+import { useCanEdit, useCanRespond, useUserName } from "../api/user.ts";
 import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
 import { ConfirmButton } from "../components/confirm-button.tsx";
 import { Command } from "../components/level-icon.tsx";
 import { Loading, StaleWarning } from "../components/loading.tsx";
 import { Name } from "../components/name.tsx";
+import { Permitted } from "../components/permitted.tsx";
 import { linkTo, type Route } from "../components/route.ts";
 import { BackLink } from "../components/scroll-restore.tsx";
 import { setTitle } from "../components/title.ts";
@@ -57,9 +58,11 @@ export function RotaPage({ route }: { route: Route }) {
       {id !== "" && saved === undefined ? (
         <p class="none">
           Rota not found: <Name>{id}</Name>.{" "}
-          <a class="link" href="#rota">
-            New rota
-          </a>
+          <Permitted to="team">
+            <a class="link" href="#rota">
+              New rota
+            </a>
+          </Permitted>
         </p>
       ) : (
         <RotaForm key={id} {...{ saved, data, at, refresh }} onCreated={setMade} />
@@ -92,6 +95,8 @@ interface Props {
 function RotaForm({ saved, onCreated, data: { people, rotas }, at, refresh }: Props) {
   const { canEdit, setTeam, store, team } = useOwner(ROTAS, saved?.id);
   const canEditAll = useCanEdit();
+  const [canRespond, userName] = [useCanRespond(), useUserName()];
+  const isResponder = canRespond && people.some((one) => one.id === userName);
   /** The version that the edit started from, for detecting conflicts. */
   const [base, setBase] = useState(() => saved && plain(saved));
   const [draft, setDraft] = useState(() => draftOf(saved, saved?.handoff));
@@ -219,8 +224,10 @@ function RotaForm({ saved, onCreated, data: { people, rotas }, at, refresh }: Pr
         />
       )}
       {id !== "" && <ReferringHandlers rota={id} {...{ canEdit, rotas, team }} />}
-      {id !== "" && canEditAll && <Subscription rota={id} />}
-      {!isIncomplete && (
+      {id !== "" && (canEditAll || isResponder) && (
+        <Subscription rota={id} person={canEditAll ? undefined : userName} />
+      )}
+      {canEdit && !isIncomplete && (
         <>
           <h2 class="part">YAML</h2>
           <Command text={yamlText(definition)} />

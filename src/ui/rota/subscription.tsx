@@ -1,4 +1,4 @@
-/** Creates, replaces and revokes the iCalendar link of a rota. */
+/** Creates, replaces and revokes the iCalendar link of a rota or a person. */
 
 import { call } from "../api/api.ts";
 import { usePolled } from "../api/polled.ts";
@@ -8,17 +8,31 @@ import { Command } from "../components/level-icon.tsx";
 
 const EVERY_MS = 30_000;
 
-export function Subscription({ rota }: { rota: string }) {
+interface Props {
+  /** Absent for a person's shifts in all rotas. */
+  readonly rota?: string;
+  /** The owner of the link. Absent for a rota's shared link. */
+  readonly person?: string | undefined;
+}
+
+export function Subscription({ rota, person }: Props) {
+  const [own, shared] = [
+    { params: { id: person ?? "" }, query: { rota } },
+    { params: { id: rota ?? "" } },
+  ];
   const { data, refresh } = usePolled(
-    `calendar ${rota}`,
-    (signal) => call("GET /rotas/:id/calendar", { params: { id: rota }, signal }),
+    `calendar ${rota} ${person}`,
+    (signal) =>
+      person
+        ? call("GET /people/:id/calendar", { ...own, signal })
+        : call("GET /rotas/:id/calendar", { ...shared, signal }),
     EVERY_MS,
   );
   const { errorText, runAction } = useActionRunner(refresh);
   if (data === undefined) return null;
   const renew = (): void =>
     void runAction("Could not create the calendar link", () =>
-      call("POST /rotas/:id/calendar", { params: { id: rota } }),
+      person ? call("POST /people/:id/calendar", own) : call("POST /rotas/:id/calendar", shared),
     );
   return (
     <>
@@ -38,6 +52,9 @@ export function Subscription({ rota }: { rota: string }) {
             <span class="pale">
               Anyone with this link can see names and shift times without signing in.
             </span>
+            <a class="act" href={(data.url ?? addressOf(data.path)).replace(/^https?:/, "webcal:")}>
+              Open in calendar app
+            </a>
             <ConfirmButton
               action="Replace"
               target="calendar link"
@@ -50,7 +67,9 @@ export function Subscription({ rota }: { rota: string }) {
               warning="Calendars that use this link will stop updating."
               onConfirm={() =>
                 runAction("Could not revoke the calendar link", () =>
-                  call("DELETE /rotas/:id/calendar", { params: { id: rota } }),
+                  person
+                    ? call("DELETE /people/:id/calendar", own)
+                    : call("DELETE /rotas/:id/calendar", shared),
                 )
               }
             />

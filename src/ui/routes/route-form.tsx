@@ -9,6 +9,15 @@ import { FlagField, SelectField, TextField } from "./fields.tsx";
 
 type FileRoute = RouteFile["routes"][number];
 
+const LEVELS = [
+  "critical",
+  "warning",
+  "info",
+  "critical or warning",
+  "critical or info",
+  "warning or info",
+];
+
 const TIMINGS = [
   ["group_wait", "Group wait", "30s"],
   ["group_interval", "Group interval", "5m"],
@@ -29,7 +38,8 @@ const TEAMS = [
 const nameOf = ({ path, settings }: FileRoute): string =>
   path.length === 0
     ? "the default route"
-    : settings.matchers?.join(", ") || "the route for all alerts";
+    : [...(settings.matchers ?? []), ...(settings.level ?? [])].join(", ") ||
+      "the route for all alerts";
 
 const startsWith = (path: readonly number[], start: readonly number[]): boolean =>
   start.every((index, depth) => path[depth] === index);
@@ -124,11 +134,19 @@ function RouteFields({
           label="Matchers"
           isWide
           value={matchers}
-          placeholder="severity=critical, host=~db.*"
+          placeholder="team=storage, host=~db.*"
           onChange={(text) => {
             setMatchers(text);
             change({ matchers: splitMatchers(text) });
           }}
+        />
+      )}
+      {isChild && (
+        <SelectField
+          label="Level"
+          value={settings.level?.join(" or ") ?? ""}
+          options={[["", "any"], ...LEVELS]}
+          onChange={(text) => change({ level: text === "" ? [] : text.split(" or ") })}
         />
       )}
       <SelectField

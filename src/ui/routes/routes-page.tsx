@@ -11,6 +11,7 @@ import { pluralize } from "../components/format.ts";
 import { Command } from "../components/level-icon.tsx";
 import { Loading, StaleWarning } from "../components/loading.tsx";
 import { Name } from "../components/name.tsx";
+import { Permitted } from "../components/permitted.tsx";
 import { linkTo, type Route } from "../components/route.ts";
 import { setTitle } from "../components/title.ts";
 import { updateRoute } from "../components/use-route.ts";
@@ -149,9 +150,11 @@ function ReadOnly({ loadedFrom }: { loadedFrom: string | undefined }) {
       {teams.map((team) => (
         <span key={team}>
           {" "}
-          <a class="link" href={linkTo("routes", { team })}>
-            Edit the routes of {team}
-          </a>
+          <Permitted to="api" team={team}>
+            <a class="link" href={linkTo("routes", { team })}>
+              Edit the routes of {team}
+            </a>
+          </Permitted>
         </span>
       ))}
     </p>

@@ -1,4 +1,4 @@
-/** The form that silences an alert, with matchers chosen from its topic, ID, tags and level. */
+/** The form that silences an incident, or one alert, its host or its rule. */
 
 import { useState } from "preact/hooks";
 import { formatLevelCounts } from "#api/level-counts.ts";
@@ -8,9 +8,9 @@ import { formatMatcher } from "#matchers/syntax.ts";
 import type { Alert } from "../alerts/alert.ts";
 import { pluralize } from "../components/format.ts";
 import { StatusIcon } from "../components/level-icon.tsx";
-import { Name } from "../components/name.tsx";
+import { escapeHidden, Name } from "../components/name.tsx";
 import { useShowsTopics } from "../layout/topic-usage.ts";
-import { matcherNames, matchersOf } from "./draft.ts";
+import { extentsOf, limitsOf, matcherNames, matchersOf } from "./draft.ts";
 import { matcherText } from "./matcher-list.tsx";
 import { SilenceForm } from "./silence-form.tsx";
 import { useMatchCount } from "./use-match-count.ts";
@@ -25,7 +25,13 @@ interface Props {
 }
 
 export function AlertSilence({ alert, chosen, choose, ...rest }: Props) {
-  const { scope, isLoading } = useScope(alert, chosen);
+  const [isSingle] = useState(chosen.has("id"));
+  const { scope: ofGroup, isLoading } = useScope(alert);
+  const scope = isSingle ? limitsOf(alert, ofGroup) : ofGroup;
+  const extents = isSingle ? extentsOf(alert) : [];
+  const extent = extents.find(
+    ({ names }) => names.size === chosen.size && [...names].every((name) => chosen.has(name)),
+  );
   const [dropped, setDropped] = useState<ReadonlySet<string>>(new Set());
   const showsTopics = useShowsTopics();
   const own = matchersOf(alert, new Set(matcherNames(alert)));
@@ -38,10 +44,23 @@ export function AlertSilence({ alert, chosen, choose, ...rest }: Props) {
   const matchers = options.filter(isChecked);
   const { levels, total } = useMatchCount(matchers);
   const covered = Math.max(Math.min(1, matchers.length), total);
-  const covers =
+  const firing =
     covered <= 1
+      ? "this alert"
+      : `this alert and ${pluralize(covered - 1, "other alert")}: ${formatLevelCounts(levels)}`;
+  const team = matchers.find(({ isEqual, name }) => name === "tag:team" && isEqual);
+  const ofTeam =
+    team === undefined ? "" : team.value ? ` in team ${team.value}` : " that have no team";
+  const unlessWorse = matchers.some(({ isEqual, name }) => name === "level" && !isEqual)
+    ? " A higher severity is not silenced."
+    : "";
+  const matched =
+    chosen.has("id") && covered <= 1
       ? "Matches only this alert."
-      : `Matches this alert and ${pluralize(covered - 1, "other alert")}: ${formatLevelCounts(levels)}.`;
+      : extent
+        ? `Matches ${extent.text}${ofTeam}, including later ones. Now that is ${firing}.`
+        : `Matches ${firing}. Later alerts with these labels are silenced too.`;
+  const covers = escapeHidden(matched + unlessWorse);
   const toggle = (matcher: Matcher): void => {
     if (isInScope(matcher)) setDropped(toggled(dropped, formatMatcher(matcher)));
     else choose(toggled(chosen, matcher.name));
@@ -52,24 +71,42 @@ export function AlertSilence({ alert, chosen, choose, ...rest }: Props) {
       {...{ covered, covers, ...rest }}
       isOfAlert
     >
-      <fieldset class="choice">
-        <legend>Matchers</legend>
-        {options.map((matcher) => {
-          return (
-            <label key={formatMatcher(matcher)}>
+      {isSingle && (
+        <fieldset class="choice">
+          <legend>Mute</legend>
+          {extents.map((one) => (
+            <label key={one.label}>
               <input
-                type="checkbox"
-                checked={isChecked(matcher)}
-                onChange={() => toggle(matcher)}
+                type="radio"
+                name="extent"
+                checked={one === extent}
+                onChange={() => choose(one.names)}
               />
-              <span>
-                <StatusIcon name="success" />
-                <Name class="cut">{matcherText(matcher, showsTopics)}</Name>
-              </span>
+              <span>{one.label}</span>
             </label>
-          );
-        })}
-      </fieldset>
+          ))}
+        </fieldset>
+      )}
+      <details class="covers matcher-choices">
+        <summary>Matchers</summary>
+        <fieldset class="choice" aria-label="Matchers">
+          {options.map((matcher) => {
+            return (
+              <label key={formatMatcher(matcher)}>
+                <input
+                  type="checkbox"
+                  checked={isChecked(matcher)}
+                  onChange={() => toggle(matcher)}
+                />
+                <span>
+                  <StatusIcon name="success" />
+                  <Name class="cut">{matcherText(matcher, showsTopics)}</Name>
+                </span>
+              </label>
+            );
+          })}
+        </fieldset>
+      </details>
     </SilenceForm>
   );
 }

@@ -4,8 +4,10 @@ import type { Matcher } from "#api/silences.ts";
 import { shellWord } from "#lib/formats/shell-word.ts";
 import { HOUR_MS } from "#lib/time-units.ts";
 import { matcherValue } from "#matchers/alert-filter.ts";
+import { asLabelMatcher } from "#matchers/matcher.ts";
 import { formatMatcher } from "#matchers/syntax.ts";
 import { type Alert, type Fold, shortTopic } from "../alerts/alert.ts";
+import { browserZone, nextMorning } from "../oncall/zone.ts";
 
 export interface Length {
   readonly name: string;
@@ -13,13 +15,6 @@ export interface Length {
   readonly end: (now: number) => number;
   /** The duration for the API and the CLI. Absent if the silence ends at a fixed time. */
   readonly duration?: string;
-}
-
-function nextMorning(now: number): number {
-  const at = new Date(now);
-  at.setHours(8, 0, 0, 0);
-  if (at.getTime() <= now) at.setDate(at.getDate() + 1);
-  return at.getTime();
 }
 
 /** Returns next Monday at 09:00. */
@@ -37,14 +32,24 @@ export const endingAt = (end: number): Length => ({ name: "", end: () => end });
 export const LENGTHS: readonly [Length, Length, ...Length[]] = [
   { name: "30 min", duration: "30m", end: (now) => now + HOUR_MS / 2 },
   { name: "2 h", duration: "2h", end: (now) => now + 2 * HOUR_MS },
-  { name: "until 08:00", end: nextMorning },
+  { name: "until 08:00", end: (now) => nextMorning(browserZone(), now) },
   { name: "1 day", duration: "1d", end: (now) => now + 24 * HOUR_MS },
   { name: "until Mon 09:00", end: nextMonday },
 ];
 
+const RULE = "tag:alertname";
+
 /** Returns the matcher names that apply to an alert. */
 export function matcherNames({ tags }: Alert): readonly string[] {
-  return ["topic", "id", ...Object.keys(tags ?? {}).map((key) => `tag:${key}`), "level"];
+  return [
+    ...new Set([
+      "topic",
+      "id",
+      ...Object.keys(tags ?? {}).map((key) => `tag:${key}`),
+      RULE,
+      "level",
+    ]),
+  ];
 }
 
 /**
@@ -62,33 +67,70 @@ export function groupMatchers({ first, all, size }: Fold): ReadonlySet<string> |
   return new Set([...topic, ...tags.map((name) => `tag:${name}`)]);
 }
 
-/** Proposes the matchers for one alert. */
-export function defaultMatchers(alert: Alert): ReadonlySet<string> {
-  const tags = Object.keys(alert.tags ?? {});
-  const host = tags.includes("host") ? "host" : tags.length === 1 ? tags[0] : undefined;
-  if (host === undefined) return new Set(["topic", "id"]);
-  return new Set([
-    "topic",
-    `tag:${host}`,
-    ...(tags.includes("alertname") ? ["tag:alertname"] : []),
-  ]);
+export const THIS_ALERT: ReadonlySet<string> = new Set(["topic", "id"]);
+
+/** How much the silence of one alert mutes. */
+export interface Extent {
+  readonly label: string;
+  readonly names: ReadonlySet<string>;
+  /** What it matches, as the object of a sentence. */
+  readonly text: string;
 }
+
+export function extentsOf({ rule, tags }: Alert): readonly Extent[] {
+  const hosts = ["host", "hostname", "instance"].filter((name) => tags?.[name]).slice(0, 1);
+  return [
+    { label: "this alert", names: THIS_ALERT, text: "only this alert" },
+    ...hosts.map((name) => ({
+      // An instance has a port, so it is only one exporter of a host.
+      label:
+        name === "instance" && /:\d+$/.test(tags?.[name] ?? "") ? "this instance" : "this host",
+      names: new Set([`tag:${name}`]),
+      text: `the alerts of ${tags?.[name]}`,
+    })),
+    { label: "this rule", names: new Set(["topic", RULE]), text: `the alerts of the rule ${rule}` },
+  ];
+}
+
+const WORSE: Readonly<Record<string, readonly string[]>> = {
+  INFO: ["WARNING", "CRITICAL"],
+  WARNING: ["CRITICAL"],
+};
+
+/**
+ * Returns what limits every extent, given the matchers of the alert's route group: its team, and its
+ * level if the routes treat a more severe alert differently.
+ */
+export function limitsOf(alert: Alert, scope: readonly Matcher[]): readonly Matcher[] {
+  const isRoutedBy = (...names: string[]): boolean =>
+    scope.some(({ name }) => names.includes(name));
+  const team = matcherValue(alert, "tag:team");
+  const worse = isRoutedBy("level", "tag:severity") ? (WORSE[alert.level] ?? []) : [];
+  return [
+    ...(team || isRoutedBy("tag:team")
+      ? [{ name: "tag:team", value: team, isRegex: false, isEqual: true }]
+      : []),
+    ...worse.map((value) => ({ name: "level", value, isRegex: false, isEqual: false })),
+  ];
+}
+
+const valueIn = (alert: Alert, name: string): string =>
+  name === "level" ? alert.level : matcherValue(alert, name) || (name === RULE ? alert.rule : "");
 
 export function matchersOf(alert: Alert, chosen: ReadonlySet<string>): readonly Matcher[] {
   return matcherNames(alert)
     .filter((name) => chosen.has(name))
-    .map((name) => ({
-      name,
-      value: name === "level" ? alert.level : matcherValue(alert, name),
-      isRegex: false,
-      isEqual: true,
-    }));
+    .map((name) => {
+      const matcher = { name, value: valueIn(alert, name), isRegex: false, isEqual: true };
+      // The rule's name is a label of a script's alert, but not a tag.
+      return matcherValue(alert, name) === "" ? asLabelMatcher(matcher) : matcher;
+    });
 }
 
 /** Whether a silence built from the chosen properties of `alert` would also match `other`. */
 export function covers(alert: Alert, chosen: ReadonlySet<string>, other: Alert): boolean {
   if (chosen.size === 0) return false;
-  return [...chosen].every((name) => matcherValue(other, name) === matcherValue(alert, name));
+  return [...chosen].every((name) => valueIn(other, name) === valueIn(alert, name));
 }
 
 export interface SilenceFields {

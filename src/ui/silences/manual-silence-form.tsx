@@ -8,6 +8,7 @@ import { formatMatcher } from "#matchers/syntax.ts";
 import { call } from "../api/api.ts";
 import { useDebounced } from "../api/debounced.ts";
 import { pluralize } from "../components/format.ts";
+import { Permitted } from "../components/permitted.tsx";
 import { parseMatchers } from "./matchers.ts";
 import { MutedList } from "./muted-list.tsx";
 import { RecurringSilenceForm } from "./recurring-silence-form.tsx";
@@ -66,20 +67,22 @@ export function ManualSilenceForm({ plan, proposed, close, refresh }: Props) {
       </p>
       <MutedList preview={known} />
       {plan === undefined && (
-        <fieldset class="choice">
-          <legend>Repeat</legend>
-          {[false, true].map((weekly) => (
-            <label key={String(weekly)}>
-              <input
-                type="radio"
-                name="often"
-                checked={isWeekly === weekly}
-                onChange={() => setWeekly(weekly)}
-              />
-              <span>{weekly ? "weekly" : "never"}</span>
-            </label>
-          ))}
-        </fieldset>
+        <Permitted to="api">
+          <fieldset class="choice">
+            <legend>Repeat</legend>
+            {[false, true].map((weekly) => (
+              <label key={String(weekly)}>
+                <input
+                  type="radio"
+                  name="often"
+                  checked={isWeekly === weekly}
+                  onChange={() => setWeekly(weekly)}
+                />
+                <span>{weekly ? "weekly" : "never"}</span>
+              </label>
+            ))}
+          </fieldset>
+        </Permitted>
       )}
     </>
   );

@@ -6,6 +6,7 @@ import { call } from "../api/api.ts";
 import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
 import { ConfirmButton } from "../components/confirm-button.tsx";
 import { Name } from "../components/name.tsx";
+import { Permitted } from "../components/permitted.tsx";
 import { ManualSilenceForm } from "./manual-silence-form.tsx";
 import { MatcherList } from "./matcher-list.tsx";
 
@@ -63,15 +64,24 @@ function RecurringSilenceRow({ plan, refresh, onDelete }: LineProps) {
         <small>{zone}</small>
       </span>
       <span class="go">
-        <button type="button" class="link" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
-          Edit<span class="unseen"> {id}</span>
-        </button>
-        <ConfirmButton
-          action="Delete"
-          target={id}
-          warning="Its silences will also expire."
-          onConfirm={onDelete}
-        />
+        <Permitted to="api">
+          <button
+            type="button"
+            class="link"
+            aria-expanded={isOpen}
+            onClick={() => setOpen(!isOpen)}
+          >
+            Edit<span class="unseen"> {id}</span>
+          </button>
+        </Permitted>
+        <Permitted to="api">
+          <ConfirmButton
+            action="Delete"
+            target={id}
+            warning="Its silences will also expire."
+            onConfirm={onDelete}
+          />
+        </Permitted>
       </span>
       {isOpen && <ManualSilenceForm {...{ plan, refresh }} close={() => setOpen(false)} />}
     </li>

@@ -10,6 +10,7 @@ import { formatDuration, pluralize } from "../components/format.ts";
 import { Command, StatusIcon, Time } from "../components/level-icon.tsx";
 import { Loading, StaleWarning } from "../components/loading.tsx";
 import { escapeHidden, Name } from "../components/name.tsx";
+import { Permitted } from "../components/permitted.tsx";
 import type { Route } from "../components/route.ts";
 import { setTitle } from "../components/title.ts";
 import { useShowsTopics } from "../layout/topic-usage.ts";
@@ -77,9 +78,11 @@ export function SilencesPage({ route }: { route: Route }) {
         <h1>Silences</h1>
         <TeamFilter route={route} />
         {!isCreating && (
-          <button type="button" class="primary" onClick={() => setCreating(true)}>
-            New silence
-          </button>
+          <Permitted to="respond">
+            <button type="button" class="primary" onClick={() => setCreating(true)}>
+              New silence
+            </button>
+          </Permitted>
         )}
       </div>
       {errorText !== "" && (
@@ -89,7 +92,13 @@ export function SilencesPage({ route }: { route: Route }) {
         </p>
       )}
       {isCreating && (
-        <ManualSilenceForm proposed={proposed} close={() => setCreating(false)} refresh={refresh} />
+        <Permitted to="respond">
+          <ManualSilenceForm
+            proposed={proposed}
+            close={() => setCreating(false)}
+            refresh={refresh}
+          />
+        </Permitted>
       )}
       {silences.length + plans.length === 0 && !isCreating && (
         <>
@@ -169,21 +178,25 @@ function SilenceLine({ silence, covered, now, refresh, end }: LineProps) {
         <span />
       ) : (
         <span class="go">
-          <button
-            type="button"
-            class="link"
-            aria-expanded={extending === "asked"}
-            onClick={() => setExtending(extending === "asked" ? "no" : "asked")}
-          >
-            Extend<span class="unseen"> {escapeHidden(name)}</span>
-          </button>
-          <ConfirmButton
-            action="Expire"
-            target={name}
-            warning={`Notifications will be sent for ${pluralize(covered, "firing alert")}.`}
-            skipsConfirmation={covered < 2}
-            onConfirm={end}
-          />
+          <Permitted to="respond">
+            <button
+              type="button"
+              class="link"
+              aria-expanded={extending === "asked"}
+              onClick={() => setExtending(extending === "asked" ? "no" : "asked")}
+            >
+              Extend<span class="unseen"> {escapeHidden(name)}</span>
+            </button>
+          </Permitted>
+          <Permitted to="respond">
+            <ConfirmButton
+              action="Expire"
+              target={name}
+              warning={`Notifications will be sent for ${pluralize(covered, "firing alert")}.`}
+              skipsConfirmation={covered < 2}
+              onConfirm={end}
+            />
+          </Permitted>
         </span>
       )}
       {(extending === "asked" || extending === "sending") && (

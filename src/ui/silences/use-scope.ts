@@ -1,6 +1,5 @@
 /** Asks the server for the matchers that keep a new silence within an alert's route group. */
 
-import { useState } from "preact/hooks";
 import type { Matcher } from "#api/silences.ts";
 import type { Alert } from "../alerts/alert.ts";
 import { call } from "../api/api.ts";
@@ -13,15 +12,12 @@ interface Scope {
   readonly isLoading: boolean;
 }
 
-/** A proposal with the alert's ID needs no scope, and holds at every level. */
-export function useScope({ incident }: Alert, proposed: ReadonlySet<string>): Scope {
-  const [isById] = useState(proposed.has("id"));
+export function useScope({ incident }: Alert): Scope {
   const query = { "min-level": "INFO", limit: 0, incident: incident.key };
   const { data } = usePolled(
     `scope ${incident.key}`,
-    async (signal) =>
-      isById ? [] : ((await call("GET /alerts/events", { query, signal })).scope ?? []),
+    async (signal) => (await call("GET /alerts/events", { query, signal })).scope ?? [],
     EVERY_MS,
   );
-  return { scope: data ?? [], isLoading: data === undefined && !isById };
+  return { scope: data ?? [], isLoading: data === undefined };
 }

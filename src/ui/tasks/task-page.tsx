@@ -13,6 +13,7 @@ import { ConfirmButton } from "../components/confirm-button.tsx";
 import { pluralize } from "../components/format.ts";
 import { Command, StatusIcon, Time } from "../components/level-icon.tsx";
 import { escapeHidden, Name } from "../components/name.tsx";
+import { Permitted } from "../components/permitted.tsx";
 import { linkTo, type Route } from "../components/route.ts";
 import { BackLink } from "../components/scroll-restore.tsx";
 import { setTitle } from "../components/title.ts";
@@ -164,9 +165,11 @@ function Head({ task, all, rule, refresh }: HeadProps) {
           <Time at={Date.parse(task.modified)} />
         </p>
         <p class="go">
-          <a class="act" href={linkTo("editor", { id: task.id })}>
-            Edit
-          </a>
+          <Permitted to="api" team={task.team}>
+            <a class="act" href={linkTo("editor", { id: task.id })}>
+              Edit
+            </a>
+          </Permitted>
           {canEditAll && (
             <ConfirmButton
               action="Reset state"

@@ -7,6 +7,7 @@ import { pluralize } from "../components/format.ts";
 import { Command, StatusIcon } from "../components/level-icon.tsx";
 import { Loading, StaleWarning } from "../components/loading.tsx";
 import { Name } from "../components/name.tsx";
+import { Permitted } from "../components/permitted.tsx";
 import type { Route } from "../components/route.ts";
 import { setTitle } from "../components/title.ts";
 import { updateRoute } from "../components/use-route.ts";
@@ -59,9 +60,11 @@ export function TasksPage({ route }: { route: Route }) {
           </p>
         )}
         <p class="go">
-          <a class={counts?.tasks === 0 ? "primary" : "act"} href="#editor">
-            New rule
-          </a>
+          <Permitted to="team">
+            <a class={counts?.tasks === 0 ? "primary" : "act"} href="#editor">
+              New rule
+            </a>
+          </Permitted>
         </p>
       </div>
       {counts?.tasks === 0 ? (

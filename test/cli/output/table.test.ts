@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { tableLines } from "#cli/output/table.ts";
+import { clippedTableLines, tableLines } from "#cli/output/table.ts";
 import fc from "#test/support/fc.ts";
 
 const cell = fc
@@ -7,6 +7,17 @@ const cell = fc
   .map((words) => words.join(" "));
 const rows = fc.array(fc.tuple(cell, cell, cell), { maxLength: 4 });
 const wordsOf = (texts) => (texts.join(" ").match(/[a-z=,]+/g) ?? []).sort();
+
+test("a clipped table fits the terminal with one line for each row", () => {
+  fc.assert(
+    fc.property(rows, fc.integer({ min: 20, max: 200 }), (all, columns) => {
+      const lines = clippedTableLines(["A", "B", "C"], all, columns);
+      expect(lines).toHaveLength(all.length + 1);
+      for (const line of lines)
+        expect(Bun.stringWidth(line.trimEnd())).toBeLessThanOrEqual(columns);
+    }),
+  );
+});
 
 test("a table fits the terminal and keeps every word whole, and a piped row is one line", () => {
   fc.assert(

@@ -44,6 +44,16 @@ test.each([true, false])("the actor acknowledges the token's group (short: %p)",
   );
 });
 
+test("a snooze acknowledges the token's group until the morning", async () => {
+  const { act, alerts, assignees, group } = await opened();
+  const { kind, until } = await act(group, "snooze");
+  expect([kind, new Date(until.ms).toISOString().slice(11, 16)]).toEqual(["snoozed", "08:00"]);
+  alerts.clock.advance(until.ms - alerts.clock.now().ms - 1000);
+  expect(assignees()).toEqual(["anna", "anna", undefined]);
+  alerts.clock.advance(2000);
+  expect(assignees()).toEqual([undefined, undefined, undefined]);
+});
+
 test("a token silences only its own alerts, and only once", async () => {
   const { act, group, silences, alerts } = await opened();
   const until = { ms: alerts.clock.now().ms + 2 * HOUR_MS, ns: 0 };

@@ -113,6 +113,7 @@ export function alertWorld(publicUrl = "", more: MoreHandlers = {}): AlertWorld 
     check: (handler) => service.handlers.check(handler),
     send: (...test) => service.people.try(...test),
     uses: () => service.handlers.onCall.uses(),
+    escalations: () => service.handlers.onCall.escalations(),
   });
   service.setDirectory(oncall.directory);
   service.failures.share(new MemoryTable(deliveryFailures));

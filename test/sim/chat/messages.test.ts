@@ -7,6 +7,7 @@ import { seeds } from "#test/support/seeds.ts";
 import { repeats } from "#test/support/tier.ts";
 import { ChatSite, type Seen, TOPIC } from "./chat-site.ts";
 
+const SNOOZE = "Snooze until 08:00";
 const [SLACK, TELEGRAM] = ["Cops", "-100"];
 const CHANNELS = `service_configs: [{kind: slack, options: {channel: "#ops"}}, {kind: telegram, options: {chat-id: "-100"}}]`;
 const ROTA = "rota_configs: [{rota: ops, next: 1m, group: true}]";
@@ -61,7 +62,7 @@ function mismatches(site: ChatSite, rule: string, levels: ReadonlyMap<string, Le
   const place = firing.length === 1 ? firing[0].id.split("-")[1] : `${firing.length} hosts`;
   const expected = [
     `${word}: ${rule} on ${place}`,
-    allAcked ? ["Silence"] : ["Acknowledge", "Silence"],
+    allAcked ? ["Silence"] : ["Acknowledge", "Silence", SNOOZE],
   ];
   for (const chat of [SLACK, TELEGRAM]) {
     const newest = live.findLast((one) => one.chat === chat);
@@ -144,7 +145,10 @@ test("the recovery of a silenced incident is shown, even if a restart precedes t
   await site.pass(5_000);
   site.click(site.seen(SLACK)[0].buttons.Silence);
   await site.pass(2_000);
-  expect(site.seen().map(labelsOf)).toEqual([["Acknowledge"], ["Acknowledge"]]);
+  expect(site.seen().map(labelsOf)).toEqual([
+    ["Acknowledge", SNOOZE],
+    ["Acknowledge", SNOOZE],
+  ]);
   site.limit = { methods: EDITS, untilMs: site.sim.clock.now + 60_000 };
   site.raise("disk", OK, "db0", "db1");
   await site.pass(30_000);
@@ -233,7 +237,7 @@ test("a bundle of unrelated alerts keeps its buttons until the last one has reco
   await site.pass(5_000);
   const bundles = () => ["DU01ANNA0001", "1"].map((chat) => site.seen(chat)[0]);
   for (const [host, title, buttons] of [
-    ["db0", "Critical: disk on db1", ["Acknowledge", "Silence"]],
+    ["db0", "Critical: disk on db1", ["Acknowledge", "Silence", SNOOZE]],
     ["db1", "Resolved: disk on 2 hosts", []],
   ]) {
     site.raise("disk", OK, host);
@@ -246,7 +250,7 @@ test("only the newest reminder has buttons, and the channel sees its title", asy
   using site = new ChatSite(1, 1, routes(CHANNELS, "10s", "30s"));
   site.raise("disk", CRITICAL, "db0");
   await site.pass(90_000);
-  const both = ["Acknowledge", "Silence"];
+  const both = ["Acknowledge", "Silence", SNOOZE];
   expect(site.seen(SLACK).map(labelsOf)).toEqual([both, [], both]);
   expect(site.seen(TELEGRAM).map(labelsOf)).toEqual([[], [], both]);
   expect(site.slack.messages.slice(1).map(({ text }) => text)).toEqual([
@@ -263,7 +267,7 @@ test("a reply that Slack posts outside its deleted thread becomes the incident's
   site.slack.messages.length = 0;
   site.raise("disk", CRITICAL, "db0");
   await site.pass(20_000);
-  expect(site.seen(SLACK).map(labelsOf)).toEqual([["Acknowledge", "Silence"]]);
+  expect(site.seen(SLACK).map(labelsOf)).toEqual([["Acknowledge", "Silence", SNOOZE]]);
   site.raise("disk", OK, "db0");
   await site.rest();
   expect(site.seen(SLACK).map((one) => [one.isReply, titleOf(one)])).toEqual([

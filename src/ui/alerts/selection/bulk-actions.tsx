@@ -5,6 +5,7 @@ import type { HandlerHealth } from "#api/handlers.ts";
 import { silencesOf } from "#matchers/by-id.ts";
 import { isUnacknowledged } from "../../acks/ack-format.ts";
 import { ReassignButton } from "../../acks/reassign-button.tsx";
+import { SnoozeButton } from "../../acks/snooze-button.tsx";
 import type { AckActions } from "../../acks/use-ack-actions.tsx";
 import { pluralize } from "../../components/format.ts";
 import { SilenceForm } from "../../silences/silence-form.tsx";
@@ -27,6 +28,9 @@ export function BulkActions({ selection, ackActions, health, now, onDone }: Prop
     clear();
     onDone();
   };
+  const snoozable = alerts.filter(
+    (one) => isUnacknowledged(one) || one.acknowledged?.user === ackActions.name,
+  );
   const isOne = alerts.length === 1;
   return (
     <section
@@ -61,6 +65,14 @@ export function BulkActions({ selection, ackActions, health, now, onDone }: Prop
         >
           {isOne ? "Acknowledge" : "Acknowledge all"}
         </button>
+      )}
+      {snoozable.length > 0 && (
+        <SnoozeButton
+          snooze={(length) => {
+            ackActions.snooze(snoozable, length);
+            done();
+          }}
+        />
       )}
       <ReassignButton
         {...{ alerts, health, now }}

@@ -19,10 +19,12 @@ export interface Store<T> {
 export const PEOPLE: Store<Person> = {
   kind: "person",
   remove: (id) => call("DELETE /people/:id", { params: { id } }),
-  completeApply: async ({ away, id }, saved) =>
-    saved.away.length > away.length
-      ? call("PATCH /people/:id", { params: { id }, body: { away } })
-      : saved,
+  completeApply: async ({ away, id, ways }, saved) => {
+    const body = { away, ...(saved.ways.length !== ways.length && { methods: ways }) };
+    return saved.away.length > away.length || body.methods
+      ? call("PATCH /people/:id", { params: { id }, body })
+      : saved;
+  },
   list: async () => (await call("GET /people")).people,
   save: (body) => call("PUT /people/:id", { params: { id: body.id }, body }),
 };

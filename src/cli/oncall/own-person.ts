@@ -1,0 +1,18 @@
+/** Finds the person on call who runs the command. */
+
+import { string } from "../arguments/definitions.ts";
+import type { CommandContext } from "../command.ts";
+import { userName } from "../user-name.ts";
+
+export const PERSON_FLAG = string(
+  "PERSON",
+  "Default: the signed-in user's person, or the USER environment variable.",
+  "people",
+);
+
+export async function ownPerson({ api, environment }: CommandContext): Promise<string> {
+  const { authentication, name, person } = await api.call("GET /sessions");
+  if (!authentication || name === "") return userName(environment);
+  if (person !== undefined) return person;
+  throw new Error(`user ${name} is not linked to a person on call; ask an administrator`);
+}

@@ -1,0 +1,89 @@
+/** The sign-in and the rotas that a new person gets in the same form. */
+
+import { call } from "../api/api.ts";
+import { usePermits } from "../api/user.ts";
+import { Name } from "../components/name.tsx";
+import type { Schedule } from "../oncall/schedule.ts";
+import { TextField } from "../routes/fields.tsx";
+
+export interface Joining {
+  /** Empty if no user is created. */
+  readonly password: string;
+  readonly rotas: readonly string[];
+}
+
+/** Without its `start`, a rota keeps the person who is on call now. */
+export async function changeRotation(
+  id: string,
+  change: (people: readonly string[]) => readonly string[],
+): Promise<void> {
+  const { start: _, ...rota } = await call("GET /rotas/:id", { params: { id } });
+  await call("PUT /rotas/:id", { params: { id }, body: { ...rota, people: change(rota.people) } });
+}
+
+/** The user has the person's ID as their name, which links the two. It can be repeated after an error. */
+export async function join(id: string, { password, rotas }: Joining): Promise<void> {
+  for (const rota of rotas) await changeRotation(rota, (people) => [...new Set([...people, id])]);
+  if (password !== "")
+    await call("POST /users", {
+      body: { name: id, password, type: "normal", permissions: ["respond"] },
+    });
+}
+
+interface Props {
+  readonly joining: Joining;
+  readonly rotas: readonly Schedule[];
+  readonly change: (joining: Joining) => void;
+}
+
+export function JoiningFields({ joining, rotas, change }: Props) {
+  const permits = usePermits();
+  const toggle = (id: string): void =>
+    change({
+      ...joining,
+      rotas: joining.rotas.includes(id)
+        ? joining.rotas.filter((one) => one !== id)
+        : [...joining.rotas, id],
+    });
+  return (
+    <>
+      {permits("admin") && (
+        <>
+          <h2 class="part">Sign-in</h2>
+          <p class="person-summary lonely">
+            <TextField
+              label="Initial password"
+              isSecret
+              value={joining.password}
+              onChange={(password) => change({ ...joining, password })}
+            />
+          </p>
+          <p class="aside lonely">
+            They sign in with their ID, and get the permission <code>respond</code>. For single
+            sign-on, leave the password empty, and add their email address as a contact method.
+          </p>
+        </>
+      )}
+      {permits("api") && rotas.length > 0 && (
+        <>
+          <h2 class="part">Rotas</h2>
+          <fieldset class="choice lonely">
+            <legend>Add to the end of</legend>
+            {rotas.map(({ id }) => (
+              <label key={id}>
+                <input
+                  type="checkbox"
+                  checked={joining.rotas.includes(id)}
+                  onChange={() => toggle(id)}
+                />
+                <span>
+                  <Name>{id}</Name>
+                </span>
+              </label>
+            ))}
+          </fieldset>
+        </>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,130 @@
+/** Lists what ends when a colleague leaves, and ends all of it after one confirmation. */
+
+import { useState } from "preact/hooks";
+import type { Person } from "#api/oncall.ts";
+import { call } from "../api/api.ts";
+import { usePolled } from "../api/polled.ts";
+import { usePermits, useUserName } from "../api/user.ts";
+import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
+import { pluralize } from "../components/format.ts";
+import { Loading } from "../components/loading.tsx";
+import { escapeHidden, Name } from "../components/name.tsx";
+import { changeRotation } from "./joining.tsx";
+
+const EVERY_MS = 10_000;
+
+interface Step {
+  readonly text: string;
+  readonly run?: () => Promise<unknown>;
+}
+
+interface Plan {
+  /** Access ends first, in case a later step fails. */
+  readonly steps: readonly Step[];
+  readonly obstacles: readonly string[];
+}
+
+async function planOf(id: string, endsSignIn: boolean, signal: AbortSignal): Promise<Plan> {
+  const [{ rotas }, { acks }, { steps: named }, { accounts }] = await Promise.all([
+    call("GET /oncall", { signal }),
+    call("GET /alerts/acks", { signal }),
+    call("GET /people/:id/steps", { params: { id }, signal }),
+    endsSignIn ? call("GET /accounts", { signal }) : { accounts: [] },
+  ]);
+  const own = rotas.filter(({ people }) => people.includes(id));
+  const swaps = rotas.flatMap((rota) => rota.swaps).filter(({ who }) => who === id);
+  const held = acks.filter(({ user }) => user === id).length;
+  const steps: readonly (Step | false)[] = [
+    ...accounts
+      .filter(({ person }) => person === id)
+      .map(({ name, sessions, tokens }) => {
+        const held = `${pluralize(sessions, "session")} and ${pluralize(tokens, "API token")}`;
+        return {
+          text: /^(oidc|proxy):/.test(name)
+            ? `${held} of ${name}. Also remove them at your identity provider, or they can sign in again.`
+            : `The user ${name}, with ${held}.`,
+          run: () => call("DELETE /users/:name", { params: { name } }),
+        };
+      }),
+    swaps.length > 0 && {
+      text: `${pluralize(swaps.length, "swap")} in which they cover for others.`,
+      run: () =>
+        Promise.all(
+          swaps.map((swap) => call("DELETE /oncall/swaps/:id", { params: { id: swap.id } })),
+        ),
+    },
+    ...own.map((rota) => ({
+      text: `Their shifts in ${rota.id}.${rota.now.who === id ? " They are on call now, so the next person takes over." : ""}`,
+      run: () => changeRotation(rota.id, (people) => people.filter((one) => one !== id)),
+    })),
+    held > 0 && {
+      text: `Their acknowledgement of ${pluralize(held, "alert")}, which will page again.`,
+    },
+    {
+      text: "Their contact methods, calendar links and the links in their notifications.",
+      run: () => call("DELETE /people/:id", { params: { id } }),
+    },
+  ];
+  return {
+    steps: steps.filter((step) => step !== false),
+    obstacles: [
+      ...own
+        .filter(({ people }) => people.length === 1)
+        .map((rota) => `They are the only person in ${rota.id}. Add somebody else first.`),
+      ...named.map((name) => `An escalation step of ${name} names them. Change that step first.`),
+    ],
+  };
+}
+
+export function Removal({ person: { id, name }, close }: { person: Person; close: () => void }) {
+  const [permits, userName] = [usePermits(), useUserName()];
+  // Administrators who leave the rotas keep their own sign-in.
+  const endsSignIn = permits("admin") && userName !== id;
+  const {
+    data: plan,
+    loadError,
+    refresh,
+  } = usePolled(`removal ${id}`, (signal) => planOf(id, endsSignIn, signal), EVERY_MS);
+  const [isBusy, setBusy] = useState(false);
+  const { errorText, runAction } = useActionRunner(() => setBusy(false));
+  if (plan === undefined) return <Loading what="what would end" loadError={loadError} />;
+  const remove = (): Promise<void> =>
+    runAction(`Could not delete ${name}`, async () => {
+      setBusy(true);
+      try {
+        for (const { run } of plan.steps) await run?.();
+      } catch (error) {
+        refresh();
+        throw error;
+      }
+      location.hash = "#oncall";
+    });
+  return (
+    <section class="narrow removal" aria-label="Confirm the deletion">
+      <h2 class="part">
+        Deleting <Name>{name}</Name> ends
+      </h2>
+      <ul>
+        {plan.steps.map(({ text }) => (
+          <li key={text}>{escapeHidden(text)}</li>
+        ))}
+      </ul>
+      {[...plan.obstacles, errorText].map((text) => (
+        <ErrorMessage key={text} text={text} />
+      ))}
+      <p class="go lonely">
+        <button
+          type="button"
+          class="act danger"
+          disabled={isBusy || plan.obstacles.length > 0}
+          onClick={remove}
+        >
+          Yes, delete
+        </button>
+        <button type="button" class="link" onClick={close}>
+          Cancel
+        </button>
+      </p>
+    </section>
+  );
+}

@@ -1,0 +1,52 @@
+/** Holidays from iCalendar files. */
+
+import { expect, test } from "bun:test";
+import { readHolidays } from "#cli/oncall/holiday-calendar.ts";
+
+const read = (text) => [...readHolidays(text, "h.ics", Date.parse("2027-03-01")).keys()];
+const calendar = (...events) =>
+  [
+    "BEGIN:VCALENDAR",
+    ...events.map((one) => `BEGIN:VEVENT\n${one}\nEND:VEVENT`),
+    "END:VCALENDAR",
+    "",
+  ].join("\n");
+
+test.each(["\n", "\r\n"])(
+  "days, ranges and yearly rules are read with the line ending %j",
+  (end) => {
+    const text = calendar(
+      "DTSTART;VALUE=DATE:20271224\nDTEND;VALUE=DATE:20271227",
+      "DTSTART;VALUE=DATE:20270501\nDTEND;VALUE=DATE:20270501",
+      "DTSTART:20270502",
+      "DTSTART;VALUE=DATE:20201126\nRRULE:FREQ=YEARLY;BYMONTH=11;BYDAY=4TH",
+    );
+    expect(read(text.replaceAll("\n", end))).toEqual([
+      "2027-05-01",
+      "2027-05-02",
+      "2027-11-25",
+      "2027-12-24/2027-12-26",
+      "2028-11-23",
+    ]);
+  },
+);
+
+test("meetings, observances, and past or cancelled days are no holidays", () => {
+  const day = "DTSTART;VALUE=DATE:20270501";
+  expect(
+    read(
+      calendar(
+        "DTSTART:20270501T090000Z",
+        "DTSTART;VALUE=DATE:20270101",
+        `${day}\nSTATUS:CANCELLED`,
+        `${day}\nDESCRIPTION:Observance`,
+      ),
+    ),
+  ).toEqual([]);
+});
+
+test("a file that is cut off anywhere is rejected by name", () => {
+  const text = calendar("DTSTART;VALUE=DATE:20270501");
+  for (let length = 0; length < text.trim().length; length++)
+    expect(() => read(text.slice(0, length))).toThrow("h.ics is not a valid iCalendar file");
+});
