@@ -51,6 +51,20 @@ export const HEALTH_TOPIC = "kapacitor";
 /** The topic for the alerts with which people page each other. */
 export const PAGES_TOPIC = "kapacitor-pages";
 
+/** Begins the ID of a manual page that escalates. No person's ID has a colon. */
+export const ROTA_PAGE_PREFIX = "page:";
+
+/** True for a manual page to one person, which is stored as a reassignment by its sender. */
+export function isPageOfPerson({
+  id,
+  topic,
+}: {
+  readonly id: string;
+  readonly topic: string;
+}): boolean {
+  return topic === PAGES_TOPIC && !id.startsWith(ROTA_PAGE_PREFIX);
+}
+
 /** Decides what happens to resolved alerts. */
 export interface Retention {
   /** Recoveries that were learned before this monotonic time are purged. */
@@ -69,7 +83,7 @@ export class TopicTable {
   readonly #topics = new Map<string, Topic>();
   /** The cutoff timestamp of each deleted topic, oldest deletion first. */
   readonly #deletions = new Map<string, number>();
-  #watcher: StateWatcher | undefined;
+  readonly #watchers: StateWatcher[] = [];
   /** Called with each new state of any topic. */
   onState: (topic: string, state: EventState) => void = () => {};
   /** Called with the recovery of an alert that has escalated until now. See `escalating.ts`. */
@@ -92,7 +106,7 @@ export class TopicTable {
   }
 
   watch(watcher: StateWatcher): void {
-    this.#watcher = watcher;
+    this.#watchers.push(watcher);
   }
 
   /** Creates the topic if it does not exist. */
@@ -335,7 +349,7 @@ export class TopicTable {
       if (isLater(state)) continue;
       deleting?.(state);
       this.#forget(topic, state);
-      this.#watcher?.(id, state.id, undefined);
+      for (const watcher of this.#watchers) watcher(id, state.id, undefined);
     }
     Array.from(this.#store.archive?.purge(id, Number.POSITIVE_INFINITY) ?? []);
     if (topic.states.size === 0) this.#topics.delete(id);
@@ -386,7 +400,7 @@ export class TopicTable {
       this.onEscalationEnd(topic.id, previous, previous.escalating.level);
     }
     topic.beforeMerge.delete(state.id);
-    this.#watcher?.(topic.id, state.id, state);
+    for (const watcher of this.#watchers) watcher(topic.id, state.id, state);
     this.onState(topic.id, state);
     // Delete first, so that the map stays ordered by recovery time.
     if (previous?.level === OK) topic.recovered.delete(state.id);

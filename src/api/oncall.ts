@@ -113,11 +113,24 @@ export const SwapResult = named("SwapResult", {
 export type SwapResult = Static<typeof SwapResult>;
 
 export const PageBody = named("PageBody", {
-  person: string("ID of the person to page."),
+  person: optional(
+    string("ID of the person to page. Set exactly one of person, rota and receiver."),
+  ),
+  rota: optional(string("ID of the rota to page.")),
+  receiver: optional(
+    string("A receiver with rota_configs. Only its steps and its fallback are paged."),
+  ),
   message: string(),
   user: maybe(string("Ignored if authentication is enabled.")),
 });
 export type PageBody = Static<typeof PageBody>;
+
+const PageResult = object({
+  topic: string(),
+  event: string("The ID of the new alert."),
+  receiver: optional(string("The receiver whose steps the page follows.")),
+});
+export type PageResult = Static<typeof PageResult>;
 
 export const SwapBody = named("SwapBody", {
   rota: string(),
@@ -237,9 +250,10 @@ export const endpoints = {
   "POST /oncall/pages": {
     id: "pagePerson",
     access: "respond",
-    summary: "Pages a person through all of their contact methods, by raising a critical alert.",
+    summary:
+      "Pages a person, a rota or a receiver's escalation steps, by raising a critical alert.",
     body: PageBody,
-    response: object({ topic: string(), event: string("The ID of the new alert.") }),
+    response: PageResult,
     errors: [400, 404, 503],
   },
   "GET /people": {

@@ -8,7 +8,7 @@ import { type AlertFiring, alertKey } from "#alert/history/firings.ts";
 import type { Mark } from "#alert/history/mark.ts";
 import { type Level, levelName, OK } from "#alert/level.ts";
 import { headlineOf } from "#alert/message/headline.ts";
-import { PAGES_TOPIC } from "#alert/topic-table.ts";
+import { isPageOfPerson, PAGES_TOPIC } from "#alert/topic-table.ts";
 import type { IncidentEntry } from "#api/incidents.ts";
 import { outcomeText } from "#domain/outcome-text.ts";
 import { pluralize } from "#lib/formats/readable.ts";
@@ -45,7 +45,7 @@ export function timelineOf(
       const author = user && `${nameOf(user, people)}: `;
       return { kind: "note", text: author + text, atMs: time.ms, level: firing.worst.level };
     });
-    const narrator = new Narrator(firing.topic === PAGES_TOPIC, people, named);
+    const narrator = new Narrator(isPageOfPerson(firing), people, named);
     return [...recordedSteps(firing, narrator), ...notes].map((step) => ({ ...step, firing }));
   });
   return merged(inOrder(steps)).map((same) => {

@@ -1,40 +1,58 @@
 /**
- * Pages a person by hand. A page is a critical alert that is reassigned to the person, so it reaches
- * them, is acknowledged and is resolved like any other alert.
+ * Pages somebody by hand. A page is a critical alert, which is acknowledged and resolved like any
+ * other. It reaches one person as a reassignment, and a rota through `delivery/oncall/rota-pages.ts`.
  */
 
 import type { AckDraft } from "#alert/acks/ack-service.ts";
-import { eventOf } from "#alert/event.ts";
+import { type EventState, eventOf } from "#alert/event.ts";
 import { CRITICAL } from "#alert/level.ts";
 import { ACK_TEXT_MAX } from "#alert/limits.ts";
-import { PAGES_TOPIC } from "#alert/topic-table.ts";
-import type { PageBody } from "#api/oncall.ts";
+import { recipientName } from "#alert/receiver-name.ts";
+import { ROTA_PAGE_PREFIX, PAGES_TOPIC as topic } from "#alert/topic-table.ts";
+import type { PageBody, PageResult } from "#api/oncall.ts";
+import { targetsOf } from "#domain/escalation-steps.ts";
+import { isOfRoute } from "#domain/service-names.ts";
 import { invalid, notFound, RequestError } from "#lib/request-error.ts";
 import { escapeHtml } from "#template/html/escapes.ts";
+import type { Escalation } from "./directory.ts";
 import type { OncallDeps } from "./feature.ts";
 
-export async function pagePerson(
-  { person, message: text }: PageBody,
-  by: Pick<AckDraft, "who" | "isVerified">,
-  { acks, clock, oncall, openAlerts, paging, random }: Omit<OncallDeps, "routes">,
-): Promise<{ readonly topic: string; readonly event: string }> {
-  if (!oncall.people().some(({ id }) => id === person))
+type Uses = Omit<OncallDeps, "routes">;
+type Sender = Pick<AckDraft, "who" | "isVerified">;
+
+export function sendPage(body: PageBody, by: Sender, deps: Uses): Promise<PageResult> {
+  const { message: text, person, receiver, rota } = body;
+  const [name, ...others] = [person, rota, receiver].filter((one) => one != null);
+  if (name === undefined || others.length > 0)
+    throw invalid("invalid page: set exactly one of person, rota and receiver");
+  if (person != null && !deps.oncall.people().some(({ id }) => id === person))
     throw notFound(`there is no person ${person}`);
+  if (rota != null && !deps.oncall.directory.has(rota)) throw notFound(`there is no rota ${rota}`);
   if (text.trim() === "" || text.length > ACK_TEXT_MAX) {
     throw invalid(`invalid page: the message must have 1 to ${ACK_TEXT_MAX} characters`);
   }
-  const topic = PAGES_TOPIC;
-  const message = `${by.who} is paging ${person}: ${text.trim()}`;
+  const message = `${by.who} is paging ${name}: ${text.trim()}`;
+  const suffix = Buffer.from(deps.random.bytes(4)).toString("hex");
   const state = {
-    id: `${person}-${Buffer.from(random.bytes(4)).toString("hex")}`,
+    id: person == null ? ROTA_PAGE_PREFIX + suffix : `${person}-${suffix}`,
     level: CRITICAL,
-    time: clock.now(),
+    time: deps.clock.now(),
     duration: 0,
     message,
     details: `<p>${escapeHtml(message)}</p>`,
     name: "page",
-    tags: { person },
   };
+  return person == null
+    ? pageSteps(name, rota != null, state, deps)
+    : pagePerson(person, { ...state, tags: { person } }, by, deps);
+}
+
+async function pagePerson(
+  person: string,
+  state: EventState,
+  by: Sender,
+  { acks, openAlerts, paging }: Uses,
+): Promise<PageResult> {
   await paging.raise(eventOf(topic, state));
   const edit = await acks.reassign({ topic, id: state.id }, person, { ...by, comment: "" });
   if (edit.kind === "done") return { topic, event: state.id };
@@ -42,5 +60,54 @@ export async function pagePerson(
   throw new RequestError(
     edit.reason === "invalid" ? "invalid" : "unavailable",
     `cannot page ${person}: ${edit.error}`,
+  );
+}
+
+/** A rota escalates like its alerts if exactly one receiver begins with it alone. */
+async function pageSteps(
+  name: string,
+  isRota: boolean,
+  state: EventState,
+  deps: Uses,
+): Promise<PageResult> {
+  const { oncall, paging } = deps;
+  const ofRoutes = oncall.escalations().flatMap(([, one]) => (isOfRoute(one.handler) ? one : []));
+  const receivers = Map.groupBy(ofRoutes, ({ handler }) => recipientName(handler, new Map()));
+  const beginsWithRota = ({ steps: [first] }: Escalation): boolean =>
+    first?.people.length === 0 && first.rotas.join() === name;
+  const fitting = [...receivers].filter(([one, all]) =>
+    isRota ? all.every(beginsWithRota) : one === name,
+  );
+  const [receiver, escalations = [{ steps: [{ rotas: [name], people: [] }], hasFallback: false }]] =
+    (fitting.length === 1 && fitting[0]) || [];
+  if (!isRota && receiver === undefined)
+    throw notFound(`no route leads to a receiver ${name} with rota_configs`);
+  const isUnstaffed = !escalations.some((one) => reachesSomebody(one, deps));
+  const error = isUnstaffed
+    ? "nobody with a contact method is on call, and there is no fallback"
+    : oncall.unsupported("paging a rota");
+  if (error !== undefined) throw invalid(`cannot page ${name}: ${error}`);
+  const via = receiver !== undefined && { receiver };
+  await paging.raise(eventOf(topic, { ...state, tags: via || { rota: name } }));
+  return { topic, event: state.id, ...via };
+}
+
+function reachesSomebody(
+  { hasFallback, steps }: Pick<Escalation, "hasFallback" | "steps">,
+  { clock, oncall: { directory } }: Uses,
+): boolean {
+  const [{ people, rotas }, nowMs] = [targetsOf(steps), clock.now().ms];
+  const onCall = [
+    ...rotas.map((id) => directory.duty(id, nowMs)),
+    ...people.map((id) => directory.dutyOfPerson(id, nowMs)),
+  ].flatMap(({ line }) => line);
+  return (
+    hasFallback ||
+    directory
+      .people()
+      .some(
+        ({ id, ways }) =>
+          onCall.includes(id) && ways.some(({ levels }) => levels?.includes(CRITICAL) !== false),
+      )
   );
 }

@@ -184,6 +184,11 @@ export class OncallService {
     return known !== undefined && linkedEmails(known).has(email);
   }
 
+  /** Returns an error that names a member which lacks the capability, or `undefined`. */
+  unsupported(capability: string): string | undefined {
+    return this.#deps.unsupported([capability]);
+  }
+
   isConfigured(method: ContactMethodDefinition): boolean {
     const handler = handlerOf(method);
     return (this.#deps.check(handler) ?? this.#deps.whyMute(handler)) === undefined;

@@ -225,6 +225,8 @@ export class Silences {
   #pendingIndex: SilenceIndex | undefined;
   #validFromMs = 0;
   #validToMs = Number.POSITIVE_INFINITY;
+  /** The sorted ends of all silences, built when they are needed. */
+  #ends: Float64Array | undefined;
   #rebuilds = 0;
   #isSuspended = false;
   readonly #listeners: (() => void)[] = [];
@@ -289,6 +291,7 @@ export class Silences {
     const tests = compileAll(silence);
     const keys = tests === undefined ? [] : indexKeysOf(silence.matchers);
     this.#byId.set(silence.id, { silence, version, tests, keys });
+    this.#ends = undefined;
     this.#validToMs = Number.NEGATIVE_INFINITY;
     for (const listen of this.#listeners) listen();
   }
@@ -318,6 +321,18 @@ export class Silences {
   changesUntil(now: Time): number {
     if (now.ms >= this.#validToMs || now.ms < this.#validFromMs) this.#rebuildCache(now.ms);
     return this.#rebuilds;
+  }
+
+  /** Returns the last end of a silence up to a time, or 0. Forecasts also ask about later times. */
+  lastEndMs(atMs: number): number {
+    this.#ends ??= Float64Array.from(this.#byId.values(), ({ silence }) => silence.ends.ms).sort();
+    let [low, high] = [0, this.#ends.length];
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if ((this.#ends[middle] ?? 0) <= atMs) low = middle + 1;
+      else high = middle;
+    }
+    return this.#ends[low - 1] ?? 0;
   }
 
   /** The ID of a silence in force that covers the event, or `SUSPENDED`, or `undefined`. */

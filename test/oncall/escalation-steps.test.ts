@@ -103,7 +103,7 @@ test("a target that is paged late does not prolong the wait of its step", async 
   expect(await pages(site, 6, 3)).toEqual(["3 chris", "4 dora"]);
 });
 
-test("after a silence, the loops continue one step at a time", async () => {
+test("after a long silence, the loops begin again, one step at a time", async () => {
   const site = await firing({ steps: TWO_STEPS, loops: 2, otherwise: "ops" });
   expect(await pages(site, 3)).toEqual(["0 ben", "2 chris"]);
   const starts = site.clock.now();
@@ -113,7 +113,14 @@ test("after a silence, the loops continue one step at a time", async () => {
     silence: { id: "s", matchers, author: "anna", comment: "", starts, ends, plannedEnds: ends },
     version: { counter: 1, member: "m" },
   });
-  expect(await pages(site, 30, 3)).toEqual(["20 ben", "22 chris", "25 ben", "27 chris", "30 ops"]);
+  expect(await pages(site, 30, 3)).toEqual([
+    "20 ben",
+    "22 chris",
+    "25 ben",
+    "27 chris",
+    "30 ben",
+    "32 chris",
+  ]);
 });
 
 test("a handoff in the first step begins the loops again", async () => {

@@ -76,7 +76,7 @@ test("after a restart, too, the next person's time counts from the end of the si
   expect(heard()).toEqual(["ben-0 3"]);
 });
 
-test("the end of a silence wakes the next person, and not all who are left", async () => {
+test("the end of a long silence wakes the person on call, and not all who are left", async () => {
   const made = begin(NIGHT, LINE);
   const { raise, pass, heard } = made;
   await raise(CRITICAL);
@@ -84,11 +84,11 @@ test("the end of a silence wakes the next person, and not all who are left", asy
   expect(heard()).toEqual(["anna-0 3", "anna-1 3"]);
   silence(made);
   await pass(61);
-  expect(heard()).toEqual(["ben-0 3"]);
+  expect(heard()).toEqual(["anna-0 3"]);
   await pass(13);
-  expect(heard()).toEqual([]);
+  expect(heard()).toEqual(["anna-1 3"]);
   await pass(3);
-  expect(heard()).toEqual(["chris-0 3"]);
+  expect(heard()).toEqual(["ben-0 3"]);
 });
 
 test("when an acknowledgement expires, the escalation begins again with the person on call", async () => {

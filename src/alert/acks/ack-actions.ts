@@ -4,7 +4,7 @@ import { dataTimeOf } from "../event.ts";
 import type { ActionDetails, Verb } from "../history/action.ts";
 import type { ActionDraft } from "../history/ports.ts";
 import { contactOf } from "../receiver-name.ts";
-import { PAGES_TOPIC } from "../topic-table.ts";
+import { isPageOfPerson } from "../topic-table.ts";
 import type { Acknowledgement } from "./acknowledgement.ts";
 
 /** An action, without its alert and its key. */
@@ -22,7 +22,7 @@ export function textOf(comment: string): Pick<ActionDetails, "text"> {
 export function acknowledgedAction(ack: Acknowledgement, before?: Acknowledgement): AckAction {
   const { at, browser, comment, until, who } = ack;
   const isNaming = browser !== undefined && browser === before?.browser && who !== before.who;
-  const asked = who === before?.who && ack.topic !== PAGES_TOPIC ? before.asked : undefined;
+  const asked = who === before?.who && !isPageOfPerson(ack) ? before.asked : undefined;
   const isCancelling = asked !== undefined && contactOf(asked.handler)?.who !== who;
   const details = {
     who,

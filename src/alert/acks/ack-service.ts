@@ -33,7 +33,7 @@ import {
   FIRST_CLEANUP_MS,
 } from "../limits.ts";
 import { LevelSchema } from "../schemas.ts";
-import { PAGES_TOPIC, RULES_TOPIC } from "../topic-table.ts";
+import { isPageOfPerson, RULES_TOPIC } from "../topic-table.ts";
 import {
   type AckAction,
   acknowledgedAction,
@@ -286,7 +286,7 @@ export class AckService implements AckDefinitions {
     const asked = { handler, at, ...(who && { by: who }), ...(note.text && { note: comment }) };
     const details = { who, handler, ...note, ...(viaLink && note.text && { viaLink }) };
     // Whoever pages someone by hand has not responded to anything.
-    const isResponse = held === undefined && alert.topic !== PAGES_TOPIC;
+    const isResponse = held === undefined && !isPageOfPerson(alert);
     const { expiresStale, onCallFor } = this.#deps;
     const expires = expiresStale && onCallFor(alert.topic, state, at.ms) !== undefined;
     const waiting = expires ? awaitingAnswer(ack, at.ms) : ack;

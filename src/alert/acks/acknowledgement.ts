@@ -12,7 +12,7 @@ import { originalOf } from "../event-kinds.ts";
 import { hadBegun, isLater } from "../incident.ts";
 import { type Level, OK } from "../level.ts";
 import { ACK_TEXT_MAX, INCIDENT_RETURNS_MS } from "../limits.ts";
-import { PAGES_TOPIC } from "../topic-table.ts";
+import { isPageOfPerson } from "../topic-table.ts";
 
 export interface Acknowledgement {
   readonly topic: string;
@@ -72,7 +72,7 @@ export function isOfIncident({ seen }: Acknowledgement, state: EventState): bool
  * reassignment by its sender, who has not acknowledged anything.
  */
 export function asResponse(ack: Acknowledgement | undefined): Acknowledgement | undefined {
-  if (ack?.topic !== PAGES_TOPIC) return ack;
+  if (ack === undefined || !isPageOfPerson(ack)) return ack;
   const { firstBy: sender, ...response } = ack;
   return sender === undefined && ack.asked !== undefined ? undefined : response;
 }

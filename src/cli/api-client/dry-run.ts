@@ -129,8 +129,11 @@ const STEPS: {
     await call("GET /people/:id", { params: { id: who } });
     return `assign a shift of rota ${rota} to ${who}`;
   },
-  "POST /oncall/pages": ({ body: { person } }, call) =>
-    call("GET /people/:id", { params: { id: person } }).then(() => `page ${person}`),
+  "POST /oncall/pages": async ({ body: { person, receiver, rota } }, call) => {
+    if (person !== undefined) await call("GET /people/:id", { params: { id: person } });
+    if (rota !== undefined) await call("GET /rotas/:id", { params: { id: rota } });
+    return `page ${person ?? rota ?? receiver}`;
+  },
   "POST /oncall/swaps/:id/accept": ({ params }) => `accept swap ${params.id}`,
   "DELETE /oncall/swaps/:id": ({ params }) => `cancel swap ${params.id}`,
   "POST /recordings/stream": taskStep("record the input of"),

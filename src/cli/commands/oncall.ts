@@ -12,6 +12,7 @@ import { command, verb } from "../command.ts";
 import { ProblemsFound, UsageError } from "../errors.ts";
 import { CALENDAR_ARGS, showCalendar } from "../oncall/calendar.ts";
 import { HOLIDAYS_ARGS, importHolidays } from "../oncall/holidays.ts";
+import { PAGE_ARGS, sendPage } from "../oncall/page.ts";
 import { AWAY_ARGS, changeTimeOff } from "../oncall/time-off.ts";
 import { printWarning } from "../output/messages.ts";
 import { formatLocalTime, report } from "../output/output.ts";
@@ -32,12 +33,6 @@ const TAKE_ARGS = {
   yes: boolean("On a terminal, do not ask before taking over open incidents."),
 };
 
-const PAGE_ARGS = {
-  person: positional("PERSON", "people"),
-  message: positional("MESSAGE"),
-  user: SWAP_ARGS.user,
-};
-
 export const oncall: Command = command({
   name: "oncall",
   summary: "Show who is on call, swap shifts, and page people.",
@@ -52,13 +47,14 @@ The exit code of rehearse is 1 if a test notification failed.`,
     "kapacitor oncall take storage -for 4h",
     "kapacitor oncall give storage ben -from friday -until monday",
     'kapacitor oncall page ben "The database is down, please join the call"',
+    'kapacitor oncall page -rota storage "Orders are failing" -wait 10m',
     "kapacitor oncall away 2027-08-02 2027-08-13",
     "kapacitor oncall rehearse storage",
     "kapacitor oncall report storage -since 1d",
   ],
   json: `no arguments, swaps: the response of GET /kapacitor/v1/oncall
 take, give, pause: {"id", "rota", "who", "from", "until", "by", "asked", "warning", "alerts"}
-page: {"topic", "event"}
+page: {"topic", "event", "receiver"}
 away: {"away"}
 holidays: {"holidays"}
 calendar: {"path", "url"}
@@ -88,9 +84,9 @@ rehearse: {"sent": [{"who", "way", "kind", "error", "steps"}]}`,
       pauseRota,
     ),
     page: verb(
-      "Pages a person through all of their contact methods, until they acknowledge.",
+      "Pages a person, a rota or the steps of a receiver. An unanswered page to a person is repeated three times. The others escalate.",
       PAGE_ARGS,
-      pagePerson,
+      sendPage,
     ),
     away: verb(
       "Lists, adds or cancels your time off. A day is today, tomorrow or a date, and both days are included.",
@@ -281,17 +277,6 @@ function reportSwap(created: SwapResult, context: CommandContext): void {
   const { alerts = [], warning } = created;
   const moved = alerts.map(({ topic, event }) => `${topic}/${event}: now acknowledged by ${user}`);
   report(context, created, [line, ...moved, ...(warning ? [`Warning: ${warning}`] : [])]);
-}
-
-async function pagePerson(args: Parsed<typeof PAGE_ARGS>, context: CommandContext): Promise<void> {
-  const [person, message, ...more] = args.rest;
-  if (person === undefined || message === undefined || more.length > 0) {
-    throw new UsageError("Must provide the ID of a person and a message in quotes.");
-  }
-  const body = { person, message, user: args.user ?? userName(context.environment) };
-  const page = await context.api.call("POST /oncall/pages", { body });
-  const end = `To resolve the page, run: kapacitor alert end ${page.topic} ${page.event}`;
-  report(context, page, [`${person} is being paged. ${end}`]);
 }
 
 async function listSwaps({ rest }: Parsed, context: CommandContext): Promise<void> {

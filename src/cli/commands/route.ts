@@ -91,7 +91,11 @@ async function test(
 /** Says who would get the tested alert, and what would mute it. */
 export function destinationLines(found: AlertRoutes, when = "now"): readonly string[] {
   const selected = found.routes.filter(({ result }) => result === "selected");
-  return [...selected.flatMap((one) => receiverLines(one, when)), ...mutingLines(found), ...recipientLines(found)];
+  return [
+    ...selected.flatMap((one) => receiverLines(one, when)),
+    ...mutingLines(found),
+    ...recipientLines(found),
+  ];
 }
 
 async function clear(_: Parsed, context: CommandContext): Promise<void> {

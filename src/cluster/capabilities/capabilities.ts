@@ -129,7 +129,7 @@ export const CAPABILITIES: readonly (string | readonly string[])[] = [
     "swaps to nobody",
   ],
   "alert sources",
-  ["holidays of rotas", "own contact methods", "route-key route.level"],
+  ["holidays of rotas", "own contact methods", "paging a rota", "route-key route.level"],
 ];
 
 /**

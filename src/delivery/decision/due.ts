@@ -181,7 +181,7 @@ function escalationDue(s: Situation): Decision {
     if (decision.action !== "wait") return decision;
     return wait(decision.reason, Math.min(s.reassignAtMs, s.changesAtMs));
   }
-  if (s.escalateAtMs === NEVER) return wait("not-on-call", s.changesAtMs);
+  if (s.escalateAtMs === NEVER) return wait("not-on-call", Math.min(s.reassignAtMs, s.changesAtMs));
   const isNotified = s.sent !== OK && !s.isUnsure && !s.isRestarted;
   const isWorse = isNotified && s.level > s.worst;
   const atMs = isWorse ? s.nowMs : isNotified ? s.repeatAtMs : s.escalateAtMs;

@@ -221,7 +221,9 @@ export class Reconciler {
     const situation = new RecordSituation(this.#context, record, handler);
     const decision = due(situation);
     followDecision(this.#context, record, decision);
-    const isAtRest = decision.action === "nothing" && record.pending === "no";
+    // The end of a silence can begin a new round, even if no step or handoff is left.
+    const mayRestart = decision.reason === "notified" && handler.escalation?.onCall !== undefined;
+    const isAtRest = decision.action === "nothing" && record.pending === "no" && !mayRestart;
     if (isAtRest && record.knownProgress === undefined && record.deferredAtMs === 0) return false;
     if (this.isBusy(record)) return false;
     const isChange = decision.reason !== record.progress.decision?.reason;
@@ -238,6 +240,7 @@ export class Reconciler {
     record.progress.idleRounds = 0;
     if (decision.action === "wait") this.#wait(situation, record, decision, isChange);
     else this.#finish(situation, record, decision);
+    if (mayRestart) this.#wakeUps.on(record, "silences");
     return false;
   }
 

@@ -105,10 +105,13 @@ interface Cached {
   /** Monotonic, ms. */
   readonly atMs: number;
   readonly version: number;
+  /** The last end of any silence. A forecast also asks about the time after later ones. */
+  readonly silenceEndMs: number;
   readonly progress: GroupProgress;
 }
 
-const cache = new WeakMap<EscalationOrder, WeakMap<NotificationGroup, Cached>>();
+const cache = new WeakMap<EscalationOrder, WeakMap<NotificationGroup, readonly Cached[]>>();
+const CACHED_PERIODS = 4;
 
 /** Larger groups are read less often: each 20 alerts keep the cached result for 5 ms. */
 const [CACHED_ALERTS, CACHED_MS] = [20, 5];
@@ -123,14 +126,17 @@ function cachedProgress(
   const { size, version } = group;
   // The cache has an entry for each shift's order, because a forecast asks about later shifts too.
   const groups = cache.getOrInsertComputed(order, () => new WeakMap());
-  const known = groups.get(group);
+  const silenceEndMs = context.silences.lastEndMs(context.clock.now().ms);
+  const periods = groups.get(group) ?? [];
+  const known = periods.find((one) => one.silenceEndMs === silenceEndMs);
   const validMs =
     Math.floor(size / CACHED_ALERTS) * CACHED_MS +
     (known?.version === version ? RECONCILE_TICK_MS : 0);
   const isValid = known !== undefined && atMs - known.atMs < validMs;
   if (isValid && known.progress.hasFiring === group.hasFiringAlerts) return known.progress;
   const progress = readProgress(context, group, order);
-  groups.set(group, { atMs, version, progress });
+  const others = periods.filter((one) => one !== known).slice(0, CACHED_PERIODS - 1);
+  groups.set(group, [{ atMs, version, silenceEndMs, progress }, ...others]);
   return progress;
 }
 
@@ -144,13 +150,16 @@ function readProgress(
   const answeredMs = ({ id, topic }: LogRecord): number => acks.ofIncident(topic, id)?.at.ms ?? 0;
   const sinceMs = records.reduce((ms, one) => Math.max(ms, answeredMs(one)), order.sinceMs);
   const hasFiring = group.hasFiringAlerts;
+  const silenceEndMs = context.silences.lastEndMs(context.clock.now().ms);
   const progress: GroupProgress = { open: undefined, paused: undefined, hasFiring, sinceMs };
   for (const record of records) {
     const { id, isNotified, topic } = record;
     const isAnswered = answeredMs(record) > 0 && acks.lapsed(topic, id) === undefined;
     if (!isNotified || isAnswered) continue;
-    // A page from before an acknowledgement has ended, such as a reassignment, starts no wait.
-    const roundMs = answeredMs(record) > 0 ? roundStartMs(context, record, order) : order.sinceMs;
+    // A page from before the end of an acknowledgement or a silence starts no wait.
+    const mayBeOutdated =
+      answeredMs(record) > 0 || silenceEndMs > (record.sent?.page?.firstMs ?? 0);
+    const roundMs = mayBeOutdated ? roundStartMs(context, record, order) : order.sinceMs;
     const own = pageOf(context, record, Math.max(roundMs, answeredMs(record)));
     const page = own && furtherOf(order, own, storedSince(order, record, sinceMs));
     if (page === undefined || furtherOf(order, progress.open, page) !== page) continue;

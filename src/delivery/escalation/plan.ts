@@ -11,6 +11,7 @@ import type { ActiveHandler } from "../handlers/active-handler.ts";
 import { RECONCILE_TICK_MS, STEP_GATHER_MS, UNDELIVERED_RETRY_MS } from "../limits.ts";
 import { AT_ONCE, type LogRecord } from "../log/record.ts";
 import { type Ongoing, ongoingOf } from "./ongoing.ts";
+import { pageRepeatMs } from "./page-repeats.ts";
 import {
   type EscalationFacts,
   type MethodFacts,
@@ -128,7 +129,9 @@ class OnCallPlan implements Plan {
   }
 
   get reassignAtMs(): number {
-    return this.#reassignment ? firstDueMs(this.#context, this.#record, this.#reassignment) : NEVER;
+    return this.#reassignment
+      ? firstDueMs(this.#context, this.#record, this.#reassignment)
+      : pageRepeatMs(this.#context, this.#record);
   }
 
   get changesAtMs(): number {

@@ -2,8 +2,8 @@
  * Rule "Reach" of `docs/on-call.md`: decides whether a person still counts as paged.
  *
  * An escalation runs in *rounds*. A round begins when the alert fires or relapses
- * (`alert/incident.ts`), at a handoff, and when an acknowledgement ends. A page counts only in its
- * own round, so each new round pages the person on call again.
+ * (`alert/incident.ts`), at a handoff, and when an acknowledgement or a long silence ends. A page
+ * counts only in its own round, so each new round pages the person on call again.
  */
 
 import type { EscalationOrder, EscalationStep } from "#alert/escalation-policy.ts";
@@ -13,6 +13,7 @@ import type { FirstPage, Sent, SentPage } from "#ownership/contract.ts";
 import type { DeliveryContext } from "../context.ts";
 import { CLOCK_SKEW_MS } from "../limits.ts";
 import type { LogRecord } from "../log/record.ts";
+import { silenceRoundMs } from "./ended-silences.ts";
 import type { EscalationFacts } from "./planned-pages.ts";
 
 /** What a plan reads. A forecast has its own clock, acknowledgements and records. */
@@ -45,7 +46,7 @@ export function recordsIn(
   return found;
 }
 
-/** Returns the time of the last handoff or the last end of an acknowledgement, or 0. */
+/** Returns the time of the last handoff or the last end of an acknowledgement or silence, or 0. */
 export function roundStartMs(
   context: PlanContext,
   record: LogRecord,
@@ -54,7 +55,11 @@ export function roundStartMs(
 ): number {
   const { sinceMs: handoffMs, steps } = order;
   const nowMs = context.clock.now().ms;
-  const knownMs = Math.max(handoffMs, storedRoundMs(records, nowMs));
+  const knownMs = Math.max(
+    handoffMs,
+    storedRoundMs(records, nowMs),
+    silenceRoundMs(context, records),
+  );
   const lapsed = context.acks.lapsed(record.topic, record.id);
   if (lapsed === undefined) return knownMs;
 

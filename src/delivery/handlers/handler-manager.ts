@@ -6,11 +6,12 @@
  */
 
 import { type DisabledServices, sectionOf } from "#alert/disabled-services.ts";
-
 import { globalHandlers, globalOptionsOf } from "#alert/global-handlers.ts";
 import type { HandlerServices, HandlerSpec } from "#alert/handler.ts";
 import type { Checked, CheckedHandler, HandlerKinds } from "#alert/handler-kinds.ts";
+import { OK } from "#alert/level.ts";
 import { tinyDuration } from "#alert/options.ts";
+import { PAGES_TOPIC } from "#alert/topic-table.ts";
 import type { PropertyCall, PropertySpec } from "#tick/environment.ts";
 import type { DeliveryComponents } from "../components.ts";
 import type { DeliveryContext } from "../context.ts";
@@ -79,6 +80,15 @@ export class HandlerManager implements HandlerTable {
       reconsider,
       records,
       routing: () => context.routing,
+      manualPages: () =>
+        (context.topics.events(PAGES_TOPIC, OK) ?? []).filter(
+          ({ id, level }) =>
+            level !== OK || [...records.of(PAGES_TOPIC)].some((one) => one.records.has(id)),
+        ),
+    });
+    context.topics.watch((topic, _id, state) => {
+      if (topic === PAGES_TOPIC && state !== undefined && state.level !== OK)
+        this.onCall.preparePages([state]);
     });
   }
 

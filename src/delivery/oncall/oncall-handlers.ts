@@ -13,6 +13,7 @@ import { type HandlerSpec, type OnCall, sendingOf } from "#alert/handler.ts";
 import type { Checked, CheckedHandler } from "#alert/handler-kinds.ts";
 import { type Level, levelName, OK } from "#alert/level.ts";
 import type { EventMatch, MatchVerdict } from "#alert/match.ts";
+import { PAGES_TOPIC } from "#alert/topic-table.ts";
 import { targetsOf } from "#domain/escalation-steps.ts";
 import { isOfRoute } from "#domain/service-names.ts";
 import { encodeJson } from "#lib/formats/json.ts";
@@ -32,11 +33,14 @@ import type { NotificationLog } from "../log/notification-log.ts";
 import { Bundles } from "./bundles.ts";
 import { Chain, type Contact } from "./chain.ts";
 import { fallbackKind, relayKind } from "./relay.ts";
+import { type PageHandler, pageHandlersOf } from "./rota-pages.ts";
 
 export interface OnCallHandlersDeps extends Attaching {
   readonly records: Pick<NotificationLog, "all" | "logOf" | "of">;
   /** Evaluates a topic's firing alerts again, because the escalation order may have changed. */
   reconsider(topic: string): void;
+  /** The manual pages that are firing, or may still need a recovery. */
+  manualPages(): readonly EventState[];
   routing(): Pick<Routing, "attachRotas" | "isRouted">;
 }
 
@@ -60,6 +64,8 @@ interface Defined {
   /** Both are absent for `BY_NAME`. */
   readonly onCall?: OnCall;
   readonly whole?: CheckedHandler;
+  /** Set for the implicit handler of manual pages. */
+  readonly page?: PageHandler;
   readonly chain: Chain;
   /** Keyed by handler ID. */
   parts: ReadonlyMap<string, Part>;
@@ -98,6 +104,24 @@ export class OnCallHandlers {
       if (personByName(id) !== undefined) this.#byName(topic);
     }
     syncAll();
+    this.preparePages();
+  }
+
+  /** Attaches the handlers of manual pages, or updates them after an edit of their receivers. */
+  preparePages(states = this.#deps.manualPages()): void {
+    for (const page of states.flatMap((state) =>
+      pageHandlersOf(state, this.#topics.get(RULES_TOPIC)?.values() ?? []),
+    )) {
+      const { fallbacks, match, spec } = page;
+      const known = this.#topics.get(PAGES_TOPIC)?.get(spec.id)?.page;
+      if (Bun.deepEquals([known?.spec, known?.fallbacks], [spec, fallbacks])) continue;
+      const found = this.#deps.check(spec);
+      const onCall = found.ok && found.handler.kind.onCall?.(found.handler.options);
+      if (!found.ok || !onCall) continue;
+      const checked = { ...found.handler, match };
+      this.#detach(PAGES_TOPIC, spec.id);
+      this.#syncAll(PAGES_TOPIC, [this.#add({ spec, checked, onCall, page, whole: checked })]);
+    }
   }
 
   /**
@@ -109,6 +133,7 @@ export class OnCallHandlers {
     this.#detach(topic, id);
     const { chain } = this.#add({ spec, checked, onCall, whole: checked });
     this.#changed(topic, id);
+    if (topic === RULES_TOPIC) this.preparePages();
     const kind = relayKind(checked.kind, this.#deps, topic, () => {
       const { steps } = chain.orderAt(this.#deps.clock.now().ms);
       return steps.flatMap(({ methods }) => methods)[0]?.handler;
@@ -141,32 +166,36 @@ export class OnCallHandlers {
     );
   }
 
+  /** The handlers that users have defined, directly or through routes. */
+  #explicit(): readonly Defined[] {
+    const all = [...this.#topics.values()].flatMap((handlers) => [...handlers.values()]);
+    return all.filter(({ onCall, page }) => onCall !== undefined && page === undefined);
+  }
+
   /** Lists the rotas that handlers refer to. */
   uses(): readonly RotaUse[] {
-    return [...this.#topics.values()].flatMap((handlers) =>
-      [...handlers.values()].flatMap(({ onCall, spec: { id, topic } }) =>
-        targetsOf(onCall?.steps ?? []).rotas.map((rota) => ({ rota, topic, handler: id })),
-      ),
+    return this.#explicit().flatMap(({ onCall, spec: { id, topic } }) =>
+      targetsOf(onCall?.steps ?? []).rotas.map((rota) => ({ rota, topic, handler: id })),
     );
   }
 
   /** Lists the handlers that have steps or loops. */
   policies(): readonly PolicyUse[] {
-    return [...this.#topics.values()].flatMap((handlers) =>
-      [...handlers.values()].flatMap(({ onCall, spec: { id, topic } }) =>
-        onCall?.isShortForm === false ? { topic, handler: id, steps: onCall.steps } : [],
-      ),
+    return this.#explicit().flatMap(({ onCall, spec: { id, topic } }) =>
+      onCall?.isShortForm === false ? { topic, handler: id, steps: onCall.steps } : [],
     );
   }
 
   escalations(): readonly Escalation[] {
-    return [...this.#topics].flatMap(([topic, handlers]) =>
-      [...handlers].flatMap(([handler, defined]) => {
-        const { last, rotas } = this.#fallbacksOf(defined);
-        const steps = rotas.flatMap((one) => one.steps);
-        return steps.length === 0 ? [] : { topic, handler, steps, hasFallback: last.length > 0 };
-      }),
-    );
+    return this.#explicit().map((defined) => {
+      const [{ id, topic }, { last, rotas }] = [defined.spec, this.#fallbacksOf(defined)];
+      return {
+        topic,
+        handler: id,
+        steps: rotas.flatMap(({ steps }) => steps),
+        hasFallback: last.length > 0,
+      };
+    });
   }
 
   /** The listener is called when `uses` may have changed. */
@@ -226,7 +255,9 @@ export class OnCallHandlers {
       return { ok: false, error: `${id} has no contact method for ${levelName(level)} alerts` };
     }
     this.#deps.routing().attachRotas(topic, state);
-    const handlers = [...(this.#topics.get(topic)?.values() ?? [])];
+    const handlers = [...(this.#topics.get(topic)?.values() ?? [])].filter(
+      ({ page }) => page?.match(eventOf(topic, state), OK).kind !== "differs",
+    );
     const reaching = handlers.filter(({ chain, onCall }) => onCall && chain.contactOf(id));
     const [handler = BY_NAME] = reaching.map(({ spec }) => spec.id).sort();
     return { ok: true, value: partId(handler, id, at) };
@@ -329,7 +360,8 @@ export class OnCallHandlers {
   #fallbacksOf(defined: Defined): Record<"ids" | "last", string[]> & { rotas: OnCall[] } {
     const { topic } = defined.spec;
     const rotaOf = (id: string): Defined | undefined => {
-      const isShared = isOfRoute(id) && this.#deps.routing().isRouted(topic);
+      const isShared =
+        isOfRoute(id) && (defined.page !== undefined || this.#deps.routing().isRouted(topic));
       return this.#topics.get(isShared ? RULES_TOPIC : topic)?.get(id);
     };
     const rotas: OnCall[] = [];
@@ -341,9 +373,8 @@ export class OnCallHandlers {
       if (otherwise === "") break;
       // A handler of the topic takes precedence over a receiver of the same name.
       const isHandler = (rotaOf(otherwise) ?? this.#deps.find(topic, otherwise)) !== undefined;
-      const targets: readonly string[] = (!isHandler && next.checked.routed?.fallbacks) || [
-        otherwise,
-      ];
+      const targets: readonly string[] = (!isHandler &&
+        (next.page ?? next.checked.routed)?.fallbacks) || [otherwise];
       for (const id of [otherwise, ...targets]) ids.add(id);
       for (const id of targets) if (rotaOf(id)?.onCall === undefined) last.add(id);
       next = rotaOf(targets[0] ?? "");

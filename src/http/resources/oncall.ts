@@ -22,7 +22,7 @@ import {
 } from "#oncall/escalation-gaps.ts";
 import { FALLBACK_AFTER_MS } from "#oncall/fallback-delay.ts";
 import { formatMinute, readHandoffRule } from "#oncall/handoff-rule.ts";
-import { pagePerson } from "#oncall/manual-pages.ts";
+import { sendPage } from "#oncall/manual-pages.ts";
 import type { OncallService } from "#oncall/oncall-service.ts";
 import type { Span } from "#oncall/person.ts";
 import type { Swap } from "#oncall/records.ts";
@@ -110,7 +110,7 @@ export const oncall = [
         who: authEnabled ? authorOf(user, services) : body.user || "somebody",
         isVerified: authEnabled,
       };
-      return pagePerson(body, by, services);
+      return sendPage(body, by, services);
     },
     bodyOf("page"),
   ),

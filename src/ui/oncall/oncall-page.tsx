@@ -24,6 +24,7 @@ import {
   WEEKS,
 } from "./calendar.ts";
 import { Legend } from "./legend.tsx";
+import { PageAnyone } from "./page-form.tsx";
 import { People } from "./people.tsx";
 import { Problems } from "./problems.tsx";
 import { type Opened, RotaRow } from "./rota-row.tsx";
@@ -132,6 +133,7 @@ function Rotas({ data, calendar, route, refresh }: Props) {
   const self = useSelf(people);
   const canEdit = useCanCreate();
   const canSwap = useCanRespond();
+  const [isPaging, setPaging] = useState(false);
   /** The URL can select a shift whose swap form is opened. */
   const [opened, open] = useState<Opened | undefined>(() => {
     const [rota, from] = [route.query.get("rota"), route.query.get("from")];
@@ -160,6 +162,16 @@ function Rotas({ data, calendar, route, refresh }: Props) {
                 My page
               </a>
             )}
+            {canSwap && (
+              <button
+                type="button"
+                class="act"
+                aria-expanded={isPaging}
+                onClick={() => setPaging(!isPaging)}
+              >
+                Page someone
+              </button>
+            )}
             <a class="act" href="#morning">
               On-call report
             </a>
@@ -171,6 +183,7 @@ function Rotas({ data, calendar, route, refresh }: Props) {
           </div>
         </div>
         <ErrorMessage text={errorText} />
+        {isPaging && <PageAnyone data={data} />}
         <Permitted to="respond">
           <SwapRequests {...{ rotas, people, self, calendar, refresh, runAction }} />
         </Permitted>

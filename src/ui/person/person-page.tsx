@@ -19,6 +19,7 @@ import { FieldError } from "../oncall/forms/field-error.tsx";
 import { useOwner } from "../oncall/forms/use-owner.ts";
 import { PEOPLE, useSaving } from "../oncall/forms/use-saving.ts";
 import { Avatar } from "../oncall/legend.tsx";
+import { PageForm } from "../oncall/page-form.tsx";
 import { Problems } from "../oncall/problems.tsx";
 import type { OnCall } from "../oncall/schedule.ts";
 import { loadOnCall } from "../oncall/schedule.ts";
@@ -41,7 +42,6 @@ import {
 import { type Joining, JoiningFields, join } from "./joining.tsx";
 import { NotificationTimeline } from "./notification-timeline.tsx";
 import { OwnMethods } from "./own-methods.tsx";
-import { PageForm } from "./page-form.tsx";
 import { Removal } from "./removal.tsx";
 import { TimeOff } from "./time-off.tsx";
 import { UpcomingShifts } from "./upcoming-shifts.tsx";
@@ -82,7 +82,7 @@ export function PersonPage({ route }: { route: Route }) {
         <PersonForm key={id} {...{ id, saved, data, at, refresh }} onCreated={setMade} />
       )}
       {canPage && saved !== undefined && saved.ways.length > 0 && (
-        <PageForm key={`page ${id}`} person={saved} />
+        <PageForm key={`page ${id}`} targets={[{ kind: "person", id, name: saved.name }]} />
       )}
     </section>
   );

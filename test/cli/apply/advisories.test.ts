@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { RoutedTopics } from "#alertmanager/routed-topics.ts";
 import { FakeEngine } from "#test/http/support/fake-services.ts";
 import { DefinitionWorld } from "./world.ts";
 
@@ -136,4 +137,24 @@ receivers:
   const { code, err } = await world.run("apply DIR");
   const lines = err.split("\n").filter((line) => line.includes("fallback"));
   expect([code, lines.join("\n")]).toEqual([0, message]);
+});
+
+test.each([
+  ["matchers: [severity = critical]", true],
+  ["level: critical", false],
+])("a data tag called severity gets past a route with %s: %p", async (key, isAdvised) => {
+  await using world = worldWithData();
+  const [cpu] = world.services.engine.measurements();
+  const tagValues = { valuesOf: () => new Set(["err"]) };
+  world.services.engine.measurements = () => [
+    { ...cpu, tags: ["severity"], "tag-values": { severity: 1 }, tagValues },
+  ];
+  Object.defineProperty(world.services.routes, "topics", { value: new RoutedTopics(["*"]) });
+  world.write({
+    "tasks/cpu.tick": script("usage"),
+    "alertmanager.yml": `route: {receiver: chat, routes: [{${key}, receiver: pager}]}
+receivers: [{name: chat}, {name: pager, rota_configs: [{rota: ops}]}]`,
+  });
+  const { code, err } = await world.run("apply DIR");
+  expect([code, err.includes('severity="err" does not page')], err).toEqual([0, isAdvised]);
 });

@@ -42,7 +42,7 @@ export class PagedAlert {
       ofIncident: () => this.ack ?? this.lapsed?.ack,
     },
     failures: { about: ({ handler }) => this.undelivered.find((one) => one === handler) },
-    silences: { covering: () => (this.isSilenced ? {} : undefined) },
+    silences: { lastEndMs: () => 0, covering: () => (this.isSilenced ? {} : undefined) },
     inhibition: { inhibits: () => this.isInhibited },
     routing: { inhibitorOf() {} },
     ownership: { lastSent() {}, isOwner: () => true, peersKeepLog: () => true },

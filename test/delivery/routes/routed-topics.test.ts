@@ -497,7 +497,7 @@ receivers:
     const announced = secondsToNext().map((seconds) => seconds + 3);
     expect(site.at(90).received.map(({ ms }) => Math.round(ms / 1000))).toEqual(announced);
     site.silence([{ name: "host", value: "h1" }]);
-    expect(secondsToNext()).toEqual([86_410, 86_410]);
+    expect(secondsToNext()).toEqual([86_410, 86_470]);
   });
 
   const actionsOf = ({ received }: RoutedCluster) =>

@@ -59,7 +59,7 @@ test.each([
     await respond("ack");
     await until("Slack shows Ben", () => /cknowledged by ben/.test(textOf(root)) || root);
     await respond("unack");
-    await until("the button is back", () => labelsOf(root).length === 2 || root);
+    await until("the button is back", () => labelsOf(root).length === 3 || root);
     expect(new Set(slack.edits)).toEqual(new Set([root.caller]));
 
     const sender = cluster.members.find(({ process }) => process.url.includes(`${root.caller}:`));

@@ -11,6 +11,7 @@ import { keysOf, TELEGRAM_TOKEN, TelegramMock } from "#test/support/chat/telegra
 import { found, until } from "#test/support/until.ts";
 import { ANNA, anna, api, apply, chatSections, daemonWith } from "./chat-lab.ts";
 
+const SNOOZE = "Snooze until 08:00";
 const TASK = [
   "task",
   {
@@ -96,7 +97,7 @@ test("a reminder is also sent to the channel, and a deleted message starts a new
   t.slack.messages.length = 0;
   const next = await found("a new first message", () => t.slack.roots("#ops")[0]);
   await found("a reply to it", () => t.slack.replies(next)[0]);
-  expect(labelsOf(next)).toEqual(["Acknowledge", "Silence"]);
+  expect(labelsOf(next)).toEqual(["Acknowledge", "Silence", SNOOZE]);
 });
 
 const routes = (integrations) => [
@@ -169,12 +170,12 @@ test.each([
     await shows(root, /on a[\s\S]*Acknowledged by Anna/);
     expect(labelsOf(root)).toEqual(["Silence"]);
     await respond(t, "unack");
-    await offers(root, "Acknowledge", "Silence");
+    await offers(root, "Acknowledge", "Silence", SNOOZE);
     expect([t.slack.messages, t.slack.edits.length]).toEqual([[root], 2]);
     await respond(t, "ack", { duration: "3s" });
     await until("the expiry", () => t.slack.edits.length >= 4);
     expect([labelsOf(root), textOf(root).includes("Acknowledged by")]).toEqual([
-      ["Acknowledge", "Silence"],
+      ["Acknowledge", "Silence", SNOOZE],
       false,
     ]);
     // Only a person on call is paged again.
@@ -186,11 +187,11 @@ test("an edit keeps a silence in the message, and shows an expiry during a resta
   await using t = await site(() => [SLACK]);
   const root = await t.post(CRITICAL);
   await t.slack.click(root, "Silence", ANNA.slack);
-  await offers(root, "Acknowledge");
+  await offers(root, "Acknowledge", SNOOZE);
   await respond(t, "ack", { duration: "4s" });
   await shows(root, /Acknowledged by Anna[\s\S]*Silenced by Anna until/);
   await t.daemon.restart();
-  await offers(root, "Acknowledge");
+  await offers(root, "Acknowledge", SNOOZE);
   expect(textOf(root)).toMatch(/has ended[\s\S]*Silenced by Anna until/);
 });
 
@@ -252,7 +253,7 @@ test("an unknown account is refused, and so is a click after the recovery", asyn
   expect([await t.acks(), await api(t.daemon.url, "/api/v2/silences"), keysOf(page)]).toEqual([
     [],
     [],
-    ["Acknowledge", "Silence"],
+    ["Acknowledge", "Silence", SNOOZE],
   ]);
   await t.post(OK);
   await t.slack.click(root, "Acknowledge", ANNA.slack);

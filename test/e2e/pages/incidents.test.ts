@@ -183,7 +183,7 @@ describe.skipIf(browserMissing() !== undefined)("an outage with an unrelated ale
     await page.locator(".now-line").waitFor();
 
     await page.goto(`${daemon.url}/#person?id=ben`);
-    await page.getByLabel("New phone number").fill("+44 7700 900123");
+    await page.getByLabel("Phone number").fill("+44 7700 900123");
     await page.getByRole("button", { name: "Add time off" }).click();
     await page.getByLabel("First day").fill("2041-04-02");
     await page.getByRole("button", { name: "Save" }).click();

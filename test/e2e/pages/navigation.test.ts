@@ -113,6 +113,7 @@ describe.skipIf(missing !== undefined)(`navigation ${missing ?? ""}`, () => {
     expect(await topOf(page, "h5 is full")).toBe(top);
     expect(await page.getByRole("link", { name: "h29 is full" }).count()).toBe(0);
     await row.getByRole("button", { name: "Silence" }).click();
+    await page.getByText("Matchers", { exact: true }).click();
     await page.getByText("topic=t5", { exact: true }).waitFor();
     await page.getByRole("button", { name: "Cancel" }).click();
     await page.getByRole("button", { name: "1 new" }).click();

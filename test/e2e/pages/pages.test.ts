@@ -81,7 +81,7 @@ describe.skipIf(missing !== undefined)(`pages ${missing ?? ""}`, () => {
     await page.getByRole("button", { name: "Silence" }).click();
     await page.getByLabel("Comment").fill("new disk is ordered");
     expect(await page.locator(".silence .go code").textContent()).toContain(
-      "kapacitor silence add -for 2h -user browser -comment 'new disk is ordered' topic=disk tag:host=db1",
+      "kapacitor silence add -for 2h -user browser -comment 'new disk is ordered' topic=disk id=host=db1",
     );
     await page.getByRole("button", { name: /^Silence 1 alert until/ }).click();
     await page.getByText("Silenced by").waitFor();

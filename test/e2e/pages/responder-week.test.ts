@@ -230,6 +230,18 @@ describe.skipIf(browserMissing() !== undefined)("a week on call", () => {
     await pushTo("ben", "Anna has time off, so you cover");
   });
 
+  test("she pages the rota, and sees when Ben answers", async () => {
+    await page.goto(`${url}/#oncall`);
+    await press("Page someone");
+    await page.getByLabel("Message").fill("Orders are failing");
+    await press("Page main (Ben)");
+    await shows("Unanswered for");
+    await fitsThePhone("7-page");
+    const [link] = /\/ack\/\w+/.exec(JSON.stringify(await pushTo("ben", "Orders are failing")));
+    await fetch(url + link, { method: "POST", body: "do=take" });
+    await shows("Acknowledged by ben");
+  });
+
   test.each([
     [
       "anna",

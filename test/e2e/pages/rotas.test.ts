@@ -54,7 +54,9 @@ describe.skipIf(missing !== undefined)(`rotas ${missing ?? ""}`, () => {
     const { page, faults } = await openPage(browser, url);
     await page.goto(`${url}/#person`);
     await page.getByRole("textbox", { name: "Name" }).fill("Anna Berg");
-    expect(await page.getByRole("textbox", { name: "ID" }).inputValue()).toBe("anna-berg");
+    expect(await page.getByRole("textbox", { name: "ID", exact: true }).inputValue()).toBe(
+      "anna-berg",
+    );
     await page.getByLabel("Contact method kind").selectOption("post");
     // The server's validation error appears next to the contact method.
     await save(page).click();
@@ -101,7 +103,7 @@ describe.skipIf(missing !== undefined)(`rotas ${missing ?? ""}`, () => {
     await page.locator(".rota-preview:not(.stale) .shift").first().waitFor();
     await page.getByRole("button", { name: "Move ben earlier" }).click();
     await page.locator(".rota-preview:not(.stale) .first b", { hasText: "ben" }).waitFor();
-    await page.getByRole("textbox", { name: "ID" }).fill("night");
+    await page.getByRole("textbox", { name: "ID", exact: true }).fill("night");
     expect(await page.locator(".command code").textContent()).toContain(
       "people: [ben, anna, chris]\nturn: weekly, monday 09:00",
     );
@@ -219,15 +221,15 @@ describe.skipIf(missing !== undefined)(`rotas ${missing ?? ""}`, () => {
     await page.close();
   });
 
-  test("a person cannot be deleted until their rota is", async () => {
+  test("the only person of a rota cannot be deleted until it is", async () => {
     const { page, faults } = await openPage(browser, url);
     await page.goto(`${url}/#person?id=dana`);
     const remove = async (name: string): Promise<void> => {
       await page.getByRole("button", { name: `Delete ${name}` }).click();
       await page.getByRole("button", { name: "Yes, delete" }).click();
     };
-    await remove("dana");
-    await page.getByText("Could not delete dana: dana is a member of queue").waitFor();
+    await page.getByRole("button", { name: "Delete dana" }).click();
+    await page.getByText("They are the only person in queue.").waitFor();
     await page.goto(`${url}/#rota?id=queue`);
     await remove("queue");
     await page.getByRole("heading", { name: "On call", exact: true }).waitFor();
@@ -236,7 +238,7 @@ describe.skipIf(missing !== undefined)(`rotas ${missing ?? ""}`, () => {
     await page.getByRole("heading", { name: "On call", exact: true }).waitFor();
     const { people } = (await api("GET", "/people")) as { people: readonly { id: string }[] };
     expect(people.map(({ id }) => id)).not.toContain("dana");
-    expect(faults.filter((fault) => !fault.includes("status of 409"))).toEqual([]);
+    expect(faults).toEqual([]);
     await page.close();
   });
 });

@@ -151,7 +151,7 @@ describe.if((browserMissing() ?? missingProgram("nginx")) === undefined)("single
     await page.getByRole("button", { name: "Unacknowledge" }).waitFor();
     expect(await run("kapacitor", "alert", "list")).toMatch(/\bida\b/);
     await page.locator(".who summary").click();
-    const link = page.getByRole("link", { name: "Your contact methods" });
+    const link = page.getByRole("link", { name: "My on-call page" });
     expect(await link.getAttribute("href")).toBe("#person?id=ida");
     await page.getByRole("button", { name: "Sign out" }).click();
     await page.getByLabel("Password").waitFor();

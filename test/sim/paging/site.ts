@@ -216,6 +216,12 @@ function servicesOf({ alerts, clock, cluster, engine, membership, tasks }, confi
     random: cluster.member.random,
     log: silentLog,
     delivery: alerts.reports,
+    paging: {
+      raise(event) {
+        alerts.publish(event, "cluster");
+        return alerts.settled();
+      },
+    },
     overruled: tasks.agreement.overruled,
     config: { current: () => config },
     version: { api: "1", build: "1" },

@@ -2,7 +2,7 @@
 
 import { ACK_DURATION, edited, GROUP_INTERVAL, GROUP_WAIT, HOSTS, LATE_HOST } from "./story.ts";
 
-const [RETURN, REASSIGNMENT, BUTTON_SILENCE] = [300, 900, 7_200];
+const [RETURN, REASSIGNMENT, BUTTON_SILENCE, LONG_SILENCE] = [300, 900, 7_200, 300];
 const LONG_AGO = -1e9;
 export const ALL_HOSTS = [...HOSTS, LATE_HOST];
 
@@ -23,14 +23,18 @@ export function statesOf(setup, steps) {
     for (const at of new Set(all.flatMap(endsOf).sort((a, b) => a - b))) {
       if (at > step.at) break;
       for (const one of all) expire(one, at);
+      followSilences(now, states.at(-1), at);
       states.push({ ...structuredClone(now), at, step: {} });
     }
     apply(now, step);
+    followSilences(now, states.at(-1), step.at);
     states.push({ ...structuredClone(now), at: step.at, step });
   }
   // The last action ends all muting a little after the alerts.
   for (const one of all) Object.assign(one, { buttons: [], isInhibited: false, isSilenced: false });
-  states.push({ ...now, at: steps.at(-1).at + GROUP_INTERVAL + GROUP_WAIT, step: {} });
+  const unmutedAt = steps.at(-1).at + GROUP_INTERVAL + GROUP_WAIT;
+  followSilences(now, states.at(-1), unmutedAt);
+  states.push({ ...now, at: unmutedAt, step: {} });
   return states;
 }
 
@@ -50,6 +54,20 @@ export const openSince = ({ relapse, round }) =>
 function expire(one, at) {
   one.buttons = one.buttons.filter(({ until }) => until > at);
   if (one.ack?.until <= at) restart(one, at);
+}
+
+/** The end of a long silence begins a round, unless the incident has another open alert. */
+function followSilences({ hosts, setup }, before, at) {
+  for (const [host, one] of Object.entries(hosts)) {
+    const { silencedAt } = one;
+    one.silencedAt = one.isSilenced || one.buttons.length > 0 ? (silencedAt ?? at) : undefined;
+    if (one.silencedAt !== undefined || !(at - silencedAt >= LONG_SILENCE)) continue;
+    const wasSilenced = isMuted({ ...before.hosts[host], isInhibited: false });
+    const isEscalating =
+      setup.group && Object.values(before.hosts).some((other) => isOpen(other, setup));
+    if (wasSilenced && !isEscalating && !one.ack && matches(one, setup))
+      Object.assign(one, { round: at, unsilencedAt: at, reasons: one.reasons + 1 });
+  }
 }
 
 /** An event may resolve once it has been both over and acknowledged for five minutes. */

@@ -37,6 +37,9 @@ const CASES = {
     "route=all group=false: 0 crit, 20 warn, 400 crit, 500 ack",
     "anna ben chris anna",
   ],
+  "the end of a long silence": [": 0 crit, 20 silence, 400 silence, 600 ack", "anna anna ben"],
+  "the end of a short silence": [": 0 crit, 20 silence, 300 silence, 330 ack", "anna ben"],
+  "the end of the silence button's two hours": [": 0 crit, 20 button, 7300 ack", "anna anna"],
   "a relapse during a silence": [
     "route=all group=false: 0 crit, 20 warn, 30 silence, 400 crit, 500 silence, 600 ack",
     "anna anna",

@@ -58,7 +58,7 @@ function isTurn(history, state, { at, to }, host) {
 /** The waits of a group, a recurring event or a relapsed alert count for those whom it has not reached. */
 function escalatingSince(history, alert, { at, host, to }) {
   const { group, policy, source } = history.setup;
-  const incident = incidentSince(history, alert.round, at);
+  const incident = Math.max(incidentSince(history, alert.round, at), alert.unsilencedAt ?? 0);
   if (group) return incident;
   const last = policy === "loop" ? undefined : history.pages(to, [host], 0, at - INSTANT).at(-1);
   const began = source === "event" ? incident : openSince(alert);

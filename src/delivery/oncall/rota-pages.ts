@@ -1,0 +1,56 @@
+/**
+ * Describes the implicit on-call handlers of manual pages to a rota or a receiver. Their topic is not
+ * routed, so a page reaches only the steps and the fallback, and is never grouped or inhibited.
+ */
+
+import type { EventState } from "#alert/event.ts";
+import type { HandlerSpec } from "#alert/handler.ts";
+import type { CheckedHandler } from "#alert/handler-kinds.ts";
+import type { EventMatch } from "#alert/match.ts";
+import { recipientName } from "#alert/receiver-name.ts";
+import { PAGES_TOPIC, ROTA_PAGE_PREFIX } from "#alert/topic-table.ts";
+import { PAGE_NEXT_MS } from "#domain/manual-pages.ts";
+
+export interface PageHandler {
+  readonly spec: HandlerSpec;
+  readonly match: EventMatch;
+  /** See `Routed`. */
+  readonly fallbacks: readonly string[] | undefined;
+}
+
+interface Source {
+  readonly spec: HandlerSpec;
+  readonly checked: Pick<CheckedHandler, "routed">;
+}
+
+/** `sources` are the on-call handlers of the topic `prometheus`, which has those of all routes. */
+export function pageHandlersOf(
+  { id, tags = {} }: Pick<EventState, "id" | "tags">,
+  sources: Iterable<Source>,
+): readonly PageHandler[] {
+  if (!id.startsWith(ROTA_PAGE_PREFIX)) return [];
+  const tag = tags["receiver"] === undefined ? "rota" : "receiver";
+  const name = tags[tag] ?? "";
+  const match: EventMatch = (event) =>
+    event.id.startsWith(ROTA_PAGE_PREFIX) && event.tags[tag] === name
+      ? { kind: "matches" }
+      : { kind: "differs", why: `used only for manual pages to ${name}` };
+  const common = { topic: PAGES_TOPIC, kind: "oncall", match: "" };
+  if (tag === "rota") {
+    const options = { rota: name, next: `${PAGE_NEXT_MS}ms` };
+    return [{ spec: { ...common, id: `@rota.${name}`, options }, match, fallbacks: undefined }];
+  }
+  return [...sources].flatMap(({ checked: { routed }, spec }) => {
+    if (routed === undefined || recipientName(spec.id, new Map()) !== name) return [];
+    const repeat = spec.repeat !== undefined &&
+      routed.pages?.hasOwnRepeat !== false && { repeat: spec.repeat };
+    // With a slash, it would count as the handler of a route.
+    const own = {
+      ...common,
+      ...repeat,
+      id: `@receiver.${spec.id.replaceAll("/", "~")}`,
+      options: spec.options,
+    };
+    return { spec: own, match, fallbacks: routed.fallbacks };
+  });
+}

@@ -1,0 +1,142 @@
+/** Pages a person, a rota or a receiver by hand, and shows whether anybody has answered. */
+
+import { useState } from "preact/hooks";
+import type { PageResult } from "#api/oncall.ts";
+import { followUpText } from "#domain/manual-pages.ts";
+import { call } from "../api/api.ts";
+import { usePolled } from "../api/polled.ts";
+import { useOwnName } from "../api/user.ts";
+import { ErrorMessage, useActionRunner } from "../components/action-runner.tsx";
+import { formatDuration } from "../components/format.ts";
+import { escapeHidden } from "../components/name.tsx";
+import { linkTo } from "../components/route.ts";
+import { nameOf, type OnCall } from "./schedule.ts";
+
+const [ANSWER_MS, RECEIVERS_MS] = [3_000, 60_000];
+
+interface Target {
+  readonly kind: "person" | "rota" | "receiver";
+  readonly id: string;
+  readonly name: string;
+}
+
+interface SentPage extends PageResult {
+  readonly target: Target;
+  readonly at: number;
+}
+
+const GROUPS = { rota: "Rotas", receiver: "Receivers, with their steps", person: "People" };
+const keyOf = ({ id, kind }: Target): string => `${kind} ${id}`;
+
+export function PageAnyone({ data: { people, rotas } }: { data: OnCall }) {
+  const { data } = usePolled(
+    "paging receivers",
+    (signal) => call("GET /alerts/routes", { signal }),
+    RECEIVERS_MS,
+  );
+  const receivers = new Set(data?.routes.flatMap(({ pages, receiver }) => (pages ? receiver : [])));
+  const targets = [
+    ...rotas.map(
+      ({ id, now }): Target => ({
+        kind: "rota",
+        id,
+        name: `${id} (${nameOf(people, now.who) || "nobody"})`,
+      }),
+    ),
+    ...[...receivers].map((id): Target => ({ kind: "receiver", id, name: id })),
+    ...people
+      .filter(({ ways }) => ways.length > 0)
+      .map(({ id, name }): Target => ({ kind: "person", id, name })),
+  ];
+  return <PageForm targets={targets} />;
+}
+
+export function PageForm({ targets }: { targets: readonly Target[] }) {
+  const [message, setMessage] = useState("");
+  const [chosen, choose] = useState("");
+  const [isSending, setSending] = useState(false);
+  const [sent, setSent] = useState<SentPage>();
+  const { name: user } = useOwnName();
+  const { errorText, runAction } = useActionRunner(() => setSending(false));
+  const target = targets.find((one) => keyOf(one) === chosen) ?? targets[0];
+  if (target === undefined) return null;
+  const name = escapeHidden(target.name);
+  const send = (event: Event): void => {
+    event.preventDefault();
+    setSending(true);
+    void runAction(`Could not page ${name}`, async () => {
+      const page = await call("POST /oncall/pages", {
+        body: { [target.kind]: target.id, message, user },
+      });
+      setSent({ ...page, target, at: Date.now() });
+      setMessage("");
+    });
+  };
+  return (
+    <form class="narrow page-form" onSubmit={send}>
+      <h2 class="part">Page now</h2>
+      <ErrorMessage text={errorText} />
+      <p class="go lonely">
+        {targets.length > 1 && (
+          <label>
+            Recipient{" "}
+            <select
+              class="field"
+              value={keyOf(target)}
+              onChange={({ currentTarget }) => choose(currentTarget.value)}
+            >
+              {[...Map.groupBy(targets, ({ kind }) => GROUPS[kind])].map(([label, some]) => (
+                <optgroup key={label} label={label}>
+                  {some.map((one) => (
+                    <option key={one.id} value={keyOf(one)}>
+                      {escapeHidden(one.name)}
+                    </option>
+                  ))}
+                </optgroup>
+              ))}
+            </select>
+          </label>
+        )}
+        <label>
+          Message{" "}
+          <input
+            class="field"
+            value={message}
+            required
+            onInput={({ currentTarget }) => setMessage(currentTarget.value)}
+          />
+        </label>
+        <button type="submit" class="act" disabled={isSending}>
+          Page {name}
+        </button>
+      </p>
+      {sent !== undefined && <Answer key={sent.event} page={sent} />}
+    </form>
+  );
+}
+
+function Answer({ page: { at, event: id, receiver, target, topic } }: { page: SentPage }) {
+  const query = { matcher: [`topic=${topic}`, `id=${id}`], recovered: "1d", "min-level": "INFO" };
+  const { data } = usePolled(
+    `page ${id}`,
+    (signal) => call("GET /alerts/events", { query, signal }),
+    ANSWER_MS,
+  );
+  const { acknowledged, level } = data?.events[0] ?? {};
+  const answer =
+    level === "OK"
+      ? "The page was resolved."
+      : acknowledged && `Acknowledged by ${acknowledged.user}.`;
+  return (
+    <p class="lonely">
+      <b role="status">{escapeHidden(answer || `${target.name} is being paged.`)}</b>{" "}
+      {!answer &&
+        escapeHidden(
+          `Unanswered for ${formatDuration(Math.max(1000, Date.now() - at))}. ${followUpText(target.kind === "person", receiver)} `,
+        )}
+      <a class="link" href={linkTo("event", { topic, id })}>
+        View alert
+      </a>
+    </p>
+  );
+}
