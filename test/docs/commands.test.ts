@@ -42,6 +42,12 @@ const KNOWN: Readonly<Record<string, string>> = {
   "kapacitor [-url http://HOST:9092] COMMAND": "kapacitor -url http://HOST:9092 COMMAND",
   "kapacitor help TOPIC": "kapacitor help window",
   "kapacitor alert ack ShopDown": "kapacitor alert ack disk",
+  "kapacitor alert ack ShopDown -until 08:00": "kapacitor alert ack disk -until 08:00",
+  'kapacitor oncall page -rota primary "Orders are failing"':
+    "kapacitor oncall page -rota night Orders",
+  "kapacitor oncall away 2027-08-02 2027-08-13":
+    "kapacitor oncall away 2099-08-02 2099-08-13 -user nora",
+  "kapacitor oncall calendar": "kapacitor oncall calendar -user nora",
   "kapacitor alert trace ShopDown": "kapacitor alert trace disk",
   "kapacitor oncall rehearse primary": "kapacitor oncall rehearse night",
   "kapacitor oncall pause primary -from 2027-12-25 -for 1d":
@@ -127,6 +133,15 @@ stream|from().measurement('disk').groupBy('host')|alert().id('db1:/data').crit(l
 \`\`\`tick hosts.tick
 dbrp "telegraf"."autogen"
 stream|from().measurement('hosts')|alert().id('web1').crit(lambda: TRUE)
+\`\`\`
+
+\`\`\`text holidays.ics
+BEGIN:VCALENDAR
+BEGIN:VEVENT
+DTSTART;VALUE=DATE:20270101
+RRULE:FREQ=YEARLY
+END:VEVENT
+END:VCALENDAR
 \`\`\`
 
 \`\`\`text cpu.srpl

@@ -178,18 +178,20 @@ function Head({ task, all, rule, refresh }: HeadProps) {
               onConfirm={reset}
             />
           )}
-          {isEnabled ? (
-            <ConfirmButton
-              action="Disable"
-              target={task.id}
-              warning="A disabled rule raises no alerts."
-              onConfirm={toggle}
-            />
-          ) : (
-            <button type="button" class="act" onClick={toggle}>
-              Enable
-            </button>
-          )}
+          <Permitted to="api" team={task.team}>
+            {isEnabled ? (
+              <ConfirmButton
+                action="Disable"
+                target={task.id}
+                warning="A disabled rule raises no alerts."
+                onConfirm={toggle}
+              />
+            ) : (
+              <button type="button" class="act" onClick={toggle}>
+                Enable
+              </button>
+            )}
+          </Permitted>
         </p>
       </div>
       <p class="aside">

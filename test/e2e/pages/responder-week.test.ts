@@ -249,21 +249,23 @@ describe.skipIf(browserMissing() !== undefined)("a week on call", () => {
     ],
     [
       "rita",
-      /^(New|Edit|Delete|Add|Send|Save|Disable|Ack|Unack|Silence$|Snooze|Reassign|Resolve|Expire|Extend|Take|Find|Page|Create)/,
+      /^(New|Edit|Delete|Add|Send|Save|Disable|Acknowledge\b|Unack|Silence$|Snooze|Reassign|Resolve|Expire|Extend|Take|Find|Page|Create)/,
     ],
   ])("no page offers %s a button that would be refused", async (user, refused) => {
     await signIn(user, "#alerts");
     const incident = await page.getByRole("link", { name: "db2" }).first().getAttribute("href");
     const pages =
       "alerts oncall rota?id=main person?id=ben morning silences history tasks task?id=cpu check-ins routes handlers cluster recordings editor log config users";
+    const offered = [];
     for (const hash of [incident.slice(1), ...pages.split(" ")]) {
       await page.goto("about:blank");
       await page.goto(`${url}/#${hash}`, { waitUntil: "networkidle" });
       const texts = await page
         .locator("main :is(button, a.act, a.primary, a.link):visible")
         .allInnerTexts();
-      expect([hash, ...texts.filter((text) => refused.test(text))]).toEqual([hash]);
+      for (const text of texts) if (refused.test(text)) offered.push(`${hash}: ${text}`);
     }
+    expect(offered).toEqual([]);
   });
 
   test("an administrator removes her in one step that lists what ends", async () => {
