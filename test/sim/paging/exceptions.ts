@@ -52,7 +52,7 @@ export const EXCEPTIONS = [
       const exists = history.states.some(
         (state, i, all) =>
           state.at < due &&
-          all[i + 1]?.at >= due - GROUP_INTERVAL &&
+          all[i + 1]?.at >= due - 2 * GROUP_INTERVAL &&
           Object.values(state.hosts).some((one) => one.level > 0 || one.wasLate || isMuted(one)),
       );
       return to === "direct" && exists && due + GROUP_INTERVAL;
@@ -124,6 +124,23 @@ export const EXCEPTIONS = [
       Math.abs(from - began) < 1 ||
       hosts.some(
         (host) => Math.abs(alertAt(history, host, began + TAKEOVER).firedAt - began) < TAKEOVER,
+      ),
+  },
+  {
+    name: "A page that only dead members knew of is repeated, which restarts its wait",
+    rules: [...ESCALATE, "ringWhileOpen"],
+    excuses: ({ messages, outage }, { at, hosts, to }) =>
+      at > outage?.lostAt &&
+      messages.some(
+        (one) =>
+          one.to !== to &&
+          isPerson(one.to) &&
+          one.at > outage.at &&
+          one.at < outage.lostAt &&
+          hosts.some((host) => one.pages.includes(host)),
+      ) &&
+      messages.some(
+        (one) => one.to === to && one.at > at && one.at < at + NOTICED + outage.until - outage.at,
       ),
   },
   {

@@ -232,4 +232,8 @@ function servicesOf({ alerts, clock, cluster, engine, membership, tasks }, confi
 }
 
 // The app imports these on its first request, during which virtual time must not pass.
-await Promise.all([import("#http/router.ts"), import("#http/ack/ack-route.ts")]);
+await Promise.all([
+  import("#http/router.ts"),
+  import("#http/ack/ack-route.ts"),
+  import("#http/sources/webhook.ts"),
+]);
