@@ -55,7 +55,28 @@ export function clippedTableLines(
   const widths = widthsAt(limit);
   const clip = (cell: string, i: number): string =>
     Bun.sliceAnsi(cell, 0, (widths[i] ?? 1) - 1, "…");
-  return all.map((row) => joined(row.map(clip), widths));
+  const last = headers.length - 1;
+  const alike = Map.groupBy(
+    all.map((row) => row[last] ?? ""),
+    (cell) => clip(cell, last),
+  );
+  const starts = new Map([...alike].map(([clipped, cells]) => [clipped, differingWordAt(cells)]));
+  return all.map((row) => {
+    // Rows that would look the same show where their last cells differ.
+    const cell = row[last] ?? "";
+    const start = starts.get(clip(cell, last));
+    return joined((start ? row.with(last, `…${cell.slice(start)}`) : row).map(clip), widths);
+  });
+}
+
+/** Returns where the first word begins that the texts do not share, or 0 if they are equal. */
+function differingWordAt(texts: readonly string[]): number {
+  const sorted = texts.toSorted();
+  const [first = "", last = ""] = [sorted[0], sorted.at(-1)];
+  if (first === last) return 0;
+  let at = 0;
+  while (first[at] === last[at]) at++;
+  return Math.max(first.lastIndexOf(" ", at - 1), first.lastIndexOf(",", at - 1)) + 1;
 }
 
 const sum = (widths: readonly number[]): number => widths.reduce((a, b) => a + b, 0);

@@ -29,3 +29,14 @@ test("a table fits the terminal and keeps every word whole, and a piped row is o
     }),
   );
 });
+
+test("clipped rows show the words in which they differ", () => {
+  const all = ["db1 is full", "db2 is full"].map((end) => [`The root file system of ${end}`]);
+  const lines = clippedTableLines(["Message"], [...all, ["The shop does not answer"]], 20);
+  expect(lines.map((line) => line.trimEnd())).toEqual([
+    "Message",
+    "…db1 is full",
+    "…db2 is full",
+    "The shop does not …",
+  ]);
+});
