@@ -69,6 +69,9 @@ function newRoundMs(
   const endMs = Math.max(...own.map(({ ends }) => ends.ms));
   if (endMs <= checkedMs || endMs > nowMs || endMs - unbrokenSince(own, endMs) < LONG_SILENCE_MS)
     return undefined;
+  // A backdated silence did not mute the pages before its creation.
+  if (records.some(({ sent }) => (sent?.page?.firstMs ?? 0) > endMs - LONG_SILENCE_MS))
+    return undefined;
   // Whoever has sent a page since has already decided.
   if (records.some(({ isNotified, sent }) => isNotified && (sent?.atMs ?? 0) >= endMs))
     return undefined;

@@ -130,7 +130,7 @@ describe.skipIf(missing !== undefined)(`in at most three clicks ${missing ?? ""}
   within("silence a host", async () => {
     await page.goto(`${at()}/#alerts?q=host=db1`);
     await click(button("Silence"));
-    await click(page.getByText("this host", { exact: true }));
+    await click(page.getByRole("radio", { name: "this host" }));
     await click(button(/^Silence 1 alert until/));
     await until("it is silenced on all members", async () =>
       (await silences()).includes("tag:host=db1"),

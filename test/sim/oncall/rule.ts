@@ -215,7 +215,12 @@ export class Rule {
     const ack = acks.findLast(({ from }) => from <= atMs);
     const ended = ack === undefined || (ack.isKnownEnd && !countsAll) ? 0 : this.#endOf(ack);
     const handoff = this.#handoffs.findLast(({ from }) => from <= atMs)?.from ?? 0;
-    return Math.max(began, handoff, ended <= atMs ? ended : 0);
+    const silenceEnds = this.#alert(host).silences.flatMap(({ from, until }) => {
+      const isLong = until - from >= 5 * 60_000 && !this.#isSilenced(host, until);
+      const isOpen = !this.ackOf(host, until) && this.levelOf(host, until) >= this.#plan.minLevel;
+      return until <= atMs && isLong && isOpen ? until : [];
+    });
+    return Math.max(began, handoff, ended <= atMs ? ended : 0, ...silenceEnds);
   }
 
   #endOf({ from, until, who }: Ack): number {

@@ -175,8 +175,8 @@ test("a pending alert says so", async () => {
 test.each(["on-call", "alertmanager"])(
   "the route in %s.md pages for every critical severity",
   async (page) => {
-    const [matchers] = /matchers: \['severity.*/.exec(readFileSync(`docs/${page}.md`, "utf8"));
-    using site = await start(`{${matchers}, receiver: pager}`);
+    const [key] = /level: critical/.exec(readFileSync(`docs/${page}.md`, "utf8"));
+    using site = await start(`{${key}, receiver: pager}`);
     for (const severity of [
       ...Bun.TOML.parse(RECOMMENDED["prometheus-rules"])["critical-severities"],
       "Page",
