@@ -7,20 +7,20 @@
  */
 
 import { type Static, Type } from "@sinclair/typebox";
-import { BEFORE_ALL } from "#alert/event.ts";
 import { assigneeOf, isReminder } from "#alert/event-kinds.ts";
 import { isLater } from "#alert/incident.ts";
-import { INFO, type Level, OK } from "#alert/level.ts";
+import { INFO, OK } from "#alert/level.ts";
 import { LevelSchema } from "#alert/schemas.ts";
 import { StoredDefinitionSchema } from "#alert/stored-definition.ts";
 import { Count, decoder, Marker, nullable, oneOf, Text, tuple, Unknown } from "#lib/decoder.ts";
 import { encodeStamp, PositionSchema } from "#ownership/calls/alert-payloads.ts";
-import type { DeferredEvent, Sent } from "#ownership/contract.ts";
+import type { DeferredEvent } from "#ownership/contract.ts";
 import { encodeLogEntry, readLogEntry } from "#ownership/protocol/log-entry.ts";
 import { alertSteps, deferredEvents, reminders } from "#ownership/tables.ts";
 import { jsonCodec, put, remove, type Store, type TableCodec, type Write } from "#storage/store.ts";
 import type { RequestInFlight } from "./crossed-requests.ts";
 import type { HandlerLog } from "./handler-log.ts";
+import { convertBegun, convertDeferred, convertEscalation, convertRefresh } from "./legacy-rows.ts";
 import { LogRecord, positionOf } from "./record.ts";
 
 const readHandlerKey = decoder(tuple({ topic: Text, handler: Text }));
@@ -186,7 +186,6 @@ function refreshRow({ refresh, log }: LogRecord): DeferredEvent | undefined {
   );
 }
 
-/** Reads the log. Events without a row in `notification_log` were stored by an older release. */
 export function loadLog(store: Store, open: (topic: string, handler: string) => HandlerLog): void {
   const recordOf = (
     topic: string,
@@ -230,11 +229,8 @@ export function loadLog(store: Store, open: (topic: string, handler: string) => 
     }
   }
   for (const [record, { begun, restarted = false }] of rows) {
-    const { escalation, sent } = record;
-    if (escalation) escalation.isRestarted = restarted;
-    // A later `begun` belongs to a page that was still queued.
-    if (begun !== undefined && sent !== undefined && sent.page === undefined && begun <= sent.atMs)
-      record.sent = { ...sent, page: { roundMs: 0, firstMs: begun } };
+    if (record.escalation) record.escalation.isRestarted = restarted;
+    if (begun !== undefined) convertBegun(record, begun);
   }
 }
 
@@ -253,29 +249,22 @@ function loadRequest(record: LogRecord, stored: unknown): void {
 function readRefresh(record: LogRecord, { event }: DeferredEvent): void {
   // Refresh immediately, because the receiver may have been restarted too.
   record.refresh = { event, atMs: 0 };
-  if (hasRow(record)) return;
-  record.decided = positionOf(event);
-  record.sent = sentOf(event.level, 0);
+  if (!hasRow(record)) convertRefresh(record, event);
 }
 
 function readEscalation(record: LogRecord, row: DeferredEvent): void {
-  const { event, since, lastSentLevel = OK, lastSentAt, last } = row;
+  const { event, since } = row;
   record.event = event;
   if (!isLater(record.decided.time, event.time)) record.decided = positionOf(event);
-  const isRestarted = !hasRow(record) && lastSentAt === undefined && lastSentLevel > INFO;
   if (event.level !== OK) {
-    record.escalation = { sinceMs: since, isRestarted, queued: undefined, isSuspended: false };
-  }
-  // After a rollback, the older release has updated this row but not `notification_log`.
-  if (isRestarted || (lastSentAt !== undefined && lastSentAt > (record.sent?.atMs ?? -1))) {
-    const key = last?.time ?? event.time;
-    record.sent = {
-      ...sentOf(last?.level ?? lastSentLevel, lastSentAt ?? 0),
-      worst: lastSentLevel,
-      key,
-      time: key,
+    record.escalation = {
+      sinceMs: since,
+      isRestarted: false,
+      queued: undefined,
+      isSuspended: false,
     };
-  } else if (!hasRow(record) && lastSentLevel !== OK) record.isUnsure = true;
+  }
+  convertEscalation(record, row, hasRow(record));
 }
 
 function readDeferred(record: LogRecord, { event, lastSentLevel, since }: DeferredEvent): void {
@@ -286,15 +275,5 @@ function readDeferred(record: LogRecord, { event, lastSentLevel, since }: Deferr
   record.event = event;
   record.pending = "deferred";
   record.deferredAtMs = since;
-  if (hasRow(record)) return;
-  if (lastSentLevel === undefined) record.isUnsure = true;
-  else {
-    record.decided = { time: BEFORE_ALL, level: lastSentLevel };
-    record.sent ??= sentOf(lastSentLevel, 0);
-  }
-}
-
-/** A notification of which only the level is known. Any completion replaces it. */
-export function sentOf(level: Level, atMs: number, receiver = ""): Sent {
-  return { key: BEFORE_ALL, time: BEFORE_ALL, level, worst: level, atMs, receiver };
+  if (!hasRow(record)) convertDeferred(record, lastSentLevel);
 }

@@ -19,6 +19,7 @@ import { CLOCK_SKEW_MS } from "../limits.ts";
 import { haveCrossed, mayStillCross } from "./crossed-requests.ts";
 import { addDisplaced, displacedBy } from "./displaced.ts";
 import { HandlerLog } from "./handler-log.ts";
+import { impliedEntry, withKnownPage } from "./legacy-completions.ts";
 import { handlerWrite, loadLog, putRecord, removeRecord } from "./log-rows.ts";
 import { LogRecord, MOVED, UNKNOWN_TAGS, withTimes } from "./record.ts";
 
@@ -125,7 +126,12 @@ export class NotificationLog {
 
   /** Applies the outcome of another member, or of an earlier process. */
   merge(record: LogRecord, completion: Completion, source: "live" | "pulled" | "stored"): void {
-    const { decided, sent } = completion.entry ?? this.#entryOf(record, completion, source);
+    const { decided, sent } =
+      completion.entry ??
+      impliedEntry(record, completion, source, {
+        nowMs: this.#deps.clock.now().ms,
+        formerKey: () => this.formerKeyOf(record.log),
+      });
     const { isUnsure: wasUnsure, sent: own } = record;
     const isNewSend = sent !== undefined && replacesSent(sent, record);
     if (!isNewSend && own?.receiver === MOVED) return;
@@ -301,24 +307,6 @@ export class NotificationLog {
     else this.deferred.delete(record);
   }
 
-  /** A completion without an entry means that the event was sent as it was raised. */
-  #entryOf(record: LogRecord, { time, level }: Completion, source: string): LogEntry {
-    const { handler } = record.log;
-    const isStored = source === "stored";
-    const startsTimer = !isStored || record.escalation !== undefined || handler?.escalation;
-    // A member that knows of a former receiver always sends an entry, so this one lacked the edit.
-    const formerKey = source === "live" ? undefined : this.formerKeyOf(record.log);
-    const sent: Sent = {
-      key: time,
-      time,
-      level,
-      worst: record.worstWith(level),
-      atMs: startsTimer ? this.#deps.clock.now().ms : 0,
-      receiver: formerKey ?? (isStored ? "" : (handler?.receiverKey ?? "")),
-    };
-    return { decided: { time, level }, sent };
-  }
-
   /** The key of a receiver that the handler had before a recent edit. */
   formerKeyOf(log: HandlerLog): string | undefined {
     const logs = Iterator.from(this.of(log.topic));
@@ -332,13 +320,6 @@ export class NotificationLog {
     const isSkewed = isJustSent && Math.abs(atMs - sent.atMs) > CLOCK_SKEW_MS;
     return isSkewed ? withTimes(sent, (ms) => ms + atMs - sent.atMs) : sent;
   }
-}
-
-/** Releases before 1.7.0 send reminders without `page`. Keep the known one, or the wait restarts. */
-function withKnownPage(sent: Sent, { isNotified, log, sent: known }: LogRecord): Sent {
-  if (sent.page || sent.isNotice || !known || !isNotified || !log.handler?.escalation?.onCall)
-    return sent;
-  return { ...sent, page: known.page ?? { roundMs: 0, firstMs: known.atMs } };
 }
 
 /** True if another member's notification is newer than the one in the record. */

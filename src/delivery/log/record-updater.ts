@@ -23,8 +23,7 @@ import type { ActiveHandler } from "../handlers/active-handler.ts";
 import { sendsBefore } from "../late-data/caught-up-events.ts";
 import { REFRESH_MIN_MS } from "../limits.ts";
 import type { HandlerLog } from "./handler-log.ts";
-import { sentOf } from "./log-rows.ts";
-import { type LogRecord, otherLevel, positionOf } from "./record.ts";
+import { type LogRecord, otherLevel, positionOf, sentOf } from "./record.ts";
 
 /**
  * The owner that sent last refreshes first. Other owners multiply the interval by this factor, so

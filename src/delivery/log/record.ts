@@ -328,3 +328,8 @@ export function positionOf({ time, level }: EventPosition): EventPosition {
 export function otherLevel(level: Level): Level {
   return level === OK ? CRITICAL : OK;
 }
+
+/** A notification of which only the level is known. Any completion replaces it. */
+export function sentOf(level: Level, atMs: number, receiver = ""): Sent {
+  return { key: BEFORE_ALL, time: BEFORE_ALL, level, worst: level, atMs, receiver };
+}

@@ -9,6 +9,7 @@ import type { Time } from "#lib/time.ts";
 import type { Wire } from "#lib/wire-type.ts";
 import { encodeStamp, PositionSchema } from "../calls/alert-payloads.ts";
 import type { LogEntry, SentPage } from "../contract.ts";
+import { Attempt, encodeAttempt, stageOf } from "./legacy-attempt.ts";
 
 /** Later versions may append items, which this one ignores. */
 const ITEMS_MAX = 16;
@@ -41,19 +42,14 @@ export function encodeLogEntry({ decided, sent }: LogEntry): Wire<typeof LogEntr
   return items;
 }
 
-/** Release 1.6.0 rejects null in place of `attempt`, so this names a stage that cannot exist. */
-const NO_ATTEMPT = [10, 0];
 const NO_PAGE: SentPage = { roundMs: 0, firstMs: 0 };
 
-/** Returns the items `attempt`, which release 1.6.0 reads too, and `page`. */
 function encodePage({ firstMs, ongoing, roundMs, stage }: SentPage): number[][] {
   const page = [whole(roundMs), whole(firstMs)];
   if (ongoing !== undefined) page.push(whole(ongoing.firstMs));
   if (ongoing?.stage !== undefined) page.push(ongoing.stage);
-  return [stage === undefined ? NO_ATTEMPT : [stage, whole(firstMs)], page];
+  return [encodeAttempt(stage, whole(firstMs)), page];
 }
-
-const Attempt = tuple({ stage: Count, atMs: Count });
 
 const Page = tuple(
   {
@@ -72,7 +68,7 @@ function decodePage(
   const { roundMs = 0, firstMs = attempt?.atMs, ongoingMs, ongoingStage } = page ?? {};
   if (!firstMs) return {};
   const ongoing = ongoingMs === undefined ? undefined : { firstMs: ongoingMs, stage: ongoingStage };
-  return { page: { roundMs, firstMs, stage: attempt?.atMs ? attempt.stage : undefined, ongoing } };
+  return { page: { roundMs, firstMs, stage: stageOf(attempt), ongoing } };
 }
 
 const whole = (ms: number): number => Math.max(0, Math.round(ms));
