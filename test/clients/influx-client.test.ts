@@ -70,7 +70,7 @@ describe("answers", () => {
     expect(answer.ok).toBe(false);
   });
 
-  test("integers become floats, nulls are left out, rows of nulls are no points", () => {
+  test("integers become floats, and null values and rows are skipped", () => {
     const rows = [
       ["2026-11-22T06:12:00Z", 1, null, "x"],
       ["2026-11-22T06:12:00.000000001Z", null, null, null],
@@ -149,7 +149,7 @@ describe("misbehaving servers", () => {
     );
   });
 
-  test("requests look as the original's", async () => {
+  test("requests match those of upstream Kapacitor", async () => {
     await serving(
       () => new Response(null, { status: 204 }),
       async (url, requests) => {
@@ -213,7 +213,7 @@ describe("misbehaving servers", () => {
     );
   });
 
-  test("a stream that breaks off after its first piece is not asked elsewhere", async () => {
+  test("a query that fails after its first chunk is not retried on another server", async () => {
     const piece =
       '{"results":[{"series":[{"name":"m","columns":["time","v"],"values":[[1,1]]}]}]}\n';
     let asked = 0;
@@ -258,9 +258,10 @@ describe.skipIf(missing !== undefined)(
     });
     afterAll(async () => await influxd?.close());
 
-    test("ping tells the version", async () => expect(await client.ping()).toStartWith("1.6"));
+    test("a ping returns the server's version", async () =>
+      expect(await client.ping()).toStartWith("1.6"));
 
-    test("a wrong password is InfluxDB's own error", async () => {
+    test("a wrong password is reported with InfluxDB's error message", async () => {
       const stranger = new InfluxClient(
         { urls: [influxd.url], username: "x", password: "y" },
         systemClock,
@@ -273,7 +274,7 @@ describe.skipIf(missing !== undefined)(
       expect(columnStrings(result, "name")).toEqual(["d"]);
     });
 
-    test("writes, plain and compressed, are read back as floats, in pieces when there are many", async () => {
+    test("plain and compressed writes are read back as floats, and large results in chunks", async () => {
       const count = 25_000;
       const lines = Array.from({ length: count }, (_, i) => `m,h=${i % 2} v=${i}i,w="x" ${i}`);
       await client.write(target, bytes(lines.join("\n")));
@@ -297,7 +298,7 @@ describe.skipIf(missing !== undefined)(
       ]);
     });
 
-    test("a bad line is refused and not to be retried", async () => {
+    test("an invalid line is a permanent failure", async () => {
       const error = await client.write(target, bytes("m v=x")).catch((e) => e);
       expect(error.message).toBe("unable to parse 'm v=x': invalid boolean");
       expect(error.retryable).toBe(false);

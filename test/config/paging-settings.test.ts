@@ -31,7 +31,7 @@ test("every recommended setting is named when it is missing", () => {
   expect(found).toContain('[alert] route-topics = [] (was ["*"])');
 });
 
-test("the same settings do not differ, however they are written and wherever the server runs", () => {
+test("equal settings show no difference, regardless of their spelling and the host", () => {
   const moved = 'defaults = "1.8"\nhostname = "new"\n[http]\nbind-address = ":1234"\n';
   expect(changes(sectionsText(RECOMMENDED) + SERVICES, moved + SERVICES)).toEqual([]);
 });
@@ -46,7 +46,7 @@ test("missing and added services are named, and no secret is recorded", () => {
   expect(changes("", SERVICES)).toContain("[slack] is enabled (was not enabled)");
 });
 
-test("a service that notifies somebody else is named by its keys", () => {
+test("a change of a service's recipient is reported with the changed keys", () => {
   const edited = SERVICES.replace("#ops", "#dev").replace("global = true", "");
   expect(changes(SERVICES, edited).toSorted()).toEqual([
     "[slack] channel has changed",

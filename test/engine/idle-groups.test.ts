@@ -101,7 +101,7 @@ describe("with forget-silent, idle groups", () => {
     expect(hosts.groups).toBe(2);
   });
 
-  test("of a task that runs once a day or a week are days or weeks old, not minutes", async () => {
+  test("are kept between the runs of a daily or weekly task", async () => {
     for (const everyMs of [DAY_MS, 7 * DAY_MS]) {
       const hosts = new Hosts(COUNT);
       await hosts.go(6, ["a", "b"], everyMs);
@@ -134,7 +134,7 @@ describe("with forget-silent, idle groups", () => {
     expect(hosts.groups).toBe(1);
   });
 
-  test("stay where a time that the script names has not passed twice", async () => {
+  test("are kept for twice the longest duration in the script", async () => {
     const hosts = new Hosts(
       "stream|from().groupBy('h')|window().period(1h).every(1h)|httpOut('x')",
     );

@@ -362,7 +362,7 @@ describe("TLS and AUTH", () => {
     expect(await send(handler)).toEqual({ kind: "retry", error: "smtp: 454 later" });
   });
 
-  describe("by a token (XOAUTH2)", () => {
+  describe("an OAuth token (XOAUTH2)", () => {
     const BEARER = (token: string) => `user=kap@x.org\x01auth=Bearer ${token}\x01\x01`;
 
     async function tokens(server: SmtpSink, good: string, refreshToken = "") {

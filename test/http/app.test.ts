@@ -32,7 +32,7 @@ test.each([
   expect(await errorOf(none)).toBe("no task exists");
 });
 
-describe("packing", () => {
+describe("compression", () => {
   test("a response is gzipped when the client accepts it, with the same content", async () => {
     const app = createApp(fakeServices());
     const headers = { "Accept-Encoding": "deflate, gzip;q=1.0" };
@@ -74,7 +74,7 @@ describe("packing", () => {
   );
 });
 
-describe("bounds", () => {
+describe("limits", () => {
   const sized = (body: string): Request =>
     new Request("http://localhost/", { method: "POST", body });
   const streamed = (...chunks: string[]): Request => {
@@ -212,7 +212,7 @@ describe("authentication", () => {
     }
   });
 
-  test("counters are open only when profiling is", async () => {
+  test("counters need credentials unless profiling is enabled", async () => {
     const open = createApp(fakeServices({ authEnabled: true, pprofEnabled: true }));
     expect((await open.handle(new Request(`${root}/debug/vars`))).status).toBe(200);
     expect((await app.handle(new Request(`${root}/debug/vars`))).status).toBe(401);

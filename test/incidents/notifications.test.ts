@@ -352,7 +352,7 @@ test("an alert that joins a group is not reported as sent before group_interval 
   expect(lineOf(site.at(77), "First", "Second")).toBe("chat notified 10 s ago");
 });
 
-test("a silence is stated once, and not of a person", () => {
+test("a silence is shown once for the alert, and not for each person", () => {
   const { site } = start(1, 1, false);
   site.silence([{ name: "host", value: "b" }]);
   site.fire(labels("Quiet", "b"));

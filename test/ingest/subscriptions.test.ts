@@ -207,7 +207,7 @@ describe.skipIf(missing !== undefined)(
       });
     });
 
-    test("one dropped by hand is back after the next pass, foreign ones stay as they are", async () => {
+    test("a dropped subscription is recreated at the next sync, and those of other programs are kept", async () => {
       await influxd.query("CREATE DATABASE a");
       await influxd.query(
         `CREATE SUBSCRIPTION "kapacitor-other" ON a.autogen DESTINATIONS ALL 'http://x:1'`,
@@ -227,7 +227,7 @@ describe.skipIf(missing !== undefined)(
       expect(await shown()).toEqual([ours("a"), ...foreign]);
     });
 
-    test("databases and retention policies come and go", async () => {
+    test("subscriptions follow added and dropped databases and retention policies", async () => {
       await influxd.query("CREATE DATABASE a");
       const { subscriptions } = build();
       await subscriptions.start();
@@ -285,7 +285,7 @@ describe.skipIf(missing !== undefined)(
       expect(subscriptions.counters()["default"]?.["dropped"]).toBe(created);
     });
 
-    test("a path is not compared", async () => {
+    test("a subscription is kept if only the path of its destination differs", async () => {
       await influxd.query("CREATE DATABASE a");
       const to = "http://127.0.0.1:9092/old/path";
       await influxd.query(`CREATE SUBSCRIPTION "${OURS}" ON a.autogen DESTINATIONS ANY '${to}'`);
@@ -294,7 +294,7 @@ describe.skipIf(missing !== undefined)(
       expect(await shown()).toEqual([ours("a", to)]);
     });
 
-    test("names of older versions are taken over with mode and destination", async () => {
+    test("subscriptions with legacy names are migrated, and keep their mode and destination", async () => {
       for (const [db, name, mode] of [
         ["a", "kapacitor", "ALL"],
         ["b", CLUSTER, "ANY"],
@@ -313,7 +313,7 @@ describe.skipIf(missing !== undefined)(
       ]);
     });
 
-    test("with a changed cluster ID the abandoned name is dropped where it points to us", async () => {
+    test("after the cluster ID changes, old subscriptions that point to this server are dropped", async () => {
       let clusterId = CLUSTER;
       await influxd.query("CREATE DATABASE a");
       await influxd.query("CREATE DATABASE b");
@@ -339,7 +339,7 @@ describe.skipIf(missing !== undefined)(
       ]);
     });
 
-    test("what a removed member left behind can be dropped", async () => {
+    test("the subscriptions of a removed member can be dropped", async () => {
       await influxd.query("CREATE DATABASE a");
       await influxd.query(
         `CREATE SUBSCRIPTION "kapacitor-gone" ON a.autogen DESTINATIONS ANY 'http://gone:9092'`,
@@ -350,7 +350,7 @@ describe.skipIf(missing !== undefined)(
       expect(await shown()).toEqual([ours("a")]);
     });
 
-    test("the common subscription goes with the member that it led to", async () => {
+    test("the shared subscription is dropped when its destination member is removed", async () => {
       const common = `kapacitor-${CLUSTER}`;
       await influxd.query("CREATE DATABASE a");
       await influxd.query(
@@ -389,7 +389,7 @@ describe.skipIf(missing !== undefined)(
       expect(subscriptions.modeOf("default")).toBe("server");
     });
 
-    test("a stand-in that a member left when it was stopped half-way goes with the next pass", async () => {
+    test("a temporary subscription from an interrupted sync is dropped at the next sync", async () => {
       await influxd.query("CREATE DATABASE a");
       const to = "http://127.0.0.1:9092?via=stand-in";
       await influxd.query(
@@ -401,7 +401,7 @@ describe.skipIf(missing !== undefined)(
       expect(subscriptions.dedup.isOpen).toBe(true);
     });
 
-    test("two members drop what a third left behind at the same time", async () => {
+    test("two members can drop a removed member's subscriptions concurrently", async () => {
       for (const db of ["a", "b", "c"]) {
         await influxd.query(`CREATE DATABASE ${db}`);
         await influxd.query(
@@ -422,7 +422,7 @@ describe.skipIf(missing !== undefined)(
       expect(errors).toEqual([]);
     });
 
-    test("what a removed member left is dropped when InfluxDB is back, unless it is a member again", async () => {
+    test("a removed member's subscriptions are dropped when InfluxDB returns, unless it has rejoined", async () => {
       await influxd.query("CREATE DATABASE a");
       for (const name of ["gone", "back"]) {
         await influxd.query(
@@ -447,7 +447,7 @@ describe.skipIf(missing !== undefined)(
       expect(left).toEqual([ours("a"), ours("a", "http://x:9092", "autogen", "kapacitor-back")]);
     });
 
-    test("changed sections: one comes, one goes, one gets another destination", async () => {
+    test("subscriptions follow added, removed and edited InfluxDB sections", async () => {
       await influxd.query("CREATE DATABASE a");
       const { subscriptions } = build();
       await subscriptions.start();
@@ -494,7 +494,7 @@ describe.skipIf(missing !== undefined)(
       },
     );
 
-    test("with authentication subscriptions carry tokens; unknown and unused ones go", async () => {
+    test("with authentication, subscriptions get tokens, and unknown or unused tokens are removed", async () => {
       await influxd.query("CREATE DATABASE a");
       const tokens = new Tokens();
       const { subscriptions } = build({ tokens });
@@ -537,7 +537,7 @@ describe.skipIf(missing !== undefined)(
       });
     });
 
-    test("disabling by configuration drops ours, stopping does not", async () => {
+    test("subscriptions are dropped when they are disabled, but not at shutdown", async () => {
       await influxd.query("CREATE DATABASE a");
       const { subscriptions } = build();
       await subscriptions.start();
@@ -550,7 +550,7 @@ describe.skipIf(missing !== undefined)(
       expect(await shown()).toEqual([ours("a")]);
     });
 
-    test("an InfluxDB that never answers ends the start with its timeout", async () => {
+    test("startup fails after its timeout if InfluxDB never responds", async () => {
       const url = `http://127.0.0.1:${await freePort("127.0.0.1")}`;
       const { subscriptions, clock } = build({ sections: [section(url)] });
       const failed = subscriptions.start().catch((error) => error);
@@ -583,7 +583,7 @@ describe.skipIf(missing !== undefined)(
       expect(await shown()).toEqual([ours("a")]);
     });
 
-    test("an InfluxDB that comes up late is linked then", async () => {
+    test("an InfluxDB that starts late gets its subscriptions", async () => {
       await influxd.query("CREATE DATABASE a");
       await influxd.kill();
       const { subscriptions, clock } = build();

@@ -163,7 +163,7 @@ describe("text messages", () => {
     ]);
   });
 
-  test("one that the carrier has filtered passes its turn to the next contact method", async () => {
+  test("if the carrier filters a message, the next contact method is used", async () => {
     using t = await team({ anna: [text, push("anna", { after: "10m" })], ben: [push("ben")] });
     await t.raise();
     await t.pass(3);
@@ -443,7 +443,7 @@ test("a person's webhook keeps the alert's level when someone else acknowledges"
   ]);
 });
 
-test("the routes endpoint lists the escalation, or once the condition that stops it", async () => {
+test("the routes endpoint lists the escalation, or the condition that stops it", async () => {
   using t = await team({ anna: [push("anna"), call(ANNA)], ben: [push("ben")] });
   const options = { rota: t.service.handlers.onCall.uses()[0].rota, next: "15m" };
   const match = `level() == CRITICAL AND "team" == 'db'`;

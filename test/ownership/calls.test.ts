@@ -139,7 +139,7 @@ test("the bytes of notices do not change", () => {
   }
 });
 
-test("members of earlier releases say how often all have failed, which is no matter", () => {
+test("the retry count that older releases send is ignored", () => {
   const said = `["pass",${EVENT},["h"],["00000000-0000-0000-0000-000000000001"],2,[]]`;
   const read = {
     kind: "pass",
@@ -208,7 +208,7 @@ test.each([["h"], [["h"]], [[[5]]], [{}]])("a batch with only = %j is refused", 
   expect(() => deliverAlerts.parseRequest(batch)).toThrow(WireError);
 });
 
-test("rows on disk survive", () => {
+test("stored rows are read back unchanged", () => {
   for (const before of [0, 2] as const) {
     const pending = { event: sampleAlert, local: true, before };
     expect(pendingAlerts.decode(pendingAlerts.encode(pending))).toEqual(pending);

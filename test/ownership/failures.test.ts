@@ -6,7 +6,7 @@ import { CATCH_UP_MS } from "#alert/limits.ts";
 import { SENT } from "#alert/outcome.ts";
 import { DELAY_MS, FAILED, hang, SmallCluster } from "./small-cluster.ts";
 
-test("an owner that restarts gets the pass again, and does not wait for the owner that failed", async () => {
+test("a restarted owner sends without waiting for an owner that has already failed", async () => {
   const { cluster, first, second } = await SmallCluster.start({ size: 2 });
   await cluster.pass(CATCH_UP_MS);
   cluster.respond = ({ member }) => (member === first ? FAILED : hang());
@@ -21,7 +21,7 @@ test("an owner that restarts gets the pass again, and does not wait for the owne
   expect([first.pending, second.pending]).toEqual([0, 0]);
 });
 
-test("the pass of one handler causes no recovery for a handler that was never notified", async () => {
+test("a handler that was never notified gets no recovery when another handler's send fails over", async () => {
   const handlers = [{ id: "h" }, { id: "escalation", after: "1h" }];
   const { cluster, first, second } = await SmallCluster.start({ size: 2, handlers });
   cluster.respond = ({ member }) => (member === first ? FAILED : SENT);
@@ -40,7 +40,7 @@ test("the pass of one handler causes no recovery for a handler that was never no
   ]);
 });
 
-test("the next owner waits for a leaving one, whose hold is late", async () => {
+test("the next owner waits for a leaving owner, even if its hold message is late", async () => {
   const { cluster, first, second } = await SmallCluster.start({ size: 2 });
   cluster.respond = () => cluster.slowly(1_000);
   await cluster.raise(CRITICAL);

@@ -93,7 +93,7 @@ describeAsRoot("on a fresh host", "debootstrap", () => {
 
   const version = (host: FreshHost): string => host.type("kapacitor version");
 
-  test("deb: in place of the original it keeps the configuration, takes the data over and starts", async () => {
+  test("deb: replacing upstream's package keeps the configuration and imports the data", async () => {
     const host = fresh();
     copyFileSync(originalPackage(work), join(host.root, "root/original.deb"));
     host.type("dpkg -i original.deb && rm original.deb");
@@ -117,7 +117,7 @@ describeAsRoot("on a fresh host", "debootstrap", () => {
     expect(existsSync(`${database}.bolt`)).toBe(true);
   });
 
-  test("deb: upgraded it goes on with its data, removed it leaves them", async () => {
+  test("deb: upgrading and removing the package keep the data", async () => {
     const host = fresh();
     host.fetch(made["deb"] ?? "");
     host.type(printed("apt install"));
@@ -138,7 +138,7 @@ describeAsRoot("on a fresh host", "debootstrap", () => {
     expect(existsSync(join(host.root, "usr/bin/kapacitor"))).toBe(false);
   });
 
-  test("rpm: its scripts make user and places; upgraded it goes on, removed it leaves the data", async () => {
+  test("rpm: installing creates the user and directories, and upgrading and removing keep the data", async () => {
     const host = fresh("bookworm-dnf");
     host.fetch(hostItself());
     host.type("dnf install ./host-*.rpm && rm host-*.rpm");
@@ -176,7 +176,7 @@ describeAsRoot("on a fresh host", "debootstrap", () => {
     expect(await job(host)).toBe("CRITICAL");
   });
 
-  test("only the program: linked, with a unit that systemd understands", async () => {
+  test("binary only: installing creates the links and a valid systemd unit", async () => {
     const host = fresh();
     mkdirSync(join(host.root, "root/dist"));
     run(["dpkg-deb", "-x", made["deb"] ?? "", join(work, "program")]);
@@ -204,7 +204,7 @@ describeAsRoot("on a fresh host", "debootstrap", () => {
     return { root, entry: config.Entrypoint, user: `--userspec=${config.User}`, env: config.Env };
   }
 
-  test("oci: the image's root does the main job as its own user", async () => {
+  test("oci: the image sends an alert as an unprivileged user", async () => {
     const { root, entry, user } = await container("image");
     run(["mount", "--bind", "/proc", join(root, "proc")]);
     try {
@@ -219,7 +219,7 @@ describeAsRoot("on a fresh host", "debootstrap", () => {
     }
   });
 
-  test("oci: as a container's first process init goes on as the daemon, also when the container starts again", async () => {
+  test("oci: as a container's first process, init starts the daemon, also after a restart", async () => {
     const { root, entry, user, env } = await container("begun");
     const network = await OwnNetwork.open();
     const first = `exec 2>&1; mount -t proc proc "$0/proc" && exec env -i ${env.join(" ")} /usr/sbin/chroot ${user} "$0" ${entry.join(" ")} init -influxdb http://localhost:8086`;

@@ -80,7 +80,7 @@ test("an alert that was only silenced is evicted like one that paged nobody", as
   expect(events.map(({ id }) => id)).toEqual(["db", "db"]);
 });
 
-test("a reader whose position is in a thinned part misses none of the lines that are kept", async () => {
+test("a reader gets all remaining lines if the history is thinned while it reads", async () => {
   const { clock, history, fire } = opened();
   for (let i = 0; i < 10; i++) fire(`early${i}`, false);
   const { next } = await passing(history.linesAfter({ part: 0, line: 0 }), clock);

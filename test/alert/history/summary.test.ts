@@ -38,7 +38,7 @@ function summaryOf(...changes: readonly HistoryEvent[]) {
   return summer.summary(20);
 }
 
-test("an alert counts where it began, with its worst level, however often that changed", () => {
+test("an alert is counted once, at its start time and with its worst level", () => {
   const summary = summaryOf(
     change(10, OK, WARNING),
     change(20, WARNING, CRITICAL),
@@ -120,7 +120,7 @@ test("the noisiest task is first, and inhibited events do not count", () => {
   expect(summary.alerts).toBe(3);
 });
 
-test("a late point with a time before the alert's beginning makes it no longer", () => {
+test("a late point from before an alert began does not extend its duration", () => {
   const late = summaryOf(change(60, CRITICAL, WARNING), change(90, OK, CRITICAL));
   expect(late).toMatchObject({ alerts: 1, events: [{ alerts: 1, firingMs: 10 }] });
   const after = summaryOf(
@@ -149,7 +149,7 @@ test("posted alerts are counted by rule, and those that fire together are one in
   });
 });
 
-test("a recovery that a release has stored at its alert's start counts when it happened", () => {
+test("a recovery that an older release stored with the alert's start time is counted at its real time", () => {
   const recovery = change(11, CRITICAL, OK, { dataTime: { ms: 70, ns: 0 } });
   const summary = summaryOf(change(10, OK, CRITICAL), recovery);
   expect(summary).toMatchObject({ meanRecoveryMs: 60, events: [{ firingMs: 60 }] });

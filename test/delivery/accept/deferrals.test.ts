@@ -79,7 +79,7 @@ describe("a single member", () => {
     expect(cluster.sent()).toEqual([0, 1, 2, 3]);
   });
 
-  test("sends only the newest event of a silence that falls into a retry", async () => {
+  test("sends only the newest event if an alert is silenced during a retry", async () => {
     const { cluster } = await SmallCluster.start({ size: 1 });
     const responses = [FAILED, { kind: "slower", error: "429", afterMs: 6_000 }];
     cluster.respond = () => responses.shift() ?? SENT;

@@ -84,7 +84,7 @@ test.each([
   ]);
 });
 
-test("a new record takes the oldest timer of its own rota, or of a removed one", () => {
+test("a new handler continues the oldest escalation timer of its rota, or of a removed rota", () => {
   const a = new PagedAlert();
   const taken = (record) => secondOf(timers.sinceBeforeEdit(a.context, record, a.state));
   for (const [id, second] of Object.entries({ ben: -10, zoe: -20, hook: -30 }))
@@ -190,7 +190,7 @@ test.each([
   },
 );
 
-test("a line has the existing records of one rota", () => {
+test("an escalation line contains only the records of its own rota", () => {
   const a = new PagedAlert();
   a.chris.log.records.clear();
   const lines = [a.anna, a.hook, a.plain].map((one) => timers.lineOf(a.context, one));

@@ -228,7 +228,7 @@ test("an InfluxQL fleet may shrink, also beside old and new series that never ha
   expect([...site.reported]).toEqual([]);
 });
 
-test("a failing source is no lost input, and does not end the alert of one", async () => {
+test("a failing source neither raises nor resolves a lost-input alert", async () => {
   const site = new Site({ prom: promRule("x > 1"), influx: queryRule("query", INFLUXQL) });
   await site.run(20 * MINUTE, { series: { x: 1, [INFLUXQL]: 1 } });
   await site.run(30 * MINUTE, { isDown: true });
@@ -324,7 +324,7 @@ describe("without report-lost-input", () => {
   });
 });
 
-test("hosts that move to another partition are no lost input, but their end there is", async () => {
+test("hosts that move to another partition raise no alert until they stop writing there", async () => {
   const site = new Site({ r: streamRule("cpu"), only: streamRule("db") }, {}, 2);
   const hosts = (...names: string[]) => names.map((name) => `cpu,host=${name} v=1`);
   const lacking = ["cpu,host=x other=1", "cpu,host=y other=1"];
