@@ -58,7 +58,9 @@ export class SubscriptionLink {
       listeners: this.#listeners,
       temporaryListeners: this.#temporaryListeners,
     };
-    this.#servers = options.clients.map((client) => new ServerSubscriptions({ ...shared, client }));
+    this.#servers = options.clients.map(
+      (client, index) => new ServerSubscriptions({ ...shared, client, index }),
+    );
   }
 
   /** How many servers can send the same point of this retention policy. */

@@ -33,6 +33,7 @@ import {
   tokenOwner,
 } from "./destination.ts";
 import type { SubscriptionMode, SubscriptionNames } from "./names.ts";
+import { SERVER_MARK } from "./restamped-lines.ts";
 import { keyOf, type Policy, type SubscriptionRow, subscriptionRows } from "./rows.ts";
 import type { UdpListeners } from "./udp-listeners.ts";
 import { STAND_IN, type WriteDedup } from "./write-dedup.ts";
@@ -61,6 +62,8 @@ interface PolicyState extends Policy {
 export interface ServerDeps {
   readonly section: InfluxdbSection;
   readonly client: InfluxClient;
+  /** The position of the server in the section's `urls`. */
+  readonly index: number;
   readonly hostname: string;
   /** Port of the HTTP API. */
   readonly httpPort: number;
@@ -304,8 +307,14 @@ export class ServerSubscriptions {
     this.#deps.log.info("dropped subscription", { name: row.name, db: row.db, rp: row.rp });
   }
 
+  #path(): string {
+    const { "subscription-path": path, urls } = this.#deps.section;
+    if (urls.length === 1) return path;
+    return withQuery(path, `${SERVER_MARK}=${Bun.hash.crc32(urls[this.#deps.index] ?? "")}`);
+  }
+
   async #create(name: string, policy: Policy, signal: AbortSignal): Promise<Destination> {
-    const how = { path: this.#deps.section["subscription-path"], listeners: this.#deps.listeners };
+    const how = { path: this.#path(), listeners: this.#deps.listeners };
     const { destination } = await this.#subscribe({ ...policy, name }, how, signal);
     this.#deps.counters.created += 1;
     this.#deps.log.info("created subscription", { name, db: policy.db, rp: policy.rp });
@@ -317,8 +326,7 @@ export class ServerSubscriptions {
     policy: Policy,
     signal: AbortSignal,
   ): Promise<SubscriptionRow> {
-    const given = this.#deps.section["subscription-path"];
-    const path = `${given}${given.includes("?") ? "&" : "?"}${STAND_IN}`;
+    const path = withQuery(this.#path(), STAND_IN);
     const how = { path, listeners: this.#deps.temporaryListeners };
     return (await this.#subscribe({ ...policy, name }, how, signal)).row;
   }
@@ -353,3 +361,6 @@ export class ServerSubscriptions {
     return { destination, row };
   }
 }
+
+const withQuery = (path: string, pair: string): string =>
+  `${path}${path.includes("?") ? "&" : "?"}${pair}`;
