@@ -28,6 +28,7 @@ import type { AlertFeature } from "../feature.ts";
 import { ACK_RESOLVED_MS } from "../limits.ts";
 import { findAlerts } from "../list/find-alerts.ts";
 import { readNotifications } from "../notifications.ts";
+import { earlierIncidents, wasHandledBefore } from "./earlier-incidents.ts";
 
 type Uses = Runtime & AlertFeature & HistoryFeature & RouteReads;
 
@@ -84,7 +85,21 @@ function endedAt({ state }: Located): Time {
   return isLater(state.time, over) ? over : effectiveTime(state);
 }
 
+/** Leaves out the acknowledged alerts of earlier incidents, which can stay in a group for months. */
 export async function loadAckView(claim: AckClaim, services: Uses): Promise<AckView> {
+  const view = await loadWholeGroup(claim, services);
+  if (view.kind !== "open" || !view.all.some((one) => wasHandledBefore(claim, one))) return view;
+  const news = view.own.filter((one) => !wasHandledBefore(claim, one));
+  const ended = news.length > 0 ? undefined : await loadEnded(claim, services, "resolved");
+  if (ended !== undefined && ended.kind !== "over") return view;
+  const earlier = earlierIncidents(claim, view.all, ended?.alerts ?? news);
+  const own = view.own.filter((one) => !earlier.has(one));
+  const over = own.length === 0 ? ended?.over : undefined;
+  const all = view.all.filter((one) => !earlier.has(one) && (!over || hadBegun(one.state, over)));
+  return ended !== undefined && all.length === 0 ? ended : { kind: "open", own, all };
+}
+
+async function loadWholeGroup(claim: AckClaim, services: Uses): Promise<AckView> {
   const own = await loadOwnAlerts(claim, services);
   const ended = own.length > 0 ? undefined : await loadEnded(claim, services);
   if (ended !== undefined && ended.kind !== "over") return ended;
@@ -212,7 +227,7 @@ const IDS_MAX = 500;
 const NO_TIMELINE: AlertTimeline = { changes: [], handlers: [] };
 
 /** For a link without firing alerts of its own. */
-async function loadEnded(claim: AckClaim, services: Uses): Promise<AckView> {
+async function loadEnded(claim: AckClaim, services: Uses, only?: "resolved"): Promise<AckView> {
   const { id, tags, time, topic } = claim;
   const { clock, topicReads } = services;
   const states = tags ? await topicReads.events(topic, OK) : [await topicReads.event(topic, id)];
@@ -222,7 +237,7 @@ async function loadEnded(claim: AckClaim, services: Uses): Promise<AckView> {
     .filter(isMember);
   const isRecent = (over: Time): boolean => clock.now().ms - over.ms < ACK_RESOLVED_MS;
   const begun = members.filter(({ state }) => hadBegun(state, time));
-  if (tags !== undefined) {
+  if (tags !== undefined && only === undefined) {
     // A silence can hide from a timeline that the handler has sent the alert.
     const firing = await withTimelines(
       begun.filter(({ state }) => state.level !== OK),

@@ -120,3 +120,25 @@ test.each([
   expect(page).toContain("3 alerts");
   expect(page).not.toContain("secret");
 });
+
+test.each([
+  ["hides alerts that were acknowledged yesterday", true, 24 * 60, false],
+  ["shows yesterday's alerts if nobody has acknowledged them", false, 24 * 60, true],
+  ["shows alerts that were acknowledged ten minutes ago", true, 10, true],
+])("the link of a new outage %s", async (_, isAcked, minutes, isShown) => {
+  const { alerts, fake, raise, url, visit, who } = await opened();
+  await raise("web1", "8", 0);
+  if (isAcked) await visit(url, { do: "take", name: "Anna" });
+  alerts.clock.advance(minutes * 60_000);
+  await raise("db4", "7");
+  alerts.clock.advance(60_000);
+  await quiet();
+  const link = fake.sent.findLast(({ event }) => event.message.includes("db4")).event.ackUrl;
+  const page = await visit(link);
+  expect([page.includes("db4 is full"), page.includes("db1 is full")]).toEqual([true, isShown]);
+  await visit(link, { do: "take", name: "Ben" }, "fedcba9876543210");
+  expect(who("db4")).toBe("Ben");
+  await raise("db4", "7", 0);
+  expect((await visit(link)).includes("No action is needed.")).toBe(!isShown);
+  expect(await visit(url)).toContain("db1 is full");
+});
