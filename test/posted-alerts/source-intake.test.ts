@@ -125,6 +125,27 @@ describe.each(repeats([3, 1]))("%d members behind a load balancer", (members) =>
     expect([pages(2660), pages(2960)]).toEqual([[3], [3]]);
   });
 
+  test("different JSON messages without a subject each notify, unless only their numbers differ", () => {
+    const { post, sent } = open(members);
+    const messages = ['{"job":"db1","at":1}', '{"job":"db1","at":2}', '{"job":"db2","at":3}'];
+    for (const text of messages) post(sns(text, { MessageId: text, Subject: "" }));
+    expect(sent(60).join().match(/db\d/g).sort()).toEqual(["db1", "db2"]);
+  });
+
+  test.each([
+    [600, 1],
+    [3_600, 2],
+  ])(
+    "an alarm that returns from INSUFFICIENT_DATA after %i s has sent %i notifications",
+    (second, count) => {
+      const { post, sent } = open(members);
+      post(alarm(true, 0));
+      sent(second);
+      post(alarm(true, second, { OldStateValue: "INSUFFICIENT_DATA" }));
+      expect(sent(second + 60)).toEqual(Array(count).fill("+HighCPU"));
+    },
+  );
+
   test("an alarm without an OK action notifies for its next outage, without a false recovery", () => {
     const { post, sent } = open(members);
     post(alarm(true, 0));

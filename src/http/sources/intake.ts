@@ -190,6 +190,6 @@ function firingOf(
   return {
     ...alert,
     labels: same?.tags ?? labels,
-    previousEndMs: Math.min(lastMs, nowMs - 2 * INCIDENT_RETURNS_MS),
+    previousEndMs: nowMs - 2 * INCIDENT_RETURNS_MS,
   };
 }

@@ -57,7 +57,7 @@ export function fromAzure(body: unknown): readonly Report[] | undefined {
           field("targetResourceRegion") ||
           textAt(context, "properties.region") ||
           textAt(body, "data.customProperties.region"),
-        dimensions,
+        dimension: dimensions,
       },
       annotations: {
         summary: textAt(context, "properties.title") || field("description") || alertname,

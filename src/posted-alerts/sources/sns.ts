@@ -2,6 +2,7 @@
 
 import { INCIDENT_RETURNS_MS } from "#alert/limits.ts";
 import { parseJson } from "#lib/formats/json.ts";
+import { truncate } from "#lib/formats/truncate.ts";
 import { invalid } from "#lib/request-error.ts";
 import {
   EVENT_QUIET_MS,
@@ -9,7 +10,6 @@ import {
   formatDimensions,
   listAt,
   type Report,
-  STATE_QUIET_MS,
   textAt,
   timeMsOf,
 } from "./report.ts";
@@ -52,6 +52,10 @@ export function snsMessageOf(
   };
 }
 
+const JSON_NAME_LENGTH = 200;
+/** IDs, numbers and times differ between the messages of a burst. */
+const VARYING = /\b[\da-f-]{16,}|\b\d[\w.:+-]*/gi;
+
 /** Throws `invalid`. */
 export function fromSns({ id, subject, text, topicArn }: SnsMessage): readonly Report[] {
   const json = parseJson(text);
@@ -60,13 +64,16 @@ export function fromSns({ id, subject, text, topicArn }: SnsMessage): readonly R
   if (alarms !== undefined) return alarms;
   const [, , , region = "", account = "", topic = ""] = topicArn.split(":");
   // EventBridge sends JSON without a subject.
-  const title = typeof body === "object" ? textAt(body, "detail-type") : firstLine(text);
-  const alertname = subject.trim() || title || `Message from ${topic || "SNS"}`;
+  const named =
+    subject.trim() || (typeof body === "object" ? textAt(body, "detail-type") : firstLine(text));
+  const content = text.replace(/\s+/g, " ").trim();
+  const alertname =
+    named || truncate(content, JSON_NAME_LENGTH) || `Message from ${topic || "SNS"}`;
   const resource = textAt(body, "resources.0") || textAt(body, "Source ID") || topic;
   return [
     {
       source: "sns",
-      key: `${topicArn}/${resource}/${alertname}`,
+      key: `${topicArn}/${resource}/${named || content.replace(VARYING, "")}`,
       status: "firing",
       severity: "critical",
       labels: { alertname, resource, account, region },
@@ -119,8 +126,8 @@ export function fromCloudWatch(alarm: unknown, topicArn = ""): readonly Report[]
       url: `https://${host}/cloudwatch/home?region=${encodeURIComponent(region)}#alarmsV2:alarm/${encodeURIComponent(alertname)}`,
       atMs: timeMsOf(time),
       messageId: time || undefined,
-      // An alarm without an OK action reveals its recovery only with its next outage.
-      quietMs: textAt(alarm, "OldStateValue") === "OK" ? INCIDENT_RETURNS_MS : STATE_QUIET_MS,
+      // An alarm without an OK action, or on a sparse metric, reveals its recovery only with its next outage.
+      quietMs: textAt(alarm, "OldStateValue") === "OK" ? INCIDENT_RETURNS_MS : EVENT_QUIET_MS,
     },
   ];
 }
