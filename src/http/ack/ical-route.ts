@@ -1,7 +1,6 @@
 /** `/ack/calendar/<token>.ics`: the shifts of a rota or a person as an iCalendar feed. */
 
 import { CALENDAR_END, CALENDAR_PATH } from "#domain/http/ack-path.ts";
-import { calendarText } from "#oncall/ical/calendar-text.ts";
 import { personCalendar, rotaCalendar } from "#oncall/ical/rota-calendar.ts";
 import type { Services } from "../services.ts";
 
@@ -28,5 +27,6 @@ export async function calendarResponse(
   const calendar = person
     ? await personCalendar(directory, directory.rotasOf(person.id), person, clock)
     : rotaCalendar(directory, rota, oncall.people(), clock.now().ms);
+  const { calendarText } = await import("#oncall/ical/calendar-text.ts");
   return new Response(method === "HEAD" ? null : calendarText(calendar), { headers: HEADERS });
 }

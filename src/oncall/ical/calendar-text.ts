@@ -1,4 +1,6 @@
-/** Formats shifts as an iCalendar (RFC 5545) that contains only names and times. */
+/** Formats shifts as an iCalendar (RFC 5545) that contains only names and times. Import it lazily. */
+
+import ICAL from "ical.js";
 
 export interface CalendarEvent {
   /** Unique within the calendar. */
@@ -19,60 +21,37 @@ export interface Calendar {
 /** The refresh interval suggested to calendar clients. */
 const REFRESH = "PT1H";
 
+// The library does not count the space that begins a continuation line toward the 75 bytes.
+ICAL.foldLength = 74;
+
 export function calendarText({ name, at, events }: Calendar): string {
-  const lines = [
-    "BEGIN:VCALENDAR",
-    "VERSION:2.0",
-    "PRODID:-//kapacitor//on call//EN",
-    "CALSCALE:GREGORIAN",
-    "METHOD:PUBLISH",
-    `X-WR-CALNAME:${escaped(name)}`,
-    `REFRESH-INTERVAL;VALUE=DURATION:${REFRESH}`,
-    `X-PUBLISHED-TTL:${REFRESH}`,
-    ...events.flatMap(({ id, title, from, until }) => [
-      "BEGIN:VEVENT",
-      `UID:${escaped(id)}`,
-      `DTSTAMP:${timeText(at)}`,
-      `DTSTART:${timeText(from)}`,
-      `DTEND:${timeText(until)}`,
-      // The event is transparent, so it does not block the person's calendar.
-      `SUMMARY:${escaped(title)}`,
-      "TRANSP:TRANSPARENT",
-      "END:VEVENT",
-    ]),
-    "END:VCALENDAR",
+  const properties = [
+    ["version", {}, "text", "2.0"],
+    ["prodid", {}, "text", "-//kapacitor//on call//EN"],
+    ["calscale", {}, "text", "GREGORIAN"],
+    ["method", {}, "text", "PUBLISH"],
+    // With the type `text`, this would get a parameter that some clients do not expect.
+    ["x-wr-calname", {}, "unknown", ICAL.design.icalendar.value.text.toICAL(printable(name))],
+    ["refresh-interval", {}, "duration", REFRESH],
+    ["x-published-ttl", {}, "unknown", REFRESH],
   ];
-  return lines.map((line) => `${folded(line)}\r\n`).join("");
+  const components = events.map((event) => ["vevent", eventProperties(event, at), []]);
+  return ICAL.stringify(["vcalendar", properties, components]);
 }
 
-function timeText(ms: number): string {
-  return `${new Date(ms).toISOString().slice(0, 19).replaceAll(/[-:]/g, "")}Z`;
+function eventProperties({ id, title, from, until }: CalendarEvent, at: number): unknown[] {
+  return [
+    ["uid", {}, "text", printable(id)],
+    ["dtstamp", {}, "date-time", timeText(at)],
+    ["dtstart", {}, "date-time", timeText(from)],
+    ["dtend", {}, "date-time", timeText(until)],
+    ["summary", {}, "text", printable(title)],
+    // The event does not block the person's calendar.
+    ["transp", {}, "text", "TRANSPARENT"],
+  ];
 }
 
-function escaped(text: string): string {
-  return text
-    .replaceAll(/[\\;,]/g, (mark) => `\\${mark}`)
-    .replaceAll(/\r\n|\r|\n/g, "\\n")
-    .replaceAll(/\p{Cc}/gu, " ");
-}
+const timeText = (ms: number): string => `${new Date(ms).toISOString().slice(0, 19)}Z`;
 
-/** Maximum bytes per line, without the line ending. */
-const LINE_MAX = 75;
-
-/** Folds a long line as RFC 5545 requires, without splitting a character. */
-function folded(line: string): string {
-  if (Buffer.byteLength(line) <= LINE_MAX) return line;
-  const parts: string[] = [];
-  let part = "";
-  let length = 0;
-  for (const character of line) {
-    const bytes = Buffer.byteLength(character);
-    if (length + bytes > LINE_MAX) {
-      parts.push(part);
-      [part, length] = ["", 1];
-    }
-    part += character;
-    length += bytes;
-  }
-  return [...parts, part].join("\r\n ");
-}
+const printable = (text: string): string =>
+  text.replaceAll(/\r\n?/g, "\n").replaceAll(/(?!\n)\p{Cc}/gu, " ");
