@@ -111,7 +111,12 @@ export const endpoints = {
     id: "summarizeHistory",
     access: "read",
     summary: "Counts the alerts in a time range, by default 7 days, and lists the noisiest ones.",
-    query: query({ ...filter, step: duration("Length of each time bucket. Default: 1h.") }),
+    query: query({
+      ...filter,
+      step: duration(
+        "Length of each time bucket. Default: 1h, or 1d for a range of more than three months.",
+      ),
+    }),
     response: HistorySummary,
     errors: [400],
   },

@@ -140,6 +140,15 @@ export class HistorySummarizer {
     Object.assign(track, { endMs: time.ms, ...begun });
   }
 
+  /** Adds a firing alert by its start, if it has fired throughout the range. Call it after `add`. */
+  addFiring(start: HistoryEvent, otherTopics: readonly string[]): void {
+    const { id, level, time, topic } = start;
+    const hasEvents = [topic, ...otherTopics].some((one) =>
+      this.#tracks.has(JSON.stringify([one, id])),
+    );
+    if (!hasEvents && time.ms < this.#options.fromMs) this.add({ ...start, previousLevel: level });
+  }
+
   /** Returns the summary, with up to `most` of the noisiest events and tasks. */
   summary(most: number): HistorySummary {
     // An alert that began before the range or the history adds to the firing time, but not to the count.

@@ -211,7 +211,8 @@ function listLines(
 
 function formatNotified(event: ListedEvent): string {
   if (event.notifications === undefined) return formatOutcomes(event);
-  return `${event.silence ? "silenced, " : ""}${notifiedList(event.notifications)}`;
+  // A silence that matches a resolved alert may have begun after its recovery.
+  return `${event.silence && event.level !== "OK" ? "silenced, " : ""}${notifiedList(event.notifications)}`;
 }
 
 /** For a server of an older release. Empty if it has not evaluated the event since it started. */

@@ -5,6 +5,7 @@
 
 import { distinctTitle } from "#alert/alert-title.ts";
 import { alertView, ruleOf } from "#alert/alert-view.ts";
+import { eventOf } from "#alert/event.ts";
 import {
   type HistoryEvent,
   type HistoryOutcome,
@@ -12,6 +13,7 @@ import {
   outcomeOf,
 } from "#alert/history/entry.ts";
 import { noteFinder } from "#alert/history/firings.ts";
+import { startEvent } from "#alert/history/missing-start.ts";
 import type { HistoryPage, HistoryQuery } from "#alert/history/ports.ts";
 import {
   HistorySummarizer,
@@ -19,19 +21,20 @@ import {
   type Noise,
   type SummaryOptions,
 } from "#alert/history/summary.ts";
-import { levelName } from "#alert/level.ts";
+import { INFO, levelName, OK } from "#alert/level.ts";
 import { HISTORY_PAGE_MAX, HISTORY_READ_MAX } from "#alert/limits.ts";
-import { matchProblem } from "#alert/match.ts";
+import { compileEventMatch, matchProblem } from "#alert/match.ts";
 import { LevelSchema } from "#alert/schemas.ts";
 import { incidentGroupOf } from "#alertmanager/incident-group.ts";
 import type { HistoryEvent as EventJson, HistorySummary as SummaryJson } from "#api/history.ts";
+import { findAlerts, type ListedAlert } from "#incidents/list/find-alerts.ts";
 import { matchersOf } from "#incidents/list/select-alerts.ts";
 import { handlerNamer, type Named } from "#incidents/names.ts";
 import { jsonReader, nanoTime, Text, tuple } from "#lib/decoder.ts";
 import { formatGoDuration, parseInfluxDuration } from "#lib/duration.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { formatTime, nanosText } from "#lib/time.ts";
-import { HOUR_MS, WEEK_MS } from "#lib/time-units.ts";
+import { DAY_MS, HOUR_MS, WEEK_MS } from "#lib/time-units.ts";
 import { coverageOf } from "#silences/silence.ts";
 import { badRequest } from "../errors.ts";
 import { SUMMARY_NOISE_MAX, SUMMARY_STEPS_MAX } from "../limits.ts";
@@ -42,7 +45,7 @@ import { type Call, routesUsing } from "../route.ts";
 import type { Services } from "../services.ts";
 import { levelOf } from "./topics.ts";
 
-type Uses = Services<"history" | "oncall" | "routes">;
+type Uses = Services<"alerts" | "history" | "oncall" | "routes">;
 const route = routesUsing<Uses>();
 
 const fieldsWith = (named: (handler: string) => Named): Fields<HistoryEvent, EventJson> => ({
@@ -100,7 +103,8 @@ export const history = [
     const query = readHistoryQuery(call, services);
     const toMs = Math.min(query.untilMs, services.clock.now().ms);
     const wanted = Number.isFinite(query.sinceMs) ? query.sinceMs : toMs - WEEK_MS;
-    const stepMs = stepOf(call.query.step ?? "");
+    const defaultMs = toMs - wanted < (SUMMARY_STEPS_MAX - 1) * HOUR_MS ? HOUR_MS : DAY_MS;
+    const stepMs = call.query.step ? stepOf(call.query.step) : defaultMs;
     // Align buckets to the step, so that they do not depend on the time of the request.
     const fromMs = Math.floor(wanted / stepMs) * stepMs;
     if ((toMs - fromMs) / stepMs > SUMMARY_STEPS_MAX) {
@@ -129,6 +133,8 @@ export const history = [
       for (const event of page.events) summer.add(event);
       after = page.isWhole ? undefined : page.events.at(-1);
     } while (after !== undefined);
+    for (const { nodes, state, topic } of await firingAlerts(query, services))
+      summer.addFiring(startEvent(topic, state), nodes);
     const { completeSinceMs = fromMs, sinceMs = fromMs } = await services.actions.coverage();
     return compactJsonResponse({
       ...summaryJson(summer.summary(SUMMARY_NOISE_MAX), { fromMs, toMs, stepMs }),
@@ -226,8 +232,24 @@ function endJson(end: HistoryEvent["ends"][number]): EventJson["handlers"][numbe
   return { handler, outcome, reason, at: formatTime(atMs, 0), member: by };
 }
 
+async function firingAlerts(
+  { ids, match, topics }: Pick<HistoryQuery, "ids" | "match" | "topics">,
+  services: Uses,
+): Promise<readonly ListedAlert[]> {
+  const matches = match === "" ? undefined : compileEventMatch(match, services.clock);
+  const all = await findAlerts(
+    { minLevel: INFO, pattern: "" },
+    ({ id }) => ids.length === 0 || ids.includes(id),
+    services,
+  );
+  return all
+    .filter(({ topic }) => topics.length === 0 || topics.includes(topic))
+    .filter(
+      ({ state, topic }) => !matches || matches(eventOf(topic, state), OK).kind === "matches",
+    );
+}
+
 function stepOf(text: string): number {
-  if (text === "") return HOUR_MS;
   const length = Number(parseInfluxDuration(text) ?? 0) / 1e6;
   if (length < 1)
     throw badRequest(

@@ -154,3 +154,11 @@ test("a recovery that an older release stored with the alert's start time is cou
   const summary = summaryOf(change(10, OK, CRITICAL), recovery);
   expect(summary).toMatchObject({ meanRecoveryMs: 60, events: [{ firingMs: 60 }] });
 });
+
+test("an alert that fires throughout the range adds its time once, with or without events", () => {
+  const summer = new HistorySummarizer({ fromMs: 0, toMs: 100, stepMs: 50 }, (key) => ({ key }));
+  summer.add(change(20, WARNING, CRITICAL, { id: "changed" }));
+  for (const [id, at] of Object.entries({ changed: -5, steady: -5, later: 120 }))
+    summer.addFiring(change(at, OK, CRITICAL, { id }), []);
+  expect(summer.summary(20).rules).toMatchObject([{ alerts: 0, firingMs: 200 }]);
+});

@@ -19,7 +19,7 @@ test("a year's report has every outage as one incident with one page", async () 
     pages.map(({ to }) => [to]),
   );
 
-  const summary = await site.get("alerts/history/summary?since=8760h&step=24h");
+  const summary = await site.get("alerts/history/summary?since=8760h");
   expect([summary.alerts, summary.recoveries]).toEqual([
     planted.alerts,
     planted.alerts - planted.retired.length,
