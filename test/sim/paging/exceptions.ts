@@ -282,8 +282,8 @@ export const EXCEPTIONS = [
       const turnOf = (host) => alertAt(history, host, at).round + wait;
       return (
         !isPerson(to) &&
-        hosts.length > 1 &&
-        hosts.some((host) => from < turnOf(host) + MINUTE && turnOf(host) < at)
+        history.messagesTo(to, from, from).some((one) => one.hosts.length > 1) &&
+        hosts.some((host) => from < turnOf(host) + MINUTE && at < turnOf(host) + MINUTE)
       );
     },
   },

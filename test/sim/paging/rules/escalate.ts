@@ -38,6 +38,8 @@ export function* escalateAcrossRelapses(history, limits) {
 export function* escalateGroup(history, limits) {
   const { setup } = history;
   const isUnanswered = (state, all = Object.values(state.hosts)) =>
+    // A pager's warning can be acknowledged beside its open critical.
+    !state.step.acks?.length &&
     all.some((one) => isOpen(one, setup)) &&
     all.every((one) => !one.ack && (one.level === 0 || isOpen(one, setup))) &&
     orderOf(state);

@@ -27,7 +27,7 @@ export function* stopRingingWhenAcknowledged(history, { deadline }) {
   const isAnswered = (one) =>
     (one.level === 0 || one.ack) && !isMuted(one) && !one.hasSnoozedWarning;
   const keyOf = ({ hosts }, all = Object.values(hosts)) =>
-    all.every(isAnswered) && all.map((one) => one.firedAt);
+    all.every(isAnswered) && all.map((one) => [one.firedAt, one.wasLate]);
   for (const span of history.spans(keyOf)) {
     for (const to of ["direct", "pagerduty"]) {
       for (const host of hostsOf(history).filter((one) => span.hosts[one].level > 0)) {
