@@ -7,6 +7,7 @@
  */
 
 import type { Clock } from "#lib/clock.ts";
+import { confirmRefusal } from "#lib/confirm-refusal.ts";
 import { errorCode, errorMessage } from "#lib/errors.ts";
 import { CONNECT_TIMEOUT_MS } from "./limits.ts";
 import { parseDialAddress, resolveAddress } from "./resolve.ts";
@@ -116,6 +117,8 @@ export async function dialEach<C extends ByteConnection>(
       return await dialOne({ host, port, name }, opened);
     } catch (error) {
       failure = asDialError(address, error);
+      if (failure.reason === "refused" && !(await confirmRefusal(host, port)))
+        failure = new RpcError("unreachable", `${address}: no route to host`, "no-response");
       if (failure.reason !== "refused") allRefused = false;
     }
   }

@@ -2,6 +2,7 @@
 
 import { connect } from "node:net";
 import { allowedAddresses } from "#handlers/http/allowed-address.ts";
+import { confirmRefusal } from "#lib/confirm-refusal.ts";
 import type { RunOptions } from "../run-options.ts";
 import { isBlocked } from "./cidrs.ts";
 
@@ -61,8 +62,8 @@ async function open(
   const cancel = clock.after(timeoutMs, () =>
     clock.after(POLL_MS, () => reject(new Error("timed out"))),
   );
-  socket.on("error", (error: NodeJS.ErrnoException) =>
-    error.code === "ECONNREFUSED" ? resolve() : reject(error),
+  socket.on("error", async (error: NodeJS.ErrnoException) =>
+    error.code === "ECONNREFUSED" && (await confirmRefusal(host, port)) ? resolve() : reject(error),
   );
   await promise.finally(() => {
     cancel();

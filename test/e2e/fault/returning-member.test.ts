@@ -24,6 +24,11 @@ const got = (handler) => received.filter((one) => one.startsWith(`${handler} `))
 const arrival = (text) => until(text, () => received.some((one) => one.includes(text)) || received);
 const run = (member, ...args) => mustRun("kapacitor", "-url", member.process.url, ...args);
 
+function ip(member, command) {
+  const { stderr } = Bun.spawnSync([...lab.launch(member), "ip", ...command.split(" ")]);
+  expect(String(stderr)).toBe("");
+}
+
 function defineHandler(topic, id, more = {}) {
   const options = { url: `http://${lab.gateway}:${server.port}/${id}` };
   cluster.defineHandler(cluster.at(0), topic, id, { options, ...more });
@@ -72,57 +77,64 @@ describe.skipIf(netLabProblem() !== undefined)("with two members", () => {
     rmSync(disk, { recursive: true });
   });
 
-  test.each(["cut", "pause"])("nothing is sent falsely or twice after a %s", async (fault) => {
-    const [away, stays] = cluster.ranking();
-    const index = cluster.members.indexOf(away);
-    const checkIn = `${stays.process.url}/kapacitor/v1/check-ins/backup?every=5s&grace=15s`;
-    await fetch(checkIn, { method: "POST" });
-    using _job = setInterval(() => fetch(checkIn, { method: "POST" }).catch(() => {}), 2_000);
-    await cluster.write(["taken", "muted", "open"].map((host) => point(host, "CRITICAL")).join(""));
-    await until("the first alerts", () => got("hook").length === 3 || received);
-    await cluster.allSent();
+  test.each(["cut", "pause", "lost route"])(
+    "nothing is sent falsely or twice after a %s",
+    async (fault) => {
+      const [away, stays] = cluster.ranking();
+      const index = cluster.members.indexOf(away);
+      const checkIn = `${stays.process.url}/kapacitor/v1/check-ins/backup?every=5s&grace=15s`;
+      await fetch(checkIn, { method: "POST" });
+      using _job = setInterval(() => fetch(checkIn, { method: "POST" }).catch(() => {}), 2_000);
+      await cluster.write(
+        ["taken", "muted", "open"].map((host) => point(host, "CRITICAL")).join(""),
+      );
+      await until("the first alerts", () => got("hook").length === 3 || received);
+      await cluster.allSent();
 
-    if (fault === "pause") await away.process.kill("SIGSTOP");
-    else {
-      lab.cut([0], [1]);
-      lab.blockEndpoint(index, server.port);
-    }
-    const buffer = [point("brief", "CRITICAL")];
-    await cluster.write(buffer[0], [stays]);
-    run(stays, "silence", "add", "-for", "1h", "host=muted");
-    await fetch(`${stays.process.url}/kapacitor/v1/alerts/acks`, {
-      method: "POST",
-      body: JSON.stringify({ alerts: [{ topic: "t", event: "taken" }], user: "anna" }),
-    });
-    const down = `health member:${lab.host(index)}:9092`;
-    for (const text of ["late open", "late brief", down]) await arrival(`${text} CRITICAL`);
-    buffer.push(point("brief", "OK"));
-    await cluster.write(buffer[1], [stays]);
-    await arrival("late brief OK");
+      if (fault === "pause") await away.process.kill("SIGSTOP");
+      else if (fault === "lost route") ip(index, "rule add pref 1 unreachable");
+      else {
+        lab.cut([0], [1]);
+        lab.blockEndpoint(index, server.port);
+      }
+      const buffer = [point("brief", "CRITICAL")];
+      await cluster.write(buffer[0], [stays]);
+      run(stays, "silence", "add", "-for", "1h", "host=muted");
+      await fetch(`${stays.process.url}/kapacitor/v1/alerts/acks`, {
+        method: "POST",
+        body: JSON.stringify({ alerts: [{ topic: "t", event: "taken" }], user: "anna" }),
+      });
+      const down = `health member:${lab.host(index)}:9092`;
+      for (const text of ["late open", "late brief", down]) await arrival(`${text} CRITICAL`);
+      buffer.push(point("brief", "OK"));
+      await cluster.write(buffer[1], [stays]);
+      await arrival("late brief OK");
 
-    if (fault === "pause") await away.process.kill("SIGCONT");
-    else {
-      // The receivers return before the other member does.
-      lab.blockEndpoint(index, undefined);
-      await Bun.sleep(2_000);
-      lab.heal();
-    }
-    await cluster.write(buffer.join(""), [away]);
-    await barrier();
-    await arrival(`${down} OK`);
-    expect(got("late")).toEqual([
-      "late brief CRITICAL",
-      "late brief OK",
-      "late last CRITICAL",
-      "late open CRITICAL",
-    ]);
-    expect(got("hook brief")).toEqual(["hook brief CRITICAL", "hook brief OK"]);
-    expect(got("health").filter((one) => !one.includes(" disk:"))).toEqual([
-      `${down} CRITICAL`,
-      `${down} OK`,
-    ]);
-    expect(got("jobs")).toEqual([]);
-  });
+      if (fault === "pause") await away.process.kill("SIGCONT");
+      else if (fault === "lost route") ip(index, "rule del pref 1");
+      else {
+        // The receivers return before the other member does.
+        lab.blockEndpoint(index, undefined);
+        await Bun.sleep(2_000);
+        lab.heal();
+      }
+      await cluster.write(buffer.join(""), [away]);
+      await barrier();
+      await arrival(`${down} OK`);
+      expect(got("late")).toEqual([
+        "late brief CRITICAL",
+        "late brief OK",
+        "late last CRITICAL",
+        "late open CRITICAL",
+      ]);
+      expect(got("hook brief")).toEqual(["hook brief CRITICAL", "hook brief OK"]);
+      expect(got("health").filter((one) => !one.includes(" disk:"))).toEqual([
+        `${down} CRITICAL`,
+        `${down} OK`,
+      ]);
+      expect(got("jobs")).toEqual([]);
+    },
+  );
 
   test("a member that cannot reach the receiver loses no brief incident", async () => {
     lab.blockEndpoint(cluster.members.indexOf(cluster.ranking()[0]), server.port);
