@@ -306,8 +306,8 @@ describe("TLS and SASL", () => {
   });
 
   test.each([
-    [401, "rejected", "the token server answered with status 401"],
-    [503, "retry", "the token server answered with status 503"],
+    [401, "rejected", "the token server answered with status 401: REDACTED"],
+    [503, "retry", "the token server answered with status 503: REDACTED"],
     [200, "rejected", "the token server's answer holds no access_token"],
   ] as const)("a token server that returns %d: %s", async (status, kind, error) => {
     const tokens = new HttpReceiver();

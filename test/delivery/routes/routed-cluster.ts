@@ -190,7 +190,8 @@ export class RoutedCluster {
       const alerts = group?.alerts.map(
         ({ status, labels }) => `${status === "firing" ? "+" : "-"}${labels["alertname"]}`,
       );
-      return `${Math.floor(ms / 1000)} ${to} ${alerts?.join(" ") ?? id}`;
+      // Stored times are whole milliseconds, so a restored timer can be up to one early.
+      return `${Math.floor((ms + 1) / 1000)} ${to} ${alerts?.join(" ") ?? id}`;
     });
   }
 

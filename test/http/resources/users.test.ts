@@ -72,7 +72,7 @@ describe("users through the API", () => {
     ],
     [
       { name: "x", password: "p", permissions: ["fly"] },
-      "invalid permissions: fly; expected one of none, read, respond, api, config_api, write_points, post_alerts, integration, all",
+      "invalid permissions: fly; expected one of none, read, respond, api, config_api, write_points, post_alerts, integration, email, all",
     ],
     [
       { name: "x", password: "p".repeat(PASSWORD_BYTES_MAX + 1) },

@@ -8,7 +8,7 @@ import { ExceptionCounts, violationsOf } from "./oracle.ts";
 import { play } from "./play.ts";
 import { KINDS, NEXT, parseStory, storyOf } from "./story.ts";
 
-const ALL_SEEDS = 2_000;
+const ALL_SEEDS = 2_700;
 
 /** A story that detects a deliberate bug must pass without it. */
 const DETECTING = Object.values(PAGING_BUGS).flatMap(({ story }) => story ?? []);
