@@ -7,8 +7,8 @@
  */
 
 import type { Clock } from "#lib/clock.ts";
-import { confirmRefusal } from "#lib/confirm-refusal.ts";
 import { errorCode, errorMessage } from "#lib/errors.ts";
+import { confirmRefusal } from "../transport/confirm-refusal.ts";
 import { CONNECT_TIMEOUT_MS } from "./limits.ts";
 import { parseDialAddress, resolveAddress } from "./resolve.ts";
 import { RpcError } from "./rpc-error.ts";

@@ -8,11 +8,11 @@
 
 import { lookup } from "node:dns/promises";
 import { isIP } from "node:net";
-import { confirmRefusal } from "#lib/confirm-refusal.ts";
 import { isWildcard, splitHostPort } from "../messages/ip.ts";
 import type { Address } from "../ports.ts";
 import { type ByteConnection, CLOSED_BY_PEER, sinkOf } from "../rpc/sockets.ts";
 import type { EndReason, Input } from "../swim/io.ts";
+import { confirmRefusal } from "./confirm-refusal.ts";
 import type { SharedPort } from "./shared-port.ts";
 
 /**

@@ -1,8 +1,8 @@
 /** Tests this host's network by opening a TCP connection to some receivers, without a request. */
 
 import { connect } from "node:net";
+import { confirmRefusal } from "#cluster/transport/confirm-refusal.ts";
 import { allowedAddresses } from "#handlers/http/allowed-address.ts";
-import { confirmRefusal } from "#lib/confirm-refusal.ts";
 import type { RunOptions } from "../run-options.ts";
 import { isBlocked } from "./cidrs.ts";
 
