@@ -164,7 +164,7 @@ function gapOf(rota: string, shift: Shift): CoverageGap | undefined {
   }
   if (!isOwn || missing === undefined) return undefined;
   const why = missing.why === "away" ? "is away" : "was deleted";
-  const says = `${missing.who} ${why}, and nobody is covering; ${who} is notified first`;
+  const says = `${missing.who} ${why}, and no swap is arranged; ${who} is notified first`;
   return { ...span, kind: "absence", who: missing.who, says };
 }
 

@@ -79,7 +79,7 @@ describe("gaps", () => {
 describe("absences", () => {
   const rotas = [{ ...WEEKLY, id: "a", people: ["anna", "ben"] }];
   const away = { anna: "2027-03-17/2027-03-18" };
-  const says = "anna is away, and nobody is covering; ben is notified first";
+  const says = "anna is away, and no swap is arranged; ben is notified first";
 
   test("time off during a person's shift is reported until someone covers it", async () => {
     const site = await siteOf({ away, rotas });

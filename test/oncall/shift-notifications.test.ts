@@ -85,7 +85,7 @@ describe("a shift", () => {
   test("that covers someone's time off is announced a day ahead, with the reason", async () => {
     const { pass, service } = await begin([WEEKLY]);
     await service.savePerson({ id: "anna", name: "Anna", zone, away: ["2027-03-17"] });
-    const why = "because Anna is unavailable and nobody is covering.";
+    const why = "because Anna is unavailable and no swap is arranged.";
     const times = "from Wed 17 March, 00:00, until Thu 18 March, 00:00 (Europe/Berlin)";
     expect(await pass(2 * DAY)).toEqual([
       `03-15T23:00 ben: You are on call for a ${times}, ${why}`,

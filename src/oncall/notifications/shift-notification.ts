@@ -84,7 +84,7 @@ function shiftText(rota: string, stint: Stint, lookup: PersonLookup): string {
   const { who, insteadOf, isStandIn } = stint;
   const why =
     isStandIn && insteadOf !== undefined
-      ? `, because ${lookup.nameOf(insteadOf)} is unavailable and nobody is covering`
+      ? `, because ${lookup.nameOf(insteadOf)} is unavailable and no swap is arranged`
       : "";
   return `You are on call for ${rota} ${timesText(stint, lookup.zoneOf(who))}${why}.`;
 }
