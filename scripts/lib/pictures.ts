@@ -8,7 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import type { Page } from "playwright-core";
-import { eventOf, RULES_TOPIC } from "#alert/event.ts";
+import { eventOf, RULES_TOPIC } from "#alert/events/event.ts";
 import { CRITICAL, OK } from "#alert/level.ts";
 import type { Chart } from "#alert/message/chart.ts";
 import { describe } from "#alert/message/describe.ts";

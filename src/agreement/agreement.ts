@@ -3,7 +3,7 @@
  * tasks. "When an event counts" in `docs/contributing/delivery.md` describes the design.
  */
 
-import type { EventState, RaisedEvent } from "#alert/event.ts";
+import type { EventState, RaisedEvent } from "#alert/events/event.ts";
 import { firstMissingCapability } from "#cluster/capabilities/peer-capabilities.ts";
 import { isAway } from "#cluster/placement/task-placement.ts";
 import type { MemberId } from "#cluster/ports.ts";

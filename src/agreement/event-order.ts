@@ -10,8 +10,8 @@
  * counts. Members number such overwrites, because a level can return at the same timestamp.
  */
 
-import { dataTimeOf, type EventState } from "#alert/event.ts";
-import { isLater } from "#alert/incident.ts";
+import { dataTimeOf, type EventState } from "#alert/events/event.ts";
+import { isLater } from "#alert/events/incident.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import type { AlertPort } from "#engine/ports.ts";
 import type { LoggedPoint } from "#engine/replication/input-log.ts";

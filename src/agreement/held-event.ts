@@ -1,7 +1,7 @@
 /** An event that waits for the other members, and what their responses mean for it. */
 
-import { dataTimeOf, type EventState, type RaisedEvent } from "#alert/event.ts";
-import { isLater } from "#alert/incident.ts";
+import { dataTimeOf, type EventState, type RaisedEvent } from "#alert/events/event.ts";
+import { isLater } from "#alert/events/incident.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import type { LoggedPoint } from "#engine/replication/input-log.ts";
 import type { Publication } from "#engine/replication/ports.ts";

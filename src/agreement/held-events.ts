@@ -3,7 +3,7 @@
  * `verdict.ts` evaluates each response.
  */
 
-import type { RaisedEvent } from "#alert/event.ts";
+import type { RaisedEvent } from "#alert/events/event.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import type { AlertPort } from "#engine/ports.ts";
 import type { LoggedPoint } from "#engine/replication/input-log.ts";

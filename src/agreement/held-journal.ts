@@ -1,7 +1,7 @@
 /** Stores held events, so that a write can be acknowledged before they are decided. */
 
 import { type Static, Type } from "@sinclair/typebox";
-import type { RaisedEvent } from "#alert/event.ts";
+import type { RaisedEvent } from "#alert/events/event.ts";
 import { LevelSchema } from "#alert/schemas.ts";
 import { listOf, Text } from "#lib/decoder.ts";
 import { encodeAlert, eventSchema } from "#ownership/calls/alert-payloads.ts";

@@ -1,6 +1,6 @@
 /** The events that are held, by alert, and what has become of earlier ones. */
 
-import type { RaisedEvent } from "#alert/event.ts";
+import type { RaisedEvent } from "#alert/events/event.ts";
 import type { AlertPort } from "#engine/ports.ts";
 import type { AlertKey, Publication } from "#engine/replication/ports.ts";
 import type { EventStatus } from "./calls/check-tasks.ts";

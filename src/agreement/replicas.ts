@@ -1,6 +1,6 @@
 /** This member's replicas and their inputs, and the responses to other members' questions about them. */
 
-import type { EventState } from "#alert/event.ts";
+import type { EventState } from "#alert/events/event.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import { InputLog, type Search } from "#engine/replication/input-log.ts";
 import type { AlertKey } from "#engine/replication/ports.ts";

@@ -1,6 +1,6 @@
 /** Turns an event that was held when the previous process ended into a proposal again. */
 
-import { isLater } from "#alert/incident.ts";
+import { isLater } from "#alert/events/incident.ts";
 import { OK } from "#alert/level.ts";
 import type { AlertPort } from "#engine/ports.ts";
 import type { Publication } from "#engine/replication/ports.ts";

@@ -1,12 +1,12 @@
 /** The interfaces through which other modules publish to topics, and read and delete them. */
 
 import type { Time } from "#lib/time.ts";
-import type { EventState, RaisedEvent } from "./event.ts";
-import type { HandlerCondition } from "./handler-report.ts";
-import type { AlertStatus } from "./handler-status.ts";
+import type { EventState, RaisedEvent } from "./events/event.ts";
+import type { HandlerCondition } from "./handlers/handler-report.ts";
+import type { AlertStatus } from "./handlers/handler-status.ts";
 import type { AlertTimeline } from "./history/timeline.ts";
 import type { Level } from "./level.ts";
-import type { StateSummary } from "./topic-store.ts";
+import type { StateSummary } from "./topics/topic-store.ts";
 
 export interface EventPublisher {
   /**

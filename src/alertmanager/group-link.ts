@@ -3,7 +3,7 @@
  * those that its alerts lack, and by its route.
  */
 
-import type { Labels } from "#alert/group-notification.ts";
+import type { Labels } from "#alert/events/group-notification.ts";
 import { fingerprintOf } from "./fingerprint.ts";
 import { labelValue } from "./matchers.ts";
 import { allRoutes, matchRoutes, type Route } from "./routes.ts";

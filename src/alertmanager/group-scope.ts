@@ -1,6 +1,6 @@
 /** Describes a route's group by matchers, so that a silence mutes no alert of another group. */
 
-import type { Labels } from "#alert/group-notification.ts";
+import type { Labels } from "#alert/events/group-notification.ts";
 import { asLabelMatcher, isSameMatcher, type Matcher } from "#matchers/matcher.ts";
 import { matcherNameOf } from "#matchers/names.ts";
 import { LevelMatcher } from "./level-matcher.ts";

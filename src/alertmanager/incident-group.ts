@@ -1,9 +1,9 @@
 /** Decides which alerts the Alerts page, the history and reports show as one incident. */
 
-import { type AlertSource, ruleOf } from "#alert/alert-view.ts";
-import type { Labels } from "#alert/group-notification.ts";
-import type { IncidentGroup } from "#alert/incident-groups.ts";
-import { PAGES_TOPIC } from "#alert/topic-table.ts";
+import type { Labels } from "#alert/events/group-notification.ts";
+import type { IncidentGroup } from "#alert/history/incident-groups.ts";
+import { type AlertSource, ruleOf } from "#alert/message/alert-view.ts";
+import { PAGES_TOPIC } from "#alert/topics/topic-table.ts";
 import type { Matcher } from "#matchers/matcher.ts";
 import type { AlertmanagerConfig } from "./config/config.ts";
 import { groupScope } from "./group-scope.ts";

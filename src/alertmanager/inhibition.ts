@@ -3,7 +3,7 @@
  * of its `equal` labels, so a lookup does not depend on the number of alerts.
  */
 
-import type { Labels } from "#alert/group-notification.ts";
+import type { Labels } from "#alert/events/group-notification.ts";
 import { TEAM_LABEL } from "#domain/teams.ts";
 import { type LabelMatcher, labelValue, matchesAll } from "./matchers.ts";
 

@@ -1,6 +1,6 @@
 /** Converts tags and fields to Alertmanager's labels and annotations, and orders alerts as it does. */
 
-import type { Labels } from "#alert/group-notification.ts";
+import type { Labels } from "#alert/events/group-notification.ts";
 import { compareBytes } from "#lib/formats/json.ts";
 import { labelValue } from "./matchers.ts";
 

@@ -3,7 +3,7 @@
  * rule files must keep their labels, and get their level from `severity`.
  */
 
-import type { Labels } from "#alert/group-notification.ts";
+import type { Labels } from "#alert/events/group-notification.ts";
 import { type Level, levelName, parseLevel, WARNING } from "#alert/level.ts";
 import { RESERVED_LABELS } from "#matchers/names.ts";
 import { LabelMatcher, labelValue } from "./matchers.ts";

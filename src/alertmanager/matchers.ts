@@ -1,6 +1,6 @@
 /** The label matchers of routes and inhibition rules. A missing label equals the empty string. */
 
-import type { Labels } from "#alert/group-notification.ts";
+import type { Labels } from "#alert/events/group-notification.ts";
 import { compareBytes } from "#lib/formats/json.ts";
 import { compileMatcher, type Matcher } from "#matchers/matcher.ts";
 import { labelOf } from "#matchers/names.ts";

@@ -1,6 +1,6 @@
 /** Renders the `labels` of a route, which are templates and may refer to each other. */
 
-import type { GroupNotification, Labels } from "#alert/group-notification.ts";
+import type { GroupNotification, Labels } from "#alert/events/group-notification.ts";
 import type { Time } from "#lib/time.ts";
 import { TemplateError } from "#template/template-error.ts";
 import { templateData } from "./templates/data.ts";

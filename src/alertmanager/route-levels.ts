@@ -1,6 +1,6 @@
 /** Finds the highest level at which each route can page. */
 
-import type { Labels } from "#alert/group-notification.ts";
+import type { Labels } from "#alert/events/group-notification.ts";
 import { CRITICAL, INFO, type Level, levelName, WARNING } from "#alert/level.ts";
 import { type StepDefinition, stepsIn, targetsOf } from "#domain/escalation-steps.ts";
 import { severityOfPriority } from "#domain/pager-priorities.ts";

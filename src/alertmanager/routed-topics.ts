@@ -1,9 +1,9 @@
 /** Decides which topics go through the routes, and with which labels. */
 
-import { isFromPrometheus } from "#alert/alert-view.ts";
-import { fullLabelsOf, type Labelled } from "#alert/full-labels.ts";
-import type { Labels } from "#alert/group-notification.ts";
-import { isInlineTopicId, PAGES_TOPIC, RULES_TOPIC } from "#alert/topic-table.ts";
+import { fullLabelsOf, type Labelled } from "#alert/events/full-labels.ts";
+import type { Labels } from "#alert/events/group-notification.ts";
+import { isFromPrometheus } from "#alert/message/alert-view.ts";
+import { isInlineTopicId, PAGES_TOPIC, RULES_TOPIC } from "#alert/topics/topic-table.ts";
 import { TEAM_LABEL, withinTeam } from "#domain/teams.ts";
 import { compileGlob } from "#lib/glob.ts";
 

@@ -1,6 +1,6 @@
 /** The route tree: which routes a set of labels reaches, and which group it joins in each. */
 
-import type { Labels } from "#alert/group-notification.ts";
+import type { Labels } from "#alert/events/group-notification.ts";
 import { quoteGo } from "#lib/formats/go-quote.ts";
 import { compareBytes } from "#lib/formats/json.ts";
 import { literalOf } from "#matchers/matcher.ts";

@@ -1,6 +1,6 @@
 /** The counters behind the `alertmanager_*` metrics. They survive reloads of the file. */
 
-import type { Outcome } from "#alert/outcome.ts";
+import type { Outcome } from "#alert/handlers/outcome.ts";
 
 /** The upper bounds of the latency histogram, in seconds. */
 const BUCKETS = [1, 5, 10, 15, 20, Number.POSITIVE_INFINITY];

@@ -3,7 +3,7 @@
  * definitions. Errors are `invalid` `RequestError`s.
  */
 
-import { type HandlerSpec, sendingOf } from "#alert/handler.ts";
+import { type HandlerSpec, sendingOf } from "#alert/handlers/handler.ts";
 import type { HandlerBody } from "#api/handlers.ts";
 import type { SilenceBody } from "#api/silences.ts";
 import { parseInfluxDuration } from "#lib/duration.ts";

@@ -1,6 +1,6 @@
 /** Finds the references of definitions that lead nowhere. */
 
-import type { HandlerSpec } from "#alert/handler.ts";
+import type { HandlerSpec } from "#alert/handlers/handler.ts";
 import type { AlertmanagerConfig } from "#alertmanager/config/config.ts";
 import { ConfigSource } from "#alertmanager/source.ts";
 import type { Definition } from "#definitions/definition.ts";

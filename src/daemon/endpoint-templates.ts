@@ -2,7 +2,7 @@
  * Checks the templates of `[[httppost]]` endpoints, so that an error shows before the first alert.
  */
 
-import { BODY_SAMPLE, templateErrors } from "#alert/handler-templates.ts";
+import { BODY_SAMPLE, templateErrors } from "#alert/options/handler-templates.ts";
 import type { ConfigService } from "#config/overrides/overrides.ts";
 import type { HttppostConfig } from "#config/sections/transports.ts";
 import { rowTemplateErrors } from "#engine/nodes/http-post.ts";

@@ -1,9 +1,9 @@
 /** Creates the parts that turn events into notifications, and connects them. */
 
-import type { SingleEvent } from "#alert/event.ts";
-import { originalOfQueued } from "#alert/event-kinds.ts";
-import { isLater } from "#alert/incident.ts";
-import { MATCH_FALSE } from "#alert/trace-reasons.ts";
+import type { SingleEvent } from "#alert/events/event.ts";
+import { originalOfQueued } from "#alert/events/event-kinds.ts";
+import { isLater } from "#alert/events/incident.ts";
+import { MATCH_FALSE } from "#alert/traces/trace-reasons.ts";
 import { Deferrals } from "./accept/deferrals.ts";
 import { HandlerSelector } from "./accept/handler-selector.ts";
 import type { DeliveryContext } from "./context.ts";

@@ -2,10 +2,10 @@
 
 import type { Acknowledgements } from "#alert/acks/acknowledgement.ts";
 import type { DeliveryFailures } from "#alert/acks/delivery-failures.ts";
-import type { AlertEvent, EventState } from "#alert/event.ts";
-import type { Routed } from "#alert/handler-kinds.ts";
-import type { TopicTable } from "#alert/topic-table.ts";
-import type { Trace } from "#alert/trace.ts";
+import type { AlertEvent, EventState } from "#alert/events/event.ts";
+import type { Routed } from "#alert/handlers/handler-kinds.ts";
+import type { TopicTable } from "#alert/topics/topic-table.ts";
+import type { Trace } from "#alert/traces/trace.ts";
 import type { Routable } from "#alertmanager/routed-topics.ts";
 import type { Route } from "#alertmanager/routes.ts";
 import type { Clock } from "#lib/clock.ts";

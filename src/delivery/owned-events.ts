@@ -1,9 +1,9 @@
 /** Delivery as ownership sees it: accepts events, sends them in their turn, and learns outcomes. */
 
-import type { OwnedEvent, RaisedEvent, SingleEvent } from "#alert/event.ts";
-import { isReminder } from "#alert/event-kinds.ts";
+import type { OwnedEvent, RaisedEvent, SingleEvent } from "#alert/events/event.ts";
+import { isReminder } from "#alert/events/event-kinds.ts";
+import { isLater } from "#alert/events/incident.ts";
 import type { HistoryRecorder } from "#alert/history/recorder.ts";
-import { isLater } from "#alert/incident.ts";
 import type { Level } from "#alert/level.ts";
 import type { EventOrder, EventPosition } from "#alert/ports.ts";
 import type { EventSink, LogEntry, ReceiverRate, SendEnd } from "#ownership/contract.ts";

@@ -1,15 +1,15 @@
 /** What delivery offers to the API, to replication and to health checks. */
 
-import type { RaisedEvent } from "#alert/event.ts";
-import type { HandlerSpec } from "#alert/handler.ts";
-import type { HandlerReport } from "#alert/handler-report.ts";
-import type { AlertStatus } from "#alert/handler-status.ts";
+import type { RaisedEvent } from "#alert/events/event.ts";
+import type { HandlerSpec } from "#alert/handlers/handler.ts";
+import type { HandlerReport } from "#alert/handlers/handler-report.ts";
+import type { AlertStatus } from "#alert/handlers/handler-status.ts";
+import type { PartKind } from "#alert/handlers/optional-parts.ts";
+import type { Obstacle, Recipient } from "#alert/handlers/recipient.ts";
+import type { Wait } from "#alert/handlers/waits.ts";
 import type { AlertTimeline } from "#alert/history/timeline.ts";
-import type { PartKind } from "#alert/optional-parts.ts";
 import type { HandlerHealth } from "#alert/ports.ts";
-import type { Obstacle, Recipient } from "#alert/recipient.ts";
-import type { TraceEvaluation } from "#alert/trace.ts";
-import type { Wait } from "#alert/waits.ts";
+import type { TraceEvaluation } from "#alert/traces/trace.ts";
 import type { PropertyCall } from "#tick/environment.ts";
 
 /** The attached topic handlers, as handler replication sees them. */

@@ -2,10 +2,10 @@
  * The engine's interfaces: `EngineHost` is what it offers, and `EngineServices` is what it needs.
  */
 
-import type { EventState, RaisedEvent } from "#alert/event.ts";
+import type { EventState, RaisedEvent } from "#alert/events/event.ts";
+import type { Revision } from "#alert/events/revision.ts";
 import type { Level } from "#alert/level.ts";
 import type { EventPublisher, InhibitingAlert } from "#alert/ports.ts";
-import type { Revision } from "#alert/revision.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
 import type { Random } from "#lib/random.ts";

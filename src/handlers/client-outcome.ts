@@ -5,8 +5,8 @@
  * redacted from the error.
  */
 
-import type { Outcome } from "#alert/outcome.ts";
-import { SENT } from "#alert/outcome.ts";
+import type { Outcome } from "#alert/handlers/outcome.ts";
+import { SENT } from "#alert/handlers/outcome.ts";
 import { SendError } from "#clients/send-error.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { ERROR_BODY_MAX } from "./limits.ts";

@@ -1,18 +1,18 @@
 /** Service tests for handler kinds. A test opens the real handler and sends it one event. */
 
 import type { TSchema } from "@sinclair/typebox";
-import type { OutgoingEvent } from "#alert/event.ts";
+import type { OutgoingEvent } from "#alert/events/event.ts";
 import type {
   HandlerKind,
   HandlerServices,
   HandlerTest,
   TestAttempt,
   TestResult,
-} from "#alert/handler.ts";
-import { HANDLER_DISABLED, optionProblem } from "#alert/handler-kinds.ts";
+} from "#alert/handlers/handler.ts";
+import { HANDLER_DISABLED, optionProblem } from "#alert/handlers/handler-kinds.ts";
 import { CRITICAL, INFO, type Level, levelName, OK, WARNING } from "#alert/level.ts";
-import { propertiesOf } from "#alert/option-schema.ts";
-import { decodeOptions } from "#alert/options.ts";
+import { propertiesOf } from "#alert/options/option-schema.ts";
+import { decodeOptions } from "#alert/options/options.ts";
 import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { parseTime, type Time } from "#lib/time.ts";

@@ -6,9 +6,9 @@
  */
 
 import type { TProperties } from "@sinclair/typebox";
-import type { Delivery, Handler, HandlerServices } from "#alert/handler.ts";
-import { type Given, inherited } from "#alert/option-schema.ts";
-import type { Outcome } from "#alert/outcome.ts";
+import type { Delivery, Handler, HandlerServices } from "#alert/handlers/handler.ts";
+import type { Outcome } from "#alert/handlers/outcome.ts";
+import { type Given, inherited } from "#alert/options/option-schema.ts";
 import { encodeJson, sorted } from "#lib/formats/json.ts";
 import { truncate } from "#lib/formats/truncate.ts";
 import { type ChartImage, sendWithChart } from "./chart/attach.ts";

@@ -12,9 +12,9 @@ import {
   type HandlerKind,
   type HandlerServices,
   type ServiceSection,
-} from "#alert/handler.ts";
-import { templateErrors } from "#alert/handler-templates.ts";
-import { type Given, type OptionSchema, propertiesOf } from "#alert/option-schema.ts";
+} from "#alert/handlers/handler.ts";
+import { templateErrors } from "#alert/options/handler-templates.ts";
+import { type Given, type OptionSchema, propertiesOf } from "#alert/options/option-schema.ts";
 import { textsIn } from "./options/option-template.ts";
 import { sectionElements } from "./options/section-reader.ts";
 import { type HandlerProperty, tickOf } from "./options/tick-options.ts";
@@ -29,7 +29,7 @@ import {
 type Derived = "options" | "section" | "external" | "tick" | "test" | "open";
 
 export interface Service<P extends TProperties> extends Omit<HandlerKind<Given<P>>, Derived> {
-  /** The options of handlers and the keys of the section, from `alert/option-schema.ts`. */
+  /** The options of handlers and the keys of the section, from `alert/options/option-schema.ts`. */
   readonly options: P;
   /** Unknown options are ignored, as upstream does for this service. */
   readonly ignoresUnknownOptions?: true;

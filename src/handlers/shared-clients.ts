@@ -5,7 +5,7 @@
  * draining. All clients close with the last handler.
  */
 
-import type { HandlerServices } from "#alert/handler.ts";
+import type { HandlerServices } from "#alert/handlers/handler.ts";
 import type { Clock } from "#lib/clock.ts";
 
 interface Closable {

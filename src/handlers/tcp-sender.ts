@@ -1,7 +1,7 @@
 /** Sends bytes over one TCP connection, and optionally reads a short reply. */
 
-import type { HandlerServices } from "#alert/handler.ts";
-import { type Outcome, SENT } from "#alert/outcome.ts";
+import type { HandlerServices } from "#alert/handlers/handler.ts";
+import { type Outcome, SENT } from "#alert/handlers/outcome.ts";
 import { parseHostPort } from "#lib/host-port.ts";
 import { allowedAddress, BlockedAddress, isRestricted } from "./http/allowed-address.ts";
 import { connectionError } from "./http/http-sender.ts";

@@ -1,8 +1,8 @@
 /** Counts the alerts that each task has raised in the last hour, to detect noisy tasks. */
 
-import type { OwnedEvent } from "#alert/event.ts";
+import type { OwnedEvent } from "#alert/events/event.ts";
 import { type Level, OK } from "#alert/level.ts";
-import { HEALTH_TOPIC } from "#alert/topic-table.ts";
+import { HEALTH_TOPIC } from "#alert/topics/topic-table.ts";
 import type { Clock } from "#lib/clock.ts";
 
 const SLOT_MS = 5 * 60_000;

@@ -6,7 +6,7 @@
  */
 
 import { type Static, Type } from "@sinclair/typebox";
-import { FOLLOW_UP_INFIX, SUMMARY_ID } from "#alert/health-alerts.ts";
+import { FOLLOW_UP_INFIX, SUMMARY_ID } from "#alert/events/health-alerts.ts";
 import type { Clock } from "#lib/clock.ts";
 import { listOf, Text } from "#lib/decoder.ts";
 import { hash52 } from "#lib/hash.ts";

@@ -1,7 +1,12 @@
 /** Names a handler at the start of a health alert, in the terms in which it was configured. */
 
-import type { HandlerSpec } from "#alert/handler.ts";
-import { contactOf, integrationName, methodName, recipientName } from "#alert/receiver-name.ts";
+import type { HandlerSpec } from "#alert/handlers/handler.ts";
+import {
+  contactOf,
+  integrationName,
+  methodName,
+  recipientName,
+} from "#alert/handlers/receiver-name.ts";
 import { isOfRoute } from "#domain/service-names.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
 import type { PersonDefinition } from "#oncall/person.ts";

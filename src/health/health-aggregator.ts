@@ -7,9 +7,9 @@
  * about a member's own machine stays until that member returns or is removed.
  */
 
-import { isDailySummary, SUMMARY_ID } from "#alert/health-alerts.ts";
+import { isDailySummary, SUMMARY_ID } from "#alert/events/health-alerts.ts";
 import { type Level, OK } from "#alert/level.ts";
-import { HEALTH_TOPIC } from "#alert/topic-table.ts";
+import { HEALTH_TOPIC } from "#alert/topics/topic-table.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import { DAY_MS, MINUTE_MS } from "#lib/time-units.ts";
 import type { FollowUps } from "./follow-ups.ts";

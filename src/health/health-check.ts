@@ -1,6 +1,6 @@
 /** The declaration of a health check. The daemon, the doctor and the manual all read it. */
 
-import type { HealthKind } from "#alert/health-alerts.ts";
+import type { HealthKind } from "#alert/events/health-alerts.ts";
 import type { FoundIssue } from "./health-issue.ts";
 
 /** The keys of `[alert]` that make health alerts notify. */

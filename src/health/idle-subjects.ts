@@ -1,6 +1,6 @@
 /** Finds the health issues about a task, a database or a handler that has had no work since the start. */
 
-import type { HandlerReport } from "#alert/handler-report.ts";
+import type { HandlerReport } from "#alert/handlers/handler-report.ts";
 import type { IngressCount, TaskWork } from "#engine/ports.ts";
 import { formatDbrp } from "#model/dbrp.ts";
 import { type HealthIssue, issueId } from "./health-issue.ts";

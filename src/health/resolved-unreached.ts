@@ -1,12 +1,18 @@
 /** Remembers the rules whose critical alerts ended without reaching anybody, for the daily summary. */
 
 import { type Static, Type } from "@sinclair/typebox";
-import { ruleOf } from "#alert/alert-view.ts";
-import { dataTimeOf, eventOf, type OwnedEvent, type RaisedEvent, startOf } from "#alert/event.ts";
-import { isDailySummary } from "#alert/health-alerts.ts";
+import {
+  dataTimeOf,
+  eventOf,
+  type OwnedEvent,
+  type RaisedEvent,
+  startOf,
+} from "#alert/events/event.ts";
+import { isDailySummary } from "#alert/events/health-alerts.ts";
 import { CRITICAL, INFO, type Level } from "#alert/level.ts";
+import { ruleOf } from "#alert/message/alert-view.ts";
 import type { InhibitingAlert } from "#alert/ports.ts";
-import { HEALTH_TOPIC } from "#alert/topic-table.ts";
+import { HEALTH_TOPIC } from "#alert/topics/topic-table.ts";
 import type { DeliveryReports, Reach } from "#delivery/ports.ts";
 import type { Clock } from "#lib/clock.ts";
 import { Text } from "#lib/decoder.ts";

@@ -6,12 +6,12 @@
  * publishes them.
  */
 
-import type { EventState, RaisedEvent } from "#alert/event.ts";
-import { healthEvent } from "#alert/health-alerts.ts";
+import type { EventState, RaisedEvent } from "#alert/events/event.ts";
+import { healthEvent } from "#alert/events/health-alerts.ts";
+import { LISTED_ONLY_TAG } from "#alert/events/listed-only.ts";
+import type { Revision } from "#alert/events/revision.ts";
 import { INFO, type Level, OK } from "#alert/level.ts";
-import { LISTED_ONLY_TAG } from "#alert/listed-only.ts";
-import type { Revision } from "#alert/revision.ts";
-import { HEALTH_TOPIC } from "#alert/topic-table.ts";
+import { HEALTH_TOPIC } from "#alert/topics/topic-table.ts";
 import type { Clock } from "#lib/clock.ts";
 import { timeToNanos } from "#lib/time.ts";
 import { issueKindOf } from "./checks/registry.ts";

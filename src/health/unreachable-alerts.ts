@@ -1,9 +1,9 @@
 /** Counts the firing health alerts that have reached nobody and cannot, for the heartbeat. */
 
-import { eventOf, type RaisedEvent } from "#alert/event.ts";
+import { eventOf, type RaisedEvent } from "#alert/events/event.ts";
+import type { Obstacle } from "#alert/handlers/recipient.ts";
 import { WARNING } from "#alert/level.ts";
-import type { Obstacle } from "#alert/recipient.ts";
-import { HEALTH_TOPIC } from "#alert/topic-table.ts";
+import { HEALTH_TOPIC } from "#alert/topics/topic-table.ts";
 import type { Reach } from "#delivery/ports.ts";
 import type { Matcher } from "#matchers/matcher.ts";
 import { labelOf } from "#matchers/names.ts";

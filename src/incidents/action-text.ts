@@ -1,9 +1,9 @@
 /** Turns the record of a firing into the sentences of its timeline. */
 
+import { methodName } from "#alert/handlers/receiver-name.ts";
 import { type ActionDetails, recipientOf } from "#alert/history/action.ts";
 import type { RecordEntry } from "#alert/history/firing-record.ts";
 import { OK } from "#alert/level.ts";
-import { methodName } from "#alert/receiver-name.ts";
 import type { IncidentEntry } from "#api/incidents.ts";
 import { lengthText, nameOf } from "#oncall/report/format.ts";
 import type { People } from "#oncall/report/night-hours.ts";

@@ -1,6 +1,11 @@
 /** Names the person or the receiver behind a handler's ID. */
 
-import { contactOf, integrationName, methodName, recipientName } from "#alert/receiver-name.ts";
+import {
+  contactOf,
+  integrationName,
+  methodName,
+  recipientName,
+} from "#alert/handlers/receiver-name.ts";
 import type { PersonDefinition } from "#oncall/person.ts";
 
 export interface Named {

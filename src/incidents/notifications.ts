@@ -1,10 +1,10 @@
 /** The one answer to "who is notified of this alert, and why not?", on any member of a cluster. */
 
 import { type Acknowledgement, ANONYMOUS_USER, asResponse } from "#alert/acks/acknowledgement.ts";
-import type { EventState } from "#alert/event.ts";
-import type { AlertStatus, HandlerStatus } from "#alert/handler-status.ts";
+import type { EventState } from "#alert/events/event.ts";
+import type { AlertStatus, HandlerStatus } from "#alert/handlers/handler-status.ts";
+import { takesReassignments } from "#alert/handlers/receiver-name.ts";
 import { OK } from "#alert/level.ts";
-import { takesReassignments } from "#alert/receiver-name.ts";
 import {
   type AlertNotifications,
   NOTIFICATION_STATES,

@@ -1,8 +1,7 @@
 /** Presents an incident as JSON, and as Markdown for a post-mortem. */
 
 import { asResponse } from "#alert/acks/acknowledgement.ts";
-import { alertTitle } from "#alert/alert-title.ts";
-import { alertView } from "#alert/alert-view.ts";
+import { contactOf } from "#alert/handlers/receiver-name.ts";
 import type { ActionDetails } from "#alert/history/action.ts";
 import {
   assigneesIn,
@@ -13,8 +12,9 @@ import {
 import { type AlertFiring, noteFinder } from "#alert/history/firings.ts";
 import type { HistoryFeature } from "#alert/history/ports.ts";
 import { levelName, OK } from "#alert/level.ts";
+import { alertTitle } from "#alert/message/alert-title.ts";
+import { alertView } from "#alert/message/alert-view.ts";
 import { sharedLabels } from "#alert/message/headline.ts";
-import { contactOf } from "#alert/receiver-name.ts";
 import type { AlertTimeline, Incident } from "#api/incidents.ts";
 import { MARKDOWN } from "#handlers/text/markup.ts";
 import { formatDuration, pluralize } from "#lib/formats/readable.ts";

@@ -1,15 +1,19 @@
 /** Finds the alerts of one incident in the cluster's history. */
 
-import type { AlertSource } from "#alert/alert-view.ts";
-import { startOf } from "#alert/event.ts";
+import { startOf } from "#alert/events/event.ts";
 import { comparePositions, type HistoryEvent, historyKey } from "#alert/history/entry.ts";
 import { type AlertFiring, alertKey, firingsOf } from "#alert/history/firings.ts";
+import {
+  type IncidentGroupOf,
+  splitIntoIncidents,
+  UNHANDLED_MS,
+} from "#alert/history/incident-groups.ts";
 import { startEvent, withMissingStart } from "#alert/history/missing-start.ts";
 import type { HistoryFeature, HistoryQuery } from "#alert/history/ports.ts";
-import { type IncidentGroupOf, splitIntoIncidents, UNHANDLED_MS } from "#alert/incident-groups.ts";
 import { INFO, OK } from "#alert/level.ts";
 import { HISTORY_READ_MAX } from "#alert/limits.ts";
-import { HEALTH_TOPIC } from "#alert/topic-table.ts";
+import type { AlertSource } from "#alert/message/alert-view.ts";
+import { HEALTH_TOPIC } from "#alert/topics/topic-table.ts";
 import type { RouteReads } from "#alertmanager/incident-group.ts";
 import { incidentGroupOf } from "#alertmanager/incident-group.ts";
 import { invalid, notFound } from "#lib/request-error.ts";

@@ -1,6 +1,6 @@
 /** Decides which alerts a person can resolve without force. */
 
-import { HEALTH_TOPIC } from "#alert/topic-table.ts";
+import { HEALTH_TOPIC } from "#alert/topics/topic-table.ts";
 import type { OpenAlert } from "#orphans/open-alerts.ts";
 import type { AlertFeature } from "./feature.ts";
 

@@ -3,9 +3,9 @@
  * its data and an action that of the clock, so with late data the two cannot be compared.
  */
 
+import { isLater } from "#alert/events/incident.ts";
 import type { HistoryEvent } from "#alert/history/entry.ts";
 import type { RecordEntry } from "#alert/history/firing-record.ts";
-import { isLater } from "#alert/incident.ts";
 
 /** One notification or request is recorded for each of its alerts, at slightly different times. */
 export const SAME_ACTION_MS = 2_000;

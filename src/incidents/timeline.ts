@@ -1,14 +1,14 @@
 /** Merges what happened to the alerts of an incident into one timeline. */
 
-import { type AlertView, alertView } from "#alert/alert-view.ts";
-import type { Labels } from "#alert/group-notification.ts";
+import type { Labels } from "#alert/events/group-notification.ts";
 import { type HistoryEvent, outcomeOf } from "#alert/history/entry.ts";
 import { recordOf } from "#alert/history/firing-record.ts";
 import { type AlertFiring, alertKey } from "#alert/history/firings.ts";
 import type { Mark } from "#alert/history/mark.ts";
 import { type Level, levelName, OK } from "#alert/level.ts";
+import { type AlertView, alertView } from "#alert/message/alert-view.ts";
 import { headlineOf } from "#alert/message/headline.ts";
-import { isPageOfPerson, PAGES_TOPIC } from "#alert/topic-table.ts";
+import { isPageOfPerson, PAGES_TOPIC } from "#alert/topics/topic-table.ts";
 import type { IncidentEntry } from "#api/incidents.ts";
 import { outcomeText } from "#domain/outcome-text.ts";
 import { pluralize } from "#lib/formats/readable.ts";

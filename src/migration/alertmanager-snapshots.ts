@@ -4,7 +4,7 @@
  */
 
 import { BinaryReader, WireType } from "@bufbuild/protobuf/wire";
-import type { Labels } from "#alert/group-notification.ts";
+import type { Labels } from "#alert/events/group-notification.ts";
 import type { LoggedNotification } from "#delivery/routes/imported-log.ts";
 import { sortedKeys } from "#lib/formats/json.ts";
 import { type Time, timeFromNanos } from "#lib/time.ts";

@@ -7,7 +7,7 @@
  * of the later layout.
  */
 
-import type { HandlerSpec } from "#alert/handler.ts";
+import type { HandlerSpec } from "#alert/handlers/handler.ts";
 import { parseLevel } from "#alert/level.ts";
 import { topicEventKey, topicEvents } from "#alert/tables/topic-events.ts";
 import { loadKind } from "#apply/load/load-table.ts";

@@ -2,8 +2,8 @@
 
 import type { AckDefinitions } from "#alert/acks/ack-service.ts";
 import type { DeliveryFailure } from "#alert/acks/delivery-failures.ts";
-import type { EventState, RaisedEvent } from "#alert/event.ts";
-import type { HandlerSpec } from "#alert/handler.ts";
+import type { EventState, RaisedEvent } from "#alert/events/event.ts";
+import type { HandlerSpec } from "#alert/handlers/handler.ts";
 import type { AlertTimeline } from "#alert/history/timeline.ts";
 import type { TopicReads } from "#alert/ports.ts";
 import type { RouteReads } from "#alertmanager/incident-group.ts";

@@ -4,11 +4,11 @@
  */
 
 import type { AckDraft } from "#alert/acks/ack-service.ts";
-import { type EventState, eventOf } from "#alert/event.ts";
+import { type EventState, eventOf } from "#alert/events/event.ts";
+import { recipientName } from "#alert/handlers/receiver-name.ts";
 import { CRITICAL } from "#alert/level.ts";
 import { ACK_TEXT_MAX } from "#alert/limits.ts";
-import { recipientName } from "#alert/receiver-name.ts";
-import { ROTA_PAGE_PREFIX, PAGES_TOPIC as topic } from "#alert/topic-table.ts";
+import { ROTA_PAGE_PREFIX, PAGES_TOPIC as topic } from "#alert/topics/topic-table.ts";
 import type { PageBody, PageResult } from "#api/oncall.ts";
 import { targetsOf } from "#domain/escalation-steps.ts";
 import { isOfRoute } from "#domain/service-names.ts";

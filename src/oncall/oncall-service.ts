@@ -3,11 +3,11 @@
  * replicates them.
  */
 
-import type { HandlerSpec } from "#alert/handler.ts";
+import type { HandlerSpec } from "#alert/handlers/handler.ts";
+import { handlerCapabilities } from "#alert/handlers/required-capabilities.ts";
 import { levelName } from "#alert/level.ts";
 import { FIRST_CLEANUP_MS } from "#alert/limits.ts";
 import type { HandlerHealth } from "#alert/ports.ts";
-import { handlerCapabilities } from "#alert/required-capabilities.ts";
 import type { StepDefinition } from "#domain/escalation-steps.ts";
 import { withNames } from "#domain/gap-text.ts";
 import type { OwnEdits } from "#domain/own-edits.ts";

@@ -1,9 +1,9 @@
 /** Lists what a person inherits with a shift: the firing incidents that page its rota. */
 
-import { alertView } from "#alert/alert-view.ts";
-import { startOf } from "#alert/event.ts";
-import { splitIntoIncidents } from "#alert/incident-groups.ts";
+import { startOf } from "#alert/events/event.ts";
+import { splitIntoIncidents } from "#alert/history/incident-groups.ts";
 import { INFO, levelName } from "#alert/level.ts";
+import { alertView } from "#alert/message/alert-view.ts";
 import { headlineOf } from "#alert/message/headline.ts";
 import { incidentGroupOf } from "#alertmanager/incident-group.ts";
 import type { OpenIncident } from "#api/incidents.ts";

@@ -8,9 +8,9 @@
  */
 
 import { type Static, Type } from "@sinclair/typebox";
+import { sharedRecoveryOf } from "#alert/events/synthetic-recovery.ts";
 import { INFO, OK } from "#alert/level.ts";
 import type { Topics } from "#alert/ports.ts";
-import { sharedRecoveryOf } from "#alert/synthetic-recovery.ts";
 import type { AlertService } from "#delivery/alert-service.ts";
 import { mayProduceId } from "#engine/alert-node/alert-texts.ts";
 import type { EngineHost } from "#engine/ports.ts";

@@ -5,10 +5,10 @@
  * Any member may do this. Equal states give equal recoveries, which ownership deduplicates.
  */
 
-import type { EventState } from "#alert/event.ts";
+import type { EventState } from "#alert/events/event.ts";
+import { sharedRecoveryOf } from "#alert/events/synthetic-recovery.ts";
 import { OK } from "#alert/level.ts";
-import { sharedRecoveryOf } from "#alert/synthetic-recovery.ts";
-import { HEALTH_TOPIC, isInlineTopicId } from "#alert/topic-table.ts";
+import { HEALTH_TOPIC, isInlineTopicId } from "#alert/topics/topic-table.ts";
 import type { AlertService } from "#delivery/alert-service.ts";
 import type { InProcessEngine } from "#engine/engine-host.ts";
 import type { ReplicatedAlerts } from "#engine/replication/ports.ts";

@@ -1,8 +1,8 @@
 /** Finds the alerts whose group can no longer pass the filters above their alert node. */
 
-import { type EventState, eventOf } from "#alert/event.ts";
+import { type EventState, eventOf } from "#alert/events/event.ts";
 import { OK } from "#alert/level.ts";
-import { compileEventMatch } from "#alert/match.ts";
+import { compileEventMatch } from "#alert/options/match.ts";
 import type { Expr } from "#clients/influx/influxql/ast.ts";
 import { parseSingleSelect } from "#clients/influx/influxql/parse.ts";
 import { argument, Calls } from "#engine/calls.ts";

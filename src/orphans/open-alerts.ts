@@ -3,11 +3,11 @@
  * task's behalf.
  */
 
-import type { EventState, RaisedEvent } from "#alert/event.ts";
+import type { EventState, RaisedEvent } from "#alert/events/event.ts";
+import { recoveryOf } from "#alert/events/synthetic-recovery.ts";
 import { INFO, OK } from "#alert/level.ts";
 import type { TopicReads, Topics } from "#alert/ports.ts";
-import { recoveryOf } from "#alert/synthetic-recovery.ts";
-import { isInlineTopicId } from "#alert/topic-table.ts";
+import { isInlineTopicId } from "#alert/topics/topic-table.ts";
 import type { DeletedAlerts } from "#delivery/topics/deleted-alerts.ts";
 import type { Clock } from "#lib/clock.ts";
 import { inlineTopics } from "#tasks/inline-topics.ts";

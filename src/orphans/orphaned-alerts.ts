@@ -7,7 +7,7 @@
  * orphans and can resolve them.
  */
 
-import { HEALTH_TOPIC, isInlineTopicId, PAGES_TOPIC } from "#alert/topic-table.ts";
+import { HEALTH_TOPIC, isInlineTopicId, PAGES_TOPIC } from "#alert/topics/topic-table.ts";
 import type { HandlerDefinitions } from "#delivery/ports.ts";
 import { type AlertOptions, readAlertOptions } from "#engine/alert-node/alert-options.ts";
 import { mayProduceId } from "#engine/alert-node/alert-texts.ts";

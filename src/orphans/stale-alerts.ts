@@ -1,6 +1,6 @@
 /** Finds the firing alerts whose series has had no data for a week, such as those of a retired host. */
 
-import { startOf } from "#alert/event.ts";
+import { startOf } from "#alert/events/event.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { ClusterTasks } from "#tasks/cluster/cluster-tasks.ts";
 import { STALE_AFTER_MS, STALE_CHECKED_MAX } from "./limits.ts";

@@ -14,7 +14,7 @@ import type {
   RaisedEvent,
   ResendRequest,
   SingleEvent,
-} from "#alert/event.ts";
+} from "#alert/events/event.ts";
 import type { Level } from "#alert/level.ts";
 import type { EventOrder, EventPosition } from "#alert/ports.ts";
 import type { Time } from "#lib/time.ts";

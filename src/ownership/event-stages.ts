@@ -10,7 +10,7 @@
  * enter a stage, and where they go next. See "When an event counts" in docs/contributing/delivery.md.
  */
 
-import type { OwnedEvent, RaisedEvent } from "#alert/event.ts";
+import type { OwnedEvent, RaisedEvent } from "#alert/events/event.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import type { Deps } from "./components.ts";
 import type { EventSequencer } from "./dedup/event-sequencer.ts";

@@ -10,7 +10,7 @@
  * unchanged.
  */
 
-import type { OwnedEvent } from "#alert/event.ts";
+import type { OwnedEvent } from "#alert/events/event.ts";
 import type { TopicDeletion } from "#alert/ports.ts";
 import type { ClusterView } from "#cluster/ports.ts";
 import type { Clock } from "#lib/clock.ts";

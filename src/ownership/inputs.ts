@@ -1,6 +1,6 @@
 /** The inputs of the state machine. `OwnershipCore.apply` makes the call that each one stands for. */
 
-import type { OriginalEvent, RaisedEvent, ResendRequest } from "#alert/event.ts";
+import type { OriginalEvent, RaisedEvent, ResendRequest } from "#alert/events/event.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import type { Time } from "#lib/time.ts";
 import type { CoreComponents } from "./components.ts";

@@ -4,7 +4,7 @@
  * A send that is still in the buffer can be withdrawn.
  */
 
-import type { OwnedEvent } from "#alert/event.ts";
+import type { OwnedEvent } from "#alert/events/event.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import type { Announcement } from "./owners/announcements.ts";
 import type { StoredWrite } from "./pending/journal.ts";

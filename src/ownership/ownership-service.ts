@@ -7,7 +7,7 @@ import {
   type OwnedEvent,
   type RaisedEvent,
   type ResendRequest,
-} from "#alert/event.ts";
+} from "#alert/events/event.ts";
 import type { OwnerRequirement, TopicOwners } from "#cluster/placement/ranking.ts";
 import type { ClusterView, MemberId, Rpc } from "#cluster/ports.ts";
 import type { Clock } from "#lib/clock.ts";

@@ -6,7 +6,7 @@
  * `Output`, and its result returns as an input.
  */
 
-import type { EventState, OwnedEvent } from "#alert/event.ts";
+import type { EventState, OwnedEvent } from "#alert/events/event.ts";
 import type { Level } from "#alert/level.ts";
 import type { EventSink } from "./contract.ts";
 

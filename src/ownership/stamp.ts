@@ -3,7 +3,7 @@
  * same event.
  */
 
-import { eventKey, type OwnedEvent } from "#alert/event.ts";
+import { eventKey, type OwnedEvent } from "#alert/events/event.ts";
 import type { Level } from "#alert/level.ts";
 import type { EventPosition } from "#alert/ports.ts";
 

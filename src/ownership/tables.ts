@@ -6,7 +6,7 @@
  */
 
 import { Type } from "@sinclair/typebox";
-import type { OriginalEvent } from "#alert/event.ts";
+import type { OriginalEvent } from "#alert/events/event.ts";
 import { OK } from "#alert/level.ts";
 import { LevelSchema } from "#alert/schemas.ts";
 import { MemberSchema } from "#cluster/rpc/wire-member.ts";

@@ -5,10 +5,10 @@
  */
 
 import { type Static, Type } from "@sinclair/typebox";
-import type { EventState } from "#alert/event.ts";
+import type { EventState } from "#alert/events/event.ts";
 import { OK } from "#alert/level.ts";
 import type { TopicReads } from "#alert/ports.ts";
-import { RULES_TOPIC } from "#alert/topic-table.ts";
+import { RULES_TOPIC } from "#alert/topics/topic-table.ts";
 import { type Cancel, type Clock, everyAligned } from "#lib/clock.ts";
 import { listOf, mapOf, Text } from "#lib/decoder.ts";
 import { errorMessage } from "#lib/errors.ts";

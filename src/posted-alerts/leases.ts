@@ -8,7 +8,7 @@
  * A repeat only moves the end of its lease, and the timer is set again when it fires.
  */
 
-import type { EventState } from "#alert/event.ts";
+import type { EventState } from "#alert/events/event.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
 import { TimerHeap } from "#lib/timer-heap.ts";
 import type { PeerLease, PeerLeases } from "./calls/read-leases.ts";

@@ -1,7 +1,7 @@
 /** Reads the other members' copies of posted alerts. */
 
-import type { EventState } from "#alert/event.ts";
-import { RULES_TOPIC } from "#alert/topic-table.ts";
+import type { EventState } from "#alert/events/event.ts";
+import { RULES_TOPIC } from "#alert/topics/topic-table.ts";
 import { READ_TIMEOUT_MS } from "#cluster/replication/limits.ts";
 import { type AskDeps, askMembers } from "#cluster/rpc/ask-members.ts";
 import { readTopics } from "#delivery/replication/calls/read-topics.ts";

@@ -1,10 +1,10 @@
 /** Converts an alert in the Alertmanager API format into an event of the topic `prometheus`. */
 
-import { DESCRIPTIVE_ANNOTATIONS } from "#alert/alert-view.ts";
-import type { EventState, Expiry, RaisedEvent } from "#alert/event.ts";
+import type { EventState, Expiry, RaisedEvent } from "#alert/events/event.ts";
+import type { Revision } from "#alert/events/revision.ts";
 import { type Level, levelName } from "#alert/level.ts";
-import type { Revision } from "#alert/revision.ts";
-import { RULES_TOPIC } from "#alert/topic-table.ts";
+import { DESCRIPTIVE_ANNOTATIONS } from "#alert/message/alert-view.ts";
+import { RULES_TOPIC } from "#alert/topics/topic-table.ts";
 import { recentResults } from "#lib/recent-results.ts";
 import { formatTime, type Time } from "#lib/time.ts";
 import { groupIdOfTags } from "#model/group.ts";

@@ -6,14 +6,14 @@
  * memory. `leases.ts` decides when an alert expires.
  */
 
-import { dataTimeOf, type EventState, type Expiry, type RaisedEvent } from "#alert/event.ts";
-import { isLater } from "#alert/incident.ts";
+import { dataTimeOf, type EventState, type Expiry, type RaisedEvent } from "#alert/events/event.ts";
+import { isLater } from "#alert/events/incident.ts";
+import type { Revision } from "#alert/events/revision.ts";
+import { sharedRecoveryOf } from "#alert/events/synthetic-recovery.ts";
 import { INFO, type Level, OK } from "#alert/level.ts";
 import { INCIDENT_RETURNS_MS } from "#alert/limits.ts";
 import type { TopicReads, TopicStates } from "#alert/ports.ts";
-import type { Revision } from "#alert/revision.ts";
-import { sharedRecoveryOf } from "#alert/synthetic-recovery.ts";
-import { RULES_TOPIC } from "#alert/topic-table.ts";
+import { RULES_TOPIC } from "#alert/topics/topic-table.ts";
 import type { ImportedLog } from "#delivery/routes/imported-log.ts";
 import { type Cancel, type Clock, every } from "#lib/clock.ts";
 import { formatTime, type Time } from "#lib/time.ts";

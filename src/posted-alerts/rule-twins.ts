@@ -3,9 +3,9 @@
  * from Prometheus. Their IDs can differ, because a rule's ID lacks the external labels.
  */
 
-import type { EventState } from "#alert/event.ts";
+import type { EventState } from "#alert/events/event.ts";
 import { type Level, OK } from "#alert/level.ts";
-import { RULES_TOPIC } from "#alert/topic-table.ts";
+import { RULES_TOPIC } from "#alert/topics/topic-table.ts";
 import type { Clock } from "#lib/clock.ts";
 import { POSTED_TWINS_INDEX_MS } from "./limits.ts";
 import { idOf } from "./posted-alert.ts";

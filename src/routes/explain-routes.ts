@@ -1,12 +1,12 @@
 /** Explains which routes and receivers a set of labels reaches, and what mutes it. */
 
-import { eventOf, type RaisedEvent } from "#alert/event.ts";
-import type { Labels } from "#alert/group-notification.ts";
-import { levelBefore } from "#alert/incident.ts";
+import { eventOf, type RaisedEvent } from "#alert/events/event.ts";
+import type { Labels } from "#alert/events/group-notification.ts";
+import { levelBefore } from "#alert/events/incident.ts";
+import { receiverName } from "#alert/handlers/receiver-name.ts";
+import type { Recipient } from "#alert/handlers/recipient.ts";
 import { CRITICAL, levelName, parseLevel } from "#alert/level.ts";
-import { receiverName } from "#alert/receiver-name.ts";
-import type { Recipient } from "#alert/recipient.ts";
-import { RULES_TOPIC } from "#alert/topic-table.ts";
+import { RULES_TOPIC } from "#alert/topics/topic-table.ts";
 import type { AlertmanagerConfig } from "#alertmanager/config/config.ts";
 import type { Inhibitor } from "#alertmanager/inhibition.ts";
 import { labelsOf } from "#alertmanager/labels.ts";

@@ -1,7 +1,7 @@
 /** Finds the inhibitions of `alertmanager.yml` on any member. */
 
 import { INFO } from "#alert/level.ts";
-import { RULES_TOPIC } from "#alert/topic-table.ts";
+import { RULES_TOPIC } from "#alert/topics/topic-table.ts";
 import { InhibitionIndex } from "#alertmanager/inhibition.ts";
 import type { AlertFeature } from "#incidents/feature.ts";
 import type { Runtime } from "#lib/runtime.ts";

@@ -1,6 +1,6 @@
 /** Finds the route that would have paged about an alert, and says why the alert did not take it. */
 
-import type { Labels } from "#alert/group-notification.ts";
+import type { Labels } from "#alert/events/group-notification.ts";
 import type { AlertmanagerConfig } from "#alertmanager/config/config.ts";
 import { serviceEntryOf } from "#alertmanager/integration.ts";
 import { LevelMatcher, levelNameOf } from "#alertmanager/level-matcher.ts";

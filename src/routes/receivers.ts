@@ -1,7 +1,7 @@
 /** Lists each receiver once, however many handlers, people and members send for it. */
 
+import { contactOf } from "#alert/handlers/receiver-name.ts";
 import { attemptsKey } from "#alert/history/last-attempts.ts";
-import { contactOf } from "#alert/receiver-name.ts";
 import type { AlertmanagerConfig } from "#alertmanager/config/config.ts";
 import type { Integration } from "#alertmanager/config/receivers.ts";
 import { serviceEntryOf } from "#alertmanager/integration.ts";

@@ -1,7 +1,7 @@
 /** Warns of a silence that also mutes the alerts about Kapacitor itself. */
 
-import { describeSamples, sampleHealthEvents } from "#alert/health-alerts.ts";
-import { HEALTH_TOPIC } from "#alert/topic-table.ts";
+import { describeSamples, sampleHealthEvents } from "#alert/events/health-alerts.ts";
+import { HEALTH_TOPIC } from "#alert/topics/topic-table.ts";
 import { ZERO_TIME } from "#lib/time.ts";
 import { coverageOf, type Silence } from "./silence.ts";
 

@@ -1,9 +1,9 @@
 /** Tells a correct matcher for planned work from a wrong one, although no alert is firing yet. */
 
-import { alertView, isFromPrometheus, ruleOf } from "#alert/alert-view.ts";
-import type { AlertEvent } from "#alert/event.ts";
-import { HEALTH_KINDS } from "#alert/health-alerts.ts";
-import { HEALTH_TOPIC } from "#alert/topic-table.ts";
+import type { AlertEvent } from "#alert/events/event.ts";
+import { HEALTH_KINDS } from "#alert/events/health-alerts.ts";
+import { alertView, isFromPrometheus, ruleOf } from "#alert/message/alert-view.ts";
+import { HEALTH_TOPIC } from "#alert/topics/topic-table.ts";
 import type { Clock } from "#lib/clock.ts";
 import { nearestName } from "#lib/did-you-mean.ts";
 import { invalid } from "#lib/request-error.ts";

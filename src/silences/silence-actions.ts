@@ -1,6 +1,6 @@
 /** Describes the start, a new end or the early end of a silence as actions on its alerts. */
 
-import type { OwnedEvent } from "#alert/event.ts";
+import type { OwnedEvent } from "#alert/events/event.ts";
 import type { ActionDetails } from "#alert/history/action.ts";
 import type { ActionDraft } from "#alert/history/ports.ts";
 import { INFO, type Level, OK } from "#alert/level.ts";

@@ -5,7 +5,7 @@
  * replicated. Changes from other members come in through `apply`.
  */
 
-import { ClockJumpDetector } from "#alert/clock-jump.ts";
+import { ClockJumpDetector } from "#alert/escalation/clock-jump.ts";
 import type { RecordStore } from "#alert/ports.ts";
 import { type Decided, RecordEdits } from "#alert/record-edits.ts";
 import { type Cancel, type Clock, every, everyAligned } from "#lib/clock.ts";

@@ -5,9 +5,14 @@
  * newer version that ends now, so no tombstone is needed. `Silences` is the in-memory table.
  */
 
-import { type AlertSource, isFromPrometheus, ruleOf, severityOf } from "#alert/alert-view.ts";
-import type { AlertEvent, RaisedEvent } from "#alert/event.ts";
+import type { AlertEvent, RaisedEvent } from "#alert/events/event.ts";
 import { FIRING_LEVELS, LEVEL_NAMES, levelName, OK } from "#alert/level.ts";
+import {
+  type AlertSource,
+  isFromPrometheus,
+  ruleOf,
+  severityOf,
+} from "#alert/message/alert-view.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { compareTime, formatTime, type Time } from "#lib/time.ts";
 import type { Matcher } from "#matchers/matcher.ts";

@@ -3,7 +3,10 @@
  * `src/cluster/capabilities/capabilities.ts`.
  */
 
-import { functionCapabilities, templateCapabilities } from "#alert/required-capabilities.ts";
+import {
+  functionCapabilities,
+  templateCapabilities,
+} from "#alert/handlers/required-capabilities.ts";
 import { CRON_ZONE } from "#engine/batches/cron-times.ts";
 import { needsVmalert } from "#engine/prometheus/label-templates.ts";
 import type { PropertyCall, ScriptResult, TickValue } from "#tick/environment.ts";

@@ -5,8 +5,8 @@
  * Nodes and services declare what is allowed, so a new one is refused until it does.
  */
 
-import type { HandlerKind } from "#alert/handler.ts";
-import { propertiesOf } from "#alert/option-schema.ts";
+import type { HandlerKind } from "#alert/handlers/handler.ts";
+import { propertiesOf } from "#alert/options/option-schema.ts";
 import { INTEGRATION_KIND, serviceEntryOf } from "#alertmanager/integration.ts";
 import type { DefinitionServices } from "#apply/ports.ts";
 import { type Notifier, optionValues, pagedBy, sendersOf } from "#apply/references.ts";

@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { ackPlaceholder, withAckUrl } from "#alert/acks/ack-url.ts";
-import { alertPageUrl } from "#alert/page-url.ts";
+import { alertPageUrl } from "#alert/message/page-url.ts";
 import { JSON_FUNCTIONS } from "#template/functions.ts";
 import { parseHtmlTemplate, parseTextTemplate } from "#template/template.ts";
 import { GoStruct } from "#template/values.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
-import { alertView } from "#alert/alert-view.ts";
-import { stateOf } from "#alert/event.ts";
+import { stateOf } from "#alert/events/event.ts";
 import { CRITICAL, OK, WARNING } from "#alert/level.ts";
+import { alertView } from "#alert/message/alert-view.ts";
 
 const script = {
   id: "queue:host=mq1",

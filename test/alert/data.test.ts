@@ -1,8 +1,13 @@
 /** The JSON that handlers send, byte by byte, and what handler templates see. */
 
 import { describe, expect, test } from "bun:test";
-import { alertData, encodeAlertData, handlerTemplateData, postTemplateData } from "#alert/data.ts";
-import { decodeEvent, encodeEvent } from "#alert/event-codec.ts";
+import {
+  alertData,
+  encodeAlertData,
+  handlerTemplateData,
+  postTemplateData,
+} from "#alert/events/data.ts";
+import { decodeEvent, encodeEvent } from "#alert/events/event-codec.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import { parseTextTemplate } from "#template/template.ts";
 import fc from "#test/support/fc.ts";

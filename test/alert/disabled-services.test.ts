@@ -1,7 +1,7 @@
 /** Services that handlers need and that are switched off. */
 
 import { expect, test } from "bun:test";
-import { DisabledServices } from "#alert/disabled-services.ts";
+import { DisabledServices } from "#alert/handlers/disabled-services.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
 
 const kinds = (...names: readonly string[]) =>

@@ -1,6 +1,12 @@
 import { expect, test } from "bun:test";
-import { decodeEvent, encodeEvent } from "#alert/event-codec.ts";
-import { asResend, assigneeOf, isReminder, originalOf, unwrapped } from "#alert/event-kinds.ts";
+import { decodeEvent, encodeEvent } from "#alert/events/event-codec.ts";
+import {
+  asResend,
+  assigneeOf,
+  isReminder,
+  originalOf,
+  unwrapped,
+} from "#alert/events/event-kinds.ts";
 
 const START = '{"topic":"t","id":"i","time":"1000000007","duration":0,"fields":{},"series":null';
 const RESEND = '"resend":{"time":{"ms":1000,"ns":0}}';

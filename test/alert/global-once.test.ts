@@ -1,7 +1,7 @@
 /** Receivers of all alerts with `global-once`: an event that another handler sends there is left to it. */
 
 import { describe, expect, test } from "bun:test";
-import type { HandlerSpec } from "#alert/handler.ts";
+import type { HandlerSpec } from "#alert/handlers/handler.ts";
 import { CRITICAL, OK, WARNING } from "#alert/level.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
 import type { PropertyCall } from "#tick/environment.ts";

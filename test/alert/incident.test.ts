@@ -5,7 +5,7 @@ import {
   incidentAfter,
   joinedIncident,
   levelBefore,
-} from "#alert/incident.ts";
+} from "#alert/events/incident.ts";
 import { CRITICAL, INFO, OK, WARNING } from "#alert/level.ts";
 import fc from "#test/support/fc.ts";
 

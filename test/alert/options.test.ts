@@ -2,8 +2,8 @@
 
 import { describe, expect, test } from "bun:test";
 import { Type } from "@sinclair/typebox";
-import { option, optionsSchema } from "#alert/option-schema.ts";
-import { decodeOptions } from "#alert/options.ts";
+import { option, optionsSchema } from "#alert/options/option-schema.ts";
+import { decodeOptions } from "#alert/options/options.ts";
 
 const schema = optionsSchema({
   url: option.text(""),

@@ -3,8 +3,8 @@
 import { expect, test } from "bun:test";
 import { CRITICAL, OK } from "#alert/level.ts";
 import { RECOVERED_IN_MEMORY, RECOVERED_SWEEP_MS } from "#alert/limits.ts";
-import { RecoveredEvents } from "#alert/recovered-events.ts";
-import { TopicTable } from "#alert/topic-table.ts";
+import { RecoveredEvents } from "#alert/topics/recovered-events.ts";
+import { TopicTable } from "#alert/topics/topic-table.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { silentLog } from "#lib/log.ts";
 import { DAY_MS, HOUR_MS } from "#lib/time-units.ts";

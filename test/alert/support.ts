@@ -1,14 +1,19 @@
 /** Builders and fakes for the alert room's tests. */
 
-import type { AlertEvent, EventState } from "#alert/event.ts";
-import { asResend, isReminder } from "#alert/event-kinds.ts";
-import type { Delivery, HandlerKind, HandlerServices, HandlerSpec } from "#alert/handler.ts";
+import type { AlertEvent, EventState } from "#alert/events/event.ts";
+import { asResend, isReminder } from "#alert/events/event-kinds.ts";
+import { isLater } from "#alert/events/incident.ts";
+import type {
+  Delivery,
+  HandlerKind,
+  HandlerServices,
+  HandlerSpec,
+} from "#alert/handlers/handler.ts";
+import { type Outcome, SENT } from "#alert/handlers/outcome.ts";
 import type { AlertHistory } from "#alert/history/alert-history.ts";
-import { isLater } from "#alert/incident.ts";
 import { CRITICAL, type Level } from "#alert/level.ts";
-import { option, optionsSchema } from "#alert/option-schema.ts";
-import { type Outcome, SENT } from "#alert/outcome.ts";
-import type { TopicStore } from "#alert/topic-store.ts";
+import { option, optionsSchema } from "#alert/options/option-schema.ts";
+import type { TopicStore } from "#alert/topics/topic-store.ts";
 import { AlertService } from "#delivery/alert-service.ts";
 import { DELIVERY_LIMITS, type DeliveryLimits } from "#delivery/limits.ts";
 import { StoredTopics } from "#delivery/topics/stored-topics.ts";

@@ -1,7 +1,7 @@
 /** A template that does not fit costs no alert: another text is sent, and the handler shows as broken. */
 
 import { expect, test } from "bun:test";
-import { SENT } from "#alert/outcome.ts";
+import { SENT } from "#alert/handlers/outcome.ts";
 import { failingHandlerIssues } from "#health/checks/receivers.ts";
 import { bench, event, FakeKind, quiet, spec } from "./support.ts";
 

@@ -1,10 +1,10 @@
 /** The choice between two states of an event ID, and the effect of a deleted topic on older states. */
 
 import { describe, expect, test } from "bun:test";
-import type { EventState } from "#alert/event.ts";
+import type { EventState } from "#alert/events/event.ts";
 import type { Level } from "#alert/level.ts";
 import { DELETED_TOPICS_MAX } from "#alert/limits.ts";
-import { TopicTable } from "#alert/topic-table.ts";
+import { TopicTable } from "#alert/topics/topic-table.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { storedTopics } from "#test/alert/support.ts";
 import fc from "#test/support/fc.ts";

@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from "bun:test";
 import { CRITICAL, INFO, type Level, OK, WARNING } from "#alert/level.ts";
-import { TopicTable } from "#alert/topic-table.ts";
+import { TopicTable } from "#alert/topics/topic-table.ts";
 import fc from "#test/support/fc.ts";
 import { bench, event, FakeKind, MemoryTopicStore, quiet, spec } from "./support.ts";
 

@@ -3,7 +3,7 @@
 import { expect, test } from "bun:test";
 import { CRITICAL, OK } from "#alert/level.ts";
 import { TRACE_EVALUATIONS_MAX, TRACE_STEPS_MAX } from "#alert/limits.ts";
-import { Trace, type TracedEvent } from "#alert/trace.ts";
+import { Trace, type TracedEvent } from "#alert/traces/trace.ts";
 
 const evaluation = (id: string, ms = 0, topic = "t"): TracedEvent => ({
   topic,

@@ -1,7 +1,7 @@
 /** A route's `level` selects what the web UI shows, whatever the source of the alert. */
 
 import { expect, test } from "bun:test";
-import { fullLabelsOf } from "#alert/full-labels.ts";
+import { fullLabelsOf } from "#alert/events/full-labels.ts";
 import { CRITICAL, WARNING } from "#alert/level.ts";
 import { readConfig } from "#alertmanager/config/config.ts";
 import { groupScope } from "#alertmanager/group-scope.ts";

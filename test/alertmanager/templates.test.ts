@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { fullLabelsOf } from "#alert/full-labels.ts";
+import { fullLabelsOf } from "#alert/events/full-labels.ts";
 import { CRITICAL } from "#alert/level.ts";
 import { templateData } from "#alertmanager/templates/data.ts";
 import { DEFAULT_TEMPLATES } from "#alertmanager/templates/defaults.ts";

@@ -2,7 +2,7 @@
  * The daemon's features over a fake network, with a store that can be killed at any commit.
  */
 
-import { SENT } from "#alert/outcome.ts";
+import { SENT } from "#alert/handlers/outcome.ts";
 import type { DesiredState } from "#api/definitions.ts";
 import { applyState, planState } from "#apply/apply.ts";
 import type { Transactions } from "#apply/transactions.ts";

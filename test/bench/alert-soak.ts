@@ -9,7 +9,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { AlertEvent } from "#alert/event.ts";
+import type { AlertEvent } from "#alert/events/event.ts";
 import { CRITICAL, OK } from "#alert/level.ts";
 import { startTasks } from "#daemon/features.ts";
 import { SystemRandom, systemClock } from "#daemon/process/system.ts";

@@ -3,7 +3,7 @@
 import { Type } from "@sinclair/typebox";
 import { TypeCompiler } from "@sinclair/typebox/compiler";
 import { Value } from "@sinclair/typebox/value";
-import { stateOf } from "#alert/event.ts";
+import { stateOf } from "#alert/events/event.ts";
 import { decodeEntry, encodeEntry } from "#alert/history/entry.ts";
 import { LevelSchema, Tags } from "#alert/schemas.ts";
 import { topicEvents } from "#alert/tables/topic-events.ts";

@@ -1,8 +1,8 @@
 /** `alert` and `silence` against the API over a real alert service. */
 
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
+import { SENT } from "#alert/handlers/outcome.ts";
 import { OK } from "#alert/level.ts";
-import { SENT } from "#alert/outcome.ts";
 import { listen } from "#http/server.ts";
 import { event, quiet, spec } from "#test/alert/support.ts";
 import { alertWorld } from "#test/http/support/alert-world.ts";

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { chmodSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { EventState } from "#alert/event.ts";
+import type { EventState } from "#alert/events/event.ts";
 import { COMMANDS } from "#cli/commands/registry.ts";
 import { completionPrograms } from "#cli/completion/programs.ts";
 import { createApp } from "#http/app.ts";

@@ -1,8 +1,8 @@
 /** Alerts as users' data makes them at its worst. */
 
-import { DigestTexts } from "#alert/digest-texts.ts";
-import type { AlertEvent } from "#alert/event.ts";
+import type { AlertEvent } from "#alert/events/event.ts";
 import { CRITICAL, OK } from "#alert/level.ts";
+import { DigestTexts } from "#alert/message/digest-texts.ts";
 import { digestOf } from "#delivery/grouping/digest.ts";
 import { event } from "../alert/support.ts";
 

@@ -4,8 +4,8 @@
  */
 
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "bun:test";
-import type { HandlerKind } from "#alert/handler.ts";
-import { HandlerKinds } from "#alert/handler-kinds.ts";
+import type { HandlerKind } from "#alert/handlers/handler.ts";
+import { HandlerKinds } from "#alert/handlers/handler-kinds.ts";
 import { systemClock } from "#daemon/process/system.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
 import {

@@ -1,9 +1,9 @@
 /** Every health check fires as it declares, survives a restart, and resolves. */
 
 import { describe, expect, test } from "bun:test";
-import { HEALTH_KINDS } from "#alert/health-alerts.ts";
+import { HEALTH_KINDS } from "#alert/events/health-alerts.ts";
+import { isListedOnly } from "#alert/events/listed-only.ts";
 import { levelName, WARNING } from "#alert/level.ts";
-import { isListedOnly } from "#alert/listed-only.ts";
 import { isListedCapability } from "#cluster/capabilities/peer-capabilities.ts";
 import { alertTypeOf, HEALTH_CHECKS } from "#health/checks/registry.ts";
 import { healthFindings } from "#health/doctor/health-findings.ts";

@@ -5,7 +5,7 @@
 
 import { afterAll, expect, test } from "bun:test";
 import { OK } from "#alert/level.ts";
-import { propertiesOf } from "#alert/option-schema.ts";
+import { propertiesOf } from "#alert/options/option-schema.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
 import { event } from "../alert/support.ts";
 import { open } from "../handlers/support.ts";

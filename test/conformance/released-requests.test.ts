@@ -6,7 +6,7 @@
 
 import { afterAll, expect, test } from "bun:test";
 import { readFileSync, writeFileSync } from "node:fs";
-import { HandlerKinds } from "#alert/handler-kinds.ts";
+import { HandlerKinds } from "#alert/handlers/handler-kinds.ts";
 import { declaredSections } from "#config/load.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
 import { optionDocs } from "#handlers/options/option-docs.ts";

@@ -4,9 +4,9 @@
  */
 
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "bun:test";
-import type { AlertEvent } from "#alert/event.ts";
-import type { Handler } from "#alert/handler.ts";
-import type { Outcome } from "#alert/outcome.ts";
+import type { AlertEvent } from "#alert/events/event.ts";
+import type { Handler } from "#alert/handlers/handler.ts";
+import type { Outcome } from "#alert/handlers/outcome.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
 import { configFor, HTTP_KINDS, type HttpKindCase } from "../handlers/http-kinds.ts";
 import { HttpReceiver, open, type Received, send, services } from "../handlers/support.ts";

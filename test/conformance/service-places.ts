@@ -1,7 +1,7 @@
 /** A server that has every service configured, and the places from which a service can be used. */
 
-import { alertView } from "#alert/alert-view.ts";
 import { CRITICAL, OK } from "#alert/level.ts";
+import { alertView } from "#alert/message/alert-view.ts";
 import { loadConfig } from "#config/load.ts";
 import { outgoingEvent } from "#delivery/outgoing/outgoing-event.ts";
 import { messageOf } from "#delivery/outgoing/outgoing-message.ts";

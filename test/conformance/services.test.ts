@@ -1,9 +1,9 @@
 /** Every service in every place where it can be used, also with an invalid optional part. */
 
 import { afterAll, beforeEach, describe, expect, test } from "bun:test";
-import { HandlerKinds } from "#alert/handler-kinds.ts";
+import { HandlerKinds } from "#alert/handlers/handler-kinds.ts";
 import { WARNING } from "#alert/level.ts";
-import { propertiesOf } from "#alert/option-schema.ts";
+import { propertiesOf } from "#alert/options/option-schema.ts";
 import { RECEIVER_TYPES } from "#alertmanager/receivers/registry.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
 import { camelCase } from "#handlers/options/tick-options.ts";

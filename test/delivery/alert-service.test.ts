@@ -1,10 +1,10 @@
 /** The alert core over a fake ownership: stages, checks, inline handlers, traces, silences. */
 
 import { describe, expect, test } from "bun:test";
-import { stateOf } from "#alert/event.ts";
+import { stateOf } from "#alert/events/event.ts";
+import { type Outcome, SENT } from "#alert/handlers/outcome.ts";
 import { CRITICAL, OK, WARNING } from "#alert/level.ts";
 import { TRACE_EVALUATIONS_MAX } from "#alert/limits.ts";
-import { type Outcome, SENT } from "#alert/outcome.ts";
 import { AlertService } from "#delivery/alert-service.ts";
 import { EARLY_EVENTS_MAX } from "#delivery/limits.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";

@@ -4,7 +4,7 @@
  */
 
 import { describe, expect, test } from "bun:test";
-import type { AlertEvent } from "#alert/event.ts";
+import type { AlertEvent } from "#alert/events/event.ts";
 import { tagConditionOf } from "#engine/runtime/tag-condition.ts";
 import { TestEngine, taskOf } from "#test/support/engine.ts";
 import fc from "#test/support/fc.ts";

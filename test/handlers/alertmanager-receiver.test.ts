@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node
 import { createServer } from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { HandlerKinds } from "#alert/handler-kinds.ts";
+import { HandlerKinds } from "#alert/handlers/handler-kinds.ts";
 import { alertmanagerReceiver } from "#handlers/kinds/alertmanager-receiver.ts";
 import { optionsFor } from "#http/middleware/redact.ts";
 import { delivery } from "../alert/support.ts";

@@ -1,8 +1,8 @@
 /** How charts are drawn, and how they reach the services that `e2e/chat/` does not cover. */
 
 import { afterEach, beforeEach, expect, test } from "bun:test";
+import { SENT } from "#alert/handlers/outcome.ts";
 import { CRITICAL, OK } from "#alert/level.ts";
-import { SENT } from "#alert/outcome.ts";
 import { chartRequest, sendWithChart } from "#handlers/chart/attach.ts";
 import { drawChart } from "#handlers/chart/draw.ts";
 import { CHART_WAIT_MS } from "#handlers/limits.ts";

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from "bun:tes
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { HandlerKinds } from "#alert/handler-kinds.ts";
+import { HandlerKinds } from "#alert/handlers/handler-kinds.ts";
 import { INFO, OK, WARNING } from "#alert/level.ts";
 import { systemClock } from "#daemon/process/system.ts";
 import { httpOutcome } from "#handlers/http/http-outcome.ts";

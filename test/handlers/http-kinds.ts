@@ -3,7 +3,7 @@
  * stands for the receiver. The requests match upstream 1.8.
  */
 
-import type { AlertEvent } from "#alert/event.ts";
+import type { AlertEvent } from "#alert/events/event.ts";
 import type { Received } from "./support.ts";
 
 export interface HttpKindCase {

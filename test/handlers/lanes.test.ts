@@ -1,8 +1,8 @@
 /** Each service gets one queue for each unit that it limits. */
 
 import { expect, test } from "bun:test";
-import type { AlertEvent } from "#alert/event.ts";
-import type { Handler } from "#alert/handler.ts";
+import type { AlertEvent } from "#alert/events/event.ts";
+import type { Handler } from "#alert/handlers/handler.ts";
 import { OK } from "#alert/level.ts";
 import { delivery } from "../alert/support.ts";
 import { FIRING, fileOf, group, openFirst } from "../alertmanager/receiver-support.ts";

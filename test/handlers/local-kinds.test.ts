@@ -12,7 +12,7 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { encodeAlertData } from "#alert/data.ts";
+import { encodeAlertData } from "#alert/events/data.ts";
 import { CRITICAL, OK, WARNING } from "#alert/level.ts";
 import {
   AGGREGATE_EVENTS_MAX,

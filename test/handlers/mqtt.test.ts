@@ -4,7 +4,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, test } from "bun:test
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { HandlerKinds } from "#alert/handler-kinds.ts";
+import { HandlerKinds } from "#alert/handlers/handler-kinds.ts";
 import { OK } from "#alert/level.ts";
 import { mqtt } from "#handlers/kinds/mqtt.ts";
 import { handlerTests } from "#handlers/self-test.ts";

@@ -1,7 +1,7 @@
 /** A slow receiver does not delay requests to other receivers. */
 
 import { describe, expect, test } from "bun:test";
-import { SENT } from "#alert/outcome.ts";
+import { SENT } from "#alert/handlers/outcome.ts";
 import { sendHttp } from "#handlers/http/http-sender.ts";
 import { RequestGate } from "#handlers/http/request-gate.ts";
 import { ORIGIN_REQUESTS_MAX, RECEIVER_REQUESTS_MAX, REQUESTS_MAX } from "#handlers/limits.ts";

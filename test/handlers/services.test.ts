@@ -4,7 +4,7 @@
  */
 
 import { afterAll, beforeAll, beforeEach, describe, expect, spyOn, test } from "bun:test";
-import type { AlertEvent } from "#alert/event.ts";
+import type { AlertEvent } from "#alert/events/event.ts";
 import { CRITICAL, INFO, OK, WARNING } from "#alert/level.ts";
 import { loadConfig } from "#config/load.ts";
 import { successorOf } from "#handlers/kinds/opsgenie.ts";

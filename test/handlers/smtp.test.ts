@@ -4,7 +4,7 @@
  */
 
 import { afterEach, describe, expect, test } from "bun:test";
-import { HandlerKinds } from "#alert/handler-kinds.ts";
+import { HandlerKinds } from "#alert/handlers/handler-kinds.ts";
 import { OK } from "#alert/level.ts";
 import { SmtpClient, type SmtpSettings } from "#clients/smtp.ts";
 import { smtp } from "#handlers/kinds/smtp.ts";

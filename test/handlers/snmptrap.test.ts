@@ -1,7 +1,7 @@
 /** The `snmptrap` kind against a UDP receiver that decodes what it gets. */
 
 import { afterEach, describe, expect, test } from "bun:test";
-import { HandlerKinds } from "#alert/handler-kinds.ts";
+import { HandlerKinds } from "#alert/handlers/handler-kinds.ts";
 import { OK } from "#alert/level.ts";
 import { parseOid } from "#clients/snmp.ts";
 import { snmptrap } from "#handlers/kinds/snmptrap.ts";

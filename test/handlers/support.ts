@@ -1,9 +1,9 @@
 /** Local receivers and services for the tests of handler kinds. */
 
-import type { AlertEvent } from "#alert/event.ts";
-import type { Handler, HandlerServices } from "#alert/handler.ts";
-import { HandlerKinds } from "#alert/handler-kinds.ts";
-import type { Outcome } from "#alert/outcome.ts";
+import type { AlertEvent } from "#alert/events/event.ts";
+import type { Handler, HandlerServices } from "#alert/handlers/handler.ts";
+import { HandlerKinds } from "#alert/handlers/handler-kinds.ts";
+import type { Outcome } from "#alert/handlers/outcome.ts";
 import { systemClock } from "#daemon/process/system.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
 import { silentLog } from "#lib/log.ts";

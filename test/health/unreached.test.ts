@@ -1,7 +1,7 @@
 /** Alerts that reach nobody: the daily summary, and health alerts that are muted or discarded. */
 
 import { describe, expect, test } from "bun:test";
-import { healthEvent } from "#alert/health-alerts.ts";
+import { healthEvent } from "#alert/events/health-alerts.ts";
 import { CRITICAL, WARNING } from "#alert/level.ts";
 import { sourcePortOf } from "#daemon/start/alerting.ts";
 import { unreachedCheck } from "#daemon/start/unreached-check.ts";

@@ -3,7 +3,7 @@
 import { expect, test } from "bun:test";
 import { FiringStream } from "#alert/history/firing-stream.ts";
 import { firingsOf } from "#alert/history/firings.ts";
-import { splitIntoIncidents } from "#alert/incident-groups.ts";
+import { splitIntoIncidents } from "#alert/history/incident-groups.ts";
 import { CRITICAL, OK, WARNING } from "#alert/level.ts";
 import { incidentGroupOf } from "#alertmanager/incident-group.ts";
 import { presentIncident, presentTimeline } from "#incidents/present.ts";

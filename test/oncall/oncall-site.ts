@@ -1,6 +1,6 @@
 /** People and rotas of one member whose clock the test sets. */
 
-import type { HandlerSpec } from "#alert/handler.ts";
+import type { HandlerSpec } from "#alert/handlers/handler.ts";
 import { SharedRecords } from "#cluster/replication/shared/shared-records.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { silentLog } from "#lib/log.ts";

@@ -1,7 +1,7 @@
 /** Shift reminders and swap notifications are sent on time and once. */
 
 import { describe, expect, test } from "bun:test";
-import type { AlertEvent } from "#alert/event.ts";
+import type { AlertEvent } from "#alert/events/event.ts";
 import { INFO, OK, WARNING } from "#alert/level.ts";
 import { silentLog } from "#lib/log.ts";
 import { shiftMessage } from "#oncall/notifications/shift-message.ts";

@@ -1,8 +1,8 @@
 /** Test notifications go through every contact method of everyone in a rota. */
 
 import { expect, test } from "bun:test";
-import type { AlertEvent } from "#alert/event.ts";
-import type { HandlerKind } from "#alert/handler.ts";
+import type { AlertEvent } from "#alert/events/event.ts";
+import type { HandlerKind } from "#alert/handlers/handler.ts";
 import { CRITICAL, OK } from "#alert/level.ts";
 import { TestNotifier } from "#oncall/notifications/test-notifications.ts";
 import { bench, event, FakeKind, quiet } from "../alert/support.ts";

@@ -1,9 +1,9 @@
 /** Members learn at different times that an owner has left or returned, or that a send has failed. */
 
 import { expect, test } from "bun:test";
+import { SENT } from "#alert/handlers/outcome.ts";
 import { CRITICAL, OK, WARNING } from "#alert/level.ts";
 import { CATCH_UP_MS } from "#alert/limits.ts";
-import { SENT } from "#alert/outcome.ts";
 import { DELAY_MS, FAILED, hang, SmallCluster } from "./small-cluster.ts";
 
 const KEEP_ALL = [{ id: "h", keep: "all" }];

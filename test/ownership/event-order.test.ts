@@ -1,9 +1,9 @@
 /** An alert's events are sent in order, although they reach the first owner on different paths. */
 
 import { expect, test } from "bun:test";
-import { stateOf } from "#alert/event.ts";
+import { stateOf } from "#alert/events/event.ts";
+import { SENT } from "#alert/handlers/outcome.ts";
 import { CRITICAL, OK, WARNING } from "#alert/level.ts";
-import { SENT } from "#alert/outcome.ts";
 import { PREDECESSOR_WAIT_MS } from "#ownership/limits.ts";
 import { DELAY_MS, hang, SmallCluster } from "./small-cluster.ts";
 

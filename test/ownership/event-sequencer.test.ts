@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { type AlertEvent, type EventState, eventKey, stateOf } from "#alert/event.ts";
+import { type AlertEvent, type EventState, eventKey, stateOf } from "#alert/events/event.ts";
 import type { Level } from "#alert/level.ts";
 import { EventSequencer } from "#ownership/dedup/event-sequencer.ts";
 import { repeatedEvent, resendEvent } from "#ownership/dedup/resend-event.ts";

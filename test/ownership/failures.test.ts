@@ -1,9 +1,9 @@
 /** A failed send is passed to the next owner. */
 
 import { expect, test } from "bun:test";
+import { SENT } from "#alert/handlers/outcome.ts";
 import { CRITICAL, OK } from "#alert/level.ts";
 import { CATCH_UP_MS } from "#alert/limits.ts";
-import { SENT } from "#alert/outcome.ts";
 import { DELAY_MS, FAILED, hang, SmallCluster } from "./small-cluster.ts";
 
 test("a restarted owner sends without waiting for an owner that has already failed", async () => {

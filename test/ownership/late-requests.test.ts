@@ -1,8 +1,8 @@
 /** A member's request reaches the receiver after a newer one of the member that took over. */
 
 import { describe, expect, test } from "bun:test";
+import { SENT } from "#alert/handlers/outcome.ts";
 import { CRITICAL, OK, WARNING } from "#alert/level.ts";
-import { SENT } from "#alert/outcome.ts";
 import { DELIVERY_LIMITS } from "#delivery/limits.ts";
 import { DELAY_MS, FAILED, hang, SmallCluster } from "./small-cluster.ts";
 

@@ -1,7 +1,7 @@
 /** After a start, points that come again are no news, and those of a host whose clock is behind are. */
 
 import { expect, test } from "bun:test";
-import { type AlertEvent, type EventState, stateOf } from "#alert/event.ts";
+import { type AlertEvent, type EventState, stateOf } from "#alert/events/event.ts";
 import type { Level } from "#alert/level.ts";
 import { type LogEntry, logTo } from "#lib/log.ts";
 import { EventSequencer } from "#ownership/dedup/event-sequencer.ts";

@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, test } from "bun:test";
-import type { AlertEvent } from "#alert/event.ts";
+import type { AlertEvent } from "#alert/events/event.ts";
 import type { Level } from "#alert/level.ts";
 import type { EventOrder } from "#alert/ports.ts";
 import { SHARED_TICK_MS } from "#cluster/limits.ts";

@@ -1,8 +1,8 @@
 /** The first owner is removed and added again, while an alert has queued events. */
 
 import { expect, test } from "bun:test";
+import { SENT } from "#alert/handlers/outcome.ts";
 import { CRITICAL, OK } from "#alert/level.ts";
-import { SENT } from "#alert/outcome.ts";
 import { DELAY_MS, hang, SmallCluster } from "./small-cluster.ts";
 
 const RESPONSE_MS = 500;

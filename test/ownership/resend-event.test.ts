@@ -1,7 +1,7 @@
 /** Late notifications and repeated ones differ by their times, however often they were tried. */
 
 import { expect, test } from "bun:test";
-import type { AlertEvent } from "#alert/event.ts";
+import type { AlertEvent } from "#alert/events/event.ts";
 import { CRITICAL, WARNING } from "#alert/level.ts";
 import { decoder } from "#lib/decoder.ts";
 import { SeededRandom } from "#lib/random.ts";

@@ -1,6 +1,6 @@
 /** An event with every field set, for tests of what carries events. */
 
-import type { AlertEvent } from "#alert/event.ts";
+import type { AlertEvent } from "#alert/events/event.ts";
 
 export const sampleAlert: AlertEvent = {
   kind: "raised",

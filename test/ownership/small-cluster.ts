@@ -3,7 +3,7 @@
  * member raises an event, has a silence, or reaches another member.
  */
 
-import { type Outcome, SENT } from "#alert/outcome.ts";
+import { type Outcome, SENT } from "#alert/handlers/outcome.ts";
 import { RpcError } from "#cluster/rpc/rpc-error.ts";
 import { type Features, startTasks } from "#daemon/features.ts";
 import type { AlertService } from "#delivery/alert-service.ts";

@@ -1,9 +1,9 @@
 /** Pending events are resumed from disk after a kill, and are neither lost nor repeated. */
 
 import { describe, expect, test } from "bun:test";
-import { stateOf } from "#alert/event.ts";
+import { stateOf } from "#alert/events/event.ts";
+import { SENT } from "#alert/handlers/outcome.ts";
 import { CRITICAL, OK, WARNING } from "#alert/level.ts";
-import { SENT } from "#alert/outcome.ts";
 import { DELAY_MS, hang, SmallCluster } from "./small-cluster.ts";
 
 test("a level change that only later owners have survives a kill of all members", async () => {

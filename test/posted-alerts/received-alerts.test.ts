@@ -1,9 +1,9 @@
 /** When posted alerts fire, are held and resolve, on one member and on several. */
 
 import { expect, test } from "bun:test";
-import { type AlertEvent, dataTimeOf, eventKey, eventOf } from "#alert/event.ts";
+import { type AlertEvent, dataTimeOf, eventKey, eventOf } from "#alert/events/event.ts";
 import { levelName } from "#alert/level.ts";
-import { TopicTable } from "#alert/topic-table.ts";
+import { TopicTable } from "#alert/topics/topic-table.ts";
 import { NULL_TOPIC_STORE } from "#delivery/topics/stored-topics.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { formatTime, type Time } from "#lib/time.ts";

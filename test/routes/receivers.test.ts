@@ -1,9 +1,9 @@
 /** The list of receivers and the use of topics, as each member of a cluster reports them. */
 
 import { describe, expect, test } from "bun:test";
-import { defineHandler } from "#alert/handler.ts";
+import { defineHandler } from "#alert/handlers/handler.ts";
+import { SENT } from "#alert/handlers/outcome.ts";
 import { CRITICAL } from "#alert/level.ts";
-import { SENT } from "#alert/outcome.ts";
 import { slack } from "#handlers/kinds/slack.ts";
 import { listReceivers } from "#routes/receivers.ts";
 import { usesTopics } from "#routes/topic-usage.ts";

@@ -5,7 +5,7 @@
  * here they are written down, together with the faults that happened, because an extra send must be explained by one.
  */
 
-import type { AlertEvent } from "#alert/event.ts";
+import type { AlertEvent } from "#alert/events/event.ts";
 import { DELIVERY_LIMITS } from "#delivery/limits.ts";
 import { SeededRandom } from "#lib/random.ts";
 import { type AlertPlan, DATA_TIME, type RaisedEvent } from "./faults/alert-plan.ts";

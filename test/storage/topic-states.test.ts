@@ -1,7 +1,7 @@
 /** Rows of topic states, with and without stamps. */
 
 import { expect, test } from "bun:test";
-import type { EventState } from "#alert/event.ts";
+import type { EventState } from "#alert/events/event.ts";
 import { topicEvents } from "#alert/tables/topic-events.ts";
 
 const ROW =

@@ -1,6 +1,6 @@
 /** An `AlertPort` that records published events and serves state from them. */
 
-import { type AlertEvent, type EventState, stateOf } from "#alert/event.ts";
+import { type AlertEvent, type EventState, stateOf } from "#alert/events/event.ts";
 import type { AlertPort, GlobalHandlers } from "#engine/ports.ts";
 import type { PropertyCall } from "#tick/environment.ts";
 

@@ -1,6 +1,6 @@
 /** A member that is wired by `openFeatures`, as in the daemon. A test supplies only its ports. */
 
-import type { HandlerKind } from "#alert/handler.ts";
+import type { HandlerKind } from "#alert/handlers/handler.ts";
 import { type ClusterSettings, clusterSettings, milliseconds } from "#config/cluster-settings.ts";
 import type { DaemonConfig } from "#config/daemon-config.ts";
 import { loadConfig } from "#config/load.ts";

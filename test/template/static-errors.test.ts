@@ -1,7 +1,7 @@
 /** Mistakes of templates that show with every event are found before the first one. */
 
 import { expect, test } from "bun:test";
-import { BODY_SAMPLE, templateErrors } from "#alert/handler-templates.ts";
+import { BODY_SAMPLE, templateErrors } from "#alert/options/handler-templates.ts";
 import { ALERT_PROPERTIES } from "#engine/alert-node/alert-options.ts";
 import { JSON_FUNCTIONS } from "#template/functions.ts";
 

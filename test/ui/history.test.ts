@@ -1,7 +1,7 @@
 /** Tests the time range, filter and chart scale of the History page. */
 
 import { describe, expect, test } from "bun:test";
-import { compileEventMatch } from "#alert/match.ts";
+import { compileEventMatch } from "#alert/options/match.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { NIGHT } from "#oncall/report/night-hours.ts";
 import { topOf } from "../../src/ui/history/chart.tsx";

@@ -1,8 +1,8 @@
 /** Tests the display names of handlers, and the merged health of a rota's handlers. */
 
 import { expect, test } from "bun:test";
-import { alertTitle } from "#alert/alert-title.ts";
-import { receiverName, receiverNames } from "#alert/receiver-name.ts";
+import { receiverName, receiverNames } from "#alert/handlers/receiver-name.ts";
+import { alertTitle } from "#alert/message/alert-title.ts";
 import type { HandlerHealth } from "#api/handlers.ts";
 import { alertOf, withoutHandlerFailures } from "../../src/ui/alerts/alert.ts";
 

@@ -1,7 +1,7 @@
 /** Renders the examples of the manual's page on message templates. */
 
-import { encodeAlertData, handlerTemplateData } from "#alert/data.ts";
-import type { AlertEvent } from "#alert/event.ts";
+import { encodeAlertData, handlerTemplateData } from "#alert/events/data.ts";
+import type { AlertEvent } from "#alert/events/event.ts";
 import { CRITICAL, OK } from "#alert/level.ts";
 import { parseTextTemplate } from "#template/template.ts";
 import { code, table } from "./markdown.ts";

@@ -1,6 +1,6 @@
 /** Makes partitions alert like one server while senders move between them. */
 
-import { dataTimeOf } from "#alert/event.ts";
+import { dataTimeOf } from "#alert/events/event.ts";
 import { firstMissingCapability } from "#cluster/capabilities/peer-capabilities.ts";
 import { hasOtherPartitions, partitionTags } from "#cluster/partitions.ts";
 import { isAway } from "#cluster/placement/task-placement.ts";

@@ -1,10 +1,10 @@
 /** Describes the changes of acknowledgements as actions for the history. */
 
-import { dataTimeOf } from "../event.ts";
+import { dataTimeOf } from "../events/event.ts";
+import { contactOf } from "../handlers/receiver-name.ts";
 import type { ActionDetails, Verb } from "../history/action.ts";
 import type { ActionDraft } from "../history/ports.ts";
-import { contactOf } from "../receiver-name.ts";
-import { isPageOfPerson } from "../topic-table.ts";
+import { isPageOfPerson } from "../topics/topic-table.ts";
 import type { Acknowledgement } from "./acknowledgement.ts";
 
 /** An action, without its alert and its key. */

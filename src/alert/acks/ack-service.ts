@@ -20,9 +20,9 @@ import {
   sharedRecord,
 } from "#lib/shared-records.ts";
 import { nanosText, type Time } from "#lib/time.ts";
-import { dataTimeOf, type EventState, type OwnedEvent, stateOf } from "../event.ts";
+import { dataTimeOf, type EventState, type OwnedEvent, stateOf } from "../events/event.ts";
+import { isLater } from "../events/incident.ts";
 import type { ActionLog } from "../history/ports.ts";
-import { isLater } from "../incident.ts";
 import { type Level, OK } from "../level.ts";
 import {
   ACK_CALLS_MAX,
@@ -33,7 +33,7 @@ import {
   FIRST_CLEANUP_MS,
 } from "../limits.ts";
 import { LevelSchema } from "../schemas.ts";
-import { isPageOfPerson, RULES_TOPIC } from "../topic-table.ts";
+import { isPageOfPerson, RULES_TOPIC } from "../topics/topic-table.ts";
 import {
   type AckAction,
   acknowledgedAction,

@@ -5,7 +5,7 @@
  * URL of the alert's page, which requires a login, with a marker at the end.
  */
 
-import type { AlertEvent } from "../event.ts";
+import type { AlertEvent } from "../events/event.ts";
 
 /** What is named by an acknowledgement link. */
 export interface AckClaim extends Pick<AlertEvent, "topic" | "id" | "time"> {

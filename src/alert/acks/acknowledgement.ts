@@ -7,12 +7,12 @@
  */
 
 import type { Time } from "#lib/time.ts";
-import type { EventState, OwnedEvent } from "../event.ts";
-import { originalOf } from "../event-kinds.ts";
-import { hadBegun, isLater } from "../incident.ts";
+import type { EventState, OwnedEvent } from "../events/event.ts";
+import { originalOf } from "../events/event-kinds.ts";
+import { hadBegun, isLater } from "../events/incident.ts";
 import { type Level, OK } from "../level.ts";
 import { ACK_TEXT_MAX, INCIDENT_RETURNS_MS } from "../limits.ts";
-import { isPageOfPerson } from "../topic-table.ts";
+import { isPageOfPerson } from "../topics/topic-table.ts";
 
 export interface Acknowledgement {
   readonly topic: string;

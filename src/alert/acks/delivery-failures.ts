@@ -9,7 +9,7 @@
 import { type Static, Type } from "@sinclair/typebox";
 import { Integer, mapOf, Text } from "#lib/decoder.ts";
 import { type SharedTable, sharedRecord } from "#lib/shared-records.ts";
-import { hasGroupLabels, type Labelled } from "../full-labels.ts";
+import { hasGroupLabels, type Labelled } from "../events/full-labels.ts";
 import { DELIVERY_FAILURE_MATCH_MS, DELIVERY_FAILURES_MAX } from "../limits.ts";
 
 const DeliveryFailure = Type.Object({

@@ -3,7 +3,7 @@
  * Each case only sets the acknowledgement's `until`, which every release understands.
  */
 
-import type { EventState } from "../event.ts";
+import type { EventState } from "../events/event.ts";
 import { ACK_OF_FAILED_JOB_MS, REASSIGNMENT_ANSWER_MS } from "../limits.ts";
 import type { Acknowledgement } from "./acknowledgement.ts";
 

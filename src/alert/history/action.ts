@@ -6,8 +6,8 @@
 import { type Static, Type } from "@sinclair/typebox";
 import { decoder, Integer, Marker, mapOf, Text } from "#lib/decoder.ts";
 import type { Time } from "#lib/time.ts";
+import { contactOf } from "../handlers/receiver-name.ts";
 import type { Level } from "../level.ts";
-import { contactOf } from "../receiver-name.ts";
 
 const VERBS = [
   "paged",

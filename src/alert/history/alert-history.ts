@@ -8,14 +8,14 @@
 import type { Clock } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
 import { yieldToEventLoop } from "#lib/yield.ts";
-import type { AlertEvent } from "../event.ts";
+import type { AlertEvent } from "../events/event.ts";
 import {
   HISTORY_NAMES_MAX,
   HISTORY_RECALLED_MAX,
   HISTORY_STEP_ENTRIES,
   HISTORY_STEP_PARTS,
 } from "../limits.ts";
-import { compileEventMatch, type EventMatch } from "../match.ts";
+import { compileEventMatch, type EventMatch } from "../options/match.ts";
 import type { Action } from "./action.ts";
 import {
   comparePositions,

@@ -10,11 +10,11 @@ import { compareBytes } from "#lib/formats/json.ts";
 import { type DurationNs, fromBigInt } from "#lib/int64.ts";
 import { compareTime, nanosText, type Time, timeFromNanos } from "#lib/time.ts";
 import { ANONYMOUS_USER } from "../acks/acknowledgement.ts";
-import type { AlertEvent } from "../event.ts";
+import type { AlertEvent } from "../events/event.ts";
 import type { Level } from "../level.ts";
 import { HISTORY_FIELDS_MAX, HISTORY_TAGS_MAX, HISTORY_TEXT_MAX } from "../limits.ts";
-import type { StageName, TraceStep } from "../trace.ts";
-import { reasonCode } from "../trace-reasons.ts";
+import type { StageName, TraceStep } from "../traces/trace.ts";
+import { reasonCode } from "../traces/trace-reasons.ts";
 import { type Action, decodeDetails, isVerb } from "./action.ts";
 
 /** The outcome of an event at one handler: sent, failed, or stopped by an earlier stage. */

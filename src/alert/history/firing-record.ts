@@ -3,10 +3,10 @@
 import { compareBytes } from "#lib/formats/json.ts";
 import { MINUTE_MS } from "#lib/time-units.ts";
 import { ANONYMOUS_USER } from "../acks/acknowledgement.ts";
+import { contactOf } from "../handlers/receiver-name.ts";
 import { OK } from "../level.ts";
-import { contactOf } from "../receiver-name.ts";
-import { PAGES_TOPIC } from "../topic-table.ts";
-import { decodeReason } from "../trace-reasons.ts";
+import { PAGES_TOPIC } from "../topics/topic-table.ts";
+import { decodeReason } from "../traces/trace-reasons.ts";
 import { type Action, FAILED_SUFFIX, type Verb } from "./action.ts";
 import { assigneesOf, type HistoryAssignee, type HistoryEvent, outcomeOf } from "./entry.ts";
 

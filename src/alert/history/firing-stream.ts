@@ -1,13 +1,13 @@
 /** Splits a long history into firings, and keeps only the events of unfinished ones in memory. */
 
 import { compareTime } from "#lib/time.ts";
-import { isLater } from "../incident.ts";
-import type { IncidentGroupOf } from "../incident-groups.ts";
+import { isLater } from "../events/incident.ts";
 import { OK } from "../level.ts";
 import { INCIDENT_RETURNS_MS } from "../limits.ts";
 import type { Action } from "./action.ts";
 import type { HistoryEvent } from "./entry.ts";
 import { type AlertFiring, alertKey, firingsOf } from "./firings.ts";
+import type { IncidentGroupOf } from "./incident-groups.ts";
 
 const byPosition = ({ time: a }: Action, { time: b }: Action): number =>
   compareTime(a.ms, a.ns, b.ms, b.ns);

@@ -2,13 +2,13 @@
 
 import { hash52 } from "#lib/hash.ts";
 import { compareTime } from "#lib/time.ts";
-import { isLater } from "../incident.ts";
-import type { Firing, IncidentGroup, IncidentGroupOf } from "../incident-groups.ts";
+import { isLater } from "../events/incident.ts";
 import { OK } from "../level.ts";
 import { INCIDENT_RETURNS_MS } from "../limits.ts";
 import { type Action, recipientOf } from "./action.ts";
 import type { HistoryEvent } from "./entry.ts";
 import { isAttempt, type RecordEntry, recordOf } from "./firing-record.ts";
+import type { Firing, IncidentGroup, IncidentGroupOf } from "./incident-groups.ts";
 import type { Mark } from "./mark.ts";
 
 export interface AlertFiring extends Firing {

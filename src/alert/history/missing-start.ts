@@ -1,9 +1,9 @@
 /** Stand-ins for the first event of an alert that has fired for longer than the history is kept. */
 
 import type { Time } from "#lib/time.ts";
-import { type EventState, eventOf, startOf } from "../event.ts";
+import { type EventState, eventOf, startOf } from "../events/event.ts";
+import { messageWithLevel } from "../events/synthetic-recovery.ts";
 import { OK } from "../level.ts";
-import { messageWithLevel } from "../synthetic-recovery.ts";
 import { fieldsOf, type HistoryEvent } from "./entry.ts";
 
 type Start = Pick<

@@ -1,6 +1,6 @@
 /** The interfaces between the alert history, its storage and the API. */
 
-import type { EventState } from "../event.ts";
+import type { EventState } from "../events/event.ts";
 import type { Level } from "../level.ts";
 import type { Action } from "./action.ts";
 import type { HistoryEvent, HistoryPosition } from "./entry.ts";

@@ -15,14 +15,14 @@ import type { Clock } from "#lib/clock.ts";
 import type { Time } from "#lib/time.ts";
 import { HOUR_MS } from "#lib/time-units.ts";
 import type { Acknowledgement } from "../acks/acknowledgement.ts";
-import { type AlertEvent, type EventState, firingSince, type OwnedEvent } from "../event.ts";
-import { isLater } from "../incident.ts";
-import type { IncidentGroupOf } from "../incident-groups.ts";
+import { type AlertEvent, type EventState, firingSince, type OwnedEvent } from "../events/event.ts";
+import { isLater } from "../events/incident.ts";
 import { type Level, OK } from "../level.ts";
 import { HISTORY_PAGES_MAX, HISTORY_RECOVERED_MAX } from "../limits.ts";
-import type { TracedEvent, TraceStep } from "../trace.ts";
+import type { TracedEvent, TraceStep } from "../traces/trace.ts";
 import { recipientOf } from "./action.ts";
 import { effectiveTime, fieldsOf, type HistoryEntry, outcomeOf } from "./entry.ts";
+import type { IncidentGroupOf } from "./incident-groups.ts";
 import type { ActionDraft } from "./ports.ts";
 
 export interface RecorderDeps {

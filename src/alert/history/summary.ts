@@ -6,15 +6,15 @@
  * worst level. Events are added newest first, so each recovery is seen before the alert's start.
  */
 
-import { ruleOf } from "../alert-view.ts";
+import { type Level, OK } from "../level.ts";
+import { ruleOf } from "../message/alert-view.ts";
+import { effectiveTime, type HistoryEvent } from "./entry.ts";
 import {
   type Firing,
   type IncidentGroup,
   type IncidentGroupOf,
   splitIntoIncidents,
-} from "../incident-groups.ts";
-import { type Level, OK } from "../level.ts";
-import { effectiveTime, type HistoryEvent } from "./entry.ts";
+} from "./incident-groups.ts";
 import { beganMsOf } from "./missing-start.ts";
 
 export interface SummaryOptions {

@@ -2,8 +2,8 @@
 
 import type { Time } from "#lib/time.ts";
 import { type Level, OK } from "../level.ts";
-import type { TraceEvaluation, TraceStep } from "../trace.ts";
-import { reasonCode } from "../trace-reasons.ts";
+import type { TraceEvaluation, TraceStep } from "../traces/trace.ts";
+import { reasonCode } from "../traces/trace-reasons.ts";
 import { type HistoryOutcome, outcomeOf } from "./entry.ts";
 
 export type TimelineOutcome = HistoryOutcome | "waiting" | "elsewhere";

@@ -1,7 +1,7 @@
 /** Merges an alert's evaluations from the stored history with those in the in-memory trace. */
 
 import { compareTime } from "#lib/time.ts";
-import type { TraceEvaluation, TraceStep } from "../trace.ts";
+import type { TraceEvaluation, TraceStep } from "../traces/trace.ts";
 import type { HistoryEnd, HistoryEvent } from "./entry.ts";
 
 /**

@@ -1,6 +1,6 @@
 /** The values that led to an alert, before `handlers/chart/` draws them. */
 
-import type { AlertEvent } from "../event.ts";
+import type { AlertEvent } from "../events/event.ts";
 import type { Level } from "../level.ts";
 
 export interface Chart {

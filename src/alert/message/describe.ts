@@ -5,17 +5,17 @@ import { truncate } from "#lib/formats/truncate.ts";
 import { formatRounded } from "#lib/rounding.ts";
 import { HOUR_MS, MINUTE_MS } from "#lib/time-units.ts";
 import { formatLocalTime } from "#lib/zones/wall-time.ts";
-import { alertTitle } from "../alert-title.ts";
-import { type AlertView, alertView, isFromPrometheus } from "../alert-view.ts";
-import type { OutgoingEvent } from "../event.ts";
-import { assigneeOf } from "../event-kinds.ts";
-import type { Labels } from "../group-notification.ts";
+import type { OutgoingEvent } from "../events/event.ts";
+import { assigneeOf } from "../events/event-kinds.ts";
+import type { Labels } from "../events/group-notification.ts";
 import { INFO, type Level, levelName, OK } from "../level.ts";
-import { incidentPageUrl, topicPageUrl } from "../page-url.ts";
-import { PAGES_TOPIC } from "../topic-table.ts";
+import { PAGES_TOPIC } from "../topics/topic-table.ts";
+import { alertTitle } from "./alert-title.ts";
+import { type AlertView, alertView, isFromPrometheus } from "./alert-view.ts";
 import { headlineOf, sharedLabels, shownLabels, valuesOf } from "./headline.ts";
 import type { Action, Message } from "./message.ts";
 import { olderAlerts } from "./older-alerts.ts";
+import { incidentPageUrl, topicPageUrl } from "./page-url.ts";
 
 export interface MessageAlert {
   readonly event: OutgoingEvent;

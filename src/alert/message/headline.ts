@@ -3,8 +3,8 @@
 import { hasPagerLabels } from "#domain/pager-alert-ids.ts";
 import { pluralize } from "#lib/formats/readable.ts";
 import { truncate } from "#lib/formats/truncate.ts";
-import type { AlertView } from "../alert-view.ts";
-import type { Labels } from "../group-notification.ts";
+import type { Labels } from "../events/group-notification.ts";
+import type { AlertView } from "./alert-view.ts";
 
 type Named = Pick<AlertView, "rule" | "labels" | "summary">;
 

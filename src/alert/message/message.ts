@@ -1,8 +1,8 @@
 /** What a person reads about a notification, before `handlers/message/` renders it for a channel. */
 
-import type { AlertLink } from "../alert-view.ts";
-import type { OutgoingEvent } from "../event.ts";
+import type { OutgoingEvent } from "../events/event.ts";
 import type { Level } from "../level.ts";
+import type { AlertLink } from "./alert-view.ts";
 
 /** The parts are in order of importance. All texts are plain, and may be empty. */
 export interface Message {

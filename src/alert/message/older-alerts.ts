@@ -1,6 +1,6 @@
 /** Finds the alerts of a group that belong to an earlier incident than the news of its message. */
 
-import { currentUntilMs } from "../incident-groups.ts";
+import { currentUntilMs } from "../history/incident-groups.ts";
 import { OK } from "../level.ts";
 import type { Change, MessageAlert } from "./describe.ts";
 

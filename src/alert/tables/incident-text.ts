@@ -3,7 +3,7 @@
 import { Type } from "@sinclair/typebox";
 import { convert, nanoTime, tuple } from "#lib/decoder.ts";
 import { nanosText, type Time } from "#lib/time.ts";
-import type { Incident } from "../incident.ts";
+import type { Incident } from "../events/incident.ts";
 
 /** Caches the encoding, because every event of an ongoing incident stores the same object. */
 const texts = new WeakMap<Incident, readonly string[]>();

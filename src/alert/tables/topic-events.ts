@@ -10,8 +10,8 @@ import { convert, decimal, Marker, nanoTime, Text } from "#lib/decoder.ts";
 import { fromBigInt } from "#lib/int64.ts";
 import { nanosText } from "#lib/time.ts";
 import { jsonCodec } from "#storage/store.ts";
-import { EscalatingSchema } from "../escalating.ts";
-import type { EventState } from "../event.ts";
+import { EscalatingSchema } from "../escalation/escalating.ts";
+import type { EventState } from "../events/event.ts";
 import { AnnotationsSchema, ExpirySchema, LevelSchema, OriginsSchema, Tags } from "../schemas.ts";
 import { encodeIncident, IncidentSchema } from "./incident-text.ts";
 

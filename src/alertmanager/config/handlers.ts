@@ -1,9 +1,9 @@
 /** Expands the receivers that routes use, and their fallbacks, into handlers of the topic `prometheus`. */
 
-import type { HandlerSpec } from "#alert/handler.ts";
-import type { Routed } from "#alert/handler-kinds.ts";
+import type { HandlerSpec } from "#alert/handlers/handler.ts";
+import type { Routed } from "#alert/handlers/handler-kinds.ts";
 import { ESCALATION_TIME_MAX_MS } from "#alert/limits.ts";
-import { RULES_TOPIC } from "#alert/topic-table.ts";
+import { RULES_TOPIC } from "#alert/topics/topic-table.ts";
 import { serviceEntryOf } from "../integration.ts";
 import { allRoutes, firstSlotOf, type Route, slotOf } from "../routes.ts";
 import type { Receiver } from "./receivers.ts";

@@ -1,6 +1,6 @@
 /** Reads `global` and `receivers`, and turns each integration into a handler definition. */
 
-import type { Labels } from "#alert/group-notification.ts";
+import type { Labels } from "#alert/events/group-notification.ts";
 import { INTEGRATION_KIND, type IntegrationOptions, type TemplateFile } from "../integration.ts";
 import type { References } from "../receivers/fields.ts";
 import { GLOBAL } from "../receivers/global.ts";

@@ -4,7 +4,7 @@
  */
 
 import { stringify } from "yaml";
-import { secrecyOf } from "#alert/option-schema.ts";
+import { secrecyOf } from "#alert/options/option-schema.ts";
 import { MASKED, type RedactionStyle, redact, type Secrecy } from "#lib/secrets/redact.ts";
 import { GLOBAL } from "../receivers/global.ts";
 import { RECEIVER_TYPES } from "../receivers/registry.ts";

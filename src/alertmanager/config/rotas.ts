@@ -1,6 +1,6 @@
 /** Reads `rota_configs`, an extension of receivers that pages the person on call. */
 
-import type { HandlerSpec } from "#alert/handler.ts";
+import type { HandlerSpec } from "#alert/handlers/handler.ts";
 import { loopsError, readStep, readSteps, STEP_KEYS } from "#domain/escalation-steps.ts";
 import { validating } from "#lib/input/validation.ts";
 import type { ConfigJson, ConfigValue } from "./reader.ts";

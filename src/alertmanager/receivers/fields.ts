@@ -11,8 +11,8 @@ import {
   type TUnsafe,
   Type,
 } from "@sinclair/typebox";
-import { option, secrecyOf } from "#alert/option-schema.ts";
-import type { ValueFormat } from "#alert/optional-parts.ts";
+import type { ValueFormat } from "#alert/handlers/optional-parts.ts";
+import { option, secrecyOf } from "#alert/options/option-schema.ts";
 import type { Secrecy } from "#lib/secrets/redact.ts";
 import type { ConfigJson, ConfigMap, ConfigValue } from "../config/reader.ts";
 import { isReference } from "../secret-references.ts";

@@ -1,6 +1,6 @@
 /** The keys of `mattermost_configs`. */
 
-import { formatOf } from "#alert/optional-parts.ts";
+import { formatOf } from "#alert/handlers/optional-parts.ts";
 import {
   flag,
   listOf,

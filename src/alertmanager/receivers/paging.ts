@@ -1,6 +1,6 @@
 /** The keys of the integrations with incident and paging services. */
 
-import { formatOf } from "#alert/optional-parts.ts";
+import { formatOf } from "#alert/handlers/optional-parts.ts";
 import { HOUR_MS, MINUTE_MS } from "#lib/time-units.ts";
 import {
   checkExclusive,

@@ -1,7 +1,7 @@
 /** Reads the keys of `alertmanager.yml` by their schemas. Every function throws `ConfigError`. */
 
 import type { Static, TSchema } from "@sinclair/typebox";
-import { type OptionSchema, propertiesOf, typeOf } from "#alert/option-schema.ts";
+import { type OptionSchema, propertiesOf, typeOf } from "#alert/options/option-schema.ts";
 import { ConfigMap, type ConfigValue } from "../config/reader.ts";
 import { checkUrl, type KeyFacts, type References, type TemplateText } from "./fields.ts";
 

@@ -6,7 +6,7 @@ import {
   type Labels,
   type NotifiedAlert,
   statusOf,
-} from "#alert/group-notification.ts";
+} from "#alert/events/group-notification.ts";
 import { compareBytes, sorted } from "#lib/formats/json.ts";
 import { recentResults } from "#lib/recent-results.ts";
 import { formatTime } from "#lib/time.ts";

@@ -1,6 +1,6 @@
 /** The functions that Alertmanager adds to Go's templates. */
 
-import type { Labels } from "#alert/group-notification.ts";
+import type { Labels } from "#alert/events/group-notification.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { type Time, timeDifference, ZERO_TIME } from "#lib/time.ts";
 import { numberOf, of, ofText, textOf, timeOf } from "#template/arguments.ts";

@@ -3,7 +3,7 @@
  * fail `-strict`, so every new check belongs here and not in `warnings.ts`.
  */
 
-import type { HandlerSpec } from "#alert/handler.ts";
+import type { HandlerSpec } from "#alert/handlers/handler.ts";
 import type { Definition } from "#definitions/definition.ts";
 import type { AlertFeature } from "#incidents/feature.ts";
 import { errorMessage } from "#lib/errors.ts";

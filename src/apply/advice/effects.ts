@@ -1,9 +1,9 @@
 /** Gives the report of effects the cluster's alerts, and splits it into information and advisories. */
 
+import { isListedOnly } from "#alert/events/listed-only.ts";
 import type { HistoryFeature } from "#alert/history/ports.ts";
 import { FIRING_LEVELS, INFO } from "#alert/level.ts";
 import { HISTORY_PAGE_MAX } from "#alert/limits.ts";
-import { isListedOnly } from "#alert/listed-only.ts";
 import type { NotifiedChange } from "#api/definitions.ts";
 import type { RequestBody } from "#api/endpoints.ts";
 import type { AlertFeature } from "#incidents/feature.ts";

@@ -3,8 +3,8 @@
  * so that the body stays compatible.
  */
 
-import type { HandlerSpec } from "#alert/handler.ts";
-import { dropsRecoveries, matchHint } from "#alert/match.ts";
+import type { HandlerSpec } from "#alert/handlers/handler.ts";
+import { dropsRecoveries, matchHint } from "#alert/options/match.ts";
 import { unknownMetricHintIn } from "#domain/languages/promql.ts";
 import type { AlertFeature } from "#incidents/feature.ts";
 import { errorMessage } from "#lib/errors.ts";

@@ -1,6 +1,6 @@
 /** The definitions before and after a plan, and what becomes of each alert. */
 
-import type { Labels } from "#alert/group-notification.ts";
+import type { Labels } from "#alert/events/group-notification.ts";
 import { idOf } from "#definitions/definition.ts";
 import { text } from "#definitions/json.ts";
 import type { Kind } from "#definitions/kinds/registry.ts";

@@ -5,7 +5,7 @@
  * the rules or recent alerts have one that is nearly the same.
  */
 
-import type { Labels } from "#alert/group-notification.ts";
+import type { Labels } from "#alert/events/group-notification.ts";
 import type { AlertmanagerConfig } from "#alertmanager/config/config.ts";
 import type { LabelMatcher } from "#alertmanager/matchers.ts";
 import { allRoutes, type Route } from "#alertmanager/routes.ts";

@@ -1,8 +1,8 @@
 /** Finds the inhibitions, silences and acknowledgements that end because a rule's alerts change. */
 
 import type { Acknowledgement } from "#alert/acks/acknowledgement.ts";
-import { ruleOf } from "#alert/alert-view.ts";
-import type { Labels } from "#alert/group-notification.ts";
+import type { Labels } from "#alert/events/group-notification.ts";
+import { ruleOf } from "#alert/message/alert-view.ts";
 import { InhibitionIndex, type InhibitRule } from "#alertmanager/inhibition.ts";
 import { matchesAll } from "#alertmanager/matchers.ts";
 import { idOf } from "#definitions/definition.ts";

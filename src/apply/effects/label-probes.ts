@@ -5,7 +5,7 @@
  * left open is then tried with every value that a matcher mentions.
  */
 
-import type { Labels } from "#alert/group-notification.ts";
+import type { Labels } from "#alert/events/group-notification.ts";
 import { LevelMatcher } from "#alertmanager/level-matcher.ts";
 import type { LabelMatcher } from "#alertmanager/matchers.ts";
 import { allRoutes, type Route } from "#alertmanager/routes.ts";

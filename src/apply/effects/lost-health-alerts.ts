@@ -1,7 +1,7 @@
 /** Finds the health alerts that the planned routes and handlers send to nobody. */
 
-import type { RaisedEvent } from "#alert/event.ts";
-import { HEALTH_TOPIC } from "#alert/topic-table.ts";
+import type { RaisedEvent } from "#alert/events/event.ts";
+import { HEALTH_TOPIC } from "#alert/topics/topic-table.ts";
 import { mutingIntervals } from "#alertmanager/time-intervals.ts";
 import type { Definition } from "#definitions/definition.ts";
 import { describeHealthLosses, HEALTH_LOSS_ADVICE } from "#delivery/reports/reach.ts";

@@ -1,9 +1,9 @@
 /** Finds the alerts that lose a receiver, and reports each cause once. */
 
-import { ruleOf } from "#alert/alert-view.ts";
-import type { Labels } from "#alert/group-notification.ts";
+import type { Labels } from "#alert/events/group-notification.ts";
 import { CRITICAL, levelName } from "#alert/level.ts";
-import { RULES_TOPIC } from "#alert/topic-table.ts";
+import { ruleOf } from "#alert/message/alert-view.ts";
+import { RULES_TOPIC } from "#alert/topics/topic-table.ts";
 import type { Route } from "#alertmanager/routes.ts";
 import { EFFECT_PROBES_MAX } from "../limits.ts";
 import {

@@ -1,10 +1,10 @@
 /** Where alerts go under one set of definitions: the current ones, or those after a plan. */
 
-import { eventOf } from "#alert/event.ts";
-import type { Labels } from "#alert/group-notification.ts";
-import type { HandlerSpec } from "#alert/handler.ts";
+import { eventOf } from "#alert/events/event.ts";
+import type { Labels } from "#alert/events/group-notification.ts";
+import type { HandlerSpec } from "#alert/handlers/handler.ts";
 import { type Level, OK } from "#alert/level.ts";
-import { compileEventMatch, type EventMatch } from "#alert/match.ts";
+import { compileEventMatch, type EventMatch } from "#alert/options/match.ts";
 import { type AlertmanagerConfig, routingTree } from "#alertmanager/config/config.ts";
 import { serviceEntryOf } from "#alertmanager/integration.ts";
 import { matchRoutes, type Route } from "#alertmanager/routes.ts";

@@ -1,6 +1,6 @@
 /** `alert history`: level changes and marks, newest first. */
 
-import { shownName } from "#alert/receiver-name.ts";
+import { shownName } from "#alert/handlers/receiver-name.ts";
 import type { CallOptions } from "#api/client.ts";
 import type { HistoryEvent, Mark } from "#api/history.ts";
 import type { HandlerOutcome } from "#api/topics.ts";

@@ -1,7 +1,7 @@
 /** Prints the trace of an alert: what happened for each receiver, and why. */
 
-import { contactOf, isOfRota, shownName } from "#alert/receiver-name.ts";
-import { decodeReason } from "#alert/trace-reasons.ts";
+import { contactOf, isOfRota, shownName } from "#alert/handlers/receiver-name.ts";
+import { decodeReason } from "#alert/traces/trace-reasons.ts";
 import type { ResponseBody } from "#api/endpoints.ts";
 import type { CommandContext } from "../command.ts";
 import { formatLocalTime } from "../output/output.ts";

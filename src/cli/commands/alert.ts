@@ -1,6 +1,6 @@
 /** `alert`: lists, explains, acknowledges and resolves alerts. Not in upstream. */
 
-import { shownName } from "#alert/receiver-name.ts";
+import { shownName } from "#alert/handlers/receiver-name.ts";
 import { notifiedList, upcoming, wasSent } from "#api/notification-text.ts";
 import type { HandlerOutcome, ListedEvent } from "#api/topics.ts";
 import { outcomeText } from "#domain/outcome-text.ts";

@@ -1,6 +1,6 @@
 /** `list`: tables of the objects on the server. */
 
-import { receiverName } from "#alert/receiver-name.ts";
+import { receiverName } from "#alert/handlers/receiver-name.ts";
 import { sortJobs } from "#api/check-in-text.ts";
 import type { HandlerHealth, ListedHandler } from "#api/handlers.ts";
 import type { RuleStatus } from "#api/rule-status.ts";

@@ -1,7 +1,7 @@
 /** The sections of services, which follow from the options that `handlers/kinds/` declares. */
 
-import type { ServiceSection } from "#alert/handler.ts";
-import { helpOf, type OptionSchema, propertiesOf, typeOf } from "#alert/option-schema.ts";
+import type { ServiceSection } from "#alert/handlers/handler.ts";
+import { helpOf, type OptionSchema, propertiesOf, typeOf } from "#alert/options/option-schema.ts";
 import { kindName } from "#domain/service-names.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
 import { duration, type Field, type Fields, flag, integer, table, text, texts } from "../field.ts";

@@ -3,9 +3,9 @@
  * configuration, such as whether a receiver is enabled.
  */
 
-import type { HandlerSpec } from "#alert/handler.ts";
-import { HandlerKinds } from "#alert/handler-kinds.ts";
-import { tinyDuration } from "#alert/options.ts";
+import type { HandlerSpec } from "#alert/handlers/handler.ts";
+import { HandlerKinds } from "#alert/handlers/handler-kinds.ts";
+import { tinyDuration } from "#alert/options/options.ts";
 import type { ValidationDeps } from "#apply/ports.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
 import { silentLog } from "#lib/log.ts";

@@ -5,7 +5,7 @@
  * configuration.
  */
 
-import { HandlerKinds } from "#alert/handler-kinds.ts";
+import { HandlerKinds } from "#alert/handlers/handler-kinds.ts";
 import type { UdfInfo } from "#engine/io-ports.ts";
 import { defineUdf } from "#engine/points/udf-node.ts";
 import { makeTickEnvironment } from "#engine/tick-environment.ts";

@@ -1,6 +1,6 @@
 /** Sends a test notification with the given configuration, without a daemon. */
 
-import type { HandlerServices } from "#alert/handler.ts";
+import type { HandlerServices } from "#alert/handlers/handler.ts";
 import type { DaemonConfig } from "#config/daemon-config.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
 import { handlerTests } from "#handlers/self-test.ts";

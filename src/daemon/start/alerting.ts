@@ -1,8 +1,8 @@
 /** Opens the alert service with its handlers and this member's history. */
 
 import { claimOf } from "#alert/acks/ack-url.ts";
-import type { OwnedEvent } from "#alert/event.ts";
-import type { HandlerKind, HandlerServices } from "#alert/handler.ts";
+import type { OwnedEvent } from "#alert/events/event.ts";
+import type { HandlerKind, HandlerServices } from "#alert/handlers/handler.ts";
 import { AlertHistory } from "#alert/history/alert-history.ts";
 import type { Level } from "#alert/level.ts";
 import type { ChartSource } from "#alert/message/chart.ts";

@@ -1,6 +1,6 @@
 /** Opens the doctor, with this member's inventory and the findings that the features register. */
 
-import { HEALTH_TOPIC } from "#alert/topic-table.ts";
+import { HEALTH_TOPIC } from "#alert/topics/topic-table.ts";
 import type { UserService } from "#auth/user-service.ts";
 import { withTimeout } from "#clients/http.ts";
 import type { SharedOverrides } from "#config/overrides/shared-overrides.ts";

@@ -1,6 +1,6 @@
 /** Opens the parts of self-monitoring that other members talk to. */
 
-import { HEALTH_TOPIC } from "#alert/topic-table.ts";
+import { HEALTH_TOPIC } from "#alert/topics/topic-table.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import { milliseconds } from "#config/cluster-settings.ts";
 import { FollowUps, healthSubjects } from "#health/follow-ups.ts";

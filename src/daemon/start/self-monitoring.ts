@@ -1,9 +1,9 @@
 /** Opens self-monitoring: health alerts on the topic `kapacitor`, and the heartbeat. */
 
 import { dirname } from "node:path";
-import { eventOf } from "#alert/event.ts";
+import { eventOf } from "#alert/events/event.ts";
 import { OK } from "#alert/level.ts";
-import { HEALTH_TOPIC } from "#alert/topic-table.ts";
+import { HEALTH_TOPIC } from "#alert/topics/topic-table.ts";
 import { serviceEntryOf } from "#alertmanager/integration.ts";
 import type { LoadStatus } from "#apply/load/load-directory.ts";
 import type { ApiTokens } from "#auth/api-tokens.ts";

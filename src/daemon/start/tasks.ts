@@ -2,7 +2,7 @@
 
 import type { Agreement } from "#agreement/agreement.ts";
 import type { AckService } from "#alert/acks/ack-service.ts";
-import { type EventState, RULES_TOPIC } from "#alert/event.ts";
+import { type EventState, RULES_TOPIC } from "#alert/events/event.ts";
 import { OK } from "#alert/level.ts";
 import { Owners } from "#apply/owners.ts";
 import type { DefinitionServices } from "#apply/ports.ts";

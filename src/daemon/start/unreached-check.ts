@@ -1,7 +1,7 @@
 /** Connects the daily summary to this member's topics, tasks and notification log. */
 
 import { CRITICAL } from "#alert/level.ts";
-import { HEALTH_TOPIC, isInlineTopicId } from "#alert/topic-table.ts";
+import { HEALTH_TOPIC, isInlineTopicId } from "#alert/topics/topic-table.ts";
 import { UnreachedCheck } from "#health/checks/unreached.ts";
 import { ResolvedUnreached } from "#health/resolved-unreached.ts";
 import type { Clock } from "#lib/clock.ts";

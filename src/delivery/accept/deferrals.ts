@@ -6,9 +6,9 @@
  * member whose turn it is decides for all. An owner that takes over then has the same queue.
  */
 
-import type { OwnedEvent } from "#alert/event.ts";
-import { isReminder } from "#alert/event-kinds.ts";
-import { isLater } from "#alert/incident.ts";
+import type { OwnedEvent } from "#alert/events/event.ts";
+import { isReminder } from "#alert/events/event-kinds.ts";
+import { isLater } from "#alert/events/incident.ts";
 import { type Level, OK } from "#alert/level.ts";
 import type { DeliveryContext } from "../context.ts";
 import { due } from "../decision/due.ts";

@@ -8,8 +8,8 @@ import {
   type ResendEvent,
   stateOf,
   stateShownBy,
-} from "#alert/event.ts";
-import { isReminder } from "#alert/event-kinds.ts";
+} from "#alert/events/event.ts";
+import { isReminder } from "#alert/events/event-kinds.ts";
 import type { HistoryRecorder } from "#alert/history/recorder.ts";
 import { type Level, OK } from "#alert/level.ts";
 import type { EventOrder } from "#alert/ports.ts";

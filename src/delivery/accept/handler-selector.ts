@@ -5,14 +5,14 @@
  * record, and the reconciler takes over.
  */
 
-import type { OwnedEvent, RaisedEvent, ResendEvent } from "#alert/event.ts";
-import { nonFiniteFields } from "#alert/event-codec.ts";
-import type { Routed } from "#alert/handler-kinds.ts";
-import { isLater } from "#alert/incident.ts";
+import type { OwnedEvent, RaisedEvent, ResendEvent } from "#alert/events/event.ts";
+import { nonFiniteFields } from "#alert/events/event-codec.ts";
+import { isLater } from "#alert/events/incident.ts";
+import { isSilentRecovery } from "#alert/events/synthetic-recovery.ts";
+import type { Routed } from "#alert/handlers/handler-kinds.ts";
 import { type Level, OK } from "#alert/level.ts";
-import type { MatchVerdict } from "#alert/match.ts";
-import { isSilentRecovery } from "#alert/synthetic-recovery.ts";
-import { MATCH_FALSE, NO_INTEGRATIONS } from "#alert/trace-reasons.ts";
+import type { MatchVerdict } from "#alert/options/match.ts";
+import { MATCH_FALSE, NO_INTEGRATIONS } from "#alert/traces/trace-reasons.ts";
 import { STAMPS_PER_MS } from "#lib/hybrid-clock.ts";
 import type { DeliveryContext } from "../context.ts";
 import { due } from "../decision/due.ts";

@@ -5,12 +5,12 @@
  * burst of events evicts old evaluations.
  */
 
-import { BEFORE_ALL, eventKey, firingSince, type SingleEvent } from "#alert/event.ts";
-import { isLater } from "#alert/incident.ts";
+import { BEFORE_ALL, eventKey, firingSince, type SingleEvent } from "#alert/events/event.ts";
+import { isLater } from "#alert/events/incident.ts";
 import { type Level, OK } from "#alert/level.ts";
 import type { EventPosition } from "#alert/ports.ts";
-import type { TopicTable } from "#alert/topic-table.ts";
-import type { Trace } from "#alert/trace.ts";
+import type { TopicTable } from "#alert/topics/topic-table.ts";
+import type { Trace } from "#alert/traces/trace.ts";
 
 const NOT_FIRING: EventPosition = { time: BEFORE_ALL, level: OK };
 

@@ -1,9 +1,14 @@
 /** One message in a chat: the alerts that it has ever shown, and the state that it shows now. */
 
 import { type Static, Type } from "@sinclair/typebox";
-import { type AlertEvent, type EventState, eventOf, type OutgoingEvent } from "#alert/event.ts";
-import type { Labels } from "#alert/group-notification.ts";
-import type { Delivery } from "#alert/handler.ts";
+import {
+  type AlertEvent,
+  type EventState,
+  eventOf,
+  type OutgoingEvent,
+} from "#alert/events/event.ts";
+import type { Labels } from "#alert/events/group-notification.ts";
+import type { Delivery } from "#alert/handlers/handler.ts";
 import { type Level, OK } from "#alert/level.ts";
 import { digestOf } from "#cluster/placement/ranking.ts";
 import { Flag, listOf, Text } from "#lib/decoder.ts";

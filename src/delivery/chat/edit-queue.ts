@@ -3,7 +3,7 @@
  * waits for the same chat. An edit is built when it starts, so the edits that wait are combined.
  */
 
-import type { Outcome } from "#alert/outcome.ts";
+import type { Outcome } from "#alert/handlers/outcome.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
 import { MINUTE_MS } from "#lib/time-units.ts";
 import { EDIT_BACKOFF_MAX_MS, EDIT_BACKOFF_MS } from "../limits.ts";

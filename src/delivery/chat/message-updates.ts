@@ -9,12 +9,12 @@
  * the new first owner repeats the recent edits, because it cannot know which of them were made.
  */
 
-import type { AlertEvent } from "#alert/event.ts";
-import type { MessageEdit } from "#alert/handler.ts";
-import { isLater } from "#alert/incident.ts";
+import type { AlertEvent } from "#alert/events/event.ts";
+import { isLater } from "#alert/events/incident.ts";
+import type { MessageEdit } from "#alert/handlers/handler.ts";
+import type { Outcome } from "#alert/handlers/outcome.ts";
 import { OK } from "#alert/level.ts";
 import { decodeMessageIds, type MessageIds } from "#alert/message/message-ids.ts";
-import type { Outcome } from "#alert/outcome.ts";
 import type { Cancel } from "#lib/clock.ts";
 import { put, remove } from "#storage/store.ts";
 import type { DeliveryContext } from "../context.ts";

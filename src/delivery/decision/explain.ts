@@ -1,14 +1,14 @@
 /** Converts a decision of `due` into the text that `alert trace` shows. */
 
-import type { AlertEvent } from "#alert/event.ts";
-import type { Outcome } from "#alert/outcome.ts";
-import type { TraceStep } from "#alert/trace.ts";
+import type { AlertEvent } from "#alert/events/event.ts";
+import type { Outcome } from "#alert/handlers/outcome.ts";
+import type { TraceStep } from "#alert/traces/trace.ts";
 import {
   INHIBITOR_PREFIX,
   MATCH_FALSE,
   OFF_HOURS_PREFIX,
   SILENCE_PREFIX,
-} from "#alert/trace-reasons.ts";
+} from "#alert/traces/trace-reasons.ts";
 import { SUSPENDED } from "#silences/silence.ts";
 import type { EndReason } from "../dispatch/notification.ts";
 import type { Decision, IdleReason, SendReason, WaitReason } from "./due.ts";

@@ -5,10 +5,10 @@
  * A missed wake-up only delays a notification, because `Sweeper` checks every record too.
  */
 
-import { ClockJumpDetector } from "#alert/clock-jump.ts";
-import { BEFORE_ALL, firingSince, type SingleEvent } from "#alert/event.ts";
-import { isReminder, originalOf, unwrapped } from "#alert/event-kinds.ts";
-import { isLater } from "#alert/incident.ts";
+import { ClockJumpDetector } from "#alert/escalation/clock-jump.ts";
+import { BEFORE_ALL, firingSince, type SingleEvent } from "#alert/events/event.ts";
+import { isReminder, originalOf, unwrapped } from "#alert/events/event-kinds.ts";
+import { isLater } from "#alert/events/incident.ts";
 import { OK } from "#alert/level.ts";
 import { CATCH_UP_MS } from "#alert/limits.ts";
 import { type Cancel, everyAligned } from "#lib/clock.ts";

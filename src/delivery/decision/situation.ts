@@ -9,12 +9,12 @@ import {
   type OwnedEvent,
   type ResendEvent,
   type SingleEvent,
-} from "#alert/event.ts";
-import { isReminder, originalOf } from "#alert/event-kinds.ts";
-import { isLater } from "#alert/incident.ts";
+} from "#alert/events/event.ts";
+import { isReminder, originalOf } from "#alert/events/event-kinds.ts";
+import { isLater } from "#alert/events/incident.ts";
+import { revised } from "#alert/events/revision.ts";
+import { isSilentRecovery, messageWithLevel } from "#alert/events/synthetic-recovery.ts";
 import { type Level, OK } from "#alert/level.ts";
-import { revised } from "#alert/revision.ts";
-import { isSilentRecovery, messageWithLevel } from "#alert/synthetic-recovery.ts";
 import type { Time } from "#lib/time.ts";
 import type { DeliveryContext } from "../context.ts";
 import { type Plan, planOf } from "../escalation/plan.ts";

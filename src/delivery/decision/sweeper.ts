@@ -6,7 +6,7 @@
 
 import { INFO, OK } from "#alert/level.ts";
 import { INCIDENT_RETURNS_MS } from "#alert/limits.ts";
-import { isInlineTopicId } from "#alert/topic-table.ts";
+import { isInlineTopicId } from "#alert/topics/topic-table.ts";
 import { type Cancel, every } from "#lib/clock.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
 import type { DeliveryContext } from "../context.ts";

@@ -6,15 +6,21 @@
  * sends the event that the turn was given for. In other cases, the record determines what is sent.
  */
 
-import type { OwnedEvent, SingleEvent } from "#alert/event.ts";
-import { asResend, isReminder, needsAnswer, originalOf, unwrapped } from "#alert/event-kinds.ts";
-import type { Delivery } from "#alert/handler.ts";
-import { isLater } from "#alert/incident.ts";
+import type { OwnedEvent, SingleEvent } from "#alert/events/event.ts";
+import {
+  asResend,
+  isReminder,
+  needsAnswer,
+  originalOf,
+  unwrapped,
+} from "#alert/events/event-kinds.ts";
+import { isLater } from "#alert/events/incident.ts";
+import type { Delivery } from "#alert/handlers/handler.ts";
+import { type Outcome, SENT } from "#alert/handlers/outcome.ts";
 import { type Level, OK } from "#alert/level.ts";
 import { mergeMessageIds } from "#alert/message/message-ids.ts";
-import { type Outcome, SENT } from "#alert/outcome.ts";
 import type { EventPosition } from "#alert/ports.ts";
-import { ANOTHER_OWNER, SENT_ELSEWHERE } from "#alert/trace-reasons.ts";
+import { ANOTHER_OWNER, SENT_ELSEWHERE } from "#alert/traces/trace-reasons.ts";
 import { addDuration, type Time } from "#lib/time.ts";
 import type { ReceiverRate, SendResult, Sent, SentPage } from "#ownership/contract.ts";
 import type { Deferrals } from "../accept/deferrals.ts";

@@ -1,8 +1,8 @@
 /** One message from a handler to its receiver, from when it is queued until it has ended. */
 
-import type { Delivery } from "#alert/handler.ts";
+import type { Delivery } from "#alert/handlers/handler.ts";
+import type { Outcome } from "#alert/handlers/outcome.ts";
 import type { Level } from "#alert/level.ts";
-import type { Outcome } from "#alert/outcome.ts";
 import type { Digest } from "../grouping/grouper.ts";
 import type { NotificationGroup } from "../grouping/notification-group.ts";
 import type { LogRecord } from "../log/record.ts";

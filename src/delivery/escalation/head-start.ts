@@ -6,8 +6,8 @@
  * person of a rota, and not for later steps.
  */
 
-import type { EscalationStep } from "#alert/escalation-policy.ts";
-import type { OriginalEvent } from "#alert/event.ts";
+import type { EscalationStep } from "#alert/escalation/escalation-policy.ts";
+import type { OriginalEvent } from "#alert/events/event.ts";
 import { type Level, OK } from "#alert/level.ts";
 import type { DeliveryContext } from "../context.ts";
 import type { ActiveHandler } from "../handlers/active-handler.ts";

@@ -8,8 +8,8 @@
  * the page of the next alert copies that. The incident therefore needs no record of its own.
  */
 
-import type { EscalationOrder } from "#alert/escalation-policy.ts";
-import { hasNoRecoveries } from "#alert/event.ts";
+import type { EscalationOrder } from "#alert/escalation/escalation-policy.ts";
+import { hasNoRecoveries } from "#alert/events/event.ts";
 import { CRITICAL, OK } from "#alert/level.ts";
 import type { FirstPage } from "#ownership/contract.ts";
 import type { NotificationGroup } from "../grouping/notification-group.ts";

@@ -1,7 +1,7 @@
 /** Repeats an unanswered manual page to one person, which has nobody to escalate to. */
 
 import { asResponse } from "#alert/acks/acknowledgement.ts";
-import { isPageOfPerson } from "#alert/topic-table.ts";
+import { isPageOfPerson } from "#alert/topics/topic-table.ts";
 import { PAGE_REPEAT_MS, PAGE_REPEATS } from "#domain/manual-pages.ts";
 import { HOUR_MS, MINUTE_MS } from "#lib/time-units.ts";
 import type { LogRecord } from "../log/record.ts";

@@ -1,7 +1,11 @@
 /** Describes a contact method's place in an escalation, for messages and the history. */
 
-import type { EscalationOrder, EscalationStep, OnCallPosition } from "#alert/escalation-policy.ts";
-import type { PassedPerson } from "#alert/handler.ts";
+import type {
+  EscalationOrder,
+  EscalationStep,
+  OnCallPosition,
+} from "#alert/escalation/escalation-policy.ts";
+import type { PassedPerson } from "#alert/handlers/handler.ts";
 import { AT_ONCE, type LogRecord } from "../log/record.ts";
 import { isAssigneeOnDuty, planOf } from "./plan.ts";
 import { isUndelivered, type PlanContext, pageOf, roundStartMs } from "./round.ts";

@@ -5,7 +5,7 @@
  * (`round.ts`), and with those of its ongoing incident (`ongoing.ts`). The earlier due time applies.
  */
 
-import type { EscalationOrder, OnCallPosition } from "#alert/escalation-policy.ts";
+import type { EscalationOrder, OnCallPosition } from "#alert/escalation/escalation-policy.ts";
 import type { FirstPage, SentPage } from "#ownership/contract.ts";
 import type { ActiveHandler } from "../handlers/active-handler.ts";
 import { RECONCILE_TICK_MS, STEP_GATHER_MS, UNDELIVERED_RETRY_MS } from "../limits.ts";

@@ -8,7 +8,7 @@
  * Times are wall-clock milliseconds, and `Infinity` means never.
  */
 
-import type { EscalationStep, StepMethod } from "#alert/escalation-policy.ts";
+import type { EscalationStep, StepMethod } from "#alert/escalation/escalation-policy.ts";
 import type { Level } from "#alert/level.ts";
 import { CONTACT_FAILING_MS, PAGE_OVERDUE_MS } from "../limits.ts";
 import { type Stage, stageIdOf } from "./stage-ids.ts";

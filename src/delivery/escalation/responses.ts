@@ -5,9 +5,9 @@
 
 import type { Acknowledgement } from "#alert/acks/acknowledgement.ts";
 import type { DeliveryFailure } from "#alert/acks/delivery-failures.ts";
-import type { EventState } from "#alert/event.ts";
+import type { EventState } from "#alert/events/event.ts";
 import { OK } from "#alert/level.ts";
-import type { TraceStep } from "#alert/trace.ts";
+import type { TraceStep } from "#alert/traces/trace.ts";
 import type { DeliveryComponents } from "../components.ts";
 import type { DeliveryContext } from "../context.ts";
 import type { LogRecord } from "../log/record.ts";

@@ -4,8 +4,8 @@
  */
 
 import type { Acknowledgement } from "#alert/acks/acknowledgement.ts";
-import type { EscalationStep, OnCallPosition } from "#alert/escalation-policy.ts";
-import { isLater } from "#alert/incident.ts";
+import type { EscalationStep, OnCallPosition } from "#alert/escalation/escalation-policy.ts";
+import { isLater } from "#alert/events/incident.ts";
 import { OK } from "#alert/level.ts";
 import type { Time } from "#lib/time.ts";
 import type { DeliveryContext } from "../context.ts";

@@ -2,12 +2,12 @@
  * Rule "Reach" of `docs/on-call.md`: decides whether a person still counts as paged.
  *
  * An escalation runs in *rounds*. A round begins when the alert fires or relapses
- * (`alert/incident.ts`), at a handoff, and when an acknowledgement or a long silence ends. A page
+ * (`alert/events/incident.ts`), at a handoff, and when an acknowledgement or a long silence ends. A page
  * counts only in its own round, so each new round pages the person on call again.
  */
 
-import type { EscalationOrder, EscalationStep } from "#alert/escalation-policy.ts";
-import { isLater } from "#alert/incident.ts";
+import type { EscalationOrder, EscalationStep } from "#alert/escalation/escalation-policy.ts";
+import { isLater } from "#alert/events/incident.ts";
 import { OK } from "#alert/level.ts";
 import type { FirstPage, Sent, SentPage } from "#ownership/contract.ts";
 import type { DeliveryContext } from "../context.ts";

@@ -1,12 +1,12 @@
 /**
  * Decides how long an event with `.noRecoveries()` escalates after its *silent recovery*, which the
- * topic gets but receivers do not. See `alert/escalating.ts`.
+ * topic gets but receivers do not. See `alert/escalation/escalating.ts`.
  */
 
-import { type EventState, eventOf, firingSince, type RaisedEvent } from "#alert/event.ts";
+import { type EventState, eventOf, firingSince, type RaisedEvent } from "#alert/events/event.ts";
 import { OK } from "#alert/level.ts";
 import { INCIDENT_RETURNS_MS } from "#alert/limits.ts";
-import { shownState } from "#alert/shown-state.ts";
+import { shownState } from "#alert/topics/shown-state.ts";
 import type { DeliveryContext } from "../context.ts";
 import type { LogRecord } from "../log/record.ts";
 

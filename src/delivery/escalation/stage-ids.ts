@@ -3,7 +3,7 @@
  * or name the person was reached, and in which loop, but not where that step is in the list.
  */
 
-import type { EscalationStage, EscalationStep } from "#alert/escalation-policy.ts";
+import type { EscalationStage, EscalationStep } from "#alert/escalation/escalation-policy.ts";
 import { ESCALATION_LOOPS_MAX } from "#domain/escalation-steps.ts";
 
 const PASSES_MAX = ESCALATION_LOOPS_MAX + 1;

@@ -6,8 +6,13 @@
  * `sinceBeforeEdit` carries it over an edit.
  */
 
-import { type EventState, firingSince, type OriginalEvent, type OwnedEvent } from "#alert/event.ts";
-import { isLater } from "#alert/incident.ts";
+import {
+  type EventState,
+  firingSince,
+  type OriginalEvent,
+  type OwnedEvent,
+} from "#alert/events/event.ts";
+import { isLater } from "#alert/events/incident.ts";
 import { OK } from "#alert/level.ts";
 import { CLOCK_JUMP_MS } from "#alert/limits.ts";
 import type { DeliveryContext } from "../context.ts";

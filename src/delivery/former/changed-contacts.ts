@@ -9,8 +9,8 @@
  * This implements the rule "Edits and restarts cost nothing" of `docs/on-call.md` for people.
  */
 
-import { BEFORE_ALL, eventOf } from "#alert/event.ts";
-import { isLater } from "#alert/incident.ts";
+import { BEFORE_ALL, eventOf } from "#alert/events/event.ts";
+import { isLater } from "#alert/events/incident.ts";
 import { OK } from "#alert/level.ts";
 import type { DeliveryComponents } from "../components.ts";
 import type { DeliveryContext } from "../context.ts";

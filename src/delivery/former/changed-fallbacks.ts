@@ -8,7 +8,7 @@
  * This implements the rule "Edits and restarts cost nothing" of `docs/on-call.md` for fallbacks.
  */
 
-import { RULES_TOPIC } from "#alert/topic-table.ts";
+import { RULES_TOPIC } from "#alert/topics/topic-table.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import { hash52 } from "#lib/hash.ts";
 import type { DeliveryContext } from "../context.ts";

@@ -3,11 +3,11 @@
  * like any others, and `isUnsure` marks those that the receiver may still show.
  */
 
-import { type SingleEvent, stateOf } from "#alert/event.ts";
-import type { Delivery, HandlerSpec } from "#alert/handler.ts";
+import { type SingleEvent, stateOf } from "#alert/events/event.ts";
+import { recoveryOf } from "#alert/events/synthetic-recovery.ts";
+import type { Delivery, HandlerSpec } from "#alert/handlers/handler.ts";
 import { INFO, OK } from "#alert/level.ts";
-import { recoveryOf } from "#alert/synthetic-recovery.ts";
-import { isInlineTopicId } from "#alert/topic-table.ts";
+import { isInlineTopicId } from "#alert/topics/topic-table.ts";
 import type { DeliveryContext } from "../context.ts";
 import type { ActiveHandler } from "../handlers/active-handler.ts";
 import { DELETED_HANDLER_KEPT_MS, FORMER_RECEIVER_WAIT_MS } from "../limits.ts";

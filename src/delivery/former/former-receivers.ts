@@ -6,11 +6,11 @@
  * sends only recoveries. Retries, replication and takeover work as for any other handler.
  */
 
-import { BEFORE_ALL, eventOf, type OriginalEvent } from "#alert/event.ts";
-import type { HandlerSpec } from "#alert/handler.ts";
+import { BEFORE_ALL, eventOf, type OriginalEvent } from "#alert/events/event.ts";
+import { isSilentRecovery } from "#alert/events/synthetic-recovery.ts";
+import type { HandlerSpec } from "#alert/handlers/handler.ts";
+import type { StoredDefinition } from "#alert/handlers/stored-definition.ts";
 import { INFO, OK } from "#alert/level.ts";
-import type { StoredDefinition } from "#alert/stored-definition.ts";
-import { isSilentRecovery } from "#alert/synthetic-recovery.ts";
 import { encodeJson, parseJson } from "#lib/formats/json.ts";
 import type { Time } from "#lib/time.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";

@@ -6,7 +6,7 @@
  * The old definition stays as a former receiver, which sends each recovery when the alert resolves.
  */
 
-import { eventOf, type OriginalEvent } from "#alert/event.ts";
+import { eventOf, type OriginalEvent } from "#alert/events/event.ts";
 import { OK } from "#alert/level.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import { hash52 } from "#lib/hash.ts";

@@ -6,11 +6,11 @@
  * group, which is resolved when all of its alerts are.
  */
 
-import { ruleOf } from "#alert/alert-view.ts";
-import type { DigestTexts } from "#alert/digest-texts.ts";
-import type { AlertEvent, OutgoingEvent } from "#alert/event.ts";
-import type { Delivery } from "#alert/handler.ts";
+import type { AlertEvent, OutgoingEvent } from "#alert/events/event.ts";
+import type { Delivery } from "#alert/handlers/handler.ts";
 import { type Level, OK } from "#alert/level.ts";
+import { ruleOf } from "#alert/message/alert-view.ts";
+import type { DigestTexts } from "#alert/message/digest-texts.ts";
 import { compareTime, type Time } from "#lib/time.ts";
 
 export interface DigestParts {

@@ -5,16 +5,16 @@
  * due when the message is composed, immediately before the request.
  */
 
-import { eventOf } from "#alert/event.ts";
-import { assigneeOf, needsAnswer } from "#alert/event-kinds.ts";
-import type { Labels } from "#alert/group-notification.ts";
-import type { GroupPolicy, RouteGroup } from "#alert/group-policy.ts";
-import type { Delivery, HandlerServices } from "#alert/handler.ts";
-import type { OpenGroup } from "#alert/handler-report.ts";
-import { isLater } from "#alert/incident.ts";
+import { eventOf } from "#alert/events/event.ts";
+import { assigneeOf, needsAnswer } from "#alert/events/event-kinds.ts";
+import type { Labels } from "#alert/events/group-notification.ts";
+import { isLater } from "#alert/events/incident.ts";
+import type { Delivery, HandlerServices } from "#alert/handlers/handler.ts";
+import type { OpenGroup } from "#alert/handlers/handler-report.ts";
+import { type Outcome, SENT } from "#alert/handlers/outcome.ts";
 import { OK } from "#alert/level.ts";
-import { type Outcome, SENT } from "#alert/outcome.ts";
-import { topicPageUrl } from "#alert/page-url.ts";
+import { topicPageUrl } from "#alert/message/page-url.ts";
+import type { GroupPolicy, RouteGroup } from "#alert/options/group-policy.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { Time } from "#lib/time.ts";
 import type { MessageGroup } from "../chat/chat-message.ts";

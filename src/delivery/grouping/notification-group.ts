@@ -3,9 +3,9 @@
  * its next message. Every owner of the topic has the same groups, so that any can continue.
  */
 
-import type { AlertEvent } from "#alert/event.ts";
-import type { GroupPolicy, RouteGroup } from "#alert/group-policy.ts";
+import type { AlertEvent } from "#alert/events/event.ts";
 import { CRITICAL, INFO, type Level, OK, WARNING } from "#alert/level.ts";
+import type { GroupPolicy, RouteGroup } from "#alert/options/group-policy.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
 import type { Sent } from "#ownership/contract.ts";
 import type { Notification } from "../dispatch/notification.ts";

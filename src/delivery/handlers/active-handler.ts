@@ -6,22 +6,26 @@
  * owner can take over.
  */
 
-import type { EscalationPolicy } from "#alert/escalation-policy.ts";
-import type { AlertEvent } from "#alert/event.ts";
-import type { Delivery, Handler, HandlerServices, HandlerSpec } from "#alert/handler.ts";
-import { type CheckedHandler, HANDLER_DISABLED, type Routed } from "#alert/handler-kinds.ts";
+import type { EscalationPolicy } from "#alert/escalation/escalation-policy.ts";
+import type { AlertEvent } from "#alert/events/event.ts";
+import { unlessListedOnly } from "#alert/events/listed-only.ts";
+import type { Delivery, Handler, HandlerServices, HandlerSpec } from "#alert/handlers/handler.ts";
+import {
+  type CheckedHandler,
+  HANDLER_DISABLED,
+  type Routed,
+} from "#alert/handlers/handler-kinds.ts";
 import type {
   DeliveryCounters,
   HandlerCondition,
   HandlerReport,
   StopReason,
-} from "#alert/handler-report.ts";
-import { unlessListedOnly } from "#alert/listed-only.ts";
-import { type EventMatch, MATCHES_ALL } from "#alert/match.ts";
-import type { PartKind } from "#alert/optional-parts.ts";
-import type { Outcome } from "#alert/outcome.ts";
-import { HEALTH_TOPIC } from "#alert/topic-table.ts";
-import type { WaitReason } from "#alert/waits.ts";
+} from "#alert/handlers/handler-report.ts";
+import type { PartKind } from "#alert/handlers/optional-parts.ts";
+import type { Outcome } from "#alert/handlers/outcome.ts";
+import type { WaitReason } from "#alert/handlers/waits.ts";
+import { type EventMatch, MATCHES_ALL } from "#alert/options/match.ts";
+import { HEALTH_TOPIC } from "#alert/topics/topic-table.ts";
 import { digestOf } from "#cluster/placement/ranking.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { encodeJson } from "#lib/formats/json.ts";

@@ -4,10 +4,10 @@
  * published to. With `route-topics`, it also skips the alerts of routed topics.
  */
 
-import type { AlertEvent } from "#alert/event.ts";
+import type { AlertEvent } from "#alert/events/event.ts";
 import { type Level, OK } from "#alert/level.ts";
-import { type EventMatch, MATCHES_ALL } from "#alert/match.ts";
-import { LEFT_TO_ROUTES } from "#alert/trace-reasons.ts";
+import { type EventMatch, MATCHES_ALL } from "#alert/options/match.ts";
+import { LEFT_TO_ROUTES } from "#alert/traces/trace-reasons.ts";
 import type { DeliveryContext } from "../context.ts";
 import type { ActiveHandler } from "./active-handler.ts";
 

@@ -6,12 +6,12 @@
  * topic handler already has the same receiver.
  */
 
-import type { AlertEvent } from "#alert/event.ts";
-import { globalHandlers, globalOptionsOf } from "#alert/global-handlers.ts";
-import type { HandlerServices } from "#alert/handler.ts";
-import type { HandlerKinds } from "#alert/handler-kinds.ts";
-import type { EventMatch } from "#alert/match.ts";
-import { HEALTH_TOPIC, RULES_TOPIC } from "#alert/topic-table.ts";
+import type { AlertEvent } from "#alert/events/event.ts";
+import { globalHandlers, globalOptionsOf } from "#alert/handlers/global-handlers.ts";
+import type { HandlerServices } from "#alert/handlers/handler.ts";
+import type { HandlerKinds } from "#alert/handlers/handler-kinds.ts";
+import type { EventMatch } from "#alert/options/match.ts";
+import { HEALTH_TOPIC, RULES_TOPIC } from "#alert/topics/topic-table.ts";
 import type { GlobalHandlerDedup } from "./global-handler-dedup.ts";
 import type { Attaching } from "./handler-manager.ts";
 

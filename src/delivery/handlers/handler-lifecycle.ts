@@ -3,7 +3,7 @@
  * renamed, or deleted and defined again, and a script's nodes may be renumbered.
  */
 
-import type { HandlerSpec } from "#alert/handler.ts";
+import type { HandlerSpec } from "#alert/handlers/handler.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
 import type { DeferredEvent } from "#ownership/contract.ts";

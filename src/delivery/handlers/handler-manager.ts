@@ -2,16 +2,16 @@
  * Validates handler definitions, and attaches topic handlers and inline handlers.
  *
  * A redefined handler takes over the notifications that its predecessor had not started. Global
- * handlers are added to each alert node (`alert/global-handlers.ts`).
+ * handlers are added to each alert node (`alert/handlers/global-handlers.ts`).
  */
 
-import { type DisabledServices, sectionOf } from "#alert/disabled-services.ts";
-import { globalHandlers, globalOptionsOf } from "#alert/global-handlers.ts";
-import type { HandlerServices, HandlerSpec } from "#alert/handler.ts";
-import type { Checked, CheckedHandler, HandlerKinds } from "#alert/handler-kinds.ts";
+import { type DisabledServices, sectionOf } from "#alert/handlers/disabled-services.ts";
+import { globalHandlers, globalOptionsOf } from "#alert/handlers/global-handlers.ts";
+import type { HandlerServices, HandlerSpec } from "#alert/handlers/handler.ts";
+import type { Checked, CheckedHandler, HandlerKinds } from "#alert/handlers/handler-kinds.ts";
 import { OK } from "#alert/level.ts";
-import { tinyDuration } from "#alert/options.ts";
-import { PAGES_TOPIC } from "#alert/topic-table.ts";
+import { tinyDuration } from "#alert/options/options.ts";
+import { PAGES_TOPIC } from "#alert/topics/topic-table.ts";
 import type { PropertyCall, PropertySpec } from "#tick/environment.ts";
 import type { DeliveryComponents } from "../components.ts";
 import type { DeliveryContext } from "../context.ts";

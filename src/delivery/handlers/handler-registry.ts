@@ -6,12 +6,12 @@
  * `stopped-task-handlers.ts`.
  */
 
-import type { AggregateStore, HandlerServices, HandlerSpec } from "#alert/handler.ts";
-import type { Checked, CheckedHandler, HandlerKinds } from "#alert/handler-kinds.ts";
-import type { MatchVerdict } from "#alert/match.ts";
-import { FORMER_PREFIX } from "#alert/receiver-name.ts";
-import type { StoredDefinition } from "#alert/stored-definition.ts";
-import { isInlineTopicId } from "#alert/topic-table.ts";
+import type { AggregateStore, HandlerServices, HandlerSpec } from "#alert/handlers/handler.ts";
+import type { Checked, CheckedHandler, HandlerKinds } from "#alert/handlers/handler-kinds.ts";
+import { FORMER_PREFIX } from "#alert/handlers/receiver-name.ts";
+import type { StoredDefinition } from "#alert/handlers/stored-definition.ts";
+import type { MatchVerdict } from "#alert/options/match.ts";
+import { isInlineTopicId } from "#alert/topics/topic-table.ts";
 import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { compareBytes } from "#lib/formats/json.ts";

@@ -6,7 +6,7 @@
  */
 
 import type { Acknowledgement } from "#alert/acks/acknowledgement.ts";
-import type { EventState, OriginalEvent, RaisedEvent } from "#alert/event.ts";
+import type { EventState, OriginalEvent, RaisedEvent } from "#alert/events/event.ts";
 import { OK } from "#alert/level.ts";
 import type { DeliveryContext } from "../context.ts";
 import { due } from "../decision/due.ts";

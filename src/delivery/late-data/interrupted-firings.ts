@@ -4,7 +4,7 @@
  * members. A recovery that arrives first must not cancel it, if the data has outlasted the delay.
  */
 
-import { type EventState, eventOf, firingSince, type RaisedEvent } from "#alert/event.ts";
+import { type EventState, eventOf, firingSince, type RaisedEvent } from "#alert/events/event.ts";
 import { OK } from "#alert/level.ts";
 import { PROCESS_PAUSE_MS } from "#alert/limits.ts";
 import { STAMPS_PER_MS } from "#lib/hybrid-clock.ts";

@@ -14,8 +14,8 @@ import {
   firingSince,
   type RaisedEvent,
   stateOf,
-} from "#alert/event.ts";
-import { isLater } from "#alert/incident.ts";
+} from "#alert/events/event.ts";
+import { isLater } from "#alert/events/incident.ts";
 import { CRITICAL, INFO, type Level, OK, WARNING } from "#alert/level.ts";
 import { OVERDUE_AGE_MAX_MS } from "#alert/limits.ts";
 import type { Route } from "#alertmanager/routes.ts";

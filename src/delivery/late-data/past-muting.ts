@@ -1,6 +1,6 @@
 /** Tells whether a finished incident would have been muted, had its data been punctual. */
 
-import type { RaisedEvent } from "#alert/event.ts";
+import type { RaisedEvent } from "#alert/events/event.ts";
 import type { Route } from "#alertmanager/routes.ts";
 import { mutingIntervals, nextMutingChangeMs } from "#alertmanager/time-intervals.ts";
 import type { DeliveryContext } from "../context.ts";

@@ -10,7 +10,7 @@
  * others. Requests are therefore stored before they leave, and the next process makes the check.
  */
 
-import { isLater } from "#alert/incident.ts";
+import { isLater } from "#alert/events/incident.ts";
 import type { Level } from "#alert/level.ts";
 import type { Time } from "#lib/time.ts";
 import type { Sent } from "#ownership/contract.ts";

@@ -1,8 +1,8 @@
 /** The records of one handler. They outlive the handler's definition, which may be replaced. */
 
-import { FORMER_PREFIX } from "#alert/receiver-name.ts";
-import type { StoredDefinition } from "#alert/stored-definition.ts";
-import { isInlineTopicId } from "#alert/topic-table.ts";
+import { FORMER_PREFIX } from "#alert/handlers/receiver-name.ts";
+import type { StoredDefinition } from "#alert/handlers/stored-definition.ts";
+import { isInlineTopicId } from "#alert/topics/topic-table.ts";
 import type { FormerReceiver } from "../former/former-receiver.ts";
 import type { ActiveHandler } from "../handlers/active-handler.ts";
 import type { LogRecord } from "./record.ts";

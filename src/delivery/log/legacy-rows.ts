@@ -3,7 +3,7 @@
  * it has sent follows from its tables of events.
  */
 
-import { BEFORE_ALL } from "#alert/event.ts";
+import { BEFORE_ALL } from "#alert/events/event.ts";
 import { INFO, type Level, OK } from "#alert/level.ts";
 import type { DeferredEvent } from "#ownership/contract.ts";
 import { type LogRecord, positionOf, sentOf } from "./record.ts";

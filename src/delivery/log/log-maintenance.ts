@@ -3,9 +3,9 @@
  * acknowledgements and deletions.
  */
 
-import { BEFORE_ALL, type EventState } from "#alert/event.ts";
-import { originalOfQueued } from "#alert/event-kinds.ts";
-import { isLater } from "#alert/incident.ts";
+import { BEFORE_ALL, type EventState } from "#alert/events/event.ts";
+import { originalOfQueued } from "#alert/events/event-kinds.ts";
+import { isLater } from "#alert/events/incident.ts";
 import { type Level, OK } from "#alert/level.ts";
 import type { EventPosition } from "#alert/ports.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";

@@ -7,11 +7,11 @@
  */
 
 import { type Static, Type } from "@sinclair/typebox";
-import { assigneeOf, isReminder } from "#alert/event-kinds.ts";
-import { isLater } from "#alert/incident.ts";
+import { assigneeOf, isReminder } from "#alert/events/event-kinds.ts";
+import { isLater } from "#alert/events/incident.ts";
+import { StoredDefinitionSchema } from "#alert/handlers/stored-definition.ts";
 import { INFO, OK } from "#alert/level.ts";
 import { LevelSchema } from "#alert/schemas.ts";
-import { StoredDefinitionSchema } from "#alert/stored-definition.ts";
 import { Count, decoder, Marker, nullable, oneOf, Text, tuple, Unknown } from "#lib/decoder.ts";
 import { encodeStamp, PositionSchema } from "#ownership/calls/alert-payloads.ts";
 import type { DeferredEvent } from "#ownership/contract.ts";

@@ -6,10 +6,10 @@
  * outcome with the event's completion, and `merge` applies it on the other members.
  */
 
-import { BEFORE_ALL, type EventState, firingSince } from "#alert/event.ts";
-import { isLater } from "#alert/incident.ts";
+import { BEFORE_ALL, type EventState, firingSince } from "#alert/events/event.ts";
+import { isLater } from "#alert/events/incident.ts";
+import type { StoredDefinition } from "#alert/handlers/stored-definition.ts";
 import { type Level, OK } from "#alert/level.ts";
-import type { StoredDefinition } from "#alert/stored-definition.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { Time } from "#lib/time.ts";
 import type { Completion, LogEntry, Sent } from "#ownership/contract.ts";

@@ -3,9 +3,9 @@
  * and send it. Afterwards it gets no completions, so it compares its request with the topic's state.
  */
 
-import { type EventState, eventOf, firingSince } from "#alert/event.ts";
+import { type EventState, eventOf, firingSince } from "#alert/events/event.ts";
+import { isSilentRecovery } from "#alert/events/synthetic-recovery.ts";
 import { OK } from "#alert/level.ts";
-import { isSilentRecovery } from "#alert/synthetic-recovery.ts";
 import type { DeliveryContext } from "../context.ts";
 import { raisedMsOf } from "../replication/topic-checksums.ts";
 import type { LogRecord } from "./record.ts";

@@ -8,12 +8,12 @@ import {
   hasNoRecoveries,
   type OriginalEvent,
   type ResendEvent,
-} from "#alert/event.ts";
-import { asRaised, originalOf } from "#alert/event-kinds.ts";
-import { isLater } from "#alert/incident.ts";
+} from "#alert/events/event.ts";
+import { asRaised, originalOf } from "#alert/events/event-kinds.ts";
+import { isLater } from "#alert/events/incident.ts";
+import { isSilentRecovery } from "#alert/events/synthetic-recovery.ts";
 import { type Level, OK } from "#alert/level.ts";
-import { shownState } from "#alert/shown-state.ts";
-import { isSilentRecovery } from "#alert/synthetic-recovery.ts";
+import { shownState } from "#alert/topics/shown-state.ts";
 import { STAMPS_PER_MS } from "#lib/hybrid-clock.ts";
 import type { Completion } from "#ownership/contract.ts";
 import type { DeliveryContext } from "../context.ts";

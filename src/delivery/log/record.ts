@@ -1,8 +1,13 @@
 /** One record of the notification log: what one handler's receiver knows of one alert ID. */
 
-import { type AlertEvent, BEFORE_ALL, type OriginalEvent, type SingleEvent } from "#alert/event.ts";
-import { isReminder } from "#alert/event-kinds.ts";
-import { isLater } from "#alert/incident.ts";
+import {
+  type AlertEvent,
+  BEFORE_ALL,
+  type OriginalEvent,
+  type SingleEvent,
+} from "#alert/events/event.ts";
+import { isReminder } from "#alert/events/event-kinds.ts";
+import { isLater } from "#alert/events/incident.ts";
 import { CRITICAL, type Level, OK } from "#alert/level.ts";
 import type { EventPosition } from "#alert/ports.ts";
 import type { Time } from "#lib/time.ts";

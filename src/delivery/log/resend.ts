@@ -3,7 +3,7 @@
  * may have joined after an edit, or have had other definitions during a partition.
  */
 
-import { BEFORE_ALL, type OriginalEvent, type Resend } from "#alert/event.ts";
+import { BEFORE_ALL, type OriginalEvent, type Resend } from "#alert/events/event.ts";
 import { OK } from "#alert/level.ts";
 import type { SendReason } from "../decision/due.ts";
 import type { LogRecord } from "./record.ts";

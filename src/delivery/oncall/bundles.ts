@@ -3,10 +3,10 @@
  * text or push message for several alerts, so that an alert storm does not flood a phone.
  */
 
-import { DigestTexts } from "#alert/digest-texts.ts";
-import type { GroupPolicy } from "#alert/group-policy.ts";
-import type { CheckedHandler } from "#alert/handler-kinds.ts";
+import type { CheckedHandler } from "#alert/handlers/handler-kinds.ts";
 import { GROUP_EVENTS_MAX } from "#alert/limits.ts";
+import { DigestTexts } from "#alert/message/digest-texts.ts";
+import type { GroupPolicy } from "#alert/options/group-policy.ts";
 import {
   PHONE_BUNDLE_INTERVAL_MS,
   PHONE_BUNDLE_WAIT_MS,

@@ -8,8 +8,8 @@ import type {
   EscalationOrder,
   EscalationStage,
   EscalationStep,
-} from "#alert/escalation-policy.ts";
-import type { OnCall } from "#alert/handler.ts";
+} from "#alert/escalation/escalation-policy.ts";
+import type { OnCall } from "#alert/handlers/handler.ts";
 import { formatSteps, type StepDefinition } from "#domain/escalation-steps.ts";
 import type { CurrentDuty, Directory } from "#oncall/directory.ts";
 import { FALLBACK_AFTER_MS } from "#oncall/fallback-delay.ts";

@@ -6,14 +6,14 @@
  * decides which of them is due.
  */
 
-import type { EscalationPolicy, StepMethod } from "#alert/escalation-policy.ts";
-import { withRecoveries } from "#alert/escalation-properties.ts";
-import { type AlertEvent, type EventState, eventOf, RULES_TOPIC } from "#alert/event.ts";
-import { type HandlerSpec, type OnCall, sendingOf } from "#alert/handler.ts";
-import type { Checked, CheckedHandler } from "#alert/handler-kinds.ts";
+import type { EscalationPolicy, StepMethod } from "#alert/escalation/escalation-policy.ts";
+import { withRecoveries } from "#alert/escalation/escalation-properties.ts";
+import { type AlertEvent, type EventState, eventOf, RULES_TOPIC } from "#alert/events/event.ts";
+import { type HandlerSpec, type OnCall, sendingOf } from "#alert/handlers/handler.ts";
+import type { Checked, CheckedHandler } from "#alert/handlers/handler-kinds.ts";
 import { type Level, levelName, OK } from "#alert/level.ts";
-import type { EventMatch, MatchVerdict } from "#alert/match.ts";
-import { PAGES_TOPIC } from "#alert/topic-table.ts";
+import type { EventMatch, MatchVerdict } from "#alert/options/match.ts";
+import { PAGES_TOPIC } from "#alert/topics/topic-table.ts";
 import { targetsOf } from "#domain/escalation-steps.ts";
 import { isOfRoute } from "#domain/service-names.ts";
 import { encodeJson } from "#lib/formats/json.ts";

@@ -5,16 +5,16 @@
  * all use the key of the notification, so the history shows the page once.
  */
 
-import type { OnCallPosition } from "#alert/escalation-policy.ts";
-import type { SingleEvent } from "#alert/event.ts";
+import type { OnCallPosition } from "#alert/escalation/escalation-policy.ts";
+import type { SingleEvent } from "#alert/events/event.ts";
+import { isLater } from "#alert/events/incident.ts";
+import { methodName } from "#alert/handlers/receiver-name.ts";
 import { type ActionDetails, FAILED_SUFFIX } from "#alert/history/action.ts";
 import { outcomeOf } from "#alert/history/entry.ts";
 import type { HistoryRecorder } from "#alert/history/recorder.ts";
-import { isLater } from "#alert/incident.ts";
 import { OK } from "#alert/level.ts";
-import { methodName } from "#alert/receiver-name.ts";
-import type { TracedEvent, TraceStep } from "#alert/trace.ts";
-import { decodeReason } from "#alert/trace-reasons.ts";
+import type { TracedEvent, TraceStep } from "#alert/traces/trace.ts";
+import { decodeReason } from "#alert/traces/trace-reasons.ts";
 import { hash52 } from "#lib/hash.ts";
 import type { Sent } from "#ownership/contract.ts";
 import type { DeliveryContext } from "../context.ts";

@@ -6,11 +6,11 @@
  * to it.
  */
 
-import type { OutgoingEvent, RaisedEvent } from "#alert/event.ts";
-import type { Handler, HandlerKind } from "#alert/handler.ts";
-import type { CheckedHandler } from "#alert/handler-kinds.ts";
+import type { OutgoingEvent, RaisedEvent } from "#alert/events/event.ts";
+import type { Handler, HandlerKind } from "#alert/handlers/handler.ts";
+import type { CheckedHandler } from "#alert/handlers/handler-kinds.ts";
 import { OK } from "#alert/level.ts";
-import { oncallPageUrl } from "#alert/page-url.ts";
+import { oncallPageUrl } from "#alert/message/page-url.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import { parseTime } from "#lib/time.ts";
 import type { ContactMethod, Directory } from "#oncall/directory.ts";

@@ -1,10 +1,10 @@
 /** Passes notifications on to another handler: the fallback of a rota, or the person on call. */
 
-import { RULES_TOPIC } from "#alert/event.ts";
-import { assigneeOf, needsAnswer } from "#alert/event-kinds.ts";
-import type { Delivery, HandlerKind, HandlerServices } from "#alert/handler.ts";
+import { RULES_TOPIC } from "#alert/events/event.ts";
+import { assigneeOf, needsAnswer } from "#alert/events/event-kinds.ts";
+import type { Delivery, HandlerKind, HandlerServices } from "#alert/handlers/handler.ts";
+import { type Outcome, SENT } from "#alert/handlers/outcome.ts";
 import { OK } from "#alert/level.ts";
-import { type Outcome, SENT } from "#alert/outcome.ts";
 import { isOfRoute } from "#domain/service-names.ts";
 import { pagerAction } from "../decision/pager-incident.ts";
 import { notificationOf } from "../dispatch/notification.ts";

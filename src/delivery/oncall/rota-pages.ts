@@ -3,12 +3,12 @@
  * routed, so a page reaches only the steps and the fallback, and is never grouped or inhibited.
  */
 
-import type { EventState } from "#alert/event.ts";
-import type { HandlerSpec } from "#alert/handler.ts";
-import type { CheckedHandler } from "#alert/handler-kinds.ts";
-import type { EventMatch } from "#alert/match.ts";
-import { recipientName } from "#alert/receiver-name.ts";
-import { PAGES_TOPIC, ROTA_PAGE_PREFIX } from "#alert/topic-table.ts";
+import type { EventState } from "#alert/events/event.ts";
+import type { HandlerSpec } from "#alert/handlers/handler.ts";
+import type { CheckedHandler } from "#alert/handlers/handler-kinds.ts";
+import { recipientName } from "#alert/handlers/receiver-name.ts";
+import type { EventMatch } from "#alert/options/match.ts";
+import { PAGES_TOPIC, ROTA_PAGE_PREFIX } from "#alert/topics/topic-table.ts";
 import { PAGE_NEXT_MS } from "#domain/manual-pages.ts";
 
 export interface PageHandler {

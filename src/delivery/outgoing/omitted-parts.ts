@@ -1,7 +1,7 @@
-/** Remembers what a handler has left out of a notification. See `alert/optional-parts.ts`. */
+/** Remembers what a handler has left out of a notification. See `alert/handlers/optional-parts.ts`. */
 
-import type { PartKind } from "#alert/optional-parts.ts";
-import type { Outcome } from "#alert/outcome.ts";
+import type { PartKind } from "#alert/handlers/optional-parts.ts";
+import type { Outcome } from "#alert/handlers/outcome.ts";
 import { withoutAckTokens } from "#domain/http/ack-path.ts";
 import type { Clock } from "#lib/clock.ts";
 import { truncate } from "#lib/formats/truncate.ts";

@@ -1,11 +1,11 @@
 /** Prepares an event for a receiver by restoring its data timestamp and adding links. */
 
 import { type AckTarget, withAckUrl } from "#alert/acks/ack-url.ts";
-import { alertView, ruleOf } from "#alert/alert-view.ts";
-import type { OutgoingEvent } from "#alert/event.ts";
-import { assigneeOf, eventsIn, isReminder, needsAnswer } from "#alert/event-kinds.ts";
+import type { OutgoingEvent } from "#alert/events/event.ts";
+import { assigneeOf, eventsIn, isReminder, needsAnswer } from "#alert/events/event-kinds.ts";
 import { INFO, levelName, OK } from "#alert/level.ts";
-import { alertPageUrl } from "#alert/page-url.ts";
+import { alertView, ruleOf } from "#alert/message/alert-view.ts";
+import { alertPageUrl } from "#alert/message/page-url.ts";
 import { escapeHtml } from "#template/html/escapes.ts";
 
 /** Provides the links in a notification. */

@@ -1,14 +1,14 @@
 /** The incident of one notification. Everything is derived on demand, as most senders need none of it. */
 
 import type { AckTarget } from "#alert/acks/ack-url.ts";
-import { asRaised, needsAnswer } from "#alert/event-kinds.ts";
-import type { GroupPolicy } from "#alert/group-policy.ts";
-import type { Delivery, HandlerServices } from "#alert/handler.ts";
+import { asRaised, needsAnswer } from "#alert/events/event-kinds.ts";
+import type { Delivery, HandlerServices } from "#alert/handlers/handler.ts";
 import { OK } from "#alert/level.ts";
 import type { Chart } from "#alert/message/chart.ts";
 import type { IncidentContext, Responses } from "#alert/message/incident-context.ts";
 import type { Message } from "#alert/message/message.ts";
 import { decodeMessageIds } from "#alert/message/message-ids.ts";
+import type { GroupPolicy } from "#alert/options/group-policy.ts";
 import { isTestEvent, PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
 import type { Silence } from "#silences/silence.ts";
 import type { ChatMessages, PostedMessages } from "../chat/message-updates.ts";

@@ -2,16 +2,16 @@
 
 import { type AckTarget, withAckUrl } from "#alert/acks/ack-url.ts";
 import { asResponse } from "#alert/acks/acknowledgement.ts";
-import { dataTimeOf, type EventState, eventOf, firingSince, startOf } from "#alert/event.ts";
-import { assigneeOf, needsAnswer } from "#alert/event-kinds.ts";
-import type { Labels } from "#alert/group-notification.ts";
-import type { Delivery, HandlerServices, MessageFacts } from "#alert/handler.ts";
-import { isLater } from "#alert/incident.ts";
+import { dataTimeOf, type EventState, eventOf, firingSince, startOf } from "#alert/events/event.ts";
+import { assigneeOf, needsAnswer } from "#alert/events/event-kinds.ts";
+import type { Labels } from "#alert/events/group-notification.ts";
+import { isLater } from "#alert/events/incident.ts";
+import type { Delivery, HandlerServices, MessageFacts } from "#alert/handlers/handler.ts";
+import type { Outcome } from "#alert/handlers/outcome.ts";
+import { contactOf } from "#alert/handlers/receiver-name.ts";
 import { OK } from "#alert/level.ts";
 import { describe, type MessageAlert } from "#alert/message/describe.ts";
 import { type Message, minimalMessage } from "#alert/message/message.ts";
-import type { Outcome } from "#alert/outcome.ts";
-import { contactOf } from "#alert/receiver-name.ts";
 import { shiftMessage } from "#oncall/notifications/shift-message.ts";
 import { isTestEvent, PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
 import { type AlertName, alertKey } from "../chat/chat-message.ts";

@@ -3,13 +3,13 @@
  * message that a person reads.
  */
 
-import type { Delivery, Handler, HandlerServices } from "#alert/handler.ts";
-import type { CheckedHandler } from "#alert/handler-kinds.ts";
+import type { Delivery, Handler, HandlerServices } from "#alert/handlers/handler.ts";
+import type { CheckedHandler } from "#alert/handlers/handler-kinds.ts";
+import type { PartKind } from "#alert/handlers/optional-parts.ts";
+import type { Outcome } from "#alert/handlers/outcome.ts";
 import { OK } from "#alert/level.ts";
 import type { Message } from "#alert/message/message.ts";
 import { encodeMessageIds } from "#alert/message/message-ids.ts";
-import type { PartKind } from "#alert/optional-parts.ts";
-import type { Outcome } from "#alert/outcome.ts";
 import { withoutAckTokens } from "#domain/http/ack-path.ts";
 import { isOfRoute } from "#domain/service-names.ts";
 import { isTestEvent, PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";

@@ -3,8 +3,8 @@
  * handler is shown as broken until a render succeeds.
  */
 
-import type { CheckedHandler } from "#alert/handler-kinds.ts";
-import type { Outcome } from "#alert/outcome.ts";
+import type { CheckedHandler } from "#alert/handlers/handler-kinds.ts";
+import type { Outcome } from "#alert/handlers/outcome.ts";
 
 /** Returns the errors that occur for every event. */
 type StaticErrors = (checked: CheckedHandler) => readonly string[];

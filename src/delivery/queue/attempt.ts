@@ -1,7 +1,7 @@
 /** One attempt to send a notification. It has a timeout, and ends exactly once. */
 
-import type { Delivery, Handler } from "#alert/handler.ts";
-import type { Outcome } from "#alert/outcome.ts";
+import type { Delivery, Handler } from "#alert/handlers/handler.ts";
+import type { Outcome } from "#alert/handlers/outcome.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 

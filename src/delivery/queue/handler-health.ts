@@ -5,7 +5,7 @@
  * gets a separate warning.
  */
 
-import type { AlertEvent } from "#alert/event.ts";
+import type { AlertEvent } from "#alert/events/event.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
 import { FAILURES_LOG_MS, OWN_FAILURE_MS } from "../limits.ts";

@@ -7,11 +7,11 @@
  * down, the queued notifications fail without an attempt.
  */
 
-import type { AlertEvent } from "#alert/event.ts";
-import type { Delivery, Handler } from "#alert/handler.ts";
-import type { DeliveryCounters } from "#alert/handler-report.ts";
+import type { AlertEvent } from "#alert/events/event.ts";
+import type { Delivery, Handler } from "#alert/handlers/handler.ts";
+import type { DeliveryCounters } from "#alert/handlers/handler-report.ts";
+import { type Outcome, SENT } from "#alert/handlers/outcome.ts";
 import type { Level } from "#alert/level.ts";
-import { type Outcome, SENT } from "#alert/outcome.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
 import type { EndReason, Notification } from "../dispatch/notification.ts";

@@ -6,8 +6,8 @@
  * `priority.ts` decides the order. A handler without a receiver key has its own queue.
  */
 
+import type { Outcome } from "#alert/handlers/outcome.ts";
 import type { Level } from "#alert/level.ts";
-import type { Outcome } from "#alert/outcome.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
 import type { ReceiverRate } from "#ownership/contract.ts";
 import { GROUP_REQUEST_WEIGHT, GROUPED_ALERTS_PER_SLICE, QUEUES_SWEEP_AT } from "../limits.ts";

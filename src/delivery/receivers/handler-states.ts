@@ -1,8 +1,8 @@
 /** Describes this member's handlers for the list of receivers. */
 
-import type { HandlerReport } from "#alert/handler-report.ts";
+import type { HandlerReport } from "#alert/handlers/handler-report.ts";
 import { type Attempts, attemptsKey } from "#alert/history/last-attempts.ts";
-import { isInlineTopicId } from "#alert/topic-table.ts";
+import { isInlineTopicId } from "#alert/topics/topic-table.ts";
 import { formatTargets } from "#domain/escalation-steps.ts";
 import { isOfRoute } from "#domain/service-names.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";

@@ -7,9 +7,9 @@
  * over all members, preferring each topic's first owner.
  */
 
-import type { EventState } from "#alert/event.ts";
-import { HANDLER_CONDITIONS } from "#alert/handler-report.ts";
-import type { AlertStatus } from "#alert/handler-status.ts";
+import type { EventState } from "#alert/events/event.ts";
+import { HANDLER_CONDITIONS } from "#alert/handlers/handler-report.ts";
+import type { AlertStatus } from "#alert/handlers/handler-status.ts";
 import type { AlertTimeline } from "#alert/history/timeline.ts";
 import { type Level, OK } from "#alert/level.ts";
 import type {

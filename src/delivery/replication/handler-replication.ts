@@ -8,9 +8,9 @@
  * clock timestamp determines which events predate it and are discarded.
  */
 
-import type { HandlerSpec } from "#alert/handler.ts";
+import type { HandlerSpec } from "#alert/handlers/handler.ts";
+import { handlerCapabilities } from "#alert/handlers/required-capabilities.ts";
 import type { TopicDeletion } from "#alert/ports.ts";
-import { handlerCapabilities } from "#alert/required-capabilities.ts";
 import { missingCapabilityError } from "#cluster/capabilities/peer-capabilities.ts";
 import { isAway } from "#cluster/placement/task-placement.ts";
 import type { MemberId } from "#cluster/ports.ts";

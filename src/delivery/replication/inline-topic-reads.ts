@@ -7,7 +7,7 @@
  * runs nowhere. Event details are left out and fetched only when a single event is requested.
  */
 
-import type { EventState } from "#alert/event.ts";
+import type { EventState } from "#alert/events/event.ts";
 import { type Level, OK } from "#alert/level.ts";
 import type { TopicInfo, Topics } from "#alert/ports.ts";
 import type { MemberId } from "#cluster/ports.ts";

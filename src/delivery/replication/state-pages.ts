@@ -3,7 +3,7 @@
  * a large topic has hundreds of pages.
  */
 
-import type { EventState } from "#alert/event.ts";
+import type { EventState } from "#alert/events/event.ts";
 import type { TopicStates } from "#alert/ports.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import type { SyncTopicResponse } from "./calls/sync-topic.ts";

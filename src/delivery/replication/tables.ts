@@ -1,6 +1,6 @@
 /** Storage tables of replicated handlers. */
 
-import type { HandlerSpec } from "#alert/handler.ts";
+import type { HandlerSpec } from "#alert/handlers/handler.ts";
 import type { Definition } from "#cluster/replication/definitions/definition-table.ts";
 import { definitionKind, stateKind } from "#cluster/replication/tables.ts";
 import type { TableCodec } from "#storage/store.ts";

@@ -7,9 +7,9 @@
  * releases assign none.
  */
 
-import type { EventState } from "#alert/event.ts";
+import type { EventState } from "#alert/events/event.ts";
 import { OK } from "#alert/level.ts";
-import type { StateSummary } from "#alert/topic-store.ts";
+import type { StateSummary } from "#alert/topics/topic-store.ts";
 import { millisOf } from "#lib/hybrid-clock.ts";
 import { HOUR_MS } from "#lib/time-units.ts";
 import { BUCKETS, FINE_BUCKETS_MAX, type SyncTopicRequest } from "./calls/sync-topic.ts";

@@ -11,10 +11,10 @@
  * (`cluster-topics.ts`).
  */
 
-import type { EventState } from "#alert/event.ts";
+import type { EventState } from "#alert/events/event.ts";
 import { OK } from "#alert/level.ts";
 import type { TopicStates } from "#alert/ports.ts";
-import { isInlineTopicId } from "#alert/topic-table.ts";
+import { isInlineTopicId } from "#alert/topics/topic-table.ts";
 import type { ClusterView, MemberId, Rpc } from "#cluster/ports.ts";
 import { READ_TIMEOUT_MS } from "#cluster/replication/limits.ts";
 import { callPeer, serve } from "#cluster/rpc/typed-calls.ts";

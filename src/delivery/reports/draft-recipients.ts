@@ -1,8 +1,8 @@
 /** Lists who would be notified of an alert of a script that need not be saved. */
 
-import type { RaisedEvent } from "#alert/event.ts";
-import type { Recipient } from "#alert/recipient.ts";
-import { LEFT_TO_ROUTES } from "#alert/trace-reasons.ts";
+import type { RaisedEvent } from "#alert/events/event.ts";
+import type { Recipient } from "#alert/handlers/recipient.ts";
+import { LEFT_TO_ROUTES } from "#alert/traces/trace-reasons.ts";
 import type { PropertyCall } from "#tick/environment.ts";
 import type { DeliveryContext } from "../context.ts";
 import { OTHER_SOURCE } from "../handlers/global-topic-handlers.ts";

@@ -6,7 +6,7 @@
  * a period, one plan holds for each record.
  */
 
-import type { RaisedEvent, SingleEvent } from "#alert/event.ts";
+import type { RaisedEvent, SingleEvent } from "#alert/events/event.ts";
 import { OK } from "#alert/level.ts";
 import type { Route } from "#alertmanager/routes.ts";
 import { mutingIntervals, nextMutingChangeMs } from "#alertmanager/time-intervals.ts";

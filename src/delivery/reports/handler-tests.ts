@@ -3,7 +3,7 @@
  * Test events use the handler's queue, but are not recorded in any topic.
  */
 
-import type { RaisedEvent } from "#alert/event.ts";
+import type { RaisedEvent } from "#alert/events/event.ts";
 import { CRITICAL, OK } from "#alert/level.ts";
 import type { Clock } from "#lib/clock.ts";
 import { notificationOf } from "../dispatch/notification.ts";

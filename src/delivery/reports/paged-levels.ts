@@ -1,9 +1,9 @@
 /** Finds the highest level at which an on-call handler can page. */
 
-import { eventOf } from "#alert/event.ts";
-import type { HandlerSpec } from "#alert/handler.ts";
+import { eventOf } from "#alert/events/event.ts";
+import type { HandlerSpec } from "#alert/handlers/handler.ts";
 import { CRITICAL, INFO, type Level, OK, WARNING } from "#alert/level.ts";
-import { compileEventMatch } from "#alert/match.ts";
+import { compileEventMatch } from "#alert/options/match.ts";
 import { stepsIn, targetsOf } from "#domain/escalation-steps.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { PagedLevel } from "#oncall/reachability.ts";

@@ -3,15 +3,15 @@
  * alert, so its outcomes are read from the history.
  */
 
-import { type EventState, startOf } from "#alert/event.ts";
+import { type EventState, startOf } from "#alert/events/event.ts";
 import { outcomeOf } from "#alert/history/entry.ts";
 import { type Recorded, recordOf } from "#alert/history/firing-record.ts";
 import { firingsOf } from "#alert/history/firings.ts";
 import type { ActionLog, HistoryReads } from "#alert/history/ports.ts";
 import { evaluationOf } from "#alert/history/trace-merge.ts";
 import { OK } from "#alert/level.ts";
-import type { TraceEvaluation, TraceStep } from "#alert/trace.ts";
-import { reasonCode } from "#alert/trace-reasons.ts";
+import type { TraceEvaluation, TraceStep } from "#alert/traces/trace.ts";
+import { reasonCode } from "#alert/traces/trace-reasons.ts";
 
 export interface PastOutcome {
   sentMs?: number;

@@ -1,8 +1,8 @@
 /** Tells whether an alert has reached anybody, whether it can, and what is in its way. */
 
-import { eventOf, type RaisedEvent, RULES_TOPIC } from "#alert/event.ts";
-import { describeSamples, sampleHealthEvents } from "#alert/health-alerts.ts";
-import type { Obstacle } from "#alert/recipient.ts";
+import { eventOf, type RaisedEvent, RULES_TOPIC } from "#alert/events/event.ts";
+import { describeSamples, sampleHealthEvents } from "#alert/events/health-alerts.ts";
+import type { Obstacle } from "#alert/handlers/recipient.ts";
 import type { Time } from "#lib/time.ts";
 import { DAY_MS } from "#lib/time-units.ts";
 import { recurringSilenceOf } from "#silences/recurring-silence.ts";

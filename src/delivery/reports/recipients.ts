@@ -1,11 +1,11 @@
 /** Lists who would be notified of an alert, by any mechanism. It sends and changes nothing. */
 
-import type { RaisedEvent } from "#alert/event.ts";
+import type { RaisedEvent } from "#alert/events/event.ts";
+import { receiverName } from "#alert/handlers/receiver-name.ts";
+import type { Recipient } from "#alert/handlers/recipient.ts";
 import { OK } from "#alert/level.ts";
-import { type MatchVerdict, matchValues } from "#alert/match.ts";
-import { receiverName } from "#alert/receiver-name.ts";
-import type { Recipient } from "#alert/recipient.ts";
-import { isInlineTopicId, RULES_TOPIC } from "#alert/topic-table.ts";
+import { type MatchVerdict, matchValues } from "#alert/options/match.ts";
+import { isInlineTopicId, RULES_TOPIC } from "#alert/topics/topic-table.ts";
 import { formatSteps } from "#domain/escalation-steps.ts";
 import type { DeliveryContext } from "../context.ts";
 import { startEscalation } from "../escalation/timers.ts";

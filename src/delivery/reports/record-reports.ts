@@ -1,8 +1,8 @@
 /** Reports which notifications in the log are waiting, and until when. */
 
-import { RULES_TOPIC } from "#alert/event.ts";
+import { RULES_TOPIC } from "#alert/events/event.ts";
+import type { Waiting } from "#alert/handlers/waits.ts";
 import type { PlannedStep } from "#alert/history/timeline.ts";
-import type { Waiting } from "#alert/waits.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
 import type { DeliveryComponents } from "../components.ts";
 import type { DeliveryContext } from "../context.ts";

@@ -1,21 +1,21 @@
 /** Delivery reports for the API: handler counters, waiting notifications and alert timelines. */
 
-import type { DisabledServices } from "#alert/disabled-services.ts";
-import { type RaisedEvent, RULES_TOPIC } from "#alert/event.ts";
-import type { HandlerKind, HandlerSpec } from "#alert/handler.ts";
-import type { HandlerKinds } from "#alert/handler-kinds.ts";
-import type { HandlerReport } from "#alert/handler-report.ts";
-import type { AlertStatus } from "#alert/handler-status.ts";
+import { type RaisedEvent, RULES_TOPIC } from "#alert/events/event.ts";
+import { isLater } from "#alert/events/incident.ts";
+import type { DisabledServices } from "#alert/handlers/disabled-services.ts";
+import type { HandlerKind, HandlerSpec } from "#alert/handlers/handler.ts";
+import type { HandlerKinds } from "#alert/handlers/handler-kinds.ts";
+import type { HandlerReport } from "#alert/handlers/handler-report.ts";
+import type { AlertStatus } from "#alert/handlers/handler-status.ts";
+import type { PartKind } from "#alert/handlers/optional-parts.ts";
+import { contactOf } from "#alert/handlers/receiver-name.ts";
+import type { Recipient } from "#alert/handlers/recipient.ts";
+import { countWaits, type Wait } from "#alert/handlers/waits.ts";
 import { type AlertTimeline, type HandlerEnd, timelineOf } from "#alert/history/timeline.ts";
-import { isLater } from "#alert/incident.ts";
 import { OK } from "#alert/level.ts";
-import type { PartKind } from "#alert/optional-parts.ts";
 import type { HandlerHealth } from "#alert/ports.ts";
-import { contactOf } from "#alert/receiver-name.ts";
-import type { Recipient } from "#alert/recipient.ts";
-import type { TraceEvaluation } from "#alert/trace.ts";
-import { SENT_ELSEWHERE } from "#alert/trace-reasons.ts";
-import { countWaits, type Wait } from "#alert/waits.ts";
+import type { TraceEvaluation } from "#alert/traces/trace.ts";
+import { SENT_ELSEWHERE } from "#alert/traces/trace-reasons.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
 import type { PropertyCall } from "#tick/environment.ts";

@@ -5,12 +5,12 @@
  * This implements the rule "Tell the truth" of `docs/on-call.md`.
  */
 
-import { type EventState, eventOf, type RaisedEvent, RULES_TOPIC } from "#alert/event.ts";
-import type { AlertStatus, HandlerStatus } from "#alert/handler-status.ts";
+import { type EventState, eventOf, type RaisedEvent, RULES_TOPIC } from "#alert/events/event.ts";
+import type { AlertStatus, HandlerStatus } from "#alert/handlers/handler-status.ts";
+import { contactOf, isOfRota, methodName } from "#alert/handlers/receiver-name.ts";
 import { OK } from "#alert/level.ts";
-import { contactOf, isOfRota, methodName } from "#alert/receiver-name.ts";
-import type { TraceStep } from "#alert/trace.ts";
-import { decodeReason, LEFT_TO_ROUTES } from "#alert/trace-reasons.ts";
+import type { TraceStep } from "#alert/traces/trace.ts";
+import { decodeReason, LEFT_TO_ROUTES } from "#alert/traces/trace-reasons.ts";
 import { serviceEntryOf } from "#alertmanager/integration.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import type { DeliveryContext } from "../context.ts";

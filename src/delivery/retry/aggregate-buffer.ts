@@ -3,9 +3,9 @@
  * lose them. Every owner of a topic has its own buffer.
  */
 
-import { eventKey, type OriginalEvent, type RaisedEvent } from "#alert/event.ts";
-import { asRaised } from "#alert/event-kinds.ts";
-import type { AggregateStore } from "#alert/handler.ts";
+import { eventKey, type OriginalEvent, type RaisedEvent } from "#alert/events/event.ts";
+import { asRaised } from "#alert/events/event-kinds.ts";
+import type { AggregateStore } from "#alert/handlers/handler.ts";
 import { OK } from "#alert/level.ts";
 import type { DeferredEvent } from "#ownership/contract.ts";
 import { aggregatedEvents } from "#ownership/tables.ts";

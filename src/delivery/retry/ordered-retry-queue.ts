@@ -5,10 +5,10 @@
  * counted if the receiver rejects it but accepts the next one, or if the queue is full.
  */
 
-import type { AlertEvent, OriginalEvent, ResendRequest, SingleEvent } from "#alert/event.ts";
-import { unwrapped } from "#alert/event-kinds.ts";
+import type { AlertEvent, OriginalEvent, ResendRequest, SingleEvent } from "#alert/events/event.ts";
+import { unwrapped } from "#alert/events/event-kinds.ts";
+import type { Waiting } from "#alert/handlers/waits.ts";
 import { type Level, OK } from "#alert/level.ts";
-import type { Waiting } from "#alert/waits.ts";
 import type { Clock } from "#lib/clock.ts";
 import { decoder, Integer, Text, tuple } from "#lib/decoder.ts";
 import type { Log } from "#lib/log.ts";

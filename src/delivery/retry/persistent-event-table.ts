@@ -1,6 +1,6 @@
 /** A persistent map of events, with a periodic timer that runs while the map is not empty. */
 
-import type { AlertEvent } from "#alert/event.ts";
+import type { AlertEvent } from "#alert/events/event.ts";
 import { type Cancel, type Clock, everyAligned } from "#lib/clock.ts";
 import type { DeferredEvent } from "#ownership/contract.ts";
 import { deferredEvents } from "#ownership/tables.ts";

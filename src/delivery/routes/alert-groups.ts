@@ -7,9 +7,9 @@
  * every `group_interval`. Times that end in `At` are monotonic, and those in `Ms` are Unix times.
  */
 
-import { type EventState, startOf } from "#alert/event.ts";
-import type { Labels } from "#alert/group-notification.ts";
-import { hasSameTags } from "#alert/label-origins.ts";
+import { type EventState, startOf } from "#alert/events/event.ts";
+import type { Labels } from "#alert/events/group-notification.ts";
+import { hasSameTags } from "#alert/events/label-origins.ts";
 import { GROUP_LINGER_MS } from "#alertmanager/limits.ts";
 import { labelValue } from "#alertmanager/matchers.ts";
 import type { RoutedTopics } from "#alertmanager/routed-topics.ts";

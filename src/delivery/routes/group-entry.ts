@@ -7,7 +7,7 @@
  */
 
 import { Type } from "@sinclair/typebox";
-import type { Labels } from "#alert/group-notification.ts";
+import type { Labels } from "#alert/events/group-notification.ts";
 import { fingerprintOf } from "#alertmanager/fingerprint.ts";
 import { digestOf } from "#cluster/placement/ranking.ts";
 import { convert, mapOf, Text } from "#lib/decoder.ts";

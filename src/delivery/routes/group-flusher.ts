@@ -4,8 +4,8 @@
  * when a silence, an inhibition or an acknowledgement ends.
  */
 
-import { RULES_TOPIC } from "#alert/event.ts";
-import { isLater } from "#alert/incident.ts";
+import { RULES_TOPIC } from "#alert/events/event.ts";
+import { isLater } from "#alert/events/incident.ts";
 import { FLUSH_SKEW_MS, IDLE_TURNS_RETRIED } from "#alertmanager/limits.ts";
 import type { Cancel } from "#lib/clock.ts";
 import type { HeapTimer } from "#lib/timer-heap.ts";

@@ -1,19 +1,19 @@
 /** Builds the notification that describes a whole alert group. */
 
-import { alertView, isFromPrometheus } from "#alert/alert-view.ts";
 import {
   dataTimeOf,
   eventOf,
   type OutgoingEvent,
   type RouteGroupEvent,
   startOf,
-} from "#alert/event.ts";
-import { fullLabelsOf } from "#alert/full-labels.ts";
-import type { GroupNotification, Labels, NotifiedAlert } from "#alert/group-notification.ts";
-import type { Delivery } from "#alert/handler.ts";
-import { isLater } from "#alert/incident.ts";
+} from "#alert/events/event.ts";
+import { fullLabelsOf } from "#alert/events/full-labels.ts";
+import type { GroupNotification, Labels, NotifiedAlert } from "#alert/events/group-notification.ts";
+import { isLater } from "#alert/events/incident.ts";
+import type { Delivery } from "#alert/handlers/handler.ts";
 import { type Level, levelName, OK } from "#alert/level.ts";
-import { alertPageUrl, topicPageUrl } from "#alert/page-url.ts";
+import { alertView, isFromPrometheus } from "#alert/message/alert-view.ts";
+import { alertPageUrl, topicPageUrl } from "#alert/message/page-url.ts";
 import { fingerprintOf } from "#alertmanager/fingerprint.ts";
 import { linkTagsOf } from "#alertmanager/group-link.ts";
 import { compareAlerts, labelsOf, textsOf } from "#alertmanager/labels.ts";

@@ -1,7 +1,7 @@
 /** Decides what one integration has to send about one group, by comparing it with its record. */
 
 import type { Acknowledgement } from "#alert/acks/acknowledgement.ts";
-import { isDailySummary } from "#alert/health-alerts.ts";
+import { isDailySummary } from "#alert/events/health-alerts.ts";
 import type { DeliveryContext } from "../context.ts";
 import { groupDue } from "../decision/due.ts";
 import { type PagerAction, pagerAction } from "../decision/pager-incident.ts";

@@ -1,6 +1,6 @@
 /** One record for each alert group and integration. Every owner of the topic stores them. */
 
-import { RULES_TOPIC } from "#alert/event.ts";
+import { RULES_TOPIC } from "#alert/events/event.ts";
 import type { Time } from "#lib/time.ts";
 import { put, remove } from "#storage/store.ts";
 import type { DeliveryContext } from "../context.ts";

@@ -1,8 +1,8 @@
 /** Reports the alerts that wait in the groups of routes. */
 
-import { type EventState, eventOf, RULES_TOPIC } from "#alert/event.ts";
+import { type EventState, eventOf, RULES_TOPIC } from "#alert/events/event.ts";
+import type { Waiting } from "#alert/handlers/waits.ts";
 import { type Level, OK } from "#alert/level.ts";
-import type { Waiting } from "#alert/waits.ts";
 import type { DeliveryContext } from "../context.ts";
 import type { Explanation } from "../decision/explain.ts";
 import type { ActiveHandler } from "../handlers/active-handler.ts";

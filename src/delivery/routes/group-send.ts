@@ -1,10 +1,10 @@
 /** This member's turn for a group. The message is built when its request starts. */
 
-import { type ResendEvent, RULES_TOPIC } from "#alert/event.ts";
-import type { Delivery } from "#alert/handler.ts";
+import { type ResendEvent, RULES_TOPIC } from "#alert/events/event.ts";
+import type { Delivery } from "#alert/handlers/handler.ts";
+import { type Outcome, SENT } from "#alert/handlers/outcome.ts";
 import { type Level, OK } from "#alert/level.ts";
 import { mergeMessageIds } from "#alert/message/message-ids.ts";
-import { type Outcome, SENT } from "#alert/outcome.ts";
 import { UNKNOWN_ALERT_WAIT_MS } from "#alertmanager/limits.ts";
 import type { ReceiverRate, SendResult } from "#ownership/contract.ts";
 import type { DeliveryContext } from "../context.ts";

@@ -1,9 +1,9 @@
 /** Delivers the groups of routes. It is their side of `EventSink`, which documents the methods. */
 
-import { type RaisedEvent, type ResendEvent, RULES_TOPIC } from "#alert/event.ts";
+import { type RaisedEvent, type ResendEvent, RULES_TOPIC } from "#alert/events/event.ts";
 import type { HistoryRecorder } from "#alert/history/recorder.ts";
 import { OK } from "#alert/level.ts";
-import { SENT_ELSEWHERE } from "#alert/trace-reasons.ts";
+import { SENT_ELSEWHERE } from "#alert/traces/trace-reasons.ts";
 import { linkTagsOf } from "#alertmanager/group-link.ts";
 import { aheadMs } from "#cluster/clock-difference.ts";
 import { type Cancel, every } from "#lib/clock.ts";

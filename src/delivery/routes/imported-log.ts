@@ -6,8 +6,8 @@
  * notification, and only to groups that have sent nothing newer.
  */
 
-import { startOf } from "#alert/event.ts";
-import type { Labels } from "#alert/group-notification.ts";
+import { startOf } from "#alert/events/event.ts";
+import type { Labels } from "#alert/events/group-notification.ts";
 import { IMPORTED_ALERTS_WAIT_MS } from "#alertmanager/limits.ts";
 import type { DeliveryContext } from "../context.ts";
 import { FIRING } from "./group-entry.ts";

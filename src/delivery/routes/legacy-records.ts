@@ -4,7 +4,7 @@
  * completions. A group may be repeated once, but no recovery is lost.
  */
 
-import { eventOf, RULES_TOPIC } from "#alert/event.ts";
+import { eventOf, RULES_TOPIC } from "#alert/events/event.ts";
 import { OK } from "#alert/level.ts";
 import { addDuration } from "#lib/time.ts";
 import type { Completion, EventSink, LogEntry } from "#ownership/contract.ts";

@@ -1,6 +1,6 @@
 /** Keeps the inhibiting alerts that have resolved, for the incidents that arrive later in a backlog. */
 
-import type { Labels } from "#alert/group-notification.ts";
+import type { Labels } from "#alert/events/group-notification.ts";
 import { OVERDUE_AGE_MAX_MS } from "#alert/limits.ts";
 import { InhibitionIndex, type InhibitRule } from "#alertmanager/inhibition.ts";
 import type { Period } from "../late-data/past-muting.ts";

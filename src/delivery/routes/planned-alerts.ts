@@ -3,9 +3,9 @@
  * decides which recoveries a route still has to send under the rule "Finish" of `docs/on-call.md`.
  */
 
-import { dataTimeOf, type EventState } from "#alert/event.ts";
+import { dataTimeOf, type EventState } from "#alert/events/event.ts";
 import { OK } from "#alert/level.ts";
-import { INHIBITOR_PREFIX, OFF_HOURS_PREFIX } from "#alert/trace-reasons.ts";
+import { INHIBITOR_PREFIX, OFF_HOURS_PREFIX } from "#alert/traces/trace-reasons.ts";
 import type { Routable } from "#alertmanager/routed-topics.ts";
 import { mutingIntervals } from "#alertmanager/time-intervals.ts";
 import type { DeliveryContext } from "../context.ts";

@@ -6,7 +6,7 @@
  * the other topics in forecasts and reports.
  */
 
-import { RULES_TOPIC } from "#alert/topic-table.ts";
+import { RULES_TOPIC } from "#alert/topics/topic-table.ts";
 import type { RoutedSpec } from "#alertmanager/config/handlers.ts";
 import type { DeliveryContext } from "../context.ts";
 

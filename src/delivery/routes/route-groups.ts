@@ -6,11 +6,11 @@ import {
   type RaisedEvent,
   RULES_TOPIC,
   stateOf,
-} from "#alert/event.ts";
+} from "#alert/events/event.ts";
 import { FIRING_LEVELS, OK } from "#alert/level.ts";
 import { RECOVERED_KEPT_MS } from "#alert/limits.ts";
 import type { OpenIntegration } from "#alert/tables/deleted-alerts.ts";
-import type { TracedEvent } from "#alert/trace.ts";
+import type { TracedEvent } from "#alert/traces/trace.ts";
 import { labelsOf } from "#alertmanager/labels.ts";
 import type { Routable } from "#alertmanager/routed-topics.ts";
 import { errorMessage } from "#lib/errors.ts";

@@ -1,6 +1,6 @@
 /** Stores `alertmanager.yml` for the whole cluster, and keeps its handlers attached. */
 
-import type { Labels } from "#alert/group-notification.ts";
+import type { Labels } from "#alert/events/group-notification.ts";
 import type { AlertmanagerConfig } from "#alertmanager/config/config.ts";
 import type { InhibitionIndex } from "#alertmanager/inhibition.ts";
 import { CONFIG_LENGTH_MAX, TEAM_CONFIGS_MAX } from "#alertmanager/limits.ts";

@@ -3,15 +3,15 @@
  * where an alert is routed and what inhibits it.
  */
 
-import { type AlertEvent, dataTimeOf, type EventState } from "#alert/event.ts";
-import type { GroupNotification, Labels } from "#alert/group-notification.ts";
-import type { GroupPolicy, RouteGroup } from "#alert/group-policy.ts";
-import type { Routed } from "#alert/handler-kinds.ts";
+import { type AlertEvent, dataTimeOf, type EventState } from "#alert/events/event.ts";
+import type { GroupNotification, Labels } from "#alert/events/group-notification.ts";
+import { isListedOnly } from "#alert/events/listed-only.ts";
+import type { Routed } from "#alert/handlers/handler-kinds.ts";
 import { FIRING_LEVELS, INFO, type Level, OK } from "#alert/level.ts";
-import { isListedOnly } from "#alert/listed-only.ts";
-import type { EventMatch } from "#alert/match.ts";
-import { shownState } from "#alert/shown-state.ts";
-import { RULES_TOPIC } from "#alert/topic-table.ts";
+import type { GroupPolicy, RouteGroup } from "#alert/options/group-policy.ts";
+import type { EventMatch } from "#alert/options/match.ts";
+import { shownState } from "#alert/topics/shown-state.ts";
+import { RULES_TOPIC } from "#alert/topics/topic-table.ts";
 import { type AlertmanagerConfig, configOf, routingTree } from "#alertmanager/config/config.ts";
 import { handlerIdOf, type RoutedSpec } from "#alertmanager/config/handlers.ts";
 import { ConfigError } from "#alertmanager/config/reader.ts";

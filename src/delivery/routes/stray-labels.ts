@@ -6,7 +6,7 @@
  * set when it adopts other labels, or when another member's recovery has left the set out.
  */
 
-import type { GroupNotification, Labels } from "#alert/group-notification.ts";
+import type { GroupNotification, Labels } from "#alert/events/group-notification.ts";
 import { fingerprintOf } from "#alertmanager/fingerprint.ts";
 import { labelsOf } from "#alertmanager/labels.ts";
 import type { AlertGroup } from "./alert-groups.ts";

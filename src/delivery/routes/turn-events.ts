@@ -11,7 +11,7 @@ import {
   type ResendRequest,
   RULES_TOPIC,
   type SingleEvent,
-} from "#alert/event.ts";
+} from "#alert/events/event.ts";
 import { CRITICAL, OK } from "#alert/level.ts";
 import { decoder } from "#lib/decoder.ts";
 import { NS_PER_MS, type Time } from "#lib/time.ts";

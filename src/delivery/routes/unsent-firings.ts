@@ -1,6 +1,6 @@
 /** Lists this member's unsent `lastFiring`s for the other members, and adopts theirs. */
 
-import { isLater } from "#alert/incident.ts";
+import { isLater } from "#alert/events/incident.ts";
 import type { DeliveryContext } from "../context.ts";
 import type { UnsentFiring } from "../replication/calls/read-last-firings.ts";
 import { type GroupedAlert, rowKey } from "./alert-groups.ts";

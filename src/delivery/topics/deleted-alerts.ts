@@ -6,11 +6,11 @@
  * does. Every member keeps its own copies, because all of them apply the deletion.
  */
 
-import { BEFORE_ALL, type EventState, type OriginalEvent } from "#alert/event.ts";
+import { BEFORE_ALL, type EventState, type OriginalEvent } from "#alert/events/event.ts";
 import { OK } from "#alert/level.ts";
 import { type DeletedAlertRow, deletedAlerts } from "#alert/tables/deleted-alerts.ts";
 import { type TopicEvent, topicEventKey } from "#alert/tables/topic-events.ts";
-import { isInlineTopicId } from "#alert/topic-table.ts";
+import { isInlineTopicId } from "#alert/topics/topic-table.ts";
 import { put, remove } from "#storage/store.ts";
 import type { DeliveryContext } from "../context.ts";
 import type { Reconciler } from "../decision/reconciler.ts";

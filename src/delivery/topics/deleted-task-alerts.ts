@@ -4,7 +4,7 @@
  * handlers must send them again.
  */
 
-import type { EventState } from "#alert/event.ts";
+import type { EventState } from "#alert/events/event.ts";
 import { OK } from "#alert/level.ts";
 import { DELETED_TASK_ALERTS_MAX } from "../limits.ts";
 

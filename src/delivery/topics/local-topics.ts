@@ -1,14 +1,14 @@
 /** This member's topics, as the API and replication see them. */
 
-import type { EventState, OwnedEvent } from "#alert/event.ts";
-import { stateShownBy } from "#alert/event.ts";
+import type { EventState, OwnedEvent } from "#alert/events/event.ts";
+import { stateShownBy } from "#alert/events/event.ts";
 import type { HistoryRecorder } from "#alert/history/recorder.ts";
 import type { Level } from "#alert/level.ts";
 import { OK } from "#alert/level.ts";
 import type { TopicDeletion, TopicInfo, TopicStates, Topics } from "#alert/ports.ts";
-import type { StateSummary } from "#alert/topic-store.ts";
-import type { TopicTable } from "#alert/topic-table.ts";
-import { isInlineTopicId } from "#alert/topic-table.ts";
+import type { StateSummary } from "#alert/topics/topic-store.ts";
+import type { TopicTable } from "#alert/topics/topic-table.ts";
+import { isInlineTopicId } from "#alert/topics/topic-table.ts";
 import type { DeliveryContext } from "../context.ts";
 import type { LogMaintenance } from "../log/log-maintenance.ts";
 import { isGroupTurn } from "../routes/turn-events.ts";
@@ -31,7 +31,7 @@ export class LocalTopics implements TopicStates {
     this.#deps = deps;
   }
 
-  /** The topics as people see them. See `alert/escalating.ts`. */
+  /** The topics as people see them. See `alert/escalation/escalating.ts`. */
   get shown(): Topics {
     const { topics } = this.#context;
     return {

@@ -1,16 +1,16 @@
 /** The topics as alert nodes see them. It implements the engine's `AlertPort`. */
 
-import type { EventState, RaisedEvent } from "#alert/event.ts";
-import { stateOf } from "#alert/event.ts";
+import type { EventState, RaisedEvent } from "#alert/events/event.ts";
+import { stateOf } from "#alert/events/event.ts";
+import { incidentAfter, isLater } from "#alert/events/incident.ts";
+import type { Revision } from "#alert/events/revision.ts";
 import type { HistoryRecorder } from "#alert/history/recorder.ts";
-import { incidentAfter, isLater } from "#alert/incident.ts";
 import type { Level } from "#alert/level.ts";
 import { INFO, OK } from "#alert/level.ts";
 import type { EventPublisher, InhibitingAlert } from "#alert/ports.ts";
-import type { Revision } from "#alert/revision.ts";
-import { shownState } from "#alert/shown-state.ts";
-import { isInlineTopicId } from "#alert/topic-table.ts";
-import type { TracedEvent } from "#alert/trace.ts";
+import { shownState } from "#alert/topics/shown-state.ts";
+import { isInlineTopicId } from "#alert/topics/topic-table.ts";
+import type { TracedEvent } from "#alert/traces/trace.ts";
 import type { PropertyCall } from "#tick/environment.ts";
 import type { AlertService } from "../alert-service.ts";
 import type { DeliveryComponents } from "../components.ts";

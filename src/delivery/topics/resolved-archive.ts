@@ -4,7 +4,7 @@
  */
 
 import { Type } from "@sinclair/typebox";
-import type { EventState } from "#alert/event.ts";
+import type { EventState } from "#alert/events/event.ts";
 import { RECOVERED_AT_ONCE } from "#alert/limits.ts";
 import {
   type TopicEvent,
@@ -12,7 +12,7 @@ import {
   topicEvents,
   topicPrefix,
 } from "#alert/tables/topic-events.ts";
-import type { Archive, StateSummary } from "#alert/topic-store.ts";
+import type { Archive, StateSummary } from "#alert/topics/topic-store.ts";
 import type { Clock } from "#lib/clock.ts";
 import { decimal, tuple } from "#lib/decoder.ts";
 import { TimeSlice } from "#lib/yield.ts";

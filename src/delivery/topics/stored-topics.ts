@@ -1,10 +1,10 @@
 /** Implements the `TopicStore` port, plus a variant for when `persist-topics` is off. */
 
-import type { EventState } from "#alert/event.ts";
+import type { EventState } from "#alert/events/event.ts";
 import { OK } from "#alert/level.ts";
 import { RECOVERED_AT_ONCE } from "#alert/limits.ts";
 import { topicEventKey, topicEvents } from "#alert/tables/topic-events.ts";
-import type { LoadedState, TopicStore } from "#alert/topic-store.ts";
+import type { LoadedState, TopicStore } from "#alert/topics/topic-store.ts";
 import type { Clock } from "#lib/clock.ts";
 import { put, remove } from "#storage/store.ts";
 import type { WriteBuffer } from "#storage/write-buffer.ts";

@@ -5,7 +5,7 @@
  * arrived last. The topics can have different owners, so the producer buffers the alert's events.
  */
 
-import type { RaisedEvent } from "#alert/event.ts";
+import type { RaisedEvent } from "#alert/events/event.ts";
 import type { Clock } from "#lib/clock.ts";
 import { MIGRATION_CHECK_MS, MIGRATION_WAIT_MAX_MS } from "../limits.ts";
 

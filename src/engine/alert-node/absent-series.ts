@@ -7,7 +7,7 @@
  * topics, because their series may have disappeared in the meantime.
  */
 
-import { dataTimeOf, type EventState } from "#alert/event.ts";
+import { dataTimeOf, type EventState } from "#alert/events/event.ts";
 import { OK } from "#alert/level.ts";
 import { compareBytes } from "#lib/formats/json.ts";
 import { type Time, ZERO_TIME } from "#lib/time.ts";

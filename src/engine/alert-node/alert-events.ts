@@ -4,13 +4,18 @@
  * It also marks the events of late data, except for inexact results (rule 6 of `docs/late-data.md`).
  */
 
-import { type AlertEvent, type EventState, eventOf, type RaisedEvent } from "#alert/event.ts";
-import { isLater } from "#alert/incident.ts";
+import {
+  type AlertEvent,
+  type EventState,
+  eventOf,
+  type RaisedEvent,
+} from "#alert/events/event.ts";
+import { isLater } from "#alert/events/incident.ts";
+import { messageWithLevel } from "#alert/events/synthetic-recovery.ts";
 import { CRITICAL, type Level, levelName, OK } from "#alert/level.ts";
 import { OVERDUE_AGE_MAX_MS } from "#alert/limits.ts";
-import { alertPageUrl } from "#alert/page-url.ts";
+import { alertPageUrl } from "#alert/message/page-url.ts";
 import type { InhibitingAlert } from "#alert/ports.ts";
-import { messageWithLevel } from "#alert/synthetic-recovery.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { type Time, timeDifference } from "#lib/time.ts";
 import { work } from "#lib/work-meter.ts";

@@ -5,7 +5,7 @@
  * unless flap detection is on or missing data fires. Other groups resume from the state stored in the topics.
  */
 
-import { type EventState, startOf } from "#alert/event.ts";
+import { type EventState, startOf } from "#alert/events/event.ts";
 import { OK } from "#alert/level.ts";
 import { compareTime, type Time, ZERO_TIME } from "#lib/time.ts";
 import { Group, NO_DIMENSIONS } from "#model/group.ts";

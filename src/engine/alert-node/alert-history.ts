@@ -6,7 +6,7 @@
  * the newest, and one pair is omitted.
  */
 
-import { dataTimeOf, type EventState, startOf } from "#alert/event.ts";
+import { dataTimeOf, type EventState, startOf } from "#alert/events/event.ts";
 import { type Level, OK } from "#alert/level.ts";
 import { compareTime, type Time } from "#lib/time.ts";
 import type { Group } from "#model/group.ts";

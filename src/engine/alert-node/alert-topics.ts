@@ -3,11 +3,11 @@
  * script names. Their state is kept in sync, and the inline topic takes precedence.
  */
 
-import type { EventState, RaisedEvent } from "#alert/event.ts";
-import { isLater } from "#alert/incident.ts";
+import type { EventState, RaisedEvent } from "#alert/events/event.ts";
+import { isLater } from "#alert/events/incident.ts";
+import { hasAnnotations, type Revision } from "#alert/events/revision.ts";
+import { type Ending, sharedRecoveryOf } from "#alert/events/synthetic-recovery.ts";
 import { INFO, type Level, OK } from "#alert/level.ts";
-import { hasAnnotations, type Revision } from "#alert/revision.ts";
-import { type Ending, sharedRecoveryOf } from "#alert/synthetic-recovery.ts";
 import type { NodeContext } from "../node.ts";
 import type { AlertPort } from "../ports.ts";
 import type { Placement } from "../replication/ports.ts";

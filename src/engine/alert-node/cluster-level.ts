@@ -5,8 +5,8 @@
  * data is repaired by its next evaluation.
  */
 
-import { dataTimeOf, type EventState } from "#alert/event.ts";
-import { isLater } from "#alert/incident.ts";
+import { dataTimeOf, type EventState } from "#alert/events/event.ts";
+import { isLater } from "#alert/events/incident.ts";
 import { OK } from "#alert/level.ts";
 import { compareTime, type Time } from "#lib/time.ts";
 import type { Group } from "#model/group.ts";

@@ -10,7 +10,7 @@
  * backlog itself tell.
  */
 
-import { dataTimeOf, type EventState, startOf } from "#alert/event.ts";
+import { dataTimeOf, type EventState, startOf } from "#alert/events/event.ts";
 import { type Level, OK } from "#alert/level.ts";
 import { NS_PER_MS } from "#lib/time.ts";
 import { INHIBITION_BACKLOG_MS, RESTORED_INHIBITION_MS } from "../limits.ts";

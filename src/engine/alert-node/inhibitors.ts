@@ -6,7 +6,7 @@
  * Active groups are indexed by their tag values, so a check costs one lookup per distinct tag list.
  */
 
-import type { RaisedEvent } from "#alert/event.ts";
+import type { RaisedEvent } from "#alert/events/event.ts";
 import type { InhibitingAlert } from "#alert/ports.ts";
 
 /** One `.inhibit(category, tags…)`. */

@@ -10,7 +10,6 @@
  * to the receivers whose delay has kept it from them.
  */
 
-import { DESCRIPTIVE_ANNOTATIONS, isFromPrometheus } from "#alert/alert-view.ts";
 import {
   dataTimeOf,
   type EventState,
@@ -19,10 +18,11 @@ import {
   type RaisedEvent,
   startOf,
   stateOf,
-} from "#alert/event.ts";
-import { isLater } from "#alert/incident.ts";
+} from "#alert/events/event.ts";
+import { isLater } from "#alert/events/incident.ts";
+import { recoveryOf } from "#alert/events/synthetic-recovery.ts";
 import { type Level, OK } from "#alert/level.ts";
-import { recoveryOf } from "#alert/synthetic-recovery.ts";
+import { DESCRIPTIVE_ANNOTATIONS, isFromPrometheus } from "#alert/message/alert-view.ts";
 import { addDuration, formatTime } from "#lib/time.ts";
 import { escapeHtml } from "#template/html/escapes.ts";
 import type { PeriodCursor } from "../missed-periods/period-cursor.ts";

@@ -4,8 +4,8 @@
  * delivery omits its message.
  */
 
-import { dataTimeOf } from "#alert/event.ts";
-import { isLater } from "#alert/incident.ts";
+import { dataTimeOf } from "#alert/events/event.ts";
+import { isLater } from "#alert/events/incident.ts";
 import { OK } from "#alert/level.ts";
 import type { NodeContext } from "../node.ts";
 import type { AlertGroups } from "./alert-groups.ts";

@@ -4,7 +4,7 @@
  * restarted says nothing about whether the alert is resolved.
  */
 
-import { dataTimeOf, type EventState } from "#alert/event.ts";
+import { dataTimeOf, type EventState } from "#alert/events/event.ts";
 import { type Level, OK } from "#alert/level.ts";
 import type { Point } from "#model/point.ts";
 import type { NodeContext } from "../node.ts";

@@ -3,7 +3,7 @@
  * the incidents that were worse than that (`alert-node/past-events.ts`).
  */
 
-import type { RaisedEvent } from "#alert/event.ts";
+import type { RaisedEvent } from "#alert/events/event.ts";
 import { FIRING_LEVELS, type Level, OK } from "#alert/level.ts";
 import { type Span, unionOf } from "./period-marks.ts";
 

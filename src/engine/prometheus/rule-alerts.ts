@@ -1,6 +1,6 @@
 /** What Prometheus adds to the alerts of a rule when it sends them. It is not part of their IDs. */
 
-import type { AlertEvent, EventState } from "#alert/event.ts";
+import type { AlertEvent, EventState } from "#alert/events/event.ts";
 import { OK } from "#alert/level.ts";
 import { groupIdOfTags } from "#model/group.ts";
 import { argument, Calls } from "../calls.ts";

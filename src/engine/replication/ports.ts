@@ -1,6 +1,6 @@
 /** What the engine offers to `agreement/`, which keeps a task's replicas in agreement. */
 
-import type { EventState, RaisedEvent } from "#alert/event.ts";
+import type { EventState, RaisedEvent } from "#alert/events/event.ts";
 import type { Level } from "#alert/level.ts";
 import type { Group } from "#model/group.ts";
 import type { Point } from "#model/point.ts";

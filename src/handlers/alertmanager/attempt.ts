@@ -1,12 +1,16 @@
 /** One attempt to notify an integration: its alert group, rendered templates and secrets. */
 
-import type { OutgoingEvent } from "#alert/event.ts";
-import { eventsIn } from "#alert/event-kinds.ts";
-import { type GroupNotification, type NotifiedAlert, statusOf } from "#alert/group-notification.ts";
-import type { Delivery } from "#alert/handler.ts";
+import type { OutgoingEvent } from "#alert/events/event.ts";
+import { eventsIn } from "#alert/events/event-kinds.ts";
+import {
+  type GroupNotification,
+  type NotifiedAlert,
+  statusOf,
+} from "#alert/events/group-notification.ts";
+import type { Delivery } from "#alert/handlers/handler.ts";
+import { validPart } from "#alert/handlers/optional-parts.ts";
 import { levelName, OK } from "#alert/level.ts";
 import type { Message } from "#alert/message/message.ts";
-import { validPart } from "#alert/optional-parts.ts";
 import type { ConfigJson } from "#alertmanager/config/reader.ts";
 import type { Secret, SecretTemplate, TemplateText } from "#alertmanager/receivers/fields.ts";
 import { templateData } from "#alertmanager/templates/data.ts";

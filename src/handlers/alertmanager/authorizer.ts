@@ -1,6 +1,6 @@
 /** Produces the `Authorization` header that an `http_config` asks for. */
 
-import type { HandlerServices } from "#alert/handler.ts";
+import type { HandlerServices } from "#alert/handlers/handler.ts";
 import type { HttpConfig, OAuth2Config } from "#alertmanager/receivers/http-config.ts";
 import { OauthToken, type PostForm } from "#clients/oauth-token.ts";
 import { permanentError } from "#clients/send-error.ts";

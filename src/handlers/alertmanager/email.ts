@@ -1,8 +1,8 @@
 /** Sends an alert group by email, over the connections that the `smtp` handlers share. */
 
 import { isIP } from "node:net";
-import type { HandlerServices } from "#alert/handler.ts";
-import { EMAIL_ADDRESS, knownProblems } from "#alert/optional-parts.ts";
+import type { HandlerServices } from "#alert/handlers/handler.ts";
+import { EMAIL_ADDRESS, knownProblems } from "#alert/handlers/optional-parts.ts";
 import type { ConfigOf } from "#alertmanager/receivers/registry.ts";
 import { networkErrorText, permanentError, retryableError } from "#clients/send-error.ts";
 import type { Mail, SmtpSettings } from "#clients/smtp.ts";

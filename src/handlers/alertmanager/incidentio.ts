@@ -1,6 +1,10 @@
 /** Posts an alert group to an Alertmanager source of incident.io. */
 
-import { type GroupNotification, type NotifiedAlert, statusOf } from "#alert/group-notification.ts";
+import {
+  type GroupNotification,
+  type NotifiedAlert,
+  statusOf,
+} from "#alert/events/group-notification.ts";
 import type { ConfigOf } from "#alertmanager/receivers/registry.ts";
 import { dataJson } from "#alertmanager/templates/data.ts";
 import { encodePlainJson } from "#lib/formats/json.ts";

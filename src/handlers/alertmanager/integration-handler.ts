@@ -1,8 +1,8 @@
 /** The handler of one integration of an Alertmanager receiver. */
 
-import type { Handler, HandlerServices } from "#alert/handler.ts";
-import { secrecyOf } from "#alert/option-schema.ts";
-import { knownProblems } from "#alert/optional-parts.ts";
+import type { Handler, HandlerServices } from "#alert/handlers/handler.ts";
+import { knownProblems } from "#alert/handlers/optional-parts.ts";
+import { secrecyOf } from "#alert/options/option-schema.ts";
 import { configFromJson, configProblem } from "#alertmanager/config/reader.ts";
 import type { IntegrationOptions } from "#alertmanager/integration.ts";
 import type { References } from "#alertmanager/receivers/fields.ts";

@@ -3,7 +3,7 @@
  * Alertmanager's, so either program continues the issues of the other.
  */
 
-import type { Outcome } from "#alert/outcome.ts";
+import type { Outcome } from "#alert/handlers/outcome.ts";
 import type { ConfigOf } from "#alertmanager/receivers/registry.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import { truncate } from "#lib/formats/truncate.ts";

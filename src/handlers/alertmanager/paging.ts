@@ -1,7 +1,7 @@
 /** Notifies PagerDuty, Opsgenie, VictorOps, Pushover and Amazon SNS of an alert group. */
 
-import { assigneeOf } from "#alert/event-kinds.ts";
-import { commonPairs } from "#alert/group-notification.ts";
+import { assigneeOf } from "#alert/events/event-kinds.ts";
+import { commonPairs } from "#alert/events/group-notification.ts";
 import type { ConfigOf } from "#alertmanager/receivers/registry.ts";
 import { environmentKeys } from "#clients/cloud/aws-credentials.ts";
 import { permanentError } from "#clients/send-error.ts";

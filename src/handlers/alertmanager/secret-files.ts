@@ -7,7 +7,7 @@
 
 import { readFile, realpath, stat } from "node:fs/promises";
 import { resolve, sep } from "node:path";
-import type { HandlerServices } from "#alert/handler.ts";
+import type { HandlerServices } from "#alert/handlers/handler.ts";
 import { permanentError, retryableError, SendError } from "#clients/send-error.ts";
 import { errorCode } from "#lib/errors.ts";
 import { readUserText, TextError } from "#lib/formats/user-text.ts";

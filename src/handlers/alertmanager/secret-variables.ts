@@ -5,7 +5,7 @@
  * `[alert] secret-env` are read.
  */
 
-import type { Handler, HandlerKind, HandlerServices } from "#alert/handler.ts";
+import type { Handler, HandlerKind, HandlerServices } from "#alert/handlers/handler.ts";
 import type { IntegrationOptions } from "#alertmanager/integration.ts";
 import {
   isReference,

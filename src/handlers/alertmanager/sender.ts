@@ -1,7 +1,7 @@
 /** What each type of integration implements, and the part that all HTTP integrations share. */
 
-import type { HandlerServices } from "#alert/handler.ts";
-import type { Outcome } from "#alert/outcome.ts";
+import type { HandlerServices } from "#alert/handlers/handler.ts";
+import type { Outcome } from "#alert/handlers/outcome.ts";
 import type { TemplateText } from "#alertmanager/receivers/fields.ts";
 import type { HttpConfig } from "#alertmanager/receivers/http-config.ts";
 import { withTimeout } from "#clients/http.ts";

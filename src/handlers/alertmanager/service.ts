@@ -1,14 +1,14 @@
 /** An entry of `service_configs`: hands an alert group to the handler of any service that reaches people. */
 
-import { DisabledServices } from "#alert/disabled-services.ts";
-import { type OutgoingEvent, type RouteGroupEvent, RULES_TOPIC } from "#alert/event.ts";
-import { assigneeOf } from "#alert/event-kinds.ts";
-import { commonPairs, type GroupNotification } from "#alert/group-notification.ts";
-import type { Delivery, Handler, HandlerKind, HandlerServices } from "#alert/handler.ts";
-import { advisoriesFor, optionProblem } from "#alert/handler-kinds.ts";
-import { templateErrors } from "#alert/handler-templates.ts";
-import { propertiesOf, typeOf } from "#alert/option-schema.ts";
-import { SENT } from "#alert/outcome.ts";
+import { type OutgoingEvent, type RouteGroupEvent, RULES_TOPIC } from "#alert/events/event.ts";
+import { assigneeOf } from "#alert/events/event-kinds.ts";
+import { commonPairs, type GroupNotification } from "#alert/events/group-notification.ts";
+import { DisabledServices } from "#alert/handlers/disabled-services.ts";
+import type { Delivery, Handler, HandlerKind, HandlerServices } from "#alert/handlers/handler.ts";
+import { advisoriesFor, optionProblem } from "#alert/handlers/handler-kinds.ts";
+import { SENT } from "#alert/handlers/outcome.ts";
+import { templateErrors } from "#alert/options/handler-templates.ts";
+import { propertiesOf, typeOf } from "#alert/options/option-schema.ts";
 import { configFromJson, configProblem } from "#alertmanager/config/reader.ts";
 import type { IntegrationOptions } from "#alertmanager/integration.ts";
 import { keysOf, readKey } from "#alertmanager/receivers/read-keys.ts";

@@ -1,6 +1,6 @@
 /** Posts a Slack message with one attachment, through a webhook or the Web API. */
 
-import { SENT } from "#alert/outcome.ts";
+import { SENT } from "#alert/handlers/outcome.ts";
 import type { ConfigOf } from "#alertmanager/receivers/registry.ts";
 import { truncate } from "#lib/formats/truncate.ts";
 import { postedIn, updateRequest } from "../chat/slack-api.ts";

@@ -1,7 +1,7 @@
 /** Adds the chart to a notification. A chart never costs the page, and delays it only briefly. */
 
-import type { Delivery, HandlerServices } from "#alert/handler.ts";
-import type { Outcome } from "#alert/outcome.ts";
+import type { Delivery, HandlerServices } from "#alert/handlers/handler.ts";
+import type { Outcome } from "#alert/handlers/outcome.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { CHART_WAIT_MS } from "../limits.ts";
 import type { ServiceRequest } from "../service-handler.ts";

@@ -2,7 +2,7 @@
 
 import type { IncidentContext } from "#alert/message/incident-context.ts";
 import type { Message } from "#alert/message/message.ts";
-import { setting } from "#alert/option-schema.ts";
+import { setting } from "#alert/options/option-schema.ts";
 import { formatLocalTime } from "#lib/zones/wall-time.ts";
 import { ACK_LABEL } from "../text/ack-button.ts";
 

@@ -3,7 +3,7 @@
  * connection never delays a page.
  */
 
-import type { HandlerServices } from "#alert/handler.ts";
+import type { HandlerServices } from "#alert/handlers/handler.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { CLICKS_BACKOFF_MAX_MS, CLICKS_BACKOFF_MS } from "../limits.ts";
 import { type SectionReader, sectionElements } from "../options/section-reader.ts";

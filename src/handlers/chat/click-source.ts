@@ -1,6 +1,6 @@
 /** What the chats have in common that report clicks on buttons. */
 
-import type { HandlerServices } from "#alert/handler.ts";
+import type { HandlerServices } from "#alert/handlers/handler.ts";
 import { withTimeout } from "#clients/http.ts";
 import { sendFollowUp } from "../http/follow-ups.ts";
 import { sendHttp } from "../http/http-sender.ts";

@@ -5,7 +5,7 @@
  * each later notification is also a reply. Among the replies, only a reminder has buttons.
  */
 
-import type { Delivery } from "#alert/handler.ts";
+import type { Delivery } from "#alert/handlers/handler.ts";
 import type { IncidentContext } from "#alert/message/incident-context.ts";
 import type { Message } from "#alert/message/message.ts";
 import { truncateToBytes } from "#lib/formats/truncate.ts";

@@ -6,7 +6,7 @@
  */
 
 import { isIP } from "node:net";
-import type { HandlerServices } from "#alert/handler.ts";
+import type { HandlerServices } from "#alert/handlers/handler.ts";
 
 export type AddressGuard = Pick<HandlerServices, "isBlocked" | "ownHeaders">;
 

@@ -1,6 +1,6 @@
 /** Sends a notification's request, follows its redirects, and reads the final response. */
 
-import type { HandlerServices } from "#alert/handler.ts";
+import type { HandlerServices } from "#alert/handlers/handler.ts";
 import { dropsBody, truncatedText } from "#clients/http.ts";
 import { RESPONSE_BYTES_MAX } from "../limits.ts";
 import { shownUrl } from "../options/secrets.ts";

@@ -6,8 +6,8 @@
  * sent again. They are retried a few times with backoff.
  */
 
-import type { HandlerServices } from "#alert/handler.ts";
-import type { Outcome } from "#alert/outcome.ts";
+import type { HandlerServices } from "#alert/handlers/handler.ts";
+import type { Outcome } from "#alert/handlers/outcome.ts";
 import { errorMessage } from "#lib/errors.ts";
 import {
   FOLLOW_UP_ATTEMPTS_MAX,

@@ -5,7 +5,7 @@
  * retried, honouring `Retry-After`. Every other status is a rejection.
  */
 
-import { type Outcome, SENT } from "#alert/outcome.ts";
+import { type Outcome, SENT } from "#alert/handlers/outcome.ts";
 import { truncate } from "#lib/formats/truncate.ts";
 import { ERROR_BODY_MAX, ERROR_START_MAX } from "../limits.ts";
 import { shownUrl } from "../options/secrets.ts";

@@ -5,8 +5,8 @@
  * Secrets are redacted from all errors.
  */
 
-import type { Delivery, HandlerServices } from "#alert/handler.ts";
-import { type Outcome, SENT } from "#alert/outcome.ts";
+import type { Delivery, HandlerServices } from "#alert/handlers/handler.ts";
+import { type Outcome, SENT } from "#alert/handlers/outcome.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { URLS_KEPT_MAX } from "../limits.ts";
 import { redactSecrets, secretsOfUrl } from "../options/secrets.ts";

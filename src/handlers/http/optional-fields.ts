@@ -1,4 +1,4 @@
-/** Repeats a rejected request without its optional fields. `alert/optional-parts.ts` has the rule. */
+/** Repeats a rejected request without its optional fields. `alert/handlers/optional-parts.ts` has the rule. */
 
 import { encodeJson } from "#lib/formats/json.ts";
 import { isSuccess, type ResponseRules } from "./http-outcome.ts";

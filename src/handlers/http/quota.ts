@@ -1,6 +1,6 @@
 /** Enforces the rate limit of a receiver that accepts surplus requests, and drops them later. */
 
-import type { Outcome } from "#alert/outcome.ts";
+import type { Outcome } from "#alert/handlers/outcome.ts";
 import type { Clock } from "#lib/clock.ts";
 
 export interface Quota {

@@ -1,6 +1,6 @@
 /** Sends a notification to all replicas of a service, without waiting for the slowest. */
 
-import type { Outcome } from "#alert/outcome.ts";
+import type { Outcome } from "#alert/handlers/outcome.ts";
 import { withTimeout } from "#clients/http.ts";
 import type { Clock } from "#lib/clock.ts";
 import { REPLICA_MS_MAX } from "../limits.ts";

@@ -6,19 +6,19 @@
  */
 
 import type { Static } from "@sinclair/typebox";
-import type { RaisedEvent } from "#alert/event.ts";
-import { asRaised } from "#alert/event-kinds.ts";
+import type { RaisedEvent } from "#alert/events/event.ts";
+import { asRaised } from "#alert/events/event-kinds.ts";
+import { isSilentRecovery } from "#alert/events/synthetic-recovery.ts";
 import {
   type Delivery,
   defineHandler,
   type Handler,
   type HandlerServices,
-} from "#alert/handler.ts";
+} from "#alert/handlers/handler.ts";
+import { type Outcome, SENT } from "#alert/handlers/outcome.ts";
 import { type Level, OK } from "#alert/level.ts";
-import { option, optionsSchema } from "#alert/option-schema.ts";
-import { type Outcome, SENT } from "#alert/outcome.ts";
-import { alertPageUrl } from "#alert/page-url.ts";
-import { isSilentRecovery } from "#alert/synthetic-recovery.ts";
+import { alertPageUrl } from "#alert/message/page-url.ts";
+import { option, optionsSchema } from "#alert/options/option-schema.ts";
 import type { Cancel } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { DurationNs } from "#lib/int64.ts";

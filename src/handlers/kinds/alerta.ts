@@ -1,11 +1,11 @@
 /** `alerta`: an alert in Alerta; a recovery sends severity `ok`. */
 
-import { resultData } from "#alert/data.ts";
-import type { OutgoingEvent } from "#alert/event.ts";
-import type { Delivery } from "#alert/handler.ts";
-import { SAMPLE_DELIVERY, templateErrors } from "#alert/handler-templates.ts";
+import { resultData } from "#alert/events/data.ts";
+import type { OutgoingEvent } from "#alert/events/event.ts";
+import type { Delivery } from "#alert/handlers/handler.ts";
 import { CRITICAL, INFO, type Level, OK, WARNING } from "#alert/level.ts";
-import { type Given, inherited, option, setting } from "#alert/option-schema.ts";
+import { SAMPLE_DELIVERY, templateErrors } from "#alert/options/handler-templates.ts";
+import { type Given, inherited, option, setting } from "#alert/options/option-schema.ts";
 import { parseGoDuration } from "#lib/duration.ts";
 import type { DurationNs } from "#lib/int64.ts";
 import { GoStruct, stringMap } from "#template/values.ts";

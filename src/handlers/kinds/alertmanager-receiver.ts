@@ -4,8 +4,8 @@
  * The implementation is in `handlers/alertmanager/`. It loads with the first such handler.
  */
 
-import { defineHandler } from "#alert/handler.ts";
-import { option, optionsSchema } from "#alert/option-schema.ts";
+import { defineHandler } from "#alert/handlers/handler.ts";
+import { option, optionsSchema } from "#alert/options/option-schema.ts";
 import {
   INTEGRATION_KIND,
   type IntegrationOptions,

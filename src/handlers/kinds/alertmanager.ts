@@ -7,9 +7,9 @@
  * on restart.
  */
 
-import type { OutgoingEvent } from "#alert/event.ts";
+import type { OutgoingEvent } from "#alert/events/event.ts";
 import { levelName, OK } from "#alert/level.ts";
-import { inherited, setting } from "#alert/option-schema.ts";
+import { inherited, setting } from "#alert/options/option-schema.ts";
 import { HOUR } from "#lib/duration.ts";
 import { formatTime } from "#lib/time.ts";
 import { SectionReader, sectionElements } from "../options/section-reader.ts";

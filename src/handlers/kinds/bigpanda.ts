@@ -1,8 +1,8 @@
 /** `bigpanda`: an alert in BigPanda; a recovery sends status `ok`. */
 
-import type { Delivery } from "#alert/handler.ts";
+import type { Delivery } from "#alert/handlers/handler.ts";
 import type { Level } from "#alert/level.ts";
-import { inherited, option, setting } from "#alert/option-schema.ts";
+import { inherited, option, setting } from "#alert/options/option-schema.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import { truncate } from "#lib/formats/truncate.ts";
 import { optionTemplate, renderOption } from "../options/option-template.ts";

@@ -1,11 +1,11 @@
 /** `discord`: a message with an embed, through a workspace's webhook. */
 
-import type { OutgoingEvent } from "#alert/event.ts";
-import type { Delivery } from "#alert/handler.ts";
+import type { OutgoingEvent } from "#alert/events/event.ts";
+import type { Delivery } from "#alert/handlers/handler.ts";
+import { WEB_URL } from "#alert/handlers/optional-parts.ts";
 import { CRITICAL, type Level, WARNING } from "#alert/level.ts";
 import type { Message } from "#alert/message/message.ts";
-import { inherited, setting } from "#alert/option-schema.ts";
-import { WEB_URL } from "#alert/optional-parts.ts";
+import { inherited, setting } from "#alert/options/option-schema.ts";
 import { truncate } from "#lib/formats/truncate.ts";
 import { formatTime } from "#lib/time.ts";
 import { CHART_FILE, type ChartImage, chartRequest, uploadRequest } from "../chart/attach.ts";

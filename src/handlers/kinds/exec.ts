@@ -9,9 +9,9 @@
  * starts when the slow one has exited.
  */
 
-import type { Delivery, Handler, HandlerServices } from "#alert/handler.ts";
-import { option } from "#alert/option-schema.ts";
-import { type Outcome, SENT } from "#alert/outcome.ts";
+import type { Delivery, Handler, HandlerServices } from "#alert/handlers/handler.ts";
+import { type Outcome, SENT } from "#alert/handlers/outcome.ts";
+import { option } from "#alert/options/option-schema.ts";
 import { strings } from "#engine/calls.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { isSecretName } from "#lib/http/redact-url.ts";

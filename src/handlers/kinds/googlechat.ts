@@ -1,7 +1,7 @@
 /** `googlechat`: a message in a Google Chat space, through its webhook. Messages of one alert share a thread. */
 
 import type { Level } from "#alert/level.ts";
-import { inherited } from "#alert/option-schema.ts";
+import { inherited } from "#alert/options/option-schema.ts";
 import { fittingBody } from "#lib/formats/truncate.ts";
 import { jsonBytes, renderText, SLACK } from "../message/text.ts";
 import { defineService } from "../service.ts";

@@ -1,7 +1,7 @@
 /** `hipchat`: a room notification. */
 
 import { CRITICAL, type Level, WARNING } from "#alert/level.ts";
-import { inherited, setting } from "#alert/option-schema.ts";
+import { inherited, setting } from "#alert/options/option-schema.ts";
 import { truncate } from "#lib/formats/truncate.ts";
 import { defineService } from "../service.ts";
 import { type Contract, joinUrl, sortedJsonBody } from "../service-handler.ts";

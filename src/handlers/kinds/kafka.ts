@@ -5,11 +5,11 @@
  * partitioner share connections.
  */
 
-import { postTemplateData } from "#alert/data.ts";
-import type { Delivery, HandlerServices } from "#alert/handler.ts";
-import { BODY_SAMPLE } from "#alert/handler-templates.ts";
-import { type Given, option } from "#alert/option-schema.ts";
-import type { Outcome } from "#alert/outcome.ts";
+import { postTemplateData } from "#alert/events/data.ts";
+import type { Delivery, HandlerServices } from "#alert/handlers/handler.ts";
+import type { Outcome } from "#alert/handlers/outcome.ts";
+import { BODY_SAMPLE } from "#alert/options/handler-templates.ts";
+import { type Given, option } from "#alert/options/option-schema.ts";
 import { PARTITION_ALGORITHMS, type PartitionAlgorithm } from "#clients/kafka/partition.ts";
 import { KafkaClient, type KafkaSettings } from "#clients/kafka/producer.ts";
 import { Calls } from "#engine/calls.ts";

@@ -4,8 +4,8 @@
  */
 
 import { isAbsolute } from "node:path";
-import { option } from "#alert/option-schema.ts";
-import { SENT } from "#alert/outcome.ts";
+import { SENT } from "#alert/handlers/outcome.ts";
+import { option } from "#alert/options/option-schema.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { AppendedFile } from "../appended-file.ts";
 import { eventJson } from "../event-json.ts";

@@ -1,9 +1,9 @@
 /** `mattermost`: a coloured message in a Mattermost channel, through an incoming webhook. */
 
-import type { Delivery } from "#alert/handler.ts";
+import type { Delivery } from "#alert/handlers/handler.ts";
 import type { Level } from "#alert/level.ts";
 import type { Message } from "#alert/message/message.ts";
-import { inherited } from "#alert/option-schema.ts";
+import { inherited } from "#alert/options/option-schema.ts";
 import { truncate } from "#lib/formats/truncate.ts";
 import { CHAT_MARKUP, jsonBytes, renderText, TITLED_CHAT } from "../message/text.ts";
 import { enabledSection } from "../options/section-reader.ts";

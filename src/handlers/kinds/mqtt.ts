@@ -6,9 +6,9 @@
  */
 
 import { createHash } from "node:crypto";
-import type { HandlerServices } from "#alert/handler.ts";
-import { option } from "#alert/option-schema.ts";
-import type { Outcome } from "#alert/outcome.ts";
+import type { HandlerServices } from "#alert/handlers/handler.ts";
+import type { Outcome } from "#alert/handlers/outcome.ts";
+import { option } from "#alert/options/option-schema.ts";
 import { MqttClient, type MqttQos, type MqttSettings } from "#clients/mqtt.ts";
 import { Calls } from "#engine/calls.ts";
 import { value } from "#engine/properties.ts";

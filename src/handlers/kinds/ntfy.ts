@@ -1,9 +1,9 @@
 /** `ntfy`: a push message by an ntfy server; its priority follows the level. */
 
+import { ANY_URL } from "#alert/handlers/optional-parts.ts";
 import { type Level, levelName } from "#alert/level.ts";
 import type { Message } from "#alert/message/message.ts";
-import { inherited, setting } from "#alert/option-schema.ts";
-import { ANY_URL } from "#alert/optional-parts.ts";
+import { inherited, setting } from "#alert/options/option-schema.ts";
 import { fittingBody, truncate, truncateToBytes } from "#lib/formats/truncate.ts";
 import { CHART_FILE, PNG_TYPE } from "../chart/attach.ts";
 import { buttonLabel, buttonsOf, jsonBytes, PLAIN, renderText } from "../message/text.ts";

@@ -3,8 +3,8 @@
  * `delivery/oncall/oncall-handlers.ts`.
  */
 
-import { defineHandler } from "#alert/handler.ts";
-import { option, optionsSchema } from "#alert/option-schema.ts";
+import { defineHandler } from "#alert/handlers/handler.ts";
+import { option, optionsSchema } from "#alert/options/option-schema.ts";
 import { loopsError, readSteps } from "#domain/escalation-steps.ts";
 import { validating } from "#lib/input/validation.ts";
 import type { DurationNs } from "#lib/int64.ts";

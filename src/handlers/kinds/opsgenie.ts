@@ -3,12 +3,12 @@
  * Management. A recovery adds a note to the alert or closes it.
  */
 
-import { resultData } from "#alert/data.ts";
-import type { OutgoingEvent } from "#alert/event.ts";
-import type { Delivery, HandlerKind } from "#alert/handler.ts";
+import { resultData } from "#alert/events/data.ts";
+import type { OutgoingEvent } from "#alert/events/event.ts";
+import type { Delivery, HandlerKind } from "#alert/handlers/handler.ts";
+import { formatOf } from "#alert/handlers/optional-parts.ts";
 import { CRITICAL, type Level, levelName, OK, WARNING } from "#alert/level.ts";
-import { inherited, setting } from "#alert/option-schema.ts";
-import { formatOf } from "#alert/optional-parts.ts";
+import { inherited, setting } from "#alert/options/option-schema.ts";
 import { encodeJson, sorted } from "#lib/formats/json.ts";
 import { truncate } from "#lib/formats/truncate.ts";
 import { renderText, TITLED } from "../message/text.ts";

@@ -1,12 +1,12 @@
 /** `pagerduty` and `pagerduty2`: versions 1 and 2 of the Events API. A recovery resolves the incident. */
 
 import { Type } from "@sinclair/typebox";
-import { resultData } from "#alert/data.ts";
-import type { OutgoingEvent } from "#alert/event.ts";
-import { assigneeOf } from "#alert/event-kinds.ts";
-import type { Delivery } from "#alert/handler.ts";
+import { resultData } from "#alert/events/data.ts";
+import type { OutgoingEvent } from "#alert/events/event.ts";
+import { assigneeOf } from "#alert/events/event-kinds.ts";
+import type { Delivery } from "#alert/handlers/handler.ts";
 import { INFO, levelName, OK } from "#alert/level.ts";
-import { type CustomProperty, inherited, option, setting } from "#alert/option-schema.ts";
+import { type CustomProperty, inherited, option, setting } from "#alert/options/option-schema.ts";
 import { Calls, strings } from "#engine/calls.ts";
 import { truncate, truncateToBytes } from "#lib/formats/truncate.ts";
 import { formatTime } from "#lib/time.ts";

@@ -7,11 +7,15 @@
 
 import { createHmac } from "node:crypto";
 import { readFileSync, statSync } from "node:fs";
-import { postTemplateData } from "#alert/data.ts";
-import type { Delivery, Handler, HandlerServices } from "#alert/handler.ts";
-import { BODY_SAMPLE, type HandlerTemplates, templateErrors } from "#alert/handler-templates.ts";
-import { type Given, option } from "#alert/option-schema.ts";
-import type { Outcome } from "#alert/outcome.ts";
+import { postTemplateData } from "#alert/events/data.ts";
+import type { Delivery, Handler, HandlerServices } from "#alert/handlers/handler.ts";
+import type { Outcome } from "#alert/handlers/outcome.ts";
+import {
+  BODY_SAMPLE,
+  type HandlerTemplates,
+  templateErrors,
+} from "#alert/options/handler-templates.ts";
+import { type Given, option } from "#alert/options/option-schema.ts";
 import { withTimeout } from "#clients/http.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { readUserText } from "#lib/formats/user-text.ts";

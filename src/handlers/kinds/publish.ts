@@ -4,10 +4,10 @@
  */
 
 import type { Static } from "@sinclair/typebox";
-import { asRaised } from "#alert/event-kinds.ts";
-import { defineHandler } from "#alert/handler.ts";
-import { option, optionsSchema } from "#alert/option-schema.ts";
-import { SENT } from "#alert/outcome.ts";
+import { asRaised } from "#alert/events/event-kinds.ts";
+import { defineHandler } from "#alert/handlers/handler.ts";
+import { SENT } from "#alert/handlers/outcome.ts";
+import { option, optionsSchema } from "#alert/options/option-schema.ts";
 import { PUBLISH_HOPS_MAX } from "../limits.ts";
 
 const options = optionsSchema({

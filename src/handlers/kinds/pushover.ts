@@ -5,13 +5,13 @@
  * callback. It has a tag, by which any member cancels it when the alert is acknowledged or resolved.
  */
 
-import type { OutgoingEvent } from "#alert/event.ts";
-import { assigneeOf, eventsIn, needsAnswer } from "#alert/event-kinds.ts";
-import type { Delivery } from "#alert/handler.ts";
+import type { OutgoingEvent } from "#alert/events/event.ts";
+import { assigneeOf, eventsIn, needsAnswer } from "#alert/events/event-kinds.ts";
+import type { Delivery } from "#alert/handlers/handler.ts";
+import { SENT } from "#alert/handlers/outcome.ts";
 import { CRITICAL, INFO, type Level, OK } from "#alert/level.ts";
 import { type Message, mainAction } from "#alert/message/message.ts";
-import { inherited, option, setting } from "#alert/option-schema.ts";
-import { SENT } from "#alert/outcome.ts";
+import { inherited, option, setting } from "#alert/options/option-schema.ts";
 import { RECEIPT_PATH } from "#domain/http/ack-path.ts";
 import { sorted } from "#lib/formats/json.ts";
 import { truncate } from "#lib/formats/truncate.ts";

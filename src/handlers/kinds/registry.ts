@@ -1,6 +1,6 @@
 /** All handler kinds, sorted by name. A new kind is a file and a line here. */
 
-import type { HandlerKind } from "#alert/handler.ts";
+import type { HandlerKind } from "#alert/handlers/handler.ts";
 import { aggregate } from "./aggregate.ts";
 import { alerta } from "./alerta.ts";
 import { alertmanager } from "./alertmanager.ts";

@@ -1,9 +1,9 @@
 /** `sensu`: sends a check result over TCP to the Sensu client, which replies `ok`. */
 
-import type { Delivery, HandlerServices } from "#alert/handler.ts";
+import type { Delivery, HandlerServices } from "#alert/handlers/handler.ts";
+import { type Outcome, SENT } from "#alert/handlers/outcome.ts";
 import type { Level } from "#alert/level.ts";
-import { type Given, inherited, option, setting } from "#alert/option-schema.ts";
-import { type Outcome, SENT } from "#alert/outcome.ts";
+import { type Given, inherited, option, setting } from "#alert/options/option-schema.ts";
 import {
   optionTemplate,
   rejectingTemplateErrors,

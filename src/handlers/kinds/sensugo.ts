@@ -1,7 +1,7 @@
 /** `sensugo`: a check's result as an event of Sensu Go, by its HTTP API. */
 
 import type { Level } from "#alert/level.ts";
-import { inherited, setting } from "#alert/option-schema.ts";
+import { inherited, setting } from "#alert/options/option-schema.ts";
 import { fittingBody } from "#lib/formats/truncate.ts";
 import { defineService } from "../service.ts";
 import { type Contract, joinUrl, jsonBody, tokenAuth } from "../service-handler.ts";

@@ -1,10 +1,10 @@
 /** `servicenow`: an event record in the event management table. */
 
-import { templateFields } from "#alert/data.ts";
-import type { OutgoingEvent } from "#alert/event.ts";
-import { SAMPLE_DELIVERY } from "#alert/handler-templates.ts";
+import { templateFields } from "#alert/events/data.ts";
+import type { OutgoingEvent } from "#alert/events/event.ts";
 import { type Level, OK } from "#alert/level.ts";
-import { inherited, option } from "#alert/option-schema.ts";
+import { SAMPLE_DELIVERY } from "#alert/options/handler-templates.ts";
+import { inherited, option } from "#alert/options/option-schema.ts";
 import { encodeJson, sorted } from "#lib/formats/json.ts";
 import { truncateToBytes } from "#lib/formats/truncate.ts";
 import { GoStruct, stringMap } from "#template/values.ts";

@@ -5,12 +5,12 @@
  * `chat/slack-message.ts` adds the threads, buttons and charts that the configuration turns on.
  */
 
-import { needsAnswer } from "#alert/event-kinds.ts";
-import type { Delivery } from "#alert/handler.ts";
+import { needsAnswer } from "#alert/events/event-kinds.ts";
+import type { Delivery } from "#alert/handlers/handler.ts";
+import { SENT } from "#alert/handlers/outcome.ts";
 import { type Level, OK } from "#alert/level.ts";
 import type { Message } from "#alert/message/message.ts";
-import { inherited, setting } from "#alert/option-schema.ts";
-import { SENT } from "#alert/outcome.ts";
+import { inherited, setting } from "#alert/options/option-schema.ts";
 import { splitText, truncate } from "#lib/formats/truncate.ts";
 import { ALLOW_ANYONE } from "../chat/buttons.ts";
 import {

@@ -8,9 +8,9 @@
  */
 
 import { type Static, Type } from "@sinclair/typebox";
-import { eventKey, type OutgoingEvent } from "#alert/event.ts";
-import type { Delivery, HandlerServices } from "#alert/handler.ts";
-import { type Outcome, SENT } from "#alert/outcome.ts";
+import { eventKey, type OutgoingEvent } from "#alert/events/event.ts";
+import type { Delivery, HandlerServices } from "#alert/handlers/handler.ts";
+import { type Outcome, SENT } from "#alert/handlers/outcome.ts";
 import type { RejectedRecipient } from "#clients/smtp.ts";
 import type { Clock } from "#lib/clock.ts";
 import { mapOf, Text } from "#lib/decoder.ts";

@@ -1,7 +1,7 @@
 /** Stores the refresh tokens that an OAuth provider issues in place of the configured one. */
 
 import { Type } from "@sinclair/typebox";
-import type { HandlerServices } from "#alert/handler.ts";
+import type { HandlerServices } from "#alert/handlers/handler.ts";
 import type { OauthSettings, RefreshTokenStore } from "#clients/oauth-token.ts";
 import { Text } from "#lib/decoder.ts";
 import { errorMessage } from "#lib/errors.ts";

@@ -6,17 +6,17 @@
  * retried separately.
  */
 
-import { templateFields } from "#alert/data.ts";
-import { type OutgoingEvent, startOf } from "#alert/event.ts";
-import type { Delivery, HandlerServices } from "#alert/handler.ts";
+import { templateFields } from "#alert/events/data.ts";
+import { type OutgoingEvent, startOf } from "#alert/events/event.ts";
+import type { Delivery, HandlerServices } from "#alert/handlers/handler.ts";
+import { EMAIL_ADDRESS, validPart } from "#alert/handlers/optional-parts.ts";
+import type { Outcome } from "#alert/handlers/outcome.ts";
 import {
   type HandlerTemplates,
   SAMPLE_DELIVERY,
   templateErrors,
-} from "#alert/handler-templates.ts";
-import { type CustomProperty, inherited, setting } from "#alert/option-schema.ts";
-import { EMAIL_ADDRESS, validPart } from "#alert/optional-parts.ts";
-import type { Outcome } from "#alert/outcome.ts";
+} from "#alert/options/handler-templates.ts";
+import { type CustomProperty, inherited, setting } from "#alert/options/option-schema.ts";
 import type { OauthSettings } from "#clients/oauth-token.ts";
 import { type Mail, type RejectedRecipient, SmtpClient, type SmtpSettings } from "#clients/smtp.ts";
 import { Calls, strings } from "#engine/calls.ts";

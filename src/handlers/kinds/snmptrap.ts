@@ -6,8 +6,8 @@
  */
 
 import { Type } from "@sinclair/typebox";
-import type { Delivery } from "#alert/handler.ts";
-import { option, setting } from "#alert/option-schema.ts";
+import type { Delivery } from "#alert/handlers/handler.ts";
+import { option, setting } from "#alert/options/option-schema.ts";
 import { parseOid, sendTrap, type TrapVariable } from "#clients/snmp.ts";
 import { Calls, strings } from "#engine/calls.ts";
 import { method } from "#engine/properties.ts";

@@ -4,9 +4,9 @@
  * A handler's credentials come only from the configuration, never from the environment or instance metadata.
  */
 
-import { eventKey } from "#alert/event.ts";
+import { eventKey } from "#alert/events/event.ts";
 import { levelName } from "#alert/level.ts";
-import { inherited, setting } from "#alert/option-schema.ts";
+import { inherited, setting } from "#alert/options/option-schema.ts";
 import type { AwsKeys } from "#clients/cloud/aws-credentials.ts";
 import { awsUrl } from "#clients/cloud/aws-url.ts";
 import { truncate, truncateToBytes } from "#lib/formats/truncate.ts";

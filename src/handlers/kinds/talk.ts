@@ -1,6 +1,6 @@
 /** `talk`: a JianLiao message. It has no options; whatever is given is ignored. */
 
-import { setting } from "#alert/option-schema.ts";
+import { setting } from "#alert/options/option-schema.ts";
 import { EVENT } from "../self-test.ts";
 import { defineService } from "../service.ts";
 import { type Contract, sortedJsonBody } from "../service-handler.ts";

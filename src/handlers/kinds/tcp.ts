@@ -3,7 +3,7 @@
  * success means that all bytes were written.
  */
 
-import { option } from "#alert/option-schema.ts";
+import { option } from "#alert/options/option-schema.ts";
 import { eventJson } from "../event-json.ts";
 import { FIRST_ARGUMENT } from "../options/tick-options.ts";
 import { defineService } from "../service.ts";

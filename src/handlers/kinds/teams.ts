@@ -1,9 +1,9 @@
 /** `teams`: a message card in a Microsoft Teams channel. */
 
-import type { OutgoingEvent } from "#alert/event.ts";
+import type { OutgoingEvent } from "#alert/events/event.ts";
 import { CRITICAL, type Level, levelName, WARNING } from "#alert/level.ts";
 import type { Message } from "#alert/message/message.ts";
-import { inherited } from "#alert/option-schema.ts";
+import { inherited } from "#alert/options/option-schema.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import { cutBytes, fittingBody, truncate } from "#lib/formats/truncate.ts";
 import { isSuccess } from "../http/http-outcome.ts";

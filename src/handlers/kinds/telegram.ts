@@ -1,12 +1,12 @@
 /** `telegram`: a bot's message to a chat. */
 
-import type { OutgoingEvent } from "#alert/event.ts";
-import { needsAnswer } from "#alert/event-kinds.ts";
-import type { Delivery } from "#alert/handler.ts";
+import type { OutgoingEvent } from "#alert/events/event.ts";
+import { needsAnswer } from "#alert/events/event-kinds.ts";
+import type { Delivery } from "#alert/handlers/handler.ts";
+import { formatOf } from "#alert/handlers/optional-parts.ts";
+import { SENT } from "#alert/handlers/outcome.ts";
 import { type Action, type Message as Described, mainAction } from "#alert/message/message.ts";
-import { inherited, setting } from "#alert/option-schema.ts";
-import { formatOf } from "#alert/optional-parts.ts";
-import { SENT } from "#alert/outcome.ts";
+import { inherited, setting } from "#alert/options/option-schema.ts";
 import { truncate } from "#lib/formats/truncate.ts";
 import { type ChartImage, chartRequest, uploadRequest } from "../chart/attach.ts";
 import { ALLOW_ANYONE, chatButtonsOf, responseNotes, withoutResponses } from "../chat/buttons.ts";

@@ -7,11 +7,11 @@
  * report the outcome to `http/ack/twilio-routes.ts`.
  */
 
-import type { OutgoingEvent } from "#alert/event.ts";
-import { needsAnswer } from "#alert/event-kinds.ts";
+import type { OutgoingEvent } from "#alert/events/event.ts";
+import { needsAnswer } from "#alert/events/event-kinds.ts";
 import { levelName } from "#alert/level.ts";
 import { type Message, mainAction } from "#alert/message/message.ts";
-import { inherited, option, setting } from "#alert/option-schema.ts";
+import { inherited, option, setting } from "#alert/options/option-schema.ts";
 import { CALL_LENGTH_MAX, sayTwice } from "#clients/twilio/twiml.ts";
 import { type Heard, keyAddress, STATUS_PATH } from "#domain/http/ack-path.ts";
 import { fittingBody, truncate } from "#lib/formats/truncate.ts";

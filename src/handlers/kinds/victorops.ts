@@ -1,8 +1,8 @@
 /** `victorops`: an incident event; a recovery closes the incident. */
 
-import { resultData } from "#alert/data.ts";
+import { resultData } from "#alert/events/data.ts";
 import { levelName, OK } from "#alert/level.ts";
-import { inherited, setting } from "#alert/option-schema.ts";
+import { inherited, setting } from "#alert/options/option-schema.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import { truncate } from "#lib/formats/truncate.ts";
 import { textAt } from "../http/response.ts";

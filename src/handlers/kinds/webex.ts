@@ -1,8 +1,8 @@
 /** `webex`: a bot's message in a Webex space or to a person. */
 
-import type { Delivery } from "#alert/handler.ts";
+import type { Delivery } from "#alert/handlers/handler.ts";
 import type { Message } from "#alert/message/message.ts";
-import { inherited, setting } from "#alert/option-schema.ts";
+import { inherited, setting } from "#alert/options/option-schema.ts";
 import { truncateToBytes } from "#lib/formats/truncate.ts";
 import { chartRequest, uploadRequest } from "../chart/attach.ts";
 import { type ReceiverResponse, textAt } from "../http/response.ts";

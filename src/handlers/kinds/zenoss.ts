@@ -1,9 +1,9 @@
 /** `zenoss`: an event for the Zenoss events router; a recovery sends the severity `Clear`. */
 
-import type { Delivery } from "#alert/handler.ts";
-import { templateErrors } from "#alert/handler-templates.ts";
+import type { Delivery } from "#alert/handlers/handler.ts";
 import type { Level } from "#alert/level.ts";
-import { type Given, inherited, option, setting } from "#alert/option-schema.ts";
+import { templateErrors } from "#alert/options/handler-templates.ts";
+import { type Given, inherited, option, setting } from "#alert/options/option-schema.ts";
 import { parseJson, sorted } from "#lib/formats/json.ts";
 import { truncateToBytes } from "#lib/formats/truncate.ts";
 import { textAt, valueAt } from "../http/response.ts";

@@ -1,6 +1,6 @@
 /** Renders a message as an email. Styles are inline, because many mail clients strip the rest. */
 
-import type { HandlerServices } from "#alert/handler.ts";
+import type { HandlerServices } from "#alert/handlers/handler.ts";
 import type { Level } from "#alert/level.ts";
 import type { Action, Message } from "#alert/message/message.ts";
 import type { MailContent } from "#clients/smtp-structure.ts";

@@ -1,7 +1,13 @@
 /** Describes the options of a handler kind, for the manual and the web UI. */
 
-import type { HandlerKind } from "#alert/handler.ts";
-import { helpOf, labelOf, type OptionType, propertiesOf, typeOf } from "#alert/option-schema.ts";
+import type { HandlerKind } from "#alert/handlers/handler.ts";
+import {
+  helpOf,
+  labelOf,
+  type OptionType,
+  propertiesOf,
+  typeOf,
+} from "#alert/options/option-schema.ts";
 
 export interface OptionDoc {
   readonly name: string;

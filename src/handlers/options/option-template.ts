@@ -1,8 +1,8 @@
 /** Handler options that are templates. They are parsed once and rendered for each event. */
 
-import { handlerTemplateData } from "#alert/data.ts";
-import type { Delivery } from "#alert/handler.ts";
-import type { Outcome } from "#alert/outcome.ts";
+import { handlerTemplateData } from "#alert/events/data.ts";
+import type { Delivery } from "#alert/handlers/handler.ts";
+import type { Outcome } from "#alert/handlers/outcome.ts";
 import type { TemplateFunctions } from "#template/functions.ts";
 import { parseTextTemplate, type Template } from "#template/template.ts";
 import { TemplateError } from "#template/template-error.ts";

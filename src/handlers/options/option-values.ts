@@ -1,11 +1,11 @@
 /** The options of a service for one notification: the handler's own, or else those of the section. */
 
 import type { Static, TProperties } from "@sinclair/typebox";
-import { handlerTemplateData } from "#alert/data.ts";
-import type { OutgoingEvent } from "#alert/event.ts";
-import type { Delivery } from "#alert/handler.ts";
-import { type Given, type OptionSchema, typeOf } from "#alert/option-schema.ts";
-import { validPart } from "#alert/optional-parts.ts";
+import { handlerTemplateData } from "#alert/events/data.ts";
+import type { OutgoingEvent } from "#alert/events/event.ts";
+import type { Delivery } from "#alert/handlers/handler.ts";
+import { validPart } from "#alert/handlers/optional-parts.ts";
+import { type Given, type OptionSchema, typeOf } from "#alert/options/option-schema.ts";
 import { cachedTemplate, renderOr } from "./option-template.ts";
 import type { SectionReader } from "./section-reader.ts";
 

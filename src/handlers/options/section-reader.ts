@@ -5,8 +5,8 @@
  * module.
  */
 
-import type { HandlerServices } from "#alert/handler.ts";
-import type { Outcome } from "#alert/outcome.ts";
+import type { HandlerServices } from "#alert/handlers/handler.ts";
+import type { Outcome } from "#alert/handlers/outcome.ts";
 import { SERVICE_DISABLED } from "#domain/api-error-texts.ts";
 
 /** The outcome when a kind's section is disabled. The text is upstream's. */

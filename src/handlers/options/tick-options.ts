@@ -1,14 +1,14 @@
 /** Derives the TICKscript properties of a handler (`.slack().channel('#a')`) from its options. */
 
 import type { TSchema } from "@sinclair/typebox";
-import type { HandlerKind } from "#alert/handler.ts";
+import type { HandlerKind } from "#alert/handlers/handler.ts";
 import {
   type CustomProperty,
   helpOf,
   type OptionSchema,
   propertiesOf,
   typeOf,
-} from "#alert/option-schema.ts";
+} from "#alert/options/option-schema.ts";
 import { Calls, strings } from "#engine/calls.ts";
 import { flag, list, method, value } from "#engine/properties.ts";
 import type { PropertyCall, PropertySpec } from "#tick/environment.ts";

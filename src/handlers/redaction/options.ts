@@ -1,6 +1,6 @@
 /** Redacts the options of handlers and contact methods by the schemas of their kinds. */
 
-import { propertiesOf, secrecyOf } from "#alert/option-schema.ts";
+import { propertiesOf, secrecyOf } from "#alert/options/option-schema.ts";
 import { redact, type Secrecy } from "#lib/secrets/redact.ts";
 import { HANDLER_KINDS } from "../kinds/registry.ts";
 

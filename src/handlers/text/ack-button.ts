@@ -3,7 +3,7 @@
  * into the message instead.
  */
 
-import type { OutgoingEvent } from "#alert/event.ts";
+import type { OutgoingEvent } from "#alert/events/event.ts";
 
 export const ACK_LABEL = "Acknowledge";
 

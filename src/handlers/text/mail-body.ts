@@ -1,8 +1,8 @@
 /** The parts of an email: the HTML body and, with the default details, the event as JSON. */
 
-import { isFromPrometheus } from "#alert/alert-view.ts";
-import type { OutgoingEvent } from "#alert/event.ts";
+import type { OutgoingEvent } from "#alert/events/event.ts";
 import { levelName } from "#alert/level.ts";
+import { isFromPrometheus } from "#alert/message/alert-view.ts";
 import { formatTime } from "#lib/time.ts";
 
 /** The start of the default details, `{{ json . }}` escaped for HTML. */

@@ -6,10 +6,10 @@
  * reject the message.
  */
 
-import { isFromPrometheus } from "#alert/alert-view.ts";
-import type { OutgoingEvent } from "#alert/event.ts";
-import { eventsIn } from "#alert/event-kinds.ts";
-import type { Delivery } from "#alert/handler.ts";
+import type { OutgoingEvent } from "#alert/events/event.ts";
+import { eventsIn } from "#alert/events/event-kinds.ts";
+import type { Delivery } from "#alert/handlers/handler.ts";
+import { isFromPrometheus } from "#alert/message/alert-view.ts";
 import { MENTIONS_MAX } from "../limits.ts";
 
 /** The escaping rules for one service's markup. */

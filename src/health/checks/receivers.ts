@@ -1,7 +1,7 @@
 /** The health checks for handlers that could not send, and for those that send only in part. */
 
+import type { PartKind } from "#alert/handlers/optional-parts.ts";
 import { WARNING } from "#alert/level.ts";
-import type { PartKind } from "#alert/optional-parts.ts";
 import type { DeliveryReports, HandlerIssue } from "#delivery/ports.ts";
 import { HOUR_MS } from "#lib/time-units.ts";
 import type { HandlerSubject } from "../handler-subject.ts";

@@ -1,7 +1,7 @@
 /** All health checks. `daemon/start/self-monitoring.ts` connects each to what it watches. */
 
-import type { EventState } from "#alert/event.ts";
-import { firstAlertId } from "#alert/health-alerts.ts";
+import type { EventState } from "#alert/events/event.ts";
+import { firstAlertId } from "#alert/events/health-alerts.ts";
 import type { HealthAlertType } from "../health-check.ts";
 import { chatButtons } from "./chat-buttons.ts";
 import { evictions, idleGroups } from "./evictions.ts";

@@ -1,10 +1,10 @@
 /** The daily summary of critical alerts that have reached nobody, and of rules that stay disabled. */
 
-import { ruleOf } from "#alert/alert-view.ts";
-import { eventOf, firingSince, type RaisedEvent, startOf } from "#alert/event.ts";
-import { SUMMARY } from "#alert/health-alerts.ts";
+import { eventOf, firingSince, type RaisedEvent, startOf } from "#alert/events/event.ts";
+import { SUMMARY } from "#alert/events/health-alerts.ts";
 import { CRITICAL, WARNING } from "#alert/level.ts";
-import { isInlineTopicId } from "#alert/topic-table.ts";
+import { ruleOf } from "#alert/message/alert-view.ts";
+import { isInlineTopicId } from "#alert/topics/topic-table.ts";
 import type { DeliveryReports, Reach } from "#delivery/ports.ts";
 import type { RuleStatuses } from "#engine/status/rule-status.ts";
 import type { Clock } from "#lib/clock.ts";

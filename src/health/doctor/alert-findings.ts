@@ -1,6 +1,6 @@
 /** Adds orphaned alerts and firing health alerts to the doctor's report. */
 
-import { PAGES_TOPIC } from "#alert/topic-table.ts";
+import { PAGES_TOPIC } from "#alert/topics/topic-table.ts";
 import { HEALTH_LOSS_ADVICE } from "#delivery/reports/reach.ts";
 import { formatTime } from "#lib/time.ts";
 import type { OpenAlert, OpenAlerts } from "#orphans/open-alerts.ts";

@@ -3,10 +3,10 @@
  * report can be trusted.
  */
 
-import { isDailySummary } from "#alert/health-alerts.ts";
+import { isDailySummary } from "#alert/events/health-alerts.ts";
+import { isListedOnly } from "#alert/events/listed-only.ts";
 import { INFO } from "#alert/level.ts";
-import { isListedOnly } from "#alert/listed-only.ts";
-import { HEALTH_TOPIC } from "#alert/topic-table.ts";
+import { HEALTH_TOPIC } from "#alert/topics/topic-table.ts";
 import type { OpenAlert } from "#orphans/open-alerts.ts";
 import { alertTypeOf, issueKindOf } from "../checks/registry.ts";
 import type { Problem } from "./report.ts";

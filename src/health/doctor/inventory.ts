@@ -4,7 +4,7 @@
  */
 
 import { type Static, Type } from "@sinclair/typebox";
-import { HEALTH_TOPIC } from "#alert/topic-table.ts";
+import { HEALTH_TOPIC } from "#alert/topics/topic-table.ts";
 import { INVENTORY_MAX } from "#cluster/limits.ts";
 import { listOf, Marker, mapOf, Text } from "#lib/decoder.ts";
 import { few } from "./few.ts";

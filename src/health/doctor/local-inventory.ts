@@ -4,8 +4,8 @@
  */
 
 import { createHash } from "node:crypto";
-import type { HandlerSpec } from "#alert/handler.ts";
-import { handlerCapabilities } from "#alert/required-capabilities.ts";
+import type { HandlerSpec } from "#alert/handlers/handler.ts";
+import { handlerCapabilities } from "#alert/handlers/required-capabilities.ts";
 import { INVENTORY_MAX } from "#cluster/limits.ts";
 import { serviceSection } from "#config/daemon-config.ts";
 import type { ConfigService } from "#config/overrides/overrides.ts";

@@ -4,7 +4,7 @@
  */
 
 import { type Static, Type } from "@sinclair/typebox";
-import { firstAlertId } from "#alert/health-alerts.ts";
+import { firstAlertId } from "#alert/events/health-alerts.ts";
 import { OK } from "#alert/level.ts";
 import type { Clock } from "#lib/clock.ts";
 import { Text } from "#lib/decoder.ts";

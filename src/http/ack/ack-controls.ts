@@ -2,8 +2,8 @@
 
 import type { AckClaim } from "#alert/acks/ack-url.ts";
 import { ANONYMOUS_USER } from "#alert/acks/acknowledgement.ts";
+import { contactOf } from "#alert/handlers/receiver-name.ts";
 import { levelName } from "#alert/level.ts";
-import { contactOf } from "#alert/receiver-name.ts";
 import { sparedNames, type Upcoming, upcoming, wasSent } from "#api/notification-text.ts";
 import type { AlertNotifications } from "#api/notifications.ts";
 import { SNOOZES } from "#domain/snooze.ts";

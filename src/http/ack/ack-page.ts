@@ -1,8 +1,8 @@
 /** Renders the page of an alert or a group: a single self-contained HTML page for phones. */
 
-import { alertTitle } from "#alert/alert-title.ts";
-import { alertView, ruleOf } from "#alert/alert-view.ts";
 import { levelName } from "#alert/level.ts";
+import { alertTitle } from "#alert/message/alert-title.ts";
+import { alertView, ruleOf } from "#alert/message/alert-view.ts";
 import { headlineOf, sharedLabels } from "#alert/message/headline.ts";
 import { ACK_PATH } from "#domain/http/ack-path.ts";
 import { pageTitle } from "#domain/page-title.ts";

@@ -4,10 +4,10 @@
  */
 
 import { ANONYMOUS_USER, asResponse } from "#alert/acks/acknowledgement.ts";
+import { isLater } from "#alert/events/incident.ts";
 import { type RecordEntry, recordOf, undeliveredIn } from "#alert/history/firing-record.ts";
 import { alertKey, oldestFirst } from "#alert/history/firings.ts";
 import type { HistoryQuery } from "#alert/history/ports.ts";
-import { isLater } from "#alert/incident.ts";
 import { type Level, levelName, OK } from "#alert/level.ts";
 import { nextSteps, obstacleStatements, pastStatements } from "#api/notification-text.ts";
 import type { AlertNotifications } from "#api/notifications.ts";

@@ -2,10 +2,10 @@
 
 import { withAckUrl } from "#alert/acks/ack-url.ts";
 import { type Acknowledgement, ANONYMOUS_USER } from "#alert/acks/acknowledgement.ts";
-import type { AlertLink } from "#alert/alert-view.ts";
+import { recipientName } from "#alert/handlers/receiver-name.ts";
 import { type Level, levelName } from "#alert/level.ts";
-import { incidentPageUrl } from "#alert/page-url.ts";
-import { recipientName } from "#alert/receiver-name.ts";
+import type { AlertLink } from "#alert/message/alert-view.ts";
+import { incidentPageUrl } from "#alert/message/page-url.ts";
 import { truncate } from "#lib/formats/truncate.ts";
 import { formatTime, type Time } from "#lib/time.ts";
 import { MINUTE_MS } from "#lib/time-units.ts";

@@ -1,10 +1,10 @@
 /** Lists the firing alerts of the cluster as Alertmanager's alerts and alert groups. */
 
-import { alertView } from "#alert/alert-view.ts";
-import { dataTimeOf, startOf } from "#alert/event.ts";
-import type { Labels } from "#alert/group-notification.ts";
+import { dataTimeOf, startOf } from "#alert/events/event.ts";
+import type { Labels } from "#alert/events/group-notification.ts";
 import { INFO, levelName } from "#alert/level.ts";
-import { RULES_TOPIC } from "#alert/topic-table.ts";
+import { alertView } from "#alert/message/alert-view.ts";
+import { RULES_TOPIC } from "#alert/topics/topic-table.ts";
 import { fingerprintOf } from "#alertmanager/fingerprint.ts";
 import { labelsOf as promLabelsOf } from "#alertmanager/labels.ts";
 import { routedId } from "#alertmanager/routed-topics.ts";

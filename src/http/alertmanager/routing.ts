@@ -4,12 +4,12 @@
  */
 
 import { stringify } from "yaml";
-import { eventOf } from "#alert/event.ts";
-import { type GroupPolicy, readGroup } from "#alert/group-policy.ts";
-import type { HandlerSpec } from "#alert/handler.ts";
+import { eventOf } from "#alert/events/event.ts";
+import type { HandlerSpec } from "#alert/handlers/handler.ts";
 import { OK } from "#alert/level.ts";
-import { compileEventMatch, type EventMatch, MATCHES_ALL } from "#alert/match.ts";
-import { isInlineTopicId, RULES_TOPIC } from "#alert/topic-table.ts";
+import { type GroupPolicy, readGroup } from "#alert/options/group-policy.ts";
+import { compileEventMatch, type EventMatch, MATCHES_ALL } from "#alert/options/match.ts";
+import { isInlineTopicId, RULES_TOPIC } from "#alert/topics/topic-table.ts";
 import { matchRoutes, type Route } from "#alertmanager/routes.ts";
 import type { ListedAlert } from "#incidents/list/find-alerts.ts";
 import { compareBytes } from "#lib/formats/json.ts";

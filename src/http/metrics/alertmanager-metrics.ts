@@ -1,7 +1,7 @@
 /** The metrics that the alerts and the dashboard of Alertmanager's mixin use. */
 
 import { INFO } from "#alert/level.ts";
-import { RULES_TOPIC } from "#alert/topic-table.ts";
+import { RULES_TOPIC } from "#alert/topics/topic-table.ts";
 import type { TimeSlice } from "#lib/yield.ts";
 import { silenceStatus } from "#silences/silence.ts";
 import type { Services } from "../services.ts";

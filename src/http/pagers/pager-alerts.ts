@@ -5,10 +5,10 @@
  * severity is therefore a second alert, which is acknowledged and resolved with the first.
  */
 
-import { dataTimeOf, type EventState } from "#alert/event.ts";
+import { dataTimeOf, type EventState } from "#alert/events/event.ts";
 import { OK } from "#alert/level.ts";
 import { ACK_TEXT_MAX, INCIDENT_RETURNS_MS } from "#alert/limits.ts";
-import { RULES_TOPIC } from "#alert/topic-table.ts";
+import { RULES_TOPIC } from "#alert/topics/topic-table.ts";
 import { SEVERITIES } from "#api/alert-sources.ts";
 import { hashOf } from "#auth/secret-token.ts";
 import { pagerAlertId } from "#domain/pager-alert-ids.ts";

@@ -5,16 +5,16 @@
  * this member.
  */
 
-import { type EventState, eventOf } from "#alert/event.ts";
-import type { HandlerReport } from "#alert/handler-report.ts";
+import { type EventState, eventOf } from "#alert/events/event.ts";
+import { levelBefore } from "#alert/events/incident.ts";
+import type { HandlerReport } from "#alert/handlers/handler-report.ts";
+import { takesReassignments } from "#alert/handlers/receiver-name.ts";
+import { WAIT_REASONS } from "#alert/handlers/waits.ts";
 import type { HistoryEvent } from "#alert/history/entry.ts";
 import { joinEvaluations } from "#alert/history/trace-merge.ts";
-import { levelBefore } from "#alert/incident.ts";
 import { levelName, OK } from "#alert/level.ts";
-import { takesReassignments } from "#alert/receiver-name.ts";
-import { HEALTH_TOPIC } from "#alert/topic-table.ts";
-import type { TraceEvaluation, TraceStep } from "#alert/trace.ts";
-import { WAIT_REASONS } from "#alert/waits.ts";
+import { HEALTH_TOPIC } from "#alert/topics/topic-table.ts";
+import type { TraceEvaluation, TraceStep } from "#alert/traces/trace.ts";
 import type { HandlerQueue } from "#api/handlers.ts";
 import type { Evaluation, TraceStep as StepJson } from "#api/topics.ts";
 import { type ExplainedAlert, explanationOf } from "#incidents/explanation.ts";

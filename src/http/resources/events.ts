@@ -6,11 +6,11 @@
  */
 
 import { asResponse } from "#alert/acks/acknowledgement.ts";
-import { distinctTitle } from "#alert/alert-title.ts";
-import { alertView } from "#alert/alert-view.ts";
-import { dataTimeOf, type EventState } from "#alert/event.ts";
+import { dataTimeOf, type EventState } from "#alert/events/event.ts";
 import { type AlertTimeline, changesOf, type HandlerEnd } from "#alert/history/timeline.ts";
 import { levelName, OK } from "#alert/level.ts";
+import { distinctTitle } from "#alert/message/alert-title.ts";
+import { alertView } from "#alert/message/alert-view.ts";
 import type { HandlerHealth } from "#alert/ports.ts";
 import { incidentGroupOf } from "#alertmanager/incident-group.ts";
 import type { AlertNotifications } from "#api/notifications.ts";

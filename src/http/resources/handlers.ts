@@ -5,7 +5,7 @@
  * unreachable, unless `force=true`. As in upstream, any POST under a topic creates a handler.
  */
 
-import { type HandlerSpec, sendingOf } from "#alert/handler.ts";
+import { type HandlerSpec, sendingOf } from "#alert/handlers/handler.ts";
 import { type Handler, HandlerBody } from "#api/handlers.ts";
 import { advisoriesOf } from "#apply/advice/advisories.ts";
 import { handlerWarning } from "#apply/advice/warnings.ts";

@@ -3,9 +3,7 @@
  * handler. An extension.
  */
 
-import { distinctTitle } from "#alert/alert-title.ts";
-import { alertView, ruleOf } from "#alert/alert-view.ts";
-import { eventOf } from "#alert/event.ts";
+import { eventOf } from "#alert/events/event.ts";
 import {
   type HistoryEvent,
   type HistoryOutcome,
@@ -23,7 +21,9 @@ import {
 } from "#alert/history/summary.ts";
 import { INFO, levelName, OK } from "#alert/level.ts";
 import { HISTORY_PAGE_MAX, HISTORY_READ_MAX } from "#alert/limits.ts";
-import { compileEventMatch, matchProblem } from "#alert/match.ts";
+import { distinctTitle } from "#alert/message/alert-title.ts";
+import { alertView, ruleOf } from "#alert/message/alert-view.ts";
+import { compileEventMatch, matchProblem } from "#alert/options/match.ts";
 import { LevelSchema } from "#alert/schemas.ts";
 import { incidentGroupOf } from "#alertmanager/incident-group.ts";
 import type { HistoryEvent as EventJson, HistorySummary as SummaryJson } from "#api/history.ts";

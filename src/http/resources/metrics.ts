@@ -1,8 +1,8 @@
 /** `/metrics`: the daemon's own metrics in the Prometheus format. */
 
+import { isListedOnly } from "#alert/events/listed-only.ts";
 import { INFO } from "#alert/level.ts";
-import { isListedOnly } from "#alert/listed-only.ts";
-import { HEALTH_TOPIC } from "#alert/topic-table.ts";
+import { HEALTH_TOPIC } from "#alert/topics/topic-table.ts";
 import { SERIES_STATES } from "#engine/status/rule-status.ts";
 import { issueKindOf } from "#health/checks/registry.ts";
 import { TimeSlice } from "#lib/yield.ts";

@@ -6,9 +6,9 @@
  * another member is fetched from there.
  */
 
-import { dataTimeOf, type EventState } from "#alert/event.ts";
+import { dataTimeOf, type EventState } from "#alert/events/event.ts";
 import { INFO } from "#alert/level.ts";
-import { RULES_TOPIC } from "#alert/topic-table.ts";
+import { RULES_TOPIC } from "#alert/topics/topic-table.ts";
 import type { PrometheusAlert as Alert, PrometheusRule, RuleGroup } from "#api/prometheus.ts";
 import { fieldsOf } from "#engine/prometheus/labelled-batches.ts";
 import { type ActiveAlert, type Evaluation, WHOLE_TASK } from "#engine/prometheus/rule-report.ts";

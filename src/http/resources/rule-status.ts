@@ -1,7 +1,7 @@
 /** `/rule-status`, `/alerts/stale` and `/alerts/pending`: what rules make of their series. Extensions. */
 
-import { alertTitle } from "#alert/alert-title.ts";
-import { ruleOf } from "#alert/alert-view.ts";
+import { alertTitle } from "#alert/message/alert-title.ts";
+import { ruleOf } from "#alert/message/alert-view.ts";
 import { matchingPending, pendingAlerts, seriesJson } from "#incidents/list/pending-alerts.ts";
 import { matchersOf } from "#incidents/list/select-alerts.ts";
 import { formatTime } from "#lib/time.ts";

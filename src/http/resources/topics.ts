@@ -5,7 +5,7 @@
  * topic.
  */
 
-import { dataTimeOf, type EventState } from "#alert/event.ts";
+import { dataTimeOf, type EventState } from "#alert/events/event.ts";
 import { type Level, levelName, parseLevel } from "#alert/level.ts";
 import type { TopicInfo } from "#alert/ports.ts";
 import type { Topic, TopicEvent } from "#api/topics.ts";

@@ -3,7 +3,7 @@
  * without queueing or retries. Every test has a timeout.
  */
 
-import type { HandlerKind, HandlerServices } from "#alert/handler.ts";
+import type { HandlerKind, HandlerServices } from "#alert/handlers/handler.ts";
 import { sectionElements } from "#handlers/options/section-reader.ts";
 import { handlerTests, withTestTimeout } from "#handlers/self-test.ts";
 import type { ServiceTest } from "../services.ts";

@@ -5,7 +5,7 @@
  * a second alert. The receipt is saved after the alert, so a retry after a crash is not ignored.
  */
 
-import { dataTimeOf, type EventState } from "#alert/event.ts";
+import { dataTimeOf, type EventState } from "#alert/events/event.ts";
 import { OK } from "#alert/level.ts";
 import { INCIDENT_RETURNS_MS } from "#alert/limits.ts";
 import { SEVERITIES } from "#api/alert-sources.ts";

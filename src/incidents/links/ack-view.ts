@@ -5,15 +5,15 @@
 
 import type { AckClaim } from "#alert/acks/ack-url.ts";
 import { type Acknowledgement, isOfIncident } from "#alert/acks/acknowledgement.ts";
-import type { EventState } from "#alert/event.ts";
-import { hasGroupLabels } from "#alert/full-labels.ts";
+import type { EventState } from "#alert/events/event.ts";
+import { hasGroupLabels } from "#alert/events/full-labels.ts";
+import { hadBegun, isLater } from "#alert/events/incident.ts";
+import { receiverNames } from "#alert/handlers/receiver-name.ts";
 import { effectiveTime } from "#alert/history/entry.ts";
 import type { HistoryFeature } from "#alert/history/ports.ts";
 import type { AlertTimeline, PlannedStep } from "#alert/history/timeline.ts";
-import { hadBegun, isLater } from "#alert/incident.ts";
 import { INFO, OK } from "#alert/level.ts";
 import { INCIDENT_RETURNS_MS } from "#alert/limits.ts";
-import { receiverNames } from "#alert/receiver-name.ts";
 import { otherGroupTest } from "#alertmanager/group-link.ts";
 import type { RouteReads } from "#alertmanager/incident-group.ts";
 import { incidentGroupOf } from "#alertmanager/incident-group.ts";

@@ -10,8 +10,8 @@
 import type { AckDraft, AckEdit, AlertName } from "#alert/acks/ack-service.ts";
 import type { AckClaim } from "#alert/acks/ack-url.ts";
 import { ANONYMOUS_USER } from "#alert/acks/acknowledgement.ts";
+import { contactOf } from "#alert/handlers/receiver-name.ts";
 import type { HistoryFeature } from "#alert/history/ports.ts";
-import { contactOf } from "#alert/receiver-name.ts";
 import type { RouteReads } from "#alertmanager/incident-group.ts";
 import { nextMorningMs } from "#domain/morning.ts";
 import { SNOOZES } from "#domain/snooze.ts";

@@ -2,8 +2,8 @@
 
 import type { AckClaim } from "#alert/acks/ack-url.ts";
 import type { Acknowledgement } from "#alert/acks/acknowledgement.ts";
-import type { EventState } from "#alert/event.ts";
-import { currentUntilMs } from "#alert/incident-groups.ts";
+import type { EventState } from "#alert/events/event.ts";
+import { currentUntilMs } from "#alert/history/incident-groups.ts";
 import { MINUTE_MS } from "#lib/time-units.ts";
 
 interface Alert {

@@ -1,7 +1,7 @@
 /** Notes that are written through a link. A link needs no login, so their size and number are limited. */
 
+import { hadBegun } from "#alert/events/incident.ts";
 import type { HistoryFeature } from "#alert/history/ports.ts";
-import { hadBegun } from "#alert/incident.ts";
 import { hash52 } from "#lib/hash.ts";
 import type { Runtime } from "#lib/runtime.ts";
 import { LINK_NOTE_LENGTH_MAX, LINK_NOTES_MAX } from "../limits.ts";

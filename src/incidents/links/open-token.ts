@@ -1,10 +1,10 @@
 /** Verifies an acknowledgement token, and looks up what the hashes in a short one name. */
 
 import type { AckClaim } from "#alert/acks/ack-url.ts";
-import { type EventState, RULES_TOPIC } from "#alert/event.ts";
-import type { Labels } from "#alert/group-notification.ts";
-import { readGroup } from "#alert/group-policy.ts";
+import { type EventState, RULES_TOPIC } from "#alert/events/event.ts";
+import type { Labels } from "#alert/events/group-notification.ts";
 import { FIRING_LEVELS, INFO, OK } from "#alert/level.ts";
+import { readGroup } from "#alert/options/group-policy.ts";
 import { linkTagsOf } from "#alertmanager/group-link.ts";
 import type { RouteReads } from "#alertmanager/incident-group.ts";
 import { groupLabelsOf, matchRoutes } from "#alertmanager/routes.ts";

@@ -1,6 +1,6 @@
 /** Reads the alerts of many topics across the cluster, without blocking the event loop. */
 
-import { dataTimeOf, type EventState } from "#alert/event.ts";
+import { dataTimeOf, type EventState } from "#alert/events/event.ts";
 import { type Level, OK } from "#alert/level.ts";
 import { readGlob } from "#lib/glob.ts";
 import type { Runtime } from "#lib/runtime.ts";

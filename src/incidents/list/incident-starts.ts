@@ -1,6 +1,6 @@
 /** Splits the firing alerts of each group into incidents, so that an old alert hides no new outage. */
 
-import { type Firing, splitIntoIncidents } from "#alert/incident-groups.ts";
+import { type Firing, splitIntoIncidents } from "#alert/history/incident-groups.ts";
 import { incidentGroupOf, type RouteReads } from "#alertmanager/incident-group.ts";
 import type { TimeSlice } from "#lib/yield.ts";
 import type { AlertFeature } from "../feature.ts";

@@ -1,9 +1,9 @@
 /** Filters, counts and pages the alert list, without blocking the event loop. */
 
 import { asResponse } from "#alert/acks/acknowledgement.ts";
-import { ruleOf, severityOf } from "#alert/alert-view.ts";
 import { CRITICAL, levelName, OK } from "#alert/level.ts";
-import { HEALTH_TOPIC } from "#alert/topic-table.ts";
+import { ruleOf, severityOf } from "#alert/message/alert-view.ts";
+import { HEALTH_TOPIC } from "#alert/topics/topic-table.ts";
 import type { RouteReads } from "#alertmanager/incident-group.ts";
 import { incidentGroupOf, incidentScope } from "#alertmanager/incident-group.ts";
 import type { EventList, EventQuery } from "#api/topics.ts";

@@ -1,6 +1,6 @@
 /** Decides who gets the test notifications of a rota. */
 
-import { recipientName } from "#alert/receiver-name.ts";
+import { recipientName } from "#alert/handlers/receiver-name.ts";
 import type { PolicyUse } from "../directory.ts";
 import type { Rota } from "../rota.ts";
 

@@ -1,8 +1,8 @@
 /** The message about a shift or a test, which describes no alert. */
 
-import type { AlertEvent } from "#alert/event.ts";
+import type { AlertEvent } from "#alert/events/event.ts";
 import { type Action, type Message, shortMessage } from "#alert/message/message.ts";
-import { oncallPageUrl } from "#alert/page-url.ts";
+import { oncallPageUrl } from "#alert/message/page-url.ts";
 import { isSwapRequest, isTestEvent } from "./shift-notification-event.ts";
 
 /** By the first part of the event's ID. */

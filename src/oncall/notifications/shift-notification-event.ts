@@ -3,7 +3,7 @@
  * are never listed as firing.
  */
 
-import type { RaisedEvent } from "#alert/event.ts";
+import type { RaisedEvent } from "#alert/events/event.ts";
 import { WARNING } from "#alert/level.ts";
 import { escapeHtml } from "#template/html/escapes.ts";
 

@@ -5,7 +5,7 @@
  * that only one member sends it, as for alerts. A late notification is still sent until it expires.
  */
 
-import type { RaisedEvent } from "#alert/event.ts";
+import type { RaisedEvent } from "#alert/events/event.ts";
 import { INFO, WARNING } from "#alert/level.ts";
 import { type Cancel, type Clock, everyAligned } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";

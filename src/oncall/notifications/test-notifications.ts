@@ -3,7 +3,7 @@
  * show up before a real alert.
  */
 
-import type { RaisedEvent } from "#alert/event.ts";
+import type { RaisedEvent } from "#alert/events/event.ts";
 import { CRITICAL } from "#alert/level.ts";
 import type { Clock } from "#lib/clock.ts";
 import { HOUR_MS } from "#lib/time-units.ts";

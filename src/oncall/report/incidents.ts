@@ -1,6 +1,6 @@
 /** Merges the interruptions of one incident into one line of the report. */
 
-import { alertTitle } from "#alert/alert-title.ts";
+import { alertTitle } from "#alert/message/alert-title.ts";
 import { firstOf, type Interruption } from "./interruptions.ts";
 
 /** The topic, ID, level and message are those of the first of the most severe alerts. */

@@ -3,8 +3,6 @@
  * that an incident's timeline shows.
  */
 
-import { distinctTitle } from "#alert/alert-title.ts";
-import { ruleOf } from "#alert/alert-view.ts";
 import type { ActionDetails } from "#alert/history/action.ts";
 import type { HistoryAssignee } from "#alert/history/entry.ts";
 import {
@@ -15,8 +13,14 @@ import {
   undeliveredIn,
 } from "#alert/history/firing-record.ts";
 import type { AlertFiring } from "#alert/history/firings.ts";
-import { type Firing, type IncidentGroup, splitIntoIncidents } from "#alert/incident-groups.ts";
+import {
+  type Firing,
+  type IncidentGroup,
+  splitIntoIncidents,
+} from "#alert/history/incident-groups.ts";
 import { type Level, OK } from "#alert/level.ts";
+import { distinctTitle } from "#alert/message/alert-title.ts";
+import { ruleOf } from "#alert/message/alert-view.ts";
 
 /** A notification to a person on call. */
 export interface PersonNotification {

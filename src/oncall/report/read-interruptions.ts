@@ -1,7 +1,8 @@
 /** Reads from the cluster's history which alerts notified people on call. */
 
-import { startOf } from "#alert/event.ts";
-import type { HandlerSpec } from "#alert/handler.ts";
+import { startOf } from "#alert/events/event.ts";
+import type { HandlerSpec } from "#alert/handlers/handler.ts";
+import { contactOf } from "#alert/handlers/receiver-name.ts";
 import { comparePositions, type HistoryEvent } from "#alert/history/entry.ts";
 import { isAttempt } from "#alert/history/firing-record.ts";
 import { FiringStream } from "#alert/history/firing-stream.ts";
@@ -11,7 +12,6 @@ import type { HistoryFeature, HistoryQuery } from "#alert/history/ports.ts";
 import { INFO, OK } from "#alert/level.ts";
 import { HISTORY_READ_MAX } from "#alert/limits.ts";
 import type { Topics } from "#alert/ports.ts";
-import { contactOf } from "#alert/receiver-name.ts";
 import { incidentGroupOf } from "#alertmanager/incident-group.ts";
 import { stepsIn, targetsOf } from "#domain/escalation-steps.ts";
 import { isOfRoute } from "#domain/service-names.ts";

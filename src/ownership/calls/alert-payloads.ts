@@ -6,11 +6,11 @@
  */
 
 import { Type } from "@sinclair/typebox";
-import { EscalatingSchema } from "#alert/escalating.ts";
-import type { OwnedEvent, SingleEvent } from "#alert/event.ts";
-import { decodeEvent, encodeEvent } from "#alert/event-codec.ts";
+import { EscalatingSchema } from "#alert/escalation/escalating.ts";
+import type { OwnedEvent, SingleEvent } from "#alert/events/event.ts";
+import { decodeEvent, encodeEvent } from "#alert/events/event-codec.ts";
+import { StoredDefinitionSchema } from "#alert/handlers/stored-definition.ts";
 import { ExpirySchema, LevelSchema, Tags } from "#alert/schemas.ts";
-import { StoredDefinitionSchema } from "#alert/stored-definition.ts";
 import { MemberSchema, Uuid } from "#cluster/rpc/wire-member.ts";
 import {
   AnyObject,

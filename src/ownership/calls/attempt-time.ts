@@ -7,7 +7,7 @@
  * size of a move is derived from the handler's ID, so that handlers do not collide.
  */
 
-import type { AlertEvent, Attempt, ResendEvent } from "#alert/event.ts";
+import type { AlertEvent, Attempt, ResendEvent } from "#alert/events/event.ts";
 import { digestOf } from "#cluster/placement/ranking.ts";
 import type { Time } from "#lib/time.ts";
 

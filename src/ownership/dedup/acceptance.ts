@@ -5,7 +5,7 @@
  * for them, with a timeout, because an event without handlers would be settled unsent.
  */
 
-import { eventKey } from "#alert/event.ts";
+import { eventKey } from "#alert/events/event.ts";
 import type { EventOrder } from "#alert/ports.ts";
 import type { Deps } from "../components.ts";
 import { PREDECESSOR_WAIT_MS, SETTLE_WAIT_MAX_MS } from "../limits.ts";

@@ -13,7 +13,7 @@ import {
   type OwnedEvent,
   type ResendEvent,
   type ResendRequest,
-} from "#alert/event.ts";
+} from "#alert/events/event.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import { compareTime, type Time } from "#lib/time.ts";
 import type { Deps } from "../components.ts";

@@ -7,7 +7,7 @@
  * its turn.
  */
 
-import type { OwnedEvent } from "#alert/event.ts";
+import type { OwnedEvent } from "#alert/events/event.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import type { Deps } from "../components.ts";
 import type { StageResult } from "../event-stages.ts";

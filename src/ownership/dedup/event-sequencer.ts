@@ -15,8 +15,8 @@
  * would hide all later events. `out-of-order-events.ts` handles clocks that are behind.
  */
 
-import type { AlertEvent, EventState, OwnedEvent, RaisedEvent } from "#alert/event.ts";
-import { isLater } from "#alert/incident.ts";
+import type { AlertEvent, EventState, OwnedEvent, RaisedEvent } from "#alert/events/event.ts";
+import { isLater } from "#alert/events/incident.ts";
 import type { EventPosition } from "#alert/ports.ts";
 import { compareTime, type Time } from "#lib/time.ts";
 import {

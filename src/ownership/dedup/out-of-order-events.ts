@@ -7,8 +7,8 @@
  * and the topic still has a different level.
  */
 
-import { dataTimeOf, type EventState, type RaisedEvent } from "#alert/event.ts";
-import { isLater } from "#alert/incident.ts";
+import { dataTimeOf, type EventState, type RaisedEvent } from "#alert/events/event.ts";
+import { isLater } from "#alert/events/incident.ts";
 import { levelName } from "#alert/level.ts";
 import type { Log } from "#lib/log.ts";
 import { compareTime, formatTime, type Time } from "#lib/time.ts";

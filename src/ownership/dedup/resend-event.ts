@@ -11,8 +11,8 @@ import {
   type OriginalEvent,
   type OwnedEvent,
   type ResendEvent,
-} from "#alert/event.ts";
-import { asResend } from "#alert/event-kinds.ts";
+} from "#alert/events/event.ts";
+import { asResend } from "#alert/events/event-kinds.ts";
 import { attemptAt, timeBeforeAttempt, timeOfAttempt, withAttempt } from "../calls/attempt-time.ts";
 import { compareStamps, type Stamp } from "../stamp.ts";
 

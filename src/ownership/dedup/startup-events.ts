@@ -6,7 +6,7 @@
  * event therefore waits until another member has raised it or a newer one, or for a short time.
  */
 
-import type { OwnedEvent } from "#alert/event.ts";
+import type { OwnedEvent } from "#alert/events/event.ts";
 import type { Deps } from "../components.ts";
 import type { StageResult } from "../event-stages.ts";
 import { STARTUP_WINDOW_MS } from "../limits.ts";

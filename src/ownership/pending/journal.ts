@@ -9,7 +9,7 @@
  * that was not deleted would repeat one.
  */
 
-import type { OwnedEvent } from "#alert/event.ts";
+import type { OwnedEvent } from "#alert/events/event.ts";
 import { type Level, OK } from "#alert/level.ts";
 import { ROWS_COLLECTED_MAX } from "../limits.ts";
 import type { PendingAlert } from "../ports.ts";

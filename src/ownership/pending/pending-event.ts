@@ -6,7 +6,7 @@
  * the pending sends of one topic, alert and handler, and only its first send can start.
  */
 
-import type { OwnedEvent } from "#alert/event.ts";
+import type { OwnedEvent } from "#alert/events/event.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import type { HeapTimer } from "#lib/timer-heap.ts";
 import type { ProducerReport } from "../dedup/producer-arbiter.ts";

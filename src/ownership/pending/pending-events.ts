@@ -5,7 +5,7 @@
  * duplicates, and informs the members that keep a copy.
  */
 
-import { eventKey, type OwnedEvent } from "#alert/event.ts";
+import { eventKey, type OwnedEvent } from "#alert/events/event.ts";
 import type { Deps } from "../components.ts";
 import type { Reason } from "../counters.ts";
 import { PENDING_EVENTS_MAX } from "../limits.ts";

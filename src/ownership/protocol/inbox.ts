@@ -4,7 +4,7 @@
  * Any message can arrive twice, out of order, or before its event.
  */
 
-import { eventKey, type OwnedEvent } from "#alert/event.ts";
+import { eventKey, type OwnedEvent } from "#alert/events/event.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import type { Deps } from "../components.ts";
 import { PENDING_EVENTS_MAX } from "../limits.ts";

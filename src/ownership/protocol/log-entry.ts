@@ -1,7 +1,7 @@
 /** The wire and disk form of a notification log entry. */
 
 import { type Static, Type } from "@sinclair/typebox";
-import { BEFORE_ALL } from "#alert/event.ts";
+import { BEFORE_ALL } from "#alert/events/event.ts";
 import { type Level, OK } from "#alert/level.ts";
 import { LevelSchema } from "#alert/schemas.ts";
 import { Count, convert, decoder, listOf, nullable, Text, tuple } from "#lib/decoder.ts";

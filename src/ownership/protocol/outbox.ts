@@ -5,7 +5,7 @@
  * the peer is gone, and its events are sent again when it returns.
  */
 
-import type { OwnedEvent } from "#alert/event.ts";
+import type { OwnedEvent } from "#alert/events/event.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import type { Deps } from "../components.ts";
 import { wasSentBefore } from "../dedup/resend-event.ts";

@@ -10,7 +10,7 @@
  * - `want`: the first owner lacks an event that was reported as `raised`.
  */
 
-import type { OwnedEvent } from "#alert/event.ts";
+import type { OwnedEvent } from "#alert/events/event.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import type { LogEntry, ReceiverRate } from "../contract.ts";
 import type { Stamp } from "../stamp.ts";

@@ -6,7 +6,7 @@
  * latency when idle and large batches under load. A failed batch returns to the front of the queue.
  */
 
-import type { OwnedEvent } from "#alert/event.ts";
+import type { OwnedEvent } from "#alert/events/event.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import {
   BATCH_BYTES_MAX,

@@ -3,7 +3,7 @@
  * the alert's task. Above the rate limits, a notification gets no chart.
  */
 
-import { dataTimeOf, type RaisedEvent } from "#alert/event.ts";
+import { dataTimeOf, type RaisedEvent } from "#alert/events/event.ts";
 import type { HistoryReads } from "#alert/history/ports.ts";
 import type { Chart, ChartSource } from "#alert/message/chart.ts";
 import type { BacktestBody, BacktestReport } from "#api/backtests.ts";

@@ -1,6 +1,6 @@
 /** Chooses what a chart shows: the value that raised each alert and its thresholds, or nothing. */
 
-import { dataTimeOf, type RaisedEvent } from "#alert/event.ts";
+import { dataTimeOf, type RaisedEvent } from "#alert/events/event.ts";
 import { LEVEL_NAMES, type Level, levelName } from "#alert/level.ts";
 import type { Chart } from "#alert/message/chart.ts";
 import type { BacktestAlert, BacktestSeries } from "#api/backtests.ts";

@@ -3,7 +3,7 @@
  * handlers. If a live alert was firing before the replay, its state is restored afterwards.
  */
 
-import { type EventState, type RaisedEvent, stateOf } from "#alert/event.ts";
+import { type EventState, type RaisedEvent, stateOf } from "#alert/events/event.ts";
 import { OK } from "#alert/level.ts";
 import type { AlertPort } from "#engine/ports.ts";
 

@@ -6,10 +6,10 @@
  * queries are captured too.
  */
 
-import type { AlertEvent } from "#alert/event.ts";
-import type { HandlerKind } from "#alert/handler.ts";
+import type { AlertEvent } from "#alert/events/event.ts";
+import type { HandlerKind } from "#alert/handlers/handler.ts";
+import { SENT } from "#alert/handlers/outcome.ts";
 import { type Level, OK } from "#alert/level.ts";
-import { SENT } from "#alert/outcome.ts";
 import { AlertService } from "#delivery/alert-service.ts";
 import { NULL_TOPIC_STORE } from "#delivery/topics/stored-topics.ts";
 import { UNCONNECTED } from "#delivery/unconnected-ownership.ts";

@@ -13,8 +13,8 @@
  * The other sections contain expected output; see `section`.
  */
 
-import { encodeAlertData } from "#alert/data.ts";
-import type { HandlerSpec } from "#alert/handler.ts";
+import { encodeAlertData } from "#alert/events/data.ts";
+import type { HandlerSpec } from "#alert/handlers/handler.ts";
 import { HandlerBody } from "#api/handlers.ts";
 import { specOf } from "#apply/definition-bodies.ts";
 import { readHandler } from "#definitions/definition-file.ts";

@@ -5,7 +5,7 @@
  * the node statistics and the errors.
  */
 
-import { alertData } from "#alert/data.ts";
+import { alertData } from "#alert/events/data.ts";
 import { parseTime } from "#lib/time.ts";
 import type { Dbrp } from "#model/dbrp.ts";
 import type { LinePrecision } from "#model/line-protocol/format.ts";

@@ -5,7 +5,7 @@
  * RFC 3339 from 1980 on, where offsets would be unreadable.
  */
 
-import type { AlertEvent } from "#alert/event.ts";
+import type { AlertEvent } from "#alert/events/event.ts";
 import { levelName } from "#alert/level.ts";
 import type { BatchBegin } from "#engine/receiver.ts";
 import { formatGoDuration, formatTickDuration, parseInfluxDuration } from "#lib/duration.ts";

@@ -1,6 +1,6 @@
 /** The keys of integrations that the editor can set. All other keys are neither shown nor changed. */
 
-import type { HandlerKind } from "#alert/handler.ts";
+import type { HandlerKind } from "#alert/handlers/handler.ts";
 import type { IntegrationForm } from "#api/route-editor.ts";
 import { kindName } from "#domain/service-names.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";

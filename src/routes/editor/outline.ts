@@ -1,6 +1,6 @@
 /** Presents a file's routes as they are written, and its receivers without secrets. */
 
-import { recipientName } from "#alert/receiver-name.ts";
+import { recipientName } from "#alert/handlers/receiver-name.ts";
 import { configOf, readRoot } from "#alertmanager/config/config.ts";
 import { readMatchers } from "#alertmanager/config/matchers.ts";
 import { type ConfigValue, configFromJson } from "#alertmanager/config/reader.ts";

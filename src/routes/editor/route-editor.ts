@@ -4,10 +4,10 @@
  * An edit is an apply of the edited text, with the same lock, validation and team limits.
  */
 
-import { ruleOf } from "#alert/alert-view.ts";
 import type { HistoryFeature } from "#alert/history/ports.ts";
 import { INFO } from "#alert/level.ts";
-import { RULES_TOPIC } from "#alert/topic-table.ts";
+import { ruleOf } from "#alert/message/alert-view.ts";
+import { RULES_TOPIC } from "#alert/topics/topic-table.ts";
 import { type AlertmanagerConfig, configOf, routingTree } from "#alertmanager/config/config.ts";
 import { serviceEntryOf } from "#alertmanager/integration.ts";
 import { allRoutes, matchRoutes } from "#alertmanager/routes.ts";

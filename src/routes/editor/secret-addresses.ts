@@ -1,6 +1,6 @@
 /** Keeps a stored secret of `alertmanager.yml` with the address for which it was stored. */
 
-import { propertiesOf } from "#alert/option-schema.ts";
+import { propertiesOf } from "#alert/options/option-schema.ts";
 import { configOf } from "#alertmanager/config/config.ts";
 import { ConfigError, parseConfig } from "#alertmanager/config/reader.ts";
 import { FILE_SECRECY } from "#alertmanager/config/redact.ts";

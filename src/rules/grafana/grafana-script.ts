@@ -1,6 +1,6 @@
 /** Writes scripts for the Grafana rules that a rule file cannot express. Their alerts are a rule's. */
 
-import { RULES_TOPIC } from "#alert/topic-table.ts";
+import { RULES_TOPIC } from "#alert/topics/topic-table.ts";
 import type { RuleKeys } from "#api/rule-files.ts";
 import { numberText, tickReference, tickString } from "#domain/languages/tick-text.ts";
 import type { MissingData } from "#engine/alert-node/missing-data.ts";

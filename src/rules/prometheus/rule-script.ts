@@ -5,8 +5,8 @@
  * All strings from the file are quoted, so they cannot inject TICKscript.
  */
 
-import { DESCRIPTIVE_ANNOTATIONS } from "#alert/alert-view.ts";
-import { RULES_TOPIC } from "#alert/topic-table.ts";
+import { DESCRIPTIVE_ANNOTATIONS } from "#alert/message/alert-view.ts";
+import { RULES_TOPIC } from "#alert/topics/topic-table.ts";
 import type { RuleSettings } from "#api/prometheus.ts";
 import { logStoreOf } from "#domain/languages/log-queries.ts";
 import { tickString } from "#domain/languages/tick-text.ts";

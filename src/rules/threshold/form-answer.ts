@@ -1,6 +1,6 @@
 /** Completes the rule form, and turns it into a script or into an edit of a Prometheus rule file. */
 
-import { RULES_TOPIC } from "#alert/topic-table.ts";
+import { RULES_TOPIC } from "#alert/topics/topic-table.ts";
 import type { RuleFormAnswer, RuleFormBody, RuleKeys } from "#api/rule-files.ts";
 import type { RuleForm } from "#api/rule-form.ts";
 import { ANY_RESULT, EACH_SERIES } from "#api/rule-terms.ts";

@@ -3,7 +3,7 @@
 import { expect, test } from "bun:test";
 import { timelineOf } from "#alert/history/timeline.ts";
 import { CRITICAL, type Level, OK, WARNING } from "#alert/level.ts";
-import type { TraceEvaluation, TraceStep } from "#alert/trace.ts";
+import type { TraceEvaluation, TraceStep } from "#alert/traces/trace.ts";
 
 const at = { ms: 0, ns: 0 };
 const sent = { stage: "send", verdict: "sent", reason: "sent" } as const;

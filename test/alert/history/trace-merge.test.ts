@@ -4,7 +4,7 @@ import { expect, test } from "bun:test";
 import type { HistoryEnd, HistoryEvent } from "#alert/history/entry.ts";
 import { joinEvaluations } from "#alert/history/trace-merge.ts";
 import { CRITICAL, OK } from "#alert/level.ts";
-import type { TraceEvaluation } from "#alert/trace.ts";
+import type { TraceEvaluation } from "#alert/traces/trace.ts";
 
 const time = { ms: 1000, ns: 0 };
 const sent = { stage: "send", verdict: "sent", reason: "sent" } as const;

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
-import type { HandlerSpec } from "#alert/handler.ts";
-import { handlerCapabilities } from "#alert/required-capabilities.ts";
+import type { HandlerSpec } from "#alert/handlers/handler.ts";
+import { handlerCapabilities } from "#alert/handlers/required-capabilities.ts";
 import {
   CAPABILITIES,
   CAPABILITY_COUNT_WITH_ZONES,

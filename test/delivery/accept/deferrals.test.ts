@@ -1,8 +1,8 @@
 /** Every owner queues each event, and the member whose turn it is decides whether to defer it. */
 
 import { describe, expect, test } from "bun:test";
+import { SENT } from "#alert/handlers/outcome.ts";
 import { CRITICAL, OK, WARNING } from "#alert/level.ts";
-import { SENT } from "#alert/outcome.ts";
 import { DELAY_MS, FAILED, hang, SmallCluster } from "#test/ownership/small-cluster.ts";
 
 const KEEP = [

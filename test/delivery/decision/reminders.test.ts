@@ -1,8 +1,8 @@
 /** Receivers that forget alerts without a repetition are reminded of them as long as the alerts go on. */
 
 import { describe, expect, test } from "bun:test";
+import { type Outcome, SENT } from "#alert/handlers/outcome.ts";
 import { CRITICAL, type Level, OK, WARNING } from "#alert/level.ts";
-import { type Outcome, SENT } from "#alert/outcome.ts";
 import { DELETED_HANDLER_KEPT_MS } from "#delivery/limits.ts";
 import {
   bench,

@@ -2,11 +2,11 @@
 
 import { describe, expect, test } from "bun:test";
 import type { Acknowledgement } from "#alert/acks/acknowledgement.ts";
-import { stateOf } from "#alert/event.ts";
-import { asResend } from "#alert/event-kinds.ts";
-import type { HandlerSpec } from "#alert/handler.ts";
+import { stateOf } from "#alert/events/event.ts";
+import { asResend } from "#alert/events/event-kinds.ts";
+import type { HandlerSpec } from "#alert/handlers/handler.ts";
+import { type Outcome, SENT } from "#alert/handlers/outcome.ts";
 import { CRITICAL, INFO, type Level, OK, WARNING } from "#alert/level.ts";
-import { type Outcome, SENT } from "#alert/outcome.ts";
 import type { VirtualClock } from "#lib/clock.ts";
 import type { SilenceChange } from "#silences/silence.ts";
 import {

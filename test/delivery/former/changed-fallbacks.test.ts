@@ -1,7 +1,7 @@
 /** Which open alerts a fallback leaves with a former receiver, and which ones it takes back. */
 
 import { expect, test } from "bun:test";
-import { RULES_TOPIC } from "#alert/topic-table.ts";
+import { RULES_TOPIC } from "#alert/topics/topic-table.ts";
 import { claimFallback, releaseFallback } from "#delivery/former/changed-fallbacks.ts";
 
 const TARGET = {

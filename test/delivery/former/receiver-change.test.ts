@@ -1,9 +1,9 @@
 /** Changes of a handler that lead to another receiver: the former one gets the end of an open alert, the new one its begin. */
 
 import { expect, test } from "bun:test";
-import type { HandlerKind, HandlerSpec } from "#alert/handler.ts";
+import type { HandlerKind, HandlerSpec } from "#alert/handlers/handler.ts";
+import { SENT } from "#alert/handlers/outcome.ts";
 import { levelName, OK } from "#alert/level.ts";
-import { SENT } from "#alert/outcome.ts";
 import { notificationHandlers } from "#delivery/log/log-rows.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
 import { MemoryStore } from "#test/support/memory-store.ts";

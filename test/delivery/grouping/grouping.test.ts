@@ -1,10 +1,10 @@
 /** `group` of a topic handler: events that are due together are sent in one message. */
 
 import { describe, expect, test } from "bun:test";
-import { stateOf } from "#alert/event.ts";
-import { readGroup } from "#alert/group-policy.ts";
+import { stateOf } from "#alert/events/event.ts";
+import type { Outcome } from "#alert/handlers/outcome.ts";
 import { CRITICAL, type Level, OK, WARNING } from "#alert/level.ts";
-import type { Outcome } from "#alert/outcome.ts";
+import { readGroup } from "#alert/options/group-policy.ts";
 import { bench, event, FakeKind, quiet, spec } from "../../alert/support.ts";
 
 const RIGHT = "write a list of tags, by: [host], or by: topic";

@@ -1,9 +1,9 @@
 /** What the receivers of a script's handlers get when the script changes or its task is deleted. */
 
 import { expect, test } from "bun:test";
-import { stateOf } from "#alert/event.ts";
+import { stateOf } from "#alert/events/event.ts";
+import { SENT } from "#alert/handlers/outcome.ts";
 import { CRITICAL, levelName, OK } from "#alert/level.ts";
-import { SENT } from "#alert/outcome.ts";
 import { MemoryStore } from "#test/support/memory-store.ts";
 import { bench, call, event, FakeKind, quiet } from "../../alert/support.ts";
 

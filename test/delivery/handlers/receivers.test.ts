@@ -1,8 +1,8 @@
 /** The number of receivers behind the handlers of a topic. If there is only one, no other can report that it is broken. */
 
 import { expect, test } from "bun:test";
-import type { HandlerKind } from "#alert/handler.ts";
-import { SENT } from "#alert/outcome.ts";
+import type { HandlerKind } from "#alert/handlers/handler.ts";
+import { SENT } from "#alert/handlers/outcome.ts";
 import { bench, FakeKind, spec } from "../../alert/support.ts";
 
 test("handlers with one account are one receiver; files and programs are one each", () => {

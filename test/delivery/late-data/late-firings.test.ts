@@ -1,7 +1,7 @@
 /** Rule 5 of `docs/late-data.md`: how long an alert has fired in data time. "-" is the level OK. */
 
 import { expect, test } from "bun:test";
-import { eventOf } from "#alert/event.ts";
+import { eventOf } from "#alert/events/event.ts";
 import { OVERDUE_AGE_MAX_MS } from "#alert/limits.ts";
 import { LateFirings, lateUntil, wasDue } from "#delivery/late-data/late-firings.ts";
 import { VirtualClock } from "#lib/clock.ts";

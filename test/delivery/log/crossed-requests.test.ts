@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { BEFORE_ALL } from "#alert/event.ts";
+import { BEFORE_ALL } from "#alert/events/event.ts";
 import { CRITICAL, OK, WARNING } from "#alert/level.ts";
 import { NotificationGroup } from "#delivery/grouping/notification-group.ts";
 import { CROSSED_REQUEST_WINDOW_MS } from "#delivery/limits.ts";

@@ -1,9 +1,9 @@
 /** The notification log on disk and on the wire, and the sweep that checks it. */
 
 import { expect, spyOn, test } from "bun:test";
-import { stateOf } from "#alert/event.ts";
+import { stateOf } from "#alert/events/event.ts";
+import { SENT } from "#alert/handlers/outcome.ts";
 import { CRITICAL, OK, WARNING } from "#alert/level.ts";
-import { SENT } from "#alert/outcome.ts";
 import { Reconciler } from "#delivery/decision/reconciler.ts";
 import { SWEEP_INTERVAL_MS } from "#delivery/limits.ts";
 import { notificationHandlers, notificationLog } from "#delivery/log/log-rows.ts";

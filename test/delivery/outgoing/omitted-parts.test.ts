@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
+import { SENT } from "#alert/handlers/outcome.ts";
 import { shortMessage } from "#alert/message/message.ts";
-import { SENT } from "#alert/outcome.ts";
 import { OMISSION_REPORTED_MS } from "#delivery/limits.ts";
 import { OmittedParts } from "#delivery/outgoing/omitted-parts.ts";
 import { orMinimal } from "#delivery/outgoing/outgoing-message.ts";

@@ -1,7 +1,7 @@
 /** The way from a message to the page of its alert. */
 
 import { expect, test } from "bun:test";
-import { alertPageUrl, topicPageUrl } from "#alert/page-url.ts";
+import { alertPageUrl, topicPageUrl } from "#alert/message/page-url.ts";
 import { parseRoute } from "../../../src/ui/components/route.ts";
 import { bench, event, FakeKind, quiet, spec } from "../../alert/support.ts";
 

@@ -1,9 +1,9 @@
 /** One handler's queue: order, one try each, putting off, cancelling, closing. */
 
 import { describe, expect, test } from "bun:test";
-import type { Delivery, Handler } from "#alert/handler.ts";
+import type { Delivery, Handler } from "#alert/handlers/handler.ts";
+import { type Outcome, SENT } from "#alert/handlers/outcome.ts";
 import { CRITICAL, INFO, type Level } from "#alert/level.ts";
-import { type Outcome, SENT } from "#alert/outcome.ts";
 import { type Notification, notificationOf } from "#delivery/dispatch/notification.ts";
 import { CONSECUTIVE_FAILURES, DELIVERY_LIMITS, type DeliveryLimits } from "#delivery/limits.ts";
 import { HandlerQueue } from "#delivery/queue/handler-queue.ts";

@@ -1,8 +1,8 @@
 /** A throttled lane of a receiver, such as a channel, does not delay its other lanes. */
 
 import { expect, test } from "bun:test";
-import type { HandlerKind } from "#alert/handler.ts";
-import { SENT } from "#alert/outcome.ts";
+import type { HandlerKind } from "#alert/handlers/handler.ts";
+import { SENT } from "#alert/handlers/outcome.ts";
 import { bench, event, FakeKind, quiet, spec } from "../../alert/support.ts";
 
 test.each([

@@ -1,9 +1,9 @@
 /** The line before a receiver: it finds the pace that is accepted, whatever the receiver counts by, and nobody starves. */
 
 import { describe, expect, test } from "bun:test";
-import type { Delivery } from "#alert/handler.ts";
+import type { Delivery } from "#alert/handlers/handler.ts";
+import { type Outcome, SENT } from "#alert/handlers/outcome.ts";
 import { CRITICAL, INFO, type Level, OK, WARNING } from "#alert/level.ts";
-import { type Outcome, SENT } from "#alert/outcome.ts";
 import { notificationOf } from "#delivery/dispatch/notification.ts";
 import { DELIVERY_LIMITS } from "#delivery/limits.ts";
 import { HandlerQueue } from "#delivery/queue/handler-queue.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import type { HandlerSpec } from "#alert/handler.ts";
+import type { HandlerSpec } from "#alert/handlers/handler.ts";
 import { Rankings } from "#cluster/placement/ranking.ts";
 import { REPLICATE_WAIT_MS, WRITE_RETRY_MS } from "#cluster/replication/limits.ts";
 import { HandlerReplication } from "#delivery/replication/handler-replication.ts";

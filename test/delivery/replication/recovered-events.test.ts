@@ -5,9 +5,9 @@
 
 import { expect, test } from "bun:test";
 import { CRITICAL, OK } from "#alert/level.ts";
-import { RecoveredEvents } from "#alert/recovered-events.ts";
 import { topicEvents } from "#alert/tables/topic-events.ts";
-import { TopicTable } from "#alert/topic-table.ts";
+import { RecoveredEvents } from "#alert/topics/recovered-events.ts";
+import { TopicTable } from "#alert/topics/topic-table.ts";
 import { TopicSync } from "#delivery/replication/topic-sync.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { silentLog } from "#lib/log.ts";

@@ -1,9 +1,9 @@
 /** Topics deleted in a cluster whose clocks differ: what was raised before is gone, what is raised after stays. */
 
 import { describe, expect, test } from "bun:test";
-import type { AlertEvent } from "#alert/event.ts";
+import type { AlertEvent } from "#alert/events/event.ts";
 import { OK } from "#alert/level.ts";
-import { TopicTable } from "#alert/topic-table.ts";
+import { TopicTable } from "#alert/topics/topic-table.ts";
 import { HandlerReplication } from "#delivery/replication/handler-replication.ts";
 import { TopicSync } from "#delivery/replication/topic-sync.ts";
 import { VirtualClock } from "#lib/clock.ts";

@@ -1,9 +1,9 @@
 import { describe, expect, test } from "bun:test";
-import type { EventState } from "#alert/event.ts";
+import type { EventState } from "#alert/events/event.ts";
 import type { AlertTimeline } from "#alert/history/timeline.ts";
 import { CRITICAL, type Level, OK } from "#alert/level.ts";
 import type { TopicStates } from "#alert/ports.ts";
-import { TopicTable } from "#alert/topic-table.ts";
+import { TopicTable } from "#alert/topics/topic-table.ts";
 import { syncTopic } from "#delivery/replication/calls/sync-topic.ts";
 import { ClusterTopics } from "#delivery/replication/cluster-topics.ts";
 import { StatePages } from "#delivery/replication/state-pages.ts";

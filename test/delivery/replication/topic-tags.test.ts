@@ -1,7 +1,7 @@
 /** States of topics keep the tags, the tasks and the own times of their events, on disk and between members; those of earlier releases have none. */
 
 import { expect, test } from "bun:test";
-import { stateOf } from "#alert/event.ts";
+import { stateOf } from "#alert/events/event.ts";
 import { topicEvents } from "#alert/tables/topic-events.ts";
 import { encodeReadResponse, readTopics } from "#delivery/replication/calls/read-topics.ts";
 import { encodeSyncTopicResponse, syncTopic } from "#delivery/replication/calls/sync-topic.ts";

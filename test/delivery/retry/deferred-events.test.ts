@@ -1,9 +1,9 @@
 /** Owed events are sent as soon as nothing prevents it: the newest of each ID, and none that the receiver knows. */
 
 import { describe, expect, test } from "bun:test";
-import { stateOf } from "#alert/event.ts";
+import { stateOf } from "#alert/events/event.ts";
+import { type Outcome, SENT } from "#alert/handlers/outcome.ts";
 import { CRITICAL, INFO, type Level, OK, WARNING } from "#alert/level.ts";
-import { type Outcome, SENT } from "#alert/outcome.ts";
 import { DELETED_HANDLER_KEPT_MS, RECONCILE_TICK_MS } from "#delivery/limits.ts";
 import type { SilenceChange } from "#silences/silence.ts";
 import { bench, call, event, FakeKind, MemoryDatabase, quiet, spec } from "../../alert/support.ts";

@@ -1,10 +1,10 @@
 /** `keep: all`: every event that cannot be sent is kept, and all are sent in order as soon as that is possible. */
 
 import { describe, expect, test } from "bun:test";
-import type { AlertEvent } from "#alert/event.ts";
-import { asResend } from "#alert/event-kinds.ts";
+import type { AlertEvent } from "#alert/events/event.ts";
+import { asResend } from "#alert/events/event-kinds.ts";
+import { type Outcome, SENT } from "#alert/handlers/outcome.ts";
 import { CRITICAL, type Level, OK, WARNING } from "#alert/level.ts";
-import { type Outcome, SENT } from "#alert/outcome.ts";
 import { ORDERED_EVENTS_MAX } from "#delivery/limits.ts";
 import { OrderedRetryQueue } from "#delivery/retry/ordered-retry-queue.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";

@@ -1,7 +1,7 @@
 /** Compares the announced pages with those that are then sent, in virtual time. */
 
 import { expect, test } from "bun:test";
-import { eventOf } from "#alert/event.ts";
+import { eventOf } from "#alert/events/event.ts";
 import { CRITICAL } from "#alert/level.ts";
 import { RoutedCluster } from "./routed-cluster.ts";
 

@@ -1,11 +1,11 @@
 /** Members on virtual time that run an `alertmanager.yml`, with receivers that record what they get. */
 
-import { type AlertEvent, eventOf } from "#alert/event.ts";
-import type { GroupNotification } from "#alert/group-notification.ts";
-import { defineHandler } from "#alert/handler.ts";
+import { type AlertEvent, eventOf } from "#alert/events/event.ts";
+import type { GroupNotification } from "#alert/events/group-notification.ts";
+import { defineHandler } from "#alert/handlers/handler.ts";
+import { SENT } from "#alert/handlers/outcome.ts";
 import { levelName } from "#alert/level.ts";
 import type { Message } from "#alert/message/message.ts";
-import { SENT } from "#alert/outcome.ts";
 import { alertmanagerReceiver } from "#handlers/kinds/alertmanager-receiver.ts";
 import { logTo } from "#lib/log.ts";
 import type { Time } from "#lib/time.ts";

@@ -1,7 +1,7 @@
 /** The notifications of `alertmanager.yml`, on one member and on three, in virtual time. */
 
 import { describe, expect, test } from "bun:test";
-import { NO_INTEGRATIONS } from "#alert/trace-reasons.ts";
+import { NO_INTEGRATIONS } from "#alert/traces/trace-reasons.ts";
 import { NO_OTHERS } from "#delivery/context.ts";
 import { serverOf } from "#test/sim/histories/sim-cluster.ts";
 import { sized } from "#test/support/full.ts";

@@ -1,7 +1,7 @@
 /** The sides of a partition raise one alert with different labels, which lead to the same group. */
 
 import { describe, expect, test } from "bun:test";
-import { eventOf } from "#alert/event.ts";
+import { eventOf } from "#alert/events/event.ts";
 import { CRITICAL, OK } from "#alert/level.ts";
 import { serverOf } from "#test/sim/histories/sim-cluster.ts";
 import { repeats } from "#test/support/tier.ts";

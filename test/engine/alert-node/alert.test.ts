@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { type EventState, eventKey } from "#alert/event.ts";
+import { type EventState, eventKey } from "#alert/events/event.ts";
 import type { SnapshotStore } from "#engine/ports.ts";
 import type { TaskSnapshot } from "#engine/snapshots/snapshot.ts";
 import { TestEngine } from "#test/support/engine.ts";

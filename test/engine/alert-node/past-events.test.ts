@@ -1,7 +1,7 @@
 /** Rule 5 of `docs/late-data.md` for missed periods. Times are in seconds, and "-" is the level OK. */
 
 import { expect, test } from "bun:test";
-import { eventOf } from "#alert/event.ts";
+import { eventOf } from "#alert/events/event.ts";
 import { PastEvents, recordingPort } from "#engine/alert-node/past-events.ts";
 import { ShownLevels } from "#engine/missed-periods/shown-levels.ts";
 import fc from "#test/support/fc.ts";

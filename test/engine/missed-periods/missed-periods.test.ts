@@ -1,7 +1,7 @@
 /** The rounds in which a rule catches up, and what its status says about them. */
 
 import { expect, mock, test } from "bun:test";
-import { eventOf } from "#alert/event.ts";
+import { eventOf } from "#alert/events/event.ts";
 import { CATCH_UP_EVENTS_MAX } from "#engine/limits.ts";
 import { MissedPeriods } from "#engine/missed-periods/missed-periods.ts";
 import { ShownLevels } from "#engine/missed-periods/shown-levels.ts";

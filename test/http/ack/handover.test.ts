@@ -1,8 +1,8 @@
 /** Handing over through a link, and what the incident's record then says. */
 
 import { expect, spyOn, test } from "bun:test";
+import { SENT } from "#alert/handlers/outcome.ts";
 import { CRITICAL, OK, WARNING } from "#alert/level.ts";
-import { SENT } from "#alert/outcome.ts";
 import { messageOf } from "#delivery/outgoing/outgoing-message.ts";
 import { oncall as oncallKind } from "#handlers/kinds/oncall.ts";
 import { LINK_NOTE_LENGTH_MAX, LINK_NOTES_MAX } from "#incidents/limits.ts";

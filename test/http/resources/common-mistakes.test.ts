@@ -1,7 +1,7 @@
 /** Mistakes that users of Prometheus and PagerDuty make get a message that leads to the fix. */
 
 import { describe, expect, test } from "bun:test";
-import { HandlerKinds } from "#alert/handler-kinds.ts";
+import { HandlerKinds } from "#alert/handlers/handler-kinds.ts";
 import { loadConfig } from "#config/load.ts";
 import { offlineEnvironment } from "#daemon/offline/offline.ts";
 import { WARNING_HEADER } from "#domain/http/warning-header.ts";

@@ -3,7 +3,7 @@
 import { AckService, acknowledgements } from "#alert/acks/ack-service.ts";
 import { claimOf } from "#alert/acks/ack-url.ts";
 import { deliveryFailures } from "#alert/acks/delivery-failures.ts";
-import type { HandlerKind } from "#alert/handler.ts";
+import type { HandlerKind } from "#alert/handlers/handler.ts";
 import type { ActionLog, HistoryReads } from "#alert/history/ports.ts";
 import type { HistoryRecorder } from "#alert/history/recorder.ts";
 import { SharedHistory } from "#alert/replication/shared-history.ts";

@@ -5,8 +5,8 @@
 
 import { AckService, acknowledgements } from "#alert/acks/ack-service.ts";
 import { Acknowledgements } from "#alert/acks/acknowledgement.ts";
-import type { EventState } from "#alert/event.ts";
-import type { HandlerSpec } from "#alert/handler.ts";
+import type { EventState } from "#alert/events/event.ts";
+import type { HandlerSpec } from "#alert/handlers/handler.ts";
 import { CRITICAL, type Level, OK } from "#alert/level.ts";
 import type { TopicInfo, Topics } from "#alert/ports.ts";
 import { Owners } from "#apply/owners.ts";

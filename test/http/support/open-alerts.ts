@@ -1,6 +1,6 @@
 /** The services that resolve open alerts and find orphaned ones, for a single member. */
 
-import type { AlertEvent } from "#alert/event.ts";
+import type { AlertEvent } from "#alert/events/event.ts";
 import type { Topics } from "#alert/ports.ts";
 import type { HttpServices } from "#http/services.ts";
 import { OpenAlerts } from "#orphans/open-alerts.ts";

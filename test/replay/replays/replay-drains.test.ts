@@ -1,7 +1,7 @@
 /** The notifications of a replay that has ended before its receivers have got them. */
 
 import { expect, test } from "bun:test";
-import { type Outcome, SENT } from "#alert/outcome.ts";
+import { type Outcome, SENT } from "#alert/handlers/outcome.ts";
 import { logTo } from "#lib/log.ts";
 import { REPLAY_RETRY_MS } from "#replay/recordings/limits.ts";
 import { ReplayDrains } from "#replay/replays/replay-drains.ts";

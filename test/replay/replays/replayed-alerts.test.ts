@@ -1,7 +1,7 @@
 /** A replay notifies of its alerts, and leaves those that are open as they are. */
 
 import { expect, test } from "bun:test";
-import type { EventState } from "#alert/event.ts";
+import type { EventState } from "#alert/events/event.ts";
 import { CRITICAL, OK } from "#alert/level.ts";
 import { ReplayedAlerts } from "#replay/replays/replayed-alerts.ts";
 import { event } from "#test/alert/support.ts";

@@ -41,7 +41,7 @@ export const PAGING_BUGS: Readonly<Record<string, Bug>> = {
     failingTest: ["test/alert/topic-merge.test.ts", "has lasted since the known event"],
     replacements: [
       [
-        "alert/incident.ts",
+        "alert/events/incident.ts",
         "mine.incident !== undefined || isContinued",
         "mine.incident !== undefined || (isContinued && mine.level !== OK && state.level !== OK && state.time.ms - mine.time.ms < INCIDENT_RETURNS_MS)",
       ],

@@ -1,7 +1,7 @@
 /** Members on virtual time whose real Slack and Telegram handlers talk to the mocks, without sockets. */
 
 import { spyOn } from "bun:test";
-import { eventOf } from "#alert/event.ts";
+import { eventOf } from "#alert/events/event.ts";
 import { type Level, levelName } from "#alert/level.ts";
 import { readButton } from "#handlers/chat/buttons.ts";
 import { alertmanagerReceiver } from "#handlers/kinds/alertmanager-receiver.ts";

@@ -1,10 +1,10 @@
 /** What a rule finds in missed periods reaches people once, and programs in full. */
 
 import { describe, expect, test } from "bun:test";
-import { defineHandler } from "#alert/handler.ts";
+import { defineHandler } from "#alert/handlers/handler.ts";
+import { SENT } from "#alert/handlers/outcome.ts";
 import { CRITICAL, OK } from "#alert/level.ts";
-import { optionsSchema } from "#alert/option-schema.ts";
-import { SENT } from "#alert/outcome.ts";
+import { optionsSchema } from "#alert/options/option-schema.ts";
 import { giving } from "#test/support/fake-ports.ts";
 import { repeats } from "#test/support/tier.ts";
 import { serverOf } from "../histories/sim-cluster.ts";

@@ -1,8 +1,8 @@
 /** A cluster in which one task with state notifies through every delivery path. */
 
-import { defineHandler } from "#alert/handler.ts";
+import { defineHandler } from "#alert/handlers/handler.ts";
+import { SENT } from "#alert/handlers/outcome.ts";
 import { OK } from "#alert/level.ts";
-import { SENT } from "#alert/outcome.ts";
 import { alertmanagerReceiver } from "#handlers/kinds/alertmanager-receiver.ts";
 import { logTo } from "#lib/log.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";

@@ -6,10 +6,10 @@
  * this member knew without asking the parts that it checks.
  */
 
-import type { AlertEvent, EventState } from "#alert/event.ts";
-import type { HandlerKind } from "#alert/handler.ts";
-import { defineHandler } from "#alert/handler.ts";
-import { option, optionsSchema } from "#alert/option-schema.ts";
+import type { AlertEvent, EventState } from "#alert/events/event.ts";
+import type { HandlerKind } from "#alert/handlers/handler.ts";
+import { defineHandler } from "#alert/handlers/handler.ts";
+import { option, optionsSchema } from "#alert/options/option-schema.ts";
 import type { MemberId, Rpc } from "#cluster/ports.ts";
 import type { PeerPool } from "#cluster/rpc/peer-pool.ts";
 import { RpcError } from "#cluster/rpc/rpc-error.ts";

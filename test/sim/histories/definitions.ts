@@ -1,6 +1,6 @@
 /** Turns a plan into what a user would write: scripts, handler files and line protocol. */
 
-import type { HandlerSpec } from "#alert/handler.ts";
+import type { HandlerSpec } from "#alert/handlers/handler.ts";
 import { DC_OF, type HandlerPlan, levelAt, type Plan, receiverName, TICK_MS } from "./plan.ts";
 
 export const DBRP = { db: "db", rp: "rp" } as const;

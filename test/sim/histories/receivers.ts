@@ -1,10 +1,10 @@
 /** The receivers of a simulation, and the handler kind that sends to them. */
 
-import type { AlertEvent } from "#alert/event.ts";
-import { defineHandler, type HandlerKind } from "#alert/handler.ts";
+import type { AlertEvent } from "#alert/events/event.ts";
+import { defineHandler, type HandlerKind } from "#alert/handlers/handler.ts";
+import { type Outcome, SENT } from "#alert/handlers/outcome.ts";
 import type { Level } from "#alert/level.ts";
-import { option, optionsSchema } from "#alert/option-schema.ts";
-import { type Outcome, SENT } from "#alert/outcome.ts";
+import { option, optionsSchema } from "#alert/options/option-schema.ts";
 import type { Clock } from "#lib/clock.ts";
 import type { SimMember } from "../world/sim-member.ts";
 

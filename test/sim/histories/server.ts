@@ -1,6 +1,6 @@
 /** The process of one member: the daemon's features over a virtual clock, disk and network. */
 
-import type { HandlerKind } from "#alert/handler.ts";
+import type { HandlerKind } from "#alert/handlers/handler.ts";
 import type { ClusterSettings } from "#config/cluster-settings.ts";
 import type { DaemonConfig } from "#config/daemon-config.ts";
 import { startTasks } from "#daemon/features.ts";

@@ -5,7 +5,7 @@
  * member's knowledge from the messages that the member received (batches, and answers to pulls) and from its own sends.
  */
 
-import type { AlertEvent } from "#alert/event.ts";
+import type { AlertEvent } from "#alert/events/event.ts";
 import { LEFT } from "#cluster/messages/message.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import { DELIVERY_LIMITS } from "#delivery/limits.ts";

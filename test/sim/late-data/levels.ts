@@ -3,10 +3,10 @@
  * to, so the oracle can tell a repeated page from a new one. Times are seconds since the story began.
  */
 
-import { defineHandler } from "#alert/handler.ts";
+import { defineHandler } from "#alert/handlers/handler.ts";
+import { SENT } from "#alert/handlers/outcome.ts";
 import { CRITICAL, OK, WARNING } from "#alert/level.ts";
-import { optionsSchema } from "#alert/option-schema.ts";
-import { SENT } from "#alert/outcome.ts";
+import { optionsSchema } from "#alert/options/option-schema.ts";
 import { SeededRandom } from "#lib/random.ts";
 import { giving } from "#test/support/fake-ports.ts";
 import { Site } from "../edits/site.ts";

@@ -1,10 +1,10 @@
 /** Plays a story on virtual time, and records what leaves the cluster. */
 
 import { drainMicrotasks } from "bun:jsc";
-import { defineHandler } from "#alert/handler.ts";
+import { defineHandler } from "#alert/handlers/handler.ts";
+import { SENT } from "#alert/handlers/outcome.ts";
 import { CRITICAL, OK } from "#alert/level.ts";
-import { optionsSchema } from "#alert/option-schema.ts";
-import { SENT } from "#alert/outcome.ts";
+import { optionsSchema } from "#alert/options/option-schema.ts";
 import { logTo } from "#lib/log.ts";
 import { SeededRandom } from "#lib/random.ts";
 import { event } from "#test/alert/support.ts";

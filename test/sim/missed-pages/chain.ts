@@ -1,7 +1,7 @@
 /** A working chain of source, rule, route and receiver, on members that monitor themselves. */
 
-import { defineHandler } from "#alert/handler.ts";
-import { SENT } from "#alert/outcome.ts";
+import { defineHandler } from "#alert/handlers/handler.ts";
+import { SENT } from "#alert/handlers/outcome.ts";
 import { alertmanagerReceiver } from "#handlers/kinds/alertmanager-receiver.ts";
 import { ApiError } from "#http/errors.ts";
 import { recordRejection } from "#http/middleware/write-errors.ts";

@@ -5,11 +5,11 @@
  * until the cluster is at rest. A month therefore takes a few virtual minutes.
  */
 
-import { ClockJumpDetector } from "#alert/clock-jump.ts";
-import { defineHandler, type HandlerKind } from "#alert/handler.ts";
+import { ClockJumpDetector } from "#alert/escalation/clock-jump.ts";
+import { defineHandler, type HandlerKind } from "#alert/handlers/handler.ts";
+import { SENT } from "#alert/handlers/outcome.ts";
 import { CRITICAL, levelName, OK } from "#alert/level.ts";
-import { option, optionsSchema } from "#alert/option-schema.ts";
-import { SENT } from "#alert/outcome.ts";
+import { option, optionsSchema } from "#alert/options/option-schema.ts";
 import { logTo } from "#lib/log.ts";
 import { DAY_MS } from "#lib/time-units.ts";
 import { localTime, momentOf } from "#lib/zones/wall-time.ts";

@@ -1,6 +1,6 @@
 /** Draws a team's month from a seed: its rotas, its on-call handler, and what happens when. */
 
-import type { HandlerSpec } from "#alert/handler.ts";
+import type { HandlerSpec } from "#alert/handlers/handler.ts";
 import { CRITICAL, type Level, OK, WARNING } from "#alert/level.ts";
 import { SeededRandom } from "#lib/random.ts";
 import { DAY_MS, HOUR_MS, MINUTE_MS } from "#lib/time-units.ts";

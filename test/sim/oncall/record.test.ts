@@ -1,12 +1,12 @@
 /** Random actions on three members: every member's timeline must say what really happened. */
 
 import { describe, expect, test } from "bun:test";
-import { defineHandler } from "#alert/handler.ts";
+import { defineHandler } from "#alert/handlers/handler.ts";
+import { SENT } from "#alert/handlers/outcome.ts";
 import { firingsOf } from "#alert/history/firings.ts";
 import { CRITICAL, OK } from "#alert/level.ts";
 import { INCIDENT_RETURNS_MS } from "#alert/limits.ts";
-import { option, optionsSchema } from "#alert/option-schema.ts";
-import { SENT } from "#alert/outcome.ts";
+import { option, optionsSchema } from "#alert/options/option-schema.ts";
 import { timelineOf } from "#incidents/timeline.ts";
 import { silentLog } from "#lib/log.ts";
 import { EVERYTHING } from "#test/alert/history/support.ts";

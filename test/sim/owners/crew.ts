@@ -3,7 +3,7 @@
  * Endpoints are judged event by event.
  */
 
-import type { AlertEvent } from "#alert/event.ts";
+import type { AlertEvent } from "#alert/events/event.ts";
 import type { Level } from "#alert/level.ts";
 import { SeededRandom } from "#lib/random.ts";
 import { programOf } from "../alert-run.ts";

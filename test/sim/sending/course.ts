@@ -4,7 +4,7 @@
  */
 
 import { expect } from "bun:test";
-import type { HandlerSpec } from "#alert/handler.ts";
+import type { HandlerSpec } from "#alert/handlers/handler.ts";
 import type { SilenceChange } from "#silences/silence.ts";
 import { programOf } from "../alert-run.ts";
 import { AlertCluster } from "../world/alert-cluster.ts";

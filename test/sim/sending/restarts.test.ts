@@ -4,7 +4,7 @@
  */
 
 import { expect, test } from "bun:test";
-import type { HandlerSpec } from "#alert/handler.ts";
+import type { HandlerSpec } from "#alert/handlers/handler.ts";
 import { AlertCluster } from "../world/alert-cluster.ts";
 
 const [OK, WARNING, CRITICAL] = [0, 2, 3] as const;

@@ -5,7 +5,7 @@
  * so that a scenario can run with many seeds.
  */
 
-import type { HandlerSpec } from "#alert/handler.ts";
+import type { HandlerSpec } from "#alert/handlers/handler.ts";
 import { IdTable, randomUuid } from "#cluster/messages/member-id.ts";
 import { LAN } from "#cluster/swim/options.ts";
 import { systemCrypto } from "#cluster/transport/crypto.ts";

@@ -5,8 +5,8 @@
  * refuses, hangs, or takes the event and its answer is lost.
  */
 
-import type { AlertEvent } from "#alert/event.ts";
-import { type Outcome, SENT } from "#alert/outcome.ts";
+import type { AlertEvent } from "#alert/events/event.ts";
+import { type Outcome, SENT } from "#alert/handlers/outcome.ts";
 import type { Random } from "#lib/random.ts";
 import type { SimMember, World } from "./sim-member.ts";
 

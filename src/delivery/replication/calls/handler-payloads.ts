@@ -6,7 +6,7 @@
  * with a null spec is the tombstone of a deleted topic.
  */
 
-import type { HandlerSpec } from "#alert/handler.ts";
+import type { HandlerSpec } from "#alert/handlers/handler.ts";
 import { edit, encodeEdit } from "#cluster/calls/payloads/definition-payloads.ts";
 import type { Definition } from "#cluster/replication/definitions/definition-table.ts";
 import { AnyObject, convert, nullable, openObject, Text, tuple } from "#lib/decoder.ts";

@@ -1,7 +1,7 @@
 /** `read-handler-states`: reads the health and the last notification of a member's handlers. */
 
 import { type Static, Type } from "@sinclair/typebox";
-import { HANDLER_CONDITIONS } from "#alert/handler-report.ts";
+import { HANDLER_CONDITIONS } from "#alert/handlers/handler-report.ts";
 import { defineCall } from "#cluster/rpc/define-call.ts";
 import { Count, listOf, oneOf, Text } from "#lib/decoder.ts";
 

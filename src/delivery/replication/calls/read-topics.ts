@@ -3,9 +3,9 @@
  */
 
 import { type Static, Type } from "@sinclair/typebox";
-import type { EventState } from "#alert/event.ts";
-import { HANDLER_CONDITIONS } from "#alert/handler-report.ts";
-import type { AlertStatus, HandlerStatus } from "#alert/handler-status.ts";
+import type { EventState } from "#alert/events/event.ts";
+import { HANDLER_CONDITIONS } from "#alert/handlers/handler-report.ts";
+import type { AlertStatus, HandlerStatus } from "#alert/handlers/handler-status.ts";
 import type { AlertTimeline } from "#alert/history/timeline.ts";
 import type { HandlerHealth, OwnerDuties, TopicInfo } from "#alert/ports.ts";
 import { LevelSchema } from "#alert/schemas.ts";

@@ -4,7 +4,7 @@
  */
 
 import { type Static, Type } from "@sinclair/typebox";
-import type { EventState } from "#alert/event.ts";
+import type { EventState } from "#alert/events/event.ts";
 import { defineCall } from "#cluster/rpc/define-call.ts";
 import { convert, listOf, Text } from "#lib/decoder.ts";
 import { encodeExtras, encodeState, stateList, statesOf } from "./topic-payloads.ts";

@@ -4,8 +4,8 @@
  */
 
 import { type Static, type TObject, type TSchema, Type } from "@sinclair/typebox";
-import { EscalatingSchema } from "#alert/escalating.ts";
-import type { EventState } from "#alert/event.ts";
+import { EscalatingSchema } from "#alert/escalation/escalating.ts";
+import type { EventState } from "#alert/events/event.ts";
 import type { TopicInfo } from "#alert/ports.ts";
 import {
   AnnotationsSchema,

@@ -16,8 +16,8 @@ import { compileMatch } from "#tick/lambda/match.ts";
 import { fieldValue, lambdaTypeOf } from "#tick/lambda/scope.ts";
 import { referencesOf } from "#tick/syntax/inspect.ts";
 import { parseExpression } from "#tick/syntax/parser.ts";
-import { type AlertEvent, eventOf } from "./event.ts";
-import { CRITICAL, INFO, type Level, levelName, OK, WARNING } from "./level.ts";
+import { type AlertEvent, eventOf } from "../events/event.ts";
+import { CRITICAL, INFO, type Level, levelName, OK, WARNING } from "../level.ts";
 
 export type MatchVerdict =
   | { readonly kind: "matches" }

@@ -1,5 +1,6 @@
 /** Converts events from one kind to another, and answers questions that span several kinds. */
 
+import { OK } from "../level.ts";
 import {
   type AlertEvent,
   dataTimeOf,
@@ -9,7 +10,6 @@ import {
   type ResendEvent,
   type SingleEvent,
 } from "./event.ts";
-import { OK } from "./level.ts";
 
 /** Wraps an event in a resend for one handler, without changing its time. */
 export function asResend(given: SingleEvent, handler: string): ResendEvent {

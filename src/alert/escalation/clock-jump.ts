@@ -6,7 +6,7 @@
  */
 
 import type { Clock } from "#lib/clock.ts";
-import { CATCH_UP_MS, CLOCK_JUMP_MS, PROCESS_PAUSE_MS } from "./limits.ts";
+import { CATCH_UP_MS, CLOCK_JUMP_MS, PROCESS_PAUSE_MS } from "../limits.ts";
 
 export class ClockJumpDetector {
   readonly #clock: Clock;

@@ -12,13 +12,13 @@
 import { compareBytes } from "#lib/formats/json.ts";
 import { compileGlob } from "#lib/glob.ts";
 import { compareTime } from "#lib/time.ts";
-import { type EventState, type OriginalEvent, stateOf } from "./event.ts";
-import { beganEarlier, incidentAfter, joinedIncident, levelBefore } from "./incident.ts";
-import { isLaterFiring, withOrigins } from "./label-origins.ts";
-import { CRITICAL, INFO, type Level, OK, WARNING } from "./level.ts";
-import { DELETED_TOPICS_MAX, RECOVERED_IN_MEMORY } from "./limits.ts";
-import type { EventOrder, EventPosition, TopicDeletion, TopicInfo } from "./ports.ts";
-import { annotationsIn, type Revision } from "./revision.ts";
+import { type EventState, type OriginalEvent, stateOf } from "../events/event.ts";
+import { beganEarlier, incidentAfter, joinedIncident, levelBefore } from "../events/incident.ts";
+import { isLaterFiring, withOrigins } from "../events/label-origins.ts";
+import { annotationsIn, type Revision } from "../events/revision.ts";
+import { CRITICAL, INFO, type Level, OK, WARNING } from "../level.ts";
+import { DELETED_TOPICS_MAX, RECOVERED_IN_MEMORY } from "../limits.ts";
+import type { EventOrder, EventPosition, TopicDeletion, TopicInfo } from "../ports.ts";
 import { shownState } from "./shown-state.ts";
 import type { StateSummary, TopicStore } from "./topic-store.ts";
 
@@ -43,7 +43,7 @@ interface Topic {
  */
 export const isInlineTopicId = (topic: string): boolean => /^main:[^:]+:[^:]+\d$/.test(topic);
 
-export { RULES_TOPIC } from "./event.ts";
+export { RULES_TOPIC } from "../events/event.ts";
 
 /** The topic for health alerts. */
 export const HEALTH_TOPIC = "kapacitor";

@@ -7,17 +7,17 @@
  */
 
 import { NS_PER_MS, type Time } from "#lib/time.ts";
-import type { AlertEvent, ResendEvent } from "./event.ts";
-import type { HistoryEvent } from "./history/entry.ts";
-import { joinEvaluations } from "./history/trace-merge.ts";
-import type { Level } from "./level.ts";
+import type { AlertEvent, ResendEvent } from "../events/event.ts";
+import type { HistoryEvent } from "../history/entry.ts";
+import { joinEvaluations } from "../history/trace-merge.ts";
+import type { Level } from "../level.ts";
 import {
   TRACE_ALL_STEPS_MAX,
   TRACE_EVALUATIONS_MAX,
   TRACE_STEPS_MAX,
   TRACE_TEXTS_MAX,
   TRACED_IDS_MAX,
-} from "./limits.ts";
+} from "../limits.ts";
 
 /** The delivery stage that made a decision. These values are part of the API. */
 export type StageName =

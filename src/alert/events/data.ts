@@ -10,9 +10,9 @@ import { formatTime, parseTime } from "#lib/time.ts";
 import { type Cell, everyCell, type Row } from "#model/result.ts";
 import type { FieldType } from "#model/shape.ts";
 import { GoDuration, GoFloat, GoNamedInt, GoStruct, GoTime, stringMap } from "#template/values.ts";
+import type { Delivery } from "../handlers/handler.ts";
+import { type Level, levelName } from "../level.ts";
 import type { AlertEvent, OutgoingEvent } from "./event.ts";
-import type { Delivery } from "./handler.ts";
-import { type Level, levelName } from "./level.ts";
 
 /** Size of the JSON cache. All handlers of a topic encode the same event at about the same time. */
 const ENCODED_MAX = 64;

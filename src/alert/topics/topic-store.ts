@@ -1,6 +1,6 @@
 /** How `TopicTable` stores its states. Implemented in `delivery/topics/`. */
 
-import type { EventState } from "./event.ts";
+import type { EventState } from "../events/event.ts";
 
 export interface LoadedState {
   readonly topic: string;

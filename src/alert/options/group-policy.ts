@@ -5,10 +5,10 @@ import { parseGoDuration } from "#lib/duration.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { readShape } from "#lib/formats/schema-error.ts";
 import { quoteValue, type Read, ValidationError, validating } from "#lib/input/validation.ts";
-import { DigestTexts } from "./digest-texts.ts";
-import type { Labels } from "./group-notification.ts";
-import type { Level } from "./level.ts";
-import { GROUP_EVENTS_MAX, GROUP_TIME_MAX_MS } from "./limits.ts";
+import type { Labels } from "../events/group-notification.ts";
+import type { Level } from "../level.ts";
+import { GROUP_EVENTS_MAX, GROUP_TIME_MAX_MS } from "../limits.ts";
+import { DigestTexts } from "../message/digest-texts.ts";
 
 export interface GroupPolicy {
   /** The tags to group by. If empty, the whole topic is one group. */

@@ -2,9 +2,9 @@
 
 import { formatTickDuration } from "#lib/duration.ts";
 import type { PropertyCall, PropertySpec } from "#tick/environment.ts";
-import type { HandlerSpec } from "./handler.ts";
-import { OK } from "./level.ts";
-import type { EventMatch } from "./match.ts";
+import type { HandlerSpec } from "../handlers/handler.ts";
+import { OK } from "../level.ts";
+import type { EventMatch } from "../options/match.ts";
 
 const PROPERTIES: readonly PropertySpec[] = [
   {

@@ -4,9 +4,9 @@
  */
 
 import { groupIdOfTags } from "#model/group.ts";
+import { CRITICAL, INFO, type Level, WARNING } from "../level.ts";
 import { type EventState, firingSince } from "./event.ts";
 import { isLater } from "./incident.ts";
-import { CRITICAL, INFO, type Level, WARNING } from "./level.ts";
 
 export interface LabelOrigin {
   readonly level: Level;

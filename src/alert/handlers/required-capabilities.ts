@@ -7,8 +7,8 @@ import { ZONED } from "#tick/functions/time.ts";
 import type { Expression } from "#tick/syntax/ast.ts";
 import { callsOf } from "#tick/syntax/inspect.ts";
 import { parseExpression } from "#tick/syntax/parser.ts";
+import { matchesFields } from "../options/match.ts";
 import type { HandlerSpec } from "./handler.ts";
-import { matchesFields } from "./match.ts";
 
 export function handlerCapabilities(spec: HandlerSpec): readonly string[] {
   const { id: _, topic: __, kind, match, options, ...keys } = spec;

@@ -1,8 +1,8 @@
 /** Parses and validates a handler's `after` and `repeat`. */
 
 import { parseInfluxDuration } from "#lib/duration.ts";
-import type { Level } from "./level.ts";
-import { ESCALATION_TIME_MAX_MS, REPEAT_MIN_MS } from "./limits.ts";
+import type { Level } from "../level.ts";
+import { ESCALATION_TIME_MAX_MS, REPEAT_MIN_MS } from "../limits.ts";
 
 /** When a handler sends an unacknowledged alert. */
 export interface EscalationPolicy {

@@ -1,7 +1,7 @@
 /** Health alerts that are listed, but sent to nobody. See `[alert] notify-all-health-alerts`. */
 
+import type { EventMatch, MatchVerdict } from "../options/match.ts";
 import type { AlertEvent } from "./event.ts";
-import type { EventMatch, MatchVerdict } from "./match.ts";
 
 export const LISTED_ONLY_TAG = "kapacitor_listed_only";
 

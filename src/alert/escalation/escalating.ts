@@ -8,7 +8,7 @@
 
 import { type Static, Type } from "@sinclair/typebox";
 import { Integer, Text } from "#lib/decoder.ts";
-import { AnnotationsSchema, LevelSchema } from "./schemas.ts";
+import { AnnotationsSchema, LevelSchema } from "../schemas.ts";
 
 const TimeSchema = Type.Object({ ms: Integer, ns: Integer });
 

@@ -1,11 +1,11 @@
 /** The labels of an alert that is not from Prometheus, as routes and group links see them. */
 
 import { RESERVED_LABELS } from "#matchers/names.ts";
-import { type AlertSource, alertView } from "./alert-view.ts";
+import { levelName } from "../level.ts";
+import { type AlertSource, alertView } from "../message/alert-view.ts";
 import type { EventState } from "./event.ts";
 import type { Labels } from "./group-notification.ts";
 import { originAt } from "./label-origins.ts";
-import { levelName } from "./level.ts";
 
 export type Labelled = Pick<AlertSource, "id" | "level" | "tags" | "task" | "taskName"> &
   Pick<EventState, "origins">;

@@ -10,9 +10,9 @@
  */
 
 import { compareTime, type Time } from "#lib/time.ts";
+import { CRITICAL, type Level, OK, WARNING } from "../level.ts";
+import { INCIDENT_RETURNS_MS } from "../limits.ts";
 import type { EventState } from "./event.ts";
-import { CRITICAL, type Level, OK, WARNING } from "./level.ts";
-import { INCIDENT_RETURNS_MS } from "./limits.ts";
 
 export interface Incident {
   /** The time of the first event. */

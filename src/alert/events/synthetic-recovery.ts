@@ -7,6 +7,7 @@
 
 import { add } from "#lib/int64.ts";
 import { compareTime, formatTime, type Time, timeDifference } from "#lib/time.ts";
+import { type Level, levelName, OK } from "../level.ts";
 import {
   type AlertEvent,
   type EventState,
@@ -14,7 +15,6 @@ import {
   hasNoRecoveries,
   type RaisedEvent,
 } from "./event.ts";
-import { type Level, levelName, OK } from "./level.ts";
 
 export interface Ending {
   readonly at: Time;

@@ -9,7 +9,7 @@ import { type Static, type TObject, type TProperties, type TSchema, Type } from 
 import type { DurationNs } from "#lib/int64.ts";
 import type { Secrecy } from "#lib/secrets/redact.ts";
 import type { PropertyCall, PropertySpec } from "#tick/environment.ts";
-import type { ValueFormat } from "./optional-parts.ts";
+import type { ValueFormat } from "../handlers/optional-parts.ts";
 
 /** What a schema says about an option, beyond its type. */
 export interface OptionFacts<T = unknown> {

@@ -9,13 +9,13 @@ import type { DurationNs } from "#lib/int64.ts";
 import type { Time } from "#lib/time.ts";
 import type { Row } from "#model/result.ts";
 import type { FieldType, FieldValue } from "#model/shape.ts";
-import type { Escalating } from "./escalating.ts";
+import type { Escalating } from "../escalation/escalating.ts";
+import type { StoredDefinition } from "../handlers/stored-definition.ts";
+import type { Level } from "../level.ts";
 import type { GroupNotification } from "./group-notification.ts";
 import type { Incident } from "./incident.ts";
 import type { LabelOrigin } from "./label-origins.ts";
-import type { Level } from "./level.ts";
 import { type Annotations, annotationsIn, descriptiveFields } from "./revision.ts";
-import type { StoredDefinition } from "./stored-definition.ts";
 
 /** The topic for the alerts of Prometheus rules. Handlers select events by their labels. */
 export const RULES_TOPIC = "prometheus";

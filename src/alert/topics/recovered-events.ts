@@ -6,8 +6,8 @@
 import { type Cancel, type Clock, every } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
-import { RECOVERED_AT_ONCE, RECOVERED_KEPT_MS, RECOVERED_SWEEP_MS } from "./limits.ts";
-import type { OtherTopics } from "./ports.ts";
+import { RECOVERED_AT_ONCE, RECOVERED_KEPT_MS, RECOVERED_SWEEP_MS } from "../limits.ts";
+import type { OtherTopics } from "../ports.ts";
 import type { Retention, TopicTable } from "./topic-table.ts";
 
 export interface RecoveredEventsDeps extends OtherTopics, Omit<Retention, "before"> {

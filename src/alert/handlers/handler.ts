@@ -13,16 +13,16 @@ import type { Log } from "#lib/log.ts";
 import type { SharedRecord, SharedTable } from "#lib/shared-records.ts";
 import type { Time } from "#lib/time.ts";
 import type { PropertyCall, PropertySpec } from "#tick/environment.ts";
-import type { AckTarget } from "./acks/ack-url.ts";
-import type { Acknowledgements } from "./acks/acknowledgement.ts";
-import type { AlertEvent, EventState, OutgoingEvent, RaisedEvent } from "./event.ts";
-import type { Labels } from "./group-notification.ts";
-import type { HandlerTemplates } from "./handler-templates.ts";
-import type { Level } from "./level.ts";
-import type { ChartSource } from "./message/chart.ts";
-import type { IncidentContext } from "./message/incident-context.ts";
-import type { Message } from "./message/message.ts";
-import type { OptionSchema } from "./option-schema.ts";
+import type { AckTarget } from "../acks/ack-url.ts";
+import type { Acknowledgements } from "../acks/acknowledgement.ts";
+import type { AlertEvent, EventState, OutgoingEvent, RaisedEvent } from "../events/event.ts";
+import type { Labels } from "../events/group-notification.ts";
+import type { Level } from "../level.ts";
+import type { ChartSource } from "../message/chart.ts";
+import type { IncidentContext } from "../message/incident-context.ts";
+import type { Message } from "../message/message.ts";
+import type { HandlerTemplates } from "../options/handler-templates.ts";
+import type { OptionSchema } from "../options/option-schema.ts";
 import type { PartKind } from "./optional-parts.ts";
 import type { Outcome } from "./outcome.ts";
 
@@ -33,7 +33,7 @@ export interface HandlerSpec {
   readonly kind: string;
   readonly match: string;
   readonly options: Readonly<Record<string, unknown>> | null;
-  /** The grouping settings, stored as given and parsed by `alert/group-policy.ts`. */
+  /** The grouping settings, stored as given and parsed by `alert/options/group-policy.ts`. */
   readonly group?: unknown;
   /**
    * Which undelivered events to queue: `all`, or the `newest` of each alert. The default depends on

@@ -11,10 +11,10 @@ import { htmlText } from "#template/html/html-escapers.ts";
 import { parseHtmlTemplate, parseTextTemplate, type Template } from "#template/template.ts";
 import { TemplateError } from "#template/template-error.ts";
 import { GoStruct, stringMap } from "#template/values.ts";
-import { handlerTemplateData } from "./data.ts";
-import type { OutgoingEvent } from "./event.ts";
-import type { Delivery } from "./handler.ts";
-import { CRITICAL, type Level, levelName, OK } from "./level.ts";
+import { handlerTemplateData } from "../events/data.ts";
+import type { OutgoingEvent } from "../events/event.ts";
+import type { Delivery } from "../handlers/handler.ts";
+import { CRITICAL, type Level, levelName, OK } from "../level.ts";
 
 /** The data that a digest is rendered from. */
 export interface DigestSubject {

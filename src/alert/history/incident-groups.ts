@@ -1,8 +1,8 @@
 /** Combines past alerts into the incidents that the history and the on-call report count. */
 
 import { HOUR_MS } from "#lib/time-units.ts";
-import type { AlertSource } from "./alert-view.ts";
-import type { Labels } from "./group-notification.ts";
+import type { Labels } from "../events/group-notification.ts";
+import type { AlertSource } from "../message/alert-view.ts";
 
 /** A route group, or the alerts of one rule in one topic. */
 export interface IncidentGroup {

@@ -9,10 +9,10 @@ import { errorMessage } from "#lib/errors.ts";
 import type { TemplateFunctions } from "#template/functions.ts";
 import { parseTextTemplate, staticTemplateErrors } from "#template/template.ts";
 import type { GoStruct } from "#template/values.ts";
-import { handlerTemplateData, postTemplateData } from "./data.ts";
-import type { OutgoingEvent } from "./event.ts";
-import type { Delivery } from "./handler.ts";
-import { CRITICAL, OK } from "./level.ts";
+import { handlerTemplateData, postTemplateData } from "../events/data.ts";
+import type { OutgoingEvent } from "../events/event.ts";
+import type { Delivery } from "../handlers/handler.ts";
+import { CRITICAL, OK } from "../level.ts";
 
 /** A template with its own sample data. */
 export interface OtherTemplate {

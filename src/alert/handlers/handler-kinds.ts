@@ -12,15 +12,24 @@ import { assert, errorMessage } from "#lib/errors.ts";
 import { redactUrl } from "#lib/http/redact-url.ts";
 import { TickError } from "#tick/diagnostic.ts";
 import type { PropertyCall, PropertySpec } from "#tick/environment.ts";
-import { type EscalationPolicy, readEscalation } from "./escalation-policy.ts";
-import { splitEscalation, withEscalation, withRecoveries } from "./escalation-properties.ts";
-import { type GroupPolicy, readGroup } from "./group-policy.ts";
+import { type EscalationPolicy, readEscalation } from "../escalation/escalation-policy.ts";
+import {
+  splitEscalation,
+  withEscalation,
+  withRecoveries,
+} from "../escalation/escalation-properties.ts";
+import { type GroupPolicy, readGroup } from "../options/group-policy.ts";
+import { templateErrors, templateProblem } from "../options/handler-templates.ts";
+import {
+  compileEventMatch,
+  type EventMatch,
+  type IsAcknowledged,
+  MATCHES_ALL,
+} from "../options/match.ts";
+import { propertiesOf } from "../options/option-schema.ts";
+import { decodeOptions } from "../options/options.ts";
 import type { HandlerKind, HandlerServices, HandlerSpec } from "./handler.ts";
-import { templateErrors, templateProblem } from "./handler-templates.ts";
-import { compileEventMatch, type EventMatch, type IsAcknowledged, MATCHES_ALL } from "./match.ts";
-import { propertiesOf } from "./option-schema.ts";
 import { knownProblems } from "./optional-parts.ts";
-import { decodeOptions } from "./options.ts";
 
 /** A handler that passed every check. */
 export interface CheckedHandler {

@@ -1,9 +1,9 @@
 /** The events of the health topic, and samples of them for asking where health alerts would go. */
 
 import type { Time } from "#lib/time.ts";
+import { CRITICAL, levelName, WARNING } from "../level.ts";
+import { HEALTH_TOPIC } from "../topics/topic-table.ts";
 import type { RaisedEvent } from "./event.ts";
-import { CRITICAL, levelName, WARNING } from "./level.ts";
-import { HEALTH_TOPIC } from "./topic-table.ts";
 
 /** The first part of event IDs, before their first colon. A check with another kind does not compile. */
 export const HEALTH_KINDS = [

@@ -1,6 +1,6 @@
 /** The state of an alert as people see it. See `escalating.ts`. */
 
-import type { EventState } from "./event.ts";
+import type { EventState } from "../events/event.ts";
 
 /** Returns the firing state of an alert that is over but still escalates, or else the state itself. */
 export function shownState(state: EventState): EventState {

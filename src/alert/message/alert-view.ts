@@ -3,11 +3,11 @@
  * health check. The view is derived on demand. It is never stored, and it changes no ID or tag.
  */
 
-import { RULES_TOPIC } from "./event.ts";
-import type { Labels } from "./group-notification.ts";
-import { type Level, levelName, OK } from "./level.ts";
-import { HTTP_URL } from "./revision.ts";
-import { HEALTH_TOPIC } from "./topic-table.ts";
+import { RULES_TOPIC } from "../events/event.ts";
+import type { Labels } from "../events/group-notification.ts";
+import { HTTP_URL } from "../events/revision.ts";
+import { type Level, levelName, OK } from "../level.ts";
+import { HEALTH_TOPIC } from "../topics/topic-table.ts";
 
 /** What events, states and history entries have in common. */
 export interface AlertSource {
