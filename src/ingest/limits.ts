@@ -105,8 +105,6 @@ export const DEDUP_WRITES_MAX = 100_000;
 /** A line's copy from another InfluxDB server is recognized for at least this long, or this many lines. */
 export const REPLICA_WINDOW_MS = 600_000;
 export const REPLICA_LINES_MAX = 250_000;
-/** The same for lines that each server has given its own timestamp. */
-export const RESTAMPED_LINES_MAX = 10_000;
 
 /** Subscription writes are spooled while the oldest unfinished one has waited this long. */
 export const SPOOL_AFTER_MS = 500;

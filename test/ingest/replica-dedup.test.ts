@@ -10,16 +10,12 @@ function start(servers) {
   const clock = new VirtualClock();
   const dedup = new ReplicaDedup(clock, () => servers);
   let seen = "";
-  function send(text, { db = "d", kind = "written", server = "" } = {}) {
+  function send(text, { db = "d", kind = "written" } = {}) {
     async function write({ body }) {
       if (kind === "written") seen += body;
       return { kind };
     }
-    return dedup.write(
-      { db, rp: "r", precision: "ns", body: Buffer.from(text) },
-      { write },
-      server,
-    );
+    return dedup.write({ db, rp: "r", precision: "ns", body: Buffer.from(text) }, { write });
   }
   return { clock, send, seen: () => seen };
 }
@@ -59,17 +55,4 @@ test("a copy counts if the first one was refused, is in another database or is t
   clock.advance(2 * REPLICA_WINDOW_MS);
   await send(LINE);
   expect(seen()).toBe(LINE.repeat(3));
-});
-
-test.each([
-  ["without timestamps to both servers", "a0.990000001 a0.991000001 b1.010000001 b1.020000001", 2],
-  ["without timestamps while one server is down", "a0.100000001 a0.200000001 a0.300000001", 3],
-  ["without timestamps to either server, seconds apart", "a0.100000001 b3.100000001", 2],
-  ["with rounded timestamps to either server", "a0.100000000 b0.200000000", 2],
-  ["with precise timestamps to both", "a0.100000001 b0.100000001 b0.200000001 a0.200000001", 2],
-])("equal events that are written %s are each counted once", async (_, arrivals, count) => {
-  const { seen, send } = start(2);
-  for (const one of arrivals.split(" "))
-    await send(`m v=1 180000000${one.slice(1).replace(".", "")}\n`, { server: one[0] });
-  expect(seen().match(/\n/g)).toHaveLength(count);
 });

@@ -118,7 +118,7 @@ describe.skipIf(missing !== undefined)(
     test("each point of a pair of servers arrives once, also while one is down", async () => {
       const second = await startInfluxd();
       await using _ = { [Symbol.asyncDispose]: () => second.close() };
-      const pair = [influxd, second];
+      const pair = [second, influxd];
       for (const one of pair) await one.query("CREATE DATABASE d");
       const more = { urls: pair.map(({ url }) => url), "subscription-protocol": "udp" };
       const { chunks, subscriptions } = build({}, more);
@@ -129,6 +129,8 @@ describe.skipIf(missing !== undefined)(
           return count(name) > 0 || undefined;
         });
       await subscriptions.start();
+      await subscriptions.relink();
+      expect(subscriptions.counters().default.created).toBe(1);
       await second.kill();
       await subscriptions.relink();
       await isForwarding(influxd, "alone");

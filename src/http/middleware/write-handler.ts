@@ -7,7 +7,6 @@ import { headerText, WARNING_HEADER } from "#domain/http/warning-header.ts";
 import type { Ticket } from "#engine/overload/admission.ts";
 import type { SentChunk, WriteChunk, WriteOutcome } from "#engine/ports.ts";
 import { ResentWrites } from "#ingest/resent-writes/resent-writes.ts";
-import { SERVER_MARK } from "#ingest/subscriptions/restamped-lines.ts";
 import { routeOf } from "#ingest/subscriptions/write-dedup.ts";
 import { SPOOLED } from "#ingest/subscriptions/write-spool.ts";
 import { errorMessage } from "#lib/errors.ts";
@@ -170,13 +169,7 @@ function write(
   const isForwarded = isInflux && chunk.precision === "ns";
   const { doubled, replicas } = subscriptions;
   const accept = (one: WriteChunk): Promise<WriteOutcome> =>
-    isForwarded
-      ? replicas.write(
-          one,
-          subscriptions.spoolFor(one) ?? engine,
-          call.search.get(SERVER_MARK) ?? "",
-        )
-      : engine.write(one);
+    isForwarded ? replicas.write(one, subscriptions.spoolFor(one) ?? engine) : engine.write(one);
   return doubled.isOpen ? doubled.write(routeOf(call.search), chunk, accept) : accept(chunk);
 }
 

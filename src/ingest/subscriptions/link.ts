@@ -1,6 +1,9 @@
 /**
  * The subscriptions of one `[[influxdb]]` section. Each of its servers is reconciled on its own
  * (`server-subscriptions.ts`), because only the nodes of InfluxDB Enterprise share subscriptions.
+ *
+ * A second server is subscribed only while the first is down, because the copies of a point without a
+ * timestamp cannot be recognized.
  */
 
 import type { InfluxClient } from "#clients/influx/client.ts";
@@ -58,14 +61,16 @@ export class SubscriptionLink {
       listeners: this.#listeners,
       temporaryListeners: this.#temporaryListeners,
     };
-    this.#servers = options.clients.map(
-      (client, index) => new ServerSubscriptions({ ...shared, client, index }),
-    );
+    this.#servers = options.clients.map((client) => new ServerSubscriptions({ ...shared, client }));
   }
 
   /** How many servers can send the same point of this retention policy. */
   copiesOf({ db, rp }: Policy): number {
-    return this.#isEnterprise || !isWanted(this.section, db, rp) ? 1 : this.#servers.length;
+    if (this.#servers.length === 1 || this.#isEnterprise || !isWanted(this.section, db, rp))
+      return 1;
+    const key = keyOf({ db, rp });
+    // A server that has not been reached yet may have a subscription.
+    return this.#servers.filter(({ running, used }) => !used || running.has(key)).length || 1;
   }
 
   /** Runs one pass. Throws the first error without undoing earlier changes. */
@@ -82,12 +87,14 @@ export class SubscriptionLink {
   }
 
   async #pass(names: SubscriptionNames, signal: AbortSignal): Promise<void> {
+    const covered = await this.#covered(names, signal);
     await this.#onEachServer(async (server) => {
       this.#isEnterprise = ENTERPRISE_VERSION.test(await server.client.ping(signal));
       const generation = await server.client.majorVersion(signal);
       if (generation !== 1) return this.#warnUnsupported(generation);
       this.silent = undefined;
-      this.mode = await server.pass(names, signal);
+      this.mode = await server.pass(names, covered, signal);
+      for (const key of server.running.keys()) covered.add(key);
       this.#destinations = new Map(this.#servers.flatMap(({ running }) => [...running]));
       this.running = this.#destinations.size;
     });
@@ -96,6 +103,15 @@ export class SubscriptionLink {
     // A server that has not been reached yet may hold any token.
     if (this.#servers.every(({ used }) => used !== undefined))
       await this.#revokeTokens(this.#servers.flatMap(({ used = [] }) => used));
+  }
+
+  /** The retention policies that a responsive server already forwards. The pass reports any error. */
+  async #covered(names: SubscriptionNames, signal: AbortSignal): Promise<Set<string>> {
+    if (this.#servers.length === 1) return new Set();
+    const lists = this.#servers.map(async (server) =>
+      (await server.client.isResponsive()) ? server.forwarded(names, signal).catch(() => []) : [],
+    );
+    return new Set((await Promise.all(lists)).flat());
   }
 
   /** Skips the servers that are down or hung, unless all are. Throws the first error at the end. */

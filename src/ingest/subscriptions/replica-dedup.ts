@@ -10,7 +10,6 @@ import type { WriteChunk, WriteOutcome } from "#engine/ports.ts";
 import type { Clock } from "#lib/clock.ts";
 import { lineEnd } from "#model/line-protocol/line.ts";
 import { REPLICA_LINES_MAX, REPLICA_WINDOW_MS } from "../limits.ts";
-import { RestampedLines } from "./restamped-lines.ts";
 import { keyOf, type Policy } from "./rows.ts";
 
 interface Writer {
@@ -24,32 +23,20 @@ export class ReplicaDedup {
   #newer = new Map<number, number>();
   #older = new Map<number, number>();
   #rotatedMs = 0;
-  readonly #restamped = new RestampedLines(
-    (hash) => this.#newer.has(hash) || this.#older.has(hash),
-  );
 
   constructor(clock: Clock, copiesOf: (policy: Policy) => number) {
     this.#clock = clock;
     this.#copiesOf = copiesOf;
   }
 
-  /** `server` is the subscription's `SERVER_MARK`, if it has one. */
-  write(chunk: WriteChunk, writer: Writer, server = ""): Promise<WriteOutcome> {
+  write(chunk: WriteChunk, writer: Writer): Promise<WriteOutcome> {
     const copies = this.#copiesOf(chunk);
-    return copies === 1 ? writer.write(chunk) : this.#writeNewLines(chunk, copies, writer, server);
+    return copies === 1 ? writer.write(chunk) : this.#writeNewLines(chunk, copies, writer);
   }
 
-  async #writeNewLines(
-    chunk: WriteChunk,
-    copies: number,
-    writer: Writer,
-    server: string,
-  ): Promise<WriteOutcome> {
+  async #writeNewLines(chunk: WriteChunk, copies: number, writer: Writer): Promise<WriteOutcome> {
     this.#expire();
-    const seed = Bun.hash.xxHash64(keyOf(chunk));
-    const fresh = [...hashedLines(chunk.body, seed)].filter(([hash, line]) =>
-      this.#countCopy(this.#restamped.firstOf(hash, line, server, seed), copies),
-    );
+    const fresh = [...hashedLines(chunk)].filter(([hash]) => this.#countCopy(hash, copies));
     if (fresh.length === 0) return { kind: "written", points: 0 };
     let outcome: WriteOutcome | undefined;
     try {
@@ -85,7 +72,9 @@ export class ReplicaDedup {
 }
 
 /** Equal lines of one write come from one server, so each gets a hash of its own. */
-function hashedLines(body: Uint8Array, seed: bigint): Map<number, Uint8Array> {
+function hashedLines(chunk: WriteChunk): Map<number, Uint8Array> {
+  const { body } = chunk;
+  const seed = Bun.hash.xxHash64(keyOf(chunk));
   const lines = new Map<number, Uint8Array>();
   const repeats = new Map<number, number>();
   for (let from = 0; from < body.length; ) {

@@ -33,7 +33,6 @@ import {
   tokenOwner,
 } from "./destination.ts";
 import type { SubscriptionMode, SubscriptionNames } from "./names.ts";
-import { SERVER_MARK } from "./restamped-lines.ts";
 import { keyOf, type Policy, type SubscriptionRow, subscriptionRows } from "./rows.ts";
 import type { UdpListeners } from "./udp-listeners.ts";
 import { STAND_IN, type WriteDedup } from "./write-dedup.ts";
@@ -62,8 +61,6 @@ interface PolicyState extends Policy {
 export interface ServerDeps {
   readonly section: InfluxdbSection;
   readonly client: InfluxClient;
-  /** The position of the server in the section's `urls`. */
-  readonly index: number;
   readonly hostname: string;
   /** Port of the HTTP API. */
   readonly httpPort: number;
@@ -95,8 +92,18 @@ export class ServerSubscriptions {
     return this.#deps.client;
   }
 
-  /** Returns the naming mode that it has used. */
-  async pass(names: SubscriptionNames, signal: AbortSignal): Promise<SubscriptionMode> {
+  /** The keys of the retention policies that this server forwards to us. */
+  async forwarded({ former }: SubscriptionNames, signal: AbortSignal): Promise<readonly string[]> {
+    const rows = await this.#rows(signal);
+    return rows.filter((row) => former.includes(row.name) && this.#pointsToUs(row)).map(keyOf);
+  }
+
+  /** Adds no subscription for the keys in `covered`. Returns the naming mode that it has used. */
+  async pass(
+    names: SubscriptionNames,
+    covered: ReadonlySet<string>,
+    signal: AbortSignal,
+  ): Promise<SubscriptionMode> {
     const policies = await this.#policies(signal);
     const found = await this.#rows(signal);
     const mode = names.mode ?? this.#modeAmong(found, names);
@@ -104,6 +111,7 @@ export class ServerSubscriptions {
     const rows = await this.#takeOver({ ...names, name }, found, signal);
     const running = new Map<string, Destination>();
     for (const state of this.#policyStates(policies, rows, [...names.former, names.standIn])) {
+      if (state.rows.length === 0 && covered.has(keyOf(state))) continue;
       const destination = await this.#reconcile(state, { ...names, name }, signal);
       if (destination !== undefined) running.set(keyOf(state), destination);
     }
@@ -307,14 +315,8 @@ export class ServerSubscriptions {
     this.#deps.log.info("dropped subscription", { name: row.name, db: row.db, rp: row.rp });
   }
 
-  #path(): string {
-    const { "subscription-path": path, urls } = this.#deps.section;
-    if (urls.length === 1) return path;
-    return withQuery(path, `${SERVER_MARK}=${Bun.hash.crc32(urls[this.#deps.index] ?? "")}`);
-  }
-
   async #create(name: string, policy: Policy, signal: AbortSignal): Promise<Destination> {
-    const how = { path: this.#path(), listeners: this.#deps.listeners };
+    const how = { path: this.#deps.section["subscription-path"], listeners: this.#deps.listeners };
     const { destination } = await this.#subscribe({ ...policy, name }, how, signal);
     this.#deps.counters.created += 1;
     this.#deps.log.info("created subscription", { name, db: policy.db, rp: policy.rp });
@@ -326,7 +328,8 @@ export class ServerSubscriptions {
     policy: Policy,
     signal: AbortSignal,
   ): Promise<SubscriptionRow> {
-    const path = withQuery(this.#path(), STAND_IN);
+    const given = this.#deps.section["subscription-path"];
+    const path = `${given}${given.includes("?") ? "&" : "?"}${STAND_IN}`;
     const how = { path, listeners: this.#deps.temporaryListeners };
     return (await this.#subscribe({ ...policy, name }, how, signal)).row;
   }
@@ -361,6 +364,3 @@ export class ServerSubscriptions {
     return { destination, row };
   }
 }
-
-const withQuery = (path: string, pair: string): string =>
-  `${path}${path.includes("?") ? "&" : "?"}${pair}`;
