@@ -2,7 +2,6 @@
 
 import { INCIDENT_RETURNS_MS } from "#alert/limits.ts";
 import { parseJson } from "#lib/formats/json.ts";
-import { truncate } from "#lib/formats/truncate.ts";
 import { invalid } from "#lib/request-error.ts";
 import {
   EVENT_QUIET_MS,
@@ -52,10 +51,6 @@ export function snsMessageOf(
   };
 }
 
-const JSON_NAME_LENGTH = 200;
-/** IDs, numbers and times differ between the messages of a burst. */
-const VARYING = /\b[\da-f-]{16,}|\b\d[\w.:+-]*/gi;
-
 /** Throws `invalid`. */
 export function fromSns({ id, subject, text, topicArn }: SnsMessage): readonly Report[] {
   const json = parseJson(text);
@@ -66,17 +61,17 @@ export function fromSns({ id, subject, text, topicArn }: SnsMessage): readonly R
   // EventBridge sends JSON without a subject.
   const named =
     subject.trim() || (typeof body === "object" ? textAt(body, "detail-type") : firstLine(text));
-  const content = text.replace(/\s+/g, " ").trim();
-  const alertname =
-    named || truncate(content, JSON_NAME_LENGTH) || `Message from ${topic || "SNS"}`;
+  const alertname = named || `Message from ${topic || "SNS"}`;
+  // Nothing says which part of unknown JSON matters. Such alerts share a name, so routes group a burst.
+  const message = named ? "" : Bun.hash.xxHash64(text).toString(16);
   const resource = textAt(body, "resources.0") || textAt(body, "Source ID") || topic;
   return [
     {
       source: "sns",
-      key: `${topicArn}/${resource}/${named || content.replace(VARYING, "")}`,
+      key: `${topicArn}/${resource}/${named || message}`,
       status: "firing",
       severity: "critical",
-      labels: { alertname, resource, account, region },
+      labels: { alertname, resource, account, region, message },
       annotations: { summary: alertname, description: text.trim() === alertname ? "" : text },
       messageId: id || undefined,
       quietMs: EVENT_QUIET_MS,
