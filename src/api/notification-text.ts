@@ -167,7 +167,9 @@ export function notifiedList({ recipients, state }: AlertNotifications): string 
     const pending = PENDING[one.state];
     return pending ? `${one.name} (${pending})` : wasSent(one) ? one.name : [];
   });
-  const [, why] = OBSTACLES[state] ?? [];
+  const wasSilenced =
+    state === "resolved-unsent" && recipients.some(({ cause }) => cause === "silenced");
+  const [, why] = OBSTACLES[wasSilenced ? "silenced" : state] ?? [];
   const isPlain = why === undefined || state === "no-route" || state === "silenced";
   return distinct(names).join(", ") || (isPlain ? "nobody" : `nobody (${why})`);
 }

@@ -7,6 +7,7 @@ import { expect, test } from "bun:test";
 import { CRITICAL, levelName, OK, WARNING } from "#alert/level.ts";
 import {
   nextSteps,
+  notifiedList,
   obstacleStatements,
   pastStatements,
   summaryLine,
@@ -384,3 +385,11 @@ test.each([1, 3])(
     }
   },
 );
+
+test.each([
+  ["silenced", "nobody (silenced)"],
+  [undefined, "nobody (resolved before it was sent)"],
+])("a resolved alert that was unsent for the cause %p is listed as %p", (cause, text) => {
+  const state = "resolved-unsent";
+  expect(notifiedList({ state, recipients: [{ name: "anna", state, cause }] })).toBe(text);
+});

@@ -55,6 +55,21 @@ function open(members, definition?) {
   };
 }
 
+test("the page for the next event is not traced as the recovery of the last one", () => {
+  const { firing, post, site } = open(1);
+  site.rota(["anna"]);
+  site.load(routes("rota_configs: [{rota: ops, group: true}]"));
+  post(sns("Backup failed"));
+  site.at(2400);
+  post(sns("Backup failed", { MessageId: "m2" }));
+  site.at(2460);
+  const [id] = firing();
+  const trace = site.call(async ({ alerts }) => alerts.reports.trace("prometheus", id));
+  const sent = trace.filter(({ steps }) => steps.some(({ verdict }) => verdict === "sent"));
+  expect(sent.map(({ level }) => level)).toEqual([3, 3]);
+  expect(site.received.map(({ event }) => event.level)).toEqual([3, 3]);
+});
+
 describe.each(repeats([3, 1]))("%d members behind a load balancer", (members) => {
   test.each([
     ["CloudWatch", alarm, undefined],
@@ -125,11 +140,16 @@ describe.each(repeats([3, 1]))("%d members behind a load balancer", (members) =>
     expect([pages(2660), pages(2960)]).toEqual([[3], [3]]);
   });
 
-  test("different JSON messages without a subject each notify, unless only their numbers differ", () => {
+  test("a burst of JSON without a subject is one notification, and only a different message adds one", () => {
     const { post, sent } = open(members);
-    const messages = ['{"job":"db1","at":1}', '{"job":"db1","at":2}', '{"job":"db2","at":3}'];
-    for (const text of messages) post(sns(text, { MessageId: text, Subject: "" }));
-    expect(sent(60).join().match(/db\d/g).sort()).toEqual(["db1", "db2"]);
+    const burst = (...exits) =>
+      exits.map((exit, i) => post(sns({ exit }, { MessageId: `${exits}/${i}` })));
+    burst(1, 2);
+    expect(sent(60)).toHaveLength(1);
+    burst(1);
+    expect(sent(120)).toHaveLength(1);
+    burst(3);
+    expect(sent(180)).toHaveLength(2);
   });
 
   test.each([

@@ -258,7 +258,13 @@ export class Dispatcher {
       this.#finish(ticket, this.#leaveOut(send));
       return;
     }
-    this.#trace(trigger, send.handler.identity.id, explainEnd(outcome, why));
+    // The turn of a recovery sends the alert instead if that has fired again meanwhile.
+    const hasReturned = trigger.level === OK && send.event.level !== OK;
+    this.#trace(
+      hasReturned ? send.event : trigger,
+      send.handler.identity.id,
+      explainEnd(outcome, why),
+    );
     if (outcome.kind !== "sent") {
       const isRefused = outcome.kind === "rejected";
       if (send.request !== undefined && !isRefused) {
