@@ -195,7 +195,7 @@ test("each command in the text does something", async () => {
   expect(failed.map(({ text, code, printed }) => `$ ${text}\n${printed}\n${code}`)).toEqual([]);
 });
 
-test("what is run elsewhere, or nowhere, is still in the manual", () => {
+test("every command that this test exempts still exists in the manual", () => {
   const listed = [...Object.keys(ON_HOSTS), ...Object.keys(NOT_HERE)];
   expect(listed.filter((one) => !NAMED.has(one))).toEqual([]);
 });

@@ -162,7 +162,7 @@ describe("partitions", () => {
     }
   });
 
-  test("with the fewest bytes are next", () => {
+  test("that have received the fewest bytes get the next message", () => {
     const spread = new PartitionSpread();
     const sizes = [100, 10, 10, 50, 10];
     expect(sizes.map((size) => spread.next("t", 3, size))).toEqual([0, 1, 2, 1, 2]);

@@ -90,7 +90,7 @@ describe("absences", () => {
     expect(await shown(site)).toEqual([]);
   });
 
-  test("what is over is left out, and what has begun begins now", async () => {
+  test("past gaps are omitted, and a current gap is reported from now", async () => {
     const site = await siteOf({ away, rotas });
     site.goTo("2027-03-18T12:00");
     expect(await shown(site)).toEqual([`a absence 03-18T12:00 03-18T23:00 anna ${says}`]);

@@ -94,7 +94,7 @@ describe("a shift", () => {
     ]);
   });
 
-  test("is not announced once it has begun, and late where nothing could be sent in time", async () => {
+  test("is announced late if sending was delayed, but never after it has begun", async () => {
     const { pass, sender, notices } = await begin([WEEKLY]);
     sender.isFree = false;
     expect(await pass(6 * DAY + 12)).toEqual([]);

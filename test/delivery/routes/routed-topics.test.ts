@@ -400,7 +400,7 @@ receivers:
     );
   });
 
-  test("a page calls nobody unreachable whose turn has not come", () => {
+  test("a page does not call a person unreachable before their turn", () => {
     const steps = "[{rota: ops, next: 10s, wait: 5s}, {people: phone}]";
     const site = start(file({ route: BY_SEVERITY, pager: `rota_configs: [{steps: ${steps}}]` }));
     site.rota(["anna", "ben", "phone"]);

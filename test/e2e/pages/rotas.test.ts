@@ -221,7 +221,7 @@ describe.skipIf(missing !== undefined)(`rotas ${missing ?? ""}`, () => {
     await page.close();
   });
 
-  test("the only person of a rota cannot be deleted until it is", async () => {
+  test("the only person of a rota can be deleted only after the rota", async () => {
     const { page, faults } = await openPage(browser, url);
     await page.goto(`${url}/#person?id=dana`);
     const remove = async (name: string): Promise<void> => {

@@ -176,7 +176,7 @@ describe("users through the API", () => {
     );
   });
 
-  test("the list, by name", async () => {
+  test("users are listed by name", async () => {
     const { json } = await ask(app, root, "GET", `${USERS}?pattern=b*&fields=type`);
     expect(json).toEqual({
       users: [
