@@ -180,7 +180,7 @@ function noteOn({ gap, instead, missing }: Shift): string {
   if (gap) return gap;
   if (missing === undefined) return instead ? `covering for ${instead}` : "";
   const why = missing.why === "away" ? "has time off" : "no longer exists";
-  return `${missing.who} ${why}, and nobody covers the shift`;
+  return `${missing.who} ${why}, and no swap is arranged`;
 }
 
 async function takeShift(args: Parsed<typeof TAKE_ARGS>, context: CommandContext): Promise<void> {
