@@ -79,6 +79,8 @@ test.each(repeats(Object.entries(CASES)))(
     site.clock.advance(3_600_000);
     expect(reports()).toEqual([[], []]);
   },
+  // The regular expression is as slow as a simulator, so it gets the same timeout.
+  600_000,
 );
 
 test("a task evaluates the next write after it has skipped a point", async () => {
