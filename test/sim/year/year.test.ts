@@ -19,11 +19,15 @@ test("a year's report has every outage as one incident with one page", async () 
     pages.map(({ to }) => [to]),
   );
 
-  const summary = await site.get("alerts/history/summary?since=8760h");
-  expect([summary.alerts, summary.recoveries]).toEqual([
-    planted.alerts,
-    planted.alerts - planted.retired.length,
-  ]);
+  // The year overfills the history, so the summary has to say since when it is complete.
+  const { completeSince, counts } = await site.get("alerts/history/summary?since=8760h");
+  const covered = planted.days.filter(({ startMs }) => startMs >= Date.parse(completeSince));
+  expect(covered.length).toBeGreaterThan(90);
+  const counted = counts
+    .filter(({ time }) => Date.parse(time) >= covered[0].startMs)
+    .reduce((sum, { CRITICAL, WARNING }) => sum + CRITICAL + WARNING, 0);
+  expect(counted).toBe(planted.alerts - covered[0].alertsBefore);
+
   const stale = await site.get("alerts/stale");
   expect(stale.alerts.map(({ id }) => id)).toEqual(planted.retired.map(diskId));
 });

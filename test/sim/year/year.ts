@@ -18,7 +18,7 @@ export async function playYear({ seed = 1, days = 365, endMs }) {
   const someHosts = (count) => HOSTS.slice(random.below(HOSTS.length - count)).slice(0, count);
   const startMs = (Math.floor(endMs / DAY_MS) - days) * DAY_MS;
   const team = await Team.open(startMs);
-  const planted = { outages: [], retired: [], alerts: 0 };
+  const planted = { outages: [], retired: [], alerts: 0, days: [] };
 
   async function fail(hosts, percent) {
     planted.alerts += hosts.length;
@@ -38,6 +38,7 @@ export async function playYear({ seed = 1, days = 365, endMs }) {
 
   for (let day = 0; day < days; day++) {
     const at = (hour) => team.skipTo(startMs + day * DAY_MS + hour * HOUR_MS);
+    planted.days.push({ startMs: startMs + day * DAY_MS, alertsBefore: planted.alerts });
     await at(2);
     await team.setDisks(HOSTS, HEALTHY);
     if (random.below(5) > 0) {
