@@ -47,7 +47,7 @@ export interface StandingDeps {
   readonly delayMs: number;
   /** Fetches everything that decides a notification. Returns false if any part fails. */
   sync(peer: MemberId): Promise<boolean>;
-  /** Called when a return is over. */
+  /** Called when a return ends. */
   resumed(): void;
 }
 
@@ -103,7 +103,7 @@ export class Standing {
     this.#end();
   }
 
-  /** Nothing is sent meanwhile. In the other states, each receiver is judged by itself. */
+  /** Nothing is sent meanwhile. In the other states, each receiver is checked separately. */
   get isReturning(): boolean {
     // After a pause, another timer may run before the tick does.
     if (this.#cancelTicks !== undefined) this.#detectPause();
@@ -120,7 +120,7 @@ export class Standing {
     return !this.isReturning && (!this.#isIsolated || this.#deps.receivers.reach === "remote");
   }
 
-  /** Resolves when the current return is over, or after a second. */
+  /** Resolves when the current return ends, or after a second. */
   settled(): Promise<void> {
     if (this.#return === undefined) return Promise.resolve();
     return new Promise((resolve) => {

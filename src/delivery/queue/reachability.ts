@@ -102,7 +102,7 @@ export class Reachability implements ReceiverNetwork {
         this.#probeAfter(this.#hosts.get(originOf(queue.url())), PROBES.doubtedMs);
     }
     for (const host of this.#hosts.values()) this.#probeAfter(host, this.#pauseOf(host));
-    this.#judge();
+    this.#updateReach();
   }
 
   release(): void {
@@ -169,7 +169,7 @@ export class Reachability implements ReceiverNetwork {
       host.status = "unreachable";
       this.#impaired.add(host);
       this.#abort(host);
-      this.#judge();
+      this.#updateReach();
     }
   }
 
@@ -185,7 +185,7 @@ export class Reachability implements ReceiverNetwork {
   }
 
   /** Cuts unreachable hosts off while all peers are silent, for a limited time. */
-  #judge(): void {
+  #updateReach(): void {
     const nowMs = this.#clock.monoMs();
     const isolatedMs = this.#isolatedMs;
     this.reach = isolatedMs === undefined ? "remote" : this.#reachSince(isolatedMs, nowMs);
