@@ -2,7 +2,7 @@
  * Answers "why was I not paged?" in one sentence. It decides nothing itself, and only puts the
  * statuses of delivery (`src/delivery/reports/statuses.ts`) into words.
  *
- * This implements the rule "Tell the truth" of `docs/on-call.md`.
+ * This implements the rule "Tell the truth" of `docs/paging.md`.
  */
 
 import { formatList, hasFailed } from "#api/notification-text.ts";

@@ -15,6 +15,10 @@ import configurationPage from "../../docs/configuration.md" with { type: "text" 
 import decisionsPage from "../../docs/contributing/decisions.md" with { type: "text" };
 import deliveryPage from "../../docs/contributing/delivery.md" with { type: "text" };
 import heldEventsPage from "../../docs/contributing/held-events.md" with { type: "text" };
+import knownFaultsPage from "../../docs/contributing/known-faults.md" with { type: "text" };
+import lateDataDetailsPage from "../../docs/contributing/late-data-details.md" with {
+  type: "text",
+};
 import protocolPage from "../../docs/contributing/protocol.md" with { type: "text" };
 import dataSourcesPage from "../../docs/data-sources.md" with { type: "text" };
 import formatsPage from "../../docs/formats.md" with { type: "text" };
@@ -71,11 +75,13 @@ import windowPage from "../../docs/nodes/window.md" with { type: "text" };
 import notificationsPage from "../../docs/notifications.md" with { type: "text" };
 import onCallPage from "../../docs/on-call.md" with { type: "text" };
 import operationsPage from "../../docs/operations.md" with { type: "text" };
+import pagingPage from "../../docs/paging.md" with { type: "text" };
 import partitionsPage from "../../docs/partitions.md" with { type: "text" };
 import performancePage from "../../docs/performance.md" with { type: "text" };
 import productionPage from "../../docs/production.md" with { type: "text" };
 import readmePage from "../../docs/README.md" with { type: "text" };
 import recipesPage from "../../docs/recipes.md" with { type: "text" };
+import rotasPage from "../../docs/rotas.md" with { type: "text" };
 import selfMonitoringPage from "../../docs/self-monitoring.md" with { type: "text" };
 import silencesPage from "../../docs/silences.md" with { type: "text" };
 import singleSignOnPage from "../../docs/single-sign-on.md" with { type: "text" };
@@ -103,6 +109,8 @@ export const PAGES: ReadonlyMap<string, string> = new Map([
   ["contributing/decisions.md", decisionsPage],
   ["contributing/delivery.md", deliveryPage],
   ["contributing/held-events.md", heldEventsPage],
+  ["contributing/known-faults.md", knownFaultsPage],
+  ["contributing/late-data-details.md", lateDataDetailsPage],
   ["contributing/protocol.md", protocolPage],
   ["data-sources.md", dataSourcesPage],
   ["formats.md", formatsPage],
@@ -157,11 +165,13 @@ export const PAGES: ReadonlyMap<string, string> = new Map([
   ["notifications.md", notificationsPage],
   ["on-call.md", onCallPage],
   ["operations.md", operationsPage],
+  ["paging.md", pagingPage],
   ["partitions.md", partitionsPage],
   ["performance.md", performancePage],
   ["production.md", productionPage],
   ["README.md", readmePage],
   ["recipes.md", recipesPage],
+  ["rotas.md", rotasPage],
   ["self-monitoring.md", selfMonitoringPage],
   ["silences.md", silencesPage],
   ["single-sign-on.md", singleSignOnPage],

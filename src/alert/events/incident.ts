@@ -6,7 +6,7 @@
  * acknowledgement still applies.
  *
  * A *relapse* is the return to a level after five minutes or more below it, such as CRITICAL after
- * ten minutes of WARNING. It pages the person on call again (rule "Reach" of `docs/on-call.md`).
+ * ten minutes of WARNING. It pages the person on call again (rule "Reach" of `docs/paging.md`).
  */
 
 import { compareTime, type Time } from "#lib/time.ts";

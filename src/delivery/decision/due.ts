@@ -1,6 +1,6 @@
 /**
  * Decides what one handler has to send about one alert. For people, this implements the rules "Stay
- * quiet" and "Finish" of `docs/on-call.md`. The integrations of a route send whole groups instead,
+ * quiet" and "Finish" of `docs/paging.md`. The integrations of a route send whole groups instead,
  * which `../routes/group-plan.ts` decides.
  *
  * The function is pure. The selector calls it when an event arrives, the reconciler when an input
@@ -166,7 +166,7 @@ function eventDue(s: Situation): Decision {
  * Handlers with escalation send an alert's state, for as long as nobody has acknowledged it. A
  * person gets it only while the escalation reaches them, whatever they were sent earlier.
  *
- * This decides the rule "Stay quiet" of docs/on-call.md: each `send` is one reason for a page.
+ * This decides the rule "Stay quiet" of docs/paging.md: each `send` is one reason for a page.
  */
 function escalationDue(s: Situation): Decision {
   // Rule "Finish": only those who were paged get the recovery.

@@ -1,6 +1,6 @@
 /**
  * Decides when an incident at a pager, such as PagerDuty, is acknowledged and reopened. This is part
- * of the rule "Finish" in docs/on-call.md: the pager rings while an alert is open.
+ * of the rule "Finish" in docs/paging.md: the pager rings while an alert is open.
  *
  * A handler's incident has one alert. The incident of a route or a fallback has a group of them.
  */

@@ -1,5 +1,5 @@
 /**
- * Rules "Reach" and "Give time" of `docs/on-call.md`: the end of a long silence begins a new round,
+ * Rules "Reach" and "Give time" of `docs/paging.md`: the end of a long silence begins a new round,
  * because nobody had to respond during it. It does not if the alert is acknowledged, or if its
  * group has another open alert, whose escalation must go on.
  *

@@ -1,5 +1,5 @@
 /**
- * Rule "Escalate" of `docs/on-call.md` for an *ongoing* incident, which outlasts the rounds of its
+ * Rule "Escalate" of `docs/paging.md` for an *ongoing* incident, which outlasts the rounds of its
  * alerts. That is a route's group whose alerts change, an event with `.noRecoveries()` that keeps
  * recurring, or an open alert that relapses. If host A resolves after host B has joined its group, B
  * continues from the step that A had reached.

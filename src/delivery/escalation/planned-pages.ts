@@ -1,5 +1,5 @@
 /**
- * Rules "Escalate" and "Give time" of `docs/on-call.md`: computes when each contact method of an
+ * Rules "Escalate" and "Give time" of `docs/paging.md`: computes when each contact method of an
  * escalation is due. Sending, forecasts and traces all use this pure function.
  *
  * A *stage* is one step in one loop. It has a *lane* for each rota or named person. Lanes run in

@@ -1,5 +1,5 @@
 /**
- * Rule "Reach" of `docs/on-call.md`: an acknowledged alert that returns notifies its assignee, or the
+ * Rule "Reach" of `docs/paging.md`: an acknowledged alert that returns notifies its assignee, or the
  * person on call if the assignee cannot be notified. That *notice* is no turn in the escalation.
  */
 

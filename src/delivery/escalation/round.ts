@@ -1,5 +1,5 @@
 /**
- * Rule "Reach" of `docs/on-call.md`: decides whether a person still counts as paged.
+ * Rule "Reach" of `docs/paging.md`: decides whether a person still counts as paged.
  *
  * An escalation runs in *rounds*. A round begins when the alert fires or relapses
  * (`alert/events/incident.ts`), at a handoff, and when an acknowledgement or a long silence ends. A page

@@ -6,7 +6,7 @@
  * when the alert resolves. A handler that reaches no other address takes them back. Every member
  * does this with its own records.
  *
- * This implements the rule "Edits and restarts cost nothing" of `docs/on-call.md` for people.
+ * This implements the rule "Edits and restarts cost nothing" of `docs/paging.md` for people.
  */
 
 import { BEFORE_ALL, eventOf } from "#alert/events/event.ts";

@@ -5,7 +5,7 @@
  * As in `changed-contacts.ts`, a fallback that goes away leaves its open alerts with a former
  * receiver. A fallback with the same target and the same incident keys takes them back.
  *
- * This implements the rule "Edits and restarts cost nothing" of `docs/on-call.md` for fallbacks.
+ * This implements the rule "Edits and restarts cost nothing" of `docs/paging.md` for fallbacks.
  */
 
 import { RULES_TOPIC } from "#alert/topics/topic-table.ts";

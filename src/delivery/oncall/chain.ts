@@ -1,6 +1,6 @@
 /**
  * Builds the escalation steps of an on-call handler from the schedule. This decides who is paged
- * under the rule "Reach" of `docs/on-call.md`.
+ * under the rule "Reach" of `docs/paging.md`.
  */
 
 import type {

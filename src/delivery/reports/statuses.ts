@@ -2,7 +2,7 @@
  * Tells what each handler has sent about an alert, what it sends next, and what is in its way. It has
  * no rules of its own: it asks `due`, the forecast and the groups of routes, and changes nothing.
  *
- * This implements the rule "Tell the truth" of `docs/on-call.md`.
+ * This implements the rule "Tell the truth" of `docs/paging.md`.
  */
 
 import { type EventState, eventOf, type RaisedEvent, RULES_TOPIC } from "#alert/events/event.ts";

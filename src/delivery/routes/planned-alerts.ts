@@ -1,6 +1,6 @@
 /**
  * Compares each alert of a route's group with the last message that an integration has sent. This
- * decides which recoveries a route still has to send under the rule "Finish" of `docs/on-call.md`.
+ * decides which recoveries a route still has to send under the rule "Finish" of `docs/paging.md`.
  */
 
 import { dataTimeOf, type EventState } from "#alert/events/event.ts";

@@ -4,7 +4,7 @@
  * The acknowledgement records the callback, so a replayed request has no effect, even if the assignee
  * has changed since.
  *
- * This implements the rule "Act on what was shown" of `docs/on-call.md` for calls.
+ * This implements the rule "Act on what was shown" of `docs/paging.md` for calls.
  */
 
 import type { AckDraft, AckEdit, AlertName } from "#alert/acks/ack-service.ts";

@@ -2,7 +2,7 @@
  * `actOnToken` acknowledges, snoozes or silences the alert or group of an acknowledgement token. It needs no
  * HTTP request and no public URL, so that a button in a chat can use it.
  *
- * This implements the rule "Act on what was shown" of `docs/on-call.md` for chat buttons.
+ * This implements the rule "Act on what was shown" of `docs/paging.md` for chat buttons.
  */
 
 import type { AckDraft } from "#alert/acks/ack-service.ts";

@@ -4,7 +4,7 @@
  * A press never replaces an assignee whom the visitor has not seen, and never covers an alert that
  * began after the page was rendered.
  *
- * This implements the rule "Act on what was shown" of `docs/on-call.md` for links.
+ * This implements the rule "Act on what was shown" of `docs/paging.md` for links.
  */
 
 import type { AckDraft, AckEdit, AlertName } from "#alert/acks/ack-service.ts";

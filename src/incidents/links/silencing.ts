@@ -2,7 +2,7 @@
  * Silences the alerts of a link. A link needs no login, so it mutes nothing beyond its own group,
  * and each incident only for `ACK_SILENCE_MS`.
  *
- * This implements the rule "Act on what was shown" of `docs/on-call.md` for silences.
+ * This implements the rule "Act on what was shown" of `docs/paging.md` for silences.
  */
 
 import type { AckClaim } from "#alert/acks/ack-url.ts";

@@ -1,4 +1,4 @@
-/** What docs/notifications.md and docs/on-call.md promise, as checks of a recording. */
+/** What docs/notifications.md and docs/paging.md promise, as checks of a recording. */
 
 import { OK } from "#alert/level.ts";
 import { DELIVERY_LIMITS, TIMER_TOLERANCE_MS } from "#delivery/limits.ts";

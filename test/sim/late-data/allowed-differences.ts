@@ -1,5 +1,5 @@
 /**
- * The only ways in which a story may differ from punctual data. `docs/late-data.md` lists them too.
+ * The only ways in which a story may differ from punctual data. `docs/contributing/late-data-details.md` lists them too.
  * Whether one applies follows from the story alone, so that the product cannot excuse itself.
  */
 

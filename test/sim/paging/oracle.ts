@@ -1,5 +1,5 @@
 /**
- * Checks the rules of paging in docs/on-call.md, and knows nothing of the source. Each function in
+ * Checks the rules of paging in docs/paging.md, and knows nothing of the source. Each function in
  * `rules/` states one rule and yields its violations. Only `exceptions.ts` excuses any.
  */
 
