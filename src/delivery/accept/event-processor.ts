@@ -16,6 +16,7 @@ import type { EventOrder } from "#alert/ports.ts";
 import type { DeliveryContext } from "../context.ts";
 import { restartEscalations } from "../escalation/timers.ts";
 import { isFromLateData, keepInterrupted } from "../late-data/interrupted-firings.ts";
+import { keepWithheld } from "../late-data/withheld-firings.ts";
 import { otherLevel } from "../log/record.ts";
 import type { HandlerSelector } from "./handler-selector.ts";
 
@@ -61,6 +62,7 @@ export class EventProcessor {
       levels.evaluated(event) ?? (isShared ? levels.findPredecessor(event)?.level : undefined);
     const before =
       isShared && isFromLateData(this.#context, event) && topics.event(event.topic, event.id);
+    keepWithheld(this.#context, event);
     const stored = topics.record(event, order, isShared);
     if (before && before.level > event.level && this.#deps.selector.isResuming)
       keepInterrupted(this.#context, before, event);

@@ -31,10 +31,10 @@ export function isFromLateData({ clock }: DeliveryContext, event: RaisedEvent): 
  * inexact. On a single server the result is infinite, so nothing counts as interrupted: it sends
  * digests and the groups of routes without waiting for other members.
  */
-const knownSinceMs = ({ raisedAt = Infinity }: Pick<EventState, "raisedAt">): number =>
+export const knownSinceMs = ({ raisedAt = Infinity }: Pick<EventState, "raisedAt">): number =>
   raisedAt / STAMPS_PER_MS;
 
-function firingOf(event: RaisedEvent, fromMs: number, end: RaisedEvent): LateFiring {
+export function unseenFiring(event: RaisedEvent, fromMs: number, end: RaisedEvent): LateFiring {
   const unseen = { period: { fromMs, toMs: causedMs(end) }, seenMs: 0 };
   return { event, receivedMs: fromMs, own: unseen, whole: unseen };
 }
@@ -56,14 +56,14 @@ export function interruptedFirings(
   if (!handler.escalation) {
     const { intervalMs = 0 } = handler.checked?.group ?? {};
     const isDue = isFromLateData(context, end) && causedMs(end) - knownSinceMs(event) > intervalMs;
-    return isDue ? [firingOf(event, knownSinceMs(event), end)] : [];
+    return isDue ? [unseenFiring(event, knownSinceMs(event), end)] : [];
   }
   if (!isFromLateData(context, end) && !isAwaitingPeers(record)) return [];
   // The recovery has just ended the acknowledgement, so `due` would not see it.
   if (context.acks.ofIncident(end.topic, end.id) !== undefined) return [];
   if (pending !== "no" || due(new RecordSituation(context, record, handler)).action !== "send")
     return [];
-  return [firingOf(event, firingSince(context.topics.event(end.topic, end.id) ?? end).ms, end)];
+  return [unseenFiring(event, firingSince(context.topics.event(end.topic, end.id) ?? end).ms, end)];
 }
 
 /** Keeps the firing state `before` in each route group that should have sent it before `end` came. */
@@ -79,7 +79,7 @@ export function keepInterrupted(
     coveredMs < fromMs &&
     entry.sentMs + group.route.groupIntervalMs < end.time.ms;
   const event = eventOf(end.topic, before);
-  routeGroups?.keepFiring(event, firingOf(event, fromMs, end), isDue);
+  routeGroups?.keepFiring(event, unseenFiring(event, fromMs, end), isDue);
 }
 
 /** True if the reconciler has found a notification due, and has not asked for a turn yet. */
