@@ -240,6 +240,7 @@ export class AlertService {
       completionOf: (topic, id, handler) => this.#ownership.lastSent({ topic, id }, handler),
     });
     this.#registry = new HandlerRegistry({
+      buffer,
       clock,
       log,
       limits,

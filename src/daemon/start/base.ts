@@ -21,6 +21,7 @@ import { splitAddress } from "#config/sections/shared.ts";
 import { chatMessages } from "#delivery/chat/chat-message.ts";
 import { lateAlerts } from "#delivery/late-data/late-alerts-table.ts";
 import { LOG_KINDS } from "#delivery/log/log-rows.ts";
+import { probedHosts } from "#delivery/queue/probed-hosts-table.ts";
 import { GROUP_KINDS } from "#delivery/routes/group-tables.ts";
 import { ARCHIVE_KINDS } from "#delivery/topics/resolved-archive.ts";
 import { backupTimes } from "#health/doctor/production.ts";
@@ -107,6 +108,7 @@ export const STORED_KINDS: readonly AnyTableCodec[] = [
   ...ARCHIVE_KINDS,
   ...GROUP_KINDS,
   lateAlerts,
+  probedHosts,
   chatMessages,
   ...REPLICATION_KINDS,
   suspensionTable,

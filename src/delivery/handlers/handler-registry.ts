@@ -16,6 +16,7 @@ import type { Clock } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { compareBytes } from "#lib/formats/json.ts";
 import type { Log } from "#lib/log.ts";
+import type { WriteBuffer } from "#storage/write-buffer.ts";
 import type { DeliveryLimits } from "../limits.ts";
 import { HandlerLog } from "../log/handler-log.ts";
 import type { NotificationLog } from "../log/notification-log.ts";
@@ -29,6 +30,7 @@ import { StoppedTaskHandlers } from "./stopped-task-handlers.ts";
 export interface HandlerRegistryDeps {
   readonly clock: Clock;
   readonly log: Log;
+  readonly buffer: WriteBuffer;
   readonly limits: DeliveryLimits;
   readonly services: HandlerServices;
   /** See `HandlerServices`. */
@@ -54,7 +56,7 @@ export class HandlerRegistry {
   constructor(deps: HandlerRegistryDeps) {
     this.#deps = deps;
     const { clock, limits } = deps;
-    this.reachability = new Reachability(clock, () =>
+    this.reachability = new Reachability(clock, deps.buffer, () =>
       this.all()
         .filter(reachesPeople)
         .map(({ url }) => url),

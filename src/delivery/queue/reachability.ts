@@ -6,12 +6,16 @@
  * request that hangs would arrive when the network returns, however outdated it is by then.
  *
  * Only a host that has once accepted a probe can become unreachable. Requests may take a path that
- * probes do not, such as a proxy.
+ * probes do not, such as a proxy. That path may change at a restart, so the probes of an earlier
+ * process count only until a peer connects, and for a shorter time.
  */
 
 import type { Clock } from "#lib/clock.ts";
 import type { ReceiverNetwork } from "#ownership/standing.ts";
+import { put, remove } from "#storage/store.ts";
+import type { WriteBuffer } from "#storage/write-buffer.ts";
 import { CUT_OFF_MS_MAX, PARTLY_CUT_OFF_MS_MAX, PROBED_HOSTS_MAX, PROBES } from "../limits.ts";
+import { probedHosts } from "./probed-hosts-table.ts";
 
 /** The requests of one handler. */
 export interface WatchedQueue {
@@ -30,6 +34,8 @@ interface Host {
   isCutOff: boolean;
   /** It has never accepted a probe, although a peer was connected during one. */
   isHidden: boolean;
+  /** Only an earlier process has connected to it. */
+  isInherited: boolean;
   isProbing: boolean;
   /** When the last finished probe began and ended, in monotonic ms. */
   probeBeganMs: number;
@@ -46,6 +52,8 @@ export class Reachability implements ReceiverNetwork {
   /** Never rejects. */
   canConnect: (urls: readonly string[], timeoutMs: number) => Promise<boolean> = async () => true;
   readonly #clock: Clock;
+  readonly #buffer: WriteBuffer;
+  readonly #stored: Set<string>;
   readonly #urls: () => readonly string[];
   readonly #hosts = new Map<string, Host>();
   readonly #busy = new Set<WatchedQueue>();
@@ -58,7 +66,9 @@ export class Reachability implements ReceiverNetwork {
   #cutOffMs: number | undefined;
 
   /** `urls` returns one for each handler that reaches people. It is empty if there is no address. */
-  constructor(clock: Clock, urls: () => readonly string[]) {
+  constructor(clock: Clock, buffer: WriteBuffer, urls: () => readonly string[]) {
+    this.#buffer = buffer;
+    this.#stored = new Set(buffer.stored(probedHosts).map(([origin]) => origin));
     this.#clock = clock;
     this.#urls = urls;
   }
@@ -66,6 +76,11 @@ export class Reachability implements ReceiverNetwork {
   /** True if no handler needs to be asked for its URL. */
   get isClear(): boolean {
     return this.#impaired.size === 0;
+  }
+
+  /** True if a receiver may be cut off, and no peer can have passed an event on. */
+  get isWithholding(): boolean {
+    return this.#cutOffMs !== undefined;
   }
 
   get hasReturned(): boolean {
@@ -101,7 +116,11 @@ export class Reachability implements ReceiverNetwork {
       else if (inFlightMs >= PROBES.hangingMs)
         this.#probeAfter(this.#hosts.get(originOf(queue.url())), PROBES.doubtedMs);
     }
-    for (const host of this.#hosts.values()) this.#probeAfter(host, this.#pauseOf(host));
+    for (const host of this.#hosts.values()) {
+      if (host.isInherited && !isIsolated)
+        Object.assign(host, { status: "unverified", isInherited: false, probeEndedMs: LONG_AGO });
+      this.#probeAfter(host, this.#pauseOf(host));
+    }
     this.#updateReach();
   }
 
@@ -125,11 +144,16 @@ export class Reachability implements ReceiverNetwork {
       this.#hosts.delete(origin);
       this.#impaired.delete(host);
     }
+    // Handlers come and go during a start and a stop, so unused rows stay until there are many.
+    if (this.#stored.size > PROBED_HOSTS_MAX)
+      for (const origin of this.#stored.difference(origins)) this.#store(origin, false);
     for (const origin of origins) {
       if (this.#hosts.has(origin) || this.#hosts.size >= PROBED_HOSTS_MAX) continue;
+      const isInherited = this.#stored.has(origin);
       this.#hosts.set(origin, {
         origin,
-        status: "unverified",
+        status: isInherited ? "reachable" : "unverified",
+        isInherited,
         isCutOff: false,
         isHidden: false,
         isProbing: false,
@@ -140,8 +164,18 @@ export class Reachability implements ReceiverNetwork {
     }
   }
 
-  #pauseOf({ isCutOff, probeBeganMs, status }: Host): number {
-    if (status === "unverified") return PROBES.unverifiedMs;
+  #store(origin: string, isVerified: boolean): void {
+    if (this.#stored.has(origin) === isVerified) return;
+    if (isVerified) this.#stored.add(origin);
+    else this.#stored.delete(origin);
+    this.#buffer.add(
+      isVerified ? put(probedHosts, origin, {}) : remove(probedHosts, origin),
+      "soon",
+    );
+  }
+
+  #pauseOf({ isCutOff, isHidden, probeBeganMs, status }: Host): number {
+    if (status === "unverified") return isHidden ? PROBES.unverifiedMs : PROBES.doubtedMs;
     if (status === "unreachable") return isCutOff ? PROBES.cutOffMs : PROBES.doubtedMs;
     if (this.#isolatedMs === undefined) return Number.POSITIVE_INFINITY;
     return probeBeganMs < this.#isolatedMs ? 0 : PROBES.scanMs;
@@ -154,6 +188,7 @@ export class Reachability implements ReceiverNetwork {
 
   async #probe(host: Host): Promise<void> {
     const [beganMs, beganWallMs] = [this.#clock.monoMs(), this.#clock.now().ms];
+    const wasConnected = this.#isolatedMs === undefined;
     host.isProbing = true;
     const connects = await this.canConnect([host.origin], PROBES.timeoutMs);
     Object.assign(host, {
@@ -161,9 +196,14 @@ export class Reachability implements ReceiverNetwork {
       probeBeganMs: beganMs,
       probeEndedMs: this.#clock.monoMs(),
     });
-    if (connects) Object.assign(host, { status: "reachable", isHidden: false });
-    else if (host.status === "unverified") host.isHidden ||= this.#isolatedMs === undefined;
-    else if (host.status === "reachable" && this.#hosts.get(host.origin) === host) {
+    if (this.#hosts.get(host.origin) !== host) return;
+    if (connects) {
+      Object.assign(host, { status: "reachable", isHidden: false, isInherited: false });
+      this.#store(host.origin, true);
+    } else if (host.status === "unverified") {
+      host.isHidden ||= wasConnected && this.#isolatedMs === undefined;
+      if (host.isHidden) this.#store(host.origin, false);
+    } else if (host.status === "reachable") {
       // An overloaded receiver can drop new connections while it serves the others.
       if (this.#queuesOf(host).some(({ sentMs }) => sentMs > beganWallMs)) return;
       host.status = "unreachable";
@@ -194,11 +234,12 @@ export class Reachability implements ReceiverNetwork {
       return;
     }
     this.#cutOffMs ??= nowMs;
-    const limitMs = this.reach === "none" ? CUT_OFF_MS_MAX : PARTLY_CUT_OFF_MS_MAX;
     for (const host of this.#impaired) {
       if (host.status !== "unreachable") continue;
       if (!host.isCutOff) this.#abort(host);
       host.isCutOff = true;
+      const isCertain = this.reach === "none" && !host.isInherited;
+      const limitMs = isCertain ? CUT_OFF_MS_MAX : PARTLY_CUT_OFF_MS_MAX;
       if (nowMs - this.#cutOffMs >= limitMs) host.status = "unverified";
     }
   }

@@ -10,10 +10,14 @@ const [PAGER, CHAT, LOCAL, EXEC] = [
   "",
 ];
 
-/** Starts with a connected peer. Probes of the hosts in `down` fail. */
-async function watched(urls, down = []) {
+/** Probes of the hosts in `down` fail. `rows` are those of an earlier process. */
+async function watched(urls, down = [], rows = new Map(), isIsolated = false) {
   const clock = new VirtualClock({ ms: 0, ns: 0 });
-  const reachability = new Reachability(clock, () => urls);
+  const buffer = {
+    stored: () => [...rows],
+    add: ({ key, value }) => (value ? rows.set(key, value) : rows.delete(key)),
+  };
+  const reachability = new Reachability(clock, buffer, () => urls);
   reachability.canConnect = async ([url]) => !down.includes(url);
   const tick = async (isIsolated, ms = 1_000) => {
     clock.advance(ms);
@@ -21,8 +25,8 @@ async function watched(urls, down = []) {
     await new Promise(setImmediate);
     reachability.watch(isIsolated);
   };
-  await tick(false);
-  return { down, reachability, tick };
+  await tick(isIsolated);
+  return { down, reachability, rows, tick };
 }
 
 test.each([
@@ -89,4 +93,22 @@ test.each([
   down.push(...lost);
   await tick(false, PROBES.doubtedMs);
   expect(aborts).toBe(expected);
+});
+
+test("after a restart without a network, a known receiver is cut off for a limited time", async () => {
+  const { rows } = await watched([PAGER]);
+  const { reachability, tick } = await watched([PAGER], [PAGER], rows, true);
+  expect([reachability.statusOf(PAGER), reachability.reach]).toEqual(["cut off", "none"]);
+  await tick(true, PARTLY_CUT_OFF_MS_MAX);
+  reachability.release();
+  expect(reachability.statusOf(PAGER)).toBe("open");
+});
+
+test("a receiver that has moved behind a proxy at a restart is not cut off later", async () => {
+  const { rows } = await watched([PAGER]);
+  const { reachability, tick } = await watched([PAGER], [PAGER], rows, true);
+  await tick(false);
+  reachability.release();
+  await tick(true);
+  expect([reachability.statusOf(PAGER), rows.size]).toEqual(["open", 0]);
 });

@@ -136,6 +136,12 @@ class Player {
     switch (kind) {
       case "heal":
         return site.outage ? site.outage.heal(at) : false;
+      case "reboot":
+        if (!site.lacks(site.outage?.member, "agents")) return false;
+        site.outage.member.crash(false);
+        site.outage.member.start();
+        await site.until(site.now + 1.5);
+        return {};
       case "lose":
         for (const member of site.outage ? site.sim.members : [])
           if (member !== site.outage.member) member.crash(true);

@@ -1,6 +1,6 @@
 /** What people get while a member is impaired, and when it returns. */
 
-import { expect, test } from "bun:test";
+import { describe, expect, test } from "bun:test";
 import { serverOf } from "../histories/sim-cluster.ts";
 import { violationsOf } from "./oracle.ts";
 import { play } from "./play.ts";
@@ -34,6 +34,14 @@ const CASES = {
     "source=webhook: 0 fill, 10 silence, 20 crit, 100 heal",
     "",
   ],
+  "an alert that is acknowledged while the member restarts without a network": [
+    ": 0 crit, 100 cut, 110 reboot, 130 ack, 200 heal",
+    "anna:C",
+  ],
+  "an open alert if the member restarts without a network, and all others die": [
+    ": 0 crit, 100 cut, 110 reboot, 120 lose, 200 heal, 260 ack",
+    "anna:C ben:C anna:A",
+  ],
   "an open alert if all others have died during the cut": [
     ": 0 crit, 100 cut, 120 lose, 200 heal, 260 ack",
     "anna:C ben:C anna:A",
@@ -48,12 +56,24 @@ test.each(Object.entries(CASES))("people get the right messages for %s", async (
   expect(sent.map(({ text, to }) => `${to}:${text[0]}`).join(" ")).toBe(got);
 });
 
-const ROUTES = `route: {receiver: hook, group_wait: 1s, group_interval: 5s}
-receivers: [{name: hook, webhook_configs: [{url: "http://127.0.0.1/hook"}]}]`;
+const RECEIVERS = {
+  "a webhook": 'webhook_configs: [{url: "http://127.0.0.1/hook"}]',
+  "a rota": "rota_configs: [{rota: ops}]",
+  "a grouped rota": "rota_configs: [{rota: ops, group: true}]",
+};
 
-async function impaired(kind) {
+async function impaired(kind, receiver = RECEIVERS["a webhook"], groupWait = "1s") {
   const site = new Site({ ...TUTORIAL, members: 2, owners: 2 });
-  const source = { file: "alertmanager.yml", text: ROUTES, templates: [] };
+  const people = ["anna", "ben"];
+  for (const id of people) {
+    const ways = [{ kind: "ntfy", options: { topic: id } }];
+    site.call(({ cluster }) => cluster.oncall.savePerson({ id, zone: "UTC", ways }));
+  }
+  const rota = { id: "ops", zone: "UTC", people, turn: "weekly" };
+  site.call(({ cluster }) => cluster.oncall.saveRota(rota));
+  const text = `route: {receiver: team, group_wait: ${groupWait}, group_interval: 5s}
+receivers: [{name: team, ${receiver}}]`;
+  const source = { file: "alertmanager.yml", text, templates: [] };
   site.call(({ cluster }) => cluster.routes.save(source, true));
   await site.begin();
   site.impair(kind, "prometheus", 0);
@@ -61,12 +81,59 @@ async function impaired(kind) {
   return site;
 }
 
-const post = (site) =>
+const post = (site, status = "firing", member = site.outage.member) =>
   site.request(
     "alerts/webhook",
-    { name: "disk", labels: { host: "alpha" } },
-    { member: site.outage.member },
+    { name: "disk", summary: "alpha is 97% full", labels: { host: "alpha" }, status },
+    { member },
   );
+
+/** Posts a whole incident to these members, and heals the outage. Returns all messages. */
+async function afterIncident(site, seconds, members = [site.outage.member]) {
+  for (const member of members) await post(site, "firing", member);
+  await site.until(30 + seconds);
+  for (const member of members) await post(site, "resolved", member);
+  await site.until(100);
+  site.outage.heal(1);
+  await site.until(200);
+  return site.messages.map(({ isFiring, to }) => `${to}: ${isFiring ? "firing" : "resolved"}`);
+}
+
+describe.each(Object.entries(RECEIVERS))(
+  "an incident that ends during a cut, for %s",
+  (name, receiver) => {
+    const to = name === "a webhook" ? "hook" : "anna";
+    const once = [`${to}: firing`, `${to}: resolved`];
+
+    test("is sent once if only the offline member knows it", async () => {
+      using site = await impaired("cut", receiver);
+      expect(await afterIncident(site, 45)).toEqual(once);
+    });
+
+    test("is not sent again if the other member has sent it", async () => {
+      using site = await impaired("cut", receiver);
+      expect(await afterIncident(site, 45, site.sim.members)).toEqual(once);
+    });
+  },
+);
+
+test.each(["a webhook", "a grouped rota"])(
+  "%s does not get an offline member's incident that is shorter than group_wait",
+  async (name) => {
+    using site = await impaired("cut", RECEIVERS[name], "30s");
+    expect(await afterIncident(site, 20)).toEqual([]);
+  },
+);
+
+test("a plain handler gets the recovery of an incident that only an offline member knows", async () => {
+  using site = await impaired("cut");
+  const options = { topic: "chris" };
+  const spec = { id: "push", topic: "prometheus", kind: "ntfy", match: "", options };
+  site.sim.call(({ tasks }) => tasks.handlers.create(spec, true), site.outage.member);
+  await afterIncident(site, 45);
+  const texts = site.messages.flatMap(({ text, to }) => (to === "chris" ? text : []));
+  expect(texts).toEqual([expect.stringMatching(/^OK/)]);
+});
 
 test("an alert that only an offline member knows is sent once when it returns", async () => {
   using site = await impaired("cut");

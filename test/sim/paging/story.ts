@@ -149,6 +149,9 @@ function outageStory(setup, pick) {
   add("heal", gaps);
   add(pick(["crit", "crit", "ok", "ack"]), [12, 42, 200]);
   const source = pick(["disk", "disk", "webhook", "job"]);
+  const cut = actions.findIndex(({ kind }) => kind === "cut");
+  if (cut >= 0 && pick([true, false, false]))
+    actions.splice(cut + 1, 0, { ...actions[cut], at: actions[cut].at + 3, kind: "reboot" });
   return { setup: { ...setup, members, owners: members, source, health: true }, actions };
 }
 
