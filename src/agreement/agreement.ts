@@ -93,7 +93,7 @@ export class Agreement implements TaskObserver {
       fork: deps.engine.inputs,
       statusOf: (from, alert, hash) => this.#held.statusOf(from, alert, hash),
       hasWrongClock: () => peers.clocks.isOwnWrong,
-      pointsArrived: (atMs) => peers.contact.recordTraffic(atMs),
+      pointsArrived: (atMs) => deps.standing.recordInput(atMs),
     });
     this.#deps = deps;
     this.#peers = peers;
@@ -261,7 +261,7 @@ export class Agreement implements TaskObserver {
     const replica = this.#replicas.get(proposal.event.taskName);
     if (replica === undefined) return "pass";
     if (this.senders.isDecidedElsewhere(replica, proposal)) return "drop";
-    if (replica.input === undefined) this.#peers.contact.recordTraffic(this.#deps.clock.monoMs());
+    if (replica.input === undefined) this.#deps.standing.recordInput(this.#deps.clock.monoMs());
     this.#detectPause();
     this.#replicas.refresh(replica);
     if (this.#isBlindRecovery(proposal, replica)) return "drop";

@@ -54,15 +54,6 @@ export const SPLIT_MEMORY_ROUNDS = 10;
 /** An input is silent if a peer got a point this long ago, and none has arrived here since. */
 export const SILENT_AFTER_MS = 1_500;
 
-/** A member has lost contact when no peer has responded for this long. */
-export const CONTACT_LOST_MS = 2_500;
-
-/** How long a starting member waits for its first contact. */
-export const FIRST_CONTACT_MS = 3_000;
-
-/** A member without peers, points and reachable receivers holds its events for at most this long. */
-export const OFFLINE_HOLD_MS_MAX = 600_000;
-
 /** A longer pause of the process is a gap for tasks with timers. */
 export const PAUSE_MIN_MS = 2_000;
 

@@ -11,7 +11,6 @@ import type { Standing } from "#ownership/standing.ts";
 import { type Check, type CheckResult, checkTasks } from "./calls/check-tasks.ts";
 import { type Overruled, reportOverruled } from "./calls/report-overruled.ts";
 import { type InputReport, sampleInputs } from "./calls/sample-inputs.ts";
-import { Contact } from "./contact.ts";
 import { relativeTo } from "./gap.ts";
 import {
   COMPARED_PEERS_MAX,
@@ -31,15 +30,12 @@ export interface PeersDeps {
   readonly membership: Pick<Membership, "view" | "onChange">;
   /** `[alert] delay-per-member`. */
   readonly delayMs: number;
-  /** False if receivers have network addresses, and none is reachable. Never rejects. */
-  canConnect(): Promise<boolean>;
-  readonly standing: Pick<Standing, "holdsEvents" | "mayReportAbsence">;
+  readonly standing: Pick<Standing, "holdsEvents" | "mayReportAbsence" | "recordInput">;
 }
 
 export class Peers {
   readonly clocks: PeerClocks;
-  contact: Contact;
-  /** False while there are no tasks. The silence of the peers means nothing then. */
+  /** False while there are no tasks. */
   isSampling = false;
   /** False while a member of release 1.2.0 is in the cluster. */
   haveEvidence = false;
@@ -56,13 +52,11 @@ export class Peers {
   readonly #unansweredMs = new Map<MemberId, number>();
   readonly #isConnected = ({ id }: { readonly id: MemberId }): boolean =>
     this.#deps.links.get(id) === "up";
-  #isProbing = false;
   readonly #slowMs = new Map<MemberId, number>();
 
   constructor(deps: PeersDeps) {
     this.#deps = deps;
     this.clocks = new PeerClocks(deps.clock);
-    this.contact = new Contact(deps.clock.monoMs(), deps.delayMs);
   }
 
   /** True if every peer has just been slow to respond, which means overload here or everywhere. */
@@ -97,9 +91,7 @@ export class Peers {
 
   /** True while members that may be running are expected to respond soon. */
   get areAwaited(): boolean {
-    if (this.#deps.standing.holdsEvents) return true;
-    if (!this.contact.shouldWait(this.#deps.clock.monoMs())) return false;
-    return this.#partners().some((id) => this.#deps.links.get(id) !== "refused");
+    return this.#deps.standing.holdsEvents;
   }
 
   /** True if the event says that data is missing, which this member cannot tell now. */
@@ -143,14 +135,12 @@ export class Peers {
 
   /** Requests samples from the members that were asked longest ago. */
   sample(take: (member: MemberId, report: InputReport) => void): void {
-    if (!this.isSampling) this.contact = new Contact(this.#deps.clock.monoMs(), this.#deps.delayMs);
     this.isSampling = true;
     const sampledMs = (member: MemberId): number => this.#sampledMs.get(member) ?? 0;
     const members = this.#partners()
       .filter((id) => this.#isConnected({ id }) && !this.#inFlight.has(id))
       .sort((a, b) => sampledMs(a) - sampledMs(b));
-    // A member of another partition has no points to compare. It has a clock, and shows that the
-    // network works while this member's own partition is silent.
+    // A member of another partition has no points to compare. It is sampled for its clock.
     const { own = [], other = [] } = Object.groupBy(members, (id) =>
       this.isInOtherPartition(id) ? "other" : "own",
     );
@@ -161,7 +151,6 @@ export class Peers {
       ...other.slice(0, isOtherDue ? 1 : 0),
     ])
       void this.#sampleOne(member, take);
-    void this.#probe();
   }
 
   /** Returns, for each check, the responses of the members that run the task. Never rejects. */
@@ -208,20 +197,6 @@ export class Peers {
     void askMembers(this.#deps, reportOverruled, options, { isAsked: this.#isConnected });
   }
 
-  /** While the peers are silent, finds out whether the rest of the network works. */
-  async #probe(): Promise<void> {
-    const { canConnect, clock } = this.#deps;
-    if (this.#isProbing || !this.contact.mayBeOffline(clock.monoMs())) return;
-    if (this.#partners().every((id) => this.#deps.links.get(id) === "refused")) {
-      this.contact.recordTraffic(clock.monoMs());
-      return;
-    }
-    this.#isProbing = true;
-    const isOnline = await canConnect();
-    this.#isProbing = false;
-    if (isOnline) this.contact.recordTraffic(clock.monoMs());
-  }
-
   async #sampleOne(
     member: MemberId,
     take: (member: MemberId, report: InputReport) => void,
@@ -237,8 +212,6 @@ export class Peers {
     if (report === undefined) return;
     this.#sampledMs.set(member, sentMs);
     const nowMs = clock.monoMs();
-    // After a long pause of this process, a response says nothing about the present.
-    this.contact.recordResponse(nowMs - sentMs < delayMs ? nowMs : sentMs);
     if (nowMs - sentMs > OVERLOAD_LAG_MS) this.#slowMs.set(member, nowMs);
     this.clocks.record(member, report.wallMs, sentMs);
     take(member, report);

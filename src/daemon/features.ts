@@ -39,7 +39,7 @@ export interface MemberPorts
   /** Hands off this member's work, announces its departure, and closes its connections. */
   leave(): Promise<void>;
   /** False if there are URLs, and none of their hosts is reachable. */
-  canConnect(urls: readonly string[], timeoutMs?: number): Promise<boolean>;
+  canConnect(url: string, timeoutMs: number): Promise<boolean>;
 }
 
 export type Features = ReturnType<typeof openFeatures>;
@@ -78,7 +78,7 @@ export function openFeatures(base: Base, ports: MemberPorts, closers: Closers) {
   return {
     ...replicated,
     engine,
-    tasks: openTasks(base, { ...replicated, engine }, ports, closers),
+    tasks: openTasks(base, { ...replicated, engine }, closers),
   };
 }
 

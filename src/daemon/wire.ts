@@ -88,7 +88,7 @@ export async function wire(
       handlerKinds: HANDLER_KINDS,
       deliveryLimits: DELIVERY_LIMITS,
       startupWaitMs: STARTUP_WAIT_MS,
-      canConnect: (urls, timeoutMs) => canConnect(urls, options, timeoutMs),
+      canConnect: (url, timeoutMs) => canConnect(url, options, timeoutMs),
     },
     closers,
   );

@@ -250,3 +250,5 @@ export const RETURN_SYNCS_MAX = 2;
 /** It waits for a sync in vain at most this often within so many times `delay-per-member`. */
 export const UNSYNCED_WAITS_MAX = 2;
 export const UNSYNCED_WINDOW_DELAYS = 12;
+/** A member without peers, data and a known network holds its events for at most this long. */
+export const OFFLINE_HOLD_MS_MAX = 600_000;

@@ -11,6 +11,7 @@
 import { PROCESS_PAUSE_MS } from "#alert/limits.ts";
 import { SHARED_TICK_MS } from "#cluster/limits.ts";
 import type { MemberId, Membership, Rpc } from "#cluster/ports.ts";
+import { SILENCE_MAX_MS } from "#cluster/rpc/limits.ts";
 import { isUnknownCall } from "#cluster/rpc/rpc-error.ts";
 import { callPeer, serve } from "#cluster/rpc/typed-calls.ts";
 import { type Cancel, type Clock, everyAligned } from "#lib/clock.ts";
@@ -18,6 +19,7 @@ import type { Log } from "#lib/log.ts";
 import { readStanding } from "./calls/read-standing.ts";
 import {
   GRACE_MS,
+  OFFLINE_HOLD_MS_MAX,
   RETURN_SYNCS_MAX,
   SETTLE_WAIT_MAX_MS,
   UNSYNCED_WAITS_MAX,
@@ -27,8 +29,11 @@ import type { LinkState } from "./owners/owner-liveness.ts";
 
 /** What this member's connections to receivers say about its network. */
 export interface ReceiverNetwork {
-  /** `local` means that only receivers on this machine, or without an address, may work. */
-  readonly reach: "unknown" | "none" | "local" | "remote";
+  /**
+   * `local` means that only receivers on this machine, or without an address, may work. `assumed`
+   * means that no probe succeeds, but requests may take another path.
+   */
+  readonly reach: "unknown" | "none" | "local" | "assumed" | "remote";
   /** True if a receiver that was cut off together with the peers can be reached again. */
   readonly hasReturned: boolean;
   /** Called on every tick in a cluster. `isIsolated` means that all peers are silent. */
@@ -70,6 +75,9 @@ export class Standing {
   /** The peers whose connection was lost, and which may have kept running. */
   readonly #silent = new Set<MemberId>();
   #isIsolated = false;
+  #inputMs = Number.NEGATIVE_INFINITY;
+  /** See `holdsEvents`. */
+  #holdUntilMs = Number.NEGATIVE_INFINITY;
   /** The time of the last tick. A single server has no ticks. */
   #tickMs = Number.POSITIVE_INFINITY;
   #cancelTicks: Cancel | undefined;
@@ -110,14 +118,27 @@ export class Standing {
     return this.#return !== undefined;
   }
 
-  /** True if the events of rules have to wait, because they could reach nobody anyway. */
+  /**
+   * True if the events of rules have to wait. If some receiver may work, they wait only if the data
+   * has stopped together with the peers, because the next points may then be an agent's buffer.
+   */
   get holdsEvents(): boolean {
-    return this.isReturning || (this.#isIsolated && this.#deps.receivers.reach === "none");
+    if (this.isReturning) return true;
+    const { clock, receivers } = this.#deps;
+    if (!this.#isIsolated || receivers.reach === "remote") return false;
+    return receivers.reach === "none" || clock.monoMs() < this.#holdUntilMs;
   }
 
   /** False if a missing check-in, point or member may only mean that this member has not heard it. */
   get mayReportAbsence(): boolean {
-    return !this.isReturning && (!this.#isIsolated || this.#deps.receivers.reach === "remote");
+    const { reach } = this.#deps.receivers;
+    return !this.isReturning && (!this.#isIsolated || reach === "remote" || reach === "assumed");
+  }
+
+  /** Points or a query result have arrived. The peers then get `delay-per-member` to reconnect. */
+  recordInput(nowMs: number): void {
+    this.#inputMs = nowMs;
+    this.#holdUntilMs = Math.min(this.#holdUntilMs, nowMs + this.#deps.delayMs);
   }
 
   /** Resolves when the current return ends, or after a second. */
@@ -178,6 +199,10 @@ export class Standing {
     if (this.#isClosed) return;
     const { clock, log, receivers, rpc } = this.#deps;
     const [peers, nowMs] = [this.#peers(), clock.monoMs()];
+    // A peer counts as silent only after `SILENCE_MAX_MS`, so newer input has outlasted it.
+    if (!this.#isIsolated)
+      this.#holdUntilMs =
+        nowMs + (nowMs - this.#inputMs < SILENCE_MAX_MS / 2 ? 0 : OFFLINE_HOLD_MS_MAX);
     this.#isIsolated = peers.length > 0 && peers.every((id) => rpc.links.get(id) !== "up");
     if (receivers.hasReturned && !this.isReturning) this.#begin("offline");
     receivers.watch(this.#isIsolated);

@@ -1,6 +1,7 @@
-/** Tests this host's network by opening a TCP connection to some receivers, without a request. */
+/** Tests this host's network by opening a TCP connection to a receiver, without a request. */
 
 import { connect } from "node:net";
+import { proxiesOf } from "#clients/proxy-rules.ts";
 import { confirmRefusal } from "#cluster/transport/confirm-refusal.ts";
 import { allowedAddresses } from "#handlers/http/allowed-address.ts";
 import type { RunOptions } from "../run-options.ts";
@@ -8,26 +9,15 @@ import { isBlocked } from "./cidrs.ts";
 
 type Deps = Pick<RunOptions, "blockedAddresses" | "clock">;
 
-const PROBED_HOSTS_MAX = 8;
 const PROBED_ADDRESSES_MAX = 8;
 /** After a stall, a timer runs before the result of a connection is read. */
 const POLL_MS = 50;
-const CONNECT_TIMEOUT_MS = 900;
 
-/** False if there are receivers with a URL, and none of them is reachable. */
-export function canConnect(
-  urls: readonly string[],
-  deps: Deps,
-  timeoutMs: number = CONNECT_TIMEOUT_MS,
-): Promise<boolean> {
-  const proxy = process.env["HTTPS_PROXY"] ?? process.env["https_proxy"] ?? "";
-  const parsed = (urls.length === 0 ? [] : [proxy, ...urls]).flatMap((url) => URL.parse(url) ?? []);
-  const hosts = new Map(parsed.flatMap((url) => (url.host === "" ? [] : [[url.host, url]])));
-  if (hosts.size === 0) return Promise.resolve(true);
-  const probes = hosts
-    .values()
-    .take(PROBED_HOSTS_MAX)
-    .map((url) => probe(url, deps, timeoutMs));
+/** True if the receiver's host is reachable, or the proxy that the environment names for it. */
+export function canConnect(origin: string, deps: Deps, timeoutMs: number): Promise<boolean> {
+  const url = new URL(origin);
+  const proxy = URL.parse(proxiesOf(process.env)?.(url) ?? "");
+  const probes = (proxy ? [proxy, url] : [url]).map((one) => probe(one, deps, timeoutMs));
   return Promise.any(probes).then(
     () => true,
     () => false,

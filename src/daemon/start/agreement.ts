@@ -6,14 +6,10 @@ import type { InProcessEngine } from "#engine/engine-host.ts";
 import type { Closers } from "#lib/closers.ts";
 import type { TaskRunners } from "#tasks/cluster/task-runners.ts";
 import type { TaskService } from "#tasks/task-service.ts";
-import type { MemberPorts } from "../features.ts";
 import type { Member } from "../member.ts";
 import type { Delivery } from "./delivery.ts";
 
-interface Deps
-  extends Member,
-    Pick<Delivery, "ownership" | "standing" | "topicSync">,
-    Pick<MemberPorts, "canConnect"> {
+interface Deps extends Member, Pick<Delivery, "ownership" | "standing" | "topicSync"> {
   readonly alerts: AlertService;
   readonly engine: InProcessEngine;
   readonly ownDatabase: string;
@@ -30,7 +26,6 @@ export function openAgreement(
     links: deps.rpc.links,
     delayMs: deps.settings.delayPerMemberMs,
     syncTopics: async (member) => void (await deps.topicSync.sync(member)),
-    canConnect: () => deps.canConnect(alerts.reports.receiverUrls()),
     engine: engine.replicas,
     awaitsResends: () => engine.overload.withheldMs > 0,
     relaunch: (task, prepare) => tasks.relaunch(task, prepare),

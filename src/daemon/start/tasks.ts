@@ -38,7 +38,6 @@ import type { TaskServices } from "#tasks/ports.ts";
 import { TaskService } from "#tasks/task-service.ts";
 import { TemplateService } from "#tasks/template-service.ts";
 import { tickLanguage } from "#tasks/tick-language.ts";
-import type { MemberPorts } from "../features.ts";
 import type { Member } from "../member.ts";
 import { openAgreement } from "./agreement.ts";
 import type { Alerting } from "./alerting.ts";
@@ -86,12 +85,7 @@ interface TasksDeps {
 }
 
 /** Does not start tasks. They start once the topic states have been fetched from other members. */
-export function openTasks(
-  base: Base,
-  features: TasksDeps,
-  ports: Pick<MemberPorts, "canConnect">,
-  closers: Closers,
-): Tasks {
+export function openTasks(base: Base, features: TasksDeps, closers: Closers): Tasks {
   const { run, store, config } = base;
   const { member, delivery, placement, oncall, routes } = features;
   const { membership, registry } = member;
@@ -165,7 +159,6 @@ export function openTasks(
       alerts,
       engine,
       tasks,
-      canConnect: ports.canConnect,
       ownDatabase: config.stats.database,
     },
     closers,

@@ -50,7 +50,7 @@ const LOOPBACK = /\/\/(localhost|127\.[\d.]+|\[::1\])(:|$)/;
 export class Reachability implements ReceiverNetwork {
   reach: ReceiverNetwork["reach"] = "remote";
   /** Never rejects. */
-  canConnect: (urls: readonly string[], timeoutMs: number) => Promise<boolean> = async () => true;
+  canConnect: (origin: string, timeoutMs: number) => Promise<boolean> = async () => true;
   readonly #clock: Clock;
   readonly #buffer: WriteBuffer;
   readonly #stored: Set<string>;
@@ -190,7 +190,7 @@ export class Reachability implements ReceiverNetwork {
     const [beganMs, beganWallMs] = [this.#clock.monoMs(), this.#clock.now().ms];
     const wasConnected = this.#isolatedMs === undefined;
     host.isProbing = true;
-    const connects = await this.canConnect([host.origin], PROBES.timeoutMs);
+    const connects = await this.canConnect(host.origin, PROBES.timeoutMs);
     Object.assign(host, {
       isProbing: false,
       probeBeganMs: beganMs,
@@ -250,10 +250,11 @@ export class Reachability implements ReceiverNetwork {
     // A webhook on this machine does not prove that the network works.
     const remote = verified.filter(({ origin }) => !LOOPBACK.test(origin));
     const witnesses = remote.length > 0 ? remote : verified;
-    // A hidden host is probably behind a proxy, and may still get requests.
-    if (witnesses.length === 0 || all.some(({ isHidden }) => isHidden)) return "remote";
+    if (all.length === 0) return "remote";
     const working = witnesses.filter((host) => !this.#impaired.has(host));
     if (working.some(({ probeBeganMs }) => probeBeganMs >= isolatedMs)) return "remote";
+    // A hidden host is probably behind a proxy, and may still get requests.
+    if (witnesses.length === 0 || all.some(({ isHidden }) => isHidden)) return "assumed";
     if (working.length > 0) return nowMs - isolatedMs < PROBES.unknownMaxMs ? "unknown" : "remote";
     return this.#hasUnprobed || all.length > this.#impaired.size ? "local" : "none";
   }

@@ -152,10 +152,6 @@ export class Reports implements DeliveryReports {
     return reachOf(this.#context);
   }
 
-  receiverUrls(): readonly string[] {
-    return this.#context.registry.all().flatMap(({ url }) => url || []);
-  }
-
   receivers(topic: string): number {
     return new Set(this.#handlersFor(topic).map(({ receiver }) => receiver)).size;
   }

@@ -18,7 +18,7 @@ async function watched(urls, down = [], rows = new Map(), isIsolated = false) {
     add: ({ key, value }) => (value ? rows.set(key, value) : rows.delete(key)),
   };
   const reachability = new Reachability(clock, buffer, () => urls);
-  reachability.canConnect = async ([url]) => !down.includes(url);
+  reachability.canConnect = async (url) => !down.includes(url);
   const tick = async (isIsolated, ms = 1_000) => {
     clock.advance(ms);
     reachability.watch(isIsolated);
@@ -48,7 +48,7 @@ test("a receiver behind a proxy is never cut off, and keeps the member online", 
   const { down, reachability, tick } = await watched([PAGER, CHAT], [PAGER]);
   down.push(CHAT);
   await tick(true);
-  expect([reachability.statusOf(PAGER), reachability.reach]).toEqual(["open", "remote"]);
+  expect([reachability.statusOf(PAGER), reachability.reach]).toEqual(["open", "assumed"]);
 });
 
 test("a receiver that is back stays cut off until the member has synced", async () => {
@@ -74,7 +74,7 @@ test.each([
     reachability.release();
     statuses.push(reachability.statusOf(PAGER));
   }
-  expect([...statuses, reachability.reach]).toEqual(["cut off", "cut off", "open", "remote"]);
+  expect([...statuses, reachability.reach]).toEqual(["cut off", "cut off", "open", "assumed"]);
 });
 
 test.each([

@@ -59,6 +59,7 @@ export class Receivers {
       open: ({ name = "" }) => ({
         receiver: () => name,
         receivers: () => [name],
+        url: () => "http://receiver.test",
         send: ({ event }, signal) => {
           const { promise, resolve } = Promise.withResolvers<Outcome>();
           if (!member.runs(boot)) return promise;

@@ -40,7 +40,7 @@ export interface ServerDeps {
   readonly log: Log;
   queries?(clock: MemberClock): BatchSource;
   readonly posts?: IoPorts["posts"];
-  canConnect?(urls: readonly string[], timeoutMs: number): Promise<boolean>;
+  canConnect?(url: string, timeoutMs: number): Promise<boolean>;
   isDiskFull?(): boolean;
   onStorageOperation(name: string): void;
 }

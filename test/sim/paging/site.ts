@@ -88,7 +88,7 @@ export class Site {
       settings: owners < members && isPosted ? { routeTopics: [] } : {},
       isMonitored: health,
       isDiskFull: () => this.lacks(member, "disk"),
-      canConnect: (_urls, timeoutMs = 900) => this.#canConnect(member, timeoutMs),
+      canConnect: (_url, timeoutMs) => this.#canConnect(member, timeoutMs),
       log: silentLog,
       onStorageOperation() {},
       receivers: { kindFor: () => ofMember(member, alertmanagerReceiver) },
