@@ -181,3 +181,29 @@ test("a silence that arrived while the disk was full is stored once there is spa
   await site.until(60);
   expect(serverOf(site.outage.member).silences.list().length).toBe(1);
 });
+
+test("a restarted owner repeats no page if a member that is not an owner responds first", async () => {
+  using site = new Site({ ...TUTORIAL, source: "webhook", members: 4, owners: 2 });
+  const options = { topic: "anna" };
+  const spec = { id: "push", topic: "prometheus", kind: "ntfy", match: "", options };
+  site.call(({ tasks }) => tasks.handlers.create(spec, true));
+  await site.begin();
+  const owners = () =>
+    serverOf(site.entrance)
+      .cluster.ownership.owners("prometheus")
+      .acting.map((id) => site.sim.members.find((one) => one.id === id));
+  const [first, second] = owners();
+  site.impair("block", "prometheus", 0);
+  await post(site);
+  await site.until(1);
+  first.crash(false);
+  site.outage = undefined;
+  await site.until(60);
+  const slow = owners();
+  for (const member of slow) member.pause();
+  first.start();
+  await site.until(62.5);
+  for (const member of slow) member.resume();
+  await site.until(90);
+  expect(site.messages.map(({ by }) => by)).toEqual([second.index]);
+});
