@@ -112,7 +112,8 @@ const SHARED_PROCESS: readonly (readonly string[])[] = [
  * is a large part of their time.
  */
 const JOINED_IN_DEFAULT_TIER: readonly (readonly string[])[] = [
-  ["agreement", "alert", "sim", "sim/edits"],
+  ["agreement", "alert"],
+  ["sim", "sim/edits"],
   ["cluster", "daemon", "ingest", "udf"],
   ["domain", "lib", "matchers", "template", "ui"],
   ["engine/nodes", "engine/overload"],
