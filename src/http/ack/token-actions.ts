@@ -10,6 +10,7 @@ import type { AckClaim } from "#alert/acks/ack-url.ts";
 import { nextMorningMs } from "#domain/morning.ts";
 import { type FiringAlert, isOpenToAnswer, loadAckView } from "#incidents/links/ack-view.ts";
 import { openToken } from "#incidents/links/open-token.ts";
+import { shownAlerts } from "#incidents/links/shown-alerts.ts";
 import { silenceAlerts, silenceOptions } from "#incidents/links/silencing.ts";
 import type { Time } from "#lib/time.ts";
 import { isTestEvent } from "#oncall/notifications/shift-notification-event.ts";
@@ -66,8 +67,11 @@ export async function actOnToken(
     confirmTest(claim, services);
     return { kind: "test" };
   }
-  const alerts = await firingAlertsOf(claim, services);
-  if (alerts === undefined) return { kind: "invalid" };
+  const view = await loadAckView(claim, services);
+  if (view.kind !== "open") return { kind: view.kind === "nothing" ? "invalid" : "resolved" };
+  const alerts = shownAlerts(claim, view);
+  if (alerts.length === 0 && claim.tags !== undefined)
+    return { kind: "refused", error: "the firing alerts are newer than this message" };
   if (alerts.length === 0) return { kind: "resolved" };
   const origin = { request: { headers: new Headers() }, sender: () => actor.source };
   const audited = auditedServices(services, origin, actor.who);
@@ -76,16 +80,6 @@ export async function actOnToken(
   const until = { ms: nextMorningMs(actor.zone ?? "UTC", services.clock.now().ms), ns: 0 };
   const result = await acknowledge(claim, alerts, { ...actor, until }, audited);
   return result.kind === "acknowledged" && result.count > 0 ? { kind: "snoozed", until } : result;
-}
-
-/** A group's token also covers the alerts that have joined the group since. */
-async function firingAlertsOf(
-  claim: AckClaim,
-  services: TokenActionServices,
-): Promise<readonly FiringAlert[] | undefined> {
-  const view = await loadAckView(claim, services);
-  if (view.kind !== "open") return view.kind === "nothing" ? undefined : [];
-  return claim.tags === undefined ? view.own : view.all;
 }
 
 async function acknowledge(

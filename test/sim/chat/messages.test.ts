@@ -295,3 +295,94 @@ test("an edit waits for the alerts that are queued for its chat", async () => {
     "editMessageText",
   ]);
 });
+
+const acknowledgedHosts = (site: ChatSite): string[] =>
+  site.call(async ({ alerts }) => hosts(3).filter((host) => alerts.acks.of(TOPIC, `disk-${host}`)));
+
+/** A token's time is in minutes, so it cannot tell apart the alerts of one minute. */
+const startNextMinute = (site: ChatSite): Promise<void> =>
+  site.pass(site.call(async ({ clock }) => 61_000 - (clock.now().ms % 60_000)));
+
+test.each([
+  ["a channel", 5, 1, CHANNELS, SLACK],
+  ["a channel", 70, 1, CHANNELS, TELEGRAM],
+  ["a channel", 5, 3, CHANNELS, TELEGRAM],
+  ["a page", 5, 1, ROTA.replace("1m", "1h"), "1"],
+  ["a page", 70, 3, ROTA.replace("1m", "1h"), "1"],
+])(
+  "a button in %s does not acknowledge an alert that joined %d s later (%d members)",
+  async (_, seconds, members, receivers, chat) => {
+    using site = new ChatSite(1, members, routes(receivers, "2m"));
+    await startNextMinute(site);
+    site.raise("disk", CRITICAL, "db0", "db1");
+    await site.pass(seconds * 1000);
+    site.raise("disk", CRITICAL, "db2");
+    await site.pass(3_000);
+    expect(site.seen(chat).map(titleOf)).toEqual(["Critical: disk on 2 hosts"]);
+    site.click(site.seen(chat)[0].buttons.Acknowledge);
+    await site.pass(130_000);
+    expect(acknowledgedHosts(site)).toEqual(["db0", "db1"]);
+    const offers = site.seen(chat).filter(({ buttons }) => buttons.Acknowledge);
+    expect(offers.map(titleOf)).toEqual(["Critical: disk on 3 hosts"]);
+    site.click(offers[0].buttons.Acknowledge);
+    expect(acknowledgedHosts(site)).toEqual(hosts(3));
+  },
+);
+
+test("a button does not acknowledge an older warning that turned critical after the page", async () => {
+  const onlyCritical = routes(ROTA, "2m").replace(
+    "receiver: ops",
+    "level: critical, receiver: ops",
+  );
+  using site = new ChatSite(1, 1, onlyCritical);
+  site.raise("disk", WARNING, "db2");
+  await startNextMinute(site);
+  site.raise("disk", CRITICAL, "db0", "db1");
+  await site.pass(5_000);
+  site.raise("disk", CRITICAL, "db2");
+  await site.pass(3_000);
+  site.click(site.seen("1")[0].buttons.Acknowledge);
+  expect(acknowledgedHosts(site)).toEqual(["db0", "db1"]);
+});
+
+test.each([
+  ["a channel", CHANNELS, TELEGRAM],
+  ["a page", ROTA, "1"],
+])("after a restart, a button in %s acknowledges all alerts that it shows", async (_, to, chat) => {
+  using site = new ChatSite(1, 1, routes(to));
+  site.raise("disk", CRITICAL, ...hosts(3));
+  await site.pass(10_000);
+  await site.restart(0);
+  await site.pass(5_000);
+  site.click(site.seen(chat)[0].buttons.Acknowledge);
+  expect(acknowledgedHosts(site)).toEqual(hosts(3));
+});
+
+test.each([
+  ["a channel", CHANNELS, SLACK],
+  ["a page", ROTA, "1"],
+])("a button in %s acknowledges a shown alert that has briefly resolved", async (_, to, chat) => {
+  using site = new ChatSite(1, 1, routes(to, "2m"));
+  await startNextMinute(site);
+  site.raise("disk", CRITICAL, ...hosts(3));
+  for (const level of [OK, CRITICAL]) {
+    await site.pass(8_000);
+    site.raise("disk", level, "db2");
+  }
+  await site.pass(8_000);
+  site.click(site.seen(chat)[0].buttons.Acknowledge);
+  expect(acknowledgedHosts(site)).toEqual(hosts(3));
+});
+
+test("a button acknowledges the alerts that an edit has put in place of the resolved ones", async () => {
+  using site = new ChatSite(1, 1, routes(CHANNELS, "5m"));
+  site.raise("disk", CRITICAL, "db0");
+  await site.pass(70_000);
+  site.raise("disk", CRITICAL, "db1", "db2");
+  await site.pass(2_000);
+  site.raise("disk", OK, "db0");
+  await site.pass(10_000);
+  expect(site.seen(SLACK).map(titleOf)).toEqual(["Critical: disk on 2 hosts"]);
+  site.click(site.seen(SLACK)[0].buttons.Acknowledge);
+  expect(acknowledgedHosts(site)).toEqual(["db1", "db2"]);
+});
