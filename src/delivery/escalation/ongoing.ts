@@ -35,6 +35,8 @@ interface GroupProgress {
   /** The newest page among the alerts that are muted or have become less severe. */
   paused: FirstPage | undefined;
   hasFiring: boolean;
+  /** A fallback has an unanswered alert from before the last handoff, so its incident is still open. */
+  isLeftOpen: boolean;
   /** The last handoff or acknowledgement. Progress that was copied before it does not count. */
   readonly sinceMs: number;
 }
@@ -79,7 +81,8 @@ export function ongoingOf(
     add(record, page);
     if (page !== undefined && record.isNotified) add(record, storedSince(order, record, sinceMs));
   }
-  return { pages, isEnding: pages.has(own) && groups.get(own)?.hasFiring === false };
+  const { hasFiring = true, isLeftOpen = false } = groups.get(own) ?? {};
+  return { pages, isEnding: !hasFiring && (pages.has(own) || isLeftOpen) };
 }
 
 function groupsOf(
@@ -151,11 +154,18 @@ function readProgress(
   const sinceMs = records.reduce((ms, one) => Math.max(ms, answeredMs(one)), order.sinceMs);
   const hasFiring = group.hasFiringAlerts;
   const silenceEndMs = context.silences.lastEndMs(context.clock.now().ms);
-  const progress: GroupProgress = { open: undefined, paused: undefined, hasFiring, sinceMs };
+  const progress: GroupProgress = {
+    open: undefined,
+    paused: undefined,
+    hasFiring,
+    isLeftOpen: false,
+    sinceMs,
+  };
   for (const record of records) {
     const { id, isNotified, topic } = record;
     const isAnswered = answeredMs(record) > 0 && acks.lapsed(topic, id) === undefined;
     if (!isNotified || isAnswered) continue;
+    progress.isLeftOpen ||= isFallbackBefore(order.sinceMs, record) && !isPaused(context, record);
     // A page from before the end of an acknowledgement or a silence starts no wait.
     const mayBeOutdated =
       answeredMs(record) > 0 || silenceEndMs > (record.sent?.page?.firstMs ?? 0);
@@ -167,6 +177,11 @@ function readProgress(
     else if (page.firstMs > (progress.paused?.firstMs ?? 0)) progress.paused = page;
   }
   return progress;
+}
+
+function isFallbackBefore(handoffMs: number, { log, sent }: LogRecord): boolean {
+  const isFallback = log.handler?.escalation?.onCall?.person === undefined;
+  return isFallback && (sent?.page?.firstMs ?? handoffMs) < handoffMs;
 }
 
 /** True if the alert does not escalate now, or did not when it resolved. */

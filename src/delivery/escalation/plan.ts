@@ -169,7 +169,10 @@ class OnCallPlan implements Plan {
     const { id, topic } = this.#record;
     const { order, roundMs } = this.#round;
     const isOfStep = !this.#isAssignee && this.#context.acks.of(topic, id) === undefined;
-    const shared = pageAfter(this.#incident.progress, order, atMs, isOfStep);
+    const { isEnding, progress } = this.#incident;
+    // Keeping a fallback's incident open after a handoff must not skip the steps before it.
+    const isOutOfTurn = isEnding && (this.next?.atMs ?? 0) > atMs;
+    const shared = pageAfter(progress, order, atMs, isOfStep && !isOutOfTurn);
     // A page that only the incident has made due does not advance the alert's own escalation.
     const isAhead = this.#ownAtMs > atMs && this.#joinsAtMs <= atMs;
     const { firstMs, stage } = pageAfter(this.#own, order, atMs, isOfStep && !isAhead);

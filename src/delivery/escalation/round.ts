@@ -11,7 +11,7 @@ import { isLater } from "#alert/events/incident.ts";
 import { OK } from "#alert/level.ts";
 import type { FirstPage, Sent, SentPage } from "#ownership/contract.ts";
 import type { DeliveryContext } from "../context.ts";
-import { CLOCK_SKEW_MS } from "../limits.ts";
+import { CLOCK_SKEW_MS, RECONCILE_TICK_MS } from "../limits.ts";
 import type { LogRecord } from "../log/record.ts";
 import { silenceRoundMs } from "./ended-silences.ts";
 import type { EscalationFacts } from "./planned-pages.ts";
@@ -67,8 +67,10 @@ export function roundStartMs(
   // continues instead, unless nobody is left to page. A reassignment is declined by somebody else.
   const { ack, atMs } = lapsed;
   const isGivenBack = ack.ended === "given back" && ack.who === steps[0]?.person && !ack.asked;
+  // `waitStartMs` backdates a page, so the one that the removal has caused can look older than it.
+  const beforeMs = Math.max(ack.at.ms, atMs - 2 * RECONCILE_TICK_MS);
   const wasPaged = (one: LogRecord): boolean =>
-    (pageOf(context, one, knownMs)?.firstMs ?? atMs) < atMs;
+    (pageOf(context, one, knownMs)?.firstMs ?? beforeMs) < beforeMs;
   if (isGivenBack && !ofLastPerson(records, order).some(wasPaged)) return knownMs;
 
   // Another member may have ended the acknowledgement, and its clock can be ahead of this one.

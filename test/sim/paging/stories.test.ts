@@ -37,6 +37,14 @@ const CASES = {
     "route=all group=false: 0 crit, 20 warn, 400 crit, 500 ack",
     "anna ben chris anna",
   ],
+  "an acknowledgement that is removed just after the last person was due": [
+    "caller=anna: 0 crit, 200 key, 365.5 unack, 400 ack",
+    "anna ben chris",
+  ],
+  "an acknowledgement that is removed at once, after everybody was paged": [
+    ": 0 crit, 366 snooze, 366.5 unack, 450 ack",
+    "anna ben chris anna",
+  ],
   "the end of a long silence": [": 0 crit, 20 silence, 400 silence, 600 ack", "anna anna ben"],
   "the end of a short silence": [": 0 crit, 20 silence, 300 silence, 330 ack", "anna ben"],
   "the end of the silence button's two hours": [": 0 crit, 20 button, 7300 ack", "anna anna"],
@@ -238,6 +246,21 @@ test.each([
   const run = await play(story);
   expect(violationsOf(story, run)).toEqual([]);
   expect(run.messages.findLast(({ at, to }) => to === "pagerduty" && at < 900).action).toBe(action);
+});
+
+test.each([
+  ["stays open if its hosts change", "policy=short", "", "trigger"],
+  ["stays open if its hosts change", "policy=steps members=3 owners=3", "", "trigger"],
+  ["stays open, and no step is skipped", "policy=loop", "", "trigger"],
+  ["is not opened for a new host if it was acknowledged", "policy=short", "1060 ack, ", "resolve"],
+])("after a handoff, a fallback's incident %s (%s)", async (_, setup, response, action) => {
+  const actions = `0 crit, 1020 handoff, ${response}1100 crit bravo, 1160 ok alpha, 1300 ok bravo`;
+  const story = parseStory(`${setup} fallback=pagerduty: ${actions}`);
+  const run = await play(story);
+  const sent = run.messages.filter(({ at, to }) => to === "pagerduty" && at > 1100);
+  expect(sent.filter(({ at }) => at < 1300).map((one) => one.action)).toEqual([action]);
+  expect(sent.filter((one) => one.action === "resolve")).toHaveLength(1);
+  expect(violationsOf(story, run)).toEqual([]);
 });
 
 test.each([
