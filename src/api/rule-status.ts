@@ -51,7 +51,7 @@ export const endpoints = {
     id: "listRuleStatus",
     access: "read",
     summary:
-      "Gives the state of each rule, when it last had usable input, and its series by state, on whichever member runs it. `state` is absent while it is unknown. Tasks without an alert node are left out.",
+      "Returns the state of each rule, the time of its last usable input, and the states of its series. The data comes from the member that runs the rule. `state` is absent while it is unknown. Tasks without an alert node are left out.",
     query: query({
       task: list(string(), "Task IDs, at most 200."),
       examples: integer("Examples for each state other than OK. Default: 5. Maximum: 100."),
@@ -71,7 +71,7 @@ export const endpoints = {
     id: "listPendingAlerts",
     access: "read",
     summary:
-      "Lists up to 1000 alerts of the cluster whose condition is true, but whose `for` delay has not passed. `due` is when one fires.",
+      "Lists up to 1000 alerts of the cluster whose condition is true, but whose `for` delay has not passed. `due` is the time at which the alert will fire.",
     query: query({
       matcher: list(string(), "Only alerts that match all of these silence matchers."),
       filter: string("A filter of the Alerts page, such as host=~web.* critical."),

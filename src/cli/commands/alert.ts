@@ -117,7 +117,7 @@ marks: {"marks": [as mark]}`,
     ),
     note: verb("Adds a note to an acknowledged alert.", NOTE_ARGS, addNote),
     end: verb(
-      "Resolves orphaned alerts, whose task was deleted, disabled or changed, and accepts a lost input as the new normal. Handlers that sent the alert also send the recovery.",
+      "Resolves orphaned alerts, whose task was deleted, disabled or changed. For a health alert about lost data, it confirms that the data is no longer expected. Handlers that sent the alert also send the recovery.",
       RESOLVE_ARGS,
       resolveAlerts,
     ),
@@ -240,7 +240,8 @@ function formatAssignee(
         (one) => one.state === "scheduled" || (one.person && wasSent(one)),
       )
     : (event.next ?? []).map(({ at, handler }) => ({ name: shownName(handler), next: at }));
-  if (next === undefined) return "";
+  // The next message about a resolved alert is its recovery.
+  if (next === undefined || event.level === "OK") return "";
   return `nobody; escalates to ${next.name} at ${formatLocalTime(next.next, timeZone)}`;
 }
 

@@ -30,17 +30,20 @@ export const exportCommand: Command = command({
   description: `Writes the server's definitions to the files that kapacitor apply reads. Handlers and people are written with their
 passwords and tokens. Expired silences are skipped.
 
-Each definition is compared with the version that was last applied or exported. What has changed on the server is
-written, and what has changed only in a file is kept. A missing file is written again. With [alert] merge-exports, it
-counts as a deletion that is not applied yet, deletions on the server remove files, and conflicts fail. To take the
-server's version, name a file with -only. The file .kapacitor-export records the exported versions. Commit it with the others.
+Each definition is compared with the version that was last applied or exported. Changes on the server are written
+to the files, and changes that exist only in a file are kept. A missing file is written again.
+
+With [alert] merge-exports, files that you have deleted are not written again, and definitions that were deleted on the
+server lose their files. A conflict is then an error. To take the server's version, name the file with -only.
+
+The file .kapacitor-export records the exported versions. Commit it with the others.
 With -backup, the files are overwritten and none is removed. Replaced files are copied to the folder .replaced.
 
 A Prometheus rule is written to its rule file if that exists, or if the rule was saved in the web UI. -rules does that for all rules.
 
-alertmanager.yml has references to its secrets, which work only in this cluster, and it does not replace the routes of another
-cluster unless you export it with -only alertmanager. From a backup, routes that have secrets are written only with
--only alertmanager, and then with those secrets.
+In alertmanager.yml, secrets are replaced with references that work only in this cluster. To apply the routes to another
+cluster, export them with -only alertmanager. You also need that flag to export routes with secrets from a backup. The
+file then contains the secrets themselves.
 
 To restore a deleted task:
   $ kapacitor export -backup kapacitor.backup -only tasks/cpu old

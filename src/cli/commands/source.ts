@@ -22,7 +22,7 @@ export const source: Command = command({
   name: "source",
   summary: "Test what a webhook's body or an email would become.",
   description: `Shows the alerts that a sample would become, and where they would be routed. It raises nothing. SAMPLE is a file with
-a JSON body, or an email whose name ends with .eml. Labels after it stand for those of the URL, or for the team of an email address.`,
+a JSON body, or an email whose name ends with .eml. Add labels after the file name to simulate the labels in a webhook URL, or the team of an email address.`,
   examples: [
     "kapacitor source test alarm.json team=web",
     "kapacitor source test event.json -source alert-sources/sentry.yaml",

@@ -50,7 +50,7 @@ Permissions:
   write_points     Write points; write_points:DB only to the database DB.
   post_alerts      Submit alerts and check-ins.
   email[:TEAM]     For tokens only: makes TOKEN@HOST an email address that raises alerts.
-  integration      Only for tokens: be the key of a tool that sends to PagerDuty or Opsgenie; integration:TEAM for one team.
+  integration      Only for tokens: send alerts in PagerDuty's or Opsgenie's format. Use integration:TEAM for one team.
   all              Everything except changing users.`,
   examples: [
     "kapacitor user add bob -permissions read,write_points",

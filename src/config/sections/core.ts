@@ -55,10 +55,10 @@ export const alert = defineSection({
       doc: "Topics whose alerts go through the routes of alertmanager.yml, in addition to `prometheus`. Each entry is a pattern, such as `*`. If there is one, `redundancy` counts as 0.",
     }),
     "reopen-groups": flag(false, {
-      doc: "Reopen a group's incident at PagerDuty or Opsgenie when an alert joins it after it was acknowledged in Kapacitor. Otherwise they page nobody for that alert.",
+      doc: "Reopen an incident at PagerDuty or Opsgenie when a new alert joins a group that was acknowledged in Kapacitor. If false, those services page nobody for the new alert.",
     }),
     "expire-stale-acks": flag(false, {
-      doc: "End an acknowledgement if its reassignment gets no answer, if its alert returns after the assignee's shift, or if its job fails again more than 12 hours later.",
+      doc: "End an acknowledgement when nobody answers a reassignment, or when the alert fires again after the assignee's shift. Also end it when a cron job fails again more than 12 hours later.",
     }),
     "task-topics": flag(false, {
       doc: "Publish the alerts of a script that has no topic and no handlers to the topic `task.ID`, so that routes can get them.",
@@ -70,7 +70,7 @@ export const alert = defineSection({
       doc: "Make `export` remove the files of deleted definitions, and fail if both a file and the server have changed.",
     }),
     "sns-endpoints": texts([], {
-      doc: "URLs besides Amazon's own at which SNS subscriptions are confirmed, such as that of an emulator.",
+      doc: "Additional URLs at which the server may confirm SNS subscriptions, for example the URL of an emulator.",
     }),
     "hold-posted-alerts": duration(24 * HOUR, {
       doc: "How long the alerts of a Prometheus that has stopped posting keep firing past their `endsAt`. 0 resolves them at `endsAt`, as Alertmanager does.",
@@ -82,19 +82,19 @@ export const alert = defineSection({
       doc: "How long a problem with a handler, task, input or member must last before it raises a health alert.",
     }),
     "source-alerts": flag(false, {
-      doc: "A database that is down or returns partial results raises one critical health alert for all its rules, and a `deadman` keeps its level while its query fails.",
+      doc: "Raise one critical health alert for a database that is down or returns partial results, instead of one per rule. A `deadman` then keeps its level while its query fails.",
     }),
     "notify-all-health-alerts": flag(false, {
       doc: "Also send the health alerts about overload, unusable data and incomplete notifications. Otherwise they are only listed. Also fail the heartbeat during overload.",
     }),
     "report-unreached": flag(false, {
-      doc: "Send a daily summary of critical alerts that reach nobody, and a health alert about rejected posts of alerts. Otherwise both are only listed. Also fail the heartbeat while a health alert cannot reach anybody.",
+      doc: "Send a daily summary of critical alerts that reach nobody, and a health alert when alerts from other tools are rejected. If false, both are listed but notify nobody. Also fail the heartbeat while a health alert cannot reach anybody.",
     }),
     "silent-after": duration(SILENT_AFTER, {
       doc: "Raise a health alert when a task, or a database that it reads, has had no data for this long. 0 disables the check.",
     }),
     "silent-after-min": duration(15 * MINUTE, {
-      doc: "A rule has lost its data after three of its usual pauses, but no sooner than this. If `silent-after` is set, this key counts as 0, and that time applies instead.",
+      doc: "Minimum time without data before a rule is reported as having lost its data. The gap must also be three times the rule's usual pause. If `silent-after` is set, it applies instead.",
     }),
     "report-unusable-input": flag(false, {
       doc: "Send a health alert when a rule cannot use its data, for example because labels stop matching or timestamps do not advance. Otherwise it is only listed.",
@@ -103,10 +103,10 @@ export const alert = defineSection({
       doc: "Send a health alert when a rule loses its data. Otherwise it is only listed.",
     }),
     "report-exceeded-limits": flag(false, {
-      doc: "Send a health alert at once when a result exceeds a rule's `limit`, at the level of the ignored alerts. Otherwise the rule is reported like any other that fails.",
+      doc: "Send a health alert at once when a result exceeds a rule's `limit`. The health alert has the severity of the ignored alerts. If false, the rule is reported like any other failing rule.",
     }),
     "follow-up-health-alerts": flag(false, {
-      doc: "Raise a follow-up alert when a firing health alert gains a rule or a sender. Otherwise only its message changes.",
+      doc: "Raise a follow-up alert when a reported problem spreads to another rule or sender. If false, only the text of the first health alert changes.",
     }),
     "summarize-whole-day": flag(false, {
       doc: "The daily summary of `report-unreached` includes alerts that have ended, and leaves out those that are muted on purpose.",
@@ -115,7 +115,7 @@ export const alert = defineSection({
       doc: "Send a health alert when a sender keeps writing to two partitions. Otherwise it is only listed.",
     }),
     "report-expiring-credentials": flag(false, {
-      doc: "Send a health alert when a token that is in use or a certificate of the server is about to expire, and when a sender uses an expired token. Otherwise it is only listed.",
+      doc: "Send a health alert before an active API token or a server certificate expires, and when a sender uses an expired token. If false, the alert is listed but notifies nobody.",
     }),
     "report-stale-data": flag(false, {
       doc: "The daily summary of `report-unreached` lists firing alerts that have had no data for a week. `report-lost-input` also covers stream rules with `.missingData('resolve', DURATION)`.",
@@ -189,7 +189,7 @@ export const http = defineSection({
     }),
     "log-enabled": flag(true, { doc: "Log requests." }),
     "log-routine-requests": flag(true, {
-      doc: "Also log successful writes of points, pings, health probes, and reads that say they come from the web UI. 200 hosts log about 500 MB a day.",
+      doc: "Also log successful writes of points, pings, health probes, and the web UI's read requests. With 200 hosts, this adds about 500 MB a day.",
     }),
     "write-tracing": flag(false, { doc: "Log the body of every write request." }),
     "partial-writes": flag(false, {
@@ -225,7 +225,7 @@ export const http = defineSection({
         "IP addresses, names without a dot, this machine's names and the host in `public-url` are always allowed.",
     }),
     "trusted-proxies": texts([], {
-      doc: "IP addresses or CIDR ranges of the reverse proxies whose X-Forwarded-* headers, and user headers for [auth-proxy], are believed.",
+      doc: "IP addresses or CIDR ranges of your reverse proxies. X-Forwarded-* headers and the user headers of [auth-proxy] are trusted only from these addresses.",
     }),
   },
   validate([element]) {
@@ -303,7 +303,7 @@ export const task = defineSection({
       doc: "Time zone of PostgreSQL and MySQL sessions, unless their `[[sql]]` has `time-zone`. With `database`, queries give the same results as in `psql` or `mysql`.",
     }),
     "restrict-log-stores": flag(false, {
-      doc: "LogQL goes only to a Loki entry, and a team can query only the log stores that list it in `teams`. Otherwise LogQL goes to the default entry if there is no Loki entry, and a log store without `teams` is open to all teams.",
+      doc: "LogQL goes only to a Loki entry, and a team can query only the log stores that list it in `teams`. If false, a log store without `teams` is open to all teams, and LogQL falls back to the default entry when no Loki is configured.",
     }),
     "batch-query-jitter": duration(0, {
       doc: "Maximum random delay added to batch queries, so that they do not all run at once.",

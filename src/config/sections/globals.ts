@@ -20,7 +20,7 @@ export const globals = defineSection({
       doc: "Ignore settings that were changed through the API.",
     }),
     "default-retention-policy": text("", {
-      doc: "Retention policy for points that are written without one. If it is not set, they go to autogen, unless a task reads the empty policy of their database or they come from Kafka.",
+      doc: "Retention policy for points that are written without one. If it is not set, they go to autogen. Their policy stays empty if they come from Kafka, or if a task reads the empty policy of their database.",
     }),
   },
   retired: ["token"],

@@ -78,7 +78,7 @@ export type InfluxdbConfig = ValuesOf<typeof fields>;
 
 export const influxdb = defineListSection({
   name: "influxdb",
-  doc: "InfluxDB servers to subscribe to, query and write to. As in InfluxData Kapacitor, several entries have no defaults for `enabled`, `name`, `urls` and `excluded-subscriptions`, so each needs `enabled = true`.",
+  doc: "InfluxDB servers to subscribe to, query and write to. If you have several entries, set `enabled = true` in each. As in InfluxData Kapacitor, the defaults of `enabled`, `name`, `urls` and `excluded-subscriptions` apply only if there is a single entry.",
   list: { key: "name", lone: true },
   overridable: true,
   fields,
