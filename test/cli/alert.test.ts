@@ -6,6 +6,7 @@ import { OK } from "#alert/level.ts";
 import { listen } from "#http/server.ts";
 import { event, quiet, spec } from "#test/alert/support.ts";
 import { alertWorld } from "#test/http/support/alert-world.ts";
+import { push, team } from "#test/oncall/team.ts";
 import { runCli } from "./support.ts";
 
 const world = alertWorld();
@@ -61,6 +62,24 @@ test("list topic-handlers shows the receivers of routes, and warns about a faili
     "warning: receiver ops (slack): failing: Slack: no_team [t ops/slack-0]\nreceiver web (slack): ok [t web/slack-0]\n",
     0,
   ]);
+});
+
+test("alert list shows the next escalation step only while the alert fires", async () => {
+  using t = await team({ anna: [push("anna")], ben: [push("ben")] });
+  const api = listen(t.app, { host: "127.0.0.1", port: 0 });
+  const command = async (...args: string[]) =>
+    (await runCli(["kapacitor", "-url", `http://127.0.0.1:${api.port}`, ...args], {})).out;
+  await t.raise();
+  const firing = await command("alert", "list");
+  await command("silence", "add", "-for", "1h", "id=db1");
+  await t.pass(1);
+  t.service.publish(event({ id: "db1", level: OK, time: t.clock.now(), duration: 1e9 }), "cluster");
+  await t.drain();
+  const resolved = await command("alert", "list", "-all");
+  await api.close(0, () => Promise.resolve());
+  expect(firing).toContain("escalates to ben");
+  expect(resolved).toMatch(/^OK .* db1 /m);
+  expect(resolved).not.toContain("escalates to");
 });
 
 describe("alert", () => {
