@@ -118,6 +118,9 @@ export const HISTORY_WAITING_MAX = 200_000;
 /** The size of a full history part, in characters. Months of history take a few thousand parts. */
 export const HISTORY_PART_LENGTH = 64 * 1024;
 
+/** The memory for the compressed extracts of history parts. Further parts are read from disk. */
+export const HISTORY_EXTRACT_BYTES_MAX = 16 * 1024 * 1024;
+
 /** The number of history parts that are read before yielding, which takes about 2 ms. */
 export const HISTORY_STEP_PARTS = 4;
 

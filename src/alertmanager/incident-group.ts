@@ -7,6 +7,7 @@ import { PAGES_TOPIC } from "#alert/topics/topic-table.ts";
 import type { Matcher } from "#matchers/matcher.ts";
 import type { AlertmanagerConfig } from "./config/config.ts";
 import { groupScope } from "./group-scope.ts";
+import { labelValue } from "./matchers.ts";
 import type { RoutedTopics } from "./routed-topics.ts";
 import { groupKeyOf, groupLabelsOf, matchRoutes, type Route } from "./routes.ts";
 
@@ -33,16 +34,27 @@ export function incidentGroupOf(
   if (topic === PAGES_TOPIC)
     return { key: `${topic}/${alert.id}`, labels: { alertname: ruleOf(topic, alert) } };
   const { route, labels: routed = {} } = routeOf(topic, alert, services) ?? {};
-  if (route !== undefined && route.groupBy !== "all") {
-    const labels = groupLabelsOf(route, routed);
-    return { key: groupKeyOf(route, labels), labels, isOfRoute: true };
-  }
+  if (route !== undefined && route.groupBy !== "all")
+    return routeGroupOf(route, route.groupBy, routed);
   const alertname = ruleOf(topic, alert);
   const within = route === undefined || route.key === ROOT_KEY ? "" : ` ${route.key}`;
   return { key: `${topic}/${alertname}${within}`, labels: { alertname } };
 }
 
 const ROOT_KEY = "{}";
+
+/** Lists and the history have the alerts of a group in a row. */
+const lastGroups = new WeakMap<Route, IncidentGroup>();
+
+function routeGroupOf(route: Route, names: readonly string[], routed: Labels): IncidentGroup {
+  const last = lastGroups.get(route);
+  if (last && names.every((name) => labelValue(routed, name) === labelValue(last.labels, name)))
+    return last;
+  const labels = groupLabelsOf(route, routed);
+  const group: IncidentGroup = { key: groupKeyOf(route, labels), labels, isOfRoute: true };
+  lastGroups.set(route, group);
+  return group;
+}
 
 /** Returns the matchers that keep a silence within the group of these alerts of one incident. */
 export function incidentScope(

@@ -81,6 +81,7 @@ export const endpoints = {
       at: string(AT),
     }),
     response: Incident,
+    cacheable: true,
     errors: [400, 404],
   },
   "GET /alerts/timeline": {

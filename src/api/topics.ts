@@ -180,6 +180,9 @@ const EventQuery = query({
   notifications: boolean(
     "Says in `notifications` who is notified and why not, and leaves `handlers` and `next` empty.",
   ),
+  sample: integer(
+    "Reports `changes`, `handlers`, `next` and `notifications` for at most this many events, which is much faster. Takes each rule, level, assignee and silence in turn.",
+  ),
   "by-state": boolean(
     "Adds `states`, where only `matching` depends on filter and matcher. Pages firing, silenced and resolved alerts separately, taking each rule, incident and level in turn. Firing health alerts are on every page.",
   ),

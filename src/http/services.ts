@@ -22,6 +22,7 @@ import type { UdfInfo } from "#engine/io-ports.ts";
 import type { RejectedWrites } from "#health/checks/rejected-writes.ts";
 import type { ClusterDoctor } from "#health/doctor/report.ts";
 import type { AlertFeature } from "#incidents/feature.ts";
+import type { IncidentCache } from "#incidents/incident-cache.ts";
 import type { ReplicaDedup } from "#ingest/subscriptions/replica-dedup.ts";
 import type { WriteDedup } from "#ingest/subscriptions/write-dedup.ts";
 import type { WriteSpool } from "#ingest/subscriptions/write-spool.ts";
@@ -287,6 +288,7 @@ export interface Features {
   readonly alerts: AlertFeature;
   readonly silences: SilenceFeature;
   readonly history: HistoryFeature;
+  readonly incidents: { readonly incidents: IncidentCache };
   readonly oncall: OncallFeature;
   readonly prometheus: PostedAlertFeature & PrometheusFeature & RuleFeature;
   readonly routes: RouteFeature;

@@ -1,6 +1,6 @@
 /** Limits of alert lists, incidents and acknowledgement links. */
 
-import { DAY_MS, HOUR_MS } from "#lib/time-units.ts";
+import { DAY_MS, HOUR_MS, MINUTE_MS } from "#lib/time-units.ts";
 
 /** How many events `/alerts/events` lists, most severe first. The rest are only counted. */
 export const EVENTS_LISTED_MAX = 20_000;
@@ -22,3 +22,9 @@ export const LINK_NOTES_MAX = 20;
 
 /** The alerts that an incident lists. Further ones are only counted. */
 export const INCIDENT_ALERTS_MAX = 1_000;
+
+/** Incidents with at least this many alerts are cached until they change. */
+export const CACHED_INCIDENT_SIZE_MIN = 100;
+export const CACHED_INCIDENTS_MAX = 8;
+/** Frees the memory, and bounds how long a cached incident outlives its history. */
+export const CACHED_INCIDENT_MS = 10 * MINUTE_MS;

@@ -3,12 +3,7 @@
 import { asResponse } from "#alert/acks/acknowledgement.ts";
 import { contactOf } from "#alert/handlers/receiver-name.ts";
 import type { ActionDetails } from "#alert/history/action.ts";
-import {
-  assigneesIn,
-  isAttempt,
-  type RecordEntry,
-  recordOf,
-} from "#alert/history/firing-record.ts";
+import { assigneesIn, isAttempt, type RecordEntry } from "#alert/history/firing-record.ts";
 import { type AlertFiring, noteFinder } from "#alert/history/firings.ts";
 import type { HistoryFeature } from "#alert/history/ports.ts";
 import { levelName, OK } from "#alert/level.ts";
@@ -19,23 +14,34 @@ import type { AlertTimeline, Incident } from "#api/incidents.ts";
 import { MARKDOWN } from "#handlers/text/markup.ts";
 import { formatDuration, pluralize } from "#lib/formats/readable.ts";
 import type { Runtime } from "#lib/runtime.ts";
+import { TimeSlice } from "#lib/yield.ts";
 import type { OncallFeature } from "#oncall/feature.ts";
 import { formatResponse, nameOf } from "#oncall/report/format.ts";
 import type { People } from "#oncall/report/night-hours.ts";
 import type { AlertFeature } from "./feature.ts";
 import { INCIDENT_ALERTS_MAX } from "./limits.ts";
-import { timelineOf, titleOf } from "./timeline.ts";
+import { longTimelineOf, timelineOf, titleOf } from "./timeline.ts";
 
 const timeText = (ms: number): string => new Date(ms).toISOString();
 
 export async function presentIncident(
   firings: readonly [AlertFiring, ...AlertFiring[]],
-  { acks, marks, oncall, topicReads }: Runtime & AlertFeature & HistoryFeature & OncallFeature,
+  {
+    acks,
+    clock,
+    marks,
+    oncall,
+    topicReads,
+  }: Runtime & AlertFeature & HistoryFeature & OncallFeature,
 ): Promise<Incident> {
   const people = new Map(oncall.people().map((one) => [one.id, one]));
-  const alerts = firings
-    .map((one) => ({ ...one, ...alertView(one.topic, one.worst) }))
-    .sort((a, b) => Number("overMs" in a) - Number("overMs" in b) || b.worst.level - a.worst.level);
+  const slice = new TimeSlice(clock);
+  const alerts = firings.toSorted(
+    (a, b) =>
+      Number(a.overMs !== undefined) - Number(b.overMs !== undefined) ||
+      b.worst.level - a.worst.level,
+  );
+  const views = await slice.map(alerts, (one) => alertView(one.topic, one.worst));
   const { group, id, topic, worst, overMs } = alerts[0] ?? firings[0];
   // The history omits long annotations, which the alert's state has.
   const state =
@@ -46,22 +52,22 @@ export async function presentIncident(
   const lastMs = firings.reduce((ms, one) => Math.max(ms, one.overMs ?? ms), firings[0].beganMs);
   const incident: Omit<Incident, "markdown"> = {
     key: group.key,
-    title: titleOf(firings[0], alerts, group.labels),
+    title: titleOf(firings[0], views, group.labels),
     level: levelName(worst.level),
     began: timeText(firings[0].beganMs),
     ended: overMs === undefined ? null : timeText(lastMs),
     response: responseOf(firings, people, acks),
     description,
-    labels: Object.fromEntries(sharedLabels(alerts)),
+    labels: Object.fromEntries(sharedLabels(views)),
     links,
     size: alerts.length,
-    alerts: alerts.slice(0, INCIDENT_ALERTS_MAX).map((one) => ({
+    alerts: await slice.map(alerts.slice(0, INCIDENT_ALERTS_MAX), (one) => ({
       topic: one.topic,
       id: one.id,
       task: one.worst.taskName,
       tags: one.worst.tags,
       response: responseOf([one], people, acks),
-      summary: alertTitle({ id: one.id, rule: one.rule, message: one.summary }),
+      summary: summaryOf(one),
       level: levelName(one.worst.level),
       changes: one.events.map(({ dataTime, level }) => ({
         time: timeText(dataTime.ms),
@@ -71,9 +77,14 @@ export async function presentIncident(
       ended: one.overMs === undefined ? null : timeText(one.overMs),
     })),
     counts: countsOf(firings),
-    timeline: timelineOf(firings, noteFinder(marks.list()), people),
+    timeline: await longTimelineOf(firings, noteFinder(marks.list()), people, slice),
   };
   return { ...incident, markdown: markdownOf(incident) };
+}
+
+function summaryOf({ id, topic, worst }: AlertFiring): string {
+  const { rule, summary } = alertView(topic, worst);
+  return alertTitle({ id, rule, message: summary });
 }
 
 /** `firings` are those of one alert, oldest first. */
@@ -103,7 +114,9 @@ function latestResponseOf(
 ): string {
   const open = firings.filter(({ overMs }) => overMs === undefined);
   const [current] = open.flatMap((one) => asResponse(acks.of(one)) ?? []);
-  const recorded = firings.flatMap(recordOf).filter(({ verb }) => verb === "acknowledged");
+  const recorded = firings
+    .flatMap(({ record }) => record)
+    .filter(({ verb }) => verb === "acknowledged");
   const who = current?.who ?? recorded.sort(byTime).at(-1)?.details.who;
   if (who !== undefined) return `Acknowledged by ${nameOf(who, people)}`;
   return open.length > 0 ? "Not acknowledged" : "No acknowledgement is recorded";
@@ -115,7 +128,7 @@ function responseOf(
   acks: AlertFeature["acks"],
 ): string {
   if (lacksStart(firings[0])) return latestResponseOf(firings, people, acks);
-  const records = firings.map(recordOf);
+  const records = firings.map(({ record }) => record);
   const isOfPerson = ({ handler = "", method }: ActionDetails): boolean =>
     method !== undefined || people.has(contactOf(handler)?.who ?? "");
   const pages = records.map((record) =>

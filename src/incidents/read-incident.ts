@@ -2,7 +2,13 @@
 
 import { startOf } from "#alert/events/event.ts";
 import { comparePositions, type HistoryEvent, historyKey } from "#alert/history/entry.ts";
-import { type AlertFiring, alertKey, firingsOf } from "#alert/history/firings.ts";
+import {
+  type AlertFiring,
+  alertKey,
+  compareStarts,
+  firingsOf,
+  firingsOfAlert,
+} from "#alert/history/firings.ts";
 import {
   type IncidentGroupOf,
   splitIntoIncidents,
@@ -19,11 +25,12 @@ import { incidentGroupOf } from "#alertmanager/incident-group.ts";
 import { invalid, notFound } from "#lib/request-error.ts";
 import type { Runtime } from "#lib/runtime.ts";
 import { timeParam } from "#lib/time-parameter.ts";
+import { TimeSlice } from "#lib/yield.ts";
 import type { AlertFeature } from "./feature.ts";
 
 type Uses = Runtime & AlertFeature & HistoryFeature & RouteReads;
 
-interface AlertAt {
+export interface AlertAt {
   readonly topic?: string | undefined;
   readonly id?: string | undefined;
   readonly at?: string | null | undefined;
@@ -43,6 +50,7 @@ const WHOLE_HISTORY: HistoryQuery = {
   levels: [],
   match: "",
   limit: HISTORY_READ_MAX,
+  skipsUnwanted: true,
   sinceMs: Number.NEGATIVE_INFINITY,
   untilMs: Number.POSITIVE_INFINITY,
 };
@@ -86,18 +94,29 @@ export async function readRecentFirings(
 
 type Incident = readonly [AlertFiring, ...AlertFiring[]];
 
-/** Returns the firings of the incident that `own` belongs to, oldest first. */
-export async function readIncident(own: AlertFiring, services: Uses): Promise<Incident> {
+export interface FoundIncident {
+  /** Oldest first. */
+  readonly firings: Incident;
+  /** The keys of its alerts and of their neighbours in the group, which decide where it ends. */
+  readonly considered: ReadonlySet<string>;
+}
+
+/** Finds the incident that `own` belongs to. */
+export async function readIncident(own: AlertFiring, services: Uses): Promise<FoundIncident> {
+  const slice = new TimeSlice(services.clock);
+  const groupOf = grouping(services);
+  const considered = new Set([alertKey(own)]);
   const isRouted = services.routes.routedLabels(own.topic, own.worst) !== undefined;
   const topics = isRouted ? [] : [own.topic];
   let events: readonly HistoryEvent[] = [];
   let incident: Incident = [own];
-  let [sinceMs, untilMs] = [own.beganMs, own.beganMs];
+  let [sinceMs, untilMs] = [own.beganMs - REACH_MS, own.beganMs - REACH_MS];
   for (;;) {
     const firstMs = incident[0].beganMs;
     const lastMs = incident.at(-1)?.beganMs ?? firstMs;
     // Nothing joins an incident across a gap of half the reach.
-    if (sinceMs <= firstMs - REACH_MS / 2 && untilMs >= lastMs + REACH_MS / 2) return incident;
+    if (sinceMs <= firstMs - REACH_MS / 2 && untilMs >= lastMs + REACH_MS / 2)
+      return { firings: incident, considered };
     const [fromMs, toMs] = [Math.min(sinceMs, firstMs - REACH_MS), lastMs + REACH_MS];
     events = [
       ...(await readCandidates(own, { topics, sinceMs: untilMs, untilMs: toMs }, services)),
@@ -112,10 +131,20 @@ export async function readIncident(own: AlertFiring, services: Uses): Promise<In
       ids: idFilter(whole),
       sinceMs: oldestMs,
     });
-    const firings = firingsOf(whole, grouping(services), actions);
+    const actionsOf = Map.groupBy(actions, alertKey);
+    const firings: AlertFiring[] = [];
+    await slice.each([...Map.groupBy(whole, alertKey)], ([key, some]) => {
+      for (const firing of firingsOfAlert(some, groupOf, actionsOf.get(key))) {
+        firings.push(firing);
+        if (firing.group.key === own.group.key) considered.add(key);
+      }
+    });
     const isOwn = ({ topic, id, beganMs }: AlertFiring): boolean =>
       topic === own.topic && id === own.id && beganMs === own.beganMs;
-    incident = splitIntoIncidents(firings).find((one) => one.some(isOwn)) ?? [own];
+    incident = splitIntoIncidents(firings.sort(compareStarts)).find((one) => one.some(isOwn)) ?? [
+      own,
+    ];
+    for (const firing of incident) considered.add(alertKey(firing));
   }
 }
 
@@ -153,8 +182,8 @@ async function withWholeFirings(
   services: Uses,
 ): Promise<readonly HistoryEvent[]> {
   const groupOf = grouping(services);
-  const isOfGroup = ({ topic, ...alert }: AlertSource & { readonly topic: string }): boolean =>
-    groupOf(topic, alert).key === own.group.key;
+  const isOfGroup = (alert: AlertSource & { readonly topic: string }): boolean =>
+    groupOf(alert.topic, alert).key === own.group.key;
   const byAlert = [...Map.groupBy(events, alertKey).values()];
   const firingNow = services.topics
     .list("", INFO)

@@ -9,11 +9,15 @@ export function isLostInput({ topic, state }: OpenAlert, services: AlertFeature)
 }
 
 /** False if a running task will resolve the alert. Call `orphans.learn` first. */
-export function isResolvable(alert: OpenAlert, services: AlertFeature): boolean {
+export function isResolvable(
+  alert: OpenAlert,
+  services: AlertFeature,
+  whyOrphaned?: string,
+): boolean {
   return (
     !alert.state.task ||
     isLostInput(alert, services) ||
     services.openAlerts.isOver(alert) ||
-    services.orphans.why(alert) !== ""
+    (whyOrphaned ?? services.orphans.why(alert)) !== ""
   );
 }

@@ -2,7 +2,6 @@
 
 import type { Labels } from "#alert/events/group-notification.ts";
 import { type HistoryEvent, outcomeOf } from "#alert/history/entry.ts";
-import { recordOf } from "#alert/history/firing-record.ts";
 import { type AlertFiring, alertKey } from "#alert/history/firings.ts";
 import type { Mark } from "#alert/history/mark.ts";
 import { type Level, levelName, OK } from "#alert/level.ts";
@@ -13,6 +12,7 @@ import type { IncidentEntry } from "#api/incidents.ts";
 import { outcomeText } from "#domain/outcome-text.ts";
 import { pluralize } from "#lib/formats/readable.ts";
 import { MINUTE_MS } from "#lib/time-units.ts";
+import type { TimeSlice } from "#lib/yield.ts";
 import type { PersonDefinition } from "#oncall/person.ts";
 import { nameOf } from "#oncall/report/format.ts";
 import { Narrator, type Words } from "./action-text.ts";
@@ -24,8 +24,8 @@ type People = ReadonlyMap<string, PersonDefinition>;
 interface Step extends TimedStep, Words {
   readonly level: Level;
   readonly firing: AlertFiring;
-  /** The event of a level change. */
-  readonly event?: HistoryEvent;
+  /** The alert at a level change. */
+  readonly view?: AlertView;
   /** True for an outcome that all handlers of the alert report. */
   readonly isShared?: true;
 }
@@ -39,19 +39,44 @@ export function timelineOf(
   people: People,
   isOfOneAlert = false,
 ): readonly IncidentEntry[] {
+  return entriesOf(firings.flatMap(stepReader(notesOf, people)), firings.length, isOfOneAlert);
+}
+
+/** Like `timelineOf`, without blocking the event loop. */
+export async function longTimelineOf(
+  firings: readonly AlertFiring[],
+  notesOf: (firing: AlertFiring) => readonly Mark[],
+  people: People,
+  slice: TimeSlice,
+): Promise<readonly IncidentEntry[]> {
+  const steps = await slice.map(firings, stepReader(notesOf, people));
+  return entriesOf(steps.flat(), firings.length, false);
+}
+
+function stepReader(
+  notesOf: (firing: AlertFiring) => readonly Mark[],
+  people: People,
+): (firing: AlertFiring) => readonly Step[] {
   const named = handlerNamer(people.values());
-  const steps = firings.flatMap((firing): readonly Step[] => {
+  return (firing) => {
     const notes = notesOf(firing).map(({ text, time, user }): FiringStep => {
       const author = user && `${nameOf(user, people)}: `;
       return { kind: "note", text: author + text, atMs: time.ms, level: firing.worst.level };
     });
     const narrator = new Narrator(isPageOfPerson(firing), people, named);
     return [...recordedSteps(firing, narrator), ...notes].map((step) => ({ ...step, firing }));
-  });
+  };
+}
+
+function entriesOf(
+  steps: readonly Step[],
+  size: number,
+  isOfOneAlert: boolean,
+): readonly IncidentEntry[] {
   return merged(inOrder(steps)).map((same) => {
     const [{ atMs, firing, kind, level, text }] = same;
-    const views = same.flatMap(({ event }) => (event ? alertView(event.topic, event) : []));
-    const isPart = kind !== "note" && same.length < firings.length;
+    const views = same.flatMap(({ view }) => view ?? []);
+    const isPart = kind !== "note" && same.length < size;
     const count = isPart ? ` (${pluralize(same.length, "alert")})` : "";
     const suffix = kind === "level" ? `: ${titleOf(firing, views)}` : count;
     return {
@@ -105,7 +130,7 @@ const LEVEL_TEXTS: Readonly<Record<Level, string>> = ["Resolved", "Info", "Warni
 
 function* recordedSteps(firing: AlertFiring, narrator: Narrator): Generator<FiringStep> {
   let isFiring = true;
-  for (const one of interleave(firing.events, recordOf(firing))) {
+  for (const one of interleave(firing.events, firing.record)) {
     const { atMs } = one;
     if ("event" in one) {
       isFiring = one.event.level !== OK;
@@ -122,7 +147,14 @@ function* eventSteps(event: HistoryEvent, atMs: number): Generator<FiringStep> {
   const { dataTime, ends, level, previousLevel } = event;
   const change = { alert: alertKey(event), dataMs: dataTime.ms };
   if (level !== previousLevel)
-    yield { kind: "level", text: LEVEL_TEXTS[level], atMs, change, level, event };
+    yield {
+      kind: "level",
+      text: LEVEL_TEXTS[level],
+      atMs,
+      change,
+      level,
+      view: alertView(event.topic, event),
+    };
   for (const end of ends) {
     const outcome = outcomeOf(end);
     if (outcome !== "silenced" && outcome !== "inhibited") continue;

@@ -61,6 +61,13 @@ export class TimeSlice {
     }
   }
 
+  /** Like `each`, and returns the results. */
+  async map<T, R>(items: readonly T[], convert: (item: T) => R): Promise<R[]> {
+    const results: R[] = [];
+    await this.each(items, (item) => results.push(convert(item)));
+    return results;
+  }
+
   /** Yields if the slice is used up, and then starts a new slice. */
   async yieldIfDue(): Promise<void> {
     if (!this.isDue) return;

@@ -63,6 +63,9 @@ interface Elsewhere {
   has: boolean | undefined;
 }
 
+/** The tasks that were read for one list of alerts, by ID. */
+export type TaskMemo = Map<string, StoredTask | undefined>;
+
 export class OrphanedAlerts {
   readonly #deps: OrphanedAlertsDeps;
   readonly #elsewhere = new Map<string, Elsewhere>();
@@ -87,12 +90,12 @@ export class OrphanedAlerts {
    * Returns why an alert is orphaned, or "" if it is not. If other members must be asked first,
    * returns "" and queries them in the background for the next call.
    */
-  why(alert: OpenAlert): string {
+  why(alert: OpenAlert, memo?: TaskMemo): string {
     const { task = "" } = alert.state;
     if (alert.topic === PAGES_TOPIC && task === "") return "this is a manual page";
     const held = this.#deps.received.whyHeld(alert);
     if (held !== "") return held;
-    const reason = this.#reason(alert);
+    const reason = this.#reason(alert, memo);
     const willEnd = reason?.kind === "gone" && this.#deps.gone.isExpected(task);
     return reason === undefined || willEnd ? "" : this.#confirmed(task, reason);
   }
@@ -116,11 +119,12 @@ export class OrphanedAlerts {
 
   /** Fetches from other members what `why` needs to know about these alerts. */
   async learn(alerts: readonly OpenAlert[]): Promise<void> {
+    const memo: TaskMemo = new Map();
     const tasks = new Set<string>();
     await new TimeSlice(this.#deps.clock).each(alerts, (alert) => {
       const known = this.#elsewhere.get(alert.state.task ?? "");
       const isKnown = known?.has !== undefined && !this.#isOld(known);
-      if (!isKnown && this.#reason(alert) !== undefined) tasks.add(alert.state.task ?? "");
+      if (!isKnown && this.#reason(alert, memo) !== undefined) tasks.add(alert.state.task ?? "");
     });
     await Promise.all([...tasks].map((task) => this.#queryMembers(task)));
   }
@@ -159,13 +163,14 @@ export class OrphanedAlerts {
   }
 
   /** Determines the reason from this member's data alone. */
-  #reason({ topic, state }: OpenAlert): Reason | undefined {
+  #reason({ topic, state }: OpenAlert, memo?: TaskMemo): Reason | undefined {
     const { tasks } = this.#deps;
     const { task: id = "" } = state;
     // Health alerts are raised and resolved by Kapacitor itself.
     const isHealthAlert = topic === HEALTH_TOPIC && id === HEALTH_TOPIC;
     if (id === "" || isHealthAlert) return undefined;
-    const task = tasks.get(id);
+    const task = memo?.has(id) ? memo.get(id) : tasks.get(id);
+    memo?.set(id, task);
     if (task !== undefined && this.#excludes(task, { topic, state })) {
       return { kind: "moved", text: `task ${id} filters out the data of this alert now` };
     }

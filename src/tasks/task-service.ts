@@ -14,6 +14,7 @@ import type { StartOutcome, TaskDefinition, TaskStats } from "#engine/ports.ts";
 import { dotOfScript } from "#engine/runtime/dot.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { compareBytes } from "#lib/formats/json.ts";
+import { KeyedLock } from "#lib/keyed-lock.ts";
 import { failed, invalid, notFound, RequestError } from "#lib/request-error.ts";
 import { uuid4 } from "#lib/uuid.ts";
 import { TimeSlice } from "#lib/yield.ts";
@@ -27,7 +28,6 @@ import { checkPartitions, checkScript, dbrpsOfChanged, dbrpsOfNew } from "./defi
 import type { DefinitionError } from "./definition-set.ts";
 import { checkId } from "./ids.ts";
 import { deleteInlineTopics } from "./inline-topics.ts";
-import { KeyedLock } from "./keyed-lock.ts";
 import type { Replicate, StartCheck, TaskServices } from "./ports.ts";
 import { untilStored } from "./running-jobs.ts";
 import { succeed } from "./succession.ts";

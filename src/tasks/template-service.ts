@@ -8,6 +8,7 @@
 
 import { dotOfScript } from "#engine/runtime/dot.ts";
 import { errorMessage } from "#lib/errors.ts";
+import { KeyedLock } from "#lib/keyed-lock.ts";
 import { failed, invalid, notFound } from "#lib/request-error.ts";
 import { uuid4 } from "#lib/uuid.ts";
 import { TimeSlice } from "#lib/yield.ts";
@@ -16,7 +17,6 @@ import type { TaskType } from "#tick/environment.ts";
 import { templateKey, templateRow } from "./cluster/shared-tasks.ts";
 import { checkPartitions, checkTemplateScript } from "./definition-check.ts";
 import { checkId } from "./ids.ts";
-import { KeyedLock } from "./keyed-lock.ts";
 import type { Replicate, TaskServices, VarsJson } from "./ports.ts";
 import type { TemplateChange } from "./task-change.ts";
 import type { TaskService } from "./task-service.ts";

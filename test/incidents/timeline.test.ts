@@ -8,6 +8,8 @@ import { CRITICAL, OK, WARNING } from "#alert/level.ts";
 import { incidentGroupOf } from "#alertmanager/incident-group.ts";
 import { presentIncident, presentTimeline } from "#incidents/present.ts";
 import { timelineOf } from "#incidents/timeline.ts";
+import { VirtualClock } from "#lib/clock.ts";
+import { TimeSlice } from "#lib/yield.ts";
 import { formatOutcome } from "#oncall/report/format.ts";
 import { incidentsOf } from "#oncall/report/incidents.ts";
 import { InterruptionReader } from "#oncall/report/interruptions.ts";
@@ -196,14 +198,15 @@ test("a recovery through a former receiver ends the incident", () => {
   expect(firingsIn([paged, recovery("a", 4, "former:k"), change("a", 7)], [sent])).toHaveLength(2);
 });
 
-test("a flap is one incident if the history is read page by page", () => {
+test("a flap is one incident if the history is read page by page", async () => {
   const firings = [];
   const stream = new FiringStream(
     () => ({ key: "", labels: {} }),
     (one) => firings.push(one),
+    new TimeSlice(new VirtualClock()),
   );
-  for (const one of [change("a", 7), change("a", 4, OK), paged]) stream.addEvents([one]);
-  stream.end();
+  for (const one of [change("a", 7), change("a", 4, OK), paged]) await stream.addEvents([one]);
+  await stream.end();
   expect(firings.map(({ events }) => events.length)).toEqual([3]);
 });
 
@@ -236,6 +239,7 @@ test.each([
 ])("the incident and the report both say: %s", async (expected, actions) => {
   const events = [change("a", 0), change("b", 0)];
   const { response } = await presentIncident(firingsIn(events, actions), {
+    clock: new VirtualClock(),
     marks: { list: () => [] },
     oncall: { people: () => [] },
     topicReads: { event: async () => undefined },

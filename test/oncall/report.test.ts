@@ -2,7 +2,7 @@
 
 import { expect, test } from "bun:test";
 import type { HistoryEnd, HistoryEvent } from "#alert/history/entry.ts";
-import { FiringStream } from "#alert/history/firing-stream.ts";
+import { firingsOf } from "#alert/history/firings.ts";
 import { CRITICAL, type Level, OK, WARNING } from "#alert/level.ts";
 import { type Report, reportText, summaryOf } from "#oncall/report/format.ts";
 import { type Interruption, InterruptionReader } from "#oncall/report/interruptions.ts";
@@ -54,12 +54,8 @@ function wakesOf(...events: readonly HistoryEvent[]) {
     const [, who, way = "1"] = handler.split(":");
     return who === undefined ? undefined : { who, way: Number(way) - 1 };
   });
-  const stream = new FiringStream(
-    (_, { id, tags }) => ({ key: tags.dc ?? id, labels: tags }),
-    (firing) => reader.add(firing),
-  );
-  stream.addEvents(events.toReversed());
-  stream.end();
+  const groupOf = (_, { id, tags }) => ({ key: tags.dc ?? id, labels: tags });
+  for (const firing of firingsOf(events.toReversed(), groupOf)) reader.add(firing);
   return reader.read({ fromMs: 0, untilMs: Number.POSITIVE_INFINITY });
 }
 

@@ -1,8 +1,8 @@
 import { describe, expect, test } from "bun:test";
 import { OK } from "#alert/level.ts";
 import type { StartOutcome, TaskDefinition } from "#engine/ports.ts";
+import { KeyedLock, WAITERS_PER_KEY_MAX } from "#lib/keyed-lock.ts";
 import { put, StorageError, type Store } from "#storage/store.ts";
-import { KeyedLock, WAITERS_PER_KEY_MAX } from "#tasks/keyed-lock.ts";
 import type { Language } from "#tasks/ports.ts";
 import { END_RETRY_MS } from "#tasks/running-jobs.ts";
 import { parseTaskChange } from "#tasks/task-change.ts";

@@ -2,7 +2,7 @@
 
 import { RESERVED_LABELS } from "#matchers/names.ts";
 import { levelName } from "../level.ts";
-import { type AlertSource, alertView } from "../message/alert-view.ts";
+import { type AlertSource, copyOfLabels } from "../message/alert-view.ts";
 import type { EventState } from "./event.ts";
 import type { Labels } from "./group-notification.ts";
 import { originAt } from "./label-origins.ts";
@@ -14,12 +14,11 @@ export type Labelled = Pick<AlertSource, "id" | "level" | "tags" | "task" | "tas
 export function fullLabelsOf(topic: string, alert: Labelled, level = alert.level): Labels {
   const { id, taskName = "" } = alert;
   const { tags = {}, task = taskName } = originAt(alert, level) ?? alert;
-  return {
-    ...alertView(topic, { id, level, message: "", tags, task }).labels,
-    [RESERVED_LABELS.topic]: topic,
-    [RESERVED_LABELS.id]: id,
-    [RESERVED_LABELS.level]: levelName(level),
-  };
+  const labels = copyOfLabels(topic, { level, tags, task });
+  labels[RESERVED_LABELS.topic] = topic;
+  labels[RESERVED_LABELS.id] = id;
+  labels[RESERVED_LABELS.level] = levelName(level);
+  return labels;
 }
 
 /** True if the alert belongs to a group. Handlers group by tags, and routes by labels. */

@@ -7,7 +7,7 @@
 
 import type { Clock } from "#lib/clock.ts";
 import type { Log } from "#lib/log.ts";
-import { yieldToEventLoop } from "#lib/yield.ts";
+import { TimeSlice, yieldToEventLoop } from "#lib/yield.ts";
 import type { AlertEvent } from "../events/event.ts";
 import {
   HISTORY_NAMES_MAX,
@@ -19,11 +19,11 @@ import { compileEventMatch, type EventMatch } from "../options/match.ts";
 import type { Action } from "./action.ts";
 import {
   comparePositions,
-  decodeEntry,
   type EndOf,
   endKey,
+  entryIn,
   type HistoryAssignee,
-  type HistoryEntry,
+  type HistoryEnd,
   type HistoryEvent,
   historyKey,
   isActionLine,
@@ -32,6 +32,7 @@ import {
 import { HistoryLog, type LogBatch, type LogCursor, type ReadablePart } from "./history-log.ts";
 import { LastAttempts } from "./last-attempts.ts";
 import { headOfLine, idOfLine, type LineHead, withTime } from "./line-head.ts";
+import type { Zstandard } from "./part-extracts.ts";
 import type {
   ActionQuery,
   Coverage,
@@ -39,6 +40,7 @@ import type {
   HistoryQuery,
   HistoryReads,
   HistoryStore,
+  HistoryWatch,
 } from "./ports.ts";
 import { HistoryRecorder } from "./recorder.ts";
 
@@ -46,6 +48,7 @@ export interface AlertHistoryDeps {
   readonly store: HistoryStore;
   readonly clock: Clock;
   readonly log: Log;
+  readonly zstd: Zstandard;
   /** Returns this member's ID. */
   self(): string;
   /** How long entries are kept, in ms. 0 disables the history. */
@@ -107,6 +110,19 @@ export class AlertHistory implements HistoryReads {
     return this.#log.linesAfter(cursor);
   }
 
+  async watch(): Promise<HistoryWatch> {
+    let cursor = await this.#log.end();
+    return async (isRelevant) => {
+      for (;;) {
+        const { isLast, lines, next } = await this.#log.linesAfter(cursor);
+        if (lines.map(entryIn).some((entry) => entry && isRelevant(entry))) return true;
+        cursor = next;
+        if (isLast) return false;
+        await this.#pause();
+      }
+    };
+  }
+
   /** Adds another member's line, unless it has expired here. That member's clock is `aheadMs` ahead. */
   copy(line: string, head: LineHead, aheadMs: number): void {
     const atMs = head.atMs - aheadMs;
@@ -145,7 +161,7 @@ export class AlertHistory implements HistoryReads {
       positionMs >= sinceMs || (includesOlderEvents === true && atMs >= sinceMs);
     const filter = lineFilterOf(query);
     const without = this.#partsWithout(`actions ${filter.key}`);
-    const parts = (await this.#log.parts()).filter(
+    const parts = await this.#log.parts(
       ({ id, toMs, writtenMs }) =>
         isRecent(toMs, writtenMs) && (id === undefined || !without?.has(id)),
     );
@@ -153,7 +169,7 @@ export class AlertHistory implements HistoryReads {
     const found = new Map<string, Action>();
     for (const [i, part] of parts.entries()) {
       if (i > 0 && i % HISTORY_STEP_PARTS === 0) await this.#pause();
-      const lines = part.lines().filter((line) => isActionLine(line) && filter.test(line));
+      const lines = filter.linesIn(part.text("actions"));
       if (lines.length === 0 && part.id !== undefined) without?.add(part.id);
       for (const entry of lines.map(entryIn)) {
         if (entry?.kind !== "action") continue;
@@ -161,7 +177,7 @@ export class AlertHistory implements HistoryReads {
         if (!isRecent(time.ms, atMs) || atMs < oldestMs) continue;
         if ((topics.length > 0 && !ofTopics.has(topic)) || (ids.length > 0 && !ofIds.has(id)))
           continue;
-        const name = JSON.stringify([topic, id, key]);
+        const name = `${topic.length} ${id.length} ${topic}${id}${key}`;
         if (!found.has(name)) found.set(name, entry.action);
       }
     }
@@ -206,20 +222,24 @@ export class AlertHistory implements HistoryReads {
   async read(query: HistoryQuery): Promise<HistoryPage> {
     const { limit } = query;
     const untilMs = Math.min(query.untilMs, (query.after?.time.ms ?? Number.MAX_VALUE) + 1);
-    const parts = (await this.#log.parts())
-      .filter(({ fromMs, toMs }) => toMs >= query.sinceMs && fromMs <= untilMs)
-      .sort((a, b) => b.toMs - a.toMs);
     const found = new Found(query, this.#clock, this.#retentionMs);
-    const without = this.#partsWithout(found.filter.key);
+    const { key } = found.filter;
+    const without = this.#partsWithout(key && `${query.skipsUnwanted === true} ${key}`);
+    const parts = await this.#log.parts(
+      ({ fromMs, id, toMs }) =>
+        toMs >= query.sinceMs && fromMs <= untilMs && (id === undefined || !without?.has(id)),
+    );
     let read = 0;
-    for (const part of parts) {
+    for (const part of parts.toSorted((a, b) => b.toMs - a.toMs)) {
       // The page is already full of events that are newer than this part.
       if (found.countAfter(part.toMs) > limit) break;
-      if (part.id !== undefined && without?.has(part.id) === true) continue;
       if (read++ > 0 && read % HISTORY_STEP_PARTS === 0) await this.#pause();
       if (!found.take(part) && part.id !== undefined) without?.add(part.id);
     }
-    const events = found.events();
+    const events = await found.events(new TimeSlice(this.#clock));
+    // A skipped outcome between two equal ones would show that the second is no copy.
+    if (query.skipsUnwanted && found.hasRepeatedObstacle)
+      return this.read({ ...query, skipsUnwanted: false });
     return { events: events.slice(0, limit), isWhole: events.length <= limit };
   }
 
@@ -242,15 +262,24 @@ export class AlertHistory implements HistoryReads {
   }
 }
 
+/** The entries about one event, which can come in any order. */
+interface Slot {
+  event: { -readonly [Name in keyof HistoryEvent]: HistoryEvent[Name] } | undefined;
+  readonly ends: HistoryEnd[];
+  assignees: readonly HistoryAssignee[] | undefined;
+}
+
 /** Collects the events that match a query. */
 class Found {
+  /** Set by `events` if it took a failure or a muted notification for the copy of an earlier one. */
+  hasRepeatedObstacle = false;
   readonly #query: HistoryQuery;
   readonly #matches: (event: HistoryEvent) => boolean;
   readonly filter: LineFilter;
   readonly #oldestMs: number;
-  readonly #events = new Map<string, HistoryEvent>();
-  readonly #ends = new Map<string, EndOf[]>();
-  readonly #assignees = new Map<string, HistoryAssignee[]>();
+  readonly #slots = new Map<string, Slot>();
+  /** The slots that have an event. */
+  readonly #filled: Slot[] = [];
 
   constructor(query: HistoryQuery, clock: Clock, retentionMs: number) {
     this.#query = query;
@@ -261,16 +290,17 @@ class Found {
 
   /** Scans a part. Returns false if no entry matches the name filters. */
   take(part: ReadablePart): boolean {
+    const extract = this.#query.skipsUnwanted ? "events" : undefined;
     let hasAny = false;
-    for (const line of part.lines()) {
-      if (isActionLine(line) || !this.filter.test(line)) continue;
+    for (const line of this.filter.linesIn(part.text(extract))) {
+      if (isActionLine(line)) continue;
       hasAny = true;
       const entry = entryIn(line);
       if (entry?.kind === "event") this.#takeEvent(entry.event);
       else if (entry?.kind === "assignee") {
         const { who, comment, atMs } = entry.assignee;
-        const key = historyKey(entry.assignee);
-        this.#assignees.set(key, [...(this.#assignees.get(key) ?? []), { who, comment, atMs }]);
+        const slot = this.#slotOf(entry.assignee);
+        slot.assignees = [...(slot.assignees ?? []), { who, comment, atMs }];
       } else if (entry?.kind === "end") {
         const { end } = entry;
         this.#takeEnd(end);
@@ -282,21 +312,31 @@ class Found {
 
   /** Counts the events that are newer than `ms`. */
   countAfter(ms: number): number {
-    if (this.#events.size <= this.#query.limit) return 0;
+    if (this.#filled.length <= this.#query.limit) return 0;
     let count = 0;
-    for (const { time } of this.#events.values()) if (time.ms > ms) count++;
+    for (const { event } of this.#filled) if (event && event.time.ms > ms) count++;
     return count;
   }
 
   /** Returns the events in list order, with their outcomes. */
-  events(): readonly HistoryEvent[] {
-    return [...this.#events.entries()]
-      .map(([key, event]) => {
-        const assignees = this.#assignees.get(key);
-        const whole = { ...event, ends: this.#endsOf(key) };
-        return assignees === undefined ? whole : { ...whole, assignees: mergeAssignees(assignees) };
-      })
-      .sort(comparePositions);
+  async events(slice: TimeSlice): Promise<readonly HistoryEvent[]> {
+    const events: HistoryEvent[] = [];
+    await slice.each(this.#filled, ({ assignees, ends, event }) => {
+      if (event === undefined) return;
+      event.ends = ends.length > 1 ? this.#withoutCopies(ends) : ends;
+      if (assignees) event.assignees = assignees.length > 1 ? mergeAssignees(assignees) : assignees;
+      events.push(event);
+    });
+    return events.sort(comparePositions);
+  }
+
+  #slotOf(entry: Parameters<typeof historyKey>[0]): Slot {
+    const key = historyKey(entry);
+    const known = this.#slots.get(key);
+    if (known !== undefined) return known;
+    const slot: Slot = { event: undefined, ends: [], assignees: undefined };
+    this.#slots.set(key, slot);
+    return slot;
   }
 
   #takeEvent(event: HistoryEvent): void {
@@ -305,30 +345,27 @@ class Found {
     if (time.ms < sinceMs || time.ms >= untilMs || atMs < this.#oldestMs) return;
     if (after !== undefined && comparePositions(event, after) <= 0) return;
     if (!this.#matches(event)) return;
-    const key = historyKey(event);
-    const known = this.#events.get(key);
-    if (known === undefined || isEarlier(event, known)) this.#events.set(key, event);
+    const slot = this.#slotOf(event);
+    if (slot.event === undefined) this.#filled.push(slot);
+    if (slot.event === undefined || isEarlier(event, slot.event)) slot.event = event;
   }
 
   #takeEnd(end: EndOf): void {
-    const key = historyKey(end);
-    const known = this.#ends.get(key);
-    if (known === undefined) this.#ends.set(key, [end]);
-    else known.push(end);
+    const { stage, handler, verdict, reason, atMs, by } = end;
+    this.#slotOf(end).ends.push({ stage, handler, verdict, reason, atMs, by });
   }
 
-  #endsOf(key: string): HistoryEvent["ends"] {
-    const ends = this.#ends.get(key) ?? [];
-    // A member can copy an outcome just before it records the same one itself.
-    const isCopy = (end: EndOf, i: number): boolean => {
-      const before = ends.findLast(({ handler }, at) => at < i && handler === end.handler);
-      return before !== undefined && endKey(before) === endKey(end);
-    };
+  /** A member can copy an outcome just before it records the same one itself. */
+  #withoutCopies(ends: HistoryEnd[]): readonly HistoryEnd[] {
+    const latest = new Map<string, HistoryEnd>();
     return ends
       .sort((a, b) => a.atMs - b.atMs)
-      .filter((end, i) => !isCopy(end, i))
-      .map(({ stage, handler, verdict, reason, atMs, by }) => {
-        return { stage, handler, verdict, reason, atMs, by };
+      .filter((end) => {
+        const before = latest.get(end.handler);
+        latest.set(end.handler, end);
+        if (before === undefined || endKey(before) !== endKey(end)) return true;
+        if (end.verdict !== "sent") this.hasRepeatedObstacle = true;
+        return false;
       });
   }
 }
@@ -337,19 +374,33 @@ class Found {
 interface LineFilter {
   /** Identifies the filter in caches. Empty if every line passes. */
   readonly key: string;
-  test(line: string): boolean;
+  linesIn(text: string): readonly string[];
 }
+
+/** Searching a part for more IDs is slower than reading the ID of each line. */
+const SEARCHED_IDS_MAX = 8;
 
 function lineFilterOf(query: Pick<HistoryQuery, "ids" | "topics" | "values">): LineFilter {
   const quote = (texts: readonly string[] = []) => texts.map((text) => JSON.stringify(text));
   const [ids, topics, values] = [quote(query.ids), quote(query.topics), quote(query.values)];
   const wanted = new Set(ids);
-  if (ids.length > 0) return { key: `ids ${ids}`, test: (line) => wanted.has(idOfLine(line)) };
+  if (ids.length > 0) {
+    const mayHave = (text: string): boolean =>
+      wanted.size > SEARCHED_IDS_MAX || wanted.values().some((id) => text.includes(id));
+    return {
+      key: `ids ${ids}`,
+      linesIn: (text) =>
+        mayHave(text) ? text.split("\n").filter((line) => wanted.has(idOfLine(line))) : [],
+    };
+  }
+  if (topics.length + values.length === 0)
+    return { key: "", linesIn: (text) => (text === "" ? [] : text.split("\n")) };
+  const has = (text: string): boolean =>
+    values.every((value) => text.includes(value)) &&
+    (topics.length === 0 || topics.some((topic) => text.includes(topic)));
   return {
-    key: topics.length + values.length === 0 ? "" : `topics ${topics} values ${values}`,
-    test: (line) =>
-      values.every((value) => line.includes(value)) &&
-      (topics.length === 0 || topics.some((topic) => line.includes(topic))),
+    key: `topics ${topics} values ${values}`,
+    linesIn: (text) => (has(text) ? text.split("\n").filter(has) : []),
   };
 }
 
@@ -357,15 +408,6 @@ function lineFilterOf(query: Pick<HistoryQuery, "ids" | "topics" | "values">): L
 function isEarlier(event: HistoryEvent, known: HistoryEvent): boolean {
   const [isChange, wasChange] = [event, known].map((one) => one.level !== one.previousLevel);
   return isChange === wasChange ? event.atMs < known.atMs : isChange === true;
-}
-
-/** Returns `undefined` for a corrupt line, so that the rest of the part stays readable. */
-function entryIn(line: string): HistoryEntry | undefined {
-  try {
-    return decodeEntry(line);
-  } catch {
-    return undefined;
-  }
 }
 
 function matcherOf(

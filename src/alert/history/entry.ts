@@ -90,8 +90,8 @@ export type HistoryEntry =
   | { readonly kind: "assignee"; readonly assignee: AssigneeOf }
   | { readonly kind: "action"; readonly action: Action };
 
-/** Returns an entry's position in the history, and its wall-clock time. */
-export function timesOf(entry: HistoryEntry): Pick<Action, "atMs" | "time"> {
+/** Returns an entry's alert, its position in the history, and its wall-clock time. */
+export function subjectOf(entry: HistoryEntry): Pick<Action, "atMs" | "id" | "time" | "topic"> {
   if (entry.kind === "event") return entry.event;
   if (entry.kind === "action") return entry.action;
   return entry.kind === "end" ? entry.end : entry.assignee;
@@ -156,12 +156,8 @@ const END_START = `["${END}"`;
 
 /** Returns the outcome in a line. Other kinds are not parsed, and a corrupt line has none. */
 export function endIn(line: string): EndOf | undefined {
-  try {
-    const entry = line.startsWith(END_START) ? decodeEntry(line) : undefined;
-    return entry?.kind === "end" ? entry.end : undefined;
-  } catch {
-    return undefined;
-  }
+  const entry = line.startsWith(END_START) ? entryIn(line) : undefined;
+  return entry?.kind === "end" ? entry.end : undefined;
 }
 
 /** Returns the common leading elements of outcome and acknowledgement lines. */
@@ -206,47 +202,68 @@ export function decodeEntry(line: string): HistoryEntry | undefined {
   const [kind] = row;
   if (kind !== EVENT && kind !== END && kind !== ASSIGNEE && kind !== ACTION) return undefined;
   const time = timeIn(row, 3);
-  const dataTime = row[4] === 0 ? time : timeIn(row, 4);
+  const dataTime = row[4] === 0 || row[4] === row[3] ? time : timeIn(row, 4);
   const atMs: unknown = row[5];
   if (typeof atMs !== "number" || !Number.isSafeInteger(atMs)) throw notOurs();
-  const of = {
-    topic: textIn(row, 1),
-    id: textIn(row, 2),
-    level: levelIn(row, 6),
+  const topic = textIn(row, 1);
+  const id = textIn(row, 2);
+  const level = levelIn(row, 6);
+  // Literals are several times faster than spreading the shared properties.
+  if (kind === END) {
+    const stage = textIn(row, 7) as StageName;
+    const handler = textIn(row, 8);
+    const verdict = textIn(row, 9) as HistoryEnd["verdict"];
+    const reason = textIn(row, 10);
+    const by = textIn(row, 11);
+    const end = { topic, id, level, time, dataTime, atMs, stage, verdict, handler, reason, by };
+    return {
+      kind: "end",
+      end: row[12] === undefined ? end : { ...end, inlineTopic: textIn(row, 12) },
+    };
+  }
+  if (kind === ASSIGNEE) {
+    const who = textIn(row, 7);
+    const comment = textIn(row, 8);
+    return { kind: "assignee", assignee: { topic, id, level, time, dataTime, atMs, who, comment } };
+  }
+  if (kind === ACTION) {
+    const key = textIn(row, 7);
+    const verb = textIn(row, 8);
+    if (!isVerb(verb)) return undefined;
+    const details = decodeDetails(row[9]);
+    const action = { topic, id, level, time, dataTime, atMs, key, verb, details };
+    return { kind: "action", action };
+  }
+  const length = textIn(row, 8);
+  const event: HistoryEvent = {
+    topic,
+    id,
+    level,
     time,
     dataTime,
     atMs,
+    previousLevel: levelIn(row, 7),
+    duration: length.length < 16 ? Number(length) : fromBigInt(BigInt(length)),
+    message: textIn(row, 9),
+    tags: recordIn(row, 10, TAG_TYPES),
+    name: textIn(row, 11),
+    taskName: textIn(row, 12),
+    fields: row[13] === undefined ? {} : recordIn(row, 13, FIELD_TYPES),
+    ends: NO_ENDS,
   };
-  if (kind === END) {
-    const [stage, verdict] = [textIn(row, 7) as StageName, textIn(row, 9) as HistoryEnd["verdict"]];
-    const said = { handler: textIn(row, 8), reason: textIn(row, 10), by: textIn(row, 11) };
-    const inline = row[12] === undefined ? {} : { inlineTopic: textIn(row, 12) };
-    return { kind: "end", end: { ...of, stage, verdict, ...said, ...inline } };
-  }
-  if (kind === ASSIGNEE) {
-    return { kind: "assignee", assignee: { ...of, who: textIn(row, 7), comment: textIn(row, 8) } };
-  }
-  if (kind === ACTION) {
-    const [key, verb] = [textIn(row, 7), textIn(row, 8)];
-    if (!isVerb(verb)) return undefined;
-    return { kind: "action", action: { ...of, key, verb, details: decodeDetails(row[9]) } };
-  }
-  const length = textIn(row, 8);
   return {
     kind: "event",
-    event: {
-      ...of,
-      previousLevel: levelIn(row, 7),
-      duration: length.length < 16 ? Number(length) : fromBigInt(BigInt(length)),
-      message: textIn(row, 9),
-      tags: recordIn(row, 10, TAG_TYPES),
-      name: textIn(row, 11),
-      taskName: textIn(row, 12),
-      fields: row[13] === undefined ? {} : recordIn(row, 13, FIELD_TYPES),
-      ends: NO_ENDS,
-      ...(row[14] === undefined ? {} : { shownIn: textIn(row, 14) }),
-    },
+    event: row[14] === undefined ? event : { ...event, shownIn: textIn(row, 14) },
   };
+}
+
+/** Returns `undefined` for a corrupt line, so that the rest of its part stays readable. */
+export function entryIn(line: string): HistoryEntry | undefined {
+  try {
+    return decodeEntry(line);
+  } catch {
+    return undefined;
+  }
 }
 
 const NO_ENDS: readonly HistoryEnd[] = [];
@@ -257,8 +274,16 @@ function textIn(row: readonly unknown[], at: number): string {
   return text;
 }
 
+/** The lines of one write share their timestamp. */
+let lastTime = { nanos: "0", time: timeFromNanos(0n) };
+
 function timeIn(row: readonly unknown[], at: number): Time {
   const nanos = textIn(row, at);
+  if (nanos !== lastTime.nanos) lastTime = { nanos, time: parseNanos(nanos) };
+  return lastTime.time;
+}
+
+function parseNanos(nanos: string): Time {
   if (!/^-?\d{1,30}$/.test(nanos)) throw notOurs();
   // Avoid BigInt for the usual 19-digit timestamps, because a read parses thousands of them.
   if (nanos.length !== 19 || nanos.startsWith("-")) return timeFromNanos(BigInt(nanos));

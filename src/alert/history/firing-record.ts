@@ -26,13 +26,19 @@ const SAME_FACT_MS = MINUTE_MS;
  * has anything that a release before 1.6.0 did, so those come from the events' outcomes.
  */
 export function recordOf(firing: Recorded): readonly RecordEntry[] {
-  const failed = firing.actions.filter(({ key }) => key.endsWith(FAILED_SUFFIX));
+  const all = otherSends(firing);
+  if (firing.actions.length > 0) all.push(...withPagesSorted(withoutWithdrawn(firing.actions)));
+  all.push(...otherAcks(firing));
+  return withNamesEntered(all.sort((a, b) => a.atMs - b.atMs));
+}
+
+function withoutWithdrawn(actions: readonly Action[]): readonly Action[] {
+  const failed = actions.filter(({ key }) => key.endsWith(FAILED_SUFFIX));
+  if (failed.length === 0) return actions;
   const withdrawn = new Set(
     failed.flatMap(({ key }) => [key, key.slice(0, -FAILED_SUFFIX.length)]),
   );
-  const actions = withPagesSorted(firing.actions.filter(({ key }) => !withdrawn.has(key)));
-  const all = [...otherSends(firing), ...actions, ...otherAcks(firing)];
-  return withNamesEntered(all.sort((a, b) => a.atMs - b.atMs));
+  return actions.filter(({ key }) => !withdrawn.has(key));
 }
 
 /** Members learn of simultaneous pages in any order, so these are sorted by step and handler. */
@@ -43,6 +49,7 @@ function withPagesSorted(actions: readonly Action[]): readonly Action[] {
     if (run !== undefined && areSimultaneousPages(run[0], action)) run.push(action);
     else runs.push([action]);
   }
+  if (runs.length === actions.length) return actions;
   return runs.flatMap((run) =>
     run.sort(
       ({ details: a }, { details: b }) =>
@@ -67,7 +74,8 @@ function isOutside({ actions, events }: Recorded, atMs: number): boolean {
   return atMs < sinceMs || (last?.level === OK && atMs > last.atMs);
 }
 
-function* otherSends(firing: Recorded): Generator<RecordEntry> {
+function otherSends(firing: Recorded): RecordEntry[] {
+  const sends: RecordEntry[] = [];
   const { actions, events } = firing;
   for (const { ends, level, time } of events) {
     for (const end of ends) {
@@ -80,16 +88,23 @@ function* otherSends(firing: Recorded): Generator<RecordEntry> {
         one.verb === verb &&
         (one.level === OK) === (level === OK) &&
         one.atMs < atMs + SAME_FACT_MS;
-      const isStray = level !== OK && contactOf(handler) !== undefined && isOutside(firing, atMs);
+      const isStray = level !== OK && isOutside(firing, atMs) && contactOf(handler) !== undefined;
       if (isStray || actions.some(isRecorded)) continue;
-      const error = outcome === "failed" && { text: decodeReason(reason).detail || reason };
-      yield { verb, atMs, level, time, details: { handler, ...error } };
+      const details =
+        outcome === "failed"
+          ? { handler, text: decodeReason(reason).detail || reason }
+          : { handler };
+      sends.push({ verb, atMs, level, time, details });
     }
   }
+  return sends;
 }
 
-function* otherAcks(firing: Recorded): Generator<RecordEntry> {
+function otherAcks(firing: Recorded): readonly RecordEntry[] {
   const { actions, events } = firing;
+  const acknowledged = events.find(({ assignees }) => assignees);
+  if (acknowledged === undefined) return [];
+  const acks: RecordEntry[] = [];
   // Whoever pages someone by hand is the assignee, without having acknowledged anything.
   const own = actions.filter(
     ({ topic, verb }) =>
@@ -101,8 +116,6 @@ function* otherAcks(firing: Recorded): Generator<RecordEntry> {
       text === undefined ? [] : `${text}\n${who}: ${text}`.split("\n"),
     ),
   ).add("");
-  const acknowledged = events.find(({ assignees }) => assignees);
-  if (acknowledged === undefined) return;
   const { level, time } = acknowledged;
   const all = events.flatMap(({ assignees = [] }) => assignees);
   const inside = all.filter(({ atMs }) => !isOutside(firing, atMs));
@@ -110,12 +123,13 @@ function* otherAcks(firing: Recorded): Generator<RecordEntry> {
     const isRecorded = own.some((one) => one.details.who === who && one.atMs < atMs + SAME_FACT_MS);
     const isRenamed = own.some((one) => one.details.who === ANONYMOUS_USER && one.atMs === atMs);
     if (!isRecorded && !isRenamed)
-      yield { verb: "acknowledged", atMs, level, time, details: { who } };
+      acks.push({ verb: "acknowledged", atMs, level, time, details: { who } });
     for (const text of comment.split("\n")) {
-      if (!known.has(text)) yield { verb: "noted", atMs, level, time, details: { text } };
+      if (!known.has(text)) acks.push({ verb: "noted", atMs, level, time, details: { text } });
       known.add(text);
     }
   }
+  return acks;
 }
 
 /** A visitor acknowledges with one tap and enters a name afterwards, which is one action. */

@@ -1,12 +1,13 @@
 /** Splits a long history into firings, and keeps only the events of unfinished ones in memory. */
 
 import { compareTime } from "#lib/time.ts";
+import type { TimeSlice } from "#lib/yield.ts";
 import { isLater } from "../events/incident.ts";
 import { OK } from "../level.ts";
 import { INCIDENT_RETURNS_MS } from "../limits.ts";
 import type { Action } from "./action.ts";
 import type { HistoryEvent } from "./entry.ts";
-import { type AlertFiring, alertKey, firingsOf } from "./firings.ts";
+import { type AlertFiring, alertKey, firingsOfAlert } from "./firings.ts";
 import type { IncidentGroupOf } from "./incident-groups.ts";
 
 const byPosition = ({ time: a }: Action, { time: b }: Action): number =>
@@ -15,11 +16,13 @@ const byPosition = ({ time: a }: Action, { time: b }: Action): number =>
 export class FiringStream {
   readonly #groupOf: IncidentGroupOf;
   readonly #emit: (firing: AlertFiring) => void;
+  readonly #slice: TimeSlice;
   /** By alert. The events are newest first, and the actions oldest first. */
   readonly #events = new Map<string, HistoryEvent[]>();
   readonly #actions = new Map<string, Action[]>();
 
-  constructor(groupOf: IncidentGroupOf, emit: (firing: AlertFiring) => void) {
+  constructor(groupOf: IncidentGroupOf, emit: (firing: AlertFiring) => void, slice: TimeSlice) {
+    this.#slice = slice;
     this.#groupOf = groupOf;
     this.#emit = emit;
   }
@@ -31,17 +34,19 @@ export class FiringStream {
   }
 
   /** Takes the next older events, newest first. */
-  addEvents(events: readonly HistoryEvent[]): void {
-    for (const event of events) {
+  async addEvents(events: readonly HistoryEvent[]): Promise<void> {
+    await this.#slice.each(events, (event) => {
       const key = alertKey(event);
       this.#emitIfWhole(key, event.time.ms);
       const known = this.#events.get(key);
       if (known === undefined) this.#events.set(key, [event]);
       else known.push(event);
-    }
+    });
     const last = events.at(-1);
     if (last !== undefined)
-      for (const key of this.#events.keys()) this.#emitIfWhole(key, last.time.ms);
+      await this.#slice.each([...this.#events.keys()], (key) =>
+        this.#emitIfWhole(key, last.time.ms),
+      );
   }
 
   /** Returns the oldest event of each alert whose start has not been added. */
@@ -51,8 +56,10 @@ export class FiringStream {
       .filter(({ previousLevel }) => previousLevel !== OK);
   }
 
-  end(): void {
-    for (const [key, events] of this.#events) this.#emitAll(key, events, this.#actions.get(key));
+  end(): Promise<void> {
+    return this.#slice.each([...this.#events], ([key, events]) =>
+      this.#emitAll(key, events, this.#actions.get(key)),
+    );
   }
 
   /** A firing is whole once no earlier firing can be joined to it. */
@@ -67,6 +74,6 @@ export class FiringStream {
 
   #emitAll(key: string, events: readonly HistoryEvent[], actions?: readonly Action[]): void {
     this.#events.delete(key);
-    for (const firing of firingsOf(events, this.#groupOf, actions)) this.#emit(firing);
+    for (const firing of firingsOfAlert(events, this.#groupOf, actions)) this.#emit(firing);
   }
 }

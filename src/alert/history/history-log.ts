@@ -20,14 +20,16 @@ import {
   HISTORY_SWEEP_MS,
   HISTORY_WAITING_MAX,
 } from "../limits.ts";
-import { encodeEntry, type HistoryEntry, timesOf } from "./entry.ts";
+import { encodeEntry, type HistoryEntry, subjectOf } from "./entry.ts";
 import { findPagedFirings } from "./paged-firings.ts";
+import { type ExtractName, extractsOf, PartExtracts, type Zstandard } from "./part-extracts.ts";
 import type { HistoryHead, HistoryPart, HistoryStore } from "./ports.ts";
 
 export interface HistoryLogDeps {
   readonly store: HistoryStore;
   readonly clock: Clock;
   readonly log: Log;
+  readonly zstd: Zstandard;
   /** How long entries are kept, in ms. 0 disables the history. */
   readonly retentionMs: number;
   /** Maximum total size of all parts, in characters. */
@@ -86,12 +88,17 @@ export interface ReadablePart {
   readonly isThinned?: true;
   /** Returns no lines if the part has been deleted in the meantime. */
   lines(): readonly string[];
+  /** Returns all lines, or those of an extract. */
+  text(extract?: ExtractName): string;
 }
+
+type PartRange = Omit<ReadablePart, "lines" | "text">;
 
 export class HistoryLog {
   readonly #deps: HistoryLogDeps;
   /** The head of each part by ID, oldest first. */
   readonly #heads = new Map<number, HistoryHead>();
+  readonly #extracts: PartExtracts;
   #length = 0;
   #nextId = 1;
   #growing: Growing;
@@ -119,6 +126,7 @@ export class HistoryLog {
   /** Reads the heads from disk. Throws `StorageError`. */
   constructor(deps: HistoryLogDeps) {
     this.#deps = deps;
+    this.#extracts = new PartExtracts(deps.zstd);
     for (const head of deps.store.heads()) {
       this.#heads.set(head.id, head);
       this.#length += head.length;
@@ -168,16 +176,30 @@ export class HistoryLog {
     this.#cancel ??= this.#deps.clock.after(HISTORY_DELAY_MS, () => this.#step());
   }
 
-  /** Returns all parts, including buffered entries. */
-  async parts(): Promise<readonly ReadablePart[]> {
+  /** Returns the parts, including buffered entries. */
+  async parts(
+    isWanted: (range: PartRange) => boolean = () => true,
+  ): Promise<readonly ReadablePart[]> {
     await this.#encodeAll();
     const { fromMs, toMs, writtenMs, lines } = this.#growing;
-    const whole = [...this.#heads.values()].map((head) => ({
+    const whole = [...this.#heads.values()].filter(isWanted).map((head) => ({
       ...head,
       lines: () => this.#lines(head.id),
+      text: (extract?: ExtractName) =>
+        extract
+          ? this.#extracts.read(head.id, extract, () => this.#text(head.id))
+          : this.#text(head.id),
     }));
-    const growing = { fromMs, toMs, writtenMs, lines: () => lines };
-    return lines.length === 0 ? whole : [...whole, growing];
+    const text = (extract?: ExtractName): string =>
+      extract ? extractsOf(lines.join("\n"))[extract] : lines.join("\n");
+    const growing = { fromMs, toMs, writtenMs, lines: () => lines, text };
+    return lines.length === 0 || !isWanted(growing) ? whole : [...whole, growing];
+  }
+
+  /** Returns the position after the newest line. */
+  async end(): Promise<LogCursor> {
+    await this.#encodeAll();
+    return { part: this.#growing.id, line: this.#growing.lines.length };
   }
 
   /** Returns the next few parts' worth of lines. Some may have been returned before. */
@@ -206,10 +228,14 @@ export class HistoryLog {
     }
   }
 
-  #lines(id: number): readonly string[] {
-    if (this.#isClosed) return [];
+  #text(id: number): string {
+    if (this.#isClosed) return "";
     const whole = this.#fullParts.find(({ part }) => part.head.id === id);
-    const text = whole?.part.text ?? this.#deps.store.read(id) ?? "";
+    return whole?.part.text ?? this.#deps.store.read(id) ?? "";
+  }
+
+  #lines(id: number): readonly string[] {
+    const text = this.#text(id);
     return text === "" ? [] : text.split("\n");
   }
 
@@ -360,6 +386,7 @@ export class HistoryLog {
     this.#fullParts = [...others, { part: { head, text }, small }];
     this.#heads.set(id, head);
     this.#thinned.add(id);
+    this.#extracts.forget(id);
     this.#length += head.length - old.length;
     this.#write();
   }
@@ -380,6 +407,7 @@ export class HistoryLog {
   #forget(id: number, length: number): void {
     this.#heads.delete(id);
     this.#thinned.delete(id);
+    this.#extracts.forget(id);
     this.#length -= length;
     this.#fullParts = this.#fullParts.filter(({ part }) => part.head.id !== id);
   }
@@ -397,7 +425,7 @@ const FULL_SHARE = 0.9;
 const RECENT_SHARE = 0.25;
 
 function lineOf(entry: HistoryEntry): Omit<CopiedLine, "kind"> {
-  const { atMs, time } = timesOf(entry);
+  const { atMs, time } = subjectOf(entry);
   return { line: encodeEntry(entry), timeMs: time.ms, atMs };
 }
 

@@ -19,7 +19,7 @@ export interface Firing {
   readonly group: IncidentGroup;
   readonly beganMs: number;
   /** Absent while the alert is firing. */
-  readonly overMs?: number;
+  readonly overMs?: number | undefined;
   /** When a person was first paged, in wall-clock ms, if that is known. */
   readonly pagedMs?: number | undefined;
   /** When the alert was first acknowledged or silenced, if that is known. */
@@ -41,10 +41,12 @@ export function currentUntilMs({
   return Math.min(overMs, Math.max(beganMs, handledMs) + JOIN_WITHIN_MS, beganMs + UNHANDLED_MS);
 }
 
-interface OpenIncident<T> extends Firing {
+interface OpenIncident<T> {
   readonly alerts: [T, ...T[]];
-  readonly overMs: number;
-  readonly untilMs: number;
+  beganMs: number;
+  pagedMs: number | undefined;
+  overMs: number;
+  untilMs: number;
 }
 
 /** Incidents and their alerts are sorted oldest first. */
@@ -60,17 +62,14 @@ export function splitIntoIncidents<T extends Firing>(
     const open = latest.get(group.key);
     if (open !== undefined && joins(alert, open)) {
       open.alerts.push(alert);
-      const times = { pagedMs: pagedMs ?? open.pagedMs, overMs: Math.max(open.overMs, overMs) };
-      latest.set(group.key, {
-        ...open,
-        ...times,
-        beganMs,
-        untilMs: Math.max(open.untilMs, untilMs),
-      });
+      open.beganMs = beganMs;
+      open.pagedMs = pagedMs ?? open.pagedMs;
+      open.overMs = Math.max(open.overMs, overMs);
+      open.untilMs = Math.max(open.untilMs, untilMs);
     } else {
       const started: [T] = [alert];
       incidents.push(started);
-      latest.set(group.key, { alerts: started, group, beganMs, overMs, pagedMs, untilMs });
+      latest.set(group.key, { alerts: started, beganMs, overMs, pagedMs, untilMs });
     }
   }
   return incidents;

@@ -14,6 +14,18 @@ const SENT = new RegExp(`^("send",${STRING},"sent",)${STRING}(.*)$`, "s");
 /** An outcome that every owner records under its own name, such as waiting for a later step. */
 const PASSED = new RegExp(`^(${STRING},${STRING},"passed",${STRING},)${STRING}(.*)$`, "s");
 
+/** An outcome that `outcomeOf` calls unwanted, as far as escalations and matches cause it. */
+const UNWANTED = new RegExp(
+  String.raw`\["d",${STRING},${STRING},"\d+","\d+",\d+,\d,"(?:answer|match)","[^"]*","(?:stopped|passed)"`,
+  "y",
+);
+
+/** Tests the line that begins at `start`. */
+export function isUnwantedAt(text: string, start: number): boolean {
+  UNWANTED.lastIndex = start;
+  return UNWANTED.test(text);
+}
+
 export interface LineHead {
   readonly kind: string;
   /** The topic and the ID, as JSON. */

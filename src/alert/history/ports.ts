@@ -3,7 +3,7 @@
 import type { EventState } from "../events/event.ts";
 import type { Level } from "../level.ts";
 import type { Action } from "./action.ts";
-import type { HistoryEvent, HistoryPosition } from "./entry.ts";
+import type { HistoryEntry, HistoryEvent, HistoryPosition } from "./entry.ts";
 import type { Mark, MarkDraft } from "./mark.ts";
 
 /**
@@ -63,6 +63,11 @@ export interface HistoryQuery {
    * them. The events then have no outcomes. Older members ignore this filter.
    */
   readonly values?: readonly string[];
+  /**
+   * May leave out the outcome `unwanted`. A rota records it for each person who is not paged, which
+   * makes up most of the history. Older members ignore this.
+   */
+  readonly skipsUnwanted?: boolean;
   /** Inclusive, ms. */
   readonly sinceMs: number;
   /** Exclusive. */
@@ -105,7 +110,12 @@ export interface ActionLog {
   /** Resolves when the actions are on disk, and on the members that respond. Never rejects. */
   record(drafts: readonly ActionDraft[]): Promise<void>;
   coverage(): Promise<Coverage>;
+  /** Starts watching all kinds of entries. A watch needs no cleanup. */
+  watch(): Promise<HistoryWatch>;
 }
+
+/** Resolves to false if it is certain that no relevant entry has been added since the watch began. */
+export type HistoryWatch = (isRelevant: (entry: HistoryEntry) => boolean) => Promise<boolean>;
 
 /** What the history may lack. */
 export interface Coverage {

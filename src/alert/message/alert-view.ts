@@ -47,7 +47,7 @@ export interface AlertView {
 export const DESCRIPTIVE_ANNOTATIONS = ["summary", "message", "description", "title"] as const;
 
 export function alertView(topic: string, alert: AlertSource): AlertView {
-  const { id, message, tags = {} } = alert;
+  const { id, message } = alert;
   const texts = textFields(alert);
   const rule = ruleOf(topic, alert);
   const severity = severityOf(alert);
@@ -57,13 +57,26 @@ export function alertView(topic: string, alert: AlertSource): AlertView {
   const { description = "" } = texts;
   return {
     rule,
-    labels: isNative ? tags : { ...tags, alertname: rule, ...(severity && { severity }) },
+    labels: isNative ? (alert.tags ?? {}) : copyOfLabels(topic, alert),
     severity,
     summary,
     description: description === summary ? "" : description,
     links: linksOf(texts),
     annotations: isNative && alert.fields !== undefined ? texts : { summary, ...texts },
   };
+}
+
+/** Returns only `AlertView.labels`, as a new object. */
+export function copyOfLabels(
+  topic: string,
+  alert: Pick<AlertSource, "level" | "tags" | "task" | "taskName">,
+): Record<string, string> {
+  const labels = { ...alert.tags };
+  if (isFromPrometheus(topic, alert)) return labels;
+  labels["alertname"] = ruleOf(topic, alert);
+  const severity = severityOf(alert);
+  if (severity) labels["severity"] = severity;
+  return labels;
 }
 
 /** Returns only `AlertView.rule`, for loops over many alerts. */

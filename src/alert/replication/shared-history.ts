@@ -19,7 +19,13 @@ import type { Action } from "../history/action.ts";
 import type { AlertHistory } from "../history/alert-history.ts";
 import type { LogCursor } from "../history/history-log.ts";
 import { headOfLine } from "../history/line-head.ts";
-import type { ActionDraft, ActionLog, ActionQuery, Coverage } from "../history/ports.ts";
+import type {
+  ActionDraft,
+  ActionLog,
+  ActionQuery,
+  Coverage,
+  HistoryWatch,
+} from "../history/ports.ts";
 import { HISTORY_PULL_MS } from "../limits.ts";
 import { announceHistory } from "./calls/announce-history.ts";
 import {
@@ -128,6 +134,19 @@ export class SharedHistory implements ActionLog {
       .map(({ apiAddress }) => apiAddress);
     const off = !this.isEnabled && ({ isOff: true } as const);
     return { ...off, ...times, unreachable };
+  }
+
+  async watch(): Promise<HistoryWatch> {
+    const hasChanged = await this.#deps.history.watch();
+    return async (isRelevant) => {
+      await this.#catchUp();
+      const isCopied = this.#others().every(({ id, status }) => {
+        const peer = this.#peers.get(id);
+        // A release that has nothing to pull never sets the epoch.
+        return isAway(status) || (peer?.isComplete === true && peer.cursor.epoch !== "");
+      });
+      return !isCopied || hasChanged(isRelevant);
+    };
   }
 
   /** Never rejects. */

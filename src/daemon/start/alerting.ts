@@ -104,6 +104,7 @@ function openLocalHistory(
   const history = new AlertHistory({
     clock: run.clock,
     log,
+    zstd: Bun,
     store: new StoredHistory(store),
     self: () => identity.serverId,
     retentionMs: milliseconds(alert["history-retention"]),

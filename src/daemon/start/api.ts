@@ -16,6 +16,7 @@ import type { HttpServices } from "#http/services.ts";
 import { embeddedPages } from "#http/static/web-pages.ts";
 import type { ServerTls } from "#http/tls.ts";
 import { serverTls } from "#http/tls.ts";
+import { IncidentCache } from "#incidents/incident-cache.ts";
 import { binding } from "#lib/bind-error.ts";
 import type { Closers } from "#lib/closers.ts";
 import { keepReloading } from "#lib/reloading.ts";
@@ -193,6 +194,7 @@ function apiServices(parts: ApiDeps): HttpServices {
     recordings,
     replays,
     backtests,
+    incidents: new IncidentCache(),
     suggestions: new SuggestionCache(clock),
     membership: cluster.membership,
     joinTokens: cluster.joinTokens,

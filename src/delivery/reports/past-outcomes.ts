@@ -6,7 +6,7 @@
 import { type EventState, startOf } from "#alert/events/event.ts";
 import { outcomeOf } from "#alert/history/entry.ts";
 import { type Recorded, recordOf } from "#alert/history/firing-record.ts";
-import { firingsOf } from "#alert/history/firings.ts";
+import { firingsOfAlert } from "#alert/history/firings.ts";
 import type { ActionLog, HistoryReads } from "#alert/history/ports.ts";
 import { evaluationOf } from "#alert/history/trace-merge.ts";
 import { OK } from "#alert/level.ts";
@@ -84,7 +84,7 @@ const NO_GROUP = { key: "", labels: {} };
 function outcomesOfLastFiring({ actions, events }: Recorded): PastOutcomes {
   const evaluations = events.map((event) => evaluationOf(event, ""));
   // As in the timeline, an alert that returned before anyone got its recovery is one firing.
-  const joined = firingsOf(events.toReversed(), () => NO_GROUP, actions).at(-1)?.events ?? [];
+  const joined = firingsOfAlert(events.toReversed(), () => NO_GROUP, actions).at(-1)?.events ?? [];
   const start = Math.min(startOfLastFiring(evaluations), events.length - joined.length);
   const afterMs = events[start - 1]?.time.ms ?? -Infinity;
   const firing = {

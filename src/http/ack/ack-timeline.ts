@@ -133,13 +133,13 @@ async function recordedItems(
     sinceMs: Math.floor(startItem(some).atMs),
   };
   const page = await history.read({ ...query, levels: [], match: "", limit: HISTORY_EVENTS_MAX });
-  const eventsOf = Map.groupBy(oldestFirst(page.events), alertKey);
+  const eventsOf = Map.groupBy(page.events, alertKey);
   const actionsOf = Map.groupBy(await actions.read(query), alertKey);
   return some.flatMap((located) => {
     const alert = alertKey({ topic: located.topic, id: located.state.id });
     const isOwn = ({ time }: { readonly time: Time }): boolean =>
       !isLater(beganAt(located), time) && time.ms < range.untilMs;
-    const events = eventsOf.get(alert)?.filter(isOwn) ?? [];
+    const events = oldestFirst(eventsOf.get(alert) ?? []).filter(isOwn);
     const record = recordOf({ events, actions: actionsOf.get(alert)?.filter(isOwn) ?? [] });
     const undelivered = undeliveredIn(record);
     return interleave(events, record).flatMap((one): Item | readonly Item[] => {

@@ -16,6 +16,7 @@ import { incidentGroupOf } from "#alertmanager/incident-group.ts";
 import type { AlertNotifications } from "#api/notifications.ts";
 import type { EventList, HandlerOutcome, ListedEvent } from "#api/topics.ts";
 import { findAlerts, type ListedAlert } from "#incidents/list/find-alerts.ts";
+import { sampleAlerts } from "#incidents/list/sample-alerts.ts";
 import { matchableOf, type Sizes, selectAlerts } from "#incidents/list/select-alerts.ts";
 import { readNotifications } from "#incidents/notifications.ts";
 import { isResolvable } from "#incidents/resolvable.ts";
@@ -23,6 +24,7 @@ import { formatGoDuration, parseInfluxDuration } from "#lib/duration.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import { formatTime } from "#lib/time.ts";
 import { TimeSlice } from "#lib/yield.ts";
+import type { TaskMemo } from "#orphans/orphaned-alerts.ts";
 import { badRequest } from "../errors.ts";
 import { LongText } from "../middleware/long-list.ts";
 import { asJson, type Sent } from "../response.ts";
@@ -50,14 +52,16 @@ export const events = [
     );
     const { counts, page, sizes, starts } = await selectAlerts(found, call.query, services);
     const slice = new TimeSlice(services.clock);
+    const { sample } = call.query;
+    const detailed = await sampleAlerts(page, sample ?? page.length, services, slice);
     const [timelines, notifications] = await Promise.all([
-      timelinesOf(page, services, slice),
-      call.query.notifications === true ? readNotifications(page, services) : undefined,
+      timelinesOf(detailed, services, slice),
+      call.query.notifications === true ? readNotifications(detailed, services) : undefined,
     ]);
-    const show = presenter(services, timelines, notifications);
+    const show = presenter(services, new Set(detailed), timelines, notifications);
     await services.orphans.learn(page.filter(({ state }) => state.level !== OK));
     // Only the released form has to match Go's JSON byte for byte, which is slower.
-    const encode = notifications ? JSON.stringify : encodeJson;
+    const encode = notifications || sample !== undefined ? JSON.stringify : encodeJson;
     const text = new LongText();
     text.add(`${encodeJson(counts).slice(0, -1)},"events":[`);
     await slice.each(page, (alert) => {
@@ -102,6 +106,7 @@ function recoveredMs(text: string): number {
  */
 function presenter(
   services: Uses,
+  detailed: ReadonlySet<ListedAlert>,
   timelines: ReadonlyMap<string, ReadonlyMap<string, AlertTimeline>>,
   answers: ReadonlyMap<ListedAlert, AlertNotifications> | undefined,
 ): (
@@ -110,6 +115,7 @@ function presenter(
   sinceMs: number | undefined,
 ) => Sent<ListedEvent> {
   const { acks, delivery, silences, orphans, routes } = services;
+  const tasks: TaskMemo = new Map();
   const health = new Map(
     delivery.handlerHealth().map((one) => [JSON.stringify([one.topic, one.id]), one]),
   );
@@ -135,10 +141,12 @@ function presenter(
     const { id, level, message, duration, tags } = state;
     const time = dataTimeOf(state);
     const { rule, severity, summary, description, links } = alertView(topic, state);
-    const timeline = timelineIn(topic, id);
+    const isDetailed = detailed.has(alert);
+    const timeline = isDetailed ? timelineIn(topic, id) : undefined;
     const ack = asResponse(acks.of({ topic, id }, state));
     const notifications = answers?.get(alert);
     const { next = [], spared } = (notifications ? undefined : timeline) ?? {};
+    const stuck = level === OK ? "" : orphans.why(alert, tasks);
     const { key, labels } = incidentGroupOf(topic, state, { routes });
     return {
       topic,
@@ -162,14 +170,14 @@ function presenter(
         ...(sizes && { size: sizes.incident }),
       },
       similar: sizes?.similar,
-      stuck: level === OK ? "" : orphans.why({ topic, state }),
-      resolvable: notifications && level !== OK && isResolvable(alert, services),
+      stuck,
+      resolvable: answers && level !== OK && isResolvable(alert, services, stuck),
       silence: silences.matching(matchableOf(alert), 1)[0] ?? "",
       changes: (timeline?.changes ?? []).map((change) => ({
         time: formatTime(change.time.ms, change.time.ns),
         level: levelName(change.level),
       })),
-      handlers: notifications ? [] : outcomesOf(alert, timeline),
+      handlers: answers || !isDetailed ? [] : outcomesOf(alert, timeline),
       notifications,
       acknowledged: ack === undefined ? null : ackJson(ack),
       spared: spared?.map(({ handler }) => handler),

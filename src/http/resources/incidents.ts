@@ -2,22 +2,22 @@
 
 import { alertDigest } from "#alert/history/firings.ts";
 import { authorOf } from "#auth/author.ts";
-import { presentIncident, presentTimeline } from "#incidents/present.ts";
-import { readFiring, readIncident, readRecentFirings } from "#incidents/read-incident.ts";
+import { presentTimeline } from "#incidents/present.ts";
+import { readFiring, readRecentFirings } from "#incidents/read-incident.ts";
 import { openIncidents } from "#oncall/open-incidents.ts";
 import { badRequest, unknown } from "../errors.ts";
 import { bodyOf } from "../middleware/validate.ts";
+import { plainJsonResponse } from "../response.ts";
 import { routesUsing } from "../route.ts";
 import type { Services } from "../services.ts";
 import { markJson } from "./marks.ts";
 
-const route = routesUsing<Services<"alerts" | "history" | "oncall" | "routes">>();
+const route = routesUsing<Services<"alerts" | "history" | "incidents" | "oncall" | "routes">>();
 
 export const incidents = [
-  route("GET /alerts/incident", async ({ query }, services) => {
-    const firings = await readIncident(await readFiring(query, services), services);
-    return presentIncident(firings, services);
-  }),
+  route("GET /alerts/incident", async ({ query }, services) =>
+    plainJsonResponse(await services.incidents.read(query, services)),
+  ),
   route("GET /alerts/timeline", async ({ query }, services) =>
     presentTimeline(await readRecentFirings(query, services), services),
   ),

@@ -8,6 +8,7 @@ import type { NightAlert, NoisyRule as RuleJson } from "#api/oncall-report.ts";
 import { formatTime } from "#lib/time.ts";
 import { timeParam } from "#lib/time-parameter.ts";
 import { DAY_MS, MINUTE_MS } from "#lib/time-units.ts";
+import { TimeSlice } from "#lib/yield.ts";
 import type { PersonDefinition } from "#oncall/person.ts";
 import { incidentsCsv, responseTimesCsv } from "#oncall/report/csv.ts";
 import {
@@ -33,6 +34,7 @@ import { pagesByRule } from "#oncall/report/rule-pages.ts";
 import { type NoisyRule, noisyRules } from "#rules/suggestions/noisy-rules.ts";
 import { badRequest, unknown } from "../errors.ts";
 import { REPORT_ALERTS_MAX } from "../limits.ts";
+import { plainJsonResponse } from "../response.ts";
 import { routesUsing } from "../route.ts";
 import type { Services } from "../services.ts";
 
@@ -55,6 +57,7 @@ export const oncallReport = [
     // Rules are evaluated over at least a month, even if the report covers less.
     const monthMs = untilMs - MONTH_MS;
     const reader = await readInterruptions(services, Math.min(fromMs, monthMs), wanted);
+    const slice = new TimeSlice(services.clock);
     const scope = { untilMs, rota: wanted };
     const month = reader
       .read({ ...scope, fromMs: monthMs })
@@ -62,6 +65,7 @@ export const oncallReport = [
     const lastMs = month
       .flatMap((wake) => nightPages(wake, people, zone))
       .reduce((ms, { atMs }) => Math.max(ms, atMs), 0);
+    await slice.yieldIfDue();
     const report: Report = {
       fromMs,
       untilMs,
@@ -75,26 +79,32 @@ export const oncallReport = [
     const canBacktest = query.tried === true;
     const rules = await noisyRules(month, { canBacktest, zone }, services, request.signal);
     const described = rules.map((rule) => ({ ...rule, says: formatSuggestion(rule) }));
+    await slice.yieldIfDue();
     const response = reviewOf(report.wakes, people);
-    return {
+    await slice.yieldIfDue();
+    const summary = summaryOf(report);
+    await slice.yieldIfDue();
+    const definitions = services.oncall.people();
+    return plainJsonResponse({
       from: timeText(fromMs),
       until: timeText(untilMs),
       zone,
-      ...summaryOf(report),
-      text: reportText(report, described),
-      alerts: report.wakes
-        .slice(0, REPORT_ALERTS_MAX)
-        .map((wake) => alertJson(wake, report, services.oncall.people())),
-      incidents: incidentsOf(report.wakes)
-        .slice(0, REPORT_ALERTS_MAX)
-        .map((incident) => incidentJson(incident, report, services.oncall.people())),
+      ...summary,
+      text: reportText(report, described, summary, response),
+      alerts: await slice.map(report.wakes.slice(0, REPORT_ALERTS_MAX), (wake) =>
+        alertJson(wake, report, definitions),
+      ),
+      incidents: await slice.map(
+        incidentsOf(report.wakes).slice(0, REPORT_ALERTS_MAX),
+        (incident) => incidentJson(incident, report, definitions),
+      ),
       rules: rules.map(ruleJson),
       pages: pagesByRule(report.wakes).slice(0, REPORT_ALERTS_MAX),
       response,
       gaps: gapsOf(report),
       ...(query.csv === "incidents" && { csv: incidentsCsv(report) }),
       ...(query.csv === "times" && { csv: responseTimesCsv(response) }),
-    };
+    });
   }),
   route("GET /oncall/night", () => NIGHT),
 ];

@@ -10,6 +10,7 @@ import { OK } from "#alert/level.ts";
 import { INCIDENT_RETURNS_MS } from "#alert/limits.ts";
 import { SEVERITIES } from "#api/alert-sources.ts";
 import { pagerAlertId } from "#domain/pager-alert-ids.ts";
+import { KeyedLock } from "#lib/keyed-lock.ts";
 import { groupIdOfTags } from "#model/group.ts";
 import { PAGER_LABEL_LENGTH_MAX, SOURCE_TEXT_LENGTH_MAX } from "#posted-alerts/limits.ts";
 import { type PostedAlert, postedAlertOf } from "#posted-alerts/posted-alert.ts";
@@ -26,7 +27,6 @@ import {
   STATE_QUIET_MS,
   type Texts,
 } from "#posted-alerts/sources/report.ts";
-import { KeyedLock } from "#tasks/keyed-lock.ts";
 import { checkCapacity, cut, submitAlerts } from "../alertmanager/submit.ts";
 import { shortened } from "../pagers/pager-alerts.ts";
 import type { Services } from "../services.ts";

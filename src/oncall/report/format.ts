@@ -207,9 +207,13 @@ function formatRecipients(notices: Interruption["notices"], people: People): str
 }
 
 /** Formats the report as plain text. */
-export function reportText(report: Report, rules: readonly NoisyRule[]): string {
+export function reportText(
+  report: Report,
+  rules: readonly NoisyRule[],
+  { title, lead } = summaryOf(report),
+  review = reviewOf(report.wakes, report.people),
+): string {
   const { people, wakes, zone } = report;
-  const { title, lead } = summaryOf(report);
   const happened = incidentsOf(wakes)
     .toReversed()
     .flatMap((interruption) => {
@@ -234,7 +238,7 @@ export function reportText(report: Report, rules: readonly NoisyRule[]): string 
     ...(lead === "" ? [] : [lead]),
     ...gapsOf(report),
     ...(happened.length === 0 ? [] : ["", ...happened]),
-    ...responseLines(reviewOf(wakes, people)),
+    ...responseLines(review),
     ...(unanswered.length === 0 ? [] : ["", "Pages that nobody acknowledged:", ...unanswered]),
     ...(noisy.length === 0 ? [] : ["", "Changes that would let people sleep:", ...noisy]),
   ].join("\n");

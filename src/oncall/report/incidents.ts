@@ -8,12 +8,19 @@ export interface ReportedIncident extends Interruption {
   readonly alerts: readonly Interruption[];
 }
 
+/** Each section of a report asks for the incidents of the same list. */
+const merged = new WeakMap<readonly Interruption[], readonly ReportedIncident[]>();
+
 /** Returns the incidents, newest first. */
 export function incidentsOf(alerts: readonly Interruption[]): readonly ReportedIncident[] {
+  const known = merged.get(alerts);
+  if (known !== undefined) return known;
   const oldestFirst = alerts.toSorted((a, b) => a.beganMs - b.beganMs);
-  return [...Map.groupBy(oldestFirst, ({ incident }) => incident).values()]
+  const incidents = [...Map.groupBy(oldestFirst, ({ incident }) => incident).values()]
     .map(merge)
     .sort((a, b) => firstOf(b) - firstOf(a));
+  merged.set(alerts, incidents);
+  return incidents;
 }
 
 function merge(alerts: readonly Interruption[]): ReportedIncident {

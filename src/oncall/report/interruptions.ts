@@ -9,7 +9,6 @@ import {
   assigneesIn,
   isAttempt,
   type RecordEntry,
-  recordOf,
   undeliveredIn,
 } from "#alert/history/firing-record.ts";
 import type { AlertFiring } from "#alert/history/firings.ts";
@@ -104,7 +103,7 @@ export class InterruptionReader {
   readonly #personOf: PersonOf;
   readonly #notesOf: (firing: AlertFiring) => readonly Note[];
   /** Alerts that paged nobody also keep an incident open, so their times are kept. */
-  readonly #firings: (Firing & { readonly paged?: AlertFiring })[] = [];
+  readonly #firings: (Firing & { readonly paged: AlertFiring | undefined })[] = [];
   /** When each of the other firings first notified a channel, in ms. */
   readonly #others: number[] = [];
 
@@ -115,7 +114,7 @@ export class InterruptionReader {
   }
 
   add(firing: AlertFiring): void {
-    const attempts = recordOf(firing).filter(isAttempt);
+    const attempts = firing.record.filter(isAttempt);
     const sent = attempts.find(({ verb }) => verb === "paged");
     const isPaged = attempts.some((page) => this.#recipientOf(firing, page));
     const { beganMs, group, handledMs, overMs = Number.POSITIVE_INFINITY, pagedMs } = firing;
@@ -125,7 +124,7 @@ export class InterruptionReader {
       handledMs,
       overMs,
       pagedMs,
-      ...(isPaged && { paged: firing }),
+      paged: isPaged ? firing : undefined,
     });
     if (!isPaged && sent !== undefined) this.#others.push(sent.atMs);
   }
@@ -145,8 +144,8 @@ export class InterruptionReader {
   }
 
   #interruptionOf(firing: AlertFiring, incident: number, scope: Scope): Interruption | undefined {
-    const { beganMs, events, group, id, overMs, topic, worst } = firing;
-    const record = recordOf(firing);
+    const { beganMs, events, group, id, overMs, record, topic, worst } = firing;
+    if (!record.some((page) => isAttempt(page) && isWithin(scope, page.atMs))) return undefined;
     const undelivered = undeliveredIn(record);
     const pages = record.flatMap((page) => {
       const person =

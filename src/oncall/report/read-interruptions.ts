@@ -16,6 +16,7 @@ import { incidentGroupOf } from "#alertmanager/incident-group.ts";
 import { stepsIn, targetsOf } from "#domain/escalation-steps.ts";
 import { isOfRoute } from "#domain/service-names.ts";
 import { DAY_MS } from "#lib/time-units.ts";
+import { TimeSlice } from "#lib/yield.ts";
 import type { OncallDeps } from "../feature.ts";
 import { dutyAt } from "../schedule.ts";
 import { InterruptionReader, type PersonOf } from "./interruptions.ts";
@@ -69,13 +70,14 @@ export async function readInterruptions(
   const stream = new FiringStream(
     (topic, alert) => incidentGroupOf(topic, alert, services),
     (firing) => reader.add(firing),
+    new TimeSlice(clock),
   );
   stream.addActions(actions.filter(({ time }) => time.ms >= sinceMs));
   const query = { topics, ids: [], sinceMs, untilMs: clock.now().ms + 1 };
-  for await (const events of pagesOf(query, services)) stream.addEvents(events);
+  for await (const events of pagesOf(query, services)) await stream.addEvents(events);
   const pagedEarlier = pages.filter(({ time }) => time.ms < sinceMs);
   await addEarlierStarts(stream, query, pagedEarlier, services);
-  stream.end();
+  await stream.end();
   return reader;
 }
 
@@ -124,11 +126,17 @@ async function addEarlierStarts(
   if (sinceMs === undefined) return;
   const actions = await services.actions.read({ ...filter, sinceMs });
   stream.addActions(actions.filter((one) => one.time.ms < untilMs && keys.has(alertKey(one))));
-  stream.addEvents(found);
+  await stream.addEvents(found);
 }
 
 async function* pagesOf(filter: Query, { history }: Uses): AsyncGenerator<readonly HistoryEvent[]> {
-  let query: HistoryQuery = { ...filter, levels: [], match: "", limit: HISTORY_READ_MAX };
+  let query: HistoryQuery = {
+    ...filter,
+    levels: [],
+    match: "",
+    limit: HISTORY_READ_MAX,
+    skipsUnwanted: true,
+  };
   for (;;) {
     const { events, isWhole } = await history.read(query);
     yield events;

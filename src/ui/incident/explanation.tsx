@@ -10,12 +10,12 @@ import { escapeHidden } from "../components/name.tsx";
 const EVERY_MS = 30_000;
 
 export function Explanation({ alert, isNamed }: { alert: Alert; isNamed: boolean }) {
-  const { topic, id: event, key, level, notifications, title } = alert;
+  const { topic, id: event, acknowledged, key, level, silence, notifications, title } = alert;
   const load = (signal: AbortSignal) =>
     call("GET /alerts/topics/:topic/events/:event/trace", { params: { topic, event }, signal });
   const { data, refresh } = usePolled(`trace ${key}`, load, EVERY_MS);
   const states = notifications.recipients.map(({ state }) => state).join();
-  useEffect(refresh, [level, states, notifications.state, notifications.assignee?.name]);
+  useEffect(refresh, [level, states, notifications.state, acknowledged?.user, silence]);
   if (!data?.explanation) return null;
   const text = isNamed ? `${title}: ${data.explanation}` : data.explanation;
   return <p class="route-notice">{escapeHidden(text)}</p>;

@@ -80,7 +80,14 @@ export function IncidentPage({ route }: { route: Route }) {
           {selected ? (
             <AlertSteps data={selected} {...{ now, refresh }} />
           ) : (
-            <NextSteps answers={group.all.map((one) => one.notifications)} now={now} />
+            <NextSteps answers={group.answers} now={now}>
+              {group.answers.length < group.all.length && (
+                <p class="aside">
+                  Notifications are shown for a sample of {group.answers.length} of the{" "}
+                  {group.all.length} firing alerts.
+                </p>
+              )}
+            </NextSteps>
           )}
           {incident && (whole || incident.size > 1) && (
             <Alerts {...{ incident, now }} wholeLink={selected && linkTo("incident", query)} />

@@ -47,7 +47,7 @@ export function Response(props: Props) {
         <strong>{escapeHidden(text)}</strong>
         {escapeHidden(detail)}
       </p>
-      <Notified answers={group.all.map(({ notifications }) => notifications)} />
+      <Notified answers={group.answers} />
       {stuck && <p>No rule will resolve this alert: {escapeHidden(stuck)}.</p>}
       {subject.level !== "OK" && (
         <Permitted to="respond">
@@ -59,15 +59,15 @@ export function Response(props: Props) {
   );
 }
 
-function statusOf({ subject: { level, response }, group: { all }, actions, now }: Props) {
+function statusOf({ subject: { level, response }, group: { all, answers }, actions, now }: Props) {
   const [first] = all;
   const text = response && `${response}.`;
   if (first === undefined || level === "OK") return { text, detail: "" };
   const isMine = first.acknowledged?.user === actions.name;
   if (all.length === 1) return assigneeStatement(first.notifications, timeWords(now), isMine);
   // The response names everyone who has acknowledged, and so not always who has the incident now.
-  const names = all.flatMap(({ notifications }) => notifications.assignee?.name ?? []);
-  const open = all.length - names.length;
+  const names = answers.flatMap(({ assignee }) => assignee?.name ?? []);
+  const open = all.filter(({ acknowledged }) => acknowledged === null).length;
   const detail =
     open === 0
       ? `Now assigned to ${formatList([...new Set(names)])}.`

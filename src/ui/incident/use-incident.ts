@@ -1,6 +1,8 @@
 /** Polls an incident and the current state of its alerts. */
 
+import { useEffect } from "preact/hooks";
 import type { Incident } from "#api/incidents.ts";
+import type { AlertNotifications } from "#api/notifications.ts";
 import type { EventQuery } from "#api/topics.ts";
 import { formatMatcher } from "#matchers/syntax.ts";
 import { type Alert, alertOf } from "../alerts/alert.ts";
@@ -12,6 +14,11 @@ import { loadEvent } from "./load-event.ts";
 const ALERT_MS = 2000;
 const GROUP_MS = 5000;
 const INCIDENT_MS = 10_000;
+/** The server forecasts each alert's notifications separately, so a larger incident gets a sample. */
+const UNSAMPLED_ALERTS_MAX = 200;
+const SAMPLE_SIZE = 20;
+/** The alerts of a large incident are mainly loaded when its timeline has changed. */
+const LARGE_GROUP_MS = 30_000;
 
 /** The history can outlive an alert's state, and the other way around. */
 function nullIfMissing(error: ApiError): null {
@@ -40,14 +47,19 @@ export function useIncident(query: Record<"topic" | "id" | "at", string>, select
   const selected = isUndecided ? undefined : (current.data ?? undefined);
   const whole = isWhole || current.data === null ? incident : undefined;
   const isFiring = whole?.ended === null;
+  const isLarge = isFiring && whole.size > UNSAMPLED_ALERTS_MAX;
   const members = usePolled(
     `group ${key} ${isFiring}`,
     async (signal) => (isFiring ? await loadGroup(whole, signal) : undefined),
-    GROUP_MS,
+    isLarge ? LARGE_GROUP_MS : GROUP_MS,
   );
+  // An unchanged incident is the same object, because of its ETag.
+  useEffect(() => {
+    if (isLarge && members.data !== undefined) members.refresh();
+  }, [whole]);
   const group: Group = selected
-    ? { all: [selected.alert], proposed: THIS_ALERT }
-    : (members.data ?? { all: [] });
+    ? { all: [selected.alert], answers: [selected.alert.notifications], proposed: THIS_ALERT }
+    : (members.data ?? { all: [], answers: [] });
   return {
     incident,
     whole,
@@ -64,6 +76,8 @@ export function useIncident(query: Record<"topic" | "id" | "at", string>, select
 /** The alerts that the page's buttons act on. */
 export interface Group {
   readonly all: readonly Alert[];
+  /** The notifications of all these alerts, or of a sample. */
+  readonly answers: readonly AlertNotifications[];
   /** The matchers for a silence. Absent if labels would also match alerts of other incidents. */
   readonly proposed?: ReadonlySet<string>;
 }
@@ -73,16 +87,25 @@ async function loadGroup({ alerts, key, size }: Incident, signal: AbortSignal): 
     call("GET /alerts/events", { query: { "min-level": "INFO", ...query }, signal });
   // The group can also have alerts of an earlier or later incident.
   const shown = new Set(alerts.map(({ topic, id }) => JSON.stringify([topic, id])));
-  const { events } = await list({ incident: key, notifications: true });
-  const all = events.map(alertOf).filter((one) => size > alerts.length || shown.has(one.key));
+  const { events } = await list({
+    incident: key,
+    notifications: true,
+    ...(size > UNSAMPLED_ALERTS_MAX && { sample: SAMPLE_SIZE }),
+  });
+  const own = events.filter(
+    ({ topic, id }) => size > alerts.length || shown.has(JSON.stringify([topic, id])),
+  );
+  const all = own.map(alertOf);
+  const sampled = own.flatMap(({ notifications }) => notifications ?? []);
+  const answers = sampled.length > 0 ? sampled : all.map(({ notifications }) => notifications);
   const [first] = all;
-  if (first === undefined) return { all };
+  if (first === undefined) return { all, answers };
   const proposed =
     all.length === 1 ? THIS_ALERT : groupMatchers({ key, first, all, size: all.length });
-  if (proposed === undefined) return { all };
+  if (proposed === undefined) return { all, answers };
   const { total } = await list({
     matcher: matchersOf(first, proposed).map((one) => formatMatcher(one)),
     limit: 0,
   });
-  return total === all.length ? { all, proposed } : { all };
+  return total === all.length ? { all, answers, proposed } : { all, answers };
 }

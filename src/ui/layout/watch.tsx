@@ -13,7 +13,7 @@ import { setCritical } from "../components/title.ts";
 import { type CriticalAlert, criticalIn, formatAnnouncement, NewAlertTracker } from "./critical.ts";
 
 const EVERY_MS = 10_000;
-const QUERY = { "min-level": "CRITICAL", "by-state": true, limit: 1000 };
+const QUERY = { "min-level": "CRITICAL", "by-state": true, limit: 1000, sample: 0 };
 const SWITCH = "kapacitor.notify";
 /** The maximum number of browser notifications per poll. */
 const SHOWN_MAX = 3;

@@ -7,6 +7,7 @@ import {
   decodeEntry,
   encodeEntry,
   type HistoryEvent,
+  outcomeOf,
 } from "#alert/history/entry.ts";
 import { CRITICAL, type Level, OK, WARNING } from "#alert/level.ts";
 import { HISTORY_PART_LENGTH, HISTORY_TEXT_MAX } from "#alert/limits.ts";
@@ -349,6 +350,48 @@ test("polling an incident loads only the parts that have its alerts", async () =
     readIncident(await readFiring({ topic: "t", id: "a" }, services), services);
   await passing(poll(), clock);
   using loads = spyOn(StoredHistory.prototype, "read");
-  expect((await passing(poll(), clock)).map(({ id }) => id).sort()).toEqual(["a", "b"]);
-  expect(new Set(loads.mock.calls.flat()).size).toBe(1);
+  expect((await passing(poll(), clock)).firings.map(({ id }) => id).sort()).toEqual(["a", "b"]);
+  expect(loads).not.toHaveBeenCalled();
+});
+
+test("skipping unwanted outcomes changes no other outcome, whatever the alert's ID", async () => {
+  const steps = fc.constantFrom(
+    ["answer", "passed"],
+    ["match", "stopped"],
+    ["silence", "stopped"],
+    ["send", "failed"],
+    ["send", "sent"],
+  );
+  const ids = fc.constantFrom("answer", 'a","1","1",1,3,"answer","h","stopped"', "é\u2028\\\n");
+  const wanted = ({ events }) =>
+    events.map((one) => ({
+      ...one,
+      ends: one.ends.filter((end) => outcomeOf(end) !== "unwanted"),
+    }));
+  const property = fc.asyncProperty(ids, fc.array(steps), async (id, some) => {
+    const clock = clockAt();
+    const history = openHistory(clock);
+    add(history, NOW_MS, { id });
+    for (const [stage, verdict] of some)
+      history.recorder.step(event({ id, time: clock.now() }), {
+        stage,
+        verdict,
+        handler: "h",
+        reason: stage,
+        at: clock.now(),
+      });
+    // Completes the part, so that the second read comes from its extract.
+    add(history, NOW_MS, { id: "x".repeat(HISTORY_PART_LENGTH) });
+    const expected = wanted(await read(history, clock, { ids: [id] }));
+    expect(expected).toHaveLength(1);
+    for (let i = 0; i < 2; i++)
+      expect(wanted(await read(history, clock, { ids: [id], skipsUnwanted: true }))).toEqual(
+        expected,
+      );
+  });
+  const [silenced, waiting] = [
+    ["silence", "stopped"],
+    ["answer", "passed"],
+  ];
+  await fc.assert(property, { examples: [["a", [silenced, waiting, silenced]]] });
 });

@@ -90,3 +90,16 @@ test("a reader gets all remaining lines if the history is thinned while it reads
   const { lines } = await passing(history.linesAfter(next), clock);
   expect(lines.filter((line) => line.includes('"db"'))).toHaveLength(3);
 });
+
+test("a report does not see evicted alerts that an earlier report has read", async () => {
+  const { clock, history, fire } = opened();
+  const count = async () =>
+    (await read(history, clock, { ids: ["db"], skipsUnwanted: true })).events.length;
+  fire("db", false);
+  fire("db", true);
+  for (let i = 0; i < 500; i++) fire(`early${i}`, false);
+  expect(await count()).toBe(4);
+  for (let i = 0; i < 4_000; i++) fire(`storm${i}`, false);
+  await settle(clock);
+  expect(await count()).toBe(2);
+});

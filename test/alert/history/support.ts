@@ -24,6 +24,7 @@ export function openHistory(
     clock,
     lengthMax,
     log: silentLog,
+    zstd: Bun,
     store: new StoredHistory(store),
     retentionMs: days * DAY_MS,
     self: () => self,
@@ -35,6 +36,7 @@ export function openHistory(
 export const NO_ACTIONS: ActionLog = {
   isEnabled: false,
   read: async () => [],
+  watch: async () => async () => true,
   record: async () => {},
   coverage: async () => ({ sinceMs: 0, unreachable: [] }),
 };

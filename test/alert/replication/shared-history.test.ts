@@ -96,3 +96,32 @@ test("a member that restarts with another history is copied from its beginning",
   await b.pull(restarted);
   expect(await b.count()).toBe(6);
 });
+
+test("a watch reports a relevant entry that only another member has recorded", async () => {
+  const {
+    clock,
+    sites: [a, b],
+  } = members();
+  const watch = await passing(a.shared.watch(), clock);
+  const hasChanged = () =>
+    passing(
+      watch((entry) => entry.event.id === "db"),
+      clock,
+    );
+  b.fire("other");
+  expect(await hasChanged()).toBe(false);
+  b.fire("db");
+  expect(await hasChanged()).toBe(true);
+});
+
+test("a watch assumes a change while a member's history cannot be copied", async () => {
+  const { clock, sites } = members();
+  sites[1].member.lacks.add("pull-history");
+  const watch = await passing(sites[0].shared.watch(), clock);
+  expect(
+    await passing(
+      watch(() => false),
+      clock,
+    ),
+  ).toBe(true);
+});

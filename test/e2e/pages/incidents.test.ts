@@ -202,4 +202,28 @@ describe.skipIf(browserMissing() !== undefined)("an outage with an unrelated ale
     await page.goto(`${daemon.url}/#alerts`);
     await page.getByText("SwitchDown").waitFor();
   });
+
+  test("a large incident shows a sample of its notifications, and its buttons act on all alerts", async () => {
+    const labelsOf = (i) => ({
+      alertname: "LinkDown",
+      dc: "ap",
+      instance: `n${i}`,
+      severity: "critical",
+    });
+    await api(
+      "POST",
+      "/api/v2/alerts",
+      Array.from({ length: 210 }, (_, i) => ({ labels: labelsOf(i) })),
+    );
+    const list = async () => (await api("GET", "alerts/events?filter=dc=ap&sample=0")).events;
+    const [{ topic, id }] = await list();
+    await using page = await signIn("anna", `incident?${new URLSearchParams({ topic, id })}`);
+    await page.getByText("a sample of 20 of the 210 firing alerts").waitFor();
+    await api("POST", "alerts/acks", { alerts: [{ topic, event: id }] });
+    await page.getByText("209 of 210 alerts are unacknowledged").waitFor();
+    await screenshots(page, "large-incident");
+    await page.getByRole("button", { name: "Acknowledge all 209" }).click();
+    await page.getByText(/Now assigned to (Anna and root|root and Anna)/).waitFor();
+    expect((await list()).filter(({ acknowledged }) => acknowledged)).toHaveLength(210);
+  });
 });

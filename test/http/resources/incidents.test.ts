@@ -36,10 +36,10 @@ async function incidentOf(alerts, id, hour, routes = { routedLabels() {} }) {
     actions: NO_ACTIONS,
     topics: { list: () => [] },
     routes,
-    clock: { now: () => ({ ms: 500 * HOUR }) },
+    clock: { now: () => ({ ms: 500 * HOUR }), monoMs: () => 0 },
   };
   const own = await readFiring({ topic: "t", id, at: hour && String(hour * HOUR) }, services);
-  return (await readIncident(own, services)).map((one) => [
+  return (await readIncident(own, services)).firings.map((one) => [
     one.id,
     one.beganMs / HOUR,
     one.overMs / HOUR,

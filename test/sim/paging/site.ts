@@ -7,6 +7,7 @@ import { alertmanagerReceiver } from "#handlers/kinds/alertmanager-receiver.ts";
 import { ntfy } from "#handlers/kinds/ntfy.ts";
 import { twilio } from "#handlers/kinds/twilio.ts";
 import { createApp } from "#http/app.ts";
+import { IncidentCache } from "#incidents/incident-cache.ts";
 import { silentLog } from "#lib/log.ts";
 import { configOf } from "#test/support/wired-member.ts";
 import { SimCluster, serverOf } from "../histories/sim-cluster.ts";
@@ -205,6 +206,7 @@ export class Site {
 
 function servicesOf({ alerts, clock, cluster, engine, membership, tasks }, config) {
   return {
+    incidents: new IncidentCache(),
     ...cluster,
     ...cluster.alerting,
     ...cluster.history,

@@ -42,6 +42,7 @@ const WireRequest = Type.Object({
   ids: listOf(Text, NAMES_MAX),
   match: Text,
   values: Type.Optional(listOf(Text, NAMES_MAX)),
+  skipsUnwanted: Type.Optional(Type.Boolean()),
   levels: listOf(LevelSchema, NAMES_MAX),
   since: nullable(Type.Number()),
   until: nullable(Type.Number()),
@@ -84,6 +85,7 @@ export function encodeHistoryRequest({ query, digest }: HistoryRequest) {
     limit,
     digest,
     ...(query.values && { values: query.values }),
+    ...(query.skipsUnwanted && { skipsUnwanted: true }),
     ...(after === undefined
       ? {}
       : { after: [nanosText(after.time.ms, after.time.ns), after.topic, after.id, after.level] }),

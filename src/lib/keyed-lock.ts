@@ -1,5 +1,5 @@
 /**
- * A mutex per key, which serializes the changes to each definition.
+ * A mutex per key, which serializes work such as the changes to one definition.
  *
  * Storing, stopping and starting a task takes several asynchronous steps, which must not interleave
  * for the same task. Multiple keys are locked in sorted order to prevent deadlocks.
