@@ -68,6 +68,7 @@ scriptArguments({
     list: "the names of these benches",
     peers: "the same work beside InfluxData Kapacitor, Alertmanager and vmalert, and on real Kafka",
     scale: "many alerts beside Alertmanager, and many silences, rules and series; takes --members",
+    aged: "pages of the web UI with a year of history, which the first run generates in minutes",
     churn: "50 minutes of short alerts beside Alertmanager, and a restart; use --rounds 1",
     capacity: "CPU of the busiest of 1, 3, 6 and 12 members, for rules, Kafka and partitions",
     overload: "ten minutes of agents that offer too much, time out and resend; use --rounds 1",
@@ -102,6 +103,7 @@ const [, , first = "run"] = process.argv;
 const verb = first.startsWith("-") ? "run" : first;
 const args = process.argv.slice(first === verb ? 3 : 2);
 const VERBS = [
+  "aged",
   "capacity",
   "churn",
   "effects",
@@ -122,7 +124,7 @@ const VERBS = [
 ];
 if (!VERBS.includes(verb)) {
   console.error(
-    "say which: ./scripts/bench [run], peers, scale, churn, capacity, overload, placement, soak, effects, failover, gossip, restart, rules, startup, teams, traffic or list",
+    "say which: ./scripts/bench [run], peers, scale, aged, churn, capacity, overload, placement, soak, effects, failover, gossip, restart, rules, startup, teams, traffic or list",
   );
   process.exit(2);
 }
@@ -140,6 +142,7 @@ if (
   verb === "run" ||
   verb === "peers" ||
   verb === "scale" ||
+  verb === "aged" ||
   verb === "capacity" ||
   verb === "churn" ||
   verb === "overload"

@@ -33,6 +33,7 @@ const { defineTasks, endlessFeeds } = await import("./benches/bench-load.ts");
 const { Receiver } = await import("./benches/bench-receiver.ts");
 const { restartRounds } = await import("./benches/bench-restart.ts");
 const { PAGE_BENCHES } = await import("./benches/bench-pages.ts");
+const { AGED_BENCHES } = await import("./benches/aged/bench-aged.ts");
 const { MEASUREMENTS } = await import("./benches/bench-run.ts");
 const { SCENARIOS } = await import("./benches/bench-scenarios.ts");
 const { until } = await import("./lab/lab.ts");
@@ -47,9 +48,9 @@ interface Profiled {
 }
 
 /** The web UI is not available when running from source. */
-const OTHERS = MEASUREMENTS.filter((bench) => !PAGE_BENCHES.includes(bench)).filter(({ name }) =>
-  SCENARIOS.every((load) => load.name !== name),
-);
+const OTHERS = MEASUREMENTS.filter(
+  (bench) => ![...PAGE_BENCHES, ...AGED_BENCHES].includes(bench),
+).filter(({ name }) => SCENARIOS.every((load) => load.name !== name));
 const SCENARIO_NAMES = SCENARIOS.map(({ name }) => name).join(", ");
 const OTHER_NAMES = [...OTHERS.map(({ name }) => name), "restart"].join(", ");
 

@@ -1,6 +1,6 @@
 /** The daemon under test: a single member in a temporary directory, which is removed at the end. */
 
-import { mkdtempSync, rmSync } from "node:fs";
+import { cpSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { BINARY, Member, until } from "../lab/lab.ts";
@@ -16,6 +16,8 @@ export interface DaemonOptions {
   readonly influxUrl?: string;
   /** Configuration overrides, as NAME=VALUE. */
   readonly environment?: readonly string[];
+  /** A data directory that the daemon gets a copy of. */
+  readonly data?: string;
   /** Extra configuration. */
   readonly config?: string;
 }
@@ -56,11 +58,13 @@ export class BenchDaemon implements AsyncDisposable {
   }
 
   static async start({
+    data,
     influxUrl,
     environment = [],
     config = "",
   }: DaemonOptions = {}): Promise<BenchDaemon> {
     const directory = mkdtempSync(join(tmpdir(), "kapacitor-bench-"));
+    if (data !== undefined) cpSync(data, directory, { recursive: true });
     const influx = influxUrl === undefined ? {} : { influxUrl };
     const around = watch?.launch() ?? [];
     const launch = environment.length === 0 ? around : ["env", ...environment, ...around];

@@ -33,6 +33,13 @@ const BETTER = {
   "alert p50 ms": "less",
   "alert p99 ms": "less",
   "times the alert p99 without logins": "less",
+  "ms added to the alert p99": "less",
+  "CPU-s to open": "less",
+  "ms CPU per poll": "less",
+  "ms CPU per poll, new server": "less",
+  "times the cost on a new server": "less",
+  /** Of the results. A round fails if the release has another one. */
+  checksum: "any",
   "ms to /ping": "less",
   "ms CPU per task": "less",
   "ms per task": "less",
@@ -146,6 +153,7 @@ export function rowsOf(
   const rows = measurements.flatMap(({ name, targets }) => {
     const { rounds = [], releaseRounds = [] } = results.find(({ bench }) => bench === name) ?? {};
     const names = new Set(rounds.flatMap((figures) => Object.keys(figures) as FigureName[]));
+    names.delete("checksum");
     return [...names].map((figure) => {
       const valuesIn = (some: readonly Figures[]) => some.flatMap((one) => one[figure] ?? []);
       return rowOf(name, figure, valuesIn(rounds), targets[figure], valuesIn(releaseRounds));

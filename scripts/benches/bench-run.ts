@@ -11,6 +11,7 @@ import { cpus } from "node:os";
 import { parseArgs } from "node:util";
 import { BINARY } from "../lab/lab.ts";
 import { installServers } from "../lib/servers.ts";
+import { AGED_BENCHES } from "./aged/bench-aged.ts";
 import { DATABASE_BENCHES } from "./bench-databases.ts";
 import {
   type Figures,
@@ -59,6 +60,7 @@ const USUAL_BENCHES: readonly Measurement[] = [
 
 const SUITES = {
   run: USUAL_BENCHES,
+  aged: AGED_BENCHES,
   scale: SCALE_BENCHES,
   capacity: CAPACITY_BENCHES,
   overload: AGENT_OVERLOAD_BENCHES,
@@ -134,6 +136,8 @@ export async function benchRun(
         const own = await bench.run(scale, members);
         if (values.release !== undefined)
           releaseRounds.push(await roundOfRelease(values.release, bench.name, scale, members));
+        if ((releaseRounds.at(-1) ?? own).checksum !== own.checksum)
+          throw new Error("the release has other results");
         return own;
       });
       measured.push({ ...origin, bench: bench.name, rounds: figures, releaseRounds });

@@ -24,6 +24,11 @@ const TRIAL = 0.01;
 const LONG: ReadonlySet<string> = new Set([
   "prometheus",
   "browsers",
+  "incident-chat",
+  "incident-rota",
+  "report-day",
+  "report-year",
+  "latency-tabs",
   "kafka",
   "starved",
   "returning",

@@ -5,6 +5,7 @@
 
 import { expect, test } from "bun:test";
 import { existsSync, readFileSync, rmSync } from "node:fs";
+import { AGED_BENCHES } from "../../scripts/benches/aged/bench-aged.ts";
 import { PAGE_BENCHES } from "../../scripts/benches/bench-pages.ts";
 import { MEASUREMENTS } from "../../scripts/benches/bench-run.ts";
 import {
@@ -24,7 +25,9 @@ test("--help names every bench", () => {
   expect(code).toBe(0);
   const named = new Set(out.split(/[\s,;]+/));
   // From source there are no web pages to look at.
-  const benches = MEASUREMENTS.filter((bench) => !PAGE_BENCHES.includes(bench));
+  const benches = MEASUREMENTS.filter(
+    (bench) => ![...PAGE_BENCHES, ...AGED_BENCHES].includes(bench),
+  );
   for (const name of [...benches.map((bench) => bench.name), "restart"])
     expect([name, named.has(name)]).toEqual([name, true]);
 });

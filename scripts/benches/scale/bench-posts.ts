@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { type AlertmanagerOptions, Alertmanagers, configuration } from "../alertmanager.ts";
 import { BenchDaemon } from "../bench-daemon.ts";
 import type { Figures, Measurement, Targets } from "../bench-figures.ts";
-import { CPU_TICK_SECONDS, cpuSeconds, memoryMiB } from "../bench-process.ts";
+import { CPU_TICK_SECONDS, cpuSeconds, memoryMiB, writtenMB } from "../bench-process.ts";
 import { missingPeer } from "../peers/programs.ts";
 import { AlertCounter, AlertSender } from "./posted-alerts.ts";
 
@@ -104,17 +104,26 @@ async function costOf(
   };
   const sender = new AlertSender(urls, alerts);
   const stopPings = startPings(urls);
+  const written = pids.map(writtenMB);
   const fresh = await spent(async () => {
     await sender.postAll();
     await webhook.arrived(alerts * integrations);
     await Bun.sleep(WRITTEN_MS);
   });
   const pingMs = stopPings();
+  const freshMB = Math.max(...pids.map((pid, i) => writtenMB(pid) - (written[i] ?? 0)));
   const repeats = await spent(async () => {
     for (let i = 0; i < REPEATS; i++) await sender.postAll();
   });
   const peakMiB = Math.max(...pids.map((pid) => memoryMiB(pid, "peak")));
-  return { fresh, pingMs, repeat: repeats / REPEATS, peakMiB, duplicates: webhook.duplicates };
+  return {
+    fresh,
+    freshMB,
+    pingMs,
+    repeat: repeats / REPEATS,
+    peakMiB,
+    duplicates: webhook.duplicates,
+  };
 }
 
 async function compare(load: Load, configure: Configure): Promise<Figures> {
@@ -124,6 +133,7 @@ async function compare(load: Load, configure: Configure): Promise<Figures> {
     "CPU-s for new alerts": ours.fresh,
     "CPU-s for new alerts, Alertmanager": theirs.fresh,
     "times Alertmanager's CPU for new alerts": ours.fresh / theirs.fresh,
+    "KB written per alert": (1000 * ours.freshMB) / load.alerts,
     "CPU-s for a repeat": ours.repeat,
     "CPU-s for a repeat, Alertmanager": theirs.repeat,
     "times Alertmanager's CPU for a repeat": ours.repeat / theirs.repeat,
@@ -180,7 +190,11 @@ export const POST_BENCHES: readonly Measurement[] = [
 ];
 
 export const STORM_BENCHES: readonly Measurement[] = [
-  routeBench("routes-10000", { alerts: 10_000, members: 1 }, {}),
+  routeBench(
+    "routes-10000",
+    { alerts: 10_000, members: 1 },
+    { [CPU_RATIO]: 2, "KB written per alert": 5 },
+  ),
   routeBench(
     "routes-100000",
     { alerts: 100_000, members: 1 },
