@@ -16,7 +16,7 @@ const INCIDENT_SIZE = 6_000;
 const INCIDENT_POLL_MS = 10_000;
 /** A request is repeated until it has taken this much CPU time, or this often. */
 const MEASURED = { cpuSeconds: 1, repeats: 20 };
-const PROBE_SECONDS = { alone: 5, beside: 20 };
+const PROBE_SECONDS = { alone: 3, beside: 20 };
 
 const reportRoute = (past: string): string => `morning?past=${past}`;
 const checksumOf = (results: unknown): number => Bun.hash.crc32(JSON.stringify(results));
@@ -120,18 +120,20 @@ async function tabsLatency(scale: number): Promise<Figures> {
   const probe = (seconds: number) =>
     receiver.probe({ base: daemon.url, path: WRITE_PATH, perSecond: 50, seconds: seconds * scale });
   await probe(1);
-  const alone = await probe(PROBE_SECONDS.alone);
+  const before = await probe(PROBE_SECONDS.alone);
   const polls = tabs.flatMap((requests, i) =>
     requests
       .filter(isPolled)
       .map((one) => poll(one, i / tabs.length, 1000 * PROBE_SECONDS.beside * scale)),
   );
   const [beside] = await Promise.all([probe(PROBE_SECONDS.beside), ...polls]);
+  // One pause in a short baseline must not excuse the tabs.
+  const after = await probe(PROBE_SECONDS.alone);
   return {
     "alert p50 ms": beside.p50,
     "alert p99 ms": beside.p99,
-    "ms added to the alert p99": beside.p99 - alone.p99,
-    "alerts lost": alone.lost + beside.lost,
+    "ms added to the alert p99": beside.p99 - Math.min(before.p99, after.p99),
+    "alerts lost": before.lost + beside.lost + after.lost,
   };
 }
 
