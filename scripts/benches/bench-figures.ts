@@ -94,6 +94,8 @@ const BETTER = {
   "times the peer's speed": "more",
   "times the peer's CPU": "less",
   "times the peer's memory": "less",
+  "times the release's CPU": "less",
+  "times the release's memory": "less",
   "times the peer's queries": "less",
   "KB written per alert": "less",
   "equal alerts": "any",
@@ -120,6 +122,8 @@ export interface Measurement {
   readonly targets: Targets;
   /** Returns the reason why the bench cannot run on this machine, such as a missing program. */
   readonly missing?: () => string | undefined;
+  /** True if `run` compares with the binary of `--release` itself, side by side. */
+  readonly runsRelease?: true;
   /**
    * Runs one round, and throws if its result is wrong. `scale` multiplies the size and duration.
    * Only the benchmarks of posted alerts use `members`.

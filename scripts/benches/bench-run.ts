@@ -33,10 +33,11 @@ import { SQL_BENCHES } from "./bench-sql.ts";
 import { WRITER_BENCHES } from "./bench-writers.ts";
 import { CAPACITY_BENCHES } from "./capacity/bench-capacity.ts";
 import { MEMBER_MEMORY_BENCH } from "./failover/bench-failover.ts";
-import { FLEET_BENCH } from "./fleet/bench-fleet.ts";
+import { FLEET_BENCH, LONG_FLEET_BENCH } from "./fleet/bench-fleet.ts";
 import { AGENT_OVERLOAD_BENCHES } from "./overload/bench-agents.ts";
 import { ALERT_LIFE_BENCH } from "./peers/bench-alert-life.ts";
 import { KAFKA_MEMBERS_BENCH } from "./peers/bench-kafka-members.ts";
+import { LIVE_FLEET_BENCH } from "./peers/bench-live-fleet.ts";
 import { UPSTREAM_BENCH } from "./peers/bench-upstream.ts";
 import { VMALERT_BENCH, VMALERT_VARIANTS } from "./peers/bench-vmalert.ts";
 import { PEER_ARGUMENTS, peerVersions, usePeers } from "./peers/programs.ts";
@@ -65,11 +66,19 @@ const SUITES = {
   capacity: CAPACITY_BENCHES,
   overload: AGENT_OVERLOAD_BENCHES,
   churn: [CHURN_BENCH],
-  peers: [UPSTREAM_BENCH, ALERT_LIFE_BENCH, ...STORM_BENCHES, VMALERT_BENCH, KAFKA_MEMBERS_BENCH],
+  peers: [
+    LIVE_FLEET_BENCH,
+    UPSTREAM_BENCH,
+    ALERT_LIFE_BENCH,
+    ...STORM_BENCHES,
+    VMALERT_BENCH,
+    KAFKA_MEMBERS_BENCH,
+  ],
 } as const;
 
 export const MEASUREMENTS: readonly Measurement[] = [
   ...Object.values(SUITES).flat(),
+  LONG_FLEET_BENCH,
   ...VMALERT_VARIANTS,
 ];
 
@@ -134,7 +143,7 @@ export async function benchRun(
       const releaseRounds: Figures[] = [];
       const figures = await roundsOf(bench, rounds, async () => {
         const own = await bench.run(scale, members);
-        if (values.release !== undefined)
+        if (values.release !== undefined && !bench.runsRelease)
           releaseRounds.push(await roundOfRelease(values.release, bench.name, scale, members));
         if ((releaseRounds.at(-1) ?? own).checksum !== own.checksum)
           throw new Error("the release has other results");

@@ -30,6 +30,7 @@ const LONG: ReadonlySet<string> = new Set([
   "report-year",
   "latency-tabs",
   "kafka",
+  "fleet-long",
   "starved",
   "returning",
   "routes-churn",

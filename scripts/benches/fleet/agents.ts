@@ -128,10 +128,12 @@ const DISTINCT_HOSTS = 200;
 
 /** Returns a function that gives each host's flush of that second. */
 export function flushesAt(lines: readonly Line[], second: number): (host: number) => string {
-  const parts = Array.from({ length: DISTINCT_HOSTS }, (_, host) =>
-    flushOf(lines, host, second).split(`host=node${host}.`),
-  );
-  return (host) => (parts[host % DISTINCT_HOSTS] as string[]).join(`host=node${host}.`);
+  const parts: string[][] = [];
+  return (host) => {
+    const model = host % DISTINCT_HOSTS;
+    parts[model] ??= flushOf(lines, model, second).split(`host=node${model}.`);
+    return parts[model].join(`host=node${host}.`);
+  };
 }
 
 /** Like Telegraf, which iterates over a Go map, this writes each line's fields in a new order. */

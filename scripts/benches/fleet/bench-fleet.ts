@@ -14,6 +14,7 @@ const HOSTS = 5_000;
 export const PACED_HOSTS_MIN = 1_000;
 /** In flushes per host. The measured ones take two snapshot intervals. */
 const [HISTORY, WARM, MEASURED] = [360, 3, 12];
+const LONG_MINUTES = 30;
 const FIRST_SECOND = 1_700_000_000;
 
 const secondOf = (flush: number): number => FIRST_SECOND + flush * FLUSH_SECONDS;
@@ -32,12 +33,16 @@ async function fillWindows(daemon: BenchDaemon, hosts: number): Promise<void> {
 
 /** Compresses the flushes beforehand, so that the benchmark needs little CPU while it measures. */
 export function bodiesOf(hosts: number, first: number, count: number): readonly Uint8Array[] {
-  return Array.from({ length: count }, (_, i) => {
-    const flushOf = flushesAt(ALL_LINES, secondOf(first + i));
-    const options = { level: 1, library: "libdeflate" } as const;
+  return [...generateBodies(hosts, first, count)];
+}
+
+function* generateBodies(hosts: number, first: number, count: number): Generator<Uint8Array> {
+  const options = { level: 1, library: "libdeflate" } as const;
+  for (let flush = first; flush < first + count; flush++) {
+    const flushOf = flushesAt(ALL_LINES, secondOf(flush));
     // The result is a view of a much larger buffer.
-    return Array.from({ length: hosts }, (_, host) => Bun.gzipSync(flushOf(host), options).slice());
-  }).flat();
+    for (let host = 0; host < hosts; host++) yield Bun.gzipSync(flushOf(host), options).slice();
+  }
 }
 
 /**
@@ -46,13 +51,14 @@ export function bodiesOf(hosts: number, first: number, count: number): readonly 
  */
 export async function play(
   agents: readonly AgentConnection[],
-  bodies: readonly Uint8Array[],
+  bodies: Iterable<Uint8Array>,
   gapMs: number,
 ): Promise<readonly number[]> {
   const startMs = performance.now();
   const times: number[] = [];
   const responses: Promise<void>[] = [];
-  for (const [i, body] of bodies.entries()) {
+  for (const body of bodies) {
+    const i = responses.length;
     const waitMs = startMs + i * gapMs - performance.now();
     if (waitMs > 0) await Bun.sleep(waitMs);
     const sentMs = performance.now();
@@ -67,29 +73,41 @@ export async function play(
   return times.sort((a, b) => a - b);
 }
 
-async function fleet(scale: number): Promise<Figures> {
+/** Starts a daemon whose windows of an hour are full. */
+async function startFleet(scale: number, stack: AsyncDisposableStack) {
   const hosts = Math.ceil(HOSTS * scale);
-  await using receiver = await Receiver.start();
-  await using daemon = await BenchDaemon.start();
+  const receiver = stack.use(await Receiver.start());
+  const daemon = stack.use(await BenchDaemon.start());
   for (const [i, script] of fleetRules(receiver.url).entries())
     await daemon.define(`t${i}`, script);
   await fillWindows(daemon, hosts);
   // The restart stores the history, so that the measured snapshots are ordinary ones.
   await daemon.stop("SIGTERM");
   await daemon.restart();
-  const bodies = bodiesOf(hosts, HISTORY, WARM + MEASURED);
   const agents = Array.from(
     { length: hosts },
     (_, i) => new AgentConnection(writeUrl(daemon), i, "influxdb"),
   );
+  for (const agent of agents) stack.defer(() => agent.close());
   const gapMs = (1000 * FLUSH_SECONDS) / Math.max(hosts, PACED_HOSTS_MIN);
+  return { hosts, daemon, agents, gapMs };
+}
+
+/** The first task gets one point of each write. */
+async function evaluatedWrites(daemon: BenchDaemon): Promise<number> {
+  return counter(await daemon.counters("t0"), "window2", "collected");
+}
+
+async function fleet(scale: number): Promise<Figures> {
+  await using stack = new AsyncDisposableStack();
+  const { hosts, daemon, agents, gapMs } = await startFleet(scale, stack);
+  const bodies = bodiesOf(hosts, HISTORY, WARM + MEASURED);
   const warm = await play(agents, bodies.slice(0, WARM * hosts), gapMs);
   daemon.resetPeak();
   const [startMs, cpu, written] = [performance.now(), daemon.cpuSeconds(), writtenMB(daemon.pid)];
   const mainMs = mainThreadMs(daemon.pid);
   const times = await play(agents, bodies.slice(WARM * hosts), gapMs);
   const seconds = (performance.now() - startMs) / 1000;
-  for (const agent of agents) agent.close();
   return {
     hosts,
     "% of a core": (100 * daemon.cpuSecondsSince(cpu)) / seconds,
@@ -99,8 +117,34 @@ async function fleet(scale: number): Promise<Figures> {
     "MiB peak": daemon.memoryMiB("peak"),
     "MB written per minute": (60 * (writtenMB(daemon.pid) - written)) / seconds,
     "bodies refused": hosts * MEASURED - times.length,
-    "points lost":
-      warm.length + times.length - counter(await daemon.counters("t0"), "window2", "collected"),
+    "points lost": warm.length + times.length - (await evaluatedWrites(daemon)),
+  };
+}
+
+/** Prints the peak memory of each minute. */
+async function longFleet(scale: number): Promise<Figures> {
+  await using stack = new AsyncDisposableStack();
+  const { hosts, daemon, agents, gapMs } = await startFleet(scale, stack);
+  const [startMs, cpu] = [performance.now(), daemon.cpuSeconds()];
+  const flushes = 60 / FLUSH_SECONDS;
+  const peaks: number[] = [];
+  let accepted = 0;
+  for (let minute = 0; minute < LONG_MINUTES; minute++) {
+    daemon.resetPeak();
+    const bodies = generateBodies(hosts, HISTORY + minute * flushes, flushes);
+    accepted += (await play(agents, bodies, gapMs)).length;
+    peaks.push(daemon.memoryMiB("peak"));
+    console.error(`minute ${minute + 1}: ${peaks.at(-1)?.toFixed(0)} MiB peak`);
+  }
+  const seconds = (performance.now() - startMs) / 1000;
+  const laterMiB = Math.max(...peaks.slice(LONG_MINUTES / 2));
+  return {
+    hosts,
+    "% of a core": (100 * daemon.cpuSecondsSince(cpu)) / seconds,
+    "MiB peak in the last half": laterMiB,
+    "MiB growth in the last half": laterMiB - Math.max(...peaks.slice(0, LONG_MINUTES / 2)),
+    "bodies refused": hosts * flushes * LONG_MINUTES - accepted,
+    "points lost": accepted - (await evaluatedWrites(daemon)),
   };
 }
 
@@ -109,4 +153,12 @@ export const FLEET_BENCH: Measurement = {
   what: "5,000 Telegraf agents in real time, and 36 tasks with windows of up to an hour",
   targets: { "% on the main thread": 50, "points lost": 0 },
   run: fleet,
+};
+
+/** It runs only with `--only`. */
+export const LONG_FLEET_BENCH: Measurement = {
+  name: "fleet-long",
+  what: "30 minutes of `fleet`, which fill all windows, with the memory of each minute",
+  targets: { "points lost": 0 },
+  run: longFleet,
 };

@@ -1,5 +1,6 @@
 /** Finds the programs that the benchmarks run beside Kapacitor, by a flag or on the PATH. */
 
+import { resolve } from "node:path";
 import { ALERTMANAGER, programPath } from "../../lab/real-server.ts";
 
 const PEERS = {
@@ -21,10 +22,15 @@ export const PEER_ARGUMENTS = {
   "--vmalert": "the vmalert binary, if it is not on the PATH",
 } as const;
 
-let given: Readonly<Partial<Record<Peer, string>>> = {};
+let given: Readonly<Partial<Record<Peer | "release", string>>> = {};
 
-export function usePeers(paths: Readonly<Partial<Record<Peer, string>>>): void {
+export function usePeers(paths: typeof given): void {
   given = paths;
+}
+
+/** The binary of `--release`. */
+export function releasePath(): string | undefined {
+  return given.release === undefined ? undefined : resolve(given.release);
 }
 
 export function peerPath(peer: Peer): string {
