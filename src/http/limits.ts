@@ -51,7 +51,7 @@ export const PERIODIC_PAUSE_MS_MAX = 2 * 60_000;
 /** At least this many recent senders are remembered. The writes of others do not wait. */
 export const PERIODIC_SENDERS_MAX = 100_000;
 /** At a lower rate, few writes would find another one to be processed with. */
-export const GATHERED_WRITES_PER_SECOND_MIN = 20;
+export const GATHERED_WRITES_PER_SECOND_MIN = 12;
 
 /** The length of path and query. Exceeding it gives 414. */
 export const URL_LENGTH_MAX = 64 * 1024;

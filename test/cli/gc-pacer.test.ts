@@ -11,10 +11,8 @@ function pacedAt(cores: number, heapMiB = 100) {
   let count = 0;
   const noteInput = paceCollections(clock, {
     cpuMs: () => cores * clock.monoMs(),
-    collect() {
-      count++;
-      return heapMiB * 2 ** 20;
-    },
+    collect: () => void count++,
+    heapBytes: () => heapMiB * 2 ** 20,
   });
   return (seconds: number, hasInput = false) => {
     count = 0;
@@ -27,17 +25,21 @@ function pacedAt(cores: number, heapMiB = 100) {
 }
 
 test.each([
-  ["an idle server", 0.002, 8],
-  ["quiet rules", 0.03125, 120],
-  ["a busy server", 0.5, 600],
+  ["an idle server", 0.002, 2],
+  ["quiet rules", 0.03125, 30],
+  ["a busy server", 0.75, 600],
 ])("the collections in ten minutes of %s", (_, cores, expected) => {
   expect(pacedAt(cores)(600)).toBe(expected);
 });
 
-test("a lightly loaded server collects every second while input arrives", () => {
+test("a lightly loaded server collects more often while input arrives", () => {
   const collectionsIn = pacedAt(0.03125);
-  expect(collectionsIn(60, true)).toBe(60);
-  expect(collectionsIn(60)).toBe(12);
+  expect(collectionsIn(60, true)).toBe(12);
+  expect(collectionsIn(60)).toBe(3);
+});
+
+test("a server with much input collects every second", () => {
+  expect(pacedAt(0.25)(60, true)).toBe(60);
 });
 
 test.each([

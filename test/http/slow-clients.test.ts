@@ -191,3 +191,19 @@ test("a released body is empty; a view of a larger buffer is not released", () =
   releaseBody(part);
   expect([own.length, part.length]).toEqual([0, 5_000]);
 });
+
+test("a streamed body is complete, whether it is one buffer, a part of one, or several", async () => {
+  const bytes = (length) => new Uint8Array(length).fill(7);
+  for (const parts of [
+    [bytes(10_000)],
+    [bytes(20_000).subarray(10_000)],
+    [bytes(5_000), bytes(5_000)],
+  ]) {
+    const request = new Request("http://localhost/write", {
+      method: "POST",
+      body: ReadableStream.from(parts),
+    });
+    const body = await readBody(request, 10_000);
+    expect(new Uint8Array(body.buffer)).toEqual(bytes(10_000));
+  }
+});

@@ -13,12 +13,16 @@ import { cpuMs } from "./jit-policy.ts";
 export interface Collector {
   /** The CPU time of the process. */
   cpuMs(): number;
-  /** Returns the size of the heap in bytes. */
-  collect(): number;
+  collect(): void;
+  heapBytes(): number;
 }
 
-/** Without input, young objects are collected after this much CPU time. */
-const YOUNG_CPU_MS = 150;
+/**
+ * The CPU time between collections, with and without input. Each costs 5 to 20 ms however little
+ * garbage there is.
+ */
+const INPUT_CPU_MS = 150;
+const QUIET_CPU_MS = 600;
 /** An `apply` is checked this often, because a second of its garbage would set the peak memory. */
 const LARGE_REQUEST_STEP_MS = 25;
 /** The CPU time between its collections grows with their cost, to 25 ms for a heap of 150 MiB. */
@@ -26,30 +30,30 @@ const HEAP_BYTES_PER_CPU_MS = 6 * 1024 * 1024;
 
 export const runtimeCollector: Collector = {
   cpuMs,
-  collect() {
-    Bun.gc(false);
-    return process.memoryUsage().heapUsed;
-  },
+  collect: () => void Bun.gc(false),
+  heapBytes: () => process.memoryUsage().heapUsed,
 };
 
 /**
  * Runs until the process exits. Call the result when points or alerts arrive. They leave much more
- * garbage per CPU time than queries do, so a collection follows within a second.
+ * garbage per CPU time than queries do, so they are collected sooner.
  */
-export function paceCollections(clock: Clock, { collect, cpuMs }: Collector): () => void {
+export function paceCollections(
+  clock: Clock,
+  { collect, cpuMs, heapBytes }: Collector,
+): () => void {
   let lastMs = 0;
-  let heapBytes = 0;
   let hasInput = false;
   let hasOwnTimer = false;
   const check = (): void => {
     const workMs = cpuMs() - lastMs;
     const isDue = hasOwnTimer
-      ? workMs >= Math.max(LARGE_REQUEST_STEP_MS, heapBytes / HEAP_BYTES_PER_CPU_MS)
-      : hasInput || workMs >= YOUNG_CPU_MS;
+      ? workMs >= LARGE_REQUEST_STEP_MS && workMs >= heapBytes() / HEAP_BYTES_PER_CPU_MS
+      : workMs >= (hasInput ? INPUT_CPU_MS : QUIET_CPU_MS);
     if (isDue) {
       hasInput = false;
       lastMs = cpuMs();
-      heapBytes = collect();
+      collect();
     }
     hasOwnTimer = isInLargeRequest();
     if (hasOwnTimer) clock.after(LARGE_REQUEST_STEP_MS, check);

@@ -16,7 +16,11 @@ export interface ReceivedBody {
 
 interface Entry {
   bytes: number;
-  readonly abort: () => void;
+  /**
+   * Cleared when the body ends, because it refers to the whole request. The hash tables that a busy
+   * `Set` has replaced keep their entries until a full garbage collection.
+   */
+  abort: (() => void) | undefined;
 }
 
 export class BodyBudget {
@@ -57,15 +61,17 @@ export class BodyBudget {
     for (const stalest of this.#entries) {
       // Evicting an empty body would free no memory.
       if (stalest.bytes === 0) continue;
+      const { abort } = stalest;
       this.#drop(stalest);
       this.evicted++;
-      stalest.abort();
+      abort?.();
       return;
     }
   }
 
   #drop(entry: Entry): void {
     if (this.#entries.delete(entry)) this.#bytes -= entry.bytes;
+    entry.abort = undefined;
   }
 }
 

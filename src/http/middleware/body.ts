@@ -102,7 +102,10 @@ async function readChunks(
   try {
     for (;;) {
       const part = (await reader.read()).value;
-      if (part === undefined && !isEvicted) return Buffer.concat(parts, total);
+      if (part === undefined && !isEvicted) {
+        const isOneBuffer = parts.length === 1 && parts[0]?.buffer.byteLength === total;
+        return isOneBuffer ? (parts.pop() as Uint8Array) : Buffer.concat(parts, total);
+      }
       if (part === undefined || !reservation.add(part.length)) throw bodyEvicted();
       total += part.length;
       if (total > bytesMax) throw bodyTooLarge(bytesMax);

@@ -18,6 +18,18 @@ test("the writes of many agents wait, from their second flush on", () => {
     expect(flush(senders, 500, ms)).toBe(500);
 });
 
+test("the writes of 200 agents also wait in the seconds in which fewer of them write", () => {
+  const senders = new PeriodicSenders();
+  const times = Array.from({ length: 10 }, (_, second) => {
+    const length = second % 2 === 0 ? 15 : 25;
+    return Array.from({ length }, (_, i) => 1_000 * (second + i / length));
+  }).flat();
+  const waiting = [0, 10_000, 20_000].map(
+    (startMs) => times.filter((ms, i) => senders.record(`agent ${i}`, startMs + ms)).length,
+  );
+  expect(waiting[2]).toBe(200);
+});
+
 test.each([1, 100])("the writes of %d agents never wait", (agents) => {
   const senders = new PeriodicSenders();
   expect([0, 10_000, 20_000].map((ms) => flush(senders, agents, ms))).toEqual([0, 0, 0]);
@@ -54,7 +66,7 @@ test("agents behind one address wait", () => {
     }
     return count;
   });
-  expect(waited).toEqual([0, 980, 1_000]);
+  expect(waited).toEqual([0, 988, 1_000]);
 });
 
 test("one client that writes for many hosts in turn waits only three times a minute", () => {
