@@ -408,18 +408,29 @@ async function accessOf(element: PrometheusConfig, query: Login = {}): Promise<P
   };
 }
 
+/** For queries without a login of their own. A changed entry is a new object. */
+const sharedAccess = new WeakMap<PrometheusConfig, PrometheusAccess>();
+
+/** TLS files are read for each query, so that a renewed certificate applies at once. */
+function canShareAccess(element: PrometheusConfig, { headers, tenant }: Login): boolean {
+  const hasTlsFiles = element["ssl-ca"] || element["ssl-cert"] || element["ssl-key"];
+  return !hasTlsFiles && !headers?.length && tenant === undefined;
+}
+
 async function runQuery(
   element: PrometheusConfig,
   { spec, range }: { readonly spec: PromSpec; readonly range: PromRange },
   take: TakeSeries,
   context: { readonly clock: Clock; readonly signal: AbortSignal },
 ): Promise<QueryStatus> {
-  const access = await accessOf(element, spec);
+  const cache = canShareAccess(element, spec) ? sharedAccess : undefined;
+  const access = cache?.get(element) ?? (await accessOf(element, spec));
+  cache?.set(element, access);
   const send = (request: PrometheusRequest, to: TakeSeries): Promise<QueryStatus> =>
     queryPrometheus(access, request, to, context);
-  return element.type === "victorialogs"
-    ? queryVictoriaLogs(spec, range, take, send)
-    : send({ ...requestOf(spec.text, range), extra: spec.params }, take);
+  if (element.type === "victorialogs") return await queryVictoriaLogs(spec, range, take, send);
+  const { path, params } = requestOf(spec.text, range);
+  return await send({ path, params, extra: spec.params }, take);
 }
 
 /** Log stores cannot parse a query without running it, so it runs for a time without logs. */

@@ -58,6 +58,13 @@ const json = (body: unknown, status = 200) => Response.json(body, { status });
 const vector = (...result: unknown[]) =>
   json({ status: "success", data: { resultType: "vector", result } });
 
+test("the server gets the query unchanged, except for invalid Unicode", async () => {
+  mock.answer = () => vector();
+  const query = `up{a="&time=1;%20 #ü😀"}\n+ 1`;
+  await ask(`${query}\ud800`);
+  expect(mock.questions.at(-1).params.get("query")).toBe(`${query}\ufffd`);
+});
+
 describe("an answer", () => {
   test("gives each series with its labels as tags and its name as measurement", async () => {
     mock.series = [

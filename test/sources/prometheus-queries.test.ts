@@ -69,6 +69,24 @@ test("a query goes to the default database unless it names another", async () =>
   ]);
 });
 
+test("a query uses the current password, and never the headers of another rule", async () => {
+  let config = configOf(both());
+  const queries = new PrometheusQueries({ config: () => config, clock: systemClock });
+  const plain = queries.open({ text: "up", cluster: "" });
+  const own = queries.open({ text: "up", cluster: "", headers: [["X-Scope-OrgID", "team-b"]] });
+  for (const query of [own, plain, own]) await query.run(now, take, never);
+  config = configOf(both().replace("secret", "renewed"));
+  await plain.run(now, take, never);
+  const sent = mock.questions.splice(-4).map(({ headers }) => headers);
+  expect(sent.map((one) => one.get("X-Scope-OrgID"))).toEqual([
+    "team-b",
+    "team-a",
+    "team-b",
+    "team-a",
+  ]);
+  expect(sent[3].get("Authorization")).toBe(`Basic ${btoa("me:renewed")}`);
+});
+
 test("a hanging database does not block queries to another", async () => {
   const queries = queriesOf(both());
   const stop = new AbortController();

@@ -62,18 +62,22 @@ export function queryPrometheus(
   take: TakeSeries,
   context: QueryContext,
 ): Promise<QueryStatus> {
-  const { headers, timeoutMs } = access;
+  let body = "";
+  for (const name in params) body += `${name}=${formValue(params[name] as string)}&`;
   // Pass the timeout on, so that the server stops evaluating when we give up.
-  const form = new URLSearchParams({ ...params, timeout: `${Math.ceil(timeoutMs)}ms` });
-  for (const [name, value] of extra) if (!Object.hasOwn(params, name)) form.append(name, value);
-  const request = {
-    method: "POST",
-    headers: { ...headers, "Content-Type": "application/x-www-form-urlencoded" },
-    body: form.toString(),
-  };
+  body += `timeout=${Math.ceil(access.timeoutMs)}ms`;
+  for (const [name, value] of extra)
+    if (!Object.hasOwn(params, name)) body += `&${formValue(name)}=${formValue(value)}`;
+  const headers = { ...access.headers, "Content-Type": "application/x-www-form-urlencoded" };
+  const request = { method: "POST", headers, body };
   return send(access, path, request, context, (response, limit) =>
     readResponse(response, take, limit, context.clock),
   );
+}
+
+/** `URLSearchParams` takes several times as long. */
+function formValue(text: string): string {
+  return encodeURIComponent(text.toWellFormed());
 }
 
 /** Lists the metric names of the last hour, or the label names of `metric` if it is given. */
@@ -177,7 +181,7 @@ const BAD_METRICSQL =
 async function send<T>(
   access: PrometheusAccess,
   path: string,
-  request: Pick<HttpOptions, "method" | "headers" | "body">,
+  { method, headers, body }: Pick<HttpOptions, "method" | "headers" | "body">,
   { clock, hasDeadline, signal }: QueryContext,
   read: (response: Response, limit: TimeLimit) => Promise<T>,
 ): Promise<T> {
@@ -187,8 +191,16 @@ async function send<T>(
     ? { signal, wait: (awaited) => awaited }
     : new WaitingTimeLimit(access.timeoutMs, clock, signal);
   try {
-    const { tls } = access;
-    const pending = httpRequest(url, { ...request, signal: limit.signal, redirect: "manual", tls });
+    // The runtime prepares TLS options for each request, even if the URL does not need them.
+    const tls = url.startsWith("http:") && isDefaultTls(access.tls) ? undefined : access.tls;
+    const pending = httpRequest(url, {
+      method,
+      headers,
+      body,
+      signal: limit.signal,
+      redirect: "manual",
+      tls,
+    });
     const response = await limit.wait(pending);
     const { status } = response;
     if (!response.ok) throw new ResponseError(await limit.wait(errorTextOf(response)), status);
@@ -203,6 +215,11 @@ async function send<T>(
       retryable,
     });
   }
+}
+
+/** Other options can apply to the proxy of a plain HTTP request. */
+function isDefaultTls({ ca, cert, rejectUnauthorized }: TlsContents): boolean {
+  return rejectUnauthorized && ca === undefined && cert === undefined;
 }
 
 /** The server sent an error or an invalid response. */

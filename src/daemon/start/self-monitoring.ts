@@ -367,11 +367,11 @@ function taskCheck({ base, engine, tasks }: MonitoredComponents): TaskCheck {
     {
       works: () => host.works(),
       failure(task) {
+        const failure = host.nodeFailure(task);
+        if (failure === "") return "";
         // A source that is down has one alert of its own, instead of one per rule.
         const source = host.failedSource(task);
-        const isExplained = source !== undefined && engine.outside.runner.isSuspect(source);
-        const failure = isExplained ? "" : host.nodeFailure(task);
-        if (failure === "") return "";
+        if (source !== undefined && engine.outside.runner.isSuspect(source)) return "";
         // So has an exceeded limit.
         const limits = reportedLimits({ base, engine }, task);
         return limits.some(({ node }) => failure.startsWith(`${node}:`)) ? "" : failure;

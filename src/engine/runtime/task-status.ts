@@ -41,6 +41,7 @@ export function workOf(task: Task, nowMs: number): TaskWork {
 }
 
 export function failureOf({ pipeline }: Task): string {
+  if (!pipeline.hasJournals) return "";
   for (const node of pipeline.nodes) {
     if (node.currentFailure !== undefined) return `${node.name}: ${node.currentFailure.message}`;
   }

@@ -64,9 +64,12 @@ export class StatusReader implements RuleStatuses, InputSamples {
   *lastingFaults(): Generator<readonly LastingFault[]> {
     for (const task of this.#tasks.tasks()) {
       if (task.given > 0) this.#silentOf(task).observe(this.#clock.monoMs());
-      const hasFaults = task.pipeline.nodes.some(({ knownFaults }) => knownFaults !== undefined);
-      yield hasFaults ? lastingFaultsOf(task, this.#clock.now().ms) : NO_FAULTS;
+      yield this.#faultsOf(task);
     }
+  }
+
+  #faultsOf(task: Task): readonly LastingFault[] {
+    return hasFaults(task) ? lastingFaultsOf(task, this.#clock.now().ms) : NO_FAULTS;
   }
 
   exceededLimits(id?: string): readonly ExceededLimit[] {
@@ -92,13 +95,13 @@ export class StatusReader implements RuleStatuses, InputSamples {
     const { dbrps, measurements, received, startedMs, inputs, definition } = task;
     const { nodes } = task.pipeline;
     const alerts = nodes.map(({ status }) => status).filter((status) => status !== undefined);
-    const hasFaults = nodes.some(({ knownFaults }) => knownFaults !== undefined);
+    const monoMs = this.#clock.monoMs();
     let [size, active] = [0, 0];
     for (const status of alerts) {
       size += status.size;
       if (status.size > 0) for (const _ of status.active()) active++;
     }
-    const absent = alerts.map((status) => status.absentField(this.#clock.monoMs()));
+    const absent = alerts.map((status) => status.absentField(monoMs));
     const censuses = inputs.map(({ isNeeded, isSelective, node }) =>
       isNeeded && !isSelective ? nodes[node]?.query?.census?.read() : undefined,
     );
@@ -108,12 +111,12 @@ export class StatusReader implements RuleStatuses, InputSamples {
       measurements,
       received,
       startedMs,
-      runsMs: this.#clock.monoMs() - startedMs,
+      runsMs: monoMs - startedMs,
       stateId: definition.stateId ?? "",
       isRule: alerts.length > 0,
       isOptional: alerts.length > 0 && alerts.every((status) => status.hasOptionalInput),
       failure: failureOf(task),
-      lastingFaults: hasFaults ? lastingFaultsOf(task, this.#clock.now().ms) : NO_FAULTS,
+      lastingFaults: this.#faultsOf(task),
       absentField: absent.includes(undefined) ? undefined : absent[0],
       stall: inputs[0]?.needsTime === true ? this.#stallOf(task) : undefined,
       ok: size - active,
@@ -146,7 +149,7 @@ export class StatusReader implements RuleStatuses, InputSamples {
   #useOf(task: Task, alert: RunningNode): SeriesUse {
     const { status } = alert;
     const { nodes } = task.pipeline;
-    if (nodes.every(({ knownFaults }) => knownFaults === undefined))
+    if (!hasFaults(task))
       return { usable: status?.size ?? 0, unusable: 0, reason: "", isFailing: false };
     const faults = [...faultsUpTo(alert, nodes)].map(([, fault]) => fault);
     const silent = faults.length === 0 ? [] : this.#silentOf(task).find(this.#clock.monoMs());
@@ -245,6 +248,10 @@ export class StatusReader implements RuleStatuses, InputSamples {
     }
     return found;
   }
+}
+
+function hasFaults({ pipeline: { hasJournals, nodes } }: Task): boolean {
+  return hasJournals && nodes.some(({ knownFaults }) => knownFaults !== undefined);
 }
 
 function queryUse(census: Census | undefined): SeriesUse | undefined {

@@ -186,6 +186,9 @@ export class InputWatch implements Pick<RuleStatuses, "query"> {
     const { clock, rules, probes, settings, ingress } = this.#deps;
     const slice = new TimeSlice(clock);
     const tasks: WatchedRule[] = [];
+    // With thousands of rules, each further pass over them is slow, so these are set aside.
+    const healthy: WatchedRule[] = [];
+    let promRules = 0;
     const running = rules.running();
     // Until the first count, any task may be such a rule.
     this.#promRules ||= running.length;
@@ -196,12 +199,14 @@ export class InputWatch implements Pick<RuleStatuses, "query"> {
         sample = rules.sample(id);
       }
       const rule = sample && sample.inputs.length > 0 ? this.#observe(sample) : undefined;
-      if (rule !== undefined) tasks.push(rule);
+      if (rule?.inputs.some(({ need }) => need)) promRules++;
+      if (rule?.isHealthyQuery && Number.isFinite(rule.askedMs)) healthy.push(rule);
+      else if (rule !== undefined) tasks.push(rule);
       if (slice.isDue) await slice.yieldIfDue();
     }
     if (this.#isClosed) return;
     probes.probeDue(this.#roundMs);
-    this.#promRules = tasks.filter(({ inputs }) => inputs.some(({ need }) => need)).length;
+    this.#promRules = promRules;
     await slice.each(tasks, (rule) => {
       for (const input of rule.inputs) this.#examine(rule, input);
     });
@@ -214,7 +219,7 @@ export class InputWatch implements Pick<RuleStatuses, "query"> {
     const { silent, ...others } = lostInputIssues(tasks, databases, settings, clock.monoMs());
     const starved = await starvedIssues(tasks, ingress, settings, hooks);
     this.issues = { silent: [...silent, ...starved], ...others };
-    await this.#save(all, slice);
+    await this.#save([...all, ...healthy], slice);
   }
 
   /** True if `alert end` has accepted that these series lack their field. */

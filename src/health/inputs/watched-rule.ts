@@ -112,6 +112,15 @@ export class WatchedRule {
     return { stateId: sample.stateId, inputs, ...(stalledMs > 0 && { stalledMs }) };
   }
 
+  /** True for a query rule that has all its data, so that no check of lost input applies to it. */
+  get isHealthyQuery(): boolean {
+    const { lastingFaults, measurements, stall } = this.sample;
+    if (measurements.size > 0 || stall !== undefined || lastingFaults.length > 0) return false;
+    return this.inputs.every(
+      ({ history }) => history.quietMs === 0 && history.cause === "" && !history.acceptedFaults,
+    );
+  }
+
   observe(sample: InputSample, moment: Moment): void {
     const elapsedMs = moment.monoMs - this.#sampledMs;
     this.#sampledMs = moment.monoMs;

@@ -102,6 +102,7 @@ export class Pipeline implements NodeDeps {
   readonly sorters: TaskSorters | undefined;
   /** The time that the nodes have taken so far, in ms. */
   busyMs = 0;
+  hasJournals = false;
   catchUp: TaskCatchUp | undefined = undefined;
   readonly #signatures: readonly NodeSignature[];
   readonly #owner: PipelineOwner;

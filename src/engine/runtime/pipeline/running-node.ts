@@ -54,6 +54,8 @@ import type { PipelineDeps, Stopper } from "./pipeline.ts";
 
 /** The pipeline as its nodes see it: the parts that all nodes of a task share. */
 export interface NodeDeps {
+  /** False while no node has had an error, a failure or a fault, so that checks can skip them. */
+  hasJournals: boolean;
   readonly closingWindow: ClosingWindow;
   readonly task: RunningTask;
   readonly deps: PipelineDeps;
@@ -199,6 +201,7 @@ export class RunningNode implements NodeContext {
   }
 
   get #openJournal(): NodeJournal {
+    this.#host.hasJournals = true;
     this.#journal ??= new NodeJournal(this.#host.logOf(this), this.services.clock);
     return this.#journal;
   }
