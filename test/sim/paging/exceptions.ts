@@ -288,6 +288,15 @@ export const EXCEPTIONS = [
     },
   },
   {
+    name: "An alert that the reassignment of another alert has only listed still gets its turn",
+    rules: ["pageOnce"],
+    excuses: (history, { from, hosts, message }) =>
+      message.news.length > 0 &&
+      history
+        .stepsIn(["reassign"], from - GROUP_WAIT, from)
+        .some(({ host }) => !hosts.includes(host)),
+  },
+  {
     name: "In a group, each alert also has loops of its own",
     rules: ["pageOnce"],
     excuses: (history, { at, to }) =>

@@ -37,7 +37,9 @@ export class Outage {
     return new Promise((resolve, reject) => {
       signal.throwIfAborted();
       signal.addEventListener("abort", () => reject(signal.reason));
-      void this.#receiversBack.promise.then(resolve);
+      // A crash ends the attempt to connect.
+      const { boot } = this.member;
+      void this.#receiversBack.promise.then(() => this.member.runs(boot) && resolve());
     });
   }
 

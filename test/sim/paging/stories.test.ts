@@ -45,6 +45,10 @@ const CASES = {
     ": 0 crit, 366 snooze, 366.5 unack, 450 ack",
     "anna ben chris anna",
   ],
+  "the turn of an alert that another alert's reassignment has listed": [
+    ": 0 crit bravo, 400 crit, 408 reassign bravo, 600 ack, 610 ok bravo",
+    "anna ben chris anna ben ben",
+  ],
   "the end of a long silence": [": 0 crit, 20 silence, 400 silence, 600 ack", "anna anna ben"],
   "the end of a short silence": [": 0 crit, 20 silence, 300 silence, 330 ack", "anna ben"],
   "the end of the silence button's two hours": [": 0 crit, 20 button, 7300 ack", "anna anna"],
