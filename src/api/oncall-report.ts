@@ -2,7 +2,7 @@
 
 import type { Static } from "@sinclair/typebox";
 import { type Endpoints, flag, query } from "./endpoint.ts";
-import { integer, number, oneOf, string, time } from "./scalars.ts";
+import { boolean, integer, number, oneOf, string, time } from "./scalars.ts";
 import { Level, list, named, nullable, object, optional } from "./schema.ts";
 
 export const NightAlert = named("NightAlert", {
@@ -116,6 +116,7 @@ export const endpoints = {
       from: string("RFC 3339, or a duration before now. Default: one day before until."),
       until: string("In the same format as from. Default: now."),
       csv: oneOf(["incidents", "times"], "Adds the incidents or the response times as CSV."),
+      brief: boolean("Skips the 30 days that `rules` and the time of the last night page need."),
       tried: flag("Backtests other thresholds if a delay would not help. Takes a few seconds."),
     }),
     response: NightReport,

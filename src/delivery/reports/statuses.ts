@@ -55,10 +55,13 @@ export async function statusesOf(
     return level === OK && evaluations.length === 0 ? undefined : tracedOutcomes(evaluations);
   };
   const statuses = new Map<string, AlertStatus>();
-  await new TimeSlice(clock).each(states, (state) => {
+  const slice = new TimeSlice(clock);
+  // One forecast can take milliseconds, so the clock is checked after each alert.
+  for (const state of states) {
     const past = pastOf(state);
     if (past) statuses.set(state.id, new StatusReader(context, topic, state, past).read());
-  });
+    if (slice.isDue) await slice.yieldIfDue();
+  }
   return statuses;
 }
 

@@ -55,7 +55,7 @@ export const oncallReport = [
     const people: People = new Map(services.oncall.people().map((one) => [one.id, one]));
     const zone = rotas[0]?.zone ?? "UTC";
     // Rules are evaluated over at least a month, even if the report covers less.
-    const monthMs = untilMs - MONTH_MS;
+    const monthMs = query.brief ? untilMs : untilMs - MONTH_MS;
     const reader = await readInterruptions(services, Math.min(fromMs, monthMs), wanted);
     const slice = new TimeSlice(services.clock);
     const scope = { untilMs, rota: wanted };

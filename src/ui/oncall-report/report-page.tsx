@@ -1,6 +1,6 @@
 /** The on-call report: who was paged, how quickly they acknowledged, and which rules are noisy. */
 
-import { useEffect, useState } from "preact/hooks";
+import { useEffect, useRef, useState } from "preact/hooks";
 import type { NightAlert, NightReport, NoisyRule } from "#api/oncall-report.ts";
 import { pageTitle } from "#domain/page-title.ts";
 import { kindName } from "#domain/service-names.ts";
@@ -31,10 +31,19 @@ export function OnCallReportPage({ route }: { route: Route }) {
   const past = parseRange(route.query.get("past"));
   const rota = route.query.get("rota") ?? "";
   const night = useNight();
-  const load = (signal: AbortSignal) =>
-    loadReport(spanOf(past, night, Date.now()), { rota }, signal);
+  const loadNight = useRef(nightLoader());
+  const load = (signal: AbortSignal) => {
+    const span = spanOf(past, night, Date.now());
+    return past === "night"
+      ? loadNight.current(span, rota, signal)
+      : loadReport(span, { rota }, signal);
+  };
   const polled = usePolled(`report ${past} ${rota}`, load, EVERY_MS);
   const { data, at } = polled;
+  const reload = (): void => {
+    loadNight.current = nightLoader();
+    polled.refresh();
+  };
   useEffect(() => {
     setTitle("On-call report");
   }, []);
@@ -108,7 +117,7 @@ export function OnCallReportPage({ route }: { route: Route }) {
         )}
         <ErrorMessage text={errorText} />
         <PagesByRule rules={data.pages ?? []} />
-        <NoisyRules rules={rules} refresh={polled.refresh} />
+        <NoisyRules rules={rules} refresh={reload} />
         {alerts.length > 0 && <NightAlertList alerts={alerts} />}
       </section>
     </>
@@ -117,7 +126,7 @@ export function OnCallReportPage({ route }: { route: Route }) {
 
 function loadReport(
   span: Span,
-  { rota, ...more }: { rota: string; tried?: true; csv?: "incidents" | "times" },
+  { rota, ...more }: { rota: string; brief?: true; tried?: true; csv?: "incidents" | "times" },
   signal?: AbortSignal,
 ): Promise<NightReport> {
   const [from, until] = [span.from, span.until].map((at) => new Date(at).toISOString());
@@ -125,6 +134,18 @@ function loadReport(
     query: { from, until, rota: rota || undefined, ...more },
     ...(signal && { signal }),
   });
+}
+
+/** The whole report reads a month of history, so it is loaded again only if the night has changed. */
+function nightLoader(): (span: Span, rota: string, signal: AbortSignal) => Promise<NightReport> {
+  let last: { readonly content: string; readonly report: NightReport } | undefined;
+  return async (span, rota, signal) => {
+    const { until, ...brief } = await loadReport(span, { rota, brief: true }, signal);
+    const content = JSON.stringify([rota, brief]);
+    if (last?.content !== content)
+      last = { content, report: await loadReport(span, { rota }, signal) };
+    return { ...last.report, until };
+  };
 }
 
 /**

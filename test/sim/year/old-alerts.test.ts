@@ -125,3 +125,17 @@ test.each([
     expect(texts.map((text) => /ended/.test(text))).toEqual([hasEnded, hasEnded]);
   },
 );
+
+test("a brief report has the same pages as the whole one, and no rules", async () => {
+  using team = await open();
+  await team.skip(14 * HOUR_MS);
+  await failAfter(team, 5 * DAY_MS);
+  const { alerts, incidents, rules, title } = await team.site.get("oncall/report");
+  expect([alerts.length, rules.length]).toEqual([1, 1]);
+  expect(await team.site.get("oncall/report?brief=true")).toMatchObject({
+    alerts,
+    incidents,
+    title,
+    rules: [],
+  });
+});
