@@ -56,8 +56,8 @@ export class ConnectionSlots {
     this.#clock = clock;
   }
 
-  /** Returns `undefined` if a slot is free now. The promise rejects if `signal` aborts first. */
-  acquire(request: SlotRequest, signal: AbortSignal): Promise<void> | undefined {
+  /** Returns `undefined` if a slot is free now. */
+  acquire(request: SlotRequest): Promise<void> | undefined {
     // The size may have grown, or the reservation may have expired.
     while (this.#startNext());
     const classMs = durationClass(request.expectedMs);
@@ -71,9 +71,15 @@ export class ConnectionSlots {
     const queue: Queue = known?.size ? known : new Map();
     this.#queues.set(classMs, queue);
     queue.set(request, { sinceMs: this.#clock.monoMs(), resolve, reject });
-    signal.addEventListener("abort", () => queue.delete(request) && reject(signal.reason));
     this.#watch();
     return promise;
+  }
+
+  /** Rejects the promise of `acquire`, if the query still waits. */
+  cancel(request: SlotRequest, reason: unknown): void {
+    const queue = this.#queues.get(durationClass(request.expectedMs));
+    queue?.get(request)?.reject(reason);
+    queue?.delete(request);
   }
 
   /** Returns how long the query has held its slot, or `undefined` if it never had one. */

@@ -14,7 +14,7 @@ import {
 } from "#engine/io-ports.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";
 import { Availability } from "./availability.ts";
-import { ConnectionSlots } from "./connection-slots.ts";
+import { ConnectionSlots, type SlotRequest } from "./connection-slots.ts";
 import { FIRST_QUERY_MS, PROBE_TIMEOUT_MS } from "./limits.ts";
 import { Saturation } from "./saturation.ts";
 
@@ -182,7 +182,11 @@ export class SourceRunner {
     const sinceMs = clock.monoMs();
     let attempt = new AbortController();
     let mustFinish = false;
-    const abort = (): void => attempt.abort(stop.reason);
+    let request: SlotRequest | undefined;
+    const abort = (): void => {
+      attempt.abort(stop.reason);
+      if (request !== undefined) slots.cancel(request, stop.reason);
+    };
     const interrupt = (): boolean => {
       if (mustFinish || attempt.signal.aborted) return false;
       mustFinish = true;
@@ -199,10 +203,10 @@ export class SourceRunner {
     try {
       for (; ; attempt = new AbortController()) {
         stop.throwIfAborted();
-        const request = { expectedMs: rule.expectedMs, interrupt };
+        request = { expectedMs: rule.expectedMs, interrupt };
         let status: QueryStatus | undefined;
         try {
-          const turn = slots.acquire(request, attempt.signal);
+          const turn = slots.acquire(request);
           if (turn !== undefined) await turn;
           const waitedMs = clock.monoMs() - sinceMs;
           status = await this.#send(source, ask, takeOnce, attempt);
@@ -213,7 +217,7 @@ export class SourceRunner {
           if (attempt.signal.reason !== INTERRUPTED) throw error;
         } finally {
           const heldMs = slots.release(request, status !== undefined) ?? rule.expectedMs;
-          const isCutShort = attempt.signal.reason === INTERRUPTED;
+          const isCutShort = mustFinish && attempt.signal.reason === INTERRUPTED;
           rule.expectedMs = isCutShort ? Math.max(heldMs, rule.expectedMs) : heldMs;
         }
       }

@@ -101,6 +101,24 @@ test("a hanging database does not block queries to another", async () => {
   await expect(orphans).rejects.toThrow("the task was stopped");
 });
 
+test("a query that waits for a connection ends at once when its task stops", async () => {
+  const queries = queriesOf(both());
+  const stops = [new AbortController(), new AbortController()];
+  const before = hanging.questions.length;
+  const [running, waiting] = stops.map(({ signal }) =>
+    queries
+      .open({ text: "up", cluster: "there" })
+      .run(now, take, signal)
+      .catch((error) => error.message),
+  );
+  await until("the first query arrives", () => hanging.questions.length > before);
+  stops[1].abort(new Error("second stopped"));
+  expect(await waiting).toBe("second stopped");
+  stops[0].abort(new Error("first stopped"));
+  expect(await running).toContain("first stopped");
+  expect(hanging.questions.splice(before)).toHaveLength(1);
+});
+
 test("the default Prometheus is on localhost, and can be disabled", () => {
   expect(configOf("").prometheus.map(({ url }) => url)).toEqual(["http://localhost:9090"]);
   expect(() => queriesOf("").open({ text: "up", cluster: "" })).not.toThrow();

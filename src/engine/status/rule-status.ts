@@ -152,7 +152,7 @@ export interface InputSamples {
 export interface RuleStatuses {
   /** Leaves out tasks that do not run here, or have no alert node. */
   query(query: StatusQuery): readonly RuleStatus[];
-  /** Yields once for each running task, so that the caller can pause. */
+  /** Yields the faults of each task, and some empty lists, so that the caller can pause. */
   lastingFaults(): Iterable<readonly LastingFault[]>;
   /** Of one task, or of all. */
   exceededLimits(task?: string): readonly ExceededLimit[];

@@ -34,6 +34,8 @@ import { type Stall, StalledTime } from "./stalled-time.ts";
 const FAULT_STALE_MS = 15 * 60_000;
 /** A shorter time would mostly show the cost of the start. */
 const COST_AFTER_MS = 10_000;
+/** `lastingFaults` yields once for this many tasks without faults, so that its caller can pause. */
+const FAULTLESS_TASKS_PER_STEP = 100;
 const NO_FAULTS: readonly LastingFault[] = [];
 
 export interface StatusTasks {
@@ -62,9 +64,11 @@ export class StatusReader implements RuleStatuses, InputSamples {
   }
 
   *lastingFaults(): Generator<readonly LastingFault[]> {
+    let skipped = 0;
     for (const task of this.#tasks.tasks()) {
       if (task.given > 0) this.#silentOf(task).observe(this.#clock.monoMs());
-      yield this.#faultsOf(task);
+      const faults = this.#faultsOf(task);
+      if (faults !== NO_FAULTS || ++skipped % FAULTLESS_TASKS_PER_STEP === 0) yield faults;
     }
   }
 
@@ -94,14 +98,18 @@ export class StatusReader implements RuleStatuses, InputSamples {
     if (task === undefined) return undefined;
     const { dbrps, measurements, received, startedMs, inputs, definition } = task;
     const { nodes } = task.pipeline;
-    const alerts = nodes.map(({ status }) => status).filter((status) => status !== undefined);
     const monoMs = this.#clock.monoMs();
-    let [size, active] = [0, 0];
-    for (const status of alerts) {
+    let [alerts, optional, size, active] = [0, 0, 0, 0];
+    let absentField: InputSample["absentField"];
+    for (const { status } of nodes) {
+      if (status === undefined) continue;
+      // The first alert's field counts, but only if each alert lacks one.
+      const absent = status.absentField(monoMs);
+      if (alerts++ === 0 || absent === undefined) absentField = absent;
+      if (status.hasOptionalInput) optional++;
       size += status.size;
       if (status.size > 0) for (const _ of status.active()) active++;
     }
-    const absent = alerts.map((status) => status.absentField(monoMs));
     const censuses = inputs.map(({ isNeeded, isSelective, node }) =>
       isNeeded && !isSelective ? nodes[node]?.query?.census?.read() : undefined,
     );
@@ -113,11 +121,11 @@ export class StatusReader implements RuleStatuses, InputSamples {
       startedMs,
       runsMs: monoMs - startedMs,
       stateId: definition.stateId ?? "",
-      isRule: alerts.length > 0,
-      isOptional: alerts.length > 0 && alerts.every((status) => status.hasOptionalInput),
+      isRule: alerts > 0,
+      isOptional: alerts > 0 && optional === alerts,
       failure: failureOf(task),
       lastingFaults: this.#faultsOf(task),
-      absentField: absent.includes(undefined) ? undefined : absent[0],
+      absentField,
       stall: inputs[0]?.needsTime === true ? this.#stallOf(task) : undefined,
       ok: size - active,
       active,
