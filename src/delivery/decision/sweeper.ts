@@ -8,6 +8,7 @@ import { INFO, OK } from "#alert/level.ts";
 import { INCIDENT_RETURNS_MS } from "#alert/limits.ts";
 import { isInlineTopicId } from "#alert/topics/topic-table.ts";
 import { type Cancel, every } from "#lib/clock.ts";
+import { TimeSlice } from "#lib/yield.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
 import type { DeliveryContext } from "../context.ts";
 import { resolveAcknowledged } from "../escalation/silent-recoveries.ts";
@@ -104,12 +105,14 @@ export class Sweeper {
   #runSlice(): boolean {
     // Process wake-ups first, so that the sweep does not count their work as repairs.
     const isDrained = this.#deps.reconciler.drain();
+    // The records of a rota are slow to check, and the periodic sweep must not delay notifications.
+    const slice = new TimeSlice(this.#context.clock);
     for (let left = RECONCILE_SLICE; left > 0; left--) {
       if (this.#scan === undefined && this.#requested.size > 0) this.#scan = this.#scanRequested();
       if (this.#scan !== undefined) {
         if (this.#scan.next().done === true) this.#scan = undefined;
       } else if (this.#sweep === undefined) return true;
-      else if (!isDrained) return false;
+      else if (!isDrained || slice.isDue) return false;
       else if (this.#sweep.next().done === true) this.#sweep = undefined;
     }
     return false;
