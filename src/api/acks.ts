@@ -10,11 +10,13 @@ export const Ack = named("Ack", {
   event: string(),
   level: Level,
   user: string(),
-  verified: boolean("The user was authenticated."),
+  verified: boolean("True if the user who acknowledged the alert was authenticated."),
   since: time(),
   until: nullable(time()),
-  comment: string("One note per line."),
-  asked: nullable(object({ handler: string("Reassigned to this handler."), since: time() })),
+  comment: string("The notes on the acknowledgement, one per line."),
+  asked: nullable(
+    object({ handler: string("The handler to which the alert was reassigned."), since: time() }),
+  ),
   ended: optional(oneOf(["given back", "worse"], "Why the acknowledgement ended early.")),
 });
 export type Ack = Static<typeof Ack>;
@@ -27,14 +29,20 @@ export const AckBody = named("AckBody", {
   action: optional(
     oneOf(
       ["ack", "unack", "reassign", "note", "take", "give back", "hand"],
-      "Default: ack. take, give back and hand are older names of ack, unack and reassign.",
+      "The action to perform. Default: `ack`. The values `take`, `give back` and `hand` are older names for `ack`, `unack` and `reassign`.",
     ),
   ),
   handler: maybe(string("The handler or the person to whom the alerts are reassigned.")),
   duration: maybe(duration()),
-  until: maybe(time("Instead of duration: when the acknowledgement ends.")),
+  until: maybe(
+    time("The time at which the acknowledgement expires, as an alternative to `duration`."),
+  ),
   comment: maybe(string()),
-  user: maybe(string("Ignored if authentication is enabled.")),
+  user: maybe(
+    string(
+      "The name of the user who makes the request. It is ignored if authentication is enabled.",
+    ),
+  ),
 });
 export type AckBody = Static<typeof AckBody>;
 
@@ -52,7 +60,9 @@ export const endpoints = {
     access: "read",
     summary: "Lists acknowledged alerts, most recently acknowledged first.",
     query: query({
-      topic: string("With event: returns that alert's last acknowledgement, even if it has ended."),
+      topic: string(
+        "The topic of one alert. If you also set `event`, the response contains that alert's last acknowledgement, even if it has ended.",
+      ),
       event: string("Event ID."),
     }),
     response: object({ acks: list(Ack) }),
@@ -66,7 +76,7 @@ export const endpoints = {
       acks: list(Ack),
       unreached: list(
         string(),
-        "Topic owners that did not confirm the change and may still notify.",
+        "The cluster members that did not confirm the change. They may still send notifications for these alerts.",
       ),
     }),
     errors: [400, 404, 503],

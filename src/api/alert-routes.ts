@@ -7,13 +7,21 @@ import { boolean, duration, integer, oneOf, string, time } from "./scalars.ts";
 import { list, map, named, nullable, object, optional } from "./schema.ts";
 
 export const AlertRoute = named("AlertRoute", {
-  line: integer("The route's line in the file."),
-  team: optional(string("The team whose file has the route.")),
-  depth: integer("0 for the root."),
+  line: integer("The line number of the route in its alertmanager.yml."),
+  team: optional(string("The team whose alertmanager.yml defines the route.")),
+  depth: integer("The depth of the route in the tree. The root route has depth 0."),
   matchers: list(string()),
   receiver: string(),
-  integrations: list(string(), "Such as slack-0 for the first entry of slack_configs."),
-  pages: optional(list(string(), "The rotas and people of each entry of rota_configs, by step.")),
+  integrations: list(
+    string(),
+    "The integrations of the route's receiver. For example, `slack-0` is the first entry of `slack_configs`.",
+  ),
+  pages: optional(
+    list(
+      string(),
+      "The rotas and people that each entry of `rota_configs` pages, in the order of the escalation steps.",
+    ),
+  ),
   continue: boolean(),
   "group-by": list(string()),
   "group-wait": duration(),
@@ -22,17 +30,22 @@ export const AlertRoute = named("AlertRoute", {
   rotas: optional(
     list(
       object({ name: string(), group: boolean(), repeat: optional(string()) }),
-      "The receiver's rotas. Only those with `group` use the route's timers, and `repeat` replaces its repeat interval.",
+      "The rotas (on-call schedules) that the receiver pages. A rota uses the route's grouping timers only if its `group` is true. If a rota has `repeat`, that value replaces the route's repeat interval.",
     ),
   ),
   "muted-by": list(string(), "The time intervals that mute the route now."),
   result: optional(
     oneOf(
       ["selected", "matched", "rejected", "skipped"],
-      "Given with labels. A matched route passes the alert to a child. A skipped one is not evaluated.",
+      "How the route treats the labels in the request. `matched` means that the route passes the alert on to a child route. `skipped` means that the route was not evaluated.",
     ),
   ),
-  "failed-matchers": optional(list(string(), "Given for a rejected route.")),
+  "failed-matchers": optional(
+    list(
+      string(),
+      "The matchers that the alert does not satisfy. Present only if `result` is `rejected`.",
+    ),
+  ),
   "group-labels": optional(map(string())),
 });
 export type AlertRoute = Static<typeof AlertRoute>;
@@ -41,23 +54,34 @@ export const AlertRecipient = named("AlertRecipient", {
   topic: string(),
   handler: string(),
   kind: string(),
-  name: optional(string("For people to read.")),
+  name: optional(string("The display name of the recipient.")),
   notified: nullable(
-    boolean("Null if the condition cannot be evaluated, such as without a field."),
+    boolean(
+      "Whether this recipient would be notified. The value is null if `condition` cannot be evaluated, for example because it needs a field of the data.",
+    ),
   ),
-  reason: string("Empty if the condition alone decides."),
+  reason: string(
+    "An explanation of `notified`. It is empty if the result depends only on `condition`.",
+  ),
   condition: string("The handler's match expression."),
   values: map(string()),
   after: duration("The delay before the first notification."),
   people: list(
     object({
       person: string(),
-      name: optional(string("Absent if it equals the ID.")),
+      name: optional(
+        string("The person's display name. It is omitted if it equals the person's ID."),
+      ),
       after: duration(),
     }),
-    "The escalation of a rota.",
+    "The people whom a rota would page, in the order of escalation.",
   ),
-  steps: optional(list(string(), "One line for each step and for the loops, if there are any.")),
+  steps: optional(
+    list(
+      string(),
+      "The escalation steps as text, with one line per step. If the steps are repeated, a further line says so.",
+    ),
+  ),
 });
 export type AlertRecipient = Static<typeof AlertRecipient>;
 
@@ -65,30 +89,38 @@ const RoutesQuery = query({
   label: list(string(), "A label of the alert, as NAME=VALUE."),
   topic: string("The alert's topic. Default: prometheus."),
   at: time("Evaluates schedules, time intervals and silences at this future time."),
-  id: string("An existing alert, which replaces the labels and the task."),
+  id: string(
+    "The ID of an existing alert to test. Its labels and task are used instead of the `label` and `task` parameters.",
+  ),
   task: string("The task that raises the alert."),
-  level: string("Default: from the severity label for Prometheus, and otherwise CRITICAL."),
+  level: string(
+    "The alert's level. For a Prometheus alert, the default comes from the `severity` label. For other alerts, the default is CRITICAL.",
+  ),
 });
 export type RoutesQuery = Static<typeof RoutesQuery>;
 
 export const AlertRoutes = named("AlertRoutes", {
-  file: string("The name of the file, or an empty string if none is loaded."),
-  routes: list(AlertRoute, "In the order of the file."),
+  file: string(
+    "The name of the loaded Alertmanager configuration file, or an empty string if none is loaded.",
+  ),
+  routes: list(AlertRoute, "The routes, in the order in which they appear in the file."),
   "inhibited-by": nullable(
     object({
-      id: string("A firing alert."),
-      topic: optional(string("Absent for the topic prometheus.")),
+      id: string("The ID of a firing alert that would inhibit the tested alert."),
+      topic: optional(
+        string("The topic of the inhibiting alert. It is omitted if the topic is `prometheus`."),
+      ),
       labels: map(string()),
-      rule: string("The rule's name, if it has one."),
-      line: integer("The rule's line in the file."),
+      rule: string("The name of the inhibition rule, if it has one."),
+      line: integer("The line number of the inhibition rule in alertmanager.yml."),
     }),
   ),
-  "silenced-by": list(string(), "IDs of active silences."),
+  "silenced-by": list(string(), "The IDs of the active silences that match the alert."),
   labels: optional(map(string())),
   recipients: optional(
     list(
       AlertRecipient,
-      "Every handler and route that applies, even if the alert is muted. Absent if there is none.",
+      "The handlers and routes that apply to the alert, even if it is muted. The field is omitted if none applies.",
     ),
   ),
 });
@@ -106,25 +138,32 @@ export const endpoints = {
   "GET /alerts/routes/topics": {
     id: "getRoutedTopics",
     access: "read",
-    summary: "Shows which topics go through the routes.",
+    summary: "Shows which topics have their alerts routed by alertmanager.yml.",
     response: object({
       "has-routes": boolean(),
-      patterns: list(string(), "`[alert] route-topics`. The topic prometheus is always routed."),
-      "task-topics": boolean("`[alert] task-topics`."),
+      patterns: list(
+        string(),
+        "The value of `route-topics` in the `[alert]` section. Alerts in the topic `prometheus` are routed even if no pattern matches it.",
+      ),
+      "task-topics": boolean("The value of `task-topics` in the `[alert]` section."),
     }),
   },
   "GET /alerts/topic-usage": {
     id: "getTopicUsage",
     access: "read",
-    summary: "Shows whether the server uses topics and handlers besides its routes.",
+    summary:
+      "Shows whether the server uses topics and handlers in addition to the routes of alertmanager.yml.",
     response: object({
-      used: boolean("A topic handler exists, or a script names a topic that is not routed."),
+      used: boolean(
+        "True if any topic handler exists, or if a script publishes to a topic that alertmanager.yml does not route.",
+      ),
     }),
   },
   "GET /alerts/receivers": {
     id: "listReceivers",
     access: "read",
-    summary: "Lists each receiver once, with its health and last notification in the cluster.",
+    summary:
+      "Lists the receivers of the whole cluster, each with its health and the time of its last notification.",
     response: ReceiverList,
   },
   "DELETE /alerts/routes": {

@@ -10,16 +10,20 @@ export const SEVERITIES = ["critical", "warning", "info"] as const;
 
 /** Release 1.2.0 ignored these properties, so a value of another type is still ignored. */
 const lenient = (description: string) => optional(Type.Unknown({ description }));
-const startsAt = lenient("When the incident began. A later start marks a new incident.");
+const startsAt = lenient(
+  "The time at which the incident began. If the same alert arrives with a later start time, it counts as a new incident.",
+);
 
 export const WebhookBody = named("WebhookBody", {
-  name: optional(string("Scripts: the label alertname.")),
+  name: optional(
+    string("The name of an alert that your own script sends. It becomes the `alertname` label."),
+  ),
   status: optional(status),
   severity: optional(oneOf(SEVERITIES)),
   summary: optional(string()),
   description: optional(string()),
   labels: optional(map(string())),
-  annotations: lenient("Further texts and links, by name."),
+  annotations: lenient("Additional annotations, as a map from a name to a text or a URL."),
   startsAt,
   alerts: optional(
     list(
@@ -30,11 +34,11 @@ export const WebhookBody = named("WebhookBody", {
         generatorURL: maybe(string()),
         dashboardURL: maybe(string()),
         panelURL: maybe(string()),
-        imageURL: lenient("A screenshot."),
-        values: lenient("The results of the queries, by name."),
+        imageURL: lenient("The URL of a screenshot."),
+        values: lenient("The results of the Grafana rule's queries, keyed by query name."),
         startsAt,
       }),
-      "Grafana's alerts.",
+      "The list of alerts, if the sender is Grafana.",
     ),
   ),
   msg: optional(string("Uptime Kuma's message.")),
@@ -43,15 +47,15 @@ export const WebhookBody = named("WebhookBody", {
       id: integer(),
       name: string(),
       url: lenient("The monitored URL."),
-      tags: lenient("Names and values."),
+      tags: lenient("The tags of the Uptime Kuma monitor, each with a name and a value."),
     }),
   ),
   heartbeat: maybe(
     object({
-      status: integer("0 is down, and 1 is up."),
+      status: integer("The status of the monitor: 0 means down, and 1 means up."),
       msg: optional(Type.Unknown()),
       important: lenient("True if the status has changed."),
-      time: lenient("In UTC."),
+      time: lenient("The time of the check, in UTC."),
     }),
   ),
 });
@@ -60,20 +64,21 @@ export type WebhookBody = Static<typeof WebhookBody>;
 const label = list(string(), "Additional labels, as NAME=VALUE.");
 const submission = { access: "post_alerts", errors: [400, 503], textErrors: [503] } as const;
 
-const instance = string("Tells apart the hosts that run the same job.");
+const instance = string("A name that distinguishes hosts that run the same job.");
 export const CheckInQuery = query({
   every: duration(
-    "The time between runs, such as 1d. Required without schedule, unless the job is declared in a file.",
+    "The time between runs, such as 1d. You must set either `every` or `schedule`, unless the job is declared in a file.",
   ),
   schedule: string("The job's cron schedule, such as 0 2 * * 1-5."),
   zone: string("The time zone of the schedule. Default: UTC."),
   grace: duration(
-    "How late a run may be. Default: 1h with a schedule, or else a tenth of every and at least 1m.",
+    "How late a run may be before it counts as missed. With `schedule`, the default is 1h. With `every`, the default is a tenth of the interval, but at least 1m.",
   ),
   exit: integer("The exit code of the run. Default: 0."),
   "allowed-failures": Type.Integer({
     minimum: 0,
-    description: "How many failed runs in a row raise no alert. Default: 0.",
+    description:
+      "The number of consecutive failed runs to tolerate without raising an alert. Default: 0.",
   }),
   "max-runtime": duration("How long a run may take after it has reported its start."),
   instance,
@@ -84,17 +89,23 @@ export type CheckInQuery = Static<typeof CheckInQuery>;
 export const CheckInJob = named("CheckInJob", {
   job: string(),
   instance: optional(instance),
-  warning: optional(string("What was probably wrong with the check-in.")),
+  warning: optional(string("A warning about a probable mistake in the check-in request.")),
   labels: map(string()),
   exit: integer(),
   last: time(),
-  due: time("When the next run counts as missed."),
+  due: time("The deadline for the next check-in. After this time, the run counts as missed."),
   state: optional(oneOf(["ok", "failed", "missed", "hung"])),
-  started: optional(time("The start of a run that has not checked in yet.")),
+  started: optional(
+    time("The start time of the current run, if the job has reported a start but no result yet."),
+  ),
   every: optional(string("The time between runs, if the job has no cron schedule.")),
   schedule: optional(string("The cron schedule.")),
   zone: optional(string("The time zone of the cron schedule.")),
-  awaited: optional(boolean("True if the job has never run. `last` is then when it was declared.")),
+  awaited: optional(
+    boolean(
+      "True if the job has never run. In that case, `last` is the time at which the job was declared.",
+    ),
+  ),
 });
 export type CheckInJob = Static<typeof CheckInJob>;
 
@@ -120,19 +131,35 @@ export const AlertSource = Type.Object(
   {
     id: string(),
     alerts: optional(
-      string("The path of the list of alerts, such as data.items. Default: the body."),
+      string(
+        "The path to the list of alerts within the JSON body, such as `data.items`. By default, the body itself is the alert or the list.",
+      ),
     ),
-    name: template("The label alertname."),
-    labels: optional(map(string(), "Further labels.")),
-    key: optional(template("Identifies the alert. Default: its name and labels.")),
-    severity: optional(template("critical, warning or info.")),
-    summary: optional(template("Default: the name.")),
-    description: optional(template("A longer text.")),
-    url: optional(template("A link to the tool.")),
-    resolved: optional(template("true for a recovery.")),
-    ignore: optional(template("true for a message that changes nothing.")),
-    time: optional(template("When the change happened.")),
-    lifetime: optional(string("The alert resolves this long after its last message.")),
+    name: template("A template for the `alertname` label."),
+    labels: optional(map(string(), "Templates for additional labels.")),
+    key: optional(
+      template(
+        "A template for the value that identifies the alert. By default, the alert is identified by its name and labels.",
+      ),
+    ),
+    severity: optional(
+      template("A template for the severity, which is `critical`, `warning` or `info`."),
+    ),
+    summary: optional(
+      template("A template for the alert's summary. By default, the summary is the alert's name."),
+    ),
+    description: optional(template("A template for the alert's description.")),
+    url: optional(template("A template for a link to the tool that sent the alert.")),
+    resolved: optional(
+      template("A template that returns `true` if the message resolves the alert."),
+    ),
+    ignore: optional(template("A template that returns `true` if the message should be ignored.")),
+    time: optional(template("A template for the time at which the alert fired or resolved.")),
+    lifetime: optional(
+      string(
+        "If this duration is set, the alert resolves when no message for it has arrived for this long.",
+      ),
+    ),
   },
   { title: "AlertSource", additionalProperties: false },
 );
@@ -141,7 +168,7 @@ export type AlertSource = Static<typeof AlertSource>;
 const SourceSample = object({
   sample: string("The body of a request, or an email with its headers."),
   email: optional(boolean("True if the sample is an email.")),
-  source: optional(string("The ID of an applied definition.")),
+  source: optional(string("The ID of an alert source that is already defined on the server.")),
   definition: optional(AlertSource),
   label: optional(label),
 });
@@ -151,7 +178,9 @@ const SourcePreview = object({
   alerts: list(
     object({ status, labels: map(string()), annotations: map(string()), url: string() }),
   ),
-  error: optional(string("Why the definition cannot map the sample, or a part of it.")),
+  error: optional(
+    string("The reason why all or part of the sample could not be converted to alerts."),
+  ),
 });
 export type SourcePreview = Static<typeof SourcePreview>;
 
@@ -160,7 +189,7 @@ export const endpoints = {
     id: "postWebhook",
     ...submission,
     summary:
-      "Receives alerts from Grafana, Uptime Kuma or a script, and in the formats of Amazon SNS, Azure Monitor and Google Cloud Monitoring. They fire until they are resolved.",
+      "Receives alerts from Grafana, Uptime Kuma, Amazon SNS, Azure Monitor, Google Cloud Monitoring or your own script. The alerts keep firing until they are resolved.",
     query: query({ label, tag: list(string(), "The tags of Uptime Kuma that become labels.") }),
     body: WebhookBody,
     examples: { body: { name: "ShopDown", summary: "The shop is down" } },
@@ -169,7 +198,8 @@ export const endpoints = {
     id: "postToAlertSource",
     ...submission,
     errors: [400, 404, 503],
-    summary: "Receives any JSON, and maps it to alerts with the definition of an alert source.",
+    summary:
+      "Receives a JSON body in any format, and converts it to alerts according to an alert source that you have defined.",
     query: query({ label }),
     body: Type.Unknown(),
   },
@@ -182,7 +212,8 @@ export const endpoints = {
   "POST /alert-sources/preview": {
     id: "previewAlertSource",
     access: "team",
-    summary: "Shows the alerts that a body or an email would become, without raising them.",
+    summary:
+      "Converts a sample request body or email to alerts, and returns the alerts without raising them.",
     body: SourceSample,
     response: SourcePreview,
     errors: [400, 404],
@@ -191,7 +222,7 @@ export const endpoints = {
     id: "listRejectedAlerts",
     access: "read",
     summary:
-      "Lists the senders with valid credentials whose alerts could not be read in the last week.",
+      "Lists the senders that had valid credentials but sent unreadable alerts during the last week.",
     response: object({
       rejections: list(object({ sender: string(), time: time(), reason: string() })),
     }),
@@ -200,7 +231,7 @@ export const endpoints = {
     id: "dismissRejectedAlerts",
     access: "respond",
     summary: "Dismisses the reports of rejected alerts.",
-    query: query({ sender: string("Default: all senders.") }),
+    query: query({ sender: string("The sender whose report is dismissed. Default: all senders.") }),
   },
   "POST /check-ins/:job": {
     id: "checkIn",
@@ -213,13 +244,13 @@ export const endpoints = {
     id: "startRun",
     ...submission,
     summary:
-      "Records the start of a run. An alert fires unless the job checks in within max-runtime. The schedule and labels only register a new job.",
+      "Records the start of a run of a periodic job. An alert fires unless the job checks in within `max-runtime`. The schedule and labels in this request are used only if the job is new.",
     query: CheckInQuery,
   },
   "GET /check-ins/:job": {
     id: "rejectCheckIn",
     access: "public",
-    summary: "Explains that a check-in is a POST request.",
+    summary: "Responds with a message that tells the client to use POST for check-ins.",
     status: 405,
     response: ErrorBody,
   },
@@ -229,7 +260,12 @@ export const endpoints = {
     summary: "Lists the periodic jobs with their schedule, last run and state.",
     response: object({
       jobs: list(CheckInJob),
-      declared: optional(list(CheckInDeclaration, "The jobs that were applied from files.")),
+      declared: optional(
+        list(
+          CheckInDeclaration,
+          "The jobs that were declared in files and loaded with `kapacitor apply`.",
+        ),
+      ),
     }),
   },
   "DELETE /check-ins/:job": {

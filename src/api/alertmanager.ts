@@ -15,7 +15,7 @@ export const AlertmanagerAlert = named("AlertmanagerAlert", {
   startsAt: time(),
   updatedAt: time(),
   endsAt: time(
-    "As last posted. Five minutes from now if that has passed, or if a task raises the alert.",
+    "The end time that the sender last posted. If that time has passed, or if the alert comes from a Kapacitor task, the value is five minutes from now.",
   ),
   generatorURL: optional(string()),
   status: object({
@@ -24,7 +24,7 @@ export const AlertmanagerAlert = named("AlertmanagerAlert", {
     inhibitedBy: list(string(), "The fingerprint of an alert that inhibits this one."),
     mutedBy: list(
       string(),
-      "In a group: the time intervals that mute its route. Maintenance windows are in silencedBy.",
+      "The time intervals that mute the alert's route, when the alert is listed as part of a group. Recurring silences appear in `silencedBy` instead.",
     ),
   }),
 });
@@ -48,7 +48,9 @@ export const AlertmanagerSilence = named("AlertmanagerSilence", {
   status: object({ state: oneOf(["active", "pending", "expired"]) }),
   matchers: list(object({ ...condition, isRegex: boolean(), isEqual: boolean() })),
   ...period,
-  updatedAt: time("When the silence last changed its state, or now if it is pending."),
+  updatedAt: time(
+    "The time at which the silence last changed its state. For a pending silence, this is the current time.",
+  ),
   createdBy: string(),
   comment: string(),
 });
@@ -60,7 +62,9 @@ export const AlertmanagerSilenceBody = named("AlertmanagerSilenceBody", {
     object({ ...condition, isRegex: maybe(boolean()), isEqual: maybe(boolean("Default: true.")) }),
   ),
   ...period,
-  createdBy: string("If empty: the authenticated user."),
+  createdBy: string(
+    "The author of the silence. If it is empty, the authenticated user is the author.",
+  ),
   comment: string(),
 });
 export type AlertmanagerSilenceBody = Static<typeof AlertmanagerSilenceBody>;
@@ -81,7 +85,7 @@ const AlertmanagerStatus = named("AlertmanagerStatus", {
   }),
   config: object({
     original: string(
-      "alertmanager.yml without its secrets. If none is loaded, a file generated from the handlers.",
+      "The text of alertmanager.yml, without its secrets. If no such file is loaded, the text is generated from the handlers.",
     ),
   }),
   uptime: time("When the server started."),
@@ -103,7 +107,7 @@ export type AlertQuery = Static<typeof AlertQuery>;
 const error = Type.Union([string(), ErrorBody]);
 const ok = { produces: ["text/plain"] };
 const notReady = {
-  503: "The member lacks the cluster's definitions, or has not started its tasks.",
+  503: "This member has not yet received the cluster's definitions, or has not yet started its tasks.",
 };
 
 export const endpoints = {
@@ -112,7 +116,7 @@ export const endpoints = {
     access: "read",
     atRoot: true,
     stringErrors: true,
-    summary: "Lists the firing alerts of all topics by fingerprint.",
+    summary: "Lists the firing alerts of all topics, sorted by fingerprint.",
     query: AlertQuery,
     response: list(AlertmanagerAlert),
     errors: [400],
@@ -145,7 +149,8 @@ export const endpoints = {
     access: "respond",
     atRoot: true,
     stringErrors: true,
-    summary: "Creates or updates a silence. With other matchers, a new silence replaces it.",
+    summary:
+      "Creates or updates a silence. If an update changes the matchers, a new silence replaces the old one.",
     body: AlertmanagerSilenceBody,
     response: object({ silenceID: string() }),
     errors: [400, 404, 503],
@@ -177,7 +182,7 @@ export const endpoints = {
     atRoot: true,
     stringErrors: true,
     summary:
-      "Lists the receivers of alertmanager.yml, and the handlers as receivers named TOPIC/ID.",
+      "Lists the receivers of alertmanager.yml. Each topic handler is also listed, as a receiver named TOPIC/ID.",
     response: list(Receiver),
     error,
   },

@@ -14,11 +14,20 @@ export const BacktestBody = named("BacktestBody", {
   recording: maybe(string()),
   start: maybe(time()),
   stop: maybe(time()),
-  quick: maybe(boolean("Fetches only minima and maxima, for an estimate. Stream tasks only.")),
-  series: maybe(
-    list(map(string()), "Tags of the series that are wanted, at most 400. Others may be left out."),
+  quick: maybe(
+    boolean(
+      "Speeds up the backtest by fetching only the minimum and maximum of each short interval, so the result is an estimate. This works only for stream tasks.",
+    ),
   ),
-  name: maybe(string("The name under which the progress is reported.")),
+  series: maybe(
+    list(
+      map(string()),
+      "Selects up to 400 series to backtest, each identified by its tags. Series that are not listed may be missing from the result.",
+    ),
+  ),
+  name: maybe(
+    string("A name for this backtest, which you can use to request its progress while it runs."),
+  ),
 });
 export type BacktestBody = Static<typeof BacktestBody>;
 
@@ -26,8 +35,11 @@ export const QueryPreview = named("QueryPreview", {
   line: integer("The line of the query in the script."),
   total: integer("The number of rows."),
   series: integer(),
-  rows: list(object({ time: time(), tags: map(string()), fields: map(string()) }), "At most 20."),
-  error: string("Empty if the query succeeded."),
+  rows: list(
+    object({ time: time(), tags: map(string()), fields: map(string()) }),
+    "The first rows of the result, up to 20.",
+  ),
+  error: string("The error message, or an empty string if the query succeeded."),
 });
 export type QueryPreview = Static<typeof QueryPreview>;
 
@@ -63,20 +75,30 @@ export type BacktestEvent = Static<typeof BacktestEvent>;
 export const SelectorData = named("SelectorData", {
   selector: string(),
   series: integer("The highest number of series that matched at one time."),
-  from: Type.Optional(time("About when its data begins, if that is after the start of the range.")),
-  until: Type.Optional(time("About when its data ends, if that is before the end of the range.")),
+  from: Type.Optional(
+    time(
+      "The approximate time of the selector's first sample. Present only if the data begins after the start of the time range.",
+    ),
+  ),
+  until: Type.Optional(
+    time(
+      "The approximate time of the selector's last sample. Present only if the data ends before the end of the time range.",
+    ),
+  ),
 });
 export type SelectorData = Static<typeof SelectorData>;
 
 export const BacktestData = named("BacktestData", {
-  points: integer("The points that reached the alert node."),
+  points: integer("The number of points that reached the alert node."),
   series: integer(),
-  "without-value": integer("The points that lack `field`."),
+  "without-value": integer("The number of points that did not have the field named in `field`."),
   first: string("The time of the first point. Empty if there is none."),
   last: string(),
   "ended-at": Type.Optional(
     object({
-      node: string("The node that received data and passed none on, if `points` is 0."),
+      node: string(
+        "If no points reached the alert node, this is the name of the node that dropped them all.",
+      ),
       "is-window": boolean(),
     }),
   ),
@@ -85,10 +107,12 @@ export const BacktestData = named("BacktestData", {
 export type BacktestData = Static<typeof BacktestData>;
 
 export const BacktestPending = named("BacktestPending", {
-  id: string("The alert's ID, or its group if a state node delays it."),
+  id: string(
+    "The ID of the pending alert. If the delay comes from a `stateDuration` or `stateCount` node, this is the name of the series' group instead.",
+  ),
   level: Level,
   since: time(),
-  due: Type.Optional(time("When it would fire if its condition stayed true.")),
+  due: Type.Optional(time("The time at which the alert would fire if its condition stayed true.")),
 });
 export type BacktestPending = Static<typeof BacktestPending>;
 
@@ -112,7 +136,10 @@ export const BacktestAlert = named("BacktestAlert", {
   pending: Type.Optional(
     object({
       count: integer(),
-      alerts: list(BacktestPending, "The oldest 100 at the end of the data."),
+      alerts: list(
+        BacktestPending,
+        "The alerts that were still pending when the data ended. Only the oldest 100 are listed.",
+      ),
     }),
   ),
 });
@@ -145,7 +172,7 @@ export const endpoints = {
     body: object({
       script: string(),
       vars: maybe(GivenVars),
-      promql: maybe(boolean("Also runs its PromQL queries.")),
+      promql: maybe(boolean("Also runs the script's PromQL queries.")),
     }),
     response: object({ queries: list(QueryPreview) }),
     errors: [400],
@@ -154,13 +181,14 @@ export const endpoints = {
     id: "getBacktestProgress",
     access: "team",
     summary: "Shows the progress of a running backtest.",
-    response: object({ read: number("From 0 to 1.") }),
+    response: object({ read: number("The fraction of the work that is done, from 0 to 1.") }),
     errors: [404],
   },
   "POST /backtests/case": {
     id: "createTestCase",
     access: "team",
-    summary: "Creates a test case from the data around the first alert.",
+    summary:
+      "Runs a backtest, and turns the data around its first alert into a test case for `kapacitor test`.",
     body: BacktestBody,
     response: object({ case: string("The text of a .case file.") }),
     errors: [400],

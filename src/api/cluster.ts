@@ -8,7 +8,7 @@ import { TaskStatus } from "./tasks.ts";
 
 const member = { id: string(), "api-address": string() };
 const STATUSES = ["alive", "suspect", "leaving", "left", "failed"] as const;
-const answered = boolean("The member responded.");
+const answered = boolean("True if the member responded.");
 
 export const Member = named("Member", {
   ...member,
@@ -16,7 +16,11 @@ export const Member = named("Member", {
   "rpc-address": string(),
   roles: list(string()),
   zone: optional(string()),
-  partition: optional(string("The partition whose senders write to the member.")),
+  partition: optional(
+    string(
+      "The partition that the member belongs to. Each partition receives the data of a subset of your hosts.",
+    ),
+  ),
   status: oneOf(STATUSES),
 });
 export type Member = Static<typeof Member>;
@@ -32,10 +36,16 @@ export const Cluster = named("Cluster", {
   id: string(),
   state: oneOf(["initialized", "uninitialized"]),
   "local-member-id": string(),
-  "sends-alerts": optional(boolean("False if this member has been removed.")),
+  "sends-alerts": optional(
+    boolean(
+      "Whether this member sends notifications. It is false if the member has been removed from its cluster.",
+    ),
+  ),
   members: list(Member),
   encrypted: optional(
-    boolean("All RPC traffic is authenticated and encrypted. Absent before 1.1.0."),
+    boolean(
+      "True if all RPC traffic between members is authenticated and encrypted. Versions before 1.1.0 omit this field.",
+    ),
   ),
   encryption: Encryption,
 });
@@ -47,7 +57,11 @@ const audit = object({
   overdue: integer(),
   deferred: integer(),
   retrying: integer(),
-  stranded: optional(integer("Groups that are open at a receiver and will get no recovery.")),
+  stranded: optional(
+    integer(
+      "The number of alert groups that a receiver still shows as firing, and for which it will not be sent a recovery.",
+    ),
+  ),
 });
 
 export const PathCheck = named("PathCheck", {
@@ -72,7 +86,7 @@ export type ClusterProblem = Static<typeof ClusterProblem>;
 export const DoctorReport = named("DoctorReport", {
   id: string(),
   "local-member-id": string(),
-  ok: boolean("There are no problems."),
+  ok: boolean("True if no problems were found."),
   members: list(
     object({
       ...member,
@@ -86,13 +100,16 @@ export const DoctorReport = named("DoctorReport", {
   clocks: list(object({ ...path, "offset-ms": number(), "error-ms": number() })),
   problems: list(ClusterProblem),
   notes: optional(
-    list(ClusterProblem, "The health alerts that are only listed. They do not affect ok."),
+    list(
+      ClusterProblem,
+      "The health alerts that are shown but send no notifications. They do not affect `ok`.",
+    ),
   ),
   open: optional(list(string(), "The members that listen on the network without authentication.")),
   production: optional(
     list(
       ClusterProblem,
-      "The steps of the production guide that are left out. They do not affect ok.",
+      "The steps of the production guide that have not been carried out on this cluster. They do not affect `ok`.",
     ),
   ),
 });
@@ -101,7 +118,9 @@ export type DoctorReport = Static<typeof DoctorReport>;
 export const TopicOwner = named("TopicOwner", {
   ...member,
   status: string(),
-  home: boolean("The member is a regular owner, even if it is down."),
+  home: boolean(
+    "True if the member is normally responsible for the topic's notifications, even if it is down at the moment.",
+  ),
   acting: boolean(),
   answered,
   handlers: nullable(integer()),
@@ -116,10 +135,14 @@ export const TaskRun = named("TaskRun", {
   status: TaskStatus,
   executing: boolean(),
   error: string(),
-  points: integer("Counted since the task started on this member."),
+  points: integer("The number of points since the task started on this member."),
   alerts: integer(),
   errors: integer(),
-  partitioned: optional(boolean("The members share a Kafka topic, or declare partitions.")),
+  partitioned: optional(
+    boolean(
+      "True if each member receives only part of the data, because the members share a Kafka topic or are divided into partitions.",
+    ),
+  ),
 });
 export type TaskRun = Static<typeof TaskRun>;
 
@@ -142,7 +165,8 @@ export const endpoints = {
   "POST /cluster/members": {
     id: "addMember",
     access: "api",
-    summary: "Adds a member, and responds once it is alive.",
+    summary:
+      "Adds a member to the cluster, and responds once the new member has the status `alive`.",
     body: object({
       "rpc-address": Type.String({ minLength: 1, description: "host:port of the new member." }),
       token: optional(string("The new member's join token, if it has authentication enabled.")),
@@ -152,7 +176,7 @@ export const endpoints = {
   "DELETE /cluster/members/:id": {
     id: "removeMember",
     access: "api",
-    summary: "Removes a member, dead or alive.",
+    summary: "Removes a member from the cluster, whether or not it is running.",
     pattern: "/cluster/members/*",
     errors: [400, 500],
   },
@@ -172,13 +196,15 @@ export const endpoints = {
     id: "createJoinToken",
     access: "api",
     openFor: "first-join",
-    summary: "Creates a single-use token with which another member can add this one.",
+    summary:
+      "Creates a single-use join token, which lets another member add this server to its cluster.",
     response: object({ token: string(), valid: duration() }),
   },
   "POST /cluster/resume": {
     id: "resumeNotifications",
     access: "api",
-    summary: "Lets this removed member send notifications again, as a standalone server.",
+    summary:
+      "Lets a server that was removed from its cluster send notifications again, as a standalone server.",
   },
   "GET /cluster/doctor": {
     id: "diagnoseCluster",
@@ -189,7 +215,8 @@ export const endpoints = {
   "GET /cluster/owners/:topic": {
     id: "listTopicOwners",
     access: "read",
-    summary: "Lists the members in a topic's failover order, with their queues.",
+    summary:
+      "Lists the members in the order in which they take over a topic's notifications, with the queue length of each.",
     pattern: "/cluster/owners/*",
     response: object({ topic: string(), members: list(TopicOwner) }),
     errors: [400],
@@ -198,7 +225,12 @@ export const endpoints = {
     id: "listTaskRuns",
     access: "read",
     summary: "Shows the state of tasks on each member, with this member first.",
-    query: query({ task: list(string(), "Task IDs. Default: all that are not cluster tasks.") }),
+    query: query({
+      task: list(
+        string(),
+        "The IDs of the tasks to show. By default, all tasks except cluster-wide tasks are shown.",
+      ),
+    }),
     response: object({ members: list(MemberTasks) }),
     errors: [400],
     cacheable: true,

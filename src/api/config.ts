@@ -8,9 +8,18 @@ import { Link, list, map, maybe, named, nullable, object, optional, options } fr
 export const ConfigElement = named("ConfigElement", {
   link: Link,
   options: options(),
-  redacted: nullable(list(string(), "Secrets, which are shown as true if they are set.")),
-  file: optional(options("The file's values of the overridden options.")),
-  added: optional(boolean("The element was added through the API.")),
+  redacted: nullable(
+    list(
+      string(),
+      "The names of the options that are secrets. If a secret is set, the response shows `true` instead of its value.",
+    ),
+  ),
+  file: optional(
+    options(
+      "The original values, from the configuration file, of the options that were overridden through the API.",
+    ),
+  ),
+  added: optional(boolean("True if this entry was added through the API.")),
 });
 export type ConfigElement = Static<typeof ConfigElement>;
 
@@ -34,22 +43,28 @@ const change = {
   body: nullable(ConfigAction),
   response: object({ failed: list(object({ member: string(), error: string() })) }),
   errors: [400, 403, 500],
-  statuses: { 204: "The change was made, without `everywhere`." },
+  statuses: {
+    204: "The change was made. This status is returned if the request did not set `everywhere`.",
+  },
 };
 
 export const endpoints = {
   "GET /config": {
     id: "getConfig",
     access: "config_api",
-    summary: "Shows every section that can be changed.",
-    query: query({ overrides: flag("Adds `file` and `added` to overridden elements.") }),
+    summary: "Shows every configuration section that can be changed through the API.",
+    query: query({
+      overrides: flag(
+        "Includes the fields `file` and `added` in entries that were changed through the API.",
+      ),
+    }),
     response: object({ link: Link, sections: map(ConfigSection) }),
     errors: [403],
   },
   "GET /config/:section": {
     id: "getConfigSection",
     access: "config_api",
-    summary: "Shows a section.",
+    summary: "Shows a configuration section.",
     pattern: "/config/*",
     response: ConfigSection,
     errors: [400, 403, 404],
@@ -57,7 +72,8 @@ export const endpoints = {
   "GET /config/:section/:element": {
     id: "getConfigElement",
     access: "config_api",
-    summary: "Shows an element. In a section that is a single table, the element's name is empty.",
+    summary:
+      "Shows one entry (element) of a configuration section. For a section that cannot be repeated, such as `[smtp]`, leave the entry's name empty.",
     pattern: "/config/*",
     response: ConfigElement,
     errors: [403, 404],
@@ -65,13 +81,13 @@ export const endpoints = {
   "POST /config/:section": {
     id: "changeConfigSection",
     access: "config_api",
-    summary: "Adds elements to a section, or removes them.",
+    summary: "Adds entries to a configuration section, or removes them.",
     ...change,
   },
   "POST /config/:section/:element": {
     id: "changeConfigElement",
     access: "config_api",
-    summary: "Sets or deletes options of an element.",
+    summary: "Sets or deletes options in one entry of a configuration section.",
     ...change,
     examples: { body: { set: { channel: "#alerts" } } },
   },

@@ -21,17 +21,23 @@ const closed = <T extends TProperties>(properties: T, title?: string) =>
 /** `form` is the correct form, which ends the errors of this value and of its parts. */
 const hinted = <T extends TSchema>(schema: T, form: string): T => ({ ...schema, hint: form });
 
-const id = optional(string("Required unless the path has the ID."));
+const id = optional(string("The ID. You can omit it if it is part of the URL."));
 const zone = hinted(
   string("Time zone, such as Europe/Berlin."),
   "zone: Europe/Berlin, or another name of that kind",
 );
-const kind = hinted(Type.String({ minLength: 1, description: "A handler kind." }), "kind: ntfy");
+const kind = hinted(
+  Type.String({
+    minLength: 1,
+    description: "The kind of handler that sends the notification, such as `slack`.",
+  }),
+  "kind: ntfy",
+);
 const hours = (description: string) => hinted(string(description), "hours: mon-fri 08:00-18:00");
 
 const levels = list(
   oneOf<Level>(["INFO", "WARNING", "CRITICAL"]),
-  "The alert levels for which it is used. Default: all.",
+  "The alert levels for which this contact method is used. Default: all.",
   { minItems: 1, maxItems: 3 },
 );
 const method = closed({
@@ -46,7 +52,7 @@ const ways = list(method, "The contact methods, in the order in which they are t
 const away = list(string(), "Time off, such as 2027-04-02/2027-04-09.", { maxItems: TIME_OFF_MAX });
 const person = {
   id,
-  name: hinted(maybe(string("Default: the ID.")), "name: Anna"),
+  name: hinted(maybe(string("The person's display name. Default: the person's ID.")), "name: Anna"),
   zone,
   ways: hinted(maybe(ways), "ways: [{kind: ntfy, after: 3m, options: {topic: anna}}]"),
   away: hinted(maybe(away), "away: [2027-04-02/2027-04-09], both days included"),
@@ -66,22 +72,42 @@ const rota = {
     "people: [anna, ben], in rotation order",
   ),
   turn: hinted(string("The shift length and the handoff time."), "turn: weekly, monday 09:00"),
-  start: hinted(maybe(string("A day of the first person's shift.")), "start: 2027-03-01"),
-  from: hinted(maybe(string("The first day or time at which it applies.")), "from: 2027-03-01"),
-  until: hinted(maybe(string("Its last day, or the time of its end.")), "until: 2027-06-30"),
+  start: hinted(
+    maybe(string("A day on which the first person's shift begins.")),
+    "start: 2027-03-01",
+  ),
+  from: hinted(
+    maybe(string("The first day or time at which the rota applies.")),
+    "from: 2027-03-01",
+  ),
+  until: hinted(
+    maybe(string("The last day on which the rota applies, or the exact time at which it ends.")),
+    "until: 2027-06-30",
+  ),
   hours: maybe(hours("When the rota applies. Default: around the clock.")),
   holidays: hinted(
-    maybe(list(string(), "Dates that count as outside the hours.", { maxItems: HOLIDAYS_MAX })),
+    maybe(
+      list(
+        string(),
+        "Dates on which the rota does not apply, as if they were outside its `hours`.",
+        { maxItems: HOLIDAYS_MAX },
+      ),
+    ),
     "holidays: [2027-05-01, 2027-12-24/2027-12-26]",
   ),
-  rest: hinted(maybe(string("The ID of the off-hours rota.")), "rest: web"),
+  rest: hinted(
+    maybe(string("The ID of another rota that takes over whenever this rota does not apply.")),
+    "rest: web",
+  ),
   announce: hinted(
     maybe(closed({ kind, options: maybe(options()) })),
     "announce: {kind: slack, options: {channel: ops}}",
   ),
 };
 const ROTA = "{id: storage, zone: Europe/Berlin, people: [anna, ben], turn: weekly, monday 09:00}";
-const nobody = boolean("Instead of `who`: nobody is on call.");
+const nobody = boolean(
+  "Set this to true, instead of setting `who`, to have nobody on call during the swap.",
+);
 const swap = closed({
   who: optional(string()),
   nobody: optional(nobody),
@@ -89,14 +115,14 @@ const swap = closed({
   until: time(),
 });
 const swaps = hinted(
-  list(swap, "Swaps to create if missing.", {
+  list(swap, "Shift swaps to create, unless they already exist.", {
     maxItems: FILE_SWAPS_MAX,
   }),
   "swaps: [{who: ben, from: 2027-07-26T09:00:00Z, until: 2027-08-02T09:00:00Z}]",
 );
 
 const pruneSwaps = boolean(
-  "Cancel the swaps that were created from `swaps` and are not listed now.",
+  "If true, swaps that you have removed from the `swaps` list are cancelled.",
 );
 
 export const RotaDraft = hinted(closed(rota, "RotaDraft"), ROTA);
@@ -107,18 +133,30 @@ export const RotaBody = hinted(
 
 /** Release 1.0.0 takes a value of another type as absent, so the unchecked properties do too. */
 const matcher = closed({
-  name: string("topic, id, level or tag:<key>."),
+  name: string(
+    "What the matcher compares: `topic`, `id`, `level`, or `tag:KEY` for the tag named KEY.",
+  ),
   value: string("A string, or a regular expression that must match the whole value."),
   isRegex: maybe(unchecked(boolean())),
   isEqual: maybe(unchecked(boolean("Default: true."))),
-  isLabel: maybe(unchecked(boolean("As in a silence."))),
+  isLabel: maybe(
+    unchecked(boolean("Has the same meaning as `isLabel` in the matchers of an ordinary silence.")),
+  ),
 });
 const recurringSilence = {
   id,
   matchers: hinted(list(matcher), "matchers: [{name: topic, value: disk}]"),
   zone,
-  hours: hours("Such as sun 02:00-04:00."),
-  author: maybe(unchecked(string("Default: the authenticated user. A silence must have one."))),
+  hours: hours(
+    "The days and times at which the silence is active each week, such as `sun 02:00-04:00`.",
+  ),
+  author: maybe(
+    unchecked(
+      string(
+        "The author of the silence. It defaults to the authenticated user, and is required if there is none.",
+      ),
+    ),
+  ),
   comment: maybe(unchecked(string())),
 };
 

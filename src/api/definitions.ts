@@ -10,12 +10,17 @@ import { SilenceBody } from "./silences.ts";
 import { TaskBody, TemplateBody } from "./tasks.ts";
 
 const KIND =
-  "Such as `template`, `task`, `handler`, `silence`, `plan`, `person`, `rota` or `alertmanager`.";
+  "The kind of definition, such as `template`, `task`, `handler`, `silence`, `plan`, `person`, `rota` or `alertmanager`.";
 
 export const DefinitionSet = named("DefinitionSet", {
   templates: optional(list(TemplateBody)),
   tasks: optional(list(TaskBody)),
-  "deleted-tasks": optional(list(string(), "IDs of tasks that no template has to fit.")),
+  "deleted-tasks": optional(
+    list(
+      string(),
+      "The IDs of tasks that are about to be deleted. Changed templates are not validated against these tasks.",
+    ),
+  ),
   handlers: optional(list(HandlerBody)),
   silences: optional(list(SilenceBody)),
   plans: optional(list(unchecked(RecurringSilenceBody))),
@@ -26,17 +31,21 @@ export type DefinitionSet = Static<typeof DefinitionSet>;
 
 export const DefinitionProblem = named("DefinitionProblem", {
   kind: string(KIND),
-  id: string("TOPIC/ID for a handler, and the index for a silence."),
+  id: string(
+    "The ID of the rejected definition. A handler is identified as TOPIC/ID, and a silence by its index in the request.",
+  ),
   error: string(),
 });
 export type DefinitionProblem = Static<typeof DefinitionProblem>;
 
 export const DeclaredDefinition = named("DeclaredDefinition", {
-  kind: string(`${KIND} A plan is a recurring silence.`),
-  path: string("The file that declares it, for errors and plans."),
-  rule: optional(boolean("The task was generated from a Prometheus rule.")),
+  kind: string(`${KIND} The kind \`plan\` means a recurring silence.`),
+  path: string(
+    "The path of the file that contains the definition. It is shown in error messages and in the list of changes.",
+  ),
+  rule: optional(boolean("True if the task was generated from a Prometheus rule.")),
   body: options(
-    "The properties of its file, with `id`, and with `script` for a task or template. For `alertmanager`: the `file` name, its `text`, and `templates` with `name` and `text`.",
+    "The contents of the definition's file, plus its `id`. A task or template also has `script`. For the kind `alertmanager`, the body has the file name in `file` and the contents in `text`. Its `templates` are a list of objects with `name` and `text`.",
   ),
 });
 export type DeclaredDefinition = Static<typeof DeclaredDefinition>;
@@ -46,26 +55,30 @@ export const DesiredState = named("DesiredState", {
   prune: optional(
     list(
       string(),
-      "Deletes the other definitions of these kinds. `rule` stands for the tasks of Prometheus rules.",
+      "The kinds of definition to prune. A definition of such a kind is deleted if the request does not include it. Use the kind `rule` for tasks that were generated from Prometheus rules.",
     ),
   ),
-  delete: optional(list(string(), "Deletes these definitions. Each is `KIND NAME`.")),
+  delete: optional(list(string(), "The definitions to delete, each written as `KIND NAME`.")),
   team: optional(
     string(
-      "The team that owns the definitions. Those of other owners are neither changed nor pruned.",
+      "The team that owns the definitions in this request. Definitions that do not belong to this team are neither changed nor pruned.",
     ),
   ),
   "take-over": optional(
-    boolean("Takes over the declared definitions that have another team, or none."),
+    boolean(
+      "Transfers the definitions in this request to `team`, even if they currently belong to another team or to no team.",
+    ),
   ),
   cluster: optional(
-    boolean("The default of `cluster` for new tasks. Default: `share-by-default`."),
+    boolean(
+      "Whether new tasks are cluster-wide, unless they set `cluster` themselves. The default is the `share-by-default` setting.",
+    ),
   ),
   author: optional(string("The default author of silences.")),
   "confirmed-deletions": optional(
     list(
       string(),
-      "If given, the request fails if it would delete anything else. Each is `KIND NAME`.",
+      "The deletions that you allow, each written as `KIND NAME`. If you set this list, a request that would delete anything else fails.",
     ),
   ),
 });
@@ -74,7 +87,7 @@ export type DesiredState = Static<typeof DesiredState>;
 export const PlannedChange = named("PlannedChange", {
   kind: string(KIND),
   name: string(),
-  path: string("The file, without its extension."),
+  path: string("The path of the definition's file, without its extension."),
   change: oneOf(["create", "change", "delete"]),
 });
 export type PlannedChange = Static<typeof PlannedChange>;
@@ -96,20 +109,30 @@ export type NotifiedChange = Static<typeof NotifiedChange>;
 
 export const DefinitionOwner = named("DefinitionOwner", {
   kind: string(KIND),
-  name: string("The ID, or TOPIC/ID for a handler."),
+  name: string("The ID of the definition. A handler is identified as TOPIC/ID."),
   team: optional(string()),
-  file: optional(string("The file that a member loads it from.")),
+  file: optional(string("The file from which a member loads the definition.")),
 });
 export type DefinitionOwner = Static<typeof DefinitionOwner>;
 
 export const AppliedVersion = named("AppliedVersion", {
   definition: string("`KIND KEY`."),
-  file: optional(string("The checksum of the applied file. A deletion has none.")),
-  changed: boolean("True if the definition was changed or deleted on the server since."),
+  file: optional(
+    string(
+      "The checksum of the file that was applied. It is omitted if `apply` deleted the definition.",
+    ),
+  ),
+  changed: boolean(
+    "True if the definition has been changed or deleted on the server since it was last applied.",
+  ),
   earlier: list(string(), "The checksums of earlier versions."),
-  directory: optional(string("The working copy that was applied.")),
-  at: integer("The time of the apply, in Unix milliseconds."),
-  "known-for-ms": integer("The time since the first recorded apply, in milliseconds."),
+  directory: optional(
+    string("An identifier of the directory from which the definition was applied."),
+  ),
+  at: integer("The time at which the definition was applied, in Unix milliseconds."),
+  "known-for-ms": integer(
+    "How long the server has been recording the applied versions of this definition, in milliseconds.",
+  ),
 });
 export type AppliedVersion = Static<typeof AppliedVersion>;
 
@@ -117,28 +140,47 @@ export const AppliedVersions = named("AppliedVersions", {
   cluster: string("The ID of the cluster."),
   member: string("The ID of this member."),
   merge: boolean("True if `merge-exports` is set."),
-  existing: list(string(), "The definitions of all owners. Each is `KIND KEY`."),
+  existing: list(
+    string(),
+    "The definitions that exist on the server, regardless of their team. Each is written as `KIND KEY`.",
+  ),
   applied: list(AppliedVersion),
 });
 export type AppliedVersions = Static<typeof AppliedVersions>;
 
-const notes = optional(list(string(), "Those of the warnings that need no correction."));
+const notes = optional(
+  list(string(), "The entries of `warnings` that are only informational and need no correction."),
+);
 const advisories = optional(
-  list(string(), "Further warnings, which fail `-strict-all` but not `-strict`."),
+  list(
+    string(),
+    "Warnings about things that you may not have intended. They make `kapacitor apply` fail with `-strict-all`, but not with `-strict`.",
+  ),
 );
 
 const errors = optional(
-  list(string(), "Those of the advisories that name a skipped file, and make `apply` fail."),
+  list(
+    string(),
+    "The entries of `advisories` that report a skipped file. They make `kapacitor apply` fail.",
+  ),
 );
 
-const scriptNotes = optional(list(string(), "Remarks on scripts, which fail no check."));
+const scriptNotes = optional(
+  list(string(), "Informational remarks about the scripts. They never cause a check to fail."),
+);
 const effects = optional(
-  list(string(), "The effects on paging that the files state, such as those of a deleted route."),
+  list(
+    string(),
+    "Changes in who is paged that follow directly from your edits, for example from deleting a route.",
+  ),
 );
 
 export const Plan = named("Plan", {
   changes: list(PlannedChange),
-  files: list(ChangedFile, "The differences, as `kapacitor export` would write them."),
+  files: list(
+    ChangedFile,
+    "The differences between the server and the request, in the file format of `kapacitor export`.",
+  ),
   warnings: list(string()),
   notes,
   "script-notes": scriptNotes,
@@ -146,12 +188,15 @@ export const Plan = named("Plan", {
   errors,
   effects,
   undeclared: optional(
-    list(string(), "Definitions from the web UI that have no file and stay. Each is `KIND NAME`."),
+    list(
+      string(),
+      "Definitions that were saved in the web UI, and are kept although they have no file. Each is written as `KIND NAME`.",
+    ),
   ),
   notified: optional(
     list(
       NotifiedChange,
-      "Who is notified for each affected rule, by the labels that its script sets.",
+      "The recipients of each affected rule, before and after the change. They are determined from the labels that the rule's script sets.",
     ),
   ),
 });
@@ -172,14 +217,20 @@ export const endpoints = {
   "GET /definitions": {
     id: "exportDefinitions",
     access: "team",
-    summary: "Returns the definitions of a team with their secrets, by kind.",
-    query: query({ team: string("Default: the definitions without a team.") }),
+    summary:
+      "Returns a team's definitions, such as its tasks and rotas, grouped by kind. The response includes secrets.",
+    query: query({
+      team: string(
+        "The team whose definitions are returned. By default, the definitions that belong to no team are returned.",
+      ),
+    }),
     response: object({ definitions: map(list(options())) }),
   },
   "GET /definitions/owners": {
     id: "listOwners",
     access: "read",
-    summary: "Lists the definitions that belong to a team or to a file that the server loads.",
+    summary:
+      "Lists the definitions that are owned by a team, or that the server loads from its own files.",
     query: query({ kind: list(string(), "Lists only these kinds.") }),
     response: object({ owners: list(DefinitionOwner) }),
     cacheable: true,
@@ -188,13 +239,16 @@ export const endpoints = {
     id: "listEditedDefinitions",
     access: "read",
     summary: "Lists the definitions that were saved in the web UI since they were last applied.",
-    response: object({ definitions: list(string(), "Each is `KIND KEY`.") }),
+    response: object({
+      definitions: list(string(), "The edited definitions, each written as `KIND KEY`."),
+    }),
   },
   "GET /definitions/applied": {
     id: "listAppliedVersions",
     access: "read",
-    summary: "Lists the version of each definition that was last applied, for `kapacitor export`.",
-    query: query({ team: string("The team whose versions the caller may see.") }),
+    summary:
+      "Lists the last applied version of each definition. `kapacitor export` uses these versions to detect changes.",
+    query: query({ team: string("The team for which you request the versions.") }),
     response: AppliedVersions,
   },
   "GET /teams": {
@@ -215,10 +269,13 @@ export const endpoints = {
   "POST /definitions/plan": {
     id: "planDefinitions",
     access: "team",
-    summary: "Lists what applying a desired state would change, like `kapacitor diff`.",
+    summary:
+      "Compares the definitions in the request with those on the server, and lists the changes that applying them would make, like `kapacitor diff`.",
     query: query({
       check: flag("Also validates the changes, and lists the warnings of all definitions."),
-      advise: flag("Lists the advisories of all definitions, which `check` also does."),
+      advise: flag(
+        "Includes the advisories (warnings about possibly unintended effects) for all definitions. Setting `check` includes them too.",
+      ),
       changed: flag("Leaves out the warnings and advisories of definitions that do not change."),
     }),
     body: DesiredState,
@@ -228,8 +285,13 @@ export const endpoints = {
   "POST /definitions/apply": {
     id: "applyDefinitions",
     access: "team",
-    summary: "Makes all changes that a desired state needs, or none, like `kapacitor apply`.",
-    query: query({ directory: string("Identifies the working copy, for its next export.") }),
+    summary:
+      "Applies the definitions in the request, like `kapacitor apply`. Either all changes are made, or none are.",
+    query: query({
+      directory: string(
+        "An identifier of the directory that is being applied. `kapacitor export` uses it later to recognize that directory.",
+      ),
+    }),
     body: DesiredState,
     response: Applied,
     errors: [400, 409, 500],

@@ -56,5 +56,5 @@ export const PAGING = {
 };
 export const TIME_RANGE = {
   since: string("Start of the range: RFC 3339, or a duration before now such as 24h."),
-  until: string("End of the range (exclusive), in the same format."),
+  until: string("End of the range (exclusive), in the same format as `since`."),
 };

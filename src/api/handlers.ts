@@ -17,8 +17,10 @@ import {
   unchecked,
 } from "./schema.ts";
 
-const keep = string("Which undelivered events are queued: all, or the newest of each alert.");
-const after = duration("The delay before an unacknowledged alert is sent.");
+const keep = string(
+  "Which undelivered events stay in the queue. `all` keeps every event, and `newest` keeps only the latest event of each alert.",
+);
+const after = duration("How long an alert must stay unacknowledged before this handler sends it.");
 const repeat = duration("The interval between reminders.");
 
 export const Handler = named("Handler", {
@@ -42,7 +44,7 @@ export const HandlerBody = named("HandlerBody", {
   topic: maybe(string()),
   kind: maybe(string()),
   match: maybe(string()),
-  options: maybe(options("The options of the kind.")),
+  options: maybe(options("The handler's options, which depend on its `kind`.")),
   group: maybe(unchecked(Grouping)),
   keep: maybe(unchecked(keep)),
   after: maybe(unchecked(after)),
@@ -61,16 +63,20 @@ export type PatchOperation = Static<typeof PatchOperation>;
 export const HandlerKind = named("HandlerKind", {
   name: string(),
   doc: string(),
-  label: string("The name of the service, for people."),
-  "reaches-people": boolean("The kind suits contact methods and `service_configs`."),
+  label: string("The display name of the service."),
+  "reaches-people": boolean(
+    "True if this kind of handler is suitable as a person's contact method, and for `service_configs` in alertmanager.yml.",
+  ),
   options: list(
     object({
       name: string(),
-      takes: string("The type."),
+      takes: string("The type of the option's value."),
       doc: string(),
-      label: string("The label in a form."),
+      label: string("The label of the option in the web UI."),
       secret: boolean(),
-      destination: boolean("The option names who is notified."),
+      destination: boolean(
+        "True if the option specifies who is notified, as a channel or an address does.",
+      ),
     }),
   ),
 });
@@ -78,7 +84,7 @@ export type HandlerKind = Static<typeof HandlerKind>;
 
 const health = oneOf(
   ["unused", "ok", "slow", "broken", "failing"],
-  "slow: the receiver cannot keep up. broken: the handler cannot run.",
+  "The health of the handler. `slow` means that the receiver cannot keep up, and `broken` means that the handler cannot run.",
 );
 const address = { topic: string(), handler: string() };
 
@@ -90,8 +96,12 @@ export const HandlerHealth = named("HandlerHealth", {
   name: optional(string("The name of the person or the receiver.")),
   person: optional(string("The person's ID.")),
   method: optional(string("The contact method or the integration. May be empty.")),
-  reassignable: optional(boolean("Alerts can be reassigned to the handler.")),
-  shownIn: optional(string("For an inline handler, the topic that its script names.")),
+  reassignable: optional(boolean("True if alerts can be reassigned to this handler.")),
+  shownIn: optional(
+    string(
+      "If the handler is defined in a script, this is the topic that the script publishes to.",
+    ),
+  ),
 });
 export type HandlerHealth = Static<typeof HandlerHealth>;
 
@@ -109,17 +119,21 @@ export const HandlerQueue = named("HandlerQueue", {
   inFlight: integer(),
   stopped: object({ matchFalse: integer(), matchError: integer(), silenced: integer() }),
   lastError: string(),
-  broken: string("Why the handler cannot run, or empty."),
+  broken: string("The reason why the handler cannot run. It is empty if the handler can run."),
   health,
   slowed: integer(),
-  perSecond: nullable(number("The rate that the receiver's limit allows.")),
+  perSecond: nullable(
+    number("The number of notifications per second that the receiver's rate limit allows."),
+  ),
   waits: list(object({ reason: string(), events: integer(), next: optional(time()) })),
   groups: optional(list(object({ name: string(), count: integer(), due: time() }))),
 });
 export type HandlerQueue = Static<typeof HandlerQueue>;
 
 const force = query({
-  force: flag("Proceeds even if a topic owner is unreachable or a service is not configured."),
+  force: flag(
+    "Makes the change even if a member that is responsible for the topic is unreachable, or if the handler's service is not configured.",
+  ),
 });
 
 export const endpoints = {
@@ -127,7 +141,11 @@ export const endpoints = {
     id: "listHandlers",
     access: "read",
     summary: "Lists the handlers of all topics, by topic and ID.",
-    query: query({ routes: flag("Adds the on-call handlers that the routes generate.") }),
+    query: query({
+      routes: flag(
+        "Also lists the on-call handlers that are generated from the routes of alertmanager.yml.",
+      ),
+    }),
     response: object({ handlers: list(ListedHandler) }),
   },
   "GET /alerts/topics/:topic/handlers": {
@@ -189,7 +207,8 @@ export const endpoints = {
   "GET /alerts/topics/:topic/handlers/:handler/queue": {
     id: "getHandlerQueue",
     access: "read",
-    summary: "Shows this member's counters and queue of a topic handler or an inline handler.",
+    summary:
+      "Shows a handler's delivery counters and queued notifications on this member. It works for topic handlers and for handlers that are defined in a script.",
     response: HandlerQueue,
     errors: [404],
   },
@@ -204,10 +223,11 @@ export const endpoints = {
   "GET /alerts/health": {
     id: "listHandlerHealth",
     access: "read",
-    summary: "Lists the health of all handlers, each with its worst state on any member.",
+    summary:
+      "Lists the health of all handlers. If members report different states for a handler, the worst state is shown.",
     response: object({
       handlers: list(HandlerHealth),
-      "own-receivers": integer("The number of receivers of health alerts."),
+      "own-receivers": integer("The number of receivers that get Kapacitor's own health alerts."),
     }),
     cacheable: true,
   },

@@ -7,14 +7,14 @@ import { Level, list, map, maybe, named, object, optional } from "./schema.ts";
 import { AlertLinks, HandlerOutcome } from "./topics.ts";
 
 const title = optional(
-  string("The line that stands for the alert. Absent if it equals the message."),
+  string("A one-line title for the alert. It is omitted if it equals the message."),
 );
 
 export const HistoryEvent = named("HistoryEvent", {
   topic: string(),
   id: string(),
   time: time("The timestamp of the data."),
-  at: time("The wall-clock time."),
+  at: time("The time of the event according to the server's clock."),
   level: Level,
   previousLevel: Level,
   message: string(),
@@ -36,9 +36,9 @@ export const HistoryEvent = named("HistoryEvent", {
 export type HistoryEvent = Static<typeof HistoryEvent>;
 
 export const HistoryPage = named("HistoryPage", {
-  events: list(object(Type.Partial(HistoryEvent).properties), "Newest first."),
+  events: list(object(Type.Partial(HistoryEvent).properties), "The events, newest first."),
   matched: optional(boolean("True if the `matcher` parameter was applied.")),
-  next: string("The `after` cursor of the next page. Empty on the last page."),
+  next: string("The cursor to pass as `after` to get the next page. It is empty on the last page."),
 });
 export type HistoryPage = Static<typeof HistoryPage>;
 
@@ -53,20 +53,34 @@ export type NoiseStats = Static<typeof NoiseStats>;
 export const HistorySummary = named("HistorySummary", {
   since: time(),
   until: time(),
-  recordedSince: optional(time("When the history begins, if that is after `since`.")),
+  recordedSince: optional(
+    time(
+      "The time at which the recorded history begins. Present only if it is later than `since`.",
+    ),
+  ),
   completeSince: optional(
-    time("Before this time, the size limit has left only the alerts that involved a person."),
+    time(
+      "The time from which the history is complete. To stay within the size limit, older alerts were deleted unless they involved a person.",
+    ),
   ),
   step: duration(),
-  alerts: integer("Each alert counts once, at its start and with its highest level."),
+  alerts: integer(
+    "The number of alerts in the time range. Each alert is counted once, at the time when it started, under the highest level that it reached.",
+  ),
   recoveries: integer(),
-  meanTimeToRecovery: duration("Empty if no alerts were resolved."),
+  meanTimeToRecovery: duration(
+    "The average time until an alert resolved. It is empty if no alerts resolved.",
+  ),
   counts: list(object({ time: time(), INFO: integer(), WARNING: integer(), CRITICAL: integer() })),
   events: list(
     object({ topic: string(), id: string(), message: string(), title, ...NoiseStats.properties }),
   ),
   tasks: list(NoiseStats),
-  incidents: optional(integer("Alerts of one route group or rule that fired together count once.")),
+  incidents: optional(
+    integer(
+      "The number of incidents. Alerts that fired together in the same route group or rule count as one incident.",
+    ),
+  ),
   rules: optional(list(object({ rule: string(), incidents: integer(), ...NoiseStats.properties }))),
 });
 export type HistorySummary = Static<typeof HistorySummary>;
@@ -84,10 +98,13 @@ const filter = {
   topic: list(string(), "Only events of these topics."),
   id: list(string(), "Only events with these IDs."),
   match: string("A handler match expression, such as level() == CRITICAL."),
-  level: list(string(), "Only changes to these levels. A summary compares the highest level."),
+  level: list(
+    string(),
+    "Selects only changes to these levels. In a summary, it selects alerts by the highest level that they reached.",
+  ),
   text: list(
     string(),
-    "Only events whose message, ID or notes contain all of these, ignoring case.",
+    "Selects only events whose message, ID or notes contain all of these strings. Case is ignored.",
   ),
   ...TIME_RANGE,
 };
@@ -96,7 +113,8 @@ export const endpoints = {
   "GET /alerts/history": {
     id: "listHistory",
     access: "read",
-    summary: "Lists level changes, newest first, with the outcome at each handler.",
+    summary:
+      "Lists the level changes of alerts, newest first, and shows whether each handler sent a notification.",
     query: query({
       ...filter,
       matcher: list(string(), "Only events that match all of these silence matchers."),
@@ -123,7 +141,7 @@ export const endpoints = {
   "GET /alerts/marks": {
     id: "listMarks",
     access: "read",
-    summary: "Lists marks, newest first.",
+    summary: "Lists marks (annotations in the alert history), newest first.",
     query: query(TIME_RANGE),
     response: object({ marks: list(Mark) }),
     errors: [400],
@@ -131,7 +149,8 @@ export const endpoints = {
   "POST /alerts/marks": {
     id: "createMark",
     access: "api",
-    summary: "Creates a mark. With authentication, the user is the authenticated user.",
+    summary:
+      "Creates a mark, which is an annotation in the alert history. If authentication is enabled, the authenticated user is recorded as its author.",
     body: object({ text: string(), time: maybe(time("Default: now.")), user: maybe(string()) }),
     response: Mark,
     errors: [400],
@@ -140,7 +159,7 @@ export const endpoints = {
   "DELETE /alerts/marks/:id": {
     id: "deleteMark",
     access: "api",
-    summary: "Removes a mark.",
+    summary: "Removes a mark (an annotation) from the alert history.",
     errors: [404],
   },
 } satisfies Endpoints;

@@ -18,22 +18,24 @@ export const IncidentEntry = named("IncidentEntry", {
 export type IncidentEntry = Static<typeof IncidentEntry>;
 
 export const AlertTimeline = named("AlertTimeline", {
-  entries: list(IncidentEntry, "Oldest first."),
-  response: string("Who acknowledged the latest firing, as in the on-call report."),
+  entries: list(IncidentEntry, "The entries, oldest first."),
+  response: string("A text that says who acknowledged the alert when it last fired."),
 });
 export type AlertTimeline = Static<typeof AlertTimeline>;
 
 export const Incident = named("Incident", {
-  key: string("The `incident` parameter that lists the group's current alerts."),
+  key: string(
+    "The key of the incident. To list the current alerts of its group, pass it as the `incident` parameter of `GET /alerts/events`.",
+  ),
   title: string(),
   level: Level,
   began: time(),
   ended: nullable(time()),
-  response: string("Who acknowledged, as in the on-call report."),
+  response: string("A text that says who acknowledged the incident."),
   description: string(),
   labels: map(string()),
   links: AlertLinks,
-  size: integer("The number of alerts."),
+  size: integer("The number of alerts in the incident."),
   alerts: list(
     object({
       topic: string(),
@@ -43,27 +45,27 @@ export const Incident = named("Incident", {
       summary: string(),
       response: string(),
       level: Level,
-      changes: optional(list(LevelChange, "Oldest first.")),
+      changes: optional(list(LevelChange, "The level changes, oldest first.")),
       began: time(),
       ended: nullable(time()),
     }),
-    "Firing alerts first. At most 1000.",
+    "Up to 1000 alerts of the incident, with the firing alerts first.",
   ),
   counts: list(
     object({ time: time(), firing: integer() }),
     "The number of firing alerts over time.",
   ),
-  timeline: list(IncidentEntry, "Oldest first."),
+  timeline: list(IncidentEntry, "The entries, oldest first."),
   markdown: string(),
 });
 export type Incident = Static<typeof Incident>;
 
 export const OpenIncident = named("OpenIncident", {
   topic: string(),
-  id: string("The most severe alert."),
+  id: string("The ID of the incident's most severe alert."),
   title: string(),
   level: Level,
-  status: string("Such as `acknowledged by Anna`."),
+  status: string("The status as text, such as `acknowledged by Anna`."),
 });
 export type OpenIncident = Static<typeof OpenIncident>;
 
@@ -95,7 +97,8 @@ export const endpoints = {
   "POST /alerts/incident/notes": {
     id: "addIncidentNote",
     access: "respond",
-    summary: "Adds a note to the incident of an alert. The note is a mark.",
+    summary:
+      "Adds a note to the incident that an alert belongs to. The note is stored as a mark (an annotation) in the alert history.",
     body: object({
       topic: string(),
       id: string(),
@@ -110,7 +113,8 @@ export const endpoints = {
   "GET /oncall/incidents": {
     id: "listOpenIncidents",
     access: "read",
-    summary: "Lists the firing incidents that come with a rota's current shift.",
+    summary:
+      "Lists the firing incidents that you would take over by covering a rota's current shift.",
     query: query({ rota: string("The rota's ID.") }),
     response: object({ incidents: list(OpenIncident) }),
     errors: [404],

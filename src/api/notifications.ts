@@ -28,7 +28,7 @@ export type NotificationState = (typeof NOTIFICATION_STATES)[number];
 
 const state = oneOf(
   NOTIFICATION_STATES,
-  "muted: by a time interval. grouping: waits for its group. scheduled: waits for its step of the escalation. discarded: the receiver has no integrations. Only a whole alert has no-route or unknown.",
+  "The state of the notification. `muted` means that a time interval mutes it. `grouping` means that it is waiting to be sent with its group. `scheduled` means that the escalation has not reached this step yet. `discarded` means that the receiver has no integrations. The states `no-route` and `unknown` apply only to an alert as a whole, never to a single recipient.",
 );
 
 export const RecipientStatus = named("RecipientStatus", {
@@ -36,16 +36,20 @@ export const RecipientStatus = named("RecipientStatus", {
   person: optional(string("The person's ID.")),
   method: string("The service or contact method, such as Slack or SMS. May be empty."),
   state,
-  cause: optional(string("Such as the receiver's error, or the inhibiting alert.")),
+  cause: optional(
+    string(
+      "The reason for the state, such as the receiver's error message or the inhibiting alert.",
+    ),
+  ),
   sent: optional(
     time(
-      "When the receiver last accepted the alert as firing. After the recovery, it may be the first time.",
+      "The time at which the receiver last accepted a firing notification. Once the alert has resolved, this may be the time of the first notification instead.",
     ),
   ),
   recovered: optional(time("When the receiver accepted the recovery.")),
   next: optional(
     time(
-      "The next notification if nothing changes. Unless the state is grouping, other alerts of its group can move it.",
+      "The expected time of the next notification. Other alerts in the same group can change this time, except while the state is `grouping`.",
     ),
   ),
   topic: string(),
@@ -61,9 +65,14 @@ export const AlertNotifications = named("AlertNotifications", {
       name: string(),
       since: time(),
       until: optional(time()),
-      "reassigned-to": optional(string("The name of a person or a receiver.")),
+      "reassigned-to": optional(
+        string("The name of the person or receiver to whom the alert was reassigned."),
+      ),
     }),
   ),
-  recipients: list(RecipientStatus, "One for each integration, handler and contact method."),
+  recipients: list(
+    RecipientStatus,
+    "The delivery status for each integration, handler and contact method.",
+  ),
 });
 export type AlertNotifications = Static<typeof AlertNotifications>;

@@ -11,8 +11,10 @@ export const NightAlert = named("NightAlert", {
   task: string(),
   level: Level,
   message: string(),
-  title: optional(string("The line to show, if it differs from the message.")),
-  time: time("The first notification."),
+  title: optional(
+    string("A one-line title for the alert. It is omitted if it equals the message."),
+  ),
+  time: time("The time of the first notification."),
   woke: list(string(), "The people who were notified between 22:00 and 08:00 in their time zone."),
   notified: list(object({ who: string(), name: string(), kind: string(), time: time() })),
   holder: nullable(object({ who: string("The assignee."), time: time() })),
@@ -24,17 +26,27 @@ export const NightAlert = named("NightAlert", {
 export type NightAlert = Static<typeof NightAlert>;
 
 export const RuleChange = named("RuleChange", {
-  words: string("The suggestion."),
-  leaves: integer("How many alerts would still have woken someone."),
+  words: string("The suggested change to the rule, as text."),
+  leaves: integer(
+    "The number of alerts that would still have woken someone with the suggested change.",
+  ),
   of: integer(),
-  edit: nullable(object({ from: integer("UTF-16 offset."), to: integer(), text: string() })),
+  edit: nullable(
+    object({
+      from: integer("The position in the script at which the edit starts, in UTF-16 code units."),
+      to: integer(),
+      text: string(),
+    }),
+  ),
 });
 export type RuleChange = Static<typeof RuleChange>;
 
 export const NoisyRule = named("NoisyRule", {
   rule: optional(string()),
-  task: string("Empty for posted alerts."),
-  woke: integer("The number of alerts."),
+  task: string(
+    "The ID of the rule's task. It is empty for alerts that another tool has sent to Kapacitor.",
+  ),
+  woke: integer("The number of this rule's alerts that woke someone."),
   incidents: optional(integer()),
   last: time(),
   change: nullable(RuleChange),
@@ -44,23 +56,29 @@ export type NoisyRule = Static<typeof NoisyRule>;
 
 export const RulePages = named("RulePages", {
   rule: string(),
-  task: string("Empty for posted alerts."),
+  task: string(
+    "The ID of the rule's task. It is empty for alerts that another tool has sent to Kapacitor.",
+  ),
   pages: integer("The number of incidents with this rule that paged someone."),
-  unacknowledged: integer("How many of them nobody acknowledged."),
+  unacknowledged: integer("The number of those incidents that nobody acknowledged."),
 });
 export type RulePages = Static<typeof RulePages>;
 
 const spread = (counted: string) =>
   object({
     count: integer(counted),
-    median: nullable(number("Seconds.")),
+    median: nullable(number("The median, in seconds.")),
     p90: nullable(number("The 90th percentile, in seconds.")),
   });
 
 const responseTimes = {
-  incidents: integer("The number of incidents that paged."),
-  acknowledge: spread("How many were acknowledged. The time counts from the first page."),
-  resolve: spread("How many are resolved. The time counts from the start of the incident."),
+  incidents: integer("The number of incidents that paged someone."),
+  acknowledge: spread(
+    "The number of incidents that were acknowledged. The time to acknowledge is measured from the first page.",
+  ),
+  resolve: spread(
+    "The number of incidents that have resolved. The time to resolve is measured from the start of the incident.",
+  ),
 };
 
 export const ResponseTimes = named("ResponseTimes", responseTimes);
@@ -71,14 +89,14 @@ export const ResponseReview = named("ResponseReview", {
   rotas: list(object({ id: string(), ...responseTimes })),
   people: list(
     object({ id: string(), name: string(), ...responseTimes }),
-    "Only a person's own pages and acknowledgements count.",
+    "The response times of each person, based only on that person's own pages and acknowledgements.",
   ),
 });
 export type ResponseReview = Static<typeof ResponseReview>;
 
 export const Night = named("Night", {
   from: integer("The local hour at which the night starts."),
-  until: integer("The hour of the next day at which it ends."),
+  until: integer("The local hour at which the night ends on the following day."),
 });
 export type Night = Static<typeof Night>;
 
@@ -93,16 +111,21 @@ export const NightReport = named("NightReport", {
   incidents: optional(
     list(
       NightAlert,
-      "One entry for the alerts of each incident. Its message names and counts their rules.",
+      "The alerts, combined into one entry per incident. The message of an entry lists the rules involved, with their counts.",
     ),
   ),
   rules: list(NoisyRule),
   pages: optional(
-    list(RulePages, "The rules that paged in this period, most unacknowledged first."),
+    list(
+      RulePages,
+      "The rules that paged someone in this period. The rules with the most unacknowledged incidents come first.",
+    ),
   ),
   response: optional(ResponseReview),
-  gaps: optional(list(string(), "Sentences that say which part of the period may be missing.")),
-  csv: optional(string("The table that the csv parameter selects.")),
+  gaps: optional(
+    list(string(), "Warnings about parts of the period for which the report may be incomplete."),
+  ),
+  csv: optional(string("The table that was requested with the `csv` parameter, as CSV text.")),
 });
 export type NightReport = Static<typeof NightReport>;
 
@@ -110,14 +133,21 @@ export const endpoints = {
   "GET /oncall/report": {
     id: "getOncallReport",
     access: "read",
-    summary: "Lists the alerts that notified people, and the rules that woke them most in 30 days.",
+    summary:
+      "Returns the on-call report. It lists the alerts that notified people, and the rules that woke people most often over 30 days.",
     query: query({
       rota: string("A rota ID. Default: all rotas."),
-      from: string("RFC 3339, or a duration before now. Default: one day before until."),
-      until: string("In the same format as from. Default: now."),
+      from: string(
+        "The start of the report, as an RFC 3339 time or a duration before now. Default: one day before `until`.",
+      ),
+      until: string("The end of the report, in the same format as `from`. Default: now."),
       csv: oneOf(["incidents", "times"], "Adds the incidents or the response times as CSV."),
-      brief: boolean("Skips the 30 days that `rules` and the time of the last night page need."),
-      tried: flag("Backtests other thresholds if a delay would not help. Takes a few seconds."),
+      brief: boolean(
+        "Reads only the requested period instead of 30 days of history. The report then omits the noisiest rules (`rules`) and the time of the last page at night.",
+      ),
+      tried: flag(
+        "Runs backtests to suggest a better threshold for noisy rules that a delay would not fix. This takes a few seconds.",
+      ),
     }),
     response: NightReport,
     errors: [400, 404],
@@ -125,7 +155,7 @@ export const endpoints = {
   "GET /oncall/night": {
     id: "getNight",
     access: "read",
-    summary: "Shows the hours that count as night.",
+    summary: "Shows which hours the on-call report treats as night.",
     response: Night,
   },
 } satisfies Endpoints;

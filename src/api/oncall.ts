@@ -7,9 +7,11 @@ import { boolean, duration, integer, oneOf, string, time } from "./scalars.ts";
 import { Level, list, maybe, named, nullable, object, optional, options } from "./schema.ts";
 
 export const ContactMethod = named("ContactMethod", {
-  kind: string("A handler kind."),
+  kind: string("The kind of handler that sends the notification, such as `slack`."),
   after: optional(duration("The delay before this method is tried.")),
-  levels: optional(list(Level, "The alert levels for which it is used. Default: all.")),
+  levels: optional(
+    list(Level, "The alert levels for which this contact method is used. Default: all."),
+  ),
   options: optional(options()),
 });
 export type ContactMethod = Static<typeof ContactMethod>;
@@ -26,16 +28,21 @@ export const Person = named("Person", {
 export type Person = Static<typeof Person>;
 
 export const PersonChange = named("PersonChange", {
-  away: optional(list(string(), "Replaces the time off.")),
+  away: optional(list(string(), "Replaces the person's periods of time off.")),
   methods: optional(
     list(
       ContactMethod,
-      "Replaces `ways`. Only addresses at the services of `/oncall/contact-services`, their delays and levels, and the order can change.",
+      "Replaces the person's contact methods (`ways`). You can reorder the methods. You can change addresses, delays and levels only for the services that `/oncall/contact-services` lists.",
     ),
   ),
   phones: optional(
     list(
-      object({ way: integer("The number of a twilio contact method, from 1."), number: string() }),
+      object({
+        way: integer(
+          "The position of a Twilio contact method in the person's list, starting at 1.",
+        ),
+        number: string(),
+      }),
     ),
   ),
 });
@@ -48,10 +55,16 @@ export const Rota = named("Rota", {
   turn: string("The shift length and the handoff time."),
   start: optional(string("A day on which the first person's shift begins.")),
   from: optional(string("The first day or time at which the rota applies.")),
-  until: optional(string("The rota's last day, or the time of its end.")),
+  until: optional(
+    string("The last day on which the rota applies, or the exact time at which it ends."),
+  ),
   hours: optional(string("When the rota applies. Default: around the clock.")),
-  holidays: optional(list(string(), "Dates that count as outside the hours.")),
-  rest: optional(string("The ID of the off-hours rota.")),
+  holidays: optional(
+    list(string(), "Dates on which the rota does not apply, as if they were outside its `hours`."),
+  ),
+  rest: optional(
+    string("The ID of another rota that takes over whenever this rota does not apply."),
+  ),
   announce: optional(
     object({
       kind: string("The handler kind that announces handoffs."),
@@ -63,7 +76,9 @@ export type Rota = Static<typeof Rota>;
 
 export const ExportedRota = named("ExportedRota", {
   ...Rota.properties,
-  "prune-swaps": optional(boolean("True if the rota has swaps from a file with this key.")),
+  "prune-swaps": optional(
+    boolean("True if some of the rota's swaps were created from a file that sets `prune-swaps`."),
+  ),
   swaps: optional(
     list(
       object({ who: optional(string()), nobody: optional(boolean()), from: time(), until: time() }),
@@ -89,10 +104,10 @@ const span = { from: time(), until: time() };
 export const Swap = named("Swap", {
   id: string(),
   rota: string(),
-  who: string("Empty if the swap puts nobody on call."),
+  who: string("The person who covers the shift. It is empty if nobody is on call during the swap."),
   ...span,
   by: string(),
-  asked: boolean("The swap has been requested but not accepted yet."),
+  asked: boolean("True if the swap has been requested but not accepted yet."),
 });
 export type Swap = Static<typeof Swap>;
 
@@ -100,13 +115,13 @@ export const SwapResult = named("SwapResult", {
   ...Swap.properties,
   warning: optional(
     string(
-      "Present if the person has time off during the swap or holds two escalation steps, or if nobody is paged.",
+      "A warning about the swap. It is present if the person has time off during the swap, if the person would be on two escalation steps, or if nobody would be paged.",
     ),
   ),
   alerts: optional(
     list(
       object({ topic: string(), event: string() }),
-      "Acknowledged alerts that moved with the shift.",
+      "The acknowledged alerts that were handed over to the new person on call.",
     ),
   ),
 });
@@ -118,29 +133,41 @@ export const PageBody = named("PageBody", {
   ),
   rota: optional(string("ID of the rota to page.")),
   receiver: optional(
-    string("A receiver with rota_configs. Only its steps and its fallback are paged."),
+    string(
+      "The name of the receiver to page, which must have `rota_configs`. Only the receiver's escalation steps and its fallback are paged.",
+    ),
   ),
   message: string(),
-  user: maybe(string("Ignored if authentication is enabled.")),
+  user: maybe(
+    string(
+      "The name of the user who makes the request. It is ignored if authentication is enabled.",
+    ),
+  ),
 });
 export type PageBody = Static<typeof PageBody>;
 
 const PageResult = object({
   topic: string(),
   event: string("The ID of the new alert."),
-  receiver: optional(string("The receiver whose steps the page follows.")),
+  receiver: optional(string("The receiver whose escalation steps are used for this page.")),
 });
 export type PageResult = Static<typeof PageResult>;
 
 export const SwapBody = named("SwapBody", {
   rota: string(),
   who: optional(string("ID of the person who covers the shift. Required without `nobody`.")),
-  nobody: maybe(boolean("Puts nobody on call, for example on a public holiday.")),
+  nobody: maybe(
+    boolean("Leaves the rota without anyone on call, for example on a public holiday."),
+  ),
   from: maybe(time("Default: now.")),
   until: maybe(time("Default: the end of the shift.")),
   duration: maybe(duration()),
   "keep-alerts": maybe(boolean("Leaves acknowledged alerts with the previous person on call.")),
-  user: maybe(string("Ignored if authentication is enabled.")),
+  user: maybe(
+    string(
+      "The name of the user who makes the request. It is ignored if authentication is enabled.",
+    ),
+  ),
 });
 export type SwapBody = Static<typeof SwapBody>;
 
@@ -148,7 +175,7 @@ export const CoverageProblem = named("CoverageProblem", {
   rota: string(),
   kind: oneOf(
     ["gap", "absence", "no-way"],
-    "Nobody is on call, has time off, or cannot be notified.",
+    "The kind of problem. `gap` means that nobody is on call. `absence` means that the person on call has time off. `no-way` means that the person cannot be notified.",
   ),
   ...span,
   who: optional(string()),
@@ -159,15 +186,21 @@ export type CoverageProblem = Static<typeof CoverageProblem>;
 export const EscalationGap = named("EscalationGap", {
   rota: string(),
   ...span,
-  who: optional(string("The person who holds two steps. Absent if nobody is paged.")),
+  who: optional(
+    string(
+      "The person who is on two escalation steps at the same time. It is omitted if the problem is that nobody would be paged.",
+    ),
+  ),
   says: string(),
 });
 
 export const Handoff = named("Handoff", {
-  count: integer("The shift length, in units."),
+  count: integer("The length of a shift, in the unit given by `unit`."),
   unit: oneOf(["hours", "days", "weeks", "months"]),
-  day: integer("For weeks, the weekday, where 0 is Monday. For months, the day of the month."),
-  time: string("Such as 09:00."),
+  day: integer(
+    "The day of the handoff. For shifts measured in weeks, it is the weekday, where 0 is Monday. For shifts measured in months, it is the day of the month.",
+  ),
+  time: string("The time of day of the handoff, such as 09:00."),
 });
 export type Handoff = Static<typeof Handoff>;
 
@@ -178,20 +211,30 @@ export const RotaSchedule = named("RotaSchedule", {
   turns: list(Shift),
   swaps: list(Swap),
   escalation: optional(list(string(), "The people whom an alert would escalate to now, in order.")),
-  "fallback-after": optional(duration("When a receiver without `next` notifies its fallback.")),
+  "fallback-after": optional(
+    duration(
+      "How long the person on call has to respond before the fallback is notified, if the receiver does not set `next`.",
+    ),
+  ),
   handoff: optional(Handoff),
 });
 export type RotaSchedule = Static<typeof RotaSchedule>;
 
 export const CalendarAddress = named("CalendarAddress", {
   path: nullable(string()),
-  url: optional(string("Present if [http] public-url is set.")),
+  url: optional(
+    string(
+      "The full URL of the calendar. Present only if `public-url` is set in the `[http]` section.",
+    ),
+  ),
 });
 export type CalendarAddress = Static<typeof CalendarAddress>;
 
 export const TestNotification = named("TestNotification", {
   who: string(),
-  way: integer("The number of the contact method from 1, or 0 if the person has none."),
+  way: integer(
+    "The position of the contact method in the person's list, starting at 1. It is 0 if the person has no contact methods.",
+  ),
   kind: string(),
   error: optional(string()),
   steps: optional(list(string(), "The escalation steps that can page the person.")),
@@ -199,20 +242,28 @@ export const TestNotification = named("TestNotification", {
 export type TestNotification = Static<typeof TestNotification>;
 
 const exported = query({
-  export: boolean("Adds the start and the swaps that reproduce the schedule."),
+  export: boolean(
+    "Includes `start` and `swaps` in the response, so that the same schedule can be recreated from it.",
+  ),
 });
 
 const calendarQuery = query({
-  rota: string("Selects all shifts of a rota. Default: the person's own shifts in all rotas."),
+  rota: string(
+    "The ID of a rota, for a calendar with all shifts of that rota. By default, the calendar has the person's own shifts in all rotas.",
+  ),
 });
 
-const range = { from: time("Default: now."), until: time("Default: four weeks after from.") };
+const range = {
+  from: time("The start of the time range. Default: now."),
+  until: time("The end of the time range. Default: four weeks after `from`."),
+};
 
 export const endpoints = {
   "GET /oncall": {
     id: "getOncall",
     access: "read",
-    summary: "Shows for each rota who is on call now and next, its shifts and its swaps.",
+    summary:
+      "Shows the shifts and swaps of each rota (on-call schedule), and who is on call now and next.",
     query: query({ rota: string("A rota ID. Default: all rotas."), ...range }),
     response: object({
       ...span,
@@ -220,7 +271,10 @@ export const endpoints = {
       problems: list(CoverageProblem),
       "escalation-gaps": optional(list(EscalationGap)),
       "level-gaps": optional(
-        list(CoverageProblem, "People without a contact method for the level of their alerts."),
+        list(
+          CoverageProblem,
+          "The people who can be paged at an alert level for which they have no contact method.",
+        ),
       ),
     }),
     errors: [400, 404],
@@ -229,7 +283,8 @@ export const endpoints = {
   "POST /oncall/swaps": {
     id: "createSwap",
     access: "respond",
-    summary: "Assigns all or part of a shift to a person, who must accept a current shift.",
+    summary:
+      "Assigns all or part of a shift to another person. If the shift is in progress, that person must accept the swap.",
     body: SwapBody,
     response: SwapResult,
     errors: [400, 404, 503],
@@ -280,7 +335,8 @@ export const endpoints = {
   "PATCH /people/:id": {
     id: "updatePerson",
     access: "respond",
-    summary: "Changes time off and contact methods. Responders can change only their own.",
+    summary:
+      "Changes a person's time off and contact methods. Users with only the `respond` permission cannot change other people.",
     body: PersonChange,
     response: Person,
     errors: [400, 404],
@@ -294,7 +350,9 @@ export const endpoints = {
         object({
           id: string(),
           kind: string(),
-          option: string("The option that takes the address."),
+          option: string(
+            "The name of the handler option that holds the person's address at this service.",
+          ),
         }),
       ),
     }),
@@ -303,8 +361,10 @@ export const endpoints = {
     id: "testContactMethod",
     access: "respond",
     summary:
-      "Sends a test notification through a contact method. Responders can test only their own.",
-    body: object({ way: integer("The number of the contact method, from 1.") }),
+      "Sends a test notification through a contact method. Users with only the `respond` permission cannot test other people's contact methods.",
+    body: object({
+      way: integer("The position of the contact method in the person's list, starting at 1."),
+    }),
     response: TestNotification,
     errors: [400, 404],
     statuses: { 429: "The person has had too many tests in the last hour." },
@@ -336,7 +396,7 @@ export const endpoints = {
     id: "listStepsOfPerson",
     access: "api",
     summary:
-      "Lists the receivers and handlers whose escalation steps name a person, and so prevent deleting them.",
+      "Lists the receivers and handlers that have a person in their escalation steps. The person cannot be deleted while there are any.",
     response: object({ steps: list(string()) }),
     errors: [404],
   },
@@ -366,7 +426,7 @@ export const endpoints = {
     id: "saveRota",
     access: "api",
     summary:
-      "Creates or replaces a rota. Without start, the person on call keeps the current shift.",
+      "Creates or replaces a rota. If you omit `start`, the person who is on call keeps the current shift.",
     body: RotaBody,
     response: Rota,
     errors: [400, 503],
@@ -376,7 +436,9 @@ export const endpoints = {
     access: "api",
     summary: "Deletes a rota.",
     errors: [404],
-    statuses: { 409: "A handler uses the rota, or it is the off-hours rota of another rota." },
+    statuses: {
+      409: "The rota is still in use, either by a handler or as another rota's off-hours rota.",
+    },
   },
   "POST /rotas/preview": {
     id: "previewRota",
@@ -391,10 +453,15 @@ export const endpoints = {
     id: "testRota",
     access: "team",
     summary:
-      "Sends a test notification to everyone in a rota, its off-hours rotas and its escalation steps.",
+      "Sends a test notification to everyone in a rota. The people in its off-hours rotas and escalation steps get one too.",
     response: object({
       sent: list(TestNotification),
-      warnings: optional(list(string(), "Who was not tested, and whom real alerts would miss.")),
+      warnings: optional(
+        list(
+          string(),
+          "Warnings about people who were not tested, and about people whom real alerts would not reach.",
+        ),
+      ),
     }),
     errors: [404],
   },

@@ -14,8 +14,8 @@ export interface Operation extends Endpoint {
 
 const ERRORS: Readonly<Record<number, string>> = {
   400: "The request is invalid.",
-  401: "The credentials are wrong, or do not allow this.",
-  403: "This is not allowed.",
+  401: "The credentials are wrong, or do not permit this operation.",
+  403: "The operation is not permitted.",
   404: "Not found.",
   413: "The body is too large.",
   415: "The encoding or the type of the body is not supported.",

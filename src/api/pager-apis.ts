@@ -13,20 +13,24 @@ const identifier = (description: string) =>
 export const PagerDutyEvent = named("PagerDutyEvent", {
   routing_key: lenient("The integration key, unless it is in the header X-Routing-Key."),
   event_action: oneOf(["trigger", "acknowledge", "resolve"]),
-  dedup_key: identifier("Identifies the alert. A trigger without one gets a random one."),
+  dedup_key: identifier(
+    "The key that identifies the alert. If a `trigger` event has no key, a random key is generated.",
+  ),
   payload: maybe(
     object({
-      summary: lenient("Required for a trigger."),
-      severity: lenient("warning or info. Any other value means critical."),
-      source: lenient("A label."),
-      component: lenient("A label."),
-      group: lenient("A label."),
-      class: lenient("A label."),
-      custom_details: lenient("Annotations."),
+      summary: lenient("The summary of the alert. It is required if `event_action` is `trigger`."),
+      severity: lenient(
+        "The severity of the alert. Any value other than `warning` or `info` is treated as critical.",
+      ),
+      source: lenient("Becomes a label of the alert."),
+      component: lenient("Becomes a label of the alert."),
+      group: lenient("Becomes a label of the alert."),
+      class: lenient("Becomes a label of the alert."),
+      custom_details: lenient("The entries become annotations of the alert."),
     }),
   ),
   client: lenient("The name of the sender."),
-  client_url: lenient("The alert's URL at the sender."),
+  client_url: lenient("A link to the alert in the tool that sent it."),
   links: lenient("A list of objects with href and text."),
   images: lenient("A list of objects with src."),
 });
@@ -35,14 +39,16 @@ export type PagerDutyEvent = Static<typeof PagerDutyEvent>;
 export const OpsgenieAlert = named("OpsgenieAlert", {
   message: lenient("The summary. Required."),
   alias: identifier("Identifies the alert. Default: the requestId of the response."),
-  description: lenient("An annotation."),
-  note: lenient("An annotation."),
-  details: lenient("Annotations."),
-  priority: lenient("P3 and P4 mean warning, and P5 info. Any other value means critical."),
-  source: lenient("A label."),
-  entity: lenient("A label."),
-  tags: lenient("A list, which becomes one label."),
-  responders: lenient("A list, whose names become one label."),
+  description: lenient("Becomes an annotation of the alert."),
+  note: lenient("Becomes an annotation of the alert."),
+  details: lenient("The entries become annotations of the alert."),
+  priority: lenient(
+    "The priority determines the severity. P3 and P4 become warning, P5 becomes info, and any other value becomes critical.",
+  ),
+  source: lenient("Becomes a label of the alert."),
+  entity: lenient("Becomes a label of the alert."),
+  tags: lenient("A list of tags, which are joined into one label."),
+  responders: lenient("A list of responders, whose names are joined into one label."),
 });
 export type OpsgenieAlert = Static<typeof OpsgenieAlert>;
 
@@ -98,7 +104,8 @@ export const endpoints = {
   "GET /v2/alerts/requests/:id": {
     id: "getOpsgenieRequest",
     ...opsgenie,
-    summary: "Returns the status of a request of the integration key, and the ID of its alert.",
+    summary:
+      "Returns the status of an earlier request that was made with the same integration key, and the ID of the alert concerned.",
     query: query({ apiKey }),
     status: 200,
     response: object({
@@ -116,29 +123,33 @@ export const endpoints = {
   "POST /v2/alerts/:alias/acknowledge": {
     id: "acknowledgeOpsgenieAlert",
     ...opsgenieAction,
-    summary: "Acknowledges an alert of the integration key.",
-    body: object({ user: lenient("Who acknowledges."), note: lenient("A comment.") }),
+    summary: "Acknowledges an alert that was created with the same integration key.",
+    body: object({
+      user: lenient("The name of the user who acknowledges the alert."),
+      note: lenient("A comment."),
+    }),
   },
   "POST /v2/alerts/:alias/unacknowledge": {
     id: "unacknowledgeOpsgenieAlert",
     ...opsgenieAction,
-    summary: "Takes back an acknowledgement of the integration key.",
+    summary: "Withdraws an acknowledgement that was made with the same integration key.",
   },
   "PUT /v2/alerts/:alias/priority": {
     id: "setOpsgeniePriority",
     ...opsgenieAction,
-    summary: "Fires a second alert if the priority means a higher severity.",
+    summary:
+      "Accepts a new priority for an alert. If the new priority maps to a higher severity, a second alert fires with that severity.",
     body: object({ priority: oneOf(["P1", "P2", "P3", "P4", "P5"]) }),
   },
   "POST /v2/alerts/:alias/close": {
     id: "closeOpsgenieAlert",
     ...opsgenieAction,
-    summary: "Resolves an alert of the integration key.",
+    summary: "Resolves an alert that was created with the same integration key.",
   },
   "POST /v2/alerts/:alias/notes": {
     id: "setOpsgenieNote",
     ...opsgenieAction,
-    summary: "Sets the annotation note of a firing alert.",
+    summary: "Sets the `note` annotation of a firing alert.",
     body: object({ note: string() }),
   },
   "PUT /v2/alerts/:alias/message": {

@@ -60,7 +60,9 @@ export const endpoints = {
     atRoot: true,
     summary: "Shows the rules that query Prometheus, by group, with their alerts.",
     query: query({
-      type: string("alert or record. There are no recording rules."),
+      type: string(
+        "The type of rules to return: `alert` or `record`. Kapacitor has no recording rules, so `record` selects nothing.",
+      ),
       "rule_name[]": list(string(), "Only rules with these names."),
       "rule_group[]": list(string(), "Only groups with these names."),
       "file[]": list(string(), "Only groups from these files."),
@@ -78,7 +80,8 @@ export const endpoints = {
     id: "listPrometheusAlerts",
     access: "read",
     atRoot: true,
-    summary: "Shows the firing and pending alerts of rules, and the alerts that were posted.",
+    summary:
+      "Shows the firing and pending alerts of Kapacitor's rules, and the alerts that other tools have posted to Kapacitor.",
     response: object({ status, data: object({ alerts: list(PrometheusAlert) }) }),
   },
   "GET /api/v1/status/buildinfo": {
@@ -94,13 +97,18 @@ export const endpoints = {
     summary: "Lists the metrics that each [[prometheus]] server has seen in the last hour.",
     response: object({
       databases: list(object({ name: string(), metrics: list(string()), error: string() })),
-      configured: optional(boolean("False if there is only the built-in server on localhost.")),
+      configured: optional(
+        boolean(
+          "False if no Prometheus server is configured, so that only the default server on localhost is used.",
+        ),
+      ),
     }),
   },
   "GET /prometheus/rule-settings": {
     id: "getPrometheusRuleSettings",
     access: "read",
-    summary: "Shows the [prometheus-rules] settings, with which rule files are converted to tasks.",
+    summary:
+      "Shows the `[prometheus-rules]` settings, which control how rule files are converted to tasks.",
     response: RuleSettings,
   },
   "GET /prometheus/labels": {

@@ -7,22 +7,33 @@ import { list, named, object, optional } from "./schema.ts";
 const status = {
   health: oneOf(
     ["unused", "ok", "unknown", "slow", "broken", "failing"],
-    "unknown: a member did not respond, or the last attempt before a restart failed.",
+    "The health of the receiver. It is `unknown` if a member did not respond, or if the last delivery attempt before a restart failed.",
   ),
-  reason: string("Empty if nothing is wrong."),
+  reason: string("A description of the problem. It is empty if nothing is wrong."),
   waiting: integer("The number of queued notifications."),
-  "last-sent": optional(time("Absent if the history has no notification.")),
+  "last-sent": optional(
+    time("The time of the last notification. It is omitted if the alert history contains none."),
+  ),
 };
 const address = { topic: string(), handler: string() };
 
 export const ReceiverStatus = named("ReceiverStatus", {
   name: string(),
-  source: oneOf(["route", "configuration", "script", "handler"], "Where it is defined."),
-  team: optional(string("The team whose routes have it.")),
-  integrations: list(string(), "Such as Slack #ops. Empty if it discards its alerts."),
-  "used-by": list(string(), "The tasks and topics that name it. Empty for a receiver of routes."),
+  source: oneOf(["route", "configuration", "script", "handler"], "Where the receiver is defined."),
+  team: optional(string("The team whose alertmanager.yml defines the receiver.")),
+  integrations: list(
+    string(),
+    "The receiver's destinations, such as `Slack #ops`. The list is empty if the receiver discards its alerts.",
+  ),
+  "used-by": list(
+    string(),
+    "The tasks and topics that use the receiver. The list is empty for receivers that are defined in alertmanager.yml.",
+  ),
   test: optional(
-    object(address, { description: "The body for POST /alerts/tests. Absent for routes." }),
+    object(address, {
+      description:
+        "The request body with which `POST /alerts/tests` tests this receiver. It is omitted for receivers that are defined in alertmanager.yml.",
+    }),
   ),
   ...status,
 });
@@ -32,8 +43,8 @@ export const HandlerStatus = named("HandlerStatus", { ...address, ...status });
 export type HandlerStatus = Static<typeof HandlerStatus>;
 
 export const ReceiverList = named("ReceiverList", {
-  receivers: list(ReceiverStatus, "With the worst health first."),
-  handlers: list(HandlerStatus, "The topic handlers, with the worst health first."),
+  receivers: list(ReceiverStatus, "The receivers, with the least healthy first."),
+  handlers: list(HandlerStatus, "The topic handlers, with the least healthy first."),
   unreachable: list(string(), "The API addresses of the members that did not respond."),
 });
 export type ReceiverList = Static<typeof ReceiverList>;

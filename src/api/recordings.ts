@@ -11,19 +11,24 @@ const job = {
   date: time(),
   error: string(),
   status: oneOf(["running", "finished", "failed"]),
-  progress: number("From 0 to 1."),
+  progress: number("The fraction of the work that is done, from 0 to 1."),
 };
-const onRequest = string("Returned only if `fields` names it. Empty if unknown.");
+const onRequest = string(
+  "This field is returned only if you request it with the `fields` parameter. It is empty if the value is unknown.",
+);
 const recording = { type: TaskType, size: integer("In bytes."), ...job };
 const replay = {
   task: string(),
-  recording: string("Empty for a replay of a query."),
+  recording: string(
+    "The ID of the replayed recording. It is empty if the data came directly from a query.",
+  ),
   "recording-time": boolean(),
   clock: oneOf(["fast", "real"]),
   ...job,
 };
 
-const PARTITION = "The only partition of the cluster whose points the recording has.";
+const PARTITION =
+  "In a partitioned cluster, the partition that was recorded. The recording has no points from other partitions.";
 
 export const Recording = named("Recording", {
   ...identity,
@@ -35,7 +40,11 @@ export type Recording = Static<typeof Recording>;
 export const ListedRecording = named("ListedRecording", {
   ...identity,
   ...optionals({ ...recording, started: onRequest, task: onRequest }),
-  partition: optional(string(`${PARTITION} Returned only if \`fields\` names it.`)),
+  partition: optional(
+    string(
+      `${PARTITION} This field is returned only if you request it with the \`fields\` parameter.`,
+    ),
+  ),
 });
 export type ListedRecording = Static<typeof ListedRecording>;
 
@@ -48,13 +57,22 @@ export const ListedReplay = named("ListedReplay", {
 });
 export type ListedReplay = Static<typeof ListedReplay>;
 
-const id = maybe(string("Random when empty."));
+const id = maybe(string("The ID to use. If it is empty, a random ID is generated."));
 const task = maybe(string());
 const range = { start: maybe(time()), stop: maybe(time()) };
-const source = { query: maybe(string()), cluster: maybe(string("The name of an InfluxDB.")) };
+const source = {
+  query: maybe(string()),
+  cluster: maybe(string("The name of the `[[influxdb]]` entry to query.")),
+};
 const pace = {
-  "recording-time": maybe(boolean("Keeps the recorded times.")),
-  clock: maybe(string("fast (default) or real.")),
+  "recording-time": maybe(
+    boolean("Keeps the original timestamps instead of shifting them to the present."),
+  ),
+  clock: maybe(
+    string(
+      "The replay speed. `fast` (the default) replays as fast as possible, and `real` replays at the recorded speed.",
+    ),
+  ),
 };
 const type = maybe(string("stream or batch."));
 const started = <T>(response: T) => ({ response, status: 201, errors: [400, 404, 500] });
@@ -71,7 +89,8 @@ export const endpoints = {
   "POST /recordings/stream": {
     id: "recordStream",
     access: "api",
-    summary: "Records the points of a stream task until a point after `stop` arrives.",
+    summary:
+      "Records the input of a stream task. The recording ends when a point arrives whose timestamp is later than `stop`.",
     body: object({ id, task, stop: range.stop }),
     ...started(Recording),
   },
@@ -149,7 +168,8 @@ export const endpoints = {
   "DELETE /replays/:id": {
     id: "deleteReplay",
     access: "api",
-    summary: "Deletes the record of a replay, if it exists. A running replay continues.",
+    summary:
+      "Removes a replay from the list, if it exists. This does not stop a replay that is running.",
     pattern: "/replays/*",
     errors: [400],
   },

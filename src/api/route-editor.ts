@@ -5,15 +5,29 @@ import { type Endpoints, query } from "./endpoint.ts";
 import { boolean, integer, oneOf, string } from "./scalars.ts";
 import { list, map, named, object, optional } from "./schema.ts";
 
-const TEAM = string("The team whose file is meant. Default: the main file.");
-const path = list(integer(), "The index of the route at each depth. Empty for the root.");
+const TEAM = string(
+  "Selects this team's alertmanager.yml. By default, the main alertmanager.yml is used.",
+);
+const path = list(
+  integer(),
+  "The position of the route in the tree, as a list of child indexes starting from the root. The list is empty for the root route.",
+);
 
 export const RouteSettings = named("RouteSettings", {
   matchers: optional(list(string())),
-  level: optional(list(string(), "critical, warning or info. Empty for all levels.")),
+  level: optional(
+    list(
+      string(),
+      "The levels that the route matches: `critical`, `warning` or `info`. An empty list matches all levels.",
+    ),
+  ),
   receiver: optional(string()),
   continue: optional(boolean()),
-  teams: optional(string("`also` or `instead`, in a top-level route of the main file.")),
+  teams: optional(
+    string(
+      "Lets a top-level route of the main alertmanager.yml handle the alerts of teams. With `also`, the team's own routes get the alerts too. With `instead`, they do not.",
+    ),
+  ),
   group_by: optional(list(string())),
   group_wait: optional(string()),
   group_interval: optional(string()),
@@ -30,7 +44,10 @@ export const IntegrationForm = named("IntegrationForm", {
     object({
       key: string(),
       label: string(),
-      kind: oneOf(["text", "secret", "flag", "steps"], "The value of `steps` is a JSON list."),
+      kind: oneOf(
+        ["text", "secret", "flag", "steps"],
+        "The kind of form field. A field of the kind `steps` takes a JSON list as its value.",
+      ),
       example: optional(string()),
     }),
   ),
@@ -39,19 +56,33 @@ export type IntegrationForm = Static<typeof IntegrationForm>;
 
 export const FileIntegration = named("FileIntegration", {
   type: string(),
-  index: integer("Its position among the receiver's integrations of this type."),
-  values: map(string(), "The fields of its form, except secrets."),
+  index: integer(
+    "The position of the integration among the receiver's integrations of the same type.",
+  ),
+  values: map(
+    string(),
+    "The integration's settings that can be edited in the web UI, without secrets.",
+  ),
 });
 export type FileIntegration = Static<typeof FileIntegration>;
 
 export const RouteFile = named("RouteFile", {
-  "loaded-from": optional(string("The path, if a member loads the file. It is then read-only.")),
-  revision: optional(string("Present if the caller can edit the file.")),
-  routes: list(object({ path, settings: RouteSettings }), "Without inherited settings."),
+  "loaded-from": optional(
+    string(
+      "The path of the file, if a member loads it from disk. Such a file cannot be edited through the API.",
+    ),
+  ),
+  revision: optional(
+    string("The current revision of the file. Present only if the caller can edit the file."),
+  ),
+  routes: list(
+    object({ path, settings: RouteSettings }),
+    "The routes, each with its own settings. Settings that a route inherits from its parent are not included.",
+  ),
   receivers: list(
     object({
       name: string(),
-      used: boolean("A route or a fallback names it."),
+      used: boolean("True if the receiver is used by a route or as a fallback."),
       integrations: list(FileIntegration),
     }),
   ),
@@ -77,7 +108,12 @@ export const RouteEdit = named("RouteEdit", {
   receiver: optional(string()),
   type: optional(string()),
   index: optional(integer()),
-  values: optional(map(string(), "Here and in `settings`, an empty value removes its key.")),
+  values: optional(
+    map(
+      string(),
+      "The settings of the integration. To remove a key from the file, give it an empty value. This also works in `settings`.",
+    ),
+  ),
 });
 export type RouteEdit = Static<typeof RouteEdit>;
 
@@ -91,16 +127,21 @@ export type RouteEditBody = Static<typeof RouteEditBody>;
 export const RoutePreview = named("RoutePreview", {
   moves: list(
     object({ rule: string(), alerts: integer(), before: list(string()), after: list(string()) }),
-    "The firing alerts whose receivers change, by rule.",
+    "The firing alerts that would go to different receivers after the edit, grouped by rule.",
   ),
   warnings: list(string()),
   effects: optional(
-    list(string(), "Who else loses alerts, by the rules, recent alerts and routes."),
+    list(
+      string(),
+      "Other recipients who would stop getting alerts after the edit. The prediction is based on the rules, the recent alerts and the routes.",
+    ),
   ),
 });
 export type RoutePreview = Static<typeof RoutePreview>;
 
-const statuses = { 409: "The file has changed since that revision, or a member loads it." };
+const statuses = {
+  409: "The file has changed since the given `revision`, or it is read-only because a member loads it from disk.",
+};
 
 export const endpoints = {
   "GET /alerts/routes/file": {
@@ -113,27 +154,37 @@ export const endpoints = {
   "GET /alerts/routes/export": {
     id: "exportRouteFile",
     access: "team",
-    summary: "Returns one alertmanager.yml with references in place of its secrets.",
+    summary:
+      "Returns the text of one alertmanager.yml. Each secret is replaced with a reference to its stored value.",
     query: query({ team: TEAM }),
     response: object({
       text: string(),
       templates: list(object({ name: string(), text: string() })),
-      digest: string("The SHA-256 of the text with its secrets."),
-      origin: optional(string("Identifies this cluster, if the text has no references that do.")),
+      digest: string("The SHA-256 hash of the original text, including its secrets."),
+      origin: optional(
+        string(
+          "An identifier of the cluster that exported the file. Present only if the text contains no references to secrets.",
+        ),
+      ),
       known: optional(
         list(
           string(),
           "The first 12 digits of the SHA-256 of each recently applied or exported file.",
         ),
       ),
-      "known-for-ms": optional(integer("How far back `known` reaches, in milliseconds.")),
+      "known-for-ms": optional(
+        integer("The length of the period that the `known` list covers, in milliseconds."),
+      ),
     }),
-    statuses: { 404: "There is no such file, or a member loads it." },
+    statuses: {
+      404: "The file does not exist, or it cannot be exported because a member loads it from disk.",
+    },
   },
   "PATCH /alerts/routes/file": {
     id: "editRouteFile",
     access: "team",
-    summary: "Changes a route or a receiver. The first receiver creates the file.",
+    summary:
+      "Changes a route or a receiver in alertmanager.yml. If the file does not exist yet, adding a receiver creates it.",
     body: RouteEditBody,
     errors: [400],
     statuses,
@@ -141,7 +192,8 @@ export const endpoints = {
   "POST /alerts/routes/preview": {
     id: "previewRouteEdit",
     access: "team",
-    summary: "Validates an edit, and lists the firing alerts that would move.",
+    summary:
+      "Validates an edit to alertmanager.yml, and lists the firing alerts that would go to different receivers.",
     body: RouteEditBody,
     response: RoutePreview,
     errors: [400],

@@ -26,9 +26,13 @@ export const VettedRule = named("VettedRule", {
   form: optional(RuleForm),
   threshold: optional(
     object({
-      from: integer("The UTF-16 index in the file of the number that ends the expression."),
+      from: integer(
+        "The position in the file of the threshold, which is the number at the end of the expression. It is counted in UTF-16 code units.",
+      ),
       to: integer(),
-      script: string("An equivalent script that compares the value itself, for a backtest."),
+      script: string(
+        "An equivalent script for backtests, which compares the value with the threshold in Kapacitor instead of in the query.",
+      ),
     }),
   ),
 });
@@ -55,7 +59,11 @@ export const RuleFormBody = object({
   metric: optional(object({ name: string(), database: string(), labels: list(string()) })),
   file: object({
     ...file,
-    index: optional(integer("The alerting rule to change, from 0. Default: add a rule.")),
+    index: optional(
+      integer(
+        "The position of the alerting rule to change, starting at 0. If it is omitted, a new rule is added.",
+      ),
+    ),
   }),
   opened: optional(RuleForm),
   keys: optional(RuleKeys),
@@ -66,7 +74,11 @@ export const RuleFormAnswer = object({
   values: FormValues,
   format: oneOf(["script", "rule"]),
   "default-name": string(),
-  "default-address": optional(string("Absent if the routes choose the receiver.")),
+  "default-address": optional(
+    string(
+      "The default for `notification.address`. It is omitted if the routes of alertmanager.yml choose the receiver.",
+    ),
+  ),
   query: optional(string("The PromQL expression without the threshold.")),
   error: optional(string()),
   draft: optional(object({ text: string(), id: string(), script: string() })),
@@ -77,7 +89,8 @@ export const endpoints = {
   "POST /rule-form": {
     id: "previewRuleForm",
     access: "team",
-    summary: "Fills in the defaults of the rule form, and writes its script or Prometheus rule.",
+    summary:
+      "Generates a script or a Prometheus rule from the values of the web UI's rule form. Missing values are filled in with defaults.",
     body: RuleFormBody,
     response: RuleFormAnswer,
     errors: [400],
@@ -85,14 +98,16 @@ export const endpoints = {
   "GET /rule-files": {
     id: "findRuleFile",
     access: "team",
-    summary: "Rebuilds the Prometheus rule file of a task from the tasks of that file.",
+    summary:
+      "Returns the Prometheus rule file that a task came from. The file is reconstructed from the tasks that were generated from it.",
     query: query({ task: string("The ID of a task.") }),
     response: object({ file: optional(SavedRuleFile) }),
   },
   "GET /rule-conditions": {
     id: "listRuleConditions",
     access: "read",
-    summary: "Describes when each task alerts. Tasks that this member does not have are left out.",
+    summary:
+      "Describes the condition under which each task raises an alert. Tasks that do not exist on this member are omitted.",
     query: query({
       task: list(string(), "Task IDs, at most 200."),
       yaml: flag("Also returns each Prometheus rule as a rule file."),
@@ -119,7 +134,11 @@ export const endpoints = {
       template: string(),
       labels: map(string()),
       value: number(),
-      field: optional(string("Renders the message of a script that has the value in this field.")),
+      field: optional(
+        string(
+          "The name of the field that holds the value. If it is set, the template is rendered as the message of a script.",
+        ),
+      ),
     }),
     response: object({ text: string() }),
     errors: [400],

@@ -7,21 +7,27 @@ import { named, object, optional } from "./schema.ts";
 export const FormValues = named("FormValues", {
   db: string(),
   rp: string(),
-  measurement: string("For Prometheus, a metric or an expression."),
+  measurement: string(
+    "The measurement to alert on. For Prometheus data, this is a metric name or a PromQL expression.",
+  ),
   field: string(),
-  isRate: boolean("Compares the increase per second."),
-  direction: string("`above`, `below`, or `any result` for an expression with a comparison."),
+  isRate: boolean("If true, the threshold applies to the value's rate of increase per second."),
+  direction: string(
+    "Whether to alert `above` or `below` the threshold. Use `any result` if the PromQL expression already contains a comparison.",
+  ),
   limit: string("The threshold."),
-  minutes: string("How long the condition must hold."),
-  tag: string("The tag to group by, or `*` for each series."),
-  except: string("Tags that `*` ignores, separated by commas."),
+  minutes: string("How many minutes the condition must hold before the alert fires."),
+  tag: string(
+    "The tag to group by. Use `*` to group by all tags, which gives one alert per series.",
+  ),
+  except: string("A comma-separated list of tags to leave out of the grouping when `tag` is `*`."),
   missingData: oneOf(["keep", "fire", "resolve"]),
   filter: string("Matchers on tags, such as `host=~db.* cpu=cpu-total`."),
 });
 export type FormValues = Readonly<Static<typeof FormValues>>;
 
 export const RuleForm = named("RuleForm", {
-  isProm: boolean("The data comes from Prometheus."),
+  isProm: boolean("True if the rule's data comes from Prometheus."),
   name: string("The name of a Prometheus rule."),
   values: FormValues,
   notification: object({
@@ -30,8 +36,10 @@ export const RuleForm = named("RuleForm", {
     summary: string(),
     address: string("A topic, a webhook URL or an email address."),
   }),
-  database: optional(string("The `[[prometheus]]` entry of a script.")),
-  isFloat: optional(boolean("The message of a script rounds the value.")),
+  database: optional(string("The name of the `[[prometheus]]` entry that the script queries.")),
+  isFloat: optional(
+    boolean("True if the value is a float, which the script rounds in the alert message."),
+  ),
 });
 export type RuleForm = Static<typeof RuleForm>;
 export type NotificationValues = RuleForm["notification"];

@@ -6,7 +6,9 @@ import { boolean, integer, number, oneOf, string, time } from "./scalars.ts";
 import { Level, list, map, named, object, optional } from "./schema.ts";
 
 const series = {
-  topic: string("Empty if the alert node has no topic or handler."),
+  topic: string(
+    "The topic of the alert. It is empty if the script's alert node has neither a topic nor a handler.",
+  ),
   id: string("The event ID that the alert has, or will have."),
   level: Level,
   tags: map(string()),
@@ -19,17 +21,25 @@ export const SeriesStatus = named("SeriesStatus", {
   state: oneOf(["failing", "no-data", "pending", "firing", "ok"]),
   node: string("The alert node."),
   ...series,
-  reason: string("Why the series cannot be evaluated. Empty if it can."),
+  reason: string(
+    "The reason why the series cannot be evaluated. It is empty if there is no problem.",
+  ),
 });
 export type SeriesStatus = Static<typeof SeriesStatus>;
 
 export const RuleStatus = named("RuleStatus", {
   task: string(),
   state: optional(oneOf(["working", "never-had-data", "lost-data", "failing", "disabled"])),
-  reason: optional(string("Explains the state. An empty SQL or log result has `no rows`.")),
+  reason: optional(
+    string(
+      "An explanation of the state. It is `no rows` if an SQL or log query has returned an empty result.",
+    ),
+  ),
   "last-input": optional(time()),
   "cpu-share": optional(
-    number("The share of a core that the rule has taken since its start, on its busiest member."),
+    number(
+      "The average fraction of a CPU core that the rule has used since it started. In a cluster, this is the highest value of any member.",
+    ),
   ),
   series: object({
     ok: integer(),
@@ -39,7 +49,12 @@ export const RuleStatus = named("RuleStatus", {
     failing: integer(),
   }),
   examples: list(SeriesStatus),
-  notes: optional(list(string(), "Remarks on the script. Only for a request with one task.")),
+  notes: optional(
+    list(
+      string(),
+      "Remarks about the rule's script. They are returned only if the request is for a single task.",
+    ),
+  ),
 });
 export type RuleStatus = Static<typeof RuleStatus>;
 
@@ -54,7 +69,9 @@ export const endpoints = {
       "Returns the state of each rule, the time of its last usable input, and the states of its series. The data comes from the member that runs the rule. `state` is absent while it is unknown. Tasks without an alert node are left out.",
     query: query({
       task: list(string(), "Task IDs, at most 200."),
-      examples: integer("Examples for each state other than OK. Default: 5. Maximum: 100."),
+      examples: integer(
+        "The number of example series to return for each state other than OK. Default: 5. Maximum: 100.",
+      ),
     }),
     response: object({ rules: list(RuleStatus) }),
     errors: [400],
@@ -74,7 +91,9 @@ export const endpoints = {
       "Lists up to 1000 alerts of the cluster whose condition is true, but whose `for` delay has not passed. `due` is the time at which the alert will fire.",
     query: query({
       matcher: list(string(), "Only alerts that match all of these silence matchers."),
-      filter: string("A filter of the Alerts page, such as host=~web.* critical."),
+      filter: string(
+        "A filter in the syntax of the web UI's Alerts page, such as `host=~web.* critical`.",
+      ),
     }),
     response: object({
       matched: optional(boolean("True if the `matcher` parameter was applied.")),

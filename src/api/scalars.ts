@@ -9,7 +9,7 @@ export const string = (description?: string) => Type.String(described(descriptio
 export const integer = (description?: string) => Type.Integer(described(description));
 export const number = (description?: string) => Type.Number(described(description));
 export const boolean = (description?: string) => Type.Boolean(described(description));
-export const time = (description = "") => string(`${description} RFC 3339.`.trim());
+export const time = (description = "") => string(`${description} Format: RFC 3339.`.trim());
 export const duration = (description = "A duration such as 1m30s.") => string(description);
 
 export function oneOf<const T extends string>(

@@ -9,18 +9,22 @@ import { list, map, named, object, optional } from "./schema.ts";
 import { Dbrp, GivenVars, TaskType, Vars } from "./tasks.ts";
 
 export const Diagnostic = named("Diagnostic", {
-  line: integer("1-based, or 0 for the whole script."),
+  line: integer(
+    "The line number, starting at 1. It is 0 if the message applies to the whole script.",
+  ),
   char: integer("1-based byte column."),
   message: string(),
   hint: string(),
   summary: optional(string("A short form of the message.")),
-  replacement: optional(string("The name that was probably meant at this position.")),
+  replacement: optional(string("A suggested correction for a misspelled name.")),
 });
 export type Diagnostic = Static<typeof Diagnostic>;
 
 export const ScriptNode = object({
   name: string(),
-  line: integer("0 for an implicit node."),
+  line: integer(
+    "The line on which the node appears in the script. It is 0 for a node that Kapacitor adds implicitly.",
+  ),
   parents: list(string()),
 });
 export type ScriptNode = Static<typeof ScriptNode>;
@@ -28,7 +32,9 @@ export type ScriptNode = Static<typeof ScriptNode>;
 export const VetResult = named("VetResult", {
   faults: list(Diagnostic),
   type: oneOf(["stream", "batch", ""]),
-  template: boolean("The script declares vars without a value."),
+  template: boolean(
+    "True if the script is a template, which means that it declares variables without a value.",
+  ),
   vars: Vars,
   dbrps: list(Dbrp),
   nodes: list(ScriptNode),
@@ -36,7 +42,11 @@ export const VetResult = named("VetResult", {
 });
 export type VetResult = Static<typeof VetResult>;
 
-export const WITH_FORM = { form: flag("Adds `form` if the rule form can express the rule.") };
+export const WITH_FORM = {
+  form: flag(
+    "Also returns the rule as values for the web UI's rule form, in the field `form`. The field is omitted if the rule is too complex for that form.",
+  ),
+};
 
 const word = { name: string(), takes: string("The parameter types."), doc: string() };
 
@@ -57,7 +67,12 @@ export const Measurement = named("Measurement", {
   fields: map(string(), "The type of each field."),
   tags: list(string()),
   "tag-values": map(integer(), "The number of distinct values of each tag."),
-  "status-tags": optional(list(string(), "The tags that change when a series fails or recovers.")),
+  "status-tags": optional(
+    list(
+      string(),
+      "The tags that report a status, so that their value changes when the monitored target fails or recovers.",
+    ),
+  ),
 });
 export type Measurement = Static<typeof Measurement>;
 
@@ -76,15 +91,21 @@ const Script = named("Script", { script: string() });
 
 export const ScriptAlert = named("ScriptAlert", {
   level: string(),
-  topic: string("Empty if the alert node has none."),
-  routed: boolean("The topic goes through the routes."),
-  muted: boolean("A silence or a time interval applies now."),
+  topic: string(
+    "The topic that the alert node publishes to. It is empty if the node has no topic.",
+  ),
+  routed: boolean("True if the alerts of this topic are routed by alertmanager.yml."),
+  muted: boolean("True if a silence or a time interval would mute the alert at the moment."),
   handlers: list(string(), "The handlers in the script."),
   recipients: list(AlertRecipient),
   nobody: optional(
     oneOf(["no-receiver", "no-route", "no-topic", "no-handler"], "Why there are no recipients."),
   ),
-  "depends-on-data": optional(boolean("Routes can also match the labels of the data.")),
+  "depends-on-data": optional(
+    boolean(
+      "True if the actual recipients may differ, because routes also match on labels that come from the data.",
+    ),
+  ),
 });
 export type ScriptAlert = Static<typeof ScriptAlert>;
 
@@ -92,7 +113,8 @@ export const endpoints = {
   "POST /scripts/recipients": {
     id: "listScriptRecipients",
     access: "team",
-    summary: "Lists who would be notified of a script's alerts, by the labels that it sets.",
+    summary:
+      "Lists who would be notified of a script's alerts, based on the labels that the script sets.",
     body: object({
       id: string(),
       script: string(),
@@ -100,9 +122,19 @@ export const endpoints = {
       team: optional(string()),
     }),
     response: object({
-      alerts: list(ScriptAlert, "One for each alert node and level."),
-      effects: optional(list(string(), "For a saved task: the effects that the edit states.")),
-      advisories: optional(list(string(), "The other effects of the edit on paging.")),
+      alerts: list(ScriptAlert, "One entry for each combination of alert node and level."),
+      effects: optional(
+        list(
+          string(),
+          "If the script is an edit of a saved task, these are the changes in who is paged that follow directly from the edit.",
+        ),
+      ),
+      advisories: optional(
+        list(
+          string(),
+          "Side effects of the edit on who is paged, which you may not have intended.",
+        ),
+      ),
     }),
     errors: [400],
   },
@@ -111,12 +143,19 @@ export const endpoints = {
     access: "team",
     summary: "Checks a script against the data that this member has received.",
     query: query({
-      queries: flag("Has the databases check the script's queries. Needs the permission `api`."),
+      queries: flag(
+        "Also sends the script's queries to their databases for validation. This requires the `api` permission.",
+      ),
     }),
     body: object({
       script: string(),
       vars: optional(GivenVars),
-      dbrps: optional(list(Dbrp, "Used if the script declares none. Default: all.")),
+      dbrps: optional(
+        list(
+          Dbrp,
+          "The databases and retention policies to check against, if the script declares none. Default: all.",
+        ),
+      ),
     }),
     response: object({
       advisories: list(object({ line: integer(), message: string() })),
@@ -130,7 +169,9 @@ export const endpoints = {
     access: "team",
     summary: "Checks a script for errors, like `kapacitor vet`.",
     query: query({
-      fixes: flag("Adds `summary` and `replacement` to errors that have them."),
+      fixes: flag(
+        "Includes a short message (`summary`) and a suggested correction (`replacement`) with each error, where available.",
+      ),
       ...WITH_FORM,
     }),
     body: Script,
@@ -157,19 +198,24 @@ export const endpoints = {
     summary: "Lists the measurements that this member has received, with their fields and tags.",
     response: object({
       measurements: list(Measurement),
-      partition: optional(string("Set if the cluster has other partitions, which are not listed.")),
+      partition: optional(
+        string(
+          "The partition of this member. It is present if the cluster has other partitions, whose measurements are not listed.",
+        ),
+      ),
     }),
   },
   "GET /measurements/values": {
     id: "listFieldValues",
     access: "team",
-    summary: "Returns the recent values of a field, and collects further ones for two minutes.",
+    summary:
+      "Returns the recent values of a field. The server then keeps collecting the field's values for two minutes, for later requests.",
     query: query({
       db: string(),
       rp: string(),
       measurement: string(),
       field: string(),
-      filter: string("Matchers on tags, as in the rule form."),
+      filter: string("Selects series by their tags, with matchers such as `host=~db.*`."),
     }),
     response: object({
       series: list(
@@ -179,7 +225,7 @@ export const endpoints = {
           values: list(number()),
         }),
       ),
-      truncated: boolean("There are more series."),
+      truncated: boolean("True if there are more series than the response contains."),
       "filtered-out": optional(integer("The number of series that the filter excludes.")),
     }),
   },

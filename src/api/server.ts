@@ -18,7 +18,7 @@ export const DebugVars = named("DebugVars", {
   cluster_id: string(),
   cmdline: list(string()),
   host: string(),
-  kapacitor: map(Statistic, "Under random keys."),
+  kapacitor: map(Statistic, "The server's statistics, as a map with random keys."),
   memstats: map(number()),
   num_enabled_tasks: integer(),
   num_subscriptions: integer(),
@@ -33,9 +33,11 @@ export type DebugVars = Static<typeof DebugVars>;
 const logs = {
   summary: "Streams log entries of all levels, one per line.",
   query: query({
-    lvl: string("info selects exactly this level, and info+ this level and above."),
-    last: string("Starts with this many recent entries."),
-    "<key>": string("Any other parameter selects entries with that field value."),
+    lvl: string(
+      "The log level to show. For example, `info` selects only that level, and `info+` also selects the more severe levels.",
+    ),
+    last: string("The number of recent log entries to send before new entries are streamed."),
+    "<key>": string("Any other query parameter is a filter on the log field of the same name."),
   }),
   produces: ["application/logfmt", "application/json"],
   errors: [400],
@@ -46,12 +48,13 @@ export const endpoints = {
   "GET /ping": {
     id: "ping",
     ...PING_RULES.GET,
-    summary: "Responds if the server is up, with X-Kapacitor-Version.",
+    summary:
+      "Checks that the server is up. The X-Kapacitor-Version response header contains the version.",
   },
   "HEAD /ping": {
     id: "pingHead",
     ...PING_RULES.HEAD,
-    summary: "Responds if the server is up, without credentials.",
+    summary: "Checks that the server is up. It needs no credentials.",
   },
   "GET /logs/live": { id: "streamLogs", access: "api", ...logs },
   "GET /logs": { id: "streamLogsPreview", access: "api", previewOnly: true, ...logs },
@@ -59,7 +62,11 @@ export const endpoints = {
     id: "setLogLevel",
     access: "api",
     summary: "Sets the log level until the next restart.",
-    body: object({ level: string("debug, info or error, in any case.") }),
+    body: object({
+      level: string(
+        "The new log level: `debug`, `info` or `error`. The value is case-insensitive.",
+      ),
+    }),
     errors: [400],
   },
   "GET /metrics": {
@@ -73,7 +80,8 @@ export const endpoints = {
     id: "getDebugVars",
     access: "read",
     openFor: "profiling",
-    summary: "Shows identity, memory and the counters of tasks, nodes, topics and ingress.",
+    summary:
+      "Shows the server's IDs and memory usage, and the counters for tasks, nodes, topics and incoming points.",
     response: DebugVars,
   },
   "GET /debug/pprof/profile": {
@@ -83,7 +91,10 @@ export const endpoints = {
     summary: "Records a CPU profile.",
     query: query({
       seconds: string("Duration in seconds. Default: 30."),
-      format: oneOf(["pprof", "cpuprofile"], "Default: pprof. cpuprofile is for DevTools."),
+      format: oneOf(
+        ["pprof", "cpuprofile"],
+        "The format of the profile. Use `cpuprofile` for Chrome DevTools. Default: `pprof`.",
+      ),
     }),
     produces: PROFILE,
     errors: [400],
@@ -96,9 +107,12 @@ export const endpoints = {
     adminQuery: ["format", "heapsnapshot"],
     summary: "Shows how many objects of each type are on the heap.",
     query: query({
-      gc: string("1 collects garbage first."),
+      gc: string("Set this to 1 to run the garbage collector first."),
       debug: string("1 returns text."),
-      format: oneOf(["pprof", "heapsnapshot"], "Default: pprof. A snapshot blocks the process."),
+      format: oneOf(
+        ["pprof", "heapsnapshot"],
+        "The output format. Default: `pprof`. The server is blocked while it takes a heap snapshot.",
+      ),
     }),
     produces: [...PROFILE, "text/plain"],
     errors: [400],
@@ -114,14 +128,15 @@ export const endpoints = {
     id: "getSymbols",
     access: "api",
     openFor: "profiling",
-    summary: "Reports that there are no symbols to look up.",
+    summary:
+      "Exists for compatibility with pprof, and always reports that there are no symbols to look up.",
     produces: ["text/plain"],
   },
   "GET /debug/pprof/:name": {
     id: "listProfiles",
     access: "api",
     openFor: "profiling",
-    summary: "Lists the available profiles if the name is empty.",
+    summary: "Lists the available profiles if the path contains no profile name.",
     pattern: "/debug/pprof/*",
     produces: ["text/html"],
     errors: [404],
@@ -136,7 +151,7 @@ export const endpoints = {
   "GET /storage/stores": {
     id: "listStores",
     access: "api",
-    summary: "Lists the stores.",
+    summary: "Lists the stores that make up the server's database.",
     response: object({ link: Link, storage: list(object({ link: Link, name: string() })) }),
   },
   "POST /storage/stores/:name": {
@@ -150,7 +165,8 @@ export const endpoints = {
   "POST /sideload/reload": {
     id: "reloadSideloads",
     access: "api",
-    summary: "Reads all sideload sources again. A source that cannot be read keeps its values.",
+    summary:
+      "Reloads the files and URLs that `sideload` nodes read. If one cannot be read, its previous values stay in use.",
     errors: [500],
   },
   "POST /subscriptions": {

@@ -7,12 +7,14 @@ import { boolean, duration, integer, oneOf, string, time } from "./scalars.ts";
 import { Link, list, maybe, named, object, optional } from "./schema.ts";
 
 const condition = {
-  name: string("topic, id, level or tag:<key>."),
+  name: string(
+    "What the matcher compares: `topic`, `id`, `level`, or `tag:KEY` for the tag named KEY.",
+  ),
   value: string("A string, or a regular expression that must match the whole value."),
 };
 
 const IS_LABEL =
-  "Reads tag:alertname or tag:severity as the label that routes see, which scripts also have.";
+  "If true, a matcher on `tag:alertname` or `tag:severity` compares the label that is used for routing. Alerts from scripts have these labels even if their data has no such tags.";
 export const Matcher = named("Matcher", {
   ...condition,
   isRegex: boolean(),
@@ -48,10 +50,10 @@ export const Silence = named("Silence", {
         author: optional(string()),
         comment: optional(string()),
       }),
-      "What the silence was before it was edited or ended early.",
+      "Earlier versions of the silence, from before it was edited or ended early.",
     ),
   ),
-  "ended-by-apply": optional(boolean("True if an apply has ended the silence.")),
+  "ended-by-apply": optional(boolean("True if `kapacitor apply` ended the silence.")),
 });
 export type Silence = Static<typeof Silence>;
 
@@ -60,7 +62,11 @@ export const SilenceBody = named("SilenceBody", {
   starts: maybe(time("Default: now.")),
   ends: maybe(time()),
   duration: maybe(duration()),
-  author: maybe(string("Default: the authenticated user. A silence must have one.")),
+  author: maybe(
+    string(
+      "The author of the silence. It defaults to the authenticated user, and is required if there is none.",
+    ),
+  ),
   comment: maybe(string()),
 });
 export type SilenceBody = Static<typeof SilenceBody>;
@@ -69,7 +75,9 @@ export const RecurringSilence = named("RecurringSilence", {
   id: string(),
   matchers: list(Matcher),
   zone: string("Time zone."),
-  hours: string("Such as sun 02:00-04:00."),
+  hours: string(
+    "The days and times at which the silence is active each week, such as `sun 02:00-04:00`.",
+  ),
   ...note,
 });
 export type RecurringSilence = Static<typeof RecurringSilence>;
@@ -78,12 +86,12 @@ export const SilencePreview = object({
   alerts: integer(
     "The number of matching alerts that are pending or firing, or fired during the last week.",
   ),
-  series: integer("The number of series that match all matchers on tags of the data."),
-  hints: list(string(), "Explains each matcher that matches nothing."),
+  series: integer("The number of received series whose tags satisfy the tag matchers."),
+  hints: list(string(), "An explanation for each matcher that selects no alerts or series."),
   examples: optional(
     list(
       object({ topic: string(), id: string(), rule: string(), labels: string() }),
-      "Up to 10 of those alerts.",
+      "Up to 10 of the matching alerts.",
     ),
   ),
   "rule-count": optional(integer("The number of enabled tasks whose alerts can match.")),
@@ -91,9 +99,12 @@ export const SilencePreview = object({
     list(
       object({
         task: string(),
-        only: list(string(), "The matchers that select only some of its alerts."),
+        only: list(
+          string(),
+          "The matchers that restrict the silence to some of this task's alerts.",
+        ),
       }),
-      "Up to 10 of those tasks.",
+      "Up to 10 of the tasks whose alerts can match.",
     ),
   ),
 });
@@ -113,8 +124,13 @@ export const endpoints = {
     id: "previewSilence",
     access: "read",
     summary:
-      "Checks matchers against recent alerts and against the series that have been received.",
-    body: object({ matchers: list(string(), "Each is written like `tag:host=~db.*`.") }),
+      "Previews what a silence would mute, by testing its matchers against recent alerts and received series.",
+    body: object({
+      matchers: list(
+        string(),
+        "The matchers of the silence, each in a form such as `tag:host=~db.*`.",
+      ),
+    }),
     response: SilencePreview,
     errors: [400],
   },
@@ -140,13 +156,18 @@ export const endpoints = {
     id: "expireSilence",
     access: "respond",
     summary: "Expires a silence. It stays in the list with the status expired.",
-    query: query({ user: string("The name for timelines. Ignored if authentication is enabled.") }),
+    query: query({
+      user: string(
+        "The user name to show in alert timelines. It is ignored if authentication is enabled.",
+      ),
+    }),
     errors: [404],
   },
   "GET /silences/plans": {
     id: "listRecurringSilences",
     access: "read",
-    summary: "Lists recurring silences by ID. Each occurrence becomes a silence a day ahead.",
+    summary:
+      "Lists recurring silences, sorted by ID. An ordinary silence is created for each occurrence one day before it starts.",
     response: object({ plans: list(RecurringSilence) }),
   },
   "GET /silences/plans/:id": {
@@ -167,7 +188,7 @@ export const endpoints = {
   "DELETE /silences/plans/:id": {
     id: "deleteRecurringSilence",
     access: "api",
-    summary: "Deletes a recurring silence and expires its silences.",
+    summary: "Deletes a recurring silence, and expires the silences that were created from it.",
     errors: [404],
   },
 } satisfies Endpoints;

@@ -48,7 +48,11 @@ const task = {
   executing: boolean(),
   stats: nullable(TaskStats),
   "last-enabled": time(),
-  cluster: optional(boolean("True for a cluster task, false for a local task that shadows one.")),
+  cluster: optional(
+    boolean(
+      "True for a cluster-wide task. False for a task on this member that overrides a cluster-wide task with the same ID.",
+    ),
+  ),
   team: optional(string()),
   members: optional(list(object({ id: string(), "api-address": string() }))),
 };
@@ -68,7 +72,7 @@ export type ListedTemplate = Static<typeof ListedTemplate>;
 const givenType = maybe(oneOf(["stream", "batch", ""]));
 
 export const TaskBody = named("TaskBody", {
-  id: maybe(string("Random when empty.")),
+  id: maybe(string("The ID to use. If it is empty, a random ID is generated.")),
   "template-id": maybe(string("Template to take the script from.")),
   type: givenType,
   dbrps: maybe(list(object({ db: maybe(string()), rp: maybe(string()) }))),
@@ -76,7 +80,9 @@ export const TaskBody = named("TaskBody", {
   status: maybe(oneOf(["enabled", "disabled", ""])),
   vars: maybe(GivenVars),
   cluster: maybe(
-    boolean("Stores the task once for the whole cluster. Default: `share-by-default`."),
+    boolean(
+      "If true, the task is defined for the whole cluster instead of only this member. The default is the `share-by-default` setting.",
+    ),
   ),
 });
 export type TaskBody = Static<typeof TaskBody>;
@@ -84,7 +90,11 @@ export type TaskBody = Static<typeof TaskBody>;
 export const TemplateBody = named("TemplateBody", {
   id: maybe(string()),
   type: givenType,
-  script: maybe(string("TICKscript whose vars tasks fill in.")),
+  script: maybe(
+    string(
+      "The TICKscript of the template. Each task that uses the template supplies values for its variables.",
+    ),
+  ),
 });
 export type TemplateBody = Static<typeof TemplateBody>;
 
@@ -108,11 +118,16 @@ export const TaskErrors = named("TaskErrors", {
 });
 export type TaskErrors = Static<typeof TaskErrors>;
 
-const format = { "script-format": oneOf(["formatted", "raw"], "Default: formatted.") };
+const format = {
+  "script-format": oneOf(
+    ["formatted", "raw"],
+    "Whether the script is returned reformatted or as it was written. Default: `formatted`.",
+  ),
+};
 const view = {
   "dot-view": oneOf(
     ["attributes", "labels"],
-    "How the graph shows statistics. Default: attributes.",
+    "Whether statistics appear as attributes or as labels in the task's DOT graph. Default: `attributes`.",
   ),
   ...format,
 };
@@ -125,13 +140,16 @@ export const endpoints = {
   "GET /tasks": {
     id: "listTasks",
     access: "read",
-    summary: "Lists tasks by ID, with the statistics of this member.",
+    summary:
+      "Lists tasks, sorted by ID. The statistics cover only the member that answers the request.",
     query: query({
       ...PAGING,
       ...view,
       team: string("Lists only the tasks of this team."),
       failed: boolean("Lists only tasks with an error."),
-      counts: boolean("Adds the total numbers of tasks, regardless of the pattern."),
+      counts: boolean(
+        "Also returns the numbers of all, enabled and failed tasks. These counts ignore `pattern`.",
+      ),
     }),
     response: object({
       tasks: list(ListedTask),
@@ -156,7 +174,12 @@ export const endpoints = {
     access: "read",
     summary: "Shows a task.",
     pattern: "/tasks/*",
-    query: query({ ...view, "replay-id": string("Shows the statistics of this running replay.") }),
+    query: query({
+      ...view,
+      "replay-id": string(
+        "The ID of a running replay of the task. The response then shows the statistics of that replay.",
+      ),
+    }),
     response: Task,
     errors: [400, 404],
   },
@@ -175,8 +198,12 @@ export const endpoints = {
     pattern: "/tasks/*",
     query: query({
       force,
-      restart: boolean("Restarts an enabled task, and changes nothing if it cannot start."),
-      "if-modified": string("The `modified` time that the client last saw."),
+      restart: boolean(
+        "Restarts the task if it is enabled. If the updated task cannot start, the update is not saved.",
+      ),
+      "if-modified": string(
+        "The task's `modified` time when you last read it. The update is rejected if the task has changed since then.",
+      ),
     }),
     body: TaskBody,
     response: Task,
@@ -209,7 +236,8 @@ export const endpoints = {
   "GET /templates": {
     id: "listTemplates",
     access: "read",
-    summary: "Lists templates by ID. `vars` is returned only if `fields` names it.",
+    summary:
+      "Lists templates, sorted by ID. `vars` is returned only if you request it with the `fields` parameter.",
     query: query({ ...PAGING, ...format }),
     response: object({ templates: list(ListedTemplate) }),
     errors: [400],
@@ -234,7 +262,8 @@ export const endpoints = {
   "PATCH /templates/:id": {
     id: "updateTemplate",
     access: "api",
-    summary: "Updates a template and restarts its running tasks. If one fails, nothing is changed.",
+    summary:
+      "Updates a template, and restarts the running tasks that use it. If one of these tasks fails to start, nothing is changed.",
     pattern: "/templates/*",
     body: TemplateBody,
     response: Template,

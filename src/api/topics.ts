@@ -43,7 +43,7 @@ export const TopicEvent = named("TopicEvent", {
 export type TopicEvent = Static<typeof TopicEvent>;
 
 export const HandlerOutcome = named("HandlerOutcome", {
-  handler: string("Empty if the outcome applies to all handlers."),
+  handler: string("The ID of the handler. It is empty if the outcome applies to all handlers."),
   outcome: oneOf(
     [
       "told",
@@ -56,7 +56,7 @@ export const HandlerOutcome = named("HandlerOutcome", {
       "elsewhere",
       "inhibited",
     ],
-    "told: sent. waiting: queued. failing: will be retried. overtaken: a newer event was sent instead. unwanted: not matched. elsewhere: another member sends it.",
+    "What happened to the notification. `told` means that it was sent, `waiting` that it is queued, and `failing` that it will be retried. `overtaken` means that a newer event was sent instead. `unwanted` means that the event did not match the handler. `elsewhere` means that another member sends the notification.",
   ),
   reason: string(),
   at: time(),
@@ -71,19 +71,23 @@ export type PendingEscalation = Static<typeof PendingEscalation>;
 
 export const AlertLinks = list(
   object({ name: string(), url: string() }),
-  "Such as a runbook or a graph.",
+  "Links that belong to the alert, such as a runbook or a graph.",
 );
 
 export const ListedIncident = named("ListedIncident", {
-  key: string("Equal for the alerts of one route group, or else of one rule and topic."),
+  key: string(
+    "The key of the incident. Alerts in the same route group have the same key. Alerts without a route group share a key if they have the same rule and topic.",
+  ),
   labels: map(string()),
   since: optional(
     time(
-      "With by-state, if the group's firing alerts form several incidents: when this one began.",
+      "The time at which this incident began. Present only if the request sets `by-state` and the group has several firing incidents.",
     ),
   ),
   size: optional(
-    integer("With by-state, if there are several pages: its matching alerts with this state."),
+    integer(
+      "The number of the incident's alerts that match the filter and have the same state as this alert. Present only if the request sets `by-state` and the result has several pages.",
+    ),
   ),
 });
 export type ListedIncident = Static<typeof ListedIncident>;
@@ -93,31 +97,49 @@ export const ListedEvent = named("ListedEvent", {
   id: string(),
   level: Level,
   message: string(),
-  title: optional(string("The line that stands for the alert. Absent if it equals the message.")),
+  title: optional(
+    string("A one-line title for the alert. It is omitted if it equals the message."),
+  ),
   time: time(),
   duration: duration(),
   tags: nullable(map(string())),
   task: string(),
-  rule: optional(string("The alertname label, the health check or the task.")),
-  severity: optional(string("The severity label, or else the level in lower case.")),
-  summary: optional(string("Absent if it equals the message.")),
+  rule: optional(
+    string(
+      "The name of the rule. It is the `alertname` label, the name of the health check, or the ID of the task.",
+    ),
+  ),
+  severity: optional(
+    string(
+      "The value of the `severity` label. If the alert has no such label, this is its level in lowercase.",
+    ),
+  ),
+  summary: optional(string("The summary of the alert. It is omitted if it equals the message.")),
   description: optional(string()),
   links: optional(AlertLinks),
   incident: optional(ListedIncident),
-  stuck: string("Why the alert is orphaned, or empty."),
-  resolvable: optional(boolean("With notifications: whether it can be resolved without force.")),
-  silence: string("The ID of an active silence that matches, or empty."),
+  stuck: string(
+    "The reason why no task can resolve the alert any more, for example because its task was deleted. It is empty for other alerts.",
+  ),
+  resolvable: optional(
+    boolean(
+      "True if you can resolve the alert manually without setting `force`. Present only if the request sets `notifications`.",
+    ),
+  ),
+  silence: string(
+    "The ID of an active silence that matches the alert. It is empty if the alert is not silenced.",
+  ),
   changes: list(LevelChange),
   handlers: nullable(list(HandlerOutcome)),
   acknowledged: nullable(Ack),
   next: list(PendingEscalation, "Pending escalations, earliest first."),
   notifications: optional(AlertNotifications),
   spared: optional(
-    list(string(), "The handlers whose escalation the acknowledgement has stopped."),
+    list(string(), "The handlers that stopped escalating because the alert was acknowledged."),
   ),
   similar: optional(
     integer(
-      "With by-state, if there are several pages: the matching alerts with this state, topic and level.",
+      "The number of matching alerts with the same state, topic and level as this alert. Present only if the request sets `by-state` and the result has several pages.",
     ),
   ),
 });
@@ -129,19 +151,24 @@ export type StateCounts = Static<typeof StateCounts>;
 export const EventStates = named("EventStates", {
   all: StateCounts,
   levels: LevelCounts,
-  unacknowledged: integer("The critical firing alerts that nobody has acknowledged."),
+  unacknowledged: integer("The number of firing critical alerts that nobody has acknowledged."),
   silences: map(integer("The number of silenced alerts, by the ID of the silence.")),
   matching: StateCounts,
-  "matching-unacknowledged": optional(integer("Like `unacknowledged`, within the filter.")),
+  "matching-unacknowledged": optional(
+    integer("The number of unacknowledged firing critical alerts that match the filter."),
+  ),
 });
 export type EventStates = Static<typeof EventStates>;
 
 export const EventList = named("EventList", {
-  total: integer("Includes the events beyond the limit of the list."),
+  total: integer("The total number of events, including those that `limit` has cut off."),
   levels: LevelCounts,
   states: optional(EventStates),
   scope: optional(
-    list(Matcher, "With incident: the matchers that keep a silence within its route's group."),
+    list(
+      Matcher,
+      "The matchers that restrict a silence to the incident's route group. Present only if the request sets `incident`.",
+    ),
   ),
   events: list(ListedEvent),
 });
@@ -149,11 +176,17 @@ export type EventList = Static<typeof EventList>;
 
 export const TraceStep = named("TraceStep", {
   stage: oneOf(["match", "inhibit", "silence", "answer", "own", "order", "send", "record"]),
-  handler: string("Empty if the step concerns the whole event."),
+  handler: string(
+    "The handler that this step applies to. It is empty if the step applies to the event as a whole.",
+  ),
   verdict: oneOf(["passed", "stopped", "sent", "failed"]),
   reason: string(),
   at: time(),
-  member: optional(string("The member that performed the step, if it was another one.")),
+  member: optional(
+    string(
+      "The member that performed the step. It is omitted if that is the member that answers the request.",
+    ),
+  ),
 });
 export type TraceStep = Static<typeof TraceStep>;
 
@@ -165,7 +198,9 @@ export const Evaluation = named("Evaluation", {
 });
 export type Evaluation = Static<typeof Evaluation>;
 
-const minLevel = { "min-level": string("OK (default), INFO, WARNING or CRITICAL.") };
+const minLevel = {
+  "min-level": string("The lowest level to include: OK (default), INFO, WARNING or CRITICAL."),
+};
 
 const EventQuery = query({
   ...minLevel,
@@ -173,18 +208,20 @@ const EventQuery = query({
   recovered: duration("Also lists alerts that were resolved within this duration."),
   id: string("Only alerts with this ID."),
   incident: string("Only alerts with this incident key."),
-  filter: string("A filter of the Alerts page, such as host=~web.* critical."),
+  filter: string(
+    "A filter in the syntax of the web UI's Alerts page, such as `host=~web.* critical`.",
+  ),
   matcher: list(string(), "Silence matchers such as tag:host=~web.*. All must match."),
   limit: integer("Maximum number of events. Default and maximum: 20000."),
   offset: integer("Number of events to skip."),
   notifications: boolean(
-    "Says in `notifications` who is notified and why not, and leaves `handlers` and `next` empty.",
+    "Adds the field `notifications`, which shows who is notified and why others are not. The fields `handlers` and `next` are then empty.",
   ),
   sample: integer(
-    "Reports `changes`, `handlers`, `next` and `notifications` for at most this many events, which is much faster. Takes each rule, level, assignee and silence in turn.",
+    "Fills in `changes`, `handlers`, `next` and `notifications` for at most this many events, which makes the request much faster. The sampled events are spread across rules, levels, assignees and silences.",
   ),
   "by-state": boolean(
-    "Adds `states`, where only `matching` depends on filter and matcher. Pages firing, silenced and resolved alerts separately, taking each rule, incident and level in turn. Firing health alerts are on every page.",
+    "Paginates firing, silenced and resolved alerts separately, and returns their counts in `states`. The parameters `filter` and `matcher` affect only the `matching` counts. Each page has a mix of rules, incidents and levels. Firing health alerts appear on every page.",
   ),
 });
 export type EventQuery = Static<typeof EventQuery>;
@@ -193,7 +230,8 @@ export const endpoints = {
   "GET /alerts/events": {
     id: "listEvents",
     access: "read",
-    summary: "Lists the events of all topics, most severe and newest first, with their outcomes.",
+    summary:
+      "Lists the alerts of all topics, with the delivery status of their notifications. The most severe and newest alerts come first.",
     query: EventQuery,
     response: EventList,
     errors: [400],
@@ -242,13 +280,14 @@ export const endpoints = {
   "GET /alerts/topics/:topic/events/:event/trace": {
     id: "traceEvent",
     access: "read",
-    summary: "Shows an event's latest evaluations, and the stage that sent or stopped each one.",
+    summary:
+      "Shows the latest evaluations of an alert. For each one, it shows whether a notification was sent, or which stage stopped it.",
     response: object({
       link: Link,
       topic: string(),
       id: string(),
       explanation: optional(
-        string("One sentence that says who was notified, and why somebody was not."),
+        string("A sentence that explains who was notified, and why any other recipients were not."),
       ),
       evaluations: list(Evaluation),
       overruled: optional(list(object({ time: time(), level: string(), reason: string() }))),

@@ -10,7 +10,7 @@ const identity = { link: Link, name: string() };
 const scope = optional(
   oneOf(
     ["cluster", "local", "conflict"],
-    "Whether the user is valid on all members or only on this one. conflict: this member also has a local user of that name. Present only in an encrypted cluster.",
+    "Whether the user can sign in on all members (`cluster`) or only on this one (`local`). `conflict` means that this member has a local user with the same name as a cluster-wide user. Present only in an encrypted cluster.",
   ),
 );
 
@@ -29,11 +29,13 @@ export const UserBody = named("UserBody", {
 export type UserBody = Static<typeof UserBody>;
 
 export const Session = named("Session", {
-  name: string("Empty if nobody is signed in."),
+  name: string("The name of the current user. It is empty if nobody is signed in."),
   ...rights,
-  authentication: boolean("The server requires credentials."),
-  source: optional(oneOf(["oidc", "proxy"], "Present for a single sign-on user.")),
-  person: optional(string("The ID of the person on call to whom the user is linked.")),
+  authentication: boolean("True if the server requires credentials."),
+  source: optional(
+    oneOf(["oidc", "proxy"], "How the user signed in. Present only for single sign-on users."),
+  ),
+  person: optional(string("The ID of the on-call person that this user account is linked to.")),
   "sign-on": optional(
     object({ name: string(), url: string("Where a sign-in with OpenID Connect starts.") }),
   ),
@@ -43,7 +45,11 @@ export type Session = Static<typeof Session>;
 
 export const Account = named("Account", {
   name: string(),
-  person: optional(string("The ID of the linked person. Absent if the user is not linked.")),
+  person: optional(
+    string(
+      "The ID of the on-call person that this user account is linked to. It is omitted if there is no link.",
+    ),
+  ),
   sessions: integer("The number of open web UI sessions."),
   tokens: integer("The number of API tokens that the user owns."),
 });
@@ -57,7 +63,9 @@ const token = {
     "The administrator who owns the token. Empty if authentication was disabled.",
   ),
   created: time(),
-  expires: optional(time("Absent if the token never expires.")),
+  expires: optional(
+    time("The time at which the token expires. It is omitted if the token never expires."),
+  ),
   expired: boolean(),
   scope: optional(
     oneOf(
@@ -132,14 +140,18 @@ export const endpoints = {
     summary:
       "Deletes a user, if it exists, and revokes its API tokens. A single sign-on user, such as oidc:eva, is signed out.",
     pattern: "/users/*",
-    query: query({ local: flag("Delete only this member's local user of that name.") }),
+    query: query({
+      local: flag(
+        "Deletes only the user that is local to this member, and keeps a cluster-wide user with the same name.",
+      ),
+    }),
     errors: [400, 403],
   },
   "POST /users/share": {
     id: "shareUsers",
     access: "admin",
     summary:
-      "Makes local users of this member, and their API tokens, valid on all members. They replace other users of the same name.",
+      "Makes users that exist only on this member valid on all members, together with their API tokens. Existing users with the same names are replaced.",
     body: object({ names: list(string()) }),
     response: object({ users: list(User) }),
     errors: [400, 403],
@@ -147,14 +159,19 @@ export const endpoints = {
   "GET /accounts": {
     id: "listAccounts",
     access: "admin",
-    summary: "Lists users with a password and known single sign-on users, with their people.",
+    summary:
+      "Lists the users that have a password, and the known single sign-on users. Each entry shows the on-call person that the user is linked to.",
     response: object({ accounts: list(Account) }),
   },
   "PATCH /accounts/:name": {
     id: "linkAccount",
     access: "admin",
-    summary: "Links a user to a person on call.",
-    body: object({ person: string("A person's ID. Empty restores automatic linking.") }),
+    summary: "Links a user account to a person in the on-call schedules.",
+    body: object({
+      person: string(
+        "The ID of the person. If it is empty, Kapacitor goes back to finding the person automatically.",
+      ),
+    }),
     errors: [400],
   },
   "GET /tokens": {

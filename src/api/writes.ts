@@ -16,7 +16,7 @@ export const PostedAlert = named("PostedAlert", {
 export type PostedAlert = Static<typeof PostedAlert>;
 
 const ignored = string("Accepted and ignored.");
-const rp = string("Retention policy. Default: the configured default.");
+const rp = string("Retention policy. Default: the `default-retention-policy` setting.");
 const lines = {
   body: string(
     "Line protocol, optionally gzipped. An invalid line rejects the whole body, unless `partial-writes` is set.",
@@ -28,7 +28,9 @@ const lines = {
 const remoteWrite = {
   summary: "Receives Prometheus remote write 1.0 and 2.0. Each metric becomes a measurement.",
   query: query({ db: string("Database. Default: prometheus."), rp }),
-  body: string("A Snappy-compressed message. Its valid samples are written even after an error."),
+  body: string(
+    "A Snappy-compressed remote write message. If some samples are invalid, the valid ones are still written.",
+  ),
   consumes: "application/x-protobuf",
   errors: [400, 401, 413, 415, 503],
   textErrors: [400, 401, 413, 415, 500, 503],
@@ -70,7 +72,9 @@ export const endpoints = {
       precision: string(
         "Unit of timestamps: auto (default), nanosecond, microsecond, millisecond or second.",
       ),
-      accept_partial: string("`false` turns off `partial-writes` for this request."),
+      accept_partial: string(
+        "If this is `false`, an invalid line rejects the whole request, even if `partial-writes` is enabled.",
+      ),
       no_sync: ignored,
     }),
     ...lines,
@@ -81,7 +85,8 @@ export const endpoints = {
     id: "postAlerts",
     access: "post_alerts",
     atRoot: true,
-    summary: "Receives alerts in Alertmanager's format and publishes them to the topic prometheus.",
+    summary:
+      "Receives alerts in Alertmanager's format, and publishes them to the topic `prometheus`.",
     body: list(PostedAlert),
     status: 200,
     errors: [401, 503],

@@ -50,15 +50,15 @@ export const INIT_ARGS = {
     "URL",
     "An InfluxDB 1.x to subscribe to. Without it, clients write to Kapacitor directly.",
   ),
-  prometheus: string("URL", "A Prometheus, or a server with its API, that rules query."),
+  prometheus: string("URL", "The Prometheus server, or compatible server, that rules will query."),
   alertmanager: string(
     "FILE",
-    "An alertmanager.yml that routes the alerts of all topics. It is read in place.",
+    "An alertmanager.yml that routes the alerts of all topics. The server reads the file from this path, and does not copy it.",
     "file",
   ),
   starter: string(
     "DIRECTORY",
-    "Also write rules and tests for Telegraf's CPU, memory, disk and system metrics, for kapacitor apply. With -prometheus, write a rule file for the node and blackbox exporters instead.",
+    "Also write starter rules and tests for Telegraf's CPU, memory, disk and system metrics, which you can load with kapacitor apply. With -prometheus, write a rule file for the node and blackbox exporters instead.",
     "file",
   ),
   routes: boolean(
@@ -86,7 +86,7 @@ export const UNIT_ARGS = {
     "Print a template unit for several members on this host: kapacitor@1, kapacitor@2, …",
   ),
   install: boolean(
-    "Do what a package does: create the user kapacitor, the directories, a configuration if there is none, and the service, and start it. Requires root.",
+    "Install and start the service, as a package would. This creates the user kapacitor, the directories, and a configuration if there is none. Requires root.",
   ),
 };
 

@@ -49,7 +49,7 @@ function operationText(method: string, path: string, operation: OpenApiOperation
     .map(([status, { description }]) => `- ${status}: ${prose(description)}`);
   return [
     `### ${method.toUpperCase()} ${path.replace("/kapacitor/v1/", "/")}`,
-    `${prose(summary)} Operation ID: ${code(operationId)}. Access: ${code(operation["x-access"])}.${operation["x-at-root"] ? " Also at the root." : ""}`,
+    `${prose(summary)} Operation ID: ${code(operationId)}. Access: ${code(operation["x-access"])}.${operation["x-at-root"] ? " This path also works without the `/kapacitor/v1` prefix." : ""}`,
     ...(query.length === 0 ? [] : [table(["Query parameter", "Type", "Description"], query)]),
     ...(requestBody === undefined ? [] : contentText("Request body", requestBody.content)),
     ...contentText(`Response ${success}`, content),

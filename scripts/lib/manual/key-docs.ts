@@ -42,8 +42,9 @@ const DOCS: Readonly<Record<string, string>> = {
   "reporting.enabled": "Has no effect.",
   "reporting.url": "Has no effect.",
   "stats.database": "Database that the points are assigned to.",
-  "stats.enabled": "Produce statistics as points while a task reads them.",
-  "stats.stats-interval": "Time between statistics points.",
+  "stats.enabled":
+    "Make Kapacitor's internal statistics available to tasks as data points. The points are generated only while at least one task reads them.",
+  "stats.stats-interval": "How often the internal statistics are collected.",
   "tls.max-version":
     "Maximum TLS version, in the same format as `min-version`. Default: the newest version.",
   "collectd.bind-address": "UDP address to listen on, as host:port.",
@@ -58,7 +59,8 @@ const DOCS: Readonly<Record<string, string>> = {
   "opentsdb.bind-address": "Address to listen on for both telnet and HTTP, as host:port.",
   "opentsdb.certificate": "Path of the PEM file with the certificate and the private key.",
   "opentsdb.database": "Database that the points are assigned to.",
-  "opentsdb.log-point-errors": "Log the errors of the first rejected points.",
+  "opentsdb.log-point-errors":
+    "Log why points were rejected. Only the first few errors are logged.",
   "opentsdb.tls-enabled": "Use TLS for connections.",
   "dns.record-names": "DNS names to resolve.",
   "dns.type": "DNS record type: SRV, A or AAAA.",

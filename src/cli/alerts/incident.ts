@@ -10,7 +10,7 @@ import { SELECTOR_ARGS, selectOne } from "./select.ts";
 export const INCIDENT_ARGS = {
   ...SELECTOR_ARGS,
   at: string("TIME", "A time during the incident. Default: the alert's latest incident."),
-  note: string("TEXT", "Add this note first."),
+  note: string("TEXT", "Add this note to the incident before printing the timeline."),
   user: USER_FLAG,
 };
 

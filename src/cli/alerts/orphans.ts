@@ -13,7 +13,11 @@ import { SELECTOR_ARGS, selectFiring } from "./select.ts";
 
 export const RESOLVE_ARGS = {
   ...SELECTOR_ARGS,
-  task: string("TASK_ID", "Resolve all orphaned alerts of this task, instead of ALERT.", "tasks"),
+  task: string(
+    "TASK_ID",
+    "Instead of naming an ALERT, resolve all alerts that this task left firing when it was deleted, disabled or changed.",
+    "tasks",
+  ),
   force: boolean(
     "Also resolve alerts of a running task, which fire again if their condition still holds.",
   ),

@@ -7,5 +7,7 @@ export const TEAM_ARGS = {
     "TEAM",
     "Work only on this team's definitions. Default: the team in the directory's kapacitor-team.yaml.",
   ),
-  "take-over": boolean("Take over definitions of the same name that have another team, or none."),
+  "take-over": boolean(
+    "Take over existing definitions of the same name, even if they belong to another team or to no team.",
+  ),
 };

@@ -11,7 +11,8 @@ export const OUTPUT_ARGS = {
     complete: OUTPUT_FORMATS,
     alias: "o",
     valueHint: "table|json",
-    description: `Output format. Can also follow the command. Default: table. json prints the API's JSON on standard output, and {"error": …} on standard error.`,
+    description:
+      'Output format. This option can also follow the command. Default: table. With json, the API\'s response is printed on standard output, and errors are printed as {"error": …} on standard error.',
   },
 } as const;
 

@@ -45,8 +45,9 @@ const HANDLER_ARGS = {
 export const alert: Command = command({
   name: "alert",
   summary: "List, trace, acknowledge and resolve alerts.",
-  description: `history, incident, summary, marks, ack and end cover the whole cluster. The other commands cover the member at -url.
-ALERT is an alert's name, label matchers, or both. It can also be TOPIC_ID EVENT_ID, which are patterns for ack, unack and end.
+  description: `The commands history, incident, summary, marks, ack and end cover the whole cluster. The others cover the member at -url.
+ALERT is an alert's name, label matchers, or both. It can also be TOPIC_ID EVENT_ID.
+For ack, unack and end, these two IDs can be glob patterns.
 TIME is 14:18, "2026-11-22 14:18", 2026-11-22T14:18:00Z, or 15m for 15 minutes ago.`,
   examples: [
     "kapacitor alert list",
@@ -75,7 +76,7 @@ marks: {"marks": [as mark]}`,
   verbs: {
     list: verb("Lists firing alerts, most severe and newest first.", LIST_ARGS, listAlerts),
     history: verb(
-      "Lists level changes, newest first, and who was notified. ALERT can also be only a TOPIC_ID.",
+      "Lists level changes, newest first, and who was notified. To see a whole topic, give its TOPIC_ID as ALERT.",
       HISTORY_ARGS,
       showHistory,
     ),
@@ -111,7 +112,7 @@ marks: {"marks": [as mark]}`,
     ),
     unack: verb("Unacknowledges alerts.", UNACK_ARGS, unacknowledgeAlerts),
     hand: verb(
-      "Reassigns an alert to a person, or to another handler of the topic, who is notified now. You remain the assignee until someone else acknowledges the alert.",
+      "Reassigns an alert to a person, or to another handler of its topic, and notifies them immediately. You remain the assignee until someone else acknowledges the alert.",
       REASSIGN_ARGS,
       reassignAlert,
     ),
@@ -123,7 +124,11 @@ marks: {"marks": [as mark]}`,
     ),
     mark: verb("Adds an annotation to the history, and prints its ID.", MARK_ARGS, addMark),
     marks: verb("Lists marks, newest first.", { since: PERIOD_ARGS.since }, listMarks),
-    unmark: verb("Removes marks.", { ids: positional("MARK_ID...") }, unmark),
+    unmark: verb(
+      "Removes marks (annotations) from the history.",
+      { ids: positional("MARK_ID...") },
+      unmark,
+    ),
   },
 });
 

@@ -10,14 +10,16 @@ import { UsageError } from "../errors.ts";
 const ARGS = {
   directory: positional("DIRECTORY", "directory"),
   prune: boolean(
-    "Also delete definitions that have no file, for the kinds that have a folder. Asks first on a terminal.",
+    "Also delete definitions that have no file. A kind of definition is pruned only if its folder exists. On a terminal, the command asks for confirmation.",
   ),
   cluster: boolean("Create new tasks as cluster tasks, unless their file has cluster: false."),
   ...TEAM_ARGS,
-  strict: boolean("Change nothing and fail if there is a warning. Advisories do not count."),
+  strict: boolean(
+    "Change nothing and fail if there is a warning. Advisories, which point out possibly unintended effects, do not cause a failure.",
+  ),
   "strict-all": boolean("Change nothing and fail if there is a warning or an advisory."),
   changed: boolean(
-    "With -strict, -strict-all or -dry-run, check only the definitions that change against the server's data.",
+    "Skip unchanged definitions when checking against the server's data. This applies to -strict, -strict-all and -dry-run.",
   ),
   watch: boolean("Apply again whenever files change, until interrupted."),
   yes: boolean("Do not ask for confirmation."),
@@ -26,21 +28,22 @@ const ARGS = {
 export const apply: Command = command({
   name: "apply",
   summary: "Apply tasks, handlers, silences, people and rotas from files.",
-  description: `Creates and changes the definitions that differ. If one change fails, all changes are rolled back. Unchanged
-tasks keep running.
+  description: `Creates and updates definitions on the server so that they match the files in DIRECTORY. If one change fails, all
+changes are rolled back. Unchanged tasks keep running.
 
   templates/ID.tick     A template.
   tasks/ID.tick         A task. It is enabled, unless tasks/ID.yaml has status: disabled.
-  tasks/ID.yaml         Task settings: dbrps, vars, status, cluster: true; or template-id instead of a script.
+  tasks/ID.yaml         A task's settings: dbrps, vars, status and cluster. Set template-id to use a template.
   handlers/NAME.yaml    A topic handler, as for define-topic-handler.
-  silences/NAME.yaml    matchers, ends; optional starts, author, comment.
-  silence-plans/ID.yaml  A recurring silence: matchers, zone, hours; optional author, comment.
-  rules/NAME.yml        Prometheus alerting rules. Each becomes a cluster task, NAME.GROUP.RULE.
-  people/ID.yaml        A person who can be on call: zone; optional name, ways, away.
-  rotas/ID.yaml         A rota (on-call schedule): zone, people, turn; optional hours, rest.
-  check-ins/JOB.yaml    A periodic job: every or schedule; optional job, instance, zone, grace, labels,
+  silences/NAME.yaml    A silence. Required: matchers, ends. Optional: starts, author, comment.
+  silence-plans/ID.yaml  A recurring silence. Required: matchers, zone, hours. Optional: author, comment.
+  rules/NAME.yml        Prometheus alerting rules. Each becomes a cluster task with the ID NAME.GROUP.RULE.
+  people/ID.yaml        A person who can be on call. Required: zone. Optional: name, ways, away.
+  rotas/ID.yaml         A rota (on-call schedule). Required: zone, people, turn. Optional: hours, rest.
+  check-ins/JOB.yaml    A periodic job. Required: every or schedule. Optional: job, instance, zone, grace, labels,
                         max-runtime, allowed-failures.
-  alert-sources/ID.yaml  Maps a tool's JSON or email to alerts: name; optional labels, severity, resolved and more.
+  alert-sources/ID.yaml  Maps a tool's JSON or email to alerts. Required: name. Optional: labels, severity,
+                        resolved and more.
   kapacitor-team.yaml   The team that owns these definitions, as team: NAME.
   alertmanager.yml      Alertmanager's configuration, with its templates. It can also be given instead of DIRECTORY.
 

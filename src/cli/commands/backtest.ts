@@ -28,7 +28,11 @@ const ARGS = {
     "Use a recording file. A batch task needs one for each query, in order.",
     "file",
   ),
-  vars: string("FILE", "Values of the script's vars, as for define -vars.", "file"),
+  vars: string(
+    "FILE",
+    "JSON file with values for the script's variables, in the same format as for define -vars.",
+    "file",
+  ),
   rule: string("NAME", "Backtest only this rule of a rule file, by its name or task ID."),
   case: boolean("Print a test case built from the data around the first alert."),
 };

@@ -20,7 +20,7 @@ const CHANGE_ARGS = {
 export const config: Command = command({
   name: "config",
   summary: "Show the effective configuration, and change it at run time.",
-  description: `NAME selects one element of a repeated section. Strings need no quotes.
+  description: `NAME selects one entry of a repeated section, such as [[slack]]. Strings need no quotes.
 kapacitord config prints the sections that cannot change at run time.`,
   examples: [
     "kapacitor config show smtp",

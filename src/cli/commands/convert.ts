@@ -21,7 +21,7 @@ const ARGS = {
   ),
   datasource: repeatable(
     "UID=TYPE",
-    "Says that a Grafana data source is Kapacitor's default server of the type prometheus, loki or influxdb[:DATABASE[/RP]].",
+    "Map the Grafana data source UID to Kapacitor's default server of this TYPE: prometheus, loki or influxdb[:DATABASE[/RP]].",
   ),
 };
 

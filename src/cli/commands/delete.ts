@@ -35,7 +35,7 @@ export const deleteCommand: Command = command({
   name: "delete",
   summary: "Delete tasks, templates, recordings, replays, topics, topic handlers.",
   description: `Deletes definitions whose IDs match one of the patterns.
-Alerts of a deleted task keep firing in named topics. The command prints how to resolve them.`,
+If a deleted task published to a topic, its alerts keep firing there. The command prints how to resolve them.`,
   examples: ["kapacitor delete tasks cpu_alert", "kapacitor delete topic-handlers cpu slack"],
   json: '{"deleted": […]}: the IDs of the deleted objects',
   changes: true,

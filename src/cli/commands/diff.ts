@@ -17,7 +17,8 @@ const ARGS = {
 export const diff: Command = command({
   name: "diff",
   summary: "Show what apply would change.",
-  description: `Compares files with the server, line by line: apply adds lines with +, and removes lines with -.
+  description: `Compares files with the server, line by line. Lines that apply would add start with +, and lines that it would
+remove start with -.
 It also shows who is notified for each affected rule, before and after.
 Exit codes: 0 no differences, 2 differences, 1 errors. kapacitor help apply lists the files.`,
   json: '{"changes": [{"kind", "name", "path", "change"}]}; change is create, change or delete',

@@ -11,7 +11,9 @@ import { tableLines } from "../output/table.ts";
 /** The server finishes its checks within about six seconds, even if members are down. */
 const REQUEST_TIMEOUT_MS = 15_000;
 
-const ARGS = { production: boolean("Explain each step of the production guide that is left out.") };
+const ARGS = {
+  production: boolean("Explain each step of the production guide that you have not carried out."),
+};
 
 export const doctor: Command = command({
   name: "doctor",
@@ -24,9 +26,9 @@ every receiver is up to date.
 
 Prints one line per problem, with the fix. Exit codes: 0 no problems, 1 problems found. Notes do not affect the exit
 code. They describe things that may be intentional, such as a task that exists on only some members, and health alerts
-that are only listed.
+that send no notifications.
 
-The last line names the steps of the production guide that are left out. They do not affect the exit code either.`,
+The last line lists the steps of the production guide that you have not carried out. They do not affect the exit code.`,
   json: "all checks and problems, as returned by GET /kapacitor/v1/cluster/doctor",
   requestTimeoutMs: REQUEST_TIMEOUT_MS,
   args: ARGS,

@@ -17,7 +17,9 @@ const ARGS = {
     "file",
   ),
   team: TEAM_ARGS.team,
-  rules: boolean("Write the tasks of all Prometheus rules to rule files instead of scripts."),
+  rules: boolean(
+    "Export all tasks that came from Prometheus rules as rule files instead of scripts.",
+  ),
   only: string(
     "FILES",
     "Write only these files: tasks/cpu, or a pattern such as 'handlers/disk.*'.",
@@ -33,13 +35,15 @@ passwords and tokens. Expired silences are skipped.
 Each definition is compared with the version that was last applied or exported. Changes on the server are written
 to the files, and changes that exist only in a file are kept. A missing file is written again.
 
-With [alert] merge-exports, files that you have deleted are not written again, and definitions that were deleted on the
-server lose their files. A conflict is then an error. To take the server's version, name the file with -only.
+With [alert] merge-exports, files that you have deleted are not written again, and a file is removed if its definition
+was deleted on the server. The export then fails if a definition has changed both in its file and on the server.
+To take the server's version, name the file with -only.
 
-The file .kapacitor-export records the exported versions. Commit it with the others.
+The file .kapacitor-export records the exported versions. Commit it together with the other files.
 With -backup, the files are overwritten and none is removed. Replaced files are copied to the folder .replaced.
 
-A Prometheus rule is written to its rule file if that exists, or if the rule was saved in the web UI. -rules does that for all rules.
+A Prometheus rule is exported to a rule file if that file already exists, or if the rule was saved in the web UI.
+With -rules, all Prometheus rules are exported to rule files.
 
 In alertmanager.yml, secrets are replaced with references that work only in this cluster. To apply the routes to another
 cluster, export them with -only alertmanager. You also need that flag to export routes with secrets from a backup. The

@@ -23,8 +23,12 @@ const ARGS = {
   ),
   "grafana-url": string("URL", "URL of Grafana, if the token belongs to a service account."),
   save: string("FILE", "Also save the provider's responses in this file.", "file"),
-  from: string("FILE", "Read the responses that -save has written, instead of the API.", "file"),
-  force: boolean("Write the files even if there are differences."),
+  from: string(
+    "FILE",
+    "Read the provider's responses from a file that -save has written, instead of calling the API.",
+    "file",
+  ),
+  force: boolean("Write the files even if Kapacitor would page differently from the provider."),
 };
 
 export const importCommand: Command = command({
@@ -33,8 +37,9 @@ export const importCommand: Command = command({
   description: `Reads people, schedules, overrides and escalation policies, and writes them as files for apply. No server is needed.
 PROVIDER is opsgenie, grafana-oncall or pagerduty. Set IMPORT_TOKEN to an API key that can read the account.
 
-It compares a year of shifts with the provider's own timeline, and lists what it leaves out. If somebody else would be
-paged, it prints each difference, writes nothing, and exits with code 1. It never replaces a file that you have edited.`,
+It compares a year of shifts with the provider's own timeline, and lists what it leaves out. If Kapacitor would page a
+different person than the provider, the command prints each difference, writes nothing, and exits with code 1.
+It never replaces a file that you have edited.`,
   examples: [
     "kapacitor import opsgenie alerts",
     "kapacitor import grafana-oncall alerts -api-url https://oncall.example.com -save oncall.json",

@@ -54,13 +54,13 @@ export const list: Command = command({
 tasks and templates without script and graph, topic handlers with their "topic"`,
   verbs: {
     tasks: listVerb(
-      "Tasks. In a cluster, with the members that run them.",
+      "Tasks. In a cluster, the list also shows which members run them.",
       "tasks",
       { ...patternsOf("tasks"), ...TEAM_FILTER },
       listTasks,
     ),
     rules: listVerb(
-      "Tasks with an alert: working, never had data, lost its data, failing or disabled.",
+      "Tasks that raise alerts, each with its state: working, never had data, lost its data, failing or disabled.",
       "rules",
       { ...patternsOf("tasks"), ...TEAM_FILTER },
       listRules,
@@ -96,7 +96,7 @@ tasks and templates without script and graph, topic handlers with their "topic"`
       listCheckIns,
     ),
     "service-tests": listVerb(
-      "Services that service-tests can test.",
+      "Services that you can test with the service-tests command.",
       "services",
       patternsOf("service-tests"),
       listServiceTests,

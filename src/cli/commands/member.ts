@@ -15,7 +15,10 @@ import { left, report } from "../output/output.ts";
 const LIST_ARGS = { watch: boolean("Keep updating the list until interrupted.") };
 const ADD_ARGS = {
   address: positional("RPC_ADDRESS"),
-  token: string("TOKEN", "A token that member token has created on the new member."),
+  token: string(
+    "TOKEN",
+    'The join token. To create one, run "member token" against the new member.',
+  ),
 };
 
 export const member: Command = command({
@@ -28,7 +31,7 @@ export const member: Command = command({
   verbs: {
     list: verb("Shows the cluster and its members.", LIST_ARGS, listMembers),
     add: verb(
-      "Adds the member at this [rpc] address; default port 9091. If its API requires authentication and it has no [cluster] encryption-keys, add needs a token.",
+      "Adds the server at this [rpc] address to the cluster. The default port is 9091. You need -token if that server requires authentication and has no [cluster] encryption-keys.",
       ADD_ARGS,
       addMember,
     ),
@@ -38,7 +41,7 @@ export const member: Command = command({
       createToken,
     ),
     remove: verb(
-      "Removes a member, dead or alive. The member stops sending notifications, and should be shut down.",
+      "Removes a member, whether or not it is running. The member stops sending notifications, and should be shut down.",
       { member: positional("MEMBER_ID|RPC_ADDRESS", "members") },
       removeMember,
     ),
@@ -48,7 +51,7 @@ export const member: Command = command({
       encrypt,
     ),
     decrypt: verb(
-      "Turns that encryption off, so that members of version 1.0.0 and earlier can take part.",
+      "Turns off the encryption with a generated key, so that members of version 1.0.0 and earlier can take part.",
       {},
       decrypt,
     ),

@@ -48,7 +48,7 @@ export const recordCommand: Command = command({
   changes: true,
   verbs: {
     stream: verb(
-      "Records a task's input from now on. It ends with the first point after the duration.",
+      "Records a task's input from now on. The recording ends when the first point arrives after the duration has passed.",
       STREAM_ARGS,
       recordStream,
     ),

@@ -16,7 +16,11 @@ const ARGS = {
     "The daemon's configuration. Default: the file that kapacitord uses.",
     "file",
   ),
-  "data-dir": string("DIRECTORY", "Write kapacitor.db to this directory instead.", "directory"),
+  "data-dir": string(
+    "DIRECTORY",
+    "Write kapacitor.db to this directory instead of the configured path.",
+    "directory",
+  ),
 };
 
 export const restore: Command = command({

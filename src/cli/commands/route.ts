@@ -15,18 +15,18 @@ import { report } from "../output/output.ts";
 const TEST_ARGS = {
   topic: string(
     "TOPIC",
-    "The alert's topic. Default: that of the task, or else prometheus.",
+    "The alert's topic. The default is the topic of -task, or prometheus if there is none.",
     "topics",
   ),
   task: string("ID", "The task that raises the alert.", "tasks"),
   level: string(
     "LEVEL",
-    "The alert's level. Default: CRITICAL, or from the severity label for Prometheus.",
+    "The alert's level. For a Prometheus alert, the default comes from the severity label. For other alerts, it is CRITICAL.",
     ["INFO", "WARNING", "CRITICAL"],
   ),
   at: string(
     "TIME",
-    'Test a future time, such as "saturday 03:00" or "2027-12-25 10:00". Inhibition is left out, as are recurring silences over a day ahead.',
+    'Test a future time, such as "saturday 03:00" or "2027-12-25 10:00". Such a test ignores inhibition, and recurring silences that start more than a day from now.',
   ),
   labels: positional("NAME=VALUE..."),
 };

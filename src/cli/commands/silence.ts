@@ -23,7 +23,7 @@ const COMMON = {
   author: FORMER_FLAG,
   comment: string(
     "TEXT",
-    "Reason for the silence. With [no-summary] in it, the daily summary omits its alerts.",
+    "Reason for the silence. If it contains [no-summary], the silenced alerts are left out of the daily summary of alerts that reached nobody.",
   ),
 };
 
@@ -46,7 +46,8 @@ const PLAN_ARGS = {
 export const silence: Command = command({
   name: "silence",
   summary: "Mute the notifications of matching alerts.",
-  description: `Handlers send no notifications for silenced alerts. When the silence ends, they send any changes that it muted.
+  description: `Handlers send no notifications for silenced alerts. When the silence ends, they send the level changes that
+happened while the alerts were silenced.
 A silence applies to events that match all its matchers: NAME=VALUE, NAME!=VALUE, NAME=~EXPRESSION or NAME!~EXPRESSION.
 NAME is topic, id, level, a label such as severity, or tag:KEY. An expression must match the whole value.`,
   examples: [
@@ -63,7 +64,7 @@ NAME is topic, id, level, a label such as severity, or tag:KEY. An expression mu
     plan: verb("Creates a recurring silence (a weekly maintenance window).", PLAN_ARGS, savePlan),
     plans: verb("Lists recurring silences.", TEAM_FILTER, listPlans),
     "remove-plan": verb(
-      "Deletes recurring silences, and expires their current silences.",
+      "Deletes recurring silences, and expires the silences that were created from them.",
       { ids: positional("ID...", "silence-plans") },
       removePlans,
     ),

@@ -12,7 +12,7 @@ import { destinationLines } from "./route.ts";
 const TEST_ARGS = {
   source: string(
     "SOURCE",
-    "The file of a definition, or the ID of an applied one. Default: the built-in formats.",
+    "The alert source to use, as a file or as the ID of a source on the server. Default: the built-in formats.",
     "file",
   ),
   sample: positional("SAMPLE [NAME=VALUE...]", "file"),
@@ -28,7 +28,13 @@ a JSON body, or an email whose name ends with .eml. Add labels after the file na
     "kapacitor source test event.json -source alert-sources/sentry.yaml",
   ],
   json: '{"alerts": [{"status", "labels", "annotations", "url", "routing"}], "error"}',
-  verbs: { test: verb("Maps a sample to alerts, and routes them.", TEST_ARGS, test) },
+  verbs: {
+    test: verb(
+      "Converts a sample to alerts, and shows where they would be routed.",
+      TEST_ARGS,
+      test,
+    ),
+  },
 });
 
 async function test(

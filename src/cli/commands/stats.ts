@@ -16,7 +16,11 @@ export const stats: Command = command({
           "num_subscriptions", "platform", "version"}
 ingress: {"ingress": [{"database", "retention_policy", "measurement", "points_received"}]}`,
   verbs: {
-    general: verb("Identity, number of tasks and subscriptions, version.", {}, showGeneral),
+    general: verb(
+      "The server's IDs and version, and the numbers of tasks and subscriptions.",
+      {},
+      showGeneral,
+    ),
     ingress: verb(
       "Points received per database, retention policy and measurement.",
       {},

@@ -14,11 +14,11 @@ import { readVars } from "./backtest.ts";
 
 const ARGS = {
   paths: positional("[PATH...]", "file"),
-  update: boolean("Write the actual results into the cases."),
+  update: boolean("Replace the expected results in the test cases with the actual results."),
   run: string("SCRIPT", "Run this script against recordings, instead of test cases.", "file"),
   data: repeatable(
     "FILE",
-    "A recording: .srpl of a stream, .brpl of a batch task. A batch task needs one for each query, in order.",
+    "A recording file: .srpl for a stream task, or .brpl for a batch task. A batch task needs one file for each query, in order.",
     "file",
   ),
   type: TYPE_FLAG,
@@ -34,7 +34,11 @@ const ARGS = {
     "m",
     "h",
   ]),
-  vars: string("FILE", "Values of the script's vars, as for define -vars.", "file"),
+  vars: string(
+    "FILE",
+    "JSON file with values for the script's variables, in the same format as for define -vars.",
+    "file",
+  ),
   out: string("json", "Output format of -run. Only json is supported.", ["json"]),
 };
 

@@ -13,7 +13,7 @@ const USER_ARGS = {
   name: positional("NAME", "users"),
   password: string(
     "TEXT",
-    "Visible to other users of this host. The environment variable KAPACITOR_USER_PASSWORD is safer.",
+    "The user's password. Other users of this host can see command-line arguments, so the environment variable KAPACITOR_USER_PASSWORD is safer.",
   ),
   admin: boolean("Make the user an administrator. -admin=false revokes this."),
   permissions: string(
@@ -29,7 +29,9 @@ const REMOVE_ARGS = {
 
 const SHARE_ARGS = {
   names: positional("[NAME...]", "users"),
-  all: boolean("Share all local users of this member whose names the cluster does not have."),
+  all: boolean(
+    "Share all users that exist only on this member, except those whose name a cluster-wide user already has.",
+  ),
 };
 
 const PERMISSIONS = ["read", "respond", "api", "config_api", "write_points", "post_alerts", "all"];
@@ -39,7 +41,7 @@ export const user: Command = command({
   summary: "Manage API users and their permissions.",
   description: `These commands require [auth] to be enabled. Only administrators can change users.
 
-In an encrypted cluster, users are valid on all members. Users of earlier versions, and those that a member had before it joined, are local to their member until they are shared.
+In an encrypted cluster, users are valid on all members. A user is local to one member if it was created by an earlier version, or before that member joined. Use the share command to make such a user valid everywhere.
 
 Permissions:
   read             View alerts, tasks, history and the web UI, but not receiver secrets, logs or the configuration.
@@ -47,7 +49,7 @@ Permissions:
   api              Also change everything that read can view. With "exec", tasks and handlers run programs as the server's user.
   team:NAME        Everything in read, and apply the definitions of one team. It cannot run programs.
   config_api       View and change the configuration.
-  write_points     Write points; write_points:DB only to the database DB.
+  write_points     Write points to any database. Use write_points:DB to allow only the database DB.
   post_alerts      Submit alerts and check-ins.
   email[:TEAM]     For tokens only: makes TOKEN@HOST an email address that raises alerts.
   integration      Only for tokens: send alerts in PagerDuty's or Opsgenie's format. Use integration:TEAM for one team.
@@ -69,12 +71,12 @@ Permissions:
     ),
     remove: verb("Deletes a user, and revokes the user's API tokens.", REMOVE_ARGS, removeUser),
     accounts: verb(
-      "Lists all users, including single sign-on users, with their people.",
+      "Lists all users, including single sign-on users, and the on-call person that each is linked to.",
       {},
       listAccounts,
     ),
     link: verb(
-      "Links a user to a person on call. Without PERSON, restores automatic linking.",
+      "Links a user to a person in the on-call schedules. If you omit PERSON, Kapacitor goes back to finding the person automatically.",
       { name: USER_ARGS.name, person: positional("[PERSON]") },
       linkUser,
     ),

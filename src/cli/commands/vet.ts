@@ -9,12 +9,14 @@ const ARGS = {
   files: positional("FILE...", "file"),
   udf: repeatable(
     "NAME",
-    "A user-defined function that the scripts call. NAME=stream or NAME=batch names its output, if that differs from its input.",
+    "Declare a user-defined function that the scripts call. If its output type differs from its input type, give the output type as NAME=stream or NAME=batch.",
   ),
   ask: boolean(
-    "Fetch the user-defined functions from the server, and check their options. Check scripts against the data that it has received, and have its databases check their queries. For a directory, also check which rotas and services the server has.",
+    "Also check the scripts against the server: the options of user-defined functions, the data that the server has received, and whether its databases accept the queries. For a directory, also check which rotas and services the server has.",
   ),
-  strict: boolean("Also fail if there is a warning. Advisories do not count."),
+  strict: boolean(
+    "Also fail if there is a warning. Advisories, which point out possibly unintended effects, do not cause a failure.",
+  ),
   "strict-all": boolean("Also fail if there is a warning or an advisory."),
 };
 

@@ -6,7 +6,7 @@ import { userName } from "../user-name.ts";
 
 export const PERSON_FLAG = string(
   "PERSON",
-  "Default: the signed-in user's person, or the USER environment variable.",
+  "The person's ID. The default is the person linked to your user, or the USER environment variable.",
   "people",
 );
 

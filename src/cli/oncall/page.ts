@@ -20,7 +20,7 @@ export const PAGE_ARGS = {
   receiver: string("NAME", "Page the escalation steps of this receiver."),
   wait: string(
     "DURATION",
-    "Wait this long for an acknowledgement, and exit with code 1 without one.",
+    "Wait this long for an acknowledgement, and exit with code 1 if none arrives.",
   ),
   user: string("PERSON", "Your name. Default: the USER environment variable.", "people"),
 };

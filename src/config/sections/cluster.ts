@@ -19,16 +19,16 @@ const clusterFields = {
   }),
   roles: texts(["worker"]),
   zone: text("", {
-    doc: "Rack or data center of this member. The owners of a topic are spread across zones.",
+    doc: "Rack or data center of this member. The members that are responsible for a topic's notifications are spread across zones.",
   }),
   partition: text("", {
-    doc: "Name of the partition whose senders write to this member. Stream tasks run in every partition.",
+    doc: "Name of the partition that this member belongs to. Each partition receives the data of a subset of your hosts. Stream tasks run in every partition.",
   }),
   "partitioned-by": texts([], {
-    doc: "Tags by which senders choose their partition, such as `host`. An entry such as `host or instance` stands for the first of these tags that a series has. Required with `partition`. Stream tasks must group by them.",
+    doc: "Tags that determine which partition a series is written to, such as `host`. An entry such as `host or instance` uses `host` if the series has that tag, and `instance` otherwise. This key is required if `partition` is set. Stream tasks must group by these tags.",
   }),
   "share-by-default": flag(false, {
-    doc: "Make new tasks, new templates and configuration changes through the API cluster-wide. Set it on all members. `kapacitord init` sets it.",
+    doc: "Replicate new tasks, new templates and `kapacitor config set` changes to all members by default. Use the same value on all members. `kapacitord init` enables this setting.",
   }),
   join: texts([], {
     doc: "RPC addresses of all members, as host or host:port, for joining automatically. A DNS name can stand for several members. The default port is that of `[rpc]`.",

@@ -26,18 +26,20 @@ export const alert = defineSection({
   name: "alert",
   doc: "Alert delivery, alert history and self-monitoring.",
   fields: {
-    "persist-topics": flag(true, { doc: "Keep topic states across restarts." }),
+    "persist-topics": flag(true, {
+      doc: "Keep the current state of each topic's alerts across restarts.",
+    }),
     "topic-buffer-length": integer(5000, {
       min: 1,
       doc: "Maximum number of events in a handler's queue. Further events wait, and are added as the handler catches up.",
     }),
     redundancy: integer(0, {
       min: 0,
-      doc: "Number of members that own each topic and can send its notifications. 0 means all members.",
+      doc: "Number of members that are responsible for sending each topic's notifications. 0 means all members.",
     }),
     "task-redundancy": integer(0, {
       min: 0,
-      doc: "Number of members that run each cluster task. With 0, `redundancy` applies.",
+      doc: "Number of members that run each cluster task. If it is 0, the value of `redundancy` is used.",
     }),
     "delay-per-member": duration(10 * SECOND, {
       doc: "How long a member waits for an unresponsive member before sending a notification in its place.",
@@ -46,34 +48,34 @@ export const alert = defineSection({
       doc: "How often members compare their full alert state.",
     }),
     "deduplicate-inline": flag(true, {
-      doc: "Send notifications from handlers in scripts once per cluster, instead of once per member.",
+      doc: "For handlers that are defined in a script, send each notification once per cluster instead of once per member.",
     }),
     "global-once": flag(false, {
-      doc: "Do not send an alert to a `global` receiver if another handler already sends it to that receiver. Global receivers then also get health alerts and alerts that Prometheus posts.",
+      doc: "Prevent duplicates at services that have `global = true`. Such a service does not get a second copy of an alert that another handler already sends to it. With this setting, these services also get health alerts and alerts from Prometheus.",
     }),
     "route-topics": texts([], {
-      doc: "Topics whose alerts go through the routes of alertmanager.yml, in addition to `prometheus`. Each entry is a pattern, such as `*`. If there is one, `redundancy` counts as 0.",
+      doc: "Topics whose alerts are routed by alertmanager.yml, in addition to the topic `prometheus`. Each entry is a pattern, such as `*`. If the list is not empty, `redundancy` is ignored, and all members are responsible for every topic.",
     }),
     "reopen-groups": flag(false, {
       doc: "Reopen an incident at PagerDuty or Opsgenie when a new alert joins a group that was acknowledged in Kapacitor. If false, those services page nobody for the new alert.",
     }),
     "expire-stale-acks": flag(false, {
-      doc: "End an acknowledgement when nobody answers a reassignment, or when the alert fires again after the assignee's shift. Also end it when a cron job fails again more than 12 hours later.",
+      doc: "Expire an acknowledgement if the alert was reassigned and nobody responds. It also expires if the alert fires again after the assignee's shift has ended, or if a cron job fails again more than 12 hours later.",
     }),
     "task-topics": flag(false, {
-      doc: "Publish the alerts of a script that has no topic and no handlers to the topic `task.ID`, so that routes can get them.",
+      doc: "If a script has no topic and no handlers, publish its alerts to the topic `task.ID`, so that alertmanager.yml can route them.",
     }),
     "fail-skipped-routes": flag(false, {
-      doc: "Make `apply` fail whenever it skips the routes. Otherwise it fails only if this cluster has no routes of its own.",
+      doc: "`kapacitor apply` skips an alertmanager.yml that was exported from another cluster. If this key is true, the command then always fails. If it is false, the command fails only if this cluster has no routes of its own.",
     }),
     "merge-exports": flag(false, {
-      doc: "Make `export` remove the files of deleted definitions, and fail if both a file and the server have changed.",
+      doc: "Make `kapacitor export` remove the files of definitions that were deleted on the server. The command then also fails if a definition has changed both in its file and on the server.",
     }),
     "sns-endpoints": texts([], {
       doc: "Additional URLs at which the server may confirm SNS subscriptions, for example the URL of an emulator.",
     }),
     "hold-posted-alerts": duration(24 * HOUR, {
-      doc: "How long the alerts of a Prometheus that has stopped posting keep firing past their `endsAt`. 0 resolves them at `endsAt`, as Alertmanager does.",
+      doc: "If a Prometheus server stops sending, keep its alerts firing for this long after their `endsAt`. With 0, they resolve at `endsAt`, as in Alertmanager.",
     }),
     "late-after": duration(5 * MINUTE, {
       doc: "Raise a health alert when a notification has been pending for longer than this.",
@@ -82,43 +84,43 @@ export const alert = defineSection({
       doc: "How long a problem with a handler, task, input or member must last before it raises a health alert.",
     }),
     "source-alerts": flag(false, {
-      doc: "Raise one critical health alert for a database that is down or returns partial results, instead of one per rule. A `deadman` then keeps its level while its query fails.",
+      doc: "When a database is down or returns partial results, raise one critical health alert for the database instead of one per rule. With this setting, a failed query neither fires nor resolves a `deadman` (no data) alert.",
     }),
     "notify-all-health-alerts": flag(false, {
-      doc: "Also send the health alerts about overload, unusable data and incomplete notifications. Otherwise they are only listed. Also fail the heartbeat during overload.",
+      doc: "Send notifications for the health alerts about overload, unusable data and incomplete notifications. If false, these alerts appear in the alert list but notify nobody. If true, the heartbeat also reports a failure while the server is overloaded.",
     }),
     "report-unreached": flag(false, {
-      doc: "Send a daily summary of critical alerts that reach nobody, and a health alert when alerts from other tools are rejected. If false, both are listed but notify nobody. Also fail the heartbeat while a health alert cannot reach anybody.",
+      doc: "Send a daily summary of the critical alerts that reached nobody. Also send a health alert when alerts from other tools are rejected. If false, both appear in the alert list but notify nobody. If true, the heartbeat also reports a failure while a health alert cannot reach anybody.",
     }),
     "silent-after": duration(SILENT_AFTER, {
       doc: "Raise a health alert when a task, or a database that it reads, has had no data for this long. 0 disables the check.",
     }),
     "silent-after-min": duration(15 * MINUTE, {
-      doc: "Minimum time without data before a rule is reported as having lost its data. The gap must also be three times the rule's usual pause. If `silent-after` is set, it applies instead.",
+      doc: "Minimum time without data before a rule is reported as having lost its data. The gap must also be three times as long as the usual pause in the rule's data. If `silent-after` is set, it is used instead of this key.",
     }),
     "report-unusable-input": flag(false, {
-      doc: "Send a health alert when a rule cannot use its data, for example because labels stop matching or timestamps do not advance. Otherwise it is only listed.",
+      doc: "Send a health alert when a rule cannot use its data, for example because labels stop matching or timestamps do not advance. If false, the alert appears in the alert list but notifies nobody.",
     }),
     "report-lost-input": flag(false, {
-      doc: "Send a health alert when a rule loses its data. Otherwise it is only listed.",
+      doc: "Send a health alert when a rule stops receiving data. If false, the alert appears in the alert list but notifies nobody.",
     }),
     "report-exceeded-limits": flag(false, {
-      doc: "Send a health alert at once when a result exceeds a rule's `limit`. The health alert has the severity of the ignored alerts. If false, the rule is reported like any other failing rule.",
+      doc: "Send a health alert immediately when a rule produces more alerts than its `limit` allows. The health alert has the same severity as the alerts that were ignored because of the limit. If false, the rule is reported like any other failing rule.",
     }),
     "follow-up-health-alerts": flag(false, {
-      doc: "Raise a follow-up alert when a reported problem spreads to another rule or sender. If false, only the text of the first health alert changes.",
+      doc: "Raise another health alert when a problem that was already reported spreads to another rule or sender. If false, only the text of the first health alert changes.",
     }),
     "summarize-whole-day": flag(false, {
-      doc: "The daily summary of `report-unreached` includes alerts that have ended, and leaves out those that are muted on purpose.",
+      doc: "Include alerts that have already resolved in the daily summary (see `report-unreached`), and leave out alerts that are muted on purpose.",
     }),
     "report-doubled-senders": flag(false, {
-      doc: "Send a health alert when a sender keeps writing to two partitions. Otherwise it is only listed.",
+      doc: "Send a health alert when an agent keeps writing to two partitions of the cluster. If false, the alert appears in the alert list but notifies nobody.",
     }),
     "report-expiring-credentials": flag(false, {
       doc: "Send a health alert before an active API token or a server certificate expires, and when a sender uses an expired token. If false, the alert is listed but notifies nobody.",
     }),
     "report-stale-data": flag(false, {
-      doc: "The daily summary of `report-unreached` lists firing alerts that have had no data for a week. `report-lost-input` also covers stream rules with `.missingData('resolve', DURATION)`.",
+      doc: "Include firing alerts that have had no data for a week in the daily summary (see `report-unreached`). This setting also extends `report-lost-input` to stream rules that use `.missingData('resolve', DURATION)`.",
     }),
     "disk-free-min": text("256m", {
       numbers: true,
@@ -147,7 +149,7 @@ export const alert = defineSection({
     }),
     "subject-style": text("kapacitor", {
       oneOf: ["kapacitor", "alertmanager", "summary"],
-      doc: "Default subject of emails: `FIRING (2): DiskFull env=prod`, `[FIRING:2] DiskFull (prod)` or `Critical: DiskFull on 2 hosts in prod`. With `alertmanager`, routes also send the default templates instead of the default message.",
+      doc: "Style of the default email subject: `FIRING (2): DiskFull env=prod`, `[FIRING:2] DiskFull (prod)` or `Critical: DiskFull on 2 hosts in prod`. If the value is `alertmanager`, routed notifications also use the built-in templates, such as `slack.default.title`, instead of Kapacitor's default message.",
     }),
     "secret-dirs": texts(["/etc/alertmanager"], {
       doc: "Directories from which receivers of alertmanager.yml may read files, such as `password_file`. Anyone who can define a handler can send these files elsewhere.",
@@ -185,7 +187,7 @@ export const http = defineSection({
     }),
     "anonymous-access": text("full", {
       oneOf: ["full", "alerts"],
-      doc: "What clients may do without `auth-enabled`. With `alerts`, they have the permissions `respond` and `post_alerts`, and may reload the server's files.",
+      doc: "What clients may do while `auth-enabled` is false. The value `alerts` limits them to the permissions `respond` and `post_alerts`, and to reloading the server's files.",
     }),
     "log-enabled": flag(true, { doc: "Log requests." }),
     "log-routine-requests": flag(true, {
@@ -279,31 +281,31 @@ export const task = defineSection({
     }),
     "groups-max": integer(0, {
       min: 0,
-      doc: "Maximum number of groups in a task. A task that exceeds it fails. 0 means no limit.",
+      doc: "Maximum number of groups in a task, where a group is one combination of `groupBy` tag values. A task that exceeds it fails. 0 means no limit.",
     }),
     "buffered-points-max": integer(0, {
       min: 0,
       doc: "Maximum number of points that a task may buffer. A task that exceeds it fails. 0 means no limit.",
     }),
     "group-idle": duration(0, {
-      doc: "Evict groups after this time without data. With `0s`, an idle group is evicted only if that cannot change a result, or under memory pressure.",
+      doc: "Discard a task's state for a group of series that has had no data for this long. With `0s`, the state is discarded only if doing so cannot change a result, or if memory is short.",
     }),
     "forget-silent": flag(false, {
-      doc: "Evict groups that are idle for far longer than usual, even if that changes a result. Groups with a firing alert stay.",
+      doc: "Discard a task's state for a group of series that has had no data for far longer than usual, even if doing so changes a result. Groups with a firing alert are kept.",
     }),
     "compare-hosts": flag(false, {
-      doc: "Let `.missingData('fire', DURATION)` fire for a host that stops while others report, in a rule that groups only by `host`.",
+      doc: "Let `.missingData('fire', DURATION)` fire when one host stops reporting while other hosts continue. This applies to rules that group only by `host`.",
     }),
     "memory-limit": text("0", {
       numbers: true,
-      doc: "Soft limit for the memory of the process. From 80% of it, the longest-idle groups are evicted. Give bytes, or a number with the suffix k, m or g. With 0, only the free memory of the host or container counts.",
+      doc: "Soft limit for the memory of the process. When usage reaches 80% of the limit, tasks discard the state of the series that have been idle longest. Give bytes, or a number with the suffix k, m or g. With 0, the only limit is the free memory of the host or container.",
     }),
     "sql-time-zone": text("UTC", {
       oneOf: ["UTC", "database"],
-      doc: "Time zone of PostgreSQL and MySQL sessions, unless their `[[sql]]` has `time-zone`. With `database`, queries give the same results as in `psql` or `mysql`.",
+      doc: "Time zone of PostgreSQL and MySQL sessions, unless the `[[sql]]` entry sets its own `time-zone`. The value `database` uses the database's time zone, so queries give the same results as in `psql` or `mysql`.",
     }),
     "restrict-log-stores": flag(false, {
-      doc: "LogQL goes only to a Loki entry, and a team can query only the log stores that list it in `teams`. If false, a log store without `teams` is open to all teams, and LogQL falls back to the default entry when no Loki is configured.",
+      doc: "If true, LogQL queries are sent only to Loki servers, and a team can query a log store only if the store's `teams` key lists that team. If false, every team can query a log store that has no `teams` key. LogQL queries then go to the default `[[prometheus]]` entry if no Loki server is configured.",
     }),
     "batch-query-jitter": duration(0, {
       doc: "Maximum random delay added to batch queries, so that they do not all run at once.",
@@ -393,7 +395,7 @@ export const reporting = defineSection({
 
 export const stats = defineSection({
   name: "stats",
-  doc: "Internal statistics, which tasks can read as points.",
+  doc: "Kapacitor's internal statistics, which tasks can read like any other data.",
   fields: {
     enabled: flag(true),
     "stats-interval": duration(10 * SECOND),

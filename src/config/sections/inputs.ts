@@ -101,7 +101,7 @@ export const emailInput = defineSection({
     enabled: flag(),
     "bind-address": text(":2525", { doc: "Address to listen on for SMTP." }),
     certificate: text("", {
-      doc: "PEM file with the certificate for STARTTLS. If it is not set, the certificate of HTTPS is used, if that is enabled.",
+      doc: "PEM file with the certificate for STARTTLS. If this key is not set and HTTPS is enabled, the HTTPS certificate is used.",
     }),
     "private-key": text("", {
       doc: "PEM file with the private key, unless the certificate's file contains it.",

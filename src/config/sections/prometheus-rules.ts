@@ -29,16 +29,16 @@ const fields = {
   "alertgroup-label": text(RULE_DEFAULTS["alertgroup-label"], {
     zero: RULE_DEFAULTS["alertgroup-label"],
     oneOf: ["none", "vmrule", "all"],
-    doc: "Which rules get the name of their group as the label `alertgroup`, as in vmalert: none, those of `VMRule` objects, or all.",
+    doc: "Which rules get an `alertgroup` label with the name of their rule group, as in vmalert. You can choose no rules, only rules from `VMRule` objects, or all rules.",
   }),
   "evaluation-interval": duration(RULE_DEFAULTS["evaluation-interval"], {
-    doc: "How often the rules of a group without `interval` are evaluated.",
+    doc: "Evaluation interval for rule groups that do not set their own `interval`.",
   }),
   "vlogs-eval-delay": duration(RULE_DEFAULTS["vlogs-eval-delay"], {
-    doc: "The `eval_delay` of VictoriaLogs rules whose group has none, so that late lines count. vmalert uses `30s`.",
+    doc: "Default `eval_delay` for VictoriaLogs rule groups, which gives late log lines time to arrive. vmalert uses `30s`.",
   }),
   "critical-severities": texts(RULE_DEFAULTS["critical-severities"], {
-    doc: "Values of the `severity` label that mean CRITICAL, in any case.",
+    doc: "Values of the `severity` label that map to the level CRITICAL. They are case-insensitive.",
   }),
   "info-severities": texts(RULE_DEFAULTS["info-severities"], {
     doc: "Values of the `severity` label that mean INFO. All other values mean WARNING.",
@@ -52,7 +52,7 @@ const SEVERITY = /^[\p{L}\p{N}_ -]+$/u;
 
 export const prometheusRules = defineSection({
   name: "prometheus-rules",
-  doc: "Prometheus rule files, and alerts that Prometheus posts. After a change, apply the rule files again.",
+  doc: "Settings for Prometheus rule files, and for alerts that Prometheus sends to Kapacitor. After you change these settings, apply the rule files again.",
   fields,
   validate([element]) {
     if (element === undefined) return undefined;

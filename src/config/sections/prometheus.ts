@@ -16,9 +16,11 @@ const fields = {
   type: text("prometheus", {
     zero: "prometheus",
     oneOf: ["prometheus", ...LOG_STORES],
-    doc: "With `loki` or `victorialogs`, queries are in LogQL or LogsQL.",
+    doc: "Type of the server. Queries are written in LogQL for `loki`, and in LogsQL for `victorialogs`.",
   }),
-  default: flag(false, { doc: "Use this server when a task does not name one of its type." }),
+  default: flag(false, {
+    doc: "Make this the default server of its type, for tasks that do not name a server.",
+  }),
   url: text(PROMETHEUS_URL, {
     doc: "Base URL, without /api/v1/query. For Mimir it ends with /prometheus, and for a VictoriaMetrics cluster with /select/0/prometheus.",
   }),
@@ -33,18 +35,18 @@ const fields = {
   }),
   teams: texts([], {
     later: true,
-    doc: "Teams whose tasks may query this server. If it is empty, all may, except for log stores with `restrict-log-stores` in `[task]`.",
+    doc: "Teams whose tasks may query this server. An empty list allows all teams. However, if `restrict-log-stores` is set in `[task]`, a log store with an empty list allows no team.",
   }),
   timeout: duration(TIMEOUT, { doc: "Query timeout." }),
   "warm-up": duration(WARM_UP, {
     zero: WARM_UP,
-    doc: "After an outage of this server, missing series resolve no alerts for this long.",
+    doc: "Grace period after this server comes back from an outage. During this time, an alert does not resolve just because its series is missing.",
   }),
   "external-labels": textMap({
-    doc: "Labels to add to the alerts of rules. If empty, they are read from the server's configuration.",
+    doc: "Labels to add to the alerts of rules that query this server. If none are set, the external labels in the Prometheus server's own configuration are used.",
   }),
   "external-url": text("", {
-    doc: "`$externalURL` and the base of `generatorURL` in rules. If empty, `url` is used. For Loki, it is the address of Grafana.",
+    doc: "URL for links in alerts. Rules use it as `$externalURL` and as the base of `generatorURL`. If it is empty, `url` is used. For Loki, set it to the address of Grafana.",
   }),
   "remote-write-url": text("", {
     doc: "Remote write endpoint that receives the series `ALERTS`, such as http://localhost:9090/api/v1/write.",

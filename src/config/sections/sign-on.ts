@@ -76,12 +76,14 @@ export const authProxy = defineSection({
   name: "auth-proxy",
   doc: "Single sign-on through a reverse proxy that authenticates users and names them in a header.",
   fields: {
-    enabled: flag(false, { doc: "Accept these headers from `trusted-proxies` in [http]." }),
+    enabled: flag(false, {
+      doc: "Accept the user headers below from the addresses that `trusted-proxies` in [http] lists.",
+    }),
     "user-header": text("X-Forwarded-User", { doc: "Header that holds the username." }),
     "groups-header": text("", {
       doc: "Header that holds the user's groups. The proxy must always overwrite it.",
     }),
-    "groups-separator": text(",", { doc: "Text between the groups in `groups-header`." }),
+    "groups-separator": text(",", { doc: "Separator between the group names in `groups-header`." }),
     "email-header": text("", {
       doc: "Header that holds the user's email address. The proxy must always overwrite it.",
     }),

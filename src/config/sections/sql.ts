@@ -31,7 +31,7 @@ const fields = {
     doc: "The kind of server. MariaDB is `mysql`.",
   }),
   url: text("", {
-    doc: "The server and, as the path, the database: postgres://HOST/app, mysql://HOST/app, http://HOST:8181/telegraf for InfluxDB 3, or http://HOST:8123/default for ClickHouse.",
+    doc: "URL of the server, with the database name as its path. Examples are postgres://HOST/app, mysql://HOST/app, http://HOST:8181/telegraf for InfluxDB 3, and http://HOST:8123/default for ClickHouse.",
   }),
   username: text(),
   password: text("", { redacted: true }),
@@ -43,22 +43,26 @@ const fields = {
     min: 1,
     doc: "Maximum number of concurrent queries. Further ones wait.",
   }),
-  "rows-max": integer(ROWS, { zero: ROWS, min: 1, doc: "A result with more rows is an error." }),
+  "rows-max": integer(ROWS, {
+    zero: ROWS,
+    min: 1,
+    doc: "Maximum number of rows in a result. A query that returns more rows fails.",
+  }),
   "bytes-max": integer(BYTES, {
     zero: BYTES,
     min: 1,
-    doc: "A result whose values have more bytes is an error.",
+    doc: "Maximum total size of the values in a result, in bytes. A query that returns more fails.",
   }),
   tls: flag(false, {
-    doc: "Require TLS for PostgreSQL and MySQL. The other types use https:// instead.",
+    doc: "Require TLS for PostgreSQL and MySQL. For the other database types, use an https:// URL instead.",
   }),
   "allow-public-key-retrieval": flag(false, {
     later: true,
-    doc: "Lets a login to MySQL 8 or later without TLS fetch the server's public key. An attacker on the network could then read the password.",
+    doc: "Allow Kapacitor to fetch the server's public key when it logs in to MySQL 8 or later without TLS. An attacker on the network could then read the password.",
   }),
   "time-zone": text("", {
     later: true,
-    doc: "Time zone of the sessions in PostgreSQL and MySQL: `database` for its own, `UTC`, a name such as `Europe/Berlin`, or an offset such as `+05:30`. If empty, `sql-time-zone` in `[task]` applies.",
+    doc: "Time zone of PostgreSQL and MySQL sessions. Use `UTC`, a name such as `Europe/Berlin`, an offset such as `+05:30`, or `database` for the database's own time zone. If it is empty, `sql-time-zone` in `[task]` applies.",
   }),
   ...tlsClientFields,
 };

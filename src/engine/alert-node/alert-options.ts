@@ -88,13 +88,20 @@ export const ALERT_PROPERTIES: readonly PropertySpec[] = [
     ...method(
       "missingData",
       ["string", "duration"],
-      "What a missing field or series does to the alert: 'keep' the level, 'fire' or 'resolve'. In a stream, a series is missing after the duration.",
+      "What happens to the alert when a field or series is missing: 'keep' its level, 'fire' or 'resolve'. In a stream task, a series counts as missing once it has had no data for the given duration.",
     ),
     optional: 1,
   },
-  flag("optionalInput", "Raises no health alert when the data of this alert stops or never comes."),
+  flag(
+    "optionalInput",
+    "Marks the rule's data as optional, so that no health alert is raised if the data stops or never arrives.",
+  ),
   value("topic", "string", "Topic that events are published to."),
-  value("category", "string", "Category of this alert, which other alerts can inhibit."),
+  value(
+    "category",
+    "string",
+    "Assigns the alert to a category. Other alerts can inhibit that category with `.inhibit()`.",
+  ),
   {
     ...list(
       "inhibit",

@@ -37,7 +37,7 @@ export const SCALING_PROPERTIES = [
   value(
     "currentField",
     "string",
-    "Name of a field that makes the current number of replicas available to the expression.",
+    "Field name under which the `replicas` expression can read the current number of replicas.",
   ),
   value("min", "int", "Minimum number of replicas. Default: 1."),
   value("max", "int", "Maximum number of replicas. Default: no limit."),

@@ -10,7 +10,7 @@ export const SCHEDULE_PROPERTIES: readonly PropertySpec[] = [
   value(
     "cron",
     "string",
-    "Cron schedule with five to seven fields, in local time, or in a zone as in `CRON_TZ=Europe/Berlin 0 9 * * *`. Cannot be combined with `every`.",
+    "Cron schedule with five to seven fields. It uses local time, unless you add a time zone as in `CRON_TZ=Europe/Berlin 0 9 * * *`. Cannot be combined with `every`.",
   ),
   flag("align", "Runs queries at multiples of `every`."),
 ];
@@ -18,7 +18,7 @@ export const SCHEDULE_PROPERTIES: readonly PropertySpec[] = [
 /** For the query nodes that can read periods. */
 export const NO_CATCH_UP = flag(
   "noCatchUp",
-  "Does not read the periods that the rule has missed, for example during a restart.",
+  "Turns off catching up, so the rule does not query periods that it has missed, for example during a restart.",
 );
 
 export function readSchedule(calls: Calls): ScheduleSpec {

@@ -49,7 +49,7 @@ export const join = defineNode<JoinOptions>({
     method(
       "deleteAll",
       ["bool"],
-      "When a barrier deletes a group, also resets the group's latest timestamp for every input.",
+      "When a `barrier` node deletes a group, the join also forgets the latest timestamp that it has seen for that group on each input.",
     ),
     QUIET,
   ],

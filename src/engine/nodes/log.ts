@@ -27,7 +27,7 @@ export const log = defineNode<Options>({
     value(
       "level",
       "string",
-      "Log level: DEBUG, INFO, WARN or ERROR. WARN and unknown levels are logged as INFO.",
+      "Level at which the points are logged: DEBUG, INFO or ERROR. Any other value, including WARN, is treated as INFO.",
     ),
     value("prefix", "string", "Text added to every log line as `prefix`."),
     QUIET,

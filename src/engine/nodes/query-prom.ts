@@ -112,7 +112,7 @@ export const queryProm = defineNode<Options>({
     method(
       "group",
       ["string", "string"],
-      "Rule group and file name to report in /api/v1/rules. With `align` and the label `alertname`, each group has its own offset in the interval.",
+      "Rule group and file name to report in /api/v1/rules. If the query also uses `align` and sets the label `alertname`, rule groups are evaluated at different offsets within the interval.",
     ),
     QUIET,
   ],

@@ -35,7 +35,7 @@ export const querySql = defineNode<Options>({
   provides: "batch",
   params: ["string"],
   onlyParents: ["batch"],
-  doc: "Runs an SQL query on a schedule. The rows that have the same tag columns become a batch.",
+  doc: "Runs an SQL query on a schedule. Rows that have the same values in the tag columns form one batch.",
   properties: [
     value("database", "string", "Name of the [[sql]] entry to use. Optional if there is only one."),
     ...SCHEDULE_PROPERTIES,
@@ -46,7 +46,7 @@ export const querySql = defineNode<Options>({
     value(
       "time",
       "string",
-      "Column that has the time of each row, as a timestamp or in epoch seconds. Without it, rows have the time `$stop`.",
+      "Column that contains the time of each row, as a timestamp or in epoch seconds. By default, every row gets the end time of the queried period (`$stop`).",
     ),
     value("measurement", "string", "Measurement of the points. Default: `sql`."),
     QUIET,

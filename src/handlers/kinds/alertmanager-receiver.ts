@@ -32,9 +32,12 @@ export const alertmanagerReceiver = defineHandler<Options>({
   doc: "Sends notifications like one integration of a receiver in alertmanager.yml.",
   options: optionsSchema({
     type: option.text("Type of the integration, such as `slack` for an entry of `slack_configs`."),
-    config: option.map("Keys of the entry, as in alertmanager.yml, except `send_resolved`.", {
-      secrecy: () => integrations().CONFIG_SECRECY,
-    }),
+    config: option.map(
+      "Settings of the integration, with the same keys as in alertmanager.yml, except `send_resolved`.",
+      {
+        secrecy: () => integrations().CONFIG_SECRECY,
+      },
+    ),
     templates: option.list("Template files, each with `name` and `text`.", templateFile),
     directory: option.text("Base directory of relative paths in `*_file` keys."),
   }),

@@ -39,7 +39,9 @@ export const exec = defineService({
       title: "Arguments",
       property: { read: (call) => unlessEmpty(strings(call.args).slice(1)) },
     }),
-    retry: option.flag("Run the program again after any non-zero exit code, not only after 75."),
+    retry: option.flag(
+      "Retry the program after any non-zero exit code. By default, it is retried only after exit code 75.",
+    ),
   },
   isForPrograms: true,
   oneByOne: true,

@@ -27,10 +27,12 @@ export const oncall = defineHandler<OnCallOptions>({
       "How long to wait for an acknowledgement before escalating to the next person.",
     ),
     steps: option.any(
-      "Escalation steps, instead of rota and next. Each has rota or people, and optionally next and wait.",
+      "Escalation steps, as an alternative to the options `rota` and `next`. Each step has `rota` or `people`, and optionally `next` and `wait`.",
       { isDestination: true },
     ),
-    loops: option.integer("How often the escalation is repeated before the fallback, from 0 to 9."),
+    loops: option.integer(
+      "Number of times that the escalation is repeated before the fallback handler is notified, from 0 to 9.",
+    ),
     otherwise: option.text(
       "Fallback handler on the same topic. It is notified when nobody is on call, or nobody is left to escalate to.",
     ),

@@ -13,7 +13,7 @@ export const exceededLimits: HealthCheck = {
     {
       id: "task:ID:limit",
       fires:
-        "A rule's result is ignored, because it has more alerts than the rule's `limit`. The health alert is critical if any ignored alert is critical. It gets the rule's static labels, such as `team`. These are left out if they would keep it from reaching a receiver. Its `alertname` is `kapacitor-task`. If `team` comes from the data, each team also gets `task:ID:TEAM:limit`. Without `report-exceeded-limits`, the rule raises `task:ID` instead.",
+        "A rule's result is ignored, because it has more alerts than the rule's `limit`. The health alert is critical if any ignored alert is critical. It gets the rule's static labels, such as `team`, unless they would keep it from reaching a receiver. Its `alertname` is `kapacitor-task`. If the `team` label comes from the data, each affected team also gets the health alert `task:ID:TEAM:limit`. If `report-exceeded-limits` is off, the health alert `task:ID` is raised instead.",
       advice: "look at the rule's result, and raise its limit if so many alerts are expected",
     },
   ],
