@@ -19,14 +19,17 @@ export const NO_RECEIVER = "none";
 
 /** Returns the receivers that may still show the alert although `next` replaces `sent`. */
 export function displacedBy(next: Sent, record: LogRecord, nowMs: number): readonly Displaced[] {
-  const { isSending, isUnsure, log, sent } = record;
+  const { inFlight, isSending, isUnsure, log, sent } = record;
   const { definition } = log;
   // Routes have their own rules for edits.
   if (!definition || log.isFormer || !next.receiver) return [];
   const keyOf = ({ receiver }: Sent): string => (receiver !== MOVED && receiver) || definition.key;
   const open: Displaced[] = [];
-  // A stored completion has neither a receiver nor a time.
-  if (sent && sent.level !== OK) open.push({ receiver: keyOf(sent), atMs: sent.atMs || nowMs });
+  if (sent && sent.level !== OK) {
+    // A request in flight may repeat the level. A stored completion has no receiver and no time.
+    const atMs = inFlight !== undefined || sent.atMs === 0 ? nowMs : sent.atMs;
+    open.push({ receiver: keyOf(sent), atMs });
+  }
   if (isUnsure || isSending) open.push({ receiver: definition.key, atMs: nowMs });
   return open.filter(({ receiver }) => receiver !== keyOf(next));
 }

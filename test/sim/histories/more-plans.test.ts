@@ -105,6 +105,7 @@ test.each([...new Set([...seeds(2, 200), 4, 16, 78])])(
 );
 
 // In seed 20, a member moves an alert that the other side has already sent to the new receiver.
+// In seed 91, a member learns of the edit while it repeats a level at the old receiver.
 test.each([...new Set([...seeds(4, 200), 8, 20, 40, 91])])(
   "an edit during a partition leaves the right level at the old and new receivers with seed %i",
   (seed) => {
