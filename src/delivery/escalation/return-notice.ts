@@ -17,7 +17,7 @@ const NEVER = Number.POSITIVE_INFINITY;
 
 export interface ReturnNotice {
   readonly isDue: boolean;
-  /** When a failing contact method will be passed over. */
+  /** When the rota's `after` ends, or a failing contact method will be passed over. */
   readonly changesAtMs: number;
 }
 
@@ -71,7 +71,16 @@ function planNotice(
   if (assignee.length > 0 && !assignee.some(isInLine)) return NOT_DUE;
 
   const records = all.filter(isInLine);
-  const informed = records.filter((one) => hasFiring(one) && !isUndelivered(context, one));
+  const isInformed = (one: LogRecord): boolean => hasFiring(one) && !isUndelivered(context, one);
+  // A rota that the incident has not reached keeps its `after`, and stands in only if nobody else has.
+  const afterMs = own.log.handler?.escalation?.afterMs() ?? 0;
+  if (afterMs > 0 && assignee.length === 0 && !records.some((one) => wasUsed(one, since))) {
+    const startMs = (own.escalation?.sinceMs ?? NEVER) + afterMs;
+    if (startMs > nowMs) return { isDue: false, changesAtMs: startMs };
+    if (all.some(isInformed)) return NOT_DUE;
+  }
+
+  const informed = records.filter(isInformed);
   // A handoff does not repeat a notice, and none is needed if nobody has got the recovery.
   if (informed.some(({ sent }) => sent?.isNotice && sent.atMs < order.sinceMs)) return NOT_DUE;
   const mayHaveRecovery = (one: LogRecord): boolean =>
