@@ -35,7 +35,7 @@ interface GroupProgress {
   /** The newest page among the alerts that are muted or have become less severe. */
   paused: FirstPage | undefined;
   hasFiring: boolean;
-  /** A fallback has an unanswered alert from before the last handoff, so its incident is still open. */
+  /** A fallback has an unanswered alert from an earlier round, so its incident is still open. */
   isLeftOpen: boolean;
   /** The last handoff or acknowledgement. Progress that was copied before it does not count. */
   readonly sinceMs: number;
@@ -165,11 +165,13 @@ function readProgress(
     const { id, isNotified, topic } = record;
     const isAnswered = answeredMs(record) > 0 && acks.lapsed(topic, id) === undefined;
     if (!isNotified || isAnswered) continue;
-    progress.isLeftOpen ||= isFallbackBefore(order.sinceMs, record) && !isPaused(context, record);
     // A page from before the end of an acknowledgement or a silence starts no wait.
     const mayBeOutdated =
       answeredMs(record) > 0 || silenceEndMs > (record.sent?.page?.firstMs ?? 0);
     const roundMs = mayBeOutdated ? roundStartMs(context, record, order) : order.sinceMs;
+    // An incident that was acknowledged would ring again, before its turn.
+    progress.isLeftOpen ||=
+      answeredMs(record) === 0 && isFallbackBefore(roundMs, record) && !isPaused(context, record);
     const own = pageOf(context, record, Math.max(roundMs, answeredMs(record)));
     const page = own && furtherOf(order, own, storedSince(order, record, sinceMs));
     if (page === undefined || furtherOf(order, progress.open, page) !== page) continue;
@@ -179,9 +181,9 @@ function readProgress(
   return progress;
 }
 
-function isFallbackBefore(handoffMs: number, { log, sent }: LogRecord): boolean {
+function isFallbackBefore(roundMs: number, { log, sent }: LogRecord): boolean {
   const isFallback = log.handler?.escalation?.onCall?.person === undefined;
-  return isFallback && (sent?.page?.firstMs ?? handoffMs) < handoffMs;
+  return isFallback && (sent?.page?.firstMs ?? roundMs) < roundMs;
 }
 
 /** True if the alert does not escalate now, or did not when it resolved. */

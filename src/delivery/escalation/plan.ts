@@ -170,7 +170,7 @@ class OnCallPlan implements Plan {
     const { order, roundMs } = this.#round;
     const isOfStep = !this.#isAssignee && this.#context.acks.of(topic, id) === undefined;
     const { isEnding, progress } = this.#incident;
-    // Keeping a fallback's incident open after a handoff must not skip the steps before it.
+    // Keeping a fallback's incident open in a new round must not skip the steps before it.
     const isOutOfTurn = isEnding && (this.next?.atMs ?? 0) > atMs;
     const shared = pageAfter(progress, order, atMs, isOfStep && !isOutOfTurn);
     // A page that only the incident has made due does not advance the alert's own escalation.

@@ -257,6 +257,12 @@ test.each([
   ["stays open if its hosts change", "policy=steps members=3 owners=3", "", "trigger"],
   ["stays open, and no step is skipped", "policy=loop", "", "trigger"],
   ["is not opened for a new host if it was acknowledged", "policy=short", "1060 ack, ", "resolve"],
+  [
+    "does not ring early after an unacknowledgement",
+    "policy=short",
+    "1040 ack, 1080 unack, ",
+    "resolve",
+  ],
 ])("after a handoff, a fallback's incident %s (%s)", async (_, setup, response, action) => {
   const actions = `0 crit, 1020 handoff, ${response}1100 crit bravo, 1160 ok alpha, 1300 ok bravo`;
   const story = parseStory(`${setup} fallback=pagerduty: ${actions}`);
@@ -266,6 +272,18 @@ test.each([
   expect(sent.filter((one) => one.action === "resolve")).toHaveLength(1);
   expect(violationsOf(story, run)).toEqual([]);
 });
+
+test.each(["policy=short", "policy=steps members=3 owners=3"])(
+  "after a long silence, a fallback's incident stays open if its hosts change (%s)",
+  async (setup) => {
+    const actions = "0 crit, 1020 silence, 1400 silence, 1420 crit bravo, 1460 ok alpha";
+    const story = parseStory(`${setup} fallback=pagerduty: ${actions}, 1600 ok bravo`);
+    const run = await play(story);
+    const sent = run.messages.filter(({ at, to }) => to === "pagerduty" && at > 1400);
+    expect(sent.map(({ action }) => action)).toEqual(["trigger", "resolve"]);
+    expect(violationsOf(story, run)).toEqual([]);
+  },
+);
 
 test.each([
   ["after the second step", "250 crit", { anna: 255, ben: 255, chris: 365 }],
