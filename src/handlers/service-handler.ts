@@ -81,7 +81,6 @@ export interface ServiceRequest
     | "optionalStep"
     | "optionalFields"
     | "method"
-    | "quota"
     | "responseBytesMax"
   > {
   /** See `HttpRequest`. */

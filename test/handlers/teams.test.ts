@@ -1,30 +1,15 @@
 import { expect, test } from "bun:test";
 import { alertmanagerReceiver } from "#handlers/kinds/alertmanager-receiver.ts";
 import { teams } from "#handlers/kinds/teams.ts";
-import { VirtualClock } from "#lib/clock.ts";
 import { HttpReceiver, open, send, services } from "./support.ts";
 
-test("a workflow gets 25 cards in five minutes from all its handlers, and other URLs do not wait", async () => {
-  const [receiver, clock] = [new HttpReceiver(), new VirtualClock({ ms: 1.6e12, ns: 0 })];
-  const using = services({ teams: { enabled: true } }, clock);
-  const handler = (path) => open("teams", { "channel-url": receiver.url + path }, using);
-  const config = { webhook_url: `${receiver.url}/workflows/1` };
-  const route = open("alertmanager-receiver", { type: "msteamsv2", config }, using);
-  const accepted = async (one) =>
-    (await Promise.all(Array.from({ length: 30 }, () => send(one)))).filter(
-      ({ kind }) => kind === "sent",
-    ).length;
-  receiver.answer = () => new Response("", { status: 502 });
-  expect(await accepted(route)).toBe(0);
+test("a burst of cards does not delay the next card for a workflow", async () => {
+  const receiver = new HttpReceiver();
   receiver.answer = () => new Response("", { status: 202 });
-  expect(await accepted(route)).toBe(25);
-  clock.advance(100_000);
-  expect(await send(handler("/workflows/1"))).toMatchObject({ kind: "slower", afterMs: 200_000 });
-  expect([await accepted(handler("/workflows/2")), await accepted(handler("/hook"))]).toEqual([
-    25, 30,
-  ]);
-  clock.advance(200_000);
-  expect(await accepted(route)).toBe(25);
+  const options = { "channel-url": `${receiver.url}/workflows/1` };
+  const handler = open("teams", options, services({ teams: { enabled: true } }));
+  for (let card = 0; card < 30; card++) await send(handler);
+  expect(receiver.received).toHaveLength(30);
   receiver.close();
 });
 

@@ -4,7 +4,6 @@ import type { RedirectPolicy } from "#clients/http.ts";
 import type { TlsSettings } from "../options/tls-settings.ts";
 import type { FollowUps } from "./follow-ups.ts";
 import type { ResponseRules } from "./http-outcome.ts";
-import type { Quota } from "./quota.ts";
 import type { ReceiverResponse } from "./response.ts";
 
 export interface HttpRequest extends ResponseRules {
@@ -13,7 +12,6 @@ export interface HttpRequest extends ResponseRules {
   readonly receiver?: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body: string | Uint8Array<ArrayBuffer>;
-  readonly quota?: Quota;
   /** The default is POST. */
   readonly method?: "GET" | "PUT" | "PATCH";
   readonly tls?: TlsSettings;

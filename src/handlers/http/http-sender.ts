@@ -16,7 +16,6 @@ import { mapFollowUps, sendFollowUp } from "./follow-ups.ts";
 import { httpOutcome, isSuccess } from "./http-outcome.ts";
 import { type HttpRequest, readsResponse } from "./http-request.ts";
 import { withoutOptionalFields } from "./optional-fields.ts";
-import { withinQuota } from "./quota.ts";
 import { RequestGate } from "./request-gate.ts";
 import { type ReceiverResponse, receiverResponse } from "./response.ts";
 
@@ -71,12 +70,6 @@ export async function sendHttp(
   signal: AbortSignal,
   onOmitted?: Delivery["onOmitted"],
 ): Promise<Outcome> {
-  if (request.quota !== undefined) {
-    const { quota, ...plain } = request;
-    return withinQuota(services.clock, plain, quota, () =>
-      sendHttp(services, plain, signal, onOmitted),
-    );
-  }
   const { service, url } = request;
   const { protocol, origin } = parseUrlCached(url);
   if (protocol !== "http:" && protocol !== "https:") {

@@ -33,9 +33,6 @@ export const CONTRACT = {
   },
 } as const satisfies Contract;
 
-/** Microsoft's limit for posts of the Flow bot. The webhook responds with 202 beyond it too. */
-const WORKFLOW_QUOTA = { requests: 25, periodMs: 300_000 };
-
 /** Bytes of the summary, which phones show as the notification. */
 const SUMMARY_BYTES_MAX = 70;
 
@@ -116,7 +113,7 @@ export function cardRequest(
       ? jsonBody(templatedLayout({ ...card, text }, isAdaptive))
       : encodeJson(layout({ ...card, text }, isAdaptive)),
   );
-  return { url, body, ...(isWorkflow(url) && { quota: WORKFLOW_QUOTA }) };
+  return { url, body };
 }
 
 /** Half of the size limit is left for the title and the structure of the card. */
