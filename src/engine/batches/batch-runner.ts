@@ -24,6 +24,7 @@ import {
   type TakeSeries,
 } from "../io-ports.ts";
 import { QUERY_RETRY_FIRST_MS, QUERY_RETRY_MAX_MS } from "../limits.ts";
+import { accumulatesValues } from "../missed-periods/carried-state.ts";
 import { MissedPeriods } from "../missed-periods/missed-periods.ts";
 import { PeriodCursor, type PeriodSpec } from "../missed-periods/period-cursor.ts";
 import { PresentPeriods } from "../missed-periods/present-periods.ts";
@@ -132,8 +133,10 @@ export class BatchRunner extends ForwardingNode implements QueryReport {
     if (plan.periods !== undefined && !context.isCopy) {
       const cursor = new PeriodCursor(plan.schedule, plan.periods, context);
       const catchUp = context.catchesUp(cursor);
+      // A timer can pass over a gap, but a window with a gap looks like missing data.
+      const needsRepair = !plan.periods.lacksStart || context.script().some(accumulatesValues);
       const live =
-        plan.periods.catchesUp && !plan.periods.lacksStart
+        plan.periods.catchesUp && needsRepair
           ? catchUp.liveStateOf(context.definition.name)
           : undefined;
       const repair = live && new StateRepair({ cursor, context, catchUp, live, reader: this });

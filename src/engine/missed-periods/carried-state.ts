@@ -36,6 +36,13 @@ export function carriesState(node: NodeDefinition): boolean {
   return CARRYING_METHODS.has(node.type.method) && inputType(node) === "stream";
 }
 
+const TIMING_METHODS: ReadonlySet<string> = new Set(["alert", "stateCount", "stateDuration"]);
+
+/** True if the node combines the values of several periods, rather than timing a condition. */
+export function accumulatesValues(node: NodeDefinition): boolean {
+  return carriesState(node) && !TIMING_METHODS.has(node.type.method);
+}
+
 export interface CarriedNodes {
   /** The names of the nodes that copies have. */
   readonly copied: ReadonlySet<string>;

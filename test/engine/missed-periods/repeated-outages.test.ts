@@ -41,6 +41,20 @@ test("a restart of the database does not restart the .for() of a rule on a queue
   expect(pages).toEqual([62]);
 });
 
+test.each([
+  ["pages nobody if all rows arrive", () => [0, 1], 0],
+  ["still pages if the rows stop", (stop) => [0, Number(stop < 300)], 1],
+])("after an outage, a window over a query without $start %s", async (_, rowAt, count) => {
+  const pages = await pagesOf({
+    query: "SELECT 0 AS bad, count(*) AS n FROM t WHERE at >= $stop - 2 AND at < $stop",
+    rule: `|last('n')|window().period(60s).every(2s).fillPeriod()|sum('last')|alert().crit(lambda: "sum" < 25)`,
+    isDown: outages(25, 1_000),
+    rowAt,
+    seconds: 400,
+  });
+  expect(pages).toHaveLength(count);
+});
+
 const CYCLES = [
   [8, 30, 300],
   [8, 40, 300],
