@@ -51,6 +51,7 @@ export const keyOf = ({ job, instance }: JobName): string =>
   instance ? `${job}\n${instance}` : job;
 
 const JOB_ALERTS = ["JobFailed", "JobMissed", "JobHung"] as const;
+const HUNG_TEXT = "and has not checked in since";
 
 const EARLIER_LABELS_KEPT = 8;
 const ALTERNATING =
@@ -333,6 +334,8 @@ export class CheckIns {
       const state =
         (await reads.event(RULES_TOPIC, id)) ?? (isFiring ? undefined : deletedState?.(id));
       const wasFiring = state !== undefined && state.level !== OK;
+      // Other tools could use this name before jobs reported their starts.
+      if (wasFiring && alertname === "JobHung" && !state.message.includes(HUNG_TEXT)) continue;
       if (wasFiring && isFiring && alertname === "JobFailed" && state.time.ms < atMs)
         await this.#deps.failedAgain(state, summary, atMs);
       if (wasFiring === isFiring || (state?.time.ms ?? 0) >= atMs) continue;
@@ -382,9 +385,7 @@ function conditionsOf(
       alertname: "JobHung",
       isFiring: hung !== undefined,
       atMs: hung?.dueMs ?? atMs,
-      summary: hung
-        ? `${job} started at ${formatSeconds(hung.atMs)} and has not checked in since`
-        : "",
+      summary: hung ? `${job} started at ${formatSeconds(hung.atMs)} ${HUNG_TEXT}` : "",
     },
     {
       alertname: "JobMissed",

@@ -216,6 +216,15 @@ describe.each(repeats([1, 3]))("%d members behind a load balancer", (members) =>
     expect(sent(site.at(200))).toEqual(["+JobHung", "-JobHung", "+JobHung"]);
   });
 
+  test("a check-in does not resolve another tool's alert that is also named JobHung", () => {
+    const site = new RoutedCluster(members, FILE);
+    const labels = { alertname: "JobHung", job: "backup", severity: "critical" };
+    const alerts = [{ ...grafana("firing").alerts[0], labels }];
+    site.call(({ tasks }) => tasks.receivedAlerts.take(webhookAlerts({ alerts })));
+    checkIn(site.at(10), 0);
+    expect(sent(site.at(40))).toEqual(["+JobHung"]);
+  });
+
   test("runs that finish in time raise nothing, and a start does not resolve a failure", () => {
     const site = new RoutedCluster(members, FILE);
     for (const i of [0, 1, 2]) {
