@@ -61,7 +61,7 @@ export const endpoints = {
     summary: "Lists acknowledged alerts, most recently acknowledged first.",
     query: query({
       topic: string(
-        "The topic of one alert. If you also set `event`, the response contains that alert's last acknowledgement, even if it has ended.",
+        "The topic of one alert. Set both `topic` and `event` to get the last acknowledgement of that alert. The acknowledgement is returned even if it is no longer in effect.",
       ),
       event: string("Event ID."),
     }),

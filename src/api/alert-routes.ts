@@ -19,7 +19,7 @@ export const AlertRoute = named("AlertRoute", {
   pages: optional(
     list(
       string(),
-      "The rotas and people that each entry of `rota_configs` pages, in the order of the escalation steps.",
+      "For each entry of `rota_configs`, the rotas and people who are paged. They are listed in escalation order.",
     ),
   ),
   continue: boolean(),
@@ -61,7 +61,7 @@ export const AlertRecipient = named("AlertRecipient", {
     ),
   ),
   reason: string(
-    "An explanation of `notified`. It is empty if the result depends only on `condition`.",
+    "An explanation of `notified`. The explanation is empty if `condition` alone decides whether the recipient is notified.",
   ),
   condition: string("The handler's match expression."),
   values: map(string()),
@@ -120,7 +120,7 @@ export const AlertRoutes = named("AlertRoutes", {
   recipients: optional(
     list(
       AlertRecipient,
-      "The handlers and routes that apply to the alert, even if it is muted. The field is omitted if none applies.",
+      "The handlers and routes that apply to the alert. They are listed even if the alert is muted. The field is omitted if none applies.",
     ),
   ),
 });
@@ -143,7 +143,7 @@ export const endpoints = {
       "has-routes": boolean(),
       patterns: list(
         string(),
-        "The value of `route-topics` in the `[alert]` section. Alerts in the topic `prometheus` are routed even if no pattern matches it.",
+        "The value of `route-topics` in the `[alert]` section. Alerts in the topic `prometheus` are always routed, regardless of these patterns.",
       ),
       "task-topics": boolean("The value of `task-topics` in the `[alert]` section."),
     }),

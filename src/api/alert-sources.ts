@@ -72,7 +72,7 @@ export const CheckInQuery = query({
   schedule: string("The job's cron schedule, such as 0 2 * * 1-5."),
   zone: string("The time zone of the schedule. Default: UTC."),
   grace: duration(
-    "How late a run may be before it counts as missed. With `schedule`, the default is 1h. With `every`, the default is a tenth of the interval, but at least 1m.",
+    "How late a run may be before it counts as missed. With `schedule`, the default is 1h. With `every`, the default is 10% of the interval, such as 6m for an hourly job. The default is never less than 1m.",
   ),
   exit: integer("The exit code of the run. Default: 0."),
   "allowed-failures": Type.Integer({
@@ -157,7 +157,7 @@ export const AlertSource = Type.Object(
     time: optional(template("A template for the time at which the alert fired or resolved.")),
     lifetime: optional(
       string(
-        "If this duration is set, the alert resolves when no message for it has arrived for this long.",
+        "How long the alert keeps firing after the sender's last message. If you set this duration, the alert then resolves automatically.",
       ),
     ),
   },
@@ -190,7 +190,7 @@ export const endpoints = {
     ...submission,
     summary:
       "Receives alerts from Grafana, Uptime Kuma, Amazon SNS, Azure Monitor, Google Cloud Monitoring or your own script. The alerts keep firing until they are resolved.",
-    query: query({ label, tag: list(string(), "The tags of Uptime Kuma that become labels.") }),
+    query: query({ label, tag: list(string(), "The names of the Uptime Kuma monitor tags to copy to the alert as labels.") }),
     body: WebhookBody,
     examples: { body: { name: "ShopDown", summary: "The shop is down" } },
   },

@@ -24,7 +24,7 @@ export const AlertmanagerAlert = named("AlertmanagerAlert", {
     inhibitedBy: list(string(), "The fingerprint of an alert that inhibits this one."),
     mutedBy: list(
       string(),
-      "The time intervals that mute the alert's route, when the alert is listed as part of a group. Recurring silences appear in `silencedBy` instead.",
+      "The time intervals that mute the alert's route. This field is filled in only when the alert is listed as part of a group. Recurring silences appear in `silencedBy` instead.",
     ),
   }),
 });
@@ -98,7 +98,7 @@ const AlertQuery = query({
   active: boolean("Includes alerts that are neither silenced nor inhibited. Default: true."),
   silenced: boolean("Includes silenced alerts. Default: true."),
   inhibited: boolean("Includes inhibited alerts. Default: true."),
-  muted: boolean("Includes groups that a time interval mutes. Default: true."),
+  muted: boolean("Includes groups that are muted by a time interval. Default: true."),
   unprocessed: boolean("Accepted and ignored."),
 });
 export type AlertQuery = Static<typeof AlertQuery>;

@@ -91,7 +91,7 @@ export type SelectorData = Static<typeof SelectorData>;
 export const BacktestData = named("BacktestData", {
   points: integer("The number of points that reached the alert node."),
   series: integer(),
-  "without-value": integer("The number of points that did not have the field named in `field`."),
+  "without-value": integer("The number of points that lacked the data field whose name is given in `field`."),
   first: string("The time of the first point. Empty if there is none."),
   last: string(),
   "ended-at": Type.Optional(
@@ -108,7 +108,7 @@ export type BacktestData = Static<typeof BacktestData>;
 
 export const BacktestPending = named("BacktestPending", {
   id: string(
-    "The ID of the pending alert. If the delay comes from a `stateDuration` or `stateCount` node, this is the name of the series' group instead.",
+    "The ID of the pending alert. If the script delays the alert with `stateDuration` or `stateCount`, this field holds the name of the series' group instead.",
   ),
   level: Level,
   since: time(),

@@ -59,7 +59,7 @@ const audit = object({
   retrying: integer(),
   stranded: optional(
     integer(
-      "The number of alert groups that a receiver still shows as firing, and for which it will not be sent a recovery.",
+      "The number of alert groups that are stuck in the firing state at a receiver, because Kapacitor will not send their recovery.",
     ),
   ),
 });
@@ -119,7 +119,7 @@ export const TopicOwner = named("TopicOwner", {
   ...member,
   status: string(),
   home: boolean(
-    "True if the member is normally responsible for the topic's notifications, even if it is down at the moment.",
+    "True if the member is normally responsible for the topic's notifications. The value stays true while the member is down.",
   ),
   acting: boolean(),
   answered,
@@ -169,7 +169,7 @@ export const endpoints = {
       "Adds a member to the cluster, and responds once the new member has the status `alive`.",
     body: object({
       "rpc-address": Type.String({ minLength: 1, description: "host:port of the new member." }),
-      token: optional(string("The new member's join token, if it has authentication enabled.")),
+      token: optional(string("A join token that was created on the new member. The token is needed if that member has authentication enabled.")),
     }),
     errors: [400, 500],
   },
@@ -216,7 +216,7 @@ export const endpoints = {
     id: "listTopicOwners",
     access: "read",
     summary:
-      "Lists the members in the order in which they take over a topic's notifications, with the queue length of each.",
+      "Lists the members that can send a topic's notifications, in failover order. Each entry includes the member's queue length.",
     pattern: "/cluster/owners/*",
     response: object({ topic: string(), members: list(TopicOwner) }),
     errors: [400],
@@ -228,7 +228,7 @@ export const endpoints = {
     query: query({
       task: list(
         string(),
-        "The IDs of the tasks to show. By default, all tasks except cluster-wide tasks are shown.",
+        "The IDs of the tasks to show. By default, the response shows all local tasks, and no cluster-wide tasks.",
       ),
     }),
     response: object({ members: list(MemberTasks) }),

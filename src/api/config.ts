@@ -16,7 +16,7 @@ export const ConfigElement = named("ConfigElement", {
   ),
   file: optional(
     options(
-      "The original values, from the configuration file, of the options that were overridden through the API.",
+      "For each option that was overridden through the API, its original value in the configuration file.",
     ),
   ),
   added: optional(boolean("True if this entry was added through the API.")),

@@ -153,7 +153,7 @@ const recurringSilence = {
   author: maybe(
     unchecked(
       string(
-        "The author of the silence. It defaults to the authenticated user, and is required if there is none.",
+        "The author of the silence. The default is the authenticated user. In a request without authentication, this field is required.",
       ),
     ),
   ),

@@ -71,7 +71,7 @@ export const DesiredState = named("DesiredState", {
   ),
   cluster: optional(
     boolean(
-      "Whether new tasks are cluster-wide, unless they set `cluster` themselves. The default is the `share-by-default` setting.",
+      "Whether new tasks are cluster-wide. A task can override this value with its own `cluster` field. The default is the `share-by-default` setting.",
     ),
   ),
   author: optional(string("The default author of silences.")),
@@ -171,7 +171,7 @@ const scriptNotes = optional(
 const effects = optional(
   list(
     string(),
-    "Changes in who is paged that follow directly from your edits, for example from deleting a route.",
+    "The direct effects of your edits on who is paged, such as the effect of deleting a route.",
   ),
 );
 
@@ -190,7 +190,7 @@ export const Plan = named("Plan", {
   undeclared: optional(
     list(
       string(),
-      "Definitions that were saved in the web UI, and are kept although they have no file. Each is written as `KIND NAME`.",
+      "Definitions that have no file, but are not deleted because they were saved in the web UI. Each is written as `KIND NAME`.",
     ),
   ),
   notified: optional(
@@ -270,7 +270,7 @@ export const endpoints = {
     id: "planDefinitions",
     access: "team",
     summary:
-      "Compares the definitions in the request with those on the server, and lists the changes that applying them would make, like `kapacitor diff`.",
+      "Compares the definitions in the request with those on the server, like `kapacitor diff`. The response lists what would change if you applied the request.",
     query: query({
       check: flag("Also validates the changes, and lists the warnings of all definitions."),
       advise: flag(

@@ -65,7 +65,7 @@ export const HandlerKind = named("HandlerKind", {
   doc: string(),
   label: string("The display name of the service."),
   "reaches-people": boolean(
-    "True if this kind of handler is suitable as a person's contact method, and for `service_configs` in alertmanager.yml.",
+    "True if this kind of handler is suitable as a person's contact method. Such a handler can also be used in `service_configs` in alertmanager.yml.",
   ),
   options: list(
     object({

@@ -55,17 +55,17 @@ export const HistorySummary = named("HistorySummary", {
   until: time(),
   recordedSince: optional(
     time(
-      "The time at which the recorded history begins. Present only if it is later than `since`.",
+      "The time at which the recorded history begins. Present only if the history begins after `since`.",
     ),
   ),
   completeSince: optional(
     time(
-      "The time from which the history is complete. To stay within the size limit, older alerts were deleted unless they involved a person.",
+      "The time from which the history is complete. Older alerts were deleted to stay within the size limit, except those that involved a person, for example through a page.",
     ),
   ),
   step: duration(),
   alerts: integer(
-    "The number of alerts in the time range. Each alert is counted once, at the time when it started, under the highest level that it reached.",
+    "The number of alerts in the time range. Each alert is counted once, at its start time. It counts toward the highest level that it reached.",
   ),
   recoveries: integer(),
   meanTimeToRecovery: duration(
@@ -100,7 +100,7 @@ const filter = {
   match: string("A handler match expression, such as level() == CRITICAL."),
   level: list(
     string(),
-    "Selects only changes to these levels. In a summary, it selects alerts by the highest level that they reached.",
+    "Selects only changes to these levels. In `GET /alerts/history/summary`, an alert is selected if its highest level was one of these.",
   ),
   text: list(
     string(),

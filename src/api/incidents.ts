@@ -19,13 +19,13 @@ export type IncidentEntry = Static<typeof IncidentEntry>;
 
 export const AlertTimeline = named("AlertTimeline", {
   entries: list(IncidentEntry, "The entries, oldest first."),
-  response: string("A text that says who acknowledged the alert when it last fired."),
+  response: string("A text that says who acknowledged the most recent firing of the alert."),
 });
 export type AlertTimeline = Static<typeof AlertTimeline>;
 
 export const Incident = named("Incident", {
   key: string(
-    "The key of the incident. To list the current alerts of its group, pass it as the `incident` parameter of `GET /alerts/events`.",
+    "The key of the incident. To list the current alerts of the incident's group, pass this key as the `incident` parameter of `GET /alerts/events`.",
   ),
   title: string(),
   level: Level,

@@ -28,7 +28,7 @@ export type NotificationState = (typeof NOTIFICATION_STATES)[number];
 
 const state = oneOf(
   NOTIFICATION_STATES,
-  "The state of the notification. `muted` means that a time interval mutes it. `grouping` means that it is waiting to be sent with its group. `scheduled` means that the escalation has not reached this step yet. `discarded` means that the receiver has no integrations. The states `no-route` and `unknown` apply only to an alert as a whole, never to a single recipient.",
+  "The state of the notification. `muted` means that the notification is muted by a time interval. `grouping` means that the notification is waiting to be sent with its group. `scheduled` means that the escalation has not reached this step yet. `discarded` means that the receiver has no integrations. The states `no-route` and `unknown` apply only to an alert as a whole, never to a single recipient.",
 );
 
 export const RecipientStatus = named("RecipientStatus", {

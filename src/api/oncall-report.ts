@@ -59,8 +59,8 @@ export const RulePages = named("RulePages", {
   task: string(
     "The ID of the rule's task. It is empty for alerts that another tool has sent to Kapacitor.",
   ),
-  pages: integer("The number of incidents with this rule that paged someone."),
-  unacknowledged: integer("The number of those incidents that nobody acknowledged."),
+  pages: integer("The number of incidents that included an alert of this rule and paged someone."),
+  unacknowledged: integer("The number of this rule's incidents that paged someone, but were never acknowledged."),
 });
 export type RulePages = Static<typeof RulePages>;
 
@@ -146,7 +146,7 @@ export const endpoints = {
         "Reads only the requested period instead of 30 days of history. The report then omits the noisiest rules (`rules`) and the time of the last page at night.",
       ),
       tried: flag(
-        "Runs backtests to suggest a better threshold for noisy rules that a delay would not fix. This takes a few seconds.",
+        "Suggests a better threshold for each noisy rule, unless adding a delay would be enough. The suggestions come from backtests, which take a few seconds.",
       ),
     }),
     response: NightReport,

@@ -115,7 +115,7 @@ export const SwapResult = named("SwapResult", {
   ...Swap.properties,
   warning: optional(
     string(
-      "A warning about the swap. It is present if the person has time off during the swap, if the person would be on two escalation steps, or if nobody would be paged.",
+      "A warning about the swap. You get a warning if the covering person has time off, or would be in two escalation steps. You also get one if nobody would be paged.",
     ),
   ),
   alerts: optional(
@@ -155,14 +155,14 @@ export type PageResult = Static<typeof PageResult>;
 
 export const SwapBody = named("SwapBody", {
   rota: string(),
-  who: optional(string("ID of the person who covers the shift. Required without `nobody`.")),
+  who: optional(string("ID of the person who covers the shift. Required unless you set `nobody`.")),
   nobody: maybe(
     boolean("Leaves the rota without anyone on call, for example on a public holiday."),
   ),
   from: maybe(time("Default: now.")),
-  until: maybe(time("Default: the end of the shift.")),
+  until: maybe(time("The time at which the swap ends. Default: the end of the shift.")),
   duration: maybe(duration()),
-  "keep-alerts": maybe(boolean("Leaves acknowledged alerts with the previous person on call.")),
+  "keep-alerts": maybe(boolean("If true, acknowledged alerts stay assigned to the previous person on call, instead of being handed over.")),
   user: maybe(
     string(
       "The name of the user who makes the request. It is ignored if authentication is enabled.",
@@ -188,7 +188,7 @@ export const EscalationGap = named("EscalationGap", {
   ...span,
   who: optional(
     string(
-      "The person who is on two escalation steps at the same time. It is omitted if the problem is that nobody would be paged.",
+      "The person who is in two escalation steps at the same time. If this field is omitted, the entry instead reports a period in which nobody would be paged.",
     ),
   ),
   says: string(),
@@ -213,7 +213,7 @@ export const RotaSchedule = named("RotaSchedule", {
   escalation: optional(list(string(), "The people whom an alert would escalate to now, in order.")),
   "fallback-after": optional(
     duration(
-      "How long the person on call has to respond before the fallback is notified, if the receiver does not set `next`.",
+      "How long the person on call has to respond before the fallback is notified. This time applies only if the receiver does not set `next`.",
     ),
   ),
   handoff: optional(Handoff),
@@ -243,7 +243,7 @@ export type TestNotification = Static<typeof TestNotification>;
 
 const exported = query({
   export: boolean(
-    "Includes `start` and `swaps` in the response, so that the same schedule can be recreated from it.",
+    "Includes `start` and `swaps` in the response, so that the same schedule can be recreated from the response.",
   ),
 });
 
@@ -273,7 +273,7 @@ export const endpoints = {
       "level-gaps": optional(
         list(
           CoverageProblem,
-          "The people who can be paged at an alert level for which they have no contact method.",
+          "The people who would miss some pages, because none of their contact methods is enabled for the level of those alerts.",
         ),
       ),
     }),
@@ -380,7 +380,7 @@ export const endpoints = {
   "POST /people/:id/calendar": {
     id: "renewPersonalCalendar",
     access: "respond",
-    summary: "Creates or replaces one of your own calendar URLs, which works without signing in.",
+    summary: "Creates or replaces one of your own calendar URLs. The URL works without signing in.",
     query: calendarQuery,
     response: CalendarAddress,
     errors: [404, 503],
@@ -396,7 +396,7 @@ export const endpoints = {
     id: "listStepsOfPerson",
     access: "api",
     summary:
-      "Lists the receivers and handlers that have a person in their escalation steps. The person cannot be deleted while there are any.",
+      "Lists the receivers and handlers whose escalation steps include this person. You must remove the person from these steps before you can delete the person.",
     response: object({ steps: list(string()) }),
     errors: [404],
   },
@@ -453,7 +453,7 @@ export const endpoints = {
     id: "testRota",
     access: "team",
     summary:
-      "Sends a test notification to everyone in a rota. The people in its off-hours rotas and escalation steps get one too.",
+      "Sends a test notification to everyone in a rota. The test also goes to the people in the rota's off-hours rotas and escalation steps.",
     response: object({
       sent: list(TestNotification),
       warnings: optional(
@@ -475,7 +475,7 @@ export const endpoints = {
   "POST /rotas/:id/calendar": {
     id: "renewCalendar",
     access: "api",
-    summary: "Creates or replaces the URL of a rota's calendar, which works without signing in.",
+    summary: "Creates or replaces the URL of a rota's calendar. The URL works without signing in.",
     response: CalendarAddress,
     errors: [404, 503],
   },

@@ -11,7 +11,7 @@ const identifier = (description: string) =>
   maybe(Type.Union([string(), Type.Number()], { description }));
 
 export const PagerDutyEvent = named("PagerDutyEvent", {
-  routing_key: lenient("The integration key, unless it is in the header X-Routing-Key."),
+  routing_key: lenient("The integration key. You can send it in the header `X-Routing-Key` instead."),
   event_action: oneOf(["trigger", "acknowledge", "resolve"]),
   dedup_key: identifier(
     "The key that identifies the alert. If a `trigger` event has no key, a random key is generated.",
@@ -31,14 +31,14 @@ export const PagerDutyEvent = named("PagerDutyEvent", {
   ),
   client: lenient("The name of the sender."),
   client_url: lenient("A link to the alert in the tool that sent it."),
-  links: lenient("A list of objects with href and text."),
-  images: lenient("A list of objects with src."),
+  links: lenient("Links to add to the alert. Each link is an object with its URL in `href`. The URLs become annotations, and a link's `text` is ignored."),
+  images: lenient("Images to add to the alert. Each image is an object with its URL in `src`. The URLs become annotations."),
 });
 export type PagerDutyEvent = Static<typeof PagerDutyEvent>;
 
 export const OpsgenieAlert = named("OpsgenieAlert", {
   message: lenient("The summary. Required."),
-  alias: identifier("Identifies the alert. Default: the requestId of the response."),
+  alias: identifier("The key that identifies the alert. If you omit it, the `requestId` in the response becomes the alias."),
   description: lenient("Becomes an annotation of the alert."),
   note: lenient("Becomes an annotation of the alert."),
   details: lenient("The entries become annotations of the alert."),
@@ -53,7 +53,7 @@ export const OpsgenieAlert = named("OpsgenieAlert", {
 export type OpsgenieAlert = Static<typeof OpsgenieAlert>;
 
 const label = list(string(), "Additional labels, as NAME=VALUE.");
-const apiKey = string("The integration key, unless it is in the header Authorization: GenieKey.");
+const apiKey = string("The integration key. You can send it in the header `Authorization: GenieKey KEY` instead.");
 
 const submission = {
   access: "integration",
@@ -97,7 +97,7 @@ export const endpoints = {
   "POST /v2/alerts": {
     id: "createOpsgenieAlert",
     ...opsgenie,
-    summary: "Creates an alert, like Opsgenie's Alert API. It fires until it is closed.",
+    summary: "Creates an alert, like Opsgenie's Alert API. The alert fires until it is closed.",
     query: query({ apiKey, label }),
     body: OpsgenieAlert,
   },
@@ -105,7 +105,7 @@ export const endpoints = {
     id: "getOpsgenieRequest",
     ...opsgenie,
     summary:
-      "Returns the status of an earlier request that was made with the same integration key, and the ID of the alert concerned.",
+      "Returns the status of an earlier request, and the ID of its alert. Use the same integration key as in the earlier request.",
     query: query({ apiKey }),
     status: 200,
     response: object({

@@ -99,7 +99,7 @@ export const endpoints = {
       databases: list(object({ name: string(), metrics: list(string()), error: string() })),
       configured: optional(
         boolean(
-          "False if no Prometheus server is configured, so that only the default server on localhost is used.",
+          "Whether a Prometheus server is configured. If none is, Kapacitor uses the default server on localhost.",
         ),
       ),
     }),

@@ -32,7 +32,7 @@ export const ReceiverStatus = named("ReceiverStatus", {
   test: optional(
     object(address, {
       description:
-        "The request body with which `POST /alerts/tests` tests this receiver. It is omitted for receivers that are defined in alertmanager.yml.",
+        "The request body to send to `POST /alerts/tests` to test this receiver. It is omitted for receivers that are defined in alertmanager.yml.",
     }),
   ),
   ...status,

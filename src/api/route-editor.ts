@@ -25,7 +25,7 @@ export const RouteSettings = named("RouteSettings", {
   continue: optional(boolean()),
   teams: optional(
     string(
-      "Lets a top-level route of the main alertmanager.yml handle the alerts of teams. With `also`, the team's own routes get the alerts too. With `instead`, they do not.",
+      "Lets a top-level route of the main alertmanager.yml handle the alerts of teams. With `also`, the team's own routes get the alerts too. With `instead`, only this route gets the alerts.",
     ),
   ),
   group_by: optional(list(string())),
@@ -111,7 +111,7 @@ export const RouteEdit = named("RouteEdit", {
   values: optional(
     map(
       string(),
-      "The settings of the integration. To remove a key from the file, give it an empty value. This also works in `settings`.",
+      "The settings of the integration. To remove a key from the file, give the key an empty value. You can remove a key of `settings` in the same way.",
     ),
   ),
 });
@@ -119,7 +119,7 @@ export type RouteEdit = Static<typeof RouteEdit>;
 
 export const RouteEditBody = named("RouteEditBody", {
   team: optional(TEAM),
-  revision: string("The revision on which the edit is based."),
+  revision: string("The `revision` of the file when you last read it."),
   edit: RouteEdit,
 });
 export type RouteEditBody = Static<typeof RouteEditBody>;

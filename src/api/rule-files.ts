@@ -27,11 +27,11 @@ export const VettedRule = named("VettedRule", {
   threshold: optional(
     object({
       from: integer(
-        "The position in the file of the threshold, which is the number at the end of the expression. It is counted in UTF-16 code units.",
+        "The threshold's offset in the file, in UTF-16 code units. The threshold is the number at the end of the rule's expression.",
       ),
       to: integer(),
       script: string(
-        "An equivalent script for backtests, which compares the value with the threshold in Kapacitor instead of in the query.",
+        "A version of the rule's script for backtests. Its query has no threshold, and the script does the comparison instead.",
       ),
     }),
   ),
@@ -136,7 +136,7 @@ export const endpoints = {
       value: number(),
       field: optional(
         string(
-          "The name of the field that holds the value. If it is set, the template is rendered as the message of a script.",
+          "The name of the field that holds the value. If you set `field`, the template is rendered as the alert message of a TICKscript.",
         ),
       ),
     }),

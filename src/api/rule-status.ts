@@ -9,7 +9,7 @@ const series = {
   topic: string(
     "The topic of the alert. It is empty if the script's alert node has neither a topic nor a handler.",
   ),
-  id: string("The event ID that the alert has, or will have."),
+  id: string("The ID of the alert. If the alert has not fired yet, this is the ID that it will get."),
   level: Level,
   tags: map(string()),
   values: map(string("The last value of a field that the rule reads.")),
@@ -66,7 +66,7 @@ export const endpoints = {
     id: "listRuleStatus",
     access: "read",
     summary:
-      "Returns the state of each rule, the time of its last usable input, and the states of its series. The data comes from the member that runs the rule. `state` is absent while it is unknown. Tasks without an alert node are left out.",
+      "Returns the state of each rule, the time of its last usable input, and the states of its series. The data comes from the member that runs the rule. If a rule's state is not known, the field `state` is omitted. Tasks without an alert node are left out.",
     query: query({
       task: list(string(), "Task IDs, at most 200."),
       examples: integer(
@@ -88,7 +88,7 @@ export const endpoints = {
     id: "listPendingAlerts",
     access: "read",
     summary:
-      "Lists up to 1000 alerts of the cluster whose condition is true, but whose `for` delay has not passed. `due` is the time at which the alert will fire.",
+      "Lists up to 1000 pending alerts from the whole cluster. An alert is pending if its condition is true, but its `for` delay has not passed. `due` is the time at which the alert will fire.",
     query: query({
       matcher: list(string(), "Only alerts that match all of these silence matchers."),
       filter: string(

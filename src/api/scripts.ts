@@ -70,7 +70,7 @@ export const Measurement = named("Measurement", {
   "status-tags": optional(
     list(
       string(),
-      "The tags that report a status, so that their value changes when the monitored target fails or recovers.",
+      "The tags that hold a status. The value of such a tag changes when the monitored target fails or recovers.",
     ),
   ),
 });
@@ -126,7 +126,7 @@ export const endpoints = {
       effects: optional(
         list(
           string(),
-          "If the script is an edit of a saved task, these are the changes in who is paged that follow directly from the edit.",
+          "The direct effects of your edit on who is paged. This field applies only if the script is an edited version of a saved task.",
         ),
       ),
       advisories: optional(
@@ -200,7 +200,7 @@ export const endpoints = {
       measurements: list(Measurement),
       partition: optional(
         string(
-          "The partition of this member. It is present if the cluster has other partitions, whose measurements are not listed.",
+          "The partition of this member. Present only if the cluster has several partitions. The response does not include the measurements of other partitions.",
         ),
       ),
     }),

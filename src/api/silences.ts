@@ -64,7 +64,7 @@ export const SilenceBody = named("SilenceBody", {
   duration: maybe(duration()),
   author: maybe(
     string(
-      "The author of the silence. It defaults to the authenticated user, and is required if there is none.",
+      "The author of the silence. The default is the authenticated user. In a request without authentication, this field is required.",
     ),
   ),
   comment: maybe(string()),

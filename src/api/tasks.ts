@@ -148,7 +148,7 @@ export const endpoints = {
       team: string("Lists only the tasks of this team."),
       failed: boolean("Lists only tasks with an error."),
       counts: boolean(
-        "Also returns the numbers of all, enabled and failed tasks. These counts ignore `pattern`.",
+        "Also returns the total number of tasks, and how many are enabled or have failed. These counts ignore `pattern`.",
       ),
     }),
     response: object({

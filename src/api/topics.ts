@@ -86,7 +86,7 @@ export const ListedIncident = named("ListedIncident", {
   ),
   size: optional(
     integer(
-      "The number of the incident's alerts that match the filter and have the same state as this alert. Present only if the request sets `by-state` and the result has several pages.",
+      "The number of alerts in the incident that have the same state as this alert. Only alerts that match the filter are counted. Present only if the request sets `by-state` and the result has several pages.",
     ),
   ),
 });
@@ -167,7 +167,7 @@ export const EventList = named("EventList", {
   scope: optional(
     list(
       Matcher,
-      "The matchers that restrict a silence to the incident's route group. Present only if the request sets `incident`.",
+      "The matchers to use in a silence that should mute only this incident's route group. Present only if the request sets `incident`.",
     ),
   ),
   events: list(ListedEvent),
@@ -184,7 +184,7 @@ export const TraceStep = named("TraceStep", {
   at: time(),
   member: optional(
     string(
-      "The member that performed the step. It is omitted if that is the member that answers the request.",
+      "The member that performed the step. The field is omitted for steps of the member that answers your request.",
     ),
   ),
 });
@@ -221,7 +221,7 @@ const EventQuery = query({
     "Fills in `changes`, `handlers`, `next` and `notifications` for at most this many events, which makes the request much faster. The sampled events are spread across rules, levels, assignees and silences.",
   ),
   "by-state": boolean(
-    "Paginates firing, silenced and resolved alerts separately, and returns their counts in `states`. The parameters `filter` and `matcher` affect only the `matching` counts. Each page has a mix of rules, incidents and levels. Firing health alerts appear on every page.",
+    "Paginates firing, silenced and resolved alerts separately, and returns their counts in `states`. Of these counts, only the `matching` ones take `filter` and `matcher` into account. Each page has a mix of rules, incidents and levels. Firing health alerts appear on every page.",
   ),
 });
 export type EventQuery = Static<typeof EventQuery>;
@@ -281,7 +281,7 @@ export const endpoints = {
     id: "traceEvent",
     access: "read",
     summary:
-      "Shows the latest evaluations of an alert. For each one, it shows whether a notification was sent, or which stage stopped it.",
+      "Shows the latest evaluations of an alert. Each evaluation shows either that a notification was sent, or where the notification was stopped.",
     response: object({
       link: Link,
       topic: string(),

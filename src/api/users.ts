@@ -151,7 +151,7 @@ export const endpoints = {
     id: "shareUsers",
     access: "admin",
     summary:
-      "Makes users that exist only on this member valid on all members, together with their API tokens. Existing users with the same names are replaced.",
+      "Turns this member's local users into cluster-wide users. The users and their API tokens are then valid on all members. Existing users with the same names are replaced.",
     body: object({ names: list(string()) }),
     response: object({ users: list(User) }),
     errors: [400, 403],
