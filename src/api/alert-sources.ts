@@ -190,7 +190,13 @@ export const endpoints = {
     ...submission,
     summary:
       "Receives alerts from Grafana, Uptime Kuma, Amazon SNS, Azure Monitor, Google Cloud Monitoring or your own script. The alerts keep firing until they are resolved.",
-    query: query({ label, tag: list(string(), "The names of the Uptime Kuma monitor tags to copy to the alert as labels.") }),
+    query: query({
+      label,
+      tag: list(
+        string(),
+        "The names of the Uptime Kuma monitor tags to copy to the alert as labels.",
+      ),
+    }),
     body: WebhookBody,
     examples: { body: { name: "ShopDown", summary: "The shop is down" } },
   },

@@ -91,7 +91,9 @@ export type SelectorData = Static<typeof SelectorData>;
 export const BacktestData = named("BacktestData", {
   points: integer("The number of points that reached the alert node."),
   series: integer(),
-  "without-value": integer("The number of points that lacked the data field whose name is given in `field`."),
+  "without-value": integer(
+    "The number of points that lacked the data field whose name is given in `field`.",
+  ),
   first: string("The time of the first point. Empty if there is none."),
   last: string(),
   "ended-at": Type.Optional(

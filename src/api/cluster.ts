@@ -169,7 +169,11 @@ export const endpoints = {
       "Adds a member to the cluster, and responds once the new member has the status `alive`.",
     body: object({
       "rpc-address": Type.String({ minLength: 1, description: "host:port of the new member." }),
-      token: optional(string("A join token that was created on the new member. The token is needed if that member has authentication enabled.")),
+      token: optional(
+        string(
+          "A join token that was created on the new member. The token is needed if that member has authentication enabled.",
+        ),
+      ),
     }),
     errors: [400, 500],
   },

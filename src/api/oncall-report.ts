@@ -60,7 +60,9 @@ export const RulePages = named("RulePages", {
     "The ID of the rule's task. It is empty for alerts that another tool has sent to Kapacitor.",
   ),
   pages: integer("The number of incidents that included an alert of this rule and paged someone."),
-  unacknowledged: integer("The number of this rule's incidents that paged someone, but were never acknowledged."),
+  unacknowledged: integer(
+    "The number of this rule's incidents that paged someone, but were never acknowledged.",
+  ),
 });
 export type RulePages = Static<typeof RulePages>;
 

@@ -162,7 +162,11 @@ export const SwapBody = named("SwapBody", {
   from: maybe(time("Default: now.")),
   until: maybe(time("The time at which the swap ends. Default: the end of the shift.")),
   duration: maybe(duration()),
-  "keep-alerts": maybe(boolean("If true, acknowledged alerts stay assigned to the previous person on call, instead of being handed over.")),
+  "keep-alerts": maybe(
+    boolean(
+      "If true, acknowledged alerts stay assigned to the previous person on call, instead of being handed over.",
+    ),
+  ),
   user: maybe(
     string(
       "The name of the user who makes the request. It is ignored if authentication is enabled.",

@@ -11,7 +11,9 @@ const identifier = (description: string) =>
   maybe(Type.Union([string(), Type.Number()], { description }));
 
 export const PagerDutyEvent = named("PagerDutyEvent", {
-  routing_key: lenient("The integration key. You can send it in the header `X-Routing-Key` instead."),
+  routing_key: lenient(
+    "The integration key. You can send it in the header `X-Routing-Key` instead.",
+  ),
   event_action: oneOf(["trigger", "acknowledge", "resolve"]),
   dedup_key: identifier(
     "The key that identifies the alert. If a `trigger` event has no key, a random key is generated.",
@@ -31,14 +33,20 @@ export const PagerDutyEvent = named("PagerDutyEvent", {
   ),
   client: lenient("The name of the sender."),
   client_url: lenient("A link to the alert in the tool that sent it."),
-  links: lenient("Links to add to the alert. Each link is an object with its URL in `href`. The URLs become annotations, and a link's `text` is ignored."),
-  images: lenient("Images to add to the alert. Each image is an object with its URL in `src`. The URLs become annotations."),
+  links: lenient(
+    "Links to add to the alert. Each link is an object with its URL in `href`. The URLs become annotations, and a link's `text` is ignored.",
+  ),
+  images: lenient(
+    "Images to add to the alert. Each image is an object with its URL in `src`. The URLs become annotations.",
+  ),
 });
 export type PagerDutyEvent = Static<typeof PagerDutyEvent>;
 
 export const OpsgenieAlert = named("OpsgenieAlert", {
   message: lenient("The summary. Required."),
-  alias: identifier("The key that identifies the alert. If you omit it, the `requestId` in the response becomes the alias."),
+  alias: identifier(
+    "The key that identifies the alert. If you omit it, the `requestId` in the response becomes the alias.",
+  ),
   description: lenient("Becomes an annotation of the alert."),
   note: lenient("Becomes an annotation of the alert."),
   details: lenient("The entries become annotations of the alert."),
@@ -53,7 +61,9 @@ export const OpsgenieAlert = named("OpsgenieAlert", {
 export type OpsgenieAlert = Static<typeof OpsgenieAlert>;
 
 const label = list(string(), "Additional labels, as NAME=VALUE.");
-const apiKey = string("The integration key. You can send it in the header `Authorization: GenieKey KEY` instead.");
+const apiKey = string(
+  "The integration key. You can send it in the header `Authorization: GenieKey KEY` instead.",
+);
 
 const submission = {
   access: "integration",

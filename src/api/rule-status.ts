@@ -9,7 +9,9 @@ const series = {
   topic: string(
     "The topic of the alert. It is empty if the script's alert node has neither a topic nor a handler.",
   ),
-  id: string("The ID of the alert. If the alert has not fired yet, this is the ID that it will get."),
+  id: string(
+    "The ID of the alert. If the alert has not fired yet, this is the ID that it will get.",
+  ),
   level: Level,
   tags: map(string()),
   values: map(string("The last value of a field that the rule reads.")),
