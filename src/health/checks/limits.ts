@@ -10,7 +10,7 @@ export const fullQueues: HealthCheck = {
     {
       id: "limit:MEMBER:QUEUE",
       fires:
-        "A queue of notifications or history entries was [full](limits.md#notifications-and-escalation), so some of them were dropped.",
+        "A queue of notifications or history entries was [full](limits.md#notifications-and-escalation), so Kapacitor dropped some items.",
       advice:
         "look for a failing receiver, a slow disk or a flood of alerts in the log; see kapacitor help limits",
     },

@@ -13,7 +13,7 @@ export const failingHandlers: HealthCheck = {
     {
       id: "handler:TOPIC:ID",
       fires:
-        "A receiver rejects notifications or does not respond, or a notification has been pending for longer than `late-after`.",
+        "A notification has been pending for longer than `late-after`. A receiver rejects notifications or does not respond.",
       advice:
         "fix its receiver or its service's configuration; test it with kapacitor service-tests",
     },

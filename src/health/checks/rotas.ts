@@ -13,13 +13,13 @@ export const rotas: HealthCheck = {
   alerts: [
     {
       id: "rota:ID",
-      fires: "A rota has nobody on call at some time in the next week, or does not exist.",
+      fires: "A rota does not exist, or the next week has a gap in which nobody is on call.",
       advice: null,
     },
     {
       id: "person:ID",
       fires:
-        "A person in a rota or an escalation step does not exist, or has no working [contact method](on-call.md#add-people).",
+        "A rota or an escalation step lists a person who does not exist, or who has no working [contact method](on-call.md#add-people).",
       advice: null,
     },
   ],

@@ -15,7 +15,7 @@ export const failingTasks: HealthCheck = {
     {
       id: "task:ID",
       fires:
-        "A rule is not running, fails on every point, or cannot query its database or write its output.",
+        "A rule is not running, fails on every point, cannot query its database, or cannot write its output.",
       advice: "see its errors: kapacitor show, kapacitor watch",
     },
   ],

@@ -24,7 +24,7 @@ export const dailySummary: HealthCheck = {
     {
       id: "rule:unreached:summary",
       fires:
-        "Critical alerts have [reached nobody](#alerts-that-reach-nobody), a rule stays disabled, or a firing alert has had no data for a week.",
+        "Critical alerts have [reached nobody](#alerts-that-reach-nobody). This daily summary also reports rules that have been disabled for a day, and firing alerts that have had no data for a week.",
       advice:
         "remove the cause, or leave the alerts out of the summary; see kapacitor help self-monitoring",
     },
