@@ -334,8 +334,7 @@ export class CheckIns {
       const state =
         (await reads.event(RULES_TOPIC, id)) ?? (isFiring ? undefined : deletedState?.(id));
       const wasFiring = state !== undefined && state.level !== OK;
-      // Other tools could use this name before jobs reported their starts.
-      if (wasFiring && alertname === "JobHung" && !state.message.includes(HUNG_TEXT)) continue;
+      if (isForeign(alertname, state)) continue;
       if (wasFiring && isFiring && alertname === "JobFailed" && state.time.ms < atMs)
         await this.#deps.failedAgain(state, summary, atMs);
       if (wasFiring === isFiring || (state?.time.ms ?? 0) >= atMs) continue;
@@ -355,9 +354,18 @@ export class CheckIns {
     return startedMs > (isAwaited && every ? atMs : expectedFromMs(checkIn, atMs));
   }
 
-  #resolveAll(checkIn: CheckIn): Promise<void> {
-    return this.#deps.post(JOB_ALERTS.map((alertname) => alertOf(checkIn, alertname)));
+  async #resolveAll(checkIn: CheckIn): Promise<void> {
+    const { post, reads } = this.#deps;
+    const hung = await reads.event(RULES_TOPIC, idOf(alertOf(checkIn, "JobHung")));
+    const own = JOB_ALERTS.filter((alertname) => !isForeign(alertname, hung));
+    await post(own.map((alertname) => alertOf(checkIn, alertname)));
   }
+}
+
+/** Other tools could use the name `JobHung` before jobs reported their starts. */
+function isForeign(alertname: string, state: EventState | undefined): boolean {
+  if (alertname !== "JobHung" || state === undefined) return false;
+  return state.level !== OK && !state.message.includes(HUNG_TEXT);
 }
 
 function conditionsOf(

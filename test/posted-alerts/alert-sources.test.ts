@@ -222,7 +222,15 @@ describe.each(repeats([1, 3]))("%d members behind a load balancer", (members) =>
     const alerts = [{ ...grafana("firing").alerts[0], labels }];
     site.call(({ tasks }) => tasks.receivedAlerts.take(webhookAlerts({ alerts })));
     checkIn(site.at(10), 0);
-    expect(sent(site.at(40))).toEqual(["+JobHung"]);
+    site.at(30).call(({ tasks }) => tasks.checkIns.delete("backup"));
+    expect(sent(site.at(60))).toEqual(["+JobHung"]);
+  });
+
+  test("deleting a hung job resolves its alert", () => {
+    const site = new RoutedCluster(members, FILE);
+    start(site, 0);
+    site.at(105).call(({ tasks }) => tasks.checkIns.delete("backup"));
+    expect(sent(site.at(130))).toEqual(["+JobHung", "-JobHung"]);
   });
 
   test("runs that finish in time raise nothing, and a start does not resolve a failure", () => {
