@@ -7,7 +7,7 @@ export function healthAlertTable(): string {
   const all = Object.values(HEALTH_CHECKS).flatMap(({ alerts, delay, sentWith }) =>
     alerts.map(({ id, fires }) => ({
       id: code(id),
-      fires: delay === "none" ? `${fires} It fires at once.` : fires,
+      fires: delay === "none" ? `${fires} The alert fires at once.` : fires,
       keys: sentWith === "always" ? "" : sentWith.map(code).join(" or "),
     })),
   );
