@@ -171,7 +171,10 @@ function reachOf(held: HeldEvent, peer: PeerReplica): Witness["reach"] {
   if (peer.evidence === undefined) return peer.hasPoint ? "evaluated" : "pending";
   const { reach } = peer.evidence.coverage;
   // Without the point, a peer can only show that this member is working off a backlog.
-  const isGuess = (reach === "unknown" || reach === "passed") && !wasBeyond(held, peer);
+  // The exception is a point that has arrived here before, because the peer has then had it too.
+  const isForgotten =
+    reach === "unknown" || (reach === "passed" && copyOf(held, peer) !== "earlier");
+  const isGuess = isForgotten && !wasBeyond(held, peer);
   if (isGuess || hasOnlyEarlierCopy(held, peer)) return hasGoneOn(held, peer) ? "lacks" : "pending";
   // A peer forgets its points when it restarts, but the topic shows how far the cluster has come.
   if (reach === "unknown") return held.wasInOrder ? "lacks" : "passed";
