@@ -14,7 +14,7 @@ const condition = {
 };
 
 const IS_LABEL =
-  "If true, a matcher on `tag:alertname` or `tag:severity` compares the label that is used for routing. Alerts from scripts have these labels even if their data has no such tags.";
+  "If true, a matcher on `tag:alertname` or `tag:severity` compares the label that is used for routing. Alerts from scripts have the labels `alertname` and `severity` even if their data has no such tags.";
 export const Matcher = named("Matcher", {
   ...condition,
   isRegex: boolean(),

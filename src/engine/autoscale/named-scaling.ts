@@ -50,7 +50,7 @@ export function defineNamedScaling(spec: NamedScaling): AnyNodeSpec {
       value(
         output,
         "string",
-        `Output tag that stores the name. Default: the value of ${property}Tag.`,
+        `Output tag that stores the name of the scaled resource. Default: the value of ${property}Tag.`,
       ),
       ...SCALING_PROPERTIES,
     ],
