@@ -36,7 +36,6 @@ export const HEADLINES: readonly (readonly [
   unit: string,
 ])[] = [
   ["fleet", "% of a core", "CPU for 5,000 Telegraf hosts and 36 rules", "% of a core"],
-  ["fleet", "MiB peak", "Memory for that fleet", "MiB"],
   ["fleet", "MB written per minute", "Disk writes for that fleet", "MB per minute"],
   [
     "latency-20000",
