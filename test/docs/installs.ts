@@ -29,6 +29,8 @@ export const NOT_HERE: Readonly<Record<string, string>> = {
   "./scripts/bench peers": "needs other programs, and takes an hour",
   "./scripts/bench overload --rounds 1": "takes ten minutes",
   "./scripts/bench rules": "takes minutes and two gigabytes",
+  "./scripts/bench aged": "takes minutes to generate a year of history",
+  "./scripts/bench --only fleet-long --rounds 1": "takes half an hour and three gigabytes",
   "./scripts/test": "is what runs this",
   "docker build -f scripts/packages/Dockerfile -t kapacitor .": "needs a container registry",
   "docker run -p 9092:9092 -e KAPACITOR_DEFAULTS=1.8 -v kapacitor:/var/lib/kapacitor kapacitor":
