@@ -51,6 +51,7 @@ export const keyOf = ({ job, instance }: JobName): string =>
   instance ? `${job}\n${instance}` : job;
 
 const JOB_ALERTS = ["JobFailed", "JobMissed", "JobHung"] as const;
+/** Identifies the alerts of hung jobs. If it is reworded, stored alerts do not resolve. */
 const HUNG_TEXT = "and has not checked in since";
 
 const EARLIER_LABELS_KEPT = 8;
@@ -362,7 +363,7 @@ export class CheckIns {
   }
 }
 
-/** Other tools could use the name `JobHung` before jobs reported their starts. */
+/** True for a firing `JobHung` alert that another tool has posted with the same labels. */
 function isForeign(alertname: string, state: EventState | undefined): boolean {
   if (alertname !== "JobHung" || state === undefined) return false;
   return state.level !== OK && !state.message.includes(HUNG_TEXT);
