@@ -17,7 +17,12 @@ export const Ack = named("Ack", {
   asked: nullable(
     object({ handler: string("The handler to which the alert was reassigned."), since: time() }),
   ),
-  ended: optional(oneOf(["given back", "worse"], "Why the acknowledgement ended early.")),
+  ended: optional(
+    oneOf(
+      ["given back", "worse"],
+      "Why the acknowledgement ended early. `given back` means that the alert was unacknowledged, and `worse` means that its level rose.",
+    ),
+  ),
 });
 export type Ack = Static<typeof Ack>;
 

@@ -30,7 +30,7 @@ export const AlertRoute = named("AlertRoute", {
   rotas: optional(
     list(
       object({ name: string(), group: boolean(), repeat: optional(string()) }),
-      "The rotas (on-call schedules) that the receiver pages. A rota uses the route's grouping timers only if its `group` is true. If a rota has `repeat`, that value replaces the route's repeat interval.",
+      "The rotas (on-call schedules) that the receiver pages. The route's grouping timers apply only to rotas whose `group` field is true. If a rota has `repeat`, that value replaces the route's repeat interval.",
     ),
   ),
   "muted-by": list(string(), "The time intervals that mute the route now."),
@@ -61,7 +61,7 @@ export const AlertRecipient = named("AlertRecipient", {
     ),
   ),
   reason: string(
-    "An explanation of `notified`. The explanation is empty if `condition` alone decides whether the recipient is notified.",
+    "Why the recipient would or would not be notified. The field is empty if the outcome depends only on the match expression in `condition`.",
   ),
   condition: string("The handler's match expression."),
   values: map(string()),
@@ -120,7 +120,7 @@ export const AlertRoutes = named("AlertRoutes", {
   recipients: optional(
     list(
       AlertRecipient,
-      "The handlers and routes that apply to the alert. They are listed even if the alert is muted. The field is omitted if none applies.",
+      "The handlers and routes that apply to the alert. They are listed even if the alert is muted. The field is omitted if no handler or route applies.",
     ),
   ),
 });

@@ -64,7 +64,7 @@ export type WebhookBody = Static<typeof WebhookBody>;
 const label = list(string(), "Additional labels, as NAME=VALUE.");
 const submission = { access: "post_alerts", errors: [400, 503], textErrors: [503] } as const;
 
-const instance = string("A name that distinguishes hosts that run the same job.");
+const instance = string("A name for the host, if several hosts run the same job.");
 export const CheckInQuery = query({
   every: duration(
     "The time between runs, such as 1d. You must set either `every` or `schedule`, unless the job is declared in a file.",
@@ -80,7 +80,9 @@ export const CheckInQuery = query({
     description:
       "The number of consecutive failed runs to tolerate without raising an alert. Default: 0.",
   }),
-  "max-runtime": duration("How long a run may take after it has reported its start."),
+  "max-runtime": duration(
+    "The maximum duration of a run, measured from the time at which the job reports its start.",
+  ),
   instance,
   label,
 });
@@ -132,7 +134,7 @@ export const AlertSource = Type.Object(
     id: string(),
     alerts: optional(
       string(
-        "The path to the list of alerts within the JSON body, such as `data.items`. By default, the body itself is the alert or the list.",
+        "The path to the list of alerts within the JSON body, such as `data.items`. By default, the whole body is read as one alert or as a list of alerts.",
       ),
     ),
     name: template("A template for the `alertname` label."),

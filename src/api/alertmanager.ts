@@ -15,7 +15,7 @@ export const AlertmanagerAlert = named("AlertmanagerAlert", {
   startsAt: time(),
   updatedAt: time(),
   endsAt: time(
-    "The end time that the sender last posted. If that time has passed, or if the alert comes from a Kapacitor task, the value is five minutes from now.",
+    "The end time that the sender last posted. If that time has passed, the API reports an end time five minutes from now. Alerts from Kapacitor tasks always get an end time five minutes from now.",
   ),
   generatorURL: optional(string()),
   status: object({

@@ -92,7 +92,7 @@ export const BacktestData = named("BacktestData", {
   points: integer("The number of points that reached the alert node."),
   series: integer(),
   "without-value": integer(
-    "The number of points that lacked the data field whose name is given in `field`.",
+    "The number of points in which the evaluated field was missing. The alert's `field` property has the name of that field.",
   ),
   first: string("The time of the first point. Empty if there is none."),
   last: string(),

@@ -59,7 +59,7 @@ const audit = object({
   retrying: integer(),
   stranded: optional(
     integer(
-      "The number of alert groups that are stuck in the firing state at a receiver, because Kapacitor will not send their recovery.",
+      "The number of alert groups for which Kapacitor will not send a recovery. The receiver keeps showing these groups as firing.",
     ),
   ),
 });
@@ -193,7 +193,7 @@ export const endpoints = {
   "DELETE /cluster/key": {
     id: "decryptCluster",
     access: "api",
-    summary: "Discards the generated key, which turns the encryption of cluster traffic off.",
+    summary: "Turns off the encryption of cluster traffic by discarding the generated key.",
     errors: [500],
   },
   "POST /cluster/tokens": {
@@ -208,7 +208,7 @@ export const endpoints = {
     id: "resumeNotifications",
     access: "api",
     summary:
-      "Lets a server that was removed from its cluster send notifications again, as a standalone server.",
+      "Resumes notifications on a server that was removed from its cluster. The server then sends them as a standalone server.",
   },
   "GET /cluster/doctor": {
     id: "diagnoseCluster",

@@ -55,7 +55,7 @@ export const endpoints = {
     summary: "Shows every configuration section that can be changed through the API.",
     query: query({
       overrides: flag(
-        "Includes the fields `file` and `added` in entries that were changed through the API.",
+        "Shows what was changed through the API. In a changed entry, `file` has the original values, and `added` marks a new entry.",
       ),
     }),
     response: object({ link: Link, sections: map(ConfigSection) }),

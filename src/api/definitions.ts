@@ -18,7 +18,7 @@ export const DefinitionSet = named("DefinitionSet", {
   "deleted-tasks": optional(
     list(
       string(),
-      "The IDs of tasks that are about to be deleted. Changed templates are not validated against these tasks.",
+      "The IDs of tasks that are about to be deleted. When Kapacitor checks whether a changed template still works for its tasks, it skips the tasks in this list.",
     ),
   ),
   handlers: optional(list(HandlerBody)),
@@ -45,7 +45,7 @@ export const DeclaredDefinition = named("DeclaredDefinition", {
   ),
   rule: optional(boolean("True if the task was generated from a Prometheus rule.")),
   body: options(
-    "The contents of the definition's file, plus its `id`. A task or template also has `script`. For the kind `alertmanager`, the body has the file name in `file` and the contents in `text`. Its `templates` are a list of objects with `name` and `text`.",
+    "The contents of the definition's file, plus its `id`. A task or template also has `script`. For the kind `alertmanager`, the body has the file name in `file` and the contents in `text`. That body also lists the template files in `templates`, each with `name` and `text`.",
   ),
 });
 export type DeclaredDefinition = Static<typeof DeclaredDefinition>;
@@ -116,7 +116,7 @@ export const DefinitionOwner = named("DefinitionOwner", {
 export type DefinitionOwner = Static<typeof DefinitionOwner>;
 
 export const AppliedVersion = named("AppliedVersion", {
-  definition: string("`KIND KEY`."),
+  definition: string("The kind and the key of the definition, written as `KIND KEY`."),
   file: optional(
     string(
       "The checksum of the file that was applied. It is omitted if `apply` deleted the definition.",
@@ -161,7 +161,7 @@ const advisories = optional(
 const errors = optional(
   list(
     string(),
-    "The entries of `advisories` that report a skipped file. They make `kapacitor apply` fail.",
+    "Messages about files that were skipped. These messages also appear in `advisories`, and they make `kapacitor apply` fail.",
   ),
 );
 
@@ -171,7 +171,7 @@ const scriptNotes = optional(
 const effects = optional(
   list(
     string(),
-    "The direct effects of your edits on who is paged, such as the effect of deleting a route.",
+    "Describes how your edits directly change who is paged, for example when you delete a route.",
   ),
 );
 
@@ -190,13 +190,13 @@ export const Plan = named("Plan", {
   undeclared: optional(
     list(
       string(),
-      "Definitions that have no file, but are not deleted because they were saved in the web UI. Each is written as `KIND NAME`.",
+      "Definitions that were saved in the web UI, and are therefore kept although no file declares them. Each is written as `KIND NAME`.",
     ),
   ),
   notified: optional(
     list(
       NotifiedChange,
-      "The recipients of each affected rule, before and after the change. They are determined from the labels that the rule's script sets.",
+      "The recipients of each affected rule, before and after the change. Kapacitor determines the recipients from the labels that the rule's script sets.",
     ),
   ),
 });
@@ -238,7 +238,8 @@ export const endpoints = {
   "GET /definitions/edits": {
     id: "listEditedDefinitions",
     access: "read",
-    summary: "Lists the definitions that were saved in the web UI since they were last applied.",
+    summary:
+      "Lists the definitions that someone has saved in the web UI since `kapacitor apply` last applied them.",
     response: object({
       definitions: list(string(), "The edited definitions, each written as `KIND KEY`."),
     }),
@@ -248,7 +249,7 @@ export const endpoints = {
     access: "read",
     summary:
       "Lists the last applied version of each definition. `kapacitor export` uses these versions to detect changes.",
-    query: query({ team: string("The team for which you request the versions.") }),
+    query: query({ team: string("The team whose definitions you are exporting.") }),
     response: AppliedVersions,
   },
   "GET /teams": {
@@ -274,7 +275,7 @@ export const endpoints = {
     query: query({
       check: flag("Also validates the changes, and lists the warnings of all definitions."),
       advise: flag(
-        "Includes the advisories (warnings about possibly unintended effects) for all definitions. Setting `check` includes them too.",
+        "Includes the advisories (warnings about possibly unintended effects) for all definitions. The `check` parameter also returns these advisories.",
       ),
       changed: flag("Leaves out the warnings and advisories of definitions that do not change."),
     }),

@@ -75,7 +75,7 @@ export const HandlerKind = named("HandlerKind", {
       label: string("The label of the option in the web UI."),
       secret: boolean(),
       destination: boolean(
-        "True if the option specifies who is notified, as a channel or an address does.",
+        "True if the option sets the destination of notifications, such as a channel or an address.",
       ),
     }),
   ),

@@ -60,7 +60,7 @@ export const HistorySummary = named("HistorySummary", {
   ),
   completeSince: optional(
     time(
-      "The time from which the history is complete. Older alerts were deleted to stay within the size limit, except those that involved a person, for example through a page.",
+      "The time from which the history is complete. Older alerts were deleted to stay within the size limit. Alerts that paged someone or were acknowledged were kept.",
     ),
   ),
   step: duration(),

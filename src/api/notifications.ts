@@ -49,7 +49,7 @@ export const RecipientStatus = named("RecipientStatus", {
   recovered: optional(time("When the receiver accepted the recovery.")),
   next: optional(
     time(
-      "The expected time of the next notification. Other alerts in the same group can change this time, except while the state is `grouping`.",
+      "The expected time of the next notification. Other alerts in the same group can move this time. While `state` is `grouping`, they do not affect it.",
     ),
   ),
   topic: string(),

@@ -28,7 +28,7 @@ export type NightAlert = Static<typeof NightAlert>;
 export const RuleChange = named("RuleChange", {
   words: string("The suggested change to the rule, as text."),
   leaves: integer(
-    "The number of alerts that would still have woken someone with the suggested change.",
+    "The number of alerts that would still have woken someone if the rule had been changed as suggested.",
   ),
   of: integer(),
   edit: nullable(
@@ -59,7 +59,9 @@ export const RulePages = named("RulePages", {
   task: string(
     "The ID of the rule's task. It is empty for alerts that another tool has sent to Kapacitor.",
   ),
-  pages: integer("The number of incidents that included an alert of this rule and paged someone."),
+  pages: integer(
+    "The number of this rule's incidents that paged someone. An incident counts if at least one of its alerts came from this rule.",
+  ),
   unacknowledged: integer(
     "The number of this rule's incidents that paged someone, but were never acknowledged.",
   ),
@@ -148,7 +150,7 @@ export const endpoints = {
         "Reads only the requested period instead of 30 days of history. The report then omits the noisiest rules (`rules`) and the time of the last page at night.",
       ),
       tried: flag(
-        "Suggests a better threshold for each noisy rule, unless adding a delay would be enough. The suggestions come from backtests, which take a few seconds.",
+        "Suggests a better threshold for each noisy rule. No threshold is suggested if adding a delay to the rule would be enough to reduce the noise. The suggestions come from backtests, which take a few seconds.",
       ),
     }),
     response: NightReport,

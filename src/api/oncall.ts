@@ -115,7 +115,7 @@ export const SwapResult = named("SwapResult", {
   ...Swap.properties,
   warning: optional(
     string(
-      "A warning about the swap. You get a warning if the covering person has time off, or would be in two escalation steps. You also get one if nobody would be paged.",
+      "A warning about the swap. You get a warning if the covering person has time off, or would be in two escalation steps at once. You also get a warning if the swap would leave nobody to page.",
     ),
   ),
   alerts: optional(
@@ -217,7 +217,7 @@ export const RotaSchedule = named("RotaSchedule", {
   escalation: optional(list(string(), "The people whom an alert would escalate to now, in order.")),
   "fallback-after": optional(
     duration(
-      "How long the person on call has to respond before the fallback is notified. This time applies only if the receiver does not set `next`.",
+      "How long the person on call has to respond before the fallback is notified. This time applies only if the receiver has no escalation delay (`next`) of its own.",
     ),
   ),
   handoff: optional(Handoff),
@@ -253,7 +253,7 @@ const exported = query({
 
 const calendarQuery = query({
   rota: string(
-    "The ID of a rota, for a calendar with all shifts of that rota. By default, the calendar has the person's own shifts in all rotas.",
+    "The ID of a rota. If you set this parameter, the calendar has all shifts of that rota. By default, the calendar has the person's own shifts in all rotas.",
   ),
 });
 
@@ -277,7 +277,7 @@ export const endpoints = {
       "level-gaps": optional(
         list(
           CoverageProblem,
-          "The people who would miss some pages, because none of their contact methods is enabled for the level of those alerts.",
+          "The people who would miss pages because they have no contact method for some alert level.",
         ),
       ),
     }),
@@ -310,7 +310,7 @@ export const endpoints = {
     id: "pagePerson",
     access: "respond",
     summary:
-      "Pages a person, a rota or a receiver's escalation steps, by raising a critical alert.",
+      "Raises a critical alert to page someone. You can page a person, a rota, or the people in a receiver's escalation steps.",
     body: PageBody,
     response: PageResult,
     errors: [400, 404, 503],
@@ -457,7 +457,7 @@ export const endpoints = {
     id: "testRota",
     access: "team",
     summary:
-      "Sends a test notification to everyone in a rota. The test also goes to the people in the rota's off-hours rotas and escalation steps.",
+      "Sends a test notification to everyone in a rota. The test also goes to the people who cover the rota's off-hours, and to the people in its escalation steps.",
     response: object({
       sent: list(TestNotification),
       warnings: optional(

@@ -43,7 +43,7 @@ export type RuleGroup = Static<typeof RuleGroup>;
 
 export const RuleSettings = named("RuleSettings", {
   "all-documents": optional(Type.Boolean()),
-  "alertgroup-label": optional(string("`vmrule` or `all`.")),
+  "alertgroup-label": optional(string("Which rules get an `alertgroup` label: `vmrule` or `all`.")),
   "evaluation-interval": number("In seconds."),
   "vlogs-eval-delay": optional(number("In seconds.")),
   "critical-severities": list(string()),
@@ -58,7 +58,8 @@ export const endpoints = {
     id: "listPrometheusRules",
     access: "read",
     atRoot: true,
-    summary: "Shows the rules that query Prometheus, by group, with their alerts.",
+    summary:
+      "Lists the rules that query Prometheus, organized by rule group. Each rule includes its alerts.",
     query: query({
       type: string(
         "The type of rules to return: `alert` or `record`. Kapacitor has no recording rules, so `record` selects nothing.",

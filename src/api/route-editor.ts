@@ -25,7 +25,7 @@ export const RouteSettings = named("RouteSettings", {
   continue: optional(boolean()),
   teams: optional(
     string(
-      "Lets a top-level route of the main alertmanager.yml handle the alerts of teams. With `also`, the team's own routes get the alerts too. With `instead`, only this route gets the alerts.",
+      "Makes this route handle alerts that belong to teams. The key is only for top-level routes of the main alertmanager.yml. With `also`, the team's own routes get the alerts too. With `instead`, only this route gets the alerts.",
     ),
   ),
   group_by: optional(list(string())),
@@ -111,7 +111,7 @@ export const RouteEdit = named("RouteEdit", {
   values: optional(
     map(
       string(),
-      "The settings of the integration. To remove a key from the file, give the key an empty value. You can remove a key of `settings` in the same way.",
+      "The settings of the integration. To remove a key from the file, give the key an empty value. An empty value also removes a route setting in the `settings` field.",
     ),
   ),
 });
@@ -133,7 +133,7 @@ export const RoutePreview = named("RoutePreview", {
   effects: optional(
     list(
       string(),
-      "Other recipients who would stop getting alerts after the edit. The prediction is based on the rules, the recent alerts and the routes.",
+      "The recipients who would stop getting alerts after the edit. Unlike `moves`, this prediction is based on the rules, the recent alerts and the routes.",
     ),
   ),
 });
@@ -173,7 +173,7 @@ export const endpoints = {
         ),
       ),
       "known-for-ms": optional(
-        integer("The length of the period that the `known` list covers, in milliseconds."),
+        integer("How far back the `known` list goes, in milliseconds."),
       ),
     }),
     statuses: {

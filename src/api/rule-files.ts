@@ -99,7 +99,7 @@ export const endpoints = {
     id: "findRuleFile",
     access: "team",
     summary:
-      "Returns the Prometheus rule file that a task came from. The file is reconstructed from the tasks that were generated from it.",
+      "Returns the Prometheus rule file that a task came from. Kapacitor reconstructs the file from the tasks of its rules.",
     query: query({ task: string("The ID of a task.") }),
     response: object({ file: optional(SavedRuleFile) }),
   },

@@ -126,13 +126,13 @@ export const endpoints = {
       effects: optional(
         list(
           string(),
-          "The direct effects of your edit on who is paged. This field applies only if the script is an edited version of a saved task.",
+          "Describes how your edit directly changes who is paged. This field applies only if the script is an edited version of a saved task.",
         ),
       ),
       advisories: optional(
         list(
           string(),
-          "Side effects of the edit on who is paged, which you may not have intended.",
+          "Warnings that your edit may change who is paged in a way that you did not intend.",
         ),
       ),
     }),
@@ -209,7 +209,7 @@ export const endpoints = {
     id: "listFieldValues",
     access: "team",
     summary:
-      "Returns the recent values of a field. The server then keeps collecting the field's values for two minutes, for later requests.",
+      "Returns the recent values of a field. After the request, the server keeps collecting the field's values for two minutes, so that later requests can return them.",
     query: query({
       db: string(),
       rp: string(),

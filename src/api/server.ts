@@ -108,7 +108,7 @@ export const endpoints = {
     summary: "Shows how many objects of each type are on the heap.",
     query: query({
       gc: string("Set this to 1 to run the garbage collector first."),
-      debug: string("1 returns text."),
+      debug: string("Set this to 1 to get the profile as text."),
       format: oneOf(
         ["pprof", "heapsnapshot"],
         "The output format. Default: `pprof`. The server is blocked while it takes a heap snapshot.",

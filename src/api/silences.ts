@@ -14,7 +14,7 @@ const condition = {
 };
 
 const IS_LABEL =
-  "If true, a matcher on `tag:alertname` or `tag:severity` compares the label that is used for routing. Alerts from scripts have the labels `alertname` and `severity` even if their data has no such tags.";
+  "If true, a matcher on `tag:alertname` or `tag:severity` is compared with the alert's routing label instead of a tag of the data. Alerts from scripts have the routing labels `alertname` and `severity` even if their data has no such tags.";
 export const Matcher = named("Matcher", {
   ...condition,
   isRegex: boolean(),
@@ -167,7 +167,7 @@ export const endpoints = {
     id: "listRecurringSilences",
     access: "read",
     summary:
-      "Lists recurring silences, sorted by ID. An ordinary silence is created for each occurrence one day before it starts.",
+      "Lists recurring silences, sorted by ID. One day before each occurrence, Kapacitor creates an ordinary silence for that occurrence.",
     response: object({ plans: list(RecurringSilence) }),
   },
   "GET /silences/plans/:id": {

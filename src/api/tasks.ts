@@ -228,7 +228,8 @@ export const endpoints = {
   "GET /task-errors/:id": {
     id: "getTaskErrors",
     access: "read",
-    summary: "Shows the nodes of a running task that have had errors on any member.",
+    summary:
+      "Shows which nodes of a running task have had errors. The response covers all members.",
     pattern: "/task-errors/*",
     response: TaskErrors,
     errors: [400, 404],

@@ -139,7 +139,7 @@ export const ListedEvent = named("ListedEvent", {
   ),
   similar: optional(
     integer(
-      "The number of matching alerts with the same state, topic and level as this alert. Present only if the request sets `by-state` and the result has several pages.",
+      "The number of alerts in the result that have the same state, topic and level as this alert. Present only if the request sets `by-state` and the result has several pages.",
     ),
   ),
 });
@@ -167,7 +167,7 @@ export const EventList = named("EventList", {
   scope: optional(
     list(
       Matcher,
-      "The matchers to use in a silence that should mute only this incident's route group. Present only if the request sets `incident`.",
+      "Matchers that select only this incident's route group. Use them to silence the group. Present only if the request sets `incident`.",
     ),
   ),
   events: list(ListedEvent),
@@ -184,7 +184,7 @@ export const TraceStep = named("TraceStep", {
   at: time(),
   member: optional(
     string(
-      "The member that performed the step. The field is omitted for steps of the member that answers your request.",
+      "The member that performed the step. The field is omitted if the step ran on the member that answers your request.",
     ),
   ),
 });
@@ -218,10 +218,10 @@ const EventQuery = query({
     "Adds the field `notifications`, which shows who is notified and why others are not. The fields `handlers` and `next` are then empty.",
   ),
   sample: integer(
-    "Fills in `changes`, `handlers`, `next` and `notifications` for at most this many events, which makes the request much faster. The sampled events are spread across rules, levels, assignees and silences.",
+    "Fills in `changes`, `handlers`, `next` and `notifications` for at most this many events, which makes the request much faster. Kapacitor picks the sample so that it covers different rules, levels, assignees and silences.",
   ),
   "by-state": boolean(
-    "Paginates firing, silenced and resolved alerts separately, and returns their counts in `states`. Of these counts, only the `matching` ones take `filter` and `matcher` into account. Each page has a mix of rules, incidents and levels. Firing health alerts appear on every page.",
+    "Paginates firing, silenced and resolved alerts separately, and returns their counts in `states`. The parameters `filter` and `matcher` affect only the counts whose names start with `matching`. Each page has a mix of rules, incidents and levels. Firing health alerts appear on every page.",
   ),
 });
 export type EventQuery = Static<typeof EventQuery>;
@@ -281,7 +281,7 @@ export const endpoints = {
     id: "traceEvent",
     access: "read",
     summary:
-      "Shows the latest evaluations of an alert. Each evaluation shows either that a notification was sent, or where the notification was stopped.",
+      "Shows the latest evaluations of an alert. Each evaluation shows whether a notification was sent and, if not, which stage stopped it.",
     response: object({
       link: Link,
       topic: string(),

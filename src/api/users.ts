@@ -138,11 +138,11 @@ export const endpoints = {
     id: "deleteUser",
     access: "admin",
     summary:
-      "Deletes a user, if it exists, and revokes its API tokens. A single sign-on user, such as oidc:eva, is signed out.",
+      "Deletes a user, if it exists, and revokes its API tokens. Deleting a single sign-on user, such as oidc:eva, signs that user out.",
     pattern: "/users/*",
     query: query({
       local: flag(
-        "Deletes only the user that is local to this member, and keeps a cluster-wide user with the same name.",
+        "Deletes only this member's local user. If a cluster-wide user has the same name, that user is kept.",
       ),
     }),
     errors: [400, 403],
@@ -169,7 +169,7 @@ export const endpoints = {
     summary: "Links a user account to a person in the on-call schedules.",
     body: object({
       person: string(
-        "The ID of the person. If it is empty, Kapacitor goes back to finding the person automatically.",
+        "The ID of the person. An empty ID removes the manual link, and Kapacitor then matches the account to a person automatically.",
       ),
     }),
     errors: [400],
@@ -225,7 +225,8 @@ export const endpoints = {
   "GET /sessions/oidc": {
     id: "startSignOn",
     access: "public",
-    summary: "Redirects a browser to the OpenID Connect provider. It needs no credentials.",
+    summary:
+      "Redirects a browser to the OpenID Connect provider. The request needs no credentials.",
     query: query({ page: string("The page of the web UI to return to, such as #oncall.") }),
     ...SIGN_ON,
   },

@@ -4,7 +4,7 @@ const DOCS: Readonly<Record<string, string>> = {
   args: "Arguments for the program.",
   brokers: "Broker addresses, each as host:port.",
   "bcrypt-cost": "Cost factor for password hashing. Each increment doubles the hashing time.",
-  "client-id": "Client ID. Each server needs a different one.",
+  "client-id": "Client ID. Each Kapacitor server needs a different one.",
   "disable-subscriptions": "Do not create subscriptions in InfluxDB.",
   enabled: "Enable this section.",
   "excluded-subscriptions": "Databases and retention policies not to subscribe to.",

@@ -12,7 +12,7 @@ const JOIN_SECRET_LENGTH_MIN = 16;
 
 const clusterFields = {
   "bind-address": text(":9090", {
-    doc: "Address for gossip over UDP and TCP, as host:port. An empty host means the global `hostname`.",
+    doc: "Address for gossip over UDP and TCP, as host:port. If you omit the host, the global `hostname` setting is used.",
   }),
   "advertise-address": text("", {
     doc: "Address that other members connect to. Default: `hostname` with the port of `bind-address`.",
@@ -66,7 +66,7 @@ const clusterFields = {
     doc: "Multiplier for the suspicion timeout. A higher value gives an unresponsive member more time before it is declared dead. Default: 4.",
   }),
   "dead-time": duration(0, {
-    doc: "How long a dead member is retried every 30 seconds. After that, it is retried every 10 minutes. Default: 24h.",
+    doc: "How long to keep up frequent attempts to reach a dead member. The member is contacted every 30 seconds during this time, and every 10 minutes afterwards. Default: 24h.",
   }),
   "encryption-keys": texts([], {
     redacted: true,
@@ -163,7 +163,7 @@ export const rpc = defineSection({
   doc: "RPC between cluster members.",
   fields: {
     "bind-address": text(":9091", {
-      doc: "TCP address to listen on, as host:port. An empty host means the global `hostname`.",
+      doc: "TCP address to listen on, as host:port. If you omit the host, the global `hostname` setting is used.",
     }),
     "advertise-address": text("", {
       doc: "Address that other members connect to. Default: `hostname` with the port of `bind-address`.",

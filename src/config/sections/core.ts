@@ -42,7 +42,7 @@ export const alert = defineSection({
       doc: "Number of members that run each cluster task. If it is 0, the value of `redundancy` is used.",
     }),
     "delay-per-member": duration(10 * SECOND, {
-      doc: "How long a member waits for an unresponsive member before sending a notification in its place.",
+      doc: "How long to wait for an unresponsive member before the next member takes over and sends the notification.",
     }),
     "full-sync-interval": duration(5 * MINUTE, {
       doc: "How often members compare their full alert state.",
@@ -51,22 +51,22 @@ export const alert = defineSection({
       doc: "For handlers that are defined in a script, send each notification once per cluster instead of once per member.",
     }),
     "global-once": flag(false, {
-      doc: "Prevent duplicates at services that have `global = true`. Such a service does not get a second copy of an alert that another handler already sends to it. With this setting, these services also get health alerts and alerts from Prometheus.",
+      doc: "Prevent duplicates at services that have `global = true`. If another handler already sends an alert to such a service, Kapacitor does not send a second copy. With this setting, global services also get health alerts and alerts from Prometheus.",
     }),
     "route-topics": texts([], {
       doc: "Topics whose alerts are routed by alertmanager.yml, in addition to the topic `prometheus`. Each entry is a pattern, such as `*`. If the list is not empty, `redundancy` is ignored, and all members are responsible for every topic.",
     }),
     "reopen-groups": flag(false, {
-      doc: "Reopen an incident at PagerDuty or Opsgenie when a new alert joins a group that was acknowledged in Kapacitor. If false, those services page nobody for the new alert.",
+      doc: "When a new alert joins a group that was acknowledged in Kapacitor, reopen the group's incident in PagerDuty or Opsgenie. If false, PagerDuty and Opsgenie page nobody for the new alert.",
     }),
     "expire-stale-acks": flag(false, {
-      doc: "Expire an acknowledgement if the alert was reassigned and nobody responds. It also expires if the alert fires again after the assignee's shift has ended, or if a cron job fails again more than 12 hours later.",
+      doc: "Expire an acknowledgement if the alert is reassigned and the new assignee does not respond. An acknowledgement also expires if the alert fires again after the assignee's shift has ended. For a cron job, the acknowledgement expires if the job fails again more than 12 hours after the alert was acknowledged.",
     }),
     "task-topics": flag(false, {
       doc: "If a script has no topic and no handlers, publish its alerts to the topic `task.ID`, so that alertmanager.yml can route them.",
     }),
     "fail-skipped-routes": flag(false, {
-      doc: "`kapacitor apply` skips an alertmanager.yml that was exported from another cluster. If this key is true, the command then always fails. If it is false, the command fails only if this cluster has no routes of its own.",
+      doc: "`kapacitor apply` skips an alertmanager.yml that was exported from another cluster. If this key is true, a skipped file always makes the command fail. If false, the command fails only when this cluster has no routes of its own.",
     }),
     "merge-exports": flag(false, {
       doc: "Make `kapacitor export` remove the files of definitions that were deleted on the server. The command then also fails if a definition has changed both in its file and on the server.",
@@ -90,13 +90,13 @@ export const alert = defineSection({
       doc: "Send notifications for the health alerts about overload, unusable data and incomplete notifications. If false, these alerts appear in the alert list but notify nobody. If true, the heartbeat also reports a failure while the server is overloaded.",
     }),
     "report-unreached": flag(false, {
-      doc: "Send a daily summary of the critical alerts that reached nobody. Also send a health alert when alerts from other tools are rejected. If false, both appear in the alert list but notify nobody. If true, the heartbeat also reports a failure while a health alert cannot reach anybody.",
+      doc: "Send a daily summary of the critical alerts that reached nobody. Also send a health alert when alerts from other tools are rejected. If false, the summary and this health alert appear in the alert list but notify nobody. If true, the heartbeat also reports a failure while a health alert cannot reach anybody.",
     }),
     "silent-after": duration(SILENT_AFTER, {
-      doc: "Raise a health alert when a task, or a database that it reads, has had no data for this long. 0 disables the check.",
+      doc: "Raise a health alert when a task has received no data for this long. The same limit applies to each database that a task reads. 0 disables the check.",
     }),
     "silent-after-min": duration(15 * MINUTE, {
-      doc: "Minimum time without data before a rule is reported as having lost its data. The gap must also be three times as long as the usual pause in the rule's data. If `silent-after` is set, it is used instead of this key.",
+      doc: "Minimum time without data before a rule is reported as having lost its data. Kapacitor waits longer for data that normally has long gaps. For example, if gaps of one hour are normal, Kapacitor waits three hours. If `silent-after` is set, it is used instead of this key.",
     }),
     "report-unusable-input": flag(false, {
       doc: "Send a health alert when a rule cannot use its data, for example because labels stop matching or timestamps do not advance. If false, the alert appears in the alert list but notifies nobody.",
@@ -108,19 +108,19 @@ export const alert = defineSection({
       doc: "Send a health alert immediately when a rule produces more alerts than its `limit` allows. The health alert has the same severity as the alerts that were ignored because of the limit. If false, the rule is reported like any other failing rule.",
     }),
     "follow-up-health-alerts": flag(false, {
-      doc: "Raise another health alert when a problem that was already reported spreads to another rule or sender. If false, only the text of the first health alert changes.",
+      doc: "Raise a follow-up health alert when a reported problem spreads to another rule or sender. If false, only the text of the first health alert changes.",
     }),
     "summarize-whole-day": flag(false, {
-      doc: "Include alerts that have already resolved in the daily summary (see `report-unreached`), and leave out alerts that are muted on purpose.",
+      doc: "Add resolved alerts to the daily summary (see `report-unreached`). With this setting, the summary also leaves out alerts that are muted on purpose.",
     }),
     "report-doubled-senders": flag(false, {
       doc: "Send a health alert when an agent keeps writing to two partitions of the cluster. If false, the alert appears in the alert list but notifies nobody.",
     }),
     "report-expiring-credentials": flag(false, {
-      doc: "Send a health alert before an active API token or a server certificate expires, and when a sender uses an expired token. If false, the alert is listed but notifies nobody.",
+      doc: "Send a health alert before an active API token or a server certificate expires. Also send one when a sender uses an expired token. If false, the alert is listed but notifies nobody.",
     }),
     "report-stale-data": flag(false, {
-      doc: "Include firing alerts that have had no data for a week in the daily summary (see `report-unreached`). This setting also extends `report-lost-input` to stream rules that use `.missingData('resolve', DURATION)`.",
+      doc: "Make the daily summary (see `report-unreached`) list firing alerts that have had no data for a week. With this setting, `report-lost-input` also applies to stream rules that use `.missingData('resolve', DURATION)`.",
     }),
     "disk-free-min": text("256m", {
       numbers: true,
@@ -149,14 +149,14 @@ export const alert = defineSection({
     }),
     "subject-style": text("kapacitor", {
       oneOf: ["kapacitor", "alertmanager", "summary"],
-      doc: "Style of the default email subject: `FIRING (2): DiskFull env=prod`, `[FIRING:2] DiskFull (prod)` or `Critical: DiskFull on 2 hosts in prod`. If the value is `alertmanager`, routed notifications also use the built-in templates, such as `slack.default.title`, instead of Kapacitor's default message.",
+      doc: "Style of the default email subject. The value `kapacitor` gives `FIRING (2): DiskFull env=prod`. The value `alertmanager` gives `[FIRING:2] DiskFull (prod)`. The value `summary` gives `Critical: DiskFull on 2 hosts in prod`. If the value is `alertmanager`, routed notifications also use the built-in templates, such as `slack.default.title`, instead of Kapacitor's default message.",
     }),
     "secret-dirs": texts(["/etc/alertmanager"], {
-      doc: "Directories from which receivers of alertmanager.yml may read files, such as `password_file`. Anyone who can define a handler can send these files elsewhere.",
+      doc: "Directories from which receivers of alertmanager.yml may read files, such as `password_file`. Do not keep other secrets in these directories, because anyone who can define a handler could obtain them.",
     }),
     "secret-env": texts([], {
       // biome-ignore lint/suspicious/noTemplateCurlyInString: this is the syntax of a reference.
-      doc: "Environment variables that receivers of the main alertmanager.yml may read, as in `api_url: ${env:SLACK_URL}`. Anyone who can define a handler can send their values elsewhere.",
+      doc: "Environment variables that receivers of the main alertmanager.yml may read, as in `api_url: ${env:SLACK_URL}`. List only the variables that receivers need, because anyone who can define a handler could obtain their values.",
     }),
   },
   validate([element]) {
@@ -187,7 +187,7 @@ export const http = defineSection({
     }),
     "anonymous-access": text("full", {
       oneOf: ["full", "alerts"],
-      doc: "What clients may do while `auth-enabled` is false. The value `alerts` limits them to the permissions `respond` and `post_alerts`, and to reloading the server's files.",
+      doc: "What clients may do while `auth-enabled` is false. With `full`, clients are not restricted. With `alerts`, clients have only the permissions `respond` and `post_alerts`. They can also make the server reload its files.",
     }),
     "log-enabled": flag(true, { doc: "Log requests." }),
     "log-routine-requests": flag(true, {
@@ -281,17 +281,17 @@ export const task = defineSection({
     }),
     "groups-max": integer(0, {
       min: 0,
-      doc: "Maximum number of groups in a task, where a group is one combination of `groupBy` tag values. A task that exceeds it fails. 0 means no limit.",
+      doc: "Maximum number of groups in a task, where a group is one combination of `groupBy` tag values. A task fails if it exceeds this limit. 0 means no limit.",
     }),
     "buffered-points-max": integer(0, {
       min: 0,
-      doc: "Maximum number of points that a task may buffer. A task that exceeds it fails. 0 means no limit.",
+      doc: "Maximum number of points that a task may buffer. A task fails if it exceeds this limit. 0 means no limit.",
     }),
     "group-idle": duration(0, {
-      doc: "Discard a task's state for a group of series that has had no data for this long. With `0s`, the state is discarded only if doing so cannot change a result, or if memory is short.",
+      doc: "Discard a task's state for a group of series that has had no data for this long. With `0s`, Kapacitor keeps any state that could still affect the task's results, unless memory is short.",
     }),
     "forget-silent": flag(false, {
-      doc: "Discard a task's state for a group of series that has had no data for far longer than usual, even if doing so changes a result. Groups with a firing alert are kept.",
+      doc: "Discard a task's state for a group of series that has had no data for far longer than usual. Discarding the state can change the task's results if the group's data returns. Groups with a firing alert are kept.",
     }),
     "compare-hosts": flag(false, {
       doc: "Let `.missingData('fire', DURATION)` fire when one host stops reporting while other hosts continue. This applies to rules that group only by `host`.",
@@ -305,7 +305,7 @@ export const task = defineSection({
       doc: "Time zone of PostgreSQL and MySQL sessions, unless the `[[sql]]` entry sets its own `time-zone`. The value `database` uses the database's time zone, so queries give the same results as in `psql` or `mysql`.",
     }),
     "restrict-log-stores": flag(false, {
-      doc: "If true, LogQL queries are sent only to Loki servers, and a team can query a log store only if the store's `teams` key lists that team. If false, every team can query a log store that has no `teams` key. LogQL queries then go to the default `[[prometheus]]` entry if no Loki server is configured.",
+      doc: "Let only the teams in a log store's `teams` key query that store. If false, a log store without a `teams` key is open to every team. This setting also restricts LogQL queries to Loki servers. Without that restriction, LogQL queries go to the default `[[prometheus]]` entry when no Loki server is configured.",
     }),
     "batch-query-jitter": duration(0, {
       doc: "Maximum random delay added to batch queries, so that they do not all run at once.",
@@ -331,7 +331,7 @@ export const load = defineSection({
     enabled: flag(false),
     dir: text("./load"),
     "alertmanager-file": text("", {
-      doc: "Absolute path of Alertmanager's configuration file. By default, alertmanager.yml in dir is read if it exists.",
+      doc: "Absolute path of Alertmanager's configuration file. By default, Kapacitor looks for alertmanager.yml in the directory that `dir` sets.",
     }),
   },
   validate([element]) {

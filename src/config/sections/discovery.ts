@@ -62,7 +62,8 @@ export const scraper = defineListSection({
  * cannot be enabled.
  */
 const IN_ZOOKEEPER: ReadonlySet<string> = new Set(["nerve", "serverset"]);
-const SEPARATOR = "Separator used to join a target's tags into the `tags` tag. Default: a comma.";
+const SEPARATOR =
+  "Separator between a target's Consul tags, which are joined into a single tag named `tags`. Default: a comma.";
 const SERVER_NAME = "Server name to verify in the TLS certificate.";
 
 /** The address of a provider's service, which every entry has by default. */

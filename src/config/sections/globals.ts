@@ -14,13 +14,13 @@ export const globals = defineSection({
     data_dir: text("", { doc: "Directory for all data. It is created if it does not exist." }),
     defaults: text("1.0", {
       oneOf: ["1.0", "1.4", "1.5", "1.6", "1.7", "1.8"],
-      doc: "A release number, which turns on the settings that are recommended for that release. Run `kapacitord config` to see them. For a new installation, set `1.8` on all members.",
+      doc: "Turns on the recommended settings of the given Kapacitor release. Run `kapacitord config` to see these settings. For a new installation, set `1.8` on all members.",
     }),
     "skip-config-overrides": flag(false, {
       doc: "Ignore settings that were changed through the API.",
     }),
     "default-retention-policy": text("", {
-      doc: "Retention policy for points that are written without one. If this key is not set, such points go to `autogen`, with two exceptions. Points from Kafka keep an empty retention policy. So do the points of a database that some task reads with an empty retention policy.",
+      doc: "Retention policy for points that are written without one. If this key is not set, such points go to `autogen`, with two exceptions. Points from Kafka keep an empty retention policy. If a task reads a database with an empty retention policy, that database's points also keep an empty retention policy.",
     }),
   },
   retired: ["token"],

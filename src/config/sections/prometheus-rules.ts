@@ -29,7 +29,7 @@ const fields = {
   "alertgroup-label": text(RULE_DEFAULTS["alertgroup-label"], {
     zero: RULE_DEFAULTS["alertgroup-label"],
     oneOf: ["none", "vmrule", "all"],
-    doc: "Which rules get an `alertgroup` label with the name of their rule group, as in vmalert. You can choose no rules, only rules from `VMRule` objects, or all rules.",
+    doc: "Which rules get an `alertgroup` label with the name of their rule group, as in vmalert. The values are `none`, `vmrule` (only rules from `VMRule` objects) and `all`.",
   }),
   "evaluation-interval": duration(RULE_DEFAULTS["evaluation-interval"], {
     doc: "Evaluation interval for rule groups that do not set their own `interval`.",

@@ -16,7 +16,7 @@ const fields = {
   type: text("prometheus", {
     zero: "prometheus",
     oneOf: ["prometheus", ...LOG_STORES],
-    doc: "Type of the server. Queries are written in LogQL for `loki`, and in LogsQL for `victorialogs`.",
+    doc: "Type of the server: `prometheus`, `loki` or `victorialogs`. Queries are written in LogQL for `loki`, and in LogsQL for `victorialogs`.",
   }),
   default: flag(false, {
     doc: "Make this the default server of its type, for tasks that do not name a server.",
@@ -35,7 +35,7 @@ const fields = {
   }),
   teams: texts([], {
     later: true,
-    doc: "Teams whose tasks may query this server. An empty list allows all teams. However, if `restrict-log-stores` is set in `[task]`, a log store with an empty list allows no team.",
+    doc: "Teams whose tasks may query this server. An empty list allows all teams. However, if `restrict-log-stores` is set in `[task]`, a log store can be queried only by the teams that you list here.",
   }),
   timeout: duration(TIMEOUT, { doc: "Query timeout." }),
   "warm-up": duration(WARM_UP, {
@@ -59,7 +59,7 @@ export type PrometheusConfig = ValuesOf<typeof fields>;
 
 export const prometheus = defineListSection({
   name: "prometheus",
-  doc: "Prometheus-compatible servers for the queryProm node, including VictoriaMetrics, Mimir and Thanos, and the log stores Loki and VictoriaLogs.",
+  doc: "Prometheus-compatible servers for the queryProm node, including VictoriaMetrics, Mimir and Thanos. This section also configures the log stores Loki and VictoriaLogs.",
   list: {
     key: "name",
     lone: true,

@@ -6,11 +6,13 @@ import { defineSection, inSection } from "../section.ts";
 
 const GRANTS = {
   "default-permissions": texts([], {
-    doc: "Permissions of everyone who signs in. If empty, only members of `groups` can sign in.",
+    doc: "Permissions of everyone who signs in. If this list is empty, users can sign in only if they belong to a group that the `groups` key lists.",
   }),
   groups: textsMap(
     {},
-    { doc: "The permissions of each group. `admin` makes its members administrators." },
+    {
+      doc: "The permissions of each group. The permission `admin` makes the group's members administrators.",
+    },
   ),
 };
 
@@ -40,14 +42,14 @@ export const oidc = defineSection({
     }),
     "client-auth": text("basic", {
       oneOf: ["basic", "post"],
-      doc: "How the client secret is sent: client_secret_basic or client_secret_post.",
+      doc: "How the client secret is sent: `basic` for client_secret_basic, or `post` for client_secret_post.",
     }),
     scopes: texts(["profile", "email"], { doc: "Scopes to request in addition to openid." }),
     "username-claim": text("preferred_username", {
       doc: "Claim that holds the username. If the default claim is missing, the verified email address is used.",
     }),
     "groups-claim": text("groups", {
-      doc: "Claim whose values are looked up in `groups`. Dots select a nested claim, as in realm_access.roles.",
+      doc: "Claim that holds the user's groups. The `groups` key maps these groups to permissions. Dots select a nested claim, as in realm_access.roles.",
     }),
     "session-lifetime": duration(24 * HOUR, {
       doc: "Time after which a user must sign in again, so that changes at the provider take effect.",
@@ -77,15 +79,15 @@ export const authProxy = defineSection({
   doc: "Single sign-on through a reverse proxy that authenticates users and names them in a header.",
   fields: {
     enabled: flag(false, {
-      doc: "Accept the user headers below from the addresses that `trusted-proxies` in [http] lists.",
+      doc: "Accept the user headers below in requests from a trusted proxy (see `trusted-proxies` in [http]).",
     }),
     "user-header": text("X-Forwarded-User", { doc: "Header that holds the username." }),
     "groups-header": text("", {
-      doc: "Header that holds the user's groups. The proxy must always overwrite it.",
+      doc: "Header that holds the user's groups. The proxy must overwrite this header in every request, so that clients cannot forge it.",
     }),
     "groups-separator": text(",", { doc: "Separator between the group names in `groups-header`." }),
     "email-header": text("", {
-      doc: "Header that holds the user's email address. The proxy must always overwrite it.",
+      doc: "Header that holds the user's email address. The proxy must overwrite this header in every request, so that clients cannot forge it.",
     }),
     ...GRANTS,
   },

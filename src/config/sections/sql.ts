@@ -28,7 +28,7 @@ const fields = {
   type: text("postgres", {
     zero: "postgres",
     oneOf: Object.keys(SCHEMES),
-    doc: "The kind of server. MariaDB is `mysql`.",
+    doc: "Type of the database: `postgres`, `mysql`, `influxdb3` or `clickhouse`. For MariaDB, use `mysql`.",
   }),
   url: text("", {
     doc: "URL of the server, with the database name as its path. Examples are postgres://HOST/app, mysql://HOST/app, http://HOST:8181/telegraf for InfluxDB 3, and http://HOST:8123/default for ClickHouse.",

@@ -106,7 +106,7 @@ export const ALERT_PROPERTIES: readonly PropertySpec[] = [
     ...list(
       "inhibit",
       "string",
-      "While this alert is firing, inhibits alerts in the given category that have the same values for the given tags.",
+      "Inhibits the alerts of the given category while this alert is firing. If you also list tags, both alerts must have the same values for those tags.",
     ),
     params: ["string"],
   },

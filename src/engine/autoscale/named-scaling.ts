@@ -45,7 +45,7 @@ export function defineNamedScaling(spec: NamedScaling): AnyNodeSpec {
       value(
         `${property}Tag`,
         "string",
-        "Tag that contains the name, as an alternative to a fixed name.",
+        "Tag that contains the name of the resource to scale. Use this property instead of a fixed name.",
       ),
       value(
         output,

@@ -18,7 +18,7 @@ export const SCHEDULE_PROPERTIES: readonly PropertySpec[] = [
 /** For the query nodes that can read periods. */
 export const NO_CATCH_UP = flag(
   "noCatchUp",
-  "Turns off catching up, so the rule does not query periods that it has missed, for example during a restart.",
+  "Skips the periods that the rule has missed, for example during a restart, instead of querying them later.",
 );
 
 export function readSchedule(calls: Calls): ScheduleSpec {

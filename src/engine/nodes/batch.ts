@@ -9,7 +9,7 @@ export const batch = defineNode({
   wants: "batch",
   provides: "batch",
   onlyChildren: ["query", "queryFlux", "queryProm", "querySQL", "stats", "deadman"],
-  doc: "The source of tasks that query a database on a schedule.",
+  doc: "The first node of a batch task, which queries a database on a schedule.",
   options: () => undefined,
   needs: (_options, below) => below,
   start: (_options, context) => context.out,

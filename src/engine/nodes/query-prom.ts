@@ -97,12 +97,12 @@ export const queryProm = defineNode<Options>({
     method(
       "header",
       ["string", "string"],
-      "Sets an HTTP header of each query, like `headers` in a vmalert group. Teams cannot use it.",
+      "Sets an HTTP header of each query, like `headers` in a vmalert group. Tasks that belong to a team cannot use this property.",
     ),
     value(
       "tenant",
       "string",
-      "Tenant of a VictoriaMetrics cluster or of VictoriaLogs, as ACCOUNT or ACCOUNT:PROJECT. Teams cannot use it.",
+      "Tenant of a VictoriaMetrics cluster or of VictoriaLogs, as ACCOUNT or ACCOUNT:PROJECT. Tasks that belong to a team cannot use this property.",
     ),
     templated("label", "Sets a tag on every series, like `labels` in a Prometheus rule."),
     templated(
@@ -112,7 +112,7 @@ export const queryProm = defineNode<Options>({
     method(
       "group",
       ["string", "string"],
-      "Rule group and file name to report in /api/v1/rules. If the query also uses `align` and sets the label `alertname`, rule groups are evaluated at different offsets within the interval.",
+      "Rule group and file name to report in /api/v1/rules. Kapacitor also staggers rule groups, so that they do not all run at the same moment. Only queries that use `align` and set the label `alertname` are staggered.",
     ),
     QUIET,
   ],

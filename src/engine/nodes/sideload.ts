@@ -40,7 +40,7 @@ export const sideload = defineNode<Options>({
   goType: "*pipeline.SideloadNode",
   wants: "either",
   provides: "same",
-  doc: "Adds fields and tags from external files, which are selected by the tags of each point.",
+  doc: "Adds fields and tags from external files. The tags of each point determine which files are used.",
   properties: [
     value(
       "source",

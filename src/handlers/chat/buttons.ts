@@ -22,7 +22,7 @@ export interface ChatButton {
 }
 
 export const ALLOW_ANYONE = setting.flag(
-  "Let anyone who can see a message use its buttons. If false, only people who have this service as a contact method can use them.",
+  "Let anyone who can see a message use its buttons. If false, only people who have this service as a contact method can use the buttons.",
   { later: true },
 );
 

@@ -46,7 +46,7 @@ const options = {
     property: "header",
   }),
   "capture-response": option.flag(
-    "If true, error messages include the whole response body. If false, they omit it. Default: only the start of the body.",
+    "If true, error messages include the whole response body. If false, error messages omit the body. Default: only the start of the body.",
   ),
   timeout: option.duration("Request timeout. Default: 30s."),
   "skip-ssl-verification": option.flag("Skip verification of the server's TLS certificate.", {

@@ -111,7 +111,7 @@ export const slack = defineService({
     }),
     "icon-emoji": inherited.text("Emoji to use as the sender's icon."),
     threads: setting.flag(
-      "Keep one message per incident up to date, and post later notifications in its thread. It needs `token`.",
+      "Post one message per incident, and keep that message up to date. Later notifications go to the message's thread. This setting requires `token`.",
       { later: true },
     ),
     "socket-token": setting.text(

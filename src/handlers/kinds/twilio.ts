@@ -73,7 +73,7 @@ const options = {
     isDestination: true,
   }),
   link: option.flag(
-    "Include links in text messages. Set it to false if a carrier filters them. Default: true.",
+    "Include links in text messages. Set this option to false if a carrier filters messages that contain links. Default: true.",
     { title: "Include links", later: true, property: false },
   ),
   "messaging-service-sid": setting.text(

@@ -77,7 +77,7 @@ export const conversionFunctions: readonly FunctionSpec[] = [
   },
   {
     name: "duration",
-    doc: "Converts a number and a unit, or a string such as '1h30m', to a duration. The unit is ignored for strings.",
+    doc: "Converts to a duration. For a number, pass the unit as the second argument. For a string such as '1h30m', the second argument is ignored.",
     examples: [
       { expression: "string(duration(90, 1s))", result: "90s" },
       { expression: "string(duration('1h30m'))", result: "90m" },

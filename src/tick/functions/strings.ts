@@ -81,7 +81,7 @@ export const stringFunctions: readonly FunctionSpec[] = [
   },
   {
     name: "strCount",
-    doc: "Number of non-overlapping occurrences of the second string in the first. For '', it is the number of characters plus one.",
+    doc: "Number of non-overlapping occurrences of the second string in the first. If the second string is empty, the result is the number of characters plus one.",
     examples: [{ expression: "strCount('five', '')", result: "5" }],
     ...pure,
     signatures: [signature(["string", "string"], "int", count)],
@@ -119,7 +119,7 @@ export const stringFunctions: readonly FunctionSpec[] = [
   },
   {
     name: "strSubstring",
-    doc: "Substring from byte position start up to, but not including, stop. The stop position must not exceed the length.",
+    doc: "Returns the substring between a start position (inclusive) and a stop position (exclusive), both in bytes. The stop position must not exceed the length.",
     examples: [{ expression: "strSubstring('abc', 0, 2)", result: "ab" }],
     mayFail: true,
     pure: true,
@@ -242,7 +242,7 @@ function indexFunction(
   const what = any ? "any character of the second string" : "the second string";
   return {
     name,
-    doc: `Byte position of the ${which} occurrence of ${what} in the first, or −1 if there is none.`,
+    doc: `Searches the first string for ${what}. Returns the byte position of the ${which} match, or −1 if there is none.`,
     examples: [{ expression, result }],
     ...pure,
     signatures: [
