@@ -281,7 +281,8 @@ export const endpoints = {
     }),
     body: DesiredState,
     response: Plan,
-    errors: [400, 409],
+    errors: [400],
+    statuses: { 409: "A definition has a different owner, such as another team." },
   },
   "POST /definitions/apply": {
     id: "applyDefinitions",
@@ -295,6 +296,9 @@ export const endpoints = {
     }),
     body: DesiredState,
     response: Applied,
-    errors: [400, 409, 500],
+    errors: [400, 500],
+    statuses: {
+      409: "A definition has a different owner, or would be deleted without confirmation.",
+    },
   },
 } satisfies Endpoints;

@@ -172,9 +172,7 @@ export const endpoints = {
           "The first 12 digits of the SHA-256 of each recently applied or exported file.",
         ),
       ),
-      "known-for-ms": optional(
-        integer("How far back the `known` list goes, in milliseconds."),
-      ),
+      "known-for-ms": optional(integer("How far back the `known` list goes, in milliseconds.")),
     }),
     statuses: {
       404: "The file does not exist, or it cannot be exported because a member loads it from disk.",

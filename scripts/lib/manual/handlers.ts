@@ -35,7 +35,7 @@ const TYPES: Readonly<Record<string, string>> = {
   "whole number": "integer",
   "list of texts": "list of strings",
   "map of texts": "map of strings",
-  value: "string or number",
+  value: "see description",
 };
 
 /** Lists the handler kinds, each with a link to its section. */

@@ -27,7 +27,7 @@ export const oncall = defineHandler<OnCallOptions>({
       "How long to wait for an acknowledgement before escalating to the next person.",
     ),
     steps: option.any(
-      "Escalation steps, as an alternative to the options `rota` and `next`. Each step has `rota` or `people`, and optionally `next` and `wait`.",
+      "A list of escalation steps, as an alternative to the options `rota` and `next`. Each step has `rota` or `people`, and optionally `next` and `wait`.",
       { isDestination: true },
     ),
     loops: option.integer(
