@@ -110,7 +110,7 @@ export type BacktestData = Static<typeof BacktestData>;
 
 export const BacktestPending = named("BacktestPending", {
   id: string(
-    "The ID of the pending alert. If the script delays the alert with `stateDuration` or `stateCount`, this field holds the name of the series' group instead.",
+    "The ID of the pending alert. If the script delays the alert with `stateDuration` or `stateCount`, this field identifies the `groupBy` group instead.",
   ),
   level: Level,
   since: time(),

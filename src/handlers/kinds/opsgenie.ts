@@ -189,7 +189,7 @@ function alertService(
         { default: onRecovery, expects: formatOf("close or notes", /^(close|notes)$/) },
       ),
       details: inherited.flag(
-        "Use the event's details as the alert description, instead of the event's data.",
+        "Use the text of the script's `.details()` as the description of the Opsgenie alert.",
       ),
     },
     reachesPeople: true,
