@@ -91,6 +91,9 @@ export class HandlerSelector {
       const { id } = handler.identity;
       if (event.lastedMs !== undefined) this.#advance(handler, event.id, event.lastedMs);
       if (handler.sendsRouteGroups || isForOthers(this.#context, event, handler)) continue;
+      // The incident's timer still runs if its summary has overtaken another member's recovery.
+      if (event.caughtUpFor === "delayed" && event.continued)
+        this.#advance(handler, event.id, event.continued.lastedMs);
       if (isOfSummary(event) && this.#followsSummary(handler, event)) continue;
       if (this.#followsLate(handler, event, ended)) continue;
       if (handler.external && only?.includes(id) === false) continue;
