@@ -143,6 +143,7 @@ export function witnessOf(held: HeldEvent, peer: PeerReplica, self: MemberId): W
     // What the peer has made of an earlier point with this timestamp says nothing about this one.
     outcome: hasOnlyEarlierCopy(held, peer) && !isHeld ? "none" : outcome,
     holdsEarlier: earlierMs < proposal.event.time.ms,
+    isTopicOlder: evidence !== undefined && (evidence.stateMs ?? 0) < proposal.event.time.ms,
     view: view ?? undefined,
   };
 }

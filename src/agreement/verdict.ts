@@ -52,6 +52,8 @@ export interface Witness {
   readonly outcome: Outcome;
   /** True if the witness holds an event of the alert with an earlier timestamp. */
   readonly holdsEarlier: boolean;
+  /** True if the witness's topic has nothing of the alert from the event's time or later. */
+  readonly isTopicOlder: boolean;
   /** Absent if it gets no data for the alert's group. */
   readonly view: AlertView | undefined;
 }
@@ -122,8 +124,11 @@ function byPoint(claim: Claim, witness: Witness, isOverdue: boolean): Verdict {
 }
 
 /** Rows 25 to 27: a witness with complete data would raise a correct timer or query event itself. */
-function byClock(claim: Claim, { sharing, standing, view }: Witness): Verdict {
-  const changedMs = sharing === "other" ? 0 : (view?.changedMs ?? 0);
+function byClock(claim: Claim, { isTopicOlder, sharing, standing, view }: Witness): Verdict {
+  // The witness may have dropped its own events of this incident, in favor of this member's.
+  const isUnpublished =
+    isTopicOlder && claim.level > claim.previousLevel && claim.absenceOf === undefined;
+  const changedMs = sharing === "other" || isUnpublished ? 0 : (view?.changedMs ?? 0);
   if (claim.evaluatedMs < changedMs && changedMs <= claim.wallMs) return "newer";
   const evaluates = sharing !== "other" && (view !== undefined || claim.hasWrongClock);
   return standing === "ahead" && evaluates ? "complete" : "counts";

@@ -31,6 +31,7 @@ const WITNESS = {
   reach: "evaluated",
   outcome: "none",
   holdsEarlier: false,
+  isTopicOlder: false,
   ...view(OK),
 };
 
@@ -41,6 +42,7 @@ const first = { isFirst: true };
 const otherData = { sharing: "other" };
 const unknownData = { sharing: "unknown" };
 const holdsEarlier = { holdsEarlier: true };
+const unpublished = { isTopicOlder: true };
 const agrees = view(CRITICAL);
 const noGroup = { view: undefined };
 const held = { outcome: "held" };
@@ -267,8 +269,11 @@ const ROWS = [
     when: [
       [timer, view(OK, { changedMs: 101 })],
       [timer, view(OK, { changedMs: 200 }), unknownData, ahead],
+      [timer, recovery, view(CRITICAL, { changedMs: 101 }), unpublished],
+      [timer, deadman, view(OK, { changedMs: 101 }), unpublished],
     ],
     unless: [
+      [timer, view(OK, { changedMs: 101 }), unpublished],
       [timer, view(OK, { changedMs: 100 })],
       [timer, view(OK, { changedMs: 201 })],
       [timer, view(OK, { changedMs: 101 }), otherData],

@@ -128,10 +128,22 @@ test.each(repeats(seeds(40, 500)))(
   (seed) => expect(signsOf(slowRestartOf(seed)).chat).toMatch(AT_LEAST_ONCE),
 );
 
+test("after a slow restart, a short incident that all members have held is sent once", () =>
+  expect(signsOf(slowRestartOf(239))).toEqual({
+    chat: "+-",
+    "prompt rota": "+-",
+    after: "",
+    digest: "",
+    "grouped rota": "",
+    rota: "",
+    route: "",
+  }));
+
 test.each(
   repeats([
     ["the other members overrule the present", 18],
-    ["the gap is read while the present waits for the other members", 95],
+    ["the gap is read while the present waits for the other members", 928],
+    ["the summary overtakes the recovery that another member has raised", 95],
     ["the gap is read before the topic has the recovery", 357],
     ["the events of a backlog are raised seconds apart", 53],
   ]),
