@@ -13,6 +13,11 @@ afterEach(cleanUp);
 const path = programPath("prometheus");
 const isVersion3 = path !== null && /version 3\./.test(Bun.spawnSync([path, "--version"]).stdout);
 
+/** Debian's vmagent has neither its own protocol nor UTF-8 names. */
+const hasCurrentVmagent =
+  missingProgram("vmagent") === undefined &&
+  /forceVMProto/.test(Bun.spawnSync([programPath("vmagent"), "-help"]).stdout);
+
 function openTarget() {
   const target = { errors: 9, address: "" };
   const server = Bun.serve({
@@ -161,7 +166,7 @@ describe.skipIf(!isVersion3)("Prometheus 3", () => {
   });
 });
 
-test.skipIf(missingProgram("vmagent") !== undefined)(
+test.skipIf(!hasCurrentVmagent)(
   "vmagent falls back from its own protocol to remote write, and loses no sample",
   async () => {
     const [target, { server, url }] = [openTarget(), await openStreamServer()];
