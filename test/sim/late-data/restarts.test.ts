@@ -139,6 +139,15 @@ test("after a slow restart, a short incident that all members have held is sent 
     route: "",
   }));
 
+test("after a slow restart, a summary does not send a short incident to delayed handlers", () =>
+  expect(signsOf(slowRestartOf(160))).toMatchObject({
+    chat: "+-",
+    after: "",
+    digest: "",
+    "grouped rota": "",
+    rota: "",
+  }));
+
 test.each(
   repeats([
     ["the other members overrule the present", 18],
