@@ -5,6 +5,7 @@
 
 import { errorMessage } from "#lib/errors.ts";
 import { HOW_TO_RESTORE } from "./damage.ts";
+import { decodeWithWholeTimes } from "./fractional-times.ts";
 import { KEY_BYTES_MAX, VALUE_LENGTH_MAX } from "./limits.ts";
 import { type AnyTableCodec, StorageError, type Write } from "./store.ts";
 
@@ -65,7 +66,7 @@ export function decodeValue<T>(
   text: string,
 ): T {
   try {
-    return kind.decode(text);
+    return decodeWithWholeTimes((row) => kind.decode(row), text);
   } catch (cause) {
     const what = `cannot decode ${kind.name}/${key}: ${errorMessage(cause)}`;
     throw new StorageError(`${what}. ${HOW_TO_RESTORE}`, { cause });

@@ -337,6 +337,7 @@ describe("a wall clock that is set back by an hour", () => {
       await quiet();
     };
     return {
+      clock,
       covers,
       pass,
       store,
@@ -355,6 +356,16 @@ describe("a wall clock that is set back by an hour", () => {
     expect(covers()).toBe(false);
     const [[, stored] = []] = store.table(silenceKind).entries();
     expect(stored?.silence.ends.ms).toBe(NOW_MS + 10 * 60_000 - HOUR_MS);
+  });
+
+  test("stores whole milliseconds, although the timer that notices it is late by a fraction", async () => {
+    const { clock, pass, setBack, store } = await silenced();
+    const mono = clock.monoMs.bind(clock);
+    clock.monoMs = () => mono() + 0.37;
+    setBack();
+    await pass(2_000);
+    const stored = store.table({ ...silenceKind, decode: JSON.parse }).entries();
+    expect(stored.map(([, { ends }]) => ends)).toEqual([`${NOW_MS + 10 * 60_000 - HOUR_MS}000000`]);
   });
 
   test("brings no silence back that is over", async () => {

@@ -23,8 +23,8 @@ export class ClockJumpDetector {
   }
 
   /**
-   * Returns how far the clock was set back since the last call, in ms. Small corrections count as
-   * 0.
+   * Returns how far the clock was set back since the last call, in whole ms, because stored times
+   * are moved by the result. Small corrections count as 0.
    */
   backMs(): number {
     const mono = this.#clock.monoMs();
@@ -35,7 +35,7 @@ export class ClockJumpDetector {
     }
     this.#ahead = ahead;
     this.#calledAt = mono;
-    return backMs > CLOCK_JUMP_MS ? backMs : 0;
+    return backMs > CLOCK_JUMP_MS ? Math.round(backMs) : 0;
   }
 
   /** Resumes after an idle period, so that the gap is not mistaken for a pause. */
