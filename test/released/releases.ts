@@ -18,6 +18,7 @@ const COMMITS: Readonly<Record<string, string>> = {
   "1.5.0": "a6af5d8",
   "1.6.0": "cc973e3",
   "1.7.0": "37a87e1",
+  "1.8.0": "3be574f",
 };
 
 export const RELEASED = Object.keys(COMMITS);
