@@ -103,6 +103,8 @@ const SINCE_1_8: Sections = {
 `,
 };
 
+const SINCE_1_9: Sections = {};
+
 /** The settings that each value of `defaults` adds to those before it. Released entries never change. */
 const ADDED: readonly (readonly [defaults: string, sections: Sections])[] = [
   ["1.4", SINCE_1_4],
@@ -110,6 +112,7 @@ const ADDED: readonly (readonly [defaults: string, sections: Sections])[] = [
   ["1.6", SINCE_1_6],
   ["1.7", SINCE_1_7],
   ["1.8", SINCE_1_8],
+  ["1.9", SINCE_1_9],
 ];
 
 /** Returns the settings that a value of `defaults` implies. */

@@ -33,7 +33,7 @@ export function startAged(directory: string, ntfyUrl: string): Promise<Member> {
     name: "aged",
     host: "127.0.0.1",
     directory,
-    launch: ["env", `KAPACITOR_DEFAULTS=${process.env["KAPACITOR_DEFAULTS"] ?? "1.8"}`],
+    launch: ["env", `KAPACITOR_DEFAULTS=${process.env["KAPACITOR_DEFAULTS"] ?? "1.9"}`],
     config: `[ntfy]\n  enabled = true\n  url = "${ntfyUrl}"`,
   });
 }
