@@ -74,6 +74,12 @@ export const EARLY_EVENTS_MAX = 10_000;
 /** A contact method that has failed for this long is passed over. Shorter outages wake nobody. */
 export const CONTACT_FAILING_MS = 10_000;
 
+/**
+ * A contact method is not passed over for this long after its host becomes unreachable. That covers
+ * a short uplink outage, and the time that TCP takes to try again afterwards.
+ */
+export const UNREACHABLE_GRACE_MS = 45_000;
+
 /** A page that is stuck in a queue for this long starts its wait as if it had been delivered. */
 export const PAGE_OVERDUE_MS = 60_000;
 

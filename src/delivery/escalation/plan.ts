@@ -297,7 +297,7 @@ function factsOf(
     page: page && (isNotified || !retry) ? { firstMs: page.firstMs, stageIndex } : undefined,
     isUndelivered: page !== undefined && isUndelivered(context, record),
     // A refusal in an earlier round says nothing about this one.
-    failure: retry && { sinceMs, isRefused: retry.isRefused && sinceMs >= roundMs },
+    failure: retry && { ...retry, sinceMs, isRefused: retry.isRefused && sinceMs >= roundMs },
     // A record without a timer sends nothing, and so must not hold the others back.
     leavesAtMs: escalation === undefined ? 0 : leavesAtMs,
   };

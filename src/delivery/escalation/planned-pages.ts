@@ -27,8 +27,10 @@ export interface MethodFacts {
   readonly page: DeliveredPage | undefined;
   /** The provider has reported that the page did not arrive. */
   readonly isUndelivered: boolean;
-  /** Set while the method's requests fail. */
-  readonly failure: { readonly sinceMs: number; readonly isRefused: boolean } | undefined;
+  /** Set while the method's requests fail. Until `graceEndMs`, a short outage may be the cause. */
+  readonly failure:
+    | { readonly sinceMs: number; readonly isRefused: boolean; readonly graceEndMs?: number }
+    | undefined;
   /** When a queued page should leave, or `Infinity` if none is queued. */
   readonly leavesAtMs: number;
 }
@@ -256,7 +258,8 @@ class Walk implements PlannedPages {
   #hasFailed({ failure, isUndelivered }: MethodFacts, { atMs, isSent }: PlannedPage): boolean {
     if (isSent) return isUndelivered;
     if (failure === undefined) return false;
-    const failedAtMs = Math.max(atMs, failure.sinceMs) + CONTACT_FAILING_MS;
+    const { graceEndMs = 0, sinceMs } = failure;
+    const failedAtMs = Math.max(Math.max(atMs, sinceMs) + CONTACT_FAILING_MS, graceEndMs);
     if (failure.isRefused || failedAtMs <= this.#facts.nowMs) return true;
     this.changesAtMs = Math.min(this.changesAtMs, failedAtMs);
     return false;

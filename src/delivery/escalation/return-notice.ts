@@ -140,7 +140,7 @@ function factsOf(context: DeliveryContext, record: LogRecord): MethodFacts {
   return {
     page: hasFiring(record) ? { firstMs: 0, stageIndex: undefined } : undefined,
     isUndelivered: isUndelivered(context, record),
-    failure: retry && { sinceMs: escalation?.queued?.sinceMs ?? 0, isRefused: retry.isRefused },
+    failure: retry && { ...retry, sinceMs: escalation?.queued?.sinceMs ?? 0 },
     leavesAtMs: NEVER,
   };
 }

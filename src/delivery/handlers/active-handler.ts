@@ -351,6 +351,11 @@ export class ActiveHandler {
     return reachability?.isClear === false ? reachability.statusOf(this.url) : "open";
   }
 
+  /** See `Reachability`. */
+  get graceEndMs(): number {
+    return this.#running?.deps.reachability?.graceEndMs(this.url) ?? 0;
+  }
+
   /** See `HandlerQueue`. */
   recordSkipped(event: Pick<AlertEvent, "id">): void {
     this.#started?.queue.recordSkipped(event);

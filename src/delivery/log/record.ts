@@ -14,6 +14,7 @@ import type { Time } from "#lib/time.ts";
 import type { HeapTimer } from "#lib/timer-heap.ts";
 import type { LogEntry, Sent } from "#ownership/contract.ts";
 import type { Decision, Situation } from "../decision/due.ts";
+import { PAGE_OVERDUE_MS } from "../limits.ts";
 import type { Retry } from "../retry/receiver-backoff.ts";
 import type { OwnRequest, RequestInFlight } from "./crossed-requests.ts";
 import type { Displaced } from "./displaced.ts";
@@ -195,10 +196,15 @@ export class LogRecord {
     return this.#progress;
   }
 
-  /** Set while the record's requests fail, or its receiver is cut off. */
-  get failure(): { readonly isRefused: boolean } | undefined {
-    const isCutOff = this.escalation?.queued && this.log.handler?.connection === "cut off";
-    return isCutOff ? { isRefused: false } : this.#progress?.retry;
+  /** Set while the record's requests fail, or its receiver is cut off. See `MethodFacts`. */
+  get failure(): { readonly isRefused: boolean; readonly graceEndMs: number } | undefined {
+    const [queued, { handler }] = [this.escalation?.queued, this.log];
+    const isCutOff = queued && handler?.connection === "cut off";
+    const retry = isCutOff ? { isRefused: false } : this.#progress?.retry;
+    if (retry === undefined) return undefined;
+    // A host that is lost again and again must not hold the escalation back for good.
+    const latestMs = queued ? queued.leavesAtMs + PAGE_OVERDUE_MS : 0;
+    return { isRefused: retry.isRefused, graceEndMs: Math.min(handler?.graceEndMs ?? 0, latestMs) };
   }
 
   resetProgress(): void {

@@ -14,7 +14,7 @@ import type { Clock } from "#lib/clock.ts";
 import type { ReceiverNetwork } from "#ownership/standing.ts";
 import { put, remove } from "#storage/store.ts";
 import type { WriteBuffer } from "#storage/write-buffer.ts";
-import { CUT_OFF_MS_MAX, PARTLY_CUT_OFF_MS_MAX, PROBED_HOSTS_MAX, PROBES } from "../limits.ts";
+import { CUT_OFF_MS_MAX, PARTLY_CUT_OFF_MS_MAX, PROBED_HOSTS_MAX, PROBES, UNREACHABLE_GRACE_MS } from "../limits.ts";
 import { probedHosts } from "./probed-hosts-table.ts";
 
 /** The requests of one handler. */
@@ -40,6 +40,8 @@ interface Host {
   /** When the last finished probe began and ended, in monotonic ms. */
   probeBeganMs: number;
   probeEndedMs: number;
+  /** When it last became unreachable, in wall-clock ms. */
+  lostMs: number;
   /** The queues that have failed while the host was unreachable. */
   readonly failed: Set<WatchedQueue>;
 }
@@ -91,6 +93,14 @@ export class Reachability implements ReceiverNetwork {
     const host = this.#hosts.get(originOf(url));
     if (host?.isCutOff) return "cut off";
     return host?.status === "unreachable" ? "unreachable" : "open";
+  }
+
+  /**
+   * Until this wall-clock time, failures may be due to a short outage. It outlasts the outage,
+   * because a request that has failed still has to be retried.
+   */
+  graceEndMs(url: string): number {
+    return (this.#hosts.get(originOf(url))?.lostMs ?? LONG_AGO) + UNREACHABLE_GRACE_MS;
   }
 
   handlersChanged(): void {
@@ -159,6 +169,7 @@ export class Reachability implements ReceiverNetwork {
         isProbing: false,
         probeBeganMs: LONG_AGO,
         probeEndedMs: LONG_AGO,
+        lostMs: LONG_AGO,
         failed: new Set(),
       });
     }
@@ -207,6 +218,7 @@ export class Reachability implements ReceiverNetwork {
       // An overloaded receiver can drop new connections while it serves the others.
       if (this.#queuesOf(host).some(({ sentMs }) => sentMs > beganWallMs)) return;
       host.status = "unreachable";
+      host.lostMs = this.#clock.now().ms;
       this.#impaired.add(host);
       this.#abort(host);
       this.#updateReach();

@@ -19,6 +19,8 @@ export class Outage {
   readonly lacks;
   /** The writes that agents keep for the member. */
   readonly buffer = [];
+  /** All members lack these parts, as when the site's uplink is down. */
+  isEverywhere = false;
   readonly #site;
   readonly #reconnect;
   readonly #receiversBack = Promise.withResolvers();
@@ -41,6 +43,11 @@ export class Outage {
       const { boot } = this.member;
       void this.#receiversBack.promise.then(() => this.member.runs(boot) && resolve());
     });
+  }
+
+  restoreReceivers() {
+    this.lacks.delete("receivers");
+    this.#receiversBack.resolve();
   }
 
   /** `seed` decides the order. It takes up to ten seconds. */

@@ -59,13 +59,15 @@ export class Site {
   outage: Outage | undefined;
   /** The people whose provider responds with an error. */
   readonly broken = new Set();
+  /** The origins of the receivers that no outage affects. */
+  readonly working = new Set();
   readonly #apps = new WeakMap();
   readonly #config;
   #beganMs = 0;
   #hasRequests = false;
   readonly #fetch = spyOn(globalThis, "fetch").mockImplementation(async (url, { body, signal }) => {
     const member = requester.getStore();
-    if (this.lacks(member, "receivers")) await this.outage.hang(signal);
+    if (!this.#reaches(member, url)) await this.outage.hang(signal);
     this.#hasRequests = true;
     const sent = { at: this.now, by: member?.index };
     if (url.endsWith("/health")) {
@@ -89,7 +91,7 @@ export class Site {
       settings: owners < members && isPosted ? { routeTopics: [] } : {},
       isMonitored: health,
       isDiskFull: () => this.lacks(member, "disk"),
-      canConnect: (_url, timeoutMs) => this.#canConnect(member, timeoutMs),
+      canConnect: (url, timeoutMs) => this.#canConnect(member, url, timeoutMs),
       log: silentLog,
       onStorageOperation() {},
       receivers: { kindFor: () => ofMember(member, alertmanagerReceiver) },
@@ -117,9 +119,13 @@ export class Site {
   }
 
   lacks(member, part): boolean {
-    return (
-      this.outage !== undefined && this.outage.member === member && this.outage.lacks.has(part)
-    );
+    const { outage } = this;
+    if (outage === undefined) return false;
+    return (outage.member === member || outage.isEverywhere) && outage.lacks.has(part);
+  }
+
+  #reaches(member, url): boolean {
+    return !this.lacks(member, "receivers") || this.working.has(new URL(url).origin);
   }
 
   /** Impairs the member that sends for the topic, or the next one. */
@@ -132,10 +138,10 @@ export class Site {
   }
 
   /** Like TCP, it repeats its first packet after a second. */
-  async #canConnect(member, timeoutMs) {
+  async #canConnect(member, url, timeoutMs) {
     const { clock } = serverOf(member);
     for (let leftMs = timeoutMs; leftMs > 0; leftMs -= 1000) {
-      if (!this.lacks(member, "receivers")) return true;
+      if (this.#reaches(member, url)) return true;
       await new Promise((resolve) => clock.after(Math.min(1000, leftMs), resolve));
     }
     return false;
