@@ -270,6 +270,7 @@ export class AlertService {
       others: NO_OTHERS,
       inhibition: NO_INHIBITION,
       confirmation: ALL_CONFIRMED,
+      doubtedMembers: () => new Set(),
       routing: NO_ROUTING,
     };
     this.#pages = options.history && new PageRecorder(this.#context, options.history);
@@ -360,6 +361,10 @@ export class AlertService {
 
   setConfirmation(confirmation: Confirmation): void {
     this.#context.confirmation = confirmation;
+  }
+
+  setDoubtedMembers(members: DeliveryContext["doubtedMembers"]): void {
+    this.#context.doubtedMembers = members;
   }
 
   /** Sets the source of other members' topic states. */

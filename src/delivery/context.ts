@@ -43,6 +43,8 @@ export interface DeliveryContext {
   deleted?: DeletedAlerts;
   inhibition: Inhibition;
   confirmation: Confirmation;
+  /** See `Standing`. */
+  doubtedMembers: () => Pick<ReadonlySet<string>, "has" | "size">;
   routing: Routing;
 }
 

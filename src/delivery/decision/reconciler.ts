@@ -25,6 +25,7 @@ import { resendOf } from "../log/resend.ts";
 import type { OrderedRetryQueue } from "../retry/ordered-retry-queue.ts";
 import { RetryBudget } from "../retry/retry-budget.ts";
 import { RetryScheduler } from "../retry/retry-scheduler.ts";
+import { isDoubtfulAbsence } from "./doubtful-absence.ts";
 import { type Decision, due, isPostponed, type SendReason } from "./due.ts";
 import { explain } from "./explain.ts";
 import { knowsAck, RecordSituation } from "./situation.ts";
@@ -329,6 +330,7 @@ export class Reconciler {
     const { log, progress, topic } = record;
     if (log.handler?.holdsBack(record)) return this.#awaitConnection(record);
     if (progress.retry !== undefined && !isRetry) return false;
+    if (isDoubtfulAbsence(this.#context, record)) return this.#later(record, 0);
     // Any member may pass a pending event to the owners. Other reasons depend on earlier
     // notifications, which only the regular owners know.
     if (reason !== "event" && !log.isFormer && !ownership.isHomeOwner(topic)) {

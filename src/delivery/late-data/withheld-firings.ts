@@ -5,6 +5,7 @@
 
 import { eventOf, firingSince, type RaisedEvent } from "#alert/events/event.ts";
 import type { DeliveryContext } from "../context.ts";
+import { isAbsence } from "../decision/doubtful-absence.ts";
 import { due } from "../decision/due.ts";
 import { RecordSituation } from "../decision/situation.ts";
 import { lineOf } from "../escalation/timers.ts";
@@ -18,6 +19,8 @@ export function keepWithheld(context: DeliveryContext, end: RaisedEvent): void {
   if (!registry.reachability.isWithholding || !end.recoverable || end.caughtUpFor) return;
   const before = topics.event(end.topic, end.id);
   if (before === undefined || before.level <= end.level) return;
+  // What was missing has arrived, so this member's own outage is the likely cause of the alert.
+  if (registry.reachability.reach === "local" && isAbsence(end.topic, before)) return;
   const firing = {
     ...unseenFiring(eventOf(end.topic, before), firingSince(before).ms, end),
     receivedMs: Math.min(knownSinceMs(before), context.clock.now().ms),

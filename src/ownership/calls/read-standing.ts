@@ -7,6 +7,9 @@ import { Flag } from "#lib/decoder.ts";
 export const readStanding = defineCall({
   number: 48,
   name: "read-standing",
-  request: Type.Object({}),
+  request: Type.Object({
+    /** The caller has reported absences while it was offline, and has just reconnected. */
+    hasReportedOffline: Type.Optional(Type.Boolean()),
+  }),
   response: Type.Object({ isStale: Flag }),
 });

@@ -56,6 +56,8 @@ export class Site {
   readonly alarms = [];
   /** The health alerts and missed jobs that were sent as firing. */
   readonly reports = [];
+  /** Every request that has arrived. */
+  readonly requests = [];
   outage: Outage | undefined;
   /** The people whose provider responds with an error. */
   readonly broken = new Set();
@@ -70,6 +72,7 @@ export class Site {
     if (!this.#reaches(member, url)) await this.outage.hang(signal);
     this.#hasRequests = true;
     const sent = { at: this.now, by: member?.index };
+    this.requests.push({ ...sent, url, body: Buffer.from(body).toString() });
     if (url.endsWith("/health")) {
       this.reports.push({ ...sent, ids: readReport(Buffer.from(body).toString()) });
       return new Response();

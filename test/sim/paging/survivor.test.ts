@@ -1,0 +1,138 @@
+/**
+ * A member that reaches only a local receiver cannot tell whether it has lost its network, or is the
+ * only survivor.
+ */
+
+import { describe, expect, test } from "bun:test";
+import { ABSENCE_DOUBT_MS, ABSENCE_HOLD_MS } from "#ownership/limits.ts";
+import { repeats } from "#test/support/tier.ts";
+import { Site } from "./site.ts";
+import { TUTORIAL } from "./story.ts";
+
+const [LOCAL, REMOTE] = ["http://127.0.0.2/health", "http://pager.test/health"];
+const HOLD = ABSENCE_HOLD_MS / 1000;
+const ABSENCES = ["JobMissed", "deadman", "member"];
+
+const SCRIPT = `stream|from().measurement('cpu').groupBy('host')
+  |deadman(0.0, 20s).id('deadman').message('deadman').stateChangesOnly()`;
+
+/** Every alert goes to a local and a remote webhook, to a rota, and to a handler without a route. */
+async function siteWith(members, group = true) {
+  const site = new Site({ ...TUTORIAL, members, owners: members, health: true });
+  const ways = [{ kind: "ntfy", options: { topic: "anna" } }];
+  site.call(({ cluster }) => cluster.oncall.savePerson({ id: "anna", zone: "UTC", ways }));
+  const rota = { id: "ops", zone: "UTC", people: ["anna"], turn: "weekly" };
+  site.call(({ cluster }) => cluster.oncall.saveRota(rota));
+  const text = `route: {receiver: all, group_by: ["..."], group_wait: 1s, group_interval: 5s}
+receivers:
+  - name: all
+    webhook_configs: [{url: "${LOCAL}"}, {url: "${REMOTE}"}]
+    rota_configs: [{rota: ops, group: ${group}}]`;
+  const source = { file: "alertmanager.yml", text, templates: [] };
+  site.call(({ cluster }) => cluster.routes.save(source, true));
+  const spec = { id: "push", kind: "ntfy", match: "", options: { topic: "chris" } };
+  site.call(({ tasks }) => tasks.handlers.create({ ...spec, topic: "prometheus" }, true));
+  const task = { id: "cpu", script: SCRIPT, templateId: "", vars: {}, status: "enabled" };
+  const dbrps = [{ db: "db", rp: "rp" }];
+  site.call(({ tasks }) => tasks.tasks.create({ ...task, dbrps, cluster: true }));
+  site.working.add(new URL(LOCAL).origin);
+  await site.begin();
+  await feed(site, 60);
+  // The deadman has fired before the first point.
+  site.requests.length = 0;
+  return site;
+}
+
+/** A job checks in on time, and an agent writes to every member that it reaches. */
+async function feed(site, until) {
+  while (site.now < until) {
+    const members = site.sim.ready().filter((one) => !site.lacks(one, "agents"));
+    for (const member of members) {
+      await site.request("check-ins/punctual?every=20s&grace=15s", "", { member });
+      const line = `cpu,host=alpha idle=1 ${site.wallMs}`;
+      await site.request("write?db=db&rp=rp&precision=ms", line, { member });
+    }
+    await site.until(site.now + 5);
+  }
+}
+
+/** Returns the absences that a member has sent as firing, to the local receiver or to the others. */
+function reported(site, isLocal, { address, member }) {
+  const firing = site.requests.flatMap(({ body, by, url }) => {
+    const { alerts, message, title } = JSON.parse(body);
+    if ((url === LOCAL) !== isLocal || (isLocal && by !== member)) return [];
+    if (alerts === undefined) return /^(OK|Resolved)/i.test(title) ? [] : `${title} ${message}`;
+    return alerts.filter(({ status }) => status === "firing").map((one) => JSON.stringify(one));
+  });
+  // The others are right to report the member that was away.
+  const texts = firing.filter((text) => !text.includes(`member ${address} is not`));
+  return ABSENCES.filter((name) => texts.some((text) => text.includes(name)));
+}
+
+function loseOthers(site) {
+  const survivor = site.impair("cut", "prometheus", 0);
+  for (const member of site.sim.members) if (member !== site.outage.member) member.crash(true);
+  return survivor;
+}
+
+test("a survivor reports missing jobs, data and members to a local receiver after two minutes", async () => {
+  using site = await siteWith(2);
+  const survivor = loseOthers(site);
+  await site.until(60 + HOLD - 1);
+  expect(reported(site, true, survivor)).toEqual([]);
+  await site.until(60 + HOLD + 20);
+  expect(reported(site, true, survivor)).toEqual(ABSENCES);
+});
+
+test("a survivor's absences reach the remote receivers once only those are back", async () => {
+  using site = await siteWith(2);
+  const survivor = loseOthers(site);
+  await site.until(400);
+  site.outage.restoreReceivers();
+  await site.until(420);
+  expect(reported(site, false, survivor)).toEqual(ABSENCES);
+});
+
+test("absences that remain are sent within a minute after the other member is back", async () => {
+  using site = await siteWith(2);
+  const survivor = loseOthers(site);
+  await site.until(400);
+  for (const member of site.sim.members) member.start();
+  site.outage.heal(1);
+  await site.until(400 + 15 + ABSENCE_DOUBT_MS / 1000);
+  expect(reported(site, false, survivor)).toEqual(["JobMissed", "deadman"]);
+});
+
+test("a posted alert does not expire on a member that reaches only a local receiver", async () => {
+  using site = await siteWith(2);
+  const endsAt = new Date(site.wallMs + 60_000);
+  await site.request("/api/v2/alerts", JSON.stringify([{ labels: { alertname: "Disk" }, endsAt }]), {
+    headers: { "content-type": "application/json" },
+  });
+  site.impair("cut", "prometheus", 0);
+  await site.until(60 + 3 * HOLD);
+  const statuses = site.requests
+    .filter(({ body, by, url }) => url === LOCAL && by === site.outage.member.index && /Disk/.test(body))
+    .map(({ body }) => JSON.parse(body).status);
+  expect(statuses).not.toContain("resolved");
+});
+
+describe.each([
+  [2, true],
+  [2, false],
+  [3, true],
+])("of %i members, with group: %p", (members, group) => {
+  test.each(repeats([2, 1, 3, 6]))(
+    "one that was only offline pages nobody for what it has missed (order %i)",
+    async (seed) => {
+      using site = await siteWith(members, group);
+      const away = site.impair("cut", "prometheus", seed % 2);
+      await feed(site, 300 + seed);
+      expect(reported(site, true, away)).toEqual(ABSENCES);
+      site.outage.heal(seed);
+      await feed(site, 450);
+      expect(reported(site, false, away)).toEqual([]);
+      expect((await site.get("alerts/events?min-level=WARNING")).events).toEqual([]);
+    },
+  );
+});
