@@ -5,6 +5,7 @@ import { matchRoutes } from "#alertmanager/routes.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import { alertInputs } from "#rules/lint/data-advisories.ts";
 import { SeenData } from "#rules/lint/seen-data.ts";
+import { canRaiseCritical } from "#rules/lint/tag-flow.ts";
 import { alertTargets } from "#tasks/alert-targets.ts";
 import { validConfigOf } from "../references.ts";
 import type { AdvisorServices, Subjects } from "./advisories.ts";
@@ -21,7 +22,7 @@ export async function severityTagAdvisories(
   const seen = new SeenData(engine);
   const found: string[] = [];
   await new TimeSlice(clock).each(tasks, (task) => {
-    for (const [i, input] of alertInputs(task, seen, language).entries()) {
+    for (const [i, { node, input }] of alertInputs(task, seen, language).entries()) {
       const target = input?.tags.has("severity") ? alertTargets(task, services)[i] : undefined;
       if (
         !input ||
@@ -46,7 +47,10 @@ export async function severityTagAdvisories(
       const missed = seen
         .find(input.measurement, task.dbrps)
         .flatMap(({ tagValues }) => [...(tagValues.valuesOf("severity") ?? [])])
-        .find((value) => pagingRoute(value) === undefined);
+        .find(
+          (value) =>
+            pagingRoute(value) === undefined && canRaiseCritical(node, { name: "severity", value }),
+        );
       if (route === undefined || missed === undefined) continue;
       found.push(
         `task ${task.id}: its data has a tag severity, so a critical alert with severity=${JSON.stringify(missed)} does not page the receiver ${route.receiver}; in the route on line ${route.line}, replace the matcher of severity with "level: critical"`,

@@ -31,10 +31,13 @@ export function dataAdvisories(...args: Parameters<typeof checkData>): readonly 
   return checkData(...args)?.advisories() ?? [];
 }
 
+export interface AlertInput {
+  readonly node: NodeDefinition;
+  readonly input: PointSchema | undefined;
+}
+
 /** Returns what each alert node gets, in order, as far as the received data tells. */
-export function alertInputs(
-  ...args: Parameters<typeof checkData>
-): readonly (PointSchema | undefined)[] {
+export function alertInputs(...args: Parameters<typeof checkData>): readonly AlertInput[] {
   return checkData(...args)?.alertInputs ?? [];
 }
 
@@ -60,7 +63,7 @@ const FIELD_ARGUMENTS = new Set([...AGGREGATES, "derivative", "changeDetect"]);
 const ANY_TYPE = new Set(["count", "distinct", "first", "last", "elapsed", "changeDetect"]);
 
 class DataCheck {
-  readonly alertInputs: (PointSchema | undefined)[] = [];
+  readonly alertInputs: AlertInput[] = [];
   readonly #seen: SeenData;
   readonly #dbrps: readonly Dbrp[];
   readonly #isOptional: boolean;
@@ -82,7 +85,7 @@ class DataCheck {
   /** Parents must be visited first. */
   visit(node: NodeDefinition): void {
     const input = this.#inputOf(node);
-    if (node.type.method === "alert") this.alertInputs.push(input);
+    if (node.type.method === "alert") this.alertInputs.push({ node, input });
     if (input === undefined) return;
     const { method } = node.type;
     const output = method === "join" ? input : schemaAfter(node, input);

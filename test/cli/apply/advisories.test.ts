@@ -140,18 +140,20 @@ receivers:
 });
 
 test.each([
-  ["matchers: [severity = critical]", true],
-  ["level: critical", false],
-])("a data tag called severity gets past a route with %s: %p", async (key, isAdvised) => {
+  ["matchers: [severity = critical]", "TRUE", true],
+  ["matchers: [severity = critical]", `"severity" != 'info'`, true],
+  ["matchers: [severity = critical]", `"severity" == 'critical'`, false],
+  ["level: critical", "TRUE", false],
+])("a severity tag gets past a route with %s and the filter %s: %p", async (key, filter, isAdvised) => {
   await using world = worldWithData();
   const [cpu] = world.services.engine.measurements();
-  const tagValues = { valuesOf: () => new Set(["err"]) };
+  const tagValues = { valuesOf: () => new Set(["critical", "err"]) };
   world.services.engine.measurements = () => [
     { ...cpu, tags: ["severity"], "tag-values": { severity: 1 }, tagValues },
   ];
   Object.defineProperty(world.services.routes, "topics", { value: new RoutedTopics(["*"]) });
   world.write({
-    "tasks/cpu.tick": script("usage"),
+    "tasks/cpu.tick": script("usage").replace("|alert", `.where(lambda: ${filter})|alert`),
     "alertmanager.yml": `route: {receiver: chat, routes: [{${key}, receiver: pager}]}
 receivers: [{name: chat}, {name: pager, rota_configs: [{rota: ops}]}]`,
   });
