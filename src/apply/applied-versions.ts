@@ -52,6 +52,7 @@ export async function rememberApplied(
   services: DefinitionServices,
 ): Promise<void> {
   const { clock, log, owners, records } = services;
+  await rememberListedMethods(desired, services);
   try {
     const table = records.of(appliedRecords);
     const files = await filesOf(sent, desired, services);
@@ -90,6 +91,15 @@ export async function rememberApplied(
   } catch (error) {
     log.warn("failed to record the applied versions", { err: errorMessage(error) });
   }
+}
+
+/** Call it for files that were applied, also if they changed nothing. Never rejects. */
+export function rememberListedMethods(
+  applied: readonly DesiredDefinition[],
+  { oncall }: DefinitionServices,
+): Promise<void> {
+  const people = applied.filter(({ kind }) => kind === "person");
+  return oncall.listedMethods.record(people.map((one) => asDeclared(one).body));
 }
 
 /** The definitions as their files state them, and the routes with their references to secrets. */

@@ -19,6 +19,12 @@ export interface OwnEdits {
   readonly replaced: readonly number[];
 }
 
+/** What decides how a person's file is applied. */
+export interface EditsAndListing extends OwnEdits {
+  /** See `listedAfter`. */
+  readonly listed: readonly number[];
+}
+
 /** Half are the oldest, for a file that was never updated, and half the newest. */
 const REPLACED_KEPT = 200;
 
@@ -52,24 +58,57 @@ export function ownEditsAfter(
 }
 
 /**
+ * Returns the hashes of the methods and addresses that an applied file lists, and of those that
+ * earlier files have listed and the person still has.
+ */
+export function listedAfter(
+  known: readonly number[],
+  file: readonly Method[],
+  saved: readonly Method[],
+): number[] {
+  const remaining = new Set(known).intersection(new Set(saved.flatMap(keysOf)));
+  return [...remaining.union(new Set(file.flatMap(keysOf)))].sort((a, b) => a - b);
+}
+
+/** True if a file has listed the method or its address, and this file has it in no version. */
+function isDeleted(
+  method: Method,
+  file: readonly Method[],
+  { listed, replaced }: EditsAndListing,
+): boolean {
+  const inFile = file.flatMap(keysOf);
+  if (!keysOf(method).some((key) => listed.includes(key) && !inFile.includes(key))) return false;
+  // A file that is reverted to an older version has the entry that the method has replaced.
+  const [, address] = keysOf(method);
+  return !file.some((old) => {
+    const [oldKey = 0, oldAddress = 0] = keysOf(old);
+    if (serviceOf(old) !== serviceOf(method)) return false;
+    return replaced.includes(oldAddress === address ? oldKey : oldAddress);
+  });
+}
+
+/**
  * Applies a person's edits to the methods of their file. A method that is new in the file takes the
- * place of what they have entered for that service, so an administrator can correct an address.
+ * place of what they have entered for that service, so an administrator can correct an address. A
+ * method that is deleted from the file is removed, whoever has entered it.
  */
 export function withOwnEdits(
   file: readonly Method[],
   actual: readonly Method[],
-  { added, replaced }: OwnEdits,
+  edits: EditsAndListing,
 ): readonly Method[] {
+  const { added, replaced } = edits;
   const order = actual.map(methodKey);
   const rankOf = (method: Method): number => order.indexOf(methodKey(method));
   const kept = file.filter((one) => !keysOf(one).some((key) => replaced.includes(key)));
   const corrected = kept
     .filter((one) => rankOf(one) === -1)
     .map((one) => personalAddressOf(one)?.service);
-  const listed = kept.map(methodKey);
+  const keptKeys = kept.map(methodKey);
   const own = actual.filter((one) => {
     const key = methodKey(one);
-    return added.includes(key) && !listed.includes(key) && !corrected.includes(serviceOf(one));
+    if (!added.includes(key) || keptKeys.includes(key)) return false;
+    return !corrected.includes(serviceOf(one)) && !isDeleted(one, file, edits);
   });
   const merged = [...kept, ...own];
   const isCurrent =

@@ -10,7 +10,7 @@ import { FIRST_CLEANUP_MS } from "#alert/limits.ts";
 import type { HandlerHealth } from "#alert/ports.ts";
 import type { StepDefinition } from "#domain/escalation-steps.ts";
 import { withNames } from "#domain/gap-text.ts";
-import type { OwnEdits } from "#domain/own-edits.ts";
+import type { EditsAndListing } from "#domain/own-edits.ts";
 import { isOfRoute } from "#domain/service-names.ts";
 import { type Cancel, type Clock, everyFrom } from "#lib/clock.ts";
 import { type EditResult, Edits, type Refused, refused, saving } from "#lib/edits.ts";
@@ -35,6 +35,7 @@ import {
   SWAP_AHEAD_MAX_MS,
 } from "./limits.ts";
 import { linkedEmails } from "./linked-emails.ts";
+import { type Listed, ListedMethods } from "./listed-methods.ts";
 import { type MayPage, planRehearsal } from "./notifications/rehearsal.ts";
 import { contactMethodId, PEOPLE_TOPIC } from "./notifications/shift-notification-event.ts";
 import {
@@ -73,6 +74,7 @@ export interface OncallDeps extends OncallTables {
   readonly log: Log;
   readonly calendarLinks: SharedTable<CalendarLink>;
   readonly personalCalendars: SharedTable<PersonalCalendar>;
+  readonly listedMethods: SharedTable<Listed>;
   /** Returns a handler's validation error, or `undefined`. */
   check(handler: HandlerSpec): string | undefined;
   /** Returns why a valid handler cannot send from this member, or `undefined`. */
@@ -106,6 +108,7 @@ export class OncallService {
   readonly swaps: Swaps;
   readonly calendars: CalendarLinks;
   readonly personalCalendars: PersonalCalendars;
+  readonly listedMethods: ListedMethods;
   readonly tests: TestNotifier;
   readonly #deps: OncallDeps;
   readonly #edits: Edits;
@@ -116,6 +119,7 @@ export class OncallService {
     this.directory = new DirectoryService(deps);
     this.calendars = new CalendarLinks({ random: deps.random, table: deps.calendarLinks });
     this.personalCalendars = new PersonalCalendars({ ...deps, table: deps.personalCalendars });
+    this.listedMethods = new ListedMethods({ ...deps, table: deps.listedMethods });
     this.tests = new TestNotifier(deps);
     this.#edits = new Edits(() => this.directory.now(deps.clock.now().ms));
     const shared = { edits: this.#edits, records: this.directory };
@@ -173,9 +177,10 @@ export class OncallService {
   }
 
   /** The changes of a person's contact methods that their file does not undo. */
-  contactEdits(id: string): readonly (NumberChange | OwnEdits)[] {
+  contactEdits(id: string): readonly (NumberChange | EditsAndListing)[] {
     const { newNumbers = [], ownEdits } = this.#deps.people.get(id) ?? {};
-    return ownEdits === undefined ? newNumbers : [...newNumbers, ownEdits];
+    if (ownEdits === undefined) return newNumbers;
+    return [...newNumbers, { ...ownEdits, listed: this.listedMethods.of(id) }];
   }
 
   /** `email` is in lower case. */
@@ -566,6 +571,7 @@ export class OncallService {
       for (const record of people.list().filter(isOver)) await people.delete(record.definition.id);
       for (const record of rotas.list().filter(isOver)) await rotas.delete(record.definition.id);
       for (const { id, until } of swaps.list()) if (until < oldest) await swaps.delete(id);
+      await this.listedMethods.sweep();
     } catch (error) {
       log.error("failed to remove old on-call records", { err: errorMessage(error) });
     }

@@ -8,6 +8,7 @@ import { SeededRandom } from "#lib/random.ts";
 import type { SharedRecord, SharedTable } from "#lib/shared-records.ts";
 import { calendarLinks } from "#oncall/ical/calendar-links.ts";
 import { personalCalendars } from "#oncall/ical/personal-calendars.ts";
+import { listedMethods } from "#oncall/listed-methods.ts";
 import { type OncallDeps, OncallService } from "#oncall/oncall-service.ts";
 import { people, rotas, swaps } from "#oncall/records.ts";
 import { FakeNetwork } from "#test/cluster/rpc/fake-network.ts";
@@ -16,13 +17,14 @@ import { MemoryStore } from "#test/support/memory-store.ts";
 /** The tables with people, rotas, swaps and calendar links, which all members share. */
 export function tablesOf(shared: {
   of<T extends object>(kind: SharedRecord<T>): SharedTable<T>;
-}): Pick<OncallDeps, "people" | "rotas" | "swaps" | "calendarLinks" | "personalCalendars"> {
+}): Pick<OncallDeps, "people" | "rotas" | "swaps" | "calendarLinks" | "personalCalendars" | "listedMethods"> {
   return {
     people: shared.of(people),
     rotas: shared.of(rotas),
     swaps: shared.of(swaps),
     calendarLinks: shared.of(calendarLinks),
     personalCalendars: shared.of(personalCalendars),
+    listedMethods: shared.of(listedMethods),
   };
 }
 

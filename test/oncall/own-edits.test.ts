@@ -32,12 +32,14 @@ test.each([
 ])("%s", async (_, first, edits, file, expected) => {
   const site = oncallSite("2027-03-01T10:00");
   await site.service.savePerson(anna(first), "file");
+  await site.service.listedMethods.record([anna(first)]);
   for (const ways of edits) await site.service.savePerson(anna(ways), "own");
   const { service: oncall } = oncallSite("2027-03-02T10:00", site.store);
   for (let applies = 0; applies < 2; applies++) {
     const [row] = await store.rows("all", { oncall });
     const { body, warning } = person.desired(anna(file)).complete(person.actual(row));
     await oncall.savePerson(body, "file");
+    await oncall.listedMethods.record([anna(file)]);
     expect(oncall.people()[0].ways).toEqual(expected);
     expect(warning === undefined).toBe(Bun.deepEquals(file, expected));
   }

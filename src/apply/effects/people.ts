@@ -1,10 +1,12 @@
-/** The effects of a plan on people: who is on call now, and what a deleted person leaves behind. */
+/** The effects of a plan on people: who is on call now, and what a person loses or leaves behind. */
 
 import type { Change } from "#definitions/plan.ts";
+import { personalAddressOf, serviceOf } from "#domain/contact-services.ts";
 import type { Clock } from "#lib/clock.ts";
 import { pluralize } from "#lib/formats/readable.ts";
 import { gapsOfEdits } from "#oncall/escalation-gaps.ts";
 import type { OncallService } from "#oncall/oncall-service.ts";
+import { type ContactMethodDefinition, type PersonDefinition, readPerson } from "#oncall/person.ts";
 import { dutyAt } from "#oncall/schedule.ts";
 
 export interface PeopleDeps {
@@ -51,5 +53,33 @@ export function effectsOnPeople(
           : []),
       ];
     });
-  return [...handoffs, ...leftovers, ...gapsOfEdits(oncall, { people, rotas }, atMs)];
+  const removals = oncall.people().flatMap((one) => removedMethods(one, people.get(one.id)));
+  return [...handoffs, ...leftovers, ...removals, ...gapsOfEdits(oncall, { people, rotas }, atMs)];
 }
+
+/** A method that another one of its service replaces is changed, and not removed. */
+function removedMethods({ id, ways }: PersonDefinition, body: unknown): readonly string[] {
+  const after = body === undefined ? undefined : readPerson(body);
+  if (!after?.ok) return [];
+  const unmatched = new Set(ways);
+  let successors = after.value.ways;
+  for (const identify of IDENTITIES)
+    successors = successors.filter((successor) => {
+      const old = [...unmatched].find((one) => Bun.deepEquals(identify(one), identify(successor)));
+      return old === undefined || !unmatched.delete(old);
+    });
+  return [...unmatched].map(
+    (one) =>
+      `person ${id}: this change removes contact method ${ways.indexOf(one) + 1} (${titleOf(one)})`,
+  );
+}
+
+const titleOf = (method: ContactMethodDefinition): string =>
+  serviceOf(method)?.title ?? method.kind;
+
+/** What two versions of a method can have in common, from most to least. */
+const IDENTITIES: readonly ((method: ContactMethodDefinition) => unknown)[] = [
+  (method) => method,
+  (method) => [titleOf(method), personalAddressOf(method)?.address ?? method.options],
+  titleOf,
+];

@@ -29,6 +29,7 @@ import { errorMessage } from "#lib/errors.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import { put, remove } from "#storage/store.ts";
 import { parseTaskChange } from "#tasks/task-change.ts";
+import { rememberListedMethods } from "../applied-versions.ts";
 import { differencesOf, planChanges } from "../apply.ts";
 import { readCurrent, selectionOf } from "../current.ts";
 import { executeSteps } from "../execute.ts";
@@ -272,6 +273,8 @@ export class LoadRun {
       for (const one of differencesOf(changes, this.#deps)) log.info(one, { service: "load" });
     }
     const errors = new Map(failures.map((failure) => [idOf(failure), failure.error]));
+    const applied = items.flatMap(([id, item]) => (errors.has(id) ? [] : item.desired));
+    await rememberListedMethods(applied, this.#deps);
     const writes = [];
     for (const [id, item] of items) {
       const [{ declared, desired }, loadKey, digest] = [item, loadKeyOf(item), digestOf(item)];

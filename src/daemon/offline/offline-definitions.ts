@@ -55,6 +55,7 @@ export function emptyServer(environment: TickEnvironment): ValidationDeps {
       swaps: emptyTable(),
       calendarLinks: emptyTable(),
       personalCalendars: emptyTable(),
+      listedMethods: emptyTable(),
       check,
       whyMute: none,
       unsupported: none,

@@ -7,6 +7,7 @@ import type { RouteService } from "#delivery/routes/route-service.ts";
 import { rotaFindings } from "#health/doctor/rota-findings.ts";
 import { calendarLinks } from "#oncall/ical/calendar-links.ts";
 import { personalCalendars } from "#oncall/ical/personal-calendars.ts";
+import { listedMethods } from "#oncall/listed-methods.ts";
 import type { ShiftNotificationSender } from "#oncall/notifications/shift-notification-service.ts";
 import { ShiftNotificationService } from "#oncall/notifications/shift-notification-service.ts";
 import { OncallService } from "#oncall/oncall-service.ts";
@@ -36,6 +37,7 @@ export function openOncall(
     swaps: shared.of(swaps),
     calendarLinks: shared.of(calendarLinks),
     personalCalendars: shared.of(personalCalendars),
+    listedMethods: shared.of(listedMethods),
     escalations: () => alerts.handlers.onCall.escalations(),
     check: (handler) => alerts.handlers.check(handler),
     send: (...args) => alerts.people.try(...args),

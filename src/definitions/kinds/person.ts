@@ -1,6 +1,6 @@
 /** People who can be on call, as files. */
 
-import { type Method, type OwnEdits, withOwnEdits } from "#domain/own-edits.ts";
+import { type EditsAndListing, type Method, withOwnEdits } from "#domain/own-edits.ts";
 import { isRecord } from "#lib/is-record.ts";
 import type { Definition } from "../definition.ts";
 import { decodeNamedFile, type KindDescriptor } from "../kind.ts";
@@ -34,7 +34,7 @@ function personOf(file: Definition, actual: Definition | undefined): Definition 
 const isMethod = (one: unknown): one is Method =>
   isRecord(one) && isRecord(one["options"] ?? {}) && Array.isArray(one["levels"] ?? []);
 
-const isOwnEdits = (one: unknown): one is OwnEdits => isRecord(one) && "replaced" in one;
+const isOwnEdits = (one: unknown): one is EditsAndListing => isRecord(one) && "replaced" in one;
 
 /** Keeps what the person has changed about their contact methods, while the file lacks it. */
 function withOwnMethods(file: Definition, actual: Definition | undefined): Definition {
