@@ -344,6 +344,7 @@ export const endpoints = {
     body: PersonChange,
     response: Person,
     errors: [400, 404],
+    statuses: { 429: "The person has entered too many new addresses in the last 24 hours." },
   },
   "GET /oncall/contact-services": {
     id: "listContactServices",

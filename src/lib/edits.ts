@@ -18,7 +18,7 @@ export type EditResult<T> =
 /** An edit that was rejected without saving anything. */
 export interface Refused {
   readonly kind: "refused";
-  readonly reason: "invalid" | "unknown" | "in use" | "full";
+  readonly reason: "invalid" | "unknown" | "in use" | "full" | "too many";
   readonly error: string;
 }
 

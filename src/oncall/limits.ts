@@ -57,5 +57,11 @@ export const ONCALL_SWEEP_MS = 6 * HOUR_MS;
 /** Maximum tests of one person's contact methods per hour, on each member. */
 export const OWN_TESTS_MAX = 10;
 
+/** Maximum new addresses that a responder can enter in 24 hours. It allows one full list. */
+export const NEW_ADDRESSES_MAX = 20;
+
+/** Maximum remembered edits with new addresses, of all people together. */
+export const ADDRESS_ENTRIES_MAX = 20_000;
+
 /** Maximum calendar links of all people together. */
 export const PERSONAL_CALENDARS_MAX = 20_000;

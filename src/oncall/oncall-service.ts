@@ -25,6 +25,7 @@ import { DAY_MS } from "#lib/time-units.ts";
 import { type CoverageGap, CoverageGapFinder, withRealEnds } from "./coverage-gaps.ts";
 import type { Escalation, PolicyUse, RotaUse } from "./directory.ts";
 import { DirectoryService, type OncallTables } from "./directory-service.ts";
+import { type AddressEntry, EnteredAddresses } from "./entered-addresses.ts";
 import { isDailyOrWeekly } from "./handoff-rule.ts";
 import { type CalendarLink, CalendarLinks } from "./ical/calendar-links.ts";
 import { type PersonalCalendar, PersonalCalendars } from "./ical/personal-calendars.ts";
@@ -75,6 +76,7 @@ export interface OncallDeps extends OncallTables {
   readonly calendarLinks: SharedTable<CalendarLink>;
   readonly personalCalendars: SharedTable<PersonalCalendar>;
   readonly listedMethods: SharedTable<Listed>;
+  readonly addressEntries: SharedTable<AddressEntry>;
   /** Returns a handler's validation error, or `undefined`. */
   check(handler: HandlerSpec): string | undefined;
   /** Returns why a valid handler cannot send from this member, or `undefined`. */
@@ -109,6 +111,7 @@ export class OncallService {
   readonly calendars: CalendarLinks;
   readonly personalCalendars: PersonalCalendars;
   readonly listedMethods: ListedMethods;
+  readonly enteredAddresses: EnteredAddresses;
   readonly tests: TestNotifier;
   readonly #deps: OncallDeps;
   readonly #edits: Edits;
@@ -120,6 +123,7 @@ export class OncallService {
     this.calendars = new CalendarLinks({ random: deps.random, table: deps.calendarLinks });
     this.personalCalendars = new PersonalCalendars({ ...deps, table: deps.personalCalendars });
     this.listedMethods = new ListedMethods({ ...deps, table: deps.listedMethods });
+    this.enteredAddresses = new EnteredAddresses({ ...deps, table: deps.addressEntries });
     this.tests = new TestNotifier(deps);
     this.#edits = new Edits(() => this.directory.now(deps.clock.now().ms));
     const shared = { edits: this.#edits, records: this.directory };
@@ -572,6 +576,7 @@ export class OncallService {
       for (const record of rotas.list().filter(isOver)) await rotas.delete(record.definition.id);
       for (const { id, until } of swaps.list()) if (until < oldest) await swaps.delete(id);
       await this.listedMethods.sweep();
+      await this.enteredAddresses.sweep();
     } catch (error) {
       log.error("failed to remove old on-call records", { err: errorMessage(error) });
     }

@@ -6,6 +6,7 @@ import { VirtualClock } from "#lib/clock.ts";
 import { silentLog } from "#lib/log.ts";
 import { SeededRandom } from "#lib/random.ts";
 import type { SharedRecord, SharedTable } from "#lib/shared-records.ts";
+import { addressEntries } from "#oncall/entered-addresses.ts";
 import { calendarLinks } from "#oncall/ical/calendar-links.ts";
 import { personalCalendars } from "#oncall/ical/personal-calendars.ts";
 import { listedMethods } from "#oncall/listed-methods.ts";
@@ -17,7 +18,7 @@ import { MemoryStore } from "#test/support/memory-store.ts";
 /** The tables with people, rotas, swaps and calendar links, which all members share. */
 export function tablesOf(shared: {
   of<T extends object>(kind: SharedRecord<T>): SharedTable<T>;
-}): Pick<OncallDeps, "people" | "rotas" | "swaps" | "calendarLinks" | "personalCalendars" | "listedMethods"> {
+}): Pick<OncallDeps, "people" | "rotas" | "swaps" | "calendarLinks" | "personalCalendars" | "listedMethods" | "addressEntries"> {
   return {
     people: shared.of(people),
     rotas: shared.of(rotas),
@@ -25,6 +26,7 @@ export function tablesOf(shared: {
     calendarLinks: shared.of(calendarLinks),
     personalCalendars: shared.of(personalCalendars),
     listedMethods: shared.of(listedMethods),
+    addressEntries: shared.of(addressEntries),
   };
 }
 

@@ -5,6 +5,7 @@ import { routeLevels } from "#alertmanager/route-levels.ts";
 import { levelOfHandler } from "#delivery/reports/paged-levels.ts";
 import type { RouteService } from "#delivery/routes/route-service.ts";
 import { rotaFindings } from "#health/doctor/rota-findings.ts";
+import { addressEntries } from "#oncall/entered-addresses.ts";
 import { calendarLinks } from "#oncall/ical/calendar-links.ts";
 import { personalCalendars } from "#oncall/ical/personal-calendars.ts";
 import { listedMethods } from "#oncall/listed-methods.ts";
@@ -38,6 +39,7 @@ export function openOncall(
     calendarLinks: shared.of(calendarLinks),
     personalCalendars: shared.of(personalCalendars),
     listedMethods: shared.of(listedMethods),
+    addressEntries: shared.of(addressEntries),
     escalations: () => alerts.handlers.onCall.escalations(),
     check: (handler) => alerts.handlers.check(handler),
     send: (...args) => alerts.people.try(...args),

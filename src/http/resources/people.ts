@@ -48,7 +48,7 @@ export const people = [
           "change only their own time off and phone numbers",
           services,
         );
-        return save(call, changed(person, body), "api", services);
+        return saveChange(call, person, changed(person, body), "api", services);
       }
       const person = changeable(call, "change only their own contact methods", services);
       if (body.phones != null) throw badRequest("set either methods or phones, not both");
@@ -60,12 +60,8 @@ export const people = [
         }),
       );
       if (!ways.ok) throw badRequest(ways.error);
-      return save(
-        call,
-        { ...person, ways: ways.value, away: body.away ?? person.away },
-        "own",
-        services,
-      );
+      const after = { ...person, ways: ways.value, away: body.away ?? person.away };
+      return saveChange(call, person, after, "own", services);
     },
     bodyOf("person"),
   ),
@@ -130,6 +126,19 @@ function changeable(
   return findPerson(id, services);
 }
 
+/** Users who may edit the whole person are not limited, because they can replace it anyway. */
+async function saveChange(
+  call: Pick<Call<"PATCH /people/:id">, "user" | "warn">,
+  before: PersonDefinition,
+  after: PersonDefinition,
+  source: EditSource,
+  services: Uses,
+): Promise<Sent<Person>> {
+  if (!mayEdit(call.user, teamOf({ kind: "person", key: before.id }, services)))
+    unwrapEdit(await services.oncall.enteredAddresses.admit(before, after));
+  return save(call, after, source, services);
+}
+
 async function save<T extends { readonly id: string }>(
   { user, warn }: Pick<Call<"PUT /people/:id">, "user" | "warn">,
   given: T,
@@ -175,6 +184,8 @@ export function unwrapEdit<T>(edit: EditResult<T>): T {
       throw unknown(edit.error);
     case "in use":
       throw new ApiError(409, edit.error);
+    case "too many":
+      throw new ApiError(429, edit.error);
     case "full":
       throw new ApiError(503, edit.error);
   }

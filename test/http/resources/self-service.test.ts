@@ -3,7 +3,7 @@
 import { expect, test } from "bun:test";
 import { personOf } from "#auth/author.ts";
 import { UserService } from "#auth/user-service.ts";
-import { OWN_TESTS_MAX } from "#oncall/limits.ts";
+import { NEW_ADDRESSES_MAX, OWN_TESTS_MAX } from "#oncall/limits.ts";
 import { oncallSite } from "#test/oncall/oncall-site.ts";
 import { createApp } from "../support/checked-app.ts";
 import { fakeServices } from "../support/fake-services.ts";
@@ -220,3 +220,62 @@ test.each(["users", "people"])(
     expect(await Promise.all(paths.map(calendarStatus))).toEqual([404, 404, 404]);
   },
 );
+
+const numbered = (i: number) => `+${13025550100 + i}`;
+
+/** The ways to enter an address. `hook` is the webhook as the API shows it. */
+const ENTRIES = {
+  phones: (i) => ({ phones: [{ way: 2, number: numbered(i) }] }),
+  call: (i, hook) => ({ methods: [hook, { kind: "twilio", options: { call: numbered(i) } }] }),
+  sms: (i, hook) => ({ methods: [hook, { kind: "twilio", options: { text: numbered(i) } }] }),
+  email: (i, hook) => ({
+    methods: [hook, WAYS[1], { kind: "smtp", options: { to: [`anna${i}@example.org`] } }],
+  }),
+};
+
+async function worldAtLimit(kinds = ["call"]) {
+  const made = await world();
+  const [hook] = await made.seen("anna");
+  const enter = async (kind: string, i: number, user = "anna", id = "anna") =>
+    (await made.ask(user, "PATCH", `/people/${id}`, ENTRIES[kind](i, hook))).status;
+  for (let i = 0; i < NEW_ADDRESSES_MAX; i++)
+    expect(await enter(kinds[i % kinds.length], i)).toBe(200);
+  return { ...made, enter, hook };
+}
+
+test.each([[["phones"]], [["call"]], [["phones", "call", "sms"]]])(
+  "after many new addresses through %p, a responder can enter no other until the next day",
+  async (kinds) => {
+    const { clock, enter, stored } = await worldAtLimit(kinds);
+    const before = await stored("anna");
+    for (const kind of Object.keys(ENTRIES)) expect(await enter(kind, 99)).toBe(429);
+    expect(await stored("anna")).toEqual(before);
+    clock.advance(24 * 3_600_000);
+    expect(await enter("call", 99)).toBe(200);
+  },
+);
+
+test("simultaneous requests do not exceed the limit on new addresses", async () => {
+  const { ask } = await world();
+  const responses = await Promise.all(
+    Array.from({ length: NEW_ADDRESSES_MAX + 10 }, (_, i) =>
+      ask("anna", "PATCH", "/people/anna", ENTRIES.phones(i)),
+    ),
+  );
+  expect(responses.filter(({ ok }) => ok)).toHaveLength(NEW_ADDRESSES_MAX);
+});
+
+test("at the limit on new addresses, all other changes and other users still work", async () => {
+  const { ask, enter, hook, seen, users } = await worldAtLimit();
+  const [, phone] = await seen("anna");
+  for (const change of [
+    { away: ["2027-04-02"] },
+    { methods: [{ ...phone, after: "1m" }, hook] },
+    { methods: [hook] },
+  ])
+    expect((await ask("anna", "PATCH", "/people/anna", change)).status).toBe(200);
+  expect(await enter("sms", 0)).toBe(200);
+  expect(await enter("phones", 99, "root")).toBe(200);
+  await users.create("ben", { password: "p", permissions: ["respond"] });
+  expect(await enter("phones", 99, "ben", "ben")).toBe(200);
+});
