@@ -15,7 +15,11 @@ const USER = { name: Text, isAdmin: Type.Boolean(), permissions: listOf(Text), h
 const User = Type.Object(USER);
 export type StoredUser = Readonly<Static<typeof User>>;
 
-export const userKind = jsonCodec("users", openObject({ ...USER, ...COPY }));
+/** Without the last administrator, anybody on the server's host could create a new one. */
+export const userKind = {
+  ...jsonCodec("users", openObject({ ...USER, ...COPY })),
+  isRequired: true,
+};
 export const clusterUsers = sharedRecord<StoredUser>({
   ...ACCESS,
   name: "user",

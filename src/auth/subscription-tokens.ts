@@ -17,7 +17,10 @@ const Scope = Type.Union([Type.Literal(true), Type.Object({ database: Text })]);
 type Scope = Static<typeof Scope>;
 
 /** The token is the key. */
-export const subscriptionTokenKind = jsonCodec("subscription_tokens", Scope);
+export const subscriptionTokenKind = {
+  ...jsonCodec("subscription_tokens", Scope),
+  labelOf: () => "a token",
+};
 
 export class SubscriptionTokenStore {
   readonly #store: Store;

@@ -8,11 +8,13 @@
 import { Closers } from "#lib/closers.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
+import { READ_BACK_VARIABLE, setReadBack } from "#lib/read-back.ts";
 import { ConfigReload } from "./reload-config.ts";
 import type { RunDaemon } from "./run-options.ts";
 import { type Wired, wire } from "./wire.ts";
 
 export const runDaemon: RunDaemon = async (config, options) => {
+  if (process.env[READ_BACK_VARIABLE] === "1") setReadBack(reportError);
   const closers = new Closers();
   const log = options.logWriter.log;
   // The API listens before `wire` returns, so a reload may have to wait for its components.

@@ -286,6 +286,8 @@ export interface AlertPort extends EventPublisher {
   statesOf?(topic: string, minLevel: Level): readonly EventState[];
   /** Last state of an ID in a topic, for restoring an alert node. */
   lastState(topic: string, id: string): EventState | undefined;
+  /** True if the alert's stored state could not be read at a start. */
+  isStateLost?(topic: string, id: string): boolean;
   /** The state of an alert that was open when its topic was deleted, and has had no event since. */
   deletedState?(topic: string, id: string): EventState | undefined;
   /**

@@ -4,6 +4,7 @@
  */
 
 import { errorMessage } from "#lib/errors.ts";
+import { readBack } from "#lib/read-back.ts";
 import { HOW_TO_RESTORE } from "./damage.ts";
 import { decodeWithWholeTimes } from "./fractional-times.ts";
 import { KEY_BYTES_MAX, VALUE_LENGTH_MAX } from "./limits.ts";
@@ -56,17 +57,18 @@ function encodeValue(write: Write): string | undefined {
     throw new StorageError(
       `${write.kind.name}/${write.key}: a value is longer than ${VALUE_LENGTH_MAX}`,
     );
+  readBack?.(`${write.kind.name}/${write.key}`, () => write.kind.decode(text, write.key));
   return text;
 }
 
 /** Decodes a stored value. Throws a `StorageError` that names the table and key. */
 export function decodeValue<T>(
-  kind: { readonly name: string; decode(text: string): T },
+  kind: { readonly name: string; decode(text: string, key: string): T },
   key: string,
   text: string,
 ): T {
   try {
-    return decodeWithWholeTimes((row) => kind.decode(row), text);
+    return decodeWithWholeTimes((row) => kind.decode(row, key), text);
   } catch (cause) {
     const what = `cannot decode ${kind.name}/${key}: ${errorMessage(cause)}`;
     throw new StorageError(`${what}. ${HOW_TO_RESTORE}`, { cause });

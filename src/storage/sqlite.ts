@@ -21,7 +21,7 @@ import { type BoltImport, openDatabaseFile } from "./database-file.ts";
 import { decodeValue, type EncodedWrite, encodeWrites } from "./encode.ts";
 import { WalFile } from "./flush/log-file.ts";
 import { boundsOf } from "./key-order.ts";
-import { type Layout, layoutTable, type Row } from "./layouts/layout.ts";
+import { type Layout, layoutTable, type Row, type Sql } from "./layouts/layout.ts";
 import { LAYOUTS } from "./layouts/registry.ts";
 import {
   COPIED_AT_ONCE_BYTES,
@@ -38,6 +38,7 @@ import {
   type Store,
   type Table,
   type TableCodec,
+  type UnreadableRow,
   type Write,
 } from "./store.ts";
 
@@ -73,6 +74,10 @@ export class SqliteStore implements Store {
   readonly #log: Log;
   readonly #kinds: ReadonlyMap<string, WriteSql>;
   readonly #layouts = new Map<string, Layout>();
+  readonly #sql: Sql = {
+    run: (text, parameters) => this.#run(text, parameters),
+    read: (text, parameters) => this.#read(text, parameters),
+  };
   readonly #statements = new Map<string, Statement<Row, string[]>>();
   readonly #counters = { commits: 0, flushes: 0, writes: 0, rejected: 0, flushFailures: 0 };
 
@@ -111,12 +116,8 @@ export class SqliteStore implements Store {
     this.#copier = new DatabaseCopier(path, services.database, services.clock);
     this.#clock = services.clock;
     this.#log = services.log;
-    const sql = {
-      run: (text: string, parameters: string[]) => this.#run(text, parameters),
-      read: (text: string, parameters: string[]) => this.#read(text, parameters),
-    };
     for (const { name, layout } of kinds) {
-      if (layout !== undefined) this.#layouts.set(name, LAYOUTS[layout].open(name, sql));
+      if (layout !== undefined) this.#layouts.set(name, LAYOUTS[layout].open(name, this.#sql));
     }
   }
 
@@ -166,6 +167,10 @@ export class SqliteStore implements Store {
         return Number(this.#read(sql, parameters)[0]?.value);
       },
     };
+  }
+
+  skipUnreadablePacks(onSkipped: (pack: UnreadableRow) => void): void {
+    this.#sql.onUnreadable = onSkipped;
   }
 
   commit(writes: readonly Write[], options?: { readonly mayWait: boolean }): Promise<void> {

@@ -12,8 +12,12 @@ import { decoder, type Schema } from "#lib/decoder.ts";
 export interface TableCodec<T> {
   readonly name: string;
   encode(value: T): string;
-  /** Throws if the text is invalid. */
-  decode(text: string): T;
+  /** Throws if the text is invalid. Stores pass the key, which a codec may check too. */
+  decode(text: string, key?: string): T;
+  /** Set if the server must not continue without a row that cannot be decoded. */
+  readonly isRequired?: boolean;
+  /** Names a row in messages, if its key may be a secret. */
+  labelOf?(key: string): string;
   /**
    * Set if losing a deletion in a crash only repeats some work. Commits that contain only such
    * deletions do not wait for a disk flush.
@@ -58,8 +62,21 @@ export interface Table<T> {
   count(prefix?: string): number;
 }
 
+/** A row that cannot be decoded. `label` stands for the key in messages. */
+export interface UnreadableRow {
+  readonly table: string;
+  readonly key: string;
+  readonly text: string;
+  readonly error: string;
+  readonly label?: string | undefined;
+}
+
 export interface Store {
   table<T>(kind: TableCodec<T>): Table<T>;
+  /** True if the row, or else any row of the table, was set aside. See `unreadable/`. */
+  hasLost?(kind: AnyTableCodec, key?: string): boolean;
+  /** Makes reads pass the packs that cannot be decoded to `onSkipped`, instead of throwing. */
+  skipUnreadablePacks?(onSkipped: (pack: UnreadableRow) => void): void;
   /**
    * Applies the writes immediately and resolves when they are on disk. Rejects with `StorageError`.
    * With `mayWait`, it resolves once they survive a kill, and the disk flush follows later.

@@ -8,7 +8,7 @@ import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
 import { isStorableKey } from "./encode.ts";
 import { SHARED_WRITE_STEP_MS, WRITE_DELAY_MS, WRITE_RETRY_MS } from "./limits.ts";
-import type { RangeOptions, Store, TableCodec, Write } from "./store.ts";
+import type { AnyTableCodec, RangeOptions, Store, TableCodec, Write } from "./store.ts";
 
 /**
  * When a row is written at the latest.
@@ -77,6 +77,11 @@ export class WriteBuffer {
   get<T>(kind: TableCodec<T>, key: string): T | undefined {
     const write = this.#unconfirmed.get(kind.name)?.get(key);
     return write ? (write.value as T | undefined) : this.#deps.store?.table(kind).get(key);
+  }
+
+  /** See `Store`. */
+  hasLost(kind: AnyTableCodec, key?: string): boolean {
+    return this.#deps.store?.hasLost?.(kind, key) === true;
   }
 
   /** Reads the rows that the store has, without buffered changes. */

@@ -27,6 +27,7 @@ import { silentMemberIssues } from "#health/checks/silent-member.ts";
 import { skippedWorkIssues } from "#health/checks/skipped-work.ts";
 import { SourceCheck } from "#health/checks/sources.ts";
 import { TaskCheck } from "#health/checks/tasks.ts";
+import { unreadableDataIssues } from "#health/checks/unreadable-data.ts";
 import { topicHandlerSubject as subjectOf } from "#health/handler-subject.ts";
 import { until } from "#test/support/until.ts";
 
@@ -65,6 +66,7 @@ export const PROBLEMS = {
     ),
   chatButtons: () => chatButtonIssues([{ name: "Slack", problem: "refused" }], SELF.name),
   combiningRules: () => combiningIssues(new Map([["sum", "it combines partitions"]])),
+  unreadableData: () => unreadableDataIssues(["silences/1"], SELF.name),
   dailySummary: () => [recorded("rule", "unreached:summary")],
   expiringCertificates: () => [
     ...certificateIssues(new Map([["rpc.tls-ca", { fromMs: 0, untilMs: 1 }]]), SELF, 2),

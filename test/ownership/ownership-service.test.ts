@@ -25,6 +25,7 @@ import { StorageError } from "#storage/store.ts";
 import { closeAll, Member, until } from "#test/cluster/rpc/cluster-on-loopback.ts";
 import { FakeNetwork, promises } from "#test/cluster/rpc/fake-network.ts";
 import { MemoryStore } from "#test/support/memory-store.ts";
+import { allowUnreadable } from "#test/support/read-back.ts";
 import { sampleAlert } from "./sample-alert.ts";
 
 const alert = (id: string, ms = 1, level: Level = 3, topic = "t"): AlertEvent => ({
@@ -641,6 +642,7 @@ describe("two members", () => {
   });
 
   test("an event that the peer rejects is dropped, and the rest of its batch is delivered", async () => {
+    using _ = allowUnreadable();
     const { first, second, clock } = await linked();
     // Something that cannot be read at the other end.
     const bad: AlertEvent = { ...alert("bad"), hops: Number.NaN };

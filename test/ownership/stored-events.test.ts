@@ -4,6 +4,7 @@ import { describe, expect, test } from "bun:test";
 import { stateOf } from "#alert/events/event.ts";
 import { SENT } from "#alert/handlers/outcome.ts";
 import { CRITICAL, OK, WARNING } from "#alert/level.ts";
+import { STAMPS_PER_MS } from "#lib/hybrid-clock.ts";
 import { DELAY_MS, hang, SmallCluster } from "./small-cluster.ts";
 
 test("a level change that only later owners have survives a kill of all members", async () => {
@@ -76,7 +77,8 @@ describe("an inline topic", () => {
     await first.kill();
     const alert = await cluster.raise(CRITICAL, isSent ? [second] : []);
     await cluster.restart(first);
-    first.alerts.nodes.remember(inline, { ...stateOf(alert), raisedBy: second.rpc.id });
+    const raised = { raisedAt: alert.time.ms * STAMPS_PER_MS, raisedBy: second.rpc.id };
+    first.alerts.nodes.remember(inline, { ...stateOf(alert), ...raised });
     await cluster.pass(20_000);
     expect(cluster.sent()).toEqual([0]);
   });

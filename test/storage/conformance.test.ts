@@ -19,6 +19,7 @@ import {
 import fc from "#test/support/fc.ts";
 import { sized } from "#test/support/full.ts";
 import { MemoryStore } from "#test/support/memory-store.ts";
+import { allowUnreadable } from "#test/support/read-back.ts";
 
 const fruits = jsonCodec("fruits", Unknown);
 const stones = jsonCodec("stones", Integer);
@@ -114,6 +115,7 @@ describe.each(STORES)("$name store", ({ create, restore }) => {
   });
 
   test("a value its kind does not understand is an error that names it", async () => {
+    using _ = allowUnreadable();
     const store = create();
     await store.commit([put({ ...stones, encode: () => '"flint"' }, "s", 1)]);
     expect(() => store.table(stones).get("s")).toThrow("cannot decode stones/s: expected integer");

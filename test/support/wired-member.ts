@@ -15,6 +15,7 @@ import { Closers } from "#lib/closers.ts";
 import { STARTUP_WAIT_MS } from "#ownership/limits.ts";
 import { Suspension } from "#ownership/suspension.ts";
 import { OfflinePorts } from "#replay/test-runner/offline-ports.ts";
+import { TolerantStore } from "#storage/unreadable/tolerant-store.ts";
 
 export interface TestPorts
   extends Pick<Member, "clock" | "random" | "log" | "store" | "membership" | "rpc">,
@@ -50,7 +51,8 @@ export function configOf(text = ""): DaemonConfig {
 
 /** The caller then connects the member, and calls `startTasks`. */
 export function wireMember(ports: TestPorts): WiredMember {
-  const { clock, config, hostname, log, membership, random, store } = ports;
+  const { clock, config, hostname, log, membership, random } = ports;
+  const store = new TolerantStore(ports.store, clock, log);
   const { canConnect = async () => true, leave = (handOver) => handOver() } = ports;
   const serverId = membership.view().localId;
   const closers = new Closers();

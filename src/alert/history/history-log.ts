@@ -10,6 +10,7 @@
 import { type Cancel, type Clock, every } from "#lib/clock.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { Log } from "#lib/log.ts";
+import { readBack } from "#lib/read-back.ts";
 import { yieldToEventLoop } from "#lib/yield.ts";
 import {
   HISTORY_ACTION_DELAY_MS,
@@ -20,7 +21,7 @@ import {
   HISTORY_SWEEP_MS,
   HISTORY_WAITING_MAX,
 } from "../limits.ts";
-import { encodeEntry, type HistoryEntry, subjectOf } from "./entry.ts";
+import { decodeEntry, encodeEntry, type HistoryEntry, subjectOf } from "./entry.ts";
 import { findPagedFirings } from "./paged-firings.ts";
 import { type ExtractName, extractsOf, PartExtracts, type Zstandard } from "./part-extracts.ts";
 import type { HistoryHead, HistoryPart, HistoryStore } from "./ports.ts";
@@ -426,7 +427,9 @@ const RECENT_SHARE = 0.25;
 
 function lineOf(entry: HistoryEntry): Omit<CopiedLine, "kind"> {
   const { atMs, time } = subjectOf(entry);
-  return { line: encodeEntry(entry), timeMs: time.ms, atMs };
+  const line = encodeEntry(entry);
+  readBack?.(`the history line ${line}`, () => decodeEntry(line));
+  return { line, timeMs: time.ms, atMs };
 }
 
 /** Maximum full parts kept in memory while the disk rejects writes. */

@@ -12,8 +12,15 @@ import type { HistoryHead } from "../history/ports.ts";
 export const alertHistory: TableCodec<string> = {
   name: "alert_history",
   encode: (text) => text,
-  decode: (text) => text,
+  decode(text, key = "") {
+    if (key.startsWith(HEADS)) decodeHead(key, text);
+    // A reader skips single lines that are damaged.
+    else if (text !== "" && !LINE.test(text)) throw new Error("expected lines of history");
+    return text;
+  },
 };
+
+const LINE = /^\["/m;
 
 const WIDTH = 12;
 

@@ -16,11 +16,10 @@ export const sharedRecords: TableCodec<Definition<Fields>> = definitionKind(
 );
 
 /** Like `sharedRecords`, for the kinds that are declared with `isSecret`. */
-export const secretRecords: TableCodec<Definition<Fields>> = definitionKind(
-  "secret_records",
-  encodeDefinition,
-  SharedSchema,
-);
+export const secretRecords: TableCodec<Definition<Fields>> = {
+  ...definitionKind("secret_records", encodeDefinition, SharedSchema),
+  labelOf: (key) => key.slice(0, key.indexOf("/")),
+};
 
 export function definitionKind<V>(
   name: string,

@@ -8,8 +8,10 @@
 
 import { errorMessage } from "#lib/errors.ts";
 import { parseJson } from "#lib/formats/json.ts";
+import { readBack } from "#lib/read-back.ts";
 import { WireError } from "../ports.ts";
 import { FRAME_PREFIX, RPC_FRAMES, writeFrameLength } from "../transport/frame.ts";
+import type { Call } from "./define-call.ts";
 
 /** The wire number of a kind is its index plus one. */
 const KINDS = ["call", "answer", "refusal", "one-way", "cancel", "ping", "pong", "done"] as const;
@@ -133,6 +135,19 @@ export function encodePayload(payload: unknown): string {
       throw new WireError(`payload cannot be encoded: ${errorMessage(error)}`);
     }
   }
+}
+
+/** Like `encodePayload`, for a call's request or response, which tests then decode. */
+export function encodeFor(
+  call: Call,
+  part: "parseRequest" | "parseAnswer",
+  payload: unknown,
+): string {
+  const text = encodePayload(payload);
+  readBack?.(`a payload of ${call.name}`, () =>
+    call[part](decodePayload(Buffer.from(text), call.exact)),
+  );
+  return text;
 }
 
 /** Throws `WireError` unless the bytes are UTF-8 JSON. An empty payload decodes to `null`. */

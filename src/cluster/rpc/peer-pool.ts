@@ -21,7 +21,7 @@ import type { TrafficKeys } from "../keys/key-store.ts";
 import type { ClusterView, EncryptionStatus, MemberId, MemberView, Rpc } from "../ports.ts";
 import type { KeyReport } from "../swim/packets/key-ring.ts";
 import type { Hello } from "../transport/hello.ts";
-import { encodePayload } from "./codec.ts";
+import { encodeFor } from "./codec.ts";
 import type { RpcConnection } from "./connection.ts";
 import { Connections } from "./connections.ts";
 import type { Call } from "./define-call.ts";
@@ -169,7 +169,7 @@ export class PeerPool implements Rpc, EncryptionStatus {
     this.#attempt(started.reject, () => {
       const { resolve, reject } = started;
       const call = this.#callNamed(type);
-      const text = encodePayload(payload);
+      const text = encodeFor(call, "parseRequest", payload);
       this.#peerFor(to).call({ call, payload: text, timeoutMs, resolve, reject });
     });
     return started.promise;
@@ -183,7 +183,7 @@ export class PeerPool implements Rpc, EncryptionStatus {
   ): Promise<unknown> {
     const call = this.#callNamed(type);
     if (!call.joining) throw new RpcError("answered", `${type} needs a common cluster`);
-    const text = encodePayload(payload);
+    const text = encodeFor(call, "parseRequest", payload);
     if (this.#closed) throw new RpcError("closed", "shutting down");
     const { promise, resolve, reject } = Promise.withResolvers<unknown>();
     const out = { call, payload: text, timeoutMs, resolve, reject };
@@ -198,7 +198,8 @@ export class PeerPool implements Rpc, EncryptionStatus {
   notify(to: MemberId, type: string, payload: unknown): boolean {
     if (this.#closed || this.#memberView(to) === undefined) return false;
     try {
-      return this.#peerFor(to).notify(this.#callNamed(type), encodePayload(payload));
+      const call = this.#callNamed(type);
+      return this.#peerFor(to).notify(call, encodeFor(call, "parseRequest", payload));
     } catch (error) {
       this.#log.debug("failed to send a message to another member", {
         member: to,

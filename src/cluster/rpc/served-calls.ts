@@ -12,6 +12,7 @@ import {
   DELAYED_ACK,
   decodePayload,
   encodeDoneFrame,
+  encodeFor,
   encodePayload,
   encodeRpcFrame,
   type RpcFrame,
@@ -66,16 +67,16 @@ export class ServedCalls {
     try {
       result = this.#handle(call, frame);
     } catch (error) {
-      this.#finish(frame.call, "refusal", error);
+      this.#finish(frame.call, call, "refusal", error);
       return;
     }
     if (!(result instanceof Promise)) {
-      this.#finish(frame.call, "answer", result);
+      this.#finish(frame.call, call, "answer", result);
       return;
     }
     void result.then(
-      (answer) => this.#finish(frame.call, "answer", answer),
-      (error) => this.#finish(frame.call, "refusal", error),
+      (answer) => this.#finish(frame.call, call, "answer", answer),
+      (error) => this.#finish(frame.call, call, "refusal", error),
     );
   }
 
@@ -137,7 +138,7 @@ export class ServedCalls {
   }
 
   /** Sends the result of a call, unless the call was cancelled or has expired. */
-  #finish(call: number, kind: "answer" | "refusal", result: unknown): void {
+  #finish(call: number, type: Call, kind: "answer" | "refusal", result: unknown): void {
     if (!this.#inFlight.delete(call)) {
       this.#deps.count("rpc_answers_unwanted");
       return;
@@ -155,7 +156,7 @@ export class ServedCalls {
     }
     try {
       const header: RpcHeader = { kind, call, type: 0, deadlineMs: 0 };
-      this.#deps.send(encodeRpcFrame(header, encodePayload(result)));
+      this.#deps.send(encodeRpcFrame(header, encodeFor(type, "parseAnswer", result)));
     } catch (error) {
       this.#sendError(call, error);
     }

@@ -22,6 +22,7 @@ import { findCorruption } from "#storage/copy/integrity-check.ts";
 import { isOurDatabase } from "#storage/database-file.ts";
 import { syncDirectory } from "#storage/durable-file.ts";
 import { SqliteStore } from "#storage/sqlite.ts";
+import { TolerantStore } from "#storage/unreadable/tolerant-store.ts";
 import { taskDefinitions } from "#tasks/cluster/tables.ts";
 import { taskKind, templateKind } from "#tasks/task-store.ts";
 import { forgetCluster } from "../cluster/new-member.ts";
@@ -80,7 +81,8 @@ export function checkReadable(backup: string): void {
 }
 
 async function readBack(path: string): Promise<Omit<Restored, "database">> {
-  const store = SqliteStore.open(path, STORED_KINDS, systemClock, silentLog);
+  const database = SqliteStore.open(path, STORED_KINDS, systemClock, silentLog);
+  const store = new TolerantStore(database, systemClock, silentLog);
   try {
     await forgetCluster(store);
     await markRestored(store);

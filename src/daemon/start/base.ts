@@ -52,6 +52,8 @@ import { HOW_TO_RESTORE } from "#storage/damage.ts";
 import { KEPT_SUFFIX } from "#storage/database-file.ts";
 import { SqliteStore } from "#storage/sqlite.ts";
 import type { AnyTableCodec } from "#storage/store.ts";
+import { TolerantStore } from "#storage/unreadable/tolerant-store.ts";
+import { unreadableRows } from "#storage/unreadable/unreadable-rows.ts";
 import { engineRuns } from "#tasks/snapshots/engine-run.ts";
 import { nodeSnapshots, snapshotSegments } from "#tasks/snapshots/node-snapshots.ts";
 import { taskKind, templateKind } from "#tasks/task-store.ts";
@@ -88,7 +90,7 @@ export interface Base {
   readonly run: RunOptions;
   readonly log: Log;
   readonly identity: Identity;
-  readonly store: SqliteStore;
+  readonly store: TolerantStore;
   /** The configuration at startup. Read settings that can change from `overrides`. */
   readonly config: DaemonConfig;
   readonly overrides: ConfigService;
@@ -125,6 +127,7 @@ export const STORED_KINDS: readonly AnyTableCodec[] = [
   backupTimes,
   backupSettings,
   ruleHistories,
+  unreadableRows,
   ...DEFINITION_KINDS,
 ] as readonly AnyTableCodec[];
 
@@ -136,11 +139,12 @@ export async function openBase(
   const { clock, random, logWriter } = run;
   const { log } = logWriter;
   const identity = Identity.open(file.data_dir, random);
-  const store = openStore(file, run, identity);
+  const storageLog = log.with({ service: "storage" });
+  const store = new TolerantStore(openStore(file, run, identity), clock, storageLog);
   closers.push(() => store.close());
   if (identity.isNew) await Promise.all([forgetCluster(store), markRestored(store)]);
   const overrides = new ConfigService({ config: file, store, clock, log });
-  watchRestoredSettings(store, overrides, log.with({ service: "storage" }));
+  watchRestoredSettings(store, overrides, storageLog);
   const config = overrides.current();
   setLocalZone(machineZone(process.env["TZ"]));
   return {

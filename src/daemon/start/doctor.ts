@@ -26,6 +26,7 @@ import type { Features } from "../features.ts";
 import { COMMIT, VERSION } from "../process/version.ts";
 import type { Base } from "./base.ts";
 import type { Subscribing } from "./subscriptions.ts";
+import { unreportedFindings } from "./unreadable-data.ts";
 
 /** The result of the last reload of the configuration file. */
 export interface ReloadStatus {
@@ -68,6 +69,7 @@ export function openDoctor(parts: DoctorParts): ClusterDoctor {
     },
   });
   registry.findings.push(() => sqlFindings(parts));
+  registry.findings.push(() => unreportedFindings(parts));
   registry.findings.push(async () =>
     (await parts.engine.outside.sql.zoneDifferences()).map((difference) => ({
       from: "all",

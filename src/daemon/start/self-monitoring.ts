@@ -42,6 +42,7 @@ import { skippedWorkIssues } from "#health/checks/skipped-work.ts";
 import { SourceCheck } from "#health/checks/sources.ts";
 import { TaskCheck } from "#health/checks/tasks.ts";
 import { summaryIntervalMs, withResolved, withStale } from "#health/checks/unreached.ts";
+import { unreadableDataIssues } from "#health/checks/unreadable-data.ts";
 import { type HandlerSubject, handlerSubject } from "#health/handler-subject.ts";
 import { backgroundIntervalMs, type FindIssues } from "#health/health-check.ts";
 import { type FoundIssue, ISSUES_MAX } from "#health/health-issue.ts";
@@ -67,6 +68,7 @@ import { sourcePortOf } from "./alerting.ts";
 import type { Base } from "./base.ts";
 import type { Subscribing } from "./subscriptions.ts";
 import { unreachedCheck, watchResolvedAlerts } from "./unreached-check.ts";
+import { hasLostRoutes, unreadableNames } from "./unreadable-data.ts";
 
 export interface MonitoredComponents extends Features {
   readonly base: Base;
@@ -163,6 +165,7 @@ export function openSelfMonitoring(parts: MonitoredComponents, closers: Closers)
     skippedWork: () => skippedWorkIssues(engine.skippedWork()),
     splitSenders: splitCheck(parts),
     unconfiguredHandlers: receiverCheck(parts, subjectOf),
+    unreadableData: () => unreadableDataIssues(unreadableNames(parts), self().name),
     unusableInputs: () => ruleInputs().unusable,
     unjoinedPeers: () =>
       peerIssues(
@@ -447,11 +450,12 @@ function receiverCheck(
 }
 
 function openHeartbeat(
-  { base, alerting, engine, tasks, load, machine, silencing }: MonitoredComponents,
+  parts: MonitoredComponents,
   { inputs, sources }: { readonly inputs: InputCheck; readonly sources: SourceCheck },
   lateMs: number,
   closers: Closers,
 ): void {
+  const { base, alerting, engine, tasks, load, machine, silencing } = parts;
   const { config, run, log } = base;
   const { url, interval, "fail-url": failUrl, "points-within": within } = config.heartbeat;
   if (url === "") return;
@@ -473,7 +477,7 @@ function openHeartbeat(
       const times = [inputs.lastPointMs, lastResultMs, tasks.receivedAlerts.lastPostMs];
       return clock.monoMs() - Math.max(...times.map((ms) => ms ?? startMs));
     },
-    lacksRoutes: () => load?.missingRoutesFile !== undefined,
+    lacksRoutes: () => load?.missingRoutesFile !== undefined || hasLostRoutes(parts),
     unreachableAlerts: () =>
       config.alert["report-unreached"]
         ? countUnreachable({

@@ -75,7 +75,7 @@ export class Sweeper {
   }
 
   scan(log: HandlerLog): void {
-    if (log.records.size === 0 && !adoptsAlerts(log)) return;
+    if (log.records.size === 0 && !adoptsAlerts(log) && !this.#context.records.isIncomplete) return;
     this.#requested.add(log);
     this.#schedule();
   }
@@ -159,6 +159,7 @@ export class Sweeper {
    */
   *#recordsOf(log: HandlerLog): Generator<LogRecord | undefined> {
     const { ownership, topics } = this.#context;
+    if (this.#context.records.isIncomplete) this.#reopenLost(log);
     yield* log.records.values();
     if (!adoptsAlerts(log) || !ownership.isOwner(log.topic)) return;
     const escalates = log.handler?.escalation !== undefined;
@@ -168,6 +169,15 @@ export class Sweeper {
       const isFiring = state !== undefined && state.level !== OK;
       yield isFiring && log.handler ? this.#deps.updater.adopt(log.handler, state) : undefined;
     }
+  }
+
+  /** A firing alert without a record is sent again, unless a completion shows that it was sent. */
+  #reopenLost(log: HandlerLog): void {
+    const { ownership, records, topics } = this.#context;
+    const { handler, topic } = log;
+    if (handler === undefined || handler.sendsRouteGroups || log.isFormer) return;
+    if (handler.escalation !== undefined || !ownership.isOwner(topic)) return;
+    for (const { id } of topics.events(topic, INFO) ?? []) records.openRecord(log, id, OK);
   }
 
   /** Drops a notification that has waited too long, and removes the record if it is obsolete. */

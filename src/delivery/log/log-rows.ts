@@ -16,7 +16,7 @@ import { Count, decoder, Marker, nullable, oneOf, Text, tuple, Unknown } from "#
 import { encodeStamp, PositionSchema } from "#ownership/calls/alert-payloads.ts";
 import type { DeferredEvent } from "#ownership/contract.ts";
 import { encodeLogEntry, readLogEntry } from "#ownership/protocol/log-entry.ts";
-import { alertSteps, deferredEvents, reminders } from "#ownership/tables.ts";
+import { alertSteps, deferredEvents, pendingAlerts, reminders } from "#ownership/tables.ts";
 import { jsonCodec, put, remove, type Store, type TableCodec, type Write } from "#storage/store.ts";
 import type { RequestInFlight } from "./crossed-requests.ts";
 import type { HandlerLog } from "./handler-log.ts";
@@ -51,9 +51,20 @@ const RecordRow = Type.Object({
 });
 type RecordRow = Static<typeof RecordRow>;
 
+const readRow = decoder(RecordRow);
+
+/** Decodes all parts of a row, so that the store notices damage in any of them. */
+function readRecord(text: string, key = "") {
+  const row = readRow(JSON.parse(text));
+  const request = row.request === undefined ? undefined : readRequest(row.request);
+  return { row, request, entry: readLogEntry(row.entry), key: readRecordKey(JSON.parse(key)) };
+}
+
 /** Key: `[topic, handler, alert ID]` as JSON. */
 export const notificationLog: TableCodec<RecordRow> = {
-  ...jsonCodec("notification_log", RecordRow),
+  name: "notification_log",
+  encode: JSON.stringify,
+  decode: (text, key) => readRecord(text, key).row,
   layout: "appended",
 };
 
@@ -204,17 +215,17 @@ export function loadLog(store: Store, open: (topic: string, handler: string) => 
     const { topic, handler } = readHandlerKey(JSON.parse(key));
     Object.assign(open(topic, handler), { sinceMs: since, deletedAtMs: deleted, definition });
   }
-  for (const [key, row] of store.table(notificationLog).entries()) {
-    const { topic, handler, id } = readRecordKey(JSON.parse(key));
-    const record = recordOf(topic, handler, id, notificationLog);
-    Object.assign(record, readLogEntry(row.entry));
+  const records = store.table({ ...notificationLog, encode: String, decode: readRecord });
+  for (const [, { entry, key, request, row }] of records.entries()) {
+    const record = recordOf(key.topic, key.handler, key.id, notificationLog);
+    Object.assign(record, entry);
     record.isUnsure = row.unsure === true;
     record.pending = row.queued === true ? "queued" : "no";
     record.reassigned = row.reassigned ?? "no";
     record.ackBy = row.ackBy;
     record.groupId = row.groupId;
     record.displaced = row.displaced;
-    if (row.request !== undefined) loadRequest(record, row.request);
+    if (request !== undefined) loadRequest(record, request);
     if (row.restarted === true || row.begun !== undefined) rows.set(record, row);
   }
   const readers = [
@@ -234,13 +245,18 @@ export function loadLog(store: Store, open: (topic: string, handler: string) => 
   }
 }
 
+/** True if a row was unreadable, so that a firing alert without a record may not have been sent. */
+export function hasLostRecords(store: Store): boolean {
+  return [...TABLES, pendingAlerts].some((table) => store.hasLost?.(table));
+}
+
 /** True if the record has a row in `notification_log`, and not only in the older tables. */
 function hasRow(record: LogRecord): boolean {
   return (record.rows & 1) !== 0;
 }
 
-function loadRequest(record: LogRecord, stored: unknown): void {
-  const { key, endedAtMs, groupLevel } = readRequest(stored);
+function loadRequest(record: LogRecord, stored: Static<typeof RequestRow>): void {
+  const { key, endedAtMs, groupLevel } = stored;
   const request = { key: key.time, level: key.level, groupLevel };
   if (endedAtMs === null) record.inFlight = request;
   else record.ownRequest = { ...request, endedAtMs };

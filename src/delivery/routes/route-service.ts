@@ -5,11 +5,18 @@ import type { AlertmanagerConfig } from "#alertmanager/config/config.ts";
 import type { InhibitionIndex } from "#alertmanager/inhibition.ts";
 import { CONFIG_LENGTH_MAX, TEAM_CONFIGS_MAX } from "#alertmanager/limits.ts";
 import { type Routable, RoutedTopics } from "#alertmanager/routed-topics.ts";
-import { CONFIG_ID, type ConfigSource } from "#alertmanager/source.ts";
+import {
+  alertmanagerConfigs,
+  CONFIG_ID,
+  type ConfigSource,
+  teamConfigs,
+} from "#alertmanager/source.ts";
+import { sharedRecords } from "#cluster/replication/tables.ts";
 import type { Log } from "#lib/log.ts";
 import type { SharedTable } from "#lib/shared-records.ts";
 import type { PolicyUse } from "#oncall/directory.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
+import type { UnreadableRow } from "#storage/store.ts";
 import type { RoutedHandlers } from "./routed-handlers.ts";
 
 export interface RouteServiceDeps {
@@ -64,6 +71,17 @@ export class RouteService {
 
   get config(): AlertmanagerConfig | undefined {
     return this.#opened?.config;
+  }
+
+  /** The stored files that this member cannot run. */
+  unreadable(): readonly UnreadableRow[] {
+    return (this.#opened?.unreadable ?? []).map(({ error, source: { team, text } }) => {
+      const key =
+        team === undefined
+          ? `${alertmanagerConfigs.name}/${CONFIG_ID}`
+          : `${teamConfigs.name}/${team}`;
+      return { table: sharedRecords.name, key, text, error };
+    });
   }
 
   /** See `RoutedHandlers`. */

@@ -70,6 +70,8 @@ interface Destinations {
 const NO_ROUTES: ReadonlyMap<string, Route> = new Map();
 
 export class RoutedHandlers implements Routing {
+  /** The stored files that this member cannot run. */
+  unreadable: { readonly source: ConfigSource; readonly error: string }[] = [];
   config: AlertmanagerConfig | undefined;
   inhibition = new InhibitionIndex([]);
   #pastInhibitors = new PastInhibitors([]);
@@ -182,6 +184,7 @@ export class RoutedHandlers implements Routing {
   /** Replaces the files, and returns those in effect. Records, and so the state of groups, are kept. */
   load(sources: readonly ConfigSource[], log: Log): readonly ConfigSource[] {
     const { components, context } = this.#deps;
+    this.unreadable = [];
     const runnable = sources.flatMap((source) => {
       try {
         return configOf(source).source;
@@ -191,6 +194,7 @@ export class RoutedHandlers implements Routing {
           team: source.team,
           err: errorMessage(error),
         });
+        this.unreadable.push({ source, error: errorMessage(error) });
         return this.#sources.get(source.team) ?? [];
       }
     });

@@ -8,6 +8,7 @@ import type { HistoryRecorder } from "#alert/history/recorder.ts";
 import type { Level } from "#alert/level.ts";
 import { INFO, OK } from "#alert/level.ts";
 import type { EventPublisher, InhibitingAlert } from "#alert/ports.ts";
+import { topicEventKey, topicEvents } from "#alert/tables/topic-events.ts";
 import { shownState } from "#alert/topics/shown-state.ts";
 import { isInlineTopicId } from "#alert/topics/topic-table.ts";
 import type { TracedEvent } from "#alert/traces/trace.ts";
@@ -102,6 +103,10 @@ export class NodeTopics implements EventPublisher {
     const own = this.#context.ownership.unaccepted(topic, id);
     if (own === undefined || (state !== undefined && !isLater(own.time, state.time))) return state;
     return stateOf(own, incidentAfter(state, own));
+  }
+
+  isStateLost(topic: string, id: string): boolean {
+    return this.#context.buffer.hasLost(topicEvents, topicEventKey(topic, id));
   }
 
   deletedState(topic: string, id: string): EventState | undefined {

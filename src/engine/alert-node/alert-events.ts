@@ -260,6 +260,10 @@ export class AlertEvents {
   }
 
   /** The state of an alert in the topics. */
+  isStateLost(id: string): boolean {
+    return this.#topics.isStateLost(id);
+  }
+
   lastState(id: string): EventState | undefined {
     return this.#topics.lastState(id);
   }

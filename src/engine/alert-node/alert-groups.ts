@@ -6,7 +6,7 @@
  */
 
 import { type EventState, startOf } from "#alert/events/event.ts";
-import { OK } from "#alert/level.ts";
+import { INFO, OK, WARNING } from "#alert/level.ts";
 import { compareTime, type Time, ZERO_TIME } from "#lib/time.ts";
 import { Group, NO_DIMENSIONS } from "#model/group.ts";
 import type { Series } from "#model/series.ts";
@@ -536,6 +536,9 @@ export class AlertGroups implements StateCodec<AlertGroup>, GroupKeeper {
     } else if (state?.task === this.#task && this.isDisposable) {
       // Points that were written again after the snapshot may have raised an older event.
       if (state.level !== (known.publishedLevel ?? known.level)) known.publishedLevel = state.level;
+    } else if (state === undefined && known.level !== OK && this.#events.isStateLost(alertId)) {
+      // The next point raises an event, whether the alert still fires or has resolved.
+      known.publishedLevel = known.level === INFO ? WARNING : INFO;
     }
     // A flapping group raises no events, so its alert keeps the level stored in the topics.
     this.#inhibiting?.follow(known, (known.isFlapping ? state?.level : undefined) ?? known.level);

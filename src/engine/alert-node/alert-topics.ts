@@ -147,6 +147,10 @@ export class AlertTopics {
     return own === level && named !== level;
   }
 
+  isStateLost(id: string): boolean {
+    return this.names.some((topic) => this.#alerts.isStateLost?.(topic, id));
+  }
+
   /** The topic whose level the node follows. Its own handlers may not be shared with any member. */
   get followed(): string {
     return this.#own || this.#named;

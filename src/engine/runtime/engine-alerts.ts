@@ -39,6 +39,7 @@ export function engineAlerts(alerts: AlertPort, engine: EngineParts, isReplay: b
     takesSilentRecoveries: (topic) => alerts.takesSilentRecoveries?.(topic) === true,
     statesOf: (topic, minLevel) => alerts.statesOf?.(topic, minLevel) ?? [],
     lastState: (topic, id) => alerts.lastState(topic, id),
+    isStateLost: (topic, id) => alerts.isStateLost?.(topic, id) === true,
     deletedState: (topic, id) => alerts.deletedState?.(topic, id),
     openInline: (...opened) => alerts.openInline(...opened),
     inhibited: (event) => alerts.inhibited?.(event),

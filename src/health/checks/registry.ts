@@ -31,11 +31,13 @@ import { skippedWork } from "./skipped-work.ts";
 import { degradedSources, downSources } from "./sources.ts";
 import { failingTasks } from "./tasks.ts";
 import { dailySummary } from "./unreached.ts";
+import { unreadableData } from "./unreadable-data.ts";
 
 /** A report that exceeds `ISSUES_MAX` keeps the issues of the first checks. */
 export const HEALTH_CHECKS = {
   exceededLimits,
   machine,
+  unreadableData,
   evictions,
   fullQueues,
   rotas,

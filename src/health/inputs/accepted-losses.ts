@@ -21,8 +21,9 @@ export const acceptedLoss = sharedRecord<AcceptedLoss>({
   schema: AcceptedLoss,
 });
 
-/** The health alerts about lost or unusable inputs, silent databases and missing fields. */
-const LOSS_ID = /^input:(?:lost:|unusable:|".*"\.".*"$)|^rule:.*:no-data:\w+$/s;
+/** The health alerts about lost or unusable inputs, silent databases, missing fields and unreadable rows. */
+const LOSS_ID =
+  /^input:(?:lost:|unusable:|".*"\.".*"$)|^rule:.*:no-data:\w+$|^disk:unreadable-data$/s;
 const VALID_MS = HOUR_MS;
 /** Members may report the issue for this long, until each has had its next round. */
 const IN_TRANSIT_MS = MINUTE_MS;

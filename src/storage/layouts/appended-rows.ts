@@ -103,7 +103,7 @@ export class AppendedRows implements Layout {
         else rows.set(key, text);
       });
     for (const pack of this.#packs(this.#number("max(id)"))) {
-      const head = decodePackHead(this.#table, pack);
+      const head = decodePackHead(this.#sql, this.#table, pack);
       replay(head.keys, packValues(pack.value, head));
     }
     replay(this.#keys, this.#texts);
@@ -149,7 +149,7 @@ export class AppendedRows implements Layout {
     let [position, keptLength] = [0, 0];
     let merged = emptyMerge();
     for (const pack of this.#packs(lastId)) {
-      const head = decodePackHead(this.#table, pack);
+      const head = decodePackHead(this.#sql, this.#table, pack);
       merged.firstId ??= pack.key;
       merged.oldLength += pack.value.length;
       packValues(pack.value, head).forEach((text, at) => {
@@ -171,7 +171,7 @@ export class AppendedRows implements Layout {
     const latest = new Map<string, number>();
     let position = 0;
     for (const pack of this.#packs(lastId)) {
-      const { keys, lengths } = decodePackHead(this.#table, pack);
+      const { keys, lengths } = decodePackHead(this.#sql, this.#table, pack);
       keys.forEach((key, at) => {
         if (lengths[at] === null) latest.delete(key);
         else latest.set(key, position + at);

@@ -4,9 +4,16 @@
  */
 
 import { Count, decoder, listOf, nullable, Text, tuple } from "#lib/decoder.ts";
+import { errorMessage } from "#lib/errors.ts";
 import { decodeValue } from "../encode.ts";
 import { boundsOf, compareKeys, sortByKey } from "../key-order.ts";
-import type { RangeOptions, Table, TableCodec } from "../store.ts";
+import {
+  type RangeOptions,
+  StorageError,
+  type Table,
+  type TableCodec,
+  type UnreadableRow,
+} from "../store.ts";
 
 export type Row = { readonly key: string; readonly value: string };
 
@@ -14,6 +21,8 @@ export type Row = { readonly key: string; readonly value: string };
 export interface Sql {
   run(sql: string, parameters: string[]): void;
   read(sql: string, parameters: string[]): readonly Row[];
+  /** If set, a pack that cannot be decoded counts as empty. */
+  onUnreadable?: (pack: UnreadableRow) => void;
 }
 
 /** A transaction contains several commits. Each is `begin`, any number of `write`, and `apply`. */
@@ -52,9 +61,26 @@ export function encodePack(
 }
 
 /** Takes a pack, or only its first line with the line feed. Throws `StorageError`. */
-export function decodePackHead(table: string, { key, value }: Row): PackHead {
-  const codec = { name: table, decode: (line: string) => readHead(JSON.parse(line)) };
-  return decodeValue(codec, key, value.slice(0, value.indexOf("\n")));
+export function decodePackHead(sql: Sql, table: string, { key, value }: Row): PackHead {
+  const line = value.slice(0, value.indexOf("\n"));
+  return decodePackPart(sql, table, { key, value: line }, readHead) ?? { keys: [], lengths: [] };
+}
+
+/** Decodes JSON that describes the pack with the ID `key`. Throws `StorageError`. */
+export function decodePackPart<T>(
+  sql: Sql,
+  table: string,
+  { key, value }: Row,
+  read: (json: unknown) => T,
+): T | undefined {
+  try {
+    return decodeValue({ name: table, decode: (text) => read(JSON.parse(text)) }, key, value);
+  } catch (error) {
+    if (sql.onUnreadable === undefined || !(error instanceof StorageError)) throw error;
+    const [row] = sql.read(`SELECT * FROM "${table}" WHERE id = ?`, [key]);
+    sql.onUnreadable({ table, key, text: JSON.stringify(row), error: errorMessage(error.cause) });
+    return undefined;
+  }
 }
 
 /** Returns the values of a pack, in the order of its keys. */

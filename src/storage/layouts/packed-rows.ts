@@ -10,7 +10,14 @@
 
 import { Count, decoder, listOf } from "#lib/decoder.ts";
 import { DEAD_LENGTH_MAX, PACK_LENGTH_MAX, PACK_ROWS_MAX, REPACK_LENGTH_MAX } from "../limits.ts";
-import { decodePackHead, encodePack, type Layout, packValues, type Sql } from "./layout.ts";
+import {
+  decodePackHead,
+  decodePackPart,
+  encodePack,
+  type Layout,
+  packValues,
+  type Sql,
+} from "./layout.ts";
 
 const decodeIndexes = decoder(listOf(Count));
 
@@ -221,7 +228,7 @@ export class PackedRows implements Layout {
 
   #note(pack: Pack): void {
     const id = String(pack.id);
-    if (pack.gone.size === pack.keys.length) {
+    if (pack.gone.size >= pack.keys.length) {
       this.#sql.run(`DELETE FROM "${this.#kind}_packs" WHERE id = ?`, [id]);
       if (pack.noted) this.#sql.run(`DELETE FROM "${this.#kind}_gone" WHERE id = ?`, [id]);
       this.#packs.delete(pack.id);
@@ -270,13 +277,16 @@ export class PackedRows implements Layout {
     const gone = new Map(
       this.#sql
         .read(`SELECT CAST(id AS TEXT) AS key, places AS value FROM "${name}_gone"`, [])
-        .map(({ key, value }) => [key, decodeIndexes(JSON.parse(value))]),
+        .map((row) => [row.key, decodePackPart(this.#sql, `${name}_gone`, row, decodeIndexes)]),
     );
     const heads = `SELECT CAST(id AS TEXT) AS key, substr(rows, 1, instr(rows, char(10))) AS value
        FROM "${name}_packs" ORDER BY id`;
     for (const { key, value } of this.#sql.read(heads, [])) {
-      const { keys, lengths } = decodePackHead(`${name}_packs`, { key, value });
-      this.#add(Number(key), keys, lengths.map(Number), gone.get(key) ?? []);
+      const { keys, lengths } = decodePackHead(this.#sql, `${name}_packs`, { key, value });
+      const pack = this.#add(Number(key), keys, lengths.map(Number), gone.get(key) ?? []);
+      // The next flush deletes a pack that cannot be decoded.
+      if (keys.length === 0) this.#dirty.add(pack);
+      pack.noted ||= gone.has(key);
       this.#nextId = Number(key) + 1;
     }
     this.#loaded = true;

@@ -8,8 +8,10 @@
 import { type Static, Type } from "@sinclair/typebox";
 import { DecodeError, decoder } from "#lib/decoder.ts";
 import { errorMessage } from "#lib/errors.ts";
+import { encodeJson } from "#lib/formats/json.ts";
 import type { Log } from "#lib/log.ts";
 import { failed, invalid, RequestError } from "#lib/request-error.ts";
+import type { UnreadableRow } from "#storage/store.ts";
 import { StorageError, type Write } from "#storage/store.ts";
 import type { Language, Replicate, SharedFields, SharedTable, TaskRunners } from "../ports.ts";
 import { capabilitiesOfScript } from "../required-capabilities.ts";
@@ -19,6 +21,7 @@ import {
   type StoredTemplate,
   StoredTemplateSchema,
 } from "../task-store.ts";
+import { taskDefinitions } from "./tables.ts";
 
 /** The replicated fields of a cluster task. The error is per member, so it is excluded. */
 const TaskFields = Type.Composite([
@@ -44,7 +47,7 @@ export class SharedTasks {
   readonly runners: TaskRunners;
   readonly #language: Pick<Language, "evaluateTemplate">;
   readonly #log: Log;
-  readonly #unread = new Set<string>();
+  readonly #unread = new Map<string, { readonly fields: unknown; readonly error: string }>();
 
   constructor({ table, runners, language, log }: SharedTasksDeps) {
     this.table = table;
@@ -169,6 +172,15 @@ export class SharedTasks {
       .sort();
   }
 
+  /** The definitions that were read, and still cannot be decoded. */
+  unreadable(): readonly UnreadableRow[] {
+    return [...this.#unread].flatMap(([key, { error, fields }]) =>
+      this.table.get(key) === fields
+        ? { table: taskDefinitions.name, key, text: encodeJson(fields), error }
+        : [],
+    );
+  }
+
   #read<T>(key: string, decode: (fields: unknown) => T): T | undefined {
     const fields = this.table.get(key);
     if (fields === undefined || fields === null) return undefined;
@@ -179,7 +191,7 @@ export class SharedTasks {
       const entry = { definition: key, err: error.message };
       if (!this.#unread.has(key))
         this.#log.error("cannot decode a cluster task or template", entry);
-      this.#unread.add(key);
+      this.#unread.set(key, { fields, error: error.message });
       return undefined;
     }
   }

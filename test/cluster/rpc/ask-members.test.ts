@@ -2,9 +2,11 @@ import { expect, test } from "bun:test";
 import { shareTimes } from "#cluster/calls/share-times.ts";
 import { askMembers } from "#cluster/rpc/ask-members.ts";
 import { serve } from "#cluster/rpc/typed-calls.ts";
+import { allowUnreadable } from "#test/support/read-back.ts";
 import { FakeNetwork } from "./fake-network.ts";
 
 test("each other member either responds or is missing with its reason", async () => {
+  using _ = allowUnreadable();
   const network = new FakeNetwork();
   const numbers = [1, 2, 3, 4, 5, 6];
   const [self, healthy, dead, stopped, old, garbled] = numbers.map((n) => network.add(n));

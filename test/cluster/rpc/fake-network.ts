@@ -4,7 +4,7 @@
 
 import { CAPABILITIES } from "#cluster/capabilities/capabilities.ts";
 import type { ClusterView, MemberId, MemberStatus, Rpc } from "#cluster/ports.ts";
-import { decodePayload, encodePayload } from "#cluster/rpc/codec.ts";
+import { decodePayload, encodeFor } from "#cluster/rpc/codec.ts";
 import type { Call } from "#cluster/rpc/define-call.ts";
 import { RpcError } from "#cluster/rpc/rpc-error.ts";
 import { memberIdFromBytes } from "#cluster/transport/hello.ts";
@@ -20,8 +20,8 @@ export function memberId(n: number): MemberId {
   return memberIdFromBytes(bytes);
 }
 
-const recode = (payload: unknown, exact: boolean): unknown =>
-  decodePayload(new TextEncoder().encode(encodePayload(payload)), exact);
+const recode = (call: Call, part: "parseRequest" | "parseAnswer", payload: unknown): unknown =>
+  decodePayload(new TextEncoder().encode(encodeFor(call, part, payload)), call.exact);
 
 /** A payload of the wrong shape is refused for good, as by a real connection. */
 function parsed(call: Call, payload: unknown): unknown {
@@ -96,7 +96,7 @@ export class FakeMember implements Rpc {
     this.calls++;
     const call = CALLS.find(({ name }) => name === type);
     if (call === undefined) throw new RpcError("answered", `call ${type} is not registered`);
-    const sent = recode(payload, call.exact);
+    const sent = recode(call, "parseRequest", payload);
     await Promise.resolve();
     const target = this.#network.get(to);
     if (!this.reachable || target?.reachable !== true) throw new RpcError("refused", "refused");
@@ -107,7 +107,7 @@ export class FakeMember implements Rpc {
     if (answerer === undefined) throw new RpcError("busy", `${type} is not served here`);
     const answer = await answerer(this.id, parsed(call, sent));
     if (!this.reachable || !target.reachable) throw new RpcError("lost", "lost");
-    return call.parseAnswer(recode(answer, call.exact));
+    return call.parseAnswer(recode(call, "parseAnswer", answer));
   }
 
   async callAddress(): Promise<unknown> {

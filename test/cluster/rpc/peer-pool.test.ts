@@ -7,6 +7,7 @@ import { RpcError } from "#cluster/rpc/rpc-error.ts";
 import { clusterTag } from "#cluster/transport/cluster-tag.ts";
 import { encodeFrame, FRAME_PREFIX, RPC_FRAMES } from "#cluster/transport/frame.ts";
 import { encodeHello, memberIdFromBytes, PROTOCOL_MAX } from "#cluster/transport/hello.ts";
+import { allowUnreadable } from "#test/support/read-back.ts";
 import { HANG_MS } from "#test/support/until.ts";
 import { closeAll, Member, memberId, raw, until } from "./cluster-on-loopback.ts";
 
@@ -53,6 +54,7 @@ test.each([
   ["a call that nobody serves", "note", "busy", "note is not served here"],
   ["a request of the wrong shape", "number", "answered", "expected integer"],
 ])("%s becomes a refusal with its text", async (_title, type, reason, text) => {
+  using _ = allowUnreadable();
   const [a, b] = await Member.pair();
   b.links.handle("echo", () => {
     throw new Error("no luck");

@@ -131,7 +131,7 @@ export function begin(stage: Stage, fault: Fault): void {
       strangerAt(stage, target, later);
       return;
     case "clock":
-      target.wallOffsetMs += ((fault.salt % 7_200) - 3_600) * 1_000;
+      target.wallOffsetMs += ((fault.salt % 7_200) - 3_600) * 1_000.37;
       return;
     case "leave":
       stage.operator.stop(target);

@@ -7,6 +7,8 @@ import type { SimMember } from "./sim-member.ts";
 
 /** Added to every timer, ms, so that rounding never fires it early. */
 const LATE_MS = 0.001;
+/** Real timers are late by varying fractions of a millisecond, which end up in computed times. */
+const JITTER_MS = 0.01;
 
 export class MemberClock implements Clock {
   readonly #scheduler: Scheduler;
@@ -32,7 +34,11 @@ export class MemberClock implements Clock {
   after(delayMs: number, run: () => void): Cancel {
     let cancelled = false;
     const rate = 1 + this.#member.driftPpm / 1e6;
-    this.#scheduler.after(Math.max(0, delayMs) / rate + LATE_MS, () => {
+    const waitMs = Math.max(0, delayMs) / rate;
+    // It depends only on the due time, so that simultaneous timers keep their order.
+    const dueMs = Math.round(this.#scheduler.now + waitMs);
+    const jitterMs = delayMs > 0 ? (JITTER_MS * (dueMs % 7)) / 7 : 0;
+    this.#scheduler.after(waitMs + LATE_MS + jitterMs, () => {
       if (cancelled || !this.#member.runs(this.#boot)) return;
       this.#member.run(() => {
         if (!cancelled) run();

@@ -5,6 +5,8 @@
  * runs of one seed were the same.
  */
 
+import "#test/support/read-back.ts";
+
 const NOTED_WHOLE = 48;
 const NOTED_EVERY = 31;
 const NOTED_END = 8;

@@ -14,7 +14,9 @@ import {
   SharedRecordError,
   type SharedTable,
 } from "#lib/shared-records.ts";
+import type { UnreadableRow } from "#storage/store.ts";
 import type { MemberId } from "../../ports.ts";
+import { encodePayload } from "../../rpc/codec.ts";
 import { DefinitionReplication } from "../definitions/definition-replication.ts";
 import type { VersionClock } from "../definitions/definition-table.ts";
 import { pushToLiveMembers } from "../definitions/push.ts";
@@ -25,7 +27,8 @@ import { type RecordEdits, type SharedDeps, SharedKind } from "./shared-kind.ts"
 export class RecordSet {
   readonly #base: ReplicationDeps;
   readonly #replication: DefinitionReplication<Fields>;
-  readonly #kinds = new Map<string, Pick<SharedKind<never>, "reload">>();
+  readonly #kinds = new Map<string, Pick<SharedKind<never>, "reload" | "unreadable">>();
+  readonly #definitions: ReplicatedKind<Fields>["definitions"];
   readonly #tables = new Map<object, unknown>();
   readonly #clusterBound = new Set<string>();
   #edits: Promise<unknown> = Promise.resolve();
@@ -35,6 +38,7 @@ export class RecordSet {
   /** Reads the records from disk. Throws `StorageError`. */
   constructor(base: ReplicationDeps, table: ReplicatedKind<Fields>, fullSyncMs: number) {
     this.#base = base;
+    this.#definitions = table.definitions;
     const isClusterBound = table.isSecret && ((key: string) => this.#clusterBound.has(kindOf(key)));
     const options = { fullSyncMs, versions: versionsOf(base), isClusterBound };
     this.#replication = new DefinitionReplication(base, table, options, {
@@ -108,6 +112,18 @@ export class RecordSet {
     const results = await Promise.race([Promise.all(pulls), late.promise]);
     cancel();
     return results.every(Boolean) || this.#replication.hasSynced;
+  }
+
+  /** The records of the open kinds that cannot be decoded. */
+  *unreadable(): Generator<UnreadableRow> {
+    const { labelOf, name: table } = this.#definitions;
+    for (const [kind, { unreadable }] of this.#kinds) {
+      for (const [id, error] of unreadable) {
+        const key = `${kind}/${id}`;
+        const text = encodePayload(this.#replication.get(key)?.value);
+        yield { table, key, text, error, label: labelOf?.(key) };
+      }
+    }
   }
 
   /** Checksum of the records, for comparison with other members. */

@@ -6,6 +6,7 @@
  */
 
 import type { Fields, SharedRecord, SharedTable } from "#lib/shared-records.ts";
+import type { UnreadableRow } from "#storage/store.ts";
 import { encodeDefinition } from "../../calls/payloads/definition-payloads.ts";
 import { pushSecrets } from "../../calls/push-secrets.ts";
 import { pushShared } from "../../calls/push-shared.ts";
@@ -87,6 +88,11 @@ export class SharedRecords {
   async untilEqual(member: MemberId, boundMs: number): Promise<boolean> {
     const sets = [this.#ordinary, this.#secret];
     return (await Promise.all(sets.map((set) => set.untilEqual(member, boundMs)))).every(Boolean);
+  }
+
+  /** The records of known kinds that cannot be decoded. */
+  unreadable(): readonly UnreadableRow[] {
+    return [...this.#ordinary.unreadable(), ...this.#secret.unreadable()];
   }
 
   /** See `RecordSet.refresh`. */

@@ -1,0 +1,99 @@
+/**
+ * A store that sets a row aside if it cannot be decoded, so that one row cannot stop the server.
+ *
+ * To its reader, the row was never written. Other members see no deletion, because a deletion is a
+ * row of its own, and the next sync brings their copy back.
+ */
+
+import type { Clock } from "#lib/clock.ts";
+import { errorMessage } from "#lib/errors.ts";
+import type { Log } from "#lib/log.ts";
+import { decodeWithWholeTimes } from "../fractional-times.ts";
+import {
+  type AnyTableCodec,
+  type RangeOptions,
+  remove,
+  type Store,
+  type Table,
+  type TableCodec,
+  type UnreadableRow,
+  type Write,
+} from "../store.ts";
+import { UnreadableRows } from "./unreadable-rows.ts";
+
+export class TolerantStore implements Store {
+  readonly unreadable: UnreadableRows;
+  readonly #store: Store;
+  /** A pack may be read in the middle of a transaction, where no commit can begin. */
+  readonly #unreadablePacks: UnreadableRow[] = [];
+
+  constructor(store: Store, clock: Clock, log: Log) {
+    this.#store = store;
+    this.unreadable = new UnreadableRows(store, clock, log);
+    store.skipUnreadablePacks?.((pack) => this.#unreadablePacks.push(pack));
+  }
+
+  table<T>(kind: TableCodec<T>): Table<T> {
+    if (kind.isRequired) return this.#store.table(kind);
+    const texts = this.#store.table<string>({ name: kind.name, encode: String, decode: String });
+    return {
+      ...texts,
+      get: (key) => {
+        const text = texts.get(key);
+        return text === undefined ? undefined : this.#decode(kind, key, text);
+      },
+      entries: (range = {}) => this.#entries(kind, texts, range),
+    };
+  }
+
+  hasLost({ name }: AnyTableCodec, key?: string): boolean {
+    return this.unreadable.hasLost(name, key);
+  }
+
+  commit(writes: readonly Write[], options?: { readonly mayWait: boolean }): Promise<void> {
+    return this.#store.commit(writes, options);
+  }
+
+  commitNow(): void {
+    this.#store.commitNow?.();
+  }
+
+  backup(): Promise<Blob> {
+    return this.#store.backup();
+  }
+
+  close(): Promise<void> {
+    return this.#store.close();
+  }
+
+  #entries<T>(kind: TableCodec<T>, texts: Table<string>, range: RangeOptions): [string, T][] {
+    const rows = texts.entries(range);
+    for (const pack of this.#unreadablePacks.splice(0)) this.unreadable.setAside(pack, []);
+    const entries: [string, T][] = [];
+    for (const [key, text] of rows) {
+      const value = this.#decode(kind, key, text);
+      if (value !== undefined) entries.push([key, value]);
+    }
+    const [after] = rows.at(-1) ?? [];
+    const limit = rows.length - entries.length;
+    if (after === undefined || limit === 0 || rows.length !== range.limit) return entries;
+    // A short page would look like the end of the table.
+    return [...entries, ...this.#entries(kind, texts, { ...range, after, offset: 0, limit })];
+  }
+
+  #decode<T>(kind: TableCodec<T>, key: string, text: string): T | undefined {
+    try {
+      return decodeWithWholeTimes((row) => kind.decode(row, key), text);
+    } catch (cause) {
+      const row = {
+        table: kind.name,
+        key,
+        text,
+        error: errorMessage(cause),
+        label: kind.labelOf?.(key),
+      };
+      this.unreadable.setAside(row, [remove(kind, key)]);
+      return undefined;
+    }
+  }
+}
