@@ -79,6 +79,11 @@ export class SelfMonitoring implements HealthSource {
     return this.#inherited.addTo([...certain, ...absent].slice(0, ISSUES_MAX), nowMs);
   }
 
+  /** True if the last report had the issue, whose alert may not be in the topic yet. */
+  hasReported(id: string): boolean {
+    return this.#reported.has(id);
+  }
+
   raised(): readonly FiringIssue[] {
     const events = this.#deps.alerts.events(HEALTH_TOPIC, INFO) ?? [];
     const nowMs = this.#deps.clock.now().ms;

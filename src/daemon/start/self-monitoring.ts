@@ -144,7 +144,7 @@ export function openSelfMonitoring(parts: MonitoredComponents, closers: Closers)
     expiringTokens: () => tokenIssues(parts.users?.tokens.used() ?? [], run.clock.now().ms),
     failingHandlers: () =>
       failingHandlerIssues(reports.handlerIssues(lateMs), run.clock.now().ms, subjectOf),
-    failingSeries: failingSeriesCheck(parts, tasks),
+    failingSeries: failingSeriesCheck(parts, tasks, (id): boolean => watch.hasReported(id)),
     failingTasks: (nowMs) => tasks.check(nowMs),
     files: () => fileIssues(parts.load, self().name),
     fullQueues: (nowMs) => limits.check(nowMs),
@@ -427,17 +427,24 @@ function splitCheck({ base, cluster, tasks }: MonitoredComponents) {
   );
 }
 
-function failingSeriesCheck(parts: MonitoredComponents, tasks: TaskCheck) {
+function failingSeriesCheck(
+  parts: MonitoredComponents,
+  tasks: TaskCheck,
+  hasReported: (id: string) => boolean,
+) {
   const { alerting, base, engine } = parts;
   const isNew = (fault: LastingFault): boolean => !parts.tasks.inputWatch.isAccepted(fault);
-  return inBackground(backgroundIntervalMs(troubleAfterMs(base)), () =>
-    failingSeriesIssues(
+  return inBackground(backgroundIntervalMs(troubleAfterMs(base)), async () => {
+    // The round that starts this check may be about to report the previous result.
+    await Promise.resolve();
+    return failingSeriesIssues(
       Iterator.from(engine.engine.rules.lastingFaults()).map((faults) => faults.filter(isNew)),
       (task) => tasks.problemOf(task) !== "",
       new TimeSlice(base.run.clock),
-      (id) => (alerting.alerts.topics.event(HEALTH_TOPIC, id)?.level ?? OK) !== OK,
-    ),
-  );
+      (id) =>
+        hasReported(id) || (alerting.alerts.topics.event(HEALTH_TOPIC, id)?.level ?? OK) !== OK,
+    );
+  });
 }
 
 function receiverCheck(
