@@ -95,7 +95,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   ),
   alert: above("template tick api/definition-shapes.ts"),
   "posted-alerts": above(
-    "template alert alertmanager clients engine storage cluster delivery orphans",
+    "template alert alertmanager clients engine storage cluster delivery orphans auth api",
   ),
   orphans: above("tick alert engine clients storage tasks delivery"),
   silences: above("tick alert storage cluster api/definition-shapes.ts"),

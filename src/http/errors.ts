@@ -93,8 +93,10 @@ export function isUnexpected(thrown: unknown): boolean {
 
 export function asApiError(thrown: unknown): ApiError {
   if (thrown instanceof ApiError) return thrown;
-  if (thrown instanceof RequestError)
-    return new ApiError(STATUS[thrown.reason], thrown.message, "json", thrown.code);
+  if (thrown instanceof RequestError) {
+    const { code, message, reason } = thrown;
+    return new ApiError(STATUS[reason], message, reason === "overloaded" ? "text" : "json", code);
+  }
   if (thrown instanceof StorageError) return failure(thrown.message);
   return failure(`internal error: ${errorMessage(thrown)}`);
 }
@@ -105,6 +107,7 @@ const STATUS = {
   "not-found": 404,
   changed: 409,
   unavailable: 503,
+  overloaded: 503,
   failed: 500,
 } as const;
 

@@ -8,6 +8,7 @@ import { receivesAlerts } from "#api/access.ts";
 import { type Operation, operationOf } from "#api/operations.ts";
 import { restoreSegments } from "#domain/http/query-segments.ts";
 import { headerText, WARNING_HEADER } from "#domain/http/warning-header.ts";
+import { InvalidAlertsError } from "#posted-alerts/submit.ts";
 import {
   asApiError,
   asJsonString,
@@ -110,8 +111,9 @@ function createApplication(): Pick<Elysia, "handle"> {
     const sender =
       visit.operation?.access === "post_alerts" ? senderName(visit) : keyHolders.get(request);
     if (request.method !== "GET") await noteUnreadable(sender, cause, services);
+    const counted = thrown instanceof InvalidAlertsError ? asApiError(thrown) : thrown;
     if (visit.postsAlerts && services.rejectedAlerts && !(isChallenged && awaitsChallenge(visit)))
-      recordRejection(thrown, visit.peer.address, services, services.rejectedAlerts);
+      recordRejection(counted, visit.peer.address, services, services.rejectedAlerts);
     const pager = pagerAt(path);
     if (pager !== undefined) return pagerErrorResponse(pager, cause, services);
     const isString = visit.operation?.stringErrors;

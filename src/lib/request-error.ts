@@ -6,6 +6,7 @@
  * - `not-found`: the object does not exist.
  * - `changed`: someone else modified the object first, and nothing was changed.
  * - `unavailable`: the request may succeed later.
+ * - `overloaded`: the sender should repeat the request at once. The response is plain text.
  * - `failed`: a valid request could not be completed. The definition may have been stored, as for a
  *   task that does not start.
  *
@@ -20,6 +21,7 @@ export type RequestErrorReason =
   | "not-found"
   | "changed"
   | "unavailable"
+  | "overloaded"
   | "failed";
 
 export class RequestError extends Error {
@@ -48,6 +50,10 @@ export function forbidden(message: string): RequestError {
 
 export function notFound(message: string): RequestError {
   return new RequestError("not-found", message);
+}
+
+export function overloaded(message: string): RequestError {
+  return new RequestError("overloaded", message);
 }
 
 export function failed(message: string): RequestError {

@@ -1,9 +1,9 @@
 import { expect, test } from "bun:test";
 import { readCheckIn } from "#http/alertmanager/check-in-request.ts";
-import { submitAlerts } from "#http/alertmanager/submit.ts";
 import { webhookAlerts } from "#http/alertmanager/webhook-alerts.ts";
 import { timeAllowedMs } from "#posted-alerts/check-in-schedule.ts";
 import { POSTED_ANNOTATIONS_LENGTH_MAX } from "#posted-alerts/limits.ts";
+import { submitAlerts } from "#posted-alerts/submit.ts";
 
 const checkIn = (query, body = "") =>
   readCheckIn({

@@ -1,4 +1,6 @@
 import { describe, expect, test } from "bun:test";
+import { fromOpsgenie } from "#http/pagers/pager-bodies.ts";
+import { resolutions } from "#http/resources/resolutions.ts";
 import {
   acknowledgeAlert,
   annotateAlert,
@@ -6,9 +8,7 @@ import {
   resolveAlert,
   triggerAlert,
   unacknowledgeAlert,
-} from "#http/pagers/pager-alerts.ts";
-import { fromOpsgenie } from "#http/pagers/pager-bodies.ts";
-import { resolutions } from "#http/resources/resolutions.ts";
+} from "#posted-alerts/pager-alerts.ts";
 import { RoutedCluster } from "#test/delivery/routes/routed-cluster.ts";
 import fc from "#test/support/fc.ts";
 import { repeats } from "#test/support/tier.ts";

@@ -1,9 +1,9 @@
 import { describe, expect, test } from "bun:test";
 import { isUnexpected } from "#http/errors.ts";
-import { completed } from "#http/sources/intake.ts";
 import { decodeWebhook } from "#http/sources/webhook.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { fromEmail, readEmail } from "#posted-alerts/sources/email.ts";
+import { completed } from "#posted-alerts/sources/intake.ts";
 import { mappingOf } from "#posted-alerts/sources/mapping.ts";
 import { confirmSubscription } from "#posted-alerts/sources/sns-subscription.ts";
 import fc from "#test/support/fc.ts";

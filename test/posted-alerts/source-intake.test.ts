@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
-import { submitReports } from "#http/sources/intake.ts";
 import { decodeWebhook } from "#http/sources/webhook.ts";
+import { submitReports } from "#posted-alerts/sources/intake.ts";
 import { mappingOf } from "#posted-alerts/sources/mapping.ts";
 import { RoutedCluster } from "#test/delivery/routes/routed-cluster.ts";
 import { serverOf } from "#test/sim/histories/sim-cluster.ts";

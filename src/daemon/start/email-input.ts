@@ -3,11 +3,12 @@
 import { ConfigError } from "#config/config-error.ts";
 import { splitAddress } from "#config/sections/shared.ts";
 import type { HttpServices } from "#http/services.ts";
-import { mailboxOf } from "#http/sources/mailbox.ts";
+import { noteRejection } from "#http/sources/rejections.ts";
 import { emailTls } from "#http/tls.ts";
 import { binding } from "#lib/bind-error.ts";
 import type { Closers } from "#lib/closers.ts";
 import { keepReloading } from "#lib/reloading.ts";
+import { mailboxOf } from "#posted-alerts/sources/mailbox.ts";
 import { listenSmtp, type Mailbox } from "#posted-alerts/sources/smtp-listener.ts";
 import type { Base } from "./base.ts";
 
@@ -24,11 +25,15 @@ export async function openEmailInput(
   const log = services.log.with({ service: "email-input" });
   const address = splitAddress(config["email-input"]["bind-address"]);
   const tls = emailTls(config);
+  const mailbox = mailboxOf({
+    ...services,
+    tokens: services.users.tokens,
+    teamOfSource: (key) =>
+      services.transactions.services.owners.teamOf({ kind: "alert-source", key }),
+    noteRejection: (sender, reason) => noteRejection(sender, reason, services),
+  });
   const listener = await binding("tcp", address, () =>
-    listenSmtp(
-      { ...address, name: config.hostname, tls, log },
-      collectingGarbage(mailboxOf(services)),
-    ),
+    listenSmtp({ ...address, name: config.hostname, tls, log }, collectingGarbage(mailbox)),
   );
   closers.push(() => listener.close());
   log.info("receiving email", { addr: `${address.host}:${listener.port}` });

@@ -3,15 +3,9 @@
 import { isApiToken, tokenNameOf } from "#auth/api-tokens.ts";
 import { integrationTeamOf, isIntegrationPermission } from "#auth/permissions.ts";
 import { hashOf } from "#auth/secret-token.ts";
+import type { Integration } from "#posted-alerts/pager-alerts.ts";
 import { unauthorized } from "../errors.ts";
 import type { Services } from "../services.ts";
-
-/** The holder of a key. */
-export interface Integration {
-  /** The token's name, so that a new token with this name takes over the alerts. */
-  readonly name: string;
-  readonly team?: string | undefined;
-}
 
 const KEY_HASH_LENGTH = 12;
 const HINT = "create one with: kapacitor token create NAME -permissions integration";

@@ -3,8 +3,8 @@
 import type { OpsgenieAlert, PagerDutyEvent } from "#api/pager-apis.ts";
 import { severityOfPriority } from "#domain/pager-priorities.ts";
 import { isRecord } from "#lib/is-record.ts";
+import type { PagerAlert } from "#posted-alerts/pager-alerts.ts";
 import { badRequest } from "../errors.ts";
-import type { PagerAlert } from "./pager-alerts.ts";
 
 type Severities = ReadonlyMap<string, PagerAlert["severity"]>;
 

@@ -6,8 +6,8 @@ import { runtimeAllowedMs, timeAllowedMs } from "#posted-alerts/check-in-schedul
 import { scheduleOf, stateOfJob, unfinishedRunOf } from "#posted-alerts/check-ins.ts";
 import { recentRejections, rejectionRecords } from "#posted-alerts/rejections.ts";
 import { sourceRecords } from "#posted-alerts/sources/definition.ts";
+import { admitSender } from "../alertmanager/admit-sender.ts";
 import { labelsOf, readCheckIn } from "../alertmanager/check-in-request.ts";
-import { admitSender } from "../alertmanager/submit.ts";
 import { badRequest, unknown } from "../errors.ts";
 import { definitionBody } from "../middleware/validate.ts";
 import { jsonResponse } from "../response.ts";

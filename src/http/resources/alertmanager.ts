@@ -6,7 +6,8 @@
 import type { PostedAlert as AlertBody } from "#api/writes.ts";
 import { type Time, ZERO_TIME } from "#lib/time.ts";
 import type { PostedAlert } from "#posted-alerts/posted-alert.ts";
-import { admitSender, submitAlerts } from "../alertmanager/submit.ts";
+import { submitAlerts } from "#posted-alerts/submit.ts";
+import { admitSender } from "../alertmanager/admit-sender.ts";
 import { parseApiTime } from "../alertmanager/time.ts";
 import { bodyOf } from "../middleware/validate.ts";
 import { routesUsing } from "../route.ts";

@@ -4,21 +4,22 @@ import type { PagerDutyEvent } from "#api/pager-apis.ts";
 import { severityOfPriority } from "#domain/pager-priorities.ts";
 import { uuid4 } from "#lib/uuid.ts";
 import { PAGER_BODY_BYTES_MAX } from "#posted-alerts/limits.ts";
-import { labelsOf } from "../alertmanager/check-in-request.ts";
-import { badRequest, unknown } from "../errors.ts";
-import { bodyOf } from "../middleware/validate.ts";
-import { type Integration, integrationOf } from "../pagers/integration.ts";
-import { alertIdOf, aliasOfAlert, aliasOfRequest, newRequestId } from "../pagers/opsgenie-ids.ts";
 import {
   acknowledgeAlert,
   annotateAlert,
+  type Integration,
   type PagerAlertName,
   raiseAlert,
   resolveAlert,
   shortened,
   triggerAlert,
   unacknowledgeAlert,
-} from "../pagers/pager-alerts.ts";
+} from "#posted-alerts/pager-alerts.ts";
+import { labelsOf } from "../alertmanager/check-in-request.ts";
+import { badRequest, unknown } from "../errors.ts";
+import { bodyOf } from "../middleware/validate.ts";
+import { integrationOf } from "../pagers/integration.ts";
+import { alertIdOf, aliasOfAlert, aliasOfRequest, newRequestId } from "../pagers/opsgenie-ids.ts";
 import { fromOpsgenie, fromPagerDuty, textOf } from "../pagers/pager-bodies.ts";
 import { type RouteRequest, routesUsing, type WithParams } from "../route.ts";
 import type { Services } from "../services.ts";

@@ -5,6 +5,7 @@
  * severity is therefore a second alert, which is acknowledged and resolved with the first.
  */
 
+import type { AckDefinitions } from "#alert/acks/ack-service.ts";
 import { dataTimeOf, type EventState } from "#alert/events/event.ts";
 import { OK } from "#alert/level.ts";
 import { ACK_TEXT_MAX, INCIDENT_RETURNS_MS } from "#alert/limits.ts";
@@ -13,16 +14,24 @@ import { SEVERITIES } from "#api/alert-sources.ts";
 import { hashOf } from "#auth/secret-token.ts";
 import { pagerAlertId } from "#domain/pager-alert-ids.ts";
 import { TEAM_LABEL } from "#domain/teams.ts";
-import { PAGER_KEY_LENGTH_MAX, PAGER_LABEL_LENGTH_MAX } from "#posted-alerts/limits.ts";
-import { type PostedAlert, postedAlertOf } from "#posted-alerts/posted-alert.ts";
-import { checkCapacity, cut, submitAlerts, withLimitedTexts } from "../alertmanager/submit.ts";
-import { overloaded } from "../errors.ts";
-import type { Services } from "../services.ts";
-import type { Integration } from "./integration.ts";
+import { overloaded } from "#lib/request-error.ts";
+import { PAGER_KEY_LENGTH_MAX, PAGER_LABEL_LENGTH_MAX } from "./limits.ts";
+import { type PostedAlert, postedAlertOf } from "./posted-alert.ts";
+import { checkCapacity, cut, type SubmitDeps, submitAlerts, withLimitedTexts } from "./submit.ts";
 
-type Uses = Services<"alerts" | "prometheus">;
+interface PagerDeps extends SubmitDeps {
+  readonly acks: AckDefinitions;
+}
+
 type Severity = (typeof SEVERITIES)[number];
 type Texts = Readonly<Record<string, string>>;
+
+/** The holder of a key. */
+export interface Integration {
+  /** The token's name, so that a new token with this name takes over the alerts. */
+  readonly name: string;
+  readonly team?: string | undefined;
+}
 
 /** An alert's identity. */
 export interface PagerAlertName {
@@ -45,18 +54,18 @@ export async function triggerAlert(
   name: PagerAlertName,
   { annotations, labels, severity: stated, summary, url }: PagerAlert,
   added: Texts,
-  services: Uses,
+  deps: PagerDeps,
 ): Promise<void> {
-  checkCapacity(services);
-  await refresh(name, services);
+  checkCapacity(deps);
+  await refresh(name, deps);
   const given = SEVERITIES.find((one) => one === added["severity"]) ?? stated;
   // A lower severity only repeats the alert.
-  const [higher] = await findFiring(name, SEVERITIES.slice(0, SEVERITIES.indexOf(given)), services);
+  const [higher] = await findFiring(name, SEVERITIES.slice(0, SEVERITIES.indexOf(given)), deps);
   const severity = higher?.severity ?? given;
   const { team } = name.integration;
   const id = idOf(name, severity);
   const alertname =
-    (await recentNameOf(id, services)) ?? labels["alertname"] ?? summary.replace(/\s+/g, " ");
+    (await recentNameOf(id, deps)) ?? labels["alertname"] ?? summary.replace(/\s+/g, " ");
   const described = Object.entries({ ...labels, alertname });
   // The summary comes first, because surplus annotations are dropped from the end.
   const texts = Object.entries(Object.assign({ summary }, annotations, { summary }));
@@ -75,49 +84,49 @@ export async function triggerAlert(
     annotations: Object.fromEntries(texts.filter(([, text]) => text !== "")),
     generatorUrl: url,
   };
-  checkCapacity(services);
+  checkCapacity(deps);
   // A person may have resolved the alert.
-  const isAcknowledged = services.acks.last({ topic: RULES_TOPIC, id }) !== undefined;
-  if (isAcknowledged && (await findFiring(name, [severity], services)).length === 0)
-    await releaseAcks(name, [severity], services);
-  await submitAlerts([alert], services);
+  const isAcknowledged = deps.acks.last({ topic: RULES_TOPIC, id }) !== undefined;
+  if (isAcknowledged && (await findFiring(name, [severity], deps)).length === 0)
+    await releaseAcks(name, [severity], deps);
+  await submitAlerts([alert], deps);
 }
 
 /** Fires the second alert if `severity` is above that of the firing alert. */
 export async function raiseAlert(
   name: PagerAlertName,
   { priority, severity }: { readonly priority: string; readonly severity: Severity },
-  services: Uses,
+  deps: PagerDeps,
 ): Promise<void> {
-  checkCapacity(services);
-  const isCurrent = await refresh(name, services);
-  const [highest] = await findFiring(name, SEVERITIES, services);
+  checkCapacity(deps);
+  const isCurrent = await refresh(name, deps);
+  const [highest] = await findFiring(name, SEVERITIES, deps);
   if (!highest && !isCurrent)
     throw overloaded("a member that may have this alert does not respond");
   if (!highest || SEVERITIES.indexOf(highest.severity) <= SEVERITIES.indexOf(severity)) return;
   const { annotations, generatorUrl: url, labels } = postedAlertOf(highest.state);
   const summary = annotations["summary"] ?? "";
   const raised = { annotations, labels: { ...labels, priority }, severity, summary, url };
-  await triggerAlert(name, raised, {}, services);
+  await triggerAlert(name, raised, {}, deps);
 }
 
 /** As at the pagers, it is no error if the alert is not firing. */
-export async function resolveAlert(name: PagerAlertName, services: Uses): Promise<void> {
+export async function resolveAlert(name: PagerAlertName, deps: PagerDeps): Promise<void> {
   const recovery = { labels: identityLabels(name), annotations: {}, generatorUrl: "" };
-  checkCapacity(services);
-  await refresh(name, services);
+  checkCapacity(deps);
+  await refresh(name, deps);
   await submitAlerts(
     SEVERITIES.map((severity) => ({ ...recovery, id: idOf(name, severity), status: "resolved" })),
-    services,
+    deps,
   );
-  await releaseAcks(name, SEVERITIES, services);
+  await releaseAcks(name, SEVERITIES, deps);
 }
 
 /** A person keeps an alert that returns, and is paged. A tool is not, so its claim must end. */
 async function releaseAcks(
   name: PagerAlertName,
   severities: readonly Severity[],
-  { acks }: Uses,
+  { acks }: PagerDeps,
 ): Promise<void> {
   for (const severity of severities) {
     const edit = await acks.release({ topic: RULES_TOPIC, id: idOf(name, severity) }, userOf(name));
@@ -133,14 +142,14 @@ function userOf({ integration }: PagerAlertName): string {
 export async function acknowledgeAlert(
   name: PagerAlertName,
   { user, note }: { readonly user: string; readonly note: string },
-  services: Uses,
+  deps: PagerDeps,
 ): Promise<void> {
-  const { acks } = services;
+  const { acks } = deps;
   // The sender could name anybody, so the user is only mentioned in the comment.
   const comment = cut([user, note].filter(Boolean).join(": "), ACK_TEXT_MAX);
   const who = userOf(name);
-  await refresh(name, services);
-  for (const { state } of await findFiring(name, SEVERITIES, services)) {
+  await refresh(name, deps);
+  for (const { state } of await findFiring(name, SEVERITIES, deps)) {
     const alert = { topic: RULES_TOPIC, id: state.id };
     if (acks.of(alert, state) !== undefined) continue;
     const edit = await acks.take(alert, { who, isVerified: false, comment });
@@ -149,9 +158,9 @@ export async function acknowledgeAlert(
 }
 
 /** Takes back the tool's own acknowledgement. That of a person stays. */
-export async function unacknowledgeAlert(name: PagerAlertName, services: Uses): Promise<void> {
-  const { acks } = services;
-  for (const { state } of await findFiring(name, SEVERITIES, services)) {
+export async function unacknowledgeAlert(name: PagerAlertName, deps: PagerDeps): Promise<void> {
+  const { acks } = deps;
+  for (const { state } of await findFiring(name, SEVERITIES, deps)) {
     const alert = { topic: RULES_TOPIC, id: state.id };
     if (acks.of(alert, state)?.who !== userOf(name)) continue;
     const edit = await acks.unacknowledge(alert, userOf(name));
@@ -164,12 +173,12 @@ export async function annotateAlert(
   name: PagerAlertName,
   annotation: string,
   text: string,
-  services: Uses,
+  deps: PagerDeps,
 ): Promise<void> {
-  checkCapacity(services);
-  await refresh(name, services);
+  checkCapacity(deps);
+  await refresh(name, deps);
   const ids = SEVERITIES.map((severity) => idOf(name, severity));
-  return services.receivedAlerts.edit(ids, (alert) => {
+  return deps.receivedAlerts.edit(ids, (alert) => {
     const { [annotation]: _, ...others } = alert.annotations;
     const annotations = text === "" ? others : { ...alert.annotations, [annotation]: text };
     return withLimitedTexts({ ...alert, annotations });
@@ -177,14 +186,14 @@ export async function annotateAlert(
 }
 
 /** Behind a load balancer, another member may have accepted the sender's previous request. */
-function refresh(name: PagerAlertName, { receivedAlerts }: Uses): Promise<boolean> {
+function refresh(name: PagerAlertName, { receivedAlerts }: PagerDeps): Promise<boolean> {
   return receivedAlerts.refresh(SEVERITIES.map((severity) => idOf(name, severity)));
 }
 
 /** An alert that returns keeps its name, because its group may not have sent the recovery yet. */
 async function recentNameOf(
   id: string,
-  { clock, receivedAlerts }: Uses,
+  { clock, receivedAlerts }: PagerDeps,
 ): Promise<string | undefined> {
   const state = await receivedAlerts.read(id);
   const isRecent = state && clock.now().ms - dataTimeOf(state).ms < INCIDENT_RETURNS_MS;
@@ -194,7 +203,7 @@ async function recentNameOf(
 async function findFiring(
   name: PagerAlertName,
   severities: readonly Severity[],
-  { receivedAlerts }: Uses,
+  { receivedAlerts }: PagerDeps,
 ): Promise<readonly { readonly severity: Severity; readonly state: EventState }[]> {
   const found = await Promise.all(
     severities.map(async (severity) => {

@@ -1,33 +1,40 @@
 /** Receives emails as alerts. The part of an address before the `@` is a token with the permission `email`. */
 
-import { tokenNameOf } from "#auth/api-tokens.ts";
+import { type ApiTokens, tokenNameOf } from "#auth/api-tokens.ts";
 import { emailTeamOf, isEmailPermission } from "#auth/permissions.ts";
 import { TEAM_LABEL } from "#domain/teams.ts";
+import { errorMessage } from "#lib/errors.ts";
+import type { Log } from "#lib/log.ts";
 import { invalid } from "#lib/request-error.ts";
-import { sourceRecords } from "#posted-alerts/sources/definition.ts";
-import { fromEmail, readEmail } from "#posted-alerts/sources/email.ts";
-import { type Mapping, mappingOf } from "#posted-alerts/sources/mapping.ts";
-import type { IncomingEmail, Mailbox } from "#posted-alerts/sources/smtp-listener.ts";
-import type { Integration } from "../pagers/integration.ts";
-import type { Services } from "../services.ts";
-import { submitReports } from "./intake.ts";
-import { noteRejection, noteUnreadable } from "./rejections.ts";
+import type { Integration } from "../pager-alerts.ts";
+import { sourceRecords } from "./definition.ts";
+import { fromEmail, readEmail } from "./email.ts";
+import { type IntakeDeps, submitReports } from "./intake.ts";
+import { type Mapping, mappingOf } from "./mapping.ts";
+import type { IncomingEmail, Mailbox } from "./smtp-listener.ts";
 
-type Uses = Services<"cluster" | "definitions" | "prometheus" | "users">;
+export interface MailboxDeps extends IntakeDeps {
+  readonly log: Log;
+  readonly tokens: Pick<ApiTokens, "verify">;
+  /** Returns the team that owns the definition of an alert source. */
+  teamOfSource(id: string): string | undefined;
+  /** Records why the email of a valid address was refused. Never rejects. */
+  noteRejection(sender: string, reason: string): Promise<void>;
+}
 
 /** Emails are parsed one at a time, because each needs many times its size in memory. */
 let lastParse: Promise<unknown> = Promise.resolve();
 
-export function mailboxOf(services: Uses): Mailbox {
+export function mailboxOf(deps: MailboxDeps): Mailbox {
   return {
-    checkRecipient: (address) => void holderOf(address, services),
-    receive: (email) => receive(email, services),
+    checkRecipient: (address) => void holderOf(address, deps),
+    receive: (email) => receive(email, deps),
   };
 }
 
 /** Throws `invalid`, with a message that does not contain the address. */
-function holderOf(address: string, { users }: Uses): Integration {
-  const holder = users?.tokens.verify(address.toLowerCase().replace(/[+@].*/s, ""));
+function holderOf(address: string, { tokens }: MailboxDeps): Integration {
+  const holder = tokens.verify(address.toLowerCase().replace(/[+@].*/s, ""));
   if (holder === "expired") throw invalid("this address has expired");
   const permission = holder?.permissions.find(isEmailPermission);
   if (holder === undefined || permission === undefined)
@@ -37,29 +44,29 @@ function holderOf(address: string, { users }: Uses): Integration {
 
 async function receive(
   { bytes, hasNullSender, recipients }: IncomingEmail,
-  services: Uses,
+  deps: MailboxDeps,
 ): Promise<void> {
-  const holders = recipients.map((address) => holderOf(address, services));
-  const parsed = lastParse.then(() => readEmail(bytes, hasNullSender, services.clock.now().ms));
+  const holders = recipients.map((address) => holderOf(address, deps));
+  const parsed = lastParse.then(() => readEmail(bytes, hasNullSender, deps.clock.now().ms));
   lastParse = parsed.catch(() => {});
   const email = await parsed.catch(async (error: unknown) => {
-    for (const { name } of holders) await noteUnreadable(`token:${name}`, error, services);
+    for (const { name } of holders) await deps.noteRejection(`token:${name}`, errorMessage(error));
     throw error;
   });
   let refusal: string | undefined;
   for (const holder of holders) {
     const { name, team } = holder;
     if (email.ignored !== undefined)
-      services.log.info("ignored an email", {
+      deps.log.info("ignored an email", {
         service: "email-input",
         source: name,
         reason: email.ignored,
       });
-    const { error, reports } = fromEmail(email, name, mappingFor(holder, services));
-    await submitReports(reports, team ? { [TEAM_LABEL]: team } : {}, services);
+    const { error, reports } = fromEmail(email, name, mappingFor(holder, deps));
+    await submitReports(reports, team ? { [TEAM_LABEL]: team } : {}, deps);
     if (error === undefined) continue;
     refusal = `alert source ${name}: ${error}`;
-    await noteRejection(`token:${name}`, refusal, services);
+    await deps.noteRejection(`token:${name}`, refusal);
   }
   if (refusal !== undefined) throw invalid(refusal);
 }
@@ -67,10 +74,10 @@ async function receive(
 /** A team's definition applies only to its own addresses, or it could drop the alerts of others. */
 function mappingFor(
   { name, team }: Integration,
-  { clock, records, transactions }: Uses,
+  { clock, records, teamOfSource }: MailboxDeps,
 ): Mapping | undefined {
   const definition = records.of(sourceRecords).get(name);
   if (definition === undefined) return undefined;
-  const owner = transactions.services.owners.teamOf({ kind: "alert-source", key: name });
+  const owner = teamOfSource(name);
   return (owner ?? team) === team ? mappingOf(definition, clock) : undefined;
 }

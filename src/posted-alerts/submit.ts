@@ -1,31 +1,32 @@
-/** What all routes that receive alerts share: the permission, the limits and the errors. */
+/** What all senders of alerts share: the limits and the errors. */
 
+import type { AlertmanagerStats } from "#alertmanager/stats.ts";
+import type { Clock } from "#lib/clock.ts";
+import { overloaded, RequestError } from "#lib/request-error.ts";
+import type { PostedAlertFeature } from "./feature.ts";
 import {
   POSTED_ANNOTATIONS_LENGTH_MAX,
   POSTED_ANNOTATIONS_MAX,
   POSTED_LABELS_LENGTH_MAX,
-} from "#posted-alerts/limits.ts";
-import type { PostedAlert } from "#posted-alerts/posted-alert.ts";
-import { badRequest, overloaded } from "../errors.ts";
-import { authorizeWrite } from "../middleware/authenticate.ts";
-import type { RouteRequest } from "../route.ts";
-import type { Services } from "../services.ts";
+} from "./limits.ts";
+import type { PostedAlert } from "./posted-alert.ts";
 
-type Uses = Services<"prometheus">;
-
-export function admitSender({ user }: RouteRequest, services: Uses): void {
-  if (!user.permissions.includes("post_alerts")) authorizeWrite(user, "prometheus");
-  checkCapacity(services);
+export interface SubmitDeps extends Pick<PostedAlertFeature, "receivedAlerts"> {
+  readonly clock: Clock;
+  readonly alertmanagerStats: Pick<AlertmanagerStats, "received">;
 }
 
-export function checkCapacity({ receivedAlerts }: Uses): void {
+/** Counts towards the health alert about senders whose alerts are rejected. */
+export class InvalidAlertsError extends RequestError {}
+
+export function checkCapacity({ receivedAlerts }: SubmitDeps): void {
   if (!receivedAlerts.hasCapacity()) throw overloaded("too many alerts are queued");
 }
 
-/** Accepts the valid alerts, and then throws 400 for the others. A string is an alert's error. */
+/** Accepts the valid alerts, and then throws for the others. A string is an alert's error. */
 export async function submitAlerts(
   alerts: readonly (PostedAlert | string)[],
-  { alertmanagerStats: { received }, clock, receivedAlerts }: Uses,
+  { alertmanagerStats: { received }, clock, receivedAlerts }: SubmitDeps,
 ): Promise<void> {
   const valid: PostedAlert[] = [];
   const errors: string[] = [];
@@ -39,7 +40,7 @@ export async function submitAlerts(
     received[status ?? (ends && ends.ms <= nowMs ? "resolved" : "firing")]++;
   received.invalid += errors.length;
   await receivedAlerts.take(valid);
-  if (errors.length > 0) throw badRequest(errors.join("; "));
+  if (errors.length > 0) throw new InvalidAlertsError("invalid", errors.join("; "));
 }
 
 /** As in Prometheus, an empty label is the same as a missing one. */
