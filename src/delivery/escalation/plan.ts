@@ -24,6 +24,7 @@ import {
   type PlanContext,
   pageOf,
   recordsIn,
+  restartedDelayEndMs,
   roundStartMs,
   unlessFuture,
 } from "./round.ts";
@@ -102,7 +103,8 @@ class OnCallPlan implements Plan {
     this.#context = context;
     this.#record = record;
     const atLevelSinceMs = atLevelSince(context, record, order);
-    this.#round = { order, records, roundMs, startMs: Math.max(timerMs, roundMs), atLevelSinceMs };
+    const startMs = Math.max(timerMs, roundMs, restartedDelayEndMs(context, record, records));
+    this.#round = { order, records, roundMs, startMs, atLevelSinceMs };
     this.#own = progressOf(context, record, this.#round, (one) => pageOf(context, one, roundMs));
     this.#ownAtMs = firstDueMs(context, record, this.#own);
     this.#hasPage = record.isNotified && this.#own.page !== undefined;

@@ -64,7 +64,7 @@ export class Responses {
 
   /**
    * Forwards an acknowledgement to receivers that keep incidents, and to one contact method of each
-   * other person who was paged in this round.
+   * other person who was paged.
    */
   acknowledged(topic: string, { asked, firstBy, id, who }: Acknowledgement): void {
     const { ownership, records, registry, topics } = this.#context;
@@ -74,22 +74,29 @@ export class Responses {
     this.#trace(topic, id, { stage: "answer", verdict: "stopped", handler: "", reason });
     if (!ownership.isOwner(topic)) return;
     if (firstBy !== undefined) this.#oweRecovery(topic, state, who);
-    const informed = new Set([who]);
-    // An older release would send the message as another page.
-    const informs = asked === undefined && ownership.peersKeepLog();
+    const pagers: LogRecord[] = [];
+    const people = new Map<string, LogRecord[]>();
+    let roundMs = 0;
     for (const handler of registry.of(topic)) {
       const person = handler.escalation?.onCall?.person;
       const record = handler.forwardsAcks
         ? this.#components.updater.assumeSent(handler.log, handler, state)
         : handler.log.records.get(id);
       if (record === undefined || record.sentLevel === OK) continue;
-      if (!handler.forwardsAcks) {
-        if (person === undefined) continue;
+      if (handler.forwardsAcks) pagers.push(record);
+      else if (person !== undefined) {
         // An earlier acknowledgement may have ended before its message was sent.
         record.ackBy = undefined;
-        if (!informs || informed.has(person) || !this.#wasPaged(record)) continue;
+        people.getOrInsert(person, []).push(record);
+        roundMs = Math.max(roundMs, record.sent?.page?.roundMs ?? 0);
       }
-      if (person !== undefined) informed.add(person);
+    }
+    // An older release would send the message as another page.
+    if (asked !== undefined || !ownership.peersKeepLog()) people.clear();
+    for (const person of [who, ...pagers.map(({ log }) => log.handler?.escalation?.onCall?.person)])
+      if (person !== undefined) people.delete(person);
+    const methods = [...people.values()].flatMap((all) => this.#methodToInform(all, roundMs) ?? []);
+    for (const record of [...methods, ...pagers]) {
       record.ackBy = who;
       records.save(record, "soon");
       this.#components.reconciler.wake(record);
@@ -129,10 +136,29 @@ export class Responses {
     records.save(record, "now");
   }
 
-  #wasPaged(record: LogRecord): boolean {
-    const { handler } = record.log;
-    if (handler === undefined || handler.remindMs !== undefined) return false;
-    return !planOf(this.#context, record, handler).isRestarted;
+  /**
+   * Picks one of a person's records that show the alert. A page of an earlier round counts only if
+   * the person has heard of no acknowledgement since, or each snooze would notify them again.
+   * `roundMs` is the newest round that a page of any rota has stored.
+   */
+  #methodToInform(records: readonly LogRecord[], roundMs: number): LogRecord | undefined {
+    const context = this.#context;
+    const methods = records.filter(({ log }) => log.handler?.remindMs === undefined);
+    const isOfRound = (one: LogRecord): boolean => {
+      const { handler } = one.log;
+      if (handler === undefined || planOf(context, one, handler).isRestarted) return false;
+      // A rota that still waits for its `after` has no page that stores the new round.
+      return handler.escalation?.afterMs() === 0 || (one.sent?.atMs ?? 0) >= roundMs;
+    };
+    const informedMs = Math.max(...records.map(({ sent }) => sent?.ackMs ?? 0));
+    const isUnanswered = (one: LogRecord): boolean => {
+      const { log, sent } = one;
+      if (sent === undefined || sent.isNotice || isUndelivered(context, one)) return false;
+      // People whose shift has ended are left alone until the recovery.
+      const order = log.handler?.escalation?.onCall?.chain.orderAt(context.clock.now().ms);
+      return sent.atMs > informedMs && sent.atMs >= (order?.sinceMs ?? 0);
+    };
+    return methods.find(isOfRound) ?? methods.find(isUnanswered);
   }
 
   /** Adds a step to the alert's newest evaluation. */

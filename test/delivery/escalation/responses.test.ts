@@ -22,6 +22,10 @@ function open() {
   return { a, having, responses };
 }
 
+function restart(a) {
+  Object.assign(a, { now: 10, lapsed: { ack: { at: time(1) }, atMs: ms(5) } });
+}
+
 test("a changed acknowledgement wakes the records of people and pagers", () => {
   const { a } = open();
   a.chris.log.records.clear();
@@ -59,6 +63,18 @@ test.each([
     (a) => Object.assign(a.order, { sinceMs: ms(1) }),
     ["plain"],
   ],
+  ["the pages are from an earlier round", {}, restart, ["ben", "plain"]],
+  [
+    "a person from an earlier round knows of an acknowledgement through another method",
+    {},
+    (a) => {
+      Object.assign(a.page(a.zoe, 0).zoe.log.handler.escalation.onCall, { person: "ben" });
+      a.zoe.sent = { ...a.zoe.sent, ackMs: ms(1) };
+      restart(a);
+    },
+    ["plain"],
+  ],
+  ["a page was not delivered", {}, (a) => a.undelivered.push("ben"), ["plain"]],
   [
     "a contact method expires alerts",
     {},

@@ -1,4 +1,4 @@
-/** An acknowledged alert returns at rotas with `after`, which no generated story has. */
+/** An acknowledged alert returns at rotas with `after`, in more setups than generated stories have. */
 
 import { expect, test } from "bun:test";
 import { Site } from "./site.ts";

@@ -234,13 +234,19 @@ export const EXCEPTIONS = [
     excuses: (history, { at }) => lastStep(history, ["correct"], at - GROUP_WAIT, at),
   },
   {
-    name: "Only those who were paged since the escalation last restarted are told of an acknowledgement",
+    name: "After a handoff or an earlier acknowledgement, only those paged since are told of an acknowledgement",
     rules: ["announceAcknowledgement"],
     excuses(history, { from, hosts, to }) {
       const { firedAt, restartedAt = 0, round } = alertAt(history, hosts[0], from);
-      const since = Math.max(round, restartedAt, history.setup.source === "event" ? firedAt : 0);
       const isTurn = ({ at }) => !alertAt(history, hosts[0], at).ack;
-      return !history.pages(to, hosts, since, from, "news").some(isTurn);
+      // An event is over at once, so each recurrence has its own pages.
+      const beganAt = history.setup.source === "event" ? firedAt : 0;
+      const page = history.pages(to, hosts, beganAt, from, "news").findLast(isTurn);
+      if (page === undefined) return true;
+      const onCall = new Set(history.statesIn(page.at, from).map(({ line }) => line[0]));
+      const wasTold = history.messagesTo(to, page.at, from).some((one) => !isTurn(one));
+      const hasHandoff = onCall.size > 1 && !history.isDelayed(to);
+      return page.at < Math.max(round, restartedAt) && (wasTold || hasHandoff);
     },
   },
   {

@@ -2,7 +2,7 @@
 
 import { PEOPLE } from "./messages.ts";
 import { ALL_HOSTS, statesOf } from "./states.ts";
-import { OUTAGES } from "./story.ts";
+import { MANAGER, OUTAGES } from "./story.ts";
 
 /** How long the server may take for anything that is due. */
 export const TOLERANCE = 3;
@@ -27,6 +27,11 @@ export class History {
     const timeOf = (kind) => this.stepsIn([kind], 0, Infinity)[0]?.at ?? Infinity;
     /** A story impairs at most one member. `lostAt` is when all others have died. */
     this.outage = begin && { ...begin, until: timeOf("heal"), lostAt: timeOf("lose") };
+  }
+
+  /** True for the person of the rota with `after`, who has no turn in the first rota's escalation. */
+  isDelayed(to) {
+    return this.setup.after > 0 && to === MANAGER;
   }
 
   stateAt(at) {

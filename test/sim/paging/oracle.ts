@@ -5,6 +5,7 @@
 
 import { EXCEPTIONS } from "./exceptions.ts";
 import { History, TOLERANCE } from "./history.ts";
+import * as delay from "./rules/delay.ts";
 import * as escalate from "./rules/escalate.ts";
 import * as finish from "./rules/finish.ts";
 import * as giveTime from "./rules/give-time.ts";
@@ -15,9 +16,17 @@ import * as stayQuiet from "./rules/stay-quiet.ts";
 import * as truth from "./rules/truth.ts";
 import { GROUP_WAIT } from "./story.ts";
 
-const RULES = [escalate, giveTime, stayQuiet, respond, finish, pagers, truth, health].flatMap(
-  Object.values,
-);
+const RULES = [
+  escalate,
+  giveTime,
+  delay,
+  stayQuiet,
+  respond,
+  finish,
+  pagers,
+  truth,
+  health,
+].flatMap(Object.values);
 
 export function violationsOf(story, run) {
   return check(new History(story, run), EXCEPTIONS).violations;

@@ -11,6 +11,7 @@ import {
   GROUP_WAIT,
   HOSTS,
   LATE_HOST,
+  MANAGER,
   NEXT,
   OUTAGES,
 } from "./story.ts";
@@ -22,7 +23,8 @@ const PERCENT = [40, 88, 97];
 const LATE_POINT = 45;
 
 /** The route `direct` leads to a second PagerDuty service, without a rota. */
-function routesOf({ fallback, group, health, isReversed, name = "pager", policy, route, source }) {
+function routesOf({ after, name = "pager", ...setup }) {
+  const { fallback, group, health, isReversed, policy, route, source } = setup;
   const rota = `rota: ops, next: ${NEXT}s`;
   const steps = {
     short: rota,
@@ -31,11 +33,12 @@ function routesOf({ fallback, group, health, isReversed, name = "pager", policy,
     loop: `steps: [{${rota}, wait: ${2 * NEXT}s}], loops: 1`,
   }[policy];
   const otherwise = fallback === "none" ? "" : `, otherwise: ${fallback}`;
+  const delayed = after ? `, {rota: managers, after: ${after}s, group: ${group}}` : "";
   const pagerduty = (path) =>
     `pagerduty_configs: [{url: "http://127.0.0.1/${path}", routing_key: k}]`;
   const receivers = [
     health ? '{name: chat, webhook_configs: [{url: "http://127.0.0.1/health"}]}' : "{name: chat}",
-    `{name: ${name}, rota_configs: [{${steps}, group: ${group}${otherwise}}]}`,
+    `{name: ${name}, rota_configs: [{${steps}, group: ${group}${otherwise}}${delayed}]}`,
     '{name: hook, webhook_configs: [{url: "http://127.0.0.1/hook"}]}',
     `{name: pagerduty, ${pagerduty("pagerduty")}}`,
     `{name: direct, ${pagerduty("direct")}}`,
@@ -91,7 +94,9 @@ class Player {
     this.#site = site;
     this.#setup = setup;
     for (const id of PEOPLE) this.#savePerson(id);
-    for (const [id, people] of Object.entries({ ops: PEOPLE.slice(0, 3), backup: ["dana"] }))
+    const rotas = { ops: PEOPLE.slice(0, 3), backup: ["dana"] };
+    if (setup.after) rotas.managers = [MANAGER];
+    for (const [id, people] of Object.entries(rotas))
       site.call(({ cluster }) =>
         cluster.oncall.saveRota({ id, zone: "UTC", people, turn: "weekly" }),
       );

@@ -1,17 +1,22 @@
 /**
  * Plays stories, and prints each one that breaks a rule. A single story also prints its messages.
  *
- *   bun test/sim/paging/run.ts FIRST-LAST [--shrink] [--first]
+ *   bun test/sim/paging/run.ts FIRST-LAST [--shrink] [--first] [--delayed]
  *   bun test/sim/paging/run.ts 'group=false: 0 crit alpha, 20 ack alpha'
  */
 
 import { parseArgs } from "node:util";
 import { ExceptionCounts, violationsOf } from "./oracle.ts";
 import { play } from "./play.ts";
-import { formatStory, parseStory, storyOf, TUTORIAL } from "./story.ts";
+import { delayedStoryOf, formatStory, parseStory, storyOf, TUTORIAL } from "./story.ts";
 
-const options = { shrink: { type: "boolean" }, first: { type: "boolean" } } as const;
+const options = {
+  shrink: { type: "boolean" },
+  first: { type: "boolean" },
+  delayed: { type: "boolean" },
+} as const;
 const { positionals, values } = parseArgs({ options, allowPositionals: true });
+const generate = values.delayed ? delayedStoryOf : storyOf;
 
 /** Drops actions and parts of the setup for as long as the same rule is broken. */
 async function shrink(story, rule) {
@@ -49,12 +54,12 @@ const counts = new ExceptionCounts();
 for (const argument of positionals) {
   const [first, last] = argument.split("-").map(Number);
   if (last === undefined) {
-    const violations = await show(first ? storyOf(first) : parseStory(argument));
+    const violations = await show(first ? generate(first) : parseStory(argument));
     for (const text of violations) console.log(`Violates ${text}`);
     if (violations.length > 0) process.exitCode = 1;
   }
   for (let seed = first; seed <= last && !(values.first && process.exitCode); seed++) {
-    const story = storyOf(seed);
+    const story = generate(seed);
     const [text] = counts.check(story, await play(story));
     if (text === undefined) continue;
     const shown = values.shrink ? await shrink(story, text.split(":")[0]) : story;

@@ -9,6 +9,7 @@ export const ALL_HOSTS = [...HOSTS, LATE_HOST];
 /**
  * `round` is when the alert's escalation last began, and `firedAt` when the alert last fired.
  * `reasons` counts the events for which a person may be paged once in each of their turns.
+ * A rota's `after` counts from `delayFrom` or later, and from `delayBy` at the latest.
  */
 const healthy = () => ({ level: 0, okAt: LONG_AGO, round: 0, reasons: 0, buttons: [] });
 
@@ -53,7 +54,13 @@ export const openSince = ({ relapse, round }) =>
 
 function expire(one, at) {
   one.buttons = one.buttons.filter(({ until }) => until > at);
-  if (one.ack?.until <= at) restart(one, at);
+  if (!(one.ack?.until <= at)) return;
+  restart(one, at);
+  restartDelay(one, at);
+}
+
+function restartDelay(one, at) {
+  Object.assign(one, { delayFrom: at, delayBy: at });
 }
 
 /** The end of a long silence begins a round, unless the incident has another open alert. */
@@ -61,12 +68,15 @@ function followSilences({ hosts, setup }, before, at) {
   for (const [host, one] of Object.entries(hosts)) {
     const { silencedAt } = one;
     one.silencedAt = one.isSilenced || one.buttons.length > 0 ? (silencedAt ?? at) : undefined;
+    // Any silence restarts the delay of a rota that has not been paged.
+    if (one.silencedAt === undefined && silencedAt !== undefined) one.delayBy = at;
     if (one.silencedAt !== undefined || !(at - silencedAt >= LONG_SILENCE)) continue;
     const wasSilenced = isMuted({ ...before.hosts[host], isInhibited: false });
     const isEscalating =
       setup.group && Object.values(before.hosts).some((other) => isOpen(other, setup));
-    if (wasSilenced && !isEscalating && !one.ack && matches(one, setup))
-      Object.assign(one, { round: at, unsilencedAt: at, reasons: one.reasons + 1 });
+    if (!wasSilenced || isEscalating || one.ack || !matches(one, setup)) continue;
+    Object.assign(one, { round: at, unsilencedAt: at, reasons: one.reasons + 1 });
+    restartDelay(one, at);
   }
 }
 
@@ -119,6 +129,8 @@ function apply(now, step) {
     const continues = one.ack?.who === line[0] && !one.ack.asked;
     restart(one, at);
     if (continues) Object.assign(one, before);
+    // Whoever gives an alert back needs help, so only the alert's first delay has to be over.
+    one.delayFrom = one.beganAt;
   }
   for (const other of all) {
     if (kind === "away" && other.ack?.who === who) restart(other, at);
@@ -159,6 +171,8 @@ function setLevel({ line, setup }, one, level, at) {
     const isNew = at - one.okAt >= RETURN;
     if (isNew) Object.assign(one, { ack: undefined, round: at, droppedAt: undefined });
     else one.droppedAt ??= one.okAt;
+    if (isNew) one.beganAt = at;
+    Object.assign(one, { delayFrom: one.beganAt, delayBy: at });
     // Each severity of a pager's alert is an alert of its own, with its own acknowledgement.
     if (setup.source === "pager" && level === 1 && !one.hasWarned) one.ack = undefined;
     const endsWithShift = setup.expires || !["disk", "event"].includes(setup.source);

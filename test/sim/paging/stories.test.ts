@@ -6,7 +6,7 @@ import { repeats } from "#test/support/tier.ts";
 import { PAGING_BUGS } from "../bugs/paging-bugs.ts";
 import { ExceptionCounts, violationsOf } from "./oracle.ts";
 import { play } from "./play.ts";
-import { KINDS, NEXT, parseStory, storyOf } from "./story.ts";
+import { AFTER, delayedStoryOf, KINDS, MANAGER, NEXT, parseStory, storyOf } from "./story.ts";
 
 const ALL_SEEDS = 2_700;
 
@@ -20,6 +20,14 @@ test.each(repeats(seeds(200, ALL_SEEDS), 50))("the rules hold with seed %i", asy
   const story = storyOf(seed);
   expect(counts.check(story, await play(story))).toEqual([]);
 });
+
+test.each(repeats(seeds(40, 300), 8))(
+  "the rules hold for a delayed rota with seed %i",
+  async (seed) => {
+    const story = delayedStoryOf(seed);
+    expect(counts.check(story, await play(story))).toEqual([]);
+  },
+);
 
 test.each(repeats(DETECTING))("the rules hold in the story '%s'", async (line) => {
   const story = parseStory(line);
@@ -322,6 +330,64 @@ test.each([
     expect(pages.map(({ at }) => Math.floor(at))).toEqual([185, 185]);
   },
 );
+
+test.each([
+  ["the end of a long silence", "470 silence, 900 silence", [455, 1355]],
+  ["the end of a long silence before its first page", "20 silence, 900 silence", [1355]],
+  ["the end of a short silence", "470 silence, 570 silence", [455]],
+  ["the end of a snooze", "470 snooze", [455, 1325]],
+  ["the end of a snooze before its first page", "200 snooze", [1055]],
+  ["an acknowledgement within the new delay", "470 silence, 900 silence, 1000 ack", [455]],
+  ["a kill late in the new delay", "470 silence, 900 silence, 1240 kill", [455, 1355]],
+  [
+    "a short silence and a kill within the new delay",
+    "470 silence, 900 silence, 950 silence, 1000 silence, 1050 kill",
+    [455, 1355],
+  ],
+  ["an unacknowledgement", "20 ack, 600 unack", [605]],
+  ["an inhibition", "20 inhibit, 600 inhibit", [605]],
+  ["a handoff in the first rota", "200 handoff, 600 handoff", [455]],
+])("a rota with `after` is paged on time after %s", async (_, actions, times) => {
+  const story = parseStory(`after=${AFTER}: 0 crit, ${actions}`);
+  const run = await play(story);
+  expect(violationsOf(story, run)).toEqual([]);
+  const pages = run.messages.filter(({ isFiring, to }) => isFiring && to === MANAGER);
+  expect(pages.map(({ at }) => Math.floor(at / 5) * 5)).toEqual(times);
+});
+
+test.each([
+  ["before", "20 silence, 100 kill, 900 silence, 950 kill", [1355]],
+  ["after", "470 silence, 500 kill, 900 silence, 1300 kill", [455, 1355]],
+])(
+  "a member that misses a silence's end %s the first page keeps the delay",
+  async (_, actions, times) => {
+    const story = parseStory(`members=3 owners=3 after=${AFTER}: 0 crit, ${actions}`);
+    const run = await play(story);
+    expect(violationsOf(story, run)).toEqual([]);
+    const pages = run.messages.filter(({ isFiring, to }) => isFiring && to === MANAGER);
+    expect(pages.map(({ at }) => Math.floor(at / 5) * 5)).toEqual(times);
+  },
+);
+
+test.each([
+  ["a long silence", "470 silence, 900 silence, 920 ack", "ben chris emil"],
+  ["a snooze that they were told of", "470 snooze, 920 ack", ""],
+  ["a snooze, if they are paged again", "470 snooze, 1100 volunteer", "anna"],
+  ["a takeover", "470 ack, 920 volunteer", "anna chris emil"],
+  ["a handoff", "470 handoff, 920 snooze", "anna chris emil"],
+  ["a handoff, unless they are paged again", "900 handoff, 920 ack", "emil"],
+])("the right people from before %s are told of an acknowledgement", async (_, actions, told) => {
+  const story = parseStory(`after=${AFTER}: 0 crit, ${actions}`);
+  const run = await play(story);
+  expect(violationsOf(story, run)).toEqual([]);
+  const notices = run.messages.filter(({ at, text }) => at > 900 && /^Acknowledged/.test(text));
+  expect(
+    notices
+      .map(({ to }) => to)
+      .sort()
+      .join(" "),
+  ).toBe(told);
+});
 
 test("a reassignment that leaves with an acknowledgement pages only its own person", async () => {
   const story = parseStory("source=pager route=all: 0 warn, 10 crit, 500 reassign");

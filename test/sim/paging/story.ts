@@ -3,6 +3,9 @@
 /** The timers of every setup, in seconds. The first two are those that `init` writes. */
 export const [GROUP_WAIT, GROUP_INTERVAL, NEXT, ACK_DURATION] = [5, 30, 180, 400];
 
+/** The only person of a second rota, which a setup with `after` has, and that rota's delay. */
+export const [MANAGER, AFTER] = ["emil", 450];
+
 export const HOSTS = ["alpha", "bravo", "delta"];
 /** The host whose points arrive as a backlog. */
 export const LATE_HOST = "echo";
@@ -50,9 +53,13 @@ const UNUSED = {
   job: ["end", "backlog", "relapse", "warn"],
 };
 
-export function storyOf(seed) {
+function pickerOf(seed) {
   let draws = 0;
-  const pick = (all) => all[Bun.hash.xxHash32(`${seed} ${draws++}`) % all.length];
+  return (all) => all[Bun.hash.xxHash32(`${seed} ${draws++}`) % all.length];
+}
+
+export function storyOf(seed) {
+  const pick = pickerOf(seed);
   const members = seed % 10 === 0 ? 3 : 1;
   const setup = {
     members,
@@ -155,6 +162,41 @@ function outageStory(setup, pick) {
   return { setup: { ...setup, members, owners: members, source, health: true }, actions };
 }
 
+/** A silence or a snooze interrupts an escalation, before or after a second rota's delay is over. */
+export function delayedStoryOf(seed) {
+  const pick = pickerOf(`delayed ${seed}`);
+  const members = seed % 5 === 0 ? 3 : 1;
+  const setup = {
+    ...TUTORIAL,
+    members,
+    owners: members,
+    source: pick(["disk", "disk", "webhook", "job"]),
+    policy: pick(["short", "short", "steps", "loop"]),
+    group: pick([true, true, false]),
+    fallback: pick(["none", "none", "pagerduty"]),
+    caller: pick(["nobody", "nobody", "ben", MANAGER]),
+    after: AFTER,
+  };
+  const actions = [{ at: 0, kind: "crit", host: HOSTS[0] }];
+  const add = (kind, gaps, host = HOSTS[0]) => {
+    let at = actions.at(-1).at + pick(gaps);
+    while (actions.some((one) => one.at === at - 300)) at += 3;
+    actions.push({ at, kind, host });
+  };
+  if (pick([true, false, false, false])) add("crit", [2, 100, 320], HOSTS[1]);
+  const pause = pick(["silence", "silence", "snooze"]);
+  add(pause, [20, 200, 470, 470, 610, 610]);
+  const during = pick(["", "", "", "", "restart", "handoff", "snooze", "silence"]);
+  if (during && during !== pause) add(during, [20, 100]);
+  // A snooze ends by itself.
+  if (pause === "silence") add("silence", [100, 320, 430, 610]);
+  const kinds = ["ack", "ack", "snooze", "unack", "restart", "kill", "handoff", "silence", "ok"];
+  const gaps = [20, 100, 200, 340, 340, 520];
+  add(pick(kinds), pause === "snooze" ? gaps.map((gap) => gap + ACK_DURATION) : gaps);
+  for (let i = 0; i < 2; i++) add(pick([...kinds, "crit", "inhibit"]), gaps);
+  return { setup, actions };
+}
+
 /** Returns a line such as `source=disk group=true: 0 crit alpha, 20 ack alpha`. */
 export function formatStory({ setup, actions }) {
   const keys = Object.entries(setup).filter(([key, value]) => TUTORIAL[key] !== value);
@@ -188,6 +230,7 @@ export const TUTORIAL = {
   alarms: false,
   expires: true,
   health: false,
+  after: 0,
 };
 
 /** Returns the setup after an edit of the routes. */

@@ -8,6 +8,8 @@ import { GROUP_INTERVAL, GROUP_WAIT, NEXT } from "../story.ts";
 export function* giveTime(history, { deadline }) {
   for (const message of history.messages.filter(({ pages, to }) => pages[0] && to !== "direct")) {
     const { at, news, pages, to } = message;
+    // See `delay.ts`.
+    if (history.isDelayed(to)) continue;
     // The page may have been queued in an earlier state.
     const recent = history.states.filter(
       (state, i, all) =>

@@ -14,6 +14,8 @@ export function* blameOnlyThosePaged(history) {
 /** A group's page counts every open alert that the person on call has got. */
 export function* countAllAlerts(history) {
   for (const { at, count, pages, to } of history.setup.group ? history.messages : []) {
+    // A second rota has an escalation of its own.
+    if (history.isDelayed(to)) continue;
     const { hosts, line } = history.stateAt(at);
     const known = ALL_HOSTS.filter(
       (host) =>
