@@ -25,6 +25,7 @@ const CORE = [
   "silences",
   "alertmanager",
   "ownership",
+  "topics",
   "delivery",
   "oncall",
   "engine",
@@ -91,25 +92,28 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   ],
   agreement: above("alert engine storage cluster tasks ownership"),
   replay: above(
-    "tick alert engine clients storage tasks rules ownership delivery definitions apply api",
+    "tick alert engine clients storage tasks rules ownership topics delivery definitions apply api",
   ),
   alert: above("template tick api/definition-shapes.ts"),
   "posted-alerts": above(
-    "template alert alertmanager clients engine storage cluster delivery orphans auth api",
+    "template alert alertmanager clients engine storage cluster topics delivery orphans auth api",
   ),
-  orphans: above("tick alert engine clients storage tasks delivery"),
+  orphans: above("tick alert engine clients storage tasks topics delivery"),
   silences: above("tick alert storage cluster api/definition-shapes.ts"),
   alertmanager: above("template tick alert"),
   oncall: above("template tick alert alertmanager type:api api/definition-shapes.ts"),
   ownership: above("alert storage cluster"),
-  delivery: above("template tick alert silences alertmanager oncall storage cluster ownership"),
+  topics: above("alert storage cluster ownership"),
+  delivery: above(
+    "template tick alert silences alertmanager oncall storage cluster ownership topics",
+  ),
   handlers: above("template tick alert alertmanager oncall engine clients"),
   incidents: above(
-    "tick alert silences alertmanager oncall delivery handlers engine tasks orphans auth api",
+    "tick alert silences alertmanager oncall topics delivery handlers engine tasks orphans auth api",
   ),
   definitions: above("tick type:api"),
   apply: above(
-    "tick alert posted-alerts silences alertmanager oncall delivery incidents engine storage cluster tasks rules definitions api",
+    "tick alert posted-alerts silences alertmanager oncall topics delivery incidents engine storage cluster tasks rules definitions api",
   ),
   teams: above("tick alert posted-alerts alertmanager handlers tasks definitions apply auth api"),
   routes: above(
@@ -117,9 +121,9 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   ),
   auth: above("alert oncall storage type:api"),
   health: above(
-    "alert oncall delivery engine config clients storage cluster tasks orphans definitions apply auth",
+    "alert oncall topics delivery engine config clients storage cluster tasks orphans definitions apply auth",
   ),
-  migration: above("alert silences delivery config storage cluster tasks apply auth"),
+  migration: above("alert silences topics delivery config storage cluster tasks apply auth"),
   importer: above("oncall definitions clients api/limits.ts"),
   // The manual uses the styles of the web UI.
   manual: ["ui"],

@@ -42,7 +42,7 @@ const SLOW: readonly string[] = [
   "test/clients/kafka-secured.test.ts",
   "test/conformance/sources/mocks.test.ts",
   "test/conformance/sources/numbered-rows.test.ts",
-  "test/delivery/retry/deferred-events.test.ts",
+  "test/delivery/reconcile/retry/deferred-events.test.ts",
   "test/delivery/routes/forecast.test.ts",
   "test/engine/edits.test.ts",
   "test/engine/idle-groups.test.ts",
@@ -102,7 +102,17 @@ const OWN_PROCESS: readonly string[] = [
 const SHARED_PROCESS: readonly (readonly string[])[] = [
   ["sim/edits", "sim/histories", "sim/reference"],
   ["agreement", "apply", "orphans", "ownership", "posted-alerts", "silences", "tasks"],
-  ["alert", "alertmanager", "delivery", "health", "incidents", "oncall", "routes", "teams"],
+  [
+    "alert",
+    "alertmanager",
+    "delivery",
+    "health",
+    "incidents",
+    "oncall",
+    "routes",
+    "teams",
+    "topics",
+  ],
   ["api", "config", "definitions", "importer", "migration", "replay", "rules", "tick"],
   ["clients", "conformance", "handlers", "sources"],
 ];

@@ -1,8 +1,7 @@
 /** The services whose definitions `apply` and the load directory change. */
 
 import type { SharedRecords } from "#cluster/replication/shared/shared-records.ts";
-import type { HandlerDefinitions } from "#delivery/ports.ts";
-import type { RouteService } from "#delivery/routes/route-service.ts";
+import type { RouteService } from "#delivery/handlers/routing/route-service.ts";
 import type { OncallService } from "#oncall/oncall-service.ts";
 import type { PostedAlertFeature } from "#posted-alerts/feature.ts";
 import type { SilenceDefinitions } from "#silences/feature.ts";
@@ -11,6 +10,7 @@ import type { SetDeps } from "#tasks/definition-set.ts";
 import type { TaskServices } from "#tasks/ports.ts";
 import type { TaskService } from "#tasks/task-service.ts";
 import type { TemplateService } from "#tasks/template-service.ts";
+import type { HandlerDefinitions } from "#topics/ports.ts";
 import type { Owners } from "./owners.ts";
 
 export interface DefinitionServices

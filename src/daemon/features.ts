@@ -5,8 +5,8 @@
 
 import { setSeverityLevels } from "#alertmanager/level-matcher.ts";
 import { SharedRecords } from "#cluster/replication/shared/shared-records.ts";
-import type { AlertService } from "#delivery/alert-service.ts";
-import type { RouteService } from "#delivery/routes/route-service.ts";
+import type { RouteService } from "#delivery/handlers/routing/route-service.ts";
+import type { AlertService } from "#delivery/service/alert-service.ts";
 import type { Closers } from "#lib/closers.ts";
 import type { Suspension } from "#ownership/suspension.ts";
 import { ruleSettingsOf } from "#rules/prometheus/rule-settings.ts";

@@ -6,7 +6,7 @@
  * failed.
  */
 
-import type { AlertService } from "#delivery/alert-service.ts";
+import type { AlertService } from "#delivery/service/alert-service.ts";
 import { InProcessEngine } from "#engine/engine-host.ts";
 import type { StartOutcome, TaskDefinition } from "#engine/ports.ts";
 import type { Closers } from "#lib/closers.ts";

@@ -13,14 +13,14 @@ import type { Log } from "#lib/log.ts";
 import type { Ownership } from "#ownership/contract.ts";
 import type { Silences } from "#silences/silence.ts";
 import type { WriteBuffer } from "#storage/write-buffer.ts";
-import type { PreviousLevels } from "./accept/previous-levels.ts";
-import type { FormerReceiver } from "./former/former-receiver.ts";
-import type { HandlerRegistry } from "./handlers/handler-registry.ts";
-import type { Period } from "./late-data/past-muting.ts";
+import type { Period } from "./decision/late-data/past-muting.ts";
 import type { NotificationLog } from "./log/notification-log.ts";
+import type { PreviousLevels } from "./log/previous-levels.ts";
+import type { FormerReceiver } from "./receivers/former-receiver.ts";
+import type { HandlerRegistry } from "./receivers/handler-registry.ts";
+import type { DeletedAlerts } from "./reconcile/deleted-alerts.ts";
 import type { GroupTurns } from "./routes/group-turns.ts";
 import type { ImportedLog } from "./routes/imported-log.ts";
-import type { DeletedAlerts } from "./topics/deleted-alerts.ts";
 
 export interface DeliveryContext {
   readonly clock: Clock;

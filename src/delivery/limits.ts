@@ -121,7 +121,7 @@ export const BACKOFF_MAX_MS = 60_000;
 
 /**
  * An event that fails this often while others succeed is a suspect. See
- * `delivery/retry/receiver-backoff.ts`.
+ * `delivery/reconcile/retry/receiver-backoff.ts`.
  */
 export const SUSPECT_TRIES = 3;
 

@@ -3,9 +3,10 @@
 import type { AckDefinitions } from "#alert/acks/ack-service.ts";
 import type { TopicReads, Topics } from "#alert/ports.ts";
 import type { AckLinks } from "#auth/ack-links.ts";
-import type { DeliveryReports, HandlerDefinitions } from "#delivery/ports.ts";
+import type { DeliveryReports } from "#delivery/ports.ts";
 import type { OpenAlerts } from "#orphans/open-alerts.ts";
 import type { OrphanedAlerts } from "#orphans/orphaned-alerts.ts";
+import type { HandlerDefinitions } from "#topics/ports.ts";
 
 export interface AlertFeature {
   readonly topics: Topics;

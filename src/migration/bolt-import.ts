@@ -15,8 +15,6 @@ import { collapse, type Permission } from "#auth/permissions.ts";
 import { userKind } from "#auth/records.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import { configOverrides } from "#config/overrides/stored-override.ts";
-import { handlerKey } from "#delivery/replication/calls/handler-payloads.ts";
-import { handlerDefinitions } from "#delivery/replication/tables.ts";
 import { errorMessage } from "#lib/errors.ts";
 import { decodeGob, type GobStruct, type GobValue } from "#lib/formats/gob.ts";
 import { parseJson } from "#lib/formats/json.ts";
@@ -26,6 +24,8 @@ import { formatTime, parseTime, ZERO_TIME } from "#lib/time.ts";
 import { type BoltBucket, openBolt } from "#storage/bolt-file.ts";
 import { put, type Write } from "#storage/store.ts";
 import { NEVER, type StoredTask, taskKind, templateKind } from "#tasks/task-store.ts";
+import { handlerKey } from "#topics/calls/handler-payloads.ts";
+import { handlerDefinitions } from "#topics/tables.ts";
 
 export interface Taken {
   readonly writes: readonly Write[];

@@ -11,7 +11,7 @@ import { type Static, Type } from "@sinclair/typebox";
 import { sharedRecoveryOf } from "#alert/events/synthetic-recovery.ts";
 import { INFO, OK } from "#alert/level.ts";
 import type { Topics } from "#alert/ports.ts";
-import type { AlertService } from "#delivery/alert-service.ts";
+import type { AlertService } from "#delivery/service/alert-service.ts";
 import { mayProduceId } from "#engine/alert-node/alert-texts.ts";
 import type { EngineHost } from "#engine/ports.ts";
 import type { Cancel, Clock } from "#lib/clock.ts";

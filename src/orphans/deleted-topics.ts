@@ -9,7 +9,7 @@ import type { EventState } from "#alert/events/event.ts";
 import { sharedRecoveryOf } from "#alert/events/synthetic-recovery.ts";
 import { OK } from "#alert/level.ts";
 import { HEALTH_TOPIC, isInlineTopicId } from "#alert/topics/topic-table.ts";
-import type { AlertService } from "#delivery/alert-service.ts";
+import type { AlertService } from "#delivery/service/alert-service.ts";
 import type { InProcessEngine } from "#engine/engine-host.ts";
 import type { ReplicatedAlerts } from "#engine/replication/ports.ts";
 import { type Cancel, type Clock, every } from "#lib/clock.ts";

@@ -1,6 +1,6 @@
 /** The alert nodes of a stored script and their handlers, for a task that may not be running. */
 
-import type { AlertService } from "#delivery/alert-service.ts";
+import type { AlertService } from "#delivery/service/alert-service.ts";
 import { type AlertOptions, readAlertOptions } from "#engine/alert-node/alert-options.ts";
 import type { Language } from "#tasks/ports.ts";
 import type { StoredTask } from "#tasks/task-store.ts";

@@ -8,7 +8,7 @@ import { recoveryOf } from "#alert/events/synthetic-recovery.ts";
 import { INFO, OK } from "#alert/level.ts";
 import type { TopicReads, Topics } from "#alert/ports.ts";
 import { isInlineTopicId } from "#alert/topics/topic-table.ts";
-import type { DeletedAlerts } from "#delivery/topics/deleted-alerts.ts";
+import type { DeletedAlerts } from "#delivery/reconcile/deleted-alerts.ts";
 import type { Clock } from "#lib/clock.ts";
 import { inlineTopics } from "#tasks/inline-topics.ts";
 

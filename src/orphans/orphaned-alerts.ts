@@ -8,7 +8,6 @@
  */
 
 import { HEALTH_TOPIC, isInlineTopicId, PAGES_TOPIC } from "#alert/topics/topic-table.ts";
-import type { HandlerDefinitions } from "#delivery/ports.ts";
 import { type AlertOptions, readAlertOptions } from "#engine/alert-node/alert-options.ts";
 import { mayProduceId } from "#engine/alert-node/alert-texts.ts";
 import { taskTopics } from "#engine/alert-node/task-topics.ts";
@@ -19,6 +18,7 @@ import type { SharedTasks } from "#tasks/cluster/shared-tasks.ts";
 import type { Language } from "#tasks/ports.ts";
 import type { TaskService } from "#tasks/task-service.ts";
 import type { StoredTask } from "#tasks/task-store.ts";
+import type { HandlerDefinitions } from "#topics/ports.ts";
 import type { DeletedRules } from "./deleted-rules.ts";
 import { exclusionOf } from "./excluded-groups.ts";
 import { ORPHAN_CACHE_MAX, ORPHAN_CACHE_MS } from "./limits.ts";

@@ -8,8 +8,8 @@
 import type { AlertTimeline, TimelineOutcome } from "#alert/history/timeline.ts";
 import { INFO } from "#alert/level.ts";
 import type { TopicReads } from "#alert/ports.ts";
-import type { HandlerDefinitions, HandlerEdit } from "#delivery/ports.ts";
 import type { Clock } from "#lib/clock.ts";
+import type { HandlerDefinitions, HandlerEdit } from "#topics/ports.ts";
 import { DELETED_POLL_MS, HANDLER_DELETE_WAIT_MS } from "./limits.ts";
 import type { OpenAlert, OpenAlerts } from "./open-alerts.ts";
 import type { OrphanedAlerts } from "./orphaned-alerts.ts";

@@ -4,7 +4,7 @@ import type { EventState } from "#alert/events/event.ts";
 import { RULES_TOPIC } from "#alert/topics/topic-table.ts";
 import { READ_TIMEOUT_MS } from "#cluster/replication/limits.ts";
 import { type AskDeps, askMembers } from "#cluster/rpc/ask-members.ts";
-import { readTopics } from "#delivery/replication/calls/read-topics.ts";
+import { readTopics } from "#topics/calls/read-topics.ts";
 
 export interface PeerStates {
   readonly states: readonly EventState[];

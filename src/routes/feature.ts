@@ -1,8 +1,8 @@
 /** What routes offer to their callers. */
 
 import type { DefinitionServices } from "#apply/ports.ts";
-import type { ClusterHandlerStates } from "#delivery/replication/cluster-handler-states.ts";
-import type { RouteService } from "#delivery/routes/route-service.ts";
+import type { RouteService } from "#delivery/handlers/routing/route-service.ts";
+import type { ClusterHandlerStates } from "#delivery/reports/cluster-handler-states.ts";
 
 export interface RouteFeature {
   readonly routes: DefinitionServices["routes"] &

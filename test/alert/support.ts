@@ -14,9 +14,8 @@ import type { AlertHistory } from "#alert/history/alert-history.ts";
 import { CRITICAL, type Level } from "#alert/level.ts";
 import { option, optionsSchema } from "#alert/options/option-schema.ts";
 import type { TopicStore } from "#alert/topics/topic-store.ts";
-import { AlertService } from "#delivery/alert-service.ts";
 import { DELIVERY_LIMITS, type DeliveryLimits } from "#delivery/limits.ts";
-import { StoredTopics } from "#delivery/topics/stored-topics.ts";
+import { AlertService } from "#delivery/service/alert-service.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { type Log, type LogEntry, logTo, silentLog } from "#lib/log.ts";
 import { SeededRandom } from "#lib/random.ts";
@@ -26,6 +25,7 @@ import { aggregatedEvents, alertSteps, deferredEvents, reminders } from "#owners
 import { WriteBuffer } from "#storage/write-buffer.ts";
 import { MemoryStore } from "#test/support/memory-store.ts";
 import type { PropertyCall } from "#tick/environment.ts";
+import { StoredTopics } from "#topics/stored-topics.ts";
 
 export function event(overrides: Partial<AlertEvent> = {}): AlertEvent {
   return {

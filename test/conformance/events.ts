@@ -3,7 +3,7 @@
 import type { AlertEvent } from "#alert/events/event.ts";
 import { CRITICAL, OK } from "#alert/level.ts";
 import { DigestTexts } from "#alert/message/digest-texts.ts";
-import { digestOf } from "#delivery/grouping/digest.ts";
+import { digestOf } from "#delivery/receivers/grouping/digest.ts";
 import { event } from "../alert/support.ts";
 
 const MARKS = "_*[]<>&\n`~|#@channel";

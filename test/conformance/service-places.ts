@@ -3,8 +3,8 @@
 import { CRITICAL, OK } from "#alert/level.ts";
 import { alertView } from "#alert/message/alert-view.ts";
 import { loadConfig } from "#config/load.ts";
-import { outgoingEvent } from "#delivery/outgoing/outgoing-event.ts";
-import { messageOf } from "#delivery/outgoing/outgoing-message.ts";
+import { outgoingEvent } from "#delivery/receivers/outgoing/outgoing-event.ts";
+import { messageOf } from "#delivery/receivers/outgoing/outgoing-message.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { ZERO_TIME } from "#lib/time.ts";
 import { event } from "../alert/support.ts";

@@ -4,7 +4,7 @@
 
 import { expect, test } from "bun:test";
 import { CRITICAL, OK, WARNING } from "#alert/level.ts";
-import type { AlertService } from "#delivery/alert-service.ts";
+import type { AlertService } from "#delivery/service/alert-service.ts";
 import type { Clock } from "#lib/clock.ts";
 import { begin, newDisk } from "./people-on-call.ts";
 

@@ -2,8 +2,6 @@ import { expect, test } from "bun:test";
 import { encodeDefinition } from "#cluster/calls/payloads/definition-payloads.ts";
 import { WireError } from "#cluster/ports.ts";
 import { CALLS } from "#daemon/cluster/rpc-calls.ts";
-import { encodeHandler, handlerKey } from "#delivery/replication/calls/handler-payloads.ts";
-import { pushHandlers } from "#delivery/replication/calls/push-handlers.ts";
 import { encodePeerMessage } from "#ownership/calls/alert-payloads.ts";
 import { announceInline } from "#ownership/calls/announce-inline.ts";
 import { deliverAlerts, encodeBatch } from "#ownership/calls/deliver-alerts.ts";
@@ -13,6 +11,8 @@ import { alertCompletions, pendingAlerts } from "#ownership/tables.ts";
 import { pushTasks } from "#tasks/cluster/calls/push-tasks.ts";
 import { memberId } from "#test/cluster/rpc/fake-network.ts";
 import fc from "#test/support/fc.ts";
+import { encodeHandler, handlerKey } from "#topics/calls/handler-payloads.ts";
+import { pushHandlers } from "#topics/calls/push-handlers.ts";
 import { sampleAlert } from "./sample-alert.ts";
 
 const wire = (value: unknown): unknown => JSON.parse(JSON.stringify(value));

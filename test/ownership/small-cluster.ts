@@ -6,7 +6,7 @@
 import { type Outcome, SENT } from "#alert/handlers/outcome.ts";
 import { RpcError } from "#cluster/rpc/rpc-error.ts";
 import { type Features, startTasks } from "#daemon/features.ts";
-import type { AlertService } from "#delivery/alert-service.ts";
+import type { AlertService } from "#delivery/service/alert-service.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { silentLog } from "#lib/log.ts";
 import { SeededRandom } from "#lib/random.ts";

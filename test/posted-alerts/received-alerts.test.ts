@@ -4,7 +4,6 @@ import { expect, test } from "bun:test";
 import { type AlertEvent, dataTimeOf, eventKey, eventOf } from "#alert/events/event.ts";
 import { levelName } from "#alert/level.ts";
 import { TopicTable } from "#alert/topics/topic-table.ts";
-import { NULL_TOPIC_STORE } from "#delivery/topics/stored-topics.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { formatTime, type Time } from "#lib/time.ts";
 import { PeerLeases } from "#posted-alerts/calls/read-leases.ts";
@@ -15,6 +14,7 @@ import { DEFAULT_RULE_SETTINGS } from "#rules/prometheus/rule-settings.ts";
 import { levelOfSeverity } from "#rules/prometheus/severity.ts";
 import { FakeNetwork } from "#test/cluster/rpc/fake-network.ts";
 import { MemoryStore } from "#test/support/memory-store.ts";
+import { NULL_TOPIC_STORE } from "#topics/stored-topics.ts";
 
 const START_MS = Date.parse("2026-03-01T10:00:00Z");
 const MINUTE_MS = 60_000;

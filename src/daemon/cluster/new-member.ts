@@ -6,9 +6,9 @@
  */
 
 import { REPLICATION_STATE, secretState, sharedState } from "#cluster/replication/tables.ts";
-import { handlerState } from "#delivery/replication/tables.ts";
 import { remove, type Store } from "#storage/store.ts";
 import { taskState } from "#tasks/cluster/tables.ts";
+import { handlerState } from "#topics/tables.ts";
 
 export async function forgetCluster(store: Store): Promise<void> {
   const kinds = [handlerState, taskState, sharedState, secretState].filter((kind) =>

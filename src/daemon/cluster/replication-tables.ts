@@ -6,8 +6,8 @@ import {
   sharedRecords,
   sharedState,
 } from "#cluster/replication/tables.ts";
-import { handlerDefinitions, handlerState } from "#delivery/replication/tables.ts";
 import { taskDefinitions, taskState } from "#tasks/cluster/tables.ts";
+import { handlerDefinitions, handlerState } from "#topics/tables.ts";
 
 export const REPLICATION_KINDS = [
   handlerDefinitions,

@@ -30,14 +30,8 @@ import { syncKey } from "#cluster/calls/sync-key.ts";
 import { syncSecrets } from "#cluster/calls/sync-secrets.ts";
 import { syncShared } from "#cluster/calls/sync-shared.ts";
 import type { Call } from "#cluster/rpc/define-call.ts";
-import { digestTopics } from "#delivery/replication/calls/digest-topics.ts";
-import { probeOwner } from "#delivery/replication/calls/probe-owner.ts";
-import { pushHandlers } from "#delivery/replication/calls/push-handlers.ts";
-import { readHandlerStates } from "#delivery/replication/calls/read-handler-states.ts";
-import { readLastFirings } from "#delivery/replication/calls/read-last-firings.ts";
-import { readTopics } from "#delivery/replication/calls/read-topics.ts";
-import { syncHandlers } from "#delivery/replication/calls/sync-handlers.ts";
-import { syncTopic } from "#delivery/replication/calls/sync-topic.ts";
+import { readHandlerStates } from "#delivery/reports/calls/read-handler-states.ts";
+import { readLastFirings } from "#delivery/routes/calls/read-last-firings.ts";
 import { checkMembers } from "#health/calls/check-members.ts";
 import { memberFacts } from "#health/calls/member-facts.ts";
 import { reportHealthIssues } from "#health/calls/report-troubles.ts";
@@ -52,6 +46,12 @@ import { askTasks } from "#tasks/cluster/calls/ask-tasks.ts";
 import { pushTasks } from "#tasks/cluster/calls/push-tasks.ts";
 import { sharePeriods } from "#tasks/cluster/calls/share-periods.ts";
 import { syncTasks } from "#tasks/cluster/calls/sync-tasks.ts";
+import { digestTopics } from "#topics/calls/digest-topics.ts";
+import { probeOwner } from "#topics/calls/probe-owner.ts";
+import { pushHandlers } from "#topics/calls/push-handlers.ts";
+import { readTopics } from "#topics/calls/read-topics.ts";
+import { syncHandlers } from "#topics/calls/sync-handlers.ts";
+import { syncTopic } from "#topics/calls/sync-topic.ts";
 
 export const CALLS: readonly Call[] = [
   deliverAlerts, // 1

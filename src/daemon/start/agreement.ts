@@ -1,7 +1,7 @@
 /** Opens the service that lets this member's tasks catch up with those of other members. */
 
 import { Agreement } from "#agreement/agreement.ts";
-import type { AlertService } from "#delivery/alert-service.ts";
+import type { AlertService } from "#delivery/service/alert-service.ts";
 import type { InProcessEngine } from "#engine/engine-host.ts";
 import type { Closers } from "#lib/closers.ts";
 import type { TaskRunners } from "#tasks/cluster/task-runners.ts";

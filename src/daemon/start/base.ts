@@ -18,12 +18,11 @@ import type { DaemonConfig } from "#config/daemon-config.ts";
 import { ConfigService } from "#config/overrides/overrides.ts";
 import { configOverrides } from "#config/overrides/stored-override.ts";
 import { splitAddress } from "#config/sections/shared.ts";
-import { chatMessages } from "#delivery/chat/chat-message.ts";
-import { lateAlerts } from "#delivery/late-data/late-alerts-table.ts";
+import { lateAlerts } from "#delivery/decision/late-data/late-alerts-table.ts";
 import { LOG_KINDS } from "#delivery/log/log-rows.ts";
 import { probedHosts } from "#delivery/queue/probed-hosts-table.ts";
+import { chatMessages } from "#delivery/receivers/chat/chat-message.ts";
 import { GROUP_KINDS } from "#delivery/routes/group-tables.ts";
-import { ARCHIVE_KINDS } from "#delivery/topics/resolved-archive.ts";
 import { backupTimes } from "#health/doctor/production.ts";
 import {
   backupSettings,
@@ -57,6 +56,7 @@ import { unreadableRows } from "#storage/unreadable/unreadable-rows.ts";
 import { engineRuns } from "#tasks/snapshots/engine-run.ts";
 import { nodeSnapshots, snapshotSegments } from "#tasks/snapshots/node-snapshots.ts";
 import { taskKind, templateKind } from "#tasks/task-store.ts";
+import { ARCHIVE_KINDS } from "#topics/resolved-archive.ts";
 import { forgetCluster } from "../cluster/new-member.ts";
 import { REPLICATION_KINDS } from "../cluster/replication-tables.ts";
 import { Identity } from "../process/identity.ts";

@@ -2,8 +2,8 @@
 
 import type { Level } from "#alert/level.ts";
 import { routeLevels } from "#alertmanager/route-levels.ts";
+import type { RouteService } from "#delivery/handlers/routing/route-service.ts";
 import { levelOfHandler } from "#delivery/reports/paged-levels.ts";
-import type { RouteService } from "#delivery/routes/route-service.ts";
 import { rotaFindings } from "#health/doctor/rota-findings.ts";
 import { addressEntries } from "#oncall/entered-addresses.ts";
 import { calendarLinks } from "#oncall/ical/calendar-links.ts";

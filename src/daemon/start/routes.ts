@@ -4,7 +4,7 @@ import { alertmanagerConfigs, teamConfigs } from "#alertmanager/source.ts";
 import { CAPABILITIES } from "#cluster/capabilities/capabilities.ts";
 import { newestReleaseWithout } from "#cluster/capabilities/peer-capabilities.ts";
 import type { ClusterView } from "#cluster/ports.ts";
-import { RouteService } from "#delivery/routes/route-service.ts";
+import { RouteService } from "#delivery/handlers/routing/route-service.ts";
 import { taskKind } from "#tasks/task-store.ts";
 import type { Member } from "../member.ts";
 import { unsupported } from "../member.ts";

@@ -10,7 +10,7 @@ import {
   SILENCE_PREFIX,
 } from "#alert/traces/trace-reasons.ts";
 import { SUSPENDED } from "#silences/silence.ts";
-import type { EndReason } from "../dispatch/notification.ts";
+import type { EndReason } from "../receivers/notification.ts";
 import type { Decision, IdleReason, SendReason, WaitReason } from "./due.ts";
 import type { RecordSituation } from "./situation.ts";
 

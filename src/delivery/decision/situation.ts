@@ -20,10 +20,10 @@ import type { DeliveryContext } from "../context.ts";
 import { type Plan, planOf } from "../escalation/plan.ts";
 import { type ReturnNotice, returnNoticeOf } from "../escalation/return-notice.ts";
 import { stateFor } from "../escalation/silent-recoveries.ts";
-import { formerOf } from "../former/former-receiver.ts";
-import type { ActiveHandler } from "../handlers/active-handler.ts";
 import { CLOCK_SKEW_MS, INHIBIT_QUEUED_AFTER_MS, TIMER_TOLERANCE_MS } from "../limits.ts";
 import { type LogRecord, otherLevel } from "../log/record.ts";
+import type { ActiveHandler } from "../receivers/active-handler.ts";
+import { formerOf } from "../receivers/former-receiver.ts";
 import type { SendReason, Situation } from "./due.ts";
 
 const NEVER = Number.POSITIVE_INFINITY;

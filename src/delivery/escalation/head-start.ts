@@ -10,8 +10,8 @@ import type { EscalationStep } from "#alert/escalation/escalation-policy.ts";
 import type { OriginalEvent } from "#alert/events/event.ts";
 import { type Level, OK } from "#alert/level.ts";
 import type { DeliveryContext } from "../context.ts";
-import type { ActiveHandler } from "../handlers/active-handler.ts";
 import type { LogRecord } from "../log/record.ts";
+import type { ActiveHandler } from "../receivers/active-handler.ts";
 import { isForLevel } from "./planned-pages.ts";
 
 /** Returns the handler's delay if the incident outlasted it, or else 0. */

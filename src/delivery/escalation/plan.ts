@@ -7,9 +7,9 @@
 
 import type { EscalationOrder, OnCallPosition } from "#alert/escalation/escalation-policy.ts";
 import type { FirstPage, SentPage } from "#ownership/contract.ts";
-import type { ActiveHandler } from "../handlers/active-handler.ts";
 import { RECONCILE_TICK_MS, STEP_GATHER_MS, UNDELIVERED_RETRY_MS } from "../limits.ts";
 import { AT_ONCE, type LogRecord } from "../log/record.ts";
+import type { ActiveHandler } from "../receivers/active-handler.ts";
 import { type Ongoing, ongoingOf } from "./ongoing.ts";
 import { pageRepeatMs } from "./page-repeats.ts";
 import {

@@ -9,7 +9,7 @@ import { type Level, OK } from "#alert/level.ts";
 import { type EventMatch, MATCHES_ALL } from "#alert/options/match.ts";
 import { LEFT_TO_ROUTES } from "#alert/traces/trace-reasons.ts";
 import type { DeliveryContext } from "../context.ts";
-import type { ActiveHandler } from "./active-handler.ts";
+import type { ActiveHandler } from "../receivers/active-handler.ts";
 
 interface DedupContext extends Pick<DeliveryContext, "clock" | "routing"> {
   readonly registry: Pick<DeliveryContext["registry"], "findToSend" | "of">;

@@ -13,15 +13,15 @@ import { OK } from "#alert/level.ts";
 import { tinyDuration } from "#alert/options/options.ts";
 import { PAGES_TOPIC } from "#alert/topics/topic-table.ts";
 import type { PropertyCall, PropertySpec } from "#tick/environment.ts";
-import type { DeliveryComponents } from "../components.ts";
+import type { HandlerTable } from "#topics/ports.ts";
 import type { DeliveryContext } from "../context.ts";
-import type { Notification } from "../dispatch/notification.ts";
+import type { DeliveryComponents } from "../dispatch/components.ts";
 import { OnCallHandlers } from "../oncall/oncall-handlers.ts";
-import type { HandlerTable } from "../ports.ts";
-import type { ActiveHandler } from "./active-handler.ts";
+import type { ActiveHandler } from "../receivers/active-handler.ts";
+import { inlineId } from "../receivers/inline-handler-ids.ts";
+import type { Notification } from "../receivers/notification.ts";
 import { GlobalHandlerDedup } from "./global-handler-dedup.ts";
 import { GlobalTopicHandlers } from "./global-topic-handlers.ts";
-import { inlineId } from "./inline-handler-ids.ts";
 
 /** The functions that attach handlers without a definition, such as those of people on call. */
 export interface Attaching extends Pick<DeliveryContext, "clock" | "log"> {

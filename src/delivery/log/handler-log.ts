@@ -3,8 +3,8 @@
 import { FORMER_PREFIX } from "#alert/handlers/receiver-name.ts";
 import type { StoredDefinition } from "#alert/handlers/stored-definition.ts";
 import { isInlineTopicId } from "#alert/topics/topic-table.ts";
-import type { FormerReceiver } from "../former/former-receiver.ts";
-import type { ActiveHandler } from "../handlers/active-handler.ts";
+import type { ActiveHandler } from "../receivers/active-handler.ts";
+import type { FormerReceiver } from "../receivers/former-receiver.ts";
 import type { LogRecord } from "./record.ts";
 
 export class HandlerLog {

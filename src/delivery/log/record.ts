@@ -15,7 +15,7 @@ import type { HeapTimer } from "#lib/timer-heap.ts";
 import type { LogEntry, Sent } from "#ownership/contract.ts";
 import type { Decision, Situation } from "../decision/due.ts";
 import { PAGE_OVERDUE_MS } from "../limits.ts";
-import type { Retry } from "../retry/receiver-backoff.ts";
+import type { Retry } from "../reconcile/retry/receiver-backoff.ts";
 import type { OwnRequest, RequestInFlight } from "./crossed-requests.ts";
 import type { Displaced } from "./displaced.ts";
 import type { HandlerLog } from "./handler-log.ts";

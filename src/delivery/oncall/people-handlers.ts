@@ -24,9 +24,9 @@ import {
 import type { ShiftNotificationSender } from "#oncall/notifications/shift-notification-service.ts";
 import type { Ownership } from "#ownership/contract.ts";
 import { escapeHtml } from "#template/html/escapes.ts";
-import type { ActiveHandler } from "../handlers/active-handler.ts";
 import type { Attaching } from "../handlers/handler-manager.ts";
-import { sendOnce } from "../reports/handler-tests.ts";
+import type { ActiveHandler } from "../receivers/active-handler.ts";
+import { sendOnce } from "../receivers/handler-tests.ts";
 
 export interface PeopleHandlersDeps extends Attaching {
   ownership(): Pick<Ownership, "isHomeOwner" | "lastSent" | "sendDeferred"> | undefined;

@@ -10,9 +10,9 @@ import type { DeliveryContext } from "../context.ts";
 import { unlessMuted } from "../decision/due.ts";
 import { explain, inhibited } from "../decision/explain.ts";
 import { RecordSituation } from "../decision/situation.ts";
-import type { ActiveHandler } from "../handlers/active-handler.ts";
 import { LogRecord } from "../log/record.ts";
 import type { Reach } from "../ports.ts";
+import type { ActiveHandler } from "../receivers/active-handler.ts";
 import { type Path, pathsOf, scriptHandlers } from "./recipients.ts";
 
 const NO_HANDLER: Obstacle = { cause: "no-handler", text: "no route or handler takes the topic" };

@@ -8,10 +8,10 @@ import { type MatchVerdict, matchValues } from "#alert/options/match.ts";
 import { isInlineTopicId, RULES_TOPIC } from "#alert/topics/topic-table.ts";
 import { formatSteps } from "#domain/escalation-steps.ts";
 import type { DeliveryContext } from "../context.ts";
+import { forecast } from "../decision/forecast.ts";
 import { startEscalation } from "../escalation/timers.ts";
-import type { ActiveHandler } from "../handlers/active-handler.ts";
 import { LogRecord } from "../log/record.ts";
-import { forecast } from "./forecast.ts";
+import type { ActiveHandler } from "../receivers/active-handler.ts";
 
 /** A handler that an alert comes to, with the event as that handler gets it. */
 export interface Path {

@@ -4,15 +4,15 @@ import { RULES_TOPIC } from "#alert/events/event.ts";
 import type { Waiting } from "#alert/handlers/waits.ts";
 import type { PlannedStep } from "#alert/history/timeline.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
-import type { DeliveryComponents } from "../components.ts";
 import type { DeliveryContext } from "../context.ts";
 import { due } from "../decision/due.ts";
-import type { Reconciler } from "../decision/reconciler.ts";
+import { forecast, subjectsOf } from "../decision/forecast.ts";
 import { RecordSituation } from "../decision/situation.ts";
+import type { DeliveryComponents } from "../dispatch/components.ts";
 import type { HandlerLog } from "../log/handler-log.ts";
-import { handlerKey } from "../retry/receiver-backoff.ts";
+import type { Reconciler } from "../reconcile/reconciler.ts";
+import { handlerKey } from "../reconcile/retry/receiver-backoff.ts";
 import type { GroupWait } from "../routes/group-reports.ts";
-import { forecast, subjectsOf } from "./forecast.ts";
 
 export interface DeferredCounts {
   /** Notifications that wait for anything but an unreachable receiver. */

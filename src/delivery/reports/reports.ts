@@ -19,9 +19,8 @@ import { SENT_ELSEWHERE } from "#alert/traces/trace-reasons.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
 import type { PropertyCall } from "#tick/environment.ts";
-import type { DeliveryComponents } from "../components.ts";
 import type { DeliveryContext } from "../context.ts";
-import type { ActiveHandler } from "../handlers/active-handler.ts";
+import type { DeliveryComponents } from "../dispatch/components.ts";
 import type { HandlerManager } from "../handlers/handler-manager.ts";
 import { IDLE_CONTACT_METRICS_MAX } from "../limits.ts";
 import type {
@@ -32,10 +31,11 @@ import type {
   HandlerOmission,
   Reach,
 } from "../ports.ts";
-import { handlerStatesOf, type PastAttempts } from "../receivers/handler-states.ts";
-import { handlerKey } from "../retry/receiver-backoff.ts";
+import type { ActiveHandler } from "../receivers/active-handler.ts";
+import { testHandler } from "../receivers/handler-tests.ts";
+import { handlerKey } from "../reconcile/retry/receiver-backoff.ts";
 import { draftRecipients } from "./draft-recipients.ts";
-import { testHandler } from "./handler-tests.ts";
+import { handlerStatesOf, type PastAttempts } from "./handler-states.ts";
 import type { KindCounts } from "./kind-counts.ts";
 import type { LocalHistory } from "./past-outcomes.ts";
 import { reachOf } from "./reach.ts";

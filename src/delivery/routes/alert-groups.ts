@@ -18,7 +18,7 @@ import { digestOf } from "#cluster/placement/ranking.ts";
 import { type HeapTimer, TimerHeap } from "#lib/timer-heap.ts";
 import { put, remove } from "#storage/store.ts";
 import type { DeliveryContext } from "../context.ts";
-import type { Period } from "../late-data/past-muting.ts";
+import type { Period } from "../decision/late-data/past-muting.ts";
 import { GROUP_GATHER_MS, INCIDENT_ALERTS_MAX } from "../limits.ts";
 import { type AlertInstance, instanceOf, isFiringAt } from "./alert-instances.ts";
 import { hashOf } from "./group-entry.ts";

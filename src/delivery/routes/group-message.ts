@@ -21,7 +21,7 @@ import { GROUP_REQUEST_TIMEOUT_MS } from "#alertmanager/limits.ts";
 
 import type { Route } from "#alertmanager/routes.ts";
 import { ZERO_TIME } from "#lib/time.ts";
-import type { Addresses } from "../outgoing/outgoing-event.ts";
+import type { Addresses } from "../receivers/outgoing/outgoing-event.ts";
 import type { AlertGroup } from "./alert-groups.ts";
 import type { PlannedAlert } from "./planned-alerts.ts";
 

@@ -8,11 +8,11 @@ import { linkTagsOf } from "#alertmanager/group-link.ts";
 import { aheadMs } from "#cluster/clock-difference.ts";
 import { type Cancel, every } from "#lib/clock.ts";
 import type { Completion, EventSink, SendEnd, SendResult } from "#ownership/contract.ts";
-import type { AlertState, MessageGroup } from "../chat/chat-message.ts";
-import type { Listing } from "../chat/message-updates.ts";
 import type { DeliveryContext } from "../context.ts";
 import { stopped } from "../decision/explain.ts";
 import { GROUP_GATHER_MS, SWEEP_INTERVAL_MS } from "../limits.ts";
+import type { AlertState, MessageGroup } from "../receivers/chat/chat-message.ts";
+import type { Listing } from "../receivers/chat/message-updates.ts";
 import type { AlertGroup } from "./alert-groups.ts";
 import {
   authorOf,

@@ -16,10 +16,10 @@ import type { Routable } from "#alertmanager/routed-topics.ts";
 import { errorMessage } from "#lib/errors.ts";
 import type { DeliveryContext } from "../context.ts";
 import { type Explanation, GIVEN_UP } from "../decision/explain.ts";
-import type { ActiveHandler } from "../handlers/active-handler.ts";
-import { type LateFiring, wasDue } from "../late-data/late-firings.ts";
-import { afterDelay, wasSilenced, withEarlier } from "../late-data/past-muting.ts";
+import { type LateFiring, wasDue } from "../decision/late-data/late-firings.ts";
+import { afterDelay, wasSilenced, withEarlier } from "../decision/late-data/past-muting.ts";
 import { DEFERRED_AGE_MAX_MS, DELETED_HANDLER_KEPT_MS } from "../limits.ts";
+import type { ActiveHandler } from "../receivers/active-handler.ts";
 import {
   type AlertGroup,
   AlertGroups,

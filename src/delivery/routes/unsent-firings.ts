@@ -2,9 +2,9 @@
 
 import { isLater } from "#alert/events/incident.ts";
 import type { DeliveryContext } from "../context.ts";
-import type { UnsentFiring } from "../replication/calls/read-last-firings.ts";
 import { type GroupedAlert, rowKey } from "./alert-groups.ts";
 import { instanceOf } from "./alert-instances.ts";
+import type { UnsentFiring } from "./calls/read-last-firings.ts";
 import { alertsOf } from "./planned-alerts.ts";
 import type { RouteGroups } from "./route-groups.ts";
 

@@ -14,13 +14,13 @@ import type { SharedOverrides } from "#config/overrides/shared-overrides.ts";
 import { PROMETHEUS_URL } from "#config/sections/prometheus.ts";
 import { protocolMismatches } from "#config/subscription-protocol.ts";
 import { sortedDeep } from "#definitions/definition.ts";
-import type { HandlerDefinitions } from "#delivery/ports.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import { formatDbrp } from "#model/dbrp.ts";
 import type { ContactMethodDefinition } from "#oncall/person.ts";
 import type { SharedTasks } from "#tasks/cluster/shared-tasks.ts";
 import type { TaskService } from "#tasks/task-service.ts";
 import type { TemplateService } from "#tasks/template-service.ts";
+import type { HandlerDefinitions } from "#topics/ports.ts";
 import type { Inventory } from "./inventory.ts";
 import type { Defined } from "./missing-capabilities.ts";
 

@@ -10,9 +10,8 @@ import type { AlertEvent } from "#alert/events/event.ts";
 import type { HandlerKind } from "#alert/handlers/handler.ts";
 import { SENT } from "#alert/handlers/outcome.ts";
 import { type Level, OK } from "#alert/level.ts";
-import { AlertService } from "#delivery/alert-service.ts";
-import { NULL_TOPIC_STORE } from "#delivery/topics/stored-topics.ts";
-import { UNCONNECTED } from "#delivery/unconnected-ownership.ts";
+import { AlertService } from "#delivery/service/alert-service.ts";
+import { UNCONNECTED } from "#delivery/service/unconnected-ownership.ts";
 import { InProcessEngine } from "#engine/engine-host.ts";
 import type { SideloadSource } from "#engine/io-ports.ts";
 import type { AnyNodeSpec } from "#engine/node.ts";
@@ -25,6 +24,7 @@ import type { Time } from "#lib/time.ts";
 import { SeriesTable } from "#model/series-table.ts";
 import type { Ownership } from "#ownership/contract.ts";
 import type { TickEnvironment } from "#tick/environment.ts";
+import { NULL_TOPIC_STORE } from "#topics/stored-topics.ts";
 import { OfflinePorts } from "./offline-ports.ts";
 
 /** The registries and functions that offline runs need. They can be reused across runs. */

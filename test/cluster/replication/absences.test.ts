@@ -4,8 +4,6 @@ import { expect, test } from "bun:test";
 import { Type } from "@sinclair/typebox";
 import { SharedRecords } from "#cluster/replication/shared/shared-records.ts";
 import { secretRecords, sharedRecords } from "#cluster/replication/tables.ts";
-import { HandlerReplication } from "#delivery/replication/handler-replication.ts";
-import { handlerDefinitions } from "#delivery/replication/tables.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { silentLog } from "#lib/log.ts";
 import { SeededRandom } from "#lib/random.ts";
@@ -15,6 +13,8 @@ import { taskDefinitions } from "#tasks/cluster/tables.ts";
 import { TaskReplication } from "#tasks/cluster/task-replication.ts";
 import { FakeNetwork, memberId, promises } from "#test/cluster/rpc/fake-network.ts";
 import { MemoryStore } from "#test/support/memory-store.ts";
+import { HandlerReplication } from "#topics/handler-replication.ts";
+import { handlerDefinitions } from "#topics/tables.ts";
 
 const note = { name: "note", idOf: ({ id }) => id, schema: Type.Object({ id: Type.String() }) };
 const KINDS = [sharedRecord(note), sharedRecord({ ...note, isSecret: true })];

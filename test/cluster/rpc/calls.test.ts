@@ -16,18 +16,15 @@ import type {
 } from "#cluster/calls/payloads/record-payloads.ts";
 import { decodePayload, encodePayload } from "#cluster/rpc/codec.ts";
 import { CALLS } from "#daemon/cluster/rpc-calls.ts";
-import { encodeHandler } from "#delivery/replication/calls/handler-payloads.ts";
-import { encodeUnsentFirings } from "#delivery/replication/calls/read-last-firings.ts";
-import { encodeReadResponse } from "#delivery/replication/calls/read-topics.ts";
-import {
-  encodeSyncTopicRequest,
-  encodeSyncTopicResponse,
-} from "#delivery/replication/calls/sync-topic.ts";
+import { encodeUnsentFirings } from "#delivery/routes/calls/read-last-firings.ts";
 import { encodeBatch } from "#ownership/calls/deliver-alerts.ts";
 import { encodeLogSyncResponse } from "#ownership/calls/pull-completions.ts";
 import { silenceRecords } from "#silences/calls/silence-payloads.ts";
 import type { SilenceChange } from "#silences/silence.ts";
 import { encodeTaskResponse } from "#tasks/cluster/calls/ask-tasks.ts";
+import { encodeHandler } from "#topics/calls/handler-payloads.ts";
+import { encodeReadResponse } from "#topics/calls/read-topics.ts";
+import { encodeSyncTopicRequest, encodeSyncTopicResponse } from "#topics/calls/sync-topic.ts";
 
 interface Sample {
   readonly call: string;

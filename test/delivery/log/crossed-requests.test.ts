@@ -1,11 +1,11 @@
 import { describe, expect, test } from "bun:test";
 import { BEFORE_ALL } from "#alert/events/event.ts";
 import { CRITICAL, OK, WARNING } from "#alert/level.ts";
-import { NotificationGroup } from "#delivery/grouping/notification-group.ts";
 import { CROSSED_REQUEST_WINDOW_MS } from "#delivery/limits.ts";
 import { followsOf } from "#delivery/log/crossed-requests.ts";
 import { NotificationLog } from "#delivery/log/notification-log.ts";
 import { LogRecord } from "#delivery/log/record.ts";
+import { NotificationGroup } from "#delivery/receivers/grouping/notification-group.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { logTo } from "#lib/log.ts";
 import { encodeLogEntry, readLogEntry } from "#ownership/protocol/log-entry.ts";

@@ -2,7 +2,6 @@
 
 import { expect, test } from "bun:test";
 import { CRITICAL, OK } from "#alert/level.ts";
-import { notificationOf } from "#delivery/dispatch/notification.ts";
 import {
   DELIVERY_LIMITS,
   GROUP_REQUEST_WEIGHT,
@@ -11,7 +10,8 @@ import {
 import { HandlerQueue } from "#delivery/queue/handler-queue.ts";
 import { PriorityQueue } from "#delivery/queue/priority.ts";
 import { ReceiverQueues } from "#delivery/queue/receiver-queue.ts";
-import { RetryBudget } from "#delivery/retry/retry-budget.ts";
+import { notificationOf } from "#delivery/receivers/notification.ts";
+import { RetryBudget } from "#delivery/reconcile/retry/retry-budget.ts";
 import { VirtualClock } from "#lib/clock.ts";
 import { silentLog } from "#lib/log.ts";
 import { event } from "../../alert/support.ts";

@@ -3,7 +3,7 @@
 import { expect, spyOn, test } from "bun:test";
 import { SENT } from "#alert/handlers/outcome.ts";
 import { CRITICAL, OK, WARNING } from "#alert/level.ts";
-import { messageOf } from "#delivery/outgoing/outgoing-message.ts";
+import { messageOf } from "#delivery/receivers/outgoing/outgoing-message.ts";
 import { oncall as oncallKind } from "#handlers/kinds/oncall.ts";
 import { LINK_NOTE_LENGTH_MAX, LINK_NOTES_MAX } from "#incidents/limits.ts";
 import { readInterruptions } from "#oncall/report/read-interruptions.ts";

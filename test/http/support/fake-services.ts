@@ -15,7 +15,6 @@ import { AckLinks } from "#auth/ack-links.ts";
 import { CAPABILITIES } from "#cluster/capabilities/capabilities.ts";
 import type { ClusterView, MemberId, Membership, MemberView } from "#cluster/ports.ts";
 import { formatJsonLine, formatLogfmt } from "#daemon/log/log-format.ts";
-import type { HandlerDefinitions, HandlerEdit } from "#delivery/ports.ts";
 import { Admission } from "#engine/overload/admission.ts";
 import { OverloadRecord } from "#engine/overload/overload-record.ts";
 import type {
@@ -47,6 +46,7 @@ import { tablesOf, WELL } from "#test/oncall/oncall-site.ts";
 import { MemoryStore } from "#test/support/memory-store.ts";
 import { fakeLanguage } from "#test/tasks/fake-language.ts";
 import { loneTaskServices } from "#test/tasks/lone-task-services.ts";
+import type { HandlerDefinitions, HandlerEdit } from "#topics/ports.ts";
 import { loneParts } from "./lone-parts.ts";
 
 export const CLUSTER_ID = "0b1c5e0e-7a1e-4b53-9a2e-2b8b7a3c1d11";

@@ -1,11 +1,11 @@
 /** The real service of `alertmanager.yml`, on an alert service of its own that gets no events. */
 
 import { alertmanagerConfigs, teamConfigs } from "#alertmanager/source.ts";
-import { AlertService } from "#delivery/alert-service.ts";
-import { RouteService } from "#delivery/routes/route-service.ts";
-import { NULL_TOPIC_STORE } from "#delivery/topics/stored-topics.ts";
+import { RouteService } from "#delivery/handlers/routing/route-service.ts";
+import { AlertService } from "#delivery/service/alert-service.ts";
 import { HANDLER_KINDS } from "#handlers/kinds/registry.ts";
 import { MemoryTable } from "#test/alert/shared-table.ts";
+import { NULL_TOPIC_STORE } from "#topics/stored-topics.ts";
 import type { LoneBase } from "./lone-parts.ts";
 
 export function loneRoutes(

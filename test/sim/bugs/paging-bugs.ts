@@ -11,7 +11,7 @@ export const PAGING_BUGS: Readonly<Record<string, Bug>> = {
   // 8c1d6d749
   "backlog-pages-nobody": bug(
     "group=false fallback=pagerduty: 0 warn, 8 backlog, 438 crit, 458 backlog, 888 backlog, 988 crit, 996 replace, 1606 crit, 2216 backlog",
-    "delivery/late-data/caught-up-events.ts",
+    "delivery/decision/late-data/caught-up-events.ts",
     "  ended: readonly LateFiring[],\n): boolean {",
     "  ended: readonly LateFiring[],\n): boolean { return false;",
   ),
@@ -116,7 +116,7 @@ export const PAGING_BUGS: Readonly<Record<string, Bug>> = {
   // 2143f5215
   "page-omits-upcoming-alerts": bug(
     "route=all fallback=hook caller=ben: 0 late bravo, 280 button delta, 380 button delta, 660 crit delta, 940 crit, 942 button bravo, 1262 button, 1362 replace bravo, 1792 crit",
-    "delivery/grouping/grouper.ts",
+    "delivery/receivers/grouping/grouper.ts",
     "const upcoming = this.#upcoming(group, sent);",
     "const upcoming = [];",
   ),

@@ -5,7 +5,7 @@ import type { ClusterSettings } from "#config/cluster-settings.ts";
 import type { DaemonConfig } from "#config/daemon-config.ts";
 import { startTasks } from "#daemon/features.ts";
 import type { Tasks } from "#daemon/start/tasks.ts";
-import type { AlertService } from "#delivery/alert-service.ts";
+import type { AlertService } from "#delivery/service/alert-service.ts";
 import type { InProcessEngine } from "#engine/engine-host.ts";
 import type { BatchSource, IoPorts } from "#engine/io-ports.ts";
 import { oncall } from "#handlers/kinds/oncall.ts";

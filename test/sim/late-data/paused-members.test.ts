@@ -1,8 +1,8 @@
 /** Escalations across a pause of the process. Times are seconds since the first point. */
 
 import { expect, spyOn, test } from "bun:test";
-import { TopicSync } from "#delivery/replication/topic-sync.ts";
 import { repeats } from "#test/support/tier.ts";
+import { TopicSync } from "#topics/topic-sync.ts";
 import { hook, Site } from "../edits/site.ts";
 import { DBRP } from "../histories/definitions.ts";
 import { serverOf } from "../histories/sim-cluster.ts";
