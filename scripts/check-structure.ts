@@ -9,6 +9,7 @@
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { scriptArguments } from "./arguments.ts";
+import { layerErrors } from "./lib/delivery-layers.ts";
 import { manualErrors } from "./lib/manual/checks.ts";
 import { generateManual } from "./lib/manual/generate.ts";
 import { generatePageList } from "./lib/manual/page-list.ts";
@@ -487,6 +488,12 @@ export function checkStructure(write: boolean): {
     for (const { path } of imports) imported.add(targetOf(file, path));
     const module = moduleOf(file);
     dependencies.set(module, (dependencies.get(module) ?? new Set()).union(used));
+    findings.push(
+      ...layerErrors(
+        file,
+        imports.map(({ path }) => targetOf(file, path)),
+      ),
+    );
     checkBans(file, text);
     checkFile(file, text);
   }

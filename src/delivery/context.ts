@@ -1,9 +1,13 @@
-/** What the parts of delivery share. */
+/**
+ * What the parts of delivery share. `routes/context.ts` and `reconcile/context.ts` add what only
+ * the higher layers may see. All three describe one object, whose fields change: never copy it.
+ */
 
 import type { Acknowledgements } from "#alert/acks/acknowledgement.ts";
 import type { DeliveryFailures } from "#alert/acks/delivery-failures.ts";
 import type { AlertEvent, EventState } from "#alert/events/event.ts";
 import type { Routed } from "#alert/handlers/handler-kinds.ts";
+import type { OtherTopics } from "#alert/ports.ts";
 import type { TopicTable } from "#alert/topics/topic-table.ts";
 import type { Trace } from "#alert/traces/trace.ts";
 import type { Routable } from "#alertmanager/routed-topics.ts";
@@ -13,14 +17,10 @@ import type { Log } from "#lib/log.ts";
 import type { Ownership } from "#ownership/contract.ts";
 import type { Silences } from "#silences/silence.ts";
 import type { WriteBuffer } from "#storage/write-buffer.ts";
-import type { Period } from "./decision/late-data/past-muting.ts";
 import type { NotificationLog } from "./log/notification-log.ts";
 import type { PreviousLevels } from "./log/previous-levels.ts";
 import type { FormerReceiver } from "./receivers/former-receiver.ts";
 import type { HandlerRegistry } from "./receivers/handler-registry.ts";
-import type { DeletedAlerts } from "./reconcile/deleted-alerts.ts";
-import type { GroupTurns } from "./routes/group-turns.ts";
-import type { ImportedLog } from "./routes/imported-log.ts";
 
 export interface DeliveryContext {
   readonly clock: Clock;
@@ -37,19 +37,17 @@ export interface DeliveryContext {
   /** By topic and receiver key. */
   readonly formers: Map<string, Map<string, FormerReceiver>>;
   /** Set after the start, before the first event is accepted. */
-  ownership: Ownership;
-  others: OtherOwners;
-  importedLog?: ImportedLog;
-  deleted?: DeletedAlerts;
-  inhibition: Inhibition;
-  confirmation: Confirmation;
+  readonly ownership: Ownership;
+  readonly others: OtherOwners;
+  readonly inhibition: Inhibition;
+  readonly confirmation: Confirmation;
   /** See `Standing`. */
-  doubtedMembers: () => Pick<ReadonlySet<string>, "has" | "size">;
-  routing: Routing;
+  readonly doubtedMembers: () => Pick<ReadonlySet<string>, "has" | "size">;
+  readonly routing: Routing;
 }
 
-/** What the groups of routes need of the other members. */
-export interface OtherOwners {
+/** What delivery needs of the other members. */
+export interface OtherOwners extends Partial<OtherTopics> {
   /** Fetches newer topic states, for a second at most. Never rejects. */
   refresh(): Promise<void>;
   /** True if an acting regular owner of the topic takes a turn for each alert of a group. */
@@ -58,12 +56,6 @@ export interface OtherOwners {
   omitSilentRecoveries(): boolean;
 }
 
-export const NO_OTHERS: OtherOwners = {
-  refresh: async () => {},
-  hasLegacyOwner: () => false,
-  omitSilentRecoveries: () => true,
-};
-
 export interface RouteOptions {
   /** `[alert] reopen-groups`. */
   readonly reopensGroups?: boolean | undefined;
@@ -71,10 +63,15 @@ export interface RouteOptions {
   readonly dropsMutedRecoveries?: boolean | undefined;
 }
 
+/** A period in data time. */
+export interface Period {
+  readonly fromMs: number;
+  readonly toMs: number;
+}
+
 /** The routes and inhibition rules of `alertmanager.yml`. See `routes/`. */
 export interface Routing {
   readonly options?: RouteOptions;
-  readonly turns?: GroupTurns;
   readonly hasRoutes: boolean;
   isRouted(topic: string): boolean;
   /** Attaches the rotas that the alert is routed to. See `RotaAttachments`. */
@@ -96,20 +93,6 @@ export interface Routing {
   mutingIntervals(handler: Routed, event: AlertEvent): readonly string[];
 }
 
-export const NO_ROUTING: Routing = {
-  hasRoutes: false,
-  isRouted: () => false,
-  attachRotas() {},
-  attachHandler() {},
-  replacesGlobals: () => false,
-  routeOf: () => undefined,
-  routesOf: () => [],
-  emptyReceiversOf: () => [],
-  inhibitorOf: () => undefined,
-  inhibitionVersion: 0,
-  mutingIntervals: () => [],
-};
-
 /** Tells which firing alerts come from a Prometheus that has stopped confirming them. */
 export interface Confirmation {
   isUnconfirmed(topic: string, state: EventState): boolean;
@@ -117,13 +100,9 @@ export interface Confirmation {
   version(): number;
 }
 
-export const ALL_CONFIRMED: Confirmation = { isUnconfirmed: () => false, version: () => 0 };
-
 /** The alerts that inhibit others. */
 export interface Inhibition {
   inhibits(event: Pick<AlertEvent, "category" | "tags">): boolean;
   /** Changes whenever an inhibition ends. */
   readonly version: number;
 }
-
-export const NO_INHIBITION: Inhibition = { inhibits: () => false, version: 0 };

@@ -1,16 +1,7 @@
-/** What delivery offers to the API and to health checks. */
+/** The results of `reports/`, for the API and for health checks. */
 
 import type { RaisedEvent } from "#alert/events/event.ts";
-import type { HandlerSpec } from "#alert/handlers/handler.ts";
-import type { HandlerReport } from "#alert/handlers/handler-report.ts";
-import type { AlertStatus } from "#alert/handlers/handler-status.ts";
-import type { PartKind } from "#alert/handlers/optional-parts.ts";
-import type { Obstacle, Recipient } from "#alert/handlers/recipient.ts";
-import type { Wait } from "#alert/handlers/waits.ts";
-import type { AlertTimeline } from "#alert/history/timeline.ts";
-import type { HandlerHealth } from "#alert/ports.ts";
-import type { TraceEvaluation } from "#alert/traces/trace.ts";
-import type { PropertyCall } from "#tick/environment.ts";
+import type { Obstacle } from "#alert/handlers/recipient.ts";
 
 /** A handler whose receiver is failing, or whose events have been queued for too long. */
 export interface HandlerIssue {
@@ -22,6 +13,14 @@ export interface HandlerIssue {
   readonly isTemplateError?: boolean;
   /** The age of the oldest notification that is queued, or has failed and will be retried, in ms. */
   readonly waitedMs: number;
+}
+
+/** A notification that has failed and is still due, so it will be retried. */
+export interface FailedNotification {
+  readonly topic: string;
+  readonly handler: string;
+  /** The time since it first failed. */
+  readonly ageMs: number;
 }
 
 /** The state of one member's notification log. */
@@ -52,7 +51,6 @@ export interface Reach {
   isMutedOnPurpose(event: RaisedEvent, startMs?: number): boolean;
 }
 
-/** This member's delivery outcomes and handler statistics, for the API. */
 export interface HandlerOmission extends Omit<HandlerIssue, "waitedMs"> {
   /** For how much longer it is reported. */
   readonly leftMs: number;
@@ -67,61 +65,4 @@ export interface HandlerActivity {
   readonly wasTested: boolean;
   /** When the receiver last accepted a notification from any member, in Unix ms, or 0. */
   lastSentMs(): number;
-}
-
-export interface DeliveryReports {
-  /** Sweeps the notification log now. */
-  audit(): Promise<DeliveryAudit>;
-  /** Returns what each handler and route would do with the event. `draft` is the handlers of an unsaved script. */
-  recipients(event: RaisedEvent, draft?: readonly PropertyCall[]): readonly Recipient[];
-  /** Like `recipients`, for an alert that begins at a future time. */
-  recipientsAt(event: RaisedEvent, atMs: number): readonly Recipient[];
-  reach(): Reach;
-  /** The last evaluations of an event ID, oldest first; empty when nothing is remembered. */
-  trace(topic: string, id: string): readonly TraceEvaluation[];
-  /**
-   * Returns a summary of the trace with the pending escalation steps, or `undefined` if there is no
-   * trace.
-   */
-  timeline(topic: string, id: string): AlertTimeline | undefined;
-  /** Returns what each handler has sent and sends next, for the alerts where that is known here. */
-  statuses(topic: string, ids: readonly string[]): Promise<ReadonlyMap<string, AlertStatus>>;
-  /**
-   * Returns the reports of all attached handlers, including inline ones, or of one topic's
-   * handlers.
-   */
-  handlerReports(topic?: string): readonly HandlerReport[];
-  /** The reasons why events of a handler wait, with the number of events for each. */
-  waits(topic: string, id: string): readonly Wait[];
-  /** Returns the health of all attached handlers, including inline ones. */
-  handlerHealth(): readonly HandlerHealth[];
-  /** The number of receivers to which the handlers of a topic send. */
-  receivers(topic: string): number;
-  /**
-   * Returns the handlers that are failing, or have an event that has waited longer than `waitedMs`.
-   */
-  handlerIssues(waitedMs: number): Iterable<HandlerIssue>;
-  /** See `HandlerKinds.advisories`. */
-  advisories(of: Pick<HandlerSpec, "kind" | "options"> | PropertyCall): readonly string[];
-  /** The handlers that have recently left an invalid part out of a notification. */
-  omissions(kind: PartKind): Iterable<HandlerOmission>;
-  activity(topic: string, id: string): HandlerActivity | undefined;
-  /** The handlers whose service is disabled or lacks a secret, even if they have not sent yet. */
-  unconfiguredHandlers(): Promise<readonly Omit<HandlerIssue, "waitedMs">[]>;
-  /**
-   * Returns the disabled configuration sections that a task or handler needs. `task` is the prefix
-   * of the task's inline topics.
-   */
-  disabledServices(
-    of: { readonly task: string } | { readonly spec: HandlerSpec },
-  ): readonly string[];
-  /** Returns warnings about templates in the handler or the configuration that can never work. */
-  staticErrors(spec: HandlerSpec): readonly string[];
-  /**
-   * Sends a test notification, with a timeout. Resolves to the error, an empty string on success,
-   * or `undefined` if the handler does not exist.
-   */
-  test(topic: string, id: string): Promise<string | undefined>;
-  /** Like `test`, for a definition that need not be attached to its topic. */
-  testUnattached(spec: HandlerSpec): Promise<string>;
 }

@@ -13,7 +13,8 @@ import { CRITICAL, INFO, type Level } from "#alert/level.ts";
 import { ruleOf } from "#alert/message/alert-view.ts";
 import type { InhibitingAlert } from "#alert/ports.ts";
 import { HEALTH_TOPIC } from "#alert/topics/topic-table.ts";
-import type { DeliveryReports, Reach } from "#delivery/ports.ts";
+import type { Reach } from "#delivery/ports.ts";
+import type { Reports } from "#delivery/reports/reports.ts";
 import type { Clock } from "#lib/clock.ts";
 import { Text } from "#lib/decoder.ts";
 import { truncate } from "#lib/formats/truncate.ts";
@@ -54,7 +55,7 @@ export interface ResolvedUnreachedDeps {
   readonly clock: Clock;
   readonly table: SharedTable<UnreachedRule>;
   readonly alerts: Pick<WatchedAlerts, "event" | "events">;
-  readonly reports: Pick<DeliveryReports, "reach">;
+  readonly reports: Pick<Reports, "reach">;
   readonly troubleAfterMs: number;
   /** True if this member has the notification log of all of the alert's handlers. */
   knowsHandlers(event: RaisedEvent): boolean;

@@ -3,7 +3,7 @@
 import type { AckDefinitions } from "#alert/acks/ack-service.ts";
 import type { TopicReads, Topics } from "#alert/ports.ts";
 import type { AckLinks } from "#auth/ack-links.ts";
-import type { DeliveryReports } from "#delivery/ports.ts";
+import type { Reports } from "#delivery/reports/reports.ts";
 import type { OpenAlerts } from "#orphans/open-alerts.ts";
 import type { OrphanedAlerts } from "#orphans/orphaned-alerts.ts";
 import type { HandlerDefinitions } from "#topics/ports.ts";
@@ -14,7 +14,7 @@ export interface AlertFeature {
   readonly topicReads: TopicReads;
   readonly handlers: HandlerDefinitions;
   /** Reports on the outcome of events and on the queues of handlers. */
-  readonly delivery: DeliveryReports;
+  readonly delivery: Reports;
   readonly acks: AckDefinitions;
   /** Finds and resolves firing alerts. */
   readonly openAlerts: Pick<OpenAlerts, "all" | "isOver" | "of" | "whole" | "end" | "deletedState">;

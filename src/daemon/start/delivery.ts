@@ -81,8 +81,8 @@ export function openDelivery(
       isShared(topic) ? !alerts.replayTopics.has(topic) : ownership.sharesInline(topic, member),
   });
   registry.add(topicSync);
-  alerts.setOthers({ knownUntil: () => topicSync.knownUntil() });
-  alerts.setOtherOwners({
+  alerts.connectPeers({
+    knownUntil: () => topicSync.knownUntil(),
     refresh: () => topicSync.refresh(),
     omitSilentRecoveries: () => unsupported(member, ["silent recoveries"]) === undefined,
     hasLegacyOwner(topic) {

@@ -284,9 +284,11 @@ export function openTasks(base: Base, features: TasksDeps, closers: Closers): Ta
     log,
   });
   closers.push(() => deletedTopics.close());
-  alerts.setInhibition(engine.inhibitors);
-  alerts.sink.setEnded((task, id) => engine.forgetAlert(task, id));
-  alerts.setOrphanReason((topic, state) => orphans.why({ topic, state }));
+  alerts.connectEngine({
+    inhibition: engine.inhibitors,
+    forgetAlert: (task, id) => engine.forgetAlert(task, id),
+    orphanReason: (topic, state) => orphans.why({ topic, state }),
+  });
   const handlers = withResolveOnDelete({
     handlers: delivery.handlers,
     reads: delivery.topicReads,

@@ -1,14 +1,14 @@
 /** Creates the parts that turn events into notifications, and connects them. */
 
-import type { SingleEvent } from "#alert/events/event.ts";
+import type { EventState, SingleEvent } from "#alert/events/event.ts";
 import { originalOfQueued } from "#alert/events/event-kinds.ts";
 import { isLater } from "#alert/events/incident.ts";
 import { MATCH_FALSE } from "#alert/traces/trace-reasons.ts";
-import type { DeliveryContext } from "../context.ts";
 import { due } from "../decision/due.ts";
 import { GIVEN_UP, stopped } from "../decision/explain.ts";
 import { EventSituation } from "../decision/situation.ts";
 import { LogRecord } from "../log/record.ts";
+import type { FullContext } from "../reconcile/context.ts";
 import { ChangedContacts } from "../reconcile/edits/changed-contacts.ts";
 import { FormerReceivers } from "../reconcile/edits/former-receivers.ts";
 import { HandlerLifecycle } from "../reconcile/edits/handler-lifecycle.ts";
@@ -24,19 +24,12 @@ import { Deferrals } from "./deferrals.ts";
 import { Dispatcher } from "./dispatcher.ts";
 import { HandlerSelector } from "./handler-selector.ts";
 
-export interface DeliveryComponents {
-  readonly updater: RecordUpdater;
-  readonly ordered: OrderedRetryQueue;
-  readonly reconciler: Reconciler;
-  readonly formers: FormerReceivers;
-  readonly stranded: StrandedIncidents;
-  readonly sweeper: Sweeper;
-  readonly dispatcher: Dispatcher;
-  readonly selector: HandlerSelector;
-  readonly lifecycle: HandlerLifecycle;
-}
+export type DeliveryComponents = Readonly<ReturnType<typeof createComponents>>;
 
-export function createComponents(context: DeliveryContext): DeliveryComponents {
+export function createComponents(
+  context: FullContext,
+  deletedState: (topic: string, id: string) => EventState | undefined,
+) {
   const updater = new RecordUpdater(context);
   const ordered = new OrderedRetryQueue(orderedQueueDeps(context));
   const reconciler: Reconciler = new Reconciler(context, {
@@ -45,46 +38,19 @@ export function createComponents(context: DeliveryContext): DeliveryComponents {
     settleDisplaced: (record, handler) => formers.settle(record, handler),
   });
   const formers = new FormerReceivers(context, { updater, reconciler });
-  const stranded = new StrandedIncidents(context, { formers, reconciler, updater });
-  const contacts = new ChangedContacts(context, { formers, reconciler, stranded });
-  const deferrals = new Deferrals(context, { reconciler, ordered });
-  const dispatcher = new Dispatcher(context, { updater, reconciler, deferrals, ordered, formers });
-  const selector = new HandlerSelector(context, {
-    updater,
-    reconciler,
-    deferrals,
-    dispatcher,
-    formers,
-    ordered,
-  });
-  const sweeper = new Sweeper(context, {
-    updater,
-    reconciler,
-    contacts,
-    expire: (log) => lifecycle.expire(log),
-  });
-  const lifecycle: HandlerLifecycle = new HandlerLifecycle(context, {
-    reconciler,
-    sweeper,
-    ordered,
-    formers,
-    contacts,
-    stranded,
-  });
-  return {
-    updater,
-    ordered,
-    reconciler,
-    formers,
-    stranded,
-    sweeper,
-    dispatcher,
-    selector,
-    lifecycle,
-  };
+  const core = { updater, ordered, reconciler, formers };
+  const stranded = new StrandedIncidents(context, { ...core, deletedState });
+  const contacts = new ChangedContacts(context, { ...core, stranded });
+  const deferrals = new Deferrals(context, core);
+  const dispatcher = new Dispatcher(context, { ...core, deferrals });
+  const selector = new HandlerSelector(context, { ...core, deferrals, dispatcher });
+  const expire: HandlerLifecycle["expire"] = (log) => lifecycle.expire(log);
+  const sweeper = new Sweeper(context, { ...core, contacts, expire });
+  const lifecycle = new HandlerLifecycle(context, { ...core, sweeper, contacts, stranded });
+  return { ...core, sweeper, dispatcher, selector, lifecycle };
 }
 
-function orderedQueueDeps(context: DeliveryContext): OrderedQueueDeps {
+function orderedQueueDeps(context: FullContext): OrderedQueueDeps {
   const { clock, log, records, registry, silences, trace } = context;
   const recordOf = ({ topic, id }: SingleEvent, handler: string): LogRecord | undefined =>
     records.find(records.logOf(topic, handler), id);

@@ -14,7 +14,6 @@ import { type Level, OK } from "#alert/level.ts";
 import type { MatchVerdict } from "#alert/options/match.ts";
 import { MATCH_FALSE, NO_INTEGRATIONS } from "#alert/traces/trace-reasons.ts";
 import { STAMPS_PER_MS } from "#lib/hybrid-clock.ts";
-import type { DeliveryContext } from "../context.ts";
 import { due } from "../decision/due.ts";
 import { type Explanation, explain, NEVER_NOTIFIED, stopped } from "../decision/explain.ts";
 import {
@@ -32,6 +31,7 @@ import { followSilence, noteQueued } from "../escalation/timers.ts";
 import { CLOCK_SKEW_MS, TIMER_TOLERANCE_MS } from "../limits.ts";
 import { type LogRecord, otherLevel } from "../log/record.ts";
 import type { ActiveHandler } from "../receivers/active-handler.ts";
+import type { FullContext } from "../reconcile/context.ts";
 import type { FormerReceivers } from "../reconcile/edits/former-receivers.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 import type { RecordUpdater } from "../reconcile/record-updater.ts";
@@ -53,12 +53,12 @@ const MATCHES: MatchVerdict = { kind: "matches" };
 const WANTED: Explanation = { stage: "own", verdict: "passed", reason: "wanted" };
 
 export class HandlerSelector {
-  readonly #context: DeliveryContext;
+  readonly #context: FullContext;
   readonly #deps: HandlerSelectorDeps;
   readonly #startedMs: number;
   readonly #late: LateFirings;
 
-  constructor(context: DeliveryContext, deps: HandlerSelectorDeps) {
+  constructor(context: FullContext, deps: HandlerSelectorDeps) {
     this.#context = context;
     this.#deps = deps;
     this.#late = new LateFirings(context);

@@ -8,19 +8,19 @@ import { type EventState, eventOf, firingSince, type RaisedEvent } from "#alert/
 import { OK } from "#alert/level.ts";
 import { PROCESS_PAUSE_MS } from "#alert/limits.ts";
 import { STAMPS_PER_MS } from "#lib/hybrid-clock.ts";
-import type { DeliveryContext } from "../context.ts";
 import { due } from "../decision/due.ts";
 import { causedMs, type LateFiring } from "../decision/late-data/late-firings.ts";
 import { RecordSituation } from "../decision/situation.ts";
 import { lineOf } from "../escalation/timers.ts";
 import type { LogRecord } from "../log/record.ts";
+import type { FullContext } from "../reconcile/context.ts";
 import type { GroupTarget } from "../routes/planned-alerts.ts";
 
 const isFromData = ({ caughtUpFor, fieldTypes, recoverable }: RaisedEvent): boolean =>
   fieldTypes !== undefined && recoverable && caughtUpFor === undefined;
 
 /** True if the event was raised well after its point. Delays between members do not count. */
-export function isFromLateData({ clock }: DeliveryContext, event: RaisedEvent): boolean {
+export function isFromLateData({ clock }: FullContext, event: RaisedEvent): boolean {
   if (!isFromData(event)) return false;
   const raisedMs = event.raisedAt === undefined ? clock.now().ms : event.raisedAt / STAMPS_PER_MS;
   return raisedMs - causedMs(event) > PROCESS_PAUSE_MS;
@@ -41,7 +41,7 @@ export function unseenFiring(event: RaisedEvent, fromMs: number, end: RaisedEven
 
 /** Returns the firing that `end` ends, if the record's handler should have sent it by now. */
 export function interruptedFirings(
-  context: DeliveryContext,
+  context: FullContext,
   record: LogRecord,
   end: RaisedEvent,
 ): readonly LateFiring[] {
@@ -67,11 +67,7 @@ export function interruptedFirings(
 }
 
 /** Keeps the firing state `before` in each route group that should have sent it before `end` came. */
-export function keepInterrupted(
-  context: DeliveryContext,
-  before: EventState,
-  end: RaisedEvent,
-): void {
+export function keepInterrupted(context: FullContext, before: EventState, end: RaisedEvent): void {
   const { routeGroups } = context.routing.turns ?? {};
   const fromMs = knownSinceMs(before);
   const isDue = ({ group, record: { coveredMs, entry, failure } }: GroupTarget): boolean =>

@@ -4,17 +4,17 @@
  */
 
 import { eventOf, firingSince, type RaisedEvent } from "#alert/events/event.ts";
-import type { DeliveryContext } from "../context.ts";
 import { isAbsence } from "../decision/doubtful-absence.ts";
 import { due } from "../decision/due.ts";
 import { summarizeLate } from "../decision/late-data/caught-up-events.ts";
 import { RecordSituation } from "../decision/situation.ts";
 import { lineOf } from "../escalation/timers.ts";
+import type { FullContext } from "../reconcile/context.ts";
 import type { GroupTarget } from "../routes/planned-alerts.ts";
 import { knownSinceMs, unseenFiring } from "./interrupted-firings.ts";
 
 /** Call it before `end` is recorded in its topic. */
-export function keepWithheld(context: DeliveryContext, end: RaisedEvent): void {
+export function keepWithheld(context: FullContext, end: RaisedEvent): void {
   const { records, registry, routing, topics } = context;
   if (!registry.reachability.isWithholding || !end.recoverable || end.caughtUpFor) return;
   const before = topics.event(end.topic, end.id);

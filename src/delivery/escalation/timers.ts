@@ -16,7 +16,6 @@ import { isLater } from "#alert/events/incident.ts";
 import { OK } from "#alert/level.ts";
 import { CLOCK_JUMP_MS } from "#alert/limits.ts";
 import type { DeliveryContext } from "../context.ts";
-import { type Decision, isPostponed } from "../decision/due.ts";
 import { AT_ONCE, type LogRecord, MOVED, withTimes } from "../log/record.ts";
 import { headStartMs } from "./head-start.ts";
 import { isPaused } from "./ongoing.ts";
@@ -161,25 +160,8 @@ export function noteQueued({ clock }: DeliveryContext, record: LogRecord): void 
   escalation.queued = { sinceMs, leavesAtMs };
 }
 
-/** Updates the record's escalation after each decision of the reconciler. */
-export function followDecision(
-  context: DeliveryContext,
-  record: LogRecord,
-  decision: Decision,
-): void {
-  const { escalation } = record;
-  if (escalation === undefined) return;
-  if (decision.action === "send") noteQueued(context, record);
-  else escalation.queued = undefined;
-  if (decision.action === "send" || decision.reason === "after")
-    escalation.plannedSinceMs ??= context.clock.now().ms;
-  else escalation.plannedSinceMs = undefined;
-  // An alert that returns while it is muted does not continue its earlier escalation.
-  if (isPostponed(decision) && forgetKeptPage(record)) context.records.save(record, "soon");
-}
-
 /** Makes a resolved alert's next escalation begin anew. Returns false if nothing has changed. */
-function forgetKeptPage(record: LogRecord): boolean {
+export function forgetKeptPage(record: LogRecord): boolean {
   const { sent } = record;
   // A page that has moved to a former address looks like a recovery, but its alert has not resolved.
   if (sent?.level !== OK || sent.page === undefined || sent.receiver === MOVED) return false;

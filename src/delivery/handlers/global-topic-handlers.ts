@@ -12,8 +12,8 @@ import type { HandlerServices } from "#alert/handlers/handler.ts";
 import type { HandlerKinds } from "#alert/handlers/handler-kinds.ts";
 import type { EventMatch } from "#alert/options/match.ts";
 import { HEALTH_TOPIC, RULES_TOPIC } from "#alert/topics/topic-table.ts";
+import type { Attaching } from "../receivers/handler-registry.ts";
 import type { GlobalHandlerDedup } from "./global-handler-dedup.ts";
-import type { Attaching } from "./handler-manager.ts";
 
 export interface GlobalTopicHandlersDeps extends Attaching {
   readonly kinds: HandlerKinds;

@@ -18,19 +18,10 @@ import type { DeliveryContext } from "../context.ts";
 import type { DeliveryComponents } from "../dispatch/components.ts";
 import { OnCallHandlers } from "../oncall/oncall-handlers.ts";
 import type { ActiveHandler } from "../receivers/active-handler.ts";
+import type { Attaching } from "../receivers/handler-registry.ts";
 import { inlineId } from "../receivers/inline-handler-ids.ts";
-import type { Notification } from "../receivers/notification.ts";
 import { GlobalHandlerDedup } from "./global-handler-dedup.ts";
 import { GlobalTopicHandlers } from "./global-topic-handlers.ts";
-
-/** The functions that attach handlers without a definition, such as those of people on call. */
-export interface Attaching extends Pick<DeliveryContext, "clock" | "log"> {
-  check(spec: HandlerSpec): Checked;
-  /** The handler takes over the `waiting` notifications of a predecessor. */
-  attach(spec: HandlerSpec, checked: Checked, waiting?: readonly Notification[]): void;
-  detach(topic: string, id: string): void;
-  find(topic: string, id: string): ActiveHandler | undefined;
-}
 
 export interface HandlerManagerDeps
   extends Pick<DeliveryComponents, "dispatcher" | "lifecycle" | "sweeper"> {

@@ -15,10 +15,22 @@ import type { HeapTimer } from "#lib/timer-heap.ts";
 import type { LogEntry, Sent } from "#ownership/contract.ts";
 import type { Decision, Situation } from "../decision/due.ts";
 import { PAGE_OVERDUE_MS } from "../limits.ts";
-import type { Retry } from "../reconcile/retry/receiver-backoff.ts";
 import type { OwnRequest, RequestInFlight } from "./crossed-requests.ts";
 import type { Displaced } from "./displaced.ts";
 import type { HandlerLog } from "./handler-log.ts";
+
+/** The retry state of one event. See `reconcile/retry/receiver-backoff.ts`. */
+export interface Retry {
+  readonly event: { readonly topic: string };
+  readonly handler: string;
+  /**
+   * The number of failures. After the first, a failure counts only if other events succeeded in
+   * between.
+   */
+  tries: number;
+  /** Monotonic, ms. */
+  failedAt: number;
+}
 
 /** The timer of a handler with `after` or `repeat`, while the alert fires. */
 export interface Escalation {

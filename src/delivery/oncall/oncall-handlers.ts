@@ -28,8 +28,8 @@ import type {
 } from "#oncall/directory.ts";
 import type { Routing } from "../context.ts";
 import { isForLevel } from "../escalation/planned-pages.ts";
-import type { Attaching } from "../handlers/handler-manager.ts";
 import type { NotificationLog } from "../log/notification-log.ts";
+import type { Attaching } from "../receivers/handler-registry.ts";
 import { Bundles } from "./bundles.ts";
 import { Chain, type Contact } from "./chain.ts";
 import { fallbackKind, relayKind } from "./relay.ts";

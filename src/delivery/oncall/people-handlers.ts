@@ -24,8 +24,8 @@ import {
 import type { ShiftNotificationSender } from "#oncall/notifications/shift-notification-service.ts";
 import type { Ownership } from "#ownership/contract.ts";
 import { escapeHtml } from "#template/html/escapes.ts";
-import type { Attaching } from "../handlers/handler-manager.ts";
 import type { ActiveHandler } from "../receivers/active-handler.ts";
+import type { Attaching } from "../receivers/handler-registry.ts";
 import { sendOnce } from "../receivers/handler-tests.ts";
 
 export interface PeopleHandlersDeps extends Attaching {

@@ -7,8 +7,8 @@ import { type Outcome, SENT } from "#alert/handlers/outcome.ts";
 import { OK } from "#alert/level.ts";
 import { isOfRoute } from "#domain/service-names.ts";
 import { pagerAction } from "../decision/pager-incident.ts";
-import type { Attaching } from "../handlers/handler-manager.ts";
 import type { ActiveHandler } from "../receivers/active-handler.ts";
+import type { Attaching } from "../receivers/handler-registry.ts";
 import { notificationOf } from "../receivers/notification.ts";
 
 type Handlers = Pick<Attaching, "find">;

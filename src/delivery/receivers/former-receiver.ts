@@ -8,20 +8,29 @@ import { recoveryOf } from "#alert/events/synthetic-recovery.ts";
 import type { Delivery, HandlerSpec } from "#alert/handlers/handler.ts";
 import { INFO, OK } from "#alert/level.ts";
 import { isInlineTopicId } from "#alert/topics/topic-table.ts";
-import type { DeliveryContext } from "../context.ts";
+import type { Clock } from "#lib/clock.ts";
 import { DELETED_HANDLER_KEPT_MS, FORMER_RECEIVER_WAIT_MS } from "../limits.ts";
 import type { HandlerLog } from "../log/handler-log.ts";
+import type { NotificationLog } from "../log/notification-log.ts";
 import type { LogRecord } from "../log/record.ts";
 import type { ActiveHandler } from "./active-handler.ts";
+import type { HandlerRegistry } from "./handler-registry.ts";
 
 /** Options that authenticate the sender. With new credentials, the receiver is still the same. */
 const CREDENTIALS = ["token", "username", "password"] as const;
+
+interface FormerReceiverDeps {
+  readonly clock: Clock;
+  readonly formers: Map<string, Map<string, FormerReceiver>>;
+  readonly records: NotificationLog;
+  readonly registry: HandlerRegistry;
+}
 
 export class FormerReceiver {
   readonly handler: ActiveHandler;
   /** When an alert was last known to be open at the receiver. Monotonic, ms. */
   usedAt = 0;
-  readonly #context: DeliveryContext;
+  readonly #context: FormerReceiverDeps;
   readonly #spec: HandlerSpec;
   /** This definition with the credentials of each handler that it was compared with. */
   readonly #comparable = new WeakMap<ActiveHandler, ActiveHandler>();
@@ -29,7 +38,7 @@ export class FormerReceiver {
   /** When the receiver last accepted a recovery. Monotonic, ms. */
   #acceptedAt = Number.NEGATIVE_INFINITY;
 
-  constructor(context: DeliveryContext, handler: ActiveHandler, spec: HandlerSpec) {
+  constructor(context: FormerReceiverDeps, handler: ActiveHandler, spec: HandlerSpec) {
     this.#context = context;
     this.handler = handler;
     this.#spec = spec;
@@ -149,7 +158,7 @@ export class FormerReceiver {
 
 /** Returns the former receiver that got the last notification of a current handler's record. */
 export function formerOf(
-  { formers }: DeliveryContext,
+  { formers }: FormerReceiverDeps,
   { log, sent }: LogRecord,
 ): FormerReceiver | undefined {
   if (sent === undefined || log.isFormer) return undefined;

@@ -25,6 +25,7 @@ import { Reachability } from "../queue/reachability.ts";
 import { ReceiverQueues } from "../queue/receiver-queue.ts";
 import { ActiveHandler, type ActiveHandlerDeps, type HandlerIdentity } from "./active-handler.ts";
 import { inlineId } from "./inline-handler-ids.ts";
+import type { Notification } from "./notification.ts";
 import { StoppedTaskHandlers } from "./stopped-task-handlers.ts";
 
 export interface HandlerRegistryDeps {
@@ -43,6 +44,17 @@ export interface HandlerRegistryDeps {
   readonly kinds: HandlerKinds;
   /** Returns the number of the topic's events that may still have to be sent. */
   pending(topic: string): number;
+}
+
+/** The functions that attach handlers without a definition, such as those of people on call. */
+export interface Attaching {
+  readonly clock: Clock;
+  readonly log: Log;
+  check(spec: HandlerSpec): Checked;
+  /** The handler takes over the `waiting` notifications of a predecessor. */
+  attach(spec: HandlerSpec, checked: Checked, waiting?: readonly Notification[]): void;
+  detach(topic: string, id: string): void;
+  find(topic: string, id: string): ActiveHandler | undefined;
 }
 
 export class HandlerRegistry {

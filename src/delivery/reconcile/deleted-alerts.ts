@@ -12,17 +12,17 @@ import { type DeletedAlertRow, deletedAlerts } from "#alert/tables/deleted-alert
 import { type TopicEvent, topicEventKey } from "#alert/tables/topic-events.ts";
 import { isInlineTopicId } from "#alert/topics/topic-table.ts";
 import { put, remove } from "#storage/store.ts";
-import type { DeliveryContext } from "../context.ts";
 import type { HandlerLog } from "../log/handler-log.ts";
 import type { LogRecord } from "../log/record.ts";
+import type { FullContext } from "./context.ts";
 import type { Reconciler } from "./reconciler.ts";
 
 export class DeletedAlerts {
-  readonly #context: DeliveryContext;
+  readonly #context: FullContext;
   readonly #reconciler: Reconciler;
   readonly #rows = new Map<string, DeletedAlertRow>();
 
-  constructor(context: DeliveryContext, reconciler: Reconciler) {
+  constructor(context: FullContext, reconciler: Reconciler) {
     const { buffer, topics } = context;
     this.#context = context;
     this.#reconciler = reconciler;

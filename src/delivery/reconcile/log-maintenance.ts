@@ -10,17 +10,27 @@ import { type Level, OK } from "#alert/level.ts";
 import type { EventPosition } from "#alert/ports.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
 import type { Completion, EventSink } from "#ownership/contract.ts";
-import type { DeliveryContext } from "../context.ts";
-import type { DeliveryComponents } from "../dispatch/components.ts";
 import type { LogRecord } from "../log/record.ts";
+import type { FullContext } from "./context.ts";
+import type { HandlerLifecycle } from "./edits/handler-lifecycle.ts";
+import type { Reconciler } from "./reconciler.ts";
+import type { RecordUpdater } from "./record-updater.ts";
+import type { OrderedRetryQueue } from "./retry/ordered-retry-queue.ts";
+
+interface Deps {
+  readonly lifecycle: HandlerLifecycle;
+  readonly ordered: OrderedRetryQueue;
+  readonly reconciler: Reconciler;
+  readonly updater: RecordUpdater;
+}
 
 export class LogMaintenance {
-  readonly #context: DeliveryContext;
-  readonly #components: DeliveryComponents;
+  readonly #context: FullContext;
+  readonly #deps: Deps;
 
-  constructor(context: DeliveryContext, parts: DeliveryComponents) {
+  constructor(context: FullContext, deps: Deps) {
     this.#context = context;
-    this.#components = parts;
+    this.#deps = deps;
   }
 
   /**
@@ -32,11 +42,7 @@ export class LogMaintenance {
     const waiting = [...records.deferred].flatMap(({ event, isDeleted }) =>
       isDeleted ? [] : (event ?? []),
     );
-    for (const {
-      event: queued,
-      handler,
-      lastSentLevel = OK,
-    } of this.#components.ordered.newest()) {
+    for (const { event: queued, handler, lastSentLevel = OK } of this.#deps.ordered.newest()) {
       const event = originalOfQueued(queued);
       const record = records.openRecord(
         records.open(event.topic, handler),
@@ -66,7 +72,7 @@ export class LogMaintenance {
     const log = records.logOf(key.topic, key.handler);
     const known = records.find(log, key.id);
     if (known !== undefined) {
-      this.#components.reconciler.learned(known, completion, isLive);
+      this.#deps.reconciler.learned(known, completion, isLive);
       return;
     }
     // Normally an event creates the record. Handlers that group or refresh alerts need one even if
@@ -76,12 +82,12 @@ export class LogMaintenance {
     if (!ownership.isOwner(key.topic)) return;
     const record = records.openRecord(log, key.id, OK);
     record.sent = undefined;
-    this.#components.reconciler.learned(record, completion, isLive);
+    this.#deps.reconciler.learned(record, completion, isLive);
   }
 
   /** Another member's state has changed an alert's level. */
   stateChanged(topic: string, state: EventState, before: Level): void {
-    const { reconciler, updater } = this.#components;
+    const { reconciler, updater } = this.#deps;
     for (const log of this.#context.records.of(topic)) {
       const record = updater.stateChanged(log, state, before);
       if (record !== undefined) reconciler.wake(record);
@@ -92,7 +98,7 @@ export class LogMaintenance {
   recheck(topic: string, id: string): void {
     for (const log of this.#context.records.of(topic)) {
       const record = log.records.get(id);
-      if (record !== undefined) this.#components.reconciler.wake(record);
+      if (record !== undefined) this.#deps.reconciler.wake(record);
     }
   }
 
@@ -134,7 +140,7 @@ export class LogMaintenance {
   /** Drops all deferred notifications on joining a cluster, whose members have sent them. */
   dropDeferred(): void {
     const { records } = this.#context;
-    const { ordered } = this.#components;
+    const { ordered } = this.#deps;
     for (const { topic } of ordered.events()) ordered.forgetTopic(topic);
     for (const record of records.allRecords()) {
       if (record.pending === "no" && record.deferredAtMs === 0) continue;
@@ -152,17 +158,16 @@ export class LogMaintenance {
    */
   forgetTopic(topic: string, before = Number.POSITIVE_INFINITY): void {
     const { records, topics } = this.#context;
-    this.#components.ordered.forgetTopic(topic, before);
+    this.#deps.ordered.forgetTopic(topic, before);
     for (const log of records.of(topic)) {
       for (const record of log.records.values()) {
         const { raisedAt = 0 } = record.event ?? topics.event(topic, record.id) ?? {};
         if (raisedAt > before) continue;
         if (record.isOpen && record.isDeleted) this.#suspend(record);
-        else if (this.#awaitsRecovery(record)) this.#components.reconciler.defer(record);
+        else if (this.#awaitsRecovery(record)) this.#deps.reconciler.defer(record);
         else records.remove(record);
       }
-      if (log.handler === undefined && log.records.size === 0)
-        this.#components.lifecycle.expire(log);
+      if (log.handler === undefined && log.records.size === 0) this.#deps.lifecycle.expire(log);
     }
   }
 

@@ -18,7 +18,13 @@ import { isDoubtfulAbsence } from "../decision/doubtful-absence.ts";
 import { type Decision, due, isPostponed, type SendReason } from "../decision/due.ts";
 import { explain } from "../decision/explain.ts";
 import { knowsAck, RecordSituation } from "../decision/situation.ts";
-import { followClock, followDecision, followSilence, lineOf } from "../escalation/timers.ts";
+import {
+  followClock,
+  followSilence,
+  forgetKeptPage,
+  lineOf,
+  noteQueued,
+} from "../escalation/timers.ts";
 import { BACKOFF_MAX_MS, BACKOFF_MIN_MS, RECONCILE_SLICE, RECONCILE_TICK_MS } from "../limits.ts";
 import type { HandlerLog } from "../log/handler-log.ts";
 import { type LogRecord, MOVED } from "../log/record.ts";
@@ -516,4 +522,17 @@ export class Reconciler {
       (topic, id) => this.#context.registry.find(topic, id)?.freeCapacity ?? 0,
     );
   }
+}
+
+/** Updates the record's escalation after each decision. */
+function followDecision(context: DeliveryContext, record: LogRecord, decision: Decision): void {
+  const { escalation } = record;
+  if (escalation === undefined) return;
+  if (decision.action === "send") noteQueued(context, record);
+  else escalation.queued = undefined;
+  if (decision.action === "send" || decision.reason === "after")
+    escalation.plannedSinceMs ??= context.clock.now().ms;
+  else escalation.plannedSinceMs = undefined;
+  // An alert that returns while it is muted does not continue its earlier escalation.
+  if (isPostponed(decision) && forgetKeptPage(record)) context.records.save(record, "soon");
 }

@@ -9,27 +9,30 @@ import type { EventState } from "#alert/events/event.ts";
 import { OK } from "#alert/level.ts";
 import type { TraceStep } from "#alert/traces/trace.ts";
 import type { DeliveryContext } from "../context.ts";
-import type { DeliveryComponents } from "../dispatch/components.ts";
 import { planOf } from "../escalation/plan.ts";
 import { isUndelivered } from "../escalation/round.ts";
 import { lineOf } from "../escalation/timers.ts";
 import type { LogRecord } from "../log/record.ts";
+import type { Reconciler } from "./reconciler.ts";
+import type { RecordUpdater } from "./record-updater.ts";
+
+interface Deps {
+  readonly reconciler: Reconciler;
+  readonly updater: RecordUpdater;
+}
 
 export class Responses {
   readonly #context: DeliveryContext;
-  readonly #components: Pick<DeliveryComponents, "reconciler" | "updater">;
+  readonly #deps: Deps;
 
-  constructor(
-    context: DeliveryContext,
-    components: Pick<DeliveryComponents, "reconciler" | "updater">,
-  ) {
+  constructor(context: DeliveryContext, deps: Deps) {
     this.#context = context;
-    this.#components = components;
+    this.#deps = deps;
     // An acknowledgement that ends starts a new round for everyone, also for those who are waiting.
     context.acks.onChange((topic, id) => {
       for (const { handler, records } of context.records.of(topic)) {
         const record = (handler?.escalation?.onCall || handler?.forwardsAcks) && records.get(id);
-        if (record) components.reconciler.wake(record);
+        if (record) deps.reconciler.wake(record);
       }
     });
   }
@@ -58,7 +61,7 @@ export class Responses {
       // the firing level, so that the reassignment is sent.
       if (record.latest.level === OK && topics.event(topic, id)?.escalating) record.skip(state);
       records.save(record, "now");
-      this.#components.reconciler.wake(record);
+      this.#deps.reconciler.wake(record);
     }
   }
 
@@ -80,7 +83,7 @@ export class Responses {
     for (const handler of registry.of(topic)) {
       const person = handler.escalation?.onCall?.person;
       const record = handler.forwardsAcks
-        ? this.#components.updater.assumeSent(handler.log, handler, state)
+        ? this.#deps.updater.assumeSent(handler.log, handler, state)
         : handler.log.records.get(id);
       if (record === undefined || record.sentLevel === OK) continue;
       if (handler.forwardsAcks) pagers.push(record);
@@ -99,7 +102,7 @@ export class Responses {
     for (const record of [...methods, ...pagers]) {
       record.ackBy = who;
       records.save(record, "soon");
-      this.#components.reconciler.wake(record);
+      this.#deps.reconciler.wake(record);
     }
   }
 
@@ -111,8 +114,7 @@ export class Responses {
         if (!isUndelivered(context, record)) continue;
         const step = { stage: "send", verdict: "failed", handler, reason } as const;
         this.#trace(topic, record.id, step);
-        for (const one of [record, ...lineOf(context, record)])
-          this.#components.reconciler.wake(one);
+        for (const one of [record, ...lineOf(context, record)]) this.#deps.reconciler.wake(one);
       }
     }
   }

@@ -6,13 +6,13 @@ import type { Obstacle } from "#alert/handlers/recipient.ts";
 import type { Time } from "#lib/time.ts";
 import { DAY_MS } from "#lib/time-units.ts";
 import { recurringSilenceOf } from "#silences/recurring-silence.ts";
-import type { DeliveryContext } from "../context.ts";
 import { unlessMuted } from "../decision/due.ts";
 import { explain, inhibited } from "../decision/explain.ts";
 import { RecordSituation } from "../decision/situation.ts";
 import { LogRecord } from "../log/record.ts";
 import type { Reach } from "../ports.ts";
 import type { ActiveHandler } from "../receivers/active-handler.ts";
+import type { FullContext } from "../reconcile/context.ts";
 import { type Path, pathsOf, scriptHandlers } from "./recipients.ts";
 
 const NO_HANDLER: Obstacle = { cause: "no-handler", text: "no route or handler takes the topic" };
@@ -23,7 +23,7 @@ const NO_SUMMARY = /\[no-summary\]/i;
 /** An inhibiting alert can itself be inhibited. */
 const INHIBITOR_DEPTH_MAX = 5;
 
-export function reachOf(context: DeliveryContext): Reach {
+export function reachOf(context: FullContext): Reach {
   const byTask = scriptHandlers(context);
   const reach: Reach = {
     obstacles: (event) => obstaclesOf(context, event, pathsOf(context, event, byTask)),
@@ -47,7 +47,7 @@ export function reachOf(context: DeliveryContext): Reach {
 }
 
 function hasPlannedSilence(
-  { clock, silences }: DeliveryContext,
+  { clock, silences }: FullContext,
   event: RaisedEvent,
   startMs: number,
 ): boolean {
@@ -62,7 +62,7 @@ function hasPlannedSilence(
 }
 
 function inhibitorOf(
-  { routing, topics }: DeliveryContext,
+  { routing, topics }: FullContext,
   event: RaisedEvent,
 ): RaisedEvent | undefined {
   const id = routing.isRouted(event.topic) ? routing.inhibitorOf(event.topic, event) : undefined;
@@ -80,7 +80,7 @@ function inhibitorOf(
 }
 
 function obstaclesOf(
-  context: DeliveryContext,
+  context: FullContext,
   event: RaisedEvent,
   paths: readonly Path[],
 ): readonly Obstacle[] {
@@ -103,7 +103,7 @@ function obstaclesOf(
   return [...new Map(all.map((one) => [one.text, one])).values()];
 }
 
-function obstacleOn(context: DeliveryContext, path: Path): Obstacle | undefined {
+function obstacleOn(context: FullContext, path: Path): Obstacle | undefined {
   const { handler, isNotified, reason } = path.recipient;
   if (isNotified === false && path.handler.checked?.kind.onCall === undefined)
     return {
@@ -116,7 +116,7 @@ function obstacleOn(context: DeliveryContext, path: Path): Obstacle | undefined 
   return { cause: "match", text: `the handler ${handler} pages nobody${reason && `: ${reason}`}` };
 }
 
-function mutingOn(context: DeliveryContext, { event, handler, via }: Path): Obstacle | undefined {
+function mutingOn(context: FullContext, { event, handler, via }: Path): Obstacle | undefined {
   const earlier = via && mutingOn(context, via);
   if (earlier !== undefined) return earlier;
   const record = Object.assign(new LogRecord(handler.log, event.id), { event, decided: event });
@@ -131,7 +131,7 @@ function mutingOn(context: DeliveryContext, { event, handler, via }: Path): Obst
 
 /** The log keeps an earlier firing if its recovery was muted, so only newer entries count. */
 function isInLog(
-  { acks, registry, routing }: DeliveryContext,
+  { acks, registry, routing }: FullContext,
   { id, level }: RaisedEvent,
   topic: string,
   sinceMs: number,
@@ -147,7 +147,7 @@ function isInLog(
   );
 }
 
-function isSummarized({ clock, routing, silences }: DeliveryContext, event: RaisedEvent): boolean {
+function isSummarized({ clock, routing, silences }: FullContext, event: RaisedEvent): boolean {
   const comments = silences.matching(event, clock.now()).map((id) => silences.get(id)?.comment);
   if (comments.some((comment = "") => NO_SUMMARY.test(comment))) return false;
   const routes = routing.isRouted(event.topic) ? routing.routesOf(event) : [];

@@ -4,12 +4,12 @@ import { RULES_TOPIC } from "#alert/events/event.ts";
 import type { Waiting } from "#alert/handlers/waits.ts";
 import type { PlannedStep } from "#alert/history/timeline.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
-import type { DeliveryContext } from "../context.ts";
 import { due } from "../decision/due.ts";
 import { forecast, subjectsOf } from "../decision/forecast.ts";
 import { RecordSituation } from "../decision/situation.ts";
 import type { DeliveryComponents } from "../dispatch/components.ts";
 import type { HandlerLog } from "../log/handler-log.ts";
+import type { FullContext } from "../reconcile/context.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 import { handlerKey } from "../reconcile/retry/receiver-backoff.ts";
 import type { GroupWait } from "../routes/group-reports.ts";
@@ -26,7 +26,7 @@ export interface DeferredCounts {
 }
 
 export function deferredCounts(
-  { records, routing }: DeliveryContext,
+  { records, routing }: FullContext,
   { ordered, reconciler }: Pick<DeliveryComponents, "ordered" | "reconciler">,
 ): DeferredCounts {
   const blockedByReceiver = [...ordered.blockedByReceiver()];
@@ -62,7 +62,7 @@ export function deferredCounts(
  * such a notification is not in the handler's queue. Shift reminders are no alerts, and do not count.
  */
 export function failureAges(
-  { routing }: DeliveryContext,
+  { routing }: FullContext,
   { ordered, reconciler }: Pick<DeliveryComponents, "ordered" | "reconciler">,
 ): ReadonlyMap<string, number> {
   const ages = new Map<string, number>();
@@ -80,7 +80,7 @@ export function failureAges(
 
 /** Yields the current reason from `due` for each waiting record of a handler. */
 export function* waitsOf(
-  context: DeliveryContext,
+  context: FullContext,
   reconciler: Reconciler,
   log: HandlerLog,
 ): Iterable<Waiting> {
@@ -109,7 +109,7 @@ export function* waitsOf(
 }
 
 /** Returns the notifications that will be sent unless the alert is acknowledged, earliest first. */
-export function plannedOf(context: DeliveryContext, topic: string, id: string): PlannedStep[] {
+export function plannedOf(context: FullContext, topic: string, id: string): PlannedStep[] {
   const subjects = subjectsOf(context, topic, id);
   if (subjects.length === 0) return [];
   return [...forecast(context, subjects, context.clock.now().ms)]

@@ -19,13 +19,11 @@ import { SENT_ELSEWHERE } from "#alert/traces/trace-reasons.ts";
 import { TimeSlice } from "#lib/yield.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
 import type { PropertyCall } from "#tick/environment.ts";
-import type { DeliveryContext } from "../context.ts";
 import type { DeliveryComponents } from "../dispatch/components.ts";
 import type { HandlerManager } from "../handlers/handler-manager.ts";
 import { IDLE_CONTACT_METRICS_MAX } from "../limits.ts";
 import type {
   DeliveryAudit,
-  DeliveryReports,
   HandlerActivity,
   HandlerIssue,
   HandlerOmission,
@@ -33,6 +31,7 @@ import type {
 } from "../ports.ts";
 import type { ActiveHandler } from "../receivers/active-handler.ts";
 import { testHandler } from "../receivers/handler-tests.ts";
+import type { FullContext } from "../reconcile/context.ts";
 import { handlerKey } from "../reconcile/retry/receiver-backoff.ts";
 import { draftRecipients } from "./draft-recipients.ts";
 import { handlerStatesOf, type PastAttempts } from "./handler-states.ts";
@@ -63,15 +62,16 @@ export interface ReportsDeps
   earlyDropped(): number;
 }
 
-export class Reports implements DeliveryReports {
-  readonly #context: DeliveryContext;
+export class Reports {
+  readonly #context: FullContext;
   readonly #deps: ReportsDeps;
 
-  constructor(context: DeliveryContext, deps: ReportsDeps) {
+  constructor(context: FullContext, deps: ReportsDeps) {
     this.#context = context;
     this.#deps = deps;
   }
 
+  /** Sweeps the notification log now. */
   async audit(): Promise<DeliveryAudit> {
     const { records, repaired } = await this.#deps.sweeper.sweep();
     const { deferred, unreachable } = deferredCounts(this.#context, this.#deps);
@@ -110,6 +110,7 @@ export class Reports implements DeliveryReports {
     });
   }
 
+  /** The reasons why events of a handler wait, with the number of events for each. */
   waits(topic: string, id: string): readonly Wait[] {
     const queued = this.#context.registry.find(topic, id)?.waits() ?? [];
     const log = this.#context.records.logOf(topic, id);
@@ -117,6 +118,7 @@ export class Reports implements DeliveryReports {
     return countWaits([...queued, ...this.#deps.ordered.waits(topic, id), ...records]);
   }
 
+  /** Returns the health of all attached handlers, including inline ones. */
   handlerHealth(of?: string): readonly HandlerHealth[] {
     const all = of === undefined ? this.#context.registry.all() : this.#context.registry.of(of);
     return this.handlerReports(of).flatMap(({ topic, id, health, waiting }, i) => {
@@ -132,11 +134,13 @@ export class Reports implements DeliveryReports {
     return handlerStatesOf(this.#context, this.handlerReports(), past);
   }
 
+  /** Returns what each handler and route would do with the event. `draft` is the handlers of an unsaved script. */
   recipients(event: RaisedEvent, draft?: readonly PropertyCall[]): readonly Recipient[] {
     if (draft) return draftRecipients(this.#context, event, draft, this.#deps.inspectInline);
     return recipientsOf(this.#context, event);
   }
 
+  /** Like `recipients`, for an alert that begins at a future time. */
   recipientsAt(event: RaisedEvent, atMs: number): readonly Recipient[] {
     const { clock } = this.#context;
     const time = { ms: atMs, ns: 0 };
@@ -152,6 +156,7 @@ export class Reports implements DeliveryReports {
     return reachOf(this.#context);
   }
 
+  /** The number of receivers to which the handlers of a topic send. */
   receivers(topic: string): number {
     return new Set(this.#handlersFor(topic).map(({ receiver }) => receiver)).size;
   }
@@ -163,6 +168,9 @@ export class Reports implements DeliveryReports {
     return [...registry.of(topic), ...shared.filter((one) => one.sendsRouteGroups)];
   }
 
+  /**
+   * Returns the handlers that are failing, or have an event that has waited longer than `waitedMs`.
+   */
   *handlerIssues(waitedMs: number): Generator<HandlerIssue> {
     const failed = failureAges(this.#context, this.#deps);
     for (const handler of this.#context.registry.all()) {
@@ -175,6 +183,7 @@ export class Reports implements DeliveryReports {
     }
   }
 
+  /** The handlers that have recently left an invalid part out of a notification. */
   *omissions(kind: PartKind): Generator<HandlerOmission> {
     for (const handler of this.#context.registry.all()) {
       const reason = handler.omission(kind);
@@ -201,6 +210,7 @@ export class Reports implements DeliveryReports {
     return { version: handler, isOwner, wasTested: omitted?.wasTested === true, lastSentMs };
   }
 
+  /** The handlers whose service is disabled or lacks a secret, even if they have not sent yet. */
   async unconfiguredHandlers(): Promise<readonly Omit<HandlerIssue, "waitedMs">[]> {
     const slice = new TimeSlice(this.#context.clock);
     const found: Omit<HandlerIssue, "waitedMs">[] = [];
@@ -219,6 +229,10 @@ export class Reports implements DeliveryReports {
     return found;
   }
 
+  /**
+   * Returns the disabled configuration sections that a task or handler needs. `task` is the prefix
+   * of the task's inline topics.
+   */
   disabledServices(
     of: { readonly task: string } | { readonly spec: HandlerSpec },
   ): readonly string[] {
@@ -227,27 +241,35 @@ export class Reports implements DeliveryReports {
     return checked.ok ? this.#deps.disabledServices.of([checked.handler.kind]) : [];
   }
 
-  advisories(of: Parameters<DeliveryReports["advisories"]>[0]): readonly string[] {
+  /** See `HandlerKinds.advisories`. */
+  advisories(of: Pick<HandlerSpec, "kind" | "options"> | PropertyCall): readonly string[] {
     return this.#deps.kinds.advisories(of);
   }
 
+  /** Returns warnings about templates in the handler or the configuration that can never work. */
   staticErrors(spec: HandlerSpec): readonly string[] {
     const checked = this.#deps.kinds.check(spec);
     if (!checked.ok) return [];
     return [...this.#deps.kinds.staticErrors(checked.handler), ...this.#deps.missingRota(spec)];
   }
 
+  /**
+   * Sends a test notification, with a timeout. Resolves to the error, an empty string on success,
+   * or `undefined` if the handler does not exist.
+   */
   async test(topic: string, id: string): Promise<string | undefined> {
     const handler = this.#context.registry.find(topic, id);
     return handler && testHandler(handler, this.#context.clock);
   }
 
+  /** Like `test`, for a definition that need not be attached to its topic. */
   async testUnattached(spec: HandlerSpec): Promise<string> {
     const { clock, registry } = this.#context;
     const error = await registry.withDetached(spec, (handler) => testHandler(handler, clock));
     return error ?? "this member cannot run the handler";
   }
 
+  /** Returns what each handler has sent and sends next, for the alerts where that is known here. */
   statuses(topic: string, ids: readonly string[]): Promise<ReadonlyMap<string, AlertStatus>> {
     return statusesOf(this.#context, this.#deps.history, topic, ids);
   }
@@ -262,6 +284,10 @@ export class Reports implements DeliveryReports {
     return timelines;
   }
 
+  /**
+   * Returns a summary of the trace with the pending escalation steps, or `undefined` if there is no
+   * trace.
+   */
   timeline(topic: string, id: string): AlertTimeline | undefined {
     const timeline = this.#withOthers(topic, id, timelineOf(this.#context.trace.of(topic, id)));
     const planned = plannedOf(this.#context, topic, id);

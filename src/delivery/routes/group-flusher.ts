@@ -10,11 +10,11 @@ import { FLUSH_SKEW_MS, IDLE_TURNS_RETRIED } from "#alertmanager/limits.ts";
 import type { Cancel } from "#lib/clock.ts";
 import type { HeapTimer } from "#lib/timer-heap.ts";
 import type { SendEnd } from "#ownership/contract.ts";
-import type { DeliveryContext } from "../context.ts";
 import { isDoubtfulAbsence } from "../decision/doubtful-absence.ts";
 import { MUTED_RECOVERY, NEVER_NOTIFIED, stopped } from "../decision/explain.ts";
 import { BACKOFF_MAX_MS, BACKOFF_MIN_MS, RECONCILE_SLICE, RECONCILE_TICK_MS } from "../limits.ts";
 import type { AlertGroup } from "./alert-groups.ts";
+import type { RoutesContext } from "./context.ts";
 import { UNSURE } from "./group-entry.ts";
 import { type GroupPlan, planOf } from "./group-plan.ts";
 import type { GroupRecord } from "./group-records.ts";
@@ -29,7 +29,7 @@ const NOT_WANTED = stopped("match", "the receiver has send_resolved: false");
 export const ROUNDING_MS = 10;
 
 export class GroupFlusher {
-  readonly #context: DeliveryContext;
+  readonly #context: RoutesContext;
   readonly #routeGroups: RouteGroups;
   /** The records that are evaluated before their group's next flush. */
   readonly #retries = new Map<GroupRecord, HeapTimer>();
@@ -38,7 +38,7 @@ export class GroupFlusher {
   /** The number of alerts that the current slice has examined, or `undefined` between slices. */
   #work: number | undefined;
 
-  constructor(context: DeliveryContext, routeGroups: RouteGroups) {
+  constructor(context: RoutesContext, routeGroups: RouteGroups) {
     this.#context = context;
     this.#routeGroups = routeGroups;
   }

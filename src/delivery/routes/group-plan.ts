@@ -2,11 +2,11 @@
 
 import type { Acknowledgement } from "#alert/acks/acknowledgement.ts";
 import { isDailySummary } from "#alert/events/health-alerts.ts";
-import type { DeliveryContext } from "../context.ts";
 import { groupDue } from "../decision/due.ts";
 import { type PagerAction, pagerAction } from "../decision/pager-incident.ts";
 import type { AlertGroup } from "./alert-groups.ts";
 import { isSuperseded } from "./alert-instances.ts";
+import type { RoutesContext } from "./context.ts";
 import { DROPPED, FIRING, type GroupEntry, isOpen, RESOLVED, UNSURE } from "./group-entry.ts";
 import type { GroupRecord } from "./group-records.ts";
 import { alertsOf, type GroupTarget, NO_RECOVERIES, type PlannedAlert } from "./planned-alerts.ts";
@@ -30,7 +30,7 @@ const POSTPONED = FIRING | UNSURE;
 
 /** `nowMs` decides whether a repeat is due. */
 export function planOf(
-  context: DeliveryContext,
+  context: RoutesContext,
   target: GroupTarget,
   nowMs = context.clock.now().ms,
 ): GroupPlan {
@@ -72,7 +72,7 @@ export function planOf(
 
 /** `firing` are the unmuted alerts, and `ack` is set if all alerts at the pager are acknowledged. */
 function actionAtPager(
-  { acks, routing }: DeliveryContext,
+  { acks, routing }: RoutesContext,
   { ackMs, alerts }: GroupEntry,
   firing: readonly PlannedAlert[],
   ack: Acknowledgement | undefined,
@@ -99,7 +99,7 @@ function actionAtPager(
 }
 
 function isReminderDue(
-  context: DeliveryContext,
+  context: RoutesContext,
   { group, record: { entry } }: GroupTarget,
   firing: readonly PlannedAlert[],
   nowMs: number,
@@ -112,7 +112,7 @@ function isReminderDue(
 
 /** True if a firing alert gets reminders while it is unacknowledged. */
 export function isRepeated(
-  { confirmation }: DeliveryContext,
+  { confirmation }: RoutesContext,
   { alert, state }: PlannedAlert,
   entry: GroupEntry,
 ): boolean {
@@ -126,7 +126,7 @@ export function isRepeated(
 
 /** Returns the newest acknowledgement if every alert has one, since a pager sees them as one incident. */
 function ackOfAll(
-  { acks }: DeliveryContext,
+  { acks }: RoutesContext,
   alerts: readonly PlannedAlert[],
 ): Acknowledgement | undefined {
   let newest: Acknowledgement | undefined;

@@ -3,11 +3,11 @@
 import { type EventState, eventOf, RULES_TOPIC } from "#alert/events/event.ts";
 import type { Waiting } from "#alert/handlers/waits.ts";
 import { type Level, OK } from "#alert/level.ts";
-import type { DeliveryContext } from "../context.ts";
 import type { Explanation } from "../decision/explain.ts";
 import { firstUnmutedMs } from "../decision/forecast.ts";
+import type { FailedNotification } from "../ports.ts";
 import type { ActiveHandler } from "../receivers/active-handler.ts";
-import type { FailedNotification } from "../reconcile/retry/receiver-backoff.ts";
+import type { RoutesContext } from "./context.ts";
 import { DROPPED, FIRING, type GroupEntry, isOpen } from "./group-entry.ts";
 import { type GroupFlusher, ROUNDING_MS } from "./group-flusher.ts";
 import { isRepeated, planOf } from "./group-plan.ts";
@@ -43,13 +43,13 @@ export interface GroupOutlook {
 type Counts = Readonly<Record<"version" | "due" | "news" | "silenced" | "inhibited", number>>;
 
 export class GroupReports {
-  readonly #context: DeliveryContext;
+  readonly #context: RoutesContext;
   readonly #routeGroups: RouteGroups;
   readonly #flusher: GroupFlusher;
   /** Health checks and metrics ask often, and a large group may stay muted for days. */
   readonly #counts = new WeakMap<GroupEntry, Counts>();
 
-  constructor(context: DeliveryContext, routeGroups: RouteGroups, flusher: GroupFlusher) {
+  constructor(context: RoutesContext, routeGroups: RouteGroups, flusher: GroupFlusher) {
     this.#context = context;
     this.#routeGroups = routeGroups;
     this.#flusher = flusher;

@@ -7,10 +7,10 @@ import { type Level, OK } from "#alert/level.ts";
 import { mergeMessageIds } from "#alert/message/message-ids.ts";
 import { UNKNOWN_ALERT_WAIT_MS } from "#alertmanager/limits.ts";
 import type { ReceiverRate, SendResult } from "#ownership/contract.ts";
-import type { DeliveryContext } from "../context.ts";
 import { explainEnd } from "../decision/explain.ts";
 import type { ActiveHandler } from "../receivers/active-handler.ts";
 import type { EndReason, Notification } from "../receivers/notification.ts";
+import type { RoutesContext } from "./context.ts";
 import { type GroupEntry, isOpen, mergeEntries, nextVersions, UNSURE } from "./group-entry.ts";
 import { groupDelivery, type MessageDeps } from "./group-message.ts";
 import { alertsAfter, alertsInDoubt, type GroupPlan, planOf, unknownHashes } from "./group-plan.ts";
@@ -20,7 +20,7 @@ import { resolvedIn, straysAfter, withStrays } from "./stray-labels.ts";
 import { turnResult } from "./turn-events.ts";
 
 export interface GroupSendDeps extends Pick<MessageDeps, "routeLabels"> {
-  readonly context: DeliveryContext;
+  readonly context: RoutesContext;
   readonly routeGroups: RouteGroups;
   /** Returns this member's ID. */
   self(): string;

@@ -8,12 +8,12 @@ import { linkTagsOf } from "#alertmanager/group-link.ts";
 import { aheadMs } from "#cluster/clock-difference.ts";
 import { type Cancel, every } from "#lib/clock.ts";
 import type { Completion, EventSink, SendEnd, SendResult } from "#ownership/contract.ts";
-import type { DeliveryContext } from "../context.ts";
 import { stopped } from "../decision/explain.ts";
 import { GROUP_GATHER_MS, SWEEP_INTERVAL_MS } from "../limits.ts";
 import type { AlertState, MessageGroup } from "../receivers/chat/chat-message.ts";
 import type { Listing } from "../receivers/chat/message-updates.ts";
 import type { AlertGroup } from "./alert-groups.ts";
+import type { RoutesContext } from "./context.ts";
 import {
   authorOf,
   FIRING,
@@ -47,7 +47,7 @@ export class GroupTurns {
   readonly unsent: UnsentFirings;
   /** This member's turns, by ticket. */
   readonly sends = new Map<number, GroupSend>();
-  readonly #context: DeliveryContext;
+  readonly #context: RoutesContext;
   readonly #deps: GroupTurnsDeps;
   readonly #flusher: GroupFlusher;
   /** The last fetch of the other members' states, and when it began. */
@@ -56,7 +56,7 @@ export class GroupTurns {
   /** The groups with new acknowledgements. One tap can make thousands, so they are collected. */
   readonly #acknowledged = new Set<AlertGroup>();
 
-  constructor(context: DeliveryContext, deps: GroupTurnsDeps) {
+  constructor(context: RoutesContext, deps: GroupTurnsDeps) {
     this.#context = context;
     this.#deps = deps;
     this.routeGroups = new RouteGroups(context, {

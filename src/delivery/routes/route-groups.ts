@@ -14,7 +14,6 @@ import type { TracedEvent } from "#alert/traces/trace.ts";
 import { labelsOf } from "#alertmanager/labels.ts";
 import type { Routable } from "#alertmanager/routed-topics.ts";
 import { errorMessage } from "#lib/errors.ts";
-import type { DeliveryContext } from "../context.ts";
 import { type Explanation, GIVEN_UP } from "../decision/explain.ts";
 import { type LateFiring, wasDue } from "../decision/late-data/late-firings.ts";
 import { afterDelay, wasSilenced, withEarlier } from "../decision/late-data/past-muting.ts";
@@ -27,6 +26,7 @@ import {
   type GroupedAlert,
 } from "./alert-groups.ts";
 import { type AlertInstance, instanceOf } from "./alert-instances.ts";
+import type { RoutesContext } from "./context.ts";
 import { DROPPED, FIRING, hashOf, isOpen, mergeEntries, RESOLVED, UNSURE } from "./group-entry.ts";
 import { unknownHashes } from "./group-plan.ts";
 import { type GroupRecord, GroupRecords } from "./group-records.ts";
@@ -49,12 +49,12 @@ export class RouteGroups {
   readonly records: GroupRecords;
   /** The number of recoveries that have waited for too long. */
   givenUp = 0;
-  readonly #context: DeliveryContext;
+  readonly #context: RoutesContext;
   readonly #deps: RouteGroupsDeps;
   /** The records that have changed since `findMissing`. */
   readonly #unchecked = new Set<GroupRecord>();
 
-  constructor(context: DeliveryContext, deps: RouteGroupsDeps) {
+  constructor(context: RoutesContext, deps: RouteGroupsDeps) {
     const { buffer, clock } = context;
     this.#context = context;
     this.#deps = deps;

@@ -5,8 +5,7 @@
  * docs/contributing/delivery.md describes the path of an event.
  */
 
-import type { Acknowledgement } from "#alert/acks/acknowledgement.ts";
-import { Acknowledgements } from "#alert/acks/acknowledgement.ts";
+import { type Acknowledgement, Acknowledgements } from "#alert/acks/acknowledgement.ts";
 import { DeliveryFailures } from "#alert/acks/delivery-failures.ts";
 import type { EventState, OwnedEvent, RaisedEvent } from "#alert/events/event.ts";
 import { isSilentRecovery } from "#alert/events/synthetic-recovery.ts";
@@ -16,9 +15,7 @@ import { HandlerKinds } from "#alert/handlers/handler-kinds.ts";
 import { takesReassignments } from "#alert/handlers/receiver-name.ts";
 import type { HistoryEvent } from "#alert/history/entry.ts";
 import type { HistoryRecorder } from "#alert/history/recorder.ts";
-import type { Level } from "#alert/level.ts";
-import { INFO } from "#alert/level.ts";
-import type { OtherTopics } from "#alert/ports.ts";
+import { INFO, type Level } from "#alert/level.ts";
 import { RecoveredEvents } from "#alert/topics/recovered-events.ts";
 import type { TopicStore } from "#alert/topics/topic-store.ts";
 import { RULES_TOPIC, TopicTable } from "#alert/topics/topic-table.ts";
@@ -33,23 +30,13 @@ import { Silences } from "#silences/silence.ts";
 import type { Store } from "#storage/store.ts";
 import { WriteBuffer } from "#storage/write-buffer.ts";
 import { StoredTopics } from "#topics/stored-topics.ts";
-import type {
-  Confirmation,
-  DeliveryContext,
-  Inhibition,
-  OtherOwners,
-  RouteOptions,
-} from "../context.ts";
-import { ALL_CONFIRMED, NO_INHIBITION, NO_OTHERS, NO_ROUTING } from "../context.ts";
-import type { DeliveryComponents } from "../dispatch/components.ts";
-import { createComponents } from "../dispatch/components.ts";
+import type { Confirmation, Inhibition, OtherOwners, RouteOptions } from "../context.ts";
+import { createComponents, type DeliveryComponents } from "../dispatch/components.ts";
 import { EventProcessor } from "../dispatch/event-processor.ts";
-import { passedOver } from "../escalation/places.ts";
 import { withEscalating } from "../escalation/silent-recoveries.ts";
 import { HandlerManager } from "../handlers/handler-manager.ts";
 import type { RoutedHandlers } from "../handlers/routing/routed-handlers.ts";
-import type { DeliveryLimits } from "../limits.ts";
-import { DELIVERY_LIMITS, EARLY_EVENTS_MAX } from "../limits.ts";
+import { DELIVERY_LIMITS, type DeliveryLimits, EARLY_EVENTS_MAX } from "../limits.ts";
 import { NotificationLog } from "../log/notification-log.ts";
 import { PreviousLevels } from "../log/previous-levels.ts";
 import { PageRecorder } from "../oncall/page-recorder.ts";
@@ -57,21 +44,23 @@ import { PeopleHandlers } from "../oncall/people-handlers.ts";
 import type { Reachability } from "../queue/reachability.ts";
 import { AggregateBuffer } from "../receivers/aggregate-buffer.ts";
 import { MessageUpdates } from "../receivers/chat/message-updates.ts";
-import { HandlerRegistry } from "../receivers/handler-registry.ts";
+import { HandlerRegistry, type HandlerRegistryDeps } from "../receivers/handler-registry.ts";
+import type { FullContext, WritableContext } from "../reconcile/context.ts";
 import { DeletedAlerts } from "../reconcile/deleted-alerts.ts";
 import { LogMaintenance } from "../reconcile/log-maintenance.ts";
 import { Responses } from "../reconcile/responses.ts";
 import { KindCounts } from "../reports/kind-counts.ts";
 import type { LocalHistory } from "../reports/past-outcomes.ts";
-import { Reports } from "../reports/reports.ts";
+import { Reports, type ReportsDeps } from "../reports/reports.ts";
 import type { ImportedLog } from "../routes/imported-log.ts";
 import type { UnsentFirings } from "../routes/unsent-firings.ts";
 import { DeletedTaskAlerts } from "./deleted-task-alerts.ts";
 import { LocalTopics } from "./local-topics.ts";
+import { messageFacts } from "./message-facts.ts";
 import { NodeTopics } from "./node-topics.ts";
 import { OwnedEvents } from "./owned-events.ts";
 import { TopicMigration } from "./topic-migration.ts";
-import { UNCONNECTED } from "./unconnected-ownership.ts";
+import { UNCONNECTED, UNCONNECTED_CONTEXT } from "./unconnected.ts";
 
 export interface AlertServiceOptions {
   /** The available handler kinds; see `handlers/kinds/registry.ts`. */
@@ -96,6 +85,14 @@ export interface AlertServiceOptions {
   readonly disabled?: ReadonlySet<string>;
 }
 
+interface EnginePort {
+  readonly inhibition: Inhibition;
+  /** Each owner calls it when a user resolves an alert manually. */
+  forgetAlert(task: string, id: string): void;
+  /** Says in reminders why a firing alert is orphaned. Empty if a task can still resolve it. */
+  orphanReason(topic: string, state: EventState): string;
+}
+
 export class AlertService {
   /** For the engine. */
   readonly nodes: NodeTopics;
@@ -114,216 +111,202 @@ export class AlertService {
    */
   readonly replayTopics = new Set<string>();
   readonly failures = new DeliveryFailures((failure) => this.#responses.undelivered(failure));
+  /** The silences that every event is checked against. `SilenceService` maintains them. */
+  readonly silences = new Silences();
+  /** The acknowledgements of alerts; filled by `AckService`. */
+  readonly acks: Acknowledgements;
+  /** See `Ownership.pending`. */
+  readonly pendingIn = (topic: string): number => this.#ownership.pending(topic);
   readonly #options: AlertServiceOptions;
-  readonly #kinds: HandlerKinds;
-  readonly #services: HandlerServices;
   readonly #topics: TopicTable;
-  readonly #silences = new Silences();
-  readonly #trace: Trace;
-  readonly #disabledServices: DisabledServices;
-  readonly #levels: PreviousLevels;
   readonly #counts = new KindCounts();
-  readonly #context: DeliveryContext;
+  readonly #context: WritableContext;
   readonly #components: DeliveryComponents;
-  readonly #registry: HandlerRegistry;
   readonly #records: NotificationLog;
   readonly #maintenance: LogMaintenance;
   readonly #responses: Responses;
   readonly #messageUpdates: MessageUpdates;
-
   readonly #aggregated: AggregateBuffer;
-  readonly #acks: Acknowledgements;
-
   readonly #recovered: RecoveredEvents;
   readonly #pages: PageRecorder | undefined;
   readonly #moved: TopicMigration;
-  #others: OtherTopics | undefined;
+  readonly #stateOf = (topic: string, id: string) => this.#topics.shownEvent(topic, id);
+  readonly #isShared = (topic: string): boolean => this.#ownership.isShared(topic);
   #ownership = UNCONNECTED;
+  #engine: EnginePort | undefined;
   #early: { readonly event: RaisedEvent; readonly scope: "cluster" | "local" }[] = [];
   #earlyDropped = 0;
-
   #directory: Directory | undefined;
-  #orphanReason: (topic: string, state: EventState) => string = () => "";
 
+  /** Builds the layers from the bottom up. Stored rows are loaded in this order. */
   constructor(options: AlertServiceOptions) {
     this.#options = options;
-    const { clock, database, limits = DELIVERY_LIMITS, log } = options;
-    this.#kinds = new HandlerKinds(options.kinds, {
-      ...(options.disabled === undefined ? {} : { disabled: options.disabled }),
-      services: options.services,
-      clock,
-      isTaken: ({ topic, id }) => this.#acks.of(topic, id) !== undefined,
-    });
-    this.#services = {
-      ...options.services,
+    const { clock, database, history, log } = options;
+    const tools = this.#openServices();
+    const publish = this.publish.bind(this);
+
+    // Topics
+    const buffer = new WriteBuffer({ clock, log, store: database });
+    const topicStore = options.store ?? new StoredTopics(buffer, clock);
+    this.#topics = new TopicTable(topicStore, () => clock.monoMs());
+    this.#recovered = this.#openRecoveredEvents();
+    this.#moved = new TopicMigration({ clock, pending: this.pendingIn, publish });
+    const trace = this.#openTrace();
+
+    // Records and receivers
+    const levels = new PreviousLevels(this.#topics, trace);
+    this.#aggregated = new AggregateBuffer({ buffer, isShared: this.#isShared });
+    this.acks = new Acknowledgements({ now: () => clock.now(), stateOf: this.#stateOf });
+    this.#records = this.#openLog(buffer);
+    const registry = this.#openRegistry({ ...tools, buffer });
+    const context = this.#contextOf({ buffer, levels, registry, trace });
+    this.#context = context;
+    this.#pages = history && new PageRecorder(context, history);
+    this.#messageUpdates = new MessageUpdates(context);
+
+    // Reconciliation and dispatch
+    const components = createComponents(context, (topic, id) => this.deleted.get(topic, id));
+    this.#components = components;
+    this.deleted = new DeletedAlerts(context, components.reconciler);
+    this.#maintenance = new LogMaintenance(context, components);
+    this.#maintenance.afterLoad();
+    components.formers.load();
+    this.#responses = new Responses(context, components);
+
+    // Handlers
+    const handlers = new HandlerManager(context, { ...components, ...tools });
+    this.handlers = handlers;
+    this.people = this.#openPeople();
+
+    // Entries
+    const { deleted } = this;
+    const left = new DeletedTaskAlerts();
+    const shared = { components, maintenance: this.#maintenance, history, left, deleted };
+    const settled = this.settled.bind(this);
+    this.topics = new LocalTopics(context, shared);
+    this.nodes = new NodeTopics(context, { ...shared, handlers, publish, settled });
+    this.sink = this.#openSink();
+    this.reports = this.#openReports(tools);
+  }
+
+  /** What handlers may use. */
+  #openServices() {
+    const { clock, disabled, kinds, services: given } = this.#options;
+    const isTaken = ({ topic, id }: Pick<RaisedEvent, "id" | "topic">): boolean =>
+      this.acks.of(topic, id) !== undefined;
+    const services: HandlerServices = {
+      ...given,
       publish: (event) => this.publish(event, "cluster"),
       count: (name, tags, counter) => this.#counts.add(name, tags, counter),
-      facts: {
-        acks: {
-          lapsed: (topic, id) => this.#acks.lapsed(topic, id),
-          of: (topic, id) => this.#acks.of(topic, id),
-          ofIncident: (topic, id) => this.#acks.ofIncident(topic, id),
-        },
-        stateOf: (topic, id) => this.#topics.shownEvent(topic, id),
-        silenceOf: (event) => this.#silences.get(this.#silences.covering(event, clock.now()) ?? ""),
-        passedOver: (topic, id, handler) => {
-          const { escalation, log } = this.#registry.find(topic, handler) ?? {};
-          const record = log?.records.get(id);
-          return record && escalation?.onCall
-            ? passedOver(this.#context, record, escalation.onCall)
-            : [];
-        },
-        isLaterMethod: (topic, handler) => {
-          const { chain } = this.#registry.find(topic, handler)?.escalation?.onCall ?? {};
-          return (chain?.orderAt(clock.now().ms).steps ?? []).some(({ methods }) =>
-            methods.some(
-              (one) => one.handler === handler && one.afterMs > (methods[0]?.afterMs ?? 0),
-            ),
-          );
-        },
-        pagedInGroup: (topic, handler, groupKey, withQueued = false) => {
-          const line = this.#registry.find(topic, handler)?.escalation?.onCall?.id;
-          return (line === undefined ? [] : this.#registry.of(topic))
-            .filter(({ escalation }) => escalation?.onCall?.id === line)
-            .flatMap(({ groups }) => groups?.firingIn(groupKey, withQueued) ?? []);
-        },
-        person: (id) => this.#directory?.people().find((one) => one.id === id),
-      },
+      facts: messageFacts(
+        () => this.#context,
+        () => this.#directory,
+      ),
       orphanReason: ({ topic, id }) => {
         const state = this.#topics.event(topic, id);
-        return state === undefined ? "" : this.#orphanReason(topic, state);
+        return (state && this.#engine?.orphanReason(topic, state)) ?? "";
       },
     };
-    this.#disabledServices = new DisabledServices(this.#services);
-    const buffer = new WriteBuffer({ clock, log, store: database });
-    this.#topics = new TopicTable(options.store ?? new StoredTopics(buffer, clock), () =>
-      clock.monoMs(),
-    );
-    this.#recovered = new RecoveredEvents({
+    const deps = { ...(disabled && { disabled }), services: given, clock, isTaken };
+    const available = new HandlerKinds(kinds, deps);
+    return { services, kinds: available, disabledServices: new DisabledServices(services) };
+  }
+
+  #openRecoveredEvents(): RecoveredEvents {
+    const { clock, history, log } = this.#options;
+    return new RecoveredEvents({
       clock,
       topics: this.#topics,
-
-      knownUntil: () => this.#others?.knownUntil() ?? clock.monoMs(),
+      knownUntil: () => this.#context.others.knownUntil?.() ?? clock.monoMs(),
       log,
       isInUse: (topic, id) =>
         this.#records.isPending(topic, id) ||
         Boolean(this.#context.routing.turns?.routeGroups.grouped(topic, id).length),
       removed: (topic, id, how) => {
-        options.history?.forgetAlert(topic, id);
+        history?.forgetAlert(topic, id);
         if (how === "purged") this.#ownership.forgetAlert(topic, id);
       },
     });
-    this.#moved = new TopicMigration({
-      clock,
-      pending: (topic) => this.#ownership.pending(topic),
-      publish: (event, scope) => this.publish(event, scope),
-    });
-    this.#trace = new Trace({
+  }
+
+  #openTrace(): Trace {
+    return new Trace({
       onStep: (event, step) => {
-        options.history?.step(event, step);
+        this.#options.history?.step(event, step);
         this.#pages?.recordStep(event, step);
       },
     });
-    this.#levels = new PreviousLevels(this.#topics, this.#trace);
-    const isShared = (topic: string): boolean => this.#ownership.isShared(topic);
-    this.#aggregated = new AggregateBuffer({ buffer, isShared });
-    const stateOf = (topic: string, id: string): EventState | undefined =>
-      this.#topics.shownEvent(topic, id);
-    this.#acks = new Acknowledgements({ now: () => clock.now(), stateOf });
-    this.#records = new NotificationLog({
+  }
+
+  #openLog(buffer: WriteBuffer): NotificationLog {
+    const { clock, database } = this.#options;
+    return new NotificationLog({
       clock,
       buffer,
       database,
-      isShared,
-      stateOf,
+      isShared: this.#isShared,
+      stateOf: this.#stateOf,
       peersKeepLog: () => this.#ownership.peersKeepLog(),
       completionOf: (topic, id, handler) => this.#ownership.lastSent({ topic, id }, handler),
     });
-    this.#registry = new HandlerRegistry({
-      buffer,
+  }
+
+  #openRegistry(deps: Pick<HandlerRegistryDeps, "buffer" | "kinds" | "services">): HandlerRegistry {
+    const { clock, limits = DELIVERY_LIMITS, log } = this.#options;
+    return new HandlerRegistry({
+      ...deps,
       clock,
       log,
       limits,
-      services: this.#services,
       records: this.#records,
       aggregated: (topic, handler) => this.#aggregated.of(topic, handler),
       wake: (record) => this.#components.reconciler.wake(record),
       messages: () => this.#messageUpdates,
       isOwner: (topic) => this.#ownership.isOwner(topic),
-      kinds: this.#kinds,
-      pending: (topic) => this.#ownership.pending(topic),
+      pending: this.pendingIn,
     });
-    this.#context = {
-      buffer,
-      clock,
-      log,
-      topics: this.#topics,
-      levels: this.#levels,
-      silences: this.#silences,
-      acks: this.#acks,
-      failures: this.failures,
-      trace: this.#trace,
-      registry: this.#registry,
-      records: this.#records,
-      formers: new Map(),
-      ownership: UNCONNECTED,
-      others: NO_OTHERS,
-      inhibition: NO_INHIBITION,
-      confirmation: ALL_CONFIRMED,
-      doubtedMembers: () => new Set(),
-      routing: NO_ROUTING,
-    };
-    this.#pages = options.history && new PageRecorder(this.#context, options.history);
-    this.#messageUpdates = new MessageUpdates(this.#context);
-    this.#components = createComponents(this.#context);
-    this.deleted = new DeletedAlerts(this.#context, this.#components.reconciler);
-    this.#context.deleted = this.deleted;
-    this.#maintenance = new LogMaintenance(this.#context, this.#components);
-    this.#maintenance.afterLoad();
-    this.#components.formers.load();
-    this.#responses = new Responses(this.#context, this.#components);
-    this.handlers = new HandlerManager(this.#context, {
-      ...this.#components,
-      kinds: this.#kinds,
-      services: this.#services,
-      disabledServices: this.#disabledServices,
-    });
-    this.people = new PeopleHandlers({
+  }
+
+  #contextOf(own: Pick<FullContext, "buffer" | "levels" | "registry" | "trace">): WritableContext {
+    const { clock, log } = this.#options;
+    const { acks, failures, silences } = this;
+    const stores = { acks, failures, silences, records: this.#records, topics: this.#topics };
+    return { clock, log, ...own, ...stores, ...UNCONNECTED_CONTEXT, formers: new Map() };
+  }
+
+  #openPeople(): PeopleHandlers {
+    return new PeopleHandlers({
       ...this.handlers.attaching,
       ownership: () => (this.#ownership === UNCONNECTED ? undefined : this.#ownership),
-      isSilenced: (event) => this.#silences.covering(event, clock.now()) !== undefined,
+      isSilenced: (event) => this.silences.covering(event, this.#options.clock.now()) !== undefined,
     });
+  }
+
+  #openSink(): OwnedEvents {
+    const { history, raised } = this.#options;
     const processor = new EventProcessor(this.#context, {
       selector: this.#components.selector,
-      history: options.history,
+      history,
       mergeState: (topic, state) => this.topics.mergeState(topic, state),
-      raised: options.raised,
+      raised,
     });
-    const shared = {
+    return new OwnedEvents(this.#context, {
       components: this.#components,
       maintenance: this.#maintenance,
-      history: options.history,
-      left: new DeletedTaskAlerts(),
-      deleted: this.deleted,
-    };
-    this.topics = new LocalTopics(this.#context, shared);
-    this.nodes = new NodeTopics(this.#context, {
-      ...shared,
-      handlers: this.handlers,
-      service: this,
-    });
-    this.sink = new OwnedEvents(this.#context, {
-      ...shared,
+      history,
       processor,
       pages: this.#pages,
       background: [this.#aggregated, this.#recovered, this.people, this.#messageUpdates],
+      ended: (task, id) => this.#engine?.forgetAlert(task, id),
     });
-    this.reports = new Reports(this.#context, {
+  }
+
+  #openReports(deps: Pick<ReportsDeps, "disabledServices" | "kinds">): Reports {
+    return new Reports(this.#context, {
       ...this.#components,
-      kinds: this.#kinds,
+      ...deps,
       counts: this.#counts,
-      history: options.historyReads,
-      disabledServices: this.#disabledServices,
+      history: this.#options.historyReads,
       missingRota: (spec) => this.handlers.onCall.missingRota(spec),
       inspectInline: (script) => this.handlers.inspectInline(script),
       earlyDropped: () => this.#earlyDropped,
@@ -355,29 +338,25 @@ export class AlertService {
     this.#context.importedLog = log;
   }
 
-  setInhibition(inhibition: Inhibition): void {
-    this.#context.inhibition = inhibition;
+  connectEngine(engine: EnginePort): void {
+    this.#context.inhibition = engine.inhibition;
+    this.#engine = engine;
   }
 
   setConfirmation(confirmation: Confirmation): void {
     this.#context.confirmation = confirmation;
   }
 
-  setDoubtedMembers(members: DeliveryContext["doubtedMembers"]): void {
+  setDoubtedMembers(members: FullContext["doubtedMembers"]): void {
     this.#context.doubtedMembers = members;
   }
 
-  /** Sets the source of other members' topic states. */
-  setOthers(others: OtherTopics): void {
-    this.#others = others;
-  }
-
-  setOtherOwners(others: OtherOwners): void {
+  connectPeers(others: OtherOwners): void {
     this.#context.others = others;
   }
 
   get reachability(): Reachability {
-    return this.#registry.reachability;
+    return this.#context.registry.reachability;
   }
 
   /** Connects `Ownership`, and passes it the events that were buffered until now. */
@@ -419,12 +398,7 @@ export class AlertService {
    */
   setSuspended(isSuspended: boolean, why: "joined" | "asked" | "removed"): void {
     if (why === "joined") this.#maintenance.dropDeferred();
-    this.#silences.setSuspended(isSuspended);
-  }
-
-  /** See `Ownership.pending`. */
-  pendingIn(topic: string): number {
-    return this.#ownership.pending(topic);
+    this.silences.setSuspended(isSuspended);
   }
 
   /** The number of the topic's notifications that have to wait. */
@@ -435,37 +409,25 @@ export class AlertService {
 
   /** Restores an alert's trace from its history after a restart. `events` are oldest first. */
   recall(topic: string, id: string, events: readonly HistoryEvent[]): void {
-    this.#trace.recall(topic, id, events, this.#options.services.server.serverId);
+    this.#context.trace.recall(topic, id, events, this.#options.services.server.serverId);
   }
 
   /** The rotas, for handlers that ask who is on call. */
   setDirectory(directory: Directory): void {
     this.#directory = directory;
     const follow = (): void =>
-      this.#acks.setAvailability((who, sinceMs) => directory.availableUntil(who, sinceMs));
+      this.acks.setAvailability((who, sinceMs) => directory.availableUntil(who, sinceMs));
     follow();
     directory.onChange(follow);
     this.handlers.onCall.setDirectory(directory);
     this.people.setDirectory(directory);
   }
 
-  /**
-   * Sets the function that explains, in repeated notifications, why a firing alert is orphaned. It
-   * returns an empty string if a task can still resolve the alert.
-   */
-  setOrphanReason(why: (topic: string, state: EventState) => string): void {
-    this.#orphanReason = why;
-  }
-
-  /** The acknowledgements of alerts; filled by `AckService`. */
-  get acks(): Acknowledgements {
-    return this.#acks;
-  }
-
   /** The handlers to which the topic's alerts can be reassigned, including the rotas of all routes. */
   reassignable(topic: string): readonly string[] {
-    const shared = this.#context.routing.isRouted(topic) ? this.#registry.of(RULES_TOPIC) : [];
-    const handlers = [...this.#registry.of(topic), ...shared.filter(({ routed }) => routed)];
+    const { registry, routing } = this.#context;
+    const shared = routing.isRouted(topic) ? registry.of(RULES_TOPIC) : [];
+    const handlers = [...registry.of(topic), ...shared.filter(({ routed }) => routed)];
     return [...new Set(handlers.map(({ log }) => log.id))].filter(takesReassignments);
   }
 
@@ -487,11 +449,6 @@ export class AlertService {
     }
   }
 
-  /** The silences that every event is checked against. `SilenceService` maintains them. */
-  get silences(): Silences {
-    return this.#silences;
-  }
-
   /** Called before shutdown. Leaves the events in `aggregate` buffers for the next process. */
   ending(): void {
     this.#aggregated.close();
@@ -509,7 +466,7 @@ export class AlertService {
     this.#context.routing.turns?.close();
     this.#recovered.close();
     this.#messageUpdates.close();
-    await this.#registry.close();
+    await this.#context.registry.close();
     this.#context.buffer.close();
   }
 }

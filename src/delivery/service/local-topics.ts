@@ -1,14 +1,11 @@
 /** This member's topics, as the API and replication see them. */
 
-import type { EventState, OwnedEvent } from "#alert/events/event.ts";
-import { stateShownBy } from "#alert/events/event.ts";
+import { type EventState, type OwnedEvent, stateShownBy } from "#alert/events/event.ts";
 import type { HistoryRecorder } from "#alert/history/recorder.ts";
-import type { Level } from "#alert/level.ts";
-import { OK } from "#alert/level.ts";
+import { type Level, OK } from "#alert/level.ts";
 import type { TopicDeletion, TopicInfo, TopicStates, Topics } from "#alert/ports.ts";
 import type { StateSummary } from "#alert/topics/topic-store.ts";
-import type { TopicTable } from "#alert/topics/topic-table.ts";
-import { isInlineTopicId } from "#alert/topics/topic-table.ts";
+import { isInlineTopicId, type TopicTable } from "#alert/topics/topic-table.ts";
 import type { DeliveryContext } from "../context.ts";
 import type { DeletedAlerts } from "../reconcile/deleted-alerts.ts";
 import type { LogMaintenance } from "../reconcile/log-maintenance.ts";

@@ -1,12 +1,10 @@
 /** The topics as alert nodes see them. It implements the engine's `AlertPort`. */
 
-import type { EventState, RaisedEvent } from "#alert/events/event.ts";
-import { stateOf } from "#alert/events/event.ts";
+import { type EventState, type RaisedEvent, stateOf } from "#alert/events/event.ts";
 import { incidentAfter, isLater } from "#alert/events/incident.ts";
 import type { Revision } from "#alert/events/revision.ts";
 import type { HistoryRecorder } from "#alert/history/recorder.ts";
-import type { Level } from "#alert/level.ts";
-import { INFO, OK } from "#alert/level.ts";
+import { INFO, type Level, OK } from "#alert/level.ts";
 import type { EventPublisher, InhibitingAlert } from "#alert/ports.ts";
 import { topicEventKey, topicEvents } from "#alert/tables/topic-events.ts";
 import { shownState } from "#alert/topics/shown-state.ts";
@@ -19,7 +17,6 @@ import type { DeliveryComponents } from "../dispatch/components.ts";
 import type { HandlerManager } from "../handlers/handler-manager.ts";
 import type { DeletedAlerts } from "../reconcile/deleted-alerts.ts";
 import type { LogMaintenance } from "../reconcile/log-maintenance.ts";
-import type { AlertService } from "./alert-service.ts";
 import type { DeletedTaskAlerts } from "./deleted-task-alerts.ts";
 
 interface NodeTopicsDeps {
@@ -29,26 +26,23 @@ interface NodeTopicsDeps {
   readonly deleted: DeletedAlerts;
   readonly handlers: HandlerManager;
   readonly history: HistoryRecorder | undefined;
-  readonly service: Pick<AlertService, "publish" | "settled">;
+  readonly publish: EventPublisher["publish"];
+  settled(): Promise<void>;
 }
 
 export class NodeTopics implements EventPublisher {
   /** See `AlertPort`. The daily summary sets it. */
   suppressed: (event: RaisedEvent, source: InhibitingAlert) => void = () => {};
+  readonly publish: EventPublisher["publish"];
+  readonly settled: () => Promise<void>;
   readonly #context: DeliveryContext;
   readonly #deps: NodeTopicsDeps;
 
   constructor(context: DeliveryContext, deps: NodeTopicsDeps) {
     this.#context = context;
     this.#deps = deps;
-  }
-
-  publish(event: RaisedEvent, scope: "cluster" | "local", behind?: readonly string[]): void {
-    this.#deps.service.publish(event, scope, behind);
-  }
-
-  settled(): Promise<void> {
-    return this.#deps.service.settled();
+    this.publish = deps.publish;
+    this.settled = deps.settled;
   }
 
   /**

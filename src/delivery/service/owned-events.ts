@@ -7,11 +7,11 @@ import type { HistoryRecorder } from "#alert/history/recorder.ts";
 import type { Level } from "#alert/level.ts";
 import type { EventOrder, EventPosition } from "#alert/ports.ts";
 import type { EventSink, LogEntry, ReceiverRate, SendEnd } from "#ownership/contract.ts";
-import type { DeliveryContext } from "../context.ts";
 import type { DeliveryComponents } from "../dispatch/components.ts";
 import type { EventProcessor } from "../dispatch/event-processor.ts";
 import type { PageRecorder } from "../oncall/page-recorder.ts";
 import type { ActiveHandler } from "../receivers/active-handler.ts";
+import type { FullContext } from "../reconcile/context.ts";
 import type { LogMaintenance } from "../reconcile/log-maintenance.ts";
 import { isGroupTurn } from "../routes/turn-events.ts";
 
@@ -23,16 +23,17 @@ interface OwnedEventsDeps {
   readonly pages: PageRecorder | undefined;
   /** These start once the stored events have been resumed. */
   readonly background: readonly { open(): void }[];
+  /** Called when a user resolves an alert manually. */
+  ended(task: string, id: string): void;
 }
 
 export class OwnedEvents implements EventSink {
   /** True once the events from before the start have been resumed. */
   isRecovered = false;
-  #ended: (task: string, id: string) => void = () => {};
-  readonly #context: DeliveryContext;
+  readonly #context: FullContext;
   readonly #deps: OwnedEventsDeps;
 
-  constructor(context: DeliveryContext, deps: OwnedEventsDeps) {
+  constructor(context: FullContext, deps: OwnedEventsDeps) {
     this.#context = context;
     this.#deps = deps;
   }
@@ -44,7 +45,7 @@ export class OwnedEvents implements EventSink {
     only?: readonly string[],
   ): readonly string[] {
     if (isGroupTurn(event)) return this.#context.routing.turns?.accept(event) ?? [];
-    if (event.endedOf !== undefined) this.#ended(event.endedOf, event.id);
+    if (event.endedOf !== undefined) this.#deps.ended(event.endedOf, event.id);
     return this.#deps.processor.accept(event, order, isShared, only);
   }
 
@@ -181,10 +182,5 @@ export class OwnedEvents implements EventSink {
   cancel(ticket: number): void {
     this.#deps.components.dispatcher.cancel(ticket);
     this.#context.routing.turns?.cancel(ticket);
-  }
-
-  /** Sets the function that each owner calls when a user resolves an alert manually. */
-  setEnded(ended: (task: string, id: string) => void): void {
-    this.#ended = ended;
   }
 }

@@ -2,7 +2,8 @@
 
 import type { PartKind } from "#alert/handlers/optional-parts.ts";
 import { WARNING } from "#alert/level.ts";
-import type { DeliveryReports, HandlerIssue } from "#delivery/ports.ts";
+import type { HandlerIssue } from "#delivery/ports.ts";
+import type { Reports } from "#delivery/reports/reports.ts";
 import { HOUR_MS } from "#lib/time-units.ts";
 import type { HandlerSubject } from "../handler-subject.ts";
 import type { HealthCheck } from "../health-check.ts";
@@ -80,7 +81,7 @@ export function failingHandlerIssues(
 
 /** Reports a handler before any alert needs it. */
 export async function receiverIssues(
-  reports: Pick<DeliveryReports, "unconfiguredHandlers">,
+  reports: Pick<Reports, "unconfiguredHandlers">,
   member: string,
   subjectOf: HandlerSubject,
 ): Promise<readonly HealthIssue[]> {
@@ -98,7 +99,7 @@ const OMISSIONS = {
 
 /** The name has a suffix, because a handler that fails as well has an issue of its own. */
 export function omissionIssues(
-  reports: Pick<DeliveryReports, "omissions">,
+  reports: Pick<Reports, "omissions">,
   kind: PartKind,
   nowMs: number,
   subjectOf: HandlerSubject,

@@ -5,7 +5,8 @@ import { SUMMARY } from "#alert/events/health-alerts.ts";
 import { CRITICAL, WARNING } from "#alert/level.ts";
 import { ruleOf } from "#alert/message/alert-view.ts";
 import { isInlineTopicId } from "#alert/topics/topic-table.ts";
-import type { DeliveryReports, Reach } from "#delivery/ports.ts";
+import type { Reach } from "#delivery/ports.ts";
+import type { Reports } from "#delivery/reports/reports.ts";
 import type { RuleStatuses } from "#engine/status/rule-status.ts";
 import type { Clock } from "#lib/clock.ts";
 import { pluralize } from "#lib/formats/readable.ts";
@@ -48,7 +49,7 @@ const MESSAGE = "Daily summary of what has notified nobody";
 export interface UnreachedCheckDeps {
   readonly clock: Clock;
   readonly alerts: Pick<WatchedAlerts, "event" | "events">;
-  readonly reports: Pick<DeliveryReports, "reach">;
+  readonly reports: Pick<Reports, "reach">;
   readonly rules: Pick<RuleStatuses, "query">;
   /** `[alert] summarize-whole-day`. */
   readonly coversDay: boolean;

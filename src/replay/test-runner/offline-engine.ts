@@ -11,7 +11,7 @@ import type { HandlerKind } from "#alert/handlers/handler.ts";
 import { SENT } from "#alert/handlers/outcome.ts";
 import { type Level, OK } from "#alert/level.ts";
 import { AlertService } from "#delivery/service/alert-service.ts";
-import { UNCONNECTED } from "#delivery/service/unconnected-ownership.ts";
+import { UNCONNECTED } from "#delivery/service/unconnected.ts";
 import { InProcessEngine } from "#engine/engine-host.ts";
 import type { SideloadSource } from "#engine/io-ports.ts";
 import type { AnyNodeSpec } from "#engine/node.ts";

@@ -7,6 +7,7 @@ import { asResend } from "#alert/events/event-kinds.ts";
 import type { HandlerSpec } from "#alert/handlers/handler.ts";
 import { type Outcome, SENT } from "#alert/handlers/outcome.ts";
 import { CRITICAL, INFO, type Level, OK, WARNING } from "#alert/level.ts";
+import { UNCONNECTED_CONTEXT } from "#delivery/service/unconnected.ts";
 import type { VirtualClock } from "#lib/clock.ts";
 import type { SilenceChange } from "#silences/silence.ts";
 import {
@@ -309,7 +310,8 @@ describe("repeat", () => {
     for (const more of [{}, { group: { by: "topic", wait: "5s", interval: "5s" } }]) {
       const { service, raise, pass, fake } = begin({ repeat: "10m", ...more });
       let why = "";
-      service.setOrphanReason((topic, { id }) => (why === "" ? "" : `${why} of ${topic}/${id}`));
+      const orphanReason = (topic, { id }) => (why === "" ? "" : `${why} of ${topic}/${id}`);
+      service.connectEngine({ inhibition: UNCONNECTED_CONTEXT.inhibition, orphanReason });
       await raise(CRITICAL);
       await pass(11 * MINUTE);
       why = "task cpu is gone";

@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from "bun:test";
 import { NO_INTEGRATIONS } from "#alert/traces/trace-reasons.ts";
-import { NO_OTHERS } from "#delivery/context.ts";
+import { UNCONNECTED_CONTEXT } from "#delivery/service/unconnected.ts";
 import { serverOf } from "#test/sim/histories/sim-cluster.ts";
 import { sized } from "#test/support/full.ts";
 import { repeats } from "#test/support/tier.ts";
@@ -356,8 +356,8 @@ test("a recovery is sent after an outage in which thousands of other alerts have
 
 test("groups are left to an owner of release 1.1.0, and their recoveries are sent once it is gone", () => {
   const site = new RoutedCluster(1, file());
-  const others = { ...NO_OTHERS, hasLegacyOwner: () => site.nowMs < 30_000 };
-  site.call(async ({ alerts }) => alerts.setOtherOwners(others));
+  const others = { ...UNCONNECTED_CONTEXT.others, hasLegacyOwner: () => site.nowMs < 30_000 };
+  site.call(async ({ alerts }) => alerts.connectPeers(others));
   site.fire(a);
   site.at(20).resolve(a);
   expect(site.at(100).lines()).toEqual(["40 team -a"]);

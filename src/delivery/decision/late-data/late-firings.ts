@@ -22,10 +22,10 @@ import type { Route } from "#alertmanager/routes.ts";
 import { STAMPS_PER_MS } from "#lib/hybrid-clock.ts";
 import { MINUTE_MS } from "#lib/time-units.ts";
 import { put, remove } from "#storage/store.ts";
-import type { DeliveryContext } from "../../context.ts";
+import type { DeliveryContext, Period } from "../../context.ts";
 import { BACKLOG_LAG_MS, TIMER_TOLERANCE_MS } from "../../limits.ts";
 import { lateAlerts, type Onset } from "./late-alerts-table.ts";
-import { afterDelay, type Period, wasSilenced } from "./past-muting.ts";
+import { afterDelay, wasSilenced } from "./past-muting.ts";
 
 /** When an alert has fired in data time, and for how long the server has seen it fire. */
 export interface Durations {

@@ -3,13 +3,7 @@
 import type { RaisedEvent } from "#alert/events/event.ts";
 import type { Route } from "#alertmanager/routes.ts";
 import { mutingIntervals, nextMutingChangeMs } from "#alertmanager/time-intervals.ts";
-import type { DeliveryContext } from "../../context.ts";
-
-/** A period in data time. */
-export interface Period {
-  readonly fromMs: number;
-  readonly toMs: number;
-}
+import type { DeliveryContext, Period } from "../../context.ts";
 
 /** The part of an incident in which a receiver with this delay would have been notified. */
 export function afterDelay({ fromMs, toMs }: Period, delayMs: number): Period {

@@ -38,12 +38,12 @@ import { errorMessage } from "#lib/errors.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import type { Log } from "#lib/log.ts";
 import type { PolicyUse } from "#oncall/directory.ts";
-import type { DeliveryContext, RouteOptions, Routing } from "../../context.ts";
-import type { Period } from "../../decision/late-data/past-muting.ts";
+import type { Period, RouteOptions, Routing } from "../../context.ts";
 import type { DeliveryComponents } from "../../dispatch/components.ts";
 import { UNKNOWN_TAGS } from "../../log/record.ts";
 import { wholeTopicPolicy } from "../../oncall/bundles.ts";
 import type { ActiveHandler } from "../../receivers/active-handler.ts";
+import type { WritableContext } from "../../reconcile/context.ts";
 import { GroupTurns, type GroupTurnsDeps } from "../../routes/group-turns.ts";
 import type { HandlerManager } from "../handler-manager.ts";
 import { PastInhibitors } from "./past-inhibitors.ts";
@@ -51,7 +51,7 @@ import { RotaAttachments } from "./rota-attachments.ts";
 
 export interface RoutedHandlersDeps
   extends Pick<GroupTurnsDeps, "history" | "routedTopics" | "self"> {
-  readonly context: DeliveryContext;
+  readonly context: WritableContext;
   readonly components: Pick<DeliveryComponents, "sweeper">;
   readonly handlers: Pick<HandlerManager, "check" | "set" | "remove">;
   readonly options: RouteOptions;

@@ -1,6 +1,7 @@
 /** One message in a chat: the alerts that it has ever shown, and the state that it shows now. */
 
 import { type Static, Type } from "@sinclair/typebox";
+import type { Acknowledgements } from "#alert/acks/acknowledgement.ts";
 import {
   type AlertEvent,
   type EventState,
@@ -10,11 +11,13 @@ import {
 import type { Labels } from "#alert/events/group-notification.ts";
 import type { Delivery } from "#alert/handlers/handler.ts";
 import { type Level, OK } from "#alert/level.ts";
+import type { TopicTable } from "#alert/topics/topic-table.ts";
 import { digestOf } from "#cluster/placement/ranking.ts";
+import type { Clock } from "#lib/clock.ts";
 import { Flag, listOf, Text } from "#lib/decoder.ts";
 import type { Time } from "#lib/time.ts";
+import type { Silences } from "#silences/silence.ts";
 import { jsonCodec } from "#storage/store.ts";
-import type { DeliveryContext } from "../../context.ts";
 import { INCIDENT_ALERTS_MAX } from "../../limits.ts";
 
 const Row = Type.Object({
@@ -62,6 +65,13 @@ export const SUPERSEDED = "superseded";
 
 export const alertKey = ({ topic, id }: AlertName): string => `${topic}\n${id}`;
 
+export interface ChatMessageDeps {
+  readonly acks: Acknowledgements;
+  readonly clock: Clock;
+  readonly silences: Silences;
+  readonly topics: TopicTable;
+}
+
 export class ChatMessage {
   readonly id: string;
   readonly isThread: boolean;
@@ -82,10 +92,10 @@ export class ChatMessage {
   /** The stored row is out of date. */
   isDirty = false;
   #shown: string;
-  readonly #context: DeliveryContext;
+  readonly #context: ChatMessageDeps;
   readonly #alerts = new Map<string, ShownAlert>();
 
-  constructor(context: DeliveryContext, id: string, row: Row) {
+  constructor(context: ChatMessageDeps, id: string, row: Row) {
     this.#context = context;
     this.id = id;
     this.isThread = row.isThread;

@@ -16,8 +16,10 @@ import type { Outcome } from "#alert/handlers/outcome.ts";
 import { OK } from "#alert/level.ts";
 import { decodeMessageIds, type MessageIds } from "#alert/message/message-ids.ts";
 import type { Cancel } from "#lib/clock.ts";
+import type { Log } from "#lib/log.ts";
+import type { Ownership } from "#ownership/contract.ts";
 import { put, remove } from "#storage/store.ts";
-import type { DeliveryContext } from "../../context.ts";
+import type { WriteBuffer } from "#storage/write-buffer.ts";
 import {
   ACK_GATHER_MS,
   EDIT_RETRIED_MS,
@@ -28,6 +30,8 @@ import {
 } from "../../limits.ts";
 import type { HandlerLog } from "../../log/handler-log.ts";
 import type { ActiveHandler } from "../active-handler.ts";
+import type { HandlerRegistry } from "../handler-registry.ts";
+import type { ChatMessageDeps } from "./chat-message.ts";
 import {
   type AlertName,
   alertKey,
@@ -57,8 +61,16 @@ export interface PostedMessages extends MessageIds {
 
 export type ChatMessages = Pick<MessageUpdates, "checkSoon" | "isGone" | "posted">;
 
+interface MessageUpdatesDeps extends ChatMessageDeps {
+  readonly buffer: WriteBuffer;
+  readonly log: Log;
+  readonly ownership: Ownership;
+  readonly registry: HandlerRegistry;
+  readonly routing: { readonly turns?: { listings(): Iterable<Listing> } };
+}
+
 export class MessageUpdates {
-  readonly #context: DeliveryContext;
+  readonly #context: MessageUpdatesDeps;
   /** By ID, oldest first. */
   readonly #messages = new Map<string, ChatMessage>();
   readonly #edits: EditQueue<ChatMessage>;
@@ -68,7 +80,7 @@ export class MessageUpdates {
   #checkedAt = 0;
   #isOpen = false;
 
-  constructor(context: DeliveryContext) {
+  constructor(context: MessageUpdatesDeps) {
     const { acks, buffer, clock, silences } = context;
     this.#context = context;
     const rows = [...buffer.stored(chatMessages)].sort(([, a], [, b]) => a.sinceMs - b.sinceMs);
@@ -266,7 +278,10 @@ export class MessageUpdates {
   }
 }
 
-function listings({ topics }: DeliveryContext, { groups, log }: ActiveHandler): readonly Listing[] {
+function listings(
+  { topics }: MessageUpdatesDeps,
+  { groups, log }: ActiveHandler,
+): readonly Listing[] {
   const found: Listing[] = [];
   for (const record of log.records.values()) {
     const { id, sent } = record;

@@ -13,12 +13,18 @@ import { BEFORE_ALL, eventOf } from "#alert/events/event.ts";
 import { isLater } from "#alert/events/incident.ts";
 import { OK } from "#alert/level.ts";
 import type { DeliveryContext } from "../../context.ts";
-import type { DeliveryComponents } from "../../dispatch/components.ts";
 import type { HandlerLog } from "../../log/handler-log.ts";
 import { type LogRecord, MOVED } from "../../log/record.ts";
 import type { ActiveHandler } from "../../receivers/active-handler.ts";
+import type { Reconciler } from "../reconciler.ts";
+import type { FormerReceivers } from "./former-receivers.ts";
+import type { StrandedIncidents } from "./stranded-incidents.ts";
 
-type Deps = Pick<DeliveryComponents, "formers" | "reconciler" | "stranded">;
+interface Deps {
+  readonly formers: FormerReceivers;
+  readonly reconciler: Reconciler;
+  readonly stranded: StrandedIncidents;
+}
 
 export class ChangedContacts {
   readonly #context: DeliveryContext;

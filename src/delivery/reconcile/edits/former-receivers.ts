@@ -16,14 +16,18 @@ import type { Time } from "#lib/time.ts";
 import { PEOPLE_TOPIC } from "#oncall/notifications/shift-notification-event.ts";
 import type { Sent } from "#ownership/contract.ts";
 import type { DeliveryContext } from "../../context.ts";
-import type { DeliveryComponents } from "../../dispatch/components.ts";
 import { addDisplaced, type Displaced, NO_RECEIVER } from "../../log/displaced.ts";
 import type { HandlerLog } from "../../log/handler-log.ts";
 import type { LogRecord } from "../../log/record.ts";
 import type { ActiveHandler } from "../../receivers/active-handler.ts";
 import { FormerReceiver, formerOf, isReached } from "../../receivers/former-receiver.ts";
+import type { Reconciler } from "../reconciler.ts";
+import type { RecordUpdater } from "../record-updater.ts";
 
-type Deps = Pick<DeliveryComponents, "reconciler" | "updater">;
+interface Deps {
+  readonly reconciler: Reconciler;
+  readonly updater: RecordUpdater;
+}
 
 export class FormerReceivers {
   readonly #context: DeliveryContext;

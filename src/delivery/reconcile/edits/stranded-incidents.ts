@@ -6,19 +6,26 @@
  * The old definition stays as a former receiver, which sends each recovery when the alert resolves.
  */
 
-import { eventOf, type OriginalEvent } from "#alert/events/event.ts";
+import { type EventState, eventOf, type OriginalEvent } from "#alert/events/event.ts";
 import { OK } from "#alert/level.ts";
 import { encodeJson } from "#lib/formats/json.ts";
 import { hash52 } from "#lib/hash.ts";
 import type { DeliveryContext } from "../../context.ts";
-import type { DeliveryComponents } from "../../dispatch/components.ts";
 import type { HandlerLog } from "../../log/handler-log.ts";
 import type { LogRecord } from "../../log/record.ts";
 import type { ActiveHandler } from "../../receivers/active-handler.ts";
 import { isReached } from "../../receivers/former-receiver.ts";
-import { definitionOf, specOf } from "./former-receivers.ts";
+import type { Reconciler } from "../reconciler.ts";
+import type { RecordUpdater } from "../record-updater.ts";
+import { definitionOf, type FormerReceivers, specOf } from "./former-receivers.ts";
 
-type Deps = Pick<DeliveryComponents, "formers" | "reconciler" | "updater">;
+interface Deps {
+  readonly formers: FormerReceivers;
+  readonly reconciler: Reconciler;
+  readonly updater: RecordUpdater;
+  /** See `DeletedAlerts`. */
+  deletedState(topic: string, id: string): EventState | undefined;
+}
 
 export class StrandedIncidents {
   readonly #context: DeliveryContext;
@@ -77,14 +84,14 @@ export class StrandedIncidents {
     if (previous === undefined || definition === undefined) return;
     // A receiver that needs refreshes expires its alerts without them.
     if (previous.remindMs !== undefined) return;
-    const { deleted, topics } = this.#context;
-    const { formers } = this.#deps;
+    const { topics } = this.#context;
+    const { deletedState, formers } = this.#deps;
     const spec = encodeJson({ ...(previous.groups && { group: {} }), ...specOf(definition) });
     const stored = { key: formerKey(previous), spec, sharesIncidents: true } as const;
     const match = this.#context.registry.recoveryMatchOf(specOf(definition));
     for (const record of records.values()) {
       if (!record.isOpen) continue;
-      const state = topics.event(topic, record.id) ?? deleted?.get(topic, record.id);
+      const state = topics.event(topic, record.id) ?? deletedState(topic, record.id);
       if (state === undefined) continue;
       const alert = eventOf(topic, state);
       const key = incidentKey(previous, record);

@@ -23,15 +23,11 @@ import {
   RECONCILE_TICK_MS,
   SUSPECT_TRIES,
 } from "../../limits.ts";
+import type { Retry } from "../../log/record.ts";
+import type { FailedNotification } from "../../ports.ts";
 import { type InFlightState, isInFlight, markInFlight } from "./in-flight-deadline.ts";
 import { PersistentEventTable } from "./persistent-event-table.ts";
-import {
-  type FailedNotification,
-  isSuspect,
-  ReceiverBackoff,
-  type Retry,
-  handlerKey as troubleKey,
-} from "./receiver-backoff.ts";
+import { isSuspect, ReceiverBackoff, handlerKey as troubleKey } from "./receiver-backoff.ts";
 import { RetryBudget } from "./retry-budget.ts";
 
 export interface OrderedQueueDeps {

@@ -9,27 +9,7 @@
 
 import type { Clock } from "#lib/clock.ts";
 import { BACKOFF_MAX_MS, BACKOFF_MIN_MS, SUSPECT_TRIES } from "../../limits.ts";
-
-/** The retry state of one event. */
-export interface Retry {
-  readonly event: { readonly topic: string };
-  readonly handler: string;
-  /**
-   * The number of failures. After the first, a failure counts only if other events succeeded in
-   * between.
-   */
-  tries: number;
-  /** Monotonic, ms. */
-  failedAt: number;
-}
-
-/** A notification that has failed and is still due, so it will be retried. */
-export interface FailedNotification {
-  readonly topic: string;
-  readonly handler: string;
-  /** The time since it first failed. */
-  readonly ageMs: number;
-}
+import type { Retry } from "../../log/record.ts";
 
 interface Backoff {
   pauseMs: number;

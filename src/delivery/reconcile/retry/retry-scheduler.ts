@@ -2,14 +2,9 @@
 
 import type { Clock } from "#lib/clock.ts";
 import type { HandlerLog } from "../../log/handler-log.ts";
-import type { LogRecord } from "../../log/record.ts";
-import {
-  type FailedNotification,
-  handlerKey,
-  isSuspect,
-  ReceiverBackoff,
-  type Retry,
-} from "./receiver-backoff.ts";
+import type { LogRecord, Retry } from "../../log/record.ts";
+import type { FailedNotification } from "../../ports.ts";
+import { handlerKey, isSuspect, ReceiverBackoff } from "./receiver-backoff.ts";
 
 export class RetryScheduler {
   readonly #clock: Clock;
