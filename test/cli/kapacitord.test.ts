@@ -120,6 +120,14 @@ describe("unit", () => {
     for (const line of out.split("\n")) expect(line).toMatch(/^(|\[\w+\]|\w+=\S.*)$/);
   });
 
+  test("the unit waits between starts, and never gives up", async () => {
+    const { out } = await kapacitord(["unit"], {}, PROGRAM);
+    const [unit, service] = out.split("[Service]");
+    // systemd ignores this key in any other section.
+    expect(unit).toContain("\nStartLimitIntervalSec=0\n");
+    expect(service).toContain("\nRestart=on-failure\nRestartSec=5\n");
+  });
+
   test("with -instances it is a template that gives each member its number", async () => {
     const plain = await kapacitord(["unit"], {}, PROGRAM);
     const { code, out } = await kapacitord(["unit", "-instances"], {}, PROGRAM);

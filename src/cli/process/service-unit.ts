@@ -12,6 +12,9 @@ const STOP_SECONDS = 30;
  */
 const WATCHDOG_SECONDS = 60;
 
+/** A start can fail until the network or a disk is ready, so systemd waits, and never gives up. */
+const RESTART_SECONDS = 5;
+
 /** Allows for many tasks on a slow disk. */
 const START_SECONDS = 300;
 
@@ -54,6 +57,7 @@ export function printServiceUnit({ program, config, user, isTemplate }: ServiceU
 Description=Kapacitor, alerting on time series${title}
 Wants=network-online.target
 After=network-online.target
+StartLimitIntervalSec=0
 
 [Service]
 Type=notify
@@ -65,6 +69,7 @@ EnvironmentFile=-/etc/default/kapacitor${environment}
 ExecReload=/bin/sh -c 'kill -HUP $$MAINPID'
 UnsetEnvironment=${NEVER_SET.join(" ")}
 Restart=on-failure
+RestartSec=${RESTART_SECONDS}
 TimeoutStopSec=${STOP_SECONDS}
 LimitNOFILE=65536
 ${HARDENING}
