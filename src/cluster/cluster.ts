@@ -102,6 +102,8 @@ export class Cluster implements Membership {
   #dataAddresses: readonly string[];
   /** Why this member cannot add others, or an empty string if it can. */
   #addDisabledReason = "";
+  /** Set while the gossip port waits for `openPort`. */
+  #waitReason: (() => string) | undefined;
   #knownClusterId: string;
   #cancelAddressWatch: Cancel = () => {};
   #listening: Promise<void> | undefined;
@@ -178,14 +180,17 @@ export class Cluster implements Membership {
    * peers, or `unreachable` reports that RPC could not listen. On a standalone member, these errors
    * only disable `member add`, because most standalone servers never need the addresses. A server
    * with a join secret does need them.
+   *
+   * With `waitReason`, the port stays closed until `openPort`. The protocol runs nevertheless, so that
+   * this member takes over from the others as it does in a network partition.
    */
-  async open(rpc: Rpc, unreachable?: Error): Promise<void> {
+  async open(rpc: Rpc, unreachable?: Error, waitReason?: () => string): Promise<void> {
+    this.#waitReason = waitReason;
     if (this.#setup.options.isIsolated && !this.isAlone) return;
     const hasJoinSecret = this.#setup.options.autoJoin !== undefined;
     try {
       if (unreachable !== undefined) throw unreachable;
-      if (!hasJoinSecret && (await this.#canDeferBind())) await this.#address.advertise();
-      else await this.#listen();
+      if (this.#waitReason === undefined) await this.#openAddress();
       await this.#enableJoins(rpc);
     } catch (error) {
       if (!this.isAlone || hasJoinSecret) {
@@ -199,6 +204,24 @@ export class Cluster implements Membership {
     this.#state = "open";
     this.#driver.input({ kind: "start" });
     this.#keyChanges?.start();
+  }
+
+  /** Completes an `open` that had a `waitReason`. Throws the errors that `open` describes. */
+  async openPort(): Promise<void> {
+    if (this.#state !== "open" || this.#addDisabledReason !== "") return;
+    await this.#openAddress();
+    this.#waitReason = undefined;
+    // The other members count as dead by now, and those are contacted only rarely.
+    for (const { id } of this.view().members)
+      if (id !== this.#swim.id) this.#driver.input({ kind: "sync", with: id });
+  }
+
+  async #openAddress(): Promise<void> {
+    const { clock, options } = this.#setup;
+    if (options.autoJoin === undefined && (await this.#canDeferBind()))
+      await this.#address.advertise();
+    else await this.#listen();
+    if (this.#state !== "closed") this.#cancelAddressWatch = this.#address.watch(clock);
   }
 
   /**
@@ -228,7 +251,6 @@ export class Cluster implements Membership {
     await this.keys.ensureKeyPair();
     this.#advertiseRoles();
     await this.#address.bind();
-    await this.#address.advertise();
     await this.#setup.store.replace(MET_FILE, new Uint8Array());
   }
 
@@ -251,7 +273,8 @@ export class Cluster implements Membership {
       clock,
       log,
       rpc,
-      listen: () => this.#listen(),
+      listen: () =>
+        this.#waitReason ? Promise.reject(new Error(this.#waitReason())) : this.#listen(),
       input: (input) => this.#driver.input(input),
       durable: (input) => this.#driver.durable(input),
       until: (holds, waitMs) => this.#waiters.until(holds, waitMs),
@@ -261,7 +284,6 @@ export class Cluster implements Membership {
       rejectJoin: (token) => this.#setup.rejectJoin?.(token),
     });
     this.#join = join;
-    this.#cancelAddressWatch = this.#address.watch(clock);
     const [setup, driver] = [this.#setup, this.#driver];
     if (setup.options.autoJoin === undefined) return;
     const { openAutoJoin } = await import("./auto-join/open-auto-join.ts");

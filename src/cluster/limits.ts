@@ -105,3 +105,11 @@ export const INVENTORY_MAX = 2_000;
 
 /** Maximum number of cached rankings. The cache is cleared when it is full. */
 export const RANKINGS_CACHED_MAX = 20_000;
+
+/** How long a start waits for this member's own name. A resolver tries its second server after 5 s. */
+export const NAME_WAIT_MS = 6_000;
+/** The pause between later lookups, on a member and on a standalone server. */
+export const NAME_RETRY_MS = 2_000;
+export const UNUSED_NAME_RETRY_MS = 60_000;
+/** A member repeats its error in the log this often. */
+export const NAME_LOG_MS = 60_000;

@@ -44,12 +44,17 @@ export class OwnAddress {
     return this.#port;
   }
 
-  /** Rejects if the port is in use or the address does not resolve. */
+  /** Binds and advertises. Rejects like `advertise`, and if the port is in use. */
   async bind(): Promise<void> {
-    const text = formatHostPort(this.#options.gossipBind);
-    const bind = await this.#resolve(text, "bind-address");
-    this.#port = await this.#driver.bind(bind);
+    const bind = await this.#resolve(formatHostPort(this.#options.gossipBind), "bind-address");
     this.#boundHost = bind.host;
+    // Gossip may be running already, and must not leave while the profile lacks its address.
+    if (bind.port !== 0) {
+      this.#port = bind.port;
+      await this.advertise();
+    }
+    this.#port = await this.#driver.bind(bind);
+    if (bind.port === 0) await this.advertise();
   }
 
   /** Resolves and advertises the gossip address. Throws if peers could not reach it. */

@@ -121,15 +121,26 @@ export class PeerPool implements Rpc, EncryptionStatus {
    * pool runs without a listener.
    */
   open(membership: PoolMembership, onUnbound?: (error: Error) => void): void {
-    this.#membership = membership;
+    this.listen(onUnbound);
+    this.start(membership);
+  }
+
+  /** The first half of `open`. It does nothing if the pool is listening or closed. */
+  listen(onUnbound?: (error: Error) => void): void {
+    if (this.#closed) return;
     const { bind } = this.#options;
     try {
-      this.#listening = this.#connections.listen(bind);
+      this.#listening ??= this.#connections.listen(bind);
     } catch (cause) {
       const error = bindError("tcp", bind, cause);
       if (onUnbound === undefined) throw error;
       onUnbound(error);
     }
+  }
+
+  /** The second half of `open`: starts dialling. */
+  start(membership: PoolMembership): void {
+    this.#membership = membership;
     this.#closers.push(() => this.#listening?.stop());
     let last = this.#clock.monoMs();
     this.#closers.push(

@@ -6,12 +6,15 @@
 import { Cluster } from "#cluster/cluster.ts";
 import type { ClusterOptions } from "#cluster/cluster-options.ts";
 import { JoinTokens, TOKEN_REJECTED } from "#cluster/join-tokens.ts";
+import { formatHostPort, splitHostPort } from "#cluster/messages/ip.ts";
+import { OwnNames } from "#cluster/own-names.ts";
 import type { MemberId } from "#cluster/ports.ts";
 import { EQUAL_MAX_MS } from "#cluster/replication/limits.ts";
 import { PeerPool } from "#cluster/rpc/peer-pool.ts";
 import type { KeyReport } from "#cluster/swim/packets/key-ring.ts";
 import { mergeReports } from "#cluster/swim/packets/key-ring.ts";
 import { SharedPort } from "#cluster/transport/shared-port.ts";
+import { resolveAll } from "#cluster/transport/tcp.ts";
 import type { ClusterSettings } from "#config/cluster-settings.ts";
 import { clusterSettings } from "#config/cluster-settings.ts";
 import { exposureWarnings, rpcAddressProblem } from "#health/doctor/cluster-exposure.ts";
@@ -65,7 +68,10 @@ export async function openCluster(base: Base, closers: Closers): Promise<OpenClu
   const problem = addressProblem(settings, membership);
   for (const warning of exposureWarnings(settings, membership)) log.warn(warning);
   const rpc: PeerPool = makeRpc(options, log, membership, closers);
+  const needsPorts = !membership.isAlone || settings.autoJoin !== undefined;
+  const names = makeOwnNames(options, log, needsPorts);
   registry.findings.push(() => [
+    ...(needsPorts && names.problem !== "" ? [closedPortsProblem(names.problem)] : []),
     ...(membership.autoJoin?.isWaiting === true ? [WAITING_TO_JOIN] : []),
     ...encryptionFindings(settings, membership.view(), membership.keys),
   ]);
@@ -79,7 +85,7 @@ export async function openCluster(base: Base, closers: Closers): Promise<OpenClu
     suspension,
     onClusterId: options.onClusterId,
     keyReport: () => mergeReports(membership.keyReport(), rpc.keyReport()),
-    listen: () => startNetworking({ rpc, membership, settings }, problem, network),
+    listen: () => startNetworking({ rpc, membership, settings }, names, problem, network),
     leave: () => network.close(),
   };
 }
@@ -259,19 +265,59 @@ const WAITING_TO_JOIN: Problem = {
   advice: "start all initial members; the log says which ones cannot be reached",
 };
 
+function makeOwnNames(
+  { run, settings }: OpenClusterOptions,
+  log: Log,
+  areNeeded: boolean,
+): OwnNames {
+  const { gossipAdvertise, gossipBind, rpcBind } = settings;
+  const hosts = [gossipBind.host, rpcBind.host, splitHostPort(gossipAdvertise)?.host ?? ""];
+  return new OwnNames({
+    clock: run.clock,
+    log,
+    areNeeded,
+    hosts: hosts.filter((host) => host !== ""),
+    resolves: async (host) => (await resolveAll(formatHostPort({ host, port: 1 }))).length > 0,
+  });
+}
+
+function closedPortsProblem(reason: string): Problem {
+  return {
+    from: "all",
+    to: "all",
+    check: "cluster",
+    problem: `this member has not opened its cluster ports, and sends notifications on its own meanwhile: ${reason}`,
+    advice:
+      "check DNS, /etc/hosts, and hostname and the addresses of [cluster] and [rpc] in this member's configuration; it keeps trying",
+  };
+}
+
 /** Accepts calls first, then announces this member to the others. */
 async function startNetworking(
   { rpc, membership, settings }: Pick<OpenCluster, "membership" | "rpc" | "settings">,
+  names: OwnNames,
   problem: Error | undefined,
   closers: Closers,
 ): Promise<void> {
   let unreachable = problem;
+  // The runtime's own lookup in `listen` would block the process while DNS does not respond.
+  await names.resolveAtStart();
+  const isDelayed = names.problem !== "";
   closers.push(() => rpc.close());
-  rpc.open(membership, (error) => {
-    if (sharesPort(settings)) return;
-    if (!membership.isAlone) throw error;
-    unreachable ??= error;
-  });
+  if (isDelayed) rpc.start(membership);
+  else {
+    rpc.open(membership, (error) => {
+      if (sharesPort(settings)) return;
+      if (!membership.isAlone) throw error;
+      unreachable ??= error;
+    });
+  }
   closers.push(() => membership.close());
-  await membership.open(rpc, unreachable);
+  await membership.open(rpc, unreachable, isDelayed ? () => names.problem : undefined);
+  if (!isDelayed) return;
+  closers.push(() => names.close());
+  void names.retry(async () => {
+    rpc.listen(sharesPort(settings) ? () => {} : undefined);
+    await membership.openPort();
+  });
 }

@@ -101,7 +101,18 @@ describe("alone", () => {
     expect(free()[0]).toBe(false);
   });
 
-  test("a member that others know does not start without its address", async () => {
+  test("a member that waits for its name takes the others for dead, and rejoins when it opens its port", async () => {
+    const [a, b] = two(await startCluster(2));
+    await b.kill();
+    await b.start(() => "the host name b does not resolve");
+    await until("each takes the other for dead", () => a.sees(b) === "dead" && b.sees(a) === "dead");
+    expect(b.cluster.port).toBe(0);
+    await expect(b.cluster.add("127.0.0.3:9091")).rejects.toThrow("b does not resolve");
+    await b.cluster.openPort();
+    await until("all see all", () => allAlive(members));
+  });
+
+  test("a member that others know does not open its port without its address", async () => {
     const options: { gossipAdvertise?: string } = {};
     const [, b] = two(await startCluster(2, options));
     await b.kill();

@@ -116,7 +116,7 @@ export class LiveMember {
     return this.#rpc;
   }
 
-  async start(): Promise<Cluster> {
+  async start(waitReason?: () => string): Promise<Cluster> {
     const rpc = new FakeRpc(this.net, this.rpcAddress, this.id);
     const cluster = await Cluster.load({
       identity: { clusterId: this.clusterId, serverId: this.id },
@@ -150,7 +150,7 @@ export class LiveMember {
         this.handedOver.push(why);
       },
     });
-    await cluster.open(rpc);
+    await cluster.open(rpc, undefined, waitReason);
     this.#rpc = rpc;
     this.running = cluster;
     return cluster;
