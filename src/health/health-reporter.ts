@@ -123,7 +123,9 @@ export class HealthReporter {
     const there = new Set(all.filter((one) => one.isThere).map(({ id }) => id));
     for (const [id, nextMs] of this.#unsupported) if (nowMs >= nextMs) void this.#report(id, []);
     const first = this.#deps.ranking().find((id) => there.has(id) && !this.#unsupported.has(id));
-    const issues = watch.check(standing?.offlineAtMs, standing?.hasReportedOffline).slice(0, ISSUES_MAX);
+    const issues = watch
+      .check(standing?.offlineAtMs, standing?.hasReportedOffline)
+      .slice(0, ISSUES_MAX);
     if (issues.length > 0 || first !== this.#first) this.#emptyReportsLeft = EMPTY_REPORTS;
     this.#first = first;
     const isFirst = first === undefined || first === localId;

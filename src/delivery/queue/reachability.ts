@@ -14,7 +14,13 @@ import type { Clock } from "#lib/clock.ts";
 import type { ReceiverNetwork } from "#ownership/standing.ts";
 import { put, remove } from "#storage/store.ts";
 import type { WriteBuffer } from "#storage/write-buffer.ts";
-import { CUT_OFF_MS_MAX, PARTLY_CUT_OFF_MS_MAX, PROBED_HOSTS_MAX, PROBES, UNREACHABLE_GRACE_MS } from "../limits.ts";
+import {
+  CUT_OFF_MS_MAX,
+  PARTLY_CUT_OFF_MS_MAX,
+  PROBED_HOSTS_MAX,
+  PROBES,
+  UNREACHABLE_GRACE_MS,
+} from "../limits.ts";
 import { probedHosts } from "./probed-hosts-table.ts";
 
 /** The requests of one handler. */

@@ -105,7 +105,10 @@ describe("alone", () => {
     const [a, b] = two(await startCluster(2));
     await b.kill();
     await b.start(() => "the host name b does not resolve");
-    await until("each takes the other for dead", () => a.sees(b) === "dead" && b.sees(a) === "dead");
+    await until(
+      "each takes the other for dead",
+      () => a.sees(b) === "dead" && b.sees(a) === "dead",
+    );
     expect(b.cluster.port).toBe(0);
     await expect(b.cluster.add("127.0.0.3:9091")).rejects.toThrow("b does not resolve");
     await b.cluster.openPort();

@@ -62,7 +62,14 @@ class Site {
       this.members.push(member);
     }
     for (const name of NAMES.slice(1))
-      await runWhileServing("kapacitorctl", "member", "add", "-url", this.members[0].url, `${name}:9091`);
+      await runWhileServing(
+        "kapacitorctl",
+        "member",
+        "add",
+        "-url",
+        this.members[0].url,
+        `${name}:9091`,
+      );
     await this.#apply();
   }
 
@@ -153,7 +160,10 @@ class Site {
 
   async #apply() {
     this.#write("alerts/tasks/errors.tick", RULE);
-    this.#write("alerts/people/anna.yaml", "{zone: UTC, ways: [{kind: ntfy, options: {topic: anna}}]}");
+    this.#write(
+      "alerts/people/anna.yaml",
+      "{zone: UTC, ways: [{kind: ntfy, options: {topic: anna}}]}",
+    );
     this.#write("alerts/rotas/primary.yaml", "{zone: UTC, people: [anna], turn: weekly}");
     this.#write(
       "alerts/alertmanager.yml",
@@ -163,7 +173,13 @@ receivers:
     rota_configs: [{rota: primary, group: true}]
     webhook_configs: [{url: "http://${this.lab.gateway}:${this.#receiver.port}/siren"}]`,
     );
-    await runWhileServing("kapacitor", "-url", this.members[0].url, "apply", join(this.#directory, "alerts"));
+    await runWhileServing(
+      "kapacitor",
+      "-url",
+      this.members[0].url,
+      "apply",
+      join(this.#directory, "alerts"),
+    );
   }
 
   #write(name, text) {
@@ -180,7 +196,9 @@ function openPorts({ pid }) {
   const sockets = ["tcp", "tcp6", "udp", "udp6"].flatMap((file) =>
     readFileSync(`/proc/${pid}/net/${file}`, "utf8").trim().split("\n").slice(1),
   );
-  const listening = sockets.map((line) => line.trim().split(/\s+/)).filter(([, , to]) => /^0+:0+$/.test(to));
+  const listening = sockets
+    .map((line) => line.trim().split(/\s+/))
+    .filter(([, , to]) => /^0+:0+$/.test(to));
   const ports = listening.map(([, from]) => Number.parseInt(from.split(":")[1], 16));
   return [...new Set(ports)].sort();
 }
@@ -193,89 +211,92 @@ async function activeSilences({ url }) {
   return silences.filter(({ status }) => status.state === "active").length;
 }
 
-describe.skipIf(problem !== undefined)(`a site's DNS${problem ? ` (skipped: ${problem})` : ""}`, () => {
-  let site;
-  beforeEach(() => {
-    site = new Site();
-    return site.open();
-  });
-  afterEach(() => site.close());
+describe.skipIf(problem !== undefined)(
+  `a site's DNS${problem ? ` (skipped: ${problem})` : ""}`,
+  () => {
+    let site: Site;
+    beforeEach(() => {
+      site = new Site();
+      return site.open();
+    });
+    afterEach(() => site.close());
 
-  test("after a power cut without DNS and with wrong clocks, every incident pages", async () => {
-    const { members } = site;
-    const [a, b, c] = members;
-    const silence = ["kapacitor", "-url", a.url, "silence"];
-    const id = await runWhileServing(...silence, "add", "-for", "24h", "alertname=UnderRepair");
-    await site.post(a, "Control");
-    await site.paged("Control");
-    const checkIn = `${b.url}/kapacitor/v1/check-ins/nightly?every=10s&grace=5s`;
-    expect((await fetch(checkIn, { method: "POST" })).ok).toBe(true);
-    // The power fails during `group_wait`.
-    await site.post(c, "LastGasp");
-    await site.cutPower();
+    test("after a power cut without DNS and with wrong clocks, every incident pages", async () => {
+      const { members } = site;
+      const [a, b, c] = members;
+      const silence = ["kapacitor", "-url", a.url, "silence"];
+      const id = await runWhileServing(...silence, "add", "-for", "24h", "alertname=UnderRepair");
+      await site.post(a, "Control");
+      await site.paged("Control");
+      const checkIn = `${b.url}/kapacitor/v1/check-ins/nightly?every=10s&grace=5s`;
+      expect((await fetch(checkIn, { method: "POST" })).ok).toBe(true);
+      // The power fails during `group_wait`.
+      await site.post(c, "LastGasp");
+      await site.cutPower();
 
-    await site.stopDns();
-    for (const [index, offset] of ["-3h", "+2h", "-40"].entries()) site.setClock(index, offset);
-    await site.boot();
-    expect(members.map(openPorts)).toEqual([[9092], [9092], [9092]]);
-    const alone = ["OnlyAtA", "OnlyAtB", "OnlyAtC"];
-    for (const [index, name] of alone.entries()) await site.post(members[index], name);
-    await site.fail("shop", FLEET);
-    await until("the siren has every alert while DNS is down", () => {
-      const got = new Set(site.siren.flatMap(({ alertname, host }) => [alertname, host]));
-      const missing = [...alone, ...FLEET, "LastGasp"].filter((name) => !got.has(name));
-      return missing.length === 0 || { missing };
+      await site.stopDns();
+      for (const [index, offset] of ["-3h", "+2h", "-40"].entries()) site.setClock(index, offset);
+      await site.boot();
+      expect(members.map(openPorts)).toEqual([[9092], [9092], [9092]]);
+      const alone = ["OnlyAtA", "OnlyAtB", "OnlyAtC"];
+      for (const [index, name] of alone.entries()) await site.post(members[index], name);
+      await site.fail("shop", FLEET);
+      await until("the siren has every alert while DNS is down", () => {
+        const got = new Set(site.siren.flatMap(({ alertname, host }) => [alertname, host]));
+        const missing = [...alone, ...FLEET, "LastGasp"].filter((name) => !got.has(name));
+        return missing.length === 0 || { missing };
+      });
+
+      await site.startDns();
+      await site.reunited();
+      for (const member of members) expect(openPorts(member)).toContain(9091);
+      await site.paged(...alone, "LastGasp", "shop", "nightly");
+      const skewed = ["SkewedAtA", "SkewedAtB", "SkewedAtC"];
+      for (const [index, name] of skewed.entries()) await site.post(members[index], name);
+      await site.fail("wiki");
+      await site.paged(...skewed, "wiki");
+
+      // NTP steps the clocks during `group_wait`.
+      const stepped = ["SteppedAtA", "SteppedAtB", "SteppedAtC"];
+      for (const [index, name] of stepped.entries()) await site.post(members[index], name);
+      for (const index of members.keys()) site.setClock(index, "+0");
+      await site.paged(...stepped);
+      await until("the clocks agree", async () => !/its clock is/.test(await doctor(a)));
+      await site.post(b, "UnderRepair");
+      const corrected = ["CorrectedAtA", "CorrectedAtB", "CorrectedAtC"];
+      for (const [index, name] of corrected.entries()) await site.post(members[index], name);
+      await site.fail("mail");
+      await site.paged(...corrected, "mail");
+
+      // What the members have stored with wrong clocks opens again.
+      await site.cutPower();
+      await site.boot();
+      await site.reunited();
+      expect(await Promise.all(members.map(activeSilences))).toEqual([1, 1, 1]);
+      await site.post(a, "Restarted");
+      await site.paged("Restarted");
+      expect(site.isPaged("UnderRepair")).toBe(false);
+      await runWhileServing(...silence, "expire", id.trim());
+      await site.paged("UnderRepair");
     });
 
-    await site.startDns();
-    await site.reunited();
-    for (const member of members) expect(openPorts(member)).toContain(9091);
-    await site.paged(...alone, "LastGasp", "shop", "nightly");
-    const skewed = ["SkewedAtA", "SkewedAtB", "SkewedAtC"];
-    for (const [index, name] of skewed.entries()) await site.post(members[index], name);
-    await site.fail("wiki");
-    await site.paged(...skewed, "wiki");
+    test("a member with a mistyped hostname pages, and its log and doctor name the mistake", async () => {
+      const [a, , c] = site.members;
+      await c.kill();
+      c.launch = site.launch(2, "c.stie.test");
+      await c.start();
+      await c.logged("the host name c.stie.test does not resolve");
+      expect(openPorts(c)).toEqual([9092]);
+      expect(await doctor(c)).toMatch(/exit 1.*the host name c\.stie\.test does not resolve/s);
+      await site.post(c, "AtTheMistyped");
+      await site.post(a, "AtAnother");
+      await site.paged("AtTheMistyped", "AtAnother");
 
-    // NTP steps the clocks during `group_wait`.
-    const stepped = ["SteppedAtA", "SteppedAtB", "SteppedAtC"];
-    for (const [index, name] of stepped.entries()) await site.post(members[index], name);
-    for (const index of members.keys()) site.setClock(index, "+0");
-    await site.paged(...stepped);
-    await until("the clocks agree", async () => !/its clock is/.test(await doctor(a)));
-    await site.post(b, "UnderRepair");
-    const corrected = ["CorrectedAtA", "CorrectedAtB", "CorrectedAtC"];
-    for (const [index, name] of corrected.entries()) await site.post(members[index], name);
-    await site.fail("mail");
-    await site.paged(...corrected, "mail");
-
-    // What the members have stored with wrong clocks opens again.
-    await site.cutPower();
-    await site.boot();
-    await site.reunited();
-    expect(await Promise.all(members.map(activeSilences))).toEqual([1, 1, 1]);
-    await site.post(a, "Restarted");
-    await site.paged("Restarted");
-    expect(site.isPaged("UnderRepair")).toBe(false);
-    await runWhileServing(...silence, "expire", id.trim());
-    await site.paged("UnderRepair");
-  });
-
-  test("a member with a mistyped hostname pages, and its log and doctor name the mistake", async () => {
-    const [a, , c] = site.members;
-    await c.kill();
-    c.launch = site.launch(2, "c.stie.test");
-    await c.start();
-    await c.logged("the host name c.stie.test does not resolve");
-    expect(openPorts(c)).toEqual([9092]);
-    expect(await doctor(c)).toMatch(/exit 1.*the host name c\.stie\.test does not resolve/s);
-    await site.post(c, "AtTheMistyped");
-    await site.post(a, "AtAnother");
-    await site.paged("AtTheMistyped", "AtAnother");
-
-    await c.kill();
-    c.launch = site.launch(2, NAMES[2]);
-    await c.start();
-    await site.reunited();
-    expect(await doctor(c)).not.toContain("does not resolve");
-  });
-});
+      await c.kill();
+      c.launch = site.launch(2, NAMES[2]);
+      await c.start();
+      await site.reunited();
+      expect(await doctor(c)).not.toContain("does not resolve");
+    });
+  },
+);

@@ -106,13 +106,19 @@ test("absences that remain are sent within a minute after the other member is ba
 test("a posted alert does not expire on a member that reaches only a local receiver", async () => {
   using site = await siteWith(2);
   const endsAt = new Date(site.wallMs + 60_000);
-  await site.request("/api/v2/alerts", JSON.stringify([{ labels: { alertname: "Disk" }, endsAt }]), {
-    headers: { "content-type": "application/json" },
-  });
+  await site.request(
+    "/api/v2/alerts",
+    JSON.stringify([{ labels: { alertname: "Disk" }, endsAt }]),
+    {
+      headers: { "content-type": "application/json" },
+    },
+  );
   site.impair("cut", "prometheus", 0);
   await site.until(60 + 3 * HOLD);
   const statuses = site.requests
-    .filter(({ body, by, url }) => url === LOCAL && by === site.outage.member.index && /Disk/.test(body))
+    .filter(
+      ({ body, by, url }) => url === LOCAL && by === site.outage.member.index && /Disk/.test(body),
+    )
     .map(({ body }) => JSON.parse(body).status);
   expect(statuses).not.toContain("resolved");
 });

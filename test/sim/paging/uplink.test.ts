@@ -35,9 +35,14 @@ function cutUplink(site) {
 }
 
 const post = (site, host) =>
-  site.request("alerts/webhook", { name: "disk", summary: `${host} is 97% full`, labels: { host } });
+  site.request("alerts/webhook", {
+    name: "disk",
+    summary: `${host} is 97% full`,
+    labels: { host },
+  });
 
-const pages = (site) => site.messages.flatMap(({ pages, to }) => pages.map((one) => `${to}:${one}`));
+const pages = (site) =>
+  site.messages.flatMap(({ pages, to }) => pages.map((one) => `${to}:${one}`));
 
 describe.each([
   { members: 2, group: true },
