@@ -65,3 +65,7 @@ export const ADDRESS_ENTRIES_MAX = 20_000;
 
 /** Maximum calendar links of all people together. */
 export const PERSONAL_CALENDARS_MAX = 20_000;
+
+/** How long a manual page of a person waits for its alert to appear, and how often it checks. */
+export const PAGE_ACCEPT_WAIT_MS = 10_000;
+export const PAGE_ACCEPT_POLL_MS = 100;

@@ -16,6 +16,7 @@ import { invalid, notFound, RequestError } from "#lib/request-error.ts";
 import { escapeHtml } from "#template/html/escapes.ts";
 import type { Escalation } from "./directory.ts";
 import type { OncallDeps } from "./feature.ts";
+import { PAGE_ACCEPT_POLL_MS, PAGE_ACCEPT_WAIT_MS } from "./limits.ts";
 
 type Uses = Omit<OncallDeps, "routes">;
 type Sender = Pick<AckDraft, "who" | "isVerified">;
@@ -51,10 +52,17 @@ async function pagePerson(
   person: string,
   state: EventState,
   by: Sender,
-  { acks, openAlerts, paging }: Uses,
+  { acks, clock, openAlerts, paging }: Uses,
 ): Promise<PageResult> {
   await paging.raise(eventOf(topic, state));
-  const edit = await acks.reassign({ topic, id: state.id }, person, { ...by, comment: "" });
+  const assign = () => acks.reassign({ topic, id: state.id }, person, { ...by, comment: "" });
+  const endMs = clock.monoMs() + PAGE_ACCEPT_WAIT_MS;
+  let edit = await assign();
+  // A durable event may not be in its topic yet, because an owner that has just started syncs first.
+  while (edit.kind === "refused" && edit.reason === "not open" && clock.monoMs() < endMs) {
+    await new Promise<void>((resolve) => clock.after(PAGE_ACCEPT_POLL_MS, resolve));
+    edit = await assign();
+  }
   if (edit.kind === "done") return { topic, event: state.id };
   await openAlerts.end([{ topic, state }], `The page was not sent: ${edit.error}`);
   throw new RequestError(

@@ -133,3 +133,26 @@ test.each(repeats(seeds(40, 400), 15))(
     expect(incident.at(-1)?.action ?? "resolve", story).toBe("resolve");
   },
 );
+
+test.each([0, 0.5, 2, 5])(
+  "a person is paged %d s after all members have restarted",
+  async (delay) => {
+    using site = new Site({ ...TUTORIAL, members: 3, owners: 3 });
+    const ways = [{ kind: "ntfy", options: { topic: "ben-0" } }];
+    site.call(({ cluster }) => cluster.oncall.savePerson({ id: "ben", zone: "UTC", ways }));
+    await site.begin();
+    const { members } = site.sim;
+    for (const member of members) member.crash(false);
+    for (const member of members) {
+      member.start();
+      await site.until(site.now + 0.3);
+    }
+    site.sim.runUntil(() => site.sim.ready().length === members.length);
+    await site.until(site.now + delay);
+    await site.request("oncall/pages", { person: "ben", message: "alpha is 97", user: "olga" });
+    await site.until(site.now + 60);
+    expect(
+      site.messages.filter(({ pages }) => pages.includes("alpha")).map(({ to }) => to),
+    ).toEqual(["ben"]);
+  },
+);
