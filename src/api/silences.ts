@@ -33,6 +33,11 @@ const matchers = list(
 );
 const note = { author: string(), comment: string() };
 
+const BATCH =
+  "A name that the silences of one action share, such as a random ID. The web UI shows and ends these silences together.";
+const END_WITH_ALERTS =
+  "If true, the silence expires early once no firing alert has matched it for five minutes. That count begins only after an alert has matched.";
+
 export const Silence = named("Silence", {
   link: Link,
   id: string(),
@@ -54,6 +59,11 @@ export const Silence = named("Silence", {
     ),
   ),
   "ended-by-apply": optional(boolean("True if `kapacitor apply` ended the silence.")),
+  batch: optional(string(BATCH)),
+  "end-with-alerts": optional(boolean(END_WITH_ALERTS)),
+  "has-matched": optional(
+    boolean("Present with `end-with-alerts`. True once a firing alert has matched the silence."),
+  ),
 });
 export type Silence = Static<typeof Silence>;
 
@@ -68,6 +78,8 @@ export const SilenceBody = named("SilenceBody", {
     ),
   ),
   comment: maybe(string()),
+  batch: maybe(string(BATCH)),
+  "end-with-alerts": maybe(boolean(END_WITH_ALERTS)),
 });
 export type SilenceBody = Static<typeof SilenceBody>;
 
@@ -160,6 +172,7 @@ export const endpoints = {
       user: string(
         "The user name to show in alert timelines. It is ignored if authentication is enabled.",
       ),
+      batch: boolean("Also expires the other silences that have the same `batch`."),
     }),
     errors: [404],
   },

@@ -1,6 +1,7 @@
 /** What silences offer to their callers. */
 
 import type { RecurringSilenceService } from "./recurring-silence-service.ts";
+import type { SelfEndingSilences } from "./self-ending.ts";
 import type { Matchable, Silence, SilenceDraft } from "./silence.ts";
 
 /**
@@ -36,4 +37,5 @@ export interface SilenceDefinitions {
 export interface SilenceFeature {
   readonly silences: SilenceDefinitions;
   readonly plans: Pick<RecurringSilenceService, "list" | "save" | "delete" | "check">;
+  readonly selfEnding: Pick<SelfEndingSilences, "create" | "get">;
 }

@@ -1,6 +1,6 @@
 /** Limits and timeouts of silences. */
 
-import { DAY_MS } from "#lib/time-units.ts";
+import { DAY_MS, MINUTE_MS } from "#lib/time-units.ts";
 
 /** Maximum unexpired silences. Further ones are rejected. */
 export const SILENCES_MAX = 10_000;
@@ -43,3 +43,12 @@ export const RECURRING_SILENCES_TICK_MS = 10 * 60 * 1000;
 
 /** Maximum characters in a silence's matchers, author and comment together. */
 export const SILENCE_TEXT_MAX = 66_000;
+
+/** A silence that ends with its alerts expires once no firing alert has matched it for this long. */
+export const SELF_ENDING_QUIET_MS = 5 * MINUTE_MS;
+
+/** How often each member checks such silences. */
+export const SELF_ENDING_TICK_MS = 10_000;
+
+/** Maximum characters in the name of a batch of silences. */
+export const SILENCE_BATCH_LENGTH_MAX = 64;

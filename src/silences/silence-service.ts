@@ -165,7 +165,7 @@ export class SilenceService implements SilenceDefinitions {
     });
   }
 
-  expire(id: string, by?: string, cause?: "apply" | "edit"): Promise<SilenceEdit> {
+  expire(id: string, by?: string, cause?: "alerts" | "apply" | "edit"): Promise<SilenceEdit> {
     return this.#edits.edit(async () => {
       const { silences, clock, log } = this.#deps;
       const old = silences.get(id);
@@ -186,7 +186,9 @@ export class SilenceService implements SilenceDefinitions {
         ...(cause === "apply" && { endedByApply: true }),
       };
       const change = await this.#write(silence);
-      log.info("silence expired by a user", { silence: id });
+      const what =
+        cause === "alerts" ? "silence ended with its alerts" : "silence expired by a user";
+      log.info(what, { silence: id });
       return done(change);
     });
   }

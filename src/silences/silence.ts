@@ -20,6 +20,7 @@ import { compileMatcher, isSameMatcher } from "#matchers/matcher.ts";
 import { isMatcherName } from "#matchers/names.ts";
 import { compileRegex } from "#tick/lambda/regex.ts";
 import {
+  SILENCE_BATCH_LENGTH_MAX,
   SILENCE_FORMER_MAX,
   SILENCE_FORMER_TEXT_MAX,
   SILENCE_KEPT_MS,
@@ -48,6 +49,8 @@ export interface SilenceDraft {
   readonly comment: string;
   /** Who created, edited or expired the silence last, if known. Anyone can state any `author`. */
   readonly changedBy?: string;
+  /** Equal for the silences that one action has created. They are shown and ended together. */
+  readonly batch?: string;
 }
 
 export interface Silence extends SilenceDraft {
@@ -141,6 +144,8 @@ export function checkSilence(draft: SilenceDraft, now: Time): string | undefined
   }
   if (compareTime(ends.ms, ends.ns, now.ms, now.ns) <= 0) return "a silence must end in the future";
   if (author === "") return "a silence needs an author";
+  if ((draft.batch ?? "").length > SILENCE_BATCH_LENGTH_MAX)
+    return `a batch has at most ${SILENCE_BATCH_LENGTH_MAX} characters`;
   const isLong = textsOf(draft).join("").length > SILENCE_TEXT_MAX;
   return isLong
     ? `matchers, author and comment have at most ${SILENCE_TEXT_MAX} characters`

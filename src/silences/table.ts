@@ -27,6 +27,7 @@ const Row = convert(
     author: Text,
     comment: Text,
     changedBy: Type.Optional(Text),
+    batch: Type.Optional(Text),
     plannedEnds: nanoTime(),
     periodSetMs: Type.Optional(Integer),
     former: Type.Optional(

@@ -75,6 +75,7 @@ test("numbers and names of calls are unique, and never change", () => {
     "46 announce-history",
     "47 read-last-firings",
     "48 read-standing",
+    "49 read-silence-matches",
   ]);
 });
 

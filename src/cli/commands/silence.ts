@@ -31,6 +31,9 @@ const ADD_ARGS = {
   ...FUTURE_PERIOD_ARGS,
   starts: FORMER_FLAG,
   ends: FORMER_FLAG,
+  "end-with-alerts": boolean(
+    "Expire the silence early, once no firing alert has matched it for five minutes. That count begins only after an alert has matched.",
+  ),
   ...COMMON,
 };
 
@@ -85,9 +88,15 @@ async function addSilence(args: Parsed<typeof ADD_ARGS>, context: CommandContext
     duration: args.for ?? null,
     author: args.user ?? args.author ?? userName(context.environment),
     comment: args.comment ?? null,
+    ...(args["end-with-alerts"] && { "end-with-alerts": true }),
   };
   const created = await context.api.call("POST /alerts/silences", { body });
   report(context, created, [created.id]);
+  if (args["end-with-alerts"] && !created["end-with-alerts"])
+    await printWarning(
+      context.environment,
+      "this server is older than 1.9.0, so the silence lasts until its fixed end",
+    );
   await printMatches(matchers, context);
 }
 
@@ -139,7 +148,8 @@ async function listSilences(
     one.id,
     one.status,
     formatLocalTime(one.starts, timeZone),
-    formatLocalTime(one.ends, timeZone),
+    formatLocalTime(one.ends, timeZone) +
+      (one["end-with-alerts"] && one.status !== "expired" ? " or with its alerts" : ""),
     one.author,
     one.matchers.map(formatMatcher).join(" "),
     one.comment,

@@ -41,6 +41,7 @@ import { pullCompletions } from "#ownership/calls/pull-completions.ts";
 import { readStanding } from "#ownership/calls/read-standing.ts";
 import { readLeases } from "#posted-alerts/calls/read-leases.ts";
 import { pushSilences } from "#silences/calls/push-silences.ts";
+import { readSilenceMatches } from "#silences/calls/read-silence-matches.ts";
 import { syncSilences } from "#silences/calls/sync-silences.ts";
 import { askTasks } from "#tasks/cluster/calls/ask-tasks.ts";
 import { pushTasks } from "#tasks/cluster/calls/push-tasks.ts";
@@ -102,4 +103,5 @@ export const CALLS: readonly Call[] = [
   announceHistory, // 46
   readLastFirings, // 47
   readStanding, // 48
+  readSilenceMatches, // 49
 ];

@@ -5,6 +5,7 @@ import { RecordReplication } from "#cluster/replication/record-replication.ts";
 import { silencePlans } from "#silences/recurring-silence.ts";
 import { RecurringSilenceService } from "#silences/recurring-silence-service.ts";
 import { SILENCES } from "#silences/replication.ts";
+import { SelfEndingSilences, selfEndingSilences } from "#silences/self-ending.ts";
 import { mutedStartAction, silenceActions } from "#silences/silence-actions.ts";
 import { SilenceService } from "#silences/silence-service.ts";
 import { silences as silenceKind } from "#silences/table.ts";
@@ -18,6 +19,7 @@ import type { History } from "./history.ts";
 export interface Silencing {
   readonly silences: SilenceService;
   readonly plans: RecurringSilenceService;
+  readonly selfEnding: SelfEndingSilences;
   /** Exchanges silences with all connected members. Never rejects. */
   syncAll(): Promise<void>;
 }
@@ -61,5 +63,21 @@ export function openSilences(
     plans: shared.of(silencePlans),
     silences,
   });
-  return { silences, plans: registry.add(plans), syncAll: () => replication.syncAll() };
+  const selfEnding = new SelfEndingSilences({
+    ...member,
+    table: shared.of(selfEndingSilences),
+    silences,
+    topics: {
+      ...topics,
+      // The topic of a task that does not run here keeps its last states.
+      list: (...query) => topics.list(...query).filter(({ id }) => !alerts.topics.isClosed(id)),
+    },
+  });
+  eventListeners.push((event, previousLevel) => selfEnding.eventAccepted(event, previousLevel));
+  return {
+    silences,
+    plans: registry.add(plans),
+    selfEnding: registry.add(selfEnding),
+    syncAll: () => replication.syncAll(),
+  };
 }

@@ -11,7 +11,7 @@ import { pendingAlerts } from "#incidents/list/pending-alerts.ts";
 import { formatTime, type Time } from "#lib/time.ts";
 import { matcherFromJson } from "#matchers/matcher.ts";
 import { matcherWarnings } from "#matchers/misspellings.ts";
-import type { SilenceEdit } from "#silences/feature.ts";
+import type { SilenceEdit, SilenceFeature } from "#silences/feature.ts";
 import { mutedHealthWarnings } from "#silences/health-warning.ts";
 import type { KnownNames } from "#silences/preview.ts";
 import { recurringSilenceOf } from "#silences/recurring-silence.ts";
@@ -70,20 +70,23 @@ export const silences = [
       .filter((silence) => wanted === "all" || silenceStatus(silence, now) === wanted);
     return {
       link: { rel: "self", href: call.uri },
-      silences: found.map((silence) => silenceJson(silence, now)),
+      silences: found.map((silence) => silenceJson(silence, now, services)),
     };
   }),
   route(
     "POST /alerts/silences",
     async (call, services) => {
-      const definitions = services.silences;
+      const definitions = call.body["end-with-alerts"] ? services.selfEnding : services.silences;
       const now = services.clock.now();
       const { authEnabled } = services.settings;
       const changedBy = authEnabled ? authorOf(call.user, services) : (call.body.author ?? "");
       const draft = draftOf({ ...call.body, author: call.body.author || changedBy }, now);
-      const silence = edited(await definitions.create({ ...draft, changedBy }));
+      const { batch } = call.body;
+      const silence = edited(
+        await definitions.create({ ...draft, changedBy, ...(batch && { batch }) }),
+      );
       call.warn(...matcherWarnings(silence.matchers), ...mutedHealthWarnings(silence));
-      return silenceJson(silence, now);
+      return silenceJson(silence, now, services);
     },
     bodyOf("silence"),
   ),
@@ -91,11 +94,19 @@ export const silences = [
     const id = call.params.id;
     const silence = services.silences.get(id);
     if (silence === undefined) throw unknown(`unknown silence: "${id}"`);
-    return silenceJson(silence, services.clock.now());
+    return silenceJson(silence, services.clock.now(), services);
   }),
   route("DELETE /alerts/silences/:id", async (call, services) => {
     const by = services.settings.authEnabled ? authorOf(call.user, services) : call.query.user;
-    edited(await services.silences.expire(call.params.id, by?.slice(0, ACK_TEXT_MAX)));
+    const { silences } = services;
+    const { batch } = (call.query.batch && silences.get(call.params.id)) || {};
+    const ids = batch
+      ? silences.list().flatMap((one) => (one.batch === batch ? one.id : []))
+      : [call.params.id];
+    const edits = await Promise.all(
+      ids.map((id) => silences.expire(id, by?.slice(0, ACK_TEXT_MAX))),
+    );
+    for (const edit of edits) edited(edit);
   }),
 ];
 
@@ -112,9 +123,13 @@ export function edited(edit: SilenceEdit): Silence {
   }
 }
 
-function silenceJson(silence: Silence, now: Time): Sent<SilenceJson> {
+function silenceJson(
+  silence: Silence,
+  now: Time,
+  { selfEnding }: SilenceFeature,
+): Sent<SilenceJson> {
   const { id, matchers, starts, ends, author, comment } = silence;
-
+  const option = selfEnding.get(id);
   return {
     link: link(`/alerts/silences/${id}`),
     id,
@@ -127,5 +142,7 @@ function silenceJson(silence: Silence, now: Time): Sent<SilenceJson> {
     plan: recurringSilenceOf(id),
     former: silence.former,
     "ended-by-apply": silence.endedByApply,
+    batch: silence.batch,
+    ...(option && { "end-with-alerts": true, "has-matched": option.hasMatched === true }),
   };
 }
